@@ -9,6 +9,12 @@ const OPTIMIZE = ['--no-liftoff', '--no-wasm-lazy-compilation']
 const DO_NOT_OPTIMIZE = ['--liftoff', '--wasm-lazy-compilation', '--no-wasm-tier-up', '--no-wasm-dynamic-tiering']
 
 /**
+ * V8 allocates in the old generation for good where it has once seen all objects survive, as the first batch of a list does
+ * while the IPFS node lists its pins. In about every second process, lists then took twice the time. Pins cost the same.
+ */
+const NO_PRETENURING = '--no-allocation-site-pretenuring'
+
+/**
  * Loads the peer on demand, since loading all its modules would slow down short commands.
  *
  * Sets the V8 flags for WebAssembly first. The cipher of connections between peers is four times as fast with
@@ -22,6 +28,7 @@ export async function loadDaemon(): Promise<(init: DaemonInit) => Promise<number
   for (const flag of OPTIMIZE) setFlagsFromString(flag)
   await import('@libp2p/noise')
   for (const flag of DO_NOT_OPTIMIZE) setFlagsFromString(flag)
+  setFlagsFromString(NO_PRETENURING)
   heapGrowth.limit()
   return (await import('./run.ts')).runDaemon
 }
