@@ -15,15 +15,22 @@ import { FileMark } from './high-water-mark.ts'
 import type { FileDatastore, HighWaterMark, KeyRange, LevelDatastoreInit, Write } from './interface.ts'
 import { LevelDatastore } from './level-datastore.ts'
 import type { LevelBatch } from './level-reader.ts'
+import { OWN_PREFIX } from './prefixes.ts'
 import { toLevelRange } from './range.ts'
 
 /** Sorts after every textual key. */
 const AFTER_ALL_KEYS = '\u{10ffff}'
 
+/** Row of level 0 in LevelDB's statistics: number of tables, and their size in MiB. */
+const LEVEL_0_STATS = /^ +0 +(\d+) +(\d+) /m
+const MIB = 1024 * 1024
+
 /** A LevelDB folder, as used by classic-level and by the Go release. */
 export class ClassicDatastore extends LevelDatastore<ClassicLevel<string, Uint8Array>> implements FileDatastore {
   readonly highWaterMark: HighWaterMark & { close(): void }
   readonly #reopenDelay: number
+  /** Bytes above which tables of level 0 are compacted when the store is opened. */
+  readonly #maxTableSize: number
   readonly #commitDurations: Histogram | undefined
   /** LevelDB moves the log of an earlier process to a table when it opens the store. */
   #isLogEmpty = true
@@ -44,6 +51,8 @@ export class ClassicDatastore extends LevelDatastore<ClassicLevel<string, Uint8A
       (error) => init.onDamage?.(error)
     )
     this.highWaterMark = new FileMark(init.location)
+    this.#maxTableSize =
+      init.compactsLargeTables === true ? (init.writeBufferSize ?? DEFAULT_WRITE_BUFFER_SIZE) : Infinity
     this.#reopenDelay = init.reopenDelay ?? DEFAULT_REOPEN_DELAY
     this.#commitDurations = init.metrics?.registerHistogram('ipfscluster_datastore_commit_duration_seconds')
   }
@@ -53,6 +62,7 @@ export class ClassicDatastore extends LevelDatastore<ClassicLevel<string, Uint8A
     // Accessible to its owner only, as in the Go release; LevelDB would make it world-readable.
     await this.read(options, () => mkdir(this.location, { recursive: true, mode: 0o700 }))
     await super.open(options)
+    this.#compactLargeTables()
   }
 
   override async close(): Promise<void> {
@@ -121,6 +131,17 @@ export class ClassicDatastore extends LevelDatastore<ClassicLevel<string, Uint8A
     const error = new ClusterError('ERR_DATASTORE_CORRUPT', `the datastore ${this.location} is damaged: ${damage}`)
     this.onDamage?.(error)
     throw error
+  }
+
+  /**
+   * An import leaves tables of 25 MiB whose keys overlap. LevelDB would compact them after some reads, which is during the
+   * first lists, and takes a core from these.
+   */
+  #compactLargeTables(): void {
+    const [, tables = 0, size = 0] = LEVEL_0_STATS.exec(this.db.getProperty('leveldb.stats'))?.map(Number) ?? []
+    if (tables === 0 || (size * MIB) / tables <= this.#maxTableSize) return
+    // Each of them has keys on both sides of this one. The next write reports a failure.
+    this.db.compactRange(OWN_PREFIX, OWN_PREFIX).catch(() => {})
   }
 
   #fail(error: Error): void {

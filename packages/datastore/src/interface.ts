@@ -139,6 +139,13 @@ export interface LevelDatastoreInit {
    */
   writeBufferSize?: number
   /**
+   * Compacts the tables that a larger write buffer has left, in the background once the store is open. Closing the store waits
+   * for that, so it is for a peer, not for a short command.
+   *
+   * @default false
+   */
+  compactsLargeTables?: boolean
+  /**
    * Milliseconds between a failed write and the next attempt.
    *
    * @default 1000

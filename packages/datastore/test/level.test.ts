@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
+import { randomBytes } from 'node:crypto'
 import { copyFile, mkdir, readdir, stat, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { levelDatastore } from '@ipfs-cluster/datastore'
@@ -40,6 +41,32 @@ describe('levelDatastore that is walked through', () => {
     stack.defer(() => clearImmediate(others))
     for (let i = 0; i < 10_000; i++) await read(store, i)
     expect(turns).toBeGreaterThan(5)
+  })
+})
+
+describe('levelDatastore that was written with a large buffer', () => {
+  const MIB = 1024 * 1024
+
+  it.each([
+    { compactsLargeTables: true, isCompacted: true },
+    { compactsLargeTables: false, isCompacted: false }
+  ])('compacts its tables when it is opened: %o', async ({ compactsLargeTables, isCompacted }) => {
+    await using stack = new AsyncDisposableStack()
+    const location = await temporaryFolder()
+    stack.defer(() => removeFolder(location))
+    // The first two tables go to higher levels.
+    for (let table = 0; table < 3; table++) {
+      const store = levelDatastore({ location })
+      await store.open()
+      for (const prefix of ['/c', '/ts']) await store.put(`${prefix}/${table}`, randomBytes(MIB))
+      await store.close()
+    }
+    const tables = async (): Promise<string[]> => (await readdir(location)).filter((name) => name.endsWith('.ldb'))
+    const before = await tables()
+    const store = levelDatastore({ location, compactsLargeTables, writeBufferSize: MIB })
+    await store.open()
+    await store.close()
+    expect((await tables()).includes(before.at(-1) ?? '')).toBe(!isCompacted)
   })
 })
 

@@ -58,6 +58,7 @@ function makeCrdtParts(
   { peerId, logger, metrics, hooks, connections, members }: ConsensusComponents
 ): ConsensusParts {
   const datastore = levelDatastore({
+    compactsLargeTables: true,
     ...init.datastore,
     metrics,
     onDamage: (error) => recovery.onDamage(messageOf(error))
@@ -107,7 +108,7 @@ function makeRaftParts(
   init: Parameters<typeof raftParts>[0],
   { peerId, logger, metrics, hooks, connections }: ConsensusComponents
 ): ConsensusParts {
-  const datastore = levelDatastore({ ...init.datastore, metrics })
+  const datastore = levelDatastore({ compactsLargeTables: true, ...init.datastore, metrics })
   const { Consensus: calls, Cluster } = SERVICES
   const consensus = raft(init.raft)({
     peerId,
