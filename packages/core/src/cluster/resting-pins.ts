@@ -1,5 +1,5 @@
 import { Time } from '@ipfs-cluster/api'
-import type { PinLineReader } from '../codec/index.ts'
+import type { PinLine } from '../codec/index.ts'
 import type { Copies } from '../repair/index.ts'
 import { placementPredicate } from '../state/index.ts'
 
@@ -11,7 +11,7 @@ const NEVER = Time.ZERO.toString()
  *
  * @param isAtRest - true if data pins with these copies need no repair
  */
-export function restingPins(isAtRest: (copies: Copies) => boolean): (line: PinLineReader) => boolean {
+export function restingPins(isAtRest: (copies: Copies) => boolean): (line: PinLine) => boolean {
   const needsNoRepair = placementPredicate((placement) => isAtRest({ ...placement, type: 'pin' }))
-  return (line) => line.text(line.expireAt) === NEVER && needsNoRepair(line)
+  return (line) => line.expireAt === NEVER && needsNoRepair(line)
 }

@@ -1,8 +1,8 @@
 import type { PeerId, PinInfo } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
-import { pinKeyToCid } from '../codec/index.ts'
+import { pinKeyToCid, splitPinLines } from '../codec/index.ts'
 import type { ListedPin, PeerPin, PeerStatus, SettledStatus } from '../pintracker/index.ts'
-import { infoOf, pinsOfLines, secondsOf } from '../pintracker/index.ts'
+import { infoOf, secondsOf } from '../pintracker/index.ts'
 import type { PinLines } from '../state/interface.ts'
 
 /** Status of a pin that a peer has not sent, and that the listing of this peer lacks or has with another time. */
@@ -55,7 +55,7 @@ function isComplete(pin: MergedPin): pin is ListedPin {
 async function withOwnPins(batch: readonly MergedPin[], { ownPins }: UnsentPinsInit): Promise<readonly MergedPin[]> {
   const keys = batch.filter((pin) => pin.value === undefined && !isComplete(pin)).map(({ key }) => key)
   const own = new Map<string, ListedPin['value']>()
-  for await (const lines of ownPins(keys)) for (const { key, value } of pinsOfLines(lines)) own.set(key, value)
+  for await (const { bytes } of ownPins(keys)) for (const line of splitPinLines(bytes)) own.set(line.key(), line)
   return batch.map((pin) => {
     const value = pin.value ?? own.get(pin.key)
     const seconds = value && secondsOf(value)

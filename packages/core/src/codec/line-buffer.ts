@@ -5,9 +5,6 @@ const INITIAL_SIZE = 1024
 /** Largest buffer in bytes that is reused; one that an unusual line has enlarged is released. */
 const MAX_KEPT = 256 * 1024
 
-/** Ranges up to this length are copied byte by byte, which takes a third of the time of `Buffer.copy`. */
-const SHORT_RANGE = 24
-
 const QUOTE = 0x22
 
 /** For each byte, true if the Go release does not escape it in JSON, which escapes more than required. */
@@ -33,11 +30,6 @@ export class LineBuffer {
     return this.#length
   }
 
-  /** All that was written, until the next change of the buffer. */
-  get bytes(): Buffer {
-    return this.#bytes.subarray(0, this.#length)
-  }
-
   /** Appends a fragment; see {@link fragment}. */
   put(fragment: Uint8Array): void {
     this.#reserve(fragment.length)
@@ -45,21 +37,8 @@ export class LineBuffer {
     this.#length += fragment.length
   }
 
-  /** Appends a range of bytes. */
-  range(source: Buffer, start: number, end: number): void {
-    this.#reserve(end - start)
-    if (end - start > SHORT_RANGE) {
-      this.#length += source.copy(this.#bytes, this.#length, start, end)
-      return
-    }
-    const bytes = this.#bytes
-    let at = this.#length
-    for (let i = start; i < end; i++) bytes[at++] = source[i] ?? 0
-    this.#length = at
-  }
-
-  /** Appends ASCII text. */
-  ascii(text: string): void {
+  /** Appends text that has a character for each byte, such as ASCII. */
+  latin1(text: string): void {
     if (text === '') return
     this.#reserve(text.length)
     this.#length += this.#bytes.write(text, this.#length, 'latin1')
@@ -96,7 +75,7 @@ export class LineBuffer {
   }
 
   /** Returns a copy of the bytes, and clears the buffer. */
-  takeBytes(): Buffer {
+  takeBytes(): Buffer<ArrayBuffer> {
     const bytes = Buffer.allocUnsafeSlow(this.#length)
     this.#bytes.copy(bytes, 0, 0, this.#length)
     if (this.#bytes.length > MAX_KEPT) this.#bytes = Buffer.allocUnsafeSlow(INITIAL_SIZE)

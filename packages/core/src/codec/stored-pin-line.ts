@@ -53,10 +53,10 @@ export function putStoredPin(line: LineBuffer, key: string, value: Uint8Array): 
   line.put(pinFragment.expiry(pin.expireAt.seconds, metadata.length > 0))
   putMetadata(line, value, metadata)
   line.put(pinFragment.links(quotedCid(pin.pinUpdate), quotedOrigins(pin)))
-  line.ascii(cidTextOfKey(key))
+  line.latin1(cidTextOfKey(key))
   line.put(pinFragment.place(pin.type, quotedAllocations(pin)))
   line.put(pinFragment.depth(maxDepth, quotedCid(pin.reference)))
-  line.ascii(quotedTime(pin.timestamp))
+  line.latin1(quotedTime(pin.timestamp))
   line.put(pinFragment.end)
 }
 

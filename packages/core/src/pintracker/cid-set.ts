@@ -8,6 +8,7 @@ const MIN_DIGEST = 20
 const MAX_LENGTH = 256
 /** 32-bit words per slot: the last one holds both a part of the fingerprint and the value. */
 const WORDS = 4
+const MIN_SLOTS = 1024
 const IDENTITY = 0x00
 
 /**
@@ -19,9 +20,14 @@ const IDENTITY = 0x00
  * without a hash, or with one of an unusual length, are kept in full.
  */
 export class CidSet {
-  #slots = new Uint32Array(1024 * WORDS)
+  #slots: Uint32Array
   #used = 0
   readonly #others = new Map<string, number>()
+
+  /** @param capacity - number of CIDs for which the set need not grow, which takes as long as adding them */
+  constructor(capacity = 0) {
+    this.#slots = new Uint32Array(2 ** Math.ceil(Math.log2(Math.max(MIN_SLOTS, 2 * capacity))) * WORDS)
+  }
 
   get size(): number {
     return this.#used + this.#others.size

@@ -50,9 +50,13 @@ export class IpfsPinset {
     for (const held of this.#open) held.add(cid, CHANGED)
   }
 
-  /** Creates an empty snapshot. Dispose of it after the comparison. */
-  openSnapshot({ isAutomatic = false }: SnapshotOptions = {}): IpfsPinsetSnapshot {
-    const held = new CidSet()
+  /**
+   * Creates an empty snapshot. Dispose of it after the comparison.
+   *
+   * @param options - `size` is the expected number of pins
+   */
+  openSnapshot({ isAutomatic = false, size }: SnapshotOptions & { size?: number } = {}): IpfsPinsetSnapshot {
+    const held = new CidSet(size)
     this.#open.add(held)
     return new IpfsPinsetSnapshot(isAutomatic ? this.#ipfs : this.#responsive, held, () => this.#open.delete(held))
   }

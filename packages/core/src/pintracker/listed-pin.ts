@@ -1,8 +1,8 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PinInfo, TrackerStatus } from '@ipfs-cluster/api'
 import { pinKeyToCid } from '../codec/index.ts'
-import type { EncodedPin } from './pin-line.ts'
-import { decodeAnyPin } from './pin-line.ts'
+import type { EncodedPin } from './encoded-pin.ts'
+import { decodeAnyPin } from './encoded-pin.ts'
 import type { StatusSource } from './status.ts'
 import { settledInfo } from './status.ts'
 

@@ -1,19 +1,19 @@
 import { compareText, decodeBase32, matchesFilter } from '@ipfs-cluster/api'
 import type { PinInfo, StatusFilter, TrackerStatus } from '@ipfs-cluster/api'
-import { PinLineReader } from '../codec/index.ts'
-import { joinLines, linesOfPins } from '../state/index.ts'
-import type { PinLines, PinState, StoredPin } from '../state/interface.ts'
+import { splitPinLines } from '../codec/index.ts'
+import type { PinLine } from '../codec/index.ts'
+import { linesOfPins } from '../state/index.ts'
+import type { PinLines, PinState, StoredPin, UnreadablePin } from '../state/interface.ts'
 import type { BriefListingComponents } from './brief-listing.ts'
 import { listBriefly } from './brief-listing.ts'
 import { keyOfBytes } from './cid-key.ts'
 import { LOOKUP_SIZE, MAX_BRIEF_PINSET, MIN_LOOKUP_PINSET } from './defaults.ts'
 import type { ListPinsOptions } from './interface.ts'
 import type { IpfsPinsetSnapshot, PinDemand, SnapshotOptions } from './ipfs-pinset.ts'
-import { LinePlaces } from './line-places.ts'
+import { placeStatus } from './line-place.ts'
 import type { PeerPin } from './listed-pin.ts'
 import { detailedPin, settledStatuses } from './listed-pin.ts'
 import type { Operation } from './operation.ts'
-import { PinLine, pinOfLine } from './pin-line.ts'
 import type { SettledCounts, Tally } from './settled-counts.ts'
 import { IPFS_STATUSES, pinInfo } from './status.ts'
 
@@ -32,17 +32,18 @@ interface Comparison {
   readonly tally?: Tally
 }
 
-/** A part of the lines of direct pins. */
-const DIRECT_PIN = '"max_depth":0,'
+/** Consecutive pins of the pinset. */
+interface PinBatch {
+  readonly lines: readonly PinLine[]
+  readonly unreadable: readonly UnreadablePin[]
+}
 
 /** Lists the pinset with the status of each pin on this peer, by comparing it with that of the IPFS node. */
 export class PinsetListing {
   readonly #components: PinsetListingComponents
-  readonly #places: LinePlaces
 
   constructor(components: PinsetListingComponents) {
     this.#components = components
-    this.#places = new LinePlaces(components.peerId)
   }
 
   /** Matching pins, sorted by key. */
@@ -57,7 +58,7 @@ export class PinsetListing {
       return
     }
     const asksIpfs = filter === 0 || (filter & IPFS_STATUSES) !== 0
-    using held = ipfsPinset.openSnapshot({ isAutomatic })
+    using held = ipfsPinset.openSnapshot({ isAutomatic, size: count })
     const tally = settledCounts.newTally()
     try {
       // An IPFS node takes seconds to list a large pinset. It looks up the first pins before, so that these need not wait.
@@ -73,22 +74,22 @@ export class PinsetListing {
       const settled = settledStatuses(this.#components.source())
       const pages = state.listLines(options)
       // A small pinset is read as a whole, while other peers list theirs.
-      for await (const lines of count <= MAX_BRIEF_PINSET ? joinLines(pages, Infinity) : pages) {
+      for await (const page of count <= MAX_BRIEF_PINSET ? await Array.fromAsync(pages) : pages) {
+        const batch = takeBatch(page)
         if (looksUp && loading === undefined) {
-          await held.find(this.#demandsOf(lines), options)
+          await held.find(this.#demandsOf(batch), options)
           loading = load()
           if (held.error !== undefined) await loading
         } else {
           await loading
         }
         // Few pinsets have direct pins, and a small list takes as long as the calls for it.
-        if (asksIpfs && !hasDirectPins && lines.bytes.includes(DIRECT_PIN)) {
+        if (asksIpfs && !hasDirectPins && batch.lines.some(({ maxDepth }) => maxDepth === 0)) {
           await held.load(options, ['direct'])
           hasDirectPins = true
         }
-        const pins = this.#statusesOf(lines, { filter, held, settled, tally })
+        const pins = this.#statusesOf(batch, { filter, held, settled, tally })
         if (pins.length > 0) yield pins
-        lines.release()
       }
       await loading
       if (asksIpfs) tally.done()
@@ -111,12 +112,12 @@ export class PinsetListing {
         yield await listBriefly(this.#components, filter, { ...options, keys: some })
         continue
       }
-      const batches = await Array.fromAsync(state.listLines({ ...options, keys: some }))
+      const batches = await Array.fromAsync(state.listLines({ ...options, keys: some }), takeBatch)
       using held = ipfsPinset.openSnapshot()
-      const demands = batches.flatMap((lines) => this.#demandsOf(lines))
+      const demands = batches.flatMap((batch) => this.#demandsOf(batch))
       if (asksIpfs) await held.find(demands, options)
       const settled = settledStatuses(this.#components.source())
-      for (const lines of batches) yield this.#statusesOf(lines, { filter, held, settled })
+      for (const batch of batches) yield this.#statusesOf(batch, { filter, held, settled })
     }
   }
 
@@ -125,26 +126,21 @@ export class PinsetListing {
    */
   statusOf(stored: StoredPin, held: IpfsPinsetSnapshot): TrackerStatus | PinInfo {
     for (const { bytes } of linesOfPins([stored])) {
-      const line = new PinLineReader(bytes)
-      if (line.next()) return this.#statusOfLine(line, held)
+      const [line] = splitPinLines(bytes)
+      if (line !== undefined) return this.#statusOfLine(line, held)
     }
     return 'cluster_error'
   }
 
-  #statusesOf({ bytes, unreadable }: PinLines, { filter, held, settled, tally }: Comparison): PeerPin[] {
+  #statusesOf({ lines, unreadable }: PinBatch, { filter, held, settled, tally }: Comparison): PeerPin[] {
     const pins: PeerPin[] = []
-    const line = new PinLineReader(bytes)
-    while (line.next()) {
+    for (const line of lines) {
       const status = this.#statusOfLine(line, held)
       const word = typeof status === 'string' ? status : status.status
       if (word === status || word === 'remote') tally?.add(word)
       if (!matchesFilter(word, filter)) continue
       const key = line.key()
-      pins.push(
-        typeof status === 'string'
-          ? { key, value: new PinLine(line), peers: settled(status) }
-          : detailedPin(key, status)
-      )
+      pins.push(typeof status === 'string' ? { key, value: line, peers: settled(status) } : detailedPin(key, status))
     }
     if (unreadable.length === 0) return pins
     for (const value of unreadable) {
@@ -155,36 +151,34 @@ export class PinsetListing {
   }
 
   /** Status of an item of the pinset: a word if it has no operation. */
-  #statusOfLine(line: PinLineReader, held: IpfsPinsetSnapshot): TrackerStatus | PinInfo {
+  #statusOfLine(line: PinLine, held: IpfsPinsetSnapshot): TrackerStatus | PinInfo {
     const operation = this.#operationOf(line)
     if (operation !== undefined) {
-      const pin = pinOfLine(line)
+      const pin = line.decode()
       return this.#components.infoOf(operation, pin.cid, pin)
     }
-    const place = this.#places.statusOf(line)
+    const place = placeStatus(line, this.#components.peerId)
     if (place !== undefined) return place
-    if (held.has(demandOf(line))) return 'pinned'
+    if (held.has(line)) return 'pinned'
     if (held.error === undefined) return 'unexpectedly_unpinned'
-    return { ...pinInfo(pinOfLine(line), this.#components.source(), 'cluster_error'), error: held.error }
+    return { ...pinInfo(line.decode(), this.#components.source(), 'cluster_error'), error: held.error }
   }
 
-  #operationOf(line: PinLineReader): Operation | undefined {
+  #operationOf(line: PinLine): Operation | undefined {
     const { operations } = this.#components
     return operations.size === 0 ? undefined : operations.get(keyOfBytes(decodeBase32(line.key())))
   }
 
   /** Pins whose status depends on the IPFS node. */
-  #demandsOf({ bytes }: PinLines): PinDemand[] {
-    const demands: PinDemand[] = []
-    const line = new PinLineReader(bytes)
-    while (line.next()) {
-      if (this.#places.statusOf(line) === undefined && this.#operationOf(line) === undefined)
-        demands.push(demandOf(line))
-    }
-    return demands
+  #demandsOf({ lines }: PinBatch): PinDemand[] {
+    const { peerId } = this.#components
+    return lines.filter((line) => placeStatus(line, peerId) === undefined && this.#operationOf(line) === undefined)
   }
 }
 
-function demandOf(line: PinLineReader): PinDemand {
-  return { cid: line.cidText, maxDepth: line.isDirect ? 0 : -1 }
+/** Splits lines, and frees their bytes. */
+function takeBatch(page: PinLines): PinBatch {
+  const lines = splitPinLines(page.bytes)
+  page.release()
+  return { lines, unreadable: page.unreadable }
 }

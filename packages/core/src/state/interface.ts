@@ -1,7 +1,7 @@
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
-import type { PinLineReader } from '../codec/index.ts'
+import type { PinLine } from '../codec/index.ts'
 
 /** An encoded pin: listing a million of them must not create a million objects. */
 export interface StoredPin {
@@ -14,7 +14,7 @@ export interface StoredPin {
 /** Consecutive pins as lines of JSON, as `GET /allocations` and exports have them. */
 export interface PinLines {
   /**
-   * A line for each pin with its line feed, sorted by key. `PinLineReader` finds the values in it.
+   * A line for each pin with its line feed, sorted by key. `splitPinLines` finds the values in it.
    */
   readonly bytes: Buffer
   /** Damaged pins of the same range, which have no line. */
@@ -68,7 +68,7 @@ export interface LineOptions extends ListOptions {
 /** Selection of pins to decode. */
 export interface DecodeOptions extends ListOptions {
   /** True for pins to skip, by their lines: a line takes a tenth of the time of a pin. */
-  skips?: (line: PinLineReader) => boolean
+  skips?: (line: PinLine) => boolean
 }
 
 /** Position of a pin in a listing by time. */

@@ -1,5 +1,6 @@
 import type { CopyState, PeerId } from '@ipfs-cluster/api'
-import { PinLineReader } from '../codec/index.ts'
+import { joinPinLines, splitPinLines } from '../codec/index.ts'
+import type { PinLine } from '../codec/index.ts'
 import { copyStateOf } from './copy-state.ts'
 import type { LineOptions, PinLines, PinState } from './interface.ts'
 import { isPinnedEverywhere } from './pinned-everywhere.ts'
@@ -25,16 +26,13 @@ export async function* listByCopies(
   if (uncertain === 0 && [...filter.states].every((each) => counts[each] === 0)) return
   const matches = linePredicate(filter)
   for await (const lines of state.listLines(options)) {
-    const line = new PinLineReader(lines.bytes)
-    const selected: Buffer[] = []
-    while (line.next()) if (matches(line)) selected.push(lines.bytes.subarray(line.line.start, line.line.end))
-    const bytes = Buffer.concat(selected)
+    const bytes = joinPinLines(splitPinLines(lines.bytes).filter(matches))
     lines.release()
     if (bytes.length > 0) yield { bytes, unreadable: [], release: () => {} }
   }
 }
 
-function linePredicate({ states, alive }: CopiesFilter): (line: PinLineReader) => boolean {
+function linePredicate({ states, alive }: CopiesFilter): (line: PinLine) => boolean {
   return placementPredicate((placement) => {
     if (isPinnedEverywhere(placement)) return false
     const peers = new Set(placement.allocations)

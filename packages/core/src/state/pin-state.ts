@@ -1,10 +1,10 @@
-import { cidToText, parseJSON, pinFromJSON, PinTypeBits } from '@ipfs-cluster/api'
+import { cidToText, PinTypeBits } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import type { Datastore, Entry, KeyRange } from '@ipfs-cluster/datastore'
 import { limitedLogger, messageOf } from '@ipfs-cluster/utils'
 import type { AbortOptions, ComponentLogger, Logger } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
-import { decodePin, isPinKey, pinKey, pinKeyToCid, PinLineReader } from '../codec/index.ts'
+import { decodePin, isPinKey, pinKey, pinKeyToCid, splitPinLines } from '../codec/index.ts'
 import type { CreationEntry, PinIndex } from './pin-index.ts'
 import { placeOf } from './pin-index.ts'
 import { timeOfDigits } from './creation-time.ts'
@@ -135,13 +135,9 @@ export class DatastorePinState implements PinState {
   async *#listFromLines({ skips, ...options }: DecodeOptions): AsyncGenerator<Pin> {
     for await (const lines of this.listLines(options)) {
       for (const { key, cause } of lines.unreadable) this.#reportUnreadable(pinKeyToCid(key), cause)
-      const texts: string[] = []
-      const line = new PinLineReader(lines.bytes)
-      while (line.next()) {
-        if (skips?.(line) !== true) texts.push(lines.bytes.toString('utf8', line.line.start, line.line.end))
-      }
+      const wanted = splitPinLines(lines.bytes).filter((line) => skips?.(line) !== true)
       lines.release()
-      for (const text of texts) yield pinFromJSON(parseJSON(text))
+      for (const line of wanted) yield line.decode()
     }
   }
 

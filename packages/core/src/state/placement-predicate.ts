@@ -1,6 +1,6 @@
 import { BoundedCache } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
-import type { PinLineReader } from '../codec/index.ts'
+import type { PinLine } from '../codec/index.ts'
 
 /** How many copies a pin should have, and on which peers. */
 type Placement = Pick<Pin, 'replicationFactorMin' | 'replicationFactorMax' | 'allocations'>
@@ -12,20 +12,24 @@ const MAX_PLACEMENTS = 10_000
  * Selects the lines of data pins by their placement, which is decoded once for all pins that share it: decoding each pin
  * would take 16 µs. Lines of other pins are not selected.
  */
-export function placementPredicate(isSelected: (placement: Placement) => boolean): (line: PinLineReader) => boolean {
+export function placementPredicate(isSelected: (placement: Placement) => boolean): (line: PinLine) => boolean {
   const known = new BoundedCache<string, boolean>(MAX_PLACEMENTS)
   return (line) => {
-    if (line.text(line.type) !== 'pin') return false
-    const json = `{"min":${line.text(line.replication)},"allocations":${line.text(line.allocations)}}`
+    if (line.type !== 'pin') return false
+    const json = `{${line.replication},"allocations":${line.allocations}}`
     let result = known.get(json)
     if (result === undefined) known.set(json, (result = isSelected(parsePlacement(json))))
     return result
   }
 }
 
-/** The text between both replication factors is that of the line. */
+interface PlacementJson {
+  readonly replication_factor_min: number
+  readonly replication_factor_max: number
+  readonly allocations: PeerId[]
+}
+
 function parsePlacement(json: string): Placement {
-  const placement = JSON.parse(json) as { min: number; replication_factor_max: number; allocations: PeerId[] | null }
-  const { min, replication_factor_max: max, allocations } = placement
-  return { replicationFactorMin: min, replicationFactorMax: max, allocations: allocations ?? [] }
+  const { replication_factor_min: min, replication_factor_max: max, allocations } = JSON.parse(json) as PlacementJson
+  return { replicationFactorMin: min, replicationFactorMax: max, allocations }
 }

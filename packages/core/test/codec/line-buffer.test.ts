@@ -50,11 +50,11 @@ describe('a buffer of lines', () => {
 
   it('truncates', () => {
     const line = new LineBuffer()
-    line.ascii('kept')
+    line.latin1('kept')
     const { length } = line
-    line.ascii(', dropped')
+    line.latin1(', dropped')
     line.truncate(length)
-    line.ascii('.')
+    line.latin1('.')
     expect(line.takeBytes().toString()).toBe('kept.')
     line.truncate(10)
     expect(line.takeBytes().toString()).toBe('')

@@ -5,7 +5,8 @@ import type { AbortOptions } from '@ipfs-cluster/utils'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { create } from 'multiformats/hashes/digest'
-import { encodePin, pinKey, PinLineReader } from '../../src/codec/index.ts'
+import { encodePin, pinKey, splitPinLines } from '../../src/codec/index.ts'
+import type { PinLine } from '../../src/codec/index.ts'
 import type { IpfsConnector, IpfsPin, IpfsPinStatus } from '../../src/ipfs/interface.ts'
 import { linesOfPins } from '../../src/state/index.ts'
 import type { DecodeOptions, ListOptions, PinLines, PinState, StoredPin } from '../../src/state/interface.ts'
@@ -49,10 +50,10 @@ export function testPin(cid: CID, fields: Partial<Pin> = {}): Pin {
 }
 
 /** Reads the line of a pin. */
-export function lineOf(pin: StoredPin): PinLineReader {
+export function lineOf(pin: StoredPin): PinLine {
   const [lines] = linesOfPins([pin])
-  const line = new PinLineReader(lines?.bytes ?? Buffer.alloc(0))
-  line.next()
+  const [line] = splitPinLines(lines?.bytes ?? Buffer.alloc(0))
+  if (line === undefined) throw new TypeError('the pin has no line')
   return line
 }
 

@@ -10,7 +10,6 @@ import { nullLogger } from '@ipfs-cluster/utils'
 import fc from 'fast-check'
 import { someCid } from '../../../merkle-crdt/test/support.ts'
 import { compactPages } from '../../src/state/pages/compaction.ts'
-import { joinLines } from '../../src/state/pages/join-lines.ts'
 import { PageCodec } from '../../src/state/pages/page.ts'
 import { pinOf } from '../consensus/crdt/helpers.ts'
 
@@ -284,20 +283,6 @@ describe('the pages of a pinset', () => {
       await datastore.delete(damaged)
       await pins.expectRight()
     }
-  })
-
-  it('are joined for those who write them, as long as they are small', async () => {
-    await pins.change(range(60))
-    await pins.change(range(30, 'damaged'))
-    const batches = await Array.fromAsync(pins.state.listLines())
-    const joined = await Array.fromAsync(joinLines(pins.state.listLines()))
-    expect(contentOf(joined)).toEqual(contentOf(batches))
-    expect(joined.length).toBeLessThan(batches.length - 2)
-    const all = await Array.fromAsync(joinLines(pins.state.listLines(), Infinity))
-    expect(contentOf(all)).toEqual(contentOf(batches))
-    expect(all).toHaveLength(1)
-    const damaged = { bytes: Buffer.alloc(0), unreadable: [], release: () => {} }
-    expect(await Array.fromAsync(joinLines(ReadableStream.from(Array(100).fill(damaged))))).toHaveLength(8)
   })
 
   it('grow and shrink with the pinset', async () => {

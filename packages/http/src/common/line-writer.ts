@@ -2,6 +2,7 @@ import { once } from 'node:events'
 import type { ServerResponse } from 'node:http'
 import { STREAM_BUDGET, STREAM_CHUNK } from './defaults.ts'
 import { EventLoopBudget } from './event-loop-budget.ts'
+import type { LineBytes } from './reply.ts'
 
 /** Shared by all responses of the process. */
 const budget = new EventLoopBudget(STREAM_BUDGET)
@@ -13,10 +14,6 @@ const budget = new EventLoopBudget(STREAM_BUDGET)
 export class LineWriter {
   readonly #response: ServerResponse
   readonly #onOpen: () => void
-  /**
-   * With a character for each byte: it needs no encoding, and leaves the memory sooner than a buffer, which lives until the
-   * next collection of the whole heap. A long list outruns that.
-   */
   #pending = ''
   #isScheduled = false
   #isOpen = false
@@ -40,12 +37,13 @@ export class LineWriter {
   }
 
   /** Writes all lines. @throws the error of the source, or the reason of the signal */
-  async writeAll(lines: AsyncIterable<string | Buffer>, signal: AbortSignal): Promise<void> {
+  async writeAll(lines: AsyncIterable<string | LineBytes>, signal: AbortSignal): Promise<void> {
     try {
       for await (const line of lines) {
         signal.throwIfAborted()
         if (!this.#isOpen) this.open()
-        this.#append(typeof line === 'string' ? Buffer.from(line) : line)
+        if (typeof line === 'string') this.#append(line)
+        else this.#writeBytes(line)
         // Slow lines need it too: a client that reads none of them must not fill the memory.
         if (this.#response.writableNeedDrain) await drained(this.#response, signal)
         if (budget.isExhausted) await budget.renew()
@@ -55,8 +53,15 @@ export class LineWriter {
     }
   }
 
-  #append(bytes: Buffer): void {
-    this.#pending += bytes.toString('latin1')
+  /** Does not copy the bytes: node:http sends all that is written in one tick by one system call. */
+  #writeBytes(lines: LineBytes): void {
+    this.#flush()
+    this.#bytes += lines.bytes.length
+    this.#response.write(lines.bytes, () => lines.release())
+  }
+
+  #append(line: string): void {
+    this.#pending += line
     if (this.#pending.length >= STREAM_CHUNK) this.#flush()
     else this.#schedule()
   }
@@ -76,8 +81,8 @@ export class LineWriter {
     const text = this.#pending
     this.#pending = ''
     if (this.#response.destroyed) return
-    this.#bytes += text.length
-    this.#response.write(text, 'latin1')
+    this.#bytes += Buffer.byteLength(text)
+    this.#response.write(text)
   }
 }
 

@@ -27,11 +27,17 @@ export interface EmptyReply extends ReplyHead {
   readonly kind: 'empty'
 }
 
+/** Whole lines in UTF-8. */
+export interface LineBytes {
+  readonly bytes: Buffer
+  /** Called when the bytes are sent. Frees them: a long list would outrun the garbage collector. */
+  release(): void
+}
+
 /** A stream of lines, usually JSON. Lines that follow each other quickly share a chunk. */
 export interface LinesReply extends ReplyHead {
   readonly kind: 'lines'
-  /** As text or in UTF-8. Bytes are copied before the next item is requested. */
-  readonly lines: AsyncIterable<string | Buffer>
+  readonly lines: AsyncIterable<string | LineBytes>
   /**
    * Sends the status at once, and a trailer only after a failure, as the Go release does for adding. Otherwise nothing is
    * sent before the first line, and there always is a trailer.
@@ -72,6 +78,6 @@ export function empty(status: number = 204): EmptyReply {
   return { kind: 'empty', status }
 }
 
-export function lines(source: AsyncIterable<string | Buffer>): LinesReply {
+export function lines(source: AsyncIterable<string | LineBytes>): LinesReply {
   return { kind: 'lines', status: 200, lines: source }
 }

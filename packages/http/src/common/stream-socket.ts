@@ -40,7 +40,8 @@ export class StreamSocket extends Duplex {
 
   override _write(chunk: Uint8Array, _encoding: string, done: (err?: Error) => void): void {
     this.#idleTimer?.refresh()
-    this.#stream.write(chunk).then(
+    // The stream keeps what it has not sent yet, but after `done` the writer may free the chunk.
+    this.#stream.write(Buffer.from(chunk)).then(
       () => {
         this.#idleTimer?.refresh()
         done()

@@ -1,14 +1,14 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import { keyToText, LineBuffer, putStoredPin } from '@ipfs-cluster/core/codec'
-import { joinLines } from '@ipfs-cluster/core/state'
 import type { PinLines, StoredPin } from '@ipfs-cluster/core/state'
 import { messageOf } from '@ipfs-cluster/utils'
 import { ItemsLeftOutError } from '../common/failure.ts'
+import type { LineBytes } from '../common/reply.ts'
 
 /** Damaged pins that get an error message each; the others are counted. */
 const MAX_DAMAGE_ERRORS = 10
 
-/** Size of the yielded lines in bytes. V8 keeps larger strings of them in a separate space, which it collects late. */
+/** Size of the yielded lines in bytes. */
 const CHUNK_SIZE = 32 * 1024
 
 /**
@@ -16,12 +16,11 @@ const CHUNK_SIZE = 32 * 1024
  *
  * @throws ItemsLeftOutError
  */
-export async function* pinLines(batches: AsyncIterable<PinLines>): AsyncGenerator<Buffer, void, undefined> {
+export async function* pinLines(batches: AsyncIterable<PinLines>): AsyncGenerator<LineBytes, void, undefined> {
   const damage = new DamageReport()
-  for await (const lines of joinLines(batches)) {
+  for await (const lines of batches) {
     for (const { key, cause } of lines.unreadable) damage.add(key, cause)
-    if (lines.bytes.length > 0) yield lines.bytes
-    lines.release()
+    if (lines.bytes.length > 0) yield lines
   }
   damage.throwIfAny()
 }
@@ -33,19 +32,19 @@ export async function* pinLines(batches: AsyncIterable<PinLines>): AsyncGenerato
  */
 export function storedPinLines(
   batches: AsyncIterable<readonly StoredPin[]> | Iterable<readonly StoredPin[]>
-): AsyncGenerator<Buffer, void, undefined> {
+): AsyncGenerator<LineBytes, void, undefined> {
   return linesOf(batches, (line, { key, value }) => putStoredPin(line, key, value))
 }
 
 /**
- * Like {@link storedPinLines}, for any items that are encoded from stored pins. The bytes are reused for the next lines.
+ * Like {@link storedPinLines}, for any items that are encoded from stored pins.
  *
  * @param put - writes a line
  */
 export async function* linesOf<T extends { readonly key: string }>(
   batches: AsyncIterable<readonly T[]> | Iterable<readonly T[]>,
   put: (line: LineBuffer, item: T) => void
-): AsyncGenerator<Buffer, void, undefined> {
+): AsyncGenerator<LineBytes, void, undefined> {
   const damage = new DamageReport()
   const buffer = new LineBuffer()
   for await (const batch of batches) {
@@ -57,14 +56,16 @@ export async function* linesOf<T extends { readonly key: string }>(
         buffer.truncate(start)
         damage.add(item.key, cause)
       }
-      if (buffer.length < CHUNK_SIZE) continue
-      yield buffer.bytes
-      buffer.truncate(0)
+      if (buffer.length >= CHUNK_SIZE) yield takeLines(buffer)
     }
-    if (buffer.length > 0) yield buffer.bytes
-    buffer.truncate(0)
+    if (buffer.length > 0) yield takeLines(buffer)
   }
   damage.throwIfAny()
+}
+
+function takeLines(buffer: LineBuffer): LineBytes {
+  const bytes = buffer.takeBytes()
+  return { bytes, release: () => bytes.buffer.transfer(0) }
 }
 
 /** Errors about damaged pins. */

@@ -1,8 +1,9 @@
 import type { ServerResponse } from 'node:http'
-import { PassThrough } from 'node:stream'
+import { PassThrough, Writable } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { expect, it } from '@jest/globals'
+import { expect, it, jest } from '@jest/globals'
 import { LineWriter } from '../../src/common/line-writer.ts'
+import type { LineBytes } from '../../src/common/reply.ts'
 
 const ENOUGH = 5_000_000
 
@@ -50,9 +51,9 @@ it('shares the event-loop budget between a hundred responses', async () => {
 
 it('writes text and bytes in their order', async () => {
   const response = new PassThrough() as unknown as ServerResponse & PassThrough
-  async function* lines(): AsyncGenerator<string | Buffer, void, undefined> {
+  async function* lines(): AsyncGenerator<string | LineBytes, void, undefined> {
     yield 'ä\n'
-    yield Buffer.from('ö 😀\n')
+    yield { bytes: Buffer.from('ö 😀\n'), release: () => {} }
     yield 'ü\n'
   }
   const writer = new LineWriter(response, () => {})
@@ -61,4 +62,17 @@ it('writes text and bytes in their order', async () => {
   const written = Buffer.concat((await response.toArray()) as Buffer[])
   expect(written.toString()).toBe('ä\nö 😀\nü\n')
   expect(writer.bytes).toBe(written.length)
+})
+
+it('releases bytes when they are sent, and not before', async () => {
+  let onSent = (): void => {}
+  const response = new Writable({ write: (_bytes, _encoding, done) => (onSent = done) })
+  const release = jest.fn()
+  const writer = new LineWriter(response as ServerResponse, () => {})
+  await writer.writeAll(ReadableStream.from([{ bytes: Buffer.from('a\n'), release }]), new AbortController().signal)
+  await nextTurn()
+  expect(release).not.toHaveBeenCalled()
+  onSent()
+  await nextTurn()
+  expect(release).toHaveBeenCalledTimes(1)
 })

@@ -1,4 +1,5 @@
-import { LineBuffer, PinLineReader, putStoredPin } from '../../codec/index.ts'
+import { LineBuffer, putStoredPin, splitPinLines } from '../../codec/index.ts'
+import type { PinLine } from '../../codec/index.ts'
 import type { UnreadablePin } from '../interface.ts'
 import { storedPinTypeBit } from '../stored-pin.ts'
 import { PAGE_SIZE } from './page.ts'
@@ -15,8 +16,9 @@ export interface MergedLines {
 /** Puts changed pins into lines of pins. Keys must be passed in ascending order. */
 export class LineMerger {
   readonly #output = new LineBuffer()
-  /** At the first line that is not copied yet. */
-  #source = new PinLineReader(Buffer.alloc(0))
+  #source: readonly PinLine[] = []
+  /** Index of the first line that is not copied yet. */
+  #at = 0
   /** Key of that line; undefined behind the last one. */
   #key: string | undefined
   #unreadable: UnreadablePin[] = []
@@ -28,14 +30,14 @@ export class LineMerger {
 
   /** Continues with other lines. */
   open(lines: Buffer): void {
-    this.#source = new PinLineReader(lines)
-    this.#advance()
+    this.#source = splitPinLines(lines)
+    this.#moveTo(0)
   }
 
   /** @param value - the encoded pin; undefined if there is none any more */
   replace(key: string, value: Uint8Array | undefined): void {
     this.#copyUntil(key)
-    if (this.#key === key) this.#advance()
+    if (this.#key === key) this.#moveTo(this.#at + 1)
     if (value === undefined) return
     const { length } = this.#output
     try {
@@ -55,17 +57,16 @@ export class LineMerger {
   }
 
   #copyUntil(end: string): void {
-    const { bytes, line } = this.#source
-    const { start } = line
-    let copied = start
+    let text = ''
     while (this.#key !== undefined && this.#key < end) {
-      copied = line.end
-      this.#advance()
+      text += this.#source[this.#at]?.text ?? ''
+      this.#moveTo(this.#at + 1)
     }
-    if (copied > start) this.#output.range(bytes, start, copied)
+    this.#output.latin1(text)
   }
 
-  #advance(): void {
-    this.#key = this.#source.next() ? this.#source.key() : undefined
+  #moveTo(index: number): void {
+    this.#at = index
+    this.#key = this.#source[index]?.key()
   }
 }

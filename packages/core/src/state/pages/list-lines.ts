@@ -1,7 +1,6 @@
 import { PinTypeBits } from '@ipfs-cluster/api'
-import type { PinType } from '@ipfs-cluster/api'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import { PinLineReader } from '../../codec/index.ts'
+import { joinPinLines, splitPinLines } from '../../codec/index.ts'
 import type { LineOptions, ListOptions, PinLines } from '../interface.ts'
 import { isEvery, isOfType } from '../stored-pin.ts'
 import { behind } from './page.ts'
@@ -42,15 +41,11 @@ function select(page: CurrentPage, { after = '', types = 0 }: ListOptions, limit
   const { lines, unreadable } = page
   if (limit === Number.POSITIVE_INFINITY && page.first >= after && isEvery(types))
     return { lines, unreadable, count: 0 }
-  const selected: Buffer[] = []
-  const line = new PinLineReader(lines)
-  while (selected.length < limit && line.next()) {
-    if (isOfType(PinTypeBits[line.text(line.type) as PinType], types) && line.key() > after) {
-      selected.push(lines.subarray(line.line.start, line.line.end))
-    }
-  }
+  const selected = splitPinLines(lines)
+    .filter((line) => isOfType(PinTypeBits[line.type], types) && line.key() > after)
+    .slice(0, limit)
   return {
-    lines: Buffer.concat(selected),
+    lines: joinPinLines(selected),
     unreadable: unreadable.filter(({ key, type }) => isOfType(type, types) && key > after),
     count: selected.length
   }

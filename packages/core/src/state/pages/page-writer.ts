@@ -1,5 +1,5 @@
 import type { Write } from '@ipfs-cluster/datastore'
-import { PinLineReader } from '../../codec/index.ts'
+import { splitPinLines } from '../../codec/index.ts'
 import { behind, LINE_FEED, PAGE_SIZE } from './page.ts'
 import type { Page } from './page.ts'
 import type { CurrentPage } from './page-reader.ts'
@@ -76,7 +76,6 @@ function split({ first, end, lines }: Page): Page[] {
 
 /** Key of the pin whose line ends there. */
 function keyBefore(lines: Buffer, end: number): string {
-  const line = new PinLineReader(lines.subarray(lines.lastIndexOf(LINE_FEED, end - 2) + 1, end))
-  line.next()
-  return line.key()
+  const [line] = splitPinLines(lines.subarray(lines.lastIndexOf(LINE_FEED, end - 2) + 1, end))
+  return line?.key() ?? ''
 }

@@ -1,5 +1,5 @@
 import { lines } from '../../common/reply.ts'
-import type { LinesReply } from '../../common/reply.ts'
+import type { LineBytes, LinesReply } from '../../common/reply.ts'
 
 /** Header with the cursor of the next page. */
 export const NEXT_CURSOR = 'X-Next-Cursor'
@@ -8,7 +8,7 @@ export const PAGE_HEADERS = {
 }
 
 /** A page as lines. The cursor of the next page is a header, as it is known in advance and browsers hide trailers. */
-export function pageLines(source: AsyncIterable<Buffer>, next: string | undefined): LinesReply {
+export function pageLines(source: AsyncIterable<LineBytes>, next: string | undefined): LinesReply {
   if (next === undefined) return lines(source)
   return { ...lines(source), headers: [NEXT_CURSOR, next, 'Access-Control-Expose-Headers', NEXT_CURSOR] }
 }

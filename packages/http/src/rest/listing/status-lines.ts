@@ -10,15 +10,15 @@ import {
 import type { PeerId, PinInfoShort } from '@ipfs-cluster/api'
 import { decodeListedPin, settledInfo } from '@ipfs-cluster/core/cluster'
 import type { ListedPin, SettledStatus } from '@ipfs-cluster/core/cluster'
-import { jsonFragment } from '@ipfs-cluster/core/codec'
+import { PinLine } from '@ipfs-cluster/core/codec'
 import type { LineBuffer } from '@ipfs-cluster/core/codec'
-import { PinLine } from '@ipfs-cluster/core/pintracker'
 import type { PeerStatus } from '@ipfs-cluster/core/pintracker'
+import type { LineBytes } from '../../common/reply.ts'
 import { linesOf } from '../stored-pins.ts'
 
 /** Quotes within strings are escaped, so this matches only the key. */
-const TIMESTAMP = '"timestamp":'
-const ZERO_TIME = `"${Time.ZERO.toString()}"`
+const TIMESTAMP = '"timestamp":"'
+const ZERO_TIME = Time.ZERO.toString()
 
 /**
  * Formats pins with their status as lines of JSON, many at once. Damaged pins are reported at the end, as for stored
@@ -26,23 +26,10 @@ const ZERO_TIME = `"${Time.ZERO.toString()}"`
  *
  * @throws ItemsLeftOutError
  */
-export function statusLines(batches: AsyncIterable<readonly ListedPin[]>): AsyncGenerator<Buffer, void, undefined> {
+export function statusLines(batches: AsyncIterable<readonly ListedPin[]>): AsyncGenerator<LineBytes, void, undefined> {
   const entries = new PeerEntries()
   return linesOf(batches, (line, pin) => putStatus(line, pin, entries))
 }
-
-/** JSON between the values of a line. */
-const PART = {
-  cid: jsonFragment('{"cid":"'),
-  name: jsonFragment('","name":'),
-  allocations: jsonFragment(',"allocations":'),
-  origins: jsonFragment(',"origins":'),
-  created: jsonFragment(',"created":'),
-  metadata: jsonFragment(',"metadata":'),
-  peers: jsonFragment(',"peer_map":{'),
-  comma: jsonFragment(','),
-  end: jsonFragment('}}\n')
-} as const
 
 function putStatus(line: LineBuffer, pin: ListedPin, entries: PeerEntries): void {
   const { value, peers } = pin
@@ -50,42 +37,20 @@ function putStatus(line: LineBuffer, pin: ListedPin, entries: PeerEntries): void
     line.text(encodeGlobalPinInfoLine(decodeListedPin(pin)))
     return
   }
-  const { bytes, cid, name, allocations, origins, timestamp, metadata } = value
-  line.put(PART.cid)
-  line.range(bytes, cid.start, cid.end)
-  line.put(PART.name)
-  line.range(bytes, name.start, name.end)
-  line.put(PART.allocations)
-  line.range(bytes, allocations.start, allocations.end)
-  line.put(PART.origins)
-  line.range(bytes, origins.start, origins.end)
-  line.put(PART.created)
-  line.range(bytes, timestamp.start, timestamp.end)
-  line.put(PART.metadata)
-  line.range(bytes, metadata.start, metadata.end)
-  line.put(PART.peers)
-  let isFirst = true
-  for (const peer of peers) {
-    if (!isFirst) line.put(PART.comma)
-    isFirst = false
-    if (peer.info !== undefined) {
-      line.text(entryText(peer.info.peer, peer.info))
-      continue
-    }
-    const { before, after } = entries.of(peer)
-    line.put(before)
-    if (peer.source.isRemote === true && bytes[timestamp.end - 2] !== UTC) line.ascii(utcTime(value.seconds))
-    else line.range(bytes, timestamp.start, timestamp.end)
-    line.put(after)
-  }
-  line.put(PART.end)
+  const { cid, name, allocations, origins, timestamp, metadata } = value
+  let peerMap = ''
+  for (const peer of peers) peerMap += (peerMap === '' ? '' : ',') + entryOf(peer, value, entries)
+  line.latin1(
+    `{"cid":"${cid}","name":${name},"allocations":${allocations},"origins":${origins},"created":"${timestamp}",` +
+      `"metadata":${metadata},"peer_map":{${peerMap}}}\n`
+  )
 }
 
-/** The last letter of a time in UTC. */
-const UTC = 'Z'.charCodeAt(0)
-
-function utcTime(seconds: number): string {
-  return `"${new Time(seconds, 0, 0).toString()}"`
+function entryOf(peer: PeerStatus, pin: PinLine, entries: PeerEntries): string {
+  if (peer.info !== undefined) return entryText(peer.info.peer, peer.info)
+  const { before, after } = entries.of(peer)
+  const isConverted = peer.source.isRemote === true && !pin.timestamp.endsWith('Z')
+  return before + (isConverted ? new Time(pin.seconds, 0, 0).toString() : pin.timestamp) + after
 }
 
 /** True if the pin of that peer has not to be decoded. */
@@ -93,14 +58,15 @@ function isAboutSamePin(peer: PeerStatus): boolean {
   return peer.info !== undefined || peer.value === undefined
 }
 
+/** An entry of `peer_map` with a character for each byte, like the texts of a {@link PinLine}. */
 function entryText(peer: PeerId, info: PinInfoShort): string {
-  return `${quote(peer)}:${stringify(pinInfoShortToJSON(info))}`
+  return Buffer.from(`${quote(peer)}:${stringify(pinInfoShortToJSON(info))}`).toString('latin1')
 }
 
 /** JSON of an entry of `peer_map`, split at its timestamp. */
 interface PeerEntry {
-  readonly before: Uint8Array
-  readonly after: Uint8Array
+  readonly before: string
+  readonly after: string
 }
 
 /** Caches the entries of `peer_map`, which differ only in their timestamps. */
@@ -118,5 +84,5 @@ function peerEntry({ source, status }: SettledStatus): PeerEntry {
   const info = settledInfo({ ...emptyPin(UNDEFINED_CID), timestamp: Time.ZERO }, source, status)
   const text = entryText(source.peerId, info)
   const at = text.indexOf(TIMESTAMP) + TIMESTAMP.length
-  return { before: jsonFragment(text.slice(0, at)), after: jsonFragment(text.slice(at + ZERO_TIME.length)) }
+  return { before: text.slice(0, at), after: text.slice(at + ZERO_TIME.length) }
 }

@@ -3,8 +3,7 @@ import type { Pin, TrackerStatus } from '@ipfs-cluster/api'
 import { emptyPin, encodeGlobalPinInfoLine, Time } from '@ipfs-cluster/api'
 import { decodeListedPin, settledInfo } from '@ipfs-cluster/core/cluster'
 import type { ListedPin, SettledStatus } from '@ipfs-cluster/core/cluster'
-import { encodePin, pinKey, PinLineReader } from '@ipfs-cluster/core/codec'
-import { PinLine } from '@ipfs-cluster/core/pintracker'
+import { encodePin, pinKey, splitPinLines } from '@ipfs-cluster/core/codec'
 import type { EncodedPin } from '@ipfs-cluster/core/pintracker'
 import { linesOfPins } from '@ipfs-cluster/core/state'
 import fc from 'fast-check'
@@ -48,10 +47,9 @@ const sources = fc.constantFrom(...PEERS).chain((peerId) =>
 /** A pin as this peer lists it. */
 function valueOf(pin: Pin): EncodedPin {
   const [lines] = linesOfPins([{ key: pinKey(pin.cid), value: encodePin(pin) }])
-  if (lines === undefined) throw new TypeError('no line')
-  const reader = new PinLineReader(lines.bytes)
-  reader.next()
-  return new PinLine(reader)
+  const [line] = splitPinLines(lines?.bytes ?? Buffer.alloc(0))
+  if (line === undefined) throw new TypeError('no line')
+  return line
 }
 
 async function linesOf(...pins: ListedPin[]): Promise<string> {
@@ -59,7 +57,7 @@ async function linesOf(...pins: ListedPin[]): Promise<string> {
     yield pins
   }
   let text = ''
-  for await (const part of statusLines(batches())) text += part.toString()
+  for await (const part of statusLines(batches())) text += part.bytes.toString()
   return text
 }
 

@@ -1,0 +1,112 @@
+import { ClusterError, parseJSON, pinFromJSON } from '@ipfs-cluster/api'
+import type { Pin, PinType } from '@ipfs-cluster/api'
+import { keyOfCidText } from './pin-key.ts'
+
+const NUMBER = '[^,]+'
+const CID = '(?:null|"[^"]*")'
+
+/**
+ * A line as `putStoredPin` writes it. One regular expression takes a third of the time of a search for each value, and is as
+ * fast in the first listing of a process, when V8 has compiled nothing else.
+ *
+ * Texts end where the next member begins, which cannot be a part of them, as their quotes are escaped and values of metadata
+ * are no arrays. A pattern for JSON strings would overflow the stack with millions of escapes.
+ */
+const LINE = new RegExp(
+  [
+    String.raw`\{("replication_factor_min":${NUMBER},"replication_factor_max":${NUMBER})`,
+    '"name":(.*?)',
+    '"mode":"[^"]*"',
+    `"shard_size":${NUMBER}`,
+    '"user_allocations":null',
+    '"expire_at":"([^"]*)"',
+    '"metadata":(.*?)',
+    `"pin_update":${CID}`,
+    String.raw`"origins":(\[.*?)`,
+    '"cid":"([^"]*)"',
+    '"type":"([^"]*)"',
+    String.raw`"allocations":(\[[^\]]*\])`,
+    `"max_depth":(${NUMBER})`,
+    `"reference":${CID}`,
+    String.raw`"timestamp":"([^"]*)"\}\n`
+  ].join(),
+  'y'
+)
+
+/**
+ * The line of JSON of a stored pin, and its values, which are found without a JSON parser. Texts have a character for each
+ * byte of their UTF-8, so they can be copied to other lines without decoding.
+ */
+export class PinLine {
+  /** The whole line with its line feed. */
+  readonly text: string
+  /** The members for both replication factors. */
+  readonly replication: string
+  /** A JSON string. */
+  readonly name: string
+  /** In the local time zone. */
+  readonly expireAt: string
+  /** A JSON object, or `null`. */
+  readonly metadata: string
+  /** A JSON array. */
+  readonly origins: string
+  readonly cid: string
+  readonly type: PinType
+  /** A JSON array. */
+  readonly allocations: string
+  /** Depth of the pin below its CID; -1 is unlimited. */
+  readonly maxDepth: number
+  /** In the local time zone. */
+  readonly timestamp: string
+  #seconds: number | undefined
+
+  constructor(found: RegExpExecArray) {
+    this.text = found[0]
+    this.replication = found[1] ?? ''
+    this.name = found[2] ?? ''
+    this.expireAt = found[3] ?? ''
+    this.metadata = found[4] ?? ''
+    this.origins = found[5] ?? ''
+    this.cid = found[6] ?? ''
+    this.type = found[7] as PinType
+    this.allocations = found[8] ?? ''
+    this.maxDepth = Number(found[9])
+    this.timestamp = found[10] ?? ''
+  }
+
+  /** Timestamp of the pin in Unix seconds. */
+  get seconds(): number {
+    return (this.#seconds ??= Date.parse(this.timestamp) / 1000)
+  }
+
+  /** Key of the pin in the pinset. */
+  key(): string {
+    return keyOfCidText(this.cid)
+  }
+
+  decode(): Pin {
+    return pinFromJSON(parseJSON(Buffer.from(this.text, 'latin1').toString()))
+  }
+}
+
+/**
+ * Splits lines of pins. The result does not refer to the bytes.
+ *
+ * @param bytes - complete lines, as written by `putStoredPin`
+ * @throws ClusterError `ERR_INTERNAL` for other lines
+ */
+export function splitPinLines(bytes: Buffer): PinLine[] {
+  const text = bytes.toString('latin1')
+  const lines: PinLine[] = []
+  for (LINE.lastIndex = 0; LINE.lastIndex < text.length;) {
+    const found = LINE.exec(text)
+    if (found === null) throw new ClusterError('ERR_INTERNAL', 'the line of a pin has an unknown form')
+    lines.push(new PinLine(found))
+  }
+  return lines
+}
+
+/** Inverse of {@link splitPinLines}. */
+export function joinPinLines(lines: readonly PinLine[]): Buffer {
+  return Buffer.from(lines.map(({ text }) => text).join(''), 'latin1')
+}

@@ -1,0 +1,68 @@
+import { describe, expect, it } from '@jest/globals'
+import { emptyPin, encodePinLine, Time } from '@ipfs-cluster/api'
+import type { Pin } from '@ipfs-cluster/api'
+import fc from 'fast-check'
+import { encodePin, joinPinLines, LineBuffer, pinKey, putStoredPin, splitPinLines } from '../../src/codec/index.ts'
+import { testCid } from '../pintracker/fakes.ts'
+import { storedPins } from './arbitraries.ts'
+
+function bytesOf(pins: readonly Pin[]): Buffer {
+  const buffer = new LineBuffer()
+  for (const pin of pins) putStoredPin(buffer, pinKey(pin.cid), encodePin(pin))
+  return buffer.takeBytes()
+}
+
+const utf8 = (text: string): string => Buffer.from(text, 'latin1').toString()
+
+function expectValues(pins: readonly Pin[]): void {
+  const bytes = bytesOf(pins)
+  const lines = splitPinLines(bytes)
+  expect(lines).toHaveLength(pins.length)
+  expect(joinPinLines(lines).equals(bytes)).toBe(true)
+  for (const [i, line] of lines.entries()) {
+    const pin = pins[i]!
+    expect(utf8(line.text)).toBe(encodePinLine(pin))
+    expect(encodePinLine(line.decode())).toBe(encodePinLine(pin))
+    const json = JSON.parse(utf8(line.text)) as Record<string, unknown>
+    for (const name of ['name', 'metadata', 'origins', 'allocations'] as const) {
+      expect(JSON.parse(utf8(line[name]))).toEqual(json[name])
+    }
+    expect(line).toMatchObject({
+      cid: json['cid'],
+      type: pin.type,
+      maxDepth: pin.maxDepth,
+      expireAt: json['expire_at'],
+      timestamp: json['timestamp'],
+      replication: `"replication_factor_min":${pin.replicationFactorMin},"replication_factor_max":${pin.replicationFactorMax}`
+    })
+    expect(line.key()).toBe(pinKey(pin.cid))
+  }
+}
+
+describe('lines of pins', () => {
+  it('have the values that a JSON parser finds, whatever texts the pins have', () => {
+    fc.assert(fc.property(fc.array(storedPins, { maxLength: 4 }), expectValues), { numRuns: 300 })
+  })
+
+  it('are split if texts look like the members that follow them', () => {
+    const metadata = { pin_update: 'null', origins: '[]', '},"pin_update":null,"origins":[': '\\', '\n': '}\n' }
+    expectValues([
+      { ...emptyPin(testCid(1)), name: '","mode":"\\', metadata, origins: [], timestamp: new Time(1_800_000_000) }
+    ])
+  })
+
+  it('are split if texts have millions of escapes, or the metadata as many entries', () => {
+    const metadata = Object.fromEntries(Array.from({ length: 400_000 }, (_, i) => [i.toString(36), '']))
+    const pin = emptyPin(testCid(1))
+    const bytes = bytesOf([
+      { ...pin, name: '"'.repeat(4_000_000) },
+      { ...pin, metadata: { a: '\0'.repeat(4_000_000) } },
+      { ...pin, metadata }
+    ])
+    expect(splitPinLines(bytes).map((line) => line.key())).toEqual(Array(3).fill(pinKey(pin.cid)))
+  })
+
+  it('are refused in another form', () => {
+    expect(() => splitPinLines(Buffer.from('{}\n'))).toThrow('unknown form')
+  })
+})
