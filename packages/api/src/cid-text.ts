@@ -34,15 +34,17 @@ export function cidTextToBytes(text: string): Uint8Array {
 }
 
 /**
- * Fast path of `cidTextToBytes` for the form that nearly all CIDs have: base32, version 1, one-byte codes.
+ * Fast path of `cidTextToBytes` for the forms that nearly all CIDs have: version 0, or version 1 in base32 with one-byte
+ * codes.
  *
  * @returns undefined for any other text, which may still be a CID
  */
 export function commonCidTextToBytes(text: string): Uint8Array | undefined {
-  if (!text.startsWith('b')) return undefined
+  const isV0 = isCidV0Text(text)
+  if (!isV0 && !text.startsWith('b')) return undefined
   try {
-    const bytes = decodeBase32(text, 1)
-    return isCommonCidV1(bytes) ? bytes : undefined
+    const bytes = isV0 ? decodeBase58(text) : decodeBase32(text, 1)
+    return (isV0 ? isCidV0(bytes) : isCommonCidV1(bytes)) ? bytes : undefined
   } catch {
     return undefined
   }

@@ -65,7 +65,18 @@ describe('CIDs', () => {
     )
     const { bytes } = parseCid(TEXT)
     expect(commonCidTextToBytes(TEXT)).toEqual(bytes)
-    for (const other of ['', 'b', TEXT.slice(0, -1), `${TEXT}a`, TEXT.toUpperCase(), `b!${TEXT.slice(2)}`]) {
+    const v0 = 'QmYwAPJzv5CZsnA625s3Xf2nemtYgPpHdWEz79ojWKPbdG'
+    expect(commonCidTextToBytes(v0)).toEqual(parseCid(v0).bytes)
+    for (const other of [
+      '',
+      'b',
+      `Qm${'z'.repeat(44)}`,
+      `Qm${'0'.repeat(44)}`,
+      TEXT.slice(0, -1),
+      `${TEXT}a`,
+      TEXT.toUpperCase(),
+      `b!${TEXT.slice(2)}`
+    ]) {
       expect(commonCidTextToBytes(other)).toBeUndefined()
     }
   })

@@ -27,7 +27,7 @@ export interface PinView {
   cid: Span
   type: PinType
   /** Binary peer IDs; empty if the pin is on every peer. */
-  allocations: Uint8Array[]
+  allocations: Buffer[]
   /** Depth of the pin below its CID; -1 is unlimited. */
   maxDepth: number
   reference: CID | null

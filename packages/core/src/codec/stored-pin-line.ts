@@ -1,4 +1,4 @@
-import { cidBytesToText, compareText, peerIdFromBytes, quote, Time } from '@ipfs-cluster/api'
+import { cidBytesToText, compareText, peerIdFromBytes, quote } from '@ipfs-cluster/api'
 import { multiaddrFromBytes } from '@ipfs-cluster/utils/multiaddr'
 import type { CID } from 'multiformats/cid'
 import type { LineBuffer } from './line-buffer.ts'
@@ -6,8 +6,6 @@ import { cachedFragment, jsonFragment } from './line-buffer.ts'
 import { cidTextOfKey } from './pin-key.ts'
 import { timeOfSeconds, viewPin } from './pin-view.ts'
 import type { MetadataSpans, PinView } from './pin-view.ts'
-
-const ZERO_TIME = `"${Time.ZERO.toString()}"`
 
 // JSON fragments between the individual values of a pin.
 const pinFragment = {
@@ -22,12 +20,7 @@ const pinFragment = {
   }),
   links: cachedFragment(
     (pinUpdate: string, origins: string) => `,"pin_update":${pinUpdate},"origins":[${origins}],"cid":"`
-  ),
-  place: cachedFragment((type: string, allocations: string) => `","type":"${type}","allocations":[${allocations}]`),
-  depth: cachedFragment((maxDepth: number, reference: string) => {
-    return `,"max_depth":${maxDepth},"reference":${reference},"timestamp":`
-  }),
-  end: jsonFragment('}\n')
+  )
 } as const
 
 const punctuation = {
@@ -53,15 +46,11 @@ export function putStoredPin(line: LineBuffer, key: string, value: Uint8Array): 
   line.put(pinFragment.expiry(pin.expireAt.seconds, metadata.length > 0))
   putMetadata(line, value, metadata)
   line.put(pinFragment.links(quotedCid(pin.pinUpdate), quotedOrigins(pin)))
-  line.latin1(cidTextOfKey(key))
-  line.put(pinFragment.place(pin.type, quotedAllocations(pin)))
-  line.put(pinFragment.depth(maxDepth, quotedCid(pin.reference)))
-  line.latin1(quotedTime(pin.timestamp))
-  line.put(pinFragment.end)
-}
-
-function quotedTime(time: Time): string {
-  return time.isZero ? ZERO_TIME : `"${time.toString()}"`
+  // These differ from pin to pin.
+  line.latin1(
+    `${cidTextOfKey(key)}","type":"${pin.type}","allocations":[${quotedAllocations(pin)}],"max_depth":${maxDepth},` +
+      `"reference":${quotedCid(pin.reference)},"timestamp":"${pin.timestamp.toString()}"}\n`
+  )
 }
 
 function quotedCid(cid: CID | null): string {

@@ -85,7 +85,8 @@ function storedPins(documents: readonly JsonDocument<Document>[], prepare: (pin:
     const start = writer.length
     return { key: writeDocument(writer, document, prepare), start, end: writer.length }
   })
-  const bytes = writer.finish()
+  // Readers of a pin would make a Buffer of each one.
+  const bytes = Buffer.from(writer.finish().buffer)
   return places.map(({ key, start, end }) => ({ key, value: bytes.subarray(start, end) }))
 }
 

@@ -1,4 +1,4 @@
-import { commonCidTextToBytes, parseCid, parseJSON, parsePeerId, Time } from '@ipfs-cluster/api'
+import { commonCidTextToBytes, encodeBase32Upper, parseCid, parseJSON, parsePeerId, Time } from '@ipfs-cluster/api'
 import type { PinType } from '@ipfs-cluster/api'
 import { peerIdToBytes, pinKey, storedSeconds } from '../codec/index.ts'
 import type { PinFields } from '../codec/index.ts'
@@ -62,8 +62,7 @@ function pinOf(found: readonly string[]): ParsedPin {
   const [type, allocations = '', maxDepth, reference = '', timestamp = ''] = found.slice(8)
   const bytes = commonCidTextToBytes(cid)
   return {
-    // The text of a common CID is its key as well, in lower case.
-    key: bytes === undefined ? pinKey(parseCid(cid)) : cid.slice(1).toUpperCase(),
+    key: bytes === undefined ? pinKey(parseCid(cid)) : keyOfCommonCid(cid, bytes),
     fields: {
       cid: bytes ?? parseCid(cid).bytes,
       type: type as PinType,
@@ -81,6 +80,11 @@ function pinOf(found: readonly string[]): ParsedPin {
       timestamp: secondsOf(timestamp)
     }
   }
+}
+
+function keyOfCommonCid(text: string, bytes: Uint8Array): string {
+  // The text of version 1 is its key as well, in lower case.
+  return text.startsWith('b') ? text.slice(1).toUpperCase() : encodeBase32Upper(bytes)
 }
 
 function secondsOf(text: string): number {

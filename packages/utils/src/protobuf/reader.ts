@@ -75,7 +75,7 @@ export class ProtobufReader {
   }
 
   /** A view of the field: copy what you keep. */
-  bytes(): Uint8Array {
+  bytes(): Buffer {
     const start = this.#length()
     return this.#buffer.subarray(start, this.#offset)
   }
