@@ -15,6 +15,12 @@ export const CONNECTION_CHECK_INTERVAL = 1_000
 /** Characters of lines that are sent as one chunk, if the source provides them at once. */
 export const STREAM_CHUNK = 64 * 1024
 
+/**
+ * Unsent bytes of lines at which a response waits for its client: as many as the datastore reads at once. With the 64 KiB of
+ * node:http a long list makes three times the system calls.
+ */
+export const STREAM_BUFFER = 256 * 1024
+
 /** Milliseconds that all streaming responses together may work before the event loop gets to other work. */
 export const STREAM_BUDGET = 10
 

@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import type { ServerResponse } from 'node:http'
-import { STREAM_BUDGET, STREAM_CHUNK } from './defaults.ts'
+import { STREAM_BUDGET, STREAM_BUFFER, STREAM_CHUNK } from './defaults.ts'
 import { EventLoopBudget } from './event-loop-budget.ts'
 import type { LineBytes } from './reply.ts'
 
@@ -45,12 +45,16 @@ export class LineWriter {
         if (typeof line === 'string') this.#append(line)
         else this.#writeBytes(line)
         // Slow lines need it too: a client that reads none of them must not fill the memory.
-        if (this.#response.writableNeedDrain) await drained(this.#response, signal)
+        if (this.#isFull) await drained(this.#response, signal)
         if (budget.isExhausted) await budget.renew()
       }
     } finally {
       this.#flush()
     }
+  }
+
+  get #isFull(): boolean {
+    return this.#response.writableNeedDrain && this.#response.writableLength >= STREAM_BUFFER
   }
 
   /** Does not copy the bytes: node:http sends all that is written in one tick by one system call. */

@@ -2,6 +2,7 @@ import type { ServerResponse } from 'node:http'
 import { PassThrough, Writable } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, it, jest } from '@jest/globals'
+import { STREAM_BUFFER } from '../../src/common/defaults.ts'
 import { LineWriter } from '../../src/common/line-writer.ts'
 import type { LineBytes } from '../../src/common/reply.ts'
 
@@ -75,4 +76,19 @@ it('releases bytes when they are sent, and not before', async () => {
   onSent()
   await nextTurn()
   expect(release).toHaveBeenCalledTimes(1)
+})
+
+it('reads no further lines while its client reads none', async () => {
+  const response = new Writable({ write: () => {} })
+  const abort = new AbortController()
+  async function* lines(): AsyncGenerator<LineBytes, void, undefined> {
+    for (let i = 0; i < 1000; i++) yield { bytes: Buffer.alloc(1024), release: () => {} }
+  }
+  const writer = new LineWriter(response as ServerResponse, () => {})
+  const isWaiting = new Promise((resolve) => response.on('newListener', (event) => event === 'drain' && resolve(true)))
+  const writing = writer.writeAll(lines(), abort.signal)
+  await Promise.race([isWaiting, writing])
+  expect(writer.bytes).toBe(STREAM_BUFFER)
+  abort.abort(new Error('enough'))
+  await expect(writing).rejects.toThrow('enough')
 })
