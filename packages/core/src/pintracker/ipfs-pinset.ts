@@ -14,6 +14,9 @@ const HELD_AS: readonly IpfsPinStatus[] = ['unpinned', 'direct', 'recursive']
 /** Value of a pin that was made or removed since the snapshot was opened. */
 const CHANGED = 3
 
+/** Shared by all snapshots: an error of its own, with its stack, takes a twentieth of a short listing. */
+const DISPOSED = new Error('the snapshot is disposed of')
+
 /** A pin that the IPFS node should have. */
 export interface PinDemand {
   /** Text of the CID. */
@@ -134,7 +137,7 @@ export class IpfsPinsetSnapshot implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#closed.abort()
+    this.#closed.abort(DISPOSED)
     this.#end()
   }
 }

@@ -6,6 +6,9 @@ import { toError } from '../errors.ts'
 const SMALL_CHUNK = 1024
 const COALESCED_CHUNK = 16 * 1024
 
+/** Waiting chunks from which on that is done: the few of a short call are not worth a buffer. */
+const MIN_WAITING = 8
+
 /** Receive buffer of a byte stream: unread chunks, the end, and the failure. */
 export class ChunkQueue {
   readonly #onShrink: () => void
@@ -35,7 +38,7 @@ export class ChunkQueue {
   /** Adds a received chunk; ignored after the end. */
   push(chunk: Uint8Array): void {
     if (this.#hasEnded || this.broken.aborted || chunk.length === 0) return
-    if (chunk.length > SMALL_CHUNK || this.#chunks.length === 0) this.#chunks.push(chunk)
+    if (chunk.length > SMALL_CHUNK || this.#chunks.length < MIN_WAITING) this.#chunks.push(chunk)
     else this.#coalesce(chunk)
     this.#size += chunk.length
     this.#wake()
