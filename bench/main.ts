@@ -1,6 +1,6 @@
 /**
  * Measures the built programs as a user runs them:
- * `npm run bench -- [--small | --large] [--against DIR [--against-env NAME=VALUE]] [--profile DIR] [--json FILE] [NAME ...]`.
+ * `npm run bench -- [--small | --large] [--runs N] [--against DIR [--against-env NAME=VALUE]] [--profile DIR] [--json FILE] [NAME ...]`.
  */
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
@@ -8,7 +8,10 @@ import { cpus } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { OUR_BINS } from '../e2e/harness/peer.ts'
-import type { Figure, Scenario } from './lib/scenario.ts'
+import { rowsOf } from './lib/rows.ts'
+import type { Row, Run } from './lib/rows.ts'
+import type { Scenario } from './lib/scenario.ts'
+import { median } from './lib/statistics.ts'
 import { adds } from './scenarios/adds.ts'
 import { blocks } from './scenarios/blocks.ts'
 import { calls } from './scenarios/calls.ts'
@@ -64,6 +67,7 @@ const { values, positionals } = parseArgs({
   options: {
     small: { type: 'boolean', default: false },
     large: { type: 'boolean', default: false },
+    runs: { type: 'string', default: '1' },
     against: { type: 'string' },
     'against-env': { type: 'string', multiple: true, default: [] },
     profile: { type: 'string' },
@@ -77,21 +81,21 @@ if (chosen.length === 0) {
   process.exit(1)
 }
 
+const runCount = Number(values.runs)
+if (!Number.isInteger(runCount) || runCount < 1) {
+  process.stderr.write(`--runs is a number from 1 on, not ${values.runs}\n`)
+  process.exit(1)
+}
+
 const theirEnv = Object.fromEntries(values['against-env'].map((words) => words.split(/=(.*)/s, 2)))
-const rows: { scenario: string; ours: Figure; theirs: Figure | undefined }[] = []
+const rows: Row[] = []
 for (const scenario of chosen) {
-  process.stderr.write(`${scenario.name} ...\n`)
-  const { against } = values
-  const theirs =
-    against === undefined
-      ? []
-      : await scenario.run({
-          ...{ bins: against, scale: scale === 'large' ? 'full' : scale, hasBatches: false, env: theirEnv }
-        })
-  const env = values.profile === undefined ? undefined : profiled(join(values.profile, scenario.name))
-  for (const ours of await scenario.run({ bins: OUR_BINS, scale, hasBatches: true, ...(env && { env }) })) {
-    rows.push({ scenario: scenario.name, ours, theirs: theirs.find(({ name }) => name === ours.name) })
+  const runs: Run[] = []
+  while (runs.length < runCount) {
+    process.stderr.write(`${scenario.name} ...\n`)
+    runs.push(await runOnce(scenario))
   }
+  rows.push(...rowsOf(scenario.name, runs))
 }
 
 print()
@@ -104,6 +108,21 @@ if (values.json !== undefined) {
   )
 }
 
+async function runOnce(scenario: Scenario): Promise<Run> {
+  const { against, profile } = values
+  const theirs =
+    against === undefined
+      ? []
+      : await scenario.run({
+          bins: against,
+          scale: scale === 'large' ? 'full' : scale,
+          hasBatches: false,
+          env: theirEnv
+        })
+  const env = profile === undefined ? undefined : profiled(join(profile, scenario.name))
+  return { ours: await scenario.run({ bins: OUR_BINS, scale, hasBatches: true, ...(env && { env }) }), theirs }
+}
+
 /** Has the programs that run on Node write a CPU profile and a heap profile each when they end. */
 function profiled(folder: string): Record<string, string> {
   const path = resolve(folder)
@@ -112,15 +131,23 @@ function profiled(folder: string): Record<string, string> {
 }
 
 function print(): void {
-  const lines = rows.map(({ ours, theirs }) => {
-    const other = theirs === undefined ? '' : ` | ${format(theirs.value)} | ${(ours.value / theirs.value).toFixed(2)}`
-    return `| ${ours.name} | ${format(ours.value)}${other} | ${ours.unit} |`
+  const lines = rows.map(({ ours, theirs, ratios }) => {
+    const other = theirs === undefined ? ' | |' : ` | ${format(theirs.value)} | ${formatRatios(ratios)}`
+    return `| ${ours.name} | ${format(ours.value)}${values.against === undefined ? '' : other} | ${ours.unit} |`
   })
   const head =
     values.against === undefined
       ? ['| figure | value | unit |', '|---|---|---|']
       : ['| figure | ours | theirs | ours/theirs | unit |', '|---|---|---|---|---|']
   process.stdout.write(`${[...head, ...lines].join('\n')}\n`)
+}
+
+/** The median, and of several runs the range. */
+function formatRatios(ratios: readonly number[]): string {
+  const [middle, least, most] = [median(ratios), Math.min(...ratios), Math.max(...ratios)].map((each) =>
+    each.toFixed(2)
+  )
+  return ratios.length === 1 ? `${middle}` : `${middle} (${least} to ${most})`
 }
 
 function format(value: number): string {

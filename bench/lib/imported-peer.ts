@@ -8,6 +8,7 @@ import { startMockIpfs } from '../../e2e/harness/mock-ipfs.ts'
 import { Peer } from '../../e2e/harness/peer.ts'
 import { cidTexts } from './cids.ts'
 import { exportLines } from './export-lines.ts'
+import { withPrefix } from './scenario.ts'
 import type { Figure, Scenario, ScenarioContext } from './scenario.ts'
 
 /** A peer with a pinset, which has not been started. */
@@ -40,7 +41,7 @@ export function importedPeer({ name, sizes, isHeld, measure }: ImportedPeerInit)
       const figures: Figure[] = []
       for (const count of sizes[context.scale]) {
         const measured = await withImported(count, isHeld, context, (imported) => measure(imported, context))
-        figures.push(...measured.map((figure) => ({ ...figure, name: `${count} pins: ${figure.name}` })))
+        figures.push(...measured.map((figure) => withPrefix(`${count} pins: `, figure)))
       }
       return figures
     }

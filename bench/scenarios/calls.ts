@@ -8,6 +8,9 @@ import { spreadPins } from '../lib/spread.ts'
 
 const PINS = 10
 
+/** Rounds of all requests after which V8 has compiled most of their code. */
+const WARM_ROUNDS = 3
+
 /** Short requests that one peer can answer only with the others: what they cost all peers together. */
 export const calls: Scenario = {
   name: 'calls',
@@ -30,11 +33,17 @@ async function measure({ first, peers, nodes }: MeasuredPeers, { scale }: Scenar
   }
   for (const path of Object.values(requests)) await send(path)
   await Promise.all(peers.map(settled))
-  const figures: Figure[] = []
-  for (const [name, path] of Object.entries(requests)) {
-    const before = cpuOf(peers)
-    await send(path)
-    figures.push({ name: `CPU of 3 peers for ${name}`, value: ((cpuOf(peers) - before) * 1000) / count, unit: 'ms' })
+  const measureAll = async (suffix: string): Promise<Figure[]> => {
+    const figures: Figure[] = []
+    for (const [name, path] of Object.entries(requests)) {
+      const before = cpuOf(peers)
+      await send(path)
+      const value = ((cpuOf(peers) - before) * 1000) / count
+      figures.push({ name: `CPU of 3 peers for ${name}${suffix}`, value, unit: 'ms' })
+    }
+    return figures
   }
-  return figures
+  const early = await measureAll('')
+  for (let i = 0; i < WARM_ROUNDS; i++) await measureAll('')
+  return [...early, ...(await measureAll(`, after ${(WARM_ROUNDS + 2) * count} of each`))]
 }

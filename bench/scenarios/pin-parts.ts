@@ -2,13 +2,11 @@ import { join } from 'node:path'
 import { temporaryFolder } from '../../e2e/harness/folder.ts'
 import { startMockIpfs } from '../../e2e/harness/mock-ipfs.ts'
 import { OUR_BINS } from '../../e2e/harness/peer.ts'
-import { Program } from '../../e2e/harness/process.ts'
 import { cidTexts } from '../lib/cids.ts'
+import { startFloor } from '../lib/floor.ts'
 import { sendAll } from '../lib/load.ts'
 import { cpuSeconds } from '../lib/process-cost.ts'
 import type { Figure, Scenario } from '../lib/scenario.ts'
-
-const PROGRAM = join(import.meta.dirname, '../programs/pin-parts.ts')
 
 const PARTS = { 'HTTP alone': [], 'HTTP, disk': ['sync'], 'HTTP, IPFS': ['ipfs'], 'HTTP, disk, IPFS': ['sync', 'ipfs'] }
 
@@ -31,11 +29,8 @@ export const pinParts: Scenario = {
 async function measure(name: string, parts: readonly string[], count: number): Promise<Figure[]> {
   using folder = temporaryFolder()
   const ipfs = await startMockIpfs()
-  const args = [...process.execArgv, PROGRAM, String(ipfs.port), join(folder.path, 'records'), ...parts]
-  const program = new Program(process.execPath, args)
+  const { program, port } = await startFloor('pin-parts', [String(ipfs.port), join(folder.path, 'records'), ...parts])
   try {
-    await program.waitFor(/listening at \d+\n/)
-    const port = Number(/at (\d+)/.exec(program.stdout)?.[1])
     const costOf = async (label: string, requests: number, clients: number): Promise<number> => {
       const before = cpuSeconds(program.pid)
       const paths = Array.from(cidTexts(label, requests), (cid) => `/pins/${cid}`)

@@ -1,6 +1,7 @@
 import { join } from 'node:path'
 import type { Peer } from '../../e2e/harness/peer.ts'
 import { sizeOf } from '../lib/disk.ts'
+import { timeFloor } from '../lib/floor.ts'
 import type { ImportedPeer } from '../lib/imported-peer.ts'
 import { importedPeer, timeService } from '../lib/imported-peer.ts'
 import { readLines } from '../lib/load.ts'
@@ -10,6 +11,9 @@ import { rested, settled } from '../lib/settled.ts'
 
 const SIZES = { small: [2000], full: [20_000, 200_000], large: [1000, 20_000, 200_000, 1_000_000] }
 const MIB = 1 << 20
+
+/** The floor of an import holds all entries in memory. */
+const MAX_FLOOR_PINS = 200_000
 
 /** A large pinset: imported, started with, listed, exported. All of it is pinned on the IPFS node of the peer. */
 export const state: Scenario = importedPeer({ name: 'state', sizes: SIZES, isHeld: true, measure })
@@ -35,6 +39,10 @@ async function measure(
   figures.push({ name: 'disk', value: sizeOf(join(folder, 'peer')) / MIB, unit: 'MiB' })
   const exported = await timeService(peer, ['state', 'export', '-f', join(folder, 'out.json')])
   figures.push({ name: 'export', value: count / exported, unit: '1/s' })
+  for (const task of hasPages && count <= MAX_FLOOR_PINS ? ['export', 'import'] : []) {
+    const floor = await timeFloor('store-floor', [task, join(folder, 'peer', 'leveldb'), join(folder, task)])
+    figures.push({ name: `${task}, floor`, value: count / floor, unit: '1/s', floorOf: task })
+  }
   return figures
 }
 
@@ -59,6 +67,7 @@ async function measureLists(peer: Peer, count: number, hasPages: boolean): Promi
     { name: 'memory more for it', value: most - before, unit: 'MiB' },
     { name: 'GET /allocations, again', value: count / (warm.allocations.last / 1000), unit: 'lines/s' },
     { name: 'GET /pins?local=true', value: count / (local.last / 1000), unit: 'lines/s' },
+    { name: 'first line of that', value: local.first, unit: 'ms' },
     { name: 'GET /pins?local=true, again', value: count / (warm.local.last / 1000), unit: 'lines/s' },
     { name: 'GET /pins?filter=error', value: failed.last, unit: 'ms' }
   ]

@@ -12,6 +12,7 @@ import { cidTexts } from '../lib/cids.ts'
 import { exportLines } from '../lib/export-lines.ts'
 import { readLines } from '../lib/load.ts'
 import { cpuSeconds, peakMemory } from '../lib/process-cost.ts'
+import { withPrefix } from '../lib/scenario.ts'
 import type { Figure, Scenario, ScenarioContext } from '../lib/scenario.ts'
 import { settled } from '../lib/settled.ts'
 import { median } from '../lib/statistics.ts'
@@ -29,15 +30,21 @@ export const status: Scenario = {
   name: 'status',
   async run(context) {
     const figures: Figure[] = []
-    for (const size of context.scale === 'large' ? [1, 3, 9] : [3]) {
-      for (const count of PINS[context.scale]) {
-        for (const figure of await withPeers(size, count, context)) {
-          figures.push({ ...figure, name: `${count} pins on ${size} peers: ${figure.name}` })
-        }
-      }
+    for (const [size, count] of casesOf(context)) {
+      const measured = await withPeers(size, count, context)
+      figures.push(...measured.map((figure) => withPrefix(`${count} pins on ${size} peers: `, figure)))
     }
     return figures
   }
+}
+
+/** Numbers of peers and of pins. */
+function casesOf({ scale, hasBatches }: ScenarioContext): (readonly [number, number])[] {
+  const cases = (scale === 'large' ? [1, 3, 9] : [3]).flatMap((size) =>
+    PINS[scale].map((count) => [size, count] as const)
+  )
+  // For the time of a page, which the Go release does not have.
+  return scale === 'full' && hasBatches ? [...cases, [5, 20_000]] : cases
 }
 
 async function withPeers(size: number, count: number, { bins, env, hasBatches }: ScenarioContext): Promise<Figure[]> {

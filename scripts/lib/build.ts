@@ -18,7 +18,7 @@ import type { CtlExecutable } from './compile-ctl.ts'
 import { buildConsole, CONSOLE_OPTIONS } from './console.ts'
 import { licensesOf, packagesOf } from './licenses.ts'
 import { plainHttp } from './plain-http.ts'
-import { platformTool, root, SOURCE_CONDITION, toolPath } from './project.ts'
+import { findBun, root, SOURCE_CONDITION, toolPath } from './project.ts'
 import { isStale, writeRecord, recipeHash } from './stale.ts'
 
 /**
@@ -159,10 +159,6 @@ export function compileCtl(executable: CtlExecutable): void {
   const { status, stderr } = spawnSync(bun, [script, JSON.stringify(executable)], { encoding: 'utf8' })
   if (status !== 0) throw new Error(`Bun could not compile ipfs-cluster-ctl: ${stderr}`)
   chmodSync(executable.outfile, 0o755)
-}
-
-function findBun(): string | undefined {
-  return platformTool('@oven', 'bun-', 'bun')
 }
 
 /** Replaces the link to the shell script of ctl by one to the executable, which saves starting a shell. */

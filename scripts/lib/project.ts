@@ -76,3 +76,8 @@ async function exitCodeOf(child: ChildProcess, event: 'exit' | 'close'): Promise
     })
   })
 }
+
+/** Path of Bun; undefined if there is none for this machine. */
+export function findBun(): string | undefined {
+  return platformTool('@oven', 'bun-', 'bun')
+}
