@@ -13,6 +13,7 @@ import {
 import { mayBePartialWrite, toDatastoreError } from './errors.ts'
 import { FileMark } from './high-water-mark.ts'
 import type { FileDatastore, HighWaterMark, KeyRange, LevelDatastoreInit, Write } from './interface.ts'
+import { shouldCompact } from './large-tables.ts'
 import { LevelDatastore } from './level-datastore.ts'
 import type { LevelBatch } from './level-reader.ts'
 import { OWN_PREFIX } from './prefixes.ts'
@@ -21,16 +22,12 @@ import { toLevelRange } from './range.ts'
 /** Sorts after every textual key. */
 const AFTER_ALL_KEYS = '\u{10ffff}'
 
-/** Row of level 0 in LevelDB's statistics: number of tables, and their size in MiB. */
-const LEVEL_0_STATS = /^ +0 +(\d+) +(\d+) /m
-const MIB = 1024 * 1024
-
 /** A LevelDB folder, as used by classic-level and by the Go release. */
 export class ClassicDatastore extends LevelDatastore<ClassicLevel<string, Uint8Array>> implements FileDatastore {
   readonly highWaterMark: HighWaterMark & { close(): void }
   readonly #reopenDelay: number
-  /** Bytes above which tables of level 0 are compacted when the store is opened. */
-  readonly #maxTableSize: number
+  /** Bytes above which tables are compacted when the store is opened; undefined: never. */
+  readonly #maxTableSize: number | undefined
   readonly #commitDurations: Histogram | undefined
   /** LevelDB moves the log of an earlier process to a table when it opens the store. */
   #isLogEmpty = true
@@ -52,7 +49,7 @@ export class ClassicDatastore extends LevelDatastore<ClassicLevel<string, Uint8A
     )
     this.highWaterMark = new FileMark(init.location)
     this.#maxTableSize =
-      init.compactsLargeTables === true ? (init.writeBufferSize ?? DEFAULT_WRITE_BUFFER_SIZE) : Infinity
+      init.compactsLargeTables === true ? (init.writeBufferSize ?? DEFAULT_WRITE_BUFFER_SIZE) : undefined
     this.#reopenDelay = init.reopenDelay ?? DEFAULT_REOPEN_DELAY
     this.#commitDurations = init.metrics?.registerHistogram('ipfscluster_datastore_commit_duration_seconds')
   }
@@ -62,7 +59,7 @@ export class ClassicDatastore extends LevelDatastore<ClassicLevel<string, Uint8A
     // Accessible to its owner only, as in the Go release; LevelDB would make it world-readable.
     await this.read(options, () => mkdir(this.location, { recursive: true, mode: 0o700 }))
     await super.open(options)
-    this.#compactLargeTables()
+    if (this.#maxTableSize !== undefined) await this.#compactLargeTables(this.#maxTableSize)
   }
 
   override async close(): Promise<void> {
@@ -137,9 +134,9 @@ export class ClassicDatastore extends LevelDatastore<ClassicLevel<string, Uint8A
    * An import leaves tables of 25 MiB whose keys overlap. LevelDB would compact them after some reads, which is during the
    * first lists, and takes a core from these.
    */
-  #compactLargeTables(): void {
-    const [, tables = 0, size = 0] = LEVEL_0_STATS.exec(this.db.getProperty('leveldb.stats'))?.map(Number) ?? []
-    if (tables === 0 || (size * MIB) / tables <= this.#maxTableSize) return
+  async #compactLargeTables(maxTableSize: number): Promise<void> {
+    const freeBytes = await this.#freeBytes().catch(() => 0)
+    if (!shouldCompact(this.db.getProperty('leveldb.stats'), { maxTableSize, freeBytes })) return
     // Each of them has keys on both sides of this one. The next write reports a failure.
     this.db.compactRange(OWN_PREFIX, OWN_PREFIX).catch(() => {})
   }
@@ -154,7 +151,8 @@ export class ClassicDatastore extends LevelDatastore<ClassicLevel<string, Uint8A
    * fail.
    */
   async #recover(failure: Error): Promise<void> {
-    if (performance.now() - this.#failedAt < this.#reopenDelay || !(await this.#hasRoom())) throw failure
+    if (performance.now() - this.#failedAt < this.#reopenDelay || (await this.#freeBytes()) < MIN_FREE_BYTES)
+      throw failure
     await this.#requireIntact()
     try {
       await this.db.close()
@@ -167,8 +165,8 @@ export class ClassicDatastore extends LevelDatastore<ClassicLevel<string, Uint8A
     }
   }
 
-  async #hasRoom(): Promise<boolean> {
+  async #freeBytes(): Promise<number> {
     const { bavail, bsize } = await statfs(this.location)
-    return bavail * bsize >= MIN_FREE_BYTES
+    return bavail * bsize
   }
 }

@@ -139,7 +139,7 @@ export interface LevelDatastoreInit {
    */
   writeBufferSize?: number
   /**
-   * Compacts the tables that a larger write buffer has left, in the background once the store is open. Closing the store waits
+   * Compacts the tables that a larger write buffer has left, in the background once the store is open, if the disk has room. Closing the store waits
    * for that, so it is for a peer, not for a short command.
    *
    * @default false
