@@ -285,6 +285,19 @@ describe('the pages of a pinset', () => {
     }
   })
 
+  it('are freed at once if only some of their lines are listed, and otherwise by the reader', async () => {
+    await pins.change(range(60))
+    await pins.compact()
+    const { pages } = await pins.entries()
+    const release = jest.spyOn(datastore, 'release')
+    const some = await Array.fromAsync(pins.state.listLines({ types: PinTypeBits.pin }))
+    expect(release).toHaveBeenCalledTimes(pages.length)
+    const all = await Array.fromAsync(pins.state.listLines())
+    expect(release).toHaveBeenCalledTimes(2 * pages.length - all.length)
+    for (const lines of [...some, ...all]) lines.release()
+    expect(release).toHaveBeenCalledTimes(2 * pages.length)
+  })
+
   it('grow and shrink with the pinset', async () => {
     await pins.change(range(2))
     await pins.compact()

@@ -20,8 +20,12 @@ export async function* listLines(
   for await (const page of readPages({ ...source, snapshot }, first, options)) {
     const { lines, unreadable, count } = select(page, options, left)
     left -= count
+    const release = (): void => page.stored && datastore.release(page.stored)
+    // A few lines that wait for a slow client must not keep the whole page.
+    const isShared = lines === page.lines && lines.length > 0
+    if (!isShared) release()
     if (lines.length + unreadable.length === 0) continue
-    yield { bytes: lines, unreadable, release: () => page.stored && datastore.release(page.stored) }
+    yield { bytes: lines, unreadable, release: isShared ? release : () => {} }
     if (left <= 0) return
   }
 }
