@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { Program, runProgram } from '../../e2e/harness/process.ts'
 
-/** Path of a program that does only the parts of some work that no implementation on this runtime can do without. */
+/** Path of a program that does only the unavoidable parts of some work, given the runtime and the format on disk. */
 export function floorProgram(name: string): string {
   return join(import.meta.dirname, `../programs/${name}.ts`)
 }

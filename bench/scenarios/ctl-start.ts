@@ -62,8 +62,17 @@ async function floor(context: ScenarioContext, folder: string, args: readonly st
   const bun = findBun()
   if (bun === undefined) return []
   const program = join(folder, 'floor')
-  const options = ['--compile', '--bytecode', '--format=esm', '--compile-jit-policy=100', `--outfile=${program}`]
-  await runProgram(bun, ['build', ...options, floorProgram('ctl-floor')], { cwd: folder })
+  const autoload = ['--no-compile-autoload-dotenv', '--no-compile-autoload-bunfig']
+  const options = [
+    ...autoload,
+    '--compile',
+    '--bytecode',
+    '--format=esm',
+    '--compile-jit-policy=100',
+    `--outfile=${program}`
+  ]
+  const { code, stderr } = await runProgram(bun, ['build', ...options, floorProgram('ctl-floor')], { cwd: folder })
+  if (code !== 0) throw new Error(`Bun could not compile the floor:\n${stderr}`)
   const figure = await cpuTime(context, 'ctl status CID, floor', [freshCopy(program, folder), ...args])
   return [{ ...figure, floorOf: 'CPU of ctl status CID' }]
 }

@@ -13,8 +13,7 @@ const IS_PLAIN: readonly boolean[] = Array.from({ length: 256 }, (_, byte) => {
 })
 
 /**
- * Assembles lines of JSON from bytes. A line of a long list has a dozen fragments: in a reused buffer they take half of
- * the time of strings, and leave no garbage.
+ * Assembles lines of JSON from bytes. The texts of a stored pin are copied to it without being decoded.
  *
  * @example
  * line.put(NAME)
@@ -30,7 +29,7 @@ export class LineBuffer {
     return this.#length
   }
 
-  /** Appends a fragment; see {@link fragment}. */
+  /** Appends a fragment; see {@link jsonFragment}. */
   put(fragment: Uint8Array): void {
     this.#reserve(fragment.length)
     this.#bytes.set(fragment, this.#length)
