@@ -36,6 +36,9 @@ const INTERVAL = 5_000
 /** Largest share of the time that may be spent counting a large pinset. */
 const MAX_SHARE = 0.02
 
+/** Milliseconds that counting takes for an item at most. A longer time is that of a busy machine, and will pass. */
+const MAX_TIME_PER_ITEM = 0.1
+
 /** Milliseconds without a change of the counts after which the growth of the repository is logged. */
 const SIZE_INTERVAL = 60_000
 
@@ -61,7 +64,7 @@ export class ProgressLog implements Startable {
   constructor(components: ProgressLogComponents) {
     this.#components = components
     this.#now = components.now ?? ((): number => performance.now())
-    const interval = (): number => Math.max(INTERVAL, this.#duration / MAX_SHARE)
+    const interval = (): number => this.interval
     this.#task = new RepeatingTask({
       get interval() {
         return interval()
@@ -69,6 +72,11 @@ export class ProgressLog implements Startable {
       run: (signal) => this.logProgress({ signal }),
       onError: (err) => components.log.debug(`counting pins: ${messageOf(err)}`)
     })
+  }
+
+  /** Milliseconds until the next count. */
+  get interval(): number {
+    return Math.max(INTERVAL, this.#duration / MAX_SHARE)
   }
 
   start(): void {
@@ -83,8 +91,10 @@ export class ProgressLog implements Startable {
   async logProgress(options: AbortOptions = {}): Promise<void> {
     const { log, client, ipfs } = this.#components
     const started = this.#now()
-    const progress = progressOf(await client.pinCounts(options))
-    this.#duration = this.#now() - started
+    const counts = await client.pinCounts(options)
+    const items = Object.values(counts.statuses).reduce((sum, count) => sum + count, 0)
+    this.#duration = Math.min(this.#now() - started, items * MAX_TIME_PER_ITEM)
+    const progress = progressOf(counts)
     const text = formatProgress(progress)
     const hasChanged = text !== this.#logged.text
     if (progress.total === 0 || (!hasChanged && started - this.#logged.at < SIZE_INTERVAL)) return

@@ -14,6 +14,26 @@ describe('the progress of a follower', () => {
     expect(formatProgress(progressOf({ statuses }))).toBe(text)
   })
 
+  it.each([
+    { remote: 3, interval: 5000 },
+    { remote: 1_000_000, interval: 100_000 }
+  ])('is counted less often after a slow count only if the pinset is large: %o', async ({ remote, interval }) => {
+    let now = 0
+    const log = new ProgressLog({
+      log: nullLogger.forComponent('x'),
+      client: {
+        pinCounts: async () => {
+          now += 2000
+          return { peer: 'a', statuses: { remote }, comparedAt: Time.ZERO }
+        }
+      },
+      ipfs: { repoStat: async () => ({ repoSize: 0n, storageMax: 0n }) },
+      now: () => now
+    })
+    await log.logProgress()
+    expect(log.interval).toBe(interval)
+  })
+
   it('is logged when it has changed, and from time to time for large items', async () => {
     const lines: string[] = []
     const state = { pinned: 0, total: 0, repoSize: 0n, now: 0 }
