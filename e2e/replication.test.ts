@@ -38,10 +38,12 @@ describe('pins with two to three copies on five peers', () => {
 
   it('have two live copies again after two peers were killed, and three when these are back', async () => {
     const dead = [at(3), at(4)]
+    // Counted before, as the repair may be faster than the test on a busy machine.
+    const endangered = (await Promise.all(cids.map(async (cid) => look(cid)))).filter(({ allocations }) =>
+      dead.every(({ id }) => allocations.includes(id))
+    )
+    expect(endangered.length).toBeGreaterThanOrEqual(PINS / 2)
     await Promise.all(dead.map(async (peer) => peer.kill()))
-    expect(
-      (await Promise.all(cids.map(async (cid) => look(cid)))).filter(({ live }) => live < 2).length
-    ).toBeGreaterThanOrEqual(PINS / 2)
     await everyPinIs(({ live }) => live >= 2)
     await Promise.all(dead.map(async (peer) => cluster.join(peer)))
     await everyPinIs(({ allocations, live, held }) => allocations.length === 3 && live === 3 && held === 3)
