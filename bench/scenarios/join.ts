@@ -11,6 +11,7 @@ import { exportLines } from '../lib/export-lines.ts'
 import { timeService } from '../lib/imported-peer.ts'
 import { sendAll } from '../lib/load.ts'
 import { cpuSeconds, peakMemory } from '../lib/process-cost.ts'
+import { withPrefix } from '../lib/scenario.ts'
 import type { Figure, Scenario, ScenarioContext } from '../lib/scenario.ts'
 import { settled } from '../lib/settled.ts'
 import { quantile } from '../lib/statistics.ts'
@@ -61,5 +62,5 @@ async function measure(count: number, { bins, env }: ScenarioContext): Promise<F
   ]
   // A peer that is killed leaves no profile.
   await Promise.all([first, joiner].map((peer) => peer.stop()))
-  return figures.map((figure) => ({ ...figure, name: `${count} pins: ${figure.name}` }))
+  return figures.map((figure) => withPrefix(`${count} pins: `, figure))
 }

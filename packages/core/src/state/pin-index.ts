@@ -227,8 +227,7 @@ export class IndexGrowth {
   add(place: StoredPlace, by: number): void {
     if (place.type !== PinTypeBits.pin) return
     addTo(this.intervals, place.digits.slice(0, MAX_INTERVAL_DIGITS), by)
-    const ids = place.allocations.map((bytes) => bytes.toString('hex')).sort()
-    const peers = ids.filter((id, i) => id !== ids[i - 1])
+    const peers = [...new Set(place.allocations.map((bytes) => bytes.toString('hex')))].sort()
     for (const id of peers) addTo(this.peers, id, by)
     addTo(this.sets, setOf(place, peers), by)
   }
