@@ -1,4 +1,4 @@
-// store-floor.ts import|export DATASTORE TARGET: does what an import or an export cannot do without, and prints its seconds.
+// store-floor.ts import|export DATASTORE TARGET: does the unavoidable parts of an import or an export, and prints its seconds.
 import { closeSync, openSync, readdirSync, readSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -139,8 +139,8 @@ export interface LevelDatastoreInit {
    */
   writeBufferSize?: number
   /**
-   * Compacts the tables that a larger write buffer has left, in the background once the store is open, if the disk has room. Closing the store waits
-   * for that, so it is for a peer, not for a short command.
+   * Compacts the tables that a larger write buffer has left, in the background once the store is open, if the disk has
+   * room. Closing the store waits for that, so it is for a peer, not for a short command.
    *
    * @default false
    */

@@ -6,8 +6,8 @@ const NUMBER = '[^,]+'
 const CID = '(?:null|"[^"]*")'
 
 /**
- * A line as `putStoredPin` writes it. One regular expression takes a third of the time of a search for each value, and is as
- * fast in the first listing of a process, when V8 has compiled nothing else.
+ * A line as `putStoredPin` writes it. One regular expression finds all its values: unlike a loop over the bytes, it is fast
+ * also in the first listing of a process, when V8 has compiled nothing else.
  *
  * Texts end where the next member begins, which cannot be a part of them, as their quotes are escaped and values of metadata
  * are no arrays. A pattern for JSON strings would overflow the stack with millions of escapes.

@@ -16,8 +16,8 @@ export const CONNECTION_CHECK_INTERVAL = 1_000
 export const STREAM_CHUNK = 64 * 1024
 
 /**
- * Unsent bytes of lines at which a response waits for its client: as many as the datastore reads at once. With the 64 KiB of
- * node:http a long list makes three times the system calls.
+ * Unsent bytes of lines at which a response waits for its client: as many as the datastore reads at once, so that they go
+ * out by one system call. node:http would wait after 64 KiB.
  */
 export const STREAM_BUFFER = 256 * 1024
 
