@@ -51,6 +51,11 @@ const IGNORED: Readonly<Record<string, RegExp>> = {
   'recover-all-local-json': DIRECT_PIN
 }
 
+/** `--wait-limit 1` returns when one peer has pinned. In the transcript, the other one happens to be done as well. */
+const TRANSIENT: Readonly<Record<string, RegExp>> = {
+  'pin-add-wait-limit': /^(?=[^]*: PINNED )[^]*: (?:PINNING|PIN_QUEUED) /
+}
+
 /**
  * What is done behind a transcript. A pin whose time is up goes at once here, and only with the next round of Go: in
  * the transcripts that follow it is still there.
@@ -93,6 +98,7 @@ describe('the transcripts of ipfs-cluster-ctl', () => {
       skipped: SKIPPED,
       volatile: VOLATILE,
       ignored: IGNORED,
+      transient: TRANSIENT,
       afterwards: AFTERWARDS,
       placeholders: () => placeholders
     })

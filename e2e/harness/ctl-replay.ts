@@ -6,6 +6,8 @@ import type { Placeholders, Transcript } from '../../packages/cli-kit/test-suite
 import { OUR_BINS } from './peer.ts'
 import { runProgram } from './process.ts'
 
+const MAX_REPETITIONS = 10
+
 /** Options for replaying transcripts of `ipfs-cluster-ctl`. The keys of all tables are names of transcripts. */
 export interface ReplayOptions {
   /** Transcripts to skip, with the reason. */
@@ -14,6 +16,8 @@ export interface ReplayOptions {
   readonly volatile?: Readonly<Record<string, readonly string[]>>
   /** Parts that are removed from both outputs before they are compared. */
   readonly ignored?: Readonly<Record<string, RegExp>>
+  /** Output that is right but shows a transient state. The command is repeated until it prints another. */
+  readonly transient?: Readonly<Record<string, RegExp>>
   /** Arguments of an `ipfs-cluster-ctl` that is run after the transcript. */
   readonly afterwards?: Readonly<Record<string, readonly string[]>>
   /** Placeholders in the transcripts. A function, since their values are known only when the peers run. */
@@ -46,7 +50,11 @@ async function replay(transcript: Transcript, options: ReplayOptions): Promise<s
       stdin: transcript.stdin
     })
   }
-  const { code, stdout, stderr } = await ctl(transcript.argv.slice(1))
+  let outcome = await ctl(transcript.argv.slice(1))
+  for (let left = MAX_REPETITIONS; left > 0 && options.transient?.[name]?.test(outcome.stdout) === true; left--) {
+    outcome = await ctl(transcript.argv.slice(1))
+  }
+  const { code, stdout, stderr } = outcome
   const afterwards = options.afterwards?.[name]
   if (afterwards !== undefined) await ctl(afterwards)
   const without = (text: string): string => text.replace(options.ignored?.[name] ?? '', '')
