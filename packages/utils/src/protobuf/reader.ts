@@ -1,4 +1,5 @@
 import { ClusterError } from '@ipfs-cluster/api'
+import { retainShape } from '../retain-shape.ts'
 
 /** Wire type of a field. */
 export const WireType = { VARINT: 0, FIXED64: 1, BYTES: 2, FIXED32: 5 } as const
@@ -91,14 +92,20 @@ export class ProtobufReader {
     return { start, end: this.#offset }
   }
 
-  /** Decodes an embedded message: within `read`, this reader ends at the end of that message. */
-  message(read: (reader: this) => void): void {
+  /**
+   * Decodes an embedded message: within `read`, this reader ends at the end of that message.
+   *
+   * @param target - passed to `read`, which saves a closure where millions of messages are decoded
+   */
+  message(read: (reader: this) => void): void
+  message<T>(read: (reader: this, target: T) => void, target: T): void
+  message(read: (reader: this, target: unknown) => void, target?: unknown): void {
     const start = this.#length()
     const outerEnd = this.#end
     const innerEnd = this.#offset
     this.#offset = start
     this.#end = innerEnd
-    read(this)
+    read(this, target)
     this.#offset = innerEnd
     this.#end = outerEnd
   }
@@ -156,6 +163,8 @@ export class ProtobufReader {
     throw malformed('a number is longer than ten bytes')
   }
 }
+
+retainShape(new ProtobufReader(Buffer.alloc(0)))
 
 function malformed(reason: string): ClusterError {
   return new ClusterError('ERR_BAD_ENCODING', `malformed protobuf: ${reason}`)

@@ -1,4 +1,5 @@
 import { BytesBuilder } from '../bytes-builder.ts'
+import { retainShape } from '../retain-shape.ts'
 import { WireType } from './reader.ts'
 
 /**
@@ -82,3 +83,5 @@ export class ProtobufWriter {
     this.#out.varint(field * 8 + wireType)
   }
 }
+
+retainShape(new ProtobufWriter())
