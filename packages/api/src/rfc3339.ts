@@ -1,6 +1,7 @@
 import { goQuote } from './go-values.ts'
 
 const DAY = 86_400
+const ZERO = 0x30
 const LAYOUT = '2006-01-02T15:04:05Z07:00'
 
 /** Seconds since the Unix epoch of the first and the last second that have a four-digit year. */
@@ -88,8 +89,10 @@ function nineDigits(value: number): string {
   return three(Math.floor(value / 1e6)) + three(Math.floor(value / 1000) % 1000) + three(value % 1000)
 }
 
-/** Matches all parts at once, for speed: a long listing spends much of its time here. */
-const WELL_FORMED = /^(\d{4})-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)(?:\.(\d+))?(Z|[+-](?:[01]\d|2[0-3]):[0-5]\d)$/
+const WELL_FORMED = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-](?:[01]\d|2[0-3]):[0-5]\d)$/
+
+/** Position of the first digit of a fraction of seconds. */
+const FRACTION = 20
 
 /**
  * Reads RFC 3339 as strictly as Go does.
@@ -97,20 +100,37 @@ const WELL_FORMED = /^(\d{4})-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)(?:\.(\d+))?(Z|[
  * @throws SyntaxError with the message of Go's `time.Parse`
  */
 export function parseRfc3339(text: string): { seconds: number; nanoseconds: number; offsetMinutes: number } {
-  const [, year = '', month = '', day = '', hour = '', minute = '', second = '', fraction = '', zone = ''] =
-    WELL_FORMED.exec(text) ?? throwMalformed(text)
-  const outOfRange = (what: string): SyntaxError =>
-    new SyntaxError(`parsing time ${goQuote(text)}: ${what} out of range`)
-  if (+month < 1 || +month > 12) throw outOfRange('month')
-  if (+hour > 23) throw outOfRange('hour')
-  if (+minute > 59) throw outOfRange('minute')
-  if (+second > 59) throw outOfRange('second')
-  const days = dayOfDate(+year, +month, +day)
-  if (+day < 1 || +day > dayOfDate(+year, +month + 1, 1) - dayOfDate(+year, +month, 1)) throw outOfRange('day')
-  const offsetMinutes = parseOffset(zone)
-  const local = days * DAY + +hour * 3600 + +minute * 60 + +second
+  if (!WELL_FORMED.test(text)) throwMalformed(text)
+  const zoneStart = text.length - (text.endsWith('Z') ? 1 : '+00:00'.length)
+  const offsetMinutes = parseOffset(text.slice(zoneStart))
+  const fraction = text.slice(FRACTION, zoneStart)
   const nanoseconds = fraction === '' ? 0 : Number(fraction.slice(0, 9).padEnd(9, '0'))
-  return { seconds: local - offsetMinutes * 60, nanoseconds, offsetMinutes }
+  return { seconds: localSeconds(text) - offsetMinutes * 60, nanoseconds, offsetMinutes }
+}
+
+/** Reads digits in place: cutting them out would take a long listing or an import three times as long here. */
+function localSeconds(text: string): number {
+  const year = twoDigitsAt(text, 0) * 100 + twoDigitsAt(text, 2)
+  const month = twoDigitsAt(text, 5)
+  const day = twoDigitsAt(text, 8)
+  const hour = twoDigitsAt(text, 11)
+  const minute = twoDigitsAt(text, 14)
+  const second = twoDigitsAt(text, 17)
+  if (month < 1 || month > 12) throw outOfRange(text, 'month')
+  if (hour > 23) throw outOfRange(text, 'hour')
+  if (minute > 59) throw outOfRange(text, 'minute')
+  if (second > 59) throw outOfRange(text, 'second')
+  const days = dayOfDate(year, month, day)
+  if (day < 1 || days >= dayOfDate(year, month + 1, 1)) throw outOfRange(text, 'day')
+  return days * DAY + hour * 3600 + minute * 60 + second
+}
+
+function twoDigitsAt(text: string, index: number): number {
+  return (text.charCodeAt(index) - ZERO) * 10 + text.charCodeAt(index + 1) - ZERO
+}
+
+function outOfRange(text: string, part: string): SyntaxError {
+  return new SyntaxError(`parsing time ${goQuote(text)}: ${part} out of range`)
 }
 
 /** The inverse of `dateOfDay`; a month of 13 is the next January. */
