@@ -1,5 +1,6 @@
 import { ClusterError, parseJSON, pinFromJSON } from '@ipfs-cluster/api'
 import type { Pin, PinType } from '@ipfs-cluster/api'
+import { retainShape } from '@ipfs-cluster/utils'
 import { keyOfCidText } from './pin-key.ts'
 
 const NUMBER = '[^,]+'
@@ -60,8 +61,8 @@ export class PinLine {
   readonly timestamp: string
   #seconds: number | undefined
 
-  constructor(found: RegExpExecArray) {
-    this.text = found[0]
+  constructor(found: readonly string[]) {
+    this.text = found[0] ?? ''
     this.replication = found[1] ?? ''
     this.name = found[2] ?? ''
     this.expireAt = found[3] ?? ''
@@ -70,7 +71,7 @@ export class PinLine {
     this.cid = found[6] ?? ''
     this.type = found[7] as PinType
     this.allocations = found[8] ?? ''
-    this.maxDepth = Number(found[9])
+    this.maxDepth = Number(found[9] ?? 0)
     this.timestamp = found[10] ?? ''
   }
 
@@ -89,6 +90,8 @@ export class PinLine {
   }
 }
 
+retainShape(new PinLine([]))
+
 /**
  * Splits lines of pins. The result does not refer to the bytes.
  *
@@ -104,6 +107,13 @@ export function splitPinLines(bytes: Buffer): PinLine[] {
     lines.push(new PinLine(found))
   }
   return lines
+}
+
+const LINES = new RegExp(LINE, 'gy')
+
+/** Names and metadata of pins as in their lines: all that searches look for, in a seventh of the bytes. */
+export function namesOf(lines: Buffer): Buffer {
+  return Buffer.from(lines.toString('latin1').replace(LINES, '"name":$2$4\n'), 'latin1')
 }
 
 /** Inverse of {@link splitPinLines}. */

@@ -87,7 +87,7 @@ function readPinField(reader: ProtobufReader, view: PinView): void {
       view.reference = tryCid(reader.bytes())
       break
     case PinField.OPTIONS:
-      reader.message(() => readOptions(reader, view))
+      reader.message(readOptions, view)
       break
     case PinField.TIMESTAMP:
       view.timestamp = timeOfSeconds(reader.int64())
@@ -115,7 +115,7 @@ function readOptions(reader: ProtobufReader, view: PinView): void {
         view.shardSize = reader.uint64()
         break
       case OptionsField.METADATA_MAP:
-        ;(deprecated ??= []).push(readMetadataEntry(reader))
+        deprecated = withEntry(deprecated, reader)
         break
       case OptionsField.PIN_UPDATE:
         view.pinUpdate = tryCid(reader.bytes())
@@ -127,28 +127,29 @@ function readOptions(reader: ProtobufReader, view: PinView): void {
         ;(view.origins ??= []).push(reader.bytes())
         break
       case OptionsField.SORTED_METADATA:
-        ;(metadata ??= []).push(readMetadataEntry(reader))
+        metadata = withEntry(metadata, reader)
         break
       default:
         reader.skip()
     }
   }
-  if (deprecated !== undefined || metadata !== undefined) {
-    view.metadata = [...(deprecated ?? []), ...(metadata ?? [])]
-  }
+  view.metadata = deprecated?.concat(metadata ?? []) ?? metadata ?? view.metadata
 }
 
-function readMetadataEntry(reader: ProtobufReader): MetadataSpans {
-  let key = NOWHERE
-  let value = NOWHERE
-  reader.message(() => {
-    while (reader.next()) {
-      if (reader.field === 1) key = reader.span()
-      else if (reader.field === 2) value = reader.span()
-      else reader.skip()
-    }
-  })
-  return { key, value }
+/** Adds an entry of the metadata. A literal takes a seventh of the memory of an empty array that is pushed to. */
+function withEntry(entries: MetadataSpans[] | undefined, reader: ProtobufReader): MetadataSpans[] {
+  const entry = { key: NOWHERE, value: NOWHERE }
+  reader.message(readEntry, entry)
+  entries?.push(entry)
+  return entries ?? [entry]
+}
+
+function readEntry(reader: ProtobufReader, entry: { key: Span; value: Span }): void {
+  while (reader.next()) {
+    if (reader.field === 1) entry.key = reader.span()
+    else if (reader.field === 2) entry.value = reader.span()
+    else reader.skip()
+  }
 }
 
 /** Years 0 to 9999 in Unix seconds, the range of times with a text form. */

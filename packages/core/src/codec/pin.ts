@@ -15,7 +15,8 @@ export interface PinFields extends Pick<
   cid: Uint8Array | undefined
   allocations: readonly Uint8Array[]
   reference: Uint8Array | undefined
-  metadata: Readonly<Record<string, string>> | null
+  /** Sorted by key, so that equal pins have equal encodings. */
+  metadata: readonly (readonly [key: string, value: string])[]
   pinUpdate: Uint8Array | undefined
   /** 0 if it never expires. */
   expireAt: number
@@ -48,7 +49,7 @@ export function pinFields(pin: Pin): PinFields {
     replicationFactorMax: pin.replicationFactorMax,
     name: pin.name,
     shardSize: pin.shardSize,
-    metadata: pin.metadata,
+    metadata: Object.entries(pin.metadata ?? {}).sort(([a], [b]) => compareText(a, b)),
     pinUpdate: pin.pinUpdate?.bytes,
     expireAt: storedSeconds(pin.expireAt),
     origins: pin.origins?.map(multiaddrToBytes) ?? [],
@@ -76,13 +77,8 @@ function writeOptions(writer: ProtobufWriter, pin: PinFields): void {
   if (pin.pinUpdate !== undefined) writer.bytes(OptionsField.PIN_UPDATE, pin.pinUpdate)
   writer.int64(OptionsField.EXPIRE_AT, pin.expireAt)
   for (const origin of pin.origins) writer.alwaysBytes(OptionsField.ORIGINS, origin)
-  if (pin.metadata !== null) writeMetadata(writer, pin.metadata)
-}
-
-/** Sorted by key, so that equal pins have equal encodings. */
-function writeMetadata(writer: ProtobufWriter, metadata: Readonly<Record<string, string>>): void {
-  for (const key of Object.keys(metadata).sort(compareText)) {
-    writer.message(OptionsField.SORTED_METADATA, () => writer.string(1, key).string(2, metadata[key] ?? ''))
+  for (const [key, value] of pin.metadata) {
+    writer.message(OptionsField.SORTED_METADATA, () => writer.string(1, key).string(2, value))
   }
 }
 

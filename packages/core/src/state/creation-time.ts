@@ -28,11 +28,13 @@ export function timeDigits(milliseconds: number): string {
   return hex6(Math.floor(clamped / HALF)) + hex6(clamped % HALF)
 }
 
-/** Encoded in two halves, because converting small numbers is several times as fast. */
 const HALF = 16 ** (TIME_DIGITS / 2)
 
+/** Two hex digits for each byte: a table is several times as fast as `toString(16)`. */
+const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'))
+
 function hex6(value: number): string {
-  return (HALF + value).toString(16).slice(1)
+  return `${HEX[value >> 16]}${HEX[(value >> 8) & 0xff]}${HEX[value & 0xff]}`
 }
 
 /** Inverse of {@link timeDigits}. */

@@ -227,7 +227,8 @@ export class IndexGrowth {
   add(place: StoredPlace, by: number): void {
     if (place.type !== PinTypeBits.pin) return
     addTo(this.intervals, place.digits.slice(0, MAX_INTERVAL_DIGITS), by)
-    const peers = [...new Set(place.allocations.map((bytes) => bytes.toString('hex')))].sort()
+    const ids = place.allocations.map((bytes) => bytes.toString('hex'))
+    const peers = ids.length < 2 ? ids : [...new Set(ids)].sort()
     for (const id of peers) addTo(this.peers, id, by)
     addTo(this.sets, setOf(place, peers), by)
   }

@@ -1,4 +1,4 @@
-import { commonCidTextToBytes, encodeBase32Upper, parseCid, parseJSON, parsePeerId, Time } from '@ipfs-cluster/api'
+import { commonCidTextToBytes, compareText, encodeBase32Upper, parseCid, parsePeerId, Time } from '@ipfs-cluster/api'
 import type { PinType } from '@ipfs-cluster/api'
 import { peerIdToBytes, pinKey, storedSeconds } from '../codec/index.ts'
 import type { PinFields } from '../codec/index.ts'
@@ -10,7 +10,9 @@ export interface ParsedPin {
 }
 
 const INTEGER = String.raw`(-?[1-9]\d{0,8}|0)`
-const TEXT = String.raw`"([^"\\\u0000-\u001f]*)"`
+const UNESCAPED = String.raw`[^"\\\u0000-\u001f]*`
+const TEXT = `"(${UNESCAPED})"`
+const ENTRY = `"${UNESCAPED}":"${UNESCAPED}"`
 
 /** Members of a pin in the order of an export, each in the form that nearly every pin has. */
 const MEMBERS = {
@@ -21,10 +23,10 @@ const MEMBERS = {
   shard_size: String.raw`([1-9]\d{0,14}|0)`,
   user_allocations: 'null',
   expire_at: TEXT,
-  metadata: String.raw`(null|\{[^{}\\]*\})`,
+  metadata: String.raw`(null|\{\}|\{${ENTRY}(?:,${ENTRY}){0,99}\})`,
   pin_update: 'null',
   origins: String.raw`(?:null|\[\])`,
-  cid: '"([a-zA-Z0-9]+)"',
+  cid: TEXT,
   type: '"(pin|meta-pin|clusterdag-pin|shard-pin)"',
   allocations: String.raw`(null|\[[^\]\\]*\])`,
   max_depth: INTEGER,
@@ -37,10 +39,6 @@ const LINE = new RegExp(
     .map(([key, value]) => `"${key}":${value}`)
     .join()}\\}$`
 )
-
-/** Times that `Date` parses correctly: up to the 28th, a day that every month has. */
-const PLAIN_TIME =
-  /^[1-9]\d{3}-(?:0[1-9]|1[0-2])-(?:0[1-9]|1\d|2[0-8])T(?:[01]\d|2[0-3]):[0-5]\d:[0-5]\d(?:Z|[+-](?:[01]\d|2[0-3]):[0-5]\d)$/
 
 /**
  * Fast path for a pin on a line as exported: takes a quarter of the time of a general JSON parser.
@@ -73,7 +71,7 @@ function pinOf(found: readonly string[]): ParsedPin {
       replicationFactorMax: Number(max),
       name,
       shardSize: Number(shardSize),
-      metadata: metadata === 'null' ? null : textsIn(parseJSON(metadata) as Record<string, unknown>),
+      metadata: entriesIn(metadata),
       pinUpdate: undefined,
       expireAt: secondsOf(expireAt),
       origins: [],
@@ -88,12 +86,25 @@ function keyOfCommonCid(text: string, bytes: Uint8Array): string {
 }
 
 function secondsOf(text: string): number {
-  return PLAIN_TIME.test(text) ? Date.parse(text) / 1000 : storedSeconds(Time.parse(text))
+  return storedSeconds(Time.parse(text))
 }
 
-function textsIn(metadata: Record<string, unknown>): Record<string, string> {
-  for (const key in metadata) if (typeof metadata[key] !== 'string') throw new SyntaxError('not a text')
-  return metadata as Record<string, string>
+/** Cuts at the quotes, in a fifth of the time of `JSON.parse`, which interns short texts. */
+function entriesIn(metadata: string): [key: string, value: string][] {
+  const entries: [string, string][] = []
+  let end = -1
+  const nextText = (): string => {
+    const start = metadata.indexOf('"', end + 1) + 1
+    end = metadata.indexOf('"', start)
+    return metadata.slice(start, end)
+  }
+  while (metadata.includes('"', end + 1)) {
+    const key = nextText()
+    const previous = entries.at(-1)
+    if (previous !== undefined && compareText(previous[0], key) >= 0) throw new SyntaxError('keys are not sorted')
+    entries.push([key, nextText()])
+  }
+  return entries
 }
 
 function peersIn(list: string): Uint8Array[] {

@@ -72,6 +72,18 @@ describe('readPinLine', () => {
     )
   })
 
+  it.each([
+    ['{}', true],
+    ['{"":"","a":"{1}","b":":,"}', true],
+    ['{"b":"1","a":"2"}', false],
+    ['{"a":"1","a":"2"}', false],
+    ['{"a":1}', false]
+  ])('reads the metadata %s like the general parser, or leaves them to it', async (metadata, isRead) => {
+    const [first = ''] = (await readVectorText('state_export.ndjson')).split('\n').filter((line) => readPinLine(line))
+    const line = first.replace(/"metadata":.*,"pin_update"/, `"metadata":${metadata},"pin_update"`)
+    expect(readPinLine(line)).toEqual(isRead ? slowly(line) : undefined)
+  })
+
   it('parses exports of peers', async () => {
     const lines = (await readVectorText('state_export.ndjson')).trim().split('\n')
     expect(lines.filter((line) => readPinLine(line) !== undefined).length).toBeGreaterThan(lines.length / 2)

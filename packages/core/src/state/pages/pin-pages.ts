@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto'
 import type { Entry, KeyRange, Write } from '@ipfs-cluster/datastore'
+import { namesOf } from '../../codec/index.ts'
 import { END, PageCodec } from './page.ts'
 import type { Page } from './page.ts'
-import { namesOf } from './page-names.ts'
 
 const EMPTY = new Uint8Array(0)
 
