@@ -16,6 +16,7 @@ import type { FileDatastore, HighWaterMark, KeyRange, LevelDatastoreInit, Write 
 import { shouldCompact } from './large-tables.ts'
 import { LevelDatastore } from './level-datastore.ts'
 import type { LevelBatch } from './level-reader.ts'
+import { NativeGarbage } from './native-garbage.ts'
 import { OWN_PREFIX } from './prefixes.ts'
 import { toLevelRange } from './range.ts'
 
@@ -45,7 +46,8 @@ export class ClassicDatastore extends LevelDatastore<ClassicLevel<string, Uint8A
           writeBufferSize: init.writeBufferSize ?? DEFAULT_WRITE_BUFFER_SIZE,
           maxOpenFiles: MAX_OPEN_FILES
         }),
-      (error) => init.onDamage?.(error)
+      (error) => init.onDamage?.(error),
+      new NativeGarbage(init.maxNativeGarbage)
     )
     this.highWaterMark = new FileMark(init.location)
     this.#maxTableSize =

@@ -139,6 +139,14 @@ export interface LevelDatastoreInit {
    */
   writeBufferSize?: number
   /**
+   * Bytes of written batches and closed iterators after which a full garbage collection is requested, which takes some
+   * 50 ms of processor time. Up to twice that may stay in memory, but only of those that were in use for long: V8 frees the
+   * others by itself.
+   *
+   * @default 16_777_216
+   */
+  maxNativeGarbage?: number
+  /**
    * Compacts the tables that a larger write buffer has left, in the background once the store is open, if the disk has
    * room. Closing the store waits for that, so it is for a peer, not for a short command.
    *

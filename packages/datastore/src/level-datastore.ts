@@ -17,8 +17,8 @@ export abstract class LevelDatastore<L extends Level> extends LevelReader implem
   #db: L | undefined
 
   /** @param create - creates the store, which starts opening itself */
-  constructor(location: string, create: () => L, onDamage?: DamageListener) {
-    super({ location, garbage: new NativeGarbage(), onDamage })
+  constructor(location: string, create: () => L, onDamage?: DamageListener, garbage = new NativeGarbage()) {
+    super({ location, garbage, onDamage })
     this.#create = create
   }
 

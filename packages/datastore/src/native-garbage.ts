@@ -7,17 +7,20 @@ import { MAX_NATIVE_GARBAGE } from './defaults.ts'
  * collection is requested from time to time.
  */
 export class NativeGarbage {
+  readonly #limit: number
   readonly #collect: () => void
   #bytes = 0
 
-  constructor(collect: () => void = () => void collectGarbage('usual')) {
+  /** @param limit - bytes after which a collection is requested */
+  constructor(limit: number = MAX_NATIVE_GARBAGE, collect: () => void = () => void collectGarbage('usual')) {
+    this.#limit = limit
     this.#collect = collect
   }
 
   /** @param bytes - memory of a discarded object */
   add(bytes: number): void {
     this.#bytes += bytes
-    if (this.#bytes < MAX_NATIVE_GARBAGE) return
+    if (this.#bytes < this.#limit) return
     this.#bytes = 0
     this.#collect()
   }

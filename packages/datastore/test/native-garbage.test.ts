@@ -5,7 +5,7 @@ import { NativeGarbage } from '../src/native-garbage.ts'
 describe('memory that V8 does not know of', () => {
   it('is collected beyond a limit, and counted from zero again', () => {
     let collections = 0
-    const garbage = new NativeGarbage(() => collections++)
+    const garbage = new NativeGarbage(MAX_NATIVE_GARBAGE, () => collections++)
     garbage.add(MAX_NATIVE_GARBAGE - 1)
     expect(collections).toBe(0)
     garbage.add(1)

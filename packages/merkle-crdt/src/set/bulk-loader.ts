@@ -15,7 +15,7 @@ import { encodeVarint } from './varint.ts'
 const EMPTY = new Uint8Array(0)
 
 /** Entries in one batch. Fewer than in a delta: short-lived objects cost the garbage collector less. */
-const BATCH_SIZE = 1000
+const BATCH_SIZE = 600
 
 /** Options of a {@link BulkLoader}. */
 export interface BulkLoaderInit {

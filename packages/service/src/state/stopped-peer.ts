@@ -30,8 +30,10 @@ export interface StoppedPeerOptions {
   isBulkWrite?: boolean
 }
 
-/** LevelDB write buffer in bytes for `isBulkWrite`. */
-const LARGE_WRITE_BUFFER = 64 * 1024 * 1024
+const MIB = 1024 * 1024
+
+/** Options of the datastore for `isBulkWrite`. The batches of an import are short-lived, so few wait for a full collection. */
+const BULK_WRITE = { writeBufferSize: 64 * MIB, maxNativeGarbage: 128 * MIB }
 
 // Hooks are not needed: the peer compares its whole pinset with its IPFS node when it starts.
 const NO_HOOKS = { onPut: (): void => {}, onDelete: (): void => {} }
@@ -103,10 +105,7 @@ async function openDatastore(
   const { location, missing, confirm } = await prepareDatastore(loaded, log)
   if (missing !== undefined && options.ignoreMissingPinset !== true) throw missing
   if (missing !== undefined) log.warn(missing.message)
-  const datastore = levelDatastore({
-    location,
-    ...(options.isBulkWrite === true && { writeBufferSize: LARGE_WRITE_BUFFER })
-  })
+  const datastore = levelDatastore({ location, ...(options.isBulkWrite === true && BULK_WRITE) })
   await datastore.open()
   return { datastore, confirm }
 }
