@@ -4,7 +4,6 @@ import { serve } from '@ipfs-cluster/gorpc'
 import type { RpcContext, ServedService } from '@ipfs-cluster/gorpc'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
-import { isPinKey } from '../codec/index.ts'
 import type { msgpack } from '../codec/index.ts'
 import type { Consensus } from '../consensus/interface.ts'
 import type { Block } from '../ipfs/interface.ts'
@@ -51,7 +50,7 @@ export function extensionServices(local: Member): ServedService[] {
       },
       async *Select(queries, { signal }) {
         const { filter = ALL_STATUSES, keys = [], withPins = false } = (await first(queries)) ?? {}
-        const selected = keys.length === 0 ? {} : { keys: keys.filter(isPinKey) }
+        const selected = keys.length === 0 ? {} : { keys }
         yield* encodeListing(local.list(filter, { ...selected, withoutPins: !withPins, signal }), withPins)
       }
     }),

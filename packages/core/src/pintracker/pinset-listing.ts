@@ -58,7 +58,7 @@ export class PinsetListing {
       return
     }
     const asksIpfs = filter === 0 || (filter & IPFS_STATUSES) !== 0
-    using held = ipfsPinset.openSnapshot({ isAutomatic, size: count })
+    using held = ipfsPinset.openSnapshot({ isAutomatic, size: asksIpfs ? count : 0 })
     const tally = settledCounts.newTally()
     try {
       // An IPFS node takes seconds to list a large pinset. It looks up the first pins before, so that these need not wait.

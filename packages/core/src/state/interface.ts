@@ -42,7 +42,7 @@ export interface ListOptions extends AbortOptions {
    */
   types?: number
   /**
-   * Keys of the pins, sorted. Those that are not in the pinset are skipped.
+   * Keys of the pins, sorted. Those that are not in the pinset, or encode no CID, are skipped.
    *
    * @default all pins
    */

@@ -24,8 +24,11 @@ import { listLines } from './pages/list-lines.ts'
 import { linesOfPins } from './pages/pin-lines.ts'
 import { isEvery, isOfType, storedPinTypeBit } from './stored-pin.ts'
 
-/** Pins that are read per batch of a listing by time or of given keys: a page often needs fewer than the index yields. */
+/** Pins that are read per batch of a listing by time: a page often needs fewer than the index yields. */
 const READ_BATCH_SIZE = 100
+
+/** Given keys that are read at once: each read waits for another thread. */
+const KEY_BATCH_SIZE = 500
 
 /** Log lines a minute about damaged pins. */
 const MAX_WARNINGS_PER_MINUTE = 5
@@ -117,8 +120,8 @@ export class DatastorePinState implements PinState {
     const { types = 0, limit = Number.POSITIVE_INFINITY } = options
     let left = limit
     if (left <= 0) return
-    for await (const entries of this.#entries(options)) {
-      const batch = this.#pinsOf(entries, types).slice(0, left)
+    for await (const pins of this.#pins(options)) {
+      const batch = pins.filter(({ value }) => hasType(value, types)).slice(0, left)
       left -= batch.length
       if (batch.length > 0) yield batch
       if (left <= 0) return
@@ -191,15 +194,14 @@ export class DatastorePinState implements PinState {
     return this.#prefix + key + this.#suffix
   }
 
-  #entries({ keys, after, ...options }: ListOptions): AsyncIterable<readonly Entry[]> {
-    if (keys === undefined) return this.#datastore.entries(this.#rangeAfter(after), options)
-    return this.#entriesOf(after === undefined ? keys : keys.filter((key) => key > after), options)
-  }
-
-  async *#entriesOf(keys: readonly string[], options: AbortOptions): AsyncGenerator<readonly Entry[]> {
-    for (let i = 0; i < keys.length; i += READ_BATCH_SIZE) {
-      const pins = await this.getStored(keys.slice(i, i + READ_BATCH_SIZE), options)
-      yield pins.map(({ key, value }) => ({ key: this.#keyOf(key), value }))
+  async *#pins({ keys, after, ...options }: ListOptions): AsyncGenerator<readonly StoredPin[]> {
+    if (keys === undefined) {
+      for await (const entries of this.#datastore.entries(this.#rangeAfter(after), options)) yield this.#pinsOf(entries)
+      return
+    }
+    const wanted = keys.filter((key) => key > (after ?? '') && isPinKey(key))
+    for (let i = 0; i < wanted.length; i += KEY_BATCH_SIZE) {
+      yield await this.getStored(wanted.slice(i, i + KEY_BATCH_SIZE), options)
     }
   }
 
@@ -219,11 +221,11 @@ export class DatastorePinState implements PinState {
     })
   }
 
-  #pinsOf(entries: readonly Entry[], types: number): StoredPin[] {
+  #pinsOf(entries: readonly Entry[]): StoredPin[] {
     const pins: StoredPin[] = []
     for (const { key: stored, value } of entries) {
       const key = stored.slice(this.#prefix.length, stored.length - this.#suffix.length)
-      if (hasType(value, types) && isPinKey(key)) pins.push({ key, value })
+      if (isPinKey(key)) pins.push({ key, value })
     }
     return pins
   }
