@@ -1,3 +1,4 @@
+import { constants, PerformanceObserver } from 'node:perf_hooks'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
@@ -31,6 +32,19 @@ export async function collectGarbage(thoroughness: Thoroughness): Promise<void> 
 export function collectYoungGarbage(): void {
   collect ??= exposedCollect()
   void collect({ type: 'minor', execution: 'sync' })
+}
+
+let fullCollections: number | undefined
+
+/** Number of full garbage collections since the first call. Each one counts from the next turn of the event loop on. */
+export function countFullCollections(): number {
+  if (fullCollections !== undefined) return fullCollections
+  new PerformanceObserver((list) => {
+    const kinds = list.getEntries().map(({ detail }) => (detail as { kind: number }).kind)
+    fullCollections =
+      (fullCollections ?? 0) + kinds.filter((kind) => kind === constants.NODE_PERFORMANCE_GC_MAJOR).length
+  }).observe({ type: 'gc' })
+  return (fullCollections = 0)
 }
 
 /** Node exposes this function only with a flag, in contexts created after it was set. */

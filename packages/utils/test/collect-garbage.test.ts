@@ -1,5 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
-import { collectGarbage, collectYoungGarbage } from '../src/collect-garbage.ts'
+import { collectGarbage, collectYoungGarbage, countFullCollections } from '../src/collect-garbage.ts'
+import { until } from './helpers/until.ts'
 
 describe('collectGarbage', () => {
   it.each(['usual', 'thorough'] as const)('collects what nobody holds any more, as a %s one', async (thoroughness) => {
@@ -8,6 +9,14 @@ describe('collectGarbage', () => {
     await collectGarbage(thoroughness)
     expect(held.deref()).toBeUndefined()
   })
+})
+
+it('countFullCollections counts full collections, and no others', async () => {
+  const before = countFullCollections()
+  for (let i = 0; i < 100; i++) collectYoungGarbage()
+  await collectGarbage('usual')
+  await until(() => countFullCollections() > before)
+  expect(countFullCollections() - before).toBeLessThan(100)
 })
 
 it('collectYoungGarbage frees the buffers that were created since the last one', () => {
