@@ -105,7 +105,9 @@ export abstract class LevelReader implements DatastoreReader {
     const { suffix } = range
     for await (const chunk of this.#chunks(range, true, options)) {
       const entries: Entry[] = []
-      for (const [key, value] of chunk) if (suffix === undefined || key.endsWith(suffix)) entries.push({ key, value })
+      // Destructuring as an array would run an iterator for each entry, which is slow until V8 has compiled this.
+      for (const { 0: key, 1: value } of chunk)
+        if (suffix === undefined || key.endsWith(suffix)) entries.push({ key, value })
       if (entries.length > 0) yield entries
     }
   }
@@ -219,5 +221,5 @@ function mayBeCut(chunk: Chunk): boolean {
 }
 
 function bytesOf(entries: Chunk): number {
-  return entries.reduce((sum, [key, value]) => sum + key.length + (value?.length ?? 0), 0)
+  return entries.reduce((sum, entry) => sum + entry[0].length + (entry[1]?.length ?? 0), 0)
 }

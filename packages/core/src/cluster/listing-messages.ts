@@ -106,7 +106,7 @@ function encodePins(pins: readonly PeerPin[], withPins: boolean): Pins {
   const statuses: number[] = []
   const detailed: Uint8Array[] = []
   for (const pin of pins) {
-    const [status] = pin.peers
+    const status = pin.peers[0]
     const pinnedAt = withPins ? undefined : timeOf(pin)
     if (pinnedAt === undefined || status.info !== undefined) {
       detailed.push(...tryEncodePin(pin))
@@ -160,10 +160,10 @@ function decodeColumns(
   const each = keys.split(',')
   if (times.length !== each.length * 8 || statuses.length !== each.length) throw malformed('truncated')
   const seconds = new Float64Array(Uint8Array.from(times).buffer)
-  for (const [i, key] of each.entries()) {
+  each.forEach((key, i) => {
     const status = statusAt(statuses[i] ?? DETAILED)
     if (isKeyOfPin(key)) pins.push({ key, value: undefined, peers: settled(status), pinnedAt: seconds[i] ?? 0 })
-  }
+  })
   return pins
 }
 

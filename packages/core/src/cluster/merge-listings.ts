@@ -162,14 +162,14 @@ class Merger {
 function statusBeside(pin: PeerPin, value: EncodedPin | undefined): PeerStatus | UnsentPin {
   const isSettledAt = (time: number | undefined): boolean => value !== undefined && time === secondsOf(value)
   if (pin.value !== undefined) {
-    const [status] = pin.peers
+    const status = pin.peers[0]
     return value !== undefined && isSame(pin.value, value) ? status : { ...status, value: pin.value }
   }
   if ('pinnedAt' in pin) {
-    const [settled] = pin.peers
+    const settled = pin.peers[0]
     return isSettledAt(pin.pinnedAt) ? settled : new UnsentPin(settled, pin.pinnedAt)
   }
-  const [status] = pin.peers
+  const status = pin.peers[0]
   const { settled, settledAt } = status
   return settled !== undefined && isSettledAt(settledAt) ? settled : status
 }

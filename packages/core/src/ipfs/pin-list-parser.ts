@@ -87,9 +87,8 @@ export class PinListParser {
 /** @returns undefined if the line has another form than the usual one, or no CID */
 function pinOfLine(found: RegExpExecArray | null): IpfsPin | undefined {
   if (found === null) return undefined
-  const [, common, other = '', type] = found
-  const cid = common ?? canonicalText(other)
-  return cid === undefined ? undefined : { cid, status: type === 'direct' ? 'direct' : 'recursive' }
+  const cid = found[1] ?? canonicalText(found[2] ?? '')
+  return cid === undefined ? undefined : { cid, status: found[3] === 'direct' ? 'direct' : 'recursive' }
 }
 
 /** @returns undefined if the text is no CID */

@@ -47,10 +47,11 @@ export async function listBriefly(
   ])
   const pins = skipUnreadable(batches.flat(), (pin) => placePin(pin, peer))
   if (asksIpfs) {
-    const demands = pins.flatMap((pin) => (operationOf(pin, components) === undefined && pin.demand) || [])
-    if (options.keys !== undefined) await held.find(demands, options)
+    const demands = (): PinDemand[] =>
+      pins.flatMap((pin) => (operationOf(pin, components) === undefined && pin.demand) || [])
+    if (options.keys !== undefined) await held.find(demands(), options)
     // Few pinsets have direct pins, and a small list takes as long as the call for them.
-    else if (demands.some(({ maxDepth }) => maxDepth === 0)) await held.load(options, ['direct'])
+    else if (pins.some(({ demand }) => demand?.maxDepth === 0)) await held.load(options, ['direct'])
   }
   const settled = settledStatuses(components.source())
   const listed = skipUnreadable(pins, (pin): PeerPin => {
@@ -58,7 +59,7 @@ export async function listBriefly(
     if (typeof status !== 'string') return detailedPin(pin.key, status)
     return { key: pin.key, value: undefined, peers: settled(status), pinnedAt: pin.placement.timestamp.seconds }
   })
-  return listed.filter(({ peers: [status] }) => matchesFilter((status.info ?? status).status, filter))
+  return listed.filter(({ peers }) => matchesFilter((peers[0].info ?? peers[0]).status, filter))
 }
 
 interface PlacedPin extends StoredPin {
@@ -69,13 +70,15 @@ interface PlacedPin extends StoredPin {
 
 /** Maps pins, without those that cannot be decoded: the other peer reports them itself. */
 function skipUnreadable<T, U>(pins: readonly T[], map: (pin: T) => U): U[] {
-  return pins.flatMap((pin) => {
+  const mapped: U[] = []
+  for (const pin of pins) {
     try {
-      return [map(pin)]
+      mapped.push(map(pin))
     } catch {
-      return []
+      continue
     }
-  })
+  }
+  return mapped
 }
 
 /** @param peer - binary ID of this peer */
@@ -83,7 +86,7 @@ function placePin(pin: StoredPin, peer: Uint8Array): PlacedPin {
   const placement = readPinPlacement(pin.value)
   const isHere = placement.type !== 'meta-pin' && !isRemoteDemand(placement, peer)
   const demand = isHere ? { cid: cidTextOfKey(pin.key), maxDepth: placement.maxDepth } : undefined
-  return { ...pin, placement, demand }
+  return { key: pin.key, value: pin.value, placement, demand }
 }
 
 /** Status of a pin: a word if it has no details. */

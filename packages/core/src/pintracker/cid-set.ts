@@ -11,21 +11,26 @@ const WORDS = 4
 const MIN_SLOTS = 1024
 const IDENTITY = 0x00
 
+/** CIDs that are kept in full before fingerprints are used, which take several times as long until V8 has compiled them. */
+export const MAX_PLAIN_CIDS = 2048
+
 /**
  * Map from CIDs to small numbers, for a whole pinset at once: a fingerprint takes 16 bytes of a typed array, so a million
  * CIDs take at most 32 MB, and nothing that the garbage collector has to traverse.
  *
  * CIDs are given as `cidToText` writes them, because that is how pins and IPFS nodes list them: decoding them took a
  * third of a listing. Two CIDs of an IPFS node have the same fingerprint of 126 bits with a probability of 2^-126. CIDs
- * without a hash, or with one of an unusual length, are kept in full.
+ * without a hash, or with one of an unusual length, are kept in full, as are all CIDs of a small set.
  */
 export class CidSet {
   #slots: Uint32Array
   #used = 0
   readonly #others = new Map<string, number>()
+  #isSmall: boolean
 
   /** @param capacity - number of CIDs for which the set need not grow, which takes as long as adding them */
   constructor(capacity = 0) {
+    this.#isSmall = capacity <= MAX_PLAIN_CIDS
     this.#slots = new Uint32Array(2 ** Math.ceil(Math.log2(Math.max(MIN_SLOTS, 2 * capacity))) * WORDS)
   }
 
@@ -35,7 +40,8 @@ export class CidSet {
 
   /** @param value - 1 to 3; the greater one is kept if a CID is added twice */
   add(cid: string, value: number): void {
-    if (!isHashed(cid)) {
+    if (this.#isSmall && this.#others.size === MAX_PLAIN_CIDS) this.#useFingerprints()
+    if (this.#isSmall || !isHashed(cid)) {
       this.#others.set(cid, Math.max(value, this.#others.get(cid) ?? 0))
       return
     }
@@ -45,8 +51,15 @@ export class CidSet {
 
   /** Value of a CID; 0 if it is not in the set. */
   get(cid: string): number {
-    if (!isHashed(cid)) return this.#others.get(cid) ?? 0
+    if (this.#isSmall || !isHashed(cid)) return this.#others.get(cid) ?? 0
     return (this.#slots[this.#find(fingerprint(cid)) + 3] ?? 0) & 3
+  }
+
+  #useFingerprints(): void {
+    const plain = [...this.#others]
+    this.#others.clear()
+    this.#isSmall = false
+    for (const [cid, value] of plain) this.add(cid, value)
   }
 
   #put(words: Fingerprint, value: number): void {

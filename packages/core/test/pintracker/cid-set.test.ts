@@ -4,7 +4,7 @@ import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
 import { create } from 'multiformats/hashes/digest'
 import { cidOfKey, keyOfCid } from '../../src/pintracker/cid-key.ts'
-import { CidSet } from '../../src/pintracker/cid-set.ts'
+import { CidSet, MAX_PLAIN_CIDS } from '../../src/pintracker/cid-set.ts'
 import { testCid } from './fakes.ts'
 
 const digest = fc.uint8Array({ minLength: 32, maxLength: 32 })
@@ -16,11 +16,11 @@ const cids: fc.Arbitrary<CID> = fc.oneof(
     .map(([codec, bytes]) => CID.createV1(codec, identity.digest(bytes)))
 )
 
-describe('CidSet', () => {
+describe.each([0, MAX_PLAIN_CIDS + 1])('CidSet with a capacity of %d', (capacity) => {
   it('maps CIDs to small numbers, of which the greater one is kept', () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(cids, fc.integer({ min: 1, max: 3 }))), fc.array(cids), (entries, others) => {
-        const set = new CidSet()
+        const set = new CidSet(capacity)
         const model = new Map<string, number>()
         for (const [cid, value] of entries) {
           set.add(cid.toString(), value)
@@ -36,16 +36,19 @@ describe('CidSet', () => {
 
   it('distinguishes versions and codecs of the same hash', () => {
     const v1 = testCid(1)
-    const set = new CidSet()
+    const set = new CidSet(capacity)
     set.add(CID.createV1(0x70, v1.multihash).toString(), 2)
     expect(set.get(v1.toString())).toBe(0)
     expect(set.get(CID.createV0(create(0x12, v1.multihash.digest)).toString())).toBe(0)
   })
 
   it('grows', () => {
-    const set = new CidSet()
+    const set = new CidSet(capacity)
+    const inline = CID.createV1(0x55, identity.digest(Uint8Array.of(1))).toString()
+    set.add(inline, 2)
     for (let n = 0; n < 20_000; n++) set.add(testCid(n).toString(), 1 + (n % 3))
-    expect(set.size).toBe(20_000)
+    expect(set.size).toBe(20_001)
+    expect(set.get(inline)).toBe(2)
     for (let n = 0; n < 20_000; n += 7) expect(set.get(testCid(n).toString())).toBe(1 + (n % 3))
     expect(set.get(testCid(20_001).toString())).toBe(0)
   })
