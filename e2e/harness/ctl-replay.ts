@@ -16,7 +16,7 @@ export interface ReplayOptions {
   readonly volatile?: Readonly<Record<string, readonly string[]>>
   /** Parts that are removed from both outputs before they are compared. */
   readonly ignored?: Readonly<Record<string, RegExp>>
-  /** Output that is right but shows a transient state. The command is repeated until it prints another. */
+  /** Output that is right but shows a transient state. The command is repeated then, up to ten times. */
   readonly transient?: Readonly<Record<string, RegExp>>
   /** Arguments of an `ipfs-cluster-ctl` that is run after the transcript. */
   readonly afterwards?: Readonly<Record<string, readonly string[]>>
@@ -51,7 +51,8 @@ async function replay(transcript: Transcript, options: ReplayOptions): Promise<s
     })
   }
   let outcome = await ctl(transcript.argv.slice(1))
-  for (let left = MAX_REPETITIONS; left > 0 && options.transient?.[name]?.test(outcome.stdout) === true; left--) {
+  const isTransient = (): boolean => outcome.code === 0 && options.transient?.[name]?.test(outcome.stdout) === true
+  for (let left = MAX_REPETITIONS; left > 0 && isTransient(); left--) {
     outcome = await ctl(transcript.argv.slice(1))
   }
   const { code, stdout, stderr } = outcome

@@ -108,7 +108,7 @@ export function parseRfc3339(text: string): { seconds: number; nanoseconds: numb
   return { seconds: localSeconds(text) - offsetMinutes * 60, nanoseconds, offsetMinutes }
 }
 
-/** Reads digits in place: cutting them out would take a long listing or an import three times as long here. */
+/** Reads digits in place, without substrings: imports and long listings parse millions of times. */
 function localSeconds(text: string): number {
   const year = twoDigitsAt(text, 0) * 100 + twoDigitsAt(text, 2)
   const month = twoDigitsAt(text, 5)

@@ -139,9 +139,9 @@ export interface LevelDatastoreInit {
    */
   writeBufferSize?: number
   /**
-   * Bytes of written batches and closed iterators after which a full garbage collection is requested, which takes some
-   * 50 ms of processor time. Up to twice that may stay in memory, but only of those that were in use for long: V8 frees the
-   * others by itself.
+   * Bytes of written batches and closed iterators after which a full garbage collection is requested. Up to twice that
+   * may stay in memory, but only of those that were in use for long: V8 frees the others by itself. A process that does
+   * nothing but write is faster with 128 MiB.
    *
    * @default 16_777_216
    */

@@ -103,7 +103,7 @@ export function splitPinLines(bytes: Buffer): PinLine[] {
   const lines: PinLine[] = []
   for (LINE.lastIndex = 0; LINE.lastIndex < text.length;) {
     const found = LINE.exec(text)
-    if (found === null) throw new ClusterError('ERR_INTERNAL', 'the line of a pin has an unknown form')
+    if (found === null) throw unknownForm()
     lines.push(new PinLine(found))
   }
   return lines
@@ -111,9 +111,20 @@ export function splitPinLines(bytes: Buffer): PinLine[] {
 
 const LINES = new RegExp(LINE, 'gy')
 
-/** Names and metadata of pins as in their lines: all that searches look for, in a seventh of the bytes. */
-export function namesOf(lines: Buffer): Buffer {
-  return Buffer.from(lines.toString('latin1').replace(LINES, '"name":$2$4\n'), 'latin1')
+/**
+ * Names and metadata of pins as in their lines: all that searches look for, in a seventh of the bytes.
+ *
+ * @throws ClusterError `ERR_INTERNAL` for lines that `putStoredPin` has not written
+ */
+export function searchTextOf(lines: Buffer): Buffer {
+  const text = lines.toString('latin1').replace(LINES, '"name":$2$4\n')
+  // The replacement ends at a line of another form, and leaves the rest.
+  if (text.startsWith('{') || text.includes('\n{')) throw unknownForm()
+  return Buffer.from(text, 'latin1')
+}
+
+function unknownForm(): ClusterError {
+  return new ClusterError('ERR_INTERNAL', 'the line of a pin has an unknown form')
 }
 
 /** Inverse of {@link splitPinLines}. */

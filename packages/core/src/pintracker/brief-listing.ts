@@ -51,7 +51,8 @@ export async function listBriefly(
       pins.flatMap((pin) => (operationOf(pin, components) === undefined && pin.demand) || [])
     if (options.keys !== undefined) await held.find(demands(), options)
     // Few pinsets have direct pins, and a small list takes as long as the call for them.
-    else if (pins.some(({ demand }) => demand?.maxDepth === 0)) await held.load(options, ['direct'])
+    else if (pins.some((pin) => pin.demand?.maxDepth === 0 && operationOf(pin, components) === undefined))
+      await held.load(options, ['direct'])
   }
   const settled = settledStatuses(components.source())
   const listed = skipUnreadable(pins, (pin): PeerPin => {

@@ -11,7 +11,7 @@ const WORDS = 4
 const MIN_SLOTS = 1024
 const IDENTITY = 0x00
 
-/** CIDs that are kept in full before fingerprints are used, which take several times as long until V8 has compiled them. */
+/** Size up to which CIDs are kept in a Map, which is faster than fingerprints until V8 has compiled their code. */
 export const MAX_PLAIN_CIDS = 2048
 
 /**

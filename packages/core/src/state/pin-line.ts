@@ -89,7 +89,7 @@ function secondsOf(text: string): number {
   return storedSeconds(Time.parse(text))
 }
 
-/** Cuts at the quotes, in a fifth of the time of `JSON.parse`, which interns short texts. */
+/** Cuts at the quotes: `JSON.parse` interns short texts, which took a twentieth of an import. */
 function entriesIn(metadata: string): [key: string, value: string][] {
   const entries: [string, string][] = []
   let end = -1

@@ -2,7 +2,15 @@ import { describe, expect, it } from '@jest/globals'
 import { emptyPin, encodePinLine, Time } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import fc from 'fast-check'
-import { encodePin, joinPinLines, LineBuffer, pinKey, putStoredPin, splitPinLines } from '../../src/codec/index.ts'
+import {
+  encodePin,
+  joinPinLines,
+  LineBuffer,
+  pinKey,
+  putStoredPin,
+  searchTextOf,
+  splitPinLines
+} from '../../src/codec/index.ts'
 import { testCid } from '../pintracker/fakes.ts'
 import { storedPins } from './arbitraries.ts'
 
@@ -64,5 +72,13 @@ describe('lines of pins', () => {
 
   it('are refused in another form', () => {
     expect(() => splitPinLines(Buffer.from('{}\n'))).toThrow('unknown form')
+    const line = bytesOf([emptyPin(testCid(1))])
+    expect(() => searchTextOf(Buffer.concat([line, Buffer.from('{}\n'), line]))).toThrow('unknown form')
+  })
+
+  it('give their names and metadata for searches', () => {
+    const pin = emptyPin(testCid(1))
+    const text = searchTextOf(bytesOf([{ ...pin, name: '$1 ä', metadata: { a: '$2' } }, pin]))
+    expect(text.toString()).toBe('"name":"$1 ä"{"a":"$2"}\n"name":""null\n')
   })
 })

@@ -81,7 +81,8 @@ describe('readPinLine', () => {
   ])('reads the metadata %s like the general parser, or leaves them to it', async (metadata, isRead) => {
     const [first = ''] = (await readVectorText('state_export.ndjson')).split('\n').filter((line) => readPinLine(line))
     const line = first.replace(/"metadata":.*,"pin_update"/, `"metadata":${metadata},"pin_update"`)
-    expect(readPinLine(line)).toEqual(isRead ? slowly(line) : undefined)
+    expect(readPinLine(line) !== undefined).toBe(isRead)
+    expectTheSame(line)
   })
 
   it('parses exports of peers', async () => {

@@ -97,6 +97,12 @@ describe('a pinset over a datastore', () => {
     expect(lines.split('\n')).toHaveLength(keys.length + 1)
   })
 
+  it('skips given keys that encode no CID, also if the set has them', async () => {
+    const keys = await store(2)
+    await datastore.put('/r/NOCID/v', encodePin(pinOf(cidOf(7), 'invalid')))
+    expect(await keysOf({ keys: [...keys, 'NOCID'] })).toEqual(keys)
+  })
+
   it('lists pins of certain types', async () => {
     await store(40)
     const typesOf = async (types: number): Promise<string[]> => [

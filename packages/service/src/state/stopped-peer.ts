@@ -26,7 +26,7 @@ export type StoppedConsensus = Pick<CrdtConsensus & RaftConsensus, 'state' | 'cl
 export interface StoppedPeerOptions {
   /** Continue if the datastore of a Go peer cannot be read, because the pinset will be replaced. @default false */
   ignoreMissingPinset?: boolean
-  /** Use a larger write buffer, which takes four times the memory, for writing a whole pinset. @default false */
+  /** Use a larger write buffer and fewer full garbage collections, for writing a whole pinset. @default false */
   isBulkWrite?: boolean
 }
 

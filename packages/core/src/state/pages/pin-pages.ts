@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import type { Entry, KeyRange, Write } from '@ipfs-cluster/datastore'
-import { namesOf } from '../../codec/index.ts'
+import { searchTextOf } from '../../codec/index.ts'
 import { END, PageCodec } from './page.ts'
 import type { Page } from './page.ts'
 
@@ -75,7 +75,7 @@ export class PinPages {
   }
 
   /**
-   * Reads entries that are stored beside the pages for searches. Instead of lines they have {@link namesOf} them.
+   * Reads entries that are stored beside the pages for searches. Instead of lines they have {@link searchTextOf} them.
    *
    * @param first - where the first of them has to begin
    * @returns the pages up to the first gap, which is also where one is damaged or outdated
@@ -91,7 +91,7 @@ export class PinPages {
   }
 
   writePage(page: Page): Write[] {
-    const names = { ...page, lines: namesOf(page.lines) }
+    const names = { ...page, lines: searchTextOf(page.lines) }
     return [
       { type: 'put', key: this.#pages + page.first, value: this.#codec.encode(page) },
       { type: 'put', key: this.#names + page.first, value: this.#codec.encode(names) }

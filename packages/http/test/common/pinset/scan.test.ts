@@ -1,12 +1,11 @@
 import { describe, expect, it } from '@jest/globals'
 import { emptyPin, Time } from '@ipfs-cluster/api'
-import { encodePin, pinKey } from '@ipfs-cluster/core/codec'
+import { encodePin, pinKey, searchTextOf } from '@ipfs-cluster/core/codec'
 import { linesOfPins } from '@ipfs-cluster/core/state'
 import type { LineOptions, PinLines } from '@ipfs-cluster/core/state'
 import fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
-import { namesOf } from '../../../../core/src/state/pages/page-names.ts'
 import { MATCHES, pinPredicate } from '../../../src/common/pinset/pin-predicate.ts'
 import { scan } from '../../../src/common/pinset/scan.ts'
 
@@ -36,7 +35,7 @@ describe('a scan of the lines of pins', () => {
         const listLines = async function* ({ mayMatch }: LineOptions = {}): AsyncGenerator<PinLines> {
           for (const pin of stored) {
             for (const lines of linesOfPins([{ key: pinKey(pin.cid), value: encodePin(pin) }])) {
-              if (mayMatch?.(namesOf(lines.bytes)) !== false) yield lines
+              if (mayMatch?.(searchTextOf(lines.bytes)) !== false) yield lines
             }
           }
         }
