@@ -66,7 +66,7 @@ async function withPeers(size: number, count: number, { bins, env, hasBatches }:
     await cluster.settled()
     await Promise.all(cluster.peers.map(settled))
     const figures = await measure(cluster.peers, count)
-    if (hasBatches && size > 1) figures.push(...(await measurePage(cluster.peers)))
+    if (hasBatches && size > 1) figures.push(...(await measurePage(cluster.peers, count)))
     // A peer that is killed leaves no profile.
     await Promise.all(cluster.peers.map((peer) => peer.stop()))
     return figures
@@ -100,16 +100,18 @@ async function measure(peers: readonly Peer[], count: number): Promise<Figure[]>
 }
 
 /** Figures that the Go release does not have: it has no pages, and a peer that hangs holds its lists up. */
-async function measurePage(peers: readonly Peer[]): Promise<Figure[]> {
+async function measurePage(peers: readonly Peer[], count: number): Promise<Figure[]> {
   const [first] = peers
   const last = peers.at(-1)
   if (first === undefined || last?.daemon.pid === undefined) throw new RangeError('a cluster has a peer')
+  // The whole list is measured after one that is not. The last pages come after as many pins.
   const pages: number[] = []
-  for (let i = 0; i < ROUNDS; i++) pages.push((await readLines(first.restPort, '/pins?limit=1000')).last)
+  for (let i = 0; i < count / 1000 + ROUNDS; i++) pages.push((await readLines(first.restPort, '/pins?limit=1000')).last)
   process.kill(last.daemon.pid, 'SIGSTOP')
   const hanging = await readLines(first.restPort, '/pins').finally(() => process.kill(last.daemon.pid ?? 0, 'SIGCONT'))
   return [
-    { name: 'a page of 1000', value: median(pages), unit: 'ms' },
+    { name: 'a page of 1000', value: median(pages.slice(0, ROUNDS)), unit: 'ms' },
+    { name: 'a page of 1000, after pages of all pins', value: median(pages.slice(-ROUNDS)), unit: 'ms' },
     { name: 'GET /pins while another peer hangs', value: hanging.last, unit: 'ms' }
   ]
 }
