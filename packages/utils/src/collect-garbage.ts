@@ -1,4 +1,5 @@
 import { constants, PerformanceObserver } from 'node:perf_hooks'
+import type { PerformanceEntry } from 'node:perf_hooks'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
@@ -34,13 +35,18 @@ export function collectYoungGarbage(): void {
   void collect({ type: 'minor', execution: 'sync' })
 }
 
+/** Entry of type `gc`, whose detail the types of Node lack. */
+interface CollectionEntry extends PerformanceEntry {
+  readonly detail?: { readonly kind?: number }
+}
+
 let fullCollections: number | undefined
 
 /** Number of full garbage collections since the first call. Each one counts from the next turn of the event loop on. */
 export function countFullCollections(): number {
   if (fullCollections !== undefined) return fullCollections
   new PerformanceObserver((list) => {
-    const kinds = list.getEntries().map(({ detail }) => (detail as { kind: number }).kind)
+    const kinds = (list.getEntries() as CollectionEntry[]).map(({ detail }) => detail?.kind)
     fullCollections =
       (fullCollections ?? 0) + kinds.filter((kind) => kind === constants.NODE_PERFORMANCE_GC_MAJOR).length
   }).observe({ type: 'gc' })
