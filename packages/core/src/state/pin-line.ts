@@ -26,7 +26,7 @@ const MEMBERS = {
   metadata: String.raw`(null|\{\}|\{${ENTRY}(?:,${ENTRY}){0,99}\})`,
   pin_update: 'null',
   origins: String.raw`(?:null|\[\])`,
-  cid: TEXT,
+  cid: '"([a-zA-Z0-9]+)"',
   type: '"(pin|meta-pin|clusterdag-pin|shard-pin)"',
   allocations: String.raw`(null|\[[^\]\\]*\])`,
   max_depth: INTEGER,
