@@ -1,15 +1,10 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { constants, monitorEventLoopDelay, PerformanceObserver } from 'node:perf_hooks'
-import type { PerformanceEntry } from 'node:perf_hooks'
-import type { Startable } from '@ipfs-cluster/utils'
+import type { GarbageCollection, Startable } from '@ipfs-cluster/utils'
 import type { CalculateMetric, Metrics } from '@libp2p/interface'
 import { EVENT_LOOP_RESOLUTION, EVENT_LOOP_WINDOW } from './defaults.ts'
 
 const { NODE_PERFORMANCE_GC_MAJOR, NODE_PERFORMANCE_GC_MINOR, NODE_PERFORMANCE_GC_INCREMENTAL } = constants
-
-interface GarbageCollection extends PerformanceEntry {
-  readonly detail?: { readonly kind?: number }
-}
 
 const GC_KINDS: ReadonlyMap<unknown, string> = new Map([
   [NODE_PERFORMANCE_GC_MAJOR, 'major'],

@@ -35,22 +35,25 @@ export function collectYoungGarbage(): void {
   void collect({ type: 'minor', execution: 'sync' })
 }
 
-/** Entry of type `gc`, whose detail the types of Node lack. */
-interface CollectionEntry extends PerformanceEntry {
+/** Performance entry of type `gc`, whose detail the types of Node lack. */
+export interface GarbageCollection extends PerformanceEntry {
   readonly detail?: { readonly kind?: number }
 }
 
-let fullCollections: number | undefined
+let fullCollections = 0
+let observer: PerformanceObserver | undefined
 
 /** Number of full garbage collections since the first call. Each one counts from the next turn of the event loop on. */
 export function countFullCollections(): number {
-  if (fullCollections !== undefined) return fullCollections
-  new PerformanceObserver((list) => {
-    const kinds = (list.getEntries() as CollectionEntry[]).map(({ detail }) => detail?.kind)
-    fullCollections =
-      (fullCollections ?? 0) + kinds.filter((kind) => kind === constants.NODE_PERFORMANCE_GC_MAJOR).length
-  }).observe({ type: 'gc' })
-  return (fullCollections = 0)
+  if (observer === undefined) {
+    observer = new PerformanceObserver((list) => {
+      for (const { detail } of list.getEntries() as GarbageCollection[]) {
+        if (detail?.kind === constants.NODE_PERFORMANCE_GC_MAJOR) fullCollections++
+      }
+    })
+    observer.observe({ type: 'gc' })
+  }
+  return fullCollections
 }
 
 /** Node exposes this function only with a flag, in contexts created after it was set. */

@@ -47,12 +47,15 @@ export async function listBriefly(
   ])
   const pins = skipUnreadable(batches.flat(), (pin) => placePin(pin, peer))
   if (asksIpfs) {
-    const demands = (): PinDemand[] =>
-      pins.flatMap((pin) => (operationOf(pin, components) === undefined && pin.demand) || [])
-    if (options.keys !== undefined) await held.find(demands(), options)
-    // Few pinsets have direct pins, and a small list takes as long as the call for them.
-    else if (pins.some((pin) => pin.demand?.maxDepth === 0 && operationOf(pin, components) === undefined))
+    const demandOf = (pin: PlacedPin): PinDemand | undefined =>
+      operationOf(pin, components) === undefined ? pin.demand : undefined
+    if (options.keys !== undefined) {
+      const demands = pins.flatMap((pin) => demandOf(pin) ?? [])
+      await held.find(demands, options)
+    } else if (pins.some((pin) => demandOf(pin)?.maxDepth === 0)) {
+      // Few pinsets have direct pins, and a small list takes as long as the call for them.
       await held.load(options, ['direct'])
+    }
   }
   const settled = settledStatuses(components.source())
   const listed = skipUnreadable(pins, (pin): PeerPin => {
