@@ -136,7 +136,7 @@ function readOptions(reader: ProtobufReader, view: PinView): void {
   view.metadata = deprecated?.concat(metadata ?? []) ?? metadata ?? view.metadata
 }
 
-/** Adds an entry of the metadata. A literal takes a seventh of the memory of an empty array that is pushed to. */
+/** Adds an entry of the metadata. The first one makes a literal, since V8 reserves room for many on a push to an empty array. */
 function withEntry(entries: MetadataSpans[] | undefined, reader: ProtobufReader): MetadataSpans[] {
   const entry = { key: NOWHERE, value: NOWHERE }
   reader.message(readEntry, entry)

@@ -28,9 +28,10 @@ export function timeDigits(milliseconds: number): string {
   return hex6(Math.floor(clamped / HALF)) + hex6(clamped % HALF)
 }
 
+/** Digits are made in two halves, since bit operations take 32 bits. */
 const HALF = 16 ** (TIME_DIGITS / 2)
 
-/** Two hex digits for each byte: a table is several times as fast as `toString(16)`. */
+/** Two hex digits for each byte: `toString(16)` would call into V8's runtime for each pin. */
 const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'))
 
 function hex6(value: number): string {
