@@ -201,9 +201,11 @@ export function createPeer(init: PeerInit): Peer {
     ...(connections && !followerMode && { topic: connections.marksTopic })
   })
   const peerWatchInterval = init.cluster.peerWatchInterval ?? DEFAULT_PEER_WATCH_INTERVAL
+  const pingLifetime = pingTtl(init.cluster.monitorPingInterval)
   const known = new KnownMembers(
     { log: logger.forComponent('cluster'), metrics, marks, datastore },
-    { interval: peerWatchInterval, settleTime: pingTtl(init.cluster.monitorPingInterval) }
+    // A ping must not come and expire between two updates.
+    { interval: Math.min(peerWatchInterval, pingLifetime / 2), settleTime: pingLifetime }
   )
   const blockWriter = new ProvisionalPins({
     log: logger.forComponent('adder'),
