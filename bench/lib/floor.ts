@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { Program, runProgram } from '../../e2e/harness/process.ts'
 
 /** Path of a program that does only the unavoidable parts of some work, given the runtime and the format on disk. */
-export function floorProgram(name: string): string {
+function floorProgram(name: string): string {
   return join(import.meta.dirname, `../programs/${name}.ts`)
 }
 

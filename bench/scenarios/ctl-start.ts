@@ -5,8 +5,6 @@ import { temporaryFolder } from '../../e2e/harness/folder.ts'
 import { startMockIpfs } from '../../e2e/harness/mock-ipfs.ts'
 import { Peer } from '../../e2e/harness/peer.ts'
 import { runProgram } from '../../e2e/harness/process.ts'
-import { findBun } from '../../scripts/lib/project.ts'
-import { floorProgram } from '../lib/floor.ts'
 import { cpuOfRuns } from '../lib/process-cost.ts'
 import type { Figure, Scenario, ScenarioContext } from '../lib/scenario.ts'
 import { median } from '../lib/statistics.ts'
@@ -34,7 +32,6 @@ export const ctlStart: Scenario = {
         await cpuTime(context, 'ctl pin add --no-status', [...ctl, 'pin', 'add', '--no-status', cid]),
         await cpuTime(context, 'ctl pin ls CID', [...ctl, 'pin', 'ls', cid]),
         await cpuTime(context, 'ctl status CID', [...ctl, 'status', cid]),
-        ...(context.hasBatches ? await floor(context, folder.path, [String(peer.restPort), `/pins/${cid}`]) : []),
         await cpuTime(context, 'service --version', [join(bins, 'ipfs-cluster-service'), '--version']),
         await cpuTime(context, 'follow --version', [join(bins, 'ipfs-cluster-follow'), '--version'])
       ]
@@ -55,26 +52,6 @@ function freshCopy(program: string, folder: string): string {
   const copy = join(folder, `${basename(file)}.copy`)
   copyFileSync(file, copy)
   return copy
-}
-
-/** A program that only requests a status and prints it; nothing if there is no Bun for this machine. */
-async function floor(context: ScenarioContext, folder: string, args: readonly string[]): Promise<Figure[]> {
-  const bun = findBun()
-  if (bun === undefined) return []
-  const program = join(folder, 'floor')
-  const autoload = ['--no-compile-autoload-dotenv', '--no-compile-autoload-bunfig']
-  const options = [
-    ...autoload,
-    '--compile',
-    '--bytecode',
-    '--format=esm',
-    '--compile-jit-policy=100',
-    `--outfile=${program}`
-  ]
-  const { code, stderr } = await runProgram(bun, ['build', ...options, floorProgram('ctl-floor')], { cwd: folder })
-  if (code !== 0) throw new Error(`Bun could not compile the floor:\n${stderr}`)
-  const figure = await cpuTime(context, 'ctl status CID, floor', [freshCopy(program, folder), ...args])
-  return [{ ...figure, floorOf: 'CPU of ctl status CID' }]
 }
 
 async function wallTime(context: ScenarioContext, name: string, command: readonly string[]): Promise<Figure> {

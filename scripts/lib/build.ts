@@ -38,7 +38,7 @@ const NODE_ENTRY = 'packages/ipfs-node/src/main.ts'
 const CTL_ENTRY = 'packages/ctl/src/main.ts'
 const CTL_EXECUTABLE = 'packages/ctl/dist/bin/ipfs-cluster-ctl'
 
-/** Bun's description of the chunks in the executable of ctl. A test checks what short commands load. */
+/** Bun's description of the sources in the executable of ctl. */
 const CTL_METAFILE = `${CTL_EXECUTABLE}.meta.json`
 
 const BUNDLES: readonly Bundle[] = [
@@ -81,9 +81,16 @@ const ESBUILD: BuildOptions = {
 /** Builds programs that are missing or out of date, and links them into `node_modules/.bin`. */
 export async function buildPrograms(log: (text: string) => void): Promise<void> {
   const recipe = recipeHash(
-    ['build.ts', 'compile-ctl.ts', 'console.ts', 'lazy-bases.ts', 'licenses.ts', 'plain-http.ts', 'stale.ts'].map(
-      (name) => join(import.meta.dirname, name)
-    ),
+    [
+      'build.ts',
+      'compile-ctl.ts',
+      'console.ts',
+      'lazy-bases.ts',
+      'licenses.ts',
+      'no-paths.ts',
+      'plain-http.ts',
+      'stale.ts'
+    ].map((name) => join(import.meta.dirname, name)),
     JSON.stringify([ESBUILD, CONSOLE_OPTIONS])
   )
   await Promise.all([...BUNDLES.map(async (bundle) => buildBundle(bundle, recipe, log)), buildConsole(recipe, log)])
@@ -134,13 +141,17 @@ function buildCtl(recipe: string, log: (text: string) => void): void {
   const start = Date.now()
   mkdirSync(dirname(product), { recursive: true })
   const temporary = `${product}.new`
-  try {
-    compileCtl({ outfile: temporary, metafile: join(root, CTL_METAFILE) })
-  } catch (err) {
-    rmSync(temporary, { force: true })
-    log(`Using the slower Node bundle of ipfs-cluster-ctl. ${String(err)}`)
-    return
-  }
+  const isCompiled = (['machine-code', 'bytecode'] as const).some((form) => {
+    try {
+      compileCtl({ outfile: temporary, form, metafile: join(root, CTL_METAFILE) })
+      return true
+    } catch (err) {
+      rmSync(temporary, { force: true })
+      log(`Using a slower form of ipfs-cluster-ctl than ${form}. ${String(err)}`)
+      return false
+    }
+  })
+  if (!isCompiled) return
   // Atomic, and does not affect running processes.
   renameSync(temporary, product)
   const { inputs } = JSON.parse(readFileSync(join(root, CTL_METAFILE), 'utf8')) as { inputs: object }

@@ -18,7 +18,7 @@ import { root } from '../project.ts'
 import { readRecord } from '../stale.ts'
 import { packFolder } from '../tar.ts'
 import { documentsOf } from './documents.ts'
-import { fetchPackage } from './platforms.ts'
+import { currentPlatform, fetchPackage } from './platforms.ts'
 import type { Platform } from './platforms.ts'
 import { copyProgram, LICENSES, programFiles, withDependencies } from './program-files.ts'
 import type { ProgramName } from './program-files.ts'
@@ -86,12 +86,13 @@ function addNode(program: ProgramName, folder: string, { node }: Platform): Bund
 
 /** Adds the executable, which starts the Node bundle in `lib` for some commands. */
 function addCtl(folder: string, { nodeName, bun }: Platform): BundledPackage {
-  const runtime = join(fetchPackage(bun), 'bin/bun')
-  compileCtl({
-    outfile: join(folder, 'ipfs-cluster-ctl'),
-    target: `bun-${nodeName}`,
-    executablePath: runtime
-  })
+  const outfile = join(folder, 'ipfs-cluster-ctl')
+  if (nodeName === currentPlatform().nodeName) {
+    compileCtl({ outfile, form: 'machine-code' })
+  } else {
+    const executablePath = join(fetchPackage(bun), 'bin/bun')
+    compileCtl({ outfile, form: 'bytecode', target: `bun-${nodeName}`, executablePath })
+  }
   return bun
 }
 
