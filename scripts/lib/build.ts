@@ -17,7 +17,7 @@ import { basename, dirname, join, relative } from 'node:path'
 import type { CtlExecutable } from './compile-ctl.ts'
 import { buildConsole, CONSOLE_OPTIONS } from './console.ts'
 import { licensesOf, packagesOf } from './licenses.ts'
-import { plainHttp } from './plain-http.ts'
+import { lazyBuiltins } from './lazy-builtins.ts'
 import { findBun, root, SOURCE_CONDITION, toolPath } from './project.ts'
 import { isStale, writeRecord, recipeHash } from './stale.ts'
 
@@ -68,11 +68,11 @@ const ESBUILD: BuildOptions = {
   external: ['classic-level', 'typescript'],
   // Bundled CommonJS modules still call require().
   banner: {
-    js: "import { createRequire as __createRequire } from 'node:module'; const require = __createRequire(import.meta.url);"
+    js: "const require = process.getBuiltinModule('node:module').createRequire(import.meta.url);"
   },
   minifySyntax: true,
   minifyWhitespace: true,
-  plugins: [plainHttp],
+  plugins: [lazyBuiltins],
   sourcemap: 'linked',
   metafile: true,
   logLevel: 'warning'
@@ -88,7 +88,7 @@ export async function buildPrograms(log: (text: string) => void): Promise<void> 
       'lazy-bases.ts',
       'licenses.ts',
       'no-paths.ts',
-      'plain-http.ts',
+      'lazy-builtins.ts',
       'stale.ts'
     ].map((name) => join(import.meta.dirname, name)),
     JSON.stringify([ESBUILD, CONSOLE_OPTIONS])
