@@ -4,11 +4,13 @@ import { copyFile, mkdir, readdir, stat, truncate, writeFile } from 'node:fs/pro
 import { join } from 'node:path'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore, KeyRange } from '@ipfs-cluster/datastore'
+import { countFullCollections } from '@ipfs-cluster/utils'
 import { CHUNK_BYTES, CHUNK_ENTRIES, ENTRY_BYTES, FIRST_CHUNK_ENTRIES } from '../src/defaults.ts'
 import { NativeGarbage } from '../src/native-garbage.ts'
 import { describeDatastore } from '../test-suites/datastore.ts'
 import { startChild } from '../../utils/test/helpers/child.ts'
 import { removeFolder, temporaryFolder } from '../../utils/test/helpers/temp-folder.ts'
+import { until } from '../../utils/test/helpers/until.ts'
 
 let folder = ''
 
@@ -41,6 +43,21 @@ describe('levelDatastore that is walked through', () => {
     stack.defer(() => clearImmediate(others))
     for (let i = 0; i < 10_000; i++) await read(store, i)
     expect(turns).toBeGreaterThan(5)
+  })
+})
+
+describe('levelDatastore with maxNativeGarbage', () => {
+  it('requests a collection after that many bytes', async () => {
+    await using stack = new AsyncDisposableStack()
+    const location = await temporaryFolder()
+    stack.defer(() => removeFolder(location))
+    const store = levelDatastore({ location, maxNativeGarbage: 1024 })
+    await store.open()
+    stack.defer(() => store.close())
+    const before = countFullCollections()
+    // Far too little for V8 to collect five times by itself, or for the default limit.
+    for (let i = 0; i < 5; i++) await store.put(`/k/${i}`, randomBytes(1024))
+    await until('five collections are reported', () => countFullCollections() >= before + 5)
   })
 })
 

@@ -29,10 +29,10 @@ export interface KnownMembersComponents {
 
 /** Times in milliseconds. */
 export interface KnownMembersInit {
-  /** Between two updates. */
+  /** Maximum time between two updates. */
   interval: number
-  /** From the start of this peer until all online members have sent a ping. */
-  settleTime: number
+  /** Lifetime of a ping. By that long after the start of this peer, all online members have sent one. */
+  pingTtl: number
 }
 
 const KEY = `${OWN_PREFIX}/members`
@@ -61,10 +61,15 @@ export class KnownMembers implements Startable {
   #startedAt = Infinity
   #writtenAt = -Infinity
 
-  constructor(components: KnownMembersComponents, { interval, settleTime }: KnownMembersInit) {
+  constructor(components: KnownMembersComponents, { interval, pingTtl }: KnownMembersInit) {
     this.#components = components
-    this.#settleTime = settleTime
-    this.#task = new RepeatingTask({ interval, run: () => this.#update(), onError: (err) => this.#logError(err) })
+    this.#settleTime = pingTtl
+    this.#task = new RepeatingTask({
+      // A ping must not come and expire between two updates.
+      interval: Math.min(interval, pingTtl / 2),
+      run: () => this.#update(),
+      onError: (err) => this.#logError(err)
+    })
   }
 
   async afterStart(): Promise<void> {

@@ -201,11 +201,9 @@ export function createPeer(init: PeerInit): Peer {
     ...(connections && !followerMode && { topic: connections.marksTopic })
   })
   const peerWatchInterval = init.cluster.peerWatchInterval ?? DEFAULT_PEER_WATCH_INTERVAL
-  const pingLifetime = pingTtl(init.cluster.monitorPingInterval)
   const known = new KnownMembers(
     { log: logger.forComponent('cluster'), metrics, marks, datastore },
-    // A ping must not come and expire between two updates.
-    { interval: Math.min(peerWatchInterval, pingLifetime / 2), settleTime: pingLifetime }
+    { interval: peerWatchInterval, pingTtl: pingTtl(init.cluster.monitorPingInterval) }
   )
   const blockWriter = new ProvisionalPins({
     log: logger.forComponent('adder'),

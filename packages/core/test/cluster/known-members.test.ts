@@ -18,7 +18,7 @@ class Cluster {
   readonly left = new Set<PeerId>()
   readonly warnings: string[] = []
 
-  async start(datastore: Datastore, settleTime = 0): Promise<KnownMembers> {
+  async start(datastore: Datastore, pingTtl = 0, interval = 1): Promise<KnownMembers> {
     const warn = (line: string): void => void this.warnings.push(line)
     const members = new KnownMembers(
       {
@@ -28,7 +28,7 @@ class Cluster {
         datastore,
         now: () => this.time
       },
-      { interval: 1, settleTime }
+      { interval, pingTtl }
     )
     await members.afterStart()
     return members
@@ -51,6 +51,16 @@ const isStored = (datastore: Datastore, text: string) => async (): Promise<boole
   new TextDecoder().decode(await datastore.get('/ts/members')).includes(text)
 
 describe('KnownMembers', () => {
+  it('notices a new member within the lifetime of its ping, whatever the interval', async () => {
+    const [cluster, datastore] = [new Cluster(), await store()]
+    cluster.names.set(PEER, 'node1')
+    const members = await cluster.start(datastore, 10, DAY)
+    await until('the first one is stored', isStored(datastore, 'node1'))
+    cluster.names.set(OTHER_PEER, 'node2')
+    await until('the second one is stored', isStored(datastore, 'node2'))
+    await members.stop()
+  })
+
   it('lists offline members with their name and last ping, also after a restart', async () => {
     const [cluster, datastore] = [new Cluster(), await store()]
     cluster.names.set(PEER, 'node1').set(OTHER_PEER, 'node2')
