@@ -15,7 +15,9 @@ const CHUNK_SIZE = 64 * 1024
  */
 const MAX_BUN_TEXT = 1024
 
-const RETRY_MILLISECONDS = 2
+/** Milliseconds to wait for a full pipe: doubled each time, since a fast reader empties its 64 KiB in less than 0.2. */
+const MIN_RETRY_DELAY = 0.05
+const MAX_RETRY_DELAY = 10
 
 /** Bun loads `Buffer` lazily, which takes 0.1 ms. */
 const encoder = new TextEncoder()
@@ -87,20 +89,23 @@ export class FdSink implements TextSink {
   }
 
   #writeAll(bytes: Uint8Array): void {
-    for (let offset = 0; offset < bytes.length;) offset += this.#writeSome(bytes, offset)
+    let delay = MIN_RETRY_DELAY
+    for (let offset = 0; offset < bytes.length;) {
+      const written = this.#writeSome(bytes, offset)
+      offset += written
+      if (written === 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, delay)
+      delay = written === 0 ? Math.min(2 * delay, MAX_RETRY_DELAY) : MIN_RETRY_DELAY
+    }
   }
 
+  /** @returns 0 if the descriptor is non-blocking, and the reader is slow */
   #writeSome(bytes: Uint8Array, offset: number): number {
     try {
       return process.getBuiltinModule('node:fs').writeSync(this.#fd, bytes, offset)
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') {
-        this.#fail(error)
-        return bytes.length - offset
-      }
-      // The descriptor is non-blocking, and the reader is slow.
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_MILLISECONDS)
-      return 0
+      if ((error as NodeJS.ErrnoException).code === 'EAGAIN') return 0
+      this.#fail(error)
+      return bytes.length - offset
     }
   }
 
