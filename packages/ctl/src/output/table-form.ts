@@ -7,6 +7,9 @@ import type { Printer, Table as Columns } from './printer.ts'
 /** Rows that are aligned together. Columns of later batches can only get wider. */
 const BATCH = 200
 
+/** Lines of a cell. A pin may have any name, and the time of cli-table3 grows with the square of their number. */
+const MAX_CELL_LINES = 1000
+
 const NO_LINES = {
   top: '',
   'top-mid': '',
@@ -51,7 +54,7 @@ export class TableForm implements Form {
     const { table } = printer
     const before = table.head === this.#table.head ? '' : this.end()
     this.#table = table
-    this.#rows.push(...table.rows(value).map((row) => this.#shown(row).map(sanitize)))
+    this.#rows.push(...table.rows(value).map((row) => this.#shown(row).map((cell) => limitLines(sanitize(cell)))))
     return before + (this.#rows.length >= BATCH ? this.flush() : '')
   }
 
@@ -118,6 +121,11 @@ export function shorten(cell: string, width: number): string {
       return `${characters.slice(0, width - 1 - end).join('')}…${characters.slice(characters.length - end).join('')}`
     })
     .join('\n')
+}
+
+function limitLines(cell: string): string {
+  const lines = cell.split('\n', MAX_CELL_LINES + 1)
+  return lines.length > MAX_CELL_LINES ? lines.with(MAX_CELL_LINES, '…').join('\n') : cell
 }
 
 /** Width of the longest line. */

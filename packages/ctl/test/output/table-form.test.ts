@@ -26,6 +26,13 @@ describe('a table', () => {
     )
   })
 
+  it('cuts a cell after 1000 lines', () => {
+    const lines = table(undefined, ['a\n'.repeat(200_000), 'x', 'id'])
+      .trimEnd()
+      .split('\n')
+    expect(lines.slice(1000)).toEqual(['a', '…'])
+  })
+
   it('leaves out columns and shortens values to fit a width', () => {
     expect(table(24, ...rows)).toBe('NAME   ID\nnode1  12D3KooW…jD1f9DrY\nnode2  short\n')
   })
