@@ -141,7 +141,7 @@ function buildCtl(recipe: string, log: (text: string) => void): void {
   const start = Date.now()
   mkdirSync(dirname(product), { recursive: true })
   const temporary = `${product}.new`
-  const isCompiled = (['machine-code', 'bytecode'] as const).some((form) => {
+  const compiled = (['machine-code', 'bytecode'] as const).find((form) => {
     try {
       compileCtl({ outfile: temporary, form, metafile: join(root, CTL_METAFILE) })
       return true
@@ -151,11 +151,12 @@ function buildCtl(recipe: string, log: (text: string) => void): void {
       return false
     }
   })
-  if (!isCompiled) return
+  if (compiled === undefined) return
   // Atomic, and does not affect running processes.
   renameSync(temporary, product)
   const { inputs } = JSON.parse(readFileSync(join(root, CTL_METAFILE), 'utf8')) as { inputs: object }
-  writeRecord(product, recipe, Object.keys(inputs), start)
+  // After a fallback the product stays stale, so that the next build tries again.
+  writeRecord(product, compiled === 'machine-code' ? recipe : '', Object.keys(inputs), start)
 }
 
 /**

@@ -12,7 +12,7 @@ import { root } from './project.ts'
 export const lazyBuiltins: Plugin = {
   name: 'lazy-builtins',
   setup(build) {
-    build.onResolve({ filter: /^(node:)?[a-z_/2]+$/ }, ({ kind, path, importer }) =>
+    build.onResolve({ filter: /^(node:)?[a-z\d_/]+$/ }, ({ kind, path, importer }) =>
       kind === 'import-statement' && isBuiltin(path)
         ? // A copy for each importer stays in its chunk.
           { path, suffix: `?${hash('sha1', relative(root, importer))}`, namespace: 'builtin', sideEffects: false }
