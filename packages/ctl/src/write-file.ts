@@ -1,9 +1,8 @@
-import { open, realpath, rename, rm, stat } from 'node:fs/promises'
+import { open } from 'node:fs/promises'
+import type { FileHandle } from 'node:fs/promises'
 import { ExitError } from '@ipfs-cluster/cli-kit'
+import { openOutputFile } from '@ipfs-cluster/cli-kit/output-file'
 import { explainSystemError } from './system-error.ts'
-
-/** Default permissions, from which the umask is subtracted. */
-const DEFAULT_MODE = 0o666
 
 /**
  * Writes a file atomically: after an error an existing file is unchanged, and no incomplete one is left. Links are followed.
@@ -13,30 +12,9 @@ const DEFAULT_MODE = 0o666
  * @throws ExitError if writing fails
  */
 export async function writeAtomically(path: string, content: AsyncIterable<Uint8Array>, mode?: number): Promise<void> {
-  // If the path cannot be read, creating the file reports the cause.
-  const existing = await stat(path).catch(() => undefined)
-  if (existing !== undefined && !existing.isFile() && !existing.isDirectory()) return writeTo(path, 'w', content, {})
-  const isFile = existing?.isFile() === true
-  const target = isFile ? await realpath(path).catch(() => path) : path
-  const temporary = temporaryFor(target)
-  try {
-    await writeNew(temporary, content, {
-      shownAs: path,
-      mode: mode ?? (isFile ? existing.mode & 0o777 : undefined),
-      isSynced: true
-    })
-    await rename(temporary, target).catch((error: unknown) => {
-      throw ExitError.during('creating output file', explainSystemError(error, 'rename', path))
-    })
-  } catch (error) {
-    await rm(temporary, { force: true })
-    throw error
-  }
-}
-
-/** Temporary path for a file or folder that is renamed when it is complete. */
-export function temporaryFor(path: string): string {
-  return `${path}.${process.pid}.new`
+  await using file = await openOutputFile(path, mode).catch(failToOpen(path))
+  await writeAll(file.handle, path, content)
+  await file.commit().catch(failToWrite(path))
 }
 
 /**
@@ -44,37 +22,23 @@ export function temporaryFor(path: string): string {
  *
  * @throws ExitError if it exists, or writing fails
  */
-export async function writeNew(
-  path: string,
-  content: AsyncIterable<Uint8Array>,
-  options: WriteOptions = {}
-): Promise<void> {
-  await writeTo(path, 'wx', content, options)
+export async function writeNew(path: string, content: AsyncIterable<Uint8Array>, mode: number): Promise<void> {
+  await using file = await open(path, 'wx', mode).catch(failToOpen(path))
+  await writeAll(file, path, content)
 }
 
-interface WriteOptions {
-  /** Path in error messages. */
-  shownAs?: string
-  mode?: number | undefined
-  isSynced?: boolean
+async function writeAll(file: FileHandle, path: string, content: AsyncIterable<Uint8Array>): Promise<void> {
+  for await (const bytes of content) await file.writeFile(bytes).catch(failToWrite(path))
 }
 
-async function writeTo(
-  path: string,
-  flags: 'w' | 'wx',
-  content: AsyncIterable<Uint8Array>,
-  { shownAs = path, mode = DEFAULT_MODE, isSynced = false }: WriteOptions
-): Promise<void> {
-  const file = await open(path, flags, mode).catch((error: unknown) => {
-    throw ExitError.during('creating output file', explainSystemError(error, 'open', shownAs))
-  })
-  const fail = (error: unknown): never => {
-    throw ExitError.during('writing output file', explainSystemError(error, 'write', shownAs))
+function failToOpen(path: string): (error: unknown) => never {
+  return (error) => {
+    throw ExitError.during('creating output file', explainSystemError(error, 'open', path))
   }
-  try {
-    for await (const bytes of content) await file.writeFile(bytes).catch(fail)
-    if (isSynced) await file.sync().catch(fail)
-  } finally {
-    await file.close()
+}
+
+function failToWrite(path: string): (error: unknown) => never {
+  return (error) => {
+    throw ExitError.during('writing output file', explainSystemError(error, 'write', path))
   }
 }

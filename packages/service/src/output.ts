@@ -1,13 +1,10 @@
-import { randomBytes } from 'node:crypto'
-import { open, realpath, rename, rm, stat } from 'node:fs/promises'
-import type { FileHandle } from 'node:fs/promises'
 import { writeOut } from '@ipfs-cluster/cli-kit'
 import type { TextSink } from '@ipfs-cluster/cli-kit'
+import { openOutputFile } from '@ipfs-cluster/cli-kit/output-file'
+import type { OutputFile } from '@ipfs-cluster/cli-kit/output-file'
 import { fileFailure } from '@ipfs-cluster/config'
-import { takeText, writePieces, writeSynced } from './pieces.ts'
+import { takeText, writePieces, writeSyncing } from './pieces.ts'
 import type { Piece } from './pieces.ts'
-
-const NEW_FILE_MODE = 0o644
 
 /** Target of a document. Disposing of it before `write` has resolved discards the document. */
 export interface Output extends AsyncDisposable {
@@ -23,7 +20,7 @@ export interface Output extends AsyncDisposable {
 export async function openOutput(path: string, stdout: TextSink): Promise<Output> {
   if (path === '') return standardOutput(stdout)
   try {
-    return await openFile(path)
+    return fileOutput(await openOutputFile(path))
   } catch (err) {
     throw new Error(fileFailure('open', path, err), { cause: err })
   }
@@ -38,42 +35,12 @@ function standardOutput(stdout: TextSink): Output {
   }
 }
 
-async function openFile(path: string): Promise<Output> {
-  const existing = await existingFile(path)
-  if (existing !== undefined && !existing.isFile) return deviceOutput(await open(path, 'w'))
-  const target = existing?.path ?? path
-  const temporary = `${target}.${randomBytes(4).toString('hex')}.tmp`
-  const file = await open(temporary, 'wx', existing?.mode ?? NEW_FILE_MODE)
-  return fileOutput(file, temporary, target)
-}
-
-/** A terminal or pipe, which cannot be replaced. */
-function deviceOutput(device: FileHandle): Output {
-  return { write: (pieces) => writePieces(device, pieces), [Symbol.asyncDispose]: () => device.close() }
-}
-
-function fileOutput(file: FileHandle, temporary: string, target: string): Output {
+function fileOutput(file: OutputFile): Output {
   return {
     write: async (pieces) => {
-      await writeSynced(file, pieces)
-      await rename(temporary, target)
+      await (file.isDevice ? writePieces : writeSyncing)(file.handle, pieces)
+      await file.commit()
     },
-    [Symbol.asyncDispose]: async () => {
-      await file.close()
-      await rm(temporary, { force: true })
-    }
-  }
-}
-
-/** An existing file, with symbolic links resolved. */
-async function existingFile(path: string): Promise<{ path: string; isFile: boolean; mode: number } | undefined> {
-  try {
-    const found = await stat(path)
-    const isFile = found.isFile()
-    // An unnamed pipe, as behind /dev/stdout, has no real path.
-    return { path: isFile ? await realpath(path) : path, isFile, mode: found.mode & 0o777 }
-  } catch (err) {
-    if ((err as NodeJS.ErrnoException).code === 'ENOENT') return undefined
-    throw err
+    [Symbol.asyncDispose]: () => file[Symbol.asyncDispose]()
   }
 }

@@ -16,13 +16,12 @@ export async function writePieces(file: FileHandle, pieces: AsyncIterable<Piece>
 }
 
 /**
- * Like {@link writePieces}, and syncs the file. The disk writes one part of it while the next one is made: a sync of 78 MB
- * at the end would take six times as long.
+ * Like {@link writePieces}, and syncs each part of the file while the next one is made: a sync of 78 MB at the end would
+ * take six times as long.
  */
-export async function writeSynced(file: FileHandle, pieces: AsyncIterable<Piece>): Promise<void> {
+export async function writeSyncing(file: FileHandle, pieces: AsyncIterable<Piece>): Promise<void> {
   const parts = inBatches(writtenGroups(file, pieces), SYNCED_SIZE, (size) => size)
   for await (const _ of mapAhead(parts, 1, () => file.datasync()));
-  await file.sync()
 }
 
 /** Converts a piece to text, and frees its bytes. */

@@ -1,9 +1,10 @@
 import { mkdir, readdir, realpath, rename, rm, stat, symlink } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { ExitError } from '@ipfs-cluster/cli-kit'
+import { temporaryPath } from '@ipfs-cluster/cli-kit/output-file'
 import type { ParsedTarEntry } from 'modern-tar'
 import { explainSystemError } from '../system-error.ts'
-import { temporaryFor, writeNew } from '../write-file.ts'
+import { writeNew } from '../write-file.ts'
 
 /** Permission bits to restore: all but setuid, setgid and the sticky bit. */
 const PERMISSIONS = 0o777
@@ -42,7 +43,7 @@ async function findTarget(target: string, name: string, isFolder: boolean): Prom
  * @throws ExitError if writing fails, or a name is not valid for a file
  */
 export async function unpackFolder(target: string, entries: AsyncIterable<ParsedTarEntry>): Promise<void> {
-  const temporary = temporaryFor(target)
+  const temporary = temporaryPath(target)
   try {
     await mkdir(temporary)
     const root = await realpath(temporary)
@@ -75,7 +76,7 @@ async function unpackEntry(root: string, { header, body }: ParsedTarEntry): Prom
       await writeLink(path, linkname)
       break
     case 'file':
-      await writeNew(path, body, { mode: mode & PERMISSIONS })
+      await writeNew(path, body, mode & PERMISSIONS)
       break
     default:
       throw new ExitError(`error : ${JSON.stringify(name)} is not a file, folder or symbolic link`)
