@@ -13,7 +13,7 @@ const CALM = 3
 const LONG_REST = 20_000
 
 /** Waits until a peer has done what it had to do, but no longer than some minutes. */
-export async function settled(peer: Peer): Promise<void> {
+export async function settled(peer: { readonly daemon: { readonly pid: number } }): Promise<void> {
   let before = cpuSeconds(peer.daemon.pid)
   for (let calm = 0, seconds = 0; calm < CALM && seconds < 300; seconds++) {
     await sleep(1000)

@@ -3,9 +3,9 @@
 import { once } from 'node:events'
 import { createServer, request } from 'node:http'
 import type { IncomingMessage } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { ClassicLevel } from 'classic-level'
+import { listen } from '../lib/floor-parts.ts'
 
 /** Texts as long as a stored pin, and as an entry of `peer_map`. */
 const PIN = 'x'.repeat(54)
@@ -42,6 +42,4 @@ async function pin(cid: string): Promise<string> {
 const server = createServer(({ method, url = '' }, response) => {
   void (method === 'GET' ? list() : pin(url.slice('/pins/'.length))).then((body) => response.end(body))
 })
-server.listen(0, '127.0.0.1', () => {
-  process.stdout.write(`listening at ${(server.address() as AddressInfo).port}\n`)
-})
+listen(server)

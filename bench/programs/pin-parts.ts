@@ -2,10 +2,10 @@
 // work: syncs a record to the file, shared by all requests that wait; has the IPFS node pin the CID after the response.
 import { open } from 'node:fs/promises'
 import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import { emptyPin, encodePinLine, parseCid } from '@ipfs-cluster/api'
 import { ipfsHttp } from '@ipfs-cluster/core/ipfs'
 import { GroupCommit } from '@ipfs-cluster/utils'
+import { listen } from '../lib/floor-parts.ts'
 
 /** Bytes that a peer writes for a pin. */
 const RECORD = Buffer.alloc(300, 'x')
@@ -35,6 +35,4 @@ const server = createServer((request, response) => {
     response.writeHead(200, ['Content-Type', 'application/json', 'Content-Length', String(body.length)]).end(body)
   })
 })
-server.listen(0, '127.0.0.1', () => {
-  process.stdout.write(`listening at ${(server.address() as AddressInfo).port}\n`)
-})
+listen(server)

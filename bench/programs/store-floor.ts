@@ -4,10 +4,10 @@ import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { ClassicLevel } from 'classic-level'
+import { PAGES } from '../lib/floor-parts.ts'
 
 const MIB = 1 << 20
 const ENCODINGS = { keyEncoding: 'utf8', valueEncoding: 'view' }
-const PAGES = { gt: '/ts/crdt/c/index/pages', lt: '/ts/crdt/c/index/pages~', highWaterMarkBytes: MIB / 4 }
 
 /** Entries in a batch, as in an import. */
 const BATCH_SIZE = 4000

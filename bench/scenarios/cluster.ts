@@ -1,9 +1,6 @@
-import { join } from 'node:path'
-import { temporaryFolder } from '../../e2e/harness/folder.ts'
-import { startMockIpfs } from '../../e2e/harness/mock-ipfs.ts'
-import { cidTexts } from '../lib/cids.ts'
-import { startFloor } from '../lib/floor.ts'
-import { readLines, sendAll } from '../lib/load.ts'
+import { floorOf } from '../lib/floor.ts'
+import { listFloor } from '../lib/list-floor.ts'
+import { readLines } from '../lib/load.ts'
 import { cpuOf } from '../lib/process-cost.ts'
 import type { Figure, Scenario, ScenarioContext } from '../lib/scenario.ts'
 import { withPeers } from '../lib/several-peers.ts'
@@ -18,7 +15,9 @@ export const cluster: Scenario = {
     const figures: Figure[] = []
     for (const size of context.scale === 'large' ? [1, 3, 9] : [3])
       figures.push(...(await withPeers(size, context, measure)))
-    return context.hasBatches ? [...figures, await listFloor(countOf(context))] : figures
+    if (!context.hasBatches) return figures
+    const [value = 0] = await listFloor(countOf(context), 1)
+    return [...figures, floorOf({ name: 'GET /pins of 3 peers', value, unit: 'lines/s' })]
   }
 }
 
@@ -47,27 +46,4 @@ async function measure({ first, peers, nodes }: MeasuredPeers, context: Scenario
 
 function countOf({ scale }: ScenarioContext): number {
   return scale === 'small' ? 200 : 1000
-}
-
-/** The first list of three processes that do nothing else. */
-async function listFloor(count: number): Promise<Figure> {
-  using folder = temporaryFolder()
-  await using stack = new AsyncDisposableStack()
-  const paths = Array.from(cidTexts('floor', count), (cid) => `/pins/${cid}`)
-  const start = async (name: string, others: readonly number[]): Promise<number> => {
-    const ipfs = stack.adopt(await startMockIpfs(), (node) => node.stop())
-    const { program, port } = await startFloor(
-      'list-floor',
-      [ipfs.port, join(folder.path, name), ...others].map(String)
-    )
-    stack.defer(async () => void (await program.stop('SIGKILL')))
-    await sendAll(port, 'POST', paths, 32)
-    return port
-  }
-  const { lines, last } = await readLines(
-    await start('first', [await start('second', []), await start('third', [])]),
-    '/pins'
-  )
-  const name = 'GET /pins of 3 peers'
-  return { name: `${name}, floor`, value: lines / (last / 1000), unit: 'lines/s', floorOf: name }
 }

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Peer } from '../../e2e/harness/peer.ts'
+import { floorOf, Floors } from '../lib/floor.ts'
 import { Neighbours } from '../lib/neighbours.ts'
 import { cpuSeconds } from '../lib/process-cost.ts'
 import type { Figure, Scenario } from '../lib/scenario.ts'
@@ -20,19 +20,28 @@ export const neighbours: Scenario = {
   name: 'neighbours',
   async run(context) {
     const { peers, simulated, seconds } = SIZES[context.scale === 'small' ? 'small' : 'full']
-    const atRest = async (measured: readonly Peer[], others: string): Promise<Figure> => {
+    const atRest = async (pids: readonly number[], others: string): Promise<Figure> => {
       if (context.scale !== 'small') await sleep(SETTLING * 1000)
-      const before = measured.map((peer) => cpuSeconds(peer.daemon.pid))
+      const before = pids.map((pid) => cpuSeconds(pid))
       await sleep(seconds * 1000)
-      const shares = measured.map((peer, i) => (cpuSeconds(peer.daemon.pid) - (before[i] ?? 0)) / seconds)
+      const shares = pids.map((pid, i) => (cpuSeconds(pid) - (before[i] ?? 0)) / seconds)
       return { name: `CPU at rest ${others}`, value: 100 * median(shares), unit: '%' }
     }
-    return [
-      ...(await withPeers(peers, context, async ({ peers: all }) => [await atRest(all, `of one of ${peers} peers`)])),
+    const amongPeers = (processes: readonly { pid: number }[]): Promise<Figure> => {
+      const pids = processes.map(({ pid }) => pid)
+      return atRest(pids, `of one of ${peers} peers`)
+    }
+    const figures = [
+      ...(await withPeers(peers, context, async ({ peers: all }) => [
+        await amongPeers(all.map(({ daemon }) => daemon))
+      ])),
       ...(await withPeers(1, context, async ({ first }) => {
         await using _ = await Neighbours.join(first, simulated)
-        return [await atRest([first], `with ${simulated} simulated neighbours`)]
+        return [await atRest([first.daemon.pid], `with ${simulated} simulated neighbours`)]
       }))
     ]
+    if (!context.hasBatches) return figures
+    await using floors = new Floors()
+    return [...figures, floorOf(await amongPeers(await floors.startNetwork(peers)))]
   }
 }

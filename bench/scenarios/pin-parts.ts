@@ -1,9 +1,8 @@
 import { join } from 'node:path'
 import { temporaryFolder } from '../../e2e/harness/folder.ts'
-import { startMockIpfs } from '../../e2e/harness/mock-ipfs.ts'
 import { OUR_BINS } from '../../e2e/harness/peer.ts'
 import { cidTexts } from '../lib/cids.ts'
-import { startFloor } from '../lib/floor.ts'
+import { Floors } from '../lib/floor.ts'
 import { sendAll } from '../lib/load.ts'
 import { cpuSeconds } from '../lib/process-cost.ts'
 import type { Figure, Scenario } from '../lib/scenario.ts'
@@ -28,23 +27,18 @@ export const pinParts: Scenario = {
 
 async function measure(name: string, parts: readonly string[], count: number): Promise<Figure[]> {
   using folder = temporaryFolder()
-  const ipfs = await startMockIpfs()
-  const { program, port } = await startFloor('pin-parts', [String(ipfs.port), join(folder.path, 'records'), ...parts])
-  try {
-    const costOf = async (label: string, requests: number, clients: number): Promise<number> => {
-      const before = cpuSeconds(program.pid)
-      const paths = Array.from(cidTexts(label, requests), (cid) => `/pins/${cid}`)
-      await sendAll(port, 'POST', paths, clients)
-      return ((cpuSeconds(program.pid) - before) * 1000) / requests
-    }
-    await costOf('warm-up', 2000, 32)
-    const [many, lone] = [await costOf('many', count, 32), await costOf('lone', Math.ceil(count / 10), 1)]
-    return [
-      { name: `${name}: CPU for a request, 32 clients`, value: many, unit: 'ms' },
-      { name: `${name}: CPU for a request, 1 client`, value: lone, unit: 'ms' }
-    ]
-  } finally {
-    await program.stop('SIGKILL')
-    await ipfs.stop()
+  await using floors = new Floors()
+  const { pid, port } = await floors.start('pin-parts', [join(folder.path, 'records'), ...parts])
+  const costOf = async (label: string, requests: number, clients: number): Promise<number> => {
+    const before = cpuSeconds(pid)
+    const paths = Array.from(cidTexts(label, requests), (cid) => `/pins/${cid}`)
+    await sendAll(port, 'POST', paths, clients)
+    return ((cpuSeconds(pid) - before) * 1000) / requests
   }
+  await costOf('warm-up', 2000, 32)
+  const [many, lone] = [await costOf('many', count, 32), await costOf('lone', Math.ceil(count / 10), 1)]
+  return [
+    { name: `${name}: CPU for a request, 32 clients`, value: many, unit: 'ms' },
+    { name: `${name}: CPU for a request, 1 client`, value: lone, unit: 'ms' }
+  ]
 }

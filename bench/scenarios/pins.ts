@@ -1,6 +1,9 @@
 import { request } from 'node:http'
+import { join } from 'node:path'
+import { temporaryFolder } from '../../e2e/harness/folder.ts'
 import type { Peer } from '../../e2e/harness/peer.ts'
 import { cidTexts } from '../lib/cids.ts'
+import { floorOf, Floors } from '../lib/floor.ts'
 import { sendAll } from '../lib/load.ts'
 import type { Load } from '../lib/load.ts'
 import { onePeer } from '../lib/one-peer.ts'
@@ -14,30 +17,55 @@ export const pins: Scenario = onePeer('pins', measure)
 
 async function measure(peer: Peer, { scale, hasBatches }: ScenarioContext): Promise<Figure[]> {
   const count = scale === 'small' ? 500 : 20_000
-  await pin(peer, 'warm-up', 200, 8)
-  const started = cpuSeconds(peer.daemon.pid)
-  const many = await pin(peer, 'many', count, 32)
-  const between = cpuSeconds(peer.daemon.pid)
+  const many = await flood(peer.restPort, peer.daemon.pid, count)
   // The IPFS node is still pinning, which would count as the cost of the next pins.
   await settled(peer)
-  const rested = cpuSeconds(peer.daemon.pid)
-  const lone = await pin(peer, 'lone', Math.ceil(count / 10), 1)
-  const ended = cpuSeconds(peer.daemon.pid)
+  const figures = [
+    ...many,
+    ...(await lone(peer.restPort, peer.daemon.pid, Math.ceil(count / 10))),
+    { name: 'memory of the peer', value: memory(peer.daemon.pid), unit: 'MiB' }
+  ]
+  if (!hasBatches) return figures
+  figures.push(await batch(peer, count))
+  // A peer that is still pinning would take a core from the floor.
+  await peer.stop()
+  return [...figures, ...(await floor(count))]
+}
+
+async function flood(port: number, pid: number, count: number): Promise<Figure[]> {
+  await pin(port, 'warm-up', 200, 8)
+  const before = cpuSeconds(pid)
+  const { perSecond, times } = await pin(port, 'many', count, 32)
   return [
-    { name: 'pins/s, 32 clients', value: many.perSecond, unit: '1/s' },
-    { name: 'POST p50 at that load', value: quantile(many.times, 0.5), unit: 'ms' },
-    { name: 'POST p99 at that load', value: quantile(many.times, 0.99), unit: 'ms' },
-    { name: 'CPU of the peer for a pin', value: ((between - started) * 1000) / count, unit: 'ms' },
-    { name: 'pins/s, 1 client', value: lone.perSecond, unit: '1/s' },
-    { name: 'CPU of the peer for a pin, 1 client', value: ((ended - rested) * 1000) / lone.times.length, unit: 'ms' },
-    { name: 'memory of the peer', value: memory(peer.daemon.pid), unit: 'MiB' },
-    ...(hasBatches ? [await batch(peer, count)] : [])
+    { name: 'pins/s, 32 clients', value: perSecond, unit: '1/s' },
+    { name: 'POST p50 at that load', value: quantile(times, 0.5), unit: 'ms' },
+    { name: 'POST p99 at that load', value: quantile(times, 0.99), unit: 'ms' },
+    { name: 'CPU of the peer for a pin', value: ((cpuSeconds(pid) - before) * 1000) / count, unit: 'ms' }
   ]
 }
 
-function pin(peer: Peer, label: string, count: number, clients: number): Promise<Load> {
+async function lone(port: number, pid: number, count: number): Promise<Figure[]> {
+  const before = cpuSeconds(pid)
+  const { perSecond } = await pin(port, 'lone', count, 1)
+  return [
+    { name: 'pins/s, 1 client', value: perSecond, unit: '1/s' },
+    { name: 'CPU of the peer for a pin, 1 client', value: ((cpuSeconds(pid) - before) * 1000) / count, unit: 'ms' }
+  ]
+}
+
+/** The same requests to a program that only syncs a record, and calls the IPFS node. */
+async function floor(count: number): Promise<Figure[]> {
+  using folder = temporaryFolder()
+  await using floors = new Floors()
+  const { port, pid } = await floors.start('pin-parts', [join(folder.path, 'records'), 'sync', 'ipfs'])
+  const many = await flood(port, pid, count)
+  await settled({ daemon: { pid } })
+  return [...many, ...(await lone(port, pid, Math.ceil(count / 10)))].map(floorOf)
+}
+
+function pin(port: number, label: string, count: number, clients: number): Promise<Load> {
   return sendAll(
-    peer.restPort,
+    port,
     'POST',
     Array.from(cidTexts(label, count), (cid) => `/pins/${cid}`),
     clients

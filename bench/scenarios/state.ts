@@ -1,7 +1,8 @@
 import { join } from 'node:path'
 import type { Peer } from '../../e2e/harness/peer.ts'
+import { cidTexts } from '../lib/cids.ts'
 import { sizeOf } from '../lib/disk.ts'
-import { timeFloor } from '../lib/floor.ts'
+import { floorOf, Floors, timeFloor } from '../lib/floor.ts'
 import type { ImportedPeer } from '../lib/imported-peer.ts'
 import { importedPeer, timeService } from '../lib/imported-peer.ts'
 import { readLines } from '../lib/load.ts'
@@ -39,11 +40,25 @@ async function measure(
   figures.push({ name: 'disk', value: sizeOf(join(folder, 'peer')) / MIB, unit: 'MiB' })
   const exported = await timeService(peer, ['state', 'export', '-f', join(folder, 'out.json')])
   figures.push({ name: 'export', value: count / exported, unit: '1/s' })
-  for (const task of hasPages && count <= MAX_FLOOR_PINS ? ['export', 'import'] : []) {
-    const floor = await timeFloor('store-floor', [task, join(folder, 'peer', 'leveldb'), join(folder, task)])
-    figures.push({ name: `${task}, floor`, value: count / floor, unit: '1/s', floorOf: task })
+  return hasPages && count <= MAX_FLOOR_PINS ? [...figures, ...(await measureFloors(folder, count))] : figures
+}
+
+async function measureFloors(folder: string, count: number): Promise<Figure[]> {
+  const datastore = join(folder, 'peer', 'leveldb')
+  const figures: Figure[] = []
+  for (const name of ['export', 'import']) {
+    const seconds = await timeFloor('store-floor', [name, datastore, join(folder, name)])
+    figures.push({ name, value: count / seconds, unit: '1/s' })
   }
-  return figures
+  await using floors = new Floors()
+  const { port, ipfs } = await floors.start('pages-floor', [datastore])
+  ipfs.hold(cidTexts('state', count))
+  for (const path of ['/allocations', '/pins?local=true']) {
+    const { lines, last } = await readLines(port, path)
+    if (lines !== count) throw new Error(`the floor of ${path} has ${lines} lines`)
+    figures.push({ name: `GET ${path}`, value: count / (last / 1000), unit: 'lines/s' })
+  }
+  return figures.map(floorOf)
 }
 
 async function measureLists(peer: Peer, count: number, hasPages: boolean): Promise<Figure[]> {
