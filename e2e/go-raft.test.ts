@@ -87,6 +87,8 @@ describeWithGo('a Raft cluster with peers of both releases', (go) => {
       await cluster.at(2).stop()
       const before = snapshots(cluster.at(2))
       cids.push(...(await pinMany(cluster.at(0), 'meanwhile', 100)))
+      // Until the others have shortened their logs, the peer would be sent entries instead of a snapshot.
+      await until(async () => peers.slice(0, 2).every((peer) => lastSnapshotIndex(peer) >= 50), 20_000)
       await startAgain(cluster.at(2))
       await untilPinsetsMatch(peers, cids, 60_000)
       expect(snapshots(cluster.at(2)).filter((name) => !before.includes(name))).not.toEqual([])
@@ -133,6 +135,11 @@ async function changeOnEach(peers: readonly Peer[], label: string): Promise<stri
     cids.push(cid)
   }
   return cids
+}
+
+/** Snapshots are named TERM-INDEX-TIME; unfinished ones have a suffix. */
+function lastSnapshotIndex(peer: Peer): number {
+  return Math.max(0, ...snapshots(peer).map((name) => Number(/^\d+-(\d+)-\d+$/.exec(name)?.[1] ?? 0)))
 }
 
 function snapshots(peer: Peer): string[] {
