@@ -3,9 +3,8 @@
 // constant text for it.
 import { once } from 'node:events'
 import { createServer, request } from 'node:http'
-import type { IncomingMessage } from 'node:http'
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import { text } from 'node:stream/consumers'
-import { pipeline } from 'node:stream/promises'
 import { crc32 } from 'node:zlib'
 import { ClassicLevel } from 'classic-level'
 import { listen, PAGES } from '../lib/floor-parts.ts'
@@ -14,29 +13,31 @@ import { listen, PAGES } from '../lib/floor-parts.ts'
 const STATUS = `${'x'.repeat(370)}\n`
 
 const [ipfsPort = '', location = ''] = process.argv.slice(2)
-const store = new ClassicLevel<string, Buffer>(location, { valueEncoding: 'buffer' })
+const store = new ClassicLevel<string, Buffer<ArrayBuffer>>(location, { valueEncoding: 'buffer' })
 
-/** Lines of each page. The next pages are read meanwhile. */
-async function* pages(): AsyncGenerator<Buffer> {
+/** Sends the lines that are made of each page, and frees the page. The next pages are read meanwhile. */
+async function sendPages(response: ServerResponse, linesOf: (lines: Buffer) => Buffer): Promise<void> {
   await using values = store.values(PAGES)
   for (let chunk = await values.nextv(100); chunk.length > 0;) {
     const next = values.nextv(100)
     for (const page of chunk) {
       crc32(page)
-      yield page.subarray(page.indexOf('\n') + 1)
+      response.write(linesOf(page.subarray(page.indexOf('\n') + 1)), () => page.buffer.transfer(0))
     }
+    if (response.writableNeedDrain) await once(response, 'drain')
     chunk = await next
   }
+  response.end()
 }
 
-async function* statuses(): AsyncGenerator<Buffer> {
+async function sendStatuses(response: ServerResponse): Promise<void> {
   const sent = request({ port: ipfsPort, host: '127.0.0.1', method: 'POST', path: '/api/v0/pin/ls?stream=true' }).end()
-  const [response] = (await once(sent, 'response')) as [IncomingMessage]
-  const held = new Set(valuesOf('"Cid":"', await text(response)))
-  for await (const page of pages()) {
-    const lines = valuesOf('"cid":"', page.toString('latin1')).map((cid) => `${cid}${held.has(cid) ? 1 : 0}${STATUS}`)
-    yield Buffer.from(lines.join(''), 'latin1')
-  }
+  const [listed] = (await once(sent, 'response')) as [IncomingMessage]
+  const held = new Set(valuesOf('"Cid":"', await text(listed)))
+  await sendPages(response, (pins) => {
+    const lines = valuesOf('"cid":"', pins.toString('latin1')).map((cid) => `${cid}${held.has(cid) ? 1 : 0}${STATUS}`)
+    return Buffer.from(lines.join(''), 'latin1')
+  })
 }
 
 /** The texts between a prefix and the next quote. */
@@ -51,4 +52,8 @@ function valuesOf(prefix: string, lines: string): string[] {
 }
 
 await store.open()
-listen(createServer(({ url }, response) => void pipeline(url === '/allocations' ? pages() : statuses(), response)))
+listen(
+  createServer(({ url }, response) => {
+    void (url === '/allocations' ? sendPages(response, (lines) => lines) : sendStatuses(response))
+  })
+)
