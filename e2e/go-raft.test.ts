@@ -87,8 +87,9 @@ describeWithGo('a Raft cluster with peers of both releases', (go) => {
       await cluster.at(2).stop()
       const before = snapshots(cluster.at(2))
       cids.push(...(await pinMany(cluster.at(0), 'meanwhile', 100)))
-      // Until the others have shortened their logs, the peer would be sent entries instead of a snapshot.
-      await until(async () => peers.slice(0, 2).every((peer) => lastSnapshotIndex(peer) >= 50), 20_000)
+      // Until Go peers have shortened their logs, they would send entries instead of a snapshot.
+      const goPeers = peers.slice(0, 2).filter((peer) => peer.bins === go)
+      await until(async () => goPeers.every((peer) => lastSnapshotIndex(peer) >= 50), 20_000)
       await startAgain(cluster.at(2))
       await untilPinsetsMatch(peers, cids, 60_000)
       expect(snapshots(cluster.at(2)).filter((name) => !before.includes(name))).not.toEqual([])
