@@ -17,13 +17,14 @@ export interface OutputFile extends AsyncDisposable {
  * Opens a temporary file that replaces the one at a path when it is complete. Links are followed.
  *
  * @param mode - permissions; by default those of the existing file
+ * @param newMode - default for `mode` if there is no such file
  * @throws Error of the file system
  */
-export async function openOutputFile(path: string, mode?: number): Promise<OutputFile> {
+export async function openOutputFile(path: string, mode?: number, newMode = DEFAULT_MODE): Promise<OutputFile> {
   const existing = await stat(path).catch((error: unknown) => {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
   })
-  if (existing === undefined) return openReplacement(path, mode ?? DEFAULT_MODE)
+  if (existing === undefined) return openReplacement(path, mode ?? newMode)
   if (existing.isFile()) return openReplacement(await realpath(path), mode ?? existing.mode & 0o777)
   // For a folder this fails with the reason.
   const handle = await open(path, 'w')

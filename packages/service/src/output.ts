@@ -6,6 +6,8 @@ import { fileFailure } from '@ipfs-cluster/config'
 import { takeText, writePieces, writeSyncing } from './pieces.ts'
 import type { Piece } from './pieces.ts'
 
+const NEW_FILE_MODE = 0o644
+
 /** Target of a document. Disposing of it before `write` has resolved discards the document. */
 export interface Output extends AsyncDisposable {
   write(pieces: AsyncIterable<Piece>): Promise<void>
@@ -20,7 +22,7 @@ export interface Output extends AsyncDisposable {
 export async function openOutput(path: string, stdout: TextSink): Promise<Output> {
   if (path === '') return standardOutput(stdout)
   try {
-    return fileOutput(await openOutputFile(path))
+    return fileOutput(await openOutputFile(path, undefined, NEW_FILE_MODE))
   } catch (err) {
     throw new Error(fileFailure('open', path, err), { cause: err })
   }
