@@ -60,6 +60,7 @@ export class PinLine {
   /** In the local time zone. */
   readonly timestamp: string
   #seconds: number | undefined
+  #key: string | undefined
 
   constructor(found: readonly string[]) {
     this.text = found[0] ?? ''
@@ -82,7 +83,7 @@ export class PinLine {
 
   /** Key of the pin in the pinset. */
   key(): string {
-    return keyOfCidText(this.cid)
+    return (this.#key ??= keyOfCidText(this.cid))
   }
 
   decode(): Pin {
@@ -107,6 +108,43 @@ export function splitPinLines(bytes: Buffer): PinLine[] {
     lines.push(new PinLine(found))
   }
   return lines
+}
+
+const LINE_FEED = 0x0a
+const QUOTE = 0x22
+
+/** Precedes the CID of a pin. Metadata may have this key as well, but no text of a user follows the CID. */
+const CID_MEMBER = Buffer.from(',"cid":"')
+
+/**
+ * Key of the pin of one line, without reading its other values.
+ *
+ * @param bytes - complete lines, as written by `putStoredPin`
+ * @param end - offset behind the line
+ */
+export function keyOfLine(bytes: Buffer, end: number): string {
+  const start = bytes.lastIndexOf(CID_MEMBER, end - 1) + CID_MEMBER.length
+  return keyOfCidText(bytes.toString('latin1', start, bytes.indexOf(QUOTE, start)))
+}
+
+/**
+ * Finds the first line whose key is not below a bound. An exponential search: it reads few lines of a page, and fewer the
+ * closer that line is.
+ *
+ * @param bytes - complete lines, sorted by key
+ * @param start - offset of the line at which the search begins
+ * @returns offset of the line; the number of bytes if there is none
+ */
+export function seekPinLine(bytes: Buffer, bound: string, start = 0): number {
+  let low = start
+  let high = bytes.length
+  while (low < high) {
+    const probe = Math.min(low + (low - start), (low + high) >>> 1)
+    const end = bytes.indexOf(LINE_FEED, probe) + 1 || high
+    if (keyOfLine(bytes, end) < bound) low = end
+    else high = probe === low ? low : bytes.lastIndexOf(LINE_FEED, probe - 1) + 1
+  }
+  return low
 }
 
 const LINES = new RegExp(LINE, 'gy')

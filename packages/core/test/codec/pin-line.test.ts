@@ -1,14 +1,16 @@
 import { describe, expect, it } from '@jest/globals'
-import { emptyPin, encodePinLine, Time } from '@ipfs-cluster/api'
+import { compareText, emptyPin, encodePinLine, Time } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import fc from 'fast-check'
 import {
   encodePin,
   joinPinLines,
+  keyOfLine,
   LineBuffer,
   pinKey,
   putStoredPin,
   searchTextOf,
+  seekPinLine,
   splitPinLines
 } from '../../src/codec/index.ts'
 import { testCid } from '../pintracker/fakes.ts'
@@ -68,6 +70,29 @@ describe('lines of pins', () => {
       { ...pin, metadata }
     ])
     expect(splitPinLines(bytes).map((line) => line.key())).toEqual(Array(3).fill(pinKey(pin.cid)))
+  })
+
+  it('have a key that is found behind metadata that looks like a CID', () => {
+    const bytes = bytesOf([{ ...emptyPin(testCid(1)), metadata: { a: '', cid: testCid(2).toString() } }])
+    expect(keyOfLine(Buffer.concat([bytes, bytesOf([emptyPin(testCid(3))])]), bytes.length)).toBe(pinKey(testCid(1)))
+  })
+
+  it('are found by key from any line on, whatever their lengths', () => {
+    const pins = fc.array(storedPins, { maxLength: 40, size: 'max' })
+    fc.assert(
+      fc.property(pins, fc.nat(), (unsorted, n) => {
+        const sorted = unsorted.toSorted((a, b) => compareText(pinKey(a.cid), pinKey(b.cid)))
+        const keys = sorted.map(({ cid }) => pinKey(cid))
+        const offsetOf = (index: number): number => bytesOf(sorted.slice(0, index)).length
+        const from = n % (sorted.length + 1)
+        const bytes = bytesOf(sorted)
+        for (const bound of ['', '~', ...keys, ...keys.map((key) => `${key}0`)]) {
+          const below = keys.filter((key) => key < bound).length
+          expect(seekPinLine(bytes, bound, offsetOf(from))).toBe(offsetOf(Math.max(from, below)))
+        }
+      }),
+      { numRuns: 30 }
+    )
   })
 
   it('are refused in another form', () => {

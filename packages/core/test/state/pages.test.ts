@@ -10,14 +10,14 @@ import { nullLogger } from '@ipfs-cluster/utils'
 import fc from 'fast-check'
 import { someCid } from '../../../merkle-crdt/test/support.ts'
 import { compactPages } from '../../src/state/pages/compaction.ts'
-import { PageCodec } from '../../src/state/pages/page.ts'
+import { PAGE_SIZE, PageCodec } from '../../src/state/pages/page.ts'
 import { pinOf } from '../consensus/crdt/helpers.ts'
 
 const PINS = { prefix: '/r/', suffix: '/v' }
 const TYPES: PinType[] = ['pin', 'meta-pin', 'clusterdag-pin', 'shard-pin']
 
 /** Some four of these pins fill a page. */
-const LONG_NAME = 'x'.repeat(8000)
+const LONG_NAME = 'x'.repeat(PAGE_SIZE / 4 - 200)
 
 /** A change of a pin: to another name, to bytes that are no pin, or its removal. */
 interface Change {

@@ -1,8 +1,7 @@
-import { LineBuffer, putStoredPin, splitPinLines } from '../../codec/index.ts'
-import type { PinLine } from '../../codec/index.ts'
+import { keyOfLine, LineBuffer, putStoredPin, seekPinLine } from '../../codec/index.ts'
 import type { UnreadablePin } from '../interface.ts'
 import { storedPinTypeBit } from '../stored-pin.ts'
-import { PAGE_SIZE } from './page.ts'
+import { LINE_FEED, PAGE_SIZE } from './page.ts'
 
 /** Damaged pins after which a page ends, so that any number of them takes little memory. */
 const MAX_UNREADABLE = 100
@@ -16,11 +15,9 @@ export interface MergedLines {
 /** Puts changed pins into lines of pins. Keys must be passed in ascending order. */
 export class LineMerger {
   readonly #output = new LineBuffer()
-  #source: readonly PinLine[] = []
-  /** Index of the first line that is not copied yet. */
+  #source: Buffer = Buffer.alloc(0)
+  /** Offset of the first line that is not copied yet. */
   #at = 0
-  /** Key of that line; undefined behind the last one. */
-  #key: string | undefined
   #unreadable: UnreadablePin[] = []
 
   /** True if there is enough for a page. */
@@ -30,14 +27,14 @@ export class LineMerger {
 
   /** Continues with other lines. */
   open(lines: Buffer): void {
-    this.#source = splitPinLines(lines)
-    this.#moveTo(0)
+    this.#source = lines
+    this.#at = 0
   }
 
   /** @param value - the encoded pin; undefined if there is none any more */
   replace(key: string, value: Uint8Array | undefined): void {
     this.#copyUntil(key)
-    if (this.#key === key) this.#moveTo(this.#at + 1)
+    this.#skip(key)
     if (value === undefined) return
     const { length } = this.#output
     try {
@@ -57,16 +54,15 @@ export class LineMerger {
   }
 
   #copyUntil(end: string): void {
-    let text = ''
-    while (this.#key !== undefined && this.#key < end) {
-      text += this.#source[this.#at]?.text ?? ''
-      this.#moveTo(this.#at + 1)
-    }
-    this.#output.latin1(text)
+    const start = this.#at
+    this.#at = seekPinLine(this.#source, end, start)
+    if (this.#at > start) this.#output.put(this.#source.subarray(start, this.#at))
   }
 
-  #moveTo(index: number): void {
-    this.#at = index
-    this.#key = this.#source[index]?.key()
+  /** Skips the next line if it has this key. */
+  #skip(key: string): void {
+    if (this.#at === this.#source.length) return
+    const end = this.#source.indexOf(LINE_FEED, this.#at) + 1
+    if (keyOfLine(this.#source, end) === key) this.#at = end
   }
 }

@@ -1,6 +1,6 @@
 import { PinTypeBits } from '@ipfs-cluster/api'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import { joinPinLines, splitPinLines } from '../../codec/index.ts'
+import { joinPinLines, seekPinLine, splitPinLines } from '../../codec/index.ts'
 import type { LineOptions, ListOptions, PinLines } from '../interface.ts'
 import { isEvery, isOfType } from '../stored-pin.ts'
 import { behind } from './page.ts'
@@ -45,8 +45,8 @@ function select(page: CurrentPage, { after = '', types = 0 }: ListOptions, limit
   const { lines, unreadable } = page
   if (limit === Number.POSITIVE_INFINITY && page.first >= after && isEvery(types))
     return { lines, unreadable, count: 0 }
-  const selected = splitPinLines(lines)
-    .filter((line) => isOfType(PinTypeBits[line.type], types) && line.key() > after)
+  const selected = splitPinLines(lines.subarray(seekPinLine(lines, behind(after))))
+    .filter((line) => isOfType(PinTypeBits[line.type], types))
     .slice(0, limit)
   return {
     lines: joinPinLines(selected),

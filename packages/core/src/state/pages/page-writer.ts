@@ -1,5 +1,5 @@
 import type { Write } from '@ipfs-cluster/datastore'
-import { splitPinLines } from '../../codec/index.ts'
+import { keyOfLine } from '../../codec/index.ts'
 import { behind, LINE_FEED, PAGE_SIZE } from './page.ts'
 import type { Page } from './page.ts'
 import type { CurrentPage } from './page-reader.ts'
@@ -66,16 +66,10 @@ function split({ first, end, lines }: Page): Page[] {
   for (let i = 1; i < count; i++) {
     const cut = lines.indexOf(LINE_FEED, Math.floor((i * lines.length) / count)) + 1
     if (cut === start || cut === lines.length) continue
-    const bound = behind(keyBefore(lines, cut))
+    const bound = behind(keyOfLine(lines, cut))
     pages.push({ first, end: bound, lines: lines.subarray(start, cut) })
     first = bound
     start = cut
   }
   return [...pages, { first, end, lines: lines.subarray(start) }]
-}
-
-/** Key of the pin whose line ends there. */
-function keyBefore(lines: Buffer, end: number): string {
-  const [line] = splitPinLines(lines.subarray(lines.lastIndexOf(LINE_FEED, end - 2) + 1, end))
-  return line?.key() ?? ''
 }

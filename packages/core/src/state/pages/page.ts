@@ -9,8 +9,11 @@ const VERSION = 2
 /** Exclusive upper bound of all keys, which are base32. */
 export const END = '~'
 
-/** Bytes of lines after which a new page begins: some 100 pins. */
-export const PAGE_SIZE = 32 * 1024
+/**
+ * Bytes of lines after which a new page begins: some 200 pins. Each page passes a dozen steps on its way to a socket, which
+ * took half of a list with 32 KiB. Pages have up to 1.5 times this size, and from 128 KiB on each would be mapped anew.
+ */
+export const PAGE_SIZE = 80 * 1024
 
 export const LINE_FEED = 0x0a
 
