@@ -24,9 +24,11 @@ const IS_PLAIN: readonly boolean[] = Array.from({ length: 256 }, (_, byte) => {
 export class LineBuffer {
   #bytes = Buffer.allocUnsafeSlow(INITIAL_SIZE)
   #length = 0
+  /** Text that follows the bytes. Writing many lines at once takes two thirds of the time. */
+  #pending = ''
 
   get length(): number {
-    return this.#length
+    return this.#length + this.#pending.length
   }
 
   /** Appends a fragment; see {@link jsonFragment}. */
@@ -38,9 +40,7 @@ export class LineBuffer {
 
   /** Appends text that has a character for each byte, such as ASCII. */
   latin1(text: string): void {
-    if (text === '') return
-    this.#reserve(text.length)
-    this.#length += this.#bytes.write(text, this.#length, 'latin1')
+    this.#pending += text
   }
 
   /** Appends any text. */
@@ -70,20 +70,35 @@ export class LineBuffer {
 
   /** Drops everything after the given length. */
   truncate(length: number): void {
+    this.#flush()
     this.#length = Math.min(length, this.#length)
   }
 
   /** Returns a copy of the bytes, and clears the buffer. */
   takeBytes(): Buffer<ArrayBuffer> {
-    const bytes = Buffer.allocUnsafeSlow(this.#length)
+    const bytes = Buffer.allocUnsafeSlow(this.length)
     this.#bytes.copy(bytes, 0, 0, this.#length)
+    bytes.write(this.#pending, this.#length, 'latin1')
+    this.#pending = ''
     if (this.#bytes.length > MAX_KEPT) this.#bytes = Buffer.allocUnsafeSlow(INITIAL_SIZE)
     this.#length = 0
     return bytes
   }
 
+  /** Makes room behind all that was appended. */
   #reserve(size: number): void {
-    const needed = this.#length + size
+    this.#flush()
+    this.#grow(this.#length + size)
+  }
+
+  #flush(): void {
+    if (this.#pending === '') return
+    this.#grow(this.length)
+    this.#length += this.#bytes.write(this.#pending, this.#length, 'latin1')
+    this.#pending = ''
+  }
+
+  #grow(needed: number): void {
     if (needed <= this.#bytes.length) return
     const larger = Buffer.allocUnsafeSlow(Math.max(needed, this.#bytes.length * 2))
     this.#bytes.copy(larger, 0, 0, this.#length)

@@ -9,8 +9,11 @@ import {
 } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 
+/** Most digits of a digest. A quantifier would take twice the time. */
+const DIGITS = '[A-Z2-7]'.repeat(50)
+
 /** Keys of nearly all CIDs: version 0, and version 1 with a SHA2-256 digest. The last digit has trailing zero bits. */
-const COMMON_KEY = /^(?:CIQ[A-P][A-Z2-7]{50}[AIQY]|A[EF][A-Z2-7][BR]EI[A-H][A-Z2-7]{50}[AEIMQUY4])$/
+const COMMON_KEY = new RegExp(`^(?:CIQ[A-P]${DIGITS}[AIQY]|A[EF][A-Z2-7][BR]EI[A-H]${DIGITS}[AEIMQUY4])$`)
 
 const BASE32_UPPER = /^[A-Z2-7]+$/
 

@@ -7,8 +7,11 @@ import { parsePin } from './pin-status.ts'
 
 const LINE_FEED = 0x0a
 
-/** CIDs that need not be decoded, since they have only this text: those with a SHA2-256 digest and a short codec. */
-const COMMON_CID = 'Qm[1-9A-HJ-NP-Za-km-z]{44}|ba[ef][a-z2-7][br]ei[a-h][a-z2-7]{50}[aeimquy4]'
+/**
+ * CIDs that need not be decoded, since they have only this text: those with a SHA2-256 digest and a short codec. Digits
+ * are repeated here, because a quantifier takes twice the time.
+ */
+const COMMON_CID = `Qm${'[1-9A-HJ-NP-Za-km-z]'.repeat(44)}|ba[ef][a-z2-7][br]ei[a-h]${'[a-z2-7]'.repeat(50)}[aeimquy4]`
 
 /**
  * The usual form of a line, with a common CID or another one. A regular expression is fast from the start: comparing

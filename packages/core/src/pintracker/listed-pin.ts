@@ -1,6 +1,7 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PinInfo, TrackerStatus } from '@ipfs-cluster/api'
 import { pinKeyToCid } from '../codec/index.ts'
+import type { PinLine } from '../codec/index.ts'
 import type { EncodedPin } from './encoded-pin.ts'
 import { decodeAnyPin } from './encoded-pin.ts'
 import type { StatusSource } from './status.ts'
@@ -15,7 +16,7 @@ import { settledInfo } from './status.ts'
  * `PeerStatus` for each peer, and are decoded to a `GlobalPinInfo` only where that is needed.
  */
 export interface ListedPin {
-  /** Key of the pin in the pinset. */
+  /** Key of the pin in the pinset. May be an accessor, which spreading does not copy. */
   readonly key: string
   /** The encoded pin; undefined if every peer reported details of its own. */
   readonly value: EncodedPin | undefined
@@ -28,6 +29,21 @@ export type PeerPin =
   | { readonly key: string; readonly value: EncodedPin; readonly peers: readonly [SettledStatus] }
   | { readonly key: string; readonly value: undefined; readonly peers: readonly [DetailedStatus] }
   | BriefPin
+
+/** A settled pin as a line. Its key is made on demand: a list of one peer needs none, and that of a CIDv0 takes long. */
+export class SettledLine {
+  readonly value: PinLine
+  readonly peers: readonly [SettledStatus]
+
+  constructor(value: PinLine, peers: readonly [SettledStatus]) {
+    this.value = value
+    this.peers = peers
+  }
+
+  get key(): string {
+    return this.value.key()
+  }
+}
 
 /** A settled pin that another peer has not sent, since this peer most likely has the same one. */
 export interface BriefPin {
@@ -94,7 +110,7 @@ export function infoOf(pin: PeerPin): PinInfo {
 export function missingAsQueued(pin: PeerPin): PeerPin {
   if (pin.value === undefined || pin.peers[0].status !== 'unexpectedly_unpinned') return pin
   const [{ source }] = pin.peers
-  return detailedPin(pin.key, infoOf({ ...pin, peers: [{ source, status: 'pin_queued' }] }))
+  return detailedPin(pin.key, infoOf({ key: pin.key, value: pin.value, peers: [{ source, status: 'pin_queued' }] }))
 }
 
 /** Merges batches of sorted pins with other sorted pins. If both contain a pin, that of the batches is used. */

@@ -12,7 +12,7 @@ import type { ListPinsOptions } from './interface.ts'
 import type { IpfsPinsetSnapshot, PinDemand, SnapshotOptions } from './ipfs-pinset.ts'
 import { placeStatus } from './line-place.ts'
 import type { PeerPin } from './listed-pin.ts'
-import { detailedPin, settledStatuses } from './listed-pin.ts'
+import { detailedPin, SettledLine, settledStatuses } from './listed-pin.ts'
 import type { Operation } from './operation.ts'
 import type { SettledCounts, Tally } from './settled-counts.ts'
 import { IPFS_STATUSES, pinInfo } from './status.ts'
@@ -139,8 +139,7 @@ export class PinsetListing {
       const word = typeof status === 'string' ? status : status.status
       if (word === status || word === 'remote') tally?.add(word)
       if (!matchesFilter(word, filter)) continue
-      const key = line.key()
-      pins.push(typeof status === 'string' ? { key, value: line, peers: settled(status) } : detailedPin(key, status))
+      pins.push(typeof status === 'string' ? new SettledLine(line, settled(status)) : detailedPin(line.key(), status))
     }
     if (unreadable.length === 0) return pins
     for (const value of unreadable) {

@@ -34,10 +34,12 @@ describe('a buffer of lines', () => {
   it('puts pieces of any length together', () => {
     const pieces = fc.array(fc.oneof(texts, fc.string({ minLength: 2000, maxLength: 5000 })), { maxLength: 30 })
     fc.assert(
-      fc.property(pieces, (all) => {
+      fc.property(pieces, fc.infiniteStream(fc.nat(2)), (all, kinds) => {
         const line = new LineBuffer()
-        for (const [i, piece] of all.entries()) {
-          if (i % 2 === 0) line.put(jsonFragment(piece))
+        for (const piece of all) {
+          const kind: unknown = kinds.next().value
+          if (kind === 0) line.put(jsonFragment(piece))
+          else if (kind === 1) line.latin1(Buffer.from(piece).toString('latin1'))
           else line.text(piece)
         }
         expect(line.length).toBe(Buffer.byteLength(all.join('')))

@@ -8,8 +8,8 @@ import type { LineBytes } from '../common/reply.ts'
 /** Damaged pins that get an error message each; the others are counted. */
 const MAX_DAMAGE_ERRORS = 10
 
-/** Size of the yielded lines in bytes. */
-const CHUNK_SIZE = 32 * 1024
+/** Size of the yielded lines in bytes: about a page of the pinset. */
+const CHUNK_SIZE = 100 * 1024
 
 /**
  * Lists pins as lines of JSON. Damaged pins are left out, and thrown at the end.
