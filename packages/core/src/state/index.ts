@@ -6,7 +6,7 @@
  *
  * @example
  * for await (const pin of consensus.state.list({ types: PinTypeBits.pin })) console.log(pin.cid.toString())
- * for await (const { bytes } of exportState(consensus.state)) await file.write(bytes)
+ * for await (const { bytes } of exportState(consensus.state)) await file.appendFile(bytes)
  */
 import type { PinState } from './interface.ts'
 import { DatastorePinState } from './pin-state.ts'

@@ -41,8 +41,7 @@ export class Segment {
   /** Creates the file and writes the CAR header. */
   async create(): Promise<void> {
     this.#handle = open(this.path, 'w+')
-    const handle = await this.#handle
-    await handle.write(CAR_HEADER, 0, CAR_HEADER.length, 0)
+    await this.write([CAR_HEADER], 0)
     this.size = CAR_HEADER.length
   }
 

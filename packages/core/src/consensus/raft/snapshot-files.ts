@@ -144,7 +144,8 @@ async function writeState(
     size += piece.length
     if (expected !== undefined && size > expected) break
     crc.update(piece)
-    await file.write(piece)
+    // Appends. Unlike `write`, it fails if a full disk takes only a part.
+    await file.writeFile(piece)
   }
   if (expected !== undefined && size !== expected) {
     throw new ClusterError('ERR_BAD_ENCODING', `a snapshot of ${expected} bytes came with ${size} or more`)
