@@ -1,5 +1,4 @@
 import { readFileSync } from 'node:fs'
-import type { Peer } from '../../e2e/harness/peer.ts'
 import { runProgram } from '../../e2e/harness/process.ts'
 
 const TICKS_PER_SECOND = 100
@@ -29,9 +28,9 @@ export function cpuSeconds(pid: number | undefined): number {
   return (Number(fields[11] ?? 0) + Number(fields[12] ?? 0)) / TICKS_PER_SECOND
 }
 
-/** The same for all of these peers together. */
-export function cpuOf(peers: readonly Peer[]): number {
-  return peers.reduce((sum, peer) => sum + cpuSeconds(peer.daemon.pid), 0)
+/** The same for all of these processes together. */
+export function cpuOf(processes: readonly { readonly pid: number }[]): number {
+  return processes.reduce((sum, { pid }) => sum + cpuSeconds(pid), 0)
 }
 
 /**

@@ -12,12 +12,12 @@ const CALM = 3
 /** Milliseconds of rest after which a peer has given back the memory that it is going to, and does nothing but wait. */
 const LONG_REST = 20_000
 
-/** Waits until a peer has done what it had to do, but no longer than some minutes. */
-export async function settled(peer: { readonly daemon: { readonly pid: number } }): Promise<void> {
-  let before = cpuSeconds(peer.daemon.pid)
+/** Waits until a process has done what it had to do, but no longer than some minutes. */
+export async function settled({ pid }: { readonly pid: number }): Promise<void> {
+  let before = cpuSeconds(pid)
   for (let calm = 0, seconds = 0; calm < CALM && seconds < 300; seconds++) {
     await sleep(1000)
-    const now = cpuSeconds(peer.daemon.pid)
+    const now = cpuSeconds(pid)
     calm = now - before < REST ? calm + 1 : 0
     before = now
   }
@@ -25,6 +25,6 @@ export async function settled(peer: { readonly daemon: { readonly pid: number } 
 
 /** Waits until a peer has also done what it does once when it comes to rest. */
 export async function rested(peer: Peer, scale: ScenarioContext['scale']): Promise<void> {
-  await settled(peer)
+  await settled(peer.daemon)
   await sleep(scale === 'small' ? 0 : LONG_REST)
 }

@@ -2,6 +2,7 @@ import { TestCluster } from '../../e2e/harness/cluster.ts'
 import type { MockIpfs } from '../../e2e/harness/mock-ipfs.ts'
 import { startMockIpfs } from '../../e2e/harness/mock-ipfs.ts'
 import type { Peer } from '../../e2e/harness/peer.ts'
+import type { Program } from '../../e2e/harness/process.ts'
 import type { Figure, ScenarioContext } from './scenario.ts'
 
 /** A running cluster. */
@@ -9,6 +10,8 @@ export interface MeasuredPeers {
   readonly first: Peer
   /** All of them. */
   readonly peers: readonly Peer[]
+  /** Their processes. */
+  readonly daemons: readonly Program[]
   /** Their IPFS nodes. */
   readonly nodes: readonly MockIpfs[]
 }
@@ -37,7 +40,7 @@ export async function withPeers(
     const { peers } = cluster
     const [first] = peers
     if (first === undefined) throw new RangeError('a cluster has a peer')
-    const figures = await measure({ first, peers, nodes }, context)
+    const figures = await measure({ first, peers, daemons: peers.map(({ daemon }) => daemon), nodes }, context)
     // A peer that is killed leaves no profile.
     await Promise.all(peers.map((peer) => peer.stop()))
     return figures

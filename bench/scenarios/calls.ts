@@ -1,6 +1,6 @@
 import { cidTexts } from '../lib/cids.ts'
 import { floorOf, Floors } from '../lib/floor.ts'
-import { cpuSeconds } from '../lib/process-cost.ts'
+import { cpuOf } from '../lib/process-cost.ts'
 import type { Figure, Scenario, ScenarioContext } from '../lib/scenario.ts'
 import { settled } from '../lib/settled.ts'
 import { withPeers } from '../lib/several-peers.ts'
@@ -32,9 +32,8 @@ export const calls: Scenario = {
   }
 }
 
-async function measurePeers({ first, peers, nodes }: MeasuredPeers, context: ScenarioContext): Promise<Figure[]> {
+async function measurePeers({ first, daemons, nodes }: MeasuredPeers, context: ScenarioContext): Promise<Figure[]> {
   await spreadPins(first, nodes, { label: 'calls', count: CIDS.length, clients: 1 })
-  const daemons = peers.map(({ daemon }) => daemon)
   return measure(first.rest, daemons, REQUESTS, context)
 }
 
@@ -52,23 +51,22 @@ async function measure(
   { scale }: ScenarioContext
 ): Promise<Figure[]> {
   const count = scale === 'small' ? 20 : 200
-  const cpu = (): number => daemons.reduce((sum, { pid }) => sum + cpuSeconds(pid), 0)
   const measureAll = async (suffix: string): Promise<Figure[]> => {
     const figures: Figure[] = []
     for (const [name, path] of Object.entries(requests)) {
-      const before = cpu()
+      const before = cpuOf(daemons)
       // On a connection that is kept, as programs do.
       for (let i = 0; i < count; i++) await (await fetch(origin + path(i))).arrayBuffer()
       figures.push({
         name: `CPU of 3 peers for ${name}${suffix}`,
-        value: ((cpu() - before) * 1000) / count,
+        value: ((cpuOf(daemons) - before) * 1000) / count,
         unit: 'ms'
       })
     }
     return figures
   }
   await measureAll('')
-  await Promise.all(daemons.map((daemon) => settled({ daemon })))
+  await Promise.all(daemons.map(settled))
   const early = await measureAll('')
   for (let i = 0; i < WARM_ROUNDS; i++) await measureAll('')
   return [...early, ...(await measureAll(`, after ${(WARM_ROUNDS + 2) * count} of each`))]

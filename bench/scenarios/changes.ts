@@ -19,7 +19,10 @@ export const changes: Scenario = {
   run: async (context) => (context.hasBatches ? withPeers(3, context, measure) : [])
 }
 
-async function measure({ first, peers, nodes }: MeasuredPeers, { bins, scale }: ScenarioContext): Promise<Figure[]> {
+async function measure(
+  { first, peers, daemons, nodes }: MeasuredPeers,
+  { bins, scale }: ScenarioContext
+): Promise<Figure[]> {
   const count = scale === 'small' ? 500 : 10_000
   using folder = temporaryFolder()
   const file = join(folder.path, 'cids')
@@ -46,10 +49,10 @@ async function measure({ first, peers, nodes }: MeasuredPeers, { bins, scale }: 
   for (const { restPort } of peers) {
     while ((await readLines(restPort, '/pins?local=true&filter=queued,pinning')).lines > 0) await sleep(20)
   }
-  const before = cpuOf(peers)
+  const before = cpuOf(daemons)
   const removed = await time(['rm'], () => all('limit=1', 0))
   const unpinned = performance.now()
-  const spent = cpuOf(peers) - before
+  const spent = cpuOf(daemons) - before
   while (nodes.some(({ pinned }) => pinned > 0)) await sleep(20)
   const of = `${count} pins`
   return [

@@ -21,13 +21,13 @@ export const cluster: Scenario = {
   }
 }
 
-async function measure({ first, peers, nodes }: MeasuredPeers, context: ScenarioContext): Promise<Figure[]> {
+async function measure({ first, peers, daemons, nodes }: MeasuredPeers, context: ScenarioContext): Promise<Figure[]> {
   const count = countOf(context)
   const lone = context.scale === 'small' ? 5 : 25
   await spreadPins(first, nodes, { label: 'warm-up', count: 50, clients: 4 })
-  const before = cpuOf(peers)
+  const before = cpuOf(daemons)
   const { perSecond, all, after } = await spreadPins(first, nodes, { label: 'all', count, clients: 32 })
-  const cpu = cpuOf(peers) - before
+  const cpu = cpuOf(daemons) - before
   const waits: number[] = []
   for (let i = 0; i < lone; i++) {
     waits.push((await spreadPins(first, nodes, { label: `lone-${i}`, count: 1, clients: 1 })).all)

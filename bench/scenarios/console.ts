@@ -33,7 +33,7 @@ export const webConsole: Scenario = {
 
 async function measurePinset({ peer, count }: ImportedPeer): Promise<Figure[]> {
   await peer.start('rest')
-  await settled(peer)
+  await settled(peer.daemon)
   await using browser = await ConsolePage.open(CHROMIUM ?? '', `${peer.rest}/`)
   const { page } = browser
   const isLoaded = (): Promise<void> => page.locator('.checks li').first().waitFor()

@@ -43,7 +43,7 @@ async function measure(count: number, { bins, env }: ScenarioContext): Promise<F
   await timeService(first, ['state', 'import', '-f', file])
   held.hold(cidTexts('join', count))
   await cluster.join(first)
-  await settled(first)
+  await settled(first.daemon)
 
   const before = cpuSeconds(first.daemon.pid)
   const joiner = await cluster.add(bins, { ipfsPort: empty.port })

@@ -32,9 +32,7 @@ export const neighbours: Scenario = {
       return atRest(pids, `of one of ${peers} peers`)
     }
     const figures = [
-      ...(await withPeers(peers, context, async ({ peers: all }) => [
-        await amongPeers(all.map(({ daemon }) => daemon))
-      ])),
+      ...(await withPeers(peers, context, async ({ daemons }) => [await amongPeers(daemons)])),
       ...(await withPeers(1, context, async ({ first }) => {
         await using _ = await Neighbours.join(first, simulated)
         return [await atRest([first.daemon.pid], `with ${simulated} simulated neighbours`)]

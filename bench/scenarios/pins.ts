@@ -19,7 +19,7 @@ async function measure(peer: Peer, { scale, hasBatches }: ScenarioContext): Prom
   const count = scale === 'small' ? 500 : 20_000
   const many = await flood(peer.restPort, peer.daemon.pid, count)
   // The IPFS node is still pinning, which would count as the cost of the next pins.
-  await settled(peer)
+  await settled(peer.daemon)
   const figures = [
     ...many,
     ...(await lone(peer.restPort, peer.daemon.pid, Math.ceil(count / 10))),
@@ -59,7 +59,7 @@ async function floor(count: number): Promise<Figure[]> {
   await using floors = new Floors()
   const { port, pid } = await floors.start('pin-parts', [join(folder.path, 'records'), 'sync', 'ipfs'])
   const many = await flood(port, pid, count)
-  await settled({ daemon: { pid } })
+  await settled({ pid })
   return [...many, ...(await lone(port, pid, Math.ceil(count / 10)))].map(floorOf)
 }
 

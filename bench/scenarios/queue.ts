@@ -14,7 +14,7 @@ export const queue: Scenario = importedPeer({ name: 'queue', sizes: SIZES, isHel
 async function measure({ peer, ipfs, count }: ImportedPeer): Promise<Figure[]> {
   ipfs.lack(cidTexts('state', count))
   await peer.start('rest')
-  await settled(peer)
+  await settled(peer.daemon)
   const before = memory(peer.daemon.pid, 'RssAnon')
   let most = before
   const timer = setInterval(() => (most = Math.max(most, memory(peer.daemon.pid, 'RssAnon'))), 20)

@@ -1,5 +1,4 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Peer } from '../../e2e/harness/peer.ts'
 import { cpuOf } from '../lib/process-cost.ts'
 import type { Figure, Scenario, ScenarioContext } from '../lib/scenario.ts'
 import { withPeers } from '../lib/several-peers.ts'
@@ -13,12 +12,15 @@ export const raft: Scenario = {
   run: (context) => withPeers(3, context, measure, ['--consensus', 'raft'])
 }
 
-async function measure({ first: leader, peers, nodes }: MeasuredPeers, { scale }: ScenarioContext): Promise<Figure[]> {
+async function measure(
+  { first: leader, daemons, nodes }: MeasuredPeers,
+  { scale }: ScenarioContext
+): Promise<Figure[]> {
   const count = scale === 'small' ? 200 : 10_000
   await spreadPins(leader, nodes, { label: 'warm-up', count: 50, clients: 4 })
-  const before = cpuOf(peers)
+  const before = cpuOf(daemons)
   const { perSecond, all } = await spreadPins(leader, nodes, { label: 'many', count, clients: 32 })
-  const cpu = cpuOf(peers) - before
+  const cpu = cpuOf(daemons) - before
   const waits: number[] = []
   for (let i = 0; i < (scale === 'small' ? 5 : 25); i++) {
     waits.push((await spreadPins(leader, nodes.slice(1, 2), { label: `lone-${i}`, count: 1, clients: 1 })).all)
@@ -28,15 +30,15 @@ async function measure({ first: leader, peers, nodes }: MeasuredPeers, { scale }
     { name: `${count} Raft pins on all of 3 peers`, value: all / 1000, unit: 's' },
     { name: 'CPU of 3 Raft peers for a pin', value: (cpu * 1000) / count, unit: 'ms' },
     { name: 'a lone Raft pin on the second peer', value: median(waits), unit: 'ms' },
-    { name: 'CPU of a Raft peer at rest', value: await restingCpu(peers, scale), unit: '%' }
+    { name: 'CPU of a Raft peer at rest', value: await restingCpu(daemons, scale), unit: '%' }
   ]
 }
 
 /** Mean of the peers, after a minute without changes. */
-async function restingCpu(peers: readonly Peer[], scale: ScenarioContext['scale']): Promise<number> {
+async function restingCpu(daemons: MeasuredPeers['daemons'], scale: ScenarioContext['scale']): Promise<number> {
   const seconds = scale === 'small' ? 1 : 60
   await sleep(seconds * 1000)
-  const before = cpuOf(peers)
+  const before = cpuOf(daemons)
   await sleep(seconds * 1000)
-  return ((cpuOf(peers) - before) / seconds / peers.length) * 100
+  return ((cpuOf(daemons) - before) / seconds / daemons.length) * 100
 }

@@ -21,7 +21,7 @@ async function measure({ peer }: ImportedPeer): Promise<Figure[]> {
     CLUSTER_METRICS_PROMETHEUSENDPOINT: `/ip4/127.0.0.1/tcp/${port}`
   })
   await peer.start()
-  await settled(peer)
+  await settled(peer.daemon)
   const durations: number[] = []
   for (let n = 0; n < SCRAPES; n++) {
     await pin(peer, rawCid(`scrape ${n}`))

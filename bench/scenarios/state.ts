@@ -26,7 +26,7 @@ async function measure(
   const start = performance.now()
   await peer.start('rest')
   const started = performance.now() - start
-  await settled(peer)
+  await settled(peer.daemon)
   const figures = [
     { name: 'import', value: count / seconds, unit: '1/s' },
     { name: 'start to REST', value: started / 1000, unit: 's' },

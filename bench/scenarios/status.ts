@@ -73,7 +73,7 @@ async function withPeers(size: number, count: number, { bins, env, hasBatches }:
       await cluster.join(peer)
     }
     await cluster.settled()
-    await Promise.all(cluster.peers.map(settled))
+    await Promise.all(cluster.peers.map(({ daemon }) => settled(daemon)))
     const figures = await measure(cluster.peers, count)
     if (hasBatches && size > 1) figures.push(...(await measurePage(cluster.peers, count)))
     // A peer that is killed leaves no profile.
