@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { lstat, open, readFile, rm, symlink } from 'node:fs/promises'
+import { lstat, open, readFile, rm, stat, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, it } from '@jest/globals'
 import { SlowSink } from '../../cli-kit/test-suites/slow-sink.ts'
@@ -42,6 +42,20 @@ it('a file that is synced in parts has the whole document', async () => {
     expect(Buffer.concat([...parts, Buffer.from('end')]).equals(await readFile(path))).toBe(true)
     expect(released).toBe(parts.length)
   } finally {
+    await removeFolder(folder)
+  }
+})
+
+it('a new file is writable only for its owner, whatever the umask allows', async () => {
+  const folder = await temporaryFolder()
+  const umask = process.umask(0)
+  try {
+    const path = join(folder, 'document')
+    await using output = await openOutput(path, { write: () => true })
+    await output.write(ReadableStream.from(['text']))
+    expect((await stat(path)).mode & 0o777).toBe(0o644)
+  } finally {
+    process.umask(umask)
     await removeFolder(folder)
   }
 })
