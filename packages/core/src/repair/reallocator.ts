@@ -285,7 +285,10 @@ export class Reallocator {
   /** True if this peer handles a pin. Recent losses that a Go peer is responsible for are left to it for a while. */
   #isResponsible(pin: Pin, plan: PinPlan): boolean {
     const { states } = this.#components
-    if (this.#waiting.get(keyOfCid(pin.cid))?.isRequested === true) return true
+    const key = keyOfCid(pin.cid)
+    if (this.#waiting.get(key)?.isRequested === true) return true
+    // Only this peer knows of its moves: one that has become responsible since would keep both copies for an hour.
+    if (plan.action === 'trim' && this.#leaving.has(key)) return true
     const now = performance.now()
     const gone = (pin.allocations ?? []).map((peer) => states.goneFor(peer, now)).filter((time) => time > 0)
     const isRecent = plan.action === 'allocate' && gone.length > 0 && gone.every((time) => time < OVERDUE_AFTER)

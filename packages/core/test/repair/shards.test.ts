@@ -135,6 +135,21 @@ describe('shards on the same peer', () => {
     expect(await writesWhenSettled(groups.flat())).toBe(0)
   })
 
+  it('lose their additional copy also if a peer joins during the move, and becomes responsible for them', async () => {
+    cluster.isFast = false
+    const groups = Array.from({ length: 10 }, () => cluster.shards(A, A, B))
+    const shards = groups.flat()
+    await startOnly(A, B, C)
+    await until('a shard of each group is being moved', async () => {
+      const lists = await Promise.all(shards.map((cid) => cluster.allocations(cid)))
+      return lists.filter((peers) => peers.includes(C)).length === groups.length
+    })
+    await cluster.start([D, E])
+    for (const repair of cluster.repairs.values()) await repair.scan(cluster.state.list())
+    for (const cid of shards) if ((await cluster.allocations(cid)).includes(C)) cluster.addContent(C, cid)
+    for (const group of groups) expect(new Set(await settledPeers(group))).toEqual(new Set([A, B, C]))
+  })
+
   it('are moved out of a region that has more than may be lost', async () => {
     cluster.tags = { [A]: 'eu', [B]: 'eu', [C]: 'eu', [D]: 'us', [E]: 'asia' }
     const shards = cluster.shards(A, B, C)
