@@ -1,13 +1,21 @@
 import { join } from 'node:path'
 import { temporaryFolder } from '../../e2e/harness/folder.ts'
 import { startMockIpfs } from '../../e2e/harness/mock-ipfs.ts'
+import type { MockIpfs } from '../../e2e/harness/mock-ipfs.ts'
 import { Peer } from '../../e2e/harness/peer.ts'
 import type { Figure, Scenario, ScenarioContext } from './scenario.ts'
+
+/** Surroundings of the peer of a scenario. */
+export interface PeerSetting {
+  /** Folder of the peer. */
+  readonly folder: string
+  readonly ipfs: MockIpfs
+}
 
 /** A scenario of one running peer whose IPFS node costs nothing. */
 export function onePeer(
   name: string,
-  measure: (peer: Peer, context: ScenarioContext, folder: string) => Promise<Figure[]>
+  measure: (peer: Peer, context: ScenarioContext, setting: PeerSetting) => Promise<Figure[]>
 ): Scenario {
   return {
     name,
@@ -18,7 +26,7 @@ export function onePeer(
       const peer = await Peer.init({ folder: folder.path, bins, ipfsPort: ipfs.port, ...(env && { env }) })
       try {
         await peer.start()
-        return await measure(peer, context, join(folder.path, 'peer'))
+        return await measure(peer, context, { folder: join(folder.path, 'peer'), ipfs })
       } finally {
         if (peer.running) await peer.stop()
         await ipfs.stop()

@@ -4,6 +4,7 @@ import { sizeOf } from '../lib/disk.ts'
 import { readLines, sendAll } from '../lib/load.ts'
 import { cpuSeconds, memory } from '../lib/process-cost.ts'
 import { onePeer } from '../lib/one-peer.ts'
+import type { PeerSetting } from '../lib/one-peer.ts'
 import type { Figure, Scenario, ScenarioContext } from '../lib/scenario.ts'
 
 const CYCLES = { small: 400, full: 20_000, large: 1_000_000 }
@@ -15,7 +16,7 @@ const PINS = 1000
 /** Pins that come and go, of which a CRDT remembers every one: what is left of them on the disk and in memory. */
 export const churn: Scenario = onePeer('churn', measure)
 
-async function measure(peer: Peer, { scale }: ScenarioContext, folder: string): Promise<Figure[]> {
+async function measure(peer: Peer, { scale }: ScenarioContext, { folder }: PeerSetting): Promise<Figure[]> {
   const cycles = CYCLES[scale]
   const paths = Array.from(cidTexts('churn', Math.min(PINS, cycles)), (cid) => `/pins/${cid}`)
   const before = sizeOf(folder)

@@ -15,24 +15,30 @@ const SIZES = {
 /** Seconds until a cluster that has just formed is at rest. */
 const SETTLING = 20
 
+/** Seconds until the second measurement. V8 compiles the code for metrics in the first two minutes of a cluster. */
+const WARMING = 55
+
 /** What a peer costs that has nothing to do, by the number of other peers. */
 export const neighbours: Scenario = {
   name: 'neighbours',
   async run(context) {
     const { peers, simulated, seconds } = SIZES[context.scale === 'small' ? 'small' : 'full']
-    const atRest = async (pids: readonly number[], others: string): Promise<Figure> => {
-      if (context.scale !== 'small') await sleep(SETTLING * 1000)
+    const atRest = async (pids: readonly number[], others: string, delay = SETTLING): Promise<Figure> => {
+      if (context.scale !== 'small') await sleep(delay * 1000)
       const before = pids.map((pid) => cpuSeconds(pid))
       await sleep(seconds * 1000)
       const shares = pids.map((pid, i) => (cpuSeconds(pid) - (before[i] ?? 0)) / seconds)
       return { name: `CPU at rest ${others}`, value: 100 * median(shares), unit: '%' }
     }
-    const amongPeers = (processes: readonly { pid: number }[]): Promise<Figure> => {
+    const amongPeers = async (processes: readonly { pid: number }[]): Promise<Figure[]> => {
       const pids = processes.map(({ pid }) => pid)
-      return atRest(pids, `of one of ${peers} peers`)
+      const early = await atRest(pids, `of one of ${peers} peers`)
+      return context.scale === 'small'
+        ? [early]
+        : [early, await atRest(pids, `of one of ${peers} peers, after two minutes`, WARMING)]
     }
     const figures = [
-      ...(await withPeers(peers, context, async ({ daemons }) => [await amongPeers(daemons)])),
+      ...(await withPeers(peers, context, ({ daemons }) => amongPeers(daemons))),
       ...(await withPeers(1, context, async ({ first }) => {
         await using _ = await Neighbours.join(first, simulated)
         return [await atRest([first.daemon.pid], `with ${simulated} simulated neighbours`)]
@@ -40,6 +46,6 @@ export const neighbours: Scenario = {
     ]
     if (!context.hasBatches) return figures
     await using floors = new Floors()
-    return [...figures, floorOf(await amongPeers(await floors.startNetwork(peers)))]
+    return [...figures, ...(await amongPeers(await floors.startNetwork(peers))).map(floorOf)]
   }
 }

@@ -1,24 +1,32 @@
 import { request } from 'node:http'
 import { join } from 'node:path'
 import { temporaryFolder } from '../../e2e/harness/folder.ts'
+import type { MockIpfs } from '../../e2e/harness/mock-ipfs.ts'
 import type { Peer } from '../../e2e/harness/peer.ts'
+import { until } from '../../e2e/harness/until.ts'
 import { cidTexts } from '../lib/cids.ts'
 import { floorOf, Floors } from '../lib/floor.ts'
 import { sendAll } from '../lib/load.ts'
 import type { Load } from '../lib/load.ts'
 import { onePeer } from '../lib/one-peer.ts'
+import type { PeerSetting } from '../lib/one-peer.ts'
 import { cpuSeconds, memory } from '../lib/process-cost.ts'
 import type { Figure, Scenario, ScenarioContext } from '../lib/scenario.ts'
 import { settled } from '../lib/settled.ts'
 import { quantile } from '../lib/statistics.ts'
 
+const WARM_UP_PINS = 200
+
+/** Milliseconds for the IPFS node to get all pins. */
+const PIN_TIMEOUT = 300_000
+
 /** Pins over the REST API. */
 export const pins: Scenario = onePeer('pins', measure)
 
-async function measure(peer: Peer, { scale, hasBatches }: ScenarioContext): Promise<Figure[]> {
+async function measure(peer: Peer, { scale, hasBatches }: ScenarioContext, { ipfs }: PeerSetting): Promise<Figure[]> {
   const count = scale === 'small' ? 500 : 20_000
-  const many = await flood(peer.restPort, peer.daemon.pid, count)
-  // The IPFS node is still pinning, which would count as the cost of the next pins.
+  const many = await flood(peer.restPort, peer.daemon.pid, ipfs, count)
+  // Work that is left, such as a compaction, would count as the cost of the next pins.
   await settled(peer.daemon)
   const figures = [
     ...many,
@@ -32,15 +40,21 @@ async function measure(peer: Peer, { scale, hasBatches }: ScenarioContext): Prom
   return [...figures, ...(await floor(count))]
 }
 
-async function flood(port: number, pid: number, count: number): Promise<Figure[]> {
-  await pin(port, 'warm-up', 200, 8)
+async function flood(port: number, pid: number, ipfs: MockIpfs, count: number): Promise<Figure[]> {
+  await pin(port, 'warm-up', WARM_UP_PINS, 8)
   const before = cpuSeconds(pid)
   const { perSecond, times } = await pin(port, 'many', count, 32)
+  const answered = { at: performance.now(), cpu: cpuSeconds(pid) - before, pinned: ipfs.pinned - WARM_UP_PINS }
+  // A peer that pins less during the flood answers more requests, and has more to do afterwards.
+  await until(async () => ipfs.pinned === WARM_UP_PINS + count, PIN_TIMEOUT)
+  const seconds = count / perSecond + (performance.now() - answered.at) / 1000
   return [
     { name: 'pins/s, 32 clients', value: perSecond, unit: '1/s' },
     { name: 'POST p50 at that load', value: quantile(times, 0.5), unit: 'ms' },
     { name: 'POST p99 at that load', value: quantile(times, 0.99), unit: 'ms' },
-    { name: 'CPU of the peer for a pin', value: ((cpuSeconds(pid) - before) * 1000) / count, unit: 'ms' }
+    { name: 'CPU of the peer for a pin', value: (answered.cpu * 1000) / count, unit: 'ms' },
+    { name: 'pinned by the last answer', value: (100 * Math.max(0, answered.pinned)) / count, unit: '%' },
+    { name: 'pins/s until all are pinned', value: count / seconds, unit: '1/s' }
   ]
 }
 
@@ -57,8 +71,8 @@ async function lone(port: number, pid: number, count: number): Promise<Figure[]>
 async function floor(count: number): Promise<Figure[]> {
   using folder = temporaryFolder()
   await using floors = new Floors()
-  const { port, pid } = await floors.start('pin-parts', [join(folder.path, 'records'), 'sync', 'ipfs'])
-  const many = await flood(port, pid, count)
+  const { port, pid, ipfs } = await floors.start('pin-parts', [join(folder.path, 'records'), 'sync', 'ipfs'])
+  const many = await flood(port, pid, ipfs, count)
   await settled({ pid })
   return [...many, ...(await lone(port, pid, Math.ceil(count / 10)))].map(floorOf)
 }
