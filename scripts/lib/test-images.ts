@@ -54,6 +54,9 @@ function officialBases(): Bases {
 async function makeBases(log: (text: string) => void): Promise<Bases> {
   const bases = { BASE: 'localhost/ipfs-cluster-test-debian', NODE: 'localhost/ipfs-cluster-test-node' }
   if (!exists(bases.BASE)) {
+    if (spawnSync('mmdebstrap', ['--version']).error !== undefined) {
+      throw new Error('cannot create a base image: there is no `mmdebstrap`; install it with apt-get')
+    }
     log('Creating a Debian base image with mmdebstrap, which takes some minutes')
     await using folder = await mkdtempDisposable(join(tmpdir(), 'ipfs-cluster-image-'))
     const files = join(folder.path, 'debian.tar')
