@@ -28,9 +28,20 @@ export async function spreadPins(
   const paths = Array.from(cidTexts(label, count), (cid) => `/pins/${cid}`)
   const { perSecond } = await sendAll(peer.restPort, 'POST', paths, clients)
   const answered = performance.now()
+  const end = await pinnedAt(nodes, wanted, start)
+  return { perSecond, all: end - start, after: end - answered }
+}
+
+/**
+ * Waits until each node has its number of pins. Checks every millisecond: the back-off of `until` would be measured too.
+ *
+ * @param start - time of the first request, by `performance.now()`
+ * @returns that clock when they have arrived; NaN if they did not
+ */
+export async function pinnedAt(nodes: readonly MockIpfs[], wanted: readonly number[], start: number): Promise<number> {
   while (!nodes.every((node, i) => node.pinned >= (wanted[i] ?? 0))) {
-    if (performance.now() - start > MAX_WAIT) return { perSecond, all: NaN, after: NaN }
+    if (performance.now() - start > MAX_WAIT) return NaN
     await sleep(1)
   }
-  return { perSecond, all: performance.now() - start, after: performance.now() - answered }
+  return performance.now()
 }

@@ -3,7 +3,6 @@ import { join } from 'node:path'
 import { temporaryFolder } from '../../e2e/harness/folder.ts'
 import type { MockIpfs } from '../../e2e/harness/mock-ipfs.ts'
 import type { Peer } from '../../e2e/harness/peer.ts'
-import { until } from '../../e2e/harness/until.ts'
 import { cidTexts } from '../lib/cids.ts'
 import { floorOf, Floors } from '../lib/floor.ts'
 import { sendAll } from '../lib/load.ts'
@@ -13,12 +12,10 @@ import type { PeerSetting } from '../lib/one-peer.ts'
 import { cpuSeconds, memory } from '../lib/process-cost.ts'
 import type { Figure, Scenario, ScenarioContext } from '../lib/scenario.ts'
 import { settled } from '../lib/settled.ts'
+import { pinnedAt } from '../lib/spread.ts'
 import { quantile } from '../lib/statistics.ts'
 
 const WARM_UP_PINS = 200
-
-/** Milliseconds for the IPFS node to get all pins. */
-const PIN_TIMEOUT = 300_000
 
 /** Pins over the REST API. */
 export const pins: Scenario = onePeer('pins', measure)
@@ -46,8 +43,10 @@ async function flood(port: number, pid: number, ipfs: MockIpfs, count: number): 
   const { perSecond, times } = await pin(port, 'many', count, 32)
   const answered = { at: performance.now(), cpu: cpuSeconds(pid) - before, pinned: ipfs.pinned - WARM_UP_PINS }
   // A peer that pins less during the flood answers more requests, and has more to do afterwards.
-  await until(async () => ipfs.pinned === WARM_UP_PINS + count, PIN_TIMEOUT)
-  const seconds = count / perSecond + (performance.now() - answered.at) / 1000
+  const wanted = WARM_UP_PINS + count
+  const start = answered.at - (1000 * count) / perSecond
+  const seconds = ((await pinnedAt([ipfs], [wanted], start)) - start) / 1000
+  if (ipfs.pinned !== wanted) throw new Error(`the IPFS node has ${ipfs.pinned} of ${wanted} pins`)
   return [
     { name: 'pins/s, 32 clients', value: perSecond, unit: '1/s' },
     { name: 'POST p50 at that load', value: quantile(times, 0.5), unit: 'ms' },
