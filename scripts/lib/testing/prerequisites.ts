@@ -1,0 +1,243 @@
+/** Everything that a test can need besides Node: how to find it, and how to install it. */
+import { spawnSync } from 'node:child_process'
+import { accessSync, constants, globSync, statSync } from 'node:fs'
+import { delimiter, join, resolve } from 'node:path'
+import { findBun, root } from '../project.ts'
+
+/** Directory, relative to the repository, for tools that Debian does not package. Each has a subdirectory. */
+const TOOLS = '.tools'
+
+const GO_VERSION = '1.1.6'
+const GO_PROGRAMS = ['ipfs-cluster-service', 'ipfs-cluster-ctl', 'ipfs-cluster-follow']
+
+/** A prerequisite that is not met. */
+export interface Missing {
+  readonly problem: string
+  /** Debian packages that fix the problem. */
+  readonly packages?: readonly string[]
+  /** Shell command that fixes the problem, to run in the repository after `packages` are installed. */
+  readonly command?: string
+  /** Instructions, if no command can fix the problem unattended. */
+  readonly advice?: string
+}
+
+type Fix = Omit<Missing, 'problem'>
+
+interface Prerequisite {
+  /** False if it cannot exist on this operating system. This is the only reason to skip a test. @default true */
+  readonly isPossible?: boolean
+  /** Other prerequisites that every test with this one has. */
+  readonly implies?: readonly string[]
+  /** Returns its path (empty if it has none), or the reason why it is not available. */
+  locate(): string | Missing
+}
+
+const isLinux = process.platform === 'linux'
+
+const PREREQUISITES = {
+  linux: { isPossible: isLinux, locate: () => '' },
+  /** Installed by `npm ci` on every platform for which it exists. */
+  bun: {
+    isPossible: findBun() !== undefined,
+    locate: () => findBun() ?? ''
+  },
+  /** Mounting file systems, and running programs as other users. */
+  root: {
+    isPossible: isLinux,
+    locate: () =>
+      process.getuid?.() === 0
+        ? ''
+        : { problem: 'the tests do not run as root', advice: 'repeat the command after: sudo -E env "PATH=$PATH"' }
+  },
+  /** Network, mount and process namespaces. */
+  namespaces: { isPossible: isLinux, implies: ['root'], locate: locateNamespaces },
+  // Kubo and Go peers probe the network for gateways, so they only run in a namespace.
+  kubo: { implies: ['namespaces'], locate: locateKubo },
+  'go-release': { implies: ['namespaces'], locate: locateGoRelease },
+  chromium: {
+    locate: () =>
+      ['chromium', 'google-chrome', 'google-chrome-stable', 'chromium-browser'].map(findProgram).find(Boolean) ?? {
+        problem: 'chromium is not on PATH',
+        packages: ['chromium']
+      }
+  },
+  bash: debian('bash'),
+  curl: debian('curl'),
+  faketime: { ...debian('faketime'), isPossible: isLinux },
+  helm: programs(['helm'], condaForge('helm', 'kubernetes-helm=4.2.0')),
+  jq: debian('jq'),
+  'kubernetes-validate': programs(['kubernetes-validate'], pypi('kubernetes-validate', '1.37.0')),
+  nftables: { ...debian('nftables', 'nft'), isPossible: isLinux },
+  openssl: debian('openssl'),
+  podman: {
+    ...programs(['podman', 'podman-compose', 'mmdebstrap'], {
+      packages: ['podman', 'runc', 'netavark', 'aardvark-dns', 'iptables', 'mmdebstrap', 'python3-venv'],
+      command: pypi('podman-compose', '1.5.0').command
+    }),
+    implies: ['namespaces']
+  },
+  prlimit: { ...debian('util-linux', 'prlimit'), isPossible: isLinux },
+  prometheus: debian('prometheus', 'prometheus', 'promtool'),
+  python: debian('python3'),
+  strace: { ...debian('strace'), isPossible: isLinux },
+  systemd: { ...debian('systemd', 'systemd-analyze', 'systemd-notify'), isPossible: isLinux },
+  tar: debian('tar')
+} as const satisfies Record<string, Prerequisite>
+
+/** Name of a prerequisite. */
+export type Need = keyof typeof PREREQUISITES
+
+/** Needs that require no installation, and so are allowed in `npm test`. */
+export const BUILT_IN: readonly Need[] = ['linux', 'bun']
+
+/**
+ * Reads the calls of `needs` in the source of a test file, without running it.
+ *
+ * @returns the arguments of each call
+ * @throws Error if an argument is not the name of a prerequisite in single quotes
+ */
+export function declaredNeeds(source: string): Need[][] {
+  return [...source.matchAll(/\bneeds\(([^)]*)\)/g)].map(([call, list = '']) =>
+    list.split(',').map((argument) => {
+      const name = /^\s*'([\w-]+)'\s*$/.exec(argument)?.[1] ?? ''
+      if (!Object.hasOwn(PREREQUISITES, name)) throw new Error(`${call}: expected string literals of type Need`)
+      return name as Need
+    })
+  )
+}
+
+/** The given needs with all that they imply, without duplicates. Implied needs come first. */
+export function expand(needs: readonly Need[]): Need[] {
+  return [...new Set(needs.flatMap((need) => [...expand((prerequisite(need).implies ?? []) as Need[]), need]))]
+}
+
+/** Returns a need that cannot be met on this operating system, if there is one. */
+export function findImpossible(needs: readonly Need[]): Need | undefined {
+  return expand(needs).find((need) => prerequisite(need).isPossible === false)
+}
+
+/** Checks needs on this machine. Returns the problems. */
+export function findMissing(needs: readonly Need[]): Missing[] {
+  return expand(needs)
+    .map(locate)
+    .filter((found) => typeof found !== 'string')
+}
+
+/**
+ * Path of a prerequisite: its program, or the directory of the programs for `go-release`.
+ *
+ * @throws Error with installation instructions if it is missing
+ */
+export function pathOf(need: Need): string {
+  const found = locate(need)
+  if (typeof found !== 'string') throw new Error(describeMissing([found]))
+  return found
+}
+
+/** Formats problems as one message: each problem, followed by its fix. */
+export function describeMissing(missing: readonly Missing[]): string {
+  const lines = missing.flatMap(({ problem, packages, command, advice }) => [
+    `  ${problem}`,
+    ...[packages && `sudo apt-get install ${packages.join(' ')}`, command, advice].flatMap((fix) =>
+      fix === undefined ? [] : [`      ${fix}`]
+    )
+  ])
+  return ['Prerequisites of the tests are missing:', ...lines].join('\n')
+}
+
+/** Value of PATH that also finds the tools that `npm run install-tools` has installed. */
+export function toolsPath(): string {
+  return [...globSync(join(root, TOOLS, '*/bin')), process.env['PATH'] ?? ''].join(delimiter)
+}
+
+/** Absolute path of a program in {@link toolsPath}, if it is there. */
+export function findProgram(name: string): string | undefined {
+  return toolsPath()
+    .split(delimiter)
+    .map((directory) => resolve(directory, name))
+    .find(isExecutable)
+}
+
+const located = new Map<Need, string | Missing>()
+
+function locate(need: Need): string | Missing {
+  const found = located.get(need) ?? prerequisite(need).locate()
+  located.set(need, found)
+  return found
+}
+
+function prerequisite(need: Need): Prerequisite {
+  return PREREQUISITES[need]
+}
+
+/** Programs on PATH. The path of the prerequisite is that of the first one. */
+function programs(names: readonly [string, ...string[]], fix: Fix): Prerequisite {
+  return {
+    locate: () => {
+      const absent = names.find((name) => findProgram(name) === undefined)
+      return absent === undefined ? (findProgram(names[0]) ?? '') : { problem: `${absent} is not on PATH`, ...fix }
+    }
+  }
+}
+
+/** Programs of a Debian package. By default, the one with the name of the package. */
+function debian(name: string, first = name, ...others: string[]): Prerequisite {
+  return programs([first, ...others], { packages: [name] })
+}
+
+function condaForge(directory: string, spec: string): Fix {
+  return { command: `micromamba create --yes --quiet --prefix ./${TOOLS}/${directory} --channel conda-forge ${spec}` }
+}
+
+function pypi(name: string, version: string): Fix & { command: string } {
+  const venv = `${TOOLS}/${name}`
+  const command = `python3 -m venv ${venv} && ${venv}/bin/pip install --quiet ${name}==${version}`
+  return { packages: ['python3-venv'], command }
+}
+
+function locateNamespaces(): string | Missing {
+  const tools = programs(['unshare', 'nsenter', 'ip', 'ss'], { packages: ['util-linux', 'iproute2'] }).locate()
+  // Only root can try; `root` reports the other case.
+  if (typeof tools !== 'string' || process.getuid?.() !== 0) return tools
+  const { status, stderr } = spawnSync(tools, ['--net', 'ip', 'link', 'set', 'lo', 'up'], { encoding: 'utf8' })
+  if (status === 0) return tools
+  return {
+    problem: `network namespaces cannot be created (${stderr.trim()})`,
+    advice: 'if this is a container, start it with --privileged'
+  }
+}
+
+function locateKubo(): string | Missing {
+  const fix = condaForge('kubo', 'kubo=0.40.1')
+  const given = process.env['IPFS_KUBO_BIN'] ?? ''
+  if (given === '') return findProgram('ipfs') ?? { problem: 'Kubo (ipfs) is not on PATH', ...fix }
+  if (isExecutable(given)) return resolve(given)
+  return { problem: `IPFS_KUBO_BIN is ${given}, which is not an executable file`, advice: 'correct or unset it' }
+}
+
+function locateGoRelease(): string | Missing {
+  const advice =
+    `download ${GO_PROGRAMS.join(', ')} v${GO_VERSION} from https://dist.ipfs.tech into one directory, ` +
+    'then: export IPFS_CLUSTER_GO_BINS=DIRECTORY'
+  const directory = process.env['IPFS_CLUSTER_GO_BINS'] ?? ''
+  if (directory === '') return { problem: 'the Go release was not found: IPFS_CLUSTER_GO_BINS is not set', advice }
+  for (const name of GO_PROGRAMS) {
+    const path = resolve(directory, name)
+    if (!isExecutable(path)) return { problem: `${path} is not an executable file`, advice }
+    // With this project's own programs, whose version has the suffix +ts, the tests would pass and prove nothing.
+    const version = spawnSync(path, ['--version'], { encoding: 'utf8' }).stdout?.trim().split(' ').at(-1) ?? ''
+    if (version.replace(/\+git.*/, '') !== GO_VERSION) {
+      return { problem: `${path} has version '${version}', but the tests need Go's ${GO_VERSION}`, advice }
+    }
+  }
+  return resolve(directory)
+}
+
+function isExecutable(path: string): boolean {
+  try {
+    accessSync(path, constants.X_OK)
+    return statSync(path).isFile()
+  } catch {
+    return false
+  }
+}
