@@ -57,6 +57,15 @@ const NO_COINED_WORDS = Object.entries(COINED_WORDS).map(([word, term]) => {
   }
 })
 
+/** A condition around `skip` hides a test on exactly the machines on which it is not noticed. */
+const NO_SKIPS = ['describe', 'it', 'test'].flatMap((object) =>
+  ['skip', 'only', 'todo'].map((property) => ({
+    object,
+    property,
+    message: 'Do not skip tests. Declare prerequisites with needs() (see CONTRIBUTING.md).'
+  }))
+)
+
 export default tseslint.config(
   { ignores: ['**/dist/**', '**/node_modules/**', '**/fixtures/**', '.quickstart/**'] },
   ...tseslint.configs.recommendedTypeChecked,
@@ -77,6 +86,7 @@ export default tseslint.config(
         { allowNumber: true, allowBoolean: true, allowAny: false }
       ],
       'no-console': 'error',
+      'no-restricted-properties': ['error', ...NO_SKIPS],
       'no-restricted-syntax': ['error', NAMED_EXPORTS, ...NO_COINED_WORDS]
     }
   },
@@ -102,7 +112,7 @@ export default tseslint.config(
   },
   {
     // Configuration files of tools: the tools ask for a default export.
-    files: ['*.config.mjs', 'scripts/{jest,lint}/*.mjs', '.dependency-cruiser.mjs', 'scripts/bootstrap.mjs'],
+    files: ['*.config.mjs', 'scripts/{jest,lint}/*.{mjs,cjs}', '.dependency-cruiser.mjs', 'scripts/bootstrap.mjs'],
     ...tseslint.configs.disableTypeChecked,
     rules: {
       ...tseslint.configs.disableTypeChecked.rules,

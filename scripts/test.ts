@@ -1,61 +1,112 @@
 /**
- * `npm test`: builds the programs, then runs all checks and tests. Arguments after `--` are passed to Jest (`npm test
- * -- packages/api`); only tests run then. The last line of the output is `N passed, N failed`.
+ * The test commands: `node scripts/test.ts unit|default|system|go|long [ARGUMENT ...]`. CONTRIBUTING.md describes them.
+ * Arguments are passed to Jest. The last line of the output is `N passed, N failed, N skipped`.
  */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { spawnSync } from 'node:child_process'
+import { existsSync, mkdtempDisposableSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { buildPrograms } from './lib/build.ts'
-import { root, runJest, runSideBySide, SOURCE_CONDITION } from './lib/project.ts'
+import { join, relative } from 'node:path'
+import { root, run, runSideBySide, SOURCE_CONDITION, toolPath } from './lib/project.ts'
+import { createMinimalPath } from './lib/testing/minimal-path.ts'
+import { describeMissing, findMissing, toolsPath } from './lib/testing/prerequisites.ts'
+import type { Suite } from './lib/testing/suites.ts'
+import { commandOf, JEST_OPTIONS, needsOf, suiteOf, SUITES, testMatchOf } from './lib/testing/suites.ts'
 
-interface JestReport {
-  numPassedTests: number
-  numFailedTests: number
-  numPendingTests: number
-  numFailedTestSuites: number
-  numRuntimeErrorTestSuites: number
+interface Counts {
+  passed: number
+  failed: number
+  skipped: number
 }
 
-const words = process.argv.slice(2)
-await buildPrograms((text) => process.stderr.write(`${text}\n`))
+const JEST = [
+  '--experimental-vm-modules',
+  '--disable-warning=ExperimentalWarning',
+  // Child processes that inherit the options of Node must find the sources too: unit tests run without a build.
+  `--conditions=${SOURCE_CONDITION}`,
+  toolPath('jest/bin/jest.js')
+]
+const STATIC_CHECKS = ['typecheck', 'lint', 'docs --check']
 
-process.env['IPFS_CLUSTER_TEST_BUILT'] = '1'
+/** Command prefix for a network namespace that has only a loopback interface. */
+const ISOLATED = ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh']
 
-let passed = 0
-let failed = 0
-let skipped = 0
-if (words.length === 0) {
-  process.stdout.write('Checking types, lint and generated pages, which takes some minutes; then the tests run\n')
+const [name, ...args] = process.argv.slice(2)
+const counts = name === 'unit' ? await runUnitTests() : await runSuite(SUITES.find((each) => each === name))
+process.stdout.write(`\n${counts.passed} passed, ${counts.failed} failed, ${counts.skipped} skipped\n`)
+process.exitCode = counts.failed === 0 && counts.passed > 0 ? 0 : 1
+
+/** Unit tests import the sources and have no prerequisites, so Jest starts at once. */
+async function runUnitTests(): Promise<Counts> {
+  return await runJest('default', ['--selectProjects', 'unit'])
+}
+
+async function runSuite(suite: Suite | undefined): Promise<Counts> {
+  if (suite === undefined) fail(`usage: node scripts/test.ts unit|${SUITES.join('|')} [ARGUMENT ...]`)
+  const needs = needsOf(selectFiles(suite))
+  const missing = findMissing(needs)
+  if (missing.length > 0) {
+    const canInstall = missing.some(({ advice }) => advice === undefined)
+    const hint = canInstall ? `\nTo install them in one step, run as root: npm run install-tools -- ${suite}` : ''
+    fail(describeMissing(missing) + hint)
+  }
+
+  const { buildPrograms } = await import('./lib/build.ts')
+  await buildPrograms((text) => process.stderr.write(`${text}\n`))
+  process.env['IPFS_CLUSTER_TEST_BUILT'] = '1'
+
+  const checks = suite === 'default' && args.length === 0 ? await runStaticChecks() : []
+  // Some tests run Kubo or a Go peer beside hosts in the process of Jest. Long tests download packages.
+  const isIsolated = needs.includes('namespaces') && suite !== 'long'
+  const counts = await runJest(suite, [], isIsolated ? ISOLATED : [])
+  for (const code of checks) counts[code === 0 ? 'passed' : 'failed']++
+  return counts
+}
+
+/** Test files of a suite that the arguments select. Exits if there are none. */
+function selectFiles(suite: Suite): string[] {
+  const { status, stdout, stderr } = spawnSync(process.execPath, [...JEST, '--listTests', '--json', ...args], {
+    cwd: root,
+    encoding: 'utf8'
+  })
+  if (status !== 0) fail(stderr.trim())
+  const files = JSON.parse(stdout.slice(stdout.indexOf('['))) as string[]
+  const selected = files.filter((file) => suiteOf(file) === suite)
+  if (selected.length > 0) return selected
+  const others = files.sort().map((file) => `\n  ${commandOf(suiteOf(file))} -- ${relative(root, file)}`)
+  const hint = others.length > 0 ? ` These files of other suites do:${others.join('')}` : ''
+  fail(`No test file of '${commandOf(suite)}' matches '${args.join(' ')}'.${hint}`)
+}
+
+/** Returns the exit code of each check. */
+async function runStaticChecks(): Promise<number[]> {
+  process.stdout.write('Checking types, lint and generated pages\n')
   const codes = await runSideBySide(
-    ['typecheck', 'lint', 'docs --check'].map((title) => {
-      const [task = '', ...args] = title.split(' ')
-      return { title, args: [`--conditions=${SOURCE_CONDITION}`, join(root, 'scripts', `${task}.ts`), ...args] }
+    STATIC_CHECKS.map((title) => {
+      const [task = '', ...words] = title.split(' ')
+      return { title, args: [`--conditions=${SOURCE_CONDITION}`, join(root, 'scripts', `${task}.ts`), ...words] }
     })
   )
-  passed = codes.filter((code) => code === 0).length
-  failed = codes.length - passed
+  process.stdout.write('\n== tests\n')
+  return codes
 }
 
-process.stdout.write('\n== tests\n')
-const report = await runTests(words)
-passed += report.numPassedTests
-// Also count suites that could not be loaded, which have no failed tests.
-failed += report.numFailedTests + report.numRuntimeErrorTestSuites
-skipped += report.numPendingTests
-process.stdout.write(`\n${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}\n`)
-process.exitCode = failed === 0 && passed > 0 ? 0 : 1
+/** @param prefix - command prefix of Jest */
+async function runJest(suite: Suite, options: readonly string[], prefix: readonly string[] = []): Promise<Counts> {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'ipfs-cluster-test-'))
+  const file = join(directory.path, 'counts.json')
+  const PATH = suite === 'default' ? createMinimalPath(join(directory.path, 'bin')) : toolsPath()
+  // Options with several values come last, since they would take the patterns of the user as further values.
+  const words = [...JEST_OPTIONS[suite], ...args, ...options, '--testMatch', ...testMatchOf(suite)]
+  const [command = '', ...rest] = [...prefix, process.execPath, ...JEST, ...words]
+  const code = await run(command, rest, { ...process.env, PATH, IPFS_CLUSTER_TEST_COUNTS: file })
+  const counts: Counts = existsSync(file)
+    ? JSON.parse(readFileSync(file, 'utf8'))
+    : { passed: 0, failed: 0, skipped: 0 }
+  // Jest can also fail without a failed test, for example after a signal.
+  return code === 0 ? counts : { ...counts, failed: Math.max(counts.failed, 1) }
+}
 
-async function runTests(args: readonly string[]): Promise<JestReport> {
-  const folder = mkdtempSync(join(tmpdir(), 'ipfs-cluster-test-'))
-  const output = join(folder, 'report.json')
-  try {
-    const code = await runJest(['--json', `--outputFile=${output}`, ...args])
-    const result = JSON.parse(readFileSync(output, 'utf8')) as JestReport
-    // Jest can also fail without failed tests, such as for low coverage.
-    if (code !== 0 && result.numFailedTests + result.numRuntimeErrorTestSuites === 0)
-      result.numRuntimeErrorTestSuites = 1
-    return result
-  } finally {
-    rmSync(folder, { recursive: true, force: true })
-  }
+function fail(message: string): never {
+  process.stderr.write(`${message}\n`)
+  process.exit(1)
 }

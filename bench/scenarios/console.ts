@@ -1,6 +1,6 @@
 import { truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { CHROMIUM } from '../../e2e/harness/chromium.ts'
+import { findMissing, pathOf } from '../../scripts/lib/testing/prerequisites.ts'
 import { ConsolePage } from '../../e2e/harness/console-page.ts'
 import { temporaryFolder } from '../../e2e/harness/folder.ts'
 import { OUR_BINS, Peer } from '../../e2e/harness/peer.ts'
@@ -26,15 +26,15 @@ const pinset = importedPeer({ name: 'console', sizes: SIZES, isHeld: true, measu
 export const webConsole: Scenario = {
   name: 'console',
   async run(context) {
-    if (CHROMIUM === undefined || context.bins !== OUR_BINS) return []
-    return [...(await pinset.run(context)), ...(await measureUpload(CHROMIUM, context))]
+    if (findMissing(['chromium']).length > 0 || context.bins !== OUR_BINS) return []
+    return [...(await pinset.run(context)), ...(await measureUpload(pathOf('chromium'), context))]
   }
 }
 
 async function measurePinset({ peer, count }: ImportedPeer): Promise<Figure[]> {
   await peer.start('rest')
   await settled(peer.daemon)
-  await using browser = await ConsolePage.open(CHROMIUM ?? '', `${peer.rest}/`)
+  await using browser = await ConsolePage.open(pathOf('chromium'), `${peer.rest}/`)
   const { page } = browser
   const isLoaded = (): Promise<void> => page.locator('.checks li').first().waitFor()
   await isLoaded()

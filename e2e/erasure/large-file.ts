@@ -3,8 +3,8 @@ import { closeSync, createReadStream, openSync, writeSync } from 'node:fs'
 
 const MIB = 1 << 20
 
-/** MiB of the file that the tests in this folder add; 0 when they are not to run. */
-export const FILE_MIB = Number(process.env['IPFS_CLUSTER_ERASURE_MIB'] ?? 0)
+/** Size of the file that the long tests add, in MiB. */
+export const FILE_MIB = Number(process.env['IPFS_CLUSTER_ERASURE_MIB'] ?? 512)
 
 /** Writes a file like no other. @returns its SHA-256 */
 export function writeLargeFile(path: string): string {

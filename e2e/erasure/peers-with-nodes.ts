@@ -1,17 +1,15 @@
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { pathOf } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { TWO_TO_THREE_COPIES } from '../harness/copies.ts'
 import { temporaryFolder } from '../harness/folder.ts'
-import { KUBO_BIN } from '../harness/go.ts'
 import type { Kubo } from '../harness/ipfs.ts'
 import { startKubo } from '../harness/ipfs.ts'
-import { canIsolate, Namespace } from '../harness/namespace.ts'
+import { Namespace } from '../harness/namespace.ts'
 import { Outsider } from '../harness/outsider.ts'
 import type { Peer } from '../harness/peer.ts'
 import { OUR_BINS } from '../harness/peer.ts'
-
-export const hasKubo: boolean = KUBO_BIN !== undefined && canIsolate
 
 /** Lost shards are rebuilt; what is in copies is of no concern here. */
 const ENV = { ...TWO_TO_THREE_COPIES, CLUSTER_IPFSHTTP_CONNECTSWARMSDELAY: '1s' }
@@ -21,20 +19,20 @@ export class PeersWithNodes implements AsyncDisposable {
   readonly cluster: TestCluster
   readonly #parts: AsyncDisposableStack
   readonly #folder: string
-  readonly #network: Namespace | undefined
+  readonly #network: Namespace
   readonly #kubos = new Map<Peer, Kubo>()
 
-  private constructor(parts: AsyncDisposableStack, folder: string, network: Namespace | undefined) {
+  private constructor(parts: AsyncDisposableStack, folder: string, network: Namespace) {
     this.#parts = parts
     this.#folder = folder
     this.#network = network
-    this.cluster = parts.use(new TestCluster({ env: ENV, ...(network && { namespace: network }) }))
+    this.cluster = parts.use(new TestCluster({ env: ENV, namespace: network }))
   }
 
   static async open(): Promise<PeersWithNodes> {
     const parts = new AsyncDisposableStack()
     const { path } = parts.use(temporaryFolder())
-    const network = hasKubo ? parts.use(await Namespace.open()) : undefined
+    const network = parts.use(await Namespace.open())
     return new PeersWithNodes(parts, path, network)
   }
 
@@ -69,17 +67,16 @@ export class PeersWithNodes implements AsyncDisposable {
     await this.cluster.joinAll(peers)
   }
 
-  /** Starts a Kubo that is connected to the IPFS nodes of all peers that run. @returns undefined if there is no Kubo */
-  async outsider(): Promise<Outsider | undefined> {
-    if (KUBO_BIN === undefined || this.#network === undefined) return undefined
+  /** Starts a Kubo that is connected to the IPFS nodes of all peers that run. */
+  async outsider(): Promise<Outsider> {
     const rpcs = this.running.map(({ ipfsRpc }) => ipfsRpc)
-    return Outsider.start(KUBO_BIN, this.#network, rpcs)
+    return Outsider.start(pathOf('kubo'), this.#network, rpcs)
   }
 
   /** The SHA-256 of a file as such a Kubo reads it. */
-  async readOutside(root: string): Promise<string | undefined> {
+  async readOutside(root: string): Promise<string> {
     await using outsider = await this.outsider()
-    return await outsider?.digestOf(root)
+    return await outsider.digestOf(root)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -89,7 +86,7 @@ export class PeersWithNodes implements AsyncDisposable {
   async #startKubo(): Promise<Kubo> {
     const folder = join(this.#folder, `kubo${this.#kubos.size}`)
     mkdirSync(folder)
-    const kubo = await startKubo(KUBO_BIN ?? '', folder, this.#network)
+    const kubo = await startKubo(pathOf('kubo'), folder, this.#network)
     this.#parts.defer(() => kubo.kill())
     return kubo
   }

@@ -1,14 +1,5 @@
-import { describe } from '@jest/globals'
-import { CHROMIUM } from './chromium.ts'
 import { temporaryFolder } from './folder.ts'
 import { Program } from './process.ts'
-
-/** `describe` for tests that need a browser. Skipped with a reason if there is none. */
-export function describeWithBrowser(name: string, body: (chromium: string) => void): void {
-  const chromium = CHROMIUM
-  if (chromium !== undefined) describe(name, () => body(chromium))
-  else describe.skip(`${name} (skipped: there is no chromium in PATH)`, () => body(''))
-}
 
 /** A headless browser that opens one page. */
 export class Browser implements AsyncDisposable {

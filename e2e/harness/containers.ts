@@ -1,4 +1,3 @@
-import { describe } from '@jest/globals'
 import { randomBytes } from 'node:crypto'
 import { chmodSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,20 +9,6 @@ import { Program, runProgram } from './process.ts'
 
 /** Milliseconds in which a peer must become ready. */
 const READY_TIMEOUT = 120_000
-
-const { IPFS_CLUSTER_IMAGE, KUBO_IMAGE } = process.env
-
-/** `describe` for tests of the image, which only `npm run test:image` runs. */
-export function describeWithImage(name: string, body: (image: string) => void): void {
-  if (IPFS_CLUSTER_IMAGE === undefined) describe.skip(`${name} (skipped: run by npm run test:image)`, () => body(''))
-  else describe(name, () => body(IPFS_CLUSTER_IMAGE))
-}
-
-/** Like {@link describeWithImage}, for tests that also need an image of Kubo. */
-export function describeWithKuboImage(name: string, body: (image: string, kubo: string) => void): void {
-  if (KUBO_IMAGE === undefined) describe.skip(`${name} (skipped: there is no image of Kubo)`, () => body('', ''))
-  else describeWithImage(name, (image) => body(image, KUBO_IMAGE))
-}
 
 /** Containers in an isolated network. Disposing removes them. */
 export class Containers implements AsyncDisposable {

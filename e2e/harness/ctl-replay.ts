@@ -10,8 +10,8 @@ const MAX_REPETITIONS = 10
 
 /** Options for replaying transcripts of `ipfs-cluster-ctl`. The keys of all tables are names of transcripts. */
 export interface ReplayOptions {
-  /** Transcripts to skip, with the reason. */
-  readonly skipped?: Readonly<Record<string, string>>
+  /** Replaces parts of a transcript where this program differs on purpose (docs/differences.md). */
+  readonly changed?: Readonly<Record<string, (recorded: Transcript) => Partial<Transcript>>>
   /** Regular expressions for output that may differ, in addition to those of the transcript. */
   readonly volatile?: Readonly<Record<string, readonly string[]>>
   /** Parts that are removed from both outputs before they are compared. */
@@ -29,12 +29,16 @@ export function ctlTranscripts(name: string): Transcript[] {
   return readTranscripts(join(import.meta.dirname, '../../packages/ctl/test'), name)
 }
 
+/** Go prints an empty item before the error of `status CID`. This program prints only the error. */
+export function withoutEmptyItem({ stdout }: Transcript): Partial<Transcript> {
+  return { stdout: stdout.replace(/^b:\n/, '') }
+}
+
 /** Declares a test for each transcript, which runs the built program with the same arguments. */
 export function replayEach(transcripts: readonly Transcript[], options: ReplayOptions): void {
-  for (const transcript of transcripts) {
-    const reason = options.skipped?.[transcript.name]
-    if (reason !== undefined) it.skip(`${transcript.name} (skipped: ${reason})`, () => undefined)
-    else it(transcript.name, async () => expect(await replay(transcript, options)).toEqual([]))
+  for (const recorded of transcripts) {
+    const transcript = { ...recorded, ...options.changed?.[recorded.name]?.(recorded) }
+    it(transcript.name, async () => expect(await replay(transcript, options)).toEqual([]))
   }
 }
 

@@ -14,14 +14,10 @@ export type Ending = 'killed' | 'stopped'
 
 /** Result of a trial. */
 export interface Outcome {
-  /** Kind, file and offset of the damage. */
-  readonly description: string
   /** Number of pins that both peers have in the end, out of {@link PINS}. */
   readonly pins: number
   /** Number of lost pins that the damaged peer has reported. */
   readonly reported: number
-  /** Time until both peers had all pins except for the reported ones. */
-  readonly seconds: number
 }
 
 const SHARED = 360
@@ -51,11 +47,10 @@ export class DamageTrials implements AsyncDisposable {
     this.#shared = new Set(cids.slice(0, SHARED))
   }
 
-  /** @param bins - folder of the programs. Default: those of this repository */
-  static async prepare(bins?: string): Promise<DamageTrials> {
+  static async prepare(): Promise<DamageTrials> {
     const cluster = new TestCluster({ env: { CLUSTER_CRDT_REPAIRINTERVAL: '5s' } })
-    const damaged = await cluster.add(bins)
-    const healthy = await cluster.add(bins)
+    const damaged = await cluster.add()
+    const healthy = await cluster.add()
     const cids = await pinMany(damaged, 'in tables', SHARED / 2)
     await damaged.stop()
     await cluster.join(damaged)
@@ -85,7 +80,6 @@ export class DamageTrials implements AsyncDisposable {
     const description = await damage(join(damaged.folder, 'peer', 'leveldb'), seed)
     try {
       await this.#cluster.join(healthy)
-      const since = performance.now()
       await this.#cluster.join(damaged)
       let pins = 0
       let reported = 0
@@ -100,7 +94,7 @@ export class DamageTrials implements AsyncDisposable {
           cause
         })
       })
-      return { description, pins, reported, seconds: (performance.now() - since) / 1000 }
+      return { pins, reported }
     } finally {
       await Promise.all([damaged.dispose(), healthy.dispose()])
     }

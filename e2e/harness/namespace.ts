@@ -7,8 +7,6 @@ import { pipeline } from 'node:stream'
 import { temporaryFolder } from './folder.ts'
 import { Program } from './process.ts'
 
-export { canIsolate } from '../../scripts/lib/can-isolate.ts'
-
 /** Below the ephemeral ports of the system, so that no connection in the namespace uses one of these. */
 const FIRST_PORT = 20_000
 

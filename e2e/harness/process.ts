@@ -19,6 +19,8 @@ export interface RunOptions {
   env?: Record<string, string>
   cwd?: string
   stdin?: string
+  /** Runs the program as this user and group, which needs root. */
+  uid?: number
   /** Command prefix that replaces itself by the program, such as `nsenter`. */
   prefix?: readonly string[]
 }
@@ -42,6 +44,8 @@ export class Program {
     const [command = path, ...words] = [...(options.prefix ?? []), path, ...args]
     this.child = spawn(command, words, {
       cwd: options.cwd,
+      uid: options.uid,
+      gid: options.uid,
       env: { ...SHARED_ENV, ...options.env },
       stdio: ['pipe', 'pipe', 'pipe']
     })

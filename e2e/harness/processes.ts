@@ -1,11 +1,28 @@
-import { execFileSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { spawnSync } from 'node:child_process'
+import { readdirSync, readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 /** IDs of processes whose command line or environment contains a folder, such as those of a peer. */
 export function processesIn(folder: string): number[] {
-  const all = execFileSync('ps', ['-A', '-o', 'pid='], { encoding: 'utf8' }).split('\n').map(Number)
-  return all.filter((pid) => pid > 0 && pid !== process.pid && names(pid, folder))
+  // Without /proc, only command lines can be searched.
+  if (process.platform !== 'linux') return pgrep('-f', folder)
+  return allProcesses().filter(
+    (pid) => pid !== process.pid && ['cmdline', 'environ'].some((file) => readProc(pid, file).includes(folder))
+  )
+}
+
+/**
+ * ID of the first child of a process, such as the embedded IPFS node of a peer.
+ *
+ * @throws Error if it has no child
+ */
+export function childOf(parent: number): number {
+  const [child] =
+    process.platform === 'linux'
+      ? allProcesses().filter((pid) => readProc(pid, 'status').includes(`\nPPid:\t${parent}\n`))
+      : pgrep('-P', String(parent))
+  if (child === undefined) throw new Error(`process ${parent} has no child`)
+  return child
 }
 
 /** Waits until all processes of a folder have exited. */
@@ -25,12 +42,19 @@ export async function killAllIn(folder: string): Promise<void> {
   await allEnded(folder)
 }
 
-function names(pid: number, folder: string): boolean {
-  return ['cmdline', 'environ'].some((file) => {
-    try {
-      return readFileSync(`/proc/${pid}/${file}`, 'utf8').includes(folder)
-    } catch {
-      return false
-    }
-  })
+function allProcesses(): number[] {
+  return readdirSync('/proc').map(Number).filter(Number.isInteger)
+}
+
+/** Empty if the process has exited or belongs to another user. */
+function readProc(pid: number, file: string): string {
+  try {
+    return readFileSync(`/proc/${pid}/${file}`, 'utf8')
+  } catch {
+    return ''
+  }
+}
+
+function pgrep(...args: string[]): number[] {
+  return spawnSync('pgrep', args, { encoding: 'utf8' }).stdout.split('\n').filter(Boolean).map(Number)
 }

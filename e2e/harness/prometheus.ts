@@ -1,15 +1,9 @@
-import { spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { temporaryFolder } from './folder.ts'
 import type { Peer } from './peer.ts'
 import { freePorts } from './ports.ts'
 import { Program } from './process.ts'
-
-/** True if Prometheus is installed; the Debian package `prometheus` has it. */
-export const hasPrometheus: boolean = ['prometheus', 'promtool'].every(
-  (program) => spawnSync(program, ['--version']).error === undefined
-)
 
 /** One series of the result of a query. */
 export interface Sample {

@@ -2,10 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { closeSync, fstatSync, ftruncateSync, mkdirSync, openSync, rmSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** True if this user can mount a {@link SmallDisk}. */
-export const canMount: boolean = process.platform === 'linux' && process.getuid?.() === 0
-
-/** A file system of a few megabytes, to test a full disk. Disposing unmounts it. */
+/** A file system of a few megabytes, to test a full disk. Needs root. Disposing unmounts it. */
 export class SmallDisk implements Disposable {
   readonly path: string
   readonly #ballast: string

@@ -1,7 +1,6 @@
 import { describe, it } from '@jest/globals'
 import type { Need } from '../lib/testing/prerequisites.ts'
-import { describeMissing, findImpossible, findMissing } from '../lib/testing/prerequisites.ts'
-import { UNSUPPORTED } from './strict-reporter.mjs'
+import { describeMissing, findImpossible, findMissing, UNSUPPORTED } from '../lib/testing/prerequisites.ts'
 
 export { pathOf } from '../lib/testing/prerequisites.ts'
 
@@ -25,6 +24,7 @@ export interface Declarations {
 export function needs(...prerequisites: readonly [Need, ...Need[]]): Declarations {
   const impossible = findImpossible(prerequisites)
   if (impossible !== undefined) {
+    // eslint-disable-next-line no-restricted-properties -- the only place that may skip a test
     const skip = (name: string): void => it.skip(`${name} (${UNSUPPORTED}: ${impossible})`, () => undefined)
     return { describe: skip, it: skip }
   }

@@ -32,12 +32,6 @@ export async function runNode(args: readonly string[], env: NodeJS.ProcessEnv = 
   return await run(process.execPath, args, env)
 }
 
-/** Runs Jest. Returns its exit code. */
-export async function runJest(args: readonly string[], env?: NodeJS.ProcessEnv): Promise<number> {
-  const flags = ['--experimental-vm-modules', '--disable-warning=ExperimentalWarning']
-  return await runNode([...flags, toolPath('jest/bin/jest.js'), ...args], env)
-}
-
 /**
  * Runs scripts in parallel. Returns their exit codes. The output of each is printed when it has exited, below its
  * title, so that outputs are not mixed.

@@ -5,10 +5,13 @@ import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { root, run, toolPath } from './project.ts'
 
-export const CONTAINERS_CONF = join(root, 'e2e/image/containers.conf')
+export const CONTAINERS_CONF = join(root, 'e2e/deploy/image/containers.conf')
 
-const IMAGE = 'localhost/ipfs-cluster-test'
-const KUBO = 'docker.io/ipfs/kubo:release'
+/** Name of the image that {@link buildClusterImage} builds. */
+export const IMAGE = 'localhost/ipfs-cluster-test'
+
+/** Milliseconds in which the images must be built. */
+export const BUILD_TIMEOUT = 1_800_000
 
 /** Base images of the Dockerfile. */
 interface Bases {
@@ -16,28 +19,21 @@ interface Bases {
   readonly NODE: string
 }
 
-/** Images for the tests. */
-export interface TestImages {
-  readonly cluster: string
-  /** Undefined if there is neither a registry nor a local Kubo. */
-  readonly kubo?: string
-}
-
 /**
  * Builds the image of the Dockerfile. Without access to a container registry, creates a Debian base image from
  * packages, which is kept for later runs.
  *
+ * @returns name of the base image
  * @throws Error if podman fails
  */
-export async function buildTestImages(log: (text: string) => void): Promise<TestImages> {
+export async function buildClusterImage(): Promise<string> {
   const official = officialBases()
   const isReached = Object.values(official).every(pull)
   if (!isReached) log('No container registry can be reached: using a local Debian base image instead of Alpine')
-  const bases = isReached ? official : await makeBases(log)
+  const bases = isReached ? official : await makeBases()
   log(`Building ${IMAGE} on ${bases.BASE}`)
   await build(IMAGE, root, { args: { ...bases } })
-  const kubo = await kuboImage(bases.BASE)
-  return { cluster: IMAGE, ...(kubo !== undefined && { kubo }) }
+  return bases.BASE
 }
 
 /** Default base images of the Dockerfile. */
@@ -51,12 +47,9 @@ function officialBases(): Bases {
   return { BASE: nameOf('BASE'), NODE: nameOf('NODE') }
 }
 
-async function makeBases(log: (text: string) => void): Promise<Bases> {
+async function makeBases(): Promise<Bases> {
   const bases = { BASE: 'localhost/ipfs-cluster-test-debian', NODE: 'localhost/ipfs-cluster-test-node' }
   if (!exists(bases.BASE)) {
-    if (spawnSync('mmdebstrap', ['--version']).error !== undefined) {
-      throw new Error('cannot create a base image: there is no `mmdebstrap`; install it with apt-get')
-    }
     log('Creating a Debian base image with mmdebstrap, which takes some minutes')
     await using folder = await mkdtempDisposable(join(tmpdir(), 'ipfs-cluster-image-'))
     const files = join(folder.path, 'debian.tar')
@@ -65,7 +58,7 @@ async function makeBases(log: (text: string) => void): Promise<Bases> {
   }
   const npm = dirname(dirname(process.env['npm_execpath'] ?? '/usr/lib/node_modules/npm/bin/npm-cli.js'))
   const node = toolPath(`node-linux-${process.arch}`)
-  await build(bases.NODE, join(root, 'e2e/image'), {
+  await build(bases.NODE, join(root, 'e2e/deploy/image'), {
     file: 'node.Containerfile',
     args: { BASE: bases.BASE },
     contexts: { node, npm, certificates: '/etc/ssl/certs' }
@@ -73,12 +66,11 @@ async function makeBases(log: (text: string) => void): Promise<Bases> {
   return bases
 }
 
-async function kuboImage(base: string): Promise<string | undefined> {
-  const program = process.env['IPFS_KUBO_BIN']
-  if (program === undefined) return pull(KUBO) ? KUBO : undefined
+/** Builds an image with the Kubo of this machine. Returns its name. */
+export async function buildKuboImage(base: string, program: string): Promise<string> {
   if (basename(program) !== 'ipfs') throw new Error(`IPFS_KUBO_BIN is ${program}, but the file must be named ipfs`)
   const image = 'localhost/ipfs-cluster-test-kubo'
-  await build(image, join(root, 'e2e/image'), {
+  await build(image, join(root, 'e2e/deploy/image'), {
     file: 'kubo.Containerfile',
     args: { BASE: base },
     contexts: { kubo: dirname(program) }
@@ -113,6 +105,10 @@ async function build(
 async function check(command: string, args: readonly string[]): Promise<void> {
   const code = await run(command, args, { ...process.env, CONTAINERS_CONF })
   if (code !== 0) throw new Error(`${command} ${args[0]} failed`)
+}
+
+function log(text: string): void {
+  process.stderr.write(`${text}\n`)
 }
 
 function exists(image: string): boolean {

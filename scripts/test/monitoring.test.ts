@@ -1,28 +1,9 @@
 import { FAMILIES } from '@ipfs-cluster/metrics/families'
 import { describe, expect, it } from '@jest/globals'
-import { execFileSync, spawnSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { ALERTS, readAlertRules } from '../lib/metrics-page.ts'
-import { root } from '../lib/project.ts'
-
-interface Panel {
-  readonly title: string
-  readonly targets?: readonly { readonly expr: string }[]
-}
-
-const DASHBOARD = 'deploy/helm/ipfs-cluster/monitoring/dashboard.json'
-const { panels } = JSON.parse(readFileSync(join(root, DASHBOARD), 'utf8')) as { panels: Panel[] }
-const queries = panels.flatMap(({ title, targets = [] }) => targets.map(({ expr }) => [title, expr] as const))
-const rules = readAlertRules()
+import { queries, rules } from './monitoring.shared.ts'
 
 /** Labels that Prometheus adds, and that of the buckets of a histogram. */
 const COMMON_LABELS = ['job', 'instance', 'le']
-
-const hasPromtool = spawnSync('promtool', ['--version']).error === undefined
-const itWithPromtool = hasPromtool ? it : it.skip
-if (!hasPromtool) process.stderr.write('Tests of the alert rules need promtool (Debian package prometheus): skipped.\n')
 
 describe('the alert rules and the dashboard', () => {
   it.each([...rules.map(({ alert, expr }) => [alert, expr] as const), ...queries])(
@@ -38,96 +19,4 @@ describe('the alert rules and the dashboard', () => {
       }
     }
   )
-
-  itWithPromtool('are valid', () => {
-    expect(execFileSync('promtool', ['check', 'rules', join(root, ALERTS)], { encoding: 'utf8' })).toContain('15 rules')
-    // Grafana replaces its variables before it sends a query.
-    const groups = [{ name: 'dashboard', rules: queries.map(([, expr], i) => ({ record: `query:${i}`, expr })) }]
-    expect(promtool(['check', 'rules'], { groups })).toContain(`${queries.length} rules`)
-  })
 })
-
-/** Series with one sample a minute, and the minute from which on the alert's expression is true. */
-interface Fault {
-  readonly series: Readonly<Record<string, string>>
-  readonly since: number
-}
-
-const FAULTS: Readonly<Record<string, Fault>> = {
-  IpfsClusterPeerDown: { series: { up: '1x10 0x900' }, since: 11 },
-  IpfsClusterPeerRestarts: { series: { process_start_time_seconds: '1x10 2x5 3x5 4x900' }, since: 23 },
-  IpfsClusterPinErrors: { series: { ipfscluster_pins_pin_error: '0x10 1x900' }, since: 11 },
-  IpfsClusterPinsFailing: {
-    series: { ipfscluster_pins_pin_add_errors: '0x10 1+1x900', ipfscluster_pins_pin_add: '0x10 1+1x900' },
-    since: 11
-  },
-  IpfsClusterQueueGrows: { series: { ipfscluster_pins_pin_queued: '0x10 1100+1x900' }, since: 11 },
-  IpfsClusterStorageFullSoon: { series: { ipfscluster_informer_disk: '1000000-1000x900' }, since: 1 },
-  IpfsClusterFewFileDescriptors: {
-    series: { process_open_fds: '10x10 90x900', process_max_fds: '100x900' },
-    since: 11
-  },
-  IpfsClusterPinsUnavailable: { series: { ipfscluster_pins_unavailable: '0x10 7x900' }, since: 11 },
-  IpfsClusterPinsUnderReplicated: { series: { ipfscluster_pins_under_replicated: '0x10 7x900' }, since: 11 },
-  IpfsClusterRepairStuck: { series: { 'ipfscluster_repair_pins{state="failed"}': '0x10 7x900' }, since: 11 },
-  // Waiting since the first minute.
-  IpfsClusterPinStuck: { series: { ipfscluster_pins_oldest_queued_timestamp_seconds: '60x900' }, since: 362 },
-  IpfsClusterPeerBehind: {
-    series: { ipfscluster_crdt_highest_height: '100x10 300x900', ipfscluster_crdt_height: '100x900' },
-    since: 11
-  },
-  IpfsClusterNotReady: { series: { ipfscluster_ready: '1x10 0x900' }, since: 11 },
-  IpfsClusterSlowDisk: {
-    series: {
-      'ipfscluster_datastore_commit_duration_seconds_bucket{le="0.5"}': '0x900',
-      'ipfscluster_datastore_commit_duration_seconds_bucket{le="2.5"}': '0x10 1+1x900',
-      'ipfscluster_datastore_commit_duration_seconds_bucket{le="+Inf"}': '0x10 1+1x900'
-    },
-    since: 11
-  },
-  IpfsClusterEventLoopBlocked: { series: { nodejs_eventloop_lag_p99_seconds: '0x10 1x900' }, since: 11 }
-}
-
-describe('the alerts', () => {
-  itWithPromtool('fire when the fault has lasted for their time, and not before', () => {
-    const tests = rules.map(({ alert, for: duration = '0m' }) => {
-      const { series, since } = FAULTS[alert] ?? { series: {}, since: 0 }
-      const firesAt = since + minutes(duration)
-      const firing = `count(ALERTS{alertname="${alert}",alertstate="firing"})`
-      return {
-        interval: '1m',
-        input_series: Object.entries(series).map(([name, values]) => ({ series: withSource(name), values })),
-        promql_expr_test: [
-          { expr: firing, eval_time: `${firesAt - 1}m`, exp_samples: [] },
-          { expr: firing, eval_time: `${firesAt}m`, exp_samples: [{ labels: '{}', value: 1 }] }
-        ]
-      }
-    })
-    expect(tests).toHaveLength(15)
-    const file = { rule_files: [join(root, ALERTS)], evaluation_interval: '1m', tests }
-    expect(promtool(['test', 'rules'], file)).toContain('SUCCESS')
-  })
-})
-
-function minutes(duration: string): number {
-  return Number.parseInt(duration, 10) * (duration.endsWith('h') ? 60 : 1)
-}
-
-/** Adds the labels of a scraped peer to a series. */
-function withSource(series: string): string {
-  const [name = '', labels = ''] = series.split(/[{}]/)
-  return `${name}{${[labels, 'job="ipfs-cluster"', 'instance="a"'].filter(Boolean).join()}}`
-}
-
-/** Runs promtool on a file, which may be JSON. Returns its output, also if it fails. */
-function promtool(args: readonly string[], content: unknown): string {
-  const folder = mkdtempSync(join(tmpdir(), 'ipfs-cluster-rules-'))
-  try {
-    const file = join(folder, 'file.yml')
-    writeFileSync(file, JSON.stringify(content))
-    const { stdout, stderr } = spawnSync('promtool', [...args, file], { encoding: 'utf8' })
-    return stdout + stderr
-  } finally {
-    rmSync(folder, { recursive: true })
-  }
-}

@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { needs } from '../jest/needs.ts'
 import { releaseNotes } from '../lib/release/notes.ts'
 import { publishCommands } from '../lib/release/publish.ts'
 import { sbom } from '../lib/release/sbom.ts'
@@ -87,9 +88,7 @@ describe('sbom', () => {
 })
 
 describe('strip', () => {
-  const itOnLinux = process.platform === 'linux' ? it : it.skip
-
-  itOnLinux('leaves a program that runs', () => {
+  needs('linux').it('leaves a program that runs', () => {
     const folder = mkdtempSync(join(tmpdir(), 'ipfs-cluster-strip-'))
     try {
       const original = readFileSync('/bin/echo')

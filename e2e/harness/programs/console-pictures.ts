@@ -1,7 +1,7 @@
 /** `npm run console-pictures`, see scripts/console-pictures.ts. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { CHROMIUM } from '../chromium.ts'
+import { pathOf } from '../../../scripts/lib/testing/prerequisites.ts'
 import { ConsolePage } from '../console-page.ts'
 import { exampleCluster, TEXT_PIN } from '../example-cluster.ts'
 
@@ -26,9 +26,9 @@ const ENCODE = `async (url) => {
 /** Screens to take; none: all. */
 const wanted = process.argv.slice(2)
 
-if (CHROMIUM === undefined) throw new Error('there is no chromium in PATH')
+const chromium = pathOf('chromium')
 await using cluster = await exampleCluster()
-await using browser = await ConsolePage.open(CHROMIUM, `${cluster.at(0).rest}/`)
+await using browser = await ConsolePage.open(chromium, `${cluster.at(0).rest}/`)
 const { page } = browser
 const encoder = await page.context().newPage()
 

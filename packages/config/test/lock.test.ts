@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import process from 'node:process'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { lockFolder, peerFolder } from '@ipfs-cluster/config'
+import { needs } from '../../../scripts/jest/needs.ts'
 import { lockingProcess } from '../src/lock.ts'
 import { startChild } from '../../utils/test/helpers/child.ts'
 import { removeFolder, temporaryFolder } from '../../utils/test/helpers/temp-folder.ts'
@@ -57,8 +58,7 @@ describe('lockFolder', () => {
     await using _lock = await lockFolder(peerFolder(path), 'test')
   })
 
-  const onLinux = process.platform === 'linux' ? it : it.skip
-  onLinux('fails in a read-only folder', async () => {
+  needs('linux').it('fails in a read-only folder', async () => {
     // Read-only even for root.
     await expect(lockFolder(peerFolder('/sys/peer'), 'test')).rejects.toMatchObject({
       code: 'ERR_FILE_ACCESS',

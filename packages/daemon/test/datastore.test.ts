@@ -14,7 +14,7 @@ import { prepareDatastore } from '../src/datastore/prepare.ts'
 import type { PreparedDatastore } from '../src/datastore/prepare.ts'
 import { RecordingLog } from './helpers/recording-log.ts'
 
-const fixtures = unpackFixtures('pebble-24', 'badger3-gc', 'badger-gc', 'pebble-24-minlz-refuse')
+const fixtures = await unpackFixtures('pebble-24', 'badger3-gc', 'badger-gc', 'pebble-24-minlz-refuse')
 
 let folder: PeerFolder
 let log: RecordingLog

@@ -2,20 +2,18 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import type { AddressInfo } from 'node:net'
-import { platform } from 'node:os'
 import process from 'node:process'
 import { createInterface } from 'node:readline'
 import { describe, expect, it } from '@jest/globals'
+import { needs } from '../../../scripts/jest/needs.ts'
 import { describeHolder, portHolder } from '../src/port-holder.ts'
 
 const SERVER = `
   const server = require('node:net').createServer().listen(0, '127.0.0.1', () => console.log(server.address().port))
 `
 
-const onLinux = platform() === 'linux' ? it : it.skip
-
 describe('portHolder', () => {
-  onLinux('finds a program by the port that it listens on, also by IPv6', async () => {
+  needs('linux').it('finds a program by the port that it listens on, also by IPv6', async () => {
     const child = spawn(process.execPath, ['--no-warnings', '-e', SERVER], { stdio: ['ignore', 'pipe', 'inherit'] })
     try {
       const [port] = (await once(createInterface({ input: child.stdout }), 'line')) as [string]

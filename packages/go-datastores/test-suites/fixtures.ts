@@ -1,9 +1,8 @@
-import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, truncateSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { brotliDecompressSync } from 'node:zlib'
 import type { GoEngine } from '@ipfs-cluster/go-datastores'
+import { unpackArchive } from '../../utils/test/helpers/archive.ts'
 
 const ARCHIVE = new URL('../test/fixtures/datastores.tar.br', import.meta.url)
 
@@ -27,9 +26,9 @@ export interface Fixtures extends Disposable {
 }
 
 /** Unpacks all fixtures, or those alone whose names are given. */
-export function unpackFixtures(...names: string[]): Fixtures {
+export async function unpackFixtures(...names: string[]): Promise<Fixtures> {
   const folder = mkdtempSync(join(tmpdir(), 'go-datastores-'))
-  execFileSync('tar', ['x', '-C', folder, ...names], { input: brotliDecompressSync(readFileSync(ARCHIVE)) })
+  await unpackArchive(ARCHIVE, folder, names)
   for (const [path, size] of Object.entries(CUT)) {
     if (names.length === 0 || names.some((name) => path.startsWith(`${name}/`))) truncateSync(join(folder, path), size)
   }

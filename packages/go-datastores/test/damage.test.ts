@@ -22,7 +22,7 @@ const LOGS = /\.(log|mem)$|^000000\.vlog$/
 /** Files that need not be read. */
 const UNUSED = /^(OPTIONS|LOCK|DISCARD|KEYREGISTRY)/
 
-const fixtures = unpackFixtures()
+const fixtures = await unpackFixtures()
 let folder: string
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'go-datastores-damage-'))

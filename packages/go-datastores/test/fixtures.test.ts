@@ -6,7 +6,7 @@ import { readGoDatastore } from '../src/index.ts'
 import { unpackFixtures } from '../test-suites/fixtures.ts'
 import type { Fixture } from '../test-suites/fixtures.ts'
 
-const fixtures = unpackFixtures()
+const fixtures = await unpackFixtures()
 afterAll(() => fixtures[Symbol.dispose]())
 
 function linesOf({ engine, location }: Pick<Fixture, 'engine' | 'location'>): string[] {

@@ -1,7 +1,7 @@
 import { createServer } from 'node:http'
 import type { Server } from 'node:http'
 import { once } from 'node:events'
-import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -119,16 +119,4 @@ describe('a daemon that cannot start', () => {
       )
     }
   )
-
-  const itAsUser = process.getuid?.() === 0 ? it.skip : it
-  itAsUser('says that this user may not write to its folder (skipped as root, who may)', async () => {
-    const folder = join(root, 'read-only')
-    await runHere(['-c', folder, 'init'], { HOME: root })
-    await chmod(folder, 0o500)
-    const { status, stderr } = await runHere(['-c', folder, 'daemon'], { HOME: root })
-    await chmod(folder, 0o700)
-    expect(status).toBe(1)
-    expect(stderr).toContain(`open ${folder}/cluster.lock: permission denied`)
-    expect(stderr).toContain('make sure that the config folder is writable for the user running ipfs-cluster-service')
-  })
 })

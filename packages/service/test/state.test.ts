@@ -160,7 +160,7 @@ describe('state import', () => {
 
 describe('state in the folder of a Go peer', () => {
   it('is read from its datastore until it is cleaned up', async () => {
-    using fixtures = unpackFixtures('badger')
+    using fixtures = await unpackFixtures('badger')
     const { location, pinset } = fixtures.get('badger')
     const peer = join(root, 'go-peer')
     await run('-c', peer, 'init', '--datastore', 'badger')

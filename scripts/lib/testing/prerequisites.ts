@@ -10,6 +10,9 @@ const TOOLS = '.tools'
 const GO_VERSION = '1.1.6'
 const GO_PROGRAMS = ['ipfs-cluster-service', 'ipfs-cluster-ctl', 'ipfs-cluster-follow']
 
+/** Appears in the name of a test that `needs` has skipped, the only kind of skip that is allowed. */
+export const UNSUPPORTED = 'not available on this platform'
+
 /** A prerequisite that is not met. */
 export interface Missing {
   readonly problem: string
@@ -36,6 +39,7 @@ const isLinux = process.platform === 'linux'
 
 const PREREQUISITES = {
   linux: { isPossible: isLinux, locate: () => '' },
+  'linux-amd64': { isPossible: isLinux && process.arch === 'x64', locate: () => '' },
   /** Installed by `npm ci` on every platform for which it exists. */
   bun: {
     isPossible: findBun() !== undefined,
@@ -47,7 +51,7 @@ const PREREQUISITES = {
     locate: () =>
       process.getuid?.() === 0
         ? ''
-        : { problem: 'the tests do not run as root', advice: 'repeat the command after: sudo -E env "PATH=$PATH"' }
+        : { problem: 'root is required', advice: 'repeat the command after: sudo -E env "PATH=$PATH"' }
   },
   /** Network, mount and process namespaces. */
   namespaces: { isPossible: isLinux, implies: ['root'], locate: locateNamespaces },
@@ -72,7 +76,7 @@ const PREREQUISITES = {
   podman: {
     ...programs(['podman', 'podman-compose', 'mmdebstrap'], {
       packages: ['podman', 'runc', 'netavark', 'aardvark-dns', 'iptables', 'mmdebstrap', 'python3-venv'],
-      command: pypi('podman-compose', '1.5.0').command
+      command: pypi('podman-compose', '1.6.0').command
     }),
     implies: ['namespaces']
   },
@@ -158,12 +162,8 @@ export function findProgram(name: string): string | undefined {
     .find(isExecutable)
 }
 
-const located = new Map<Need, string | Missing>()
-
 function locate(need: Need): string | Missing {
-  const found = located.get(need) ?? prerequisite(need).locate()
-  located.set(need, found)
-  return found
+  return prerequisite(need).locate()
 }
 
 function prerequisite(need: Need): Prerequisite {

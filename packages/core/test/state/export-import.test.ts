@@ -1,8 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
-import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { join } from 'node:path'
-import { isDeepStrictEqual, promisify } from 'node:util'
+import { isDeepStrictEqual } from 'node:util'
 import { cidFromBytes, emptyPin, encodePinLine, parseCid, parseJSON, pinFromJSON, Time } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import { decodePin, encodePin, pinKey, pinKeyToCid } from '@ipfs-cluster/core/codec'
@@ -11,6 +10,7 @@ import type { PinLines, StoredPin } from '@ipfs-cluster/core/state'
 import { levelDatastore, memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import fc from 'fast-check'
+import { unpackArchive } from '../../../utils/test/helpers/archive.ts'
 import { jsonDocuments } from '../../src/state/json-documents.ts'
 import { cids, storedPins } from '../codec/arbitraries.ts'
 import { dump, testReplica } from '../consensus/crdt/helpers.ts'
@@ -82,8 +82,7 @@ describe('a folder that a Go peer wrote', () => {
 
   beforeEach(async () => {
     folder = await temporaryFolder()
-    const archive = new URL('../fixtures/wire/datastore-leveldb.tar.gz', import.meta.url).pathname
-    await promisify(execFile)('tar', ['-xzf', archive, '-C', folder])
+    await unpackArchive(new URL('../fixtures/wire/datastore-leveldb.tar.gz', import.meta.url), folder)
   })
 
   afterEach(() => removeFolder(folder))

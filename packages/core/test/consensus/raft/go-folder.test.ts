@@ -1,9 +1,9 @@
-import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { pinFromJSON, pinToJSON } from '@ipfs-cluster/api'
 import type { JsonValue } from '@ipfs-cluster/api'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
+import { unpackArchive } from '../../../../utils/test/helpers/archive.ts'
 import { RaftConsensus } from '../../../src/consensus/raft/raft.ts'
 import { memoryLogger } from '../../../../utils/test/helpers/memory-logger.ts'
 import { removeFolder, temporaryFolder } from '../../../../utils/test/helpers/temp-folder.ts'
@@ -23,7 +23,7 @@ it.each([
   ['was stopped', 'raft-stopped-1peer.tar.gz', 'raft-stopped-1peer-export.ndjson'],
   ['imported an export', 'raft-imported.tar.gz', 'state_export.ndjson']
 ])('reads the pins of a Go peer that %s', async (_, archive, exported) => {
-  execFileSync('tar', ['xzf', new URL(`../../fixtures/wire/${archive}`, import.meta.url).pathname, '-C', folder])
+  await unpackArchive(new URL(`../../fixtures/wire/${archive}`, import.meta.url), folder)
   const { logger } = memoryLogger()
   const datastore = levelDatastore({ location: join(folder, 'leveldb') })
   await datastore.open()

@@ -1,8 +1,8 @@
-import { execFileSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
+import { unpackArchive } from '../../../../../utils/test/helpers/archive.ts'
 import { readBucket } from '../../../../src/consensus/raft/bolt/read.ts'
 import type { BucketEntries } from '../../../../src/consensus/raft/bolt/write.ts'
 import { writeBuckets } from '../../../../src/consensus/raft/bolt/write.ts'
@@ -25,8 +25,8 @@ async function entriesOf(path: string, bucket: string): Promise<[string, string]
 
 describe('the file of a Go peer', () => {
   let path = ''
-  beforeAll(() => {
-    execFileSync('tar', ['xzf', new URL('raft-running-2peers.tar.gz', wire).pathname, '-C', folder])
+  beforeAll(async () => {
+    await unpackArchive(new URL('raft-running-2peers.tar.gz', wire), folder)
     path = join(folder, 'raft/raft.db')
   })
 

@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals'
 import { Simulation } from './simulation.ts'
 import type { Fault } from './simulated-server.ts'
 
-// `npm run chaos` runs more seeds.
+// `npm run test:long -- chaos` runs more seeds.
 const SEEDS = Array.from({ length: 15 }, (_, i) => i + 1)
 
 it.each([3, 5])('%i servers are linearizable under any faults', (servers) => {

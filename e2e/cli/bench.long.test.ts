@@ -1,0 +1,48 @@
+import { expect, it } from '@jest/globals'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { temporaryFolder } from '../harness/folder.ts'
+import { OUR_BINS } from '../harness/peer.ts'
+import { runProgram } from '../harness/process.ts'
+
+const BENCH = join(import.meta.dirname, '../../bench/main.ts')
+const NODE_ARGS = ['--conditions=@ipfs-cluster/source', BENCH, '--small']
+
+interface Results {
+  rows: { scenario: string; ours: { name: string; value: number }; theirs?: { name: string }; ratios: unknown[] }[]
+}
+
+/** One for each kind of peers that are measured. All others run weekly. */
+const SCENARIOS = ['ctl-start', 'pins', 'raft', 'adds']
+
+// It must run; figures of a machine that runs tests tell nothing.
+it('scenarios of the bench give figures', async () => {
+  using folder = temporaryFolder()
+  const file = join(folder.path, 'results.json')
+  const { code, stdout, stderr } = await runProgram(process.execPath, [...NODE_ARGS, '--json', file, ...SCENARIOS])
+  expect({ code, ...(code !== 0 && { stderr }) }).toEqual({ code: 0 })
+  const { rows } = JSON.parse(readFileSync(file, 'utf8')) as Results
+  expect([...new Set(rows.map(({ scenario }) => scenario))]).toEqual(SCENARIOS)
+  for (const { ours } of rows) {
+    expect({ ...ours, isNumber: Number.isFinite(ours.value) }).toMatchObject({ isNumber: true })
+    expect(stdout).toContain(`| ${ours.name} |`)
+  }
+}, 300_000)
+
+it('the bench gives the median of several runs, and compares floors with the figure that they are for', async () => {
+  using folder = temporaryFolder()
+  const file = join(folder.path, 'results.json')
+  const args = ['--runs', '2', '--against', `${OUR_BINS}/.`, '--json', file, 'ctl-start']
+  expect((await runProgram(process.execPath, [...NODE_ARGS, ...args])).code).toBe(0)
+  const { rows } = JSON.parse(readFileSync(file, 'utf8')) as Results
+  for (const { ours, theirs, ratios } of rows) {
+    expect(theirs?.name).toBe(ours.name.replace(', floor', ''))
+    expect(ratios).toHaveLength(2)
+  }
+}, 300_000)
+
+it('the bench names its scenarios when it is asked for another one', async () => {
+  const { code, stderr } = await runProgram(process.execPath, [...NODE_ARGS, 'nothing'])
+  expect(code).toBe(1)
+  expect(stderr).toContain('no such scenario; there are: ctl-start, idle, ')
+})

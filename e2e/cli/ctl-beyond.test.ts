@@ -1,0 +1,178 @@
+import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { rawCid } from '../harness/cids.ts'
+import { TestCluster } from '../harness/cluster.ts'
+import { everyPin } from '../harness/copies.ts'
+import { temporaryFolder } from '../harness/folder.ts'
+import { OUR_BINS } from '../harness/peer.ts'
+import type { Peer } from '../harness/peer.ts'
+import type { Outcome } from '../harness/process.ts'
+import { ipfsPins } from '../harness/pins.ts'
+import { Program, runProgram } from '../harness/process.ts'
+import { until } from '../harness/until.ts'
+
+const CIDS = Array.from({ length: 300 }, (_, n) => rawCid(`listed ${n}`).toString())
+
+/** Copies standard input, with pauses that leave some room in the pipe. */
+const SLOW_READER = `
+  const { readSync, writeSync } = require('node:fs')
+  const chunk = Buffer.alloc(4096)
+  const pause = new Int32Array(new SharedArrayBuffer(4))
+  for (let size, total = 0; (size = readSync(0, chunk)) > 0;) {
+    writeSync(1, chunk, 0, size)
+    total += size
+    if (total % 5 === 0) Atomics.wait(pause, 0, 0, 1)
+  }
+`
+
+/** What `ipfs-cluster-ctl` has beyond the Go release, at peers that run. */
+describe('ipfs-cluster-ctl beyond the Go release', () => {
+  const folder = temporaryFolder()
+  const cluster = new TestCluster({ env: { CLUSTER_REPLICATIONFACTORMIN: '1', CLUSTER_REPLICATIONFACTORMAX: '1' } })
+
+  beforeAll(async () => {
+    for (let i = 0; i < 3; i++) await cluster.add()
+    await cluster.settled()
+  }, 120_000)
+  afterAll(async () => {
+    await cluster[Symbol.asyncDispose]()
+    folder[Symbol.dispose]()
+  })
+
+  it('pins the CIDs of a file', async () => {
+    const path = join(folder.path, 'cids')
+    writeFileSync(path, `${CIDS.join('\n')}\nnonsense\n`)
+    const { code, stdout, stderr } = await ctl('pin', 'add', '--file', path, '--name', 'listed', '-r', '2')
+    expect(code).toBe(1)
+    expect(stderr).toMatch(/^error : line 301: nonsense: .*\n$/)
+    expect(stdout.split('\n').slice(0, -1)).toEqual(
+      CIDS.map((cid) => expect.stringMatching(new RegExp(`^${cid} \\| listed \\| PIN \\| Repl. Factor: 2--2 `)))
+    )
+  })
+
+  it('exports the pinset of the running peer', async () => {
+    const path = join(folder.path, 'pins.json')
+    expect(await ctl('state', 'export', '-f', path)).toEqual({ code: 0, stdout: '', stderr: '' })
+    const exported = readFileSync(path, 'utf8')
+    expect(exported.match(/"listed"/g)).toHaveLength(CIDS.length)
+    expect((await ctl('state', 'export')).stdout.split('\n').sort()).toEqual(exported.split('\n').sort())
+  })
+
+  it('writes everything once into a pipe whose reader is slow', async () => {
+    const script = '"$0" "$@" | "$NODE" --eval "$READER"'
+    const env = { NODE: process.execPath, READER: SLOW_READER }
+    for (let run = 0; run < 8; run++) {
+      const args = ['-c', script, join(OUR_BINS, 'ipfs-cluster-ctl'), ...host(), 'state', 'export']
+      const { stdout } = await runProgram('/bin/sh', args, { env })
+      expect(stdout.match(/\n/g)).toHaveLength(CIDS.length)
+    }
+  })
+
+  it('tells why a pin is where it is', async () => {
+    const { code, stdout } = await ctl('status', '--why', CIDS[0] ?? '')
+    expect(code).toBe(0)
+    expect(stdout).toContain('  > Allocation: a new allocation would choose the same peers\n')
+    for (const name of ['peer0', 'peer1', 'peer2']) expect(stdout).toContain(`  > ${name}:\n`)
+    expect((await ctl('--enc', 'json', 'status', '--why', CIDS[0] ?? '')).stdout).toContain('"allocation": {')
+  })
+
+  it('watches the pinset', async () => {
+    const cid = rawCid('watched').toString()
+    const watching = new Program(join(OUR_BINS, 'ipfs-cluster-ctl'), [...host(), 'status', '--watch'])
+    // What changed before it listened is not shown.
+    for (let n = 0; !watching.stdout.includes(cid) && n < 100; n++) await ctl('pin', 'add', '--ns', cid)
+    expect(CIDS.every((each) => watching.stdout.includes(each))).toBe(false)
+    await watching.waitFor(new RegExp(`^${cid}:\\n( {4}> .*\\n)*? {4}> peer\\d +: PINNED`, 'm'), 60_000)
+    await ctl('pin', 'rm', '--ns', cid)
+    await watching.waitFor(new RegExp(`^${cid}:\\n( {4}> .*UNPINNED.*\\n){3}`, 'm'), 60_000)
+    expect(await watching.stop('SIGINT')).toBe('SIGINT')
+    expect(watching.stderr).toBe('')
+  }, 240_000)
+
+  it('lays out the status as a table', async () => {
+    const { stdout } = await ctl('--enc', 'table', 'status', ...CIDS.slice(0, 2))
+    const [head, ...rows] = stdout.trimEnd().split('\n')
+    expect(head).toMatch(/^CID +NAME +PEER +STATUS +SINCE +ATTEMPTS +ERROR$/)
+    expect(rows).toHaveLength(6)
+    expect(new Set(rows.map((row) => row.indexOf('peer'))).size).toBe(1)
+  })
+
+  it('drains a peer', async () => {
+    const { code, stdout } = await ctl('peers', 'drain', '--wait', 'peer2')
+    expect(code).toBe(0)
+    expect(stdout).toMatch(/^peer2: (\d+) of \1 pins moved\nNext: stop the daemon of peer2 /)
+    expect((await ctl('pin', 'ls')).stdout).not.toContain(cluster.at(2).id)
+    expect((await ctl('peers', 'maintenance')).stdout).toContain('peer2 | drain | ')
+    expect(await ctl('peers', 'drain', '--stop', 'peer2')).toMatchObject({ code: 0, stdout: '' })
+    expect((await ctl('peers', 'maintenance')).stdout).toBe('')
+  }, 240_000)
+
+  it('plans a rebalancing, and tells how far it is', async () => {
+    expect((await ctl('rebalance', '--plan')).stdout).toMatch(/^Moves: \d+$/m)
+    expect((await ctl('rebalance')).stdout).toMatch(/^idle \| Done: \d+ of \d+ /)
+  })
+
+  it('measures the peer, and leaves nothing behind', async () => {
+    const before = (await ctl('pin', 'ls')).stdout
+    const { code, stdout } = await ctl('bench', '--requests', '20', '--pins', '10')
+    expect(code).toBe(0)
+    expect(stdout.split('\n').map((line) => line.split(' ')[0])).toEqual([
+      ...['version', 'id', 'pin', 'status', 'pin', 'pin', '']
+    ])
+    expect((await ctl('pin', 'ls')).stdout.length).toBe(before.length)
+  })
+
+  it('changes the copies of all pins, and keeps the rest', async () => {
+    const listed = async (): Promise<string> => (await ctl('pin', 'ls', '--name', 'listed', '--count')).stdout
+    expect(await listed()).toBe(`${CIDS.length}\n`)
+    expect((await ctl('pin', 'set', '--all', '-r', '3')).code).toBe(0)
+    expect(await listed()).toBe(`${CIDS.length}\n`)
+    for (const peer of cluster.peers) {
+      await until(async () => new Set(CIDS).isSubsetOf(new Set(await ipfsPins(peer.ipfsRpc))))
+    }
+  }, 120_000)
+
+  it('removes all that it is given, and names what it cannot', async () => {
+    const unknown = rawCid('unknown').toString()
+    const { code, stdout, stderr } = await ctl('pin', 'rm', unknown, ...CIDS)
+    expect({ code, stderr }).toEqual({ code: 2, stderr: `error : ${unknown}: pin is not part of the pinset\n` })
+    expect(stdout.split('\n').map((line) => line.split(' ', 1)[0])).toEqual([...CIDS, ''])
+    for (const peer of cluster.peers) {
+      await until(async () => new Set(CIDS).isDisjointFrom(new Set(await ipfsPins(peer.ipfsRpc))))
+    }
+  }, 120_000)
+
+  it('takes a peer away, and tells that it is gone', async () => {
+    const leaving = cluster.at(2)
+    const path = join(folder.path, 'again')
+    writeFileSync(path, CIDS.slice(0, 20).join('\n'))
+    expect((await ctl('pin', 'add', '--file', path, '-r', '2')).code).toBe(0)
+    expect(await ctl('peers', 'drain', '--wait', 'peer2')).toMatchObject({ code: 0 })
+    const staying = cluster.peers.slice(0, 2)
+    const view = { peers: staying, asked: first() }
+    await everyPin(CIDS.slice(0, 20), view, ({ held, allocations }) => held === 2 && !allocations.includes(leaving.id))
+    await leaving.stop()
+    const gone = new RegExp(`^${leaving.id} \\| peer2 \\| Gone, last seen: .* \\| Pins: 0 \\| drained$`, 'm')
+    await until(async () => gone.test((await ctl('peers', 'ls', '--all')).stdout))
+    expect((await ctl('peers', 'ls')).stdout).not.toContain(leaving.id)
+    expect((await ctl('--enc', 'table', 'peers', 'ls')).stdout).toMatch(/^peer2 +gone .*, drained +0 /m)
+    // Its name is still good for commands.
+    expect(await ctl('peers', 'uncordon', 'peer2')).toMatchObject({ code: 0 })
+    expect((await ctl('peers', 'maintenance')).stdout).toBe('')
+  }, 240_000)
+
+  function host(): string[] {
+    return ['--host', `/ip4/127.0.0.1/tcp/${first().restPort}`]
+  }
+
+  function first(): Peer {
+    const [peer] = cluster.peers
+    if (peer === undefined) throw new Error('there is no peer')
+    return peer
+  }
+
+  async function ctl(...args: string[]): Promise<Outcome> {
+    return first().ctl(...args)
+  }
+})

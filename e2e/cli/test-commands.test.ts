@@ -1,0 +1,64 @@
+import { describe, expect, it } from '@jest/globals'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { needs } from '../../scripts/jest/needs.ts'
+import { root, SOURCE_CONDITION, toolPath } from '../../scripts/lib/project.ts'
+import { temporaryFolder } from '../harness/folder.ts'
+import { OUR_BINS } from '../harness/peer.ts'
+import type { Outcome } from '../harness/process.ts'
+import { runProgram } from '../harness/process.ts'
+
+async function test(args: readonly string[], env: Record<string, string> = {}): Promise<Outcome> {
+  const script = [`--conditions=${SOURCE_CONDITION}`, join(root, 'scripts/test.ts')]
+  return await runProgram(process.execPath, [...script, ...args], { env })
+}
+
+describe('a test command', () => {
+  it('lists all missing prerequisites with their fixes, and runs nothing', async () => {
+    const outcome = await test(['system', 'e2e/console', 'user-script'], { PATH: '/nowhere' })
+    expect(outcome).toMatchObject({ code: 1, stdout: '' })
+    expect(outcome.stderr).toMatch(/^Prerequisites of the tests are missing:\n/)
+    for (const name of ['chromium', 'jq']) {
+      expect(outcome.stderr).toContain(`  ${name} is not on PATH\n      sudo apt-get install ${name}\n`)
+    }
+  })
+
+  needs('linux').it('does not accept the programs of this project as the Go release', async () => {
+    const outcome = await test(['go', 'interop/config'], { IPFS_CLUSTER_GO_BINS: OUR_BINS })
+    expect(outcome).toMatchObject({ code: 1, stdout: '' })
+    expect(outcome.stderr).toMatch(/has version '1\.1\.6\+ts\S+', but the tests need Go's 1\.1\.6\n +download /)
+  })
+
+  it('names the command for a file of another suite', async () => {
+    const { code, stderr } = await test(['default', 'web-pages'])
+    expect(code).toBe(1)
+    expect(stderr).toContain('npm run test:system -- e2e/console/web-pages.system.test.ts')
+  })
+})
+
+describe('a Jest run', () => {
+  it.each([
+    ["it('a', () => {}); it.skip('b', () => {})", [], 1],
+    ["it.only('a', () => {}); it('b', () => {})", [], 1],
+    ["it('a', () => {}); it.todo('b')", [], 1],
+    ["it('a', () => {}); it('b', () => {})", ['-t', 'a'], 0],
+    ["it('a', () => {}); it.skip('b (not available on this platform: linux)', () => {})", [], 0]
+  ])('of %s with the options %j exits with %i', async (source, options, expected) => {
+    using folder = temporaryFolder()
+    writeFileSync(join(folder.path, 'one.test.js'), source)
+    const config = { rootDir: folder.path, transform: {}, reporters: [join(root, 'scripts/jest/strict-reporter.mjs')] }
+    const args = [toolPath('jest/bin/jest.js'), '--no-cache', `--config=${JSON.stringify(config)}`, ...options]
+    const { code, stderr } = await runProgram(process.execPath, args)
+    expect({ code, isReported: stderr.includes('one.test.js: b') }).toEqual({
+      code: expected,
+      isReported: expected === 1
+    })
+  })
+})
+
+it('an npm script refuses an old Node before it installs anything', async () => {
+  const old = "data:text/javascript,Object.defineProperty(process.versions,'node',{value:'16.20.2'})"
+  const outcome = await runProgram(process.execPath, ['--import', old, join(root, 'scripts/bootstrap.mjs'), 'test'])
+  expect(outcome).toMatchObject({ code: 1, stdout: '' })
+  expect(outcome.stderr).toMatch(/^Node 16\.20\.2 is not supported: .*\nInstall Node 24 .*nvm install 24\n$/)
+})

@@ -1,0 +1,25 @@
+import { describe, expect, it } from '@jest/globals'
+import { libp2pClient } from '@ipfs-cluster/client/libp2p'
+import { TestCluster } from '../harness/cluster.ts'
+import { freePorts } from '../harness/ports.ts'
+import { ownHost, pinAndList } from './libp2p-api.shared.ts'
+
+describe('the REST API of a daemon over libp2p', () => {
+  it('is there under its own identity, as service.json says', async () => {
+    await using cluster = new TestCluster()
+    const [port = 0] = await freePorts(1)
+    const { env, address } = await ownHost(port)
+    const peer = await cluster.add(undefined, { env })
+    expect(await pinAndList(address, 'by libp2p')).toEqual(['by libp2p'])
+    expect(peer.daemon.stderr).toContain(`        ${address}`)
+    expect(await peer.stop()).toBe(0)
+  })
+
+  it('is not there on the host of a crdt peer, whose secret followers share', async () => {
+    await using cluster = new TestCluster()
+    const peer = await cluster.add()
+    const client = libp2pClient({ host: peer.swarmAddress, secret: Buffer.from(cluster.secret, 'hex') })
+    await expect(client.id()).rejects.toThrow('protocols not supported: [/libp2p-http]')
+    await client.close()
+  })
+})

@@ -1,0 +1,61 @@
+import { afterAll, beforeAll } from '@jest/globals'
+import { TestCluster } from '../harness/cluster.ts'
+import type { MockIpfs } from '../harness/mock-ipfs.ts'
+import { startMockIpfs } from '../harness/mock-ipfs.ts'
+import { OUR_BINS } from '../harness/peer.ts'
+import type { Peer } from '../harness/peer.ts'
+import { freePorts } from '../harness/ports.ts'
+import { metricsUrl } from '../harness/prometheus.ts'
+
+/** Families of the Go release, whose counters have no `_total`. */
+export const GO_FAMILIES: Readonly<Record<string, string>> = {
+  ipfscluster_pins: 'gauge',
+  ipfscluster_pins_pin_queued: 'gauge',
+  ipfscluster_pins_pinning: 'gauge',
+  ipfscluster_pins_pin_error: 'gauge',
+  ipfscluster_pins_ipfs_pins: 'gauge',
+  ipfscluster_pins_pin_add: 'counter',
+  ipfscluster_pins_pin_add_errors: 'counter',
+  ipfscluster_blocks_put: 'counter',
+  ipfscluster_blocks_put_errors: 'counter',
+  ipfscluster_blocks_added: 'counter',
+  ipfscluster_blocks_added_size: 'counter',
+  ipfscluster_informer_disk: 'gauge'
+}
+
+/** Starts three peers that serve metrics before the tests of the enclosing block, and stops them afterwards. */
+export function useMonitoredCluster(): { cluster: TestCluster; nodes: readonly MockIpfs[] } {
+  const cluster = new TestCluster({
+    env: {
+      CLUSTER_METRICS_ENABLESTATS: 'true',
+      CLUSTER_DISABLEREPINNING: 'false',
+      CLUSTER_REPAIR_AFTER: '5s',
+      CLUSTER_IPFSHTTP_PINTIMEOUT: '1s'
+    }
+  })
+  const nodes: MockIpfs[] = []
+  beforeAll(async () => {
+    for (const port of await freePorts(3)) {
+      const node = await startMockIpfs()
+      nodes.push(node)
+      await cluster.make(OUR_BINS, {
+        ipfsPort: node.port,
+        env: {
+          CLUSTER_METRICS_PROMETHEUSENDPOINT: `/ip4/127.0.0.1/tcp/${port}`,
+          // So that its queue is long for a while.
+          ...(nodes.length === 2 && { CLUSTER_STATELESS_CONCURRENTPINS: '1' })
+        }
+      })
+    }
+    await cluster.joinAll(cluster.peers)
+  })
+  afterAll(async () => {
+    await cluster[Symbol.asyncDispose]()
+    await Promise.all(nodes.map(async (node) => node.stop()))
+  })
+  return { cluster, nodes }
+}
+
+export async function scrape(peer: Peer): Promise<string> {
+  return (await fetch(metricsUrl(peer))).text()
+}

@@ -1,0 +1,48 @@
+import { describe, expect, it } from '@jest/globals'
+import { FAMILIES } from '@ipfs-cluster/metrics/families'
+import { rawCid } from '../harness/cids.ts'
+import { OUR_BINS } from '../harness/peer.ts'
+import { pin } from '../harness/pins.ts'
+import { metricsUrl } from '../harness/prometheus.ts'
+import { until } from '../harness/until.ts'
+import { GO_FAMILIES, scrape, useMonitoredCluster } from './metrics.shared.ts'
+
+describe('the metrics of a peer', () => {
+  const { cluster } = useMonitoredCluster()
+
+  it('have the names and types of the Go release, and all that are declared', async () => {
+    await pin(cluster.at(0), rawCid('one'))
+    const text = await scrape(cluster.at(0))
+    const types = Object.fromEntries([...text.matchAll(/^# TYPE (\w+) (\w+)$/gm)].map(([, name, type]) => [name, type]))
+    expect(types).toMatchObject(GO_FAMILIES)
+    const declared = [...FAMILIES].filter(([, { consensus = 'crdt' }]) => consensus === 'crdt').map(([name]) => name)
+    expect(Object.keys(types)).toEqual(expect.arrayContaining(declared))
+  })
+
+  it('count the same on each peer, whichever was asked to pin', async () => {
+    const expected = ['pins', 'pins_pin_add', 'pins_ipfs_pins', 'ipfs_up', 'ready'].map(
+      (name) => `ipfscluster_${name} 1`
+    )
+    for (const peer of cluster.peers) {
+      await until(async () => {
+        const lines = (await scrape(peer)).split('\n')
+        return expected.every((line) => lines.includes(line))
+      })
+    }
+    expect(await scrape(cluster.at(0))).toContain(
+      'ipfscluster_http_requests_total{api="restapi",route="pin",code="200"} 1\n'
+    )
+  })
+
+  it('end the start with the message of the Go release if their port is taken', async () => {
+    const port = metricsUrl(cluster.at(0)).split(/[:/]/).at(-2) ?? ''
+    const other = await cluster.make(OUR_BINS, {
+      env: { CLUSTER_METRICS_PROMETHEUSENDPOINT: `/ip4/127.0.0.1/tcp/${port}` }
+    })
+    const { code, stderr } = await other.service(['daemon'])
+    expect(code).toBe(1)
+    expect(stderr).toContain(
+      `Failed to run Prometheus /metrics endpoint: listen tcp 127.0.0.1:${port}: bind: address already in use`
+    )
+  })
+})

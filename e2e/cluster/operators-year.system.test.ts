@@ -1,0 +1,112 @@
+import { join } from 'node:path'
+import { rm } from 'node:fs/promises'
+import { afterAll, beforeAll, expect, it } from '@jest/globals'
+import { needs } from '../../scripts/jest/needs.ts'
+import { TestCluster } from '../harness/cluster.ts'
+import { addRandomFile, everyPin } from '../harness/copies.ts'
+import { temporaryFolder } from '../harness/folder.ts'
+import { Machines } from '../harness/machines.ts'
+import type { Peer } from '../harness/peer.ts'
+import { OUR_BINS } from '../harness/peer.ts'
+import { pinset } from '../harness/pins.ts'
+import { until } from '../harness/until.ts'
+
+const FILES = 6
+
+/** Soon, where a year has weeks. */
+const SOON = { CLUSTER_PEERWATCHINTERVAL: '1s', CLUSTER_REPLICATIONFACTORMIN: '2', CLUSTER_REPLICATIONFACTORMAX: '2' }
+
+/** All of it by commands that the help shows; whether it worked is for the IPFS nodes to say. */
+needs('namespaces').describe("an operator's year", () => {
+  const folder = temporaryFolder()
+  const backup = join(folder.path, 'backup.json')
+  const names = Array.from({ length: FILES }, (_, n) => `file ${n}`)
+  let machines: Machines
+  let cluster: TestCluster
+  let cids: string[]
+
+  beforeAll(async () => {
+    machines = await Machines.open()
+    cluster = new TestCluster({ env: SOON })
+  })
+  afterAll(async () => {
+    await cluster[Symbol.asyncDispose]()
+    await machines[Symbol.asyncDispose]()
+    folder[Symbol.dispose]()
+  })
+
+  it('begins with three machines that know a secret and an address', async () => {
+    for (let i = 0; i < 3; i++) await addMachine()
+    await cluster.settled()
+    cids = []
+    for (const [i, name] of names.entries()) {
+      cids.push(await addRandomFile(at(i % 3), join(folder.path, name), ['--name', name]))
+    }
+    await haveCopies(2)
+  }, 120_000)
+
+  it('brings a fourth one, which takes new pins', async () => {
+    const fourth = await addMachine()
+    await cluster.settled()
+    const path = join(folder.path, 'for the fourth')
+    const cid = await addRandomFile(at(0), path, ['--allocations', 'peer3,peer0', '--name', 'for the fourth'])
+    cids.push(cid)
+    names.push('for the fourth')
+    await haveCopies(2)
+    expect((await fourth.ctl('peers', 'ls')).stdout.match(/ \| Sees 3 other peers/g)).toHaveLength(4)
+  }, 120_000)
+
+  it('loses a machine, whose pins go to others, and gets it back with an empty disk', async () => {
+    const lost = at(2)
+    await lost.killWithNode()
+    await until(async () => /peer2 +gone/.test((await at(0).ctl('--enc', 'table', 'peers', 'ls')).stdout))
+    await succeeds(at(0), 'peers', 'drain', '--wait', 'peer2')
+    await haveCopies(2)
+    await rm(join(lost.folder, 'peer'), { recursive: true })
+    expect(await lost.service(['init', '--embedded-ipfs'])).toMatchObject({ code: 0 })
+    await cluster.join(lost)
+    await cluster.settled()
+  }, 180_000)
+
+  it('drains a machine, and takes it away', async () => {
+    await succeeds(at(0), 'peers', 'drain', '--wait', 'peer1')
+    expect(await at(1).stop()).toBe(0)
+    await haveCopies(2)
+  }, 180_000)
+
+  it('changes the copies of everything, and of nothing else', async () => {
+    await succeeds(at(0), 'pin', 'set', '--all', '--rmin', '3', '--rmax', '3')
+    await haveCopies(3)
+    const pins = (await pinset(at(3))).map((line) => (JSON.parse(line) as { name: string }).name)
+    expect(pins.sort()).toEqual(names.toSorted())
+  }, 120_000)
+
+  it('ends with a backup that is restored on new machines', async () => {
+    await succeeds(at(0), 'state', 'export', '--file', backup)
+    await using others = new TestCluster({ env: SOON })
+    for (let i = 0; i < 2; i++) {
+      const peer = await others.make(OUR_BINS, await machines.add())
+      if (i === 0) expect(await peer.service(['state', 'import', '-f', backup])).toMatchObject({ code: 0 })
+      await others.join(peer)
+    }
+    await everyPin(cids, { peers: others.peers, asked: others.at(1) }, ({ live }) => live === 2, 90_000)
+  }, 180_000)
+
+  function at(index: number): Peer {
+    return cluster.at(index)
+  }
+
+  async function addMachine(): Promise<Peer> {
+    return cluster.add(OUR_BINS, { ...(await machines.add()), ipfsPort: undefined })
+  }
+
+  async function succeeds(peer: Peer, ...command: string[]): Promise<void> {
+    const { code, stderr } = await peer.ctl(...command)
+    expect({ code, stderr }).toMatchObject({ code: 0 })
+  }
+
+  async function haveCopies(count: number): Promise<void> {
+    const peers = cluster.peers.filter(({ running }) => running)
+    await everyPin(cids, { peers, asked: at(0) }, ({ live }) => live >= count, 90_000)
+  }
+})

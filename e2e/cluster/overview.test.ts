@@ -1,0 +1,100 @@
+import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
+import { join } from 'node:path'
+import type { Overview } from '@ipfs-cluster/api'
+import type { ClusterClient } from '@ipfs-cluster/client'
+import { nodeClient } from '@ipfs-cluster/client/node'
+import { TestCluster } from '../harness/cluster.ts'
+import { addRandomFile, copiesOf } from '../harness/copies.ts'
+import { temporaryFolder } from '../harness/folder.ts'
+import { OUR_BINS } from '../harness/peer.ts'
+import { until } from '../harness/until.ts'
+
+/** Each pin has two copies on peers that are named, so one peer has the only copies of none and one of each of some. */
+const PLACES = [
+  [0, 1],
+  [0, 1],
+  [1, 2],
+  [2, 0]
+] as const
+
+describe('an overview of three peers with embedded IPFS nodes', () => {
+  const folder = temporaryFolder()
+  const cluster = new TestCluster({
+    env: { CLUSTER_REPLICATIONFACTORMIN: '2', CLUSTER_REPLICATIONFACTORMAX: '2', CLUSTER_DISABLEREPINNING: 'true' }
+  })
+  let client: ClusterClient
+  const cids: string[] = []
+
+  beforeAll(async () => {
+    for (let n = 0; n < 3; n++) await cluster.make(OUR_BINS, { ipfsPort: undefined })
+    await cluster.joinAll(cluster.peers)
+    client = nodeClient({ hosts: [`/ip4/127.0.0.1/tcp/${cluster.at(0).restPort}`] })
+    for (const [n, places] of PLACES.entries()) {
+      const allocations = places.map((place) => cluster.at(place).id).join()
+      cids.push(await addRandomFile(cluster.at(0), join(folder.path, `file ${n}`), [`--allocations=${allocations}`]))
+    }
+  }, 120_000)
+  afterAll(async () => {
+    await client?.close()
+    await cluster[Symbol.asyncDispose]()
+    folder[Symbol.dispose]()
+  })
+
+  it('has every copy while all are there, as the IPFS nodes say', async () => {
+    const overview = await when(({ peers }) => peers.every(({ underWay }) => underWay === 0))
+    expect(overview.peers.map(({ peername, state, allocated }) => [peername, state, allocated])).toEqual([
+      ['peer0', 'up', 3],
+      ['peer1', 'up', 3],
+      ['peer2', 'up', 2]
+    ])
+    expect(overview.peers[2]).toMatchObject({ ipfsAgent: expect.stringContaining('ipfs-cluster-node/'), failed: 0 })
+    expect(overview.pins).toMatchObject({ total: 4, complete: 4, byCopies: { 2: 4 } })
+    expect(overview.next).toEqual([])
+    expect(await liveCopies()).toEqual([2, 2, 2, 2])
+  })
+
+  it('says what is missing when one is killed, and what to do', async () => {
+    // Its name comes with its pings, and later with the alert.
+    await until(async () => (await client.metrics('ping')).some(({ peer }) => peer === cluster.at(1).id))
+    await cluster.at(1).kill()
+    const overview = await when(({ peers }) => peers.some((peer) => peer.state === 'gone' && peer.peername !== ''))
+    expect(overview.pins).toMatchObject({ total: 4, complete: 1, underReplicated: 3, byCopies: { 1: 3, 2: 1 } })
+    expect(overview.peers[1]).toMatchObject({ peername: 'peer1', state: 'gone', allocated: 3 })
+    expect(overview.next.map(({ reason }) => reason)).toEqual(['copies'])
+    expect(await liveCopies()).toEqual([1, 1, 1, 2])
+    const listed = await cluster.at(0).ctl('pin', 'ls', '--copies', 'under_replicated', '--count')
+    expect(listed.stdout).toBe('3\n')
+    const { stdout } = await cluster.at(0).ctl('overview')
+    expect(stdout).toContain('2 of 3 peers up')
+    expect(stdout).toMatch(/^peer1 +gone \d+ s/m)
+    expect(stdout).toContain('Next: start peer1 again')
+  })
+
+  it('has checks that name the loss, and end when it is repaired', async () => {
+    const lost = await cluster.at(0).ctl('health', 'checks')
+    expect(lost.stdout).toMatch(
+      /^WARNING: 3 pins have too few copies; copies left: 3 pins have 1, 1 pin has 2; peer1 is gone/
+    )
+    expect(lost.stdout).toMatch(/^warning +peers +peer1 is gone, last seen \d{4}-/m)
+    expect(lost.code).toBe(1)
+    await cluster.at(0).daemon.waitFor(/health check copies is warning: 3 pins have too few copies/)
+    expect((await cluster.at(0).ctl('safety')).code).toBe(0)
+    const without = await cluster.at(0).ctl('safety', '--without', 'peer2')
+    expect(without).toMatchObject({ code: 2, stdout: expect.stringContaining('1 with none') })
+
+    await cluster.at(1).start()
+    await until(async () => (await cluster.at(0).ctl('health', 'checks')).code === 0)
+    await cluster.at(0).daemon.waitFor(/health check copies is ok again/)
+  }, 60_000)
+
+  async function when(condition: (overview: Overview) => boolean): Promise<Overview> {
+    let overview = await client.overview()
+    await until(async () => condition((overview = await client.overview())))
+    return overview
+  }
+
+  async function liveCopies(): Promise<number[]> {
+    const view = { peers: cluster.peers, asked: cluster.at(0) }
+    return Promise.all(cids.map(async (cid) => (await copiesOf(cid, view)).live))
+  }
+})

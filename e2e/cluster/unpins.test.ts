@@ -1,0 +1,56 @@
+import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
+import { temporaryFolder } from '../harness/folder.ts'
+import type { MockIpfs } from '../harness/mock-ipfs.ts'
+import { startMockIpfs } from '../harness/mock-ipfs.ts'
+import { Peer } from '../harness/peer.ts'
+import { pinMany, unpin } from '../harness/pins.ts'
+import { until } from '../harness/until.ts'
+
+describe('an IPFS node is rid of', () => {
+  const folder = temporaryFolder()
+  let ipfs: MockIpfs
+  let peer: Peer
+
+  beforeAll(async () => {
+    ipfs = await startMockIpfs()
+    peer = await Peer.init({ folder: folder.path, ipfsPort: ipfs.port })
+    await peer.start()
+  })
+  afterAll(async () => {
+    await peer.dispose()
+    await ipfs.stop()
+    folder[Symbol.dispose]()
+  })
+
+  const statusOf = async (cid: string): Promise<string | undefined> => {
+    const answer = await fetch(`${peer.rest}/pins/${cid}?local=true`)
+    const { peer_map: peers } = (await answer.json()) as { peer_map: Record<string, { status: string }> }
+    return peers[peer.id]?.status
+  }
+
+  it.each(['SIGTERM', 'SIGKILL'] as const)('pins removed while it hung, after a %s of the peer', async (signal) => {
+    const cids = await pinMany(peer, signal, 50)
+    await until(async () => ipfs.pinned === cids.length)
+    ipfs.hang()
+    await Promise.all(cids.map((cid) => unpin(peer, cid)))
+    await peer.daemon.stop(signal)
+    await peer.start('rest')
+    const statuses = await Promise.all(cids.map(statusOf))
+    expect(['unpinning', 'unpin_queued']).toEqual(expect.arrayContaining(statuses))
+    ipfs.resume()
+    await until(async () => ipfs.pinned === 0, 10_000)
+    await until(async () => (await statusOf(cids[0] ?? '')) === 'unpinned')
+  })
+
+  it('pins that an import leaves out', async () => {
+    const [kept = ''] = await pinMany(peer, 'import', 50)
+    await until(async () => ipfs.pinned === 50)
+    await peer.stop()
+    const { stdout } = await peer.service(['state', 'export'])
+    const line = stdout.split('\n').find((each) => each.includes(kept)) ?? ''
+    expect((await peer.service(['state', 'import', '-f'], line)).code).toBe(0)
+    await peer.start('rest')
+    await until(async () => ipfs.pinned === 1, 10_000)
+    expect(await statusOf(kept)).toBe('pinned')
+  })
+})

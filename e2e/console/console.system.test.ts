@@ -1,0 +1,342 @@
+import { afterAll, beforeAll, expect, it } from '@jest/globals'
+import { utimesSync, writeFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import type { Locator, Page } from 'playwright-core'
+import { needs, pathOf } from '../../scripts/jest/needs.ts'
+import { TestCluster } from '../harness/cluster.ts'
+import { ConsolePage } from '../harness/console-page.ts'
+import { temporaryFolder } from '../harness/folder.ts'
+import { OUR_BINS } from '../harness/peer.ts'
+import type { Peer } from '../harness/peer.ts'
+import { PrefixProxy } from '../harness/prefix-proxy.ts'
+import { until } from '../harness/until.ts'
+
+interface Pin {
+  cid: string
+  allocations: string[]
+}
+
+/** An image of one pixel. */
+const IMAGE = Buffer.from(
+  'iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==',
+  'base64'
+)
+
+/** Names that must be shown, and do nothing else. */
+const HOSTILE = {
+  html: '<img src=x onerror=alert(1)>',
+  reordered: 'invoice\u202efdp.exe',
+  long: 'long '.repeat(2000)
+}
+
+needs('chromium').describe('the web console of three peers, behind the path /a/b/', () => {
+  const chromium = pathOf('chromium')
+  const cluster = new TestCluster({
+    env: { CLUSTER_REPLICATIONFACTORMIN: '2', CLUSTER_REPLICATIONFACTORMAX: '2', CLUSTER_DISABLEREPINNING: 'true' }
+  })
+  let proxy: PrefixProxy
+  let browser: ConsolePage
+  let page: Page
+  let killed: Peer
+
+  beforeAll(async () => {
+    for (let n = 0; n < 3; n++) await cluster.make(OUR_BINS, { ipfsPort: undefined })
+    await cluster.joinAll(cluster.peers)
+    proxy = await PrefixProxy.open(cluster.at(0).rest, '/a/b')
+    browser = await ConsolePage.open(chromium, proxy.url)
+    page = browser.page
+  }, 120_000)
+  afterAll(async () => {
+    await browser?.[Symbol.asyncDispose]()
+    await proxy?.[Symbol.asyncDispose]()
+    await cluster[Symbol.asyncDispose]()
+  })
+
+  it('says at once that nothing is there yet, and leads to adding a file', async () => {
+    await shows('Nothing is pinned yet.')
+    await isAccessible()
+    await page.getByRole('link', { name: 'Add a file' }).click()
+    await shows('Drop files or folders here')
+  })
+
+  it('adds files, also while another screen is open, until all copies are there', async () => {
+    await page.getByLabel('Choose files').setInputFiles([
+      { name: 'holiday.png', mimeType: 'image/png', buffer: IMAGE },
+      { name: HOSTILE.html, mimeType: 'text/html', buffer: Buffer.from('<script>alert(1)</script>') }
+    ])
+    await browser.goTo('Overview')
+    await browser.goTo('Add')
+    await page.getByRole('cell', { name: '2 of 2' }).nth(1).waitFor()
+    await isAccessible()
+    await browser.goTo('Overview')
+    await shows('All copies of 2 pins are there.')
+    await page
+      .getByRole('cell', { name: /too few copies|no pin is affected/ })
+      .nth(2)
+      .waitFor()
+  })
+
+  it('finds a pin and changes it, by the keyboard alone', async () => {
+    await page.keyboard.press('/')
+    await page.getByRole('searchbox').and(page.locator(':focus')).waitFor()
+    await page.keyboard.type('HOLI')
+    await page.keyboard.press('Enter')
+    await shows('holiday.png')
+    await until(async () => (await page.getByRole('row').count()) === 2)
+    expect(await browser.barriers()).toEqual([])
+    // Past the button, to the link of the row.
+    await press('Tab', 'Tab', 'Enter')
+    await page.getByRole('cell', { name: 'pinned' }).nth(1).waitFor()
+    await isAccessible()
+    await page.getByRole('button', { name: 'Change' }).focus()
+    await press('Enter', 'ControlOrMeta+a')
+    await page.keyboard.type('summer.png')
+    expect(await browser.barriers()).toEqual([])
+    await press('Enter')
+    await page.getByRole('heading', { name: 'summer.png' }).waitFor()
+  })
+
+  it('shows content as an image or as text, never as a page', async () => {
+    await openContent()
+    await until(async () => (await page.evaluate('document.querySelector("main img")?.naturalWidth')) === 1)
+    await browser.goTo('Pins')
+    await page.getByRole('link', { name: HOSTILE.html }).click()
+    await openContent()
+    await shows('<script>alert(1)</script>')
+    await isAccessible()
+  })
+
+  it('keeps what somebody else has changed meanwhile, and what was typed', async () => {
+    await browser.goTo('Pins')
+    await page.getByRole('link', { name: 'summer.png' }).click()
+    const cid = new URL(page.url()).hash.split('/').at(-1) ?? ''
+    const elsewhere = async (method: string, changes?: object, query = ''): Promise<void> => {
+      const url = `${cluster.at(1).rest}/pins/${cid}${query}`
+      const response = await fetch(url, { method, ...(changes && { body: JSON.stringify(changes) }) })
+      expect(response.ok).toBe(true)
+    }
+    await page.getByRole('button', { name: 'Change' }).click()
+    const dialog = page.getByRole('dialog')
+    const name = dialog.getByLabel('Name')
+    await name.fill('mine.png')
+    await elsewhere('PATCH', { name: 'theirs.png' })
+    await until(async () => (await page.getByRole('heading', { name: 'theirs.png' }).count()) === 1)
+    await dialog.getByRole('button', { name: 'Save' }).click()
+    await dialog.getByText('is now “theirs.png”').waitFor()
+    await dialog.getByRole('button', { name: 'Save' }).click()
+    await page.getByRole('heading', { name: 'mine.png' }).waitFor()
+    await page.getByRole('button', { name: 'Change' }).click()
+    await name.fill('summer.png')
+    await elsewhere('DELETE')
+    await dialog.getByRole('button', { name: 'Save' }).click()
+    await dialog.getByText(/not part of the pinset/).waitFor()
+    expect(await name.inputValue()).toBe('summer.png')
+    await elsewhere('POST', undefined, '?name=mine.png')
+    await dialog.getByRole('button', { name: 'Save' }).click()
+    await page.getByRole('heading', { name: 'summer.png' }).waitFor()
+  })
+
+  it('shows hostile metadata as text', async () => {
+    await page.getByRole('button', { name: 'Change' }).click()
+    const dialog = page.getByRole('dialog')
+    await dialog.getByLabel('Metadata').fill(`note=${HOSTILE.long}\nfile=${HOSTILE.reordered}`)
+    await dialog.getByRole('button', { name: 'Save' }).click()
+    await shows('invoice\\u202efdp.exe')
+    await fitsWidth()
+  })
+
+  it('takes a peer out of service, and back', async () => {
+    await browser.goTo('Peers')
+    const peer = rowOf('peer2')
+    await peer.getByRole('button').click()
+    await page.getByRole('radio', { name: 'Drain' }).check()
+    await shows(/\d pins?, up to .* will move to 2 peers with .* free/)
+    await isAccessible()
+    await page.getByRole('radio', { name: 'Cordon' }).check()
+    await page.getByRole('button', { name: 'Cordon' }).click()
+    await peer.getByText('cordoned').waitFor()
+    await peer.getByRole('button').click()
+    await page.getByRole('button', { name: 'Back to service' }).click()
+    await peer.getByText('cordoned').waitFor({ state: 'detached' })
+    await isAccessible()
+  })
+
+  it('plans moves, and says that there are none', async () => {
+    await browser.goTo('Moves')
+    await page.getByRole('button', { name: 'Make a plan' }).click()
+    await shows('The peers are equally full')
+    await isAccessible()
+  })
+
+  it('shows where a setting comes from, in German and on a phone', async () => {
+    await browser.goTo('Settings')
+    await page.getByLabel('Language').selectOption('de')
+    await page.getByLabel('Suchen').fill('cluster.peername')
+    await page.getByRole('row', { name: /peername.*CLUSTER_PEERNAME/ }).waitFor()
+    expect(await page.textContent('main')).not.toContain(cluster.secret)
+    await page.setViewportSize({ width: 360, height: 740 })
+    for (const screen of ['Einstellungen', 'Peers', 'Pins', 'Hinzufügen', 'Übersicht']) {
+      await browser.goTo(screen)
+      await page.getByRole('heading', { level: 1 }).waitFor()
+      await fitsWidth()
+    }
+    await isAccessible()
+    await browser.goTo('Einstellungen')
+    await page.getByLabel('Sprache').selectOption('en')
+    await page.setViewportSize({ width: 1200, height: 800 })
+  })
+
+  it('shows the log, and changes its levels', async () => {
+    await browser.goTo('Logs')
+    await page.getByRole('searchbox').fill('restapilog')
+    await shows(/GET \/overview/)
+    await page.locator('summary').click()
+    await page.getByRole('combobox', { name: /^Component/ }).selectOption('cluster')
+    await page.getByRole('combobox', { name: /^Level/ }).selectOption('debug')
+    await page.getByRole('button', { name: 'Set', exact: true }).click()
+    await page.getByRole('option', { name: 'cluster: debug' }).waitFor({ state: 'attached' })
+    await isAccessible()
+  })
+
+  it('says what is wrong when a peer is killed, and which pins are concerned', async () => {
+    await browser.goTo('Overview')
+    const { allocations } = (await (await fetch(`${cluster.at(0).rest}/allocations?limit=1`)).json()) as Pin
+    killed = cluster.peers.find((peer) => peer !== cluster.at(0) && allocations.includes(peer.id)) ?? cluster.at(1)
+    await killed.kill()
+    await shows(/(1 pin has|2 pins have) too few copies\./)
+    await shows(/start peer\d again/)
+    await page.getByRole('link', { name: 'Show the problems' }).click()
+    await page
+      .getByRole('cell', { name: /1 of 2 peer\d does not respond/ })
+      .first()
+      .waitFor()
+    await isAccessible()
+  }, 60_000)
+
+  it('removes a pin after a question', async () => {
+    await browser.goTo('Pins')
+    await page.getByRole('link', { name: HOSTILE.html }).click()
+    await page.getByRole('button', { name: 'Unpin' }).click()
+    await page.getByRole('dialog').getByRole('button', { name: 'Unpin' }).click()
+    await page.getByRole('link', { name: HOSTILE.html }).waitFor({ state: 'detached' })
+    await shows('summer.png')
+  })
+
+  it('asks for a login itself if the peer has users', async () => {
+    killed.env['CLUSTER_RESTAPI_BASICAUTHCREDENTIALS'] = 'ann:secret'
+    await killed.start()
+    await page.goto(`${killed.rest}/console/`)
+    await page.getByLabel('User').fill('ann')
+    await page.getByLabel('Password').fill('wrong')
+    await page.getByRole('button', { name: 'Log in' }).click()
+    await shows('User or password is wrong.')
+    await isAccessible()
+    await page.getByLabel('Password').fill('secret')
+    await page.getByRole('button', { name: 'Log in' }).click()
+    await shows(/peers up/)
+    await page.getByRole('button', { name: 'Log out' }).click()
+    await page.getByLabel('User').waitFor()
+  }, 60_000)
+
+  it('goes on with uploads after a login that expired in the middle of them', async () => {
+    using folder = temporaryFolder()
+    const [plan, draft] = ['plan.txt', 'draft.txt'].map((name) => join(folder.path, name)) as [string, string]
+    for (const path of [plan, draft]) writeFileSync(path, path)
+    const token = await login('1s')
+    await page.evaluate(`sessionStorage.setItem('ipfs-cluster.token', '${token}')`)
+    await page.reload()
+    await page.route('**/add?*', async (route) => {
+      await until(async () => (await version(token)).status === 401)
+      await route.continue()
+    })
+    await browser.goTo('Add')
+    await page.getByLabel('Choose files').setInputFiles([plan, draft])
+    const dialog = page.getByRole('dialog')
+    await dialog.getByText('Your login has expired').waitFor()
+    await isAccessible()
+    // Changed while it waits.
+    writeFileSync(draft, 'another text')
+    utimesSync(draft, 1, 1)
+    await page.unroute('**/add?*')
+    await dialog.getByLabel('User').fill('ann')
+    await dialog.getByLabel('Password').fill('secret')
+    await dialog.getByRole('button', { name: 'Log in' }).click()
+    await shows('draft.txt has changed since you chose it, so it was not added. Choose it again.')
+    expect(await page.getByRole('button', { name: 'Retry draft.txt' }).count()).toBe(0)
+    await page
+      .getByRole('row', { name: /plan.txt/ })
+      .getByText('of 2')
+      .waitFor()
+    await page.getByLabel('Choose a folder').setInputFiles(folder.path)
+    await page.getByRole('link', { name: basename(folder.path) }).click()
+    await openContent()
+    await page.getByRole('link', { name: 'plan.txt' }).click()
+    await shows(plan)
+  }, 60_000)
+
+  it('says that its peer has died, and goes on when it is back', async () => {
+    await browser.goTo('Overview')
+    await shows(/peers up/)
+    await killed.kill()
+    await shows(/The peer of this page does not respond. Start it again, .* Last update: /)
+    await isAccessible()
+    await killed.start()
+    await page.getByText('The peer of this page does not respond').waitFor({ state: 'detached' })
+  }, 60_000)
+
+  it('tells times by the clock of the peer if that of the computer is wrong', async () => {
+    const late = await page.context().newPage()
+    await late.addInitScript('{ const now = Date.now; Date.now = () => now() + 3_600_000 }')
+    await late.goto(`${proxy.url}console/`)
+    await late.getByText('differ by 60 minutes: set the wrong one').waitFor()
+    await late.goto(`${proxy.url}console/#/pins`)
+    await late
+      .getByRole('cell', { name: /^(now|\d+ (sec|min)\. ago)$/ })
+      .first()
+      .waitFor()
+    await late.close()
+  })
+
+  it('ran no script of others, and sent no request elsewhere', () => {
+    expect(browser.faults).toEqual([])
+  })
+
+  async function shows(text: string | RegExp): Promise<void> {
+    await page.getByText(text).first().waitFor()
+  }
+
+  /** Nothing keeps people from using the screen, be it without a mouse, and nothing is hidden at the side. */
+  async function isAccessible(): Promise<void> {
+    await fitsWidth()
+    expect(await browser.barriers()).toEqual([])
+    expect(await browser.unreachable()).toEqual([])
+  }
+
+  async function openContent(): Promise<void> {
+    await page.locator('summary', { hasText: 'Content' }).press('Enter')
+  }
+
+  /** @returns a token of the peer with users. @param lifetime - such as `1s` */
+  async function login(lifetime: string): Promise<string> {
+    const headers = { authorization: `Basic ${btoa('ann:secret')}` }
+    const response = await fetch(`${killed.rest}/token?for=${lifetime}`, { method: 'POST', headers })
+    return ((await response.json()) as { token: string }).token
+  }
+
+  function version(token: string): Promise<Response> {
+    return fetch(`${killed.rest}/version`, { headers: { authorization: `Bearer ${token}` } })
+  }
+
+  async function press(...keys: string[]): Promise<void> {
+    for (const key of keys) await page.keyboard.press(key)
+  }
+
+  function rowOf(name: string): Locator {
+    return page.getByRole('row').filter({ hasText: name })
+  }
+
+  /** Nothing is hidden at the side, whatever the text. */
+  async function fitsWidth(): Promise<void> {
+    expect(await page.evaluate('document.documentElement.scrollWidth - innerWidth')).toBeLessThanOrEqual(0)
+  }
+})

@@ -1,0 +1,164 @@
+import { execFileSync, spawnSync } from 'node:child_process'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, it } from '@jest/globals'
+import { parse, parseAllDocuments } from 'yaml'
+import { needs } from '../../scripts/jest/needs.ts'
+import { temporaryFolder } from '../harness/folder.ts'
+import { Machines } from '../harness/machines.ts'
+import type { Container } from '../harness/pod.ts'
+import { Pod } from '../harness/pod.ts'
+import { until } from '../harness/until.ts'
+
+const CHART = join(import.meta.dirname, '../../deploy/helm/ipfs-cluster')
+/** Also what a Helm without a cluster would not know by itself. */
+const RELEASE = ['films', CHART, '--namespace', 'media', '--kube-version', '1.37']
+
+/** Values of installations that the chart is for. */
+const INSTALLATIONS: Readonly<Record<string, readonly string[]>> = {
+  default: [],
+  embedded: ['ipfs.embedded=true'],
+  metrics: ['metrics.enabled=true'],
+  raft: ['consensus=raft', 'raft.firstPod=1'],
+  'a single peer': ['replicas=1', 'topologySpreadConstraints=null'],
+  'existing secrets': ['existingSecret=mine', 'api.existingSecret=users', 'pinningService=true', 'ipfsProxy=true'],
+  'the outside': [
+    'ingress.enabled=true',
+    'ingress.host=films.example.org',
+    'ingress.tlsSecret=tls',
+    'ipfs.profile=server'
+  ],
+  // Words that mean something else in YAML.
+  'names of any form': [
+    ...['ingress.enabled=true', 'ingress.host=*.example.org', 'ingress.className=on', 'ingress.tlsSecret=on'],
+    ...['existingSecret=on', 'api.existingSecret=on', 'ipfs.profile=on', "image.tag=it's", 'clusterDomain=a: b']
+  ]
+}
+
+interface Manifest {
+  readonly kind: string
+  readonly metadata: { readonly name: string }
+  readonly data?: Readonly<Record<string, string>>
+  readonly spec: { readonly replicas: number; readonly template: { readonly spec: { containers: Container[] } } }
+}
+
+function render(values: readonly string[]): string {
+  const set = values.flatMap((value) => ['--set', value])
+  return execFileSync('helm', ['template', ...RELEASE, ...set], { encoding: 'utf8' })
+}
+
+function manifests(values: readonly string[]): Manifest[] {
+  return parseAllDocuments(render(values)).map((document) => document.toJS() as Manifest)
+}
+
+it('the Helm chart runs the programs that it is released with', () => {
+  const { version } = JSON.parse(readFileSync(join(CHART, '../../../lerna.json'), 'utf8')) as { version: string }
+  expect(parse(readFileSync(join(CHART, 'Chart.yaml'), 'utf8'))).toMatchObject({ version, appVersion: version })
+})
+
+needs('helm').describe('the Helm chart', () => {
+  it('passes its linter', () => {
+    const { status, stdout } = spawnSync('helm', ['lint', '--strict', CHART], { encoding: 'utf8' })
+    expect([status, stdout]).toEqual([0, expect.stringContaining('0 chart(s) failed')])
+  })
+
+  it.each(['replica=3', 'consensus=paxos', 'ingress.enabled=true', 'env[0].value=2'])('refuses %s', (value) => {
+    expect(() => render([value])).toThrow()
+  })
+
+  it('has no secret in it, and makes one that no other installation has', () => {
+    const secretOf = (all: readonly Manifest[]): string => {
+      const { data = {} } = all.find(({ kind }) => kind === 'Secret') ?? {}
+      return Buffer.from(data['cluster-secret'] ?? '', 'base64').toString()
+    }
+    const [one, other] = [secretOf(manifests([])), secretOf(manifests([]))]
+    expect(one).toMatch(/^[0-9a-f]{64}$/)
+    expect(one).not.toBe(other)
+    expect(manifests(['existingSecret=mine']).map(({ kind }) => kind)).not.toContain('Secret')
+  })
+})
+
+needs('helm').describe('the Helm chart with the Prometheus Operator', () => {
+  it('has the alert rules, and a monitor for the port of the metrics', () => {
+    const all = manifests(['metrics.enabled=true', 'metrics.operator=true', 'metrics.labels.release=prometheus'])
+    const { groups } = parse(readFileSync(join(CHART, 'monitoring/alerts.yml'), 'utf8')) as { groups: object[] }
+    const metadata = expect.objectContaining({ labels: expect.objectContaining({ release: 'prometheus' }) })
+    expect(all).toContainEqual(expect.objectContaining({ kind: 'PrometheusRule', metadata, spec: { groups } }))
+    expect(all).toContainEqual(
+      expect.objectContaining({
+        kind: 'ServiceMonitor',
+        metadata,
+        spec: expect.objectContaining({ endpoints: [{ port: 'metrics' }] })
+      })
+    )
+  })
+})
+
+needs('helm', 'kubernetes-validate').describe('the manifests of the Helm chart', () => {
+  it.each(Object.entries(INSTALLATIONS))('are valid for %s', (_name, values) => {
+    using folder = temporaryFolder()
+    const file = join(folder.path, 'manifests.yaml')
+    writeFileSync(file, render(values))
+    const { status, stdout, stderr } = spawnSync('kubernetes-validate', ['--strict', file], { encoding: 'utf8' })
+    expect([status, stdout + stderr]).toEqual([0, expect.not.stringContaining('ERROR')])
+  })
+})
+
+/** The pods of a StatefulSet, each on a machine of its own, with the names that its headless Service would give them. */
+async function makePods(all: readonly Manifest[], machines: Machines, folder: string): Promise<Pod[]> {
+  const set = all.find(({ kind }) => kind === 'StatefulSet')
+  const container = set?.spec.template.spec.containers.find(({ name }) => name === 'cluster')
+  if (set === undefined || container === undefined) throw new Error('there is no peer in the manifests')
+  const places = []
+  for (let i = 0; i < set.spec.replicas; i++) {
+    places.push({ name: `${set.metadata.name}-${i}`, machine: await machines.add() })
+  }
+  const service = `${set.metadata.name}-peers.media.svc`
+  const names = places.map(
+    ({ name, machine: { host } }) => `${host} ${service}\n${host} ${name}.${service}.cluster.local\n`
+  )
+  const secret = (name: string, key: string): string => {
+    const found = all.find(({ kind, metadata }) => kind === 'Secret' && metadata.name === name)
+    return Buffer.from(found?.data?.[key] ?? '', 'base64').toString()
+  }
+  const hosts = `127.0.0.1 localhost\n${names.join('')}`
+  return places.map((place) => new Pod({ ...place, container, secret, hosts, folder }))
+}
+
+needs('helm', 'namespaces').describe('the pods of the Helm chart', () => {
+  it.each(['crdt', 'raft'])(
+    'find each other, pin, and come back, with %s',
+    async (consensus) => {
+      await using machines = await Machines.open()
+      using folder = temporaryFolder()
+      const pods = await makePods(manifests(['ipfs.embedded=true', `consensus=${consensus}`]), machines, folder.path)
+      const areReady = async (): Promise<boolean> =>
+        (await Promise.all(pods.map((pod) => pod.passes('readinessProbe')))).every(Boolean)
+      try {
+        await Promise.all(pods.map((pod) => pod.start()))
+        await until(areReady)
+        const [first, , last] = pods
+        const peersSeen = async (): Promise<number> =>
+          ((await first?.ctl('peers', 'ls'))?.stdout.match(/Sees 2 other peers/g) ?? []).length
+        await until(async () => (await peersSeen()) === pods.length)
+
+        const added = await first?.ctl('add', '--wait', join(CHART, 'Chart.yaml'))
+        expect(added).toMatchObject({ code: 0 })
+        const [, cid = ''] = added?.stdout.split(' ') ?? []
+        const copies = async (): Promise<number> =>
+          ((await first?.ctl('status', cid))?.stdout.match(/: PINNED/g) ?? []).length
+        await until(async () => (await copies()) === pods.length)
+
+        await last?.kill()
+        expect(await last?.passes('livenessProbe')).toBe(false)
+        expect(await first?.passes('readinessProbe')).toBe(true)
+        await last?.start()
+        await until(areReady)
+        expect((await last?.ctl('pin', 'ls', cid))?.stdout).toContain(cid)
+      } finally {
+        await Promise.all(pods.map((pod) => pod.kill()))
+      }
+    },
+    240_000
+  )
+})

@@ -1,0 +1,104 @@
+import { beforeAll, expect, it } from '@jest/globals'
+import { randomBytes } from 'node:crypto'
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { needs, pathOf } from '../../../scripts/jest/needs.ts'
+import { root } from '../../../scripts/lib/project.ts'
+import { BUILD_TIMEOUT, buildClusterImage, buildKuboImage, IMAGE } from '../../../scripts/lib/test-images.ts'
+import { Compose } from '../../harness/compose.ts'
+import { Containers } from '../../harness/containers.ts'
+import { until } from '../../harness/until.ts'
+
+const PEERS = ['cluster0', 'cluster1', 'cluster2']
+
+needs('podman', 'kubo', 'curl').describe('three peers with Kubo', () => {
+  let kubo: string
+
+  beforeAll(async () => {
+    kubo = await buildKuboImage(await buildClusterImage(), pathOf('kubo'))
+  }, BUILD_TIMEOUT)
+
+  it('run from the compose file of an installation of the Go release', async () => {
+    await using containers = await Containers.open()
+    const folder = containers.makeFolder('installation')
+    for (const [index, name] of PEERS.entries()) {
+      for (const mount of [name, `ipfs${index}`]) mkdirSync(join(folder, 'compose', mount), { recursive: true })
+    }
+    const file = join(folder, 'docker-compose.yml')
+    // JSON is YAML as well.
+    writeFileSync(file, JSON.stringify(installation(IMAGE, kubo)))
+    await work(containers, file, {})
+  })
+
+  it('run from compose.yaml', async () => {
+    await using containers = await Containers.open()
+    await work(containers, join(root, 'compose.yaml'), { IPFS_CLUSTER_IMAGE: IMAGE, KUBO_IMAGE: kubo })
+  })
+})
+
+needs('podman', 'curl').describe('three peers with embedded IPFS nodes', () => {
+  beforeAll(buildClusterImage, BUILD_TIMEOUT)
+
+  const file = join(root, 'deploy/docker/compose.embedded.yaml')
+
+  it('run from a compose file', async () => {
+    await using containers = await Containers.open()
+    await work(containers, file, { IPFS_CLUSTER_IMAGE: IMAGE })
+  })
+
+  it('are not started without a secret', async () => {
+    await using containers = await Containers.open()
+    const { code, stderr } = await containers.exec('podman-compose', [`--file=${file}`, 'up'])
+    expect(code).not.toBe(0)
+    expect(stderr).toContain('CLUSTER_SECRET')
+  })
+})
+
+/** The peers see each other, hold what is added, and stop at once. */
+async function work(containers: Containers, file: string, env: Record<string, string>): Promise<void> {
+  const secret = randomBytes(32).toString('hex')
+  await using compose = await Compose.up(containers, file, { ...env, CLUSTER_SECRET: secret })
+  const peers = await Promise.all(PEERS.map(async (name) => compose.container(name)))
+  const [first] = peers
+  if (first === undefined) throw new Error('there is no peer')
+  const ctl = async (...args: string[]): Promise<string> => first.exec('ipfs-cluster-ctl', ...args)
+  await Promise.all(peers.map(async (peer) => peer.ready()))
+  await until(async () => (await ctl('peers', 'ls')).split('Sees 2 other peers').length === 4)
+
+  const added = await ctl('add', '--quieter', '/etc/os-release')
+  await until(async () => (await ctl('status', added.trim())).split(' PINNED ').length === 4)
+  // The port that is published on this machine.
+  expect(JSON.parse(await containers.check('curl', ['-fsS', 'http://127.0.0.1:9094/id']))).toHaveProperty('id')
+
+  for (const peer of peers) {
+    const { code, seconds } = await peer.stop()
+    expect(code).toBe(0)
+    expect(seconds).toBeLessThan(2)
+  }
+}
+
+/** What the Go release is run with, as published, but for the names of the images. */
+function installation(image: string, kubo: string): object {
+  const services = PEERS.flatMap((name, index) => [
+    [`ipfs${index}`, { container_name: `ipfs${index}`, image: kubo, volumes: [`./compose/ipfs${index}:/data/ipfs`] }],
+    [
+      name,
+      {
+        container_name: name,
+        image,
+        depends_on: [`ipfs${index}`],
+        environment: {
+          CLUSTER_PEERNAME: name,
+          CLUSTER_SECRET: '${CLUSTER_SECRET}',
+          CLUSTER_IPFSHTTP_NODEMULTIADDRESS: `/dns4/ipfs${index}/tcp/5001`,
+          CLUSTER_CRDT_TRUSTEDPEERS: '*',
+          CLUSTER_MONITORPINGINTERVAL: '2s',
+          ...(index === 0 && { CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS: '/ip4/0.0.0.0/tcp/9094' })
+        },
+        ...(index === 0 && { ports: ['127.0.0.1:9094:9094'] }),
+        volumes: [`./compose/${name}:/data/ipfs-cluster`]
+      }
+    ]
+  ])
+  return { version: '3.4', services: Object.fromEntries(services) as object }
+}

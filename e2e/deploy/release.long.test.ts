@@ -1,0 +1,136 @@
+import { afterAll, beforeAll, expect, it } from '@jest/globals'
+import { createHash } from 'node:crypto'
+import { once } from 'node:events'
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdir } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import type { Server } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join, resolve } from 'node:path'
+import { needs } from '../../scripts/jest/needs.ts'
+import { releaseTime } from '../../scripts/lib/git.ts'
+import { root } from '../../scripts/lib/project.ts'
+import { temporaryFolder } from '../harness/folder.ts'
+import { Peer } from '../harness/peer.ts'
+import { runProgram } from '../harness/process.ts'
+import { until } from '../harness/until.ts'
+
+/** Directory of an existing release to test. By default, the test creates one for this platform. */
+const GIVEN = process.env['IPFS_CLUSTER_RELEASE']
+const RELEASE = resolve(root, GIVEN ?? 'dist/release')
+const PLATFORM = `${process.platform}-${process.arch === 'x64' ? 'amd64' : process.arch}`
+const PROGRAMS = ['ipfs-cluster-service', 'ipfs-cluster-ctl', 'ipfs-cluster-follow']
+
+/** The files of a release on a machine that has neither this repository nor a Node that works. */
+needs('curl', 'tar').describe('a release', () => {
+  const machine = temporaryFolder()
+  const env = { PATH: `${machine.path}/no-node:/usr/bin:/bin` }
+
+  beforeAll(async () => {
+    await mkdir(join(machine.path, 'no-node'))
+    writeFileSync(join(machine.path, 'no-node/node'), '#!/bin/sh\necho "the wrong node"; exit 9\n', { mode: 0o755 })
+    if (GIVEN === undefined) await makeRelease(root)
+  }, 900_000)
+  afterAll(() => machine[Symbol.dispose]())
+
+  it('has the hash of each file', () => {
+    const files = readdirSync(RELEASE).filter((name) => name.startsWith('ipfs-cluster-'))
+    const hash = (name: string): string =>
+      createHash('sha256')
+        .update(readFileSync(join(RELEASE, name)))
+        .digest('hex')
+    const lines = files.sort().map((name) => `${hash(name)}  ${name}\n`)
+    expect(readFileSync(join(RELEASE, 'SHA256SUMS'), 'utf8')).toBe(lines.join(''))
+  })
+
+  /** What public roles for Ansible do with the archives of the Go release. */
+  it('is fetched, unpacked and linked as the Go release is, and runs a peer', async () => {
+    const [version = ''] = /v\d[^_]*/.exec(readdirSync(RELEASE).join('\n')) ?? []
+    const opt = join(machine.path, 'opt', version)
+    const bins = join(machine.path, 'bin')
+    for (const folder of [opt, bins]) await mkdir(folder, { recursive: true })
+    await using site = await distributions()
+    for (const name of PROGRAMS) {
+      const url = `${site.url}/${name}/${version}/${name}_${version}_${PLATFORM}.tar.gz`
+      const steps = `curl -fsS "$1" | tar -xz -C "$2" && ln -s "$2/$3/$3" "$4/$3"`
+      expect(await runProgram('sh', ['-c', steps, 'sh', url, opt, name, bins])).toMatchObject({ code: 0, stderr: '' })
+      const { stdout } = await runProgram(join(bins, name), ['--version'], { env, cwd: '/' })
+      expect(stdout).toMatch(new RegExp(`^${name} version 1\\.1\\.6\\+ts\\.${version.slice(1)}\n$`))
+    }
+    await addSomething(bins, env)
+  })
+
+  it('is installed by npm, and runs a peer', async () => {
+    const project = join(machine.path, 'project')
+    await mkdir(project)
+    writeFileSync(join(project, 'package.json'), '{}')
+    const packages = join(RELEASE, 'npm')
+    const tarballs = readdirSync(packages).filter((name) => /^ipfs-cluster-(service|ctl|follow)-/.test(name))
+    const args = ['install', '--no-audit', '--no-fund', ...tarballs.map((name) => join(packages, name))]
+    const env = { ...networkEnv(), HOME: machine.path }
+    expect(await runProgram('npm', args, { cwd: project, env })).toMatchObject({ code: 0 })
+    await addSomething(join(project, 'node_modules/.bin'))
+  }, 300_000)
+
+  // Releases are made on this platform: what Node compresses differs between kinds of processors.
+  needs('linux-amd64').it(
+    'has the same bytes when it is made again in another folder',
+    async () => {
+      using copy = await copyOfCheckout()
+      await makeRelease(copy.path)
+      for (const path of ['SHA256SUMS', 'npm/SHA256SUMS']) {
+        const again = readFileSync(join(copy.path, 'dist/release', path), 'utf8').split('\n')
+        expect(readFileSync(join(RELEASE, path), 'utf8').split('\n')).toEqual(expect.arrayContaining(again))
+      }
+    },
+    900_000
+  )
+
+  async function addSomething(bins: string, env: Record<string, string> = {}): Promise<void> {
+    using folder = temporaryFolder()
+    const peer = await Peer.init({ folder: folder.path, bins, env })
+    await peer.start()
+    try {
+      const { stdout } = await peer.ctl('add', '--quieter', import.meta.filename)
+      await until(async () => (await peer.ctl('status', stdout.trim())).stdout.includes('PINNED'))
+    } finally {
+      expect(await peer.stop()).toBe(0)
+    }
+  }
+})
+
+/** Creates the release for this platform in `dist/release` of a checkout. */
+async function makeRelease(checkout: string): Promise<void> {
+  const args = ['--conditions=@ipfs-cluster/source', 'scripts/release.ts', '--dry-run', `--platform=${PLATFORM}`]
+  // The copy of the checkout has no commit to take the time from.
+  const env = { SOURCE_DATE_EPOCH: String(releaseTime()) }
+  expect(await runProgram(process.execPath, args, { cwd: checkout, env })).toMatchObject({ code: 0 })
+}
+
+/** Variables without which this machine may not reach the npm registry. */
+function networkEnv(): Record<string, string> {
+  const isNeeded = /^(https?_proxy|no_proxy|node_extra_ca_certs)$/i
+  return Object.fromEntries(
+    Object.entries(process.env).flatMap(([name, value = '']) => (isNeeded.test(name) ? [[name, value]] : []))
+  )
+}
+
+/** The files of this repository, with nothing that was built. Installed packages are hard links: nobody writes to them. */
+async function copyOfCheckout(): Promise<Disposable & { path: string }> {
+  const folder = join(root, 'dist/again')
+  const script = `rm -rf "$1" && mkdir -p "$1" && cp -a $(ls -A | grep -vxE 'dist|node_modules|.git') "$1" &&
+    cp -al node_modules "$1" && rm -rf "$1"/packages/*/dist`
+  expect(await runProgram('sh', ['-c', script, 'sh', folder], { cwd: root })).toMatchObject({ code: 0, stderr: '' })
+  return { path: folder, [Symbol.dispose]: () => rmSync(folder, { recursive: true, force: true }) }
+}
+
+/** Serves the release under the addresses of the site that has those of the Go release. */
+async function distributions(): Promise<AsyncDisposable & { url: string }> {
+  const server: Server = createServer((request, response) => {
+    const [, , , name = ''] = (request.url ?? '').split('/')
+    response.end(readFileSync(join(RELEASE, name)))
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const { port } = server.address() as AddressInfo
+  return { url: `http://127.0.0.1:${port}`, [Symbol.asyncDispose]: async () => void server.close() }
+}

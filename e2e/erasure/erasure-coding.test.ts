@@ -1,0 +1,118 @@
+import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { request } from 'node:http'
+import type { IncomingMessage } from 'node:http'
+import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import { TestCluster } from '../harness/cluster.ts'
+import { everyPin, shardPins, TWO_TO_THREE_COPIES } from '../harness/copies.ts'
+import { temporaryFolder } from '../harness/folder.ts'
+import { OUR_BINS } from '../harness/peer.ts'
+import { until } from '../harness/until.ts'
+
+const ENV = { ...TWO_TO_THREE_COPIES, CLUSTER_IPFSHTTP_CONNECTSWARMSDELAY: '1s' }
+const CONTENT = randomBytes(6 * 1024 * 1024 + 1234)
+const SHARDS = 5
+
+/** Milliseconds within which a reader hears that content is lost: less than peers that do not answer are waited for. */
+const SOON = 10_000
+
+/** Each peer has an embedded IPFS node, and a shard: three of them are enough to read the file. */
+describe('a file that outlives any two of five peers', () => {
+  const folder = temporaryFolder()
+  const copy = join(folder.path, 'copy')
+  const cluster = new TestCluster({ env: ENV })
+  let root: string
+  let shards: string[]
+  /** On as many peers as are enough to find the others when two are lost. */
+  let index: string
+
+  beforeAll(async () => {
+    for (let i = 0; i < SHARDS; i++) await cluster.make(OUR_BINS, { ipfsPort: undefined })
+    await cluster.joinAll(cluster.peers)
+  }, 120_000)
+  afterAll(async () => {
+    await cluster[Symbol.asyncDispose]()
+    folder[Symbol.dispose]()
+  })
+
+  it('is added in shards, one for each of them', async () => {
+    const path = join(folder.path, 'file')
+    writeFileSync(path, CONTENT)
+    const { code, stdout, stderr } = await cluster
+      .at(0)
+      .ctl('add', '--quieter', '--name=file', '--redundancy=standard', path)
+    expect({ code, stderr }).toEqual({ code: 0, stderr: expect.stringContaining('any 2 peers may be lost') })
+    root = stdout.trim()
+    const pins = await shardPins(cluster.at(0))
+    const single = pins.filter(({ allocations }) => allocations.length === 1)
+    expect(new Set(single.flatMap(({ allocations }) => allocations)).size).toBe(SHARDS)
+    shards = single.map(({ cid }) => cid)
+    index = pins.find(({ allocations }) => allocations.length === 3)?.cid ?? ''
+    await until(async () => (await shardPins(cluster.at(4))).length === SHARDS + 1)
+  })
+
+  it('is shown with what it has to spare, and verified by the peers that have it', async () => {
+    const list = await cluster.at(1).ctl('ec', 'ls')
+    expect(list).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(/^\S+ \| file \| 3\+2 \| .* whole, 2 to spare\n$/)
+    })
+    const check = await cluster.at(1).ctl('ec', 'check', root)
+    expect(check).toMatchObject({
+      code: 0,
+      stdout: '',
+      stderr: expect.stringMatching(/^8 shards read, .*: no damage\n$/)
+    })
+  })
+
+  it.each([4, 3])(
+    'is read without peer %d, and whole again after a while',
+    async (killed) => {
+      const { id } = cluster.at(killed)
+      await cluster.at(killed).kill()
+      expect(await cluster.at(0).ctl('get', root, '-o', copy)).toMatchObject({ code: 0 })
+      expect(CONTENT.equals(readFileSync(copy))).toBe(true)
+      expect(CONTENT.equals((await readByProxy('cat')).bytes)).toBe(true)
+      const view = { peers: cluster.peers, asked: cluster.at(0) }
+      await everyPin(shards, view, ({ allocations, live }) => allocations.length === 1 && live === 1)
+      await everyPin([index], view, ({ allocations, live }) => allocations.length === 3 && live === 3)
+      const pins = await shardPins(cluster.at(0))
+      expect(pins.map(({ cid }) => cid).toSorted()).toEqual([...shards, index].toSorted())
+      expect(pins.flatMap(({ allocations }) => allocations)).not.toContain(id)
+      const status = await cluster.at(0).ctl('ec', 'status', root)
+      expect(status).toMatchObject({ code: 0, stdout: expect.stringContaining('whole, ') })
+    },
+    120_000
+  )
+
+  it('is read from the IPFS nodes that are left', async () => {
+    const answer = await fetch(`${cluster.at(0).ipfsRpc}/cat?arg=${root}`, { method: 'POST' })
+    expect(CONTENT.equals(Buffer.from(await answer.arrayBuffer()))).toBe(true)
+  })
+
+  it('is lost with two of the three peers that are left, which readers hear soon', async () => {
+    for (const index of [1, 2]) await cluster.at(index).kill()
+    const told = /can be read, and 3 are needed: start \w+ of these peers again: .*peer[12] /
+    const begun = performance.now()
+    const { code, stdout } = await cluster.at(0).ctl('get', root, '-o', `${copy}2`)
+    expect([code, stdout]).toEqual([2, expect.stringMatching(told)])
+    expect(performance.now() - begun).toBeLessThan(SOON)
+    for (const command of ['cat', 'get', 'dag/export']) {
+      const asked = performance.now()
+      expect(await readByProxy(command)).toMatchObject({ error: expect.stringMatching(told) })
+      expect(performance.now() - asked).toBeLessThan(SOON)
+    }
+  })
+
+  /** What clients of Kubo get: a failure is told before the first byte, or behind the last. */
+  async function readByProxy(command: string): Promise<{ bytes: Buffer; error: string }> {
+    const sent = request(`${cluster.at(0).ipfsProxy}/${command}?arg=${root}`, { method: 'POST' }).end()
+    const [answer] = (await once(sent, 'response')) as [IncomingMessage]
+    const bytes = await buffer(answer)
+    const { 'x-stream-error': late = '' } = answer.trailers
+    return { bytes, error: answer.statusCode === 200 ? late : bytes.toString() }
+  }
+})

@@ -1,0 +1,176 @@
+import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
+import { createHash, hash, randomBytes } from 'node:crypto'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { TestCluster } from '../harness/cluster.ts'
+import { TWO_TO_THREE_COPIES } from '../harness/copies.ts'
+import { temporaryFolder } from '../harness/folder.ts'
+import type { Peer } from '../harness/peer.ts'
+import { OUR_BINS } from '../harness/peer.ts'
+import { until } from '../harness/until.ts'
+
+const ENV = { ...TWO_TO_THREE_COPIES, CLUSTER_STATESYNCINTERVAL: '1s', CLUSTER_IPFSHTTP_CONNECTSWARMSDELAY: '1s' }
+const MIB = 1024 * 1024
+
+/** As much of a pin as these tests look at. */
+interface Listed {
+  cid: string
+  type: string
+  name: string
+  metadata: Record<string, string> | null
+  allocations: string[]
+}
+
+/** What a peer has in its pinset, by the CIDs. */
+async function pinsetOf(peer: Peer): Promise<Map<string, Listed>> {
+  const lines = (await (await fetch(`${peer.rest}/allocations?filter=all`)).text()).split('\n')
+  const pins = lines.filter((line) => line !== '').map((line) => JSON.parse(line) as Listed)
+  return new Map(pins.map((pin) => [pin.cid, pin]))
+}
+
+/** What the IPFS node of a peer has pinned. */
+async function pinnedBy(peer: Peer): Promise<string[]> {
+  const answer = await fetch(`${peer.ipfsRpc}/pin/ls`, { method: 'POST' })
+  const { Keys = {} } = (await answer.json()) as { Keys?: Record<string, { Type: string }> }
+  return Object.keys(Keys).filter((cid) => Keys[cid]?.Type !== 'indirect')
+}
+
+/** A file that is added in groups of small shards, and goes on until it is ended. */
+class Upload {
+  readonly #hash = createHash('sha256')
+  readonly #answer: Promise<string>
+  #isEnding = false
+  #sent = 0
+
+  constructor(peer: Peer) {
+    this.#answer = fetch(`${peer.rest}/add?redundancy=standard&shard-size=${2 * MIB}`, {
+      method: 'POST',
+      headers: { 'content-type': 'multipart/form-data; boundary=b0undary' },
+      body: this.#body(),
+      duplex: 'half'
+    }).then(async (answer) => answer.text())
+    this.#answer.catch(() => (this.#isEnding = true))
+  }
+
+  get digest(): string {
+    return this.#hash.digest('hex')
+  }
+
+  /** Resolves when some more groups have been sent. */
+  async more(): Promise<void> {
+    const goal = this.#sent + 16
+    await until(async () => this.#sent > goal)
+  }
+
+  /** Ends the file, and gives what came of it. */
+  async end(): Promise<{ cid: string; redundancy: string }> {
+    this.#isEnding = true
+    const lines = (await this.#answer).trim().split('\n')
+    return JSON.parse(lines.at(-1) ?? '') as { cid: string; redundancy: string }
+  }
+
+  async *#body(): AsyncGenerator<Uint8Array> {
+    yield Buffer.from('--b0undary\r\nContent-Disposition: form-data; name="file"; filename="f"\r\n\r\n')
+    while (!this.#isEnding) {
+      const piece = randomBytes(MIB)
+      this.#hash.update(piece)
+      yield piece
+      this.#sent++
+      // When the connection is gone nobody holds this up any more: it must be heard of.
+      await new Promise(setImmediate)
+    }
+    yield Buffer.from('\r\n--b0undary--\r\n')
+  }
+}
+
+/** Peers with embedded IPFS nodes: two of their shards are enough to read an item. */
+describe('items of a cluster of four peers', () => {
+  const folder = temporaryFolder()
+  const file = join(folder.path, 'file')
+  const cluster = new TestCluster({ env: ENV })
+  let root = ''
+
+  beforeAll(async () => {
+    for (let i = 0; i < 4; i++) await cluster.make(OUR_BINS, { ipfsPort: undefined })
+    await cluster.joinAll(cluster.peers)
+  }, 120_000)
+  afterAll(async () => {
+    await cluster[Symbol.asyncDispose]()
+    folder[Symbol.dispose]()
+  })
+
+  /** Resolves when each IPFS node has pinned what the pinset says that it should, and nothing else. */
+  async function nodesAgree(): Promise<void> {
+    for (const peer of cluster.peers) {
+      let [wanted, held] = ['', '']
+      const isSo = async (): Promise<boolean> => {
+        const pins = [...(await pinsetOf(peer)).values()]
+        const own = pins.filter(({ type, allocations }) => type === 'clusterdag-pin' || allocations.includes(peer.id))
+        wanted = own
+          .map(({ cid }) => cid)
+          .toSorted()
+          .join()
+        held = (await pinnedBy(peer)).toSorted().join()
+        return wanted === held
+      }
+      await until(isSo).catch((cause: unknown) => {
+        throw new Error(`peer ${cluster.peers.indexOf(peer)} should hold ${wanted}, and holds ${held}`, { cause })
+      })
+    }
+  }
+
+  async function convert(redundancy: string): Promise<string> {
+    const { code, stderr } = await cluster.at(1).ctl('ec', 'convert', '--redundancy', redundancy, root)
+    expect({ code, stderr }).toMatchObject({ code: 0 })
+    return stderr
+  }
+
+  it('go from copies into a code and back, in the IPFS nodes as well', async () => {
+    writeFileSync(file, randomBytes(3 * MIB))
+    const added = await cluster.at(0).ctl('add', '--quieter', '--name=n', '--metadata=k=v', file)
+    root = added.stdout.trim()
+    await nodesAgree()
+
+    expect(await convert('standard')).toContain('any 2 peers may be lost')
+    const coded = [...(await pinsetOf(cluster.at(1))).values()]
+    expect(coded.map(({ type }) => type).toSorted()).toEqual([
+      'clusterdag-pin',
+      'meta-pin',
+      ...Array<string>(5).fill('shard-pin')
+    ])
+    await nodesAgree()
+
+    await convert('none')
+    const copied = [...(await pinsetOf(cluster.at(1))).values()]
+    expect(copied).toMatchObject([{ cid: root, type: 'pin', name: 'n', metadata: { k: 'v' } }])
+    await nodesAgree()
+  }, 120_000)
+
+  it('of which a killed peer had added a part are gone after its next start', async () => {
+    const [adder, other] = [cluster.at(2), cluster.at(0)]
+    const { size } = await pinsetOf(other)
+    const upload = new Upload(adder)
+    await until(async () => (await pinsetOf(other)).size > size + 10)
+    await adder.kill()
+    await expect(upload.end()).rejects.toThrow()
+    expect((await pinsetOf(other)).size).toBeGreaterThan(size)
+    await cluster.join(adder)
+    await until(async () => (await pinsetOf(other)).size === size)
+    await nodesAgree()
+  }, 120_000)
+
+  it('are added also when a peer is killed that gets shards', async () => {
+    const [adder, holder] = [cluster.at(0), cluster.at(3)]
+    const upload = new Upload(adder)
+    await until(async () => (await pinsetOf(adder)).size > 10)
+    await holder.kill()
+    await upload.more()
+    const { cid, redundancy } = await upload.end()
+    expect(redundancy).toContain('being rebuilt on other peers')
+    const content = await fetch(`${adder.rest}/content/${cid}`)
+    expect(hash('sha256', Buffer.from(await content.arrayBuffer()))).toBe(upload.digest)
+    await adder.ctl('pin', 'rm', cid)
+    await cluster.join(holder)
+    await nodesAgree()
+  }, 120_000)
+})

@@ -1,0 +1,30 @@
+import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
+import { join } from 'node:path'
+import { CodedFile } from '../harness/coded-file.ts'
+import { temporaryFolder } from '../harness/folder.ts'
+import { Peer } from '../harness/peer.ts'
+
+describe('an IPFS node that is not in the cluster', () => {
+  const folder = temporaryFolder()
+  const file = new CodedFile()
+  let reader: Peer | undefined
+
+  beforeAll(async () => {
+    // The node of a peer that is alone.
+    reader = await Peer.init({ folder: join(folder.path, 'reader') })
+    await reader.start()
+    await file.add()
+    await file.connect(reader.ipfsRpc)
+  }, 180_000)
+  afterAll(async () => {
+    await reader?.dispose()
+    await file[Symbol.asyncDispose]()
+    folder[Symbol.dispose]()
+  })
+
+  it('serves a file through its gateway of which two shards were lost just now', async () => {
+    await file.loseTwoPeers()
+    const answer = await fetch(`${reader?.gateway}/ipfs/${file.root}`)
+    expect(file.content.equals(await answer.bytes())).toBe(true)
+  })
+})

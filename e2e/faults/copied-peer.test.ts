@@ -1,0 +1,42 @@
+import { describe, expect, it } from '@jest/globals'
+import { copyFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { rawCid } from '../harness/cids.ts'
+import { TestCluster } from '../harness/cluster.ts'
+import type { Peer } from '../harness/peer.ts'
+import { until } from '../harness/until.ts'
+
+describe('a peer with the identity of another one, as of a machine that was cloned', () => {
+  it('is reported by all, and brings its pins along once it has an identity of its own', async () => {
+    await using cluster = new TestCluster()
+    const witness = await cluster.add()
+    const original = await cluster.add()
+    const copy = await cluster.make()
+    await copyFile(fileOf(original, 'identity.json'), fileOf(copy, 'identity.json'))
+    await copy.start('ready', ['--bootstrap', witness.swarmAddress])
+    for (const peer of [witness, original, copy]) {
+      await peer.daemon.waitFor(/ERROR.* in use/)
+      const alerts = (await (await fetch(`${peer.rest}/health/alerts`)).json()) as { name: string; peer: string }[]
+      expect(alerts).toContainEqual(expect.objectContaining({ name: 'duplicate_identity', peer: original.id }))
+    }
+
+    const cid = rawCid('acknowledged by the copy').toString()
+    expect((await fetch(`${copy.rest}/pins/${cid}`, { method: 'POST' })).status).toBe(200)
+    await copy.stop()
+
+    // Follow the remedy in the error message.
+    const fresh = join(copy.folder, 'new')
+    expect(await copy.service(['--config', fresh, 'init'])).toMatchObject({ code: 0 })
+    await copyFile(join(fresh, 'identity.json'), fileOf(copy, 'identity.json'))
+    await copy.start()
+    await cluster.settled()
+    await until(async () => {
+      const answers = await Promise.all([witness, original].map((peer) => fetch(`${peer.rest}/allocations/${cid}`)))
+      return answers.every(({ status }) => status === 200)
+    })
+  })
+})
+
+function fileOf(peer: Peer, name: string): string {
+  return join(peer.folder, 'peer', name)
+}

@@ -1,0 +1,29 @@
+import { expect, it } from '@jest/globals'
+import { join } from 'node:path'
+import { needs } from '../../scripts/jest/needs.ts'
+import { root, SOURCE_CONDITION } from '../../scripts/lib/project.ts'
+import { runProgram } from '../harness/process.ts'
+
+const DAY = 86_400_000
+const NEXT_YEAR = new Date().getUTCFullYear() + 1
+
+/** With a pattern, `npm test` omits the static checks, which do not depend on the date. */
+const TEST = [`--conditions=${SOURCE_CONDITION}`, join(root, 'scripts/test.ts'), 'default', '.test.ts']
+
+needs('faketime').describe('the tests of npm test pass', () => {
+  it.each([
+    ['a year from now', Date.now() + 365 * DAY],
+    ['across the end of a year', Date.UTC(NEXT_YEAR, 11, 31, 23, 58)]
+  ])(
+    '%s',
+    async (_name, time) => {
+      const offset = `+${Math.round((time - Date.now()) / 1000)}`
+      // Timeouts use the monotonic clock.
+      const env = { FAKETIME_DONT_FAKE_MONOTONIC: '1' }
+      const { code, stderr } = await runProgram('faketime', ['-m', '-f', offset, process.execPath, ...TEST], { env })
+      const failures = stderr.split('Summary of all failing tests').at(-1)
+      expect({ code, ...(code !== 0 && { failures }) }).toEqual({ code: 0 })
+    },
+    1_800_000
+  )
+})

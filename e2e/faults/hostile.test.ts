@@ -1,0 +1,168 @@
+import { readFileSync } from 'node:fs'
+import { afterAll, beforeAll, describe, expect } from '@jest/globals'
+import { CID } from 'multiformats/cid'
+import { needs } from '../../scripts/jest/needs.ts'
+import { attack } from '../../packages/core/test/hostile/attack.ts'
+import { TRUSTED_ATTACKS, UNTRUSTED_ATTACKS } from '../../packages/core/test/hostile/attacks/index.ts'
+import { BitswapClient } from '../../packages/ipfs-node/test/exchange/bitswap/bitswap-client.ts'
+import { rawCid } from '../harness/cids.ts'
+import { temporaryFolder } from '../harness/folder.ts'
+import type { MockIpfs } from '../harness/mock-ipfs.ts'
+import { startMockIpfs } from '../harness/mock-ipfs.ts'
+import { Peer } from '../harness/peer.ts'
+import { childOf } from '../harness/processes.ts'
+import { until } from '../harness/until.ts'
+
+const SECRET = '17'.repeat(32)
+const CLUSTER_NAME = 'attacked'
+
+/** Another one makes other inputs; it is part of the name of the test, and so of every failure. */
+const SEED = 7
+const COUNT = 100
+
+/** One in so many is taken: each protocol has its own test with all of them. */
+const STEP = 4
+const PINS = 20
+
+/** MiB that a peer may have in addition after the attacks: what its engine does not give back at once. */
+const MAX_GROWTH = 200
+
+/** Lines that all attacks together may leave in the log. */
+const MAX_LINES = 400
+
+const MIB = 1 << 20
+
+/** MiB that an IPFS node may ever have had in memory. */
+const MAX_IPFS_MEMORY = 400
+
+const folder = temporaryFolder()
+let ipfs: MockIpfs
+let peer: Peer
+
+beforeAll(async () => {
+  const env = { CLUSTER_SECRET: SECRET, CLUSTER_CRDT_CLUSTERNAME: CLUSTER_NAME }
+  ipfs = await startMockIpfs()
+  peer = await Peer.init({ folder: folder.path, ipfsPort: ipfs.port, env })
+  await peer.start()
+  for (let i = 0; i < PINS; i++) await peer.ctl('pin', 'add', '--no-status', rawCid(`pin ${i}`).toString())
+})
+
+afterAll(async () => {
+  await peer.stop()
+  await ipfs.stop()
+  folder[Symbol.dispose]()
+})
+
+async function pins(): Promise<string[]> {
+  return (await (await fetch(`${peer.rest}/allocations`)).text()).split('\n').sort()
+}
+
+/** MiB that a process has in memory, or had at most. */
+function memory(pid: number | undefined, which: 'VmRSS' | 'VmHWM' = 'VmRSS'): number {
+  const status = readFileSync(`/proc/${pid}/status`, 'utf8')
+  const [, kibibytes = '0'] = new RegExp(`${which}:\\s+(\\d+)`).exec(status) ?? []
+  return Number(kibibytes) / 1024
+}
+
+async function expectAlive(): Promise<void> {
+  const { status } = await fetch(`${peer.rest}/id`, { signal: AbortSignal.timeout(5000) })
+  expect(status).toBe(200)
+}
+
+needs('linux').it(
+  `a daemon is as it was after hostile inputs of seed ${SEED} on all of its protocols`,
+  async () => {
+    const [pinset, before, lines] = [await pins(), memory(peer.daemon.pid), peer.daemon.stderr.split('\n').length]
+    const target = { address: peer.swarmAddress, secret: Buffer.from(SECRET, 'hex'), clusterName: CLUSTER_NAME }
+    for (const each of [...UNTRUSTED_ATTACKS, ...TRUSTED_ATTACKS]) {
+      const some = each.inputs(SEED, COUNT).filter((_, i) => i % STEP === SEED % STEP)
+      await attack(target, each, some, expectAlive)
+    }
+    // A member may add pins, and some of the inputs do.
+    expect((await pins()).filter((line) => pinset.includes(line))).toEqual(pinset)
+    expect(memory(peer.daemon.pid) - before).toBeLessThan(MAX_GROWTH)
+    expect(peer.daemon.stderr.split('\n').length - lines).toBeLessThan(MAX_LINES)
+    const added = await peer.ctl('pin', 'add', '--no-status', rawCid('afterwards').toString())
+    expect(added.code).toBe(0)
+    expect(peer.daemon.running).toBe(true)
+  },
+  120_000
+)
+
+describe('an embedded IPFS node, whose port is open to everybody', () => {
+  const home = temporaryFolder()
+  let host: Peer
+
+  beforeAll(async () => {
+    host = await Peer.init({ folder: home.path })
+    await host.start()
+  })
+  afterAll(async () => {
+    await host.kill()
+    home[Symbol.dispose]()
+  })
+
+  needs('linux').it('stays small when peers ask for much and read nothing', async () => {
+    const blocks = Array.from({ length: 100 }, (_, i) => Buffer.alloc(MIB, `block ${i} `))
+    const cids = await put('raw', blocks)
+    await using peers = new AsyncDisposableStack()
+    // A host takes five new connections a second from the same address.
+    for (let i = 0; i < 4; i++) await peers.use(await BitswapClient.connect(await swarmAddress())).sendWants(cids)
+    let received = 0
+    const honest = peers.use(
+      await BitswapClient.connect(await swarmAddress(), ({ blocks: some }) => (received += some.length))
+    )
+    await honest.sendWants(cids)
+    await until(async () => Promise.resolve(received === cids.length))
+    expect(memory(ipfsNode(), 'VmHWM')).toBeLessThan(MAX_IPFS_MEMORY)
+  })
+
+  needs('linux').it('stays small when it pins blocks that are nothing but links', async () => {
+    const [root] = await put('dag-pb', [
+      linksTo(
+        await put(
+          'dag-pb',
+          Array.from({ length: 5 }, (_, i) => manyLinks(i))
+        )
+      )
+    ])
+    expect(await rpc(`pin/add?arg=${root?.toString()}`)).toEqual([{ Pins: [root?.toString()] }])
+    expect(memory(ipfsNode(), 'VmHWM')).toBeLessThan(MAX_IPFS_MEMORY)
+  })
+
+  function ipfsNode(): number {
+    return childOf(host.daemon.pid)
+  }
+
+  async function swarmAddress(): Promise<string> {
+    const [id] = await rpc<{ Addresses: string[] }>('id')
+    return id?.Addresses[0] ?? ''
+  }
+
+  async function put(codec: string, blocks: readonly Uint8Array<ArrayBuffer>[]): Promise<CID[]> {
+    const body = new FormData()
+    for (const block of blocks) body.append('file', new Blob([block]))
+    return (await rpc<{ Key: string }>(`block/put?cid-codec=${codec}`, body)).map(({ Key }) => CID.parse(Key))
+  }
+
+  async function rpc<T>(command: string, body?: FormData): Promise<T[]> {
+    const answer = await fetch(`${host.ipfsRpc}/${command}`, { method: 'POST', ...(body && { body }) })
+    const lines = (await answer.text()).trim().split('\n')
+    return lines.map((line) => JSON.parse(line) as T)
+  }
+})
+
+/** A dag-pb block of 2 MB whose links all carry their target in themselves. */
+function manyLinks(seed: number): Uint8Array<ArrayBuffer> {
+  const link = [0x12, 9, 0x0a, 7, 1, 0x55, 0, 3]
+  const block = Buffer.alloc(190_000 * (link.length + 3))
+  for (let i = 0, at = 0; at < block.length; i++, at += link.length + 3) {
+    block.set([...link, seed, i >> 8, i], at)
+  }
+  return block
+}
+
+/** A dag-pb block with these links. */
+function linksTo(cids: readonly CID[]): Uint8Array<ArrayBuffer> {
+  return Buffer.concat(cids.flatMap(({ bytes }) => [Uint8Array.of(0x12, bytes.length + 2, 0x0a, bytes.length), bytes]))
+}

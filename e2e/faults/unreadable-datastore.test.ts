@@ -1,0 +1,30 @@
+import { expect, it } from '@jest/globals'
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { TestCluster } from '../harness/cluster.ts'
+import { untilPinsetsMatch, pinMany } from '../harness/pins.ts'
+
+it('a peer whose old datastore cannot be read is ready when it has the pinset of another one', async () => {
+  await using cluster = new TestCluster()
+  const other = await cluster.make()
+  const peer = await cluster.make(undefined, { init: ['--datastore', 'pebble'] })
+  const folder = join(peer.folder, 'peer')
+  mkdirSync(join(folder, 'pebble'))
+  writeFileSync(join(folder, 'pebble', '000001.sst'), 'data')
+
+  await peer.start('rest')
+  await peer.daemon.waitFor(/NOT READY, waiting for the pinset of another peer/)
+  expect(peer.daemon.stderr).not.toContain('is READY')
+  await peer.stop()
+
+  await other.start()
+  const cids = await pinMany(other, 'pinned by others', 20)
+  await cluster.join(peer)
+  await untilPinsetsMatch(cluster.peers, cids, 20_000)
+  await peer.stop()
+  await cluster.join(peer)
+  await untilPinsetsMatch(cluster.peers, cids, 20_000)
+  expect(readdirSync(folder)).toEqual(expect.arrayContaining(['leveldb', 'pebble']))
+  expect(readdirSync(folder)).not.toContain('leveldb.incomplete')
+  expect(readFileSync(join(folder, 'service.json'), 'utf8')).toContain('"leveldb"')
+}, 120_000)

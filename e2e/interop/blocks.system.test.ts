@@ -1,0 +1,67 @@
+import { afterAll, beforeAll, expect, it } from '@jest/globals'
+import { randomBytes } from 'node:crypto'
+import { join } from 'node:path'
+import { needs, pathOf } from '../../scripts/jest/needs.ts'
+import { temporaryFolder } from '../harness/folder.ts'
+import type { Kubo } from '../harness/ipfs.ts'
+import { startKubo } from '../harness/ipfs.ts'
+import { Namespace } from '../harness/namespace.ts'
+import { Peer } from '../harness/peer.ts'
+
+needs('kubo').describe('an embedded IPFS node and a Kubo', () => {
+  const kuboBin = pathOf('kubo')
+  const folder = temporaryFolder()
+  let namespace: Namespace
+  let kubo: Kubo
+  let peer: Peer
+
+  beforeAll(async () => {
+    namespace = await Namespace.open()
+    kubo = await startKubo(kuboBin, folder.path, namespace)
+    peer = await Peer.init({ folder: join(folder.path, 'peer'), namespace })
+    await peer.start()
+    const { Addresses } = await call<{ Addresses: string[] }>(peer.ipfsRpc, 'id')
+    await call(kubo.rpc, `swarm/connect?arg=${Addresses[0]}`)
+  }, 120_000)
+  afterAll(async () => {
+    await peer.kill()
+    await kubo.stop()
+    await namespace[Symbol.asyncDispose]()
+    folder[Symbol.dispose]()
+  })
+
+  it.each(['size-4096', 'size-262144', 'size-1048576'])('give one another files with blocks of %s', async (chunker) => {
+    const rpcs = [kubo.rpc, peer.ipfsRpc] as const
+    for (const [from, to] of [rpcs, rpcs.toReversed()]) {
+      const content = randomBytes(5_000_000)
+      const cid = await add(from, content, `chunker=${chunker}`)
+      await call(to, `pin/add?arg=${cid}`)
+      const copy = await fetch(`${to}/cat?arg=${cid}&offline=true`, { method: 'POST' })
+      expect(content.equals(await copy.bytes())).toBe(true)
+    }
+  })
+
+  it('wait for what the other one has later', async () => {
+    const rpcs = [kubo.rpc, peer.ipfsRpc] as const
+    for (const [from, to] of [rpcs, rpcs.toReversed()]) {
+      const content = randomBytes(1000)
+      const pinned = call(to, `pin/add?arg=${await add(to, content, 'only-hash=true')}`)
+      await add(from, content, '')
+      await pinned
+    }
+  })
+})
+
+async function add(rpc: string | undefined, content: Uint8Array<ArrayBuffer>, options: string): Promise<string> {
+  const body = new FormData()
+  body.append('file', new Blob([content]))
+  return (await call<{ Hash: string }>(rpc, `add?${options}`, body)).Hash
+}
+
+/** @returns the last of the values that the node answers with */
+async function call<T>(rpc: string | undefined, command: string, body?: FormData): Promise<T> {
+  const answer = await fetch(`${rpc}/${command}`, { method: 'POST', ...(body && { body }) })
+  const text = await answer.text()
+  if (!answer.ok) throw new Error(`${command}: ${text}`)
+  return JSON.parse(text.trim().split('\n').at(-1) ?? '') as T
+}

@@ -1,0 +1,35 @@
+import { execFile } from 'node:child_process'
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { promisify } from 'node:util'
+import { afterAll } from '@jest/globals'
+import { needs, pathOf } from '../../scripts/jest/needs.ts'
+import { removeFolder, temporaryFolder } from '../../packages/utils/test/helpers/temp-folder.ts'
+import { noise } from '../../packages/core/test/adder/support.ts'
+import { testSameCids } from '../../packages/core/test/adder/other-nodes.shared.ts'
+
+needs('kubo').describe('Kubo', () => {
+  let folder = ''
+  afterAll(async () => removeFolder(folder))
+
+  testSameCids(async () => {
+    folder = await temporaryFolder()
+    const env = { HOME: folder, IPFS_PATH: join(folder, 'repo'), IPFS_TELEMETRY: 'off' }
+    const run = async (...args: string[]): Promise<string> =>
+      (await promisify(execFile)(pathOf('kubo'), args, { env })).stdout
+    await run('init', '--profile=test')
+    return async (tree, { cidVersion, rawLeaves, chunker }) => {
+      const root = await mkdtemp(join(folder, 'tree-'))
+      for (const [path, length] of Object.entries(tree)) {
+        const place = join(root, 'd', path)
+        await mkdir(dirname(place), { recursive: true })
+        await writeFile(place, noise(length, length))
+      }
+      const shape = [`--cid-version=${cidVersion}`, `--raw-leaves=${rawLeaves}`, `--chunker=${chunker}`]
+      const how = ['--offline', 'add', '-Q', '-n', '-r', '-H', '--max-file-links=174']
+      const cid = await run(...how, ...shape, join(root, 'd'))
+      await rm(root, { recursive: true })
+      return cid.trim()
+    }
+  }, 25)
+})

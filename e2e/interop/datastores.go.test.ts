@@ -1,0 +1,96 @@
+import { expect, it } from '@jest/globals'
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { needs, pathOf } from '../../scripts/jest/needs.ts'
+import { TestCluster } from '../harness/cluster.ts'
+import { Namespace } from '../harness/namespace.ts'
+import type { Peer } from '../harness/peer.ts'
+import { OUR_BINS } from '../harness/peer.ts'
+import { untilPinsetsMatch, ipfsPins, pinCalls, pinMany, pinnedCids, unpin } from '../harness/pins.ts'
+import { until } from '../harness/until.ts'
+
+/** Makes datastores as the Go release does when it is not told otherwise. */
+const PEBBLE = { init: ['--datastore', 'pebble'] }
+
+needs('go-release').describe('Go peers with the datastore that they have by default', () => {
+  const goBins = pathOf('go-release')
+  it('are replaced all at once by ours, in the same folders, and nothing is lost or pinned anew', async () => {
+    await using namespace = await Namespace.open()
+    await using cluster = new TestCluster({ namespace })
+    for (let index = 0; index < 3; index++) await cluster.add(goBins, PEBBLE)
+    await cluster.settled()
+    const { peers } = cluster
+    const cids = await pinMany(cluster.at(0), 'stays', 300)
+    const removed = await pinMany(cluster.at(1), 'is removed', 50)
+    await haveAll(peers, [...cids, ...removed])
+    for (const cid of removed) await unpin(cluster.at(2), cid)
+    await haveAll(peers, cids)
+    const calls = await Promise.all(peers.map(({ ipfsRpc }) => pinCalls(ipfsRpc)))
+
+    await Promise.all(peers.map((peer) => peer.stop()))
+    const before = peers.map(pebbleFiles)
+    await startAll(peers, OUR_BINS)
+    await untilPinsetsMatch(peers, cids, 60_000)
+    for (const peer of peers) {
+      expect(await pinnedCids(peer)).toEqual(new Set(cids))
+      expect(JSON.parse(readFileSync(join(peer.folder, 'peer/service.json'), 'utf8'))).toMatchObject({
+        datastore: { leveldb: {} }
+      })
+    }
+    await haveAll(peers, cids)
+    expect(await Promise.all(peers.map(({ ipfsRpc }) => pinCalls(ipfsRpc)))).toEqual(calls)
+    expect(peers.map(pebbleFiles)).toEqual(before)
+
+    // The way back: the Go release goes on with what ours has written.
+    const more = await pinMany(cluster.at(0), 'is new', 50)
+    await haveAll(peers, [...cids, ...more])
+    await Promise.all(peers.map((peer) => peer.stop()))
+    await startAll(peers, goBins)
+    await haveAll(peers, [...cids, ...more])
+  }, 300_000)
+
+  it('bring nothing back when one was away, and is ours when it returns', async () => {
+    await using namespace = await Namespace.open()
+    await using cluster = new TestCluster({ namespace })
+    for (let index = 0; index < 3; index++) await cluster.add(goBins, PEBBLE)
+    await cluster.settled()
+    const { peers } = cluster
+    const cids = await pinMany(cluster.at(0), 'stays', 50)
+    const removed = await pinMany(cluster.at(0), 'is removed', 100)
+    await haveAll(peers, [...cids, ...removed])
+    const away = cluster.at(2)
+    await away.stop()
+    for (const cid of removed) await unpin(cluster.at(0), cid)
+    away.bins = OUR_BINS
+    await cluster.join(away)
+    await haveAll(peers, cids)
+    // A change of its own reaches the others on top of all that.
+    await unpin(away, cids[0] ?? '')
+    await haveAll(peers, cids.slice(1))
+  }, 300_000)
+})
+
+async function startAll(peers: readonly Peer[], bins: string): Promise<void> {
+  const addresses = peers.map(({ swarmAddress }) => swarmAddress).join(',')
+  await Promise.all(
+    peers.map(async (peer) => {
+      peer.bins = bins
+      await peer.start('ready', ['--bootstrap', addresses])
+    })
+  )
+}
+
+/** Resolves when exactly these are pinned by every peer and every IPFS node. */
+async function haveAll(peers: readonly Peer[], cids: readonly string[]): Promise<void> {
+  const wanted = new Set(cids)
+  await until(async () => {
+    const sets = await Promise.all(
+      peers.flatMap((peer) => [pinnedCids(peer), ipfsPins(peer.ipfsRpc).then((held) => new Set(held))])
+    )
+    return sets.every((set) => set.size === wanted.size && set.isSubsetOf(wanted))
+  })
+}
+
+function pebbleFiles({ folder }: Peer): string[] {
+  return readdirSync(join(folder, 'peer/pebble')).sort()
+}

@@ -1,0 +1,34 @@
+import { afterAll, beforeAll, expect, it } from '@jest/globals'
+import { needs, pathOf } from '../../scripts/jest/needs.ts'
+import { CodedFile } from '../harness/coded-file.ts'
+import { temporaryFolder } from '../harness/folder.ts'
+import type { Kubo } from '../harness/ipfs.ts'
+import { startKubo } from '../harness/ipfs.ts'
+import { Namespace } from '../harness/namespace.ts'
+
+needs('kubo').describe('a Kubo that is not in the cluster', () => {
+  const kuboBin = pathOf('kubo')
+  const folder = temporaryFolder()
+  let namespace: Namespace
+  const file = new CodedFile()
+  let kubo: Kubo
+
+  beforeAll(async () => {
+    namespace = await Namespace.open()
+    kubo = await startKubo(kuboBin, folder.path, namespace)
+    await file.add(namespace)
+    await file.connect(kubo.rpc)
+  }, 180_000)
+  afterAll(async () => {
+    await kubo.stop()
+    await file[Symbol.asyncDispose]()
+    await namespace[Symbol.asyncDispose]()
+    folder[Symbol.dispose]()
+  })
+
+  it('reads a file of which two shards were lost just now', async () => {
+    await file.loseTwoPeers()
+    const answer = await fetch(`${kubo.rpc}/cat?arg=${file.root}`, { method: 'POST' })
+    expect(file.content.equals(await answer.bytes())).toBe(true)
+  })
+})

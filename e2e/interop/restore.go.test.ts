@@ -1,0 +1,28 @@
+import { it } from '@jest/globals'
+import { needs, pathOf } from '../../scripts/jest/needs.ts'
+import { TestCluster } from '../harness/cluster.ts'
+import { everyPin } from '../harness/copies.ts'
+import { Namespace } from '../harness/namespace.ts'
+import { CIDS, TWO_COPIES, succeeds } from '../cluster/restore.shared.ts'
+
+needs('go-release').describe('restored pins', () => {
+  const goBins = pathOf('go-release')
+  it('get a copy on a peer of the Go release as well', async () => {
+    const allocations = [
+      '12D3KooWH3uVF6wv47WnArKHk5p6cvgCJEb74UTmxztmQDc298L3',
+      '12D3KooWRN8KRjpyg9rsW2w7StbBRGper65psTZm68cjud9KAkaW'
+    ]
+    const factors = { replication_factor_min: 2, replication_factor_max: 2 }
+    const lines = CIDS.map((cid) => JSON.stringify({ cid, type: 'pin', max_depth: -1, allocations, ...factors }))
+    await using namespace = await Namespace.open()
+    await using cluster = new TestCluster({ namespace, env: TWO_COPIES })
+    const ours = await cluster.make()
+    const go = await cluster.make(goBins)
+    await succeeds(ours.service(['state', 'import', '-f'], lines.join('\n')))
+    await cluster.join(ours)
+    await cluster.join(go)
+    await everyPin(CIDS, { peers: [ours, go], asked: go }, ({ allocations: listed, live }) => {
+      return listed.length === 2 && live === 2
+    })
+  }, 180_000)
+})

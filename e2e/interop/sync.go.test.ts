@@ -1,0 +1,91 @@
+import { afterAll, beforeAll, expect, it } from '@jest/globals'
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { needs, pathOf } from '../../scripts/jest/needs.ts'
+import { TestCluster } from '../harness/cluster.ts'
+import { Namespace } from '../harness/namespace.ts'
+import type { Peer } from '../harness/peer.ts'
+import { untilPinsetsMatch, pinMany, pinset, unpin } from '../harness/pins.ts'
+
+needs('go-release').describe('a peer that starts from nothing', () => {
+  const goBins = pathOf('go-release')
+  let namespace: Namespace
+  let cluster: TestCluster
+  let go: Peer
+  let otherGo: Peer
+  let ours: Peer
+  const cids: string[] = []
+
+  beforeAll(async () => {
+    namespace = await Namespace.open()
+    cluster = new TestCluster({ namespace })
+    go = await cluster.add(goBins)
+    otherGo = await cluster.add(goBins)
+    ours = await cluster.add()
+    await cluster.settled()
+    for (const peer of cluster.peers) cids.push(...(await pinMany(peer, peer.id, 400)))
+  }, 120_000)
+  afterAll(async () => {
+    await cluster[Symbol.asyncDispose]()
+    await namespace[Symbol.asyncDispose]()
+  })
+
+  it('has all that the three wrote', async () => {
+    await untilPinsetsMatch(cluster.peers, cids, 30_000)
+  }, 40_000)
+
+  it('is brought up by ours alone when it is a Go peer', async () => {
+    await otherGo.stop()
+    await startOver(go)
+    await untilPinsetsMatch([go, ours], cids, 60_000)
+    await cluster.join(otherGo)
+    await untilPinsetsMatch(cluster.peers, cids, 30_000)
+  }, 150_000)
+
+  it('is brought up by a Go peer alone when it is ours', async () => {
+    await otherGo.stop()
+    await startOver(ours)
+    await untilPinsetsMatch([go, ours], cids, 60_000)
+    await cluster.join(otherGo)
+    await untilPinsetsMatch(cluster.peers, cids, 30_000)
+  }, 150_000)
+
+  it('gets back what was removed, when ours restores a backup', async () => {
+    const backup = join(ours.folder, 'backup.json')
+    expect(await ours.ctl('state', 'export', '--file', backup)).toMatchObject({ code: 0 })
+    const removed = cids.slice(0, 10)
+    for (const cid of removed) await unpin(go, cid)
+    await untilPinsetsMatch(cluster.peers, cids.slice(10), 30_000)
+    await ours.stop()
+    expect(await ours.service(['state', 'import', '--force', backup])).toMatchObject({ code: 0 })
+    await cluster.join(ours)
+    await untilPinsetsMatch(cluster.peers, cids, 60_000)
+  }, 150_000)
+
+  async function startOver(peer: Peer): Promise<void> {
+    await peer.stop()
+    rmSync(join(peer.folder, 'peer', 'leveldb'), { recursive: true })
+    await cluster.join(peer)
+    expect((await pinset(peer)).length).toBeLessThanOrEqual(cids.length)
+  }
+})
+
+needs('go-release').describe('a flood of pins', () => {
+  const goBins = pathOf('go-release')
+  it.each([
+    ['ours', 2],
+    ['a Go peer', 0]
+  ])(
+    'of which each peer has the last one soon, written by %s',
+    async (_, writer) => {
+      await using namespace = await Namespace.open()
+      await using cluster = new TestCluster({ namespace })
+      for (const bins of [goBins, goBins, undefined]) await cluster.add(bins)
+      await cluster.settled()
+      for (let round = 0; round < 3; round++) {
+        await untilPinsetsMatch(cluster.peers, await pinMany(cluster.at(writer), `flood ${round}`, 500), 20_000)
+      }
+    },
+    150_000
+  )
+})

@@ -1,8 +1,0 @@
-// Creates a segment in a folder. Prints the code of the error.
-import { codeOf } from '../../src/errors.ts'
-import { Segment } from '../../src/store/segment.ts'
-
-const [folder = ''] = process.argv.slice(2)
-const segment = new Segment(folder, 1)
-await segment.create().catch((err: unknown) => console.log(codeOf(err)))
-await segment.close()
