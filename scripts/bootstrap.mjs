@@ -1,8 +1,9 @@
 // Entry point of every npm script. Runs on Node 18 or later, without dependencies: installs those of the lockfile, then
-// runs the script with the Node that is among them (docs/decisions/0001-runtime.md).
+// runs the script with the Node that is among them (docs/decisions/0001-runtime.md). Node 12 must be able to load this
+// file, to report that it is too old: avoid `??`, `?.` and named imports of newer functions.
 import { spawn, spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import fs from 'node:fs'
 import { constants } from 'node:os'
 import { dirname, join } from 'node:path'
 import process from 'node:process'
@@ -12,14 +13,16 @@ const root = dirname(dirname(fileURLToPath(import.meta.url)))
 const marker = join(root, 'node_modules', '.ipfs-cluster-lock')
 const [task, ...args] = process.argv.slice(2)
 
-if (task === undefined || !/^[a-z-]+$/.test(task) || !existsSync(join(root, 'scripts', `${task}.ts`))) {
-  fail(`unknown task '${task ?? ''}'. Run it through npm: npm start, npm test, npm run build`)
+if (task === undefined || !/^[a-z-]+$/.test(task) || !fs.existsSync(join(root, 'scripts', `${task}.ts`))) {
+  fail(`unknown task '${task || ''}'. Run it through npm: npm start, npm test, npm run build`)
 }
 
 /** npm settings of the caller that would make `npm ci` skip packages or install them elsewhere. */
 const INSTALL_SETTINGS =
   /^npm_config_(omit|include|only|production|optional|dry_run|global|workspaces?|prefix|package_lock_only)$/i
 
+// On other platforms, `npm ci` installs no Node. Check before the download.
+requireNode(process.platform === 'linux' && ['x64', 'arm64'].includes(process.arch) ? '18.0' : '22.19')
 install()
 const child = spawn(
   findNode(),
@@ -36,21 +39,21 @@ const child = spawn(
       // Compiled code of scripts and tools: half of the processor time that a script takes to start.
       NODE_COMPILE_CACHE: join(root, 'node_modules', '.cache', 'node'),
       ...process.env,
-      INIT_CWD: process.env.INIT_CWD ?? process.cwd()
+      INIT_CWD: process.env.INIT_CWD || process.cwd()
     }
   }
 )
 // Ctrl-C signals the whole process group, `kill` only this process. Tasks ignore a signal that arrives twice at once.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal))
 child.on('error', (err) => fail(err.message))
-child.on('exit', (code, signal) => process.exit(code ?? 128 + constants.signals[signal]))
+child.on('exit', (code, signal) => process.exit(code === null ? 128 + constants.signals[signal] : code))
 
 /** Installs the packages of the lockfile, unless this was done already for the same lockfile. */
 function install() {
   const lock = createHash('sha256')
-    .update(readFileSync(join(root, 'package-lock.json')))
+    .update(fs.readFileSync(join(root, 'package-lock.json')))
     .digest('hex')
-  if (existsSync(marker) && readFileSync(marker, 'utf8') === lock) return
+  if (fs.existsSync(marker) && fs.readFileSync(marker, 'utf8') === lock) return
   process.stderr.write('Installing dependencies: some 600 MB, a minute or two (npm ci) ...\n')
   const npm = process.env.npm_execpath
   const [command, prefix] = npm !== undefined && /\.c?js$/.test(npm) ? [process.execPath, [npm]] : ['npm', []]
@@ -75,27 +78,35 @@ function install() {
     }
   )
   if (result.status !== 0) {
-    rmSync(marker, { force: true })
+    fs.rmSync(marker, { force: true })
     fail(
       'npm ci failed. Check that the npm registry is reachable and the disk has 1 GB free, then run the command again'
     )
   }
-  mkdirSync(dirname(marker), { recursive: true })
-  writeFileSync(marker, lock)
+  fs.mkdirSync(dirname(marker), { recursive: true })
+  fs.writeFileSync(marker, lock)
 }
 
 /** @returns {string} path of the installed Node, or of this one if that cannot run here and this is new enough */
 function findNode() {
   for (const arch of ['x64', 'arm64']) {
     const path = join(root, 'node_modules', `node-linux-${arch}`, 'bin', 'node')
-    if (!existsSync(path) || process.platform !== 'linux' || process.arch !== arch) continue
+    if (!fs.existsSync(path) || process.platform !== 'linux' || process.arch !== arch) continue
     // npm also installs it on Alpine, where it does not run, since it needs glibc.
     if (spawnSync(path, ['--version']).status === 0) return path
   }
+  requireNode('22.19')
+  return process.execPath
+}
+
+/** Exits if this Node is older than `minimum`, a version of the form MAJOR.MINOR. */
+function requireNode(minimum) {
   const [major, minor] = process.versions.node.split('.').map(Number)
-  if (major > 22 || (major === 22 && minor >= 19)) return process.execPath
-  return fail(
-    `Node ${process.versions.node} is too old, and npm has none for ${process.platform}-${process.arch}: install Node 24`
+  const [minMajor, minMinor] = minimum.split('.').map(Number)
+  if (major > minMajor || (major === minMajor && minor >= minMinor)) return
+  fail(
+    `Node ${process.versions.node} is not supported: this platform needs Node ${minimum} or newer.\n` +
+      'Install Node 24 from https://nodejs.org/en/download, or with nvm: nvm install 24'
   )
 }
 
