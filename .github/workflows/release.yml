@@ -37,7 +37,7 @@ jobs:
         with:
           name: release
           path: dist/tried
-      - run: npm run test:release
+      - run: npm run test:long -- release
         env:
           IPFS_CLUSTER_RELEASE: dist/tried
   publish:

@@ -5,14 +5,27 @@ on:
   pull_request:
 permissions:
   contents: read
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 jobs:
-  test:
+  # `npm test` and `npm run test:system`. Namespaces and mounts need root.
+  ci:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/setup
+      # Some tests run the programs as another user, who must be able to reach the checkout.
+      - run: chmod o+x "$HOME"
+      - run: sudo env "PATH=$PATH" .ci/run
+  # `npm test` as a new contributor runs it: without root, and with the oldest supported Node.
+  unprivileged:
     strategy:
       fail-fast: false
       matrix:
         include:
           - { os: ubuntu-latest, node: 18 }
-          - { os: ubuntu-latest, node: 24 }
           - { os: macos-latest, node: 24 }
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
@@ -21,7 +34,56 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: ${{ matrix.node }}
-      - run: .ci/run
+          cache: npm
+      - run: npm test
+  go:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    env:
+      GO_RELEASE: v1.1.6
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/setup
+      - name: Download the official binaries of the Go release
+        working-directory: ${{ runner.temp }}
+        run: |
+          mkdir go-release
+          for program in ipfs-cluster-service ipfs-cluster-ctl ipfs-cluster-follow; do
+            archive="${program}_${GO_RELEASE}_linux-amd64.tar.gz"
+            curl --fail --silent --show-error --location --retry 5 --remote-name-all \
+              "https://dist.ipfs.tech/$program/$GO_RELEASE/$archive"{,.sha512}
+            echo "$(cut -d ' ' -f 1 "$archive.sha512")  $archive" | sha512sum --check
+            tar -xzf "$archive" -C go-release --strip-components=1 "$program/$program"
+          done
+          echo "IPFS_CLUSTER_GO_BINS=$PWD/go-release" >> "$GITHUB_ENV"
+      - run: chmod o+x "$HOME"
+      - run: sudo --preserve-env=IPFS_CLUSTER_GO_BINS env "PATH=$PATH" npm run install-tools -- go
+      - run: sudo --preserve-env=IPFS_CLUSTER_GO_BINS env "PATH=$PATH" npm run test:go
+  coverage:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+          cache: npm
+      - run: npm run test:unit -- --coverage | tee coverage.log
+        shell: bash # with pipefail
+      - run: grep '^|' coverage.log >> "$GITHUB_STEP_SUMMARY"
+      - uses: actions/upload-artifact@v4
+        with:
+          name: coverage
+          path: coverage
+  workflows:
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/setup
+      - run: micromamba create --yes --quiet --prefix ./.tools/actionlint --channel conda-forge actionlint=1.7.12
+      - run: .tools/actionlint/bin/actionlint
+      - run: shellcheck .ci/run .githooks/*
   docs:
     runs-on: ubuntu-latest
     timeout-minutes: 30
@@ -30,6 +92,7 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 24
+          cache: npm
       - run: npm run docs-api
       - uses: actions/upload-artifact@v4
         with:

@@ -1,5 +1,5 @@
 name: weekly
-# What fails for the date, or for a tool that has changed, is seen here before a contributor meets it.
+# The long tests. They also find failures that are caused by the date or by a new version of a tool.
 on:
   schedule:
     - cron: '17 4 * * 1'
@@ -7,7 +7,17 @@ on:
 permissions:
   contents: read
 jobs:
-  test:
+  long:
+    runs-on: ubuntu-latest
+    timeout-minutes: 240
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/setup
+      # Some tests run the programs as another user, who must be able to reach the checkout.
+      - run: chmod o+x "$HOME"
+      - run: sudo env "PATH=$PATH" npm run install-tools -- long
+      - run: sudo env "PATH=$PATH" npm run test:long
+  bench:
     runs-on: ubuntu-latest
     timeout-minutes: 90
     steps:
@@ -15,11 +25,5 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 24
-      - run: sudo apt-get update && sudo apt-get install -y faketime prometheus strace
-      - run: .ci/run
-      - run: npm run test:clock
-        if: success() || failure()
-      - run: npm run test:alerts
-        if: success() || failure()
+          cache: npm
       - run: npm run bench -- --small
-        if: success() || failure()
