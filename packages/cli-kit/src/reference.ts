@@ -25,7 +25,7 @@ function entryParts({ path, summary, description, usage, options }: CommandEntry
   return [
     `## ${path}`,
     summary,
-    ...(usage === undefined ? [] : [`\`\`\`\n${usage}\n\`\`\``]),
+    ...(usage === undefined ? [] : [`\`\`\`text\n${usage}\n\`\`\``]),
     ...(description === undefined ? [] : [description]),
     ...(options.length === 0 ? [] : [optionTable(options)])
   ]

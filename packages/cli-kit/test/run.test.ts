@@ -181,7 +181,7 @@ describe('referencePage', () => {
     const page = await referencePage(program())
     expect(page).toMatch(/^# prog\n/)
     expect(page).toContain('| `--host value, -l value` | where to go (default: "here") [$HOST] |')
-    expect(page).toContain('## prog show\n\nPrints its arguments.\n\n```\nprog show [command options] [word]\n```')
+    expect(page).toContain('## prog show\n\nPrints its arguments.\n\n```text\nprog show [command options] [word]\n```')
     expect(page).toContain('## prog group inner\n\nPrints its arguments. The Go release has no such command.')
     expect(page).not.toMatch(/fail|secret/)
   })
