@@ -1,0 +1,41 @@
+import { describe, expect, it } from '@jest/globals'
+import { findExamples, outputPattern, parseExamples } from './examples.ts'
+
+describe('findExamples', () => {
+  it('searches all directories', () => {
+    const directories = findExamples().map(({ page }) => page.split('/')[0])
+    expect(directories).toEqual(expect.arrayContaining(['README.md', 'deploy', 'docs', 'packages']))
+  })
+})
+
+describe('parseExamples', () => {
+  it('finds blocks in lists and quotes', () => {
+    expect(parseExamples('a.md', '- item\n\n  ```ts\n  one\n  ```\n\n> ~~~sh\n> two\n> ~~~')).toMatchObject([
+      { place: 'a.md:3', language: 'ts', code: 'one\n' },
+      { place: 'a.md:7', language: 'sh', code: 'two\n' }
+    ])
+  })
+
+  it.each([
+    ['a missing language', '```\nls\n```'],
+    ['an unknown language', '```typescript\nf()\n```'],
+    ['an indented block', '    ls'],
+    ['an HTML block', '<pre>ls</pre>'],
+    ['a command in a text block', '```text\nipfs-cluster-ctl id\n```'],
+    ['code in a text block', "```text\nimport { f } from 'g'\n```"]
+  ])('rejects %s', (_, text) => {
+    expect(() => parseExamples('a.md', text)).toThrow('a.md:1: fence this block')
+  })
+
+  it('applies a marker only to the next block, and only if it has a reason', () => {
+    const block = '```sh\nls\n```\n'
+    const examples = parseExamples('a.md', `<!-- not run: why -->\n\n${block}${block}<!-- not run: -->\n${block}`)
+    expect(examples.map(({ notRun }) => notRun)).toEqual(['why', undefined, undefined])
+  })
+
+  it.each(['', 'Output:\n'])('reads the expected output after %j', (label) => {
+    const [pattern] = parseExamples('a.md', `~~~js\nf()\n~~~\n${label}~~~text\n… ms (max)\n~~~`).map(outputPattern)
+    expect(pattern?.test('12 ms (max)\n')).toBe(true)
+    expect(pattern?.test('12 ms (max)\nerror\n')).toBe(false)
+  })
+})
