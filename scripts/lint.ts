@@ -1,9 +1,10 @@
-/** `npm run lint`: ESLint, format, unused exports, and import directions. */
+/** `npm run lint`: lint rules, format, unused exports, and import directions. */
 import { runSideBySide, toolPath } from './lib/project.ts'
 
 const codes = await runSideBySide([
   { args: [toolPath('eslint/bin/eslint.js'), '--max-warnings=0', '.'] },
-  { args: [toolPath('prettier/bin/prettier.cjs'), '--check', '--log-level=warn', '.'] },
+  { args: [toolPath('oxlint/bin/oxlint')] },
+  { args: [toolPath('oxfmt/bin/oxfmt'), '--check'] },
   { args: [toolPath('knip/bin/knip.js')] },
   {
     args: [

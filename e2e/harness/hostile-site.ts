@@ -91,7 +91,7 @@ export class HostileSite implements AsyncDisposable {
  * Runs in the page, so it cannot use anything from outside. Untyped, since the tests are compiled without DOM types.
  */
 async function attack(requests: readonly PageRequest[]): Promise<void> {
-  /* eslint-disable -- no types for the globals of a page */
+  /* oxlint-disable typescript/no-explicit-any -- no types for the globals of a page */
   const page = globalThis as any
   const { document } = page
   const statuses: Record<string, number> = {}
@@ -131,5 +131,5 @@ async function attack(requests: readonly PageRequest[]): Promise<void> {
   })
   await Promise.all(all)
   await fetch('/report', { method: 'POST', body: JSON.stringify(statuses) })
-  /* eslint-enable */
+  /* oxlint-enable typescript/no-explicit-any */
 }

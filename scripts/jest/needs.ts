@@ -24,7 +24,7 @@ export interface Declarations {
 export function needs(...prerequisites: readonly [Need, ...Need[]]): Declarations {
   const impossible = findImpossible(prerequisites)
   if (impossible !== undefined) {
-    // eslint-disable-next-line no-restricted-properties -- the only place that may skip a test
+    // oxlint-disable-next-line eslint-js/no-restricted-properties -- the only place that may skip a test
     const skip = (name: string): void => it.skip(`${name} (${UNSUPPORTED}: ${impossible})`, () => undefined)
     return { describe: skip, it: skip }
   }

@@ -34,7 +34,12 @@ function codeOf(status: number): ErrorCode {
 
 /** Why there was no response, or an incomplete one. */
 export type TransportErrorCode =
-  'ERR_UNREACHABLE' | 'ERR_TIMEOUT' | 'ERR_TLS' | 'ERR_WRONG_SECRET' | 'ERR_BAD_RESPONSE' | 'ERR_UNREADABLE'
+  | 'ERR_UNREACHABLE'
+  | 'ERR_TIMEOUT'
+  | 'ERR_TLS'
+  | 'ERR_WRONG_SECRET'
+  | 'ERR_BAD_RESPONSE'
+  | 'ERR_UNREADABLE'
 
 /** There was no valid response. The status is 0, as in the Go release. */
 export class TransportError extends ClusterError {

@@ -18,6 +18,8 @@ const CONTENT_LENGTH = /\r\ncontent-length:[ \t]*(\d{1,15})[ \t]*\r/i
 const CLOSE = /\r\nconnection:[^\r]*\bclose\b/i
 const CHUNK_SIZE = /^\r\n([\da-f]{1,12})[ \t]*(?:;|$)/i
 
+/* oxlint-disable typescript/unbound-method -- the methods are states, and are only called as `this.#parse()` */
+
 /** Parses the response to a POST request (HTTP/1.1, RFC 9112). */
 export class ResponseParser {
   readonly #handler: ResponseHandler

@@ -19,7 +19,13 @@ const KEY = 6
 
 /** Defect of a message. */
 export type Flaw =
-  'none' | 'unsigned' | 'badly signed' | 'signed by another' | 'of another' | 'no sender' | 'short seqno'
+  | 'none'
+  | 'unsigned'
+  | 'badly signed'
+  | 'signed by another'
+  | 'of another'
+  | 'no sender'
+  | 'short seqno'
 
 let seqno = 1n
 

@@ -44,7 +44,9 @@ export interface Volatile {
 }
 
 export type Before =
-  { wait_status: { cid: string; statuses: string[]; timeout_s: number } } | { sleep_s: number } | { do: string }
+  | { wait_status: { cid: string; statuses: string[]; timeout_s: number } }
+  | { sleep_s: number }
+  | { do: string }
 
 export interface Transcript {
   file: string

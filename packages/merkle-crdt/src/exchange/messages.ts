@@ -6,7 +6,10 @@ import type { RangeRequest } from '../sync/interface.ts'
 
 /** A request of the protocol that the README describes; `unknown` stands for one of a newer version. */
 export type Request =
-  { kind: 'heads' } | ({ kind: 'range' } & RangeRequest) | { kind: 'subscribe' } | { kind: 'unknown' }
+  | { kind: 'heads' }
+  | ({ kind: 'range' } & RangeRequest)
+  | { kind: 'subscribe' }
+  | { kind: 'unknown' }
 
 /** Final status of a response. */
 export const EndStatus = {

@@ -1,0 +1,167 @@
+import { defineConfig } from 'oxlint'
+
+/** Words that we once coined, and the terms to use in identifiers instead. Add each word that a renaming removes. */
+const COINED_WORDS = {
+  adopt: 'import',
+  announcer: 'rebroadcaster',
+  answerer: 'status source',
+  asker: 'client',
+  complaint: 'rate-limited warning',
+  door: 'port or URL',
+  fellow: 'other peer',
+  gather: 'coalesce',
+  gathered: 'coalesced',
+  giver: 'provider',
+  greeter: 'rebroadcaster',
+  harmless: 'sanitized',
+  mend: 'repair',
+  mender: 'repair',
+  mover: 'rebalancer',
+  patience: 'timeout',
+  patient: 'low-priority',
+  refill: 'requeue',
+  remembered: 'cached',
+  say: 'log or print',
+  silence: 'idle or stall timeout',
+  stranger: 'untrusted peer',
+  stretch: 'range',
+  tap: 'interceptor',
+  teller: 'publisher',
+  thrifty: 'coalescing',
+  unanswered: 'unreachable or pending',
+  unwritten: 'read-only',
+  upkeep: 'maintenance',
+  walker: 'DAG syncer'
+}
+
+/** Names of variables, functions, types, members and parameters where they are declared. */
+const DECLARED_NAMES = [
+  ':matches(VariableDeclarator, FunctionDeclaration, ClassDeclaration) > Identifier.id',
+  ':matches(TSInterfaceDeclaration, TSTypeAliasDeclaration) > Identifier.id',
+  ':matches(MethodDefinition, PropertyDefinition, TSMethodSignature, TSPropertySignature) > .key',
+  ':function > Identifier.params'
+].join(', ')
+
+const NO_COINED_WORDS = Object.entries(COINED_WORDS).map(([word, term]) => {
+  const capitalized = word.charAt(0).toUpperCase() + word.slice(1)
+  const pattern = `(^|_)${word}s?(?![a-z])|${capitalized}s?(?![a-z])|(^|_)${word.toUpperCase()}S?(?![A-Z])`
+  return {
+    selector: `:matches(${DECLARED_NAMES})[name=/${pattern}/]`,
+    message: `Use the term of the field, ${term}, instead of '${word}' (see the glossary in CONTRIBUTING.md).`
+  }
+})
+
+/** A condition around `skip` hides a test on exactly the machines on which it is not noticed. */
+const NO_SKIPS = ['describe', 'it', 'test'].flatMap((object) =>
+  ['skip', 'only', 'todo'].map((property) => ({
+    object,
+    property,
+    message: 'Do not skip tests. Declare prerequisites with needs() (see CONTRIBUTING.md).'
+  }))
+)
+
+/** The `recommended-type-checked` rules of typescript-eslint without `require-await`, and a few stricter ones. */
+const RULES = [
+  'no-array-constructor',
+  'no-console',
+  'no-unused-expressions',
+  'no-var',
+  'prefer-const',
+  'prefer-rest-params',
+  'prefer-spread',
+  'typescript/await-thenable',
+  'typescript/ban-ts-comment',
+  'typescript/explicit-module-boundary-types',
+  'typescript/no-array-delete',
+  'typescript/no-base-to-string',
+  'typescript/no-duplicate-enum-values',
+  'typescript/no-duplicate-type-constituents',
+  'typescript/no-empty-object-type',
+  'typescript/no-explicit-any',
+  'typescript/no-extra-non-null-assertion',
+  'typescript/no-floating-promises',
+  'typescript/no-for-in-array',
+  'typescript/no-implied-eval',
+  'typescript/no-misused-new',
+  'typescript/no-misused-promises',
+  'typescript/no-namespace',
+  'typescript/no-non-null-asserted-optional-chain',
+  'typescript/no-non-null-assertion',
+  'typescript/no-redundant-type-constituents',
+  'typescript/no-require-imports',
+  'typescript/no-this-alias',
+  'typescript/no-unnecessary-type-assertion',
+  'typescript/no-unnecessary-type-constraint',
+  'typescript/no-unsafe-argument',
+  'typescript/no-unsafe-assignment',
+  'typescript/no-unsafe-call',
+  'typescript/no-unsafe-declaration-merging',
+  'typescript/no-unsafe-enum-comparison',
+  'typescript/no-unsafe-function-type',
+  'typescript/no-unsafe-member-access',
+  'typescript/no-unsafe-return',
+  'typescript/no-unsafe-unary-minus',
+  'typescript/no-wrapper-object-types',
+  'typescript/only-throw-error',
+  'typescript/prefer-as-const',
+  'typescript/prefer-namespace-keyword',
+  'typescript/prefer-promise-reject-errors',
+  'typescript/restrict-plus-operands',
+  'typescript/triple-slash-reference',
+  'typescript/unbound-method'
+]
+
+export default defineConfig({
+  plugins: ['typescript', 'import'],
+  jsPlugins: [{ name: 'eslint-js', specifier: 'oxlint-plugin-eslint' }],
+  options: { typeAware: true, denyWarnings: true, reportUnusedDisableDirectives: 'error' },
+  categories: { correctness: 'off' },
+  ignorePatterns: ['**/fixtures/**'],
+  rules: {
+    ...Object.fromEntries(RULES.map((rule) => [rule, 'error'])),
+    'typescript/consistent-type-imports': ['error', { fixStyle: 'separate-type-imports' }],
+    'typescript/restrict-template-expressions': ['error', { allowNumber: true, allowBoolean: true, allowAny: false }],
+    'typescript/switch-exhaustiveness-check': ['error', { considerDefaultExhaustiveForUnions: true }],
+    'no-unused-vars': ['error', { argsIgnorePattern: '^_', varsIgnorePattern: '^_' }],
+    // A default export has no name to search for.
+    'import/no-default-export': 'error',
+    'eslint-js/no-restricted-properties': ['error', ...NO_SKIPS],
+    'eslint-js/no-restricted-syntax': ['error', ...NO_COINED_WORDS]
+  },
+  overrides: [
+    {
+      files: ['packages/*/src/**'],
+      // What is published runs on Node 22 as well.
+      rules: { 'no-restricted-globals': ['error', 'AsyncDisposableStack', 'DisposableStack'] }
+    },
+    {
+      // Functions that return a text.
+      files: ['packages/console/src/texts/en.ts'],
+      rules: { 'typescript/explicit-module-boundary-types': 'off' }
+    },
+    {
+      // Tests and scripts print their results, and an assertion has often just shown that a value is there.
+      files: ['**/test/**', '**/test-suites/**', 'e2e/**', 'bench/**', 'scripts/**', '*.{mjs,cjs}'],
+      rules: {
+        'no-console': 'off',
+        'typescript/no-non-null-assertion': 'off',
+        'typescript/no-unsafe-assignment': 'off',
+        'typescript/no-unsafe-member-access': 'off',
+        'typescript/no-unsafe-argument': 'off',
+        'typescript/no-unsafe-call': 'off',
+        'typescript/no-unsafe-return': 'off',
+        // Functions that a helper hands out together are taken apart by their users; none of them is a method.
+        'typescript/unbound-method': 'off'
+      }
+    },
+    {
+      // Configuration files and plugins: their tools ask for a default export.
+      files: ['*.config.ts', '*.{mjs,cjs}'],
+      rules: {
+        'import/no-default-export': 'off',
+        'typescript/explicit-module-boundary-types': 'off',
+        'typescript/restrict-template-expressions': 'off'
+      }
+    }
+  ]
+})
