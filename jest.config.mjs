@@ -1,4 +1,5 @@
-// One project for the unit tests, and one for each directory of e2e. scripts/test.ts selects the files of a suite.
+// One project for the unit tests, and one for each directory of e2e. Run Jest through the npm scripts (scripts/test.ts),
+// which choose the Node, check the prerequisites and build the programs.
 import { readdirSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
@@ -8,6 +9,20 @@ import process from 'node:process'
 process.env.TZ = 'UTC'
 
 const rootDir = import.meta.dirname
+
+const cores = availableParallelism()
+
+/** Files and number of workers of each suite (scripts/lib/testing/suites.ts). */
+const SUITES = {
+  // More workers than cores, since many tests wait for programs or timers.
+  default: { testMatch: ['**/*.test.ts', '!**/*.{system,go,long}.test.ts'], maxWorkers: Math.ceil(cores * 1.5) },
+  system: { testMatch: ['**/*.system.test.ts'], maxWorkers: Math.ceil(cores * 1.5) },
+  go: { testMatch: ['**/*.go.test.ts'], maxWorkers: cores },
+  // Some of these measure durations, or use the same container names.
+  long: { testMatch: ['**/*.long.test.ts'], maxWorkers: 1 }
+}
+// Without a suite, as when scripts/test.ts lists the files, all of them match.
+const suite = SUITES[process.env.IPFS_CLUSTER_TEST_SUITE] ?? { testMatch: ['**/*.test.ts'], maxWorkers: cores }
 
 const E2E_PROJECTS = readdirSync(join(rootDir, 'e2e'), { withFileTypes: true })
   .filter((entry) => entry.isDirectory() && !['harness', 'node_modules'].includes(entry.name))
@@ -19,9 +34,9 @@ function project(displayName, directories) {
     displayName,
     rootDir,
     roots: directories.map((directory) => `<rootDir>/${directory}`),
-    testMatch: ['**/*.test.ts'],
+    testMatch: suite.testMatch,
     testEnvironment: '<rootDir>/scripts/jest/environment.mjs',
-    testEnvironmentOptions: { customExportConditions: ['@ipfs-cluster/source', 'node', 'node-addons'] },
+    resolver: '<rootDir>/scripts/jest/resolver.cjs',
     modulePathIgnorePatterns: ['<rootDir>/packages/[^/]+/dist/'],
     extensionsToTreatAsEsm: ['.ts'],
     moduleNameMapper: { '^aegir/chai$': '<rootDir>/scripts/jest/aegir-chai.mjs' },
@@ -38,8 +53,7 @@ export default {
   collectCoverageFrom: ['packages/*/src/**/*.{ts,tsx}'],
   coverageReporters: ['lcov', join(rootDir, 'scripts/jest/coverage-by-package.cjs')],
   watchman: false,
-  // More workers than cores, since many tests wait for programs or timers.
-  maxWorkers: Math.ceil(availableParallelism() * 1.5),
+  maxWorkers: suite.maxWorkers,
   // The compilation cache of V8 keeps some 10 MB of each test file, so that garbage collection takes longer and longer.
   workerIdleMemoryLimit: '200MB',
   // Milliseconds, for busy machines: only a test that hangs takes as long.

@@ -3,14 +3,14 @@
  * Arguments are passed to Jest. The last line of the output is `N passed, N failed, N skipped`.
  */
 import { spawnSync } from 'node:child_process'
-import { existsSync, mkdtempDisposableSync, readFileSync } from 'node:fs'
+import { chmodSync, existsSync, mkdtempDisposableSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { root, run, runSideBySide, SOURCE_CONDITION, toolPath } from './lib/project.ts'
 import { createMinimalPath } from './lib/testing/minimal-path.ts'
 import { describeMissing, findMissing, toolsPath } from './lib/testing/prerequisites.ts'
 import type { Suite } from './lib/testing/suites.ts'
-import { commandOf, JEST_OPTIONS, needsOf, suiteOf, SUITES, testMatchOf } from './lib/testing/suites.ts'
+import { commandOf, needsOf, suiteOf, SUITES } from './lib/testing/suites.ts'
 
 interface Counts {
   passed: number
@@ -50,11 +50,9 @@ async function runSuite(suite: Suite | undefined): Promise<Counts> {
     fail(describeMissing(missing) + hint)
   }
 
-  const { buildPrograms } = await import('./lib/build.ts')
-  await buildPrograms((text) => process.stderr.write(`${text}\n`))
-  process.env['IPFS_CLUSTER_TEST_BUILT'] = '1'
-
-  const checks = suite === 'default' && args.length === 0 ? await runStaticChecks() : []
+  // Side by side, since the slowest steps of both use only one core.
+  const [checks] = await Promise.all([suite === 'default' && args.length === 0 ? runStaticChecks() : [], build()])
+  process.stdout.write('\n== tests\n')
   // Some tests run Kubo or a Go peer beside hosts in the process of Jest. Long tests download packages.
   const isIsolated = needs.includes('namespaces') && suite !== 'long'
   const counts = await runJest(suite, [], isIsolated ? ISOLATED : [])
@@ -64,12 +62,16 @@ async function runSuite(suite: Suite | undefined): Promise<Counts> {
 
 /** Test files of a suite that the arguments select. Exits if there are none. */
 function selectFiles(suite: Suite): string[] {
-  const { status, stdout, stderr } = spawnSync(process.execPath, [...JEST, '--listTests', '--json', ...args], {
+  // Jest would write the list to the file for the results.
+  const selection = args.filter((word, i) => !word.startsWith('--outputFile') && args[i - 1] !== '--outputFile')
+  const { stdout, stderr } = spawnSync(process.execPath, [...JEST, '--listTests', '--json', ...selection], {
     cwd: root,
     encoding: 'utf8'
   })
-  if (status !== 0) fail(stderr.trim())
-  const files = JSON.parse(stdout.slice(stdout.indexOf('['))) as string[]
+  const list = /^\[.*\]$/m.exec(stdout)?.[0]
+  // After --help or an invalid option, Jest has printed a message instead.
+  if (list === undefined) fail((stdout + stderr).trim())
+  const files = JSON.parse(list) as string[]
   const selected = files.filter((file) => suiteOf(file) === suite)
   if (selected.length > 0) return selected
   const others = files.sort().map((file) => `\n  ${commandOf(suiteOf(file))} -- ${relative(root, file)}`)
@@ -77,28 +79,38 @@ function selectFiles(suite: Suite): string[] {
   fail(`No test file of '${commandOf(suite)}' matches '${args.join(' ')}'.${hint}`)
 }
 
+async function build(): Promise<void> {
+  // Loaded on demand, so that unit tests start sooner.
+  const { buildPrograms } = await import('./lib/build.ts')
+  await buildPrograms((text) => process.stderr.write(`${text}\n`))
+  process.env['IPFS_CLUSTER_TEST_BUILT'] = '1'
+}
+
 /** Returns the exit code of each check. */
 async function runStaticChecks(): Promise<number[]> {
   process.stdout.write('Checking types, lint and generated pages\n')
-  const codes = await runSideBySide(
+  return await runSideBySide(
     STATIC_CHECKS.map((title) => {
       const [task = '', ...words] = title.split(' ')
       return { title, args: [`--conditions=${SOURCE_CONDITION}`, join(root, 'scripts', `${task}.ts`), ...words] }
     })
   )
-  process.stdout.write('\n== tests\n')
-  return codes
 }
 
 /** @param prefix - command prefix of Jest */
 async function runJest(suite: Suite, options: readonly string[], prefix: readonly string[] = []): Promise<Counts> {
   using directory = mkdtempDisposableSync(join(tmpdir(), 'ipfs-cluster-test-'))
+  // Some tests run programs as another user, who needs the same PATH.
+  chmodSync(directory.path, 0o755)
   const file = join(directory.path, 'counts.json')
   const PATH = suite === 'default' ? createMinimalPath(join(directory.path, 'bin')) : toolsPath()
-  // Options with several values come last, since they would take the patterns of the user as further values.
-  const words = [...JEST_OPTIONS[suite], ...args, ...options, '--testMatch', ...testMatchOf(suite)]
-  const [command = '', ...rest] = [...prefix, process.execPath, ...JEST, ...words]
-  const code = await run(command, rest, { ...process.env, PATH, IPFS_CLUSTER_TEST_COUNTS: file })
+  const [command = '', ...rest] = [...prefix, process.execPath, ...JEST, ...args, ...options]
+  const code = await run(command, rest, {
+    ...process.env,
+    PATH,
+    IPFS_CLUSTER_TEST_SUITE: suite,
+    IPFS_CLUSTER_TEST_COUNTS: file
+  })
   const counts: Counts = existsSync(file)
     ? JSON.parse(readFileSync(file, 'utf8'))
     : { passed: 0, failed: 0, skipped: 0 }

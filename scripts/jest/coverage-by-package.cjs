@@ -1,6 +1,4 @@
 // Istanbul reporter that prints the line coverage of each package. The text reporter would list 1,300 files.
-const process = require('node:process')
-
 module.exports = class {
   execute(context) {
     const packages = new Map()

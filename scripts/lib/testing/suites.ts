@@ -1,6 +1,5 @@
 /** The test suites. The name of a test file decides its suite; its directory decides its Jest project. */
 import { globSync, readFileSync } from 'node:fs'
-import { availableParallelism } from 'node:os'
 import { resolve } from 'node:path'
 import { root } from '../project.ts'
 import type { Need } from './prerequisites.ts'
@@ -13,16 +12,6 @@ export type Suite = (typeof SUITES)[number]
 
 const SUFFIXES = SUITES.filter((suite) => suite !== 'default')
 
-/** Jest options of each suite. The options of the user override them. */
-export const JEST_OPTIONS: Readonly<Record<Suite, readonly string[]>> = {
-  default: [],
-  system: [],
-  // A cluster with Go peers has a dozen processes, and Go peers drop metrics that arrive late.
-  go: [`--maxWorkers=${Math.ceil(availableParallelism() / 2)}`],
-  // Some of these measure durations, or use the same container names.
-  long: ['--maxWorkers=1', '--verbose']
-}
-
 /** Suite of a test file. */
 export function suiteOf(path: string): Suite {
   return SUFFIXES.find((suffix) => path.endsWith(`.${suffix}.test.ts`)) ?? 'default'
@@ -31,11 +20,6 @@ export function suiteOf(path: string): Suite {
 /** Command that runs a suite. */
 export function commandOf(suite: Suite): string {
   return suite === 'default' ? 'npm test' : `npm run test:${suite}`
-}
-
-/** Value of Jest's `testMatch` that selects the files of a suite. */
-export function testMatchOf(suite: Suite): string[] {
-  return suite === 'default' ? ['**/*.test.ts', `!**/*.{${SUFFIXES.join()}}.test.ts`] : [`**/*.${suite}.test.ts`]
 }
 
 /** Paths of all test files, relative to the repository. */
