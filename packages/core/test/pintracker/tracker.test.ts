@@ -480,6 +480,7 @@ describe('recover', () => {
 
 describe('what the queue has no place for', () => {
   const COUNT = 60
+  const CIDS = Array.from({ length: COUNT }, (_, n) => testCid(n))
 
   beforeEach(async () => {
     await tracker.stop()
@@ -489,10 +490,12 @@ describe('what the queue has no place for', () => {
 
   /** Finishes calls as they arrive, however few run concurrently. */
   async function allBecomePinned(count: number = COUNT): Promise<void> {
-    await until('all are pinned', () => {
-      for (let n = 0; n < COUNT; n++) if (ipfs.isWaiting('pin', testCid(n))) ipfs.finish('pin', testCid(n))
-      return ipfs.held.size === count
-    })
+    while (ipfs.held.size < count) {
+      const waiting = (): typeof CIDS => CIDS.filter((cid) => ipfs.isWaiting('pin', cid))
+      await until('the next call is made', () => waiting().length > 0 || ipfs.held.size >= count)
+      for (const cid of waiting()) ipfs.finish('pin', cid)
+    }
+    expect(ipfs.held.size).toBe(count)
   }
 
   it('is pinned when there is room, after a single listing of the pins in the IPFS node', async () => {

@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { request as httpRequest } from 'node:http'
 import type { IncomingMessage, ServerResponse } from 'node:http'
@@ -211,16 +212,14 @@ describe('a request for the node', () => {
     request.write(CHUNK)
     const readOn = await arrived
     let sent = CHUNK.length
-    let last = -1
-    await until(() => {
-      while (sent < 64 * 1024 * 1024 && !request.writableNeedDrain) {
-        request.write(CHUNK)
-        sent += CHUNK.length
-      }
-      const isPaused = sent === last
-      last = sent
-      return isPaused
-    })
+    // Only the absence of progress shows that all buffers on the way are full.
+    for (let isStalled = false; !isStalled && sent < 64 * 1024 * 1024; sent += CHUNK.length) {
+      if (request.write(CHUNK)) continue
+      isStalled = await once(request, 'drain', { signal: AbortSignal.timeout(1000) }).then(
+        () => false,
+        () => true
+      )
+    }
     expect(sent).toBeLessThan(32 * 1024 * 1024)
     readOn()
     request.end()
