@@ -75,7 +75,7 @@ const TRANSIENT: Readonly<Record<string, RegExp>> = {
  * the transcripts that follow it is still there.
  */
 const AFTERWARDS: Readonly<Record<string, readonly string[]>> = {
-  'expire-in-days-bad': ['pin', 'rm', EXPIRING],
+  'expire-in-days-bad': ['--host', '/ip4/127.0.0.1/tcp/$REST0', 'pin', 'rm', '--wait', EXPIRING],
   'pin-add-expire-short': [
     ...['--host', '/ip4/127.0.0.1/tcp/$REST0', 'pin', 'add', '--ns', '--expire-in', '1h'],
     'QmUziqrwUSLDmuMXZtZTRxdaMy5DcueT39tjiE8zXejjUd'

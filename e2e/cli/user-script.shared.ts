@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { rawCid } from '../harness/cids.ts'
 import { temporaryFolder } from '../harness/folder.ts'
 import { mockIpfs } from '../harness/ipfs.ts'
-import { Namespace } from '../harness/namespace.ts'
+import type { Namespace } from '../harness/namespace.ts'
 import { freePorts } from '../harness/ports.ts'
 import { runProgram } from '../harness/process.ts'
 

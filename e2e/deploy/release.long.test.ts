@@ -118,7 +118,7 @@ function networkEnv(): Record<string, string> {
 /** The files of this repository, with nothing that was built. Installed packages are hard links: nobody writes to them. */
 async function copyOfCheckout(): Promise<Disposable & { path: string }> {
   const folder = join(root, 'dist/again')
-  const script = `rm -rf "$1" && mkdir -p "$1" && cp -a $(ls -A | grep -vxE 'dist|node_modules|.git') "$1" &&
+  const script = `rm -rf "$1" && mkdir -p "$1" && cp -a $(ls -A | grep -vxE 'dist|node_modules|.git|.tools') "$1" &&
     cp -al node_modules "$1" && rm -rf "$1"/packages/*/dist`
   expect(await runProgram('sh', ['-c', script, 'sh', folder], { cwd: root })).toMatchObject({ code: 0, stderr: '' })
   return { path: folder, [Symbol.dispose]: () => rmSync(folder, { recursive: true, force: true }) }

@@ -56,9 +56,9 @@ export function isRunHere({ page, language, code, notRun }: Example): boolean {
   return language === 'sh' ? !GUIDE.test(page) : !(page === 'docs/embedding.md' && EMBEDDING.test(code))
 }
 
-/** True for scripts that run in the system suite, because they are slow, use multicast, or read an archived fixture. */
-export function isSystemScript({ page }: Example): boolean {
-  return page.startsWith('docs/upstream/') || page === 'packages/go-datastores/README.md'
+/** True for scripts that run in a network namespace without a peer: the reproductions, some of which use multicast. */
+export function isIsolated({ page }: Example): boolean {
+  return page.startsWith('docs/upstream/')
 }
 
 /** Pattern for the output of an example, in which `…` matches any text. Matches everything if the page shows none. */

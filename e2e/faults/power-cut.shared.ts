@@ -1,4 +1,4 @@
-import { TestCluster } from '../harness/cluster.ts'
+import type { TestCluster } from '../harness/cluster.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { until } from '../harness/until.ts'
 

@@ -61,7 +61,7 @@ async function replay(transcript: Transcript, options: ReplayOptions): Promise<s
   }
   const { code, stdout, stderr } = outcome
   const afterwards = options.afterwards?.[name]
-  if (afterwards !== undefined) await ctl(afterwards)
+  if (afterwards !== undefined) expect(await ctl(afterwards)).toMatchObject({ code: 0 })
   const without = (text: string): string => text.replace(options.ignored?.[name] ?? '', '')
   const volatile = [...transcript.volatile, ...(options.volatile?.[name] ?? [])]
   const expected = { ...transcript, stdout: without(transcript.stdout), volatile }

@@ -88,7 +88,7 @@ needs('kubo').describe('the proxy before a Kubo', () => {
     ['a browser without a page', { 'User-Agent': 'Mozilla/5.0 (X11)' }]
   ])('judges %s as the node does, by GET as well', async (_what, headers) => {
     const ask = async (base: string, method: string): Promise<number> =>
-      (await fetch(`${base}/pin/ls`, { method, headers: headers as Record<string, string> })).status
+      (await fetch(`${base}/pin/ls`, { method, headers })).status
     const verdict = await ask(rpc, 'POST')
     for (const method of ['POST', 'GET']) expect(await ask(`${url}/api/v0`, method)).toBe(verdict)
   })

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { CONSOLE_FOLDER } from '../lib/console.ts'
+import { CONSOLE_FOLDER } from '../../scripts/lib/console.ts'
 
 describe('the built web console', () => {
   const sizes = readdirSync(CONSOLE_FOLDER)

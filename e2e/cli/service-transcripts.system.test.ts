@@ -6,14 +6,14 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
-import { MockIpfs } from './helpers/mock-ipfs.ts'
-import { Service } from './helpers/service.ts'
-import { differences } from '../../cli-kit/test-suites/replay/differences.ts'
-import { runHere } from './helpers/run-here.ts'
-import { fillIn, readTranscripts } from '../../cli-kit/test-suites/replay/transcript.ts'
-import type { Placeholders, Transcript } from '../../cli-kit/test-suites/replay/transcript.ts'
+import { MockIpfs } from '../../packages/service/test/helpers/mock-ipfs.ts'
+import { Service } from '../../packages/service/test/helpers/service.ts'
+import { differences } from '../../packages/cli-kit/test-suites/replay/differences.ts'
+import { runHere } from '../../packages/service/test/helpers/run-here.ts'
+import { fillIn, readTranscripts } from '../../packages/cli-kit/test-suites/replay/transcript.ts'
+import type { Placeholders, Transcript } from '../../packages/cli-kit/test-suites/replay/transcript.ts'
 
-const transcripts = readTranscripts(import.meta.dirname, 'service-daemon')
+const transcripts = readTranscripts(join(import.meta.dirname, '../../packages/service/test'), 'service-daemon')
 const named = (name: string): Transcript => transcripts.find((transcript) => transcript.name === name)!
 
 const READY = /\*\* IPFS Cluster is READY \*\*/

@@ -1,13 +1,13 @@
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { RPC_PROTOCOL } from '@ipfs-cluster/gorpc'
 import { DELTAS_PROTOCOL } from '@ipfs-cluster/merkle-crdt'
-import { until } from '../../../utils/test/helpers/until.ts'
-import { SEED } from './attack.ts'
-import { UNTRUSTED_ATTACKS } from './attacks/index.ts'
-import { header, METHODS } from './attacks/rpc.ts'
-import { HostilePeer } from './hostile-peer.ts'
-import { expectNoHarm } from './no-harm.ts'
-import { Victim } from './victim.ts'
+import { until } from '../../packages/utils/test/helpers/until.ts'
+import { SEED } from '../../packages/core/test/hostile/attack.ts'
+import { UNTRUSTED_ATTACKS } from '../../packages/core/test/hostile/attacks/index.ts'
+import { header, METHODS } from '../../packages/core/test/hostile/attacks/rpc.ts'
+import { HostilePeer } from '../../packages/core/test/hostile/hostile-peer.ts'
+import { expectNoHarm } from '../../packages/core/test/hostile/no-harm.ts'
+import { Victim } from '../../packages/core/test/hostile/victim.ts'
 
 /** Milliseconds; enough for a busy machine. */
 const TIMEOUT = 120_000

@@ -23,11 +23,29 @@ const FIRST = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'
 const SECOND = 'QmUziqrwUSLDmuMXZtZTRxdaMy5DcueT39tjiE8zXejjUd'
 
 /** Replaces parts of a transcript where this program differs on purpose (docs/differences.md). */
-const CHANGED: Readonly<Record<string, (recorded: Transcript) => Partial<Transcript>>> = {}
+const CHANGED: Readonly<Record<string, (recorded: Transcript) => Partial<Transcript>>> = {
+  // A path is read as a path, not as a DNSLink name.
+  'init-ipns-path': ({ stdout, content_after: contents }) => ({
+    stdout: stdout.replace(/will be assumed .*: \/ipns\//, 'will be read from IPFS: '),
+    content_after: { 'service.json': contents?.['service.json']?.replace('/ipns//ipns/', '/ipns/') ?? '' }
+  }),
+  // A configuration for Raft is refused.
+  'run-raft': ({ match }) => ({
+    stderr: 'this configuration is for Raft, which has no followers\n',
+    match: { ...match, stderr: 'last-line' },
+    exit_code: 1,
+    signals: undefined,
+    files_after: []
+  }),
+  // The pinset is always in LevelDB, so it can be listed.
+  'list-stopped-pebble': () => ({ stdout: `offline              ${SECOND} \noffline              ${FIRST} first\n` }),
+  // Neither mock IPFS node can collect garbage, and their errors differ. The peers are sorted by their random IDs.
+  'ctl-follower-gc': () => ({ volatile: [String.raw`IPFS .*\(repo/gc\?.*404.*\n+`, '(trusted |follower) +'] })
+}
 
 /** Followers that run from one transcript to another. */
 const RUNNING: readonly { readonly cluster: string; readonly from: string; readonly to: string }[] = [
-  { cluster: 'my', from: 'info-running', to: 'ctl-follower-status' },
+  { cluster: 'my', from: 'info-running', to: 'ctl-follower-gc' },
   { cluster: 'lv', from: 'list-running-leveldb', to: 'list-running-leveldb' }
 ]
 
@@ -87,9 +105,12 @@ describe('the transcripts of ipfs-cluster-follow', () => {
       name,
       async () => {
         for (const { cluster } of RUNNING.filter(({ from }) => from === name)) await start(cluster)
-        expect(await replay(transcript)).toEqual([])
-        checkFiles(transcript)
-        for (const { cluster } of RUNNING.filter(({ to }) => to === name)) await stop(cluster)
+        try {
+          expect(await replay(transcript)).toEqual([])
+          checkFiles(transcript)
+        } finally {
+          for (const { cluster } of RUNNING.filter(({ to }) => to === name)) await stop(cluster)
+        }
       },
       120_000
     )

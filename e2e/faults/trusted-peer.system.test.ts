@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, it } from '@jest/globals'
-import { SEED } from './attack.ts'
-import { HUGE_HEIGHTS } from './attacks/delta-blocks.ts'
-import { TRUSTED_ATTACKS } from './attacks/index.ts'
-import { dagBlock, numberField } from './bytes.ts'
-import { announceHead } from './gossip.ts'
-import { HostilePeer } from './hostile-peer.ts'
-import { expectNoHarm } from './no-harm.ts'
-import { Victim } from './victim.ts'
+import { SEED } from '../../packages/core/test/hostile/attack.ts'
+import { HUGE_HEIGHTS } from '../../packages/core/test/hostile/attacks/delta-blocks.ts'
+import { TRUSTED_ATTACKS } from '../../packages/core/test/hostile/attacks/index.ts'
+import { dagBlock, numberField } from '../../packages/core/test/hostile/bytes.ts'
+import { announceHead } from '../../packages/core/test/hostile/gossip.ts'
+import { HostilePeer } from '../../packages/core/test/hostile/hostile-peer.ts'
+import { expectNoHarm } from '../../packages/core/test/hostile/no-harm.ts'
+import { Victim } from '../../packages/core/test/hostile/victim.ts'
 
 let both: Victim
 let hostile: HostilePeer
