@@ -15,8 +15,8 @@ const cores = availableParallelism()
 /** Files and number of workers of each suite (scripts/lib/testing/suites.ts). */
 const SUITES = {
   // More workers than cores, since many tests wait for programs or timers.
-  default: { testMatch: ['**/*.test.ts', '!**/*.{system,go,long}.test.ts'], maxWorkers: Math.ceil(cores * 1.5) },
-  system: { testMatch: ['**/*.system.test.ts'], maxWorkers: Math.ceil(cores * 1.5) },
+  default: { testMatch: ['**/*.test.ts', '!**/*.{system,go,long}.test.ts'], maxWorkers: cores + 2 },
+  system: { testMatch: ['**/*.system.test.ts'], maxWorkers: cores + 1 },
   go: { testMatch: ['**/*.go.test.ts'], maxWorkers: cores },
   // Some of these measure durations, or use the same container names.
   long: { testMatch: ['**/*.long.test.ts'], maxWorkers: 1 }
