@@ -48,7 +48,7 @@ function project(displayName, directories) {
 export default {
   projects: [project('unit', ['packages', 'scripts']), ...E2E_PROJECTS.map((name) => project(name, [`e2e/${name}`]))],
   reporters: ['default', '<rootDir>/scripts/jest/strict-reporter.mjs'],
-  // The default provider instruments with Babel, which cannot parse `using` declarations.
+  // Type stripping keeps lines and columns, so the coverage of V8 needs neither instrumentation nor source maps.
   coverageProvider: 'v8',
   collectCoverageFrom: ['packages/*/src/**/*.{ts,tsx}'],
   coverageReporters: ['lcov', join(rootDir, 'scripts/jest/coverage-by-package.cjs')],

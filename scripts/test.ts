@@ -56,7 +56,11 @@ async function runSuite(suite: Suite | undefined): Promise<Counts> {
   // Some tests run Kubo or a Go peer beside hosts in the process of Jest. Long tests download packages.
   const isIsolated = needs.includes('namespaces') && suite !== 'long'
   const counts = await runJest(suite, [], isIsolated ? ISOLATED : [])
-  for (const code of checks) counts[code === 0 ? 'passed' : 'failed']++
+  for (const [index, code] of checks.entries()) {
+    counts[code === 0 ? 'passed' : 'failed']++
+    // Its output has scrolled away by now.
+    if (code !== 0) process.stderr.write(`\nThe static check '${STATIC_CHECKS[index]}' failed: see its output above.\n`)
+  }
   return counts
 }
 

@@ -7,6 +7,7 @@ import { until } from '../harness/until.ts'
 const CONTENT = randomBytes(40_000_000)
 const LAST_PART = 1_000_000
 
+/** Declares the tests of garbage collection during an add. `open` starts two peers, and returns the RPC URLs of their nodes. */
 export function keepsWhatIsAdded(open: () => Promise<{ peers: readonly Peer[]; rpcs: readonly string[] }>): void {
   let peers: readonly Peer[]
   let rpcs: readonly string[]

@@ -17,6 +17,7 @@ export async function ownHost(port: number): Promise<{ env: Record<string, strin
   return { env, address: `${listen}/p2p/${id}` }
 }
 
+/** Pins a CID with this name over libp2p. Returns the names of all pins. */
 export async function pinAndList(address: string, name: string): Promise<string[]> {
   const client = libp2pClient({ host: address })
   try {

@@ -22,9 +22,3 @@ export async function hasStatus(peer: Peer, cid: string, wanted: readonly string
 export async function hasPin(peer: Peer, cid: string): Promise<boolean> {
   return (await fetch(`${peer.rest}/allocations/${cid}`)).status === 200
 }
-
-export async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
-  const list: T[] = []
-  for await (const item of items) list.push(item)
-  return list
-}

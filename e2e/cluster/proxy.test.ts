@@ -7,7 +7,7 @@ import { TestCluster } from '../harness/cluster.ts'
 import { temporaryFolder } from '../harness/folder.ts'
 import type { Peer } from '../harness/peer.ts'
 import { until } from '../harness/until.ts'
-import { all, hasPin, hasStatus, proxyPort } from './proxy.shared.ts'
+import { hasPin, hasStatus, proxyPort } from './proxy.shared.ts'
 
 /** Neighbours at once, so that the nodes of a cluster give one another what only one of them has. */
 const CLOSE = { CLUSTER_PEERWATCHINTERVAL: '100ms', CLUSTER_IPFSHTTP_CONNECTSWARMSDELAY: '10ms' }
@@ -97,5 +97,5 @@ describe('a cluster whose IPFS node is the proxy of another cluster', () => {
 })
 
 async function textOf(chunks: AsyncIterable<Uint8Array>): Promise<string> {
-  return Buffer.concat(await all(chunks)).toString()
+  return Buffer.concat(await Array.fromAsync(chunks)).toString()
 }

@@ -32,6 +32,7 @@ interface Setting extends AsyncDisposable {
   outsider: Node
 }
 
+/** Declares the tests of a file that is sharded over the four peers that `open` starts. */
 export function spreads(open: () => Promise<Setting>): void {
   let setting: Setting
   let before: { blocks: Set<string>; bytes: number }[]

@@ -25,6 +25,7 @@ interface Halves extends AsyncDisposable {
   plugIn(): void
 }
 
+/** Starts a cluster in two namespaces. `east` and `west` have the directory of the programs for each peer. */
 export async function makeHalves(
   east: readonly string[],
   west: readonly string[],
@@ -123,6 +124,7 @@ async function settles(wanted: string, look: () => Promise<string>): Promise<voi
   await until(async () => (seen = await look()) === wanted, 30_000).catch(() => expect(seen).toBe(wanted))
 }
 
+/** Changes the pinset on both sides of a partition, and expects all peers to converge when it ends. */
 export async function livesThroughSplits(halves: Halves): Promise<void> {
   const { east, west, all } = halves
   const [first, last] = [at(east), at(west)]

@@ -12,7 +12,7 @@ import { startKubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
 import type { Peer } from '../harness/peer.ts'
 import { runProgram } from '../harness/process.ts'
-import { all, hasPin, hasStatus, proxyPort } from '../cluster/proxy.shared.ts'
+import { hasPin, hasStatus, proxyPort } from '../cluster/proxy.shared.ts'
 
 needs('kubo').describe('the proxy before a Kubo', () => {
   const kuboBin = pathOf('kubo')
@@ -44,9 +44,9 @@ needs('kubo').describe('the proxy before a Kubo', () => {
 
   it('takes a client of Kubo', async () => {
     const { cid } = await client.add({ path: 'a', content: randomBytes(600_000) }, { cidVersion: 1 })
-    expect((await all(client.cat(cid))).reduce((sum, chunk) => sum + chunk.length, 0)).toBe(600_000)
+    expect((await Array.fromAsync(client.cat(cid))).reduce((sum, chunk) => sum + chunk.length, 0)).toBe(600_000)
     await hasStatus(peer, String(cid), ['pinned'])
-    expect((await all(client.pin.ls({ paths: cid }))).map(({ type }) => type)).toEqual(['recursive'])
+    expect((await Array.fromAsync(client.pin.ls({ paths: cid }))).map(({ type }) => type)).toEqual(['recursive'])
     const block = await client.block.put(new TextEncoder().encode('block'), { pin: true })
     expect(await hasPin(peer, String(CID.parse(String(block))))).toBe(true)
     const object = await client.dag.put({ hello: 'you' }, { pin: true })

@@ -29,6 +29,7 @@ const options: fc.Arbitrary<Options> = fc.record({
   chunker: fc.integer({ min: 16, max: 3000 }).map((size) => `size-${size}`)
 })
 
+/** Declares a property test that compares the CIDs of the adder with those of another implementation. */
 export function testSameCids(open: () => Promise<Oracle>, numRuns: number): void {
   let oracle: Oracle
   beforeAll(async () => {
