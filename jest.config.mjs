@@ -21,7 +21,7 @@ const SUITES = {
   // Some of these measure durations, or use the same container names.
   long: { testMatch: ['**/*.long.test.ts'], maxWorkers: 1 }
 }
-// Without a suite, as when scripts/test.ts lists the files, all of them match.
+// Without a suite, as when an editor starts Jest, all of them match.
 const suite = SUITES[process.env.IPFS_CLUSTER_TEST_SUITE] ?? { testMatch: ['**/*.test.ts'], maxWorkers: cores }
 
 const E2E_PROJECTS = readdirSync(join(rootDir, 'e2e'), { withFileTypes: true })

@@ -23,6 +23,7 @@ const INSTALL_SETTINGS =
 
 // On other platforms, `npm ci` installs no Node. Check before the download.
 requireNode(process.platform === 'linux' && ['x64', 'arm64'].includes(process.arch) ? '18.0' : '22.19')
+process.on('exit', restoreOwner)
 install()
 const child = spawn(
   findNode(),
@@ -47,6 +48,13 @@ const child = spawn(
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal))
 child.on('error', (err) => fail(err.message))
 child.on('exit', (code, signal) => process.exit(code === null ? 128 + constants.signals[signal] : code))
+
+/** After a run with sudo, gives the files that root has created to the owner of the checkout, who could not rebuild them. */
+function restoreOwner() {
+  const { uid, gid } = fs.statSync(root)
+  if (process.platform !== 'linux' || process.getuid() !== 0 || process.env.SUDO_UID !== String(uid)) return
+  spawnSync('chown', ['--recursive', '--no-dereference', '--from=0', `${uid}:${gid}`, root], { stdio: 'inherit' })
+}
 
 /** Installs the packages of the lockfile, unless this was done already for the same lockfile. */
 function install() {

@@ -2,15 +2,17 @@
  * The test commands: `node scripts/test.ts unit|default|system|go|long [ARGUMENT ...]`. CONTRIBUTING.md describes them.
  * Arguments are passed to Jest. The last line of the output is `N passed, N failed, N skipped`.
  */
-import { spawnSync } from 'node:child_process'
 import { chmodSync, existsSync, mkdtempDisposableSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, relative } from 'node:path'
+import { join } from 'node:path'
+import { buildArgv } from 'jest'
 import { root, run, runSideBySide, SOURCE_CONDITION, toolPath } from './lib/project.ts'
 import { createMinimalPath } from './lib/testing/minimal-path.ts'
 import { describeMissing, findMissing, toolsPath } from './lib/testing/prerequisites.ts'
+import type { Command } from './lib/testing/selection.ts'
+import { selectFiles } from './lib/testing/selection.ts'
 import type { Suite } from './lib/testing/suites.ts'
-import { commandOf, needsOf, suiteOf, SUITES } from './lib/testing/suites.ts'
+import { needsOf, SUITES } from './lib/testing/suites.ts'
 
 interface Counts {
   passed: number
@@ -31,18 +33,33 @@ const STATIC_CHECKS = ['typecheck', 'lint', 'docs --check']
 const ISOLATED = ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh']
 
 const [name, ...args] = process.argv.slice(2)
-const counts = name === 'unit' ? await runUnitTests() : await runSuite(SUITES.find((each) => each === name))
-process.stdout.write(`\n${counts.passed} passed, ${counts.failed} failed, ${counts.skipped} skipped\n`)
-process.exitCode = counts.failed === 0 && counts.passed > 0 ? 0 : 1
+const command = (['unit', ...SUITES] as const).find((each) => each === name)
+if (command === undefined) fail(`usage: node scripts/test.ts unit|${SUITES.join('|')} [ARGUMENT ...]`)
+// Exits after --help.
+const argv = await buildArgv(args).catch(failWith)
+const counts = await runCommand(command, select(command))
+// These modes have no single result.
+if (![argv.watch, argv.watchAll, argv.listTests, argv.showConfig, argv.clearCache].includes(true)) {
+  process.stdout.write(`\n${counts.passed} passed, ${counts.failed} failed, ${counts.skipped} skipped\n`)
+  if (counts.passed === 0) process.exitCode = 1
+}
+if (counts.failed > 0) process.exitCode = 1
 
-/** Unit tests import the sources and have no prerequisites, so Jest starts at once. */
-async function runUnitTests(): Promise<Counts> {
-  return await runJest('default', ['--selectProjects', 'unit'])
+function select(command: Command): string[] {
+  // With --findRelatedTests, the arguments are sources instead of patterns.
+  const patterns = argv.findRelatedTests === true ? [] : [...argv._.map(String), ...(argv.testPathPatterns ?? [])]
+  try {
+    return selectFiles(command, { patterns, projects: argv.selectProjects })
+  } catch (err) {
+    failWith(err)
+  }
 }
 
-async function runSuite(suite: Suite | undefined): Promise<Counts> {
-  if (suite === undefined) fail(`usage: node scripts/test.ts unit|${SUITES.join('|')} [ARGUMENT ...]`)
-  const needs = needsOf(selectFiles(suite))
+async function runCommand(suite: Command, files: readonly string[]): Promise<Counts> {
+  // Unit tests import the sources and have no prerequisites, so Jest starts at once.
+  if (suite === 'unit') return await runJest('default', ['--selectProjects', 'unit'])
+
+  const needs = needsOf(files)
   const missing = findMissing(needs)
   if (missing.length > 0) {
     const canInstall = missing.some(({ advice }) => advice === undefined)
@@ -62,25 +79,6 @@ async function runSuite(suite: Suite | undefined): Promise<Counts> {
     if (code !== 0) process.stderr.write(`\nThe static check '${STATIC_CHECKS[index]}' failed: see its output above.\n`)
   }
   return counts
-}
-
-/** Test files of a suite that the arguments select. Exits if there are none. */
-function selectFiles(suite: Suite): string[] {
-  // Jest would write the list to the file for the results.
-  const selection = args.filter((word, i) => !word.startsWith('--outputFile') && args[i - 1] !== '--outputFile')
-  const { stdout, stderr } = spawnSync(process.execPath, [...JEST, '--listTests', '--json', ...selection], {
-    cwd: root,
-    encoding: 'utf8'
-  })
-  const list = /^\[.*\]$/m.exec(stdout)?.[0]
-  // After --help or an invalid option, Jest has printed a message instead.
-  if (list === undefined) fail((stdout + stderr).trim())
-  const files = JSON.parse(list) as string[]
-  const selected = files.filter((file) => suiteOf(file) === suite)
-  if (selected.length > 0) return selected
-  const others = files.sort().map((file) => `\n  ${commandOf(suiteOf(file))} -- ${relative(root, file)}`)
-  const hint = others.length > 0 ? ` These files of other suites do:${others.join('')}` : ''
-  fail(`No test file of '${commandOf(suite)}' matches '${args.join(' ')}'.${hint}`)
 }
 
 async function build(): Promise<void> {
@@ -108,8 +106,10 @@ async function runJest(suite: Suite, options: readonly string[], prefix: readonl
   chmodSync(directory.path, 0o755)
   const file = join(directory.path, 'counts.json')
   const PATH = suite === 'default' ? createMinimalPath(join(directory.path, 'bin')) : toolsPath()
-  const [command = '', ...rest] = [...prefix, process.execPath, ...JEST, ...args, ...options]
-  const code = await run(command, rest, {
+  // Reporters on the command line replace those of the configuration.
+  const reporters = argv.reporters === undefined ? [] : ['--reporters', join(root, 'scripts/jest/strict-reporter.mjs')]
+  const [program = '', ...rest] = [...prefix, process.execPath, ...JEST, ...args, ...options, ...reporters]
+  const code = await run(program, rest, {
     ...process.env,
     PATH,
     IPFS_CLUSTER_TEST_SUITE: suite,
@@ -120,6 +120,10 @@ async function runJest(suite: Suite, options: readonly string[], prefix: readonl
     : { passed: 0, failed: 0, skipped: 0 }
   // Jest can also fail without a failed test, for example after a signal.
   return code === 0 ? counts : { ...counts, failed: Math.max(counts.failed, 1) }
+}
+
+function failWith(err: unknown): never {
+  fail(err instanceof Error ? err.message : String(err))
 }
 
 function fail(message: string): never {

@@ -58,7 +58,7 @@ needs('bash').describe('ipfs-cluster-ctl in the scripts of a shell', () => {
     expect(await bash('ctl id >&-')).toMatchObject({ stdout: '', stderr: '', code: 0 })
   })
 
-  it('fails when what it prints cannot be written', async () => {
+  needs('linux').it('fails when what it prints cannot be written', async () => {
     expect((await bash('ctl id >/dev/full')).code).toBe(1)
   })
 

@@ -29,10 +29,27 @@ describe('a test command', () => {
     expect(outcome.stderr).toMatch(/has version '1\.1\.6\+ts\S+', but the tests need Go's 1\.1\.6\n +download /)
   })
 
-  it('names the command for a file of another suite', async () => {
-    const { code, stderr } = await test(['default', 'web-pages'])
-    expect(code).toBe(1)
-    expect(stderr).toContain('npm run test:system -- e2e/console/web-pages.system.test.ts')
+  needs('linux').it('does not accept another program as Kubo', async () => {
+    const outcome = await test(['system', 'interop/cids'], { IPFS_KUBO_BIN: process.execPath })
+    expect(outcome).toMatchObject({
+      code: 1,
+      stdout: '',
+      stderr: expect.stringContaining("is not Kubo's ipfs program")
+    })
+  })
+
+  it('fails if one of its patterns matches only files of another suite, and names their command', async () => {
+    const outcome = await test(['default', 'api/test/duration', 'web-pages'])
+    expect(outcome).toMatchObject({ code: 1, stdout: '' })
+    expect(outcome.stderr).toContain('npm run test:system -- e2e/console/web-pages.system.test.ts')
+  })
+
+  it('counts the tests, whatever reporter is chosen', async () => {
+    const outcome = await test(['unit', 'api/test/duration', '--reporters=summary'])
+    expect(outcome).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(/\n[1-9]\d* passed, 0 failed, 0 skipped\n$/)
+    })
   })
 })
 

@@ -6,6 +6,7 @@ import type { Socket } from 'node:net'
 import type { ClusterClient, ClusterEvent } from '@ipfs-cluster/client'
 import { nodeClient } from '@ipfs-cluster/client/node'
 import type { CID } from 'multiformats/cid'
+import { needs } from '../../scripts/jest/needs.ts'
 import { rawCid } from '../harness/cids.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import type { Peer } from '../harness/peer.ts'
@@ -128,30 +129,38 @@ describe('three daemons and clients of the API', () => {
     expect(await client(0).repairProgress()).toMatchObject({ gone: [] })
   }, 180_000)
 
-  it('answer a fast client whatever 200 slow ones do, in bounded memory', async () => {
-    const before = residentBytes(cluster.at(0))
-    const ways = [
-      'GET /versi',
-      'POST /pins/batch HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n5\r\n{"cid\r\n',
-      'POST /add HTTP/1.1\r\nHost: a\r\nContent-Type: multipart/form-data; boundary=b\r\nContent-Length: 500\r\n\r\n--b\r\n',
-      'GET /events HTTP/1.1\r\nHost: a\r\n\r\n',
-      // Asks for many lists at once, and reads none.
-      'GET /allocations HTTP/1.1\r\nHost: a\r\n\r\n'.repeat(100)
-    ]
-    const sockets = await Promise.all(
-      Array.from({ length: 200 }, async (_, i) => slowClient(ways[i % ways.length] ?? ''))
-    )
-    for (let n = 0; n < 20; n++) expect((await client(0).id()).id).toBe(cluster.at(0).id)
-    expect(residentBytes(cluster.at(0)) - before).toBeLessThan(150 * MIB)
-    for (const socket of sockets) socket.destroy()
-    expect((await client(0).version()).version).toMatch(/^1\.1\.6/)
-  }, 180_000)
+  needs('linux').it(
+    'answer a fast client whatever 200 slow ones do, in bounded memory',
+    async () => {
+      const before = residentBytes(cluster.at(0))
+      const ways = [
+        'GET /versi',
+        'POST /pins/batch HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n5\r\n{"cid\r\n',
+        'POST /add HTTP/1.1\r\nHost: a\r\nContent-Type: multipart/form-data; boundary=b\r\nContent-Length: 500\r\n\r\n--b\r\n',
+        'GET /events HTTP/1.1\r\nHost: a\r\n\r\n',
+        // Asks for many lists at once, and reads none.
+        'GET /allocations HTTP/1.1\r\nHost: a\r\n\r\n'.repeat(100)
+      ]
+      const sockets = await Promise.all(
+        Array.from({ length: 200 }, async (_, i) => slowClient(ways[i % ways.length] ?? ''))
+      )
+      for (let n = 0; n < 20; n++) expect((await client(0).id()).id).toBe(cluster.at(0).id)
+      expect(residentBytes(cluster.at(0)) - before).toBeLessThan(150 * MIB)
+      for (const socket of sockets) socket.destroy()
+      expect((await client(0).version()).version).toMatch(/^1\.1\.6/)
+    },
+    180_000
+  )
 
-  it('answer the same list again and again, and keep nothing of it', async () => {
-    const before = residentBytes(cluster.at(0))
-    for (let n = 0; n < 2000; n++) await (await fetch(`${cluster.at(0).rest}/allocations`)).arrayBuffer()
-    expect(residentBytes(cluster.at(0)) - before).toBeLessThan(100 * MIB)
-  }, 180_000)
+  needs('linux').it(
+    'answer the same list again and again, and keep nothing of it',
+    async () => {
+      const before = residentBytes(cluster.at(0))
+      for (let n = 0; n < 2000; n++) await (await fetch(`${cluster.at(0).rest}/allocations`)).arrayBuffer()
+      expect(residentBytes(cluster.at(0)) - before).toBeLessThan(100 * MIB)
+    },
+    180_000
+  )
 
   /** All pins, and one among them that cannot be. */
   function* batch(): Generator<{

@@ -47,7 +47,8 @@ needs('chromium').describe('a page of another site in a browser on the machine o
     expect(await snapshot()).toEqual(before)
   })
 
-  it('changes and reads nothing under a name that leads to the peer by now', async () => {
+  // Only Linux has 127.0.0.2 by default.
+  needs('linux').it('changes and reads nothing under a name that leads to the peer by now', async () => {
     const requests = [...(await restRequests('')), { method: 'GET', url: '/allocations' }]
     await using site = await HostileSite.open(requests, { host: '127.0.0.2', port: peer.restPort }, peer.restPort)
     await using _browser = new Browser(chromium, `http://evil.example:${peer.restPort}/page`, {

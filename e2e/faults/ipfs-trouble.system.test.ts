@@ -4,6 +4,7 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { needs } from '../../scripts/jest/needs.ts'
 import { rawCid } from '../harness/cids.ts'
 import { temporaryFolder } from '../harness/folder.ts'
 import { Peer } from '../harness/peer.ts'
@@ -172,28 +173,31 @@ describe('a peer whose IPFS node is in trouble', () => {
 
   const names = (prefix: string, count: number): string[] => Array.from({ length: count }, (_, i) => `${prefix}${i}`)
 
-  it('idles while the node is away with 500 pins running, and pins all of them when it is back', async () => {
-    await init(CONCURRENT)
-    ipfs.pinMs = 600_000
-    await pinAll(names('pin', CONCURRENT))
-    await until('all of them run', 60, () => ipfs.running === CONCURRENT)
-    await ipfs.kill()
-    await until('the status says it', 60, async () => (await statusOf('pin7')).status === 'pin_error')
-    expect((await statusOf('pin7')).detail?.reason).toContain('the IPFS node has been unavailable since')
-    const before = cpu()
-    await sleep(5000)
-    const share = (cpu() - before) / 5
-    expect(share).toBeLessThan(0.2)
-    ipfs.pinMs = 10
-    await ipfs.start()
-    const seconds = (await until('all are pinned', 60, () => ipfs.held.size === CONCURRENT)) / 1000
-    await until('the status says it', 60, async () => (await statusOf('pin7')).status === 'pinned')
-    console.log(
-      `CPU while the node was away: ${(share * 100).toFixed(1)} %; all pinned ${seconds.toFixed(1)} s after it came back`
-    )
-    // Sooner than the first try of a pin that has failed by itself.
-    expect(seconds).toBeLessThan(25)
-  })
+  needs('linux').it(
+    'idles while the node is away with 500 pins running, and pins all of them when it is back',
+    async () => {
+      await init(CONCURRENT)
+      ipfs.pinMs = 600_000
+      await pinAll(names('pin', CONCURRENT))
+      await until('all of them run', 60, () => ipfs.running === CONCURRENT)
+      await ipfs.kill()
+      await until('the status says it', 60, async () => (await statusOf('pin7')).status === 'pin_error')
+      expect((await statusOf('pin7')).detail?.reason).toContain('the IPFS node has been unavailable since')
+      const before = cpu()
+      await sleep(5000)
+      const share = (cpu() - before) / 5
+      expect(share).toBeLessThan(0.2)
+      ipfs.pinMs = 10
+      await ipfs.start()
+      const seconds = (await until('all are pinned', 60, () => ipfs.held.size === CONCURRENT)) / 1000
+      await until('the status says it', 60, async () => (await statusOf('pin7')).status === 'pinned')
+      console.log(
+        `CPU while the node was away: ${(share * 100).toFixed(1)} %; all pinned ${seconds.toFixed(1)} s after it came back`
+      )
+      // Sooner than the first try of a pin that has failed by itself.
+      expect(seconds).toBeLessThan(25)
+    }
+  )
 
   it('pins as many at once as without them when the first 20 are provided by nobody', async () => {
     await init(10)

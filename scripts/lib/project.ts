@@ -10,6 +10,8 @@ export const root = dirname(dirname(import.meta.dirname))
 /** Import condition that resolves the packages of this repository to their sources. */
 export const SOURCE_CONDITION = '@ipfs-cluster/source'
 
+const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+
 /** Absolute path of a file in `node_modules`. */
 export function toolPath(path: string): string {
   return join(root, 'node_modules', path)
@@ -58,7 +60,15 @@ export async function run(
   args: readonly string[],
   env: NodeJS.ProcessEnv = process.env
 ): Promise<number> {
-  return await exitCodeOf(spawn(command, args, { cwd: root, stdio: 'inherit', env }), 'exit')
+  const child = spawn(command, args, { cwd: root, stdio: 'inherit', env })
+  // Otherwise the program would outlive this process.
+  const forward = (signal: NodeJS.Signals): void => void child.kill(signal)
+  for (const signal of STOP_SIGNALS) process.on(signal, forward)
+  try {
+    return await exitCodeOf(child, 'exit')
+  } finally {
+    for (const signal of STOP_SIGNALS) process.off(signal, forward)
+  }
 }
 
 /** Waits until a process has exited or, with `close`, until its output has ended as well. Returns its exit code. */

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { lstat, open, readFile, rm, stat, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, it } from '@jest/globals'
+import { needs } from '../../../scripts/jest/needs.ts'
 import { SlowSink } from '../../cli-kit/test-suites/slow-sink.ts'
 import { openOutput } from '../src/output.ts'
 import { removeFolder, temporaryFolder } from '../../utils/test/helpers/temp-folder.ts'
@@ -60,7 +61,7 @@ it('a new file is writable only for its owner, whatever the umask allows', async
   }
 })
 
-it('a link to an unnamed pipe, such as /dev/stdout, is written to and not replaced', async () => {
+needs('linux').it('a link to an unnamed pipe, such as /dev/stdout, is written to and not replaced', async () => {
   const folder = await temporaryFolder()
   try {
     const [pipe, link] = [join(folder, 'pipe'), join(folder, 'link')]

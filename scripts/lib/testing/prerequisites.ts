@@ -40,10 +40,11 @@ const isLinux = process.platform === 'linux'
 const PREREQUISITES = {
   linux: { isPossible: isLinux, locate: () => '' },
   'linux-amd64': { isPossible: isLinux && process.arch === 'x64', locate: () => '' },
-  /** Installed by `npm ci` on every platform for which it exists. */
+  /** An optional dependency: `npm ci` succeeds even if its download fails. */
   bun: {
-    isPossible: findBun() !== undefined,
-    locate: () => findBun() ?? ''
+    isPossible: ['x64', 'arm64'].includes(process.arch),
+    locate: () =>
+      findBun() ?? { problem: 'Bun is not in node_modules', advice: 'delete node_modules, then repeat the command' }
   },
   /** Mounting file systems, and running programs as other users. */
   root: {
@@ -51,7 +52,7 @@ const PREREQUISITES = {
     locate: () =>
       process.getuid?.() === 0
         ? ''
-        : { problem: 'root is required', advice: 'repeat the command after: sudo -E env "PATH=$PATH"' }
+        : { problem: 'root is required', advice: 'repeat the command after: sudo -EH env "PATH=$PATH"' }
   },
   /** Network, mount and process namespaces. */
   namespaces: { isPossible: isLinux, implies: ['root'], locate: locateNamespaces },
@@ -208,11 +209,17 @@ function locateNamespaces(): string | Missing {
 }
 
 function locateKubo(): string | Missing {
-  const fix = condaForge('kubo', 'kubo=0.40.1')
   const given = process.env['IPFS_KUBO_BIN'] ?? ''
-  if (given === '') return findProgram('ipfs') ?? { problem: 'Kubo (ipfs) is not on PATH', ...fix }
-  if (isExecutable(given)) return resolve(given)
-  return { problem: `IPFS_KUBO_BIN is ${given}, which is not an executable file`, advice: 'correct or unset it' }
+  const path = given === '' ? findProgram('ipfs') : resolve(given)
+  if (path !== undefined && versionLine(path).startsWith('ipfs version ')) return path
+  return given === ''
+    ? { problem: 'Kubo (ipfs) is not on PATH', ...condaForge('kubo', 'kubo=0.40.1') }
+    : { problem: `IPFS_KUBO_BIN is ${given}, which is not Kubo's ipfs program`, advice: 'correct or unset it' }
+}
+
+/** Output of `--version`. Empty if the program cannot be run. */
+function versionLine(path: string): string {
+  return spawnSync(path, ['--version'], { encoding: 'utf8' }).stdout?.trim() ?? ''
 }
 
 function locateGoRelease(): string | Missing {
@@ -225,7 +232,7 @@ function locateGoRelease(): string | Missing {
     const path = resolve(directory, name)
     if (!isExecutable(path)) return { problem: `${path} is not an executable file`, advice }
     // With this project's own programs, whose version has the suffix +ts, the tests would pass and prove nothing.
-    const version = spawnSync(path, ['--version'], { encoding: 'utf8' }).stdout?.trim().split(' ').at(-1) ?? ''
+    const version = versionLine(path).split(' ').at(-1) ?? ''
     if (version.replace(/\+git.*/, '') !== GO_VERSION) {
       return { problem: `${path} has version '${version}', but the tests need Go's ${GO_VERSION}`, advice }
     }

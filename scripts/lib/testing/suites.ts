@@ -17,9 +17,9 @@ export function suiteOf(path: string): Suite {
   return SUFFIXES.find((suffix) => path.endsWith(`.${suffix}.test.ts`)) ?? 'default'
 }
 
-/** Command that runs a suite. */
-export function commandOf(suite: Suite): string {
-  return suite === 'default' ? 'npm test' : `npm run test:${suite}`
+/** Jest project of a test file, by its path relative to the repository. */
+export function projectOf(path: string): string {
+  return /^e2e\/([^/]+)\//.exec(path)?.[1] ?? 'unit'
 }
 
 /** Paths of all test files, relative to the repository. */
