@@ -77,7 +77,9 @@ export class CidSet {
   #find(words: Fingerprint): number {
     const slots = this.#slots
     const mask = slots.length / WORDS - 1
-    for (let slot = words[0] & mask; ; slot = (slot + 1) & mask) {
+    // All words count: CIDs that are not real hashes can share most of their digest, and would share one probe sequence.
+    const hash = mix(mix(words[0], words[1]), mix(words[2], words[3] >>> 2))
+    for (let slot = hash & mask; ; slot = (slot + 1) & mask) {
       const at = slot * WORDS
       const last = slots[at + 3] ?? 0
       if ((last & 3) === 0) return at

@@ -54,6 +54,15 @@ describe.each([0, MAX_PLAIN_CIDS + 1])('CidSet with a capacity of %d', (capacity
   })
 })
 
+// With one probe sequence for all of them, this exceeds the timeout of a test many times over.
+it('a set takes many CIDs that differ in only a few characters', () => {
+  const template = testCid(0).toString()
+  const cid = (n: number): string => template.slice(0, -16) + n.toString(26).padStart(4, '0') + template.slice(-12)
+  const set = new CidSet()
+  for (let n = 0; n < 400_000; n++) set.add(cid(n), 1)
+  expect([set.size, set.get(cid(399_999)), set.get(cid(400_000))]).toEqual([400_000, 1, 0])
+})
+
 describe('a CID as key', () => {
   it('comes back as it was', () => {
     fc.assert(fc.property(cids, (cid) => expect(cidOfKey(keyOfCid(cid)).toString()).toBe(cid.toString())))
