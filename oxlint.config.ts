@@ -131,7 +131,7 @@ export default defineConfig({
   overrides: [
     {
       files: ['packages/*/src/**'],
-      // What is published runs on Node 22 as well.
+      // The published packages must also run on Node 22.
       rules: { 'no-restricted-globals': ['error', 'AsyncDisposableStack', 'DisposableStack'] }
     },
     {

@@ -7,7 +7,7 @@ import { rawCid } from '../harness/cids.ts'
 import type { Peer } from '../harness/peer.ts'
 
 export const INVALID_KEY = 'a","b":"\n{"cid":"forged"}\n2026-01-01T00:00:00.000Z\tERROR\tcluster\t-\tforged'
-export const UNREADABLE = ['unpinned', 'pinned anew', 'pinned in a batch'].map(rawCid)
+export const UNREADABLE = ['unpinned', 'pinned again', 'pinned in a batch'].map(rawCid)
 
 /** Puts entries into the set of a peer that does not run. */
 export async function giveEntries({ folder }: Peer): Promise<void> {
