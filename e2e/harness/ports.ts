@@ -1,18 +1,22 @@
 import { randomInt } from 'node:crypto'
 import { FreePorts, PROGRAM_PORTS } from '@ipfs-cluster/daemon/free-ports'
 
-/** The ports are divided among the processes of the test runner. */
-const PARTS = 20
-const PART = (PROGRAM_PORTS.last + 1 - PROGRAM_PORTS.first) / PARTS
+/**
+ * Each process of the test runner has a range of its own, between the ports that the programs choose themselves and the
+ * ephemeral ports. So nothing else takes a port before the program that it is meant for listens on it.
+ */
+const FIRST_PORT = PROGRAM_PORTS.last + 1
+const RANGES = 20
+const RANGE_SIZE = 500
 
-const part = Number(process.env['JEST_WORKER_ID'] ?? randomInt(PARTS)) % PARTS
-let turn = randomInt(PART)
+const first = FIRST_PORT + (Number(process.env['JEST_WORKER_ID'] ?? randomInt(RANGES)) % RANGES) * RANGE_SIZE
+let turn = randomInt(RANGE_SIZE)
 
 /**
  * Returns free ports of 127.0.0.1, different ones in each call. For programs that cannot report the port on which they
  * listen.
  */
 export async function freePorts(count: number): Promise<number[]> {
-  await using ports = new FreePorts({ next: () => PROGRAM_PORTS.first + part * PART + (turn++ % PART) })
+  await using ports = new FreePorts({ next: () => first + (turn++ % RANGE_SIZE) })
   return await Promise.all(Array.from({ length: count }, () => ports.tcp()))
 }

@@ -3,7 +3,7 @@ import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { FreePorts } from '@ipfs-cluster/daemon'
+import { freePorts } from '../harness/ports.ts'
 import { pathOf } from '../../scripts/jest/needs.ts'
 import { removeFolder, temporaryFolder } from '../../packages/utils/test/helpers/temp-folder.ts'
 import { until } from '../../packages/utils/test/helpers/until.ts'
@@ -52,9 +52,4 @@ async function kill(child: ChildProcess, folder: string): Promise<void> {
   child.kill('SIGKILL')
   await once(child, 'exit')
   await removeFolder(folder)
-}
-
-async function freePorts(count: number): Promise<number[]> {
-  await using ports = new FreePorts()
-  return await Promise.all(Array.from({ length: count }, () => ports.tcp()))
 }

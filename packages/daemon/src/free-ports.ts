@@ -8,7 +8,7 @@ import type { Multiaddr } from '@ipfs-cluster/api'
  * Range of chosen ports. Below the ephemeral ports of the system (from 32768 on Linux, higher elsewhere), which may be
  * taken by a connection before the program listens. Above 10080, the last port that `fetch` refuses to connect to.
  */
-export const PROGRAM_PORTS = { first: 11_000, last: 31_999 } as const
+export const PROGRAM_PORTS = { first: 11_000, last: 21_999 } as const
 
 /** Attempts before the search for a free port fails. */
 const MAX_TRIES = 1000

@@ -1,4 +1,4 @@
-import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
+import type { PeerId } from '@ipfs-cluster/api'
 import { EXTENSION_PROTOCOL, persistentNetwork, rpcClient } from '@ipfs-cluster/gorpc'
 import type { RpcClient, RpcNetwork } from '@ipfs-cluster/gorpc'
 import type { ComponentLogger, Metrics, Tracer } from '@ipfs-cluster/utils'
@@ -16,8 +16,6 @@ export interface ConnectionsInit extends NetworkInit {
   privateKey: PrivateKey
   /** Part of the pubsub topics, `consensus.crdt.cluster_name`. */
   clusterName: string
-  /** Addresses of peers to join after the start. */
-  bootstrap?: readonly Multiaddr[]
 }
 
 export interface ConnectionsComponents {

@@ -14,6 +14,8 @@ export interface BootstrapperInit {
   lowWater: number
   /** True if configured peers are dialled periodically even with enough connections. */
   hasPriorityPeers: boolean
+  /** Peers that this one joins the cluster through. The join logs its failures, so they are not logged here as well. */
+  joinsThrough?: ReadonlySet<PeerId>
   connectionCount(): number
   isConnected(peer: PeerId): boolean
   dial(known: KnownPeer, options: { signal: AbortSignal }): Promise<void>
@@ -102,7 +104,7 @@ export class Bootstrapper implements Startable {
   #logFailure(peer: PeerId, err: unknown): void {
     const next = err instanceof Error && 'next' in err ? ` ${String(err.next)}` : ''
     const message = `${messageOf(err)}.${next}`
-    if (this.#failures.get(peer) === message) return
+    if (this.#failures.get(peer) === message || this.#init.joinsThrough?.has(peer) === true) return
     this.#failures.set(peer, message)
     this.#init.log.warn(message)
   }

@@ -128,6 +128,8 @@ export interface PubsubInit {
 
 /** Settings of the network, from the section `cluster` of service.json. Times are in milliseconds. */
 export interface NetworkInit {
+  /** Addresses of peers to join after the start. */
+  bootstrap?: readonly Multiaddr[]
   /** Secret of the cluster, 32 bytes. Absent: any peer may connect. */
   secret?: Uint8Array | undefined
   /**

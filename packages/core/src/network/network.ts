@@ -259,6 +259,8 @@ export class Libp2pNetwork implements Network {
       now,
       onDuplicate: (peer, addresses) => this.#events.emit('identity:duplicate', { peer, addresses })
     })
+    const joinsThrough = new Set(this.#init.bootstrap?.flatMap((address) => splitPeer(address)?.peer ?? []))
+    libp2p.addEventListener('peer:connect', ({ detail }) => joinsThrough.delete(detail.toString()))
     return [
       duplicates,
       ...this.#localDiscovery(libp2p, dialer, duplicates),
@@ -275,6 +277,7 @@ export class Libp2pNetwork implements Network {
         log: this.#log,
         lowWater: marks.lowWater,
         hasPriorityPeers: (this.#init.peerAddresses ?? []).length > 0,
+        joinsThrough,
         connectionCount: () => libp2p.getConnections().length,
         isConnected: (peer) => libp2p.getConnections(peerIdFromString(peer)).length > 0,
         dial: async (known, options) => void (await dialer.dial(known, options)),
