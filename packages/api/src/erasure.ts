@@ -1,7 +1,7 @@
 import type { CID } from 'multiformats/cid'
 import type { PeerId } from './peer.ts'
 
-/** State of an erasure-coded item, derived from its pins and the peers that are up. */
+/** State of an erasure-coded item, derived from the shards that the IPFS nodes hold. */
 export interface CodedItemInfo {
   cid: CID
   name: string
@@ -14,20 +14,24 @@ export interface CodedItemInfo {
    * Number of further shards that can be lost, in the worst group. If negative, the item cannot be read.
    */
   margin: number
+  /** Number of arbitrary peers that can be lost at once. */
+  toleratedPeers: number
+  /** The same number when the item was added. */
+  promisedPeers: number
   /**
-   * - `whole`: all shards are on peers that are up;
-   * - `repairing`: all lost shards are allocated to other peers, which are rebuilding them;
+   * - `whole`: all shards are held, and the item tolerates the promised losses;
+   * - `crowded`: all shards are held, but some share a peer, so that it tolerates fewer losses;
+   * - `repairing`: all missing shards are allocated to peers that are up, which fetch or rebuild them;
    * - `endangered`: shards are lost, but the item can be read;
    * - `lost`: the item cannot be read until peers come back;
-   * - `unknown`: the list of shards cannot be read.
+   * - `unknown`: the list of shards cannot be read, or the holdings of some peers are unknown. The numbers count only
+   *   the shards that are known to be held.
    */
   state: string
 }
 
 /** Shards of an erasure-coded item, and the failures that it tolerates. */
 export interface CodedStatusInfo extends CodedItemInfo {
-  /** Number of arbitrary peers that can be lost at once. */
-  toleratedPeers: number
   /** Number of arbitrary failure domains that can be lost at once; undefined if all peers are in one. */
   toleratedDomains?: number | undefined
   shards: CodedShardInfo[]
@@ -53,14 +57,14 @@ export interface CodedShardInfo extends ShardPlaceInfo {
   holders: ShardHolderInfo[]
 }
 
-/** A peer to which a shard is allocated. */
+/** A peer to which a shard is allocated, or that retains it. */
 export interface ShardHolderInfo {
   peer: PeerId
   /** Empty if unknown. */
   peername: string
   /** Tags of the peer, such as `region=eu`; empty if it has none. */
   domain: string
-  /** Status of the pin on the peer, such as `pinned`; `gone` if the peer is down. */
+  /** Status of the pin on the peer, such as `pinned`; `gone` if the peer is down; `retained`. */
   status: string
   /** Progress, or the reason for waiting or failure; empty if the peer has the shard. */
   detail: string
@@ -111,12 +115,12 @@ export interface ShardRepairInfo extends ShardPlaceInfo {
 /** Number of erasure-coded items by their remaining redundancy. */
 export interface CodedOverview {
   total: number
-  /** Items that have lost redundancy, but tolerate at least one further loss. */
+  /** Items that have lost redundancy, but tolerate the loss of any further peer. */
   reduced: number
-  /** Items that can be read, but may be lost with the next shard. */
+  /** Items that can be read, but may be lost with the next peer. */
   critical: number
   /** Items that cannot be read until peers come back. */
   lost: number
-  /** Items whose list of shards could not be read. */
+  /** Items whose list of shards could not be read, or whose state depends on peers with unknown holdings. */
   unknown: number
 }

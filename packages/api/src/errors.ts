@@ -105,6 +105,10 @@ export const ERRORS = {
     status: 500,
     next: 'Start the IPFS node, or correct `ipfs_connector.ipfshttp.node_multiaddress` in service.json.'
   },
+  ERR_STORAGE_FULL: {
+    status: 500,
+    next: 'Free disk space on that peer, raise its `limits.storage`, or add a peer.'
+  },
   ERR_UNPIN_DISABLED: {
     status: 500,
     next: 'Set `ipfs_connector.ipfshttp.unpin_disable` to false if this peer may unpin.'

@@ -52,6 +52,30 @@ export interface DrainProgressInfo {
   everywhere: number
   /** Known reasons why pins have not moved yet, each with what to do about it. */
   reasons: string[]
+  /** The first pins that are left, each with the reason. */
+  blocking: BlockingPinInfo[]
+  /** The first pins that were moved without a confirmation, because no peer has their content. */
+  neverHeld: CID[]
+}
+
+/** A pin that a drain waits for. */
+export interface BlockingPinInfo {
+  cid: CID
+  reason: string
+}
+
+/** Content that a peer keeps until the peers that it is allocated to have confirmed their replicas. */
+export interface RetainedPinInfo {
+  cid: CID
+  peer: PeerId
+}
+
+/** A pin that is removed once the pin that replaces it has its minimum of replicas. */
+export interface ReplacementInfo {
+  from: CID
+  to: CID
+  /** Why the new pin is not confirmed yet; empty before the first check. */
+  reason: string
 }
 
 /** Progress of the repair of pins that lost copies with peers that are gone. */

@@ -22,24 +22,28 @@ export interface Overview {
 }
 
 /**
- * Number of data pins by their copies. A copy is counted for each allocated peer that is up, even before it has fetched
- * the content: see `underWay` and `failed` of the peer.
+ * Number of pins by their replicas: data pins, and the shards of items without an erasure code. A replica counts only if
+ * an IPFS node is up and holds it; queued, pinning and failed ones do not.
  */
 export interface PinsOverview {
   total: number
-  /** Pins allocated to every peer. Not included in the counts below. */
+  /** Pins that are allocated to every peer, whatever their replicas are. They are also part of the counts below. */
+  allocatedEverywhere: number
+  /** Pins that are allocated to every peer, and held by all trusted peers that are up. */
   everywhere: number
-  /** Pins with all copies. */
+  /** Other pins with all replicas. */
   complete: number
-  /** Pins that have lost copies, but have at least their minimum. */
+  /** Pins with at least their minimum of replicas, but not known to have all. */
   reduced: number
-  /** Pins with at least one copy, but fewer than their minimum. */
+  /** Pins with at least one replica, but fewer than their minimum. */
   underReplicated: number
-  /** Pins without a copy. */
+  /** Pins without a replica. */
   unavailable: number
-  /** Pins that may have lost copies: their set of peers is one of too many to be counted apart. */
+  /** Pins that may have fewer replicas than their minimum, because the holdings of some peers are unknown. */
   uncertain: number
-  /** Number of pins by number of copies, without the uncertain ones. */
+  /** Replicas that peers keep although the pin is allocated to others, until these have confirmed theirs. */
+  retained: number
+  /** Number of pins by number of replicas, without the uncertain ones and those that are everywhere. */
   byCopies: Record<string, number>
 }
 
@@ -68,6 +72,8 @@ export interface PeerOverview {
   underWay?: number | undefined
   /** Number of pins and unpins that failed and will be retried. */
   failed?: number | undefined
+  /** Number of pins that it keeps until the peers that they are allocated to have confirmed their replicas. */
+  retained?: number | undefined
   /** Bytes used by its IPFS node. */
   repoSize?: bigint | undefined
   /** Storage limit of its IPFS node in bytes. */

@@ -31,6 +31,8 @@ import type {
   RebalanceProgressInfo,
   RepairProgressInfo,
   SettingInfo,
+  ReplacementInfo,
+  RetainedPinInfo,
   Safety,
   ShardCheckInfo,
   ShardRepairInfo,
@@ -100,6 +102,12 @@ export interface PinCallOptions extends AbortOptions {
    * this and reset them. @default false
    */
   readonly keep?: boolean
+  /**
+   * Remove the pin named by `pinUpdate` once the new one has its minimum of replicas. Go peers ignore this and keep it.
+   *
+   * @default false
+   */
+  readonly unpin?: boolean
 }
 
 /**
@@ -250,12 +258,22 @@ export class ClusterClient {
   async pinPath(
     path: string,
     pinOptions: Partial<PinOptions> = {},
-    { keep = false, ...options }: PinCallOptions = {}
+    { keep = false, unpin = false, ...options }: PinCallOptions = {}
   ): Promise<Pin> {
     const query = keep
       ? `keep=true&${givenPinOptionsToQuery(pinOptions)}`
       : pinOptionsToQuery({ ...defaultPinOptions(), ...pinOptions })
-    return this.#requester.document('POST', `/pins${escapePath(path)}?${query}`, answers.pin, options)
+    return this.#requester.document(
+      'POST',
+      `/pins${escapePath(path)}?${query}${unpin ? '&unpin=true' : ''}`,
+      answers.pin,
+      options
+    )
+  }
+
+  /** Pins that the peer removes once the pins that replace them have their replicas. Not available on Go peers. */
+  async replacements(options: AbortOptions = {}): Promise<ReplacementInfo[]> {
+    return this.#requester.document('GET', '/replacements', answers.replacements, options)
   }
 
   /** Changes the given options of a pin. Not available on Go peers. */
@@ -342,7 +360,7 @@ export class ClusterClient {
   }
 
   /**
-   * Number of pins by available copies.
+   * Number of pins by the replicas that the IPFS nodes hold.
    *
    * @param options.without - peers to count as offline, to learn what their loss would mean
    */
@@ -525,6 +543,22 @@ export class ClusterClient {
   /** Progress of a drain. */
   async peerDrainProgress(peer: PeerId, options: AbortOptions = {}): Promise<DrainProgressInfo> {
     return this.#requester.document('GET', `${peerPath(peer)}/drain`, answers.drainProgress, options)
+  }
+
+  /** Content that peers keep until the peers that it is allocated to have confirmed their replicas. */
+  async retained(options: AbortOptions = {}): Promise<RetainedPinInfo[]> {
+    return this.#requester.document('GET', '/retained', answers.retained, options)
+  }
+
+  /**
+   * Makes a peer unpin retained content without a confirmation. That may delete the last replica.
+   *
+   * @param options.cid - only this pin; by default all that the peer retains
+   * @returns number of released pins
+   */
+  async peerRelease(peer: PeerId, { cid, ...options }: AbortOptions & { cid?: CID | undefined } = {}): Promise<number> {
+    const path = `${peerPath(peer)}/retained${cid === undefined ? '' : `?cid=${cidToText(cid)}`}`
+    return (await this.#requester.document('DELETE', path, answers.released, options)).released
   }
 
   /** Ends the maintenance or cordon of a peer, or stops its drain. */

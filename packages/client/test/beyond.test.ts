@@ -62,6 +62,17 @@ describe('content', () => {
   })
 })
 
+describe('a pin update', () => {
+  it.each([
+    [{}, null],
+    [{ unpin: true }, 'true']
+  ])('with %j has the parameter unpin=%s', async (options, unpin) => {
+    const [request] = await asked(PIN, (client) => client.pin(CID, { pinUpdate: CID }, options))
+    const query = new URLSearchParams(request.split('?')[1])
+    expect([query.get('pin-update'), query.get('unpin')]).toEqual([TEXT, unpin])
+  })
+})
+
 describe('the calls of operators', () => {
   const mark = { peer: PEER, kind: 'drain', at: '2026-01-02T03:04:05Z', to_minimum: true }
   const plan = { moves: [{ cid: TEXT, from: PEER, to: PEER }], before: { [PEER]: 1 }, after: {}, is_complete: true }
@@ -95,6 +106,27 @@ describe('the calls of operators', () => {
     [`POST /peers/${PEER}/drain?to-minimum=false`, (c) => c.peerDrain(PEER), mark, { toMinimum: true }],
     [`POST /peers/${PEER}/drain?to-minimum=true`, (c) => c.peerDrain(PEER, { toMinimum: true }), mark, {}],
     [`GET /peers/${PEER}/drain`, (c) => c.peerDrainProgress(PEER), { peer: PEER, left: 3 }, { left: 3, moving: 0 }],
+    [
+      `GET /peers/${PEER}/drain`,
+      (c) => c.peerDrainProgress(PEER),
+      { peer: PEER, blocking: [{ cid: TEXT, reason: 'queued' }], never_held: [TEXT] },
+      { blocking: [{ cid: CID, reason: 'queued' }], neverHeld: [CID] }
+    ],
+    ['GET /retained', (c) => c.retained(), [{ cid: TEXT, peer: PEER }], [{ cid: CID, peer: PEER }]],
+    [`DELETE /peers/${PEER}/retained`, async (c) => [await c.peerRelease(PEER)], { released: 3 }, [3]],
+    [
+      `DELETE /peers/${PEER}/retained?cid=${TEXT}`,
+      async (c) => [await c.peerRelease(PEER, { cid: CID })],
+      { released: 1 },
+      [1]
+    ],
+    ['GET /replacements', (c) => c.replacements(), [{ from: TEXT, to: TEXT }], [{ from: CID, to: CID, reason: '' }]],
+    [
+      'GET /safety',
+      (c) => c.safety(),
+      { peer: PEER, already_unavailable: 1, possibly_unavailable: 2, pins: { retained: 3, allocated_everywhere: 4 } },
+      { alreadyUnavailable: 1, possiblyUnavailable: 2, pins: { retained: 3, allocatedEverywhere: 4 } }
+    ],
     [`DELETE /peers/${PEER}/mark`, (c) => c.peerUnmark(PEER), undefined, undefined],
     ['GET /repair', (c) => c.repairProgress(), { gone: [PEER], placed: 2 }, { gone: [PEER], placed: 2, reasons: [] }],
     ['GET /rebalance/plan', (c) => c.rebalancePlan(), plan, planned],

@@ -1,5 +1,6 @@
 import { formatGoDuration, newJsonMap, parseGoDuration, parseMultiaddr, parsePeerId } from '@ipfs-cluster/api'
 import type { JsonObject, JsonValue, Multiaddr, PeerId } from '@ipfs-cluster/api'
+import { formatByteSize, parseByteSize } from './byte-size.ts'
 import { decodeSecret, encodeSecret } from './secret.ts'
 import { goBool, goFloat, goInt, goList, goMap, goMapOfLists, goString, goStrings, goUint } from './go-type.ts'
 import type { GoType } from './go-type.ts'
@@ -47,6 +48,20 @@ export const duration: Kind<number> = kind(
   'a duration such as "1h30m", "5s" or "200ms"',
   (json) => parseGoDuration(json as string),
   formatGoDuration
+)
+
+/** A duration that may be unset, unlike `"0s"`. */
+export const optionalDuration: Kind<number | undefined> = {
+  ...duration,
+  write: (value) => (value === undefined ? '' : duration.write(value))
+}
+
+/** Bytes, written with a unit. */
+export const byteSize: Kind<number> = kind(
+  goString,
+  'a size such as "500GB" or "2TiB"',
+  (json) => parseByteSize(json as string),
+  formatByteSize
 )
 
 /** A duration for which zero means absent, as in the Go release. */

@@ -10,6 +10,7 @@ import { ipfsNodeSection } from './sections/ipfs-node.ts'
 import { ipfshttpSection } from './sections/ipfshttp.ts'
 import { ipfsproxySection } from './sections/ipfsproxy.ts'
 import { leveldbSection } from './sections/leveldb.ts'
+import { limitsSection } from './sections/limits.ts'
 import { metricsSection, tracingSection } from './sections/observations.ts'
 import { pebbleSection } from './sections/pebble.ts'
 import { allocatorPluginSection, informerPluginSection } from './sections/plugin.ts'
@@ -52,6 +53,7 @@ type Components<G extends GroupKey> = {
  */
 export type ServiceConfig = {
   cluster: ConfigOf<typeof clusterSection>
+  limits: ConfigOf<typeof limitsSection>
   /** The embedded IPFS node; undefined if the peer has none. */
   ipfsNode?: ConfigOf<typeof ipfsNodeSection>
 } & {
@@ -77,5 +79,6 @@ export const COMPONENTS: readonly Component[] = [
       always: (ALWAYS as readonly string[]).includes(group) && (section as Section).byHand !== true
     }))
   ),
+  { path: ['limits'], section: limitsSection, always: true },
   { path: ['ipfs_node'], section: ipfsNodeSection, always: false }
 ]

@@ -237,8 +237,9 @@ function toDocument(config: ServiceConfig, write: (section: Section, value: Sect
     if (value === undefined) continue
     const [group, key] = component.path
     const json = write(component.section, value)
-    if (key === undefined) document[group] = json
-    else document[group] = { ...document[group], [key]: json }
+    if (key !== undefined) document[group] = { ...document[group], [key]: json }
+    // Keeps the file the same as that of the Go release while nothing beyond it is set.
+    else if (Object.keys(json).length > 0) document[group] = json
   }
   return document
 }

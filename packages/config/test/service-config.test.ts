@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from '@jest/globals'
+import fc from 'fast-check'
 import {
   applyEnvironment,
   COMPONENTS,
@@ -11,8 +12,11 @@ import {
   displayServiceConfig,
   encodeSecret,
   formatServiceConfig,
+  parseByteSize,
   parseServiceConfig
 } from '@ipfs-cluster/config'
+import type { ServiceConfig } from '@ipfs-cluster/config'
+import { formatByteSize } from '../src/byte-size.ts'
 
 const SECRET = '2588b80d5cb05374fa142aed6cbb047d1f4ef8ef15e37eba68c65b9d30df67ed'
 
@@ -31,6 +35,84 @@ function failure(text: string): ConfigError {
 }
 
 const minimal = JSON.stringify({ cluster: { listen_multiaddress: '/ip4/127.0.0.1/tcp/9096' }, ipfs_connector: {} })
+
+/** The file that Go's `init` writes, with further settings. */
+function initWith({ repair, ...sections }: Record<string, object>): string {
+  const document = JSON.parse(fixture('init-default')) as { cluster: object }
+  return JSON.stringify({ ...document, cluster: { ...document.cluster, repair }, ...sections })
+}
+
+function saved(config: ServiceConfig): { cluster: { repair?: object }; limits?: object } {
+  return JSON.parse(formatServiceConfig(config)) as ReturnType<typeof saved>
+}
+
+describe('byte sizes', () => {
+  it.each([
+    ['0', 0, '0B'],
+    ['1500', 1500, '1500B'],
+    ['500GB', 500e9, '500GB'],
+    ['2TiB', 2 * 2 ** 40, '2TiB'],
+    ['10Gi', 10 * 2 ** 30, '10GiB'],
+    ['100M', 100e6, '100MB'],
+    [' 1.5 gb ', 1.5e9, '1500MB'],
+    ['1.1GB', 1.1e9, '1100MB'],
+    ['8.3GB', 8.3e9, '8300MB'],
+    ['0.1B', 1, '1B']
+  ])('"%s" is %d bytes, and is written as %s', (text, bytes, written) => {
+    expect([parseByteSize(text), formatByteSize(bytes)]).toEqual([bytes, written])
+  })
+
+  it.each(['', 'GB', '-1GB', '1e9', '1,5GB', '5iB', '5XB', '5GB each', '9PiB'])('"%s" is refused', (text) => {
+    expect(() => parseByteSize(text)).toThrow(`invalid size "${text}"`)
+  })
+
+  it('round-trip exactly', () => {
+    const units = fc.constantFrom(1e3, 1e6, 1e9, 1e12, 2 ** 10, 2 ** 20, 2 ** 30, 2 ** 40)
+    const round = fc.tuple(fc.nat(8000), units).map(([number, unit]) => number * unit)
+    fc.assert(fc.property(fc.oneof(fc.maxSafeNat(), round), (bytes) => parseByteSize(formatByteSize(bytes)) === bytes))
+  })
+})
+
+describe('limits', () => {
+  it('are absent from the file until one is set', () => {
+    const config = parseServiceConfig(fixture('init-default'), 'f')
+    expect([config.limits, saved(config).limits]).toEqual([{ storage: 0 }, undefined])
+    expect(saved(applyEnvironment(config, { CLUSTER_LIMITS_STORAGE: '10Gi' })).limits).toEqual({ storage: '10GiB' })
+    expect(parseServiceConfig(initWith({ limits: { storage: '2TB' } }), 'f').limits).toEqual({ storage: 2e12 })
+  })
+
+  it.each<[Record<string, object>, string]>([
+    [{ limits: { storage: 'plenty' } }, 'limits.storage'],
+    [{ ipfs_node: { gc_watermark: 101 } }, 'ipfs_node.gc_watermark']
+  ])('refuse %j', (sections, key) => {
+    const { message, hint } = failure(initWith(sections))
+    expect(`${message} ${hint}`).toContain(key)
+  })
+})
+
+describe.each([
+  ['after', 'after', 'CLUSTER_REPAIR_AFTER'],
+  ['rebuild_shards_after', 'rebuildShardsAfter', 'CLUSTER_REPAIR_REBUILDSHARDSAFTER']
+] as const)('cluster.repair.%s', (key, name, variable) => {
+  it('is unset by default, also after the environment is applied', () => {
+    const config = applyEnvironment(parseServiceConfig(fixture('init-default'), 'f'), { CLUSTER_PEERNAME: 'a' })
+    expect([config.cluster.repair[name], saved(config).cluster.repair]).toEqual([undefined, undefined])
+  })
+
+  it('keeps "0s" from the file or the environment, which differs from unset', () => {
+    for (const config of [
+      applyEnvironment(parseServiceConfig(initWith({ repair: { [key]: '0s' } }), 'f'), {}),
+      applyEnvironment(parseServiceConfig(initWith({ repair: { [key]: '10m' } }), 'f'), { [variable]: '0s' }),
+      applyEnvironment(parseServiceConfig(fixture('init-default'), 'f'), { [variable]: '0s' })
+    ]) {
+      expect([config.cluster.repair[name], saved(config).cluster.repair]).toEqual([0, { [key]: '0s' }])
+    }
+  })
+
+  it('must not be negative', () => {
+    expect(failure(initWith({ repair: { [key]: '-1s' } })).message).toBe(`cluster.repair.${key} is invalid`)
+  })
+})
 
 describe('service.json', () => {
   it.each(['init-default', 'init-raft', 'init-leveldb', 'init-badger', 'init-badger3', 'init-peers'])(

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { parseCid, Time } from '@ipfs-cluster/api'
 import type { GlobalPinInfo, PinInfoShort, TrackerStatus } from '@ipfs-cluster/api'
-import { copiesOf, errorOf, lacksCopies, silentPeersOf } from '../src/logic/copies.ts'
+import { codedStateOf, copiesOf, errorOf, lacksCopies, silentPeersOf } from '../src/logic/copies.ts'
 import { groupFailures } from '../src/logic/failures.ts'
 
 const CID = parseCid('bafkreiakgkiepncpc7upcd5yyxeheubn4iahbqcsiyqlh56ioccufs7ogq')
@@ -41,6 +41,20 @@ describe('copies of a pin', () => {
     const silent = info(['a', 'b', 'c'], { a: 'pinned', b: 'cluster_error' }, 'cannot dial')
     expect([errorOf(silent), silentPeersOf(silent)]).toEqual(['', ['b', 'c']])
   })
+})
+
+describe('the state of an erasure-coded item', () => {
+  it.each<[TrackerStatus, string, string | undefined]>([
+    ['pinned', '', undefined],
+    ['pinned', 'degraded: 1 shard is lost', 'degraded'],
+    ['pin_error', 'unreadable: 3 shards are lost', 'unreadable'],
+    ['pin_error', 'block is unreadable: bad hash', undefined]
+  ])('with the status %s and the error "%s" is %s', (status, error, state) => {
+    const pin = info([], { a: status })
+    expect(codedStateOf({ ...pin, peerMap: { a: { ...pin.peerMap['a']!, error } } })).toBe(state)
+  })
+
+  it('is undefined without peers', () => expect(codedStateOf(info([], {}))).toBeUndefined())
 })
 
 describe('failures', () => {

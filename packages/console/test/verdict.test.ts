@@ -1,16 +1,18 @@
 import { describe, expect, it } from '@jest/globals'
-import type { PeerOverview, PinsOverview } from '@ipfs-cluster/api'
+import type { PinsOverview } from '@ipfs-cluster/api'
 import { verdictOf } from '../src/logic/verdict.ts'
 
 function pins(counts: Partial<PinsOverview>): PinsOverview {
   return {
     total: 10,
+    allocatedEverywhere: 0,
     everywhere: 0,
     complete: 0,
     reduced: 0,
     underReplicated: 0,
     unavailable: 0,
     uncertain: 0,
+    retained: 0,
     byCopies: {},
     ...counts
   }
@@ -36,18 +38,18 @@ describe('the verdict', () => {
       { complete: 8, underReplicated: 1, unavailable: 1 },
       { kind: 'unavailable', pins: 1 }
     ]
-  ])('of %j is %j', (counts, verdict) => expect(verdictOf({ pins: pins(counts), peers: [] })).toEqual(verdict))
+  ])('of %j is %j', (counts, verdict) => expect(verdictOf({ pins: pins(counts) })).toEqual(verdict))
 
   it('counts erasure-coded items', () => {
     const erasure = { total: 5, reduced: 0, critical: 0, lost: 1, unknown: 0 }
-    expect(verdictOf({ pins: pins({ complete: 10 }), erasure, peers: [] })).toEqual({
+    expect(verdictOf({ pins: pins({ complete: 10 }), erasure })).toEqual({
       kind: 'unavailable',
       pins: 1
     })
   })
 
-  it('does not count on copies of a peer that does not respond', () => {
-    const peers = [{ state: 'up', allocated: 10 } as PeerOverview, { state: 'silent', allocated: 4 } as PeerOverview]
-    expect(verdictOf({ pins: pins({ complete: 10 }), peers })).toEqual({ kind: 'uncertain', pins: 4 })
+  it('is uncertain for the pins and erasure-coded items on peers with unknown holdings', () => {
+    const erasure = { total: 5, reduced: 1, critical: 0, lost: 0, unknown: 2 }
+    expect(verdictOf({ pins: pins({ complete: 6, uncertain: 4 }), erasure })).toEqual({ kind: 'uncertain', pins: 6 })
   })
 })

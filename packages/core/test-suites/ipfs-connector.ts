@@ -216,7 +216,7 @@ export function ipfsConnectorSuite(name: string, setup: () => Promise<IpfsConnec
     })
 
     it('reads the configuration', async () => {
-      expect(await connector.configKey('Datastore/StorageMax')).toBeDefined()
+      expect(await connector.configKey('Addresses/API')).toBeDefined()
       await expect(connector.configKey('Datastore/NoSuchKey')).rejects.toThrow('key not found in configuration')
     })
 

@@ -55,7 +55,7 @@ export const selectionFlags = {
   meta: strings({ summary: 'only pins with this key=value in their metadata; may be repeated' }),
   copies: string({
     choices: COPY_STATES,
-    summary: `only pins that lack copies; separated by commas: ${COPY_STATES.join(', ')}`
+    summary: `only pins that lack replicas; separated by commas: ${COPY_STATES.join(', ')}`
   }),
   limit: int({ summary: 'largest number of items; 0: all' }),
   newest: bool({ summary: 'list the newest pins first' }),

@@ -38,6 +38,11 @@ responds. The same holds for a name that resolves to several addresses.
           load: async () => (await import('./commands/peers/uncordon.ts')).PeersUncordonCommand
         },
         {
+          name: 'release',
+          isAddition: true,
+          load: async () => (await import('./commands/peers/release.ts')).PeersReleaseCommand
+        },
+        {
           name: 'drain',
           isAddition: true,
           load: async () => (await import('./commands/peers/drain.ts')).PeersDrainCommand

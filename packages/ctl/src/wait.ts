@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { DrainProgressInfo, GlobalPinInfo, PeerId } from '@ipfs-cluster/api'
-import { ClusterError } from '@ipfs-cluster/api'
+import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { LiveLine } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
@@ -102,6 +102,9 @@ async function statusUnlessBusy(client: ClusterClient, cid: CID, isLast: boolean
 
 const DRAIN_POLL_INTERVAL = 1000
 
+/** Milliseconds without a moved pin after which the pins that block a drain are named. */
+const DRAIN_STALL_TIME = 10_000
+
 /** Output for the progress of a drain. */
 export interface DrainWatch {
   readonly line: LiveLine
@@ -117,6 +120,7 @@ export async function waitForDrain(
   { line, text, onDelay }: DrainWatch
 ): Promise<DrainProgressInfo> {
   const reported = new Set<string>()
+  let last = { left: Infinity, at: 0 }
   try {
     for (;;) {
       const progress = await client.peerDrainProgress(peer)
@@ -125,6 +129,14 @@ export async function waitForDrain(
         line.clear()
         onDelay(reason)
         reported.add(reason)
+      }
+      if (progress.left !== last.left) last = { left: progress.left, at: performance.now() }
+      for (const { cid, reason } of performance.now() - last.at < DRAIN_STALL_TIME ? [] : progress.blocking) {
+        // Each pin is named once, since its reason contains times.
+        if (reported.has(cidToText(cid))) continue
+        line.clear()
+        onDelay(`${cidToText(cid)}: ${reason}`)
+        reported.add(cidToText(cid))
       }
       line.show(() => text(progress))
       await sleep(DRAIN_POLL_INTERVAL)

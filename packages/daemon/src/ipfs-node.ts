@@ -9,7 +9,7 @@ import type { Readable } from 'node:stream'
 import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { ClusterError } from '@ipfs-cluster/api'
-import type { IpfsNodeConfig, PeerFolder } from '@ipfs-cluster/config'
+import type { IpfsNodeConfig, LimitsConfig, PeerFolder } from '@ipfs-cluster/config'
 import type { BlockReply, BlockRequest } from '@ipfs-cluster/ipfs-node'
 import { abortable, backoff, messageOf } from '@ipfs-cluster/utils'
 import type { AbortOptions, ComponentLogger, Logger, Startable } from '@ipfs-cluster/utils'
@@ -205,7 +205,7 @@ function parseAddresses(line: string): { id?: string; api?: string } {
 /** Creates the process for the configuration of a peer. */
 export function ipfsNodeProcess(
   config: IpfsNodeConfig,
-  { folder, env }: { folder: PeerFolder; env: IpfsNodeProcessInit['env'] },
+  { folder, env, limits }: { folder: PeerFolder; env: IpfsNodeProcessInit['env']; limits: LimitsConfig },
   components: IpfsNodeProcessComponents
 ): IpfsNodeProcess {
   const repo = resolve(folder.path, config.repo)
@@ -214,7 +214,9 @@ export function ipfsNodeProcess(
     '--api': config.apiMultiaddress,
     '--gateway': config.gatewayMultiaddress,
     '--swarm': config.swarmMultiaddress.join(','),
-    '--profile': config.profile
+    '--profile': config.profile,
+    '--storage': String(limits.storage),
+    '--gc-watermark': String(config.gcWatermark)
   }
   const args = [...ipfsNodeProgram(), ...Object.entries(flags).flat()]
   return new IpfsNodeProcess(components, { args, env, explainFailure: (lastLine) => addressInUse(lastLine, repo) })

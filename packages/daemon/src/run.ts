@@ -98,7 +98,7 @@ async function makeParts(init: DaemonInit): Promise<Parts> {
     parts.push(
       ipfsNodeProcess(
         config.ipfsNode,
-        { folder, env: io.env },
+        { folder, env: io.env, limits: config.limits },
         { logger, rebuildBlock: (block, options) => cluster.content.rebuildBlock(block, options) }
       )
     )

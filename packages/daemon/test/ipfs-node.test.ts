@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -152,14 +152,33 @@ describe('the process of the embedded IPFS node', () => {
         profile: 'offline',
         apiMultiaddress: free,
         gatewayMultiaddress: taken,
-        swarmMultiaddress: [free]
+        swarmMultiaddress: [free],
+        gcWatermark: 90
       },
-      { folder: peerFolder(folder), env: process.env },
+      { folder: peerFolder(folder), env: process.env, limits: { storage: 0 } },
       { logger: log }
     )
     await expect(node.start()).rejects.toThrow(`${taken}: address in use by process ${process.pid} (`)
     server.close()
     await node.stop()
+  })
+
+  it('gets the storage limit of the peer', async () => {
+    const free = '/ip4/127.0.0.1/tcp/0'
+    const addresses = { apiMultiaddress: free, gatewayMultiaddress: free, swarmMultiaddress: [free] }
+    const node = ipfsNodeProcess(
+      { enabled: true, repo: 'limited', profile: 'offline', ...addresses, gcWatermark: 80 },
+      { folder: peerFolder(folder), env: process.env, limits: { storage: 1_234_567 } },
+      { logger: log }
+    )
+    try {
+      await node.start()
+      const port = (await readFile(join(folder, 'limited', 'api'), 'utf8')).split('/').at(-1)
+      const response = await fetch(`http://127.0.0.1:${port}/api/v0/repo/stat`, { method: 'POST' })
+      expect(await response.json()).toMatchObject({ StorageMax: 1_234_567 })
+    } finally {
+      await node.stop()
+    }
   })
 
   it('can be stopped without having been started', async () => {

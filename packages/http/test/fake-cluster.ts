@@ -23,7 +23,9 @@ import type {
   PinInfoShort,
   PinOptions,
   Redundancy,
+  ReplacementInfo,
   RepoGc,
+  RetainedPinInfo,
   TrackerStatus
 } from '@ipfs-cluster/api'
 import { listedPinOf } from '@ipfs-cluster/core/cluster'
@@ -35,14 +37,29 @@ import type {
   ClusterEvents,
   GoneMember,
   ListedPin,
+  PinCidOptions,
   PinExplanation
 } from '@ipfs-cluster/core/cluster'
 import { decodePin, encodePin, pinKey, pinKeyToCid } from '@ipfs-cluster/core/codec'
 import { IpfsContent } from '@ipfs-cluster/core/ipfs'
 import type { ContentSource } from '@ipfs-cluster/core/ipfs'
 import { detailedPin } from '@ipfs-cluster/core/pintracker'
-import { creationTime, linesOfPins, storedPinTypeBit } from '@ipfs-cluster/core/state'
+import { Holders } from '@ipfs-cluster/core/replicas'
+import type { HolderState } from '@ipfs-cluster/core/replicas'
+import {
+  creationTime,
+  isPinnedEverywhere,
+  isReplicated,
+  ITEM_TYPES,
+  linesOfPins,
+  setOfPin,
+  shortIdOfPeer,
+  storedPinTypeBit,
+  typeBitsOf
+} from '@ipfs-cluster/core/state'
 import type {
+  AllocationCounts,
+  AllocationSet,
   CreationListOptions,
   CreationPlace,
   CreationRange,
@@ -89,6 +106,13 @@ export class FakeCluster implements Cluster {
   readonly streams = new Map<string, (signal: AbortSignal | undefined) => AsyncIterable<unknown>>()
   /** Statuses of pins other than `pinned`, by CID. */
   readonly statuses = new Map<string, TrackerStatus>()
+  /** The options of each call of `pin`. */
+  readonly pinOptions: PinOptions[] = []
+  /** Pending replacements. None is ever confirmed, so the old pins stay. */
+  readonly replacing: ReplacementInfo[] = []
+  /** Holdings of the peers that are up. */
+  readonly holders = new Map<PeerId, HolderState>()
+  retained: RetainedPinInfo[] = []
   alertList: Alert[] = []
   metricList: Metric[] = []
   gone: GoneMember[] = []
@@ -108,24 +132,23 @@ export class FakeCluster implements Cluster {
       placesOf: async (keys) => {
         this.calls.push(`placesOf ${keys.length}`)
         return this.#byCreation()
-          .filter(({ key, value }) => keys.includes(key) && storedPinTypeBit(value) === PinTypeBits.pin)
+          .filter(({ key, value }) => keys.includes(key) && hasType(value, ITEM_TYPES))
           .map(({ created, key }) => ({ created, key }))
       },
       countByCreation: async (range) =>
-        this.#byCreation(range).filter(({ value }) => storedPinTypeBit(value) === PinTypeBits.pin).length,
+        this.#byCreation(range).filter(({ value }) => hasType(value, ITEM_TYPES)).length,
       pinsPerPeer: async () => this.#pinsPerPeer(),
-      copyCounts: async () => {
-        const none = { everywhere: 0, complete: 0, reduced: 0, underReplicated: 0, unavailable: 0 }
-        return { ...none, uncertain: this.stored.size, byCopies: new Map() }
-      },
+      allocationCounts: async () => this.#allocationCounts(),
       count: async () => this.stored.size
     }
   }
 
   /** Restores the initial state. */
   reset(): void {
-    for (const map of [this.stored, this.failures, this.streams, this.statuses]) map.clear()
-    for (const list of [this.calls, this.syncs, this.entries, this.addParams]) list.length = 0
+    for (const map of [this.stored, this.failures, this.streams, this.statuses, this.holders]) map.clear()
+    for (const list of [this.calls, this.syncs, this.entries, this.addParams, this.pinOptions, this.replacing])
+      list.length = 0
+    this.retained = []
     this.alertList = []
     this.metricList = []
     this.gone = []
@@ -135,6 +158,9 @@ export class FakeCluster implements Cluster {
   readonly events = new EventBus<ClusterEvents>()
   readonly repair = new FakeRepair((call) => this.#called(call))
   readonly erasure = new FakeErasure((call) => this.#called(call))
+  readonly holdings: Cluster['holdings'] = {
+    refresh: async () => new Holders({ peers: this.holders, everywhere: [...this.holders.keys()] })
+  }
   syncing: Cluster['consensus']['progress']
   lostLeader: Cluster['consensus']['outage']
 
@@ -165,6 +191,7 @@ export class FakeCluster implements Cluster {
     },
     repoGc: async () => this.#repoGc(),
     queuedSince: () => undefined,
+    isFull: () => false,
     diskUsage: async () => undefined,
     bandwidthByProtocol: () => ({ '': { totalIn: 1n, totalOut: 2n, rateIn: 0.5, rateOut: 0 } })
   }
@@ -189,7 +216,15 @@ export class FakeCluster implements Cluster {
     ],
     safety: async ({ without = [] } = {}) => {
       const { pins } = this.#overview()
-      return { peer: PEER, without: [...without], unavailable: 0, underReplicated: 0, pins }
+      const counts = { unavailable: 0, alreadyUnavailable: 0, possiblyUnavailable: 0, underReplicated: 0 }
+      return { peer: PEER, without: [...without], ...counts, pins }
+    },
+    retained: async () => this.retained,
+    release: async (peer, cid) => {
+      this.#called(`release ${peer} ${cid === undefined ? 'all' : cidToText(cid)}`)
+      const before = this.retained.length
+      this.retained = this.retained.filter((each) => each.peer !== peer || cid?.equals(each.cid) === false)
+      return before - this.retained.length
     },
     connectGraph: async () => ({
       clusterId: PEER,
@@ -231,12 +266,18 @@ export class FakeCluster implements Cluster {
   /** Sources of content with lost parts, by root CID. */
   readonly incomplete = new Map<string, ContentSource>()
 
-  async pin(cid: CID, options: PinOptions, change?: ChangeOptions): Promise<Pin> {
+  async pin(cid: CID, options: PinOptions, change?: PinCidOptions): Promise<Pin> {
     this.syncs.push(change?.sync)
     this.#called('pin')
+    this.pinOptions.push(options)
     const pin = pinWithOptions(cid, options)
     this.put(pin)
+    if (change?.supersedes !== undefined) this.replacing.push({ from: change.supersedes, to: cid, reason: '' })
     return pin
+  }
+
+  replacements(): ReplacementInfo[] {
+    return this.replacing
   }
 
   async changePin(cid: CID, changes: PinChanges, { create = false, sync }: ChangePinOptions = {}): Promise<Pin> {
@@ -255,7 +296,7 @@ export class FakeCluster implements Cluster {
     return pin
   }
 
-  async pinPath(path: string, options: PinOptions, change?: ChangeOptions): Promise<Pin> {
+  async pinPath(path: string, options: PinOptions, change?: PinCidOptions): Promise<Pin> {
     this.#called(`pinPath ${path}`)
     return this.pin(CID.parse('bafkqabtimvwgy3yk'), options, change)
   }
@@ -380,12 +421,14 @@ export class FakeCluster implements Cluster {
       next: [{ reason: 'failed', text: 'see what failed' }],
       pins: {
         total,
+        allocatedEverywhere: total,
         everywhere: total,
         complete: 0,
         reduced: 0,
         underReplicated: 0,
         unavailable: 0,
         uncertain: 0,
+        retained: 0,
         byCopies: {}
       },
       peers: [
@@ -473,9 +516,22 @@ export class FakeCluster implements Cluster {
 
   async *#listByCreation(options: CreationListOptions = {}): AsyncIterable<readonly (StoredPin & CreationPlace)[]> {
     const { types = 0 } = options
-    const isWanted = ({ value }: StoredPin): boolean => types === 0 || (storedPinTypeBit(value) & types) !== 0
+    const isWanted = ({ value }: StoredPin): boolean => types === 0 || hasType(value, types)
     const pins = this.#byCreation(options).filter(isWanted)
     for (let start = 0; start < pins.length; start += 7) yield pins.slice(start, start + 7)
+  }
+
+  #allocationCounts(): AllocationCounts {
+    const sets = new Map<string, AllocationSet>()
+    for (const pin of this.stored
+      .values()
+      .map(({ value }) => decodePin(value))
+      .filter(isReplicated)) {
+      const set = setOfPin(pin)
+      const peers = isPinnedEverywhere(pin) ? undefined : (pin.allocations ?? []).map(shortIdOfPeer)
+      sets.set(set, { min: pin.replicationFactorMin, peers, count: (sets.get(set)?.count ?? 0) + 1 })
+    }
+    return { sets, uncounted: 0 }
   }
 
   #pinsPerPeer(): Map<PeerId, number> {
@@ -532,4 +588,8 @@ export class FakeCluster implements Cluster {
       peername: this.peername
     }
   }
+}
+
+function hasType(stored: Uint8Array, types: number): boolean {
+  return (typeBitsOf(decodePin(stored)) & types) !== 0
 }

@@ -1,6 +1,7 @@
 import type { CodedItemInfo, CodedStatusInfo, ShardCheckInfo, ShardRepairInfo } from '@ipfs-cluster/api'
 import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import type { ClusterErasure } from '@ipfs-cluster/core/cluster'
+import { Holders } from '@ipfs-cluster/core/replicas'
 import type { CID } from 'multiformats/cid'
 
 /** Returns the items, checks and repairs that a test adds. */
@@ -33,9 +34,11 @@ export class FakeErasure implements ClusterErasure {
     yield* this.repairs
   }
 
-  overview(): undefined {}
+  async refresh(): Promise<Holders> {
+    return new Holders({ peers: new Map(), everywhere: [] })
+  }
 
-  async overviewWithout(): Promise<undefined> {}
+  async counts(): Promise<undefined> {}
 
   async status(root: CID): Promise<CodedStatusInfo> {
     this.#called(`erasure.status ${cidToText(root)}`)

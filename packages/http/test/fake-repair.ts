@@ -13,6 +13,7 @@ export class FakeRepair implements ClusterRepair {
   readonly marked = new Map<PeerId, PeerMark>()
   readonly started: RebalancePlan[] = []
   plan: RebalancePlan = { moves: [], before: new Map(), after: new Map(), capacity: new Map(), isComplete: true }
+  drained: Pick<DrainProgress, 'blocking' | 'neverHeld'> = { blocking: [], neverHeld: [] }
   readonly #called: (call: string) => void
 
   /** @param called - called with each method call; throws if the call has to fail */
@@ -41,7 +42,7 @@ export class FakeRepair implements ClusterRepair {
 
   async drainProgress(peer: PeerId): Promise<DrainProgress> {
     this.#called(`drainProgress ${peer}`)
-    return { peer, total: 5, left: 3, moving: 2, everywhere: 1, reasons: [] }
+    return { peer, total: 5, left: 3, moving: 2, everywhere: 1, reasons: [], ...this.drained }
   }
 
   async clearMark(peer: PeerId): Promise<void> {

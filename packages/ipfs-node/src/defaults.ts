@@ -11,13 +11,18 @@ export const DEFAULT_GATEWAY = '/ip4/127.0.0.1/tcp/8080'
 export const DEFAULT_SWARM_LOOPBACK = ['/ip4/127.0.0.1/tcp/4001']
 export const DEFAULT_SWARM_ONLINE = ['/ip4/0.0.0.0/tcp/4001', '/ip6/::/tcp/4001']
 
-/** Disk space that the node reports as its maximum, which allocators use. Not enforced. Kubo's default. */
-export const DEFAULT_STORAGE_MAX = '10GB'
+/** Percentage of the capacity above which garbage is collected. */
+export const DEFAULT_GC_WATERMARK = 90
+/** Milliseconds for which that collection spares new blocks: they may belong to an add in several calls. */
+export const GC_GRACE_PERIOD = 60 * 60_000
 
 /** Maximum size of a segment in bytes: small enough to rewrite quickly, large enough for few files. */
 export const SEGMENT_SIZE = 64 << 20
-/** Free disk space that blocks never use, in bytes, so that the index can always be written. */
-export const DISK_RESERVE = 64 << 20
+/**
+ * Free disk space that blocks never use, so that the index, the datastore of the peer and a compaction can always write:
+ * a share of the file system, within bounds in bytes.
+ */
+export const DISK_RESERVE = { share: 0.05, min: 64 << 20, max: 1 << 30 } as const
 
 /** Maximum size of a block that other nodes accept, in bytes. */
 export const MAX_BLOCK_SIZE = 2 << 20

@@ -53,9 +53,36 @@ export interface IpfsNodeInit {
   /**
    * Free disk space that blocks never use, in bytes. Beyond it, adds fail with `no space left on device`.
    *
-   * @default 67_108_864
+   * @default 5 % of the file system, at least 64 MiB and at most 1 GiB
    */
   diskReserve?: number
+  /**
+   * Disk space that blocks may use, in bytes. Beyond it, writes fail as on a full disk; unpins and garbage collection work.
+   *
+   * @default 0, no limit
+   */
+  storageLimit?: number | undefined
+  /** Automatic garbage collection. */
+  gc?: {
+    /**
+     * Percentage of the capacity above which blocks that are not pinned are removed.
+     *
+     * @default 90
+     */
+    watermark?: number | undefined
+    /**
+     * Milliseconds for which written blocks are spared.
+     *
+     * @default 3_600_000
+     */
+    gracePeriod?: number
+    /**
+     * Milliseconds between two checks of the used space.
+     *
+     * @default 5000
+     */
+    interval?: number
+  }
 }
 
 /** A running node. */

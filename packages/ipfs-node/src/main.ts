@@ -13,6 +13,8 @@ const HELP = `Runs an IPFS node with the RPC API of Kubo.
   --api MULTIADDR        address of the RPC API (default /ip4/127.0.0.1/tcp/5001); port 0 selects a free port
   --gateway MULTIADDR    address of the gateway (default /ip4/127.0.0.1/tcp/8080), or "none"
   --swarm MADDR[,MADDR]  addresses for other nodes (default /ip4/127.0.0.1/tcp/4001)
+  --storage BYTES        disk space that blocks may use (default 0: the file system, less a reserve)
+  --gc-watermark PERCENT share of that above which garbage is collected (default 90)
 
 When ready, it prints one line of JSON with its addresses. It stops on SIGTERM or SIGINT, and when its standard input
 ends, so that it never outlives its parent process.
@@ -56,6 +58,8 @@ function readArguments(args: string[]): IpfsNodeInit | undefined {
       api: { type: 'string' },
       gateway: { type: 'string' },
       swarm: { type: 'string' },
+      storage: { type: 'string' },
+      'gc-watermark': { type: 'string' },
       help: { type: 'boolean', short: 'h' }
     }
   })
@@ -75,8 +79,16 @@ function readArguments(args: string[]): IpfsNodeInit | undefined {
     api: values.api,
     gateway: values.gateway === 'none' ? '' : values.gateway,
     swarm: values.swarm?.split(',').filter((address) => address !== ''),
+    storageLimit: readNumber('--storage', values.storage),
+    gc: { watermark: readNumber('--gc-watermark', values['gc-watermark']) },
     rebuildBlock: rebuildViaParent()
   }
+}
+
+function readNumber(flag: string, text: string | undefined): number | undefined {
+  if (text === undefined) return undefined
+  if (/^\d{1,16}$/.test(text)) return Number(text)
+  throw new StartError(`${flag} ${text}: give a whole number`)
 }
 
 function isProfile(text: string): text is Profile {

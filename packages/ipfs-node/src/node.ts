@@ -2,7 +2,7 @@ import type { Server } from 'node:http'
 import type { CID } from 'multiformats/cid'
 import type { NodeComponents } from './components.ts'
 import { Blocks } from './dag/blocks.ts'
-import { DISK_RESERVE, SEGMENT_SIZE } from './defaults.ts'
+import { DEFAULT_GC_WATERMARK, SEGMENT_SIZE } from './defaults.ts'
 import type { Swarm } from './exchange/swarm.ts'
 import { gatewayServer } from './gateway/server.ts'
 import { closeServer, listen, withPort } from './http/server.ts'
@@ -16,6 +16,7 @@ import { GarbageCollector } from './pins/garbage-collector.ts'
 import { Leases } from './pins/leases.ts'
 import { PinLookup } from './pins/pin-lookup.ts'
 import { Pins } from './pins/pins.ts'
+import { WatermarkCollector } from './pins/watermark-collector.ts'
 import type { Profile } from './repo/config.ts'
 import { loadIdentity } from './repo/identity.ts'
 import { Repo } from './repo/repo.ts'
@@ -98,9 +99,10 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
   const segments = new Segments({
     folder: repo.blocksPath,
     segmentSize: init.segmentSize ?? SEGMENT_SIZE,
-    reserve: init.diskReserve ?? DISK_RESERVE
+    reserve: init.diskReserve,
+    limit: init.storageLimit
   })
-  const store = new BlockStore(repo.database, segments)
+  const store = new BlockStore(repo.database, segments, init.gc?.gracePeriod)
   await store.open()
   cleanups.push(() => store.close())
   const swarm = await startSwarm(init, { repo, identity, store }, cleanups)
@@ -112,12 +114,19 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
   const pins = new Pins({ database: repo.database, blocks, leases, onPinned: (root) => void onPinned(root) })
   const repair = new BlockRepair({ blocks, pins, log })
   const scrubber = new Scrubber({ store, database: repo.database, log })
+  const collector = new GarbageCollector({ blocks, pins, leases, checkPins: () => repo.checkPins() })
+  const watermark = new WatermarkCollector(
+    { store, collector, log },
+    { watermark: init.gc?.watermark ?? DEFAULT_GC_WATERMARK, interval: init.gc?.interval }
+  )
   cleanups.push(
+    () => watermark.stop(),
     () => repair.stop(),
     () => scrubber.stop()
   )
   repair.start()
   scrubber.start()
+  watermark.start()
   return {
     repo,
     identity,
@@ -125,7 +134,7 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
     pins,
     pinLookup: new PinLookup({ pins, blocks }),
     leases,
-    collector: new GarbageCollector({ blocks, pins, leases, checkPins: () => repo.checkPins() }),
+    collector,
     swarm,
     names: swarm !== undefined && profileOf(init, repo) === 'online' ? createNames(init, swarm) : undefined
   }

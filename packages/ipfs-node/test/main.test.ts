@@ -92,6 +92,8 @@ describe('the program', () => {
       1,
       expect.stringContaining('offline, loopback, online')
     ])
+    const storage = spawnMain(['--repo', await temporaryFolder(), '--storage', '5GB'])
+    expect([await storage.exited, await storage.stderr]).toEqual([1, expect.stringContaining('--storage 5GB')])
     const address = spawnMain(['--repo', await temporaryFolder(), '--profile', 'offline', '--api', 'localhost:5001'])
     expect([await address.exited, await address.stderr]).toEqual([
       1,

@@ -159,6 +159,11 @@ export class MerkleCrdt implements LocalDag, Startable {
     return this.#components.datastore.get(this.keys.value(key), options)
   }
 
+  /** Height of the change that wrote the current value of a key; undefined if it has none. */
+  heightOf(key: string): Promise<number | undefined> {
+    return this.#replica.heightOf(key)
+  }
+
   /** All entries in ascending order of their keys, in batches of bounded size. */
   entries(options: AbortOptions = {}): AsyncGenerator<readonly Element[]> {
     return storedEntries(this.#components.datastore, this.keys, options)

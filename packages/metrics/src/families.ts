@@ -24,10 +24,30 @@ const LONG_DURATIONS = [0.1, 1, 10, 60, 600, 3600, 86_400]
 export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Family>>>> = {
   'Are the pins safe?': {
     ipfscluster_pins: { type: 'gauge', help: 'Items in the pinset of the cluster.' },
-    ipfscluster_pins_unavailable: { type: 'gauge', help: 'Items without a copy on any present peer.' },
+    ipfscluster_pins_unavailable: {
+      type: 'gauge',
+      help: 'Pins that no IPFS node holds, and erasure-coded items that cannot be read.'
+    },
     ipfscluster_pins_under_replicated: {
       type: 'gauge',
-      help: 'Items with copies on present peers, but fewer than their replication minimum.'
+      help: 'Pins with fewer replicas than their minimum, and erasure-coded items that tolerate no lost peer.'
+    },
+    ipfscluster_pins_uncertain: {
+      type: 'gauge',
+      help: 'Pins that may be below their minimum of replicas, because the holdings of some peers are unknown.'
+    },
+    ipfscluster_erasure_items: {
+      type: 'gauge',
+      labels: ['state'],
+      help: 'Erasure-coded items by redundancy: whole, reduced, critical (no peer may be lost), lost or unknown.'
+    },
+    ipfscluster_pins_retained: {
+      type: 'gauge',
+      help: 'Pins that this peer keeps until the peers that they are allocated to have confirmed their replicas.'
+    },
+    ipfscluster_pins_replacing: {
+      type: 'gauge',
+      help: 'Pins that this peer removes once the pins that replace them have their replicas.'
     },
     ipfscluster_repair_pins: {
       type: 'gauge',
@@ -128,6 +148,10 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
       help: 'What the disk informer tells the allocator: free bytes, or the negative size of the repository; 0 if the IPFS node is full or does not answer.'
     },
     ipfscluster_ipfs_up: { type: 'gauge', help: '1 if the last request to the IPFS node was answered.' },
+    ipfscluster_ipfs_full: {
+      type: 'gauge',
+      help: '1 if the disk of the IPFS node is full, or its storage limit is reached.'
+    },
     ipfscluster_ipfs_repo_size_bytes: { type: 'gauge', help: 'Size of the repository of the IPFS node.' },
     ipfscluster_ipfs_storage_max_bytes: { type: 'gauge', help: 'Bytes that the IPFS node may store.' },
     ipfscluster_pins_ipfs_pins: { type: 'gauge', help: 'Pins of the IPFS node, whoever made them.' },

@@ -107,7 +107,19 @@ describe('doctor', () => {
     )
     expect(run.status).toBe(0)
     expect(new Set(findings.map(({ check }) => check))).toEqual(
-      new Set(['config', 'folder', 'identity', 'secret', 'files', 'datastore', 'disk', 'clock', 'ipfs', 'peers'])
+      new Set([
+        'config',
+        'folder',
+        'identity',
+        'secret',
+        'repair',
+        'files',
+        'datastore',
+        'disk',
+        'clock',
+        'ipfs',
+        'peers'
+      ])
     )
     const text = await runHere(['-c', folder, 'doctor'], env)
     expect(text.stdout).toMatch(/^ok {4}config {5}.*service\.json is valid\n/)
@@ -242,5 +254,21 @@ describe('doctor', () => {
     expect(doctor.stdout).toContain(`the REST API listens at /ip4/127.0.0.1/tcp/${address.port}`)
     expect((await fetch(`${address.origin}/id`)).status).toBe(200)
     expect(await daemon.end('SIGTERM')).toBe(0)
+  })
+})
+
+describe('the repair check', () => {
+  const on = { CLUSTER_DISABLEREPINNING: 'false' }
+
+  it.each<[Record<string, string>, string[]]>([
+    [{}, ['repair is off: the replicas of a peer that is down are not replaced']],
+    [on, ['are replaced at once']],
+    [{ ...on, CLUSTER_REPAIR_AFTER: '10m' }, ['are replaced after 10m0s']],
+    [{ CLUSTER_FOLLOWERMODE: 'true' }, []]
+  ])('with %j reports %j, which is no failure', async (change, texts) => {
+    const { findings } = await examine(change)
+    expect(findings.filter(({ check }) => check === 'repair')).toMatchObject(
+      texts.map((text) => ({ level: 'ok', message: expect.stringContaining(text) }))
+    )
   })
 })

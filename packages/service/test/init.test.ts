@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { VERSION } from '@ipfs-cluster/api'
 import { createIdentity, parseServiceConfig, saveIdentity } from '@ipfs-cluster/config'
+import type { ServiceConfig } from '@ipfs-cluster/config'
 import { differences } from '../../cli-kit/test-suites/replay/differences.ts'
 import { runHere } from './helpers/run-here.ts'
 import { fillIn, readTranscripts } from '../../cli-kit/test-suites/replay/transcript.ts'
@@ -112,7 +113,39 @@ async function listFiles(folder: string): Promise<string[]> {
   return (await Promise.all(lines)).sort()
 }
 
+async function initialized(flags: string[], env: Record<string, string> = {}): Promise<ServiceConfig> {
+  const folder = await mkdtemp(join(root, 'flags-'))
+  expect((await runHere(['-c', folder, 'init', ...flags], { HOME: home, ...env })).status).toBe(0)
+  return parseServiceConfig(await readFile(join(folder, 'service.json'), 'utf8'), 'service.json')
+}
+
 describe('init', () => {
+  it.each<[string[], Record<string, string>, boolean, number | undefined]>([
+    [[], {}, true, undefined],
+    [['--embedded-ipfs'], {}, false, 600_000],
+    [['--embedded-ipfs'], { CLUSTER_DISABLEREPINNING: 'true', CLUSTER_REPAIR_AFTER: '0s' }, true, 0]
+  ])('with %j and %j sets disable_repinning to %s and repair.after to %s', async (flags, env, isDisabled, after) => {
+    const { cluster, limits } = await initialized(flags, env)
+    expect([cluster.disableRepinning, cluster.repair.after]).toEqual([isDisabled, after])
+    expect([cluster.repair.rebuildShards, limits.storage]).toEqual([true, 0])
+  })
+
+  it('takes the storage limit from --storage, or else from the environment', async () => {
+    const env = { CLUSTER_LIMITS_STORAGE: '10Gi' }
+    expect((await initialized(['--storage', '500GB'], env)).limits.storage).toBe(500e9)
+    expect((await initialized([], env)).limits.storage).toBe(10 * 2 ** 30)
+  })
+
+  it.each([
+    [['plenty'], 'error parsing --storage: "plenty" is not a size such as 500GB or 2TiB'],
+    [['1GB', 'http://127.0.0.1:1/service.json'], 'set CLUSTER_LIMITS_STORAGE for the daemon']
+  ])('refuses --storage %j, and creates nothing', async (words, message) => {
+    const folder = join(root, 'refused')
+    const run = await runHere(['-c', folder, 'init', '--storage', ...words], { HOME: home })
+    expect(run).toMatchObject({ status: 1, stderr: expect.stringContaining(message) })
+    expect(existsSync(folder)).toBe(false)
+  })
+
   it('creates a peer with an embedded IPFS node on distinct ports', async () => {
     const folder = join(root, 'embedded')
     const run = await runHere(['-c', folder, 'init', '--embedded-ipfs', '--randomports'], { HOME: home })

@@ -22,6 +22,8 @@ const itemFields: JsonFields<CodedItemInfo> = {
   parity: field('parity', integer),
   size: field('size', integer),
   margin: field('margin', integer),
+  toleratedPeers: field('tolerated_peers', integer),
+  promisedPeers: field('promised_peers', integer),
   state: field('state', text)
 }
 
@@ -52,7 +54,6 @@ const shardCodec: JsonCodec<CodedShardInfo> = struct<CodedShardInfo>({
 
 export const codedStatusCodec: JsonCodec<CodedStatusInfo> = struct<CodedStatusInfo>({
   ...itemFields,
-  toleratedPeers: field('tolerated_peers', integer),
   toleratedDomains: optional('tolerated_domains', absentable(integer)),
   shards: field('shards', list(shardCodec))
 })

@@ -1,7 +1,10 @@
 import type {
   AllocationInfo,
   BatchResult,
+  BlockingPinInfo,
   DrainProgressInfo,
+  ReplacementInfo,
+  RetainedPinInfo,
   ExplainedPinInfo,
   KnownPeerInfo,
   MoveInfo,
@@ -46,8 +49,27 @@ export const drainProgressCodec: JsonCodec<DrainProgressInfo> = struct<DrainProg
   left: field('left', integer),
   moving: field('moving', integer),
   everywhere: field('everywhere', integer),
-  reasons: optional('reasons', list(text))
+  reasons: optional('reasons', list(text)),
+  blocking: optional(
+    'blocking',
+    list(struct<BlockingPinInfo>({ cid: field('cid', cid), reason: field('reason', text) }))
+  ),
+  neverHeld: optional('never_held', list(cid))
 })
+
+const retainedPinCodec: JsonCodec<RetainedPinInfo> = struct<RetainedPinInfo>({
+  cid: field('cid', cid),
+  peer: field('peer', peerId)
+})
+
+const replacementCodec: JsonCodec<ReplacementInfo> = struct<ReplacementInfo>({
+  from: field('from', cid),
+  to: field('to', cid),
+  reason: optional('reason', text)
+})
+
+export const { toJSON: retainedPinToJSON, fromJSON: retainedPinFromJSON } = document(retainedPinCodec)
+export const { toJSON: replacementToJSON, fromJSON: replacementFromJSON } = document(replacementCodec)
 
 export const repairProgressCodec: JsonCodec<RepairProgressInfo> = struct<RepairProgressInfo>({
   gone: field('gone', list(peerId)),
@@ -147,3 +169,7 @@ export const {
   toLine: encodeBatchResultLine,
   fromJSON: batchResultFromJSON
 } = document(batchResultCodec)
+
+export const { toJSON: releasedToJSON, fromJSON: releasedFromJSON } = document(
+  struct<{ released: number }>({ released: field('released', integer) })
+)

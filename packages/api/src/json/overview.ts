@@ -19,6 +19,7 @@ const peerCodec: JsonCodec<PeerOverview> = struct<PeerOverview>({
   allocated: field('allocated', integer),
   underWay: optional('under_way', absentable(integer)),
   failed: optional('failed', absentable(integer)),
+  retained: optional('retained', absentable(integer)),
   repoSize: optional('repo_size', absentable(bigInteger)),
   storageMax: optional('storage_max', absentable(bigInteger)),
   mark: optional('mark', text),

@@ -8,12 +8,14 @@ import { peerId } from './kinds/address.ts'
 
 export const pinsOverviewCodec: JsonCodec<PinsOverview> = struct<PinsOverview>({
   total: field('total', integer),
+  allocatedEverywhere: field('allocated_everywhere', integer),
   everywhere: field('everywhere', integer),
   complete: field('complete', integer),
   reduced: field('reduced', integer),
   underReplicated: field('under_replicated', integer),
   unavailable: field('unavailable', integer),
   uncertain: field('uncertain', integer),
+  retained: field('retained', integer),
   byCopies: field('by_copies', record(integer))
 })
 
@@ -21,6 +23,8 @@ const safetyCodec: JsonCodec<Safety> = struct<Safety>({
   peer: field('peer', peerId),
   without: field('without', list(peerId)),
   unavailable: field('unavailable', integer),
+  alreadyUnavailable: field('already_unavailable', integer),
+  possiblyUnavailable: field('possibly_unavailable', integer),
   underReplicated: field('under_replicated', integer),
   pins: field('pins', pinsOverviewCodec),
   erasure: optional('erasure', absentable(codedOverviewCodec))

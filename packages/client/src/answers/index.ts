@@ -24,6 +24,8 @@ import type {
   RebalanceProgressInfo,
   RepairProgressInfo,
   SettingInfo,
+  ReplacementInfo,
+  RetainedPinInfo,
   Safety,
   ShardCheckInfo,
   ShardRepairInfo,
@@ -78,6 +80,11 @@ export const rebalanceProgress: Answer<RebalanceProgressInfo> = async () =>
 export const repairProgress: Answer<RepairProgressInfo> = async () =>
   (await import('./operator.ts')).repairProgressFromJSON
 export const settings: Answer<SettingInfo[]> = async () => readList((await import('./operator.ts')).settingFromJSON)
+export const released: Answer<{ released: number }> = async () => (await import('./operator.ts')).releasedFromJSON
+export const replacements: Answer<ReplacementInfo[]> = async () =>
+  readList((await import('./operator.ts')).replacementFromJSON)
+export const retained: Answer<RetainedPinInfo[]> = async () =>
+  readList((await import('./operator.ts')).retainedPinFromJSON)
 export const safety: Answer<Safety> = async () => (await import('./operator.ts')).safetyFromJSON
 export const shardCheck: Answer<ShardCheckInfo> = async () => (await import('./operator.ts')).shardCheckFromJSON
 export const shardRepair: Answer<ShardRepairInfo> = async () => (await import('./operator.ts')).shardRepairFromJSON

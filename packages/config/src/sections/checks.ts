@@ -7,3 +7,11 @@ export function above0(failure: string): { check: (value: number) => string | un
 export function notBelow0(failure: string): { check: (value: number) => string | undefined; range: string } {
   return { check: (value) => (value >= 0 ? undefined : failure), range: '0 or above' }
 }
+
+/** Like {@link notBelow0}, for an option that may be unset. */
+export function unsetOrNotBelow0(message: string): {
+  check(value: number | undefined): string | undefined
+  range: string
+} {
+  return { check: (value = 0) => (value < 0 ? message : undefined), range: '0 or more' }
+}

@@ -1,9 +1,9 @@
 import { hostname } from 'node:os'
-import { addresses, addressList, bool, duration, int, path, secret, text, uint } from '../kinds.ts'
+import { addresses, addressList, bool, duration, int, optionalDuration, path, secret, text, uint } from '../kinds.ts'
 import { group, option, section } from '../option.ts'
 import type { ConfigOf } from '../option.ts'
 import { randomSecret } from '../secret.ts'
-import { above0, notBelow0 } from './checks.ts'
+import { above0, notBelow0, unsetOrNotBelow0 } from './checks.ts'
 import { replicationFailure } from './replication.ts'
 
 /** The `cluster` section, which is required. */
@@ -185,14 +185,31 @@ export const clusterSection = section({
     disable_repinning: option(bool, {
       default: true,
       absent: 'zero',
-      doc: 'Keep the allocations of a peer that is down. False: its pins are allocated to other peers.'
+      doc: 'Keep the allocations of a peer that is down. False: its pins are allocated to other peers. `init --embedded-ipfs` sets false.'
     }),
     repair: group({
-      after: option(duration, {
-        default: 0,
+      after: option(optionalDuration, {
+        default: undefined,
         written: 'changed',
-        ...notBelow0('cluster.repair.after is invalid'),
-        doc: 'How long a peer must be down before its pins are allocated to other peers, if `disable_repinning` is false. 0: no delay.'
+        ...unsetOrNotBelow0('cluster.repair.after is invalid'),
+        doc: 'How long a peer or its IPFS node must be down before its pins are allocated to other peers, if `disable_repinning` is false. Unset: no delay. `init --embedded-ipfs` sets 10 minutes.'
+      }),
+      rebuild_shards: option(bool, {
+        default: true,
+        written: 'changed',
+        doc: 'Rebuild lost shards of erasure-coded items on other peers, whatever `disable_repinning` is.'
+      }),
+      rebuild_shards_after: option(optionalDuration, {
+        default: undefined,
+        written: 'changed',
+        ...unsetOrNotBelow0('cluster.repair.rebuild_shards_after is invalid'),
+        doc: 'How long a peer or its IPFS node must be down before its shards are rebuilt. Unset: `after` if that is set, otherwise 10 minutes.'
+      }),
+      release_after: option(duration, {
+        default: 600_000,
+        written: 'changed',
+        ...notBelow0('cluster.repair.release_after is invalid'),
+        doc: 'Grace period before the former shards of a converted item are removed, and before a follower unpins content that has moved to peers that it may not ask.'
       }),
       concurrency: option(int, {
         default: 1000,

@@ -1,4 +1,4 @@
-import { address, addresses, bool, choice, path } from '../kinds.ts'
+import { address, addresses, bool, choice, int, path } from '../kinds.ts'
 import { option, section } from '../option.ts'
 import type { ConfigOf } from '../option.ts'
 
@@ -31,6 +31,13 @@ export const ipfsNodeSection = section({
       default: 'online',
       failure: (reason) => reason,
       doc: '`online`: joins the public IPFS network. `loopback`: connects only to nodes on this machine. `offline`: no connections.'
+    }),
+    gc_watermark: option(int, {
+      default: 90,
+      written: 'changed',
+      check: (value) => (value < 1 || value > 100 ? 'ipfs_node.gc_watermark is invalid' : undefined),
+      range: '1 to 100',
+      doc: 'Percentage of its capacity above which it removes blocks that are not pinned. Blocks written in the last hour are kept.'
     })
   }
 })

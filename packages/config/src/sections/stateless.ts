@@ -1,7 +1,7 @@
 import { duration, int } from '../kinds.ts'
 import { option, section } from '../option.ts'
 import type { ConfigOf } from '../option.ts'
-import { above0 } from './checks.ts'
+import { above0, notBelow0 } from './checks.ts'
 
 export type StatelessConfig = ConfigOf<typeof statelessSection>
 
@@ -31,6 +31,12 @@ export const statelessSection = section({
       default: 5,
       ...above0('statelesstracker.priority_pin_max_retries is too low'),
       doc: 'Number of failures after which a pin is queued with low priority.'
+    }),
+    audit_interval: option(duration, {
+      default: 10_000,
+      written: 'changed',
+      ...notBelow0('statelesstracker.audit_interval is invalid'),
+      doc: 'Minimum time between two comparisons of 500 pins with the IPFS node. If one is missing, all missing pins are queued. 0: only `cluster.pin_recover_interval` finds them.'
     })
   }
 })

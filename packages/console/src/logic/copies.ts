@@ -26,6 +26,12 @@ export interface Copy {
   readonly state: CopyCondition
 }
 
+/** State of an erasure-coded item that is not healthy, with which the error of its status begins on every peer. */
+export function codedStateOf({ peerMap }: GlobalPinInfo): 'degraded' | 'unreadable' | undefined {
+  const [first] = Object.values(peerMap)
+  return (['degraded', 'unreadable'] as const).find((state) => first?.error.startsWith(`${state}: `))
+}
+
 /** Copies that a pin should have, one for each peer that it is allocated to. Peers without a copy are left out. */
 export function copiesOf({ allocations, peerMap }: GlobalPinInfo): readonly Copy[] {
   const allocated = new Set(allocations)

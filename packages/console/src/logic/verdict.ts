@@ -6,17 +6,14 @@ export type Verdict =
   | { readonly kind: 'safe' | 'uncertain' | 'reduced' | 'atRisk' | 'unavailable'; readonly pins: number }
 
 /** Summarizes the copies of all pins. What is not known is never reported as safe. */
-export function verdictOf({ pins, erasure, peers }: Pick<Overview, 'pins' | 'erasure' | 'peers'>): Verdict {
+export function verdictOf({ pins, erasure }: Pick<Overview, 'pins' | 'erasure'>): Verdict {
   const coded = erasure ?? { total: 0, reduced: 0, critical: 0, lost: 0, unknown: 0 }
   const total = pins.total + coded.total
   if (total === 0) return { kind: 'empty' }
-  // Their copies count until their metrics expire.
-  const onSilentPeers = peers.reduce((sum, { state, allocated }) => sum + (state === 'silent' ? allocated : 0), 0)
-  const uncertain = Math.min(pins.total, pins.uncertain + onSilentPeers)
   const counts = [
     ['unavailable', pins.unavailable + coded.lost],
     ['atRisk', pins.underReplicated + coded.critical],
-    ['uncertain', uncertain + coded.unknown],
+    ['uncertain', pins.uncertain + coded.unknown],
     ['reduced', pins.reduced + coded.reduced]
   ] as const
   const [kind, count] = counts.find(([, number]) => number > 0) ?? (['safe', total] as const)

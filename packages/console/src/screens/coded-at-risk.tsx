@@ -33,7 +33,15 @@ export function CodedAtRisk({ count }: { count: number }): JSX.Element {
                     <PinLink pin={item} />
                   </td>
                   <td data-label={t.peers.state}>
-                    <State tone={item.margin < 0 ? 'bad' : 'warn'}>{t.coded.margin(item.margin)}</State>
+                    {item.state === 'unknown' ? (
+                      <State tone="unknown">{t.losses.unknown}</State>
+                    ) : (
+                      <State tone={item.margin < 0 ? 'bad' : 'warn'}>
+                        {item.state === 'crowded'
+                          ? t.coded.crowded(item.toleratedPeers, item.promisedPeers)
+                          : t.coded.margin(item.margin)}
+                      </State>
+                    )}
                   </td>
                 </tr>
               ))}

@@ -22,11 +22,13 @@ async function loadLosses(peers: readonly PeerId[], signal: AbortSignal): Promis
   return losses
 }
 
-/** Pins that would be unavailable, or have too few copies. */
+/** Pins that would become unavailable, or be under-replicated. */
 export function Loss({ safety }: { safety: Safety | undefined }): JSX.Element {
   const t = texts.value.losses
   if (safety === undefined) return <>–</>
-  if (safety.unavailable > 0) return <State tone="bad">{t.unavailable(safety.unavailable)}</State>
+  const lost = safety.unavailable - safety.alreadyUnavailable
+  if (lost > 0) return <State tone="bad">{t.unavailable(lost)}</State>
+  if (safety.possiblyUnavailable > 0 || safety.erasure === undefined) return <State tone="unknown">{t.unknown}</State>
   if (safety.underReplicated > 0) return <State tone="warn">{t.underReplicated(safety.underReplicated)}</State>
   return <State tone="good">{t.none}</State>
 }

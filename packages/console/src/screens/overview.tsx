@@ -107,7 +107,7 @@ function PeerSummary({ overview }: { overview: Overview }): JSX.Element {
                 <State tone={peerTone(peer)}>{t.peerState(peer.state)}</State>
               </td>
               <td data-label={t.losses.title}>{peer.state === 'up' && <Loss safety={losses.get(peer.id)} />}</td>
-              <PeerFigures peer={peer} everywhere={overview.pins.everywhere} />
+              <PeerFigures peer={peer} everywhere={overview.pins.allocatedEverywhere} />
             </tr>
           ))}
         </tbody>

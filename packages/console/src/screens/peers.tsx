@@ -61,7 +61,7 @@ function PeerTable({ overview: { peers, pins }, onManage }: PeerTableProps): JSX
               </State>
               <Trouble peer={peer} peers={peers} />
             </td>
-            <PeerFigures peer={peer} everywhere={pins.everywhere} />
+            <PeerFigures peer={peer} everywhere={pins.allocatedEverywhere} />
             <td data-label={t.peers.version}>
               <Untrusted text={peer.version || '–'} max={30} />
             </td>

@@ -52,7 +52,7 @@ function PinOf({ cid }: { cid: CID }): JSX.Element {
           ) : (
             <>
               <p class="buttons">
-                <Copies info={info} />
+                <Copies info={info} isCoded={pin.type === 'meta-pin' && pin.mode === 'recursive'} />
                 {lacksCopies(info) && (
                   <button type="button" onClick={() => void retry()}>
                     {t.pin.retry}

@@ -32,6 +32,7 @@ function Problems({ overview }: { overview: Overview }): JSX.Element {
       <Checks />
       {pins.unavailable > 0 && <LackingCopies state="unavailable" count={pins.unavailable} />}
       {pins.underReplicated > 0 && <LackingCopies state="under_replicated" count={pins.underReplicated} />}
+      {pins.uncertain > 0 && <LackingCopies state="uncertain" count={pins.uncertain} />}
       {pins.reduced > 0 && <LackingCopies state="reduced" count={pins.reduced} />}
       {coded > 0 && <CodedAtRisk count={coded} />}
       {failed > 0 && <Failures count={failed} />}

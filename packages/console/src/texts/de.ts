@@ -80,7 +80,8 @@ export const de: Texts = {
   lacking: {
     unavailable: (number) => `${pins(number)} ohne Kopie`,
     under_replicated: (number) => `${pins(number)} mit zu wenigen Kopien`,
-    reduced: (number) => `${pins(number)} mit weniger Kopien als gewünscht`
+    reduced: (number) => `${pins(number)} mit weniger Kopien als gewünscht`,
+    uncertain: (number) => `${pins(number)} mit unbekannten Kopien`
   },
   overview: {
     start: 'Eine Datei hinzufügen, oder Inhalt nach seiner CID pinnen',
@@ -121,6 +122,7 @@ export const de: Texts = {
   losses: {
     title: 'Wenn er ausfällt',
     none: 'kein Pin betroffen',
+    unknown: 'unbekannt',
     underReplicated: (number) => `${pins(number)} mit zu wenigen Kopien`,
     unavailable: (number) => `${pins(number)} nicht verfügbar`
   },
@@ -166,6 +168,7 @@ export const de: Texts = {
     find: 'Suchen',
     silent: (names) => `${names.join(', ')} ${names.length === 1 ? 'antwortet' : 'antworten'} nicht`,
     only: {
+      uncertain: 'Nur Pins mit unbekannten Kopien.',
       unavailable: 'Nur Pins ohne Kopie.',
       under_replicated: 'Nur Pins mit zu wenigen Kopien.',
       reduced: 'Nur Pins mit weniger Kopien als gewünscht.'
@@ -220,8 +223,13 @@ export const de: Texts = {
     other: (command) => `Diese Datei ist weder Text noch ein Bild, das gezeigt werden kann. Speichern mit: ${command}`
   },
   coded: {
-    title: (number) =>
-      `${count(number, 'erasure-codiertes Element', 'erasure-codierte Elemente')} mit verlorenen Shards`,
+    title: (number) => `${count(number, 'erasure-codiertes Element', 'erasure-codierte Elemente')} in Gefahr`,
+    states: {
+      healthy: 'erasure-codiert, intakt',
+      degraded: 'erasure-codiert, beeinträchtigt',
+      unreadable: 'erasure-codiert, nicht lesbar'
+    },
+    crowded: (tolerated, promised) => `übersteht ${tolerated} von ${promised} ausgefallenen Peers`,
     margin: (margin) =>
       margin < 0
         ? 'nicht lesbar, bis Peers zurückkommen'

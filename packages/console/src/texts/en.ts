@@ -83,7 +83,8 @@ export const en = {
   lacking: {
     unavailable: (number: number) => `${pins(number)} without a copy`,
     under_replicated: (number: number) => `${pins(number)} with too few copies`,
-    reduced: (number: number) => `${pins(number)} with fewer copies than wanted`
+    reduced: (number: number) => `${pins(number)} with fewer copies than wanted`,
+    uncertain: (number: number) => `${pins(number)} with unknown replicas`
   },
   overview: {
     start: 'Add a file, or pin content by its CID',
@@ -125,6 +126,7 @@ export const en = {
   losses: {
     title: 'If it fails',
     none: 'no pin is affected',
+    unknown: 'unknown',
     underReplicated: (number: number) => `${pins(number)} with too few copies`,
     unavailable: (number: number) => `${pins(number)} unavailable`
   },
@@ -170,6 +172,7 @@ export const en = {
     find: 'Search',
     silent: (names: readonly string[]) => `${names.join(', ')} ${names.length === 1 ? 'does' : 'do'} not respond`,
     only: {
+      uncertain: 'Only pins with unknown replicas.',
       unavailable: 'Only pins without a copy.',
       under_replicated: 'Only pins with too few copies.',
       reduced: 'Only pins with fewer copies than wanted.'
@@ -224,7 +227,13 @@ export const en = {
     other: (command: string) => `This file is neither a text nor a picture that can be shown. Save it with: ${command}`
   },
   coded: {
-    title: (number: number) => `${count(number, 'erasure-coded item', 'erasure-coded items')} with lost shards`,
+    title: (number: number) => `${count(number, 'erasure-coded item', 'erasure-coded items')} at risk`,
+    states: {
+      healthy: 'erasure-coded, healthy',
+      degraded: 'erasure-coded, degraded',
+      unreadable: 'erasure-coded, unreadable'
+    },
+    crowded: (tolerated: number, promised: number) => `tolerates ${tolerated} of ${promised} lost peers`,
     margin: (margin: number) =>
       margin < 0 ? 'cannot be read until peers come back' : `can lose ${count(margin, 'more shard', 'more shards')}`
   },

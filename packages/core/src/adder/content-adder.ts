@@ -127,7 +127,7 @@ class AddRun {
     return this.#openReplicatedTarget(this.#params)
   }
 
-  async #openErasureTarget({ code, text }: NonNullable<AddOptions['redundancy']>): Promise<AddTarget> {
+  async #openErasureTarget({ code, tolerates, text }: NonNullable<AddOptions['redundancy']>): Promise<AddTarget> {
     const copies = code.parity + 1
     const params = { ...this.#params, replicationFactorMin: copies, replicationFactorMax: copies }
     const openReplicated = (size: number): Promise<AddTarget> => {
@@ -140,7 +140,7 @@ class AddRun {
       openReplicated,
       openCoded: () => {
         this.#redundancy = this.#params.noPin ? `${text}, until garbage collection removes what is not pinned` : text
-        return new ErasureTarget(code, this.#components.shards, this.#params, this.#signal)
+        return new ErasureTarget({ code, tolerates }, this.#components.shards, this.#params, this.#signal)
       }
     })
   }

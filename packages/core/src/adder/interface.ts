@@ -127,7 +127,7 @@ export interface GroupOptions extends SinkOptions {
 
 export interface AddOptions extends PinAddedOptions {
   /** Erasure code for the content. Small content is stored in copies that tolerate the same losses. */
-  redundancy?: Pick<RedundancyPlan, 'code' | 'text'> | undefined
+  redundancy?: RedundancyPlan | undefined
 }
 
 export interface RelocateOptions extends AbortOptions {
@@ -168,6 +168,11 @@ export interface ShardComponents {
   relocate(params: AddParams, options: RelocateOptions): Promise<PeerId[]>
   /** Stores nodes of a cluster DAG in the IPFS node of this peer. */
   putLocal(blocks: Iterable<Block>, options: AbortOptions): Promise<void>
+  /**
+   * Stores the only block of a direct pin of the cluster in the IPFS node of this peer, and pins it there at once.
+   * Absent: the pin tracker pins it later.
+   */
+  pinLocal?(pin: Pin, block: Block, options: AbortOptions): Promise<void>
   /** Pins a shard or a cluster DAG before its item. @returns true if it was not pinned before */
   pinPart(pin: Pin, options: PinPartOptions): Promise<boolean>
   /**

@@ -18,7 +18,7 @@ const NO_OUTPUT: AddedOutput = { name: '', cid: null, bytes: 0, size: 0, allocat
 
 export interface ClusterAdderComponents extends Omit<AddingComponents, 'pinning'> {
   adder: PeerComponents['adder']
-  ipfs: Pick<IpfsConnector, 'getBlock'>
+  ipfs: Pick<IpfsConnector, 'getBlock' | 'pin'>
   /** Stores blocks in the IPFS node of this peer. */
   blockWriter: Pick<IpfsConnector, 'putBlocks'>
   pinning: Pinning
@@ -33,7 +33,7 @@ export class ClusterAdder {
   readonly #adder: Adder
 
   constructor(components: ClusterAdderComponents) {
-    const { pinning, parts, blockWriter } = components
+    const { pinning, parts, ipfs, blockWriter } = components
     this.#components = components
     this.#adder = components.adder({
       openSink: (params, options) => openSink(components, params, options),
@@ -42,6 +42,10 @@ export class ClusterAdder {
         openGroup: (params, options) => openGroup(components, params, options),
         relocate: (params, options) => relocate(components, params, options),
         putLocal: (blocks, options) => blockWriter.putBlocks(blocks, options),
+        pinLocal: async (pin, block, options) => {
+          await blockWriter.putBlocks([block], options)
+          await ipfs.pin(pin, options)
+        },
         pinPart: (pin, options) => pinning.pinPart(pin, options),
         pinItems: (items, itemParts, options) => pinning.pinItems(items, itemParts, options),
         unpinParts: (pins, anchors) => parts.rollBack(pins, anchors)

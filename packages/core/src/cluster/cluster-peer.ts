@@ -8,39 +8,45 @@ import type {
   PinInfo,
   PinOptions,
   Redundancy,
+  ReplacementInfo,
   StatusFilter
 } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/utils'
+import { messageOf, plainLine } from '@ipfs-cluster/utils'
 import type { AbortOptions, EventSource, Logger, Startable } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import type { AddEntry, AddOptions } from '../adder/interface.ts'
 import type { ChangeOptions, Consensus } from '../consensus/interface.ts'
-import { pingTtl } from '../monitor/index.ts'
-import type { ListedPin, ListPinsOptions } from '../pintracker/index.ts'
+import { DEFAULT_PING_INTERVAL, pingTtl } from '../monitor/index.ts'
+import type { ListedPin, ListPinsOptions, ReleaseCheck } from '../pintracker/index.ts'
 import { PeerMarks, Repair } from '../repair/index.ts'
+import { HoldingsWatch } from '../replicas/index.ts'
 import { Erasure, LocalShards, ShardFinder } from '../shards/index.ts'
 import type { PinState } from '../state/interface.ts'
 import { ClusterAdder } from './cluster-adder.ts'
 import type { PeerComponents } from './components.ts'
 import { checkComponents } from './components.ts'
+import { Confirmations, releaseCheck } from './confirmations.ts'
 import { Content } from './content.ts'
 import { untilPinned } from './converting.ts'
 import type { ClusterInit } from './defaults.ts'
-import { DEFAULT_PEER_WATCH_INTERVAL, DEFAULT_REPLICATION_FACTOR } from './defaults.ts'
+import { DEFAULT_PEER_WATCH_INTERVAL, DEFAULT_RELEASE_AFTER, DEFAULT_REPLICATION_FACTOR } from './defaults.ts'
 import type { ClusterEvents } from './events.ts'
 import { explainStatuses } from './explain.ts'
-import type { ChangePinOptions, Cluster, PinExplanation } from './interface.ts'
+import { FormCollector } from './form-collector.ts'
+import type { ChangePinOptions, Cluster, PinCidOptions, PinExplanation } from './interface.ts'
 import { ItemParts } from './item-parts.ts'
 import { LocalMember } from './local-member.ts'
 import { MaintenanceLoop } from './maintenance-loop.ts'
 import type { Member } from './member.ts'
 import { Members } from './members.ts'
 import type { ClusterMetrics } from './metrics.ts'
-import { labelOf, withoutRemovedPeers } from './metrics.ts'
+import { labelOf, livePeers, peernameOf, withoutRemovedPeers } from './metrics.ts'
 import { Pinning } from './pinning.ts'
 import { Readiness } from './readiness.ts'
 import { RemovalWatch } from './removal-watch.ts'
 import { repairComponents } from './repair-components.ts'
+import { Replacements } from './replacements.ts'
+import { skipFullPeers } from './skip-full-peers.ts'
 import { erasureComponents, shardsComponents } from './shards-components.ts'
 import { Statuses } from './statuses.ts'
 import { TrustWatch } from './trust-watch.ts'
@@ -55,6 +61,9 @@ export class ClusterPeer implements Cluster, Startable {
   readonly metrics: ClusterMetrics
   readonly local: LocalMember
   readonly members: Members
+  readonly holdings: HoldingsWatch
+  /** For the pin tracker of this peer. */
+  readonly checkRelease: ReleaseCheck
   readonly content: Content
   readonly erasure: Erasure
   readonly repair: Repair
@@ -62,11 +71,13 @@ export class ClusterPeer implements Cluster, Startable {
   readonly #leavesOnShutdown: boolean
   readonly #adder: ClusterAdder
   readonly #pinning: Pinning
+  readonly #replacements: Replacements
   readonly #statuses: Statuses
   readonly #trust: TrustWatch
   readonly #removal: RemovalWatch
   readonly #readiness: Readiness
   readonly #maintenance: MaintenanceLoop
+  readonly #stopping = new AbortController()
   #hasLeft = false
 
   /** @throws ClusterError `ERR_MISSING_COMPONENT` */
@@ -77,7 +88,27 @@ export class ClusterPeer implements Cluster, Startable {
     const { blockWriter = ipfs, marks = new PeerMarks({ ...components, isTrusted: () => true }) } = components
     const log = components.logger.forComponent('cluster')
     const member = (peer: PeerId): Member => (peer === peerId ? this.local : network.member(peer))
-    const common = { ...components, log, blockWriter, marks, member }
+    const nameOf = (peer: PeerId): string => plainLine(peernameOf(metrics, peer, known?.gone())) || peer
+    const peers = {
+      state: consensus.state,
+      livePeers: () => livePeers(metrics, peerId),
+      isTrusted: (peer: PeerId) => consensus.isTrusted(peer),
+      member
+    }
+    const holdings = new HoldingsWatch(
+      { ...components, ...peers, log },
+      {
+        interval: init.monitorPingInterval ?? DEFAULT_PING_INTERVAL,
+        settleTime: pingTtl(init.monitorPingInterval),
+        isFollower: followerMode
+      }
+    )
+    const confirmations = new Confirmations({ ...peers, ipfs, nameOf })
+    const allocator = skipFullPeers(components.allocator, () => holdings.fullPeers(), nameOf)
+    const common = { ...components, log, blockWriter, marks, member, holdings, confirmations, allocator }
+    const { releaseAfter = DEFAULT_RELEASE_AFTER, rebuildShards = true } = init.repair ?? {}
+    this.holdings = holdings
+    this.checkRelease = releaseCheck(confirmations, followerMode ? releaseAfter : undefined)
     this.peerId = peerId
     this.peername = init.peername
     this.events = events
@@ -103,7 +134,6 @@ export class ClusterPeer implements Cluster, Startable {
     this.content = new Content(shards, finder)
 
     const parts = new ItemParts(common)
-    this.#statuses = new Statuses({ ...common, state: this.state }, { followerMode })
     this.#pinning = new Pinning(
       {
         ...common,
@@ -117,6 +147,7 @@ export class ClusterPeer implements Cluster, Startable {
         replicationFactorMax: init.replicationFactorMax ?? DEFAULT_REPLICATION_FACTOR
       }
     )
+    this.#replacements = new Replacements({ ...common, unpin: (cid, options) => this.unpin(cid, options) })
     const canRebuild = (peer: PeerId): boolean => shards.canRebuild(peer)
     this.#adder = new ClusterAdder({
       ...common,
@@ -153,10 +184,13 @@ export class ClusterPeer implements Cluster, Startable {
       },
       { scrubInterval: init.repair?.scrubInterval }
     )
+    this.#statuses = new Statuses({ ...common, state: this.state, erasure: this.erasure }, { followerMode })
+    const isOurs = (cid: CID): boolean => this.repair.isResponsibleFor(cid)
     this.#maintenance = new MaintenanceLoop(
       {
         ...common,
         parts,
+        forms: new FormCollector({ ...common, parts, isOurs }, releaseAfter),
         pinning: this.#pinning,
         repair: this.repair,
         isForgotten: (peer, since) => known?.isForgotten(peer, since) === true
@@ -173,6 +207,7 @@ export class ClusterPeer implements Cluster, Startable {
       {
         clusterName: init.clusterName ?? '',
         isRepinning: !(init.disableRepinning ?? true),
+        rebuildsShards: rebuildShards,
         isFollower: followerMode,
         pingTtl: pingTtl(init.monitorPingInterval)
       }
@@ -184,25 +219,36 @@ export class ClusterPeer implements Cluster, Startable {
     return this.#hasLeft
   }
 
+  async start(): Promise<void> {
+    await this.#replacements.start()
+  }
+
   /** Does not wait until the peer is READY, since its consensus or IPFS node may be unavailable for long. */
-  afterStart(): void {
+  async afterStart(): Promise<void> {
+    await this.holdings.start()
     this.#trust.afterStart()
     this.#removal.afterStart()
     this.members.afterStart()
     this.#readiness.begin(() => {
       this.#maintenance.start()
       this.erasure.start()
+      const beginChecks = (): void => this.#replacements.beginChecks()
+      if (this.consensus.caughtUp === undefined) beginChecks()
+      else this.consensus.caughtUp(this.#stopping).then(beginChecks, () => {})
     })
   }
 
   async beforeStop(): Promise<void> {
     this.#log.info('shutting down Cluster')
+    this.#stopping.abort()
     await this.#readiness.end()
     await Promise.all([
       this.#trust.stop(),
       this.#removal.beforeStop(),
       this.members.stop(),
       this.#maintenance.stop(),
+      this.#replacements.stop(),
+      this.holdings.stop(),
       this.erasure.stop()
     ])
     if (this.#leavesOnShutdown && this.#readiness.isReady && !this.#hasLeft) await this.#leave()
@@ -216,15 +262,25 @@ export class ClusterPeer implements Cluster, Startable {
     return this.#readiness.waitingFor
   }
 
-  async pin(cid: CID, pinOptions: PinOptions, options?: ChangeOptions): Promise<Pin> {
-    return this.#pinning.pin(cid, pinOptions, options)
+  async pin(cid: CID, pinOptions: PinOptions, { supersedes, ...options }: PinCidOptions = {}): Promise<Pin> {
+    const old = supersedes === undefined || supersedes.equals(cid) ? undefined : await this.pinGet(supersedes, options)
+    if (old !== undefined) this.#replacements.checkLimit()
+    await this.#replacements.cancel(cid)
+    const pin = await this.#pinning.pin(cid, pinOptions, options)
+    if (old !== undefined) await this.#replacements.add(old, cid)
+    return pin
   }
 
-  async pinPath(path: string, pinOptions: PinOptions, options?: ChangeOptions): Promise<Pin> {
+  replacements(): ReplacementInfo[] {
+    return this.#replacements.list()
+  }
+
+  async pinPath(path: string, pinOptions: PinOptions, options?: PinCidOptions): Promise<Pin> {
     return this.pin(await this.resolve(path, options), pinOptions, options)
   }
 
   async changePin(cid: CID, changes: PinChanges, options?: ChangePinOptions): Promise<Pin> {
+    if (options?.create === true) await this.#replacements.cancel(cid)
     return this.#pinning.change(cid, changes, options)
   }
 

@@ -5,6 +5,7 @@ import type { ComponentLogger, EventBus } from '@ipfs-cluster/utils'
 import type { Adder, AdderComponents } from '../adder/interface.ts'
 import type { Allocator } from '../allocator/index.ts'
 import type { Consensus } from '../consensus/interface.ts'
+import type { Capacity } from '../ipfs/index.ts'
 import type { IpfsConnector } from '../ipfs/interface.ts'
 import type { PinTracker } from '../pintracker/index.ts'
 import type { PeerMarks } from '../repair/index.ts'
@@ -34,6 +35,8 @@ export interface PeerComponents {
   known?: Pick<KnownMembers, 'gone' | 'isForgotten'>
   /** Stores added blocks in the IPFS node. Absent: `ipfs` does, without protection from garbage collection. */
   blockWriter?: Pick<IpfsConnector, 'putBlocks'>
+  /** Absent: the IPFS node never counts as full. */
+  capacity?: Pick<Capacity, 'fullReason'>
   /** Room that the datastore takes and has. Absent: it is not known. */
   diskUsage?: () => Promise<DiskUsage>
   /** Peers whose clocks are wrong, each with a sentence about it. Absent: it is not known. */
@@ -44,7 +47,7 @@ export interface PeerComponents {
   traces?: Pick<PinTraces, 'ofChanges'>
 }
 
-type OptionalName = 'marks' | 'known' | 'blockWriter' | 'datastore' | 'diskUsage' | 'clocks' | 'traces'
+type OptionalName = 'marks' | 'capacity' | 'known' | 'blockWriter' | 'datastore' | 'diskUsage' | 'clocks' | 'traces'
 
 /** Names of the required components, for callers without type checks. */
 const REQUIRED = {

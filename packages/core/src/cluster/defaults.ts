@@ -106,6 +106,12 @@ export const CLUSTER_DAG_TIMEOUT = 10_000
 /** Time until a provisional pin is removed if the cluster does not pin the content. */
 export const PROVISIONAL_PIN_TIMEOUT = 10 * 60_000
 
+/** See `repair.releaseAfter`. */
+export const DEFAULT_RELEASE_AFTER = 10 * 60_000
+
+/** Time for which a peer waits for its IPFS node when it reports its holdings. */
+export const NODE_TIMEOUT = 5000
+
 /** Time between two checks of provisional pins. */
 export const PROVISIONAL_PIN_CHECK_INTERVAL = 60_000
 

@@ -1,12 +1,16 @@
 import { defineService, streaming, unary } from '@ipfs-cluster/gorpc'
 import { msgpack } from '../codec/index.ts'
 import { conditionalChangeMsgpack } from '../consensus/raft/index.ts'
+import { holdingsMsgpack } from '../replicas/index.ts'
 import { listingMessage, listingQuery } from './listing-messages.ts'
 import { peerReportMsgpack } from './peer-report.ts'
 import { damagedShardMsgpack, shardReadingMsgpack } from './shard-messages.ts'
 
 /** IPFS nodes exchange blocks of up to 2 MiB. */
 const MAX_BLOCK_REPLY = 4 * 1024 * 1024
+
+/** Enough for `MAX_LISTED_HOLDINGS` keys of unusually long CIDs. */
+const MAX_HOLDINGS_REPLY = 4 * 1024 * 1024
 
 /** RPC methods that only peers of this implementation have. They have a protocol of their own. */
 export const EXTENSIONS = {
@@ -16,6 +20,9 @@ export const EXTENSIONS = {
   }),
   Consensus: defineService('Consensus', { Change: unary(conditionalChangeMsgpack, msgpack.boolean, 'trusted') }),
   PinTracker: defineService('PinTracker', {
+    Holdings: unary(msgpack.empty, holdingsMsgpack, 'trusted', { maxReplyBytes: MAX_HOLDINGS_REPLY }),
+    /** The argument is one CID, or empty for all retained content. */
+    Release: unary(msgpack.list(msgpack.cid), msgpack.int, 'trusted'),
     /** What `Select` replaced. Older peers call it. */
     List: streaming(msgpack.int, listingMessage, 'trusted'),
     Select: streaming(listingQuery, listingMessage, 'trusted')

@@ -39,6 +39,7 @@ export function peerInitFromConfig(config: ServiceConfig, place: PeerPlace): Pee
     ...(config.consensus.raft && { raft: raftInitFromConfig(config.consensus.raft, place) }),
     ipfsHttp: { ...config.ipfsConnector.ipfshttp, connectSwarmsDelay: connectSwarmsDelay(config) },
     stateless: config.pinTracker.stateless,
+    limits: config.limits,
     balanced: allocatorInitFromConfig(config),
     monitor: config.monitor.pubsubmon,
     informers: {

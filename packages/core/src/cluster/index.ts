@@ -28,6 +28,7 @@ export type {
   ClusterContent,
   ClusterMembers,
   LocalPeer,
+  PinCidOptions,
   PinExplanation
 } from './interface.ts'
 export type { InformersInit } from './informers.ts'
@@ -37,7 +38,7 @@ export type { ClusterNetwork, Member } from './member.ts'
 export { NO_NETWORK } from './member.ts'
 export type { ClusterMetrics, PingValue } from './metrics.ts'
 export type { SafetyOptions } from './safety.ts'
-export { livePeers, parsePing } from './metrics.ts'
+export { parsePing } from './metrics.ts'
 export type { ConfigOrigin } from './plugins.ts'
 export { loadPlugins } from './plugins.ts'
 export type { Peer, PeerInit, PeerParts } from './peer.ts'

@@ -15,6 +15,8 @@ import type {
   PinInfo,
   PinOptions,
   Redundancy,
+  ReplacementInfo,
+  RetainedPinInfo,
   Safety,
   StatusFilter,
   Time
@@ -28,6 +30,7 @@ import type { ContentSource } from '../ipfs/interface.ts'
 import type { ListPinsOptions, StatusCounts } from '../pintracker/interface.ts'
 import type { ListedPin } from '../pintracker/listed-pin.ts'
 import type { ClusterRepair } from '../repair/interface.ts'
+import type { ClusterHoldings } from '../replicas/index.ts'
 import type { ClusterErasure, LostBlock } from '../shards/index.ts'
 import type { PinState } from '../state/interface.ts'
 import type { DiskUsage } from './disk-usage.ts'
@@ -51,6 +54,8 @@ export interface Cluster {
   readonly local: LocalPeer
   readonly members: ClusterMembers
   readonly metrics: ClusterMetrics
+  /** What the IPFS nodes of the peers hold. */
+  readonly holdings: Pick<ClusterHoldings, 'refresh'>
   /** Content as stored by the peers of the cluster. */
   readonly content: ClusterContent
   /** Maintenance, draining and rebalancing of peers, and the repair of pins with too few copies. */
@@ -66,9 +71,9 @@ export interface Cluster {
    * @throws ClusterError `ERR_NOT_ENOUGH_PEERS`, `ERR_PIN_CONFLICT`, `ERR_FOLLOWER_MODE`, as every method that changes
    * pins
    */
-  pin(cid: CID, pinOptions: PinOptions, options?: ChangeOptions): Promise<Pin>
+  pin(cid: CID, pinOptions: PinOptions, options?: PinCidOptions): Promise<Pin>
   /** Pins the CID that an IPFS path currently resolves to. */
-  pinPath(path: string, pinOptions: PinOptions, options?: ChangeOptions): Promise<Pin>
+  pinPath(path: string, pinOptions: PinOptions, options?: PinCidOptions): Promise<Pin>
   /**
    * Changes some options of a pin. Its allocations stay the same unless the number of copies changes.
    *
@@ -81,12 +86,17 @@ export interface Cluster {
    */
   unpin(cid: CID, options?: ChangeOptions): Promise<Pin>
   unpinPath(path: string, options?: ChangeOptions): Promise<Pin>
+  /** Pins that this peer will remove once their successors have their replicas, see {@link PinCidOptions.supersedes}. */
+  replacements(): ReplacementInfo[]
   /** @throws ClusterError `ERR_NOT_PINNED`, `ERR_PIN_UNREADABLE` */
   pinGet(cid: CID, options?: AbortOptions): Promise<Pin>
   /** The CID that an IPFS path currently resolves to. */
   resolve(path: string, options?: AbortOptions): Promise<CID>
 
-  /** Status of a CID on all peers; `unpinned` if it is not in the pinset. */
+  /**
+   * Status of a CID on all peers; `unpinned` if it is not in the pinset. An erasure-coded item is `pinned` while it can be
+   * read, with an `error` that begins with "degraded" if it has lost redundancy, and `pin_error` if it cannot be read.
+   */
   status(cid: CID, options?: AbortOptions): Promise<GlobalPinInfo>
   /** Explains the status of a CID. If it is not pinned, explains where a pin would be allocated. */
   explain(cid: CID, options?: AbortOptions): Promise<PinExplanation>
@@ -136,6 +146,8 @@ export interface LocalPeer extends Pick<Member, 'id' | 'peers' | 'status' | 'lis
   pinCounts(options?: AbortOptions): Promise<StatusCounts>
   /** Time since which the oldest queued pin has been waiting; undefined if none is queued. */
   queuedSince(): Time | undefined
+  /** True if the IPFS node cannot store further content. */
+  isFull(): boolean
   /** Room that the datastore takes and has; undefined for one in memory. */
   diskUsage(): Promise<DiskUsage | undefined>
   /** Traffic with other peers by libp2p protocol. */
@@ -155,10 +167,19 @@ export interface ClusterMembers {
   /** Results of all checks, the most urgent first. */
   healthChecks(options?: AbortOptions): Promise<HealthCheck[]>
   /**
-   * Number of pins by available copies, now or after the loss of further peers. Needs no other peer, and does not read the
-   * pinset: it takes microseconds, or milliseconds if there are thousands of sets of peers.
+   * Number of pins by the replicas that exist, now or after the loss of further peers. Polls the peers for their holdings,
+   * and does not scan the pinset.
    */
   safety(options?: SafetyOptions): Promise<Safety>
+  /** Content that peers keep until others have confirmed their replicas; of each peer at most 10,000 pins. */
+  retained(options?: AbortOptions): Promise<RetainedPinInfo[]>
+  /**
+   * Makes a peer unpin retained content without a confirmation. That may delete the last replica.
+   *
+   * @param cid - undefined for all of its retained content
+   * @returns number of released pins
+   */
+  release(peer: PeerId, cid: CID | undefined, options?: AbortOptions): Promise<number>
   /** Connections between the peers, and between their IPFS nodes. */
   connectGraph(options?: AbortOptions): Promise<ConnectGraph>
   /** Total size of the repositories of all IPFS nodes that respond. */
@@ -195,6 +216,16 @@ export interface PinExplanation {
   readonly info: GlobalPinInfo
   /** Current result of the allocator. Absent for pins on every peer, and if the allocator does not support it. */
   readonly allocation?: AllocationExplanation
+}
+
+export interface PinCidOptions extends ChangeOptions {
+  /**
+   * A pin that this one replaces. It is removed once the new one has its minimum of replicas, also after a restart of this
+   * peer. Pinning it again, or unpinning the new one, cancels that.
+   *
+   * @default none
+   */
+  supersedes?: CID | undefined
 }
 
 export interface ChangePinOptions extends ChangeOptions {

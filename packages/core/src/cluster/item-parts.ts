@@ -8,12 +8,13 @@ import {
   addingPeer,
   asPending as markPending,
   asRemoved,
-  hasOwnParts,
   isAnchor,
+  isOfOneItem,
   pendingOn,
   removalMark,
   removalOf,
-  withoutPending
+  withoutPending,
+  withReplacedItem
 } from '../adder/sharding/part-marks.ts'
 import type { Consensus } from '../consensus/interface.ts'
 import type { IpfsConnector } from '../ipfs/interface.ts'
@@ -122,21 +123,50 @@ export class ItemParts {
   }
 
   /**
-   * Removes or replaces an item, and then removes the parts that no item needs any more. Anchors that stay are marked
-   * until {@link sweep}, since the item that needs them may be removed concurrently.
+   * Removes an item, and then the parts that no other item needs. Anchors that stay are marked until {@link sweep}, since
+   * the item that needs them may be removed concurrently. Parts that cannot be found now are left to that as well.
    *
-   * @param change - changes the item, and returns its resulting pin
-   * @throws ClusterError `ERR_BAD_PIN` and `ERR_IPFS` if the parts cannot be found; nothing is changed then
+   * @param unpin - removes the item, and returns its pin if it was kept after all
    */
-  async replace(item: Pin, change: () => Promise<Pin | undefined>, options: AbortOptions): Promise<void> {
+  async remove(item: Pin, unpin: () => Promise<Pin | undefined>, options: AbortOptions): Promise<void> {
+    const { reference } = item
     const parts = new Map<string, CID>()
-    for await (const part of this.of(item, options)) parts.set(cidToText(part), part)
-    const clusterDag = item.reference === null ? undefined : await this.#sources.state.get(item.reference, options)
+    const leaveParts = (err: unknown): void => {
+      options.signal?.throwIfAborted()
+      this.#components.log.warn(
+        `could not remove the shards of ${cidToText(item.cid)}, retrying later: ${messageOf(err)}`
+      )
+      parts.clear()
+    }
+    const clusterDag = reference === null ? undefined : await this.#sources.state.get(reference, options)
+    try {
+      for await (const part of reference === null ? [] : partsOfClusterDag(this.#sources, reference, options)) {
+        parts.set(cidToText(part), part)
+      }
+    } catch (err) {
+      leaveParts(err)
+      if (clusterDag !== undefined) await this.#mark([clusterDag.cid], this.#newMark(), options)
+    }
     await this.#remove(parts, [], options, async () => {
-      if (!hasOwnParts(clusterDag)) await this.#shared.exclude(parts, item.cid, options)
-      const current = await change()
-      for await (const part of this.of(current, options)) parts.delete(cidToText(part))
+      if (!isOfOneItem(clusterDag)) await this.#shared.exclude(parts, item.cid, options).catch(leaveParts)
+      if ((await unpin())?.reference?.equals(reference) === true) parts.clear()
     })
+  }
+
+  /**
+   * Marks the parts of an item that is about to be stored in another form, which `FormCollector` removes later.
+   *
+   * @param item - undefined to clear that mark
+   */
+  async markReplaced(clusterDag: CID, item: CID | undefined): Promise<void> {
+    await this.#swap(clusterDag, (pin) => withReplacedItem(pin, item), {})
+  }
+
+  /** True if a pinned item refers to a cluster DAG. */
+  async isReferenced(clusterDag: CID, options: AbortOptions): Promise<boolean> {
+    const parts = new Map([[cidToText(clusterDag), clusterDag]])
+    await this.#shared.exclude(parts, undefined, options)
+    return parts.size === 0
   }
 
   /** True while this process is adding or removing the item of this anchor. */
@@ -145,9 +175,9 @@ export class ItemParts {
   }
 
   /**
-   * Removes the parts that failed peers have left.
+   * Removes the parts that failed peers have left, or those of a former form of an item.
    *
-   * @param anchors - pins with the mark of such a peer
+   * @param anchors - pins with the mark of such a peer, or cluster DAGs
    */
   async sweep(anchors: readonly Pin[], options: AbortOptions): Promise<void> {
     const orphans = anchors.filter(({ cid }) => !this.isActive(cid))
@@ -170,7 +200,9 @@ export class ItemParts {
       }
     }
     const failedPeers = orphans.flatMap((pin) => pendingOn(pin) ?? [])
-    const select = (): Promise<void> => this.#shared.exclude(parts, undefined, options)
+    // The mark of a shard may outlive its add: after a crash, or when a concurrent reallocation restores it.
+    const hasLooseShards = orphans.some(({ type }) => type !== 'clusterdag-pin')
+    const select = (): Promise<void> => this.#shared.exclude(parts, undefined, { ...options, hasLooseShards })
     const { anchors: marked, mark, count } = await this.#remove(parts, failedPeers, options, select)
     const staying = marked.filter((cid) => !parts.has(cidToText(cid)))
     await this.#unmark(staying, (pin) => removalOf(pin) === mark)

@@ -18,8 +18,11 @@ export interface JoinComponents {
   onJoined: (peer: PeerId) => void
 }
 
-/** Milliseconds between two attempts to become a member. */
-const RETRY_INTERVAL = 5000
+/** Milliseconds between two checks whether this peer has become a member. */
+const CHECK_INTERVAL = 50
+
+/** Makes an attempt to become a member every 5 seconds. */
+const CHECKS_PER_ATTEMPT = 100
 
 /**
  * Joins the cluster through each of these peers, and repeats that until this peer is a member: with Raft, a member has
@@ -34,9 +37,10 @@ export async function joinThroughAll(
     Promise.all(addresses.map((address) => joinCluster(components, address, options)))
   if (addresses.length === 0) return
   await join()
-  while (!(await components.isMember())) {
-    await sleep(RETRY_INTERVAL, undefined, { ref: false, ...options })
-    await join()
+  // Membership is checked more often than it is requested, so that a peer that was added and removed stays out.
+  for (let checks = 1; !(await components.isMember()); checks++) {
+    if (checks % CHECKS_PER_ATTEMPT === 0) await join()
+    else await sleep(CHECK_INTERVAL, undefined, { ref: false, ...options })
   }
 }
 

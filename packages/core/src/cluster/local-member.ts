@@ -12,15 +12,19 @@ import type {
   Time
 } from '@ipfs-cluster/api'
 import { isRefusal } from '@ipfs-cluster/gorpc'
-import { messageOf, withTimeout } from '@ipfs-cluster/utils'
+import { abortable, messageOf, withDeadline, withTimeout } from '@ipfs-cluster/utils'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import type { Consensus } from '../consensus/interface.ts'
 import { PeerHealth } from '../health/index.ts'
+import { isNodeAway } from '../ipfs/index.ts'
+import type { Capacity } from '../ipfs/index.ts'
 import type { Block, IpfsConnector } from '../ipfs/interface.ts'
 import type { ListPinsOptions, PeerPin, PinTracker, StatusCounts } from '../pintracker/index.ts'
+import { noHoldings } from '../replicas/index.ts'
+import type { PeerHoldings } from '../replicas/index.ts'
 import type { DamagedShard, LocalShards, ShardReading } from '../shards/index.ts'
-import { MEMBER_TIMEOUT, RPC_PROTOCOL } from './defaults.ts'
+import { MEMBER_TIMEOUT, NODE_TIMEOUT, RPC_PROTOCOL } from './defaults.ts'
 import type { DiskUsage } from './disk-usage.ts'
 import type { LocalPeer } from './interface.ts'
 import type { ClusterNetwork, Member } from './member.ts'
@@ -35,6 +39,7 @@ export interface LocalMemberComponents {
   /** Stores blocks in the IPFS node. */
   blockWriter: Pick<IpfsConnector, 'putBlocks'>
   tracker: PinTracker
+  capacity?: Pick<Capacity, 'fullReason'> | undefined
   shards: Pick<LocalShards, 'check' | 'repair' | 'damaged'>
   network: ClusterNetwork
   diskUsage?: () => Promise<DiskUsage>
@@ -46,6 +51,10 @@ export interface LocalMemberComponents {
 export class LocalMember implements Member, LocalPeer {
   readonly #components: LocalMemberComponents
   readonly #health = new PeerHealth()
+  #wasNodeUp = true
+  /** The running check of the IPFS node for a report of the holdings, and the one that follows it. */
+  #checking: Promise<unknown> = Promise.resolve()
+  #nextCheck: Promise<PeerHoldings> | undefined
 
   constructor(components: LocalMemberComponents) {
     this.#components = components
@@ -115,6 +124,39 @@ export class LocalMember implements Member, LocalPeer {
     return this.#components.tracker.recoverAll(options)
   }
 
+  /** Concurrent callers share one check of the IPFS node, which starts after their calls. */
+  holdings(options: AbortOptions = {}): Promise<PeerHoldings> {
+    this.#nextCheck ??= this.#checking.then(() => {
+      this.#nextCheck = undefined
+      return (this.#checking = this.#checkHoldings())
+    })
+    return abortable(this.#nextCheck, options)
+  }
+
+  async #checkHoldings(): Promise<PeerHoldings> {
+    const { ipfs, tracker } = this.#components
+    const isNodeNew = !this.#wasNodeUp
+    try {
+      const holdings = await withDeadline(NODE_TIMEOUT, undefined, async (signal) => {
+        await ipfs.repoStat({ signal })
+        return tracker.holdings({ signal, isNodeNew })
+      })
+      this.#wasNodeUp = true
+      return { ...holdings, node: 'up', isFull: this.isFull() }
+    } catch (err) {
+      this.#wasNodeUp = false
+      return noHoldings(isNodeAway(err) ? 'down' : 'unresponsive')
+    }
+  }
+
+  isFull(): boolean {
+    return this.#components.capacity?.fullReason !== undefined
+  }
+
+  async release(cid: CID | undefined): Promise<number> {
+    return this.#components.tracker.release(cid)
+  }
+
   async repoGc(options?: AbortOptions): Promise<RepoGc> {
     const { peerId, peername, ipfs } = this.#components
     const keys: IpfsRepoGc[] = []
@@ -139,6 +181,7 @@ export class LocalMember implements Member, LocalPeer {
     const problems = this.#health.update({
       ...repoStat,
       ipfsError: repoStat === undefined ? 'no response' : '',
+      isFull: this.isFull(),
       diskFree: disk?.free,
       failed: totals.failed,
       queuedSince: tracker.queuedSince(),

@@ -18,6 +18,7 @@ import {
 } from './defaults.ts'
 import type { ClusterEvents } from './events.ts'
 import { Expiry } from './expiry.ts'
+import type { FormCollector } from './form-collector.ts'
 import type { ItemParts } from './item-parts.ts'
 import type { Pinning } from './pinning.ts'
 import { restingPins } from './resting-pins.ts'
@@ -25,12 +26,13 @@ import { restingPins } from './resting-pins.ts'
 export interface MaintenanceLoopComponents {
   log: Logger
   peerId: PeerId
-  consensus: Pick<Consensus, 'state' | 'peers' | 'isTrusted' | 'leader'>
+  consensus: Pick<Consensus, 'state' | 'peers' | 'isTrusted' | 'leader' | 'progress'>
   tracker: Pick<PinTracker, 'recoverAll'>
   pinning: Pick<Pinning, 'unpin' | 'put' | 'restoreParts'>
   events: EventBus<ClusterEvents>
-  repair: Pick<Repair, 'start' | 'stop' | 'scan' | 'onPin' | 'isAtRest'>
+  repair: Pick<Repair, 'start' | 'stop' | 'scan' | 'onPin' | 'isAtRest' | 'isResponsibleFor'>
   parts: Pick<ItemParts, 'isActive' | 'sweep'>
+  forms: Pick<FormCollector, 'start' | 'stop' | 'consider'>
   /** True if a peer has not been seen since that time, and is not expected back. */
   isForgotten: (peer: PeerId, since: Time) => boolean
 }
@@ -72,13 +74,14 @@ export class MaintenanceLoop {
       this.#components.repair.onPin(pin)
     })
     this.#expiry.start()
+    this.#components.forms.start()
     void this.#components.repair.start()
   }
 
   async stop(): Promise<void> {
     this.#unsubscribe?.()
     this.#unsubscribe = undefined
-    await stopAll([this.#components.repair, this.#expiry, ...this.#tasks])
+    await stopAll([this.#components.repair, this.#components.forms, this.#expiry, ...this.#tasks])
     this.#pinLog.flush()
   }
 
@@ -128,7 +131,9 @@ export class MaintenanceLoop {
       this.#isScanRequested = false
       const orphans: Pin[] = []
       await this.#components.repair.scan(this.#unexpiredPins(orphans, signal), { signal })
-      await this.#components.parts.sweep(orphans, { signal })
+      // The item of a part may be in a change that has not been merged yet.
+      if ((this.#components.consensus.progress?.missing ?? 0) === 0)
+        await this.#components.parts.sweep(orphans, { signal })
       await this.#components.pinning.restoreParts({ signal })
     } while (this.#isScanRequested)
   }
@@ -146,7 +151,8 @@ export class MaintenanceLoop {
     await using limiter = new TaskLimiter(MAX_PARALLEL_CHANGES)
     for await (const pin of paced(consensus.state.list({ signal, skips }), { signal })) {
       if (isPart(pin)) {
-        if (orphans.length < MAX_ORPHANED_PARTS && this.#isOrphan(pin, isOurs)) orphans.push(pin)
+        if (orphans.length < MAX_ORPHANED_PARTS && this.#isOrphan(pin)) orphans.push(pin)
+        if (pin.type === 'clusterdag-pin') await this.#components.forms.consider(pin, { signal })
         yield pin
       } else if (!isExpired(pin, now)) {
         this.#expiry.add(pin)
@@ -158,11 +164,11 @@ export class MaintenanceLoop {
   }
 
   /** True if the peer that was adding or removing the item of this part has failed, and this peer has to clean up. */
-  #isOrphan(part: Pin, isOurs: (cid: CID) => boolean): boolean {
-    const { peerId, parts, isForgotten } = this.#components
+  #isOrphan(part: Pin): boolean {
+    const { peerId, parts, repair, isForgotten } = this.#components
     const peer = pendingOn(part)
     if (peer === peerId) return !parts.isActive(part.cid)
-    return peer !== undefined && isOurs(part.cid) && isForgotten(peer, part.timestamp)
+    return peer !== undefined && repair.isResponsibleFor(part.cid) && isForgotten(peer, part.timestamp)
   }
 
   /** Distributes the removal of expired pins: of the peers that trust each other, one removes each pin. */

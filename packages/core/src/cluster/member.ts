@@ -4,6 +4,7 @@ import type { AbortOptions } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import type { Block } from '../ipfs/interface.ts'
 import type { ListPinsOptions, PeerPin } from '../pintracker/index.ts'
+import type { HoldingsSource } from '../replicas/index.ts'
 import type { ShardHolder } from '../shards/index.ts'
 import type { PeerReport } from './peer-report.ts'
 
@@ -13,7 +14,7 @@ import type { PeerReport } from './peer-report.ts'
  * Methods throw ClusterError `ERR_NOT_TRUSTED` if the member does not trust this peer. Results that combine all members
  * omit such members.
  */
-export interface Member extends ShardHolder {
+export interface Member extends ShardHolder, Pick<HoldingsSource, 'holdings'> {
   id(options?: AbortOptions): Promise<Id>
   /**
    * The ID of each member that this one knows, in the order of the replies. `error` is set for members that could not
@@ -27,6 +28,12 @@ export interface Member extends ShardHolder {
   recover(cid: CID, options?: AbortOptions): Promise<PinInfo>
   /** Retries all failed operations, and yields those that were queued. */
   recoverAll(options?: AbortOptions): AsyncIterable<PinInfo>
+  /**
+   * See `PinTracker.release`.
+   *
+   * @throws ClusterError `ERR_RPC_SERVER` if the member is a Go peer, which retains nothing
+   */
+  release(cid: CID | undefined, options?: AbortOptions): Promise<number>
   repoGc(options?: AbortOptions): Promise<RepoGc>
   repoStat(options?: AbortOptions): Promise<IpfsRepoStat>
   /** The data of an overview that is not part of the ID. */
@@ -74,6 +81,8 @@ const UNREACHABLE: Member = {
   list: refuse,
   recover: async () => refuse(),
   recoverAll: refuse,
+  holdings: async () => refuse(),
+  release: async () => refuse(),
   repoGc: async () => refuse(),
   repoStat: async () => refuse(),
   report: async () => refuse(),

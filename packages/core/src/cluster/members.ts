@@ -7,11 +7,14 @@ import type {
   Overview,
   PeerId,
   RepoGc,
+  RetainedPinInfo,
   Safety
 } from '@ipfs-cluster/api'
 import { isRefusal } from '@ipfs-cluster/gorpc'
 import { messageOf, withTimeout } from '@ipfs-cluster/utils'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/utils'
+import type { CID } from 'multiformats/cid'
+import { pinKeyToCid } from '../codec/index.ts'
 import type { Consensus } from '../consensus/interface.ts'
 import { HealthWatch } from '../health/index.ts'
 import type { ClusterState } from '../health/index.ts'
@@ -93,6 +96,17 @@ export class Members implements ClusterMembers, Startable {
 
   async safety(options?: SafetyOptions): Promise<Safety> {
     return assessSafety({ ...this.#components, state: this.#components.consensus.state }, options)
+  }
+
+  async retained(options?: AbortOptions): Promise<RetainedPinInfo[]> {
+    const { peers } = await this.#components.erasure.refresh(options)
+    return [...peers].flatMap(([peer, state]) =>
+      state.node === 'up' ? Array.from(state.retained, (key) => ({ cid: pinKeyToCid(key), peer })) : []
+    )
+  }
+
+  async release(peer: PeerId, cid: CID | undefined, options?: AbortOptions): Promise<number> {
+    return this.#components.member(peer).release(cid, options)
   }
 
   async connectGraph(options: AbortOptions = {}): Promise<ConnectGraph> {

@@ -48,11 +48,30 @@ export async function* partsOfClusterDag(
       continue
     }
     // This may also be a shard that an interrupted unpin has removed, whose block is gone.
-    const shards = await linksOf(sources, link, options).catch(() => [])
+    const shards = await linksOf(sources, link, limited).catch(() => [])
     options.signal?.throwIfAborted()
     for (const shard of shards) if (await state.has(shard, options)) yield shard
   }
   yield clusterDag
+}
+
+/**
+ * Yields all shards that a cluster DAG lists, whether or not they are pinned.
+ *
+ * @throws ClusterError `ERR_IPFS`, `ERR_BAD_PIN` if the list cannot be read completely
+ */
+export async function* shardsOfClusterDag(
+  sources: MetaPinSources,
+  clusterDag: CID,
+  options: AbortOptions
+): AsyncIterable<CID> {
+  const read = (cid: CID): Promise<CID[]> =>
+    linksOf(sources, cid, { signal: withTimeout(CLUSTER_DAG_TIMEOUT, options.signal) })
+  for (const link of await read(clusterDag)) {
+    // A block of the second level has no pin. Neither has a removed shard, whose links then name no pinned shards.
+    const below = (await sources.state.has(link, options)) ? [] : await read(link)
+    yield* below.length === 0 ? [link] : below
+  }
 }
 
 /**

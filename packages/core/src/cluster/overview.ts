@@ -25,6 +25,7 @@ export interface OverviewComponents {
   /** Former members. */
   gone: readonly GoneMember[]
   erasure: SafetyComponents['erasure']
+  holdings: SafetyComponents['holdings']
   repair: Pick<ClusterRepair, 'progress'>
   /** Peers whose clocks are wrong, each with a sentence about it. Absent: not known. */
   clocks?: (() => ReadonlyMap<PeerId, string>) | undefined
@@ -35,6 +36,7 @@ export interface OverviewComponents {
 export interface OverviewInit {
   clusterName: string
   isRepinning: boolean
+  rebuildsShards: boolean
   isFollower: boolean
 }
 
@@ -47,16 +49,16 @@ export interface StateOptions extends AbortOptions {
   isLocal?: boolean
 }
 
-/** Queries all members in parallel, and counts the pins without reading the pinset. */
+/** Queries all members in parallel, and counts the pins without scanning the pinset. */
 export async function readState(
   components: OverviewComponents,
-  { clusterName, isRepinning, isFollower }: OverviewInit,
+  { clusterName, isRepinning, rebuildsShards, isFollower }: OverviewInit,
   { isLocal = false, ...options }: StateOptions = {}
 ): Promise<ClusterState> {
   const { peerId, consensus, metrics, marks, gone } = components
   const members = await consensus.peers(options)
   const [{ pins, erasure }, allocated, replies] = await Promise.all([
-    assessSafety({ ...components, state: consensus.state }, options),
+    assessSafety({ ...components, state: consensus.state }, { ...options, isCached: isLocal }),
     consensus.state.pinsPerPeer(options),
     isLocal ? knownReplies(components, members, options) : queryMembers(components, members, options)
   ])
@@ -73,6 +75,7 @@ export async function readState(
     peer: peerId,
     cluster: clusterName,
     repinning: isRepinning,
+    rebuildsShards,
     quorum: consensus.quorum,
     pins,
     erasure,
@@ -86,7 +89,14 @@ export async function readState(
 
 /** The part of a state that users see, with recommendations. */
 export function overviewOf(state: ClusterState): Overview {
-  const { repair: _repair, clocks: _clocks, isComplete: _isComplete, isSettled: _isSettled, ...overview } = state
+  const {
+    repair: _repair,
+    rebuildsShards: _rebuilds,
+    clocks: _clocks,
+    isComplete: _isComplete,
+    isSettled: _isSettled,
+    ...overview
+  } = state
   return { ...overview, next: nextSteps(state) }
 }
 

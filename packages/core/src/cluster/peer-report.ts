@@ -21,6 +21,7 @@ export const peerReportMsgpack: msgpack.MsgpackCodec<PeerReport> = struct<PeerRe
   repoStat: optional('r', absentable(ipfsRepoStatMsgpack)),
   underWay: optional('u', absentable(int)),
   failed: optional('f', absentable(int)),
+  retained: optional('rt', absentable(int)),
   height: optional('h', absentable(int)),
   problems: optional('p', absentable(record(time)))
 })

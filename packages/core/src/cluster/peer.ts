@@ -3,7 +3,7 @@ import type { PeerId } from '@ipfs-cluster/api'
 import type { LevelDatastoreInit } from '@ipfs-cluster/datastore'
 import { EXTENSION_PROTOCOL, rpcServer } from '@ipfs-cluster/gorpc'
 import type { ServedService } from '@ipfs-cluster/gorpc'
-import { EventBus, nullLogger, startAll, stopAll } from '@ipfs-cluster/utils'
+import { EventBus, messageOf, nullLogger, startAll, stopAll } from '@ipfs-cluster/utils'
 import type { AbortOptions, ComponentLogger, Metrics, Startable, Tracer } from '@ipfs-cluster/utils'
 import type { Adder, AdderComponents } from '../adder/index.ts'
 import { adder } from '../adder/index.ts'
@@ -14,8 +14,8 @@ import { EVERYBODY } from '../consensus/crdt/index.ts'
 import type { RaftInit } from '../consensus/raft/index.ts'
 import type { Informer, PluginInformerComponents } from '../informer/index.ts'
 import type { IpfsConnector, IpfsHttpComponents, IpfsHttpInit } from '../ipfs/index.ts'
-import { IPFS_HTTP_DEFAULTS, ipfsHttp } from '../ipfs/index.ts'
-import type { PinTrackerInit } from '../pintracker/index.ts'
+import { Capacity, IPFS_HTTP_DEFAULTS, ipfsHttp } from '../ipfs/index.ts'
+import type { PinTracker, PinTrackerInit } from '../pintracker/index.ts'
 import { pinTracker } from '../pintracker/index.ts'
 import type { Network } from '../network/index.ts'
 import type { Monitor, MonitorInit } from '../monitor/index.ts'
@@ -59,6 +59,14 @@ export interface PeerInit {
   ipfsHttp?: IpfsHttpInit
   stateless?: PinTrackerInit
   balanced?: AllocatorInit
+  limits?: {
+    /**
+     * Bytes that the IPFS node may store.
+     *
+     * @default 0, no limit
+     */
+    storage?: number
+  }
   /** Metrics that the peer publishes; absent sections are disabled. */
   informers?: InformersInit
   /** Absent: the peer has no connections. */
@@ -129,7 +137,7 @@ export function createPeer(init: PeerInit): Peer {
     metrics: registry,
     hooks: {
       onPut: (pin) => {
-        tracker.track(pin)
+        tracker.track(pin, blockWriter.has(pin.cid))
         events.emit('pin:put', { pin })
       },
       onDelete: (cid) => {
@@ -141,12 +149,24 @@ export function createPeer(init: PeerInit): Peer {
     members: (metric) => metrics.latest(metric).map(({ peer }) => peer),
     ...(connections && { connections })
   })
-  const ipfs = (parts.ipfs ?? ipfsHttp(init.ipfsHttp))({
+  const connector = (parts.ipfs ?? ipfsHttp(init.ipfsHttp))({
     logger,
     metrics: registry,
     tracer,
     triggerInformers: () => metrics.measureNow()
   })
+  const capacity = new Capacity(
+    {
+      log: logger.forComponent('ipfshttp'),
+      ipfs: connector,
+      onChange: (isFull) => {
+        metrics.measureNow()
+        if (!isFull) retryFailed(tracker).catch((err: unknown) => logger.forComponent('cluster').debug(messageOf(err)))
+      }
+    },
+    init.limits
+  )
+  const { ipfs } = capacity
   const traces =
     tracer &&
     new PinTraces({
@@ -159,7 +179,7 @@ export function createPeer(init: PeerInit): Peer {
   const ipfsIdentity = new IpfsIdentity(ipfs)
   const { state } = consensus
   const { pinRecoverInterval: recoverInterval } = init.cluster
-  const tracker = pinTracker({
+  const tracker: PinTracker = pinTracker({
     ...(recoverInterval !== undefined && { recoverInterval }),
     ...init.stateless,
     recoversAtStart: true
@@ -172,6 +192,7 @@ export function createPeer(init: PeerInit): Peer {
     events,
     datastore,
     ipfsIdentity: () => ipfsIdentity.last,
+    checkRelease: (pin, options) => cluster.checkRelease(pin, options),
     rebuildLost: (pin, options) => cluster.content.rebuildLost(pin, options)
   })
   const metrics = monitor({ pingInterval: init.cluster.monitorPingInterval, followerMode, ...init.monitor })({
@@ -205,21 +226,23 @@ export function createPeer(init: PeerInit): Peer {
     { log: logger.forComponent('cluster'), metrics, marks, datastore },
     { interval: peerWatchInterval, pingTtl: pingTtl(init.cluster.monitorPingInterval) }
   )
-  const blockWriter = new ProvisionalPins({
+  const blockWriter: ProvisionalPins = new ProvisionalPins({
     log: logger.forComponent('adder'),
     peerId,
     state,
     ipfs,
     datastore,
-    events
+    events,
+    release: (pin) => tracker.track(pin, true)
   })
-  const cluster = new ClusterPeer(
+  const cluster: ClusterPeer = new ClusterPeer(
     {
       logger,
       peerId,
       events,
       consensus,
       ipfs,
+      capacity,
       blockWriter,
       tracker,
       allocator,
@@ -252,7 +275,8 @@ export function createPeer(init: PeerInit): Peer {
     cleaner,
     ...helpers,
     consensus,
-    ipfs,
+    connector,
+    capacity,
     blockWriter,
     metrics,
     tracker,
@@ -291,6 +315,10 @@ export function createPeer(init: PeerInit): Peer {
     start,
     stop: () => stopAll(all)
   }
+}
+
+async function retryFailed(tracker: PinTracker): Promise<void> {
+  for await (const _ of tracker.recoverAll());
 }
 
 interface ServerComponents {

@@ -68,6 +68,20 @@ export function checkRepin(pin: Pin, existing: Pin): void {
 }
 
 /**
+ * Checks that a pin of an erasure-coded item asks for nothing that the code does not provide.
+ *
+ * @throws ClusterError `ERR_BAD_REQUEST`
+ */
+export function checkCodedRepin({ replicationFactorMin, replicationFactorMax, userAllocations, mode }: Pin): void {
+  const hasReplication = replicationFactorMin !== 0 || replicationFactorMax !== 0 || (userAllocations ?? []).length > 0
+  if (!hasReplication && mode === 'recursive') return
+  throw new ClusterError(
+    'ERR_BAD_REQUEST',
+    'this CID is stored in an erasure code, which has no replication options or mode: omit them to keep the code, or store it in replicas with "ec convert --redundancy none"'
+  )
+}
+
+/**
  * Checks that these options can be changed without adding the content again.
  *
  * @throws ClusterError `ERR_BAD_REQUEST`

@@ -9,7 +9,7 @@ import {
   withPinChanges
 } from '@ipfs-cluster/api'
 import type { PeerId, Pin, PinChanges, PinOptions } from '@ipfs-cluster/api'
-import { BurstLog, messageOf } from '@ipfs-cluster/utils'
+import { BurstLog } from '@ipfs-cluster/utils'
 import type { AbortOptions, Logger } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import type { ItemPart, PinAddedOptions, PinPartOptions } from '../adder/interface.ts'
@@ -18,11 +18,18 @@ import { encodePin } from '../codec/index.ts'
 import type { ChangeOptions, Consensus, PutOptions, UnpinOptions } from '../consensus/interface.ts'
 import type { IpfsConnector } from '../ipfs/interface.ts'
 import type { PeerMarks } from '../repair/index.ts'
-import { isPinnedEverywhere, unreadablePin } from '../state/index.ts'
+import { isBefore, isCodedItem, isPinnedEverywhere, neverExpires, unreadablePin } from '../state/index.ts'
 import type { ChangePinOptions } from './interface.ts'
 import type { ItemParts } from './item-parts.ts'
 import type { ReplicationDefaults } from './pin-checks.ts'
-import { checkChange, checkExpiry, checkPinType, checkRepin, withReplicationFactors } from './pin-checks.ts'
+import {
+  checkChange,
+  checkCodedRepin,
+  checkExpiry,
+  checkPinType,
+  checkRepin,
+  withReplicationFactors
+} from './pin-checks.ts'
 import { RecentParts } from './recent-parts.ts'
 
 export interface PinningComponents {
@@ -81,7 +88,24 @@ export class Pinning {
     this.checkWritable()
     const { pinUpdate } = pinOptions
     if (pinUpdate !== null && !pinUpdate.equals(cid)) return this.#update(pinUpdate, cid, pinOptions, options)
-    return this.put(pinWithOptions(cid, pinOptions), options)
+    const requested = pinWithOptions(cid, pinOptions)
+    const existing = await this.#components.consensus.state.get(cid, options)
+    if (existing !== undefined && isCodedItem(existing)) return this.#repinCoded(existing, requested, options)
+    return this.#put(requested, existing, options)
+  }
+
+  /** Pins an erasure-coded item again: it gets the requested name, metadata and expiry, and keeps its code. */
+  async #repinCoded(item: Pin, requested: Pin, options: ChangeOptions): Promise<Pin> {
+    checkCodedRepin(requested)
+    const { name, metadata, expireAt, origins } = requested
+    const pin = await this.#prepare(
+      { ...item, name, metadata, expireAt, origins, timestamp: Time.now() },
+      item,
+      options
+    )
+    // No request: a concurrent unpin removes the shards, so the item must not outlive it.
+    const isSwapped = await this.#components.consensus.swapPin(item, pin, options)
+    return isSwapped ? pin : this.pin(item.cid, requested, options)
   }
 
   /**
@@ -89,8 +113,13 @@ export class Pinning {
    * pin (docs/spec/wire.md#111-checks-before-allocation).
    */
   async put(requested: Pin, options: PinRequestOptions = {}): Promise<Pin> {
-    const pin = await this.#prepareNew(requested, options)
-    await this.#components.consensus.logPin(pin, options)
+    this.checkWritable()
+    return this.#put(requested, await this.#components.consensus.state.get(requested.cid, options), options)
+  }
+
+  async #put(requested: Pin, existing: Pin | undefined, options: PinRequestOptions): Promise<Pin> {
+    const pin = await this.#prepare({ ...requested, timestamp: Time.now() }, existing, options)
+    await this.#components.consensus.logPin(pin, existing === undefined ? options : { ...options, isRepin: true })
     return pin
   }
 
@@ -109,7 +138,10 @@ export class Pinning {
         options
       )
       if (!create && existing !== undefined && isSamePin(existing, prepared)) return existing
-      if (await consensus.swapPin(existing, prepared, options)) return prepared
+      // A concurrent unpin or expiry removes the shards of an item, so only a data pin can outlive it.
+      const isRequest =
+        prepared.type === 'pin' && (create || (existing !== undefined && isExtended(existing, prepared)))
+      if (await consensus.swapPin(existing, prepared, { ...options, isRequest })) return prepared
     }
   }
 
@@ -128,7 +160,7 @@ export class Pinning {
       // Its expiry may have been extended meanwhile, and then it keeps its parts.
       return options.expiredBy && consensus.state.get(cid, options)
     }
-    if (pin.type === 'meta-pin') await this.#parts.replace(pin, unpin, options)
+    if (pin.type === 'meta-pin') await this.#parts.remove(pin, unpin, options)
     else await unpin()
     this.#changeLog.debug('removed from the pinset', `removed ${cidToText(cid)} from the pinset`)
     return pin
@@ -168,12 +200,13 @@ export class Pinning {
   async pinItems(items: readonly Pin[], parts: readonly ItemPart[], options: PinAddedOptions): Promise<void> {
     const anchors = parts.filter(({ isAnchor }) => isAnchor).map(({ pin }) => pin.cid)
     await this.#parts.check(anchors, options)
-    // The former shards or copies are removed once the new ones are complete.
+    // A conversion reports success only when the new shards are complete.
     const replaced = options.isConversion === true ? items : []
     for (const item of replaced) await this.#components.untilPinned(this.#parts.pinsOf(item, options), options)
     await this.#putItems(items, options)
     await this.#parts.complete(items, anchors)
-    this.#recentParts.add(items, parts)
+    // Only items without an erasure code share parts with other adds.
+    if (!items.some(isCodedItem)) this.#recentParts.add(items, parts)
   }
 
   /** Pins parts of new items again that another peer has removed, see {@link RecentParts}. */
@@ -233,13 +266,6 @@ export class Pinning {
     )
   }
 
-  /** Like {@link #prepare}, for a pin that replaces any existing one. */
-  async #prepareNew(requested: Pin, options: PinRequestOptions): Promise<Pin> {
-    this.checkWritable()
-    const existing = await this.#components.consensus.state.get(requested.cid, options)
-    return this.#prepare({ ...requested, timestamp: Time.now() }, existing, options)
-  }
-
   /**
    * Returns the pin as it will be stored, with replication factors and allocations. Checks are in the order of the Go
    * release.
@@ -279,12 +305,9 @@ export class Pinning {
     options.signal?.throwIfAborted()
     await Promise.all(
       changes.map(async ({ existing, pin }) => {
-        const put = async (): Promise<Pin> => {
-          // Without the signal: an aborted caller could not know whether the item is pinned.
-          await consensus.logPin(pin)
-          return pin
-        }
-        await this.#replaceItem(existing, pin, put)
+        await this.#retireForm(existing, pin)
+        // Without the signal: an aborted caller could not know whether the item is pinned.
+        await consensus.logPin(pin, { isRepin: existing !== undefined })
       })
     )
   }
@@ -296,39 +319,16 @@ export class Pinning {
       const { name, expireAt, metadata, origins } = existing
       const requested = { ...item, name, expireAt, metadata, origins, timestamp: Time.now() }
       const pin = await this.#prepare(requested, existing, { ...options, isNewContent: true })
-      const swap = async (): Promise<Pin> => {
-        isConverted = await this.#components.consensus.swapPin(existing, pin)
-        return isConverted ? pin : existing
-      }
       options.signal?.throwIfAborted()
-      await this.#replaceItem(existing, pin, swap)
+      await this.#retireForm(existing, pin)
+      isConverted = await this.#components.consensus.swapPin(existing, pin)
     }
   }
 
-  /**
-   * Replaces the pin of an item, and removes its former shards unless other items need them.
-   *
-   * @param put - returns the resulting pin
-   */
-  async #replaceItem(existing: Pin | undefined, pin: Pin, put: () => Promise<Pin>): Promise<void> {
-    const hadParts = existing?.type === 'meta-pin' && existing.reference?.equals(pin.reference) !== true
-    if (!hadParts) {
-      await put()
-      return
-    }
-    let isPut = false
-    const change = (): Promise<Pin> => {
-      isPut = true
-      return put()
-    }
-    try {
-      await this.#parts.replace(existing, change, {})
-    } catch (err) {
-      if (isPut) throw err
-      // Content can be added again even if its former shards are lost.
-      this.#components.log.warn(`the former shards of ${cidToText(pin.cid)} stay pinned: ${messageOf(err)}`)
-      await put()
-    }
+  /** Marks the shards of an item before its pin is replaced by one without them, so that no crash leaves them behind. */
+  async #retireForm(existing: Pin | undefined, pin: Pin): Promise<void> {
+    if (existing?.type !== 'meta-pin' || existing.reference === null || existing.reference.equals(pin.reference)) return
+    await this.#parts.markReplaced(existing.reference, existing.cid)
   }
 
   async #allocations(
@@ -373,7 +373,9 @@ export class Pinning {
   async #update(from: CID, to: CID, pinOptions: PinOptions, options: ChangeOptions): Promise<Pin> {
     const existing = await this.get(from, options)
     const replaced = await this.#components.consensus.state.get(to, options)
-    if (existing.type !== 'pin') throw new ClusterError('ERR_PIN_CONFLICT', 'this pin type cannot be updated')
+    if (existing.type !== 'pin' && !isCodedItem(existing)) {
+      throw new ClusterError('ERR_PIN_CONFLICT', 'this pin type cannot be updated')
+    }
     const now = Time.now()
     const { name, expireAt } = pinOptions
     const isInFuture = !expireAt.isZero && expireAt.toUnixNanoseconds() > now.toUnixNanoseconds()
@@ -385,6 +387,12 @@ export class Pinning {
       name: name === '' ? existing.name : name,
       expireAt: isInFuture ? expireAt : existing.expireAt
     }
+    const withoutCode: Pin = { ...pin, type: 'pin', reference: null, pinUpdate: null }
+    if (replaced !== undefined && isCodedItem(replaced)) {
+      return this.#repinCoded(replaced, { ...withoutCode, replicationFactorMin: 0, replicationFactorMax: 0 }, options)
+    }
+    // Content that is only named by its CID cannot be coded, so it gets the replicas that the item would have.
+    if (isCodedItem(existing)) return this.#put(withoutCode, replaced, options)
     if (replaced !== undefined) checkRepin(pin, replaced)
     await this.#components.consensus.logPin(pin, options)
     return pin
@@ -398,6 +406,11 @@ function requiresAllocation(pin: Pin, changes: PinChanges): boolean {
   const { replicationFactorMin: min, replicationFactorMax: max } = { ...pin, ...changes }
   const hasPreference = (changes.userAllocations ?? []).length > 0
   return min !== pin.replicationFactorMin || max !== pin.replicationFactorMax || hasPreference
+}
+
+/** True if a pin expires later than before, or no longer at all. */
+function isExtended(before: Pin, after: Pin): boolean {
+  return !neverExpires(before) && (neverExpires(after) || isBefore(before.expireAt, after.expireAt))
 }
 
 /** True if two pins have the same stored form. */

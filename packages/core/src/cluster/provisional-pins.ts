@@ -25,6 +25,8 @@ export interface ProvisionalPinsComponents {
   ipfs: Pick<IpfsConnector, 'putBlocks' | 'pinStatus' | 'unpin'>
   datastore: Pick<Datastore, 'entries' | 'put' | 'delete'>
   events: EventSource<ClusterEvents>
+  /** Hands a pin of the cluster that is allocated to other peers to the pin tracker, which releases it safely. */
+  release(pin: Pin): void
 }
 
 export interface ProvisionalPinsInit {
@@ -44,8 +46,8 @@ export interface ProvisionalPinsInit {
 
 /**
  * Stores added blocks in the IPFS node of this peer, and pins their roots there at once, so that garbage collection
- * does not remove them before the cluster pins them. If it never does, because the add failed elsewhere or the content
- * is allocated to other peers, the provisional pin is removed after a timeout. Provisional pins are recorded on disk,
+ * does not remove them before the cluster pins them. If it never does, because the add failed elsewhere, the
+ * provisional pin is removed after a timeout. Provisional pins are recorded on disk,
  * so that they are also removed after a restart.
  */
 export class ProvisionalPins implements Startable {
@@ -81,6 +83,11 @@ export class ProvisionalPins implements Startable {
     await this.#check.stop()
   }
 
+  /** True if a CID has a provisional pin. */
+  has(cid: CID): boolean {
+    return this.#pinnedAt.size > 0 && this.#pinnedAt.has(cidToText(cid))
+  }
+
   /** Stores blocks, and pins those with `pin` set. */
   async putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options: AbortOptions = {}): Promise<void> {
     await this.#components.ipfs.putBlocks(this.#recordPins(blocks, options), options)
@@ -101,7 +108,7 @@ export class ProvisionalPins implements Startable {
     const text = cidToText(cid)
     const status = await this.#components.ipfs.pinStatus({ cid, maxDepth: RECURSIVE }, options)
     if (isPinnedAs(status, RECURSIVE) && !this.#pinnedAt.has(text)) return false
-    await this.#components.datastore.put(KEY_PREFIX + text, new Uint8Array(0))
+    await this.#components.datastore.put(KEY_PREFIX + text, new Uint8Array(0), { sync: true })
     this.#pinnedAt.set(text, performance.now())
     return true
   }
@@ -136,7 +143,17 @@ export class ProvisionalPins implements Startable {
   }
 
   async #unpin(text: string, options: AbortOptions): Promise<void> {
-    await this.#components.ipfs.unpin(parseCid(text), options)
+    const { state, ipfs } = this.#components
+    const cid = parseCid(text)
+    const pin = await state.get(cid, options)
+    if (pin !== undefined) {
+      // This may be the only replica. The record stays until the tracker has unpinned it.
+      if (isPinnedAs(await ipfs.pinStatus({ cid, maxDepth: RECURSIVE }, options), RECURSIVE))
+        this.#components.release(pin)
+      else await this.#forget(text)
+      return
+    }
+    await ipfs.unpin(cid, options)
     this.#components.log.info(`${text} was added but never pinned here: releasing its blocks for garbage collection`)
     await this.#forget(text)
   }

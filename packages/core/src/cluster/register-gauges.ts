@@ -8,7 +8,7 @@ import { parsePing, peernameOf } from './metrics.ts'
 
 export interface GaugesComponents {
   cluster: ClusterPeer
-  tracker: Pick<PinTracker, 'lastCounts'>
+  tracker: Pick<PinTracker, 'lastCounts' | 'operationTotals'>
   isIpfsUp: () => boolean
 }
 
@@ -17,7 +17,7 @@ const DISK_METRICS = ['freespace', 'reposize']
 
 /**
  * Registers all metrics that are known without counting, and are therefore calculated only when they are read. None of
- * them reads the pinset, or asks another peer or the IPFS node.
+ * them scans the pinset, or asks another peer or the IPFS node.
  */
 export function registerGauges(metrics: Metrics, components: GaugesComponents): void {
   const { cluster, tracker, isIpfsUp } = components
@@ -49,11 +49,19 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
   let counting: Promise<Safety> | undefined
   /** Counts once for all gauges of a scrape. */
   const safety = (): Promise<Safety> =>
-    (counting ??= cluster.members.safety().finally(() => {
+    (counting ??= cluster.members.safety({ isCached: true }).finally(() => {
       counting = undefined
     }))
   gauge('pins_unavailable', async () => (await safety()).unavailable)
   gauge('pins_under_replicated', async () => (await safety()).underReplicated)
+  gauge('pins_uncertain', async () => (await safety()).pins.uncertain)
+  gauge('pins_retained', () => tracker.operationTotals().retained)
+  gauge('pins_replacing', () => cluster.replacements().length)
+  gauges('erasure_items', async () => {
+    const { total = 0, ...atRisk } = (await safety()).erasure ?? {}
+    if (Object.keys(atRisk).length === 0) return {}
+    return { whole: Object.values<number>(atRisk).reduce((left, count) => left - count, total), ...atRisk }
+  })
   gauge('pins_oldest_queued_timestamp_seconds', () => (cluster.local.queuedSince()?.toMilliseconds() ?? 0) / 1000)
   gauges('repair_pins', () => {
     const { waiting, failed } = repair.progress()
@@ -102,6 +110,7 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
     return Number(readings.find(({ peer }) => peer === peerId)?.weight ?? 0)
   })
   gauge('ipfs_up', () => Number(isIpfsUp()))
+  gauge('ipfs_full', () => Number(cluster.local.isFull()))
   gauge('datastore_size_bytes', async () => (await cluster.local.diskUsage())?.datastore ?? NaN)
   gauge('datastore_free_bytes', async () => (await cluster.local.diskUsage())?.free ?? NaN)
 }

@@ -7,6 +7,7 @@ import type { CID } from 'multiformats/cid'
 import type { msgpack } from '../codec/index.ts'
 import type { ListPinsOptions, PeerPin } from '../pintracker/index.ts'
 import type { Block } from '../ipfs/interface.ts'
+import type { PeerHoldings } from '../replicas/index.ts'
 import type { DamagedShard, ShardReading } from '../shards/index.ts'
 import { SERVICES } from '../rpc/services.ts'
 import { MEMBER_TIMEOUT } from './defaults.ts'
@@ -83,6 +84,15 @@ export class RemoteMember implements Member {
     return endIfDead(this.#detection(options), (limited) =>
       this.#rpc.stream(this.#peer, Cluster.RecoverAllLocal, [], limited)
     )
+  }
+
+  async holdings(options: AbortOptions = {}): Promise<PeerHoldings | undefined> {
+    const extensions = (await this.#extensions?.offeredBy(this.#peer, options)) ? this.#extensions : undefined
+    return extensions?.rpc.call(this.#peer, EXTENSIONS.PinTracker.Holdings, {}, options)
+  }
+
+  async release(cid: CID | undefined, options: AbortOptions = {}): Promise<number> {
+    return this.#callExtension(EXTENSIONS.PinTracker.Release, cid === undefined ? [] : [cid], options)
   }
 
   async repoGc(options?: AbortOptions): Promise<RepoGc> {

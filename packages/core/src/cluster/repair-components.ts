@@ -7,13 +7,13 @@ import type { CID } from 'multiformats/cid'
 import type { RepairComponents } from '../repair/index.ts'
 import type { ShardFinder } from '../shards/index.ts'
 import type { PeerComponents } from './components.ts'
-import { MEMBER_TIMEOUT } from './defaults.ts'
+import { MEMBER_TIMEOUT, OVERVIEW_TIMEOUT } from './defaults.ts'
 import type { Member } from './member.ts'
 import { labelOf } from './metrics.ts'
 
 export interface RepairSources extends Pick<
   RepairComponents,
-  'logger' | 'peerId' | 'allocator' | 'marks' | 'canRebuild' | 'requestScan'
+  'logger' | 'peerId' | 'allocator' | 'marks' | 'holdings' | 'canRebuild' | 'requestScan'
 > {
   consensus: PeerComponents['consensus']
   metrics: PeerComponents['metrics']
@@ -39,6 +39,8 @@ export function repairComponents(sources: RepairSources): RepairComponents {
     ids: (options) => local.peers(options),
     repoStat: (peer, options) => member(peer).repoStat(options),
     hasContent: (peer, cid, options) => hasContent(member(peer), cid, options),
+    statusOn: (peer, cid, options) =>
+      member(peer).status(cid, { signal: withTimeout(OVERVIEW_TIMEOUT, options.signal) }),
     neighbours: (pin, options) => finder.neighbours(pin, options),
     failedPins: (peer, options) => failedPins(member(peer), options)
   }

@@ -1,7 +1,7 @@
 import { Time } from '@ipfs-cluster/api'
 import type { PinLine } from '../codec/index.ts'
 import type { Copies } from '../repair/index.ts'
-import { placementPredicate } from '../state/index.ts'
+import { byPlacement } from '../state/index.ts'
 
 const NEVER = Time.ZERO.toString()
 
@@ -12,6 +12,6 @@ const NEVER = Time.ZERO.toString()
  * @param isAtRest - true if data pins with these copies need no repair
  */
 export function restingPins(isAtRest: (copies: Copies) => boolean): (line: PinLine) => boolean {
-  const needsNoRepair = placementPredicate((placement) => isAtRest({ ...placement, type: 'pin' }))
-  return (line) => line.expireAt === NEVER && needsNoRepair(line)
+  const needsNoRepair = byPlacement((placement) => isAtRest({ ...placement, type: 'pin' }))
+  return (line) => line.type === 'pin' && line.expireAt === NEVER && needsNoRepair(line)
 }

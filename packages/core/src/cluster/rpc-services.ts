@@ -7,6 +7,7 @@ import type { CID } from 'multiformats/cid'
 import type { msgpack } from '../codec/index.ts'
 import type { Consensus } from '../consensus/interface.ts'
 import type { Block } from '../ipfs/interface.ts'
+import type { PeerHoldings } from '../replicas/index.ts'
 import { SERVICES } from '../rpc/services.ts'
 import { EXTENSIONS } from './extensions.ts'
 import type { ClusterMembers } from './interface.ts'
@@ -40,11 +41,15 @@ export function rpcServices(components: RpcServicesComponents): ServedService[] 
 }
 
 /** The services for peers of this implementation only. */
-export function extensionServices(local: Member): ServedService[] {
+export function extensionServices(
+  local: { holdings(options: AbortOptions): Promise<PeerHoldings> } & Member
+): ServedService[] {
   return [
     serve(EXTENSIONS.Cluster, { Report: (_, { signal }) => local.report({ signal }) }),
     serve(EXTENSIONS.IPFSConnector, { LocalBlock: (cid, { signal }) => local.getBlock(cid, { signal }) }),
     serve(EXTENSIONS.PinTracker, {
+      Holdings: (_, { signal }) => local.holdings({ signal }),
+      Release: ([cid], { signal }) => local.release(cid, { signal }),
       async *List(filters, { signal }) {
         yield* encodeListing(local.list((await first(filters)) ?? ALL_STATUSES, { signal }), true)
       },

@@ -1,15 +1,15 @@
-import type { PeerId, PinsOverview, Safety } from '@ipfs-cluster/api'
+import type { PeerId, Safety } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/utils'
+import { countReplicas } from '../replicas/index.ts'
+import type { ClusterHoldings } from '../replicas/index.ts'
 import type { ClusterErasure } from '../shards/index.ts'
-import type { CopyCounts, PinState } from '../state/index.ts'
-import type { ClusterMetrics } from './metrics.ts'
-import { livePeers } from './metrics.ts'
+import type { PinState } from '../state/index.ts'
 
 export interface SafetyComponents {
   peerId: PeerId
-  state: Pick<PinState, 'copyCounts'>
-  metrics: Pick<ClusterMetrics, 'latest'>
-  erasure: Pick<ClusterErasure, 'overview' | 'overviewWithout'>
+  state: Pick<PinState, 'allocationCounts' | 'pinsPerPeer' | 'getStored'>
+  holdings: Pick<ClusterHoldings, 'latest'>
+  erasure: Pick<ClusterErasure, 'counts' | 'refresh'>
 }
 
 export interface SafetyOptions extends AbortOptions {
@@ -19,30 +19,33 @@ export interface SafetyOptions extends AbortOptions {
    * @default none
    */
   without?: readonly PeerId[]
+  /**
+   * Uses the holdings of the last background poll, and calls no other peer.
+   *
+   * @default false
+   */
+  isCached?: boolean
 }
 
-/** Counts the pins and erasure-coded items that are available, without reading the pinset. */
+/** Counts the pins and erasure-coded items by what the IPFS nodes hold. Every health report is based on this. */
 export async function assessSafety(
-  { peerId, state, metrics, erasure }: SafetyComponents,
-  { without = [], ...options }: SafetyOptions = {}
+  { peerId, state, holdings, erasure }: SafetyComponents,
+  { without = [], isCached = false, ...options }: SafetyOptions = {}
 ): Promise<Safety> {
-  const alive = livePeers(metrics, peerId).filter((peer) => !without.includes(peer))
-  const [copies, items] = await Promise.all([
-    state.copyCounts(alive, options),
-    without.length === 0 ? erasure.overview() : erasure.overviewWithout(without, options)
+  const holders = isCached ? holdings.latest() : await erasure.refresh(options)
+  const [replicas, coded] = await Promise.all([
+    countReplicas(state, holders, { ...options, without }),
+    erasure.counts(holders, without)
   ])
-  const pins = pinsOverview(copies)
+  const { pins } = replicas
   return {
     peer: peerId,
     without: [...new Set(without)],
-    unavailable: pins.unavailable + (items?.lost ?? 0),
-    underReplicated: pins.underReplicated + (items?.critical ?? 0),
+    unavailable: pins.unavailable + (coded?.items.lost ?? 0),
+    alreadyUnavailable: replicas.alreadyUnavailable + (coded?.alreadyUnavailable ?? 0),
+    possiblyUnavailable: replicas.possiblyUnavailable + (coded?.possiblyUnavailable ?? 0),
+    underReplicated: pins.underReplicated + (coded?.items.critical ?? 0),
     pins,
-    erasure: items
+    erasure: coded?.items
   }
-}
-
-function pinsOverview({ byCopies, ...counts }: CopyCounts): PinsOverview {
-  const total = Object.values(counts).reduce((sum, count) => sum + count, 0)
-  return { ...counts, total, byCopies: Object.fromEntries(byCopies) }
 }

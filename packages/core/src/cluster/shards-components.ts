@@ -4,9 +4,11 @@ import { isRefusal } from '@ipfs-cluster/gorpc'
 import { withTimeout } from '@ipfs-cluster/utils'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
+import { pinKey } from '../codec/index.ts'
 import type { IpfsConnector } from '../ipfs/interface.ts'
 import type { PeerMarks } from '../repair/index.ts'
 import { failureDomainsOf } from '../repair/index.ts'
+import type { ClusterHoldings } from '../replicas/index.ts'
 import type { ErasureComponents, ShardsComponents } from '../shards/index.ts'
 import type { PeerComponents } from './components.ts'
 import { MEMBER_TIMEOUT } from './defaults.ts'
@@ -18,6 +20,7 @@ export interface ShardSources extends Pick<
   'logger' | 'peerId' | 'consensus' | 'ipfs' | 'metrics' | 'known'
 > {
   marks: Pick<PeerMarks, 'subscribers' | 'kindOf'>
+  holdings: ClusterHoldings
   member: (peer: PeerId) => Member
 }
 
@@ -30,6 +33,7 @@ export function shardsComponents(sources: ShardSources): ShardsComponents {
     state: consensus.state,
     ipfs,
     livePeers: () => livePeers(metrics, peerId),
+    retainersOf: (shard) => sources.holdings.retainersOf(pinKey(shard)),
     canRebuild: (peer) => peer === peerId || marks.subscribers().includes(peer),
     isMaintained: (peer) => marks.kindOf(peer) === 'maintenance',
     label: (peer) => labelOf(metrics, peer, known?.gone()),
@@ -51,6 +55,7 @@ export function erasureComponents(
 ): Omit<ErasureComponents, keyof ShardsComponents | 'reallocateLost'> {
   const { metrics, known, member } = sources
   return {
+    holdings: sources.holdings,
     holder: member,
     peername: (peer) => peernameOf(metrics, peer, known?.gone()),
     domain: (peer) => {

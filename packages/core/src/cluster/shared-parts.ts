@@ -21,6 +21,17 @@ interface Search {
   readonly parts: Map<string, CID>
   /** An item that is ignored. */
   readonly except: CID | undefined
+  readonly hasLooseShards: boolean
+}
+
+export interface ExcludeOptions extends AbortOptions {
+  /**
+   * Set if there may be shards without their cluster DAG among the parts. The cluster DAGs of erasure-coded items are read
+   * then as well.
+   *
+   * @default false
+   */
+  hasLooseShards?: boolean
 }
 
 /**
@@ -54,8 +65,12 @@ export class SharedParts {
    * @param except - an item that is ignored
    * @throws ClusterError `ERR_IPFS` if the cluster DAG of another item cannot be read
    */
-  async exclude(parts: Map<string, CID>, except: CID | undefined, options: AbortOptions): Promise<void> {
-    if (parts.size > 0) await this.#searches.add({ parts, except }, options)
+  async exclude(
+    parts: Map<string, CID>,
+    except: CID | undefined,
+    { hasLooseShards = false, ...options }: ExcludeOptions
+  ): Promise<void> {
+    if (parts.size > 0) await this.#searches.add({ parts, except, hasLooseShards }, options)
   }
 
   async #search(searches: readonly Search[]): Promise<void> {
@@ -67,11 +82,12 @@ export class SharedParts {
         else others.push(search)
       }
     }
+    const readsAll = searches.some(({ hasLooseShards }) => hasLooseShards)
     clearTimeout(this.#timer)
     try {
       const pins = this.#sources.state.list({ types: PinTypeBits['meta-pin'] })
       const items = mapAhead(pins, READS_AT_ONCE, async ({ cid, reference }) => {
-        return { cid, parts: reference === null ? [] : await this.#partsOf(reference, wanted) }
+        return { cid, parts: reference === null ? [] : await this.#partsOf(reference, wanted, readsAll) }
       })
       for await (const { cid, parts } of items) {
         for (const part of parts) excludePart(part, cid, wanted)
@@ -83,13 +99,13 @@ export class SharedParts {
   }
 
   /** Returns a cluster DAG and its shards; an empty list if none of them can be wanted. */
-  async #partsOf(clusterDag: CID, wanted: ReadonlyMap<string, unknown>): Promise<readonly string[]> {
+  async #partsOf(clusterDag: CID, wanted: ReadonlyMap<string, unknown>, readsAll: boolean): Promise<readonly string[]> {
     const { state } = this.#sources
     const key = cidToText(clusterDag)
     const cached = this.#lists.get(key)
     if (cached !== undefined) return cached
     // An item with its own parts can share its whole cluster DAG with others, but no single shards.
-    if (!wanted.has(key) && hasOwnParts(await state.get(clusterDag))) return []
+    if (!readsAll && !wanted.has(key) && hasOwnParts(await state.get(clusterDag))) return []
     const options = { signal: withTimeout(CLUSTER_DAG_TIMEOUT) }
     const parts = [clusterDag, ...(await linksOf(this.#sources, clusterDag, options))]
     let isComplete = true

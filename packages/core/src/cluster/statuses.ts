@@ -1,4 +1,5 @@
 import {
+  compareText,
   emptyPin,
   matchesFilter,
   peerIdToBytes,
@@ -23,8 +24,11 @@ import type { ListedPin } from '../pintracker/listed-pin.ts'
 import { mergeSorted } from '../pintracker/listed-pin.ts'
 import { isAllocated } from '../pintracker/placement.ts'
 import { pinInfo } from '../pintracker/status.ts'
-import { isPinnedEverywhere } from '../state/index.ts'
+import type { Erasure } from '../shards/index.ts'
+import { isCodedItem, isPinnedEverywhere } from '../state/index.ts'
 import type { PinState } from '../state/interface.ts'
+import type { CodedStatus } from './coded-statuses.ts'
+import { codedStatusOf, concernsCodedItems, withCodedItems } from './coded-statuses.ts'
 import { MEMBER_TIMEOUT } from './defaults.ts'
 import { addPinInfo, decodeListedPin, emptyGlobalPinInfo, globalPinInfoOf } from './global-pin-info.ts'
 import type { Member } from './member.ts'
@@ -38,6 +42,7 @@ export interface StatusesComponents {
   state: PinState
   metrics: ClusterMetrics
   consensus: Pick<Consensus, 'peers'>
+  erasure: Pick<Erasure, 'conditions' | 'conditionOf'>
   member(peer: PeerId): Member
 }
 
@@ -57,7 +62,7 @@ export class Statuses {
   async status(cid: CID, options: AbortOptions = {}): Promise<GlobalPinInfo> {
     const query: Query = (member, each) => member.status(cid, each)
     const pin = await this.#find(cid, options)
-    if (pin !== undefined) return this.#queryHolders(pin, query, options)
+    if (pin !== undefined) return (await this.#codedStatus(pin, options)) ?? this.#queryHolders(pin, query, options)
     // As in the Go release, a running unpin counts as done. Only this peer is queried for a failed one, so that the
     // reply never waits for a peer that is offline.
     const own = await query(this.#components.member(this.#components.peerId), options)
@@ -70,6 +75,8 @@ export class Statuses {
    */
   async statusEverywhere(cid: CID, options: AbortOptions = {}): Promise<GlobalPinInfo> {
     const pin = (await this.#find(cid, options)) ?? { ...emptyPin(cid), origins: null }
+    const coded = await this.#codedStatus(pin, options)
+    if (coded !== undefined) return coded
     const members = await this.#members(options)
     const peers = this.#followerMode ? members : [...new Set([...members, ...(pin.allocations ?? [])])]
     const query: Query = (member, each) => member.status(cid, each)
@@ -84,7 +91,7 @@ export class Statuses {
   async recover(cid: CID, options: AbortOptions = {}): Promise<GlobalPinInfo> {
     const query: Query = (member, each) => member.recover(cid, each)
     const pin = await this.#find(cid, options)
-    if (pin !== undefined) return this.#queryHolders(pin, query, options)
+    if (pin !== undefined) return (await this.#codedStatus(pin, options)) ?? this.#queryHolders(pin, query, options)
     const members = await this.#members(options)
     const infos = await this.#queryAll(emptyPin(cid), members, query, options)
     return this.#unpinned(
@@ -110,8 +117,38 @@ export class Statuses {
   ): AsyncGenerator<readonly ListedPin[]> {
     const members = await this.#members(options)
     const [only] = members
-    if (members.length === 1 && only !== undefined) yield* this.#listOnly(only, filter, { ...options, brief })
-    else yield* this.#listMerged(members, filter, options)
+    const listing =
+      members.length === 1 && only !== undefined
+        ? this.#listOnly(only, filter, { ...options, brief })
+        : this.#listMerged(members, filter, options)
+    const showsCoded = !this.#followerMode && concernsCodedItems(filter)
+    const all = showsCoded ? await this.#components.erasure.conditions(options) : new Map<string, never>()
+    if (all.size === 0) {
+      yield* listing
+      return
+    }
+    const wanted = options.keys && new Set(options.keys)
+    const items = wanted === undefined ? all : new Map([...all].filter(([key]) => wanted.has(key)))
+    yield* withCodedItems(listing, items, filter, async (key, status) => {
+      const pin = await this.#components.state.get(pinKeyToCid(key), options)
+      return pin && { key, value: undefined, peers: this.#codedInfos(pin, members, status).map((info) => ({ info })) }
+    })
+  }
+
+  /** @returns undefined for other pins than erasure-coded items, and on a follower, which may not ask the holders */
+  async #codedStatus(pin: Pin, options: AbortOptions): Promise<GlobalPinInfo | undefined> {
+    if (this.#followerMode || !isCodedItem(pin)) return undefined
+    const status = codedStatusOf(await this.#components.erasure.conditionOf(pin, options))
+    const reason = status.error || 'healthy: all of its shards are held'
+    const global = emptyGlobalPinInfo(pin.cid, pin.name)
+    for (const info of this.#codedInfos(pin, await this.#members(options), status)) {
+      addPinInfo(global, { ...info, detail: { ...settledDetail(status.status, ''), reason } })
+    }
+    return global
+  }
+
+  #codedInfos(pin: Pin, members: readonly PeerId[], { status, error }: CodedStatus): PinInfo[] {
+    return members.toSorted(compareText).map((peer) => ({ ...this.#assumed(pin, peer, status, pin.timestamp), error }))
   }
 
   /** Lists the pins of the only member. */

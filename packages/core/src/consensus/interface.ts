@@ -32,12 +32,14 @@ export interface Consensus extends Startable {
   logPin(pin: Pin, options?: PutOptions): Promise<void>
 
   /**
-   * Replaces a pin if it has not changed since it was read (compare and swap). Same guarantee as {@link logPin}.
+   * Replaces a pin if it has not changed since it was read (compare and swap). Same guarantee as {@link logPin}. A
+   * change of the name, metadata or expiry is merged with concurrent changes of the placement by other peers, and a
+   * concurrent unpin wins over it.
    *
    * @param before - the pin as read from the state; undefined if there was none, or none that could be decoded
    * @returns false if the pin has changed since; nothing is done then
    */
-  swapPin(before: Pin | undefined, pin: Pin, options?: ChangeOptions): Promise<boolean>
+  swapPin(before: Pin | undefined, pin: Pin, options?: SwapOptions): Promise<boolean>
 
   /** Removes a pin. Same guarantee as {@link logPin}. Removing an absent pin is no error. */
   logUnpin(pin: Pin, options?: UnpinOptions): Promise<void>
@@ -104,6 +106,21 @@ export interface PutOptions extends ChangeOptions {
    * concurrently. When absent, the pin is a request of a user, and replaces any other.
    */
   replaces?: Pin
+  /**
+   * Set if the CID is pinned already. If the pin keeps its placement, a concurrent change of that is kept.
+   *
+   * @default false
+   */
+  isRepin?: boolean
+}
+
+export interface SwapOptions extends ChangeOptions {
+  /**
+   * Set if the user asks to keep the pin, so that it survives a concurrent unpin like a new one.
+   *
+   * @default false
+   */
+  isRequest?: boolean
 }
 
 export interface UnpinOptions extends ChangeOptions {

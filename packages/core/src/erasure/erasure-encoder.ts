@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import { sizeOf } from '../ipfs/block.ts'
@@ -16,6 +17,13 @@ export interface ErasureEncoderInit {
    * @default 256 MiB
    */
   shardSize?: number
+  /**
+   * Makes the shards differ from those of any other add. Items that shared shards would lose them when a Go peer unpins
+   * one of the items.
+   *
+   * @default 16 random bytes
+   */
+  salt?: Uint8Array
 }
 
 /**
@@ -25,14 +33,16 @@ export interface ErasureEncoderInit {
 export class ErasureEncoder {
   readonly #code: ErasureCode
   readonly #shardSize: number
+  readonly #salt: Uint8Array
   readonly #groups: CID[][] = []
   #group: GroupEncoder
 
   /** @throws ClusterError `ERR_ADD_OPTION` for an invalid code */
-  constructor({ code, shardSize = DEFAULT_SHARD_SIZE }: ErasureEncoderInit) {
+  constructor({ code, shardSize = DEFAULT_SHARD_SIZE, salt = randomBytes(16) }: ErasureEncoderInit) {
     checkCode(code)
     this.#code = code
     this.#shardSize = shardSize
+    this.#salt = salt
     this.#group = new GroupEncoder(code, shardSize)
   }
 
@@ -62,16 +72,10 @@ export class ErasureEncoder {
   /**
    * Completes the last group.
    *
-   * @param roots - roots of the item. Items with other roots do not share the last group
    * @yields the last blocks to store
    */
-  finish(roots: readonly CID[] = []): Generator<ItemBlock, void, undefined> {
-    return this.#closeGroup(roots)
-  }
-
-  /** True if there is a single group. If there is a single root as well, no other item shares any shard. */
-  get isOneGroup(): boolean {
-    return this.#groups.length === 1
+  finish(): Generator<ItemBlock, void, undefined> {
+    return this.#closeGroup()
   }
 
   /** The manifest of the item. Valid once {@link finish} has yielded its last block. */
@@ -79,12 +83,12 @@ export class ErasureEncoder {
     return encodeManifest({ code: this.#code, groups: this.#groups })
   }
 
-  *#closeGroup(roots: readonly CID[] = []): Generator<ItemBlock, void, undefined> {
+  *#closeGroup(): Generator<ItemBlock, void, undefined> {
     const width = this.#code.data + this.#code.parity + 1
     if ((this.#groups.length + 1) * width > MAX_PARTS) {
       throw new ClusterError('ERR_ADD_OPTION', `more than ${MAX_PARTS} shards: shard size too small?`)
     }
-    const blocks = this.#group.close(this.#groups.length, roots)
+    const blocks = this.#group.close(Buffer.concat([this.#salt, Buffer.from(String(this.#groups.length))]))
     let next = blocks.next()
     for (; next.done !== true; next = blocks.next()) yield this.#inGroup(next.value)
     this.#groups.push(next.value)

@@ -63,15 +63,14 @@ export class GroupEncoder {
   /**
    * Completes the group.
    *
-   * @param position - index of the group in its item, which makes groups with equal content differ
-   * @param roots - roots of the item, for its last group
+   * @param salt - bytes that differ for each group of each add, so that no two groups share a shard
    * @yields the last blocks of all shards. The last block of a shard is the node to pin
    * @returns the CIDs of the shards
    */
-  *close(position: number, roots: readonly CID[] = []): Generator<ShardBlock, CID[], undefined> {
+  *close(salt: Uint8Array): Generator<ShardBlock, CID[], undefined> {
     yield* this.#pad()
     yield* this.#storeParity(this.#coder.rest())
-    const group = this.#digest(position, roots)
+    const group = this.#digest(salt)
     const last = this.#lists.length - 1
     const shards: CID[] = []
     for (const [index, list] of this.#lists.entries()) {
@@ -123,11 +122,10 @@ export class GroupEncoder {
     return { shard, block }
   }
 
-  #digest(position: number, roots: readonly CID[]): Uint8Array {
-    const hash = createHash('sha256')
-    hash.update([position, this.#code.data, ...this.#lists.map(({ cids }) => cids.length)].join())
+  #digest(salt: Uint8Array): Uint8Array {
+    const hash = createHash('sha256').update(salt)
+    hash.update([this.#code.data, ...this.#lists.map(({ cids }) => cids.length)].join())
     for (const { cids } of this.#lists) for (const { multihash } of cids) hash.update(multihash.bytes)
-    for (const { bytes } of roots) hash.update(bytes)
     return hash.digest()
   }
 }

@@ -10,7 +10,7 @@ import { ShardList } from './shard-list.ts'
 export interface ShardPosition {
   readonly code: ErasureCode
   /**
-   * Digest of the content of the group. Shards with the same blocks, such as data and parity of zeros, need different
+   * Salted digest of the content of the group. Shards with the same blocks, such as data and parity of zeros, need different
    * CIDs, since a CID has one pin and so one set of peers.
    */
   readonly group: Uint8Array

@@ -46,7 +46,7 @@ function evaluate(state: ClusterState): Result[] {
     if (problem === undefined) return { name, ...NO_PROBLEM, text: ok }
     // A peer that does not know yet which others are online takes them for lost.
     const isPremature = !state.isSettled && clusterChecks.includes(check)
-    if (problem === 'unknown' || isPremature) return { name, ...UNKNOWN, text: `not known yet whether ${ok}` }
+    if (problem === 'unknown' || isPremature) return { name, ...UNKNOWN, text: `unknown whether ${ok}` }
     return { name, ...problem }
   })
   return results.toSorted((a, b) => URGENCY.indexOf(a.state) - URGENCY.indexOf(b.state))

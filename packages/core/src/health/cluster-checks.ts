@@ -33,42 +33,44 @@ const majority: Check = {
 
 const copies: Check = {
   name: 'copies',
-  ok: 'every pin has at least its minimum of copies',
+  ok: 'every pin has at least its minimum of replicas',
   find({ pins, peers, repinning }) {
-    const { unavailable, underReplicated } = pins
+    const { unavailable, underReplicated, uncertain } = pins
+    if (unavailable + underReplicated === 0) return uncertain > 0 ? 'unknown' : undefined
     const lost = peers.filter(({ state, allocated }) => state !== 'up' && allocated > 0)
-    const common = { detail: copiesLeft(pins), peers: idsOf(lost) }
-    // Pins of an import may have no peers.
-    const advice = lost.length === 0 ? 'pin them again, so that peers are allocated to them' : undefined
+    const common = { detail: replicasLeft(pins), peers: idsOf(lost) }
+    const inspect = (state: string): string =>
+      `list them with "ipfs-cluster-ctl pin ls --copies ${state}", and see why with "status --why CID"`
     if (unavailable > 0) {
-      const text = `${counted(unavailable, 'pin')} ${has(unavailable)} no copy left`
-      return { state: 'critical', text, advice: advice ?? restart(lost), ...common }
+      const text = `${counted(unavailable, 'pin')} ${has(unavailable)} no replica`
+      return { state: 'critical', text, advice: lost.length === 0 ? inspect('unavailable') : restart(lost), ...common }
     }
-    if (underReplicated === 0) return undefined
-    const text = `${counted(underReplicated, 'pin')} ${has(underReplicated)} too few copies`
-    return { state: 'warning', text, advice: repinning ? '' : (advice ?? restartOrDrain(lost)), ...common }
+    const text = `${counted(underReplicated, 'pin')} ${underReplicated === 1 ? 'is' : 'are'} under-replicated`
+    if (lost.length === 0) return { state: 'warning', text, advice: inspect('under_replicated'), ...common }
+    const wait = `${restart(lost)}, or wait until repair moves the pins (repair.after)`
+    return { state: 'warning', text, advice: repinning ? wait : restartOrDrain(lost), ...common }
   }
 }
 
 const shards: Check = {
   name: 'shards',
-  ok: 'every erasure-coded item has all of its shards',
-  find({ erasure, peers, repinning }) {
+  ok: 'every erasure-coded item has its full redundancy',
+  find({ erasure, peers, rebuildsShards }) {
     if (erasure === undefined) return 'unknown'
-    const { lost, critical, reduced } = erasure
+    const { lost, critical, reduced, unknown } = erasure
     const gone = peers.filter(({ state }) => state === 'gone')
     const common = { peers: idsOf(gone) }
     if (lost > 0) {
       const text = `${counted(lost, 'erasure-coded item')} cannot be read`
-      const advice = gone.length === 0 ? 'start the peers that have its shards again' : restart(gone)
+      const advice = gone.length === 0 ? 'start the peers and IPFS nodes that have its shards again' : restart(gone)
       return { state: 'critical', text, advice, ...common }
     }
     const count = critical + reduced
-    if (count === 0) return undefined
-    const rebuild = 'rebuild them with "ipfs-cluster-ctl ec repair --all"'
-    const advice = gone.length === 0 ? rebuild : `${restart(gone)}, or ${rebuild}`
-    const text = `${counted(count, 'erasure-coded item')} ${has(count)} lost shards`
-    return { state: 'warning', text, advice: repinning ? '' : advice, ...common }
+    if (count === 0) return unknown > 0 ? 'unknown' : undefined
+    const text = `${counted(count, 'erasure-coded item')} ${has(count)} lost redundancy`
+    const inspect = 'list them with "ipfs-cluster-ctl ec ls --at-risk"; crowded ones need another peer'
+    const rebuild = `${restart(gone)}, or rebuild the shards with "ipfs-cluster-ctl ec repair --all"`
+    return { state: 'warning', text, advice: gone.length === 0 || rebuildsShards ? inspect : rebuild, ...common }
   }
 }
 
@@ -170,7 +172,9 @@ export const comparisons: readonly Check[] = [trust, height, clock, versions]
 
 /** A peer that was drained can be stopped. No problem, but something to do. */
 export function drainedPeers({ peers }: Pick<ClusterState, 'peers'>): PeerOverview[] {
-  return peers.filter(({ state, mark, allocated }) => state === 'up' && mark === 'drain' && allocated === 0)
+  return peers.filter(
+    ({ state, mark, allocated, retained = 0 }) => state === 'up' && mark === 'drain' && allocated + retained === 0
+  )
 }
 
 function idsOf(peers: readonly PeerOverview[]): NonNullable<Problem['peers']> {
@@ -190,9 +194,9 @@ function restartOrDrain(peers: readonly PeerOverview[]): string {
   return `${restart(peers)}, or move the pins with "ipfs-cluster-ctl peers drain ${name}"`
 }
 
-/** Number of pins by copies, the fewest first. */
-function copiesLeft({ byCopies }: PinsOverview): string {
+/** Number of pins by replicas, the fewest first. */
+function replicasLeft({ byCopies }: PinsOverview): string {
   const fewest = Object.entries(byCopies).slice(0, MAX_COUNTS)
   const counts = fewest.map(([number, pins]) => `${counted(pins, 'pin')} ${has(pins)} ${number}`)
-  return `copies left: ${counts.join(', ')}`
+  return `replicas left: ${counts.join(', ')}`
 }

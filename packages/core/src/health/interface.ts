@@ -3,6 +3,8 @@ import type { RepairProgress } from '../repair/index.ts'
 
 /** State of a cluster that the checks evaluate. */
 export interface ClusterState extends Omit<Overview, 'next'> {
+  /** True if lost shards are rebuilt automatically. */
+  readonly rebuildsShards: boolean
   readonly repair: Pick<RepairProgress, 'failed' | 'reasons'>
   /** Peers whose clocks are wrong, each with a sentence about it. */
   readonly clocks: ReadonlyMap<PeerId, string>
@@ -19,6 +21,8 @@ export interface PeerState {
   /** Bytes used by the IPFS node, and its limit. */
   readonly repoSize?: bigint | undefined
   readonly storageMax?: bigint | undefined
+  /** True if the IPFS node cannot store further content. */
+  readonly isFull?: boolean | undefined
   /** Free bytes on the disk of the datastore. */
   readonly diskFree?: number | undefined
   /** Number of failed pins and unpins. */

@@ -43,11 +43,18 @@ export const PEER_CHECKS = {
     text: (names) => `${names} will soon be unable to store pins`,
     advice: (names) => `free space on the disk that has the peer folder of ${names}`
   },
+  capacity: {
+    severity: 'critical',
+    ok: 'no IPFS node is full',
+    isFailing: ({ isFull = false }) => isFull,
+    text: (names) => `the IPFS node of ${names} is full, and writes are failing`,
+    advice: (names) => `free disk space on ${names}, raise limits.storage there, or add a peer`
+  },
   storage: {
     severity: 'warning',
     ok: 'the IPFS nodes have room for further content',
-    isFailing: ({ repoSize = 0n, storageMax = 0n }) =>
-      storageMax > 0n && 1 - Number(repoSize) / Number(storageMax) < MIN_FREE_STORAGE,
+    isFailing: ({ repoSize = 0n, storageMax = 0n, isFull = false }) =>
+      !isFull && storageMax > 0n && 1 - Number(repoSize) / Number(storageMax) < MIN_FREE_STORAGE,
     text: (names) => `the IPFS storage of ${names} is nearly full`,
     advice: (names) => `free space on ${names} with "ipfs-cluster-ctl ipfs gc", then "ipfs-cluster-ctl rebalance"`
   },

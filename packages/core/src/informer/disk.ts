@@ -48,7 +48,7 @@ function freeSpace({ repoSize, storageMax }: IpfsRepoStat): Reading {
   if (free <= 0n) {
     throw new ClusterError(
       'ERR_IPFS',
-      `the IPFS node is full: ${repoSize} of ${storageMax} bytes are used; raise its Datastore.StorageMax, or collect its garbage`
+      `the IPFS node is full: ${repoSize} of ${storageMax} bytes are used; free disk space, or raise limits.storage (and Datastore.StorageMax of a Kubo)`
     )
   }
   if (!isInt64(free)) throw impossible(`${free} bytes free`)

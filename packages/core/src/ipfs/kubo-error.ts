@@ -40,6 +40,11 @@ export function isNodeAway(error: unknown): boolean {
   return error instanceof ClusterError && error.code === 'ERR_IPFS_UNAVAILABLE'
 }
 
+/** True if the message of an error means that the disk of an IPFS node is full, or its storage limit is reached. */
+export function isOutOfSpace(message: string): boolean {
+  return /no space left on device|disk quota exceeded/i.test(message)
+}
+
 /** The error for a response with a status other than 200. */
 export function responseError(path: string, status: number, body: Uint8Array): ClusterError {
   const text = textOf(body)

@@ -73,6 +73,7 @@ export async function createHost(
     addresses: addressOptions(init),
     transports: [tcp(), await webSocketTransport(listen.some(isWebSocket)), circuitRelayTransport()],
     ...(protector && { connectionProtector: () => protector }),
+    ...(init.connectionGater && { connectionGater: init.connectionGater }),
     connectionEncrypters: [noise(), lazyTls()],
     // Peers open streams as soon as they are connected, possibly before we have set up the connection.
     streamMuxers: [

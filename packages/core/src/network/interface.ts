@@ -1,7 +1,7 @@
 import type { Bandwidth, Multiaddr, PeerId } from '@ipfs-cluster/api'
 import type { AbortOptions, ComponentLogger, EventSource, Logger, Metrics, Startable } from '@ipfs-cluster/utils'
 import type { ByteStream } from '@ipfs-cluster/utils/streams'
-import type { Libp2p, PrivateKey } from '@libp2p/interface'
+import type { ConnectionGater, Libp2p, PrivateKey } from '@libp2p/interface'
 import type { Pubsub } from './pubsub/interface.ts'
 
 /** Events of the network. */
@@ -150,6 +150,8 @@ export interface NetworkInit {
   connectionManager?: { highWater?: number; lowWater?: number; gracePeriod?: number }
   /** Limits for the number of connections. */
   resourceManager?: { enabled?: boolean; memoryLimitBytes?: number; fileDescriptorsLimit?: number }
+  /** Refuses connections, for example to simulate a partition. Absent: every peer that knows the secret may connect. */
+  connectionGater?: ConnectionGater
   pubsub?: PubsubInit
   /**
    * Milliseconds to dial one address.

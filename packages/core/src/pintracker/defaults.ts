@@ -39,6 +39,13 @@ export interface PinTrackerInit {
    */
   recoverInterval?: number
   /**
+   * Minimum milliseconds between two audits, each of which compares the next 500 pins with the IPFS node. If one is
+   * missing, all missing pins are queued. 0 leaves that to the periodic recover.
+   *
+   * @default 10_000
+   */
+  auditInterval?: number
+  /**
    * Set if the peer recovers all pins after the start. Until then, pins that the IPFS node lacks are reported as
    * queued, not as unexpectedly unpinned.
    *
@@ -55,6 +62,20 @@ export const DEFAULT_RECOVER_INTERVAL = 12 * 60 * 1000
 
 /** Concurrent unpins. An unpin locks the pinset of a Kubo node, so more would not be faster. */
 export const CONCURRENT_UNPINS = 1
+
+/** Concurrent releases. Each may wait for other peers, so they have slots of their own and never delay an unpin. */
+const CONCURRENT_RELEASES = 8
+
+/** Milliseconds until the second request for the confirmation of retained content. Later ones back off. */
+const FIRST_CONFIRMATION_RETRY = 500
+
+export const DEFAULT_AUDIT_INTERVAL = 10_000
+
+/** Consecutive pins that one audit compares with the IPFS node, and retained ones. */
+export const AUDIT_SIZE = 500
+
+/** Maximum number of keys in the holdings of a peer: some 600 kB. */
+export const MAX_LISTED_HOLDINGS = 10_000
 
 /**
  * Delay of queued pins while more arrive. When 32 clients pin 1,000 CIDs on one of three peers that share a machine, their
@@ -128,11 +149,13 @@ export function limitsOf(init: PinTrackerInit): OperationLimits {
     maxPinQueueSize: init.maxPinQueueSize ?? DEFAULT_MAX_PIN_QUEUE_SIZE,
     concurrentPins: init.concurrentPins ?? DEFAULT_CONCURRENT_PINS,
     concurrentUnpins: CONCURRENT_UNPINS,
+    concurrentReleases: CONCURRENT_RELEASES,
     burstDelay: BURST_DELAY,
     // A single slot means: strictly one pin after another.
     isOneByOne: init.concurrentPins === 1,
     priorityPinMaxAge: (init.priorityPinMaxAge ?? DEFAULT_PRIORITY_PIN_MAX_AGE) / 1000,
     priorityPinMaxRetries: init.priorityPinMaxRetries ?? DEFAULT_PRIORITY_PIN_MAX_RETRIES,
-    retry: { initial: Math.min(FIRST_RETRY, recoverInterval), max: LATE_RETRY_INTERVALS * recoverInterval }
+    retry: { initial: Math.min(FIRST_RETRY, recoverInterval), max: LATE_RETRY_INTERVALS * recoverInterval },
+    confirmation: { initial: Math.min(FIRST_CONFIRMATION_RETRY, recoverInterval), max: recoverInterval }
   }
 }

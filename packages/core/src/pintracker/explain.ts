@@ -19,14 +19,17 @@ export interface OperationContext {
 export function operationDetail(operation: Operation, circumstances: OperationContext): PinDetail {
   const { phase, blocks, progressAt, error } = operation
   const { place, waiting, retryIn, now } = circumstances
-  const isWaiting = phase === 'queued'
+  const isRetained = operation.retainedAt !== undefined
+  const isWaiting = phase === 'queued' && !isRetained
   return {
-    reason: REASONS[phase](operation, circumstances),
+    reason: isRetained
+      ? `retained until the allocated peers have confirmed their replicas: ${error}`
+      : REASONS[phase](operation, circumstances),
     queuePlace: isWaiting ? place : 0,
     queueLength: isWaiting ? waiting : 0,
     blocks,
     lastProgress: progressAt,
-    lastError: error,
+    lastError: isRetained ? '' : error,
     nextTry: phase === 'error' ? later(now, retryIn) : Time.ZERO
   }
 }
@@ -64,6 +67,7 @@ const REASONS: Readonly<Record<Operation['phase'], (operation: Operation, circum
       return where
     },
     running({ kind, blocks, progressAt, since }, { now }) {
+      if (kind === 'remote') return 'it is allocated to other peers; checking whether this one has to release it'
       if (kind !== 'pin') return 'the IPFS node is unpinning it'
       if (progressAt.isZero) {
         return `no block has come for ${seconds(since, now)} s: the IPFS node may not find any peer with the content`

@@ -3,6 +3,7 @@ import type { Write } from '@ipfs-cluster/datastore'
 import type { AbortOptions, Startable } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import type { PinChange } from '../state/index.ts'
+import type { Holdings } from './holdings.ts'
 import type { PeerPin } from './listed-pin.ts'
 
 /** Number of items with each status on this peer. */
@@ -22,6 +23,8 @@ export interface OperationTotals {
   underWay: number
   /** Failed, and waiting for a retry. */
   failed: number
+  /** Allocated to other peers, and kept until these have confirmed their replicas. */
+  retained: number
 }
 
 export interface RecoverAllOptions extends AbortOptions {
@@ -68,9 +71,12 @@ export interface PinTracker extends Startable {
    */
   outbox(changes: readonly PinChange[]): readonly Write[]
   /**
-   * A pin was added or changed: pins it if it is allocated to this peer, otherwise ensures that it is not pinned here.
+   * A pin was added or changed: pins it if it is allocated to this peer, otherwise releases it here once the
+   * allocated peers have confirmed their replicas.
+   *
+   * @param mayBeHeld - set if the IPFS node may have pinned it already, because it was added here
    */
-  track(pin: Pin): void
+  track(pin: Pin, mayBeHeld?: boolean): void
   /** A pin was removed. */
   untrack(cid: CID): void
   /** Status of a CID on this peer, with `detail` while it has an operation. */
@@ -87,6 +93,20 @@ export interface PinTracker extends Startable {
   lastCounts(): Promise<StatusCounts>
   /** Always fast, unlike {@link counts}. */
   operationTotals(): OperationTotals
+  /**
+   * Differences between the pins that are allocated to this peer and those of its IPFS node. Audits some pins first.
+   *
+   * @param options - `isNodeNew`: the IPFS node was unavailable since the last call, so it may have lost its repository
+   * @throws ClusterError if the IPFS node fails
+   */
+  holdings(options?: AbortOptions & { isNodeNew?: boolean }): Promise<Holdings>
+  /**
+   * Unpins retained content without a confirmation by other peers. It may be the last replica.
+   *
+   * @param cid - undefined for all retained content
+   * @returns number of pins that are being released
+   */
+  release(cid: CID | undefined): number
   /** Retries a failed operation, and returns the new status. */
   recover(cid: CID, options?: AbortOptions): Promise<PinInfo>
   /** Retries all failed operations, and yields those that were queued. */

@@ -5,6 +5,7 @@ import { BurstLog, messageOf } from '@ipfs-cluster/utils'
 import type { AbortOptions, EventBus, Logger } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import { isNodeAway } from '../ipfs/index.ts'
+import { isPinnedAs } from '../ipfs/pin-status.ts'
 import type { IpfsConnector } from '../ipfs/interface.ts'
 import type { PinState } from '../state/interface.ts'
 import type { CidKey } from './cid-key.ts'
@@ -46,12 +47,21 @@ export interface PinCallOptions extends AbortOptions {
   onProgress(blocks: number): void
 }
 
+/**
+ * Decides whether this peer may unpin content that the pinset allocates to others.
+ *
+ * @param options - `retainedFor`: milliseconds since the first refusal; 0 at the first request
+ * @returns the reason to keep the content; undefined if it may be released
+ */
+export type ReleaseCheck = (pin: Pin, options: AbortOptions & { retainedFor: number }) => Promise<string | undefined>
+
 /** Components that the runner uses. */
 export interface OperationRunnerComponents {
   log: Logger
   peerId: PeerId
   state: Pick<PinState, 'get' | 'has'>
-  ipfs: Pick<IpfsConnector, 'pin' | 'unpin' | 'ready'>
+  ipfs: Pick<IpfsConnector, 'pin' | 'unpin' | 'pinStatus' | 'ready'>
+  checkRelease: ReleaseCheck
   events?: Pick<EventBus<PinTrackerEvents>, 'emit' | 'hasListeners'> | undefined
   /** Absent: operations do not survive the process. */
   retryStore?: RetryStore | undefined
@@ -111,8 +121,8 @@ export class OperationRunner {
   }
 
   /** @returns false if the queue is full */
-  request(kind: OperationKind, cid: CID, pinnedAt: number): boolean {
-    const effects = this.step({ type: 'requested', kind, key: keyOfCid(cid), pinnedAt })
+  request(kind: OperationKind, cid: CID, pinnedAt: number, mayBeHeld = false): boolean {
+    const effects = this.step({ type: 'requested', kind, key: keyOfCid(cid), pinnedAt, mayBeHeld })
     const refused = effects.some((effect) => effect.type === 'refused')
     if (refused) this.#pinLog.warn('refused', `${kind} of ${cidToText(cid)}: ${FULL_QUEUE}`)
     return !refused
@@ -155,7 +165,8 @@ export class OperationRunner {
     const { events, retryStore } = this.#components
     const { key, kind, phase, retryAt } = operation
     const isDone = this.operations.get(key) === undefined
-    if (phase === 'error' && attempts > 0 && kind !== 'remote')
+    if (!isDone && operation.retainedAt !== undefined) retryStore?.recordUnpin(key)
+    else if (phase === 'error' && attempts > 0 && kind !== 'remote')
       retryStore?.recordFailure(operation, retryAt - performance.now())
     // The record of an unpin is written with the change of the pinset, and kept until the unpin is done.
     else if (isDone || (kind === 'pin' && attempts === 0)) retryStore?.delete(key)
@@ -166,10 +177,12 @@ export class OperationRunner {
   }
 
   /** Logs each finished or failed operation, or a summary if there are many. */
-  #logEnd({ key, kind, phase, attempts, error }: Operation, status: TrackerStatus): void {
+  #logEnd({ key, kind, phase, attempts, error, retainedAt }: Operation, status: TrackerStatus): void {
     const text = (): string => cidToText(cidOfKey(key))
     if (status === 'pinned' || status === 'unpinned') this.#pinLog.info(status, `${status} ${text()}`)
-    else if (phase === 'error' && attempts > 0) {
+    else if (retainedAt !== undefined) {
+      if (phase === 'error' && attempts === 1) this.#pinLog.info('retained', `retaining ${text()}: ${error}`)
+    } else if (phase === 'error' && attempts > 0) {
       this.#pinLog.warn('failed', `could not ${kind === 'pin' ? 'pin' : 'unpin'} ${text()}: ${plainReason(error)}`)
     }
   }
@@ -215,13 +228,13 @@ export class OperationRunner {
   #start(operation: Operation): void {
     const abort = new AbortController()
     const done = this.#call(operation, abort.signal).then(
-      () => this.#settled(operation),
+      (reason) => this.#settled(operation, reason === undefined ? undefined : { error: reason, isRetained: true }),
       (err: unknown) => this.#settled(operation, { error: messageOf(err), isOutage: isNodeAway(err) })
     )
     this.#calls.set(operation, { abort, done })
   }
 
-  #settled(operation: Operation, failure?: { error: string; isOutage: boolean }): void {
+  #settled(operation: Operation, failure?: { error: string; isOutage?: boolean; isRetained?: boolean }): void {
     this.#calls.delete(operation)
     const { kind, key } = operation
     if (failure === undefined && kind === 'pin') this.#components.onPinned(key)
@@ -231,12 +244,44 @@ export class OperationRunner {
 
   /**
    * Reads the pin at the start of the call: its options may have changed, and queued operations need no memory for it.
+   *
+   * @returns the reason to retain the content, for an operation of the kind `remote`
    */
-  async #call(operation: Operation, signal: AbortSignal): Promise<void> {
-    const { kind, key } = operation
-    const { state, ipfs, rebuildLost } = this.#components
-    const cid = cidOfKey(key)
-    if (kind !== 'pin') return ipfs.unpin(cid, { signal })
+  async #call(operation: Operation, signal: AbortSignal): Promise<string | undefined> {
+    const cid = cidOfKey(operation.key)
+    if (operation.kind === 'remote') return this.#release(operation, cid, signal)
+    await (operation.kind === 'pin' ? this.#pin(operation, cid, signal) : this.#unpin(cid, signal))
+    return undefined
+  }
+
+  async #release(operation: Operation, cid: CID, signal: AbortSignal): Promise<string | undefined> {
+    const { state, ipfs, checkRelease } = this.#components
+    const pin = await state.get(cid, { signal })
+    if (pin === undefined) return (await state.has(cid, { signal })) ? 'its pin cannot be decoded' : undefined
+    const isHeld = async (maxDepth: number): Promise<boolean> =>
+      isPinnedAs(await ipfs.pinStatus({ cid, maxDepth }, { signal }), maxDepth)
+    // The content of a sharded item was pinned recursively. An earlier pin may have had another depth than this one.
+    const depth = pin.type === 'meta-pin' || pin.maxDepth !== 0 ? -1 : 0
+    if (!(await isHeld(depth)) && !(operation.mayBeHeld && (await isHeld(depth === 0 ? -1 : 0)))) return undefined
+    const now = performance.now()
+    const reason = await checkRelease(pin, { signal, retainedFor: now - (operation.retainedAt ?? now) })
+    if (reason === undefined) await this.#unpin(cid, signal)
+    return reason
+  }
+
+  /**
+   * An unpin that was sent is not aborted when a newer operation replaces it. The IPFS node could still carry it out after
+   * that operation has found the CID pinned.
+   */
+  async #unpin(cid: CID, signal: AbortSignal): Promise<void> {
+    await this.#components.retryStore?.sync()
+    signal.throwIfAborted()
+    await this.#components.ipfs.unpin(cid, { signal: this.#stopped.signal })
+  }
+
+  async #pin(operation: Operation, cid: CID, signal: AbortSignal): Promise<void> {
+    const { state, ipfs, rebuildLost, retryStore } = this.#components
+    await retryStore?.sync()
     const pin = await state.get(cid, { signal })
     signal.throwIfAborted()
     const onProgress = (blocks: number): void => void this.step({ type: 'progress', operation, blocks })
@@ -273,7 +318,7 @@ export class OperationRunner {
     if ((wanted === 'pin') !== (kind === 'pin')) {
       this.#components.retryStore?.delete(key)
     } else if (failed === undefined || wanted === 'remote') {
-      this.step({ type: 'requested', kind: wanted, key, pinnedAt: 0 })
+      this.step({ type: 'requested', kind: wanted, key, pinnedAt: 0, mayBeHeld: wanted === 'remote' })
     } else {
       const failure = { ...failed.failure, pinnedAt: pin?.timestamp.seconds ?? 0 }
       this.step({ type: 'remembered', failure, retryIn: failed.retryIn })

@@ -2,7 +2,10 @@ import type { Time, TrackerStatus } from '@ipfs-cluster/api'
 import type { BurstDelayInit } from './burst-delay.ts'
 import type { CidKey } from './cid-key.ts'
 
-/** Desired state of a CID. `remote`: ensure that it is not pinned here, because it is allocated to other peers. */
+/**
+ * Desired state of a CID. `remote`: it is allocated to other peers, so release it here once they have confirmed their
+ * replicas.
+ */
 export type OperationKind = 'pin' | 'unpin' | 'remote'
 
 export type OperationPhase = 'queued' | 'running' | 'error'
@@ -31,6 +34,15 @@ export interface Operation {
   readonly preemptions: number
   /** Time of the next retry on the clock {@link StepContext.ms}; 0 unless it has failed. */
   readonly retryAt: number
+  /** True during a scheduled retry of a pin, until a new block arrives. The pin is still reported as failed. */
+  readonly isRetry: boolean
+  /** True if the IPFS node may have pinned the CID before the request. */
+  readonly mayBeHeld: boolean
+  /**
+   * For `remote`: time on the clock {@link StepContext.ms} since which the content is retained, because other peers have
+   * not confirmed their replicas. {@link error} is the reason then. Undefined if it is not retained.
+   */
+  readonly retainedAt: number | undefined
 }
 
 /** Injected clock and random number. */
@@ -42,13 +54,16 @@ export interface StepContext {
   readonly random: number
 }
 
+/** A request for an operation. */
+export type OperationRequest = Pick<Operation, 'kind' | 'key' | 'pinnedAt'> & Partial<Pick<Operation, 'mayBeHeld'>>
+
 /** Inputs of the state machine. */
 export type OperationEvent =
   /** Operations may start from now on. */
   | { readonly type: 'opened' }
   /** No operation may start any more. */
   | { readonly type: 'closed' }
-  | { readonly type: 'requested'; readonly kind: OperationKind; readonly key: CidKey; readonly pinnedAt: number }
+  | ({ readonly type: 'requested' } & OperationRequest)
   /** An operation that failed in an earlier run of the peer. `retryIn` is in milliseconds. */
   | { readonly type: 'remembered'; readonly failure: Failure; readonly retryIn: number }
   /** The IPFS node has this many blocks of the pin. */
@@ -56,12 +71,14 @@ export type OperationEvent =
   /**
    * The call of an operation has ended, successfully unless there is an error.
    * `isOutage`: the IPFS node was unavailable, so the operation did not cause the failure.
+   * `isRetained`: the content must not be released yet, and the error is the reason.
    */
   | {
       readonly type: 'settled'
       readonly operation: Operation
       readonly error?: string
       readonly isOutage?: boolean
+      readonly isRetained?: boolean
     }
   /** The IPFS node is available again, after a `probe`. */
   | { readonly type: 'answering' }
@@ -96,6 +113,8 @@ export interface OperationLimits {
   maxPinQueueSize: number
   concurrentPins: number
   concurrentUnpins: number
+  /** Operations of the kind `remote`. */
+  concurrentReleases: number
   /** Absent: a queued pin starts as soon as there is a slot. */
   burstDelay?: BurstDelayInit
   /** Disables preemption: each pin keeps its slot to its end, even if it stalls. */
@@ -105,6 +124,8 @@ export interface OperationLimits {
   priorityPinMaxRetries: number
   /** Retry delays in milliseconds: after the first failure, and at most. */
   retry: { readonly initial: number; readonly max: number }
+  /** Delays between requests for the confirmation of retained content, in milliseconds. */
+  confirmation: { readonly initial: number; readonly max: number }
 }
 
 /** Same text as in the Go release, which clients may match. */

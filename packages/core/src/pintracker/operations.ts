@@ -22,6 +22,7 @@ import type {
   OperationKind,
   OperationLimits,
   OperationPhase,
+  OperationRequest,
   StepContext
 } from './operation.ts'
 import { FULL_QUEUE, STATUSES } from './operation.ts'
@@ -39,6 +40,9 @@ interface MutableOperation extends Operation {
   progressAt: Time
   preemptions: number
   retryAt: number
+  isRetry: boolean
+  mayBeHeld: boolean
+  retainedAt: number | undefined
   /** Requested again while running: the pin may have changed, so it has to run once more. */
   needsRerun: boolean
   /** Outages of the IPFS node during its calls since its last progress. */
@@ -58,14 +62,14 @@ interface Call {
   isPreempted: boolean
 }
 
-/** Pins and unpins have separate lanes, so that neither waits for the other. */
+/** Each kind of operation has a lane of its own, so that none waits for another. */
 interface Lane {
   readonly queue: PriorityQueue<MutableOperation>
   readonly slots: number
   running: number
 }
 
-/** Number of operations of each kind in each phase. */
+/** Number of operations of each kind in each phase. Scheduled retries count as failed. */
 export type OperationCounts = Record<OperationKind, Record<OperationPhase, number>>
 
 /** Status of an operation as shown to clients. */
@@ -80,7 +84,7 @@ export interface OperationView {
  * events and time go in, effects come out.
  *
  * - A stalled pin frees its slot; if too many are stalled, it is preempted by a waiting one and queued again.
- * - Failed operations are retried with backoff.
+ * - Failed operations are retried with backoff, and so are releases of content that has to be retained.
  * - While the IPFS node is unavailable nothing is started, and queued operations are shown as failed.
  *
  * @example
@@ -97,9 +101,11 @@ export class Operations {
   }
   readonly #pins: Lane
   readonly #unpins: Lane
+  readonly #releases: Lane
   /** By CID, in the order of their starts. The call of a replaced operation delays the next one of its CID. */
   readonly #calls = new Map<CidKey, Call>()
   readonly #failed = new FifoSet<MutableOperation>()
+  readonly #retained = new Set<Operation>()
   readonly #retries = new DueSet<MutableOperation>()
   readonly #stallTimeout = new StallTimeout()
   readonly #breaker = new OutageBreaker()
@@ -117,6 +123,7 @@ export class Operations {
     const limit = limits.maxPinQueueSize
     this.#pins = { queue: new PriorityQueue({ levels: 2, limit }), slots: limits.concurrentPins, running: 0 }
     this.#unpins = { queue: new PriorityQueue({ levels: 2, limit }), slots: limits.concurrentUnpins, running: 0 }
+    this.#releases = { queue: new PriorityQueue({ levels: 2, limit }), slots: limits.concurrentReleases, running: 0 }
   }
 
   /** Number of operations. */
@@ -133,6 +140,11 @@ export class Operations {
     return this.#operations.values()
   }
 
+  /** Operations whose content is retained. */
+  get retained(): ReadonlySet<Operation> {
+    return this.#retained
+  }
+
   /** Number of queued pins. */
   get queuedPins(): number {
     return this.#counts.pin.queued
@@ -146,12 +158,12 @@ export class Operations {
 
   /** True if the queue has room for another pin. */
   get hasPlace(): boolean {
-    return this.queuedPins < this.#limits.maxPinQueueSize
+    return this.#waitingPins < this.#limits.maxPinQueueSize
   }
 
   /** True if the queue of pins is at most half full and the IPFS node is available, so that more pins can be queued. */
   get isHalfFree(): boolean {
-    return this.outage === undefined && this.queuedPins <= this.#limits.maxPinQueueSize / 2
+    return this.outage === undefined && this.#waitingPins <= this.#limits.maxPinQueueSize / 2
   }
 
   get counts(): Readonly<OperationCounts> {
@@ -172,13 +184,14 @@ export class Operations {
       const later = since.toUnixNanoseconds() > outage.since.toUnixNanoseconds() ? since : outage.since
       return { status, error: outage.error, since: later }
     }
-    return { status, error: phase === 'error' ? error : '', since }
+    const hasFailed = shownPhase(operation) === 'error' && operation.retainedAt === undefined
+    return { status, error: hasFailed ? error : '', since }
   }
 
   /** The status of {@link Operations.view} without the rest, which is faster. */
-  statusOf({ kind, phase }: Operation): TrackerStatus {
-    const isHeldUp = phase === 'queued' && this.#breaker.outage !== undefined
-    return STATUSES[kind][isHeldUp ? 'error' : phase]
+  statusOf(operation: Operation): TrackerStatus {
+    const isHeldUp = operation.phase === 'queued' && this.#breaker.outage !== undefined
+    return STATUSES[operation.kind][isHeldUp ? 'error' : shownPhase(operation)]
   }
 
   /** Position in the queue of its lane, 1 for the next; 0 if it is not queued. */
@@ -207,7 +220,7 @@ export class Operations {
         this.#open = event.type === 'opened'
         break
       case 'requested':
-        this.#request(event.kind, event.key, event.pinnedAt, now)
+        this.#request(event, false, now)
         break
       case 'remembered':
         this.#restoreFailure(event.failure, now.ms + event.retryIn)
@@ -228,6 +241,11 @@ export class Operations {
     const effects = this.#effects
     this.#effects = []
     return effects
+  }
+
+  /** Includes scheduled retries, which are counted as failed but occupy the queue. */
+  get #waitingPins(): number {
+    return Math.max(this.queuedPins, this.#pins.queue.size)
   }
 
   /** True if pins wait for the slots of others. */
@@ -259,7 +277,7 @@ export class Operations {
   #advance(now: StepContext): void {
     if (!this.#open) return
     for (const operation of this.#retries.take(now.ms, RETRY_BATCH_SIZE)) {
-      this.#request(operation.kind, operation.key, operation.pinnedAt, now)
+      this.#request(operation, true, now)
     }
     if (this.#breaker.outage !== undefined) return
     if (now.ms >= this.#nextTimeout) {
@@ -269,18 +287,36 @@ export class Operations {
     }
     if (this.#burstDelay?.isActive(now.ms) !== true) this.#startNext(this.#pins, now)
     this.#startNext(this.#unpins, now)
+    this.#startNext(this.#releases, now)
   }
 
-  #request(kind: OperationKind, key: CidKey, pinnedAt: number, now: StepContext): void {
+  /** @param isScheduled - true for a retry that nobody has requested */
+  #request({ kind, key, pinnedAt, mayBeHeld = false }: OperationRequest, isScheduled: boolean, now: StepContext): void {
     const existing = this.#operations.get(key)
     if (existing?.kind === kind && existing.phase !== 'error') {
       existing.needsRerun = existing.phase === 'running'
+      this.#endRetry(existing)
       return
     }
     // Attempts are counted across retries.
-    const operation = existing?.kind === kind ? { ...existing, pinnedAt } : newOperation(kind, key, pinnedAt)
+    const operation =
+      existing?.kind === kind
+        ? { ...existing, pinnedAt }
+        : { ...newOperation(kind, key, pinnedAt), mayBeHeld: mayBeHeld || isUnreleased(existing) }
+    operation.isRetry = isScheduled && kind === 'pin' && operation.attempts > 0
+    // New allocations are confirmed without the backoff of the old ones.
+    if (kind === 'remote' && !isScheduled) operation.attempts = 0
     if (existing !== undefined) this.#discard(existing)
     this.#enqueue({ ...operation, since: now.time, priority: this.#isPriority(operation, now.time) }, now)
+  }
+
+  /** Reports a pin as queued or pinning again. */
+  #endRetry(operation: MutableOperation): void {
+    if (!operation.isRetry) return
+    this.#count(operation, -1)
+    operation.isRetry = false
+    this.#count(operation, 1)
+    this.#report(operation)
   }
 
   #isPriority({ kind, pinnedAt, attempts }: Operation, now: Time): boolean {
@@ -347,6 +383,7 @@ export class Operations {
     call.operation.blocks = blocks
     call.operation.progressAt = now.time
     call.operation.interruptions = 0
+    if (this.#operations.get(operation.key) === operation) this.#endRetry(call.operation)
   }
 
   #markStalled(now: StepContext): void {
@@ -417,7 +454,7 @@ export class Operations {
   }
 
   #settle(event: Extract<OperationEvent, { type: 'settled' }>, now: StepContext): void {
-    const { error, isOutage = false } = event
+    const { error, isOutage = false, isRetained = false } = event
     const call = this.#calls.get(event.operation.key)
     if (call === undefined || call.operation !== event.operation) return
     const { operation } = call
@@ -426,9 +463,14 @@ export class Operations {
     this.#lane(operation).running--
     if (call.isPreempted) this.#preempting--
     if (call.isStalled) this.#stalled--
-    if (error === undefined) this.#onSuccess(call, now)
+    if (error === undefined || isRetained) this.#onSuccess(call, now)
     else if (isOutage && this.#open) this.#openBreaker(error, now)
     const current = this.#operations.get(operation.key)
+    if (isRetained && current === operation) {
+      operation.retainedAt ??= now.ms
+      operation.error = truncate(error ?? '')
+      this.#retained.add(operation)
+    }
     if (current !== operation) {
       if (current?.phase === 'queued') this.#lane(current).queue.push(current, levelOf(current), true)
     } else if (error === undefined) {
@@ -465,7 +507,7 @@ export class Operations {
       return
     }
     const { kind, key, pinnedAt, priority } = operation
-    const rerun = { ...newOperation(kind, key, pinnedAt), priority, since: now.time }
+    const rerun = { ...newOperation(kind, key, pinnedAt), priority, since: now.time, mayBeHeld: kind === 'pin' }
     this.#count(operation, -1)
     this.#count(rerun, 1)
     this.#operations.set(key, rerun)
@@ -478,7 +520,9 @@ export class Operations {
     operation.preemptions = 0
     operation.interruptions = 0
     operation.needsRerun = false
-    operation.retryAt = now.ms + backoff(Math.max(1, operation.attempts), this.#limits.retry, now.random)
+    operation.isRetry = false
+    const delays = operation.retainedAt === undefined ? this.#limits.retry : this.#limits.confirmation
+    operation.retryAt = now.ms + backoff(Math.max(1, operation.attempts), delays, now.random)
     this.#retries.add(operation, operation.retryAt)
     this.#report(operation)
     this.#failed.push(operation)
@@ -497,22 +541,37 @@ export class Operations {
     this.#count(operation, 1)
   }
 
-  #count({ kind, phase }: Operation, by: number): void {
-    this.#counts[kind][phase] += by
+  #count(operation: Operation, by: 1 | -1): void {
+    this.#counts[operation.kind][shownPhase(operation)] += by
+    if (operation.retainedAt === undefined) return
+    if (by > 0) this.#retained.add(operation)
+    else this.#retained.delete(operation)
   }
 
   #report(operation: MutableOperation, status: TrackerStatus = this.statusOf(operation)): void {
+    if (operation.isRetry && status === 'pin_error') return
     this.#effects.push({ type: 'changed', operation, status, attempts: operation.attempts })
   }
 
-  #lane(operation: Operation): Lane {
-    return operation.kind === 'pin' ? this.#pins : this.#unpins
+  #lane({ kind }: Operation): Lane {
+    if (kind === 'remote') return this.#releases
+    return kind === 'pin' ? this.#pins : this.#unpins
   }
 }
 
-/** Recent pins come before failing and preempted ones; unpins before checks of remote pins. */
-function levelOf({ kind, priority, preemptions }: Operation): number {
+/** Recent pins come before failing and preempted ones; content that may be held here before other remote pins. */
+function levelOf({ kind, priority, preemptions, mayBeHeld, retainedAt }: Operation): number {
+  if (kind === 'remote') return mayBeHeld && retainedAt === undefined ? 0 : 1
   return (priority && preemptions === 0) || kind === 'unpin' ? 0 : 1
+}
+
+/** True if the IPFS node may still hold content that is allocated to other peers. */
+function isUnreleased(operation: Operation | undefined): boolean {
+  return operation?.kind === 'remote' && (operation.mayBeHeld || operation.retainedAt !== undefined)
+}
+
+function shownPhase({ phase, isRetry }: Operation): OperationPhase {
+  return isRetry ? 'error' : phase
 }
 
 function newOperation(kind: OperationKind, key: CidKey, pinnedAt: number): MutableOperation {
@@ -529,6 +588,9 @@ function newOperation(kind: OperationKind, key: CidKey, pinnedAt: number): Mutab
     progressAt: Time.ZERO,
     preemptions: 0,
     retryAt: 0,
+    isRetry: false,
+    mayBeHeld: false,
+    retainedAt: undefined,
     needsRerun: false,
     interruptions: 0
   }

@@ -50,6 +50,16 @@ export function isGivenTo({ before, after }: PinChange, peer: Uint8Array): boole
 }
 
 /**
+ * True if a change concerns a pin that stays allocated to that peer.
+ *
+ * @param peer - binary peer ID
+ */
+export function isKeptOn({ before, after }: PinChange, peer: Uint8Array): boolean {
+  if (before === undefined || after === undefined) return false
+  return isAllocated(before, peer) === true && isAllocated(after, peer) === true
+}
+
+/**
  * True if a stored pin is allocated to that peer; undefined if it cannot be decoded.
  *
  * @param peer - binary peer ID

@@ -22,8 +22,8 @@ export interface RequeueComponents {
 }
 
 /**
- * Requeues pins that found the queue full and were dropped from memory, whenever the queue is half empty. One scan of
- * the pinset and one snapshot of the IPFS node's pinset serve all of them, however small the queue is: the scan pauses
+ * Queues missing pins whenever the queue is half empty: those that found the queue full and were dropped from memory,
+ * and those that the IPFS node has lost. One scan of the pinset and one snapshot of the IPFS node's pinset serve all of them, however small the queue is: the scan pauses
  * while the queue is full.
  */
 export class Requeue implements Startable {
@@ -58,7 +58,7 @@ export class Requeue implements Startable {
     await this.#running
   }
 
-  /** Called when pins were dropped. */
+  /** Called when pins were dropped or lost. */
   schedule(): void {
     this.#isWanted = true
     this.#isPending = true
@@ -88,7 +88,7 @@ export class Requeue implements Startable {
 
   async #scan(signal: AbortSignal): Promise<void> {
     const { log } = this.#components
-    log.info('requeuing pins that found the pin queue full')
+    log.info('queuing the pins that the IPFS node lacks')
     try {
       using held = this.#components.ipfsPinset.openSnapshot({ isAutomatic: true })
       await held.load({ signal })
@@ -99,7 +99,7 @@ export class Requeue implements Startable {
       } while (after !== undefined)
     } catch (err) {
       signal.throwIfAborted()
-      log.warn(`could not requeue pins that found the pin queue full, retrying later: ${messageOf(err)}`)
+      log.warn(`could not queue the pins that the IPFS node lacks, retrying later: ${messageOf(err)}`)
       this.#isWanted = true
     }
   }

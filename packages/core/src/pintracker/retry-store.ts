@@ -16,6 +16,9 @@ import { isTakenFrom } from './placement.ts'
 /** Prefix of the keys of all records, one per CID. */
 export const RETRY_PREFIX = `${OWN_PREFIX}/status/`
 
+/** A synced write of this key makes all earlier writes durable. */
+const SYNC_KEY = `${OWN_PREFIX}/synced`
+
 /** Record of an unpin that has not failed, and may not have been tried. */
 const PENDING_UNPIN = Buffer.from('{"kind":"unpin","attempts":0}')
 
@@ -65,9 +68,11 @@ export class RetryStore {
    */
   readonly #pendingUnpins = new Set<CidKey>()
   #isLoaded = false
-  #waiting = new Map<CidKey, FailureRecord | undefined>()
+  #waiting = new Map<CidKey, Uint8Array | undefined>()
   #timer: NodeJS.Timeout | undefined
   #writing: Promise<void> = Promise.resolve()
+  #hasUnsyncedChanges = false
+  #syncing: Promise<void> = Promise.resolve()
 
   constructor(datastore: Pick<Datastore, 'entries' | 'batch'>, peerId: PeerId, log: Logger) {
     this.#datastore = datastore
@@ -93,7 +98,30 @@ export class RetryStore {
    * @returns true if the change removed the pin from this peer
    */
   acknowledge(cid: CID): boolean {
+    this.#hasUnsyncedChanges = true
     return this.#pendingUnpins.size > 0 && this.#pendingUnpins.delete(keyOfCid(cid))
+  }
+
+  /**
+   * Resolves when all acknowledged changes of the pinset are on disk. Changes of other peers are merged without a sync.
+   * If a power cut undid one after the IPFS node had pinned its content, nothing would ever unpin that.
+   */
+  sync(): Promise<void> {
+    if (!this.#hasUnsyncedChanges) return this.#syncing
+    this.#hasUnsyncedChanges = false
+    this.#syncing = this.#datastore.batch([{ type: 'del', key: SYNC_KEY }], { sync: true }).catch((err: unknown) => {
+      // A full disk must not prevent the unpins that free it.
+      this.#hasUnsyncedChanges = true
+      this.#log.debug(`could not sync the pinset: ${messageOf(err)}`)
+    })
+    return this.#syncing
+  }
+
+  /** Records that a CID has to be unpinned, unless there is a record of it. */
+  recordUnpin(key: CidKey): void {
+    if (this.#known.has(key)) return
+    this.#known.add(key)
+    this.#write(key, PENDING_UNPIN)
   }
 
   /** Stored operations, without unreadable ones. */
@@ -117,7 +145,8 @@ export class RetryStore {
     if (this.#pendingUnpins.has(key)) return
     this.#known.add(key)
     const retryAt = Math.round(Date.now() + retryIn)
-    this.#write(key, { kind, attempts, error, since: since.toString(), retryAt })
+    const record: FailureRecord = { kind, attempts, error, since: since.toString(), retryAt }
+    this.#write(key, Buffer.from(JSON.stringify(record)))
   }
 
   delete(key: CidKey): void {
@@ -130,7 +159,7 @@ export class RetryStore {
     await this.#writing
   }
 
-  #write(key: CidKey, record: FailureRecord | undefined): void {
+  #write(key: CidKey, record: Uint8Array | undefined): void {
     this.#waiting.set(key, record)
     if (this.#waiting.size >= RETRY_STORE_BATCH) this.#flush()
     else this.#timer ??= setTimeout(() => this.#flush(), RETRY_STORE_DELAY).unref()
@@ -142,9 +171,7 @@ export class RetryStore {
     if (this.#waiting.size === 0) return
     const writes = Array.from(this.#waiting, ([key, record]): Write => {
       const path = RETRY_PREFIX + encodeBase32Upper(bytesOfKey(key))
-      return record === undefined
-        ? { type: 'del', key: path }
-        : { type: 'put', key: path, value: Buffer.from(JSON.stringify(record)) }
+      return record === undefined ? { type: 'del', key: path } : { type: 'put', key: path, value: record }
     })
     this.#waiting = new Map()
     // Not delayed: after a later batch of the consensus it would delete the record of that batch.

@@ -1,4 +1,4 @@
-import { ClusterError, matchesFilter, peerIdToBytes, Time, TrackerStatusBits } from '@ipfs-cluster/api'
+import { cidToText, ClusterError, matchesFilter, peerIdToBytes, Time, TrackerStatusBits } from '@ipfs-cluster/api'
 import type { PeerId, Pin, PinDetail, PinInfo, StatusFilter, TrackerStatus } from '@ipfs-cluster/api'
 import type { Datastore, Write } from '@ipfs-cluster/datastore'
 import { messageOf, paced, withTimeout } from '@ipfs-cluster/utils'
@@ -9,22 +9,25 @@ import type { IpfsConnector } from '../ipfs/interface.ts'
 import type { PinChange } from '../state/index.ts'
 import type { PinState } from '../state/interface.ts'
 import { unreadablePin } from '../state/unreadable-pin.ts'
+import { Audit } from './audit.ts'
 import type { CidKey } from './cid-key.ts'
-import { cidOfKey, keyOfCid } from './cid-key.ts'
+import { cidOfKey, keyOfCid, keyOfPinKey } from './cid-key.ts'
 import type { PinTrackerInit } from './defaults.ts'
-import { limitsOf, OPERATION_BATCH_SIZE, PROBE_TIMEOUT } from './defaults.ts'
+import { DEFAULT_AUDIT_INTERVAL, limitsOf, OPERATION_BATCH_SIZE, PROBE_TIMEOUT } from './defaults.ts'
 import { operationDetail, settledDetail } from './explain.ts'
+import type { Holdings } from './holdings.ts'
+import { listHoldings } from './holdings.ts'
 import { IpfsPinset } from './ipfs-pinset.ts'
 import type { ListPinsOptions, OperationTotals, PinTracker, RecoverAllOptions, StatusCounts } from './interface.ts'
 import type { Operation, OperationKind } from './operation.ts'
 import { FULL_QUEUE } from './operation.ts'
-import type { PinCallOptions, PinTrackerEvents } from './operation-runner.ts'
+import type { PinCallOptions, PinTrackerEvents, ReleaseCheck } from './operation-runner.ts'
 import { OperationRunner } from './operation-runner.ts'
 import { sortKeys } from './key-order.ts'
 import type { PeerPin } from './listed-pin.ts'
 import { detailedPin, infoOf, mergeSorted, missingAsQueued } from './listed-pin.ts'
 import { PinsetListing } from './pinset-listing.ts'
-import { isGivenTo, isRemotePin, operationFor } from './placement.ts'
+import { isGivenTo, isKeptOn, isRemotePin, operationFor } from './placement.ts'
 import { Requeue } from './requeue.ts'
 import { SettledCounts } from './settled-counts.ts'
 import { RetryStore } from './retry-store.ts'
@@ -49,6 +52,7 @@ export interface PinTrackerComponents {
   peername: string
   state: PinState
   ipfs: Pick<IpfsConnector, 'pin' | 'unpin' | 'pinStatus' | 'findPins' | 'pins' | 'ready'>
+  checkRelease: ReleaseCheck
   /** Last known identity of the IPFS node; its ID is empty at first. */
   ipfsIdentity(): { id: PeerId; addresses: string[] }
   /**
@@ -78,13 +82,16 @@ export class StatelessTracker implements PinTracker {
   readonly #settledCounts = new SettledCounts()
   readonly #peerBytes: Uint8Array
   readonly #pinset: PinsetListing
+  readonly #audit: Audit
+  /** Changed pins that stay allocated to this peer, from the batch that is being written. */
+  readonly #kept = new Set<CidKey | undefined>()
   /** True until the recover after the start has requested all missing pins. */
   #isStarting: boolean
   /** True while pins of other peers are being reallocated to this one. */
   #hasReceivedPins = false
 
   constructor(components: PinTrackerComponents, init: PinTrackerInit = {}) {
-    const { logger, peerId, state, ipfs, events, datastore, rebuildLost } = components
+    const { logger, peerId, state, ipfs, events, datastore, rebuildLost, checkRelease } = components
     this.#components = components
     this.#peerBytes = peerIdToBytes(peerId)
     this.#isStarting = init.recoversAtStart ?? false
@@ -99,7 +106,7 @@ export class StatelessTracker implements PinTracker {
     const onStep = (): void => this.#requeue.onQueueChange()
     const retryStore = datastore && new RetryStore(datastore, peerId, log)
     this.#retryStore = retryStore
-    const hooks = { onPinned, onForgotten, onStep, rebuildLost }
+    const hooks = { onPinned, onForgotten, onStep, rebuildLost, checkRelease }
     this.#runner = new OperationRunner({ log, peerId, state, ipfs, events, retryStore, ...hooks }, limitsOf(init))
     this.#pinset = new PinsetListing({
       peerId,
@@ -118,6 +125,17 @@ export class StatelessTracker implements PinTracker {
       statusOf: (stored, held) => this.#pinset.statusOf(stored, held),
       request: (pin) => this.#requestIfMissing(pin)
     })
+    this.#audit = new Audit(
+      {
+        state,
+        ipfs,
+        pinset: this.#pinset,
+        operations: this.#runner.operations,
+        onMissing: (key, options) => this.#onMissing(pinKeyToCid(key), options),
+        onRetainedMissing: () => this.#requestRetained('remote')
+      },
+      init.auditInterval ?? DEFAULT_AUDIT_INTERVAL
+    )
   }
 
   async start(options?: AbortOptions): Promise<void> {
@@ -133,20 +151,24 @@ export class StatelessTracker implements PinTracker {
 
   outbox(changes: readonly PinChange[]): readonly Write[] {
     this.#hasReceivedPins ||= changes.some((change) => isGivenTo(change, this.#peerBytes))
+    const kept = changes.filter((change) => isKeptOn(change, this.#peerBytes))
+    for (const { key } of kept) this.#kept.add(keyOfPinKey(key))
     return this.#retryStore?.outbox(changes) ?? []
   }
 
-  track(pin: Pin): void {
+  track(pin: Pin, mayBeHeld = false): void {
+    const isKept = this.#kept.size > 0 && this.#kept.delete(keyOfCid(pin.cid))
     const isRemoved = this.#retryStore?.acknowledge(pin.cid) === true
     // An item that is sharded now may have been pinned here as a whole.
-    const kind = operationFor(pin, this.#components.peerId) ?? (isRemoved ? 'remote' : undefined)
+    const kind = operationFor(pin, this.#components.peerId) ?? (isRemoved || mayBeHeld ? 'remote' : undefined)
     if (kind !== 'pin' || this.#hasReceivedPins) this.#settledCounts.onChange()
     this.#hasReceivedPins = false
     if (kind !== 'pin') this.#ipfsPinset.onChange(keyOfCid(pin.cid))
-    if (kind !== undefined) this.#runner.request(kind, pin.cid, pin.timestamp.seconds)
+    if (kind !== undefined) this.#runner.request(kind, pin.cid, pin.timestamp.seconds, mayBeHeld || isRemoved || isKept)
   }
 
   untrack(cid: CID): void {
+    this.#kept.delete(keyOfCid(cid))
     this.#retryStore?.acknowledge(cid)
     this.#settledCounts.onChange()
     this.#ipfsPinset.onChange(keyOfCid(cid))
@@ -178,8 +200,39 @@ export class StatelessTracker implements PinTracker {
   }
 
   operationTotals(): OperationTotals {
-    const { pin, unpin } = this.#runner.operations.counts
-    return { underWay: pin.queued + pin.running + unpin.queued + unpin.running, failed: pin.error + unpin.error }
+    const { counts, retained } = this.#runner.operations
+    const { pin, unpin } = counts
+    const underWay = pin.queued + pin.running + unpin.queued + unpin.running
+    return { underWay, failed: pin.error + unpin.error, retained: retained.size }
+  }
+
+  async holdings({ isNodeNew = false, ...options }: AbortOptions & { isNodeNew?: boolean } = {}): Promise<Holdings> {
+    if (isNodeNew) this.#audit.expire()
+    if (!this.#isCatchingUp) await this.#audit.run(options)
+    const pinsetSize = await this.#components.state.count()
+    const holdings = { pinsetSize, ...(await listHoldings(this.#runner.operations, this.#components.ipfs, options)) }
+    // Any pin may be missing until the pinset has been compared with the IPFS node.
+    return this.#isCatchingUp ? { ...holdings, unlisted: pinsetSize } : holdings
+  }
+
+  release(cid: CID | undefined): number {
+    if (cid === undefined) return this.#requestRetained('unpin')
+    const isRetained = this.#runner.operations.get(keyOfCid(cid))?.retainedAt !== undefined
+    return Number(isRetained && this.#runner.request('unpin', cid, 0))
+  }
+
+  /** @returns number of retained pins */
+  #requestRetained(kind: 'remote' | 'unpin'): number {
+    const keys = Array.from(this.#runner.operations.retained, ({ key }) => key)
+    for (const key of keys) this.#runner.request(kind, cidOfKey(key), 0)
+    return keys.length
+  }
+
+  async #onMissing(cid: CID, options: AbortOptions): Promise<void> {
+    // A new pin is in the pinset shortly before its operation exists.
+    if ((await this.#statusOfPin(cid, options)).status !== 'unexpectedly_unpinned') return
+    this.#log.warn(`the IPFS node has lost the pin of ${cidToText(cid)}; checking all other pins`)
+    this.#requeue.schedule()
   }
 
   async status(cid: CID, options: AbortOptions = {}): Promise<PinInfo> {
@@ -260,7 +313,7 @@ export class StatelessTracker implements PinTracker {
       return
     }
     const matches = (operation: Operation): boolean => matchesFilter(this.#statusOf(operation), filter)
-    if (!listsPinset(filter) && (brief || !(await this.#isMostlyActive()))) {
+    if (!listsPinset(filter) && (brief || !(await this.#areMostPins(matches)))) {
       yield* brief ? this.#listBriefly(matches, options) : this.#listOperations(matches, options)
       return
     }
@@ -271,9 +324,11 @@ export class StatelessTracker implements PinTracker {
     yield* mergeSorted(this.#pinset.list(filter, { ...options, withoutPins }), this.#listRemoved(isShown, options))
   }
 
-  /** True if a walk through the pinset takes less time than sorting the operations and reading their pins one by one. */
-  async #isMostlyActive(): Promise<boolean> {
-    return this.#runner.operations.size * READ_COST > (await this.#components.state.count())
+  /** True if a scan of the pinset takes less time than sorting these operations and reading their pins one by one. */
+  async #areMostPins(matches: (operation: Operation) => boolean): Promise<boolean> {
+    let left = (await this.#components.state.count()) / READ_COST
+    for (const operation of this.#runner.operations.values()) if (matches(operation) && --left < 0) return true
+    return false
   }
 
   async recover(cid: CID, options: AbortOptions = {}): Promise<PinInfo> {
@@ -297,6 +352,7 @@ export class StatelessTracker implements PinTracker {
     await this.#runner.requeue(options)
     const [first] = operations.values()
     if (!isAutomatic && first !== undefined) await this.#probeIfUnavailable(cidOfKey(first.key), options)
+    if (!isAutomatic) this.#requestRetained('remote')
     const failed = (operation: Operation): boolean => !isAutomatic && operations.view(operation).error !== ''
     for await (const info of paced(this.#operationInfos(failed, options), options)) {
       const recovered = await this.#recoverOne(info, options)
@@ -332,6 +388,8 @@ export class StatelessTracker implements PinTracker {
     } catch (err) {
       signal?.throwIfAborted()
       this.#log.error(messageOf(err))
+      if (this.#isStarting) this.#requeue.schedule()
+      this.#isStarting = false
     }
   }
 
@@ -355,7 +413,8 @@ export class StatelessTracker implements PinTracker {
       this.#retry('pin', cid, pin.timestamp.seconds)
       return this.#operationInfo(cid, pin)
     }
-    if (status !== 'unpin_error' && (status !== 'remote' || error === '')) return undefined
+    const isRetained = this.#runner.operations.get(keyOfCid(cid))?.retainedAt !== undefined
+    if (status !== 'unpin_error' && (status !== 'remote' || (error === '' && !isRetained))) return undefined
     const pin = await this.#components.state.get(cid, options)
     this.#retry(status === 'remote' ? 'remote' : 'unpin', cid, 0)
     return this.#operationInfo(cid, pin)
@@ -494,7 +553,7 @@ export class StatelessTracker implements PinTracker {
     return operationDetail(operation, {
       outage: operations.outage,
       place: operations.placeOf(operation),
-      waiting: operation.kind === 'pin' ? pins.queued : unpin.queued + remote.queued,
+      waiting: operation.kind === 'pin' ? pins.queued : (operation.kind === 'unpin' ? unpin : remote).queued,
       retryIn: Math.max(0, operation.retryAt - performance.now()),
       now: Time.now()
     })

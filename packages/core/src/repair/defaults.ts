@@ -3,6 +3,12 @@
 /** Pins that one peer reallocates before the new peers have fetched their content. */
 export const DEFAULT_CONCURRENCY = 1000
 
+/** Time for which a peer may be down before its erasure-coded shards are rebuilt elsewhere. */
+export const DEFAULT_REBUILD_AFTER = 10 * 60 * 1000
+
+/** Pins that the progress of a drain names, of each kind. */
+export const MAX_NAMED_PINS = 50
+
 /** Pins that are processed in parallel. Each queries one peer at a time, and their changes are committed together. */
 export const MAX_PARALLEL_PINS = 24
 

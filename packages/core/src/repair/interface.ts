@@ -1,8 +1,9 @@
-import type { Id, IpfsRepoStat, PeerId, Pin } from '@ipfs-cluster/api'
+import type { BlockingPinInfo, Id, IpfsRepoStat, PeerId, Pin, PinInfo } from '@ipfs-cluster/api'
 import type { AbortOptions, ComponentLogger } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import type { Allocator } from '../allocator/index.ts'
 import type { Consensus } from '../consensus/interface.ts'
+import type { ClusterHoldings } from '../replicas/index.ts'
 import type { ShardNeighbours } from '../shards/index.ts'
 import type { TagSource } from './failure-domains.ts'
 import type { PeerMark } from './mark.ts'
@@ -19,11 +20,30 @@ export interface RepairInit {
   disableRepinning?: boolean
   repair?: {
     /**
-     * Milliseconds for which a peer may be offline before its pins are reallocated.
+     * Milliseconds for which a peer or its IPFS node may be down before its pins are reallocated.
      *
      * @default 0, at the alert, as in the Go release
      */
-    after?: number
+    after?: number | undefined
+    /**
+     * Rebuild lost shards of erasure-coded items on other peers, whatever `disableRepinning` is.
+     *
+     * @default true
+     */
+    rebuildShards?: boolean
+    /**
+     * Like `after`, for erasure-coded shards.
+     *
+     * @default `after` if that is set; otherwise 600,000
+     */
+    rebuildShardsAfter?: number | undefined
+    /**
+     * Milliseconds after which the shards of an item that is stored in another form now are removed, and after which a
+     * follower that may not ask for confirmations releases content.
+     *
+     * @default 600,000
+     */
+    releaseAfter?: number
     /**
      * Number of pins that this peer reallocates before the new peers have fetched their content.
      *
@@ -51,6 +71,7 @@ export interface RepairComponents extends TagSource {
   consensus: Pick<Consensus, 'state' | 'peers' | 'isTrusted' | 'logPin' | 'leader'>
   allocator: Allocator
   marks: PeerMarks
+  holdings: Pick<ClusterHoldings, 'fullPeers' | 'lastMissing' | 'nodeDownFor' | 'refresh' | 'retainersOf'>
   /** Name and ID of a peer, for log lines. */
   label: (peer: PeerId) => string
   /** Members that are online. Absent: all members. */
@@ -66,6 +87,8 @@ export interface RepairComponents extends TagSource {
    * @throws ClusterError `ERR_NOT_TRUSTED` if it does not trust this peer
    */
   hasContent(peer: PeerId, cid: CID, options?: AbortOptions): Promise<boolean>
+  /** Status of a pin on a peer. */
+  statusOn(peer: PeerId, cid: CID, options: AbortOptions): Promise<PinInfo>
   /** Pins that a peer failed to pin. */
   failedPins(peer: PeerId, options: AbortOptions): AsyncIterable<CID>
   /** The other shards of the group of an erasure-coded shard. Undefined for other pins, and if they cannot be read. */
@@ -105,6 +128,10 @@ export interface DrainProgress {
   everywhere: number
   /** Known reasons why pins are left, with instructions. */
   reasons: string[]
+  /** The first pins that are left, each with the reason. */
+  blocking: BlockingPinInfo[]
+  /** The first pins that were moved without a confirmation, because no peer has their content. */
+  neverHeld: CID[]
 }
 
 /** Progress of a rebalancing that was started on this peer. */

@@ -1,6 +1,7 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/utils'
+import { pinKey } from '../codec/index.ts'
 import { MAX_SHARDS, placeShards } from '../erasure/index.ts'
 import type { ShardSite } from '../erasure/index.ts'
 import { FAILURE_TTL } from './defaults.ts'
@@ -24,9 +25,14 @@ export class PeerFinder {
    * @param staying - current peers that keep it
    */
   async find(pin: Pin, wanted: number, staying: readonly PeerId[], options: AbortOptions): Promise<PeerId[]> {
-    if (pin.type !== 'shard-pin') return this.#allocate(pin, wanted, options)
+    // Peers that retain the content need not fetch it, and may have its only replicas.
+    const retainers = this.#components.holdings.retainersOf(pinKey(pin.cid))
+    if (pin.type !== 'shard-pin') {
+      return this.#allocate(retainers.length === 0 ? pin : { ...pin, userAllocations: retainers }, wanted, options)
+    }
     const able = await this.#allocate(pin, MAX_SHARDS, options)
-    if (able.length === 0) return []
+    const retaining = able.filter((peer) => retainers.includes(peer))
+    if (able.length === 0 || retaining.length >= wanted) return retaining.slice(0, wanted)
     const neighbours = await this.#components.neighbours(pin, options)
     const siteOf = this.#sites()
     const held = [...staying, ...(neighbours?.holders.flat() ?? [])]
@@ -47,6 +53,11 @@ export class PeerFinder {
    */
   onFailure(peer: PeerId): void {
     this.#failed.set(peer, performance.now())
+  }
+
+  /** Forgets the failures of a peer that is back online: its IPFS node may only have been down. */
+  onReturn(peer: PeerId): void {
+    this.#failed.delete(peer)
   }
 
   hasFailed(peer: PeerId): boolean {

@@ -10,6 +10,8 @@ const MAX_PEERS = 10_000
 export interface PeerStatesInit {
   /** Since it went offline, which is when the alert is raised. */
   after: number
+  /** The same for erasure-coded shards. @default `after` */
+  shardsAfter?: number
   /** Since it was first needed, for a peer that has not been online since this one started. */
   unseenAfter: number
   /** Since it was first needed, for a peer that is marked as lost. */
@@ -30,6 +32,7 @@ export class PeerStates {
   readonly #offline = new Map<PeerId, OfflinePeer>()
   /** Times at which peers came back online. */
   readonly #returned = new Map<PeerId, number>()
+  #hasStarted = false
   #hasSeenOthers = false
 
   constructor(init: PeerStatesInit, kindOf: (peer: PeerId) => MarkKind) {
@@ -38,16 +41,17 @@ export class PeerStates {
   }
 
   /**
-   * Updates the peers that are online.
+   * Updates the peers that are online. This peer is one of them, unless its IPFS node is down.
    *
    * @returns peers that have come back online
    */
-  update(self: PeerId, online: readonly PeerId[], now: number): PeerId[] {
+  update(self: PeerId, online: readonly PeerId[], now: number, isSelfOnline = true): PeerId[] {
     const before = this.#online
     // This peer has just started, so it may have been offline itself.
-    if (before.size === 0) this.#returned.set(self, now)
-    this.#online = new Set([self, ...online])
-    this.#hasSeenOthers ||= this.#online.size > 1
+    if (!this.#hasStarted) this.#returned.set(self, now)
+    this.#hasStarted = true
+    this.#online = new Set([...(isSelfOnline ? [self] : []), ...online])
+    this.#hasSeenOthers ||= online.some((peer) => peer !== self)
     for (const peer of before) if (!this.#online.has(peer)) this.#addOffline(peer, now, true)
     const returned = [...this.#offline.keys()].filter((peer) => this.#online.has(peer))
     for (const peer of returned) {
@@ -58,12 +62,17 @@ export class PeerStates {
     return returned
   }
 
-  /** State of a peer. For a peer that was never seen, the first call starts the time until it counts as gone. */
-  get(peer: PeerId, now: number): PeerState {
+  /**
+   * State of a peer. For a peer that was never seen, the first call starts the time until it counts as gone.
+   *
+   * @param forShards - applies the grace period of erasure-coded shards
+   */
+  get(peer: PeerId, now: number, forShards = false): PeerState {
     const kind = this.#kindOf(peer)
     if (this.#online.has(peer)) return kind === 'drain' ? 'leaving' : 'online'
     if (kind === 'maintenance') return 'away'
-    if (!this.#isGone(this.#offline.get(peer) ?? this.#addOffline(peer, now, false), kind, now)) return 'away'
+    if (!this.#isGone(this.#offline.get(peer) ?? this.#addOffline(peer, now, false), kind, now, forShards))
+      return 'away'
     return kind === 'drain' || kind === 'lost' ? 'leaving' : 'gone'
   }
 
@@ -91,8 +100,8 @@ export class PeerStates {
   }
 
   /** Offline peers that are not expected back. */
-  gone(now: number): PeerId[] {
-    return [...this.#offline.keys()].filter((peer) => this.get(peer, now) !== 'away')
+  gone(now: number, forShards = false): PeerId[] {
+    return [...this.#offline.keys()].filter((peer) => this.get(peer, now, forShards) !== 'away')
   }
 
   /** Milliseconds for which a peer has been offline; 0 if it is online. */
@@ -123,13 +132,15 @@ export class PeerStates {
    * While this peer has not seen any other, it is more likely offline itself, so no peer counts as gone, unless an
    * operator has marked it.
    */
-  #isGone(entry: OfflinePeer, kind: MarkKind, now: number): boolean {
+  #isGone(entry: OfflinePeer, kind: MarkKind, now: number, forShards: boolean): boolean {
     const isReliable = entry.wasOnline || this.#hasSeenOthers || kind !== 'none'
-    return isReliable && now - entry.since >= this.#gracePeriod(entry, kind)
+    return isReliable && now - entry.since >= this.#gracePeriod(entry, kind, forShards)
   }
 
-  #gracePeriod({ wasOnline }: OfflinePeer, kind: MarkKind): number {
-    const { after, unseenAfter, lostAfter } = this.#init
+  #gracePeriod({ wasOnline }: OfflinePeer, kind: MarkKind, forShards = false): number {
+    const { shardsAfter = this.#init.after, unseenAfter, lostAfter } = this.#init
+    // An operator who drains a peer does not expect it back.
+    const after = kind === 'drain' ? 0 : forShards ? shardsAfter : this.#init.after
     if (wasOnline) return after
     return kind === 'lost' ? lostAfter : Math.max(after, unseenAfter)
   }

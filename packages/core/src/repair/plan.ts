@@ -65,11 +65,13 @@ export interface Holder {
   readonly state: PeerState
   /** True if the peer has the content; false if it is offline. */
   readonly isPinned: boolean
+  /** True if the peer is known not to have the content. */
+  readonly lacksContent?: boolean
 }
 
 /**
  * Removes the peers that are not needed any more, and returns the others: leaving peers once `copies` others have the
- * content; and while there are more than the maximum, first gone peers, then those without the content, then those
+ * content, or at once if they lack it themselves; and while there are more than the maximum, first gone peers, then those without the content, then those
  * allocated last. At least the minimum of copies on other peers remains after each removal.
  *
  * @param copies - see {@link copiesToKeep}
@@ -80,9 +82,13 @@ export function trim(pin: Copies, holders: readonly Holder[], copies: number): P
   const pinnedWithout = (peer: PeerId): number =>
     kept.filter((each) => each.isPinned && each.state !== 'leaving' && each.peer !== peer).length
   const staying = (): number => kept.filter(({ state }) => state !== 'leaving').length
-  for (const { peer, state } of [...holders].reverse().sort((a, b) => removalOrder(a) - removalOrder(b))) {
+  for (const { peer, state, lacksContent = false } of [...holders]
+    .reverse()
+    .sort((a, b) => removalOrder(a) - removalOrder(b))) {
     const isRemovable =
-      state === 'leaving' ? pinnedWithout(peer) >= copies : staying() > max && pinnedWithout(peer) >= min
+      state === 'leaving'
+        ? (lacksContent ? staying() : pinnedWithout(peer)) >= copies
+        : staying() > max && pinnedWithout(peer) >= min
     if (isRemovable) kept = kept.filter((each) => each.peer !== peer)
   }
   return kept.map(({ peer }) => peer)

@@ -4,10 +4,12 @@ import { isRefusal } from '@ipfs-cluster/gorpc'
 import { abortable, KeyedQueue, messageOf, TaskLimiter } from '@ipfs-cluster/utils'
 import type { AbortOptions, Logger } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
+import { pinKey } from '../codec/index.ts'
 import { trustAdvice } from '../consensus/trust-advice.ts'
 import type { CidKey } from '../pintracker/cid-key.ts'
 import { cidOfKey, keyOfCid } from '../pintracker/cid-key.ts'
 import type { ReallocateOptions } from '../shards/index.ts'
+import { isCodedShard } from '../state/index.ts'
 import { closestOf, closestPeer } from './closest-peer.ts'
 import {
   DEFAULT_CONCURRENCY,
@@ -54,6 +56,7 @@ export class Reallocator {
   readonly #finder: PeerFinder
   readonly #log: Logger
   readonly #repairs: boolean
+  readonly #rebuildsShards: boolean
   readonly #concurrency: number
   readonly #waiting = new Map<CidKey, WaitingPin>()
   /** Pins that are being processed, whose changes come from here. */
@@ -79,12 +82,13 @@ export class Reallocator {
     this.#finder = components.finder
     this.#log = components.logger.forComponent('repair')
     this.#repairs = !(init.disableRepinning ?? true)
+    this.#rebuildsShards = init.repair?.rebuildShards ?? true
     this.#concurrency = init.repair?.concurrency ?? DEFAULT_CONCURRENCY
   }
 
   /** Human-readable consequence of the loss of a peer. */
   get lossConsequence(): string {
-    if (this.#repairs) return 'reallocating its pins that have too few copies'
+    if (this.#repairs) return 'reallocating its pins that have too few replicas'
     return 'repinning is disabled, so its pins are not reallocated. If it does not return, run "ipfs-cluster-ctl peers drain"'
   }
 
@@ -120,7 +124,9 @@ export class Reallocator {
     const subscribers = new Set(marks.subscribers())
     const ours = others.filter((peer) => subscribers.has(peer))
     const closest = closestOf([peerId, ...others], consensus.leader)
-    this.#isOurs = closestPeer(peerId, ours, consensus.leader)
+    // The others take over from a peer whose IPFS node is down.
+    const isOut = !states.isOnline(peerId) && ours.length > 0
+    this.#isOurs = isOut ? never : closestPeer(peerId, ours, consensus.leader)
     this.#isOfGoPeer = (cid) => ![peerId, ...ours].includes(closest(cid) ?? peerId)
   }
 
@@ -130,12 +136,13 @@ export class Reallocator {
    * @returns the new peers; with `isDryRun`, nothing is changed
    */
   async reallocateLost(cid: CID, { isDryRun = false, avoid = [], ...options }: ReallocateOptions): Promise<PeerId[]> {
-    const { consensus, marks, states } = this.#components
+    const { consensus, marks, states, holdings } = this.#components
     const pin = await consensus.state.get(cid, options)
     if (pin === undefined) return []
     const stateOf = (peer: PeerId): PeerState => {
       const state = states.get(peer, performance.now())
-      return state === 'away' && marks.kindOf(peer) !== 'maintenance' ? 'gone' : state
+      const isDown = state === 'away' || holdings.nodeDownFor(peer) > 0
+      return isDown && marks.kindOf(peer) !== 'maintenance' ? 'gone' : state
     }
     const plan = planPin(pin, { stateOf, repairs: true, trims: false })
     if (plan.action === 'none') return []
@@ -159,8 +166,11 @@ export class Reallocator {
 
   /** True if a data pin with these copies needs no change: its peers are online or expected back, and none is surplus. */
   isAtRest(copies: Copies): boolean {
-    const { states } = this.#components
+    const { states, holdings } = this.#components
     const now = performance.now()
+    const isOverloaded = (peer: PeerId): boolean =>
+      copies.allocations?.includes(peer) === true && holdings.lastMissing(peer).size > 0
+    if (holdings.fullPeers().some(isOverloaded)) return false
     const rules = { stateOf: (peer: PeerId) => states.get(peer, now), repairs: this.#repairs, trims: true }
     return planPin(copies, rules).action === 'none'
   }
@@ -264,10 +274,11 @@ export class Reallocator {
 
   #plan(pin: Pin): PinPlan {
     const waiting = this.#waiting.get(keyOfCid(pin.cid))
+    const repairs = isCodedShard(pin) ? this.#rebuildsShards : this.#repairs
     const rules: PlanRules = {
       stateOf: (peer) => this.#stateOf(pin, peer),
-      repairs: this.#repairs,
-      trims: waiting !== undefined || (this.#repairs && this.#isAbandoned(pin)),
+      repairs,
+      trims: waiting !== undefined || (repairs && this.#isAbandoned(pin)),
       ...(waiting !== undefined && waiting.copies > 0 && { copies: waiting.copies })
     }
     return planPin(pin, rules)
@@ -284,7 +295,7 @@ export class Reallocator {
 
   /** True if this peer handles a pin. Recent losses that a Go peer is responsible for are left to it for a while. */
   #isResponsible(pin: Pin, plan: PinPlan): boolean {
-    const { states } = this.#components
+    const { states, holdings } = this.#components
     const key = keyOfCid(pin.cid)
     if (this.#waiting.get(key)?.isRequested === true) return true
     // Only this peer knows of its moves: one that has become responsible since would keep both copies for an hour.
@@ -292,7 +303,13 @@ export class Reallocator {
     const now = performance.now()
     const gone = (pin.allocations ?? []).map((peer) => states.goneFor(peer, now)).filter((time) => time > 0)
     const isRecent = plan.action === 'allocate' && gone.length > 0 && gone.every((time) => time < OVERDUE_AFTER)
-    return !(isRecent && this.#isOfGoPeer(pin.cid)) && this.#isOurs(groupOf(pin))
+    // A Go peer repairs only with repinning, and never for an IPFS node that is down.
+    const isLeftToGo =
+      isRecent &&
+      this.#repairs &&
+      this.#isOfGoPeer(pin.cid) &&
+      !pin.allocations?.some((peer) => holdings.nodeDownFor(peer) > 0)
+    return !isLeftToGo && this.#isOurs(groupOf(pin))
   }
 
   async #allocate(pin: Pin, plan: PinPlan & { action: 'allocate' }, options: AbortOptions): Promise<void> {
@@ -349,16 +366,26 @@ export class Reallocator {
    * content. The queries end as soon as no peer can be removed, whatever the others would reply.
    */
   async #holders(pin: Pin, copies: number, options: AbortOptions): Promise<Holder[]> {
-    const holders = (pin.allocations ?? []).map((peer): Holder => {
-      const state = this.#stateOf(pin, peer)
-      // Assumes that all peers have the content, until they are queried. Leaving peers need not be.
-      return { peer, state, isPinned: state === 'online' }
-    })
+    const holders = await Promise.all(
+      (pin.allocations ?? []).map(async (peer): Promise<Holder> => {
+        const state = this.#stateOf(pin, peer)
+        const lacksContent = state === 'leaving' && (await this.#lacksContent(peer, pin.cid, options))
+        // Assumes that all peers have the content, until they are queried.
+        return { peer, state, isPinned: state === 'online', lacksContent }
+      })
+    )
     for (const [i, holder] of [...holders.entries()].reverse()) {
       if (trim(pin, holders, copies).length === holders.length) break
       if (holder.isPinned) holders[i] = { ...holder, isPinned: await this.#hasContent(holder.peer, pin.cid, options) }
     }
     return holders
+  }
+
+  /** True if a peer reported that it lacks the content, and has not pinned it since. It may be down by now. */
+  async #lacksContent(peer: PeerId, cid: CID, options: AbortOptions): Promise<boolean> {
+    const { holdings, states } = this.#components
+    if (!holdings.lastMissing(peer).has(pinKey(cid))) return false
+    return !states.isOnline(peer) || !(await this.#hasContent(peer, cid, options))
   }
 
   /** False as well for a peer that refuses to reply, so that a copy that may be the last one is not removed. */
@@ -398,10 +425,13 @@ export class Reallocator {
     return state === 'online' || state === 'away'
   }
 
-  #stateOf({ cid }: Pin, peer: PeerId): PeerState {
-    const state = this.#components.states.get(peer, performance.now())
-    if (this.#leaving.size === 0 || state !== 'online') return state
-    return this.#leaving.get(keyOfCid(cid))?.has(peer) === true ? 'leaving' : state
+  #stateOf(pin: Pin, peer: PeerId): PeerState {
+    const { states, holdings } = this.#components
+    const state = states.get(peer, performance.now(), isCodedShard(pin))
+    if (state !== 'online') return state
+    if (this.#leaving.size > 0 && this.#leaving.get(keyOfCid(pin.cid))?.has(peer) === true) return 'leaving'
+    // A full peer keeps what it has, and gives up what it cannot store.
+    return holdings.fullPeers().includes(peer) && holdings.lastMissing(peer).has(pinKey(pin.cid)) ? 'leaving' : state
   }
 
   /** Number of copies to keep while peers are leaving: the number when the pin was first processed. */
@@ -431,7 +461,7 @@ export class Reallocator {
   #logSummary(placed: number): void {
     if (placed > 0 || this.#failed > 0) {
       this.#log.info(
-        `reallocated ${placed} pins; ${this.#waiting.size} are waiting for their content, ${this.#failed} still have too few copies`
+        `reallocated ${placed} pins; ${this.#waiting.size} are waiting for their content, ${this.#failed} are still under-replicated`
       )
     }
     for (const reason of this.#reasons) this.#log.warn(reason)

@@ -3,10 +3,12 @@ import type { PeerId, Pin } from '@ipfs-cluster/api'
 import { messageOf, RepeatingTask, startAll, stopAll } from '@ipfs-cluster/utils'
 import type { AbortOptions, Logger } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
+import { pinKey } from '../codec/index.ts'
 import { trustAdvice } from '../consensus/trust-advice.ts'
-import { DEFAULT_PING_INTERVAL } from '../monitor/index.ts'
+import { DEFAULT_PING_INTERVAL, pingTtl } from '../monitor/index.ts'
 import { isPinnedEverywhere } from '../state/index.ts'
-import { RECHECK_INTERVAL, REMOVED_AFTER, SCAN_DELAY } from './defaults.ts'
+import { DEFAULT_REBUILD_AFTER, MAX_NAMED_PINS, RECHECK_INTERVAL, REMOVED_AFTER, SCAN_DELAY } from './defaults.ts'
+import { whyBlocking } from './drain-reasons.ts'
 import { failureDomainsOf } from './failure-domains.ts'
 import type {
   ClusterRepair,
@@ -58,15 +60,25 @@ export class Repair implements ClusterRepair {
   readonly #components: RepairComponents
   readonly #log: Logger
   readonly #states: PeerStates
+  readonly #finder: PeerFinder
   readonly #reallocator: Reallocator
   readonly #survey: ShardSurvey
-  readonly #repairs: boolean
+  readonly #rebuildsShards: boolean
+  /** Milliseconds for which an IPFS node is down before its peer counts as offline. */
+  readonly #nodeTimeout: number
   readonly #rebalancer: Rebalancer
   readonly #tasks: readonly RepeatingTask[]
   readonly #removedAfter: number
   #gone: readonly PeerId[] = []
+  #goneForShards: readonly PeerId[] = []
+  /** Pins that each full peer lacked at the last check. */
+  #overload = new Map<PeerId, ReadonlySet<string>>()
+  /** Pins that each drained peer lacked when its drain began. */
+  readonly #lackedAtDrain = new Map<PeerId, ReadonlySet<string>>()
   /** Metrics and their peers at the last check, to detect peers that can be allocated pins now. */
   #metrics = new Set<string>()
+  /** Peers that have come back online, and are still online. */
+  #returned = new Set<PeerId>()
   #unsubscribe: (() => void) | undefined
   #scanTimer: NodeJS.Timeout | undefined
 
@@ -75,15 +87,22 @@ export class Repair implements ClusterRepair {
     const ping = init.monitorPingInterval ?? DEFAULT_PING_INTERVAL
     this.#components = components
     this.#log = logger.forComponent('repair')
+    const {
+      after,
+      rebuildShards = true,
+      rebuildShardsAfter: shardsAfter = after ?? DEFAULT_REBUILD_AFTER
+    } = init.repair ?? {}
     this.#states = new PeerStates(
-      { after: init.repair?.after ?? 0, unseenAfter: UNSEEN_PINGS * ping, lostAfter: LOST_PINGS * ping },
+      { after: after ?? 0, shardsAfter, unseenAfter: UNSEEN_PINGS * ping, lostAfter: LOST_PINGS * ping },
       (peer) => marks.kindOf(peer)
     )
     const withStates = { ...components, states: this.#states }
     const finder = new PeerFinder(withStates)
+    this.#finder = finder
     this.#reallocator = new Reallocator({ ...withStates, finder }, init)
     this.#survey = new ShardSurvey(withStates, finder, this.#log)
-    this.#repairs = !(init.disableRepinning ?? true)
+    this.#rebuildsShards = rebuildShards
+    this.#nodeTimeout = pingTtl(ping)
     this.#rebalancer = new Rebalancer(components, this.#log)
     this.#removedAfter = init.removedAfter ?? REMOVED_AFTER
     const task = (interval: number, run: (signal: AbortSignal) => Promise<void>): RepeatingTask =>
@@ -95,7 +114,10 @@ export class Repair implements ClusterRepair {
   }
 
   async start(): Promise<void> {
-    this.#unsubscribe ??= this.#components.marks.on('mark', () => this.#components.requestScan())
+    this.#unsubscribe ??= this.#components.marks.on('mark', () => {
+      this.#recordDrains()
+      this.#components.requestScan()
+    })
     await startAll(this.#tasks)
   }
 
@@ -114,8 +136,8 @@ export class Repair implements ClusterRepair {
    */
   async scan(pins: AsyncIterable<Pin>, options: AbortOptions = {}): Promise<void> {
     await this.#updateStates(options)
-    await this.#reallocator.scan(this.#repairs ? this.#survey.record(pins) : pins, options)
-    if (this.#repairs) await this.#relocateShards(options)
+    await this.#reallocator.scan(this.#rebuildsShards ? this.#survey.record(pins) : pins, options)
+    if (this.#rebuildsShards) await this.#relocateShards(options)
     await this.#completeDrains(options)
   }
 
@@ -134,6 +156,11 @@ export class Repair implements ClusterRepair {
   /** See {@link Reallocator.isAtRest}. */
   isAtRest(copies: Copies): boolean {
     return this.#reallocator.isAtRest(copies)
+  }
+
+  /** See {@link Reallocator.isResponsibleFor}. */
+  isResponsibleFor(cid: CID): boolean {
+    return this.#reallocator.isResponsibleFor(cid)
   }
 
   /** See {@link Reallocator.reallocateLost}. */
@@ -174,22 +201,51 @@ export class Repair implements ClusterRepair {
   }
 
   async drainProgress(peer: PeerId, options: AbortOptions = {}): Promise<DrainProgress> {
-    const total = this.#components.marks.get(peer)?.pins ?? 0
-    const progress: DrainProgress = { peer, total, left: 0, moving: 0, everywhere: 0, reasons: [] }
+    const mark = this.#components.marks.get(peer)
+    const counts = { peer, total: mark?.pins ?? 0, left: 0, moving: 0, everywhere: 0 }
     const otherHolders = new Set<PeerId>()
+    const lacked = this.#lackedAtDrain.get(peer) ?? new Set()
+    const waiting: Pin[] = []
+    const neverHeld: CID[] = []
     for await (const pin of this.#components.consensus.state.list(options)) {
-      if (isPinnedEverywhere(pin)) progress.everywhere++
+      if (isPinnedEverywhere(pin)) counts.everywhere++
       const allocations = pin.allocations ?? []
-      if (!allocations.includes(peer)) continue
-      progress.left++
+      if (!allocations.includes(peer)) {
+        const isNamed = lacked.size > 0 && neverHeld.length < MAX_NAMED_PINS && lacked.has(pinKey(pin.cid))
+        if (isNamed && (await this.#isHeldByNobody(pin, options))) neverHeld.push(pin.cid)
+        continue
+      }
+      counts.left++
+      if (mark?.kind === 'drain' && waiting.length < MAX_NAMED_PINS) waiting.push(pin)
       for (const each of allocations) if (each !== peer) otherHolders.add(each)
       // The new peers are allocated in addition, until one of them has the content.
-      if (allocations.length > pin.replicationFactorMax) progress.moving++
+      if (allocations.length > pin.replicationFactorMax) counts.moving++
     }
-    if (progress.left > 0) {
-      progress.reasons = [...(await this.#findDistrust(otherHolders, options)), ...this.#reallocator.failures]
+    if (counts.left === 0) return { ...counts, reasons: [], blocking: [], neverHeld }
+    const reasons = [...(await this.#findDistrust(otherHolders, options)), ...this.#reallocator.failures]
+    const components = { ...this.#components, states: this.#states }
+    const blocking = await Promise.all(
+      waiting.map(async (pin) => ({ cid: pin.cid, reason: await whyBlocking(components, pin, peer, options) }))
+    )
+    return { ...counts, reasons, blocking, neverHeld }
+  }
+
+  async #isHeldByNobody({ cid, allocations }: Pin, options: AbortOptions): Promise<boolean> {
+    const components = this.#components
+    const online = (allocations ?? []).filter((peer) => this.#states.isOnline(peer))
+    const answers = await Promise.all(
+      online.map((peer) => components.hasContent(peer, cid, options).catch(() => false))
+    )
+    return online.length > 0 && !answers.includes(true)
+  }
+
+  /** Remembers what drained peers lack, since they no longer report a pin once it has been moved. */
+  #recordDrains(): void {
+    const { marks, holdings } = this.#components
+    for (const peer of this.#lackedAtDrain.keys()) if (marks.kindOf(peer) !== 'drain') this.#lackedAtDrain.delete(peer)
+    for (const { peer, kind } of marks.list()) {
+      if (kind === 'drain' && !this.#lackedAtDrain.has(peer)) this.#lackedAtDrain.set(peer, holdings.lastMissing(peer))
     }
-    return progress
   }
 
   progress(): RepairProgress {
@@ -243,14 +299,28 @@ export class Repair implements ClusterRepair {
     this.#gone = gone
     const lost = newlyGone.filter((peer) => this.#components.marks.kindOf(peer) === 'lost')
     for (const peer of newlyGone) {
-      if (!lost.includes(peer)) this.#log.warn(`${peer} is gone: ${this.#reallocator.lossConsequence}`)
+      const subject = this.#components.holdings.nodeDownFor(peer) > 0 ? `the IPFS node of ${peer}` : peer
+      if (!lost.includes(peer)) this.#log.warn(`${subject} is gone: ${this.#reallocator.lossConsequence}`)
     }
     if (lost.length > 0) await this.#logRestore(lost, options)
-    for (const peer of returned) this.#log.info(`${peer} is back online: its copies count again`)
-    if (newlyGone.length + returned.length > 0 || this.#hasNewMetrics()) this.#components.requestScan()
-    if (newlyGone.length > 0 && this.#repairs) {
+    for (const peer of returned) this.#log.info(`${peer} is back online: its replicas count again`)
+    const goneForShards = this.#rebuildsShards ? this.#states.gone(performance.now(), true) : []
+    const hasLostShards = goneForShards.some((peer) => !this.#goneForShards.includes(peer))
+    this.#goneForShards = goneForShards
+    const changes = [newlyGone.length + returned.length > 0, hasLostShards, this.#hasNewOverload()]
+    if (changes.includes(true)) this.#components.requestScan()
+    if (hasLostShards) {
       await this.#reallocator.processUrgent(await this.#survey.endangered(options), options)
     }
+  }
+
+  /** True if a full peer lacks pins that it did not before, or has space again, so that it can take those of others. */
+  #hasNewOverload(): boolean {
+    const { holdings } = this.#components
+    const before = this.#overload
+    this.#overload = new Map(holdings.fullPeers().map((peer) => [peer, holdings.lastMissing(peer)]))
+    const hasGrown = [...this.#overload].some(([peer, keys]) => !keys.isSubsetOf(before.get(peer) ?? new Set()))
+    return hasGrown || before.keys().some((peer) => !this.#overload.has(peer))
   }
 
   /** Logs once that the pins of an import are being reallocated, if there are any. */
@@ -264,15 +334,13 @@ export class Repair implements ClusterRepair {
     )
   }
 
-  /** True if a peer can be allocated pins that could not before, while restored pins may be waiting for one. */
-  #hasNewMetrics(): boolean {
+  /** Peers with metrics that they did not have at the last call. They can be allocated pins now. */
+  #peersWithNewMetrics(): PeerId[] {
     const components = this.#components
-    if (!components.marks.list().some(({ kind }) => kind === 'lost')) return false
     const before = this.#metrics
-    this.#metrics = new Set(
-      components.names().flatMap((name) => components.latest(name).map(({ peer }) => `${name} ${peer}`))
-    )
-    return [...this.#metrics].some((each) => !before.has(each))
+    const metrics = components.names().flatMap((name) => components.latest(name))
+    this.#metrics = new Set(metrics.map(({ name, peer }) => `${name} ${peer}`))
+    return metrics.filter(({ name, peer }) => !before.has(`${name} ${peer}`)).map(({ peer }) => peer)
   }
 
   async #relocateShards(options: AbortOptions): Promise<void> {
@@ -297,16 +365,28 @@ export class Repair implements ClusterRepair {
    * repeated.
    */
   async #recheck(options: AbortOptions): Promise<void> {
-    if (this.#reallocator.isWaiting) await this.#checkPeers(options)
+    const { holdings, marks } = this.#components
+    const allocatable = this.#peersWithNewMetrics()
+    // A peer reports its free space only while its IPFS node is up.
+    const isNodeBack = allocatable.some((peer) => holdings.nodeDownFor(peer) > 0)
+    if (isNodeBack) await holdings.refresh(options)
+    if (isNodeBack || this.#reallocator.isWaiting) await this.#checkPeers(options)
+    // The scan at the return of a peer may have come before its metrics. Restored pins wait for any peer.
+    const isRestoring = marks.list().some(({ kind }) => kind === 'lost')
+    const isAwaited = (peer: PeerId): boolean => isRestoring || this.#returned.has(peer)
+    if (allocatable.some(isAwaited)) this.#components.requestScan()
     await this.#reallocator.recheck(options)
   }
 
   /** @returns peers that have come back online */
   async #updateStates(options: AbortOptions): Promise<PeerId[]> {
-    const { peerId, consensus, marks } = this.#components
-    const members = await (this.#components.livePeers?.(options) ?? consensus.peers(options))
+    const { peerId, consensus, marks, holdings } = this.#components
+    const hasNode = (peer: PeerId): boolean => holdings.nodeDownFor(peer) < this.#nodeTimeout
+    const members = (await (this.#components.livePeers?.(options) ?? consensus.peers(options))).filter(hasNode)
     const now = performance.now()
-    const returned = this.#states.update(peerId, members, now)
+    const returned = this.#states.update(peerId, members, now, hasNode(peerId))
+    for (const peer of returned) this.#finder.onReturn(peer)
+    this.#returned = new Set([...this.#returned, ...returned].filter((peer) => this.#states.isOnline(peer)))
     for (const { peer, kind } of marks.list()) {
       if (kind !== 'lost') continue
       if (this.#states.isKnown(peer)) await this.clearMark(peer, options)

@@ -8,6 +8,7 @@ import { findMisplaced } from '../erasure/index.ts'
 import type { ShardSite } from '../erasure/index.ts'
 import type { CidKey } from '../pintracker/cid-key.ts'
 import { cidOfKey, keyOfCid } from '../pintracker/cid-key.ts'
+import { isCodedShard } from '../state/index.ts'
 import { MAX_DAMAGED_GROUPS, MAX_FAILED_SHARDS, MAX_GROUPS, MAX_RELOCATIONS } from './defaults.ts'
 import { failureDomainsOf } from './failure-domains.ts'
 import type { RepairComponents } from './interface.ts'
@@ -60,7 +61,7 @@ export class ShardSurvey {
     this.#groups = new Map()
     this.#groupCount = 0
     for await (const pin of pins) {
-      if (pin.type === 'shard-pin') this.#record(pin)
+      if (isCodedShard(pin)) this.#record(pin)
       yield pin
     }
   }
@@ -71,7 +72,7 @@ export class ShardSurvey {
    */
   async endangered(options: AbortOptions): Promise<CID[]> {
     const { consensus, states } = this.#components
-    const gone = new Set(states.gone(performance.now()))
+    const gone = new Set(states.gone(performance.now(), true))
     const lost = new Map<CidKey, CidKey[]>()
     if (gone.size < 2) return []
     const shards = consensus.state.list({ ...options, types: PinTypeBits['shard-pin'] })
@@ -134,7 +135,7 @@ export class ShardSurvey {
     let left = MAX_RELOCATIONS
     for (const [groupKey, { index, shards }] of groups) {
       const limit = index.length - 1
-      // In sharded items without an erasure code, each shard references the previous one.
+      // The group may be in the middle of an add or a removal.
       if (limit < 1 || shards.length < 2) continue
       await setImmediate()
       const misplaced = [...misplacedOf(shards, limit), ...misplacedOf(index, limit)]
@@ -153,9 +154,9 @@ export class ShardSurvey {
       for await (const cid of this.#components.failedPins(peer, options)) {
         if (left-- === 0) return
         const pin = await consensus.state.get(cid, options)
-        if (pin?.type !== 'shard-pin' || pin.allocations?.includes(peer) !== true) continue
+        if (pin === undefined || !isCodedShard(pin) || pin.allocations?.includes(peer) !== true) continue
         // A peer that is away is expected back with the shard.
-        const peerStates = pin.allocations.map((each) => states.get(each, performance.now()))
+        const peerStates = pin.allocations.map((each) => states.get(each, performance.now(), true))
         if (peerStates.includes('away')) continue
         const hasCopy = pin.allocations.some((each) => each !== peer && states.isOnline(each))
         if (!hasCopy && !(await this.#canBeRebuilt(pin, options))) continue

@@ -3,23 +3,26 @@ import type { CodedItemInfo, Pin, ShardPlaceInfo } from '@ipfs-cluster/api'
 import { mapAhead } from '@ipfs-cluster/utils'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
+import { pinKey } from '../codec/index.ts'
+import type { Holders } from '../replicas/index.ts'
+import { isCodedItem, promisedTolerance } from '../state/index.ts'
 import type { ListOptions, PinState } from '../state/interface.ts'
 import type { ShardsComponents } from './interface.ts'
 import { readManifest } from './manifest.ts'
-import type { ShardHealth } from './shard-health.ts'
-import { groupMargin, itemState, shardHealth } from './shard-health.ts'
+import type { ItemCondition, ItemLayout, KeyedShard } from './shard-health.ts'
+import { assessItem } from './shard-health.ts'
 
 /** Number of items that are read at the same time. */
 const READS_AT_ONCE = 16
 
-export interface PinnedShard extends ShardHealth {
+export interface PinnedShard extends KeyedShard {
   readonly cid: CID
   /** Undefined if the shard is not pinned, and so is lost. */
   readonly pin: Pin | undefined
 }
 
-export interface CodedItem {
-  readonly info: CodedItemInfo
+export interface CodedItem extends ItemLayout {
+  readonly info: Omit<CodedItemInfo, keyof ItemCondition>
   /** Shards of each group: data, parity, and last the index shard. */
   readonly groups: readonly (readonly PinnedShard[])[]
 }
@@ -36,13 +39,11 @@ export async function* placedShards({ groups }: CodedItem): AsyncGenerator<Place
   }
 }
 
-export interface CodedItemsComponents extends Pick<ShardsComponents, 'ipfs' | 'livePeers'> {
+export interface CodedItemsComponents extends Pick<ShardsComponents, 'ipfs'> {
   state: Pick<PinState, 'get' | 'list'>
 }
 
-/**
- * Reads erasure-coded items from the pinset, with their state according to the peers that are up. Calls no other peer.
- */
+/** Reads erasure-coded items from the pinset. Calls no other peer. */
 export class CodedItems {
   readonly #components: CodedItemsComponents
 
@@ -50,9 +51,10 @@ export class CodedItems {
     this.#components = components
   }
 
-  async *list(options: ListOptions = {}): AsyncGenerator<CodedItemInfo, void, undefined> {
+  /** Lists the items with their state. */
+  async *list(holders: Holders, options: ListOptions = {}): AsyncGenerator<CodedItemInfo, void, undefined> {
     const pins = this.#components.state.list({ ...options, types: PinTypeBits['meta-pin'] })
-    for await (const info of mapAhead(pins, READS_AT_ONCE, (pin) => this.#infoOf(pin, options))) {
+    for await (const info of mapAhead(pins, READS_AT_ONCE, (pin) => this.#infoOf(pin, holders, options))) {
       if (info !== undefined) yield info
     }
   }
@@ -62,36 +64,33 @@ export class CodedItems {
    * @throws ClusterError `ERR_CONTENT_UNAVAILABLE`, `ERR_BAD_ENCODING` if the manifest cannot be read
    */
   async read(item: Pin, options: AbortOptions): Promise<CodedItem | undefined> {
-    const { state, ipfs, livePeers } = this.#components
-    const manifest = await readManifest(ipfs, item, options)
+    const { state, ipfs } = this.#components
+    const manifest = isCodedItem(item) ? await readManifest(ipfs, item, options) : undefined
     if (manifest === undefined) return undefined
     const { code } = manifest
-    const up = new Set(livePeers())
-    const pinnedShard = async (cid: CID): Promise<PinnedShard> => {
-      const pin = await state.get(cid, options)
-      return { cid, pin, ...shardHealth(pin, (peer) => up.has(peer)) }
-    }
+    const pinnedShard = async (cid: CID): Promise<PinnedShard> => ({
+      cid,
+      key: pinKey(cid),
+      pin: await state.get(cid, options)
+    })
     const groups = await Promise.all(manifest.groups.map((cids) => Promise.all(cids.map(pinnedShard))))
-    const margin = Math.min(...groups.map((shards) => groupMargin(code, shards)))
     const data = groups.flatMap((shards) => shards.slice(0, code.data))
-    const info = {
-      cid: item.cid,
-      name: item.name,
-      data: code.data,
-      parity: code.parity,
-      size: data.reduce((sum, { pin }) => sum + (pin?.shardSize ?? 0), 0),
-      margin,
-      state: itemState(margin, groups.flat())
-    }
-    return { info, groups }
+    const size = data.reduce((sum, { pin }) => sum + (pin?.shardSize ?? 0), 0)
+    const shard = groups.flat().find(({ pin }) => pin !== undefined)?.pin
+    const promisedPeers = (shard && promisedTolerance(shard)) ?? code.parity
+    return { info: { cid: item.cid, name: item.name, ...code, size, promisedPeers }, code, promisedPeers, groups }
   }
 
-  async #infoOf(pin: Pin, options: AbortOptions): Promise<CodedItemInfo | undefined> {
+  async #infoOf(pin: Pin, holders: Holders, options: AbortOptions): Promise<CodedItemInfo | undefined> {
     try {
-      return (await this.read(pin, options))?.info
+      const item = await this.read(pin, options)
+      if (item === undefined) return undefined
+      const { margin, toleratedPeers, state } = assessItem(item, holders)
+      return { ...item.info, margin, toleratedPeers, state }
     } catch {
       options.signal?.throwIfAborted()
-      return { cid: pin.cid, name: pin.name, data: 0, parity: 0, size: 0, margin: 0, state: 'unknown' }
+      const unknown = { data: 0, parity: 0, size: 0, margin: 0, toleratedPeers: 0, promisedPeers: 0 }
+      return { cid: pin.cid, name: pin.name, ...unknown, state: 'unknown' }
     }
   }
 }

@@ -1,24 +1,21 @@
 import { cidToText, ClusterError, PinTypeBits } from '@ipfs-cluster/api'
-import type {
-  CodedItemInfo,
-  CodedOverview,
-  CodedStatusInfo,
-  PeerId,
-  ShardCheckInfo,
-  ShardRepairInfo
-} from '@ipfs-cluster/api'
+import type { CodedItemInfo, CodedStatusInfo, PeerId, Pin, ShardCheckInfo, ShardRepairInfo } from '@ipfs-cluster/api'
 import { messageOf, stopAll } from '@ipfs-cluster/utils'
 import type { AbortOptions, Startable } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
+import type { Holders } from '../replicas/index.ts'
 import type { ListOptions } from '../state/interface.ts'
 import type { CodedItem } from './coded-items.ts'
 import { CodedItems } from './coded-items.ts'
 import type { ClusterErasure, ErasureComponents } from './interface.ts'
 import { checkItems } from './item-check.ts'
 import { collectDamage, notPinned, repairItem } from './item-repair.ts'
+import type { CodedCounts } from './item-risks.ts'
 import { itemStatus } from './item-status.ts'
 import type { ItemWatchComponents } from './item-watch.ts'
-import { ItemWatch } from './item-watch.ts'
+import { ItemWatch, UNKNOWN_ITEM } from './item-watch.ts'
+import type { AssessedItem } from './shard-health.ts'
+import { assessItem } from './shard-health.ts'
 import type { ShardScrubComponents } from './shard-scrub.ts'
 import { ShardScrub } from './shard-scrub.ts'
 
@@ -57,7 +54,7 @@ export class Erasure implements ClusterErasure, Startable {
         log: components.logger.forComponent('shards'),
         items: this.#items,
         state: components.state,
-        livePeers: () => components.livePeers(),
+        holdings: components.holdings,
         events: components.events
       },
       { interval: watchInterval }
@@ -77,13 +74,14 @@ export class Erasure implements ClusterErasure, Startable {
     await stopAll([this.#watch, this.#scrub])
   }
 
-  items(options?: ListOptions): AsyncIterable<CodedItemInfo> {
-    return this.#items.list(options)
+  async *items(options: ListOptions = {}): AsyncIterable<CodedItemInfo> {
+    yield* this.#items.list(await this.refresh(options), options)
   }
 
   async status(root: CID, options: AbortOptions = {}): Promise<CodedStatusInfo> {
     const item = await this.#itemOf(root, options)
-    return itemStatus(this.#components, item, await collectDamage(this.#components, options), options)
+    const [damage, holders] = await Promise.all([collectDamage(this.#components, options), this.refresh(options)])
+    return itemStatus(this.#components, item, { damage, holders }, options)
   }
 
   check(root: CID | undefined, options: AbortOptions = {}): AsyncIterable<ShardCheckInfo> {
@@ -98,15 +96,30 @@ export class Erasure implements ClusterErasure, Startable {
     // For all items this would take too long. Their peers pin missing shards again without a request.
     if (root !== undefined) damage.push(...notPinned(await this.status(root, options)))
     const reports = Map.groupBy(damage, ({ shard }) => cidToText(shard))
-    for await (const item of this.#selected(root, options)) yield* repairItem(this.#components, item, reports, options)
+    const holders = await this.refresh(options)
+    for await (const item of this.#selected(root, options)) {
+      yield* repairItem(this.#components, item, { damage: reports, holders }, options)
+    }
   }
 
-  overview(): CodedOverview | undefined {
-    return this.#watch.overview
+  async refresh(options: AbortOptions = {}): Promise<Holders> {
+    await this.#watch.catchUp(options)
+    return this.#components.holdings.refresh(options)
   }
 
-  overviewWithout(peers: readonly PeerId[], options?: AbortOptions): Promise<CodedOverview | undefined> {
-    return this.#watch.overviewWithout(peers, options)
+  counts(holders: Holders, without: readonly PeerId[] = []): Promise<CodedCounts | undefined> {
+    return this.#watch.counts(holders, without)
+  }
+
+  /** The condition of each item, by its key in the pinset. Polls the peers only if there are any items. */
+  async conditions(options: AbortOptions = {}): Promise<ReadonlyMap<string, AssessedItem>> {
+    return this.#watch.hasItems ? this.#watch.conditions(await this.refresh(options)) : new Map()
+  }
+
+  /** The condition of one item. Polls the peers. */
+  async conditionOf(pin: Pin, options: AbortOptions = {}): Promise<AssessedItem> {
+    const item = await this.#items.read(pin, options).catch(() => options.signal?.throwIfAborted())
+    return item ? assessItem(item, await this.refresh(options)) : UNKNOWN_ITEM
   }
 
   /**

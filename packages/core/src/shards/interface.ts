@@ -1,6 +1,5 @@
 import type {
   CodedItemInfo,
-  CodedOverview,
   CodedStatusInfo,
   DamagedBlockInfo,
   PeerId,
@@ -11,7 +10,9 @@ import type {
 import type { AbortOptions, ComponentLogger } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import type { IpfsConnector } from '../ipfs/interface.ts'
+import type { ClusterHoldings, Holders } from '../replicas/index.ts'
 import type { ListOptions, PinState } from '../state/interface.ts'
+import type { CodedCounts } from './item-risks.ts'
 
 /** Options of calls that ask peers for the status of a pin. */
 export interface AskOptions extends AbortOptions {
@@ -31,6 +32,8 @@ export interface ShardsComponents {
   ipfs: Pick<IpfsConnector, 'getBlock' | 'putBlocks' | 'pinStatus'>
   /** Peers that are up according to their metrics, including this one. */
   livePeers(): readonly PeerId[]
+  /** Peers that hold a shard although it is allocated to others. */
+  retainersOf(shard: CID): readonly PeerId[]
   /** Name and ID of a peer, for messages. */
   label(peer: PeerId): string
   /** True if a peer can rebuild shards, which peers of the Go release cannot. */
@@ -45,7 +48,7 @@ export interface ShardsComponents {
 
 /** Status, checks and repairs of erasure-coded items. */
 export interface ClusterErasure {
-  /** Lists the items by key. Their state follows from the pinset and the peers that are up, without further calls. */
+  /** Lists the items by key. Their state follows from one poll of the holdings of the peers. */
   items(options?: ListOptions): AsyncIterable<CodedItemInfo>
   /**
    * Asks the peers of an item for the status of each shard.
@@ -69,10 +72,14 @@ export interface ClusterErasure {
    * @throws ClusterError `ERR_NOT_CODED`, `ERR_NOT_PINNED`
    */
   repair(root: CID | undefined, options?: AbortOptions & { isDryRun?: boolean }): AsyncIterable<ShardRepairInfo>
-  /** Number of items by remaining redundancy, from memory; undefined until all items have been read once. */
-  overview(): CodedOverview | undefined
-  /** Like {@link overview}, if these peers were offline too. Assesses each item, in memory. */
-  overviewWithout(peers: readonly PeerId[], options?: AbortOptions): Promise<CodedOverview | undefined>
+  /** Reads the items that have changed, and polls the holdings of the peers. */
+  refresh(options?: AbortOptions): Promise<Holders>
+  /**
+   * Number of items by remaining redundancy, from memory; undefined until all items have been read once.
+   *
+   * @param without - peers to count as lost
+   */
+  counts(holders: Holders, without?: readonly PeerId[]): Promise<CodedCounts | undefined>
 }
 
 /**
@@ -118,6 +125,7 @@ export interface ReallocateOptions extends AbortOptions {
 }
 
 export interface ErasureComponents extends ShardsComponents {
+  holdings: Pick<ClusterHoldings, 'latest' | 'refresh' | 'addShardHolders'>
   holder(peer: PeerId): ShardHolder
   /** Name of a peer; empty if unknown. */
   peername(peer: PeerId): string

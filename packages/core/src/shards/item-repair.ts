@@ -2,9 +2,12 @@ import { cidToText } from '@ipfs-cluster/api'
 import type { CodedStatusInfo, PeerId, ShardRepairInfo } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/utils'
 import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { Holders } from '../replicas/index.ts'
 import type { CodedItem, PinnedShard } from './coded-items.ts'
 import { placedShards } from './coded-items.ts'
 import type { DamagedShard, ErasureComponents } from './interface.ts'
+import type { ShardHealth } from './shard-health.ts'
+import { shardHealth } from './shard-health.ts'
 
 /** A damaged shard with its peer. */
 export interface DamageReport extends DamagedShard {
@@ -40,7 +43,7 @@ export function notPinned({ shards }: CodedStatusInfo): DamageReport[] {
 export async function* repairItem(
   components: Components,
   item: CodedItem,
-  damage: ReadonlyMap<string, readonly DamageReport[]>,
+  { damage, holders }: { damage: ReadonlyMap<string, readonly DamageReport[]>; holders: Holders },
   { isDryRun = false, ...options }: AbortOptions & { isDryRun?: boolean }
 ): AsyncGenerator<ShardRepairInfo, void, undefined> {
   const { cid, data, parity } = item.info
@@ -58,9 +61,14 @@ export async function* repairItem(
       const outcome = isDryRun ? planned : await repairDamage(components, peer, place.shard, options)
       yield infoOf({ reason: 'damaged', peer, written: size, ...outcome })
     }
-    if (pinned.state === 'whole') continue
+    const { state } = shardHealth(pinned, holders, true)
+    // A peer that lacks its own shard has just been asked to rebuild it.
+    if (state === 'whole' || (state === 'repairing' && damage.has(cidToText(place.shard)))) continue
     const avoid = isIndex ? [] : (allocated[place.group] ?? [])
-    for (const change of await reallocateShard(components, pinned, avoid, { isDryRun, ...options })) {
+    for (const change of await reallocateShard(components, { ...pinned, state, holders }, avoid, {
+      isDryRun,
+      ...options
+    })) {
       avoid.push(change.peer)
       yield infoOf({ reason: 'lost', written: pinned.pin?.shardSize ?? 0, ...change })
     }
@@ -87,13 +95,13 @@ async function repairDamage(
 
 /** Reallocates a lost shard. @returns an outcome for each new peer, or a single one if there is none */
 async function reallocateShard(
-  { livePeers, reallocateLost, isMaintained }: Components,
-  { pin, state }: PinnedShard,
+  { reallocateLost, isMaintained }: Components,
+  { pin, state, holders }: PinnedShard & { state: ShardHealth['state']; holders: Holders },
   avoid: readonly PeerId[],
   { isDryRun = false, ...options }: AbortOptions & { isDryRun?: boolean }
 ): Promise<(Outcome & Pick<ShardRepairInfo, 'peer'>)[]> {
   if (pin === undefined) return [{ peer: '', state: 'failed', error: 'its pin is missing: add the content again' }]
-  const up = new Set(livePeers())
+  const up = new Set([...holders.peers].flatMap(([peer, { node }]) => (node === 'down' ? [] : peer)))
   const listed = pin.allocations ?? []
   // Reallocation puts new peers in front of the ones that they replace.
   const newest = listed.findLast((peer) => up.has(peer))

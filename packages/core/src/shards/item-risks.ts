@@ -1,132 +1,132 @@
-import type { CodedItemInfo, PeerId, Pin } from '@ipfs-cluster/api'
-import type { ErasureCode } from '../erasure/index.ts'
-import type { CidKey } from '../pintracker/index.ts'
-import { cidOfKey, keyOfCid } from '../pintracker/index.ts'
-import type { CodedItem } from './coded-items.ts'
-import type { PinCopies } from './shard-health.ts'
-import { groupMargin, itemState, shardHealth } from './shard-health.ts'
+import type { CodedItemInfo, CodedOverview, PeerId } from '@ipfs-cluster/api'
+import type { Holders } from '../replicas/index.ts'
+import type { Placement } from '../state/index.ts'
+import type { AssessedItem, ItemLayout } from './shard-health.ts'
+import { assessItem } from './shard-health.ts'
 
 /** An erasure-coded item whose redundancy is used up, or complete again. */
 export type CodedItemChange = Pick<CodedItemInfo, 'cid' | 'margin' | 'state'>
 
 /** Remaining redundancy: complete, reduced, used up, or content is lost. */
-export type Risk = 'none' | 'reduced' | 'critical' | 'lost'
+export type Risk = 'none' | 'reduced' | 'critical' | 'lost' | 'unknown'
 
-/** An item in memory. Takes about 650 bytes for each group. */
-interface IndexedItem {
-  readonly code: ErasureCode
-  readonly groups: readonly { readonly index: CidKey; readonly shards: readonly (PinCopies | undefined)[] }[]
-  /** Undefined until the item is assessed. */
-  risk: Risk | undefined
-  /** True after an event that the item is critical. */
-  isReported: boolean
+/** Number of erasure-coded items by their redundancy, now or after the loss of peers. See `Safety`. */
+export interface CodedCounts {
+  readonly items: CodedOverview
+  readonly alreadyUnavailable: number
+  readonly possiblyUnavailable: number
 }
 
-/** Keeps the allocations of all shards in memory, so that the loss of a peer is assessed without any reads. */
-export class ItemRisks {
-  readonly #items = new Map<CidKey, IndexedItem>()
-  /** The item of each group, by index shard. */
-  readonly #groups = new Map<CidKey, CidKey>()
-  /** Pins with equal allocations share one object. */
-  readonly #copies = new Map<string, PinCopies>()
-  readonly #counts: Record<Risk, number> = { none: 0, reduced: 0, critical: 0, lost: 0 }
+/** Number of items that are assessed before the event loop gets a turn. */
+const ITEMS_PER_TURN = 500
 
-  /** Number of assessed items by risk. */
-  get counts(): Readonly<Record<Risk, number>> {
-    return this.#counts
+/**
+ * Keeps the allocations of all shards in memory, so that the loss of a peer is assessed without any reads. Takes about
+ * 1.2 kB for each group. Items and shards are given by their keys in the pinset.
+ */
+export class ItemRisks {
+  readonly #items = new Map<string, ItemLayout>()
+  /** The items of each group, by index shard. Several roots of one add have the same groups. */
+  readonly #groups = new Map<string, readonly string[]>()
+  /** Pins with equal allocations share one object. */
+  readonly #placements = new Map<string, Placement>()
+
+  get size(): number {
+    return this.#items.size
   }
 
-  has(item: CidKey): boolean {
+  has(item: string): boolean {
     return this.#items.has(item)
   }
 
-  keys(): Iterable<CidKey> {
+  keys(): Iterable<string> {
     return this.#items.keys()
   }
 
-  /** The item that has a group. */
-  itemWith(indexShard: CidKey): CidKey | undefined {
-    return this.#groups.get(indexShard)
+  /** The items that have a group. */
+  itemsWith(indexShard: string): readonly string[] {
+    return this.#groups.get(indexShard) ?? []
   }
 
-  set(key: CidKey, { info, groups }: CodedItem): void {
-    const before = this.#items.get(key)
-    const item: IndexedItem = {
-      code: { data: info.data, parity: info.parity },
-      groups: groups.flatMap((shards) => {
-        const last = shards.at(-1)
-        if (last === undefined) return []
-        return [{ index: keyOfCid(last.cid), shards: shards.map(({ pin }) => this.#shared(pin)) }]
-      }),
-      risk: before?.risk,
-      isReported: before?.isReported ?? false
+  set(key: string, { code, promisedPeers, groups }: ItemLayout): void {
+    this.delete(key)
+    const shared = groups.map((shards) => shards.map((each) => ({ key: each.key, pin: this.#shared(each.pin) })))
+    this.#items.set(key, { code, promisedPeers, groups: shared })
+    for (const index of indexShardsOf(shared)) this.#groups.set(index, [...this.itemsWith(index), key])
+  }
+
+  delete(key: string): void {
+    for (const index of indexShardsOf(this.#items.get(key)?.groups ?? [])) {
+      const others = this.itemsWith(index).filter((item) => item !== key)
+      if (others.length === 0) this.#groups.delete(index)
+      else this.#groups.set(index, others)
     }
-    this.#items.set(key, item)
-    for (const { index } of item.groups) this.#groups.set(index, key)
-  }
-
-  delete(key: CidKey): void {
-    const item = this.#items.get(key)
-    if (item === undefined) return
     this.#items.delete(key)
-    if (item.risk !== undefined) this.#counts[item.risk]--
-    for (const { index } of item.groups) if (this.#groups.get(index) === key) this.#groups.delete(index)
   }
 
   /** Frees allocations that no item has any more. Afterwards all items should be set again. */
   clearAllocations(): void {
-    this.#copies.clear()
+    this.#placements.clear()
   }
 
-  /**
-   * Assesses an item again.
-   *
-   * @returns a change to be reported: the item became critical, or is whole after that was reported
-   */
-  assess(key: CidKey, up: ReadonlySet<PeerId>): CodedItemChange | undefined {
-    const item = this.#items.get(key)
-    if (item === undefined) return undefined
-    const before = item.risk
-    const { risk, margin, state } = conditionOf(item, up)
-    if (before !== undefined) this.#counts[before]--
-    this.#counts[risk]++
-    item.risk = risk
-    const isCritical = risk === 'critical' || risk === 'lost'
-    // An item that was critical before this peer has started is shown by the overview, not by an event.
-    const isNews = item.isReported ? risk === 'none' : isCritical && before !== undefined
-    if (!isNews) return undefined
-    item.isReported = isCritical
-    return { cid: cidOfKey(key), margin, state }
+  /** Assesses each item. */
+  async *assess(holders: Holders): AsyncGenerator<readonly (readonly [key: string, item: AssessedItem])[]> {
+    const items = this.#items.entries()
+    for (;;) {
+      const batch: (readonly [string, AssessedItem])[] = []
+      for (let next = items.next(); next.done !== true; next = items.next()) {
+        if (batch.push([next.value[0], assessItem(next.value[1], holders)]) === ITEMS_PER_TURN) break
+      }
+      yield batch
+      if (batch.length < ITEMS_PER_TURN) return
+      await new Promise(setImmediate)
+    }
   }
 
-  /** The risk of an item if only these peers were online; undefined if it is unknown. */
-  riskWith(key: CidKey, up: ReadonlySet<PeerId>): Risk | undefined {
-    const item = this.#items.get(key)
-    return item && conditionOf(item, up).risk
+  /** @param without - peers to count as lost */
+  async count(holders: Holders, without: readonly PeerId[]): Promise<CodedCounts> {
+    const counts: Record<Risk, number> = { none: 0, reduced: 0, critical: 0, lost: 0, unknown: 0 }
+    let alreadyUnavailable = 0
+    let possiblyUnavailable = 0
+    for await (const batch of this.assess(holders.without(without))) {
+      for (const [key, item] of batch) {
+        counts[riskOf(item)]++
+        const layout = this.#items.get(key)
+        if (item.margin >= 0 || layout === undefined) continue
+        if (item.mayBeReadable) possiblyUnavailable += Number(without.length === 0 || isOn(layout, holders, without))
+        else if (without.length === 0 || !assessItem(layout, holders).mayBeReadable) alreadyUnavailable++
+      }
+    }
+    const { none, ...atRisk } = counts
+    const total = Object.values(atRisk).reduce((sum, count) => sum + count, none)
+    return { items: { total, ...atRisk }, alreadyUnavailable, possiblyUnavailable }
   }
 
-  #shared(pin: Pin | undefined): PinCopies | undefined {
+  #shared(pin: Placement | undefined): Placement | undefined {
     if (pin === undefined) return undefined
     const { allocations, replicationFactorMin, replicationFactorMax } = pin
     const name = [replicationFactorMin, replicationFactorMax, ...(allocations ?? [])].join()
-    const copies = this.#copies.get(name) ?? { allocations, replicationFactorMin, replicationFactorMax }
-    this.#copies.set(name, copies)
-    return copies
+    const placement = this.#placements.get(name) ?? { allocations, replicationFactorMin, replicationFactorMax }
+    this.#placements.set(name, placement)
+    return placement
   }
 }
 
-function conditionOf(
-  { code, groups }: IndexedItem,
-  up: ReadonlySet<PeerId>
-): Pick<CodedItemInfo, 'margin' | 'state'> & { risk: Risk } {
-  const shards = groups.map((group) => group.shards.map((copies) => shardHealth(copies, (peer) => up.has(peer))))
-  const margin = Math.min(...shards.map((group) => groupMargin(code, group)))
-  const state = itemState(margin, shards.flat())
-  return { risk: riskOf(margin, state), margin, state }
+export function riskOf({ state, toleratedPeers }: Pick<AssessedItem, 'state' | 'toleratedPeers'>): Risk {
+  if (state === 'lost' || state === 'unknown') return state
+  if (state === 'whole') return 'none'
+  return toleratedPeers === 0 ? 'critical' : 'reduced'
 }
 
-function riskOf(margin: number, state: CodedItemInfo['state']): Risk {
-  if (margin < 0) return 'lost'
-  if (state === 'whole') return 'none'
-  return margin === 0 ? 'critical' : 'reduced'
+/** True if one of these peers may hold a shard of an item. */
+function isOn({ groups }: ItemLayout, holders: Holders, peers: readonly PeerId[]): boolean {
+  return groups.flat().some(({ key, pin }) => {
+    if (pin === undefined) return false
+    const { held, presumed, unknown } = holders.replicasOf(pin, key)
+    return [...held, ...presumed, ...unknown].some((peer) => peers.includes(peer))
+  })
+}
+
+function indexShardsOf(groups: ItemLayout['groups']): string[] {
+  return groups.flatMap((shards) => shards.at(-1)?.key ?? [])
 }

@@ -2,23 +2,24 @@ import type { CodedShardInfo, CodedStatusInfo, PeerId, ShardHolderInfo } from '@
 import { mapAhead, messageOf } from '@ipfs-cluster/utils'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
+import type { Holders } from '../replicas/index.ts'
 import type { CodedItem, PinnedShard, PlacedShard } from './coded-items.ts'
 import { placedShards } from './coded-items.ts'
 import type { ErasureComponents } from './interface.ts'
 import type { DamageReport } from './item-repair.ts'
 import type { ShardHealth } from './shard-health.ts'
-import { groupMargin, itemState, toleratedLosses } from './shard-health.ts'
+import { itemCondition, shardHealth, toleratedLosses } from './shard-health.ts'
 
 /** Number of shards whose peers are called at the same time. */
 const SHARDS_AT_ONCE = 32
 
-type Components = Pick<ErasureComponents, 'holder' | 'peername' | 'domain' | 'livePeers'>
+type Components = Pick<ErasureComponents, 'holder' | 'peername' | 'domain' | 'livePeers' | 'retainersOf'>
 
 /** Asks the peers of an item for the status of each shard. */
 export async function itemStatus(
   components: Components,
   item: CodedItem,
-  damage: readonly DamageReport[],
+  { damage, holders: holdings }: { damage: readonly DamageReport[]; holders: Holders },
   options: AbortOptions
 ): Promise<CodedStatusInfo> {
   const { data, parity } = item.info
@@ -30,12 +31,10 @@ export async function itemStatus(
       damaged: damaged.find(({ peer }) => peer === holder.peer)?.blocks ?? 0
     }))
     const kind = place.index < data ? 'data' : place.index < data + parity ? 'parity' : 'index'
-    return { ...place, kind, size: pinned.pin?.shardSize ?? 0, state: stateOf(pinned, holders), holders }
+    return { ...place, kind, size: pinned.pin?.shardSize ?? 0, state: stateOf(pinned, holders, holdings), holders }
   }
   const shards = await Array.fromAsync(mapAhead(placedShards(item), SHARDS_AT_ONCE, statusOf))
   const groups = [...Map.groupBy(shards, ({ group }) => group).values()]
-  const health = groups.map((group) => group.map(healthOf))
-  const margin = Math.min(...health.map((group) => groupMargin(item.info, group)))
   const tolerated = (unitOf: (holder: ShardHolderInfo) => string): number => {
     const holders = groups.map((group) => group.map((shard) => pinnedHolders(shard).map(unitOf)))
     return Math.min(...holders.map((group) => toleratedLosses(item.info, group)))
@@ -43,9 +42,10 @@ export async function itemStatus(
   const domains = new Set(shards.flatMap((shard) => pinnedHolders(shard).map(({ domain }) => domain)))
   return {
     ...item.info,
-    margin,
-    state: itemState(margin, health.flat()),
-    toleratedPeers: tolerated(({ peer }) => peer),
+    ...itemCondition(
+      item,
+      groups.map((group) => group.map(healthOf))
+    ),
     ...(domains.size > 1 && { toleratedDomains: tolerated(({ domain }) => domain) }),
     shards
   }
@@ -57,11 +57,14 @@ async function holdersOf(
   up: ReadonlySet<PeerId>,
   options: AbortOptions
 ): Promise<Omit<ShardHolderInfo, 'damaged'>[]> {
+  const allocations = pin?.allocations ?? []
+  const statusOn = async (peer: PeerId): Promise<Pick<ShardHolderInfo, 'status' | 'detail'>> => {
+    if (!up.has(peer)) return { status: 'gone', detail: '' }
+    return allocations.includes(peer) ? pinStatusOn(components, peer, cid, options) : { status: 'retained', detail: '' }
+  }
   return Promise.all(
-    (pin?.allocations ?? []).map(async (peer) => {
-      const { status, detail } = up.has(peer)
-        ? await pinStatusOn(components, peer, cid, options)
-        : { status: 'gone', detail: '' }
+    [...new Set([...allocations, ...components.retainersOf(cid)])].map(async (peer) => {
+      const { status, detail } = await statusOn(peer)
       return { peer, peername: components.peername(peer), domain: components.domain(peer), status, detail }
     })
   )
@@ -81,20 +84,20 @@ async function pinStatusOn(
   }
 }
 
-function pinnedHolders({ holders }: CodedShardInfo): ShardHolderInfo[] {
-  return holders.filter(({ status }) => status === 'pinned')
+function pinnedHolders({ holders }: Pick<CodedShardInfo, 'holders'>): ShardHolderInfo[] {
+  return holders.filter(({ status }) => status === 'pinned' || status === 'retained')
 }
 
 /** State of a shard according to its peers, which may not have pinned it yet. */
-function stateOf({ pin, copies, state }: PinnedShard, holders: readonly ShardHolderInfo[]): string {
-  const pinned = holders.filter(({ status }) => status === 'pinned').length
-  if (pinned >= Math.max(1, pin?.replicationFactorMin ?? 1)) return 'whole'
+function stateOf(shard: PinnedShard, holders: ShardHolderInfo[], holdings: Holders): string {
+  if (pinnedHolders({ holders }).length >= Math.max(1, shard.pin?.replicationFactorMin ?? 1)) return 'whole'
   if (holders.some(({ status }) => status === 'pinning' || status === 'pin_queued')) return 'repairing'
-  return pinned < copies ? 'suspect' : state
+  const { state } = shardHealth(shard, holdings, true)
+  return state === 'lost' || state === 'reduced' ? state : 'suspect'
 }
 
 function healthOf(shard: CodedShardInfo): ShardHealth {
-  const copies = pinnedHolders(shard).length
-  if (shard.state === 'whole' || shard.state === 'repairing') return { copies, state: shard.state }
-  return { copies, state: copies > 0 ? 'reduced' : 'lost' }
+  const holders = pinnedHolders(shard).map(({ peer }) => peer)
+  if (shard.state === 'whole' || shard.state === 'repairing') return { holders, state: shard.state }
+  return { holders, state: holders.length > 0 ? 'reduced' : 'lost' }
 }

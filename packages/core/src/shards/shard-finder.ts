@@ -75,7 +75,8 @@ export class ShardFinder {
     const listed = allocations.filter((peer) => up.includes(peer))
     const answers = await Promise.all(listed.map((peer) => hasContent(peer, shard, options)))
     const answering = (answer: boolean | undefined): PeerId[] => listed.filter((_, i) => answers[i] === answer)
-    const pinned = answering(true)
+    const retaining = this.#components.retainersOf(shard).filter((peer) => up.includes(peer) && !listed.includes(peer))
+    const pinned = [...answering(true), ...retaining]
     const shardState = pinned.length > 0 ? 'healthy' : listed.length > 0 ? 'suspect' : 'lost'
     const holders = [...pinned, ...answering(false)]
     return { state: shardState, holders, away: allocations.filter((peer) => !holders.includes(peer)) }

@@ -1,56 +1,97 @@
-import type { CodedItemInfo, Pin } from '@ipfs-cluster/api'
+import type { CodedItemInfo, PeerId } from '@ipfs-cluster/api'
 import type { ErasureCode } from '../erasure/index.ts'
 import { survivableLosses } from '../erasure/index.ts'
-import { isPinnedEverywhere } from '../state/index.ts'
+import type { Holders } from '../replicas/index.ts'
+import type { Placement } from '../state/index.ts'
 
-/** Health of a shard, derived from its pin and the peers that are up. */
+/** Health of a shard, derived from the IPFS nodes that hold it. */
 export interface ShardHealth {
-  /** Number of peers that are up and should have the shard by now. */
-  readonly copies: number
+  readonly holders: readonly PeerId[]
   /**
-   * `whole`, `repairing` and `lost` as in {@link CodedItemInfo}. `reduced`: copies are lost, which is possible for
-   * index shards only.
+   * `whole`, `repairing` and `lost` as in {@link CodedItemInfo}. `reduced`: replicas are lost, which is possible for index
+   * shards only.
    */
   readonly state: 'whole' | 'repairing' | 'reduced' | 'lost'
 }
 
-/** The fields of a pin that determine its copies. */
-export type PinCopies = Pick<Pin, 'allocations' | 'replicationFactorMin' | 'replicationFactorMax'>
-
-/** @param pin - the pin of the shard, if there is one */
-export function shardHealth(pin: PinCopies | undefined, isUp: (peer: string) => boolean): ShardHealth {
-  if (pin === undefined) return { copies: 0, state: 'lost' }
-  if (isPinnedEverywhere(pin)) return { copies: 1, state: 'whole' }
-  const { allocations, replicationFactorMin: min, replicationFactorMax: max } = pin
-  const listed = allocations ?? []
-  const up = listed.filter(isUp).length
-  // Allocations beyond the maximum replace others, and these peers may not have the shard yet.
-  const copies = Math.max(0, up - Math.max(0, listed.length - max))
-  if (copies >= min) return { copies, state: 'whole' }
-  if (up >= min) return { copies, state: 'repairing' }
-  return { copies, state: copies > 0 ? 'reduced' : 'lost' }
+/** A shard by its key in the pinset. */
+export interface KeyedShard {
+  readonly key: string
+  /** Undefined if the shard is not in the pinset. */
+  readonly pin: Placement | undefined
 }
 
-/**
- * Number of further shards of a group that may be lost, whichever they are. Negative if the group cannot be read.
- *
- * @param shards - data, parity, and last the index shard
- */
-export function groupMargin({ data }: ErasureCode, shards: readonly ShardHealth[]): number {
-  const index = shards.at(-1)?.copies ?? 0
-  return Math.min(shards.slice(0, -1).filter(({ copies }) => copies > 0).length - data, index - 1)
+/** The shards of an item. */
+export interface ItemLayout {
+  readonly code: ErasureCode
+  /** See {@link CodedItemInfo}. */
+  readonly promisedPeers: number
+  /** Shards of each group: data, parity, and last the index shard. */
+  readonly groups: readonly (readonly KeyedShard[])[]
 }
 
-/**
- * State of an item, see {@link CodedItemInfo}.
- *
- * @param margin - smallest {@link groupMargin} of its groups
- */
-export function itemState(margin: number, shards: readonly ShardHealth[]): CodedItemInfo['state'] {
-  if (margin < 0) return 'lost'
-  const states = new Set(shards.map(({ state }) => state))
-  if (states.has('lost') || states.has('reduced')) return 'endangered'
-  return states.has('repairing') ? 'repairing' : 'whole'
+export type ItemCondition = Pick<CodedItemInfo, 'margin' | 'toleratedPeers' | 'state'>
+
+/** The condition of an item by the shards that are known to be held. */
+export interface AssessedItem extends ItemCondition {
+  /** False if it cannot be read even with all shards whose peers have unknown holdings. */
+  readonly mayBeReadable: boolean
+}
+
+/** @param isOptimistic - assumes that peers with unknown holdings have the shard */
+export function shardHealth({ key, pin }: KeyedShard, holders: Holders, isOptimistic = false): ShardHealth {
+  if (pin === undefined) return { holders: [], state: 'lost' }
+  const { held, presumed, unknown, min } = holders.replicasOf(pin, key)
+  // Presumed replicas are in doubt only where a peer lacks more than it lists. A lag concerns new pins, whose blocks it has.
+  const isListed = (peer: PeerId): boolean => {
+    const state = holders.peers.get(peer)
+    return state?.node === 'up' && state.unlisted === 0
+  }
+  const found = isOptimistic ? [...held, ...presumed, ...unknown] : [...held, ...presumed.filter(isListed)]
+  if (found.length >= min) return { holders: found, state: 'whole' }
+  const working = (pin.allocations ?? []).filter((peer) => holders.peers.get(peer)?.node === 'up')
+  if (new Set([...found, ...working]).size >= min) return { holders: found, state: 'repairing' }
+  return { holders: found, state: found.length > 0 ? 'reduced' : 'lost' }
+}
+
+/** The state is `unknown` if it depends on peers whose holdings are. */
+export function assessItem(layout: ItemLayout, holders: Holders): AssessedItem {
+  const conditionWith = (isOptimistic: boolean): ItemCondition =>
+    itemCondition(
+      layout,
+      layout.groups.map((group) => group.map((shard) => shardHealth(shard, holders, isOptimistic)))
+    )
+  const known = conditionWith(false)
+  if (known.state === 'whole') return { ...known, mayBeReadable: true }
+  const best = conditionWith(true)
+  return { ...known, state: best.state === known.state ? known.state : 'unknown', mayBeReadable: best.margin >= 0 }
+}
+
+/** @param groups - shards of each group: data, parity, and last the index shard */
+export function itemCondition(
+  { code, promisedPeers }: Omit<ItemLayout, 'groups'>,
+  groups: readonly (readonly ShardHealth[])[]
+): ItemCondition {
+  let margin = Infinity
+  let toleratedPeers = Infinity
+  const states = new Set<ShardHealth['state']>()
+  for (const shards of groups) {
+    const holders = shards.map((shard) => shard.holders)
+    margin = Math.min(margin, groupMargin(code, holders))
+    toleratedPeers = Math.min(toleratedPeers, toleratedLosses(code, holders))
+    for (const { state } of shards) states.add(state)
+  }
+  const figures = { margin, toleratedPeers }
+  if (margin < 0) return { ...figures, state: 'lost' }
+  if (states.has('lost') || states.has('reduced')) return { ...figures, state: 'endangered' }
+  if (states.has('repairing')) return { ...figures, state: 'repairing' }
+  return { ...figures, state: toleratedPeers < promisedPeers ? 'crowded' : 'whole' }
+}
+
+/** Number of further shards of a group that may be lost, whichever they are. Negative if the group cannot be read. */
+function groupMargin({ data }: ErasureCode, shards: readonly (readonly PeerId[])[]): number {
+  const index = shards.at(-1)?.length ?? 0
+  return Math.min(shards.slice(0, -1).filter(({ length }) => length > 0).length - data, index - 1)
 }
 
 /**

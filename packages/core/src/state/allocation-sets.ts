@@ -1,12 +1,11 @@
 import { peerIdToBytes } from '@ipfs-cluster/api'
-import type { PeerId } from '@ipfs-cluster/api'
+import type { PeerId, Pin } from '@ipfs-cluster/api'
 import type { DatastoreReader, Write } from '@ipfs-cluster/datastore'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import type { PinPlacement } from '../codec/index.ts'
-import { copyStateOf } from './copy-state.ts'
-import type { CopyCounts } from './interface.ts'
+import type { AllocationCounts, AllocationSet } from './interface.ts'
 import { isPinnedEverywhere } from './pinned-everywhere.ts'
-import { addTo, readCount, readCounts, writeCount, writeCounts } from './stored-count.ts'
+import { readCount, readCounts, writeCount, writeCounts } from './stored-count.ts'
 
 /** Sets of peers with a count of their own: three copies on 50 peers make 19,600. */
 const MAX_SETS = 20_000
@@ -21,8 +20,8 @@ const SHORT_ID = 16
 const EVERYWHERE = 'all/'
 
 /**
- * Counts data pins by the set of peers that they are allocated to and their minimum number of copies. With the peers
- * that are online, this yields the number of available copies without a scan of the pinset.
+ * Counts replicated pins by the set of peers that they are allocated to and their minimum number of replicas. With the
+ * holdings of the peers, this yields the number of available replicas without a scan of the pinset.
  *
  * Sets that differ in their last peer share an entry: reading 19,600 counts takes 12 ms, and 61 ms with an entry for each.
  *
@@ -77,23 +76,17 @@ export class AllocationSets {
     return writes
   }
 
-  /**
-   * @param alive - peers that are online
-   * @param perPeer - number of pins allocated to each peer, by hex peer ID
-   */
-  async copyCounts(
-    store: Pick<DatastoreReader, 'entries' | 'get'>,
-    alive: Iterable<PeerId>,
-    perPeer: ReadonlyMap<string, number>,
-    options: AbortOptions
-  ): Promise<CopyCounts> {
-    const tally = new CopyTally(
-      new Set(Array.from(alive, (peer) => shortIdOf(Buffer.from(peerIdToBytes(peer)).toString('hex'))))
-    )
+  async read(store: Pick<DatastoreReader, 'entries' | 'get'>, options: AbortOptions): Promise<AllocationCounts> {
+    const sets = new Map<string, AllocationSet>()
     for await (const chunk of store.entries({ prefix: this.#sets }, options)) {
-      for (const { key, value } of chunk) tally.add(key.slice(this.#sets.length), readCounts(value))
+      for (const { key, value } of chunk) {
+        for (const [lastPeer, count] of readCounts(value)) {
+          const set = key.slice(this.#sets.length) + lastPeer
+          sets.set(set, parseSet(set, count))
+        }
+      }
     }
-    return tally.end(readCount(await store.get(this.#others, options)), perPeer)
+    return { sets, uncounted: readCount(await store.get(this.#others, options)) }
   }
 }
 
@@ -118,57 +111,26 @@ function byEntry(growth: readonly SetGrowth[]): ReadonlyMap<string, readonly Set
   return Map.groupBy(growth, ([set]) => set.slice(0, Math.max(set.indexOf('/') + 1, set.length - SHORT_ID)))
 }
 
-class CopyTally {
-  readonly #alive: ReadonlySet<string>
-  readonly #counts = { everywhere: 0, complete: 0, reduced: 0, under_replicated: 0, unavailable: 0 }
-  readonly #byCopies = new Map<number, number>()
-  /** Copies on offline peers, of pins that were counted by their sets. */
-  #offlineCopies = 0
+/** The key of a pin in `AllocationCounts.sets`. */
+export function setOfPin(pin: Pick<Pin, 'replicationFactorMin' | 'replicationFactorMax' | 'allocations'>): string {
+  return setOf(pin, [...new Set(pin.allocations?.map(hexOf))].sort())
+}
 
-  constructor(alive: ReadonlySet<string>) {
-    this.#alive = alive
-  }
+/** The form of a peer ID in `AllocationSet.peers`. */
+export function shortIdOfPeer(peer: PeerId): string {
+  return shortIdOf(hexOf(peer))
+}
 
-  /**
-   * @param entry - minimum and peers that sets have in common
-   * @param counts - number of pins by the last peer of their set
-   */
-  add(entry: string, counts: ReadonlyMap<string, number>): void {
-    if (entry === EVERYWHERE) {
-      this.#counts[this.#alive.size === 0 ? 'unavailable' : 'everywhere'] += counts.get('') ?? 0
-      return
-    }
-    const start = entry.indexOf('/') + 1
-    const min = Number(entry.slice(0, start - 1))
-    let commonCopies = 0
-    for (let at = start; at < entry.length; at += SHORT_ID) {
-      if (this.#alive.has(entry.slice(at, at + SHORT_ID))) commonCopies++
-    }
-    for (const [lastPeer, pins] of counts) {
-      const peers = (entry.length - start + lastPeer.length) / SHORT_ID
-      const copies = commonCopies + Number(this.#alive.has(lastPeer))
-      this.#offlineCopies += (peers - copies) * pins
-      addTo(this.#byCopies, copies, pins)
-      this.#counts[copyStateOf(copies, peers, min)] += pins
-    }
-  }
+function hexOf(peer: PeerId): string {
+  return Buffer.from(peerIdToBytes(peer)).toString('hex')
+}
 
-  /**
-   * Assumes that each copy of the other pins on an offline peer belongs to another pin, which yields an upper bound.
-   */
-  end(others: number, perPeer: ReadonlyMap<string, number>): CopyCounts {
-    let lost = -this.#offlineCopies
-    for (const [id, pins] of perPeer) if (!this.#alive.has(shortIdOf(id))) lost += pins
-    const uncertain = Math.min(others, Math.max(0, lost))
-    const { under_replicated: underReplicated, complete, ...counts } = this.#counts
-    return {
-      ...counts,
-      underReplicated,
-      complete: complete + others - uncertain,
-      uncertain,
-      byCopies: this.#byCopies
-    }
-  }
+function parseSet(set: string, count: number): AllocationSet {
+  if (set === EVERYWHERE) return { min: -1, peers: undefined, count }
+  const start = set.indexOf('/') + 1
+  const peers: string[] = []
+  for (let at = start; at < set.length; at += SHORT_ID) peers.push(set.slice(at, at + SHORT_ID))
+  return { min: Number(set.slice(0, start - 1)), peers, count }
 }
 
 function shortIdOf(hex: string): string {

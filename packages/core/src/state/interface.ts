@@ -96,32 +96,27 @@ export interface CreationRange extends AbortOptions {
 
 export interface CreationListOptions extends CreationRange {
   /**
-   * Bitwise or of `PinTypeBits`.
+   * Bitwise or of `PinTypeBits`, or `ITEM_TYPES`.
    *
    * @default all types
    */
   types?: number
 }
 
-/** Number of data pins by the number of copies on peers that are online. */
-export interface CopyCounts {
-  /** Pins for every peer, which the other counts exclude unless all peers are offline. */
-  everywhere: number
-  /** Pins with all copies online. */
-  complete: number
-  /** Pins that have lost copies, but not fallen below their minimum. */
-  reduced: number
-  /** Pins below their minimum, with at least one copy. */
-  underReplicated: number
-  /** Pins without any copy online. */
-  unavailable: number
-  /**
-   * Pins that may have lost copies, because the pinset is spread over more sets of peers than are counted. 0 while all
-   * peers are online.
-   */
-  uncertain: number
-  /** Pins by number of copies, without the uncertain ones. */
-  byCopies: ReadonlyMap<number, number>
+/** Replicated pins that are allocated to the same peers, and have the same minimum of replicas. */
+export interface AllocationSet {
+  readonly min: number
+  /** Each as `shortIdOfPeer` returns it; undefined for pins on every peer. */
+  readonly peers: readonly string[] | undefined
+  readonly count: number
+}
+
+/** Number of replicated pins by their allocations: see `isReplicated`. */
+export interface AllocationCounts {
+  /** By `setOfPin`. */
+  readonly sets: ReadonlyMap<string, AllocationSet>
+  /** Pins of further sets, which are too many to be counted separately. */
+  readonly uncounted: number
 }
 
 /** Read access to the pinset. Every listing is a snapshot, without later changes. */
@@ -148,18 +143,14 @@ export interface PinState {
    * only. Skips damaged pins, and those that change meanwhile.
    */
   listByCreation(options?: CreationListOptions): AsyncIterable<readonly (StoredPin & CreationPlace)[]>
-  /** Positions of data pins in a listing by time. Skips keys of other, damaged and absent pins. */
+  /** Positions of `ITEM_TYPES` in a listing by time. Skips keys of other, damaged and absent pins. */
   placesOf(keys: readonly string[], options?: AbortOptions): Promise<CreationPlace[]>
-  /** Number of data pins in a time range, from an index. */
+  /** Number of `ITEM_TYPES` in a time range, from an index. */
   countByCreation(range?: Pick<CreationRange, 'before' | 'after' | 'signal'>): Promise<number>
-  /** Number of data pins allocated to each peer, without pins for all peers. */
+  /** Number of replicated pins allocated to each peer, without pins for all peers. */
   pinsPerPeer(options?: AbortOptions): Promise<ReadonlyMap<PeerId, number>>
-  /**
-   * Number of data pins by available copies, from an index.
-   *
-   * @param alive - peers that are online
-   */
-  copyCounts(alive: Iterable<PeerId>, options?: AbortOptions): Promise<CopyCounts>
+  /** From an index. */
+  allocationCounts(options?: AbortOptions): Promise<AllocationCounts>
   /** Number of pins that {@link listStored} yields. Kept up to date, so it needs no read. */
   count(): Promise<number>
 }

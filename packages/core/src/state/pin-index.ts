@@ -2,23 +2,24 @@ import { peerIdFromBytes, PinTypeBits } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import type { DatastoreReader, KeyRange, Write } from '@ipfs-cluster/datastore'
 import type { AbortOptions } from '@ipfs-cluster/utils'
-import { readPinPlacement } from '../codec/index.ts'
+import { decodePin, readPinPlacement } from '../codec/index.ts'
 import type { PinPlacement } from '../codec/index.ts'
 import { AllocationSets, setOf } from './allocation-sets.ts'
+import { isReplicated, ITEM_TYPES, typeBitsOf } from './coded-pins.ts'
 import { creationTime, TIME_DIGITS, timeDigits } from './creation-time.ts'
-import type { CopyCounts, CreationRange } from './interface.ts'
+import type { AllocationCounts, CreationRange } from './interface.ts'
 import { PinPages } from './pages/pin-pages.ts'
 import { addTo, readCount, writeCount } from './stored-count.ts'
 
 /**
- * Data pins are counted by the first digits of their creation time: per interval of 4.7 hours, and of 65 seconds. A
+ * Items are counted by the first digits of their creation time: per interval of 4.7 hours, and of 65 seconds. A
  * count up to some time adds up earlier intervals, and reads the pins of at most one short interval.
  */
 const INTERVALS = [6, 8] as const
 const MAX_INTERVAL_DIGITS = 8
 
 /** Version of the format. Increase it whenever it changes: indexes of other versions are rebuilt. */
-export const INDEX_VERSION = 3
+export const INDEX_VERSION = 4
 
 /** Value of an entry by type, shared by all entries. */
 const TYPES: Readonly<Record<number, Uint8Array>> = Object.fromEntries(
@@ -37,7 +38,7 @@ export interface CreationEntry {
   readonly key: string
   /** {@link timeDigits} of its creation time. */
   readonly digits: string
-  /** One of `PinTypeBits`. */
+  /** See `typeBitsOf`. */
   readonly type: number
 }
 
@@ -117,37 +118,27 @@ export class PinIndex {
     }
   }
 
-  /** Number of data pins of a range. */
+  /** Number of items of a range. */
   async count(store: Pick<DatastoreReader, 'entries'>, range: CreationRange): Promise<number> {
     const { from, to } = digitsOf(range)
     const end = await this.#countBefore(to, store, range)
     return from === undefined ? end : Math.max(0, end - (await this.#countBefore(from, store, range)))
   }
 
-  /** Number of data pins that are allocated to each peer. */
+  /** Number of replicated pins that are allocated to each peer. */
   async pinsPerPeer(store: Pick<DatastoreReader, 'entries'>, options: AbortOptions): Promise<Map<PeerId, number>> {
-    const counts = await this.#countsByHexId(store, options)
-    return new Map(Array.from(counts, ([id, count]) => [readPeerId(id), count]))
-  }
-
-  /** Number of data pins by their copies on peers that are alive. */
-  async copyCounts(
-    store: Pick<DatastoreReader, 'entries' | 'get'>,
-    alive: Iterable<PeerId>,
-    options: AbortOptions
-  ): Promise<CopyCounts> {
-    return this.#sets.copyCounts(store, alive, await this.#countsByHexId(store, options), options)
-  }
-
-  async #countsByHexId(store: Pick<DatastoreReader, 'entries'>, options: AbortOptions): Promise<Map<string, number>> {
-    const counts = new Map<string, number>()
+    const counts = new Map<PeerId, number>()
     for await (const chunk of store.entries({ prefix: this.#peers }, options)) {
-      for (const { key, value } of chunk) counts.set(key.slice(this.#peers.length), readCount(value))
+      for (const { key, value } of chunk) counts.set(readPeerId(key.slice(this.#peers.length)), readCount(value))
     }
     return counts
   }
 
-  /** Number of data pins created before a time; undefined counts all. */
+  allocationCounts(store: Pick<DatastoreReader, 'entries' | 'get'>, options: AbortOptions): Promise<AllocationCounts> {
+    return this.#sets.read(store, options)
+  }
+
+  /** Number of items created before a time; undefined counts all. */
   async #countBefore(
     digits: string | undefined,
     store: Pick<DatastoreReader, 'entries'>,
@@ -168,7 +159,7 @@ export class PinIndex {
     }
     const rest: KeyRange = { prefix: this.#pins, gte: this.#pins + done, lt: this.#pins + (digits ?? '') }
     for await (const chunk of store.entries(rest, options)) {
-      for (const { value } of chunk) count += Number(value[0] === PinTypeBits.pin)
+      for (const { value } of chunk) count += Number(((value[0] ?? 0) & ITEM_TYPES) !== 0)
     }
     return count
   }
@@ -225,8 +216,8 @@ export class IndexGrowth {
   }
 
   add(place: StoredPlace, by: number): void {
-    if (place.type !== PinTypeBits.pin) return
-    addTo(this.intervals, place.digits.slice(0, MAX_INTERVAL_DIGITS), by)
+    if ((place.type & ITEM_TYPES) !== 0) addTo(this.intervals, place.digits.slice(0, MAX_INTERVAL_DIGITS), by)
+    if (!place.isReplicated) return
     const ids = place.allocations.map((bytes) => bytes.toString('hex'))
     const peers = ids.length < 2 ? ids : [...new Set(ids)].sort()
     for (const id of peers) addTo(this.peers, id, by)
@@ -235,14 +226,26 @@ export class IndexGrowth {
 }
 
 /** Position of a pin in the index, and its allocations. */
-export interface StoredPlace extends CreationEntry, Omit<PinPlacement, 'type' | 'timestamp' | 'maxDepth'> {}
+export interface StoredPlace extends CreationEntry, Omit<PinPlacement, 'type' | 'timestamp' | 'maxDepth'> {
+  readonly isReplicated: boolean
+}
 
 /** Position of a stored pin in the index; undefined if the pin is damaged. */
 export function placeOf(key: string, value: Uint8Array): StoredPlace | undefined {
   try {
-    const { timestamp, type, allocations, replicationFactorMin, replicationFactorMax } = readPinPlacement(value)
+    const placement = readPinPlacement(value)
+    const { timestamp, type, allocations, replicationFactorMin, replicationFactorMax } = placement
     const digits = timeDigits(creationTime(key, timestamp).toMilliseconds())
-    return { key, digits, type: PinTypeBits[type], allocations, replicationFactorMin, replicationFactorMax }
+    return {
+      key,
+      digits,
+      type: typeBitsOf(placement),
+      allocations,
+      replicationFactorMin,
+      replicationFactorMax,
+      // Only the metadata of a shard shows whether it is erasure-coded.
+      isReplicated: type === 'shard-pin' ? isReplicated(decodePin(value)) : type === 'pin'
+    }
   } catch {
     return undefined
   }

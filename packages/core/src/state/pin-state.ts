@@ -6,10 +6,11 @@ import type { AbortOptions, ComponentLogger, Logger } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import { decodePin, isPinKey, pinKey, pinKeyToCid, splitPinLines } from '../codec/index.ts'
 import type { CreationEntry, PinIndex } from './pin-index.ts'
+import { ITEM_TYPES } from './coded-pins.ts'
 import { placeOf } from './pin-index.ts'
 import { timeOfDigits } from './creation-time.ts'
 import type {
-  CopyCounts,
+  AllocationCounts,
   CreationListOptions,
   CreationPlace,
   CreationRange,
@@ -47,13 +48,6 @@ export interface DatastorePinStateInit {
   revision(): unknown
 }
 
-/** Result of the last count of copies. */
-interface LastCopies {
-  readonly revision: unknown
-  readonly alive: string
-  readonly counts: CopyCounts
-}
-
 export interface DatastorePinStateComponents {
   datastore: Datastore
   logger: ComponentLogger
@@ -68,7 +62,7 @@ export class DatastorePinState implements PinState {
   readonly #index: PinIndex
   readonly #count: () => number
   readonly #revision: () => unknown
-  #lastCopies: LastCopies | undefined
+  #lastCounts: { readonly revision: unknown; readonly counts: AllocationCounts } | undefined
 
   constructor(components: DatastorePinStateComponents, init: DatastorePinStateInit) {
     this.#datastore = components.datastore
@@ -163,7 +157,9 @@ export class DatastorePinState implements PinState {
   async placesOf(keys: readonly string[], options: AbortOptions = {}): Promise<CreationPlace[]> {
     return (await this.getStored(keys, options)).flatMap(({ key, value }) => {
       const place = placeOf(key, value)
-      return place?.type === PinTypeBits.pin ? [{ created: timeOfDigits(place.digits), key }] : []
+      return place !== undefined && (place.type & ITEM_TYPES) !== 0
+        ? [{ created: timeOfDigits(place.digits), key }]
+        : []
     })
   }
 
@@ -176,13 +172,11 @@ export class DatastorePinState implements PinState {
   }
 
   /** Kept until the next change: reading the counts of 20,000 sets of peers takes 80 ms. */
-  async copyCounts(alive: Iterable<PeerId>, options: AbortOptions = {}): Promise<CopyCounts> {
-    const peers = [...alive].sort()
-    const key = { revision: this.#revision(), alive: peers.join() }
-    const last = this.#lastCopies
-    if (last !== undefined && last.revision === key.revision && last.alive === key.alive) return last.counts
-    const counts = await this.#index.copyCounts(this.#datastore, peers, options)
-    this.#lastCopies = { ...key, counts }
+  async allocationCounts(options: AbortOptions = {}): Promise<AllocationCounts> {
+    const revision = this.#revision()
+    if (this.#lastCounts !== undefined && this.#lastCounts.revision === revision) return this.#lastCounts.counts
+    const counts = await this.#index.allocationCounts(this.#datastore, options)
+    this.#lastCounts = { revision, counts }
     return counts
   }
 

@@ -4,6 +4,7 @@ import type { PinOptions, TrackerStatus } from '@ipfs-cluster/api'
 import * as dagCbor from '@ipld/dag-cbor'
 import type { CID } from 'multiformats/cid'
 import { collect, IPFS_ID, OTHER_PEER, PEER, testCid, testPin } from '../pintracker/fakes.ts'
+import { removalOf } from '../../src/adder/sharding/part-marks.ts'
 import { cborBlock } from '../../src/ipfs/block.ts'
 import { TestPeer } from './fakes.ts'
 import { until } from '../../../utils/test/helpers/until.ts'
@@ -145,7 +146,7 @@ describe('pin', () => {
     const past = pinOptions({ pinUpdate: testCid(1), expireAt: new Time(1) })
     expect(await peer.cluster.pin(testCid(3), past)).toMatchObject({ name: 'old', expireAt: Time.ZERO })
     expect(await peer.cluster.pin(testCid(4), pinOptions({ pinUpdate: testCid(4) }))).toMatchObject({ type: 'pin' })
-    peer.consensus.state.put(testPin(testCid(5), { type: 'meta-pin' }))
+    peer.consensus.state.put(testPin(testCid(5), { type: 'meta-pin', maxDepth: 0 }))
     await expect(peer.cluster.pin(testCid(6), pinOptions({ pinUpdate: testCid(5) }))).rejects.toThrow(
       'this pin type cannot be updated'
     )
@@ -285,14 +286,16 @@ describe('unpin', () => {
   it.each([
     ['missing', undefined],
     ['damaged', dagCbor.encode({ 0: testCid(11) })]
-  ])('unpins no parts of a sharded item while the cluster DAG of another one is %s', async (_, block) => {
+  ])('unpins a sharded item, but none of its parts, while the cluster DAG of another one is %s', async (_, block) => {
     peer.consensus.state.put(testPin(testCid(10), { type: 'shard-pin', maxDepth: 1 }))
-    putSharded(testCid(1), [testCid(10)])
+    const own = putSharded(testCid(1), [testCid(10)])
     const other = putSharded(testCid(2), [testCid(10), testCid(12)]).toString()
     if (block === undefined) peer.ipfs.blocks.delete(other)
     else peer.ipfs.blocks.set(other, block)
-    await expect(peer.cluster.unpin(testCid(1))).rejects.toMatchObject({ code: 'ERR_IPFS' })
-    expect(await collect(peer.cluster.state.list())).toHaveLength(5)
+    await peer.cluster.unpin(testCid(1))
+    const left = (await collect(peer.cluster.state.list())).map(({ cid }) => cid.toString())
+    expect(new Set(left)).toEqual(new Set([testCid(10), own, testCid(2), other].map(String)))
+    expect(removalOf(await peer.cluster.pinGet(own))).toBeDefined()
   })
 
   /** @returns the cluster DAG */
@@ -303,13 +306,63 @@ describe('unpin', () => {
     return clusterDag
   }
 
-  it('throws if a sharded item is incomplete', async () => {
-    peer.consensus.state.put(testPin(testCid(1), { type: 'meta-pin', reference: null }))
-    await expect(peer.cluster.unpin(testCid(1))).rejects.toThrow('metaPin.Reference is unset')
-    peer.consensus.state.put(testPin(testCid(1), { type: 'meta-pin', reference: testCid(2) }))
-    await expect(peer.cluster.unpin(testCid(1))).rejects.toThrow('could not get clusterDAG pin from state')
-    peer.consensus.state.put(testPin(testCid(2), { type: 'clusterdag-pin', maxDepth: 0, reference: testCid(1) }))
-    await expect(peer.cluster.unpin(testCid(1))).rejects.toThrow('error reading clusterDAG block from ipfs')
+  it.each([
+    ['refers to no cluster DAG', null],
+    ['has no pin of its cluster DAG', testCid(2)]
+  ])('removes a sharded item that %s', async (_, reference) => {
+    peer.consensus.state.put(testPin(testCid(1), { type: 'meta-pin', maxDepth: 0, reference }))
+    expect(await peer.cluster.unpin(testCid(1))).toMatchObject({ type: 'meta-pin' })
+    expect(await collect(peer.cluster.state.list())).toEqual([])
+  })
+
+  it('removes a sharded item whose cluster DAG is unreadable, and marks its parts for a later scan', async () => {
+    peer.consensus.state.put(testPin(testCid(10), { type: 'shard-pin', maxDepth: 1 }))
+    const clusterDag = putSharded(testCid(1), [testCid(10)])
+    peer.ipfs.blocks.clear()
+    await peer.cluster.unpin(testCid(1))
+    expect(await peer.cluster.state.has(testCid(1))).toBe(false)
+    expect(removalOf(await peer.cluster.pinGet(clusterDag))).toBeDefined()
+    expect(peer.lines).toContainEqual(expect.stringContaining('retrying later: error reading clusterDAG block'))
+  })
+})
+
+describe('a pin that supersedes another', () => {
+  const [old, next] = [testCid(1), testCid(2)]
+
+  beforeEach(async () => {
+    peer.emitChanges()
+    await peer.cluster.pin(old, pinOptions())
+    await statusBecomes(old, 'pinned')
+    peer.ipfs.immediate = false
+    await peer.cluster.pin(next, pinOptions(), { supersedes: old })
+    await until('the IPFS node is pinning it', () => peer.ipfs.isWaiting('pin', next))
+    peer.ipfs.immediate = true
+  })
+
+  it('removes that one once it is pinned itself', async () => {
+    await until('it was checked', () => peer.cluster.replacements()[0]?.reason.includes('pinning') === true)
+    expect(await peer.cluster.state.has(old)).toBe(true)
+    peer.ipfs.finish('pin', next)
+    await until('the IPFS node has unpinned the old one', () => !peer.ipfs.held.has(old.toString()))
+    expect((await collect(peer.cluster.state.list())).map(({ cid }) => cid)).toEqual([next])
+  })
+
+  it.each<[string, () => Promise<unknown>]>([
+    ['pinned again', () => peer.cluster.pin(old, pinOptions({ name: 'again' }))],
+    ['created again', () => peer.cluster.changePin(old, { name: 'again' }, { create: true })]
+  ])('keeps that one if it is %s', async (_, repin) => {
+    expect(peer.cluster.replacements()).toMatchObject([{ from: old, to: next }])
+    await repin()
+    expect(peer.cluster.replacements()).toEqual([])
+  })
+
+  it('does not supersede itself, and fails without a change if the other CID is not pinned', async () => {
+    await peer.cluster.pin(testCid(3), pinOptions(), { supersedes: testCid(3) })
+    await expect(peer.cluster.pin(testCid(4), pinOptions(), { supersedes: testCid(5) })).rejects.toMatchObject({
+      code: 'ERR_NOT_PINNED'
+    })
+    expect(await peer.cluster.state.has(testCid(4))).toBe(false)
+    expect(peer.cluster.replacements()).toHaveLength(1)
   })
 })
 

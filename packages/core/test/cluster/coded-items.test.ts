@@ -1,10 +1,12 @@
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { isDeepStrictEqual } from 'node:util'
-import { ClusterError, defaultPinOptions, PinTypeBits, Time } from '@ipfs-cluster/api'
-import type { AddParams, Pin } from '@ipfs-cluster/api'
+import { ClusterError, defaultPinOptions, PinTypeBits, Time, TrackerStatusBits } from '@ipfs-cluster/api'
+import type { AddParams, GlobalPinInfo, Pin } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
-import { asPending } from '../../src/adder/sharding/part-marks.ts'
+import { asPending, replacedItemOf } from '../../src/adder/sharding/part-marks.ts'
 import type { AddEntry } from '../../src/adder/interface.ts'
+import { readIndex, readLists } from '../../src/erasure/index.ts'
+import { blockKey } from '../../src/ipfs/block.ts'
 import type { Block } from '../../src/ipfs/interface.ts'
 import { isExpired } from '../../src/state/index.ts'
 import { carOf } from '../adder/car/cars.ts'
@@ -36,6 +38,46 @@ afterEach(async () => {
   await peer.stop()
 })
 
+/** Waits until the parts of former forms are removed. */
+async function untilPins(count: number): Promise<void> {
+  await until(`${count} pins are left`, async () => (await peer.pinsOf()).size === count)
+}
+
+/** Shards without an erasure code, which items can share. */
+const SHARDED = { shard: true, shardSize: MIB } as const
+
+/** Two files whose first shards are the same. */
+const alike = (): [AddEntry[], AddEntry[]] => {
+  const withEnd = (seed: number): AddEntry[] => [file('f', Buffer.concat([noise(1.5 * MIB), noise(MIB / 2, seed)]))]
+  return [withEnd(2), withEnd(3)]
+}
+
+describe('the cluster DAG of an add', () => {
+  it('survives a garbage collection before it is pinned', async () => {
+    const { consensus, ipfs } = peer
+    const logPin = consensus.logPin.bind(consensus)
+    consensus.logPin = async (pin, options) => {
+      if (pin.type === 'clusterdag-pin' && !ipfs.held.has(pin.cid.toString())) ipfs.blocks.clear()
+      await logPin(pin, options)
+    }
+    await peer.add(big(), { redundancy: 'standard' })
+    const clusterDag = String((await peer.cluster.pinGet(root)).reference)
+    expect([ipfs.blocks.has(clusterDag), ipfs.held.get(clusterDag)]).toEqual([true, 'direct'])
+    expect(await peer.read(root, blocks)).toBe(true)
+  })
+})
+
+describe('the shards of a coded item', () => {
+  it('stay when a reallocation by a partitioned peer restores the mark of their add', async () => {
+    await peer.add(big(), { redundancy: 'standard' })
+    const shards = await peer.pinsOf('shard-pin')
+    const index = shards.values().find(({ reference }) => reference === null)!
+    await peer.consensus.logPin(asPending(index, PEER))
+    await peer.scanned()
+    expect(await peer.pinsOf('shard-pin')).toEqual(shards)
+  })
+})
+
 describe('content stored in copies', () => {
   it('can be converted to an erasure code and back, with the same CID and options', async () => {
     const expireAt = Time.fromDate(new Date(Date.now() + 3_600_000)).truncate()
@@ -62,8 +104,17 @@ describe('content stored in copies', () => {
       replicationFactorMax: 3,
       ...kept
     })
-    expect((await peer.pinsOf()).size).toBe(1)
+    await untilPins(1)
   })
+
+  /** The blocks that each data and parity shard lists. The CIDs of the shards themselves are salted. */
+  async function shardBlocks(): Promise<string[][]> {
+    const index = [...(await peer.pinsOf('shard-pin')).values()].find(({ reference }) => reference === null)
+    if (index === undefined) return []
+    const get = async (cid: CID): Promise<Uint8Array> => peer.stored.get(index.allocations![0]!)!.get(blockKey(cid))!
+    const lists = await readLists(await readIndex(index.cid, get), get)
+    return lists.map(({ cids }) => cids.map(blockKey))
+  }
 
   const folder = (): AddEntry[] => [
     file('d/a', noise(MIB)),
@@ -84,15 +135,17 @@ describe('content stored in copies', () => {
     ['a folder around a file', { wrap: true }, big],
     ['a folder', {}, folder],
     ['a folder with preferred peers', { userAllocations: HOLDERS.slice(3) }, folder]
-  ])('is converted to the same shards as when it is added with a code: %s', async (_, params, entries) => {
+  ])('is converted to the same blocks as when it is added with a code: %s', async (_, params, entries) => {
     const { cid } = await peer.add(entries(), { ...params, redundancy: 'standard' })
-    const added = [...(await peer.pinsOf(...PARTS)).keys()]
+    const added = await shardBlocks()
+    // Equal chunks are stored once, which is too little for a code.
+    expect(added).toHaveLength(params.chunker === 'size-10000' ? 0 : 6)
     await peer.cluster.unpin(cid!)
     expect((await peer.pinsOf()).size).toBe(0)
     expect(await peer.add(entries(), params)).toMatchObject({ cid })
     await peer.convert(cid!, 'standard')
     // A conversion always uses the default shard size.
-    if (params.shardSize === undefined) expect([...(await peer.pinsOf(...PARTS)).keys()]).toEqual(added)
+    if (params.shardSize === undefined) expect(await shardBlocks()).toEqual(added)
   })
 
   it('is not pinned if it comes from a truncated CAR', async () => {
@@ -133,10 +186,24 @@ describe('a conversion', () => {
     await peer.add(big(), { redundancy: 'standard' })
     const first = await peer.pinsOf(...PARTS)
     await peer.convert(root, 'strong')
+    await untilPins(9 + 1)
     const second = await peer.pinsOf(...PARTS)
-    expect(second.size).toBe(9)
     expect([...second.keys()].filter((cid) => first.has(cid))).toEqual([])
     expect(await peer.read(root, blocks)).toBe(true)
+  })
+
+  it('keeps the old shards during the grace period, unless the item is unpinned', async () => {
+    await peer.stop()
+    peer = await new CodedPeer({ repair: {} }).start()
+    peer.ipfs.up()
+    await peer.cluster.ready()
+    await peer.add(big(), { redundancy: 'standard' })
+    await peer.convert(root, 'none')
+    await peer.scanned()
+    expect((await peer.pinsOf(...PARTS)).size).toBe(8)
+    expect([...(await peer.pinsOf('clusterdag-pin')).values()].map(replacedItemOf)).toEqual([root])
+    await peer.cluster.unpin(root)
+    await untilPins(0)
   })
 
   it('that fails keeps the old pins, and removes the new ones', async () => {
@@ -188,10 +255,20 @@ describe('adding a pinned item', () => {
     await peer.add(big(), { redundancy: first, name: 'first' })
     await peer.add(big(), { redundancy: second, name: 'second' })
     expect(await peer.cluster.pinGet(root)).toMatchObject({ name: 'second' })
-    expect((await peer.pinsOf()).size).toBe(parts + 1)
+    await untilPins(parts + 1)
     if (parts > 0) expect(await peer.read(root, blocks)).toBe(true)
     await peer.cluster.unpin(root)
     expect((await peer.pinsOf()).size).toBe(0)
+  })
+})
+
+describe('two erasure-coded adds', () => {
+  it('have no shard in common, even with the same content', async () => {
+    await peer.add(big(), { redundancy: 'standard' })
+    const first = await peer.pinsOf(...PARTS)
+    await peer.cluster.unpin(root)
+    await peer.add(big(), { redundancy: 'standard' })
+    expect(new Set([...first.keys(), ...(await peer.pinsOf(...PARTS)).keys()]).size).toBe(2 * 8)
   })
 })
 
@@ -228,33 +305,32 @@ describe('an add of shards that are being removed', () => {
   }
 
   it('keeps shards that a scan would remove as the remains of another add', async () => {
-    await peer.add(big(), { redundancy: 'standard' })
-    const added = afterSearch(() => peer.add(big(), { redundancy: 'standard' }))
-    for (const pin of (await peer.pinsOf(...PARTS)).values()) {
-      if (pin.reference === null || pin.type === 'clusterdag-pin') peer.consensus.state.put(asPending(pin, PEER))
-    }
+    await peer.add(big(), SHARDED)
+    const before = await peer.pinsOf()
+    const added = afterSearch(() => peer.add(big(), SHARDED))
+    for (const pin of (await peer.pinsOf(...PARTS)).values()) peer.consensus.state.put(asPending(pin, PEER))
     peer.consensus.state.delete(root)
     await added
     await peer.scanned()
-    expect((await peer.pinsOf()).size).toBe(9)
+    expect([...(await peer.pinsOf()).keys()]).toEqual([...before.keys()])
   })
 
   it('keeps shards of an item that is unpinned', async () => {
-    const params = { redundancy: 'standard', shardSize: MIB } as const
-    const start = noise(6 * MIB)
-    const [one, two] = [noise(MIB, 2), noise(MIB, 3)].map((end) => [file('f', Buffer.concat([start, end]))])
-    const { cid } = await peer.add(one!, params)
-    const added = afterSearch(() => peer.add(two!, params))
+    const [one, two] = alike()
+    const { cid } = await peer.add(one, SHARDED)
+    const first = await peer.pinsOf('shard-pin')
+    const added = afterSearch(() => peer.add(two, SHARDED))
     await peer.cluster.unpin(cid!)
     await added
-    expect((await peer.pinsOf('shard-pin')).size).toBe(3 * 7)
+    const left = [...(await peer.pinsOf('shard-pin')).keys()]
+    expect(left).toHaveLength(3)
+    expect(left.filter((shard) => first.has(shard))).toHaveLength(2)
   })
 
   it('keeps no shards if all items that share them are unpinned in parallel', async () => {
-    const params = { redundancy: 'standard', shardSize: MIB } as const
-    const start = noise(6 * MIB)
-    const files = [noise(MIB, 2), noise(MIB, 3)].map((end) => [file('f', Buffer.concat([start, end]))])
-    const roots = [await peer.add(files[0]!, params), await peer.add(files[1]!, params)].map(({ cid }) => cid!)
+    const [one, two] = alike()
+    const roots = [await peer.add(one, SHARDED), await peer.add(two, SHARDED)].map(({ cid }) => cid!)
+    expect((await peer.pinsOf('shard-pin')).size).toBe(4)
     await Promise.all(roots.map((cid) => peer.cluster.unpin(cid)))
     await peer.scanned()
     expect((await peer.pinsOf()).size).toBe(0)
@@ -293,13 +369,13 @@ describe('a lost item', () => {
 })
 
 describe('unpinning an erasure-coded item', () => {
-  it('keeps the shards that it shares with another one', async () => {
+  it('keeps all shards of another one that begins alike', async () => {
     const params = { redundancy: 'standard', shardSize: MIB } as const
     const start = noise(6 * MIB)
     const files = [noise(MIB, 2), noise(MIB, 3)].map((end) => file('f', Buffer.concat([start, end])))
     const [one, two] = [await peer.add([files[0]!], params), await peer.add([files[1]!], params)]
-    // They share the first two of three groups.
-    expect((await peer.pinsOf('shard-pin')).size).toBe(4 * 7)
+    // The first two of three groups have the same blocks.
+    expect((await peer.pinsOf('shard-pin')).size).toBe(6 * 7)
     await peer.cluster.unpin(one.cid!)
     expect((await peer.pinsOf('shard-pin')).size).toBe(3 * 7)
     await peer.cluster.unpin(two.cid!)
@@ -315,6 +391,23 @@ describe('unpinning an erasure-coded item', () => {
     expect((await peer.pinsOf(...PARTS)).size).toBe(8)
     await peer.cluster.unpin(roots[1]!)
     expect((await peer.pinsOf()).size).toBe(0)
+  })
+
+  it('succeeds if some of its shards are not pinned', async () => {
+    await peer.add(big(), { redundancy: 'standard' })
+    for (const { cid } of [...(await peer.pinsOf('shard-pin')).values()].slice(0, 3)) peer.consensus.state.delete(cid)
+    await peer.cluster.unpin(root)
+    expect((await peer.pinsOf()).size).toBe(0)
+  })
+
+  it('succeeds if its list of shards is unreadable, and removes them once it is readable', async () => {
+    await peer.add(big(), { redundancy: 'standard' })
+    const saved = new Map(peer.ipfs.blocks)
+    peer.ipfs.blocks.clear()
+    await peer.cluster.unpin(root)
+    expect((await peer.pinsOf('meta-pin')).size).toBe(0)
+    for (const [key, data] of saved) peer.ipfs.blocks.set(key, data)
+    await untilPins(0)
   })
 
   it('does not list the pinset if no shards are shared', async () => {
@@ -367,7 +460,12 @@ describe('a peer that is killed', () => {
     ['converting back', 'code', async () => peer.convert(root, 'none')]
   ] as const)('while %s cleans up after its next start, whatever the moment was', async (_, before, work) => {
     if (before !== 'none') await peer.add(big(), { redundancy: before === 'code' ? 'standard' : 'none' })
-    const moments = await momentsOf(work)
+    const moments = await momentsOf(async () => {
+      await work()
+      await untilPins(
+        peer.consensus.state.now(root)?.type === 'meta-pin' ? 9 : Number(await peer.cluster.state.has(root))
+      )
+    })
     expect(moments.length).toBeGreaterThan(8)
     for (const moment of moments) {
       await restart(moment)
@@ -451,15 +549,114 @@ describe('changing the pin of an erasure-coded item', () => {
     expect(await peer.read(root, blocks)).toBe(true)
   })
 
-  it('does not replace it by another type of pin', async () => {
-    await peer.cluster.pin(testCid(1), { ...defaultPinOptions(), replicationFactorMin: 1, replicationFactorMax: 1 })
+  const update = (from: CID, to: CID): Promise<Pin> => peer.cluster.pin(to, { ...defaultPinOptions(), pinUpdate: from })
+
+  it('by pinning it again sets its name, metadata and expiry, and keeps its code', async () => {
+    const parts = await peer.pinsOf(...PARTS)
+    const { reference } = await peer.cluster.pinGet(root)
+    const fields = { name: 'again', metadata: { k: 'v' }, expireAt: new Time(Math.floor(Date.now() / 1000) + 3600) }
+    await peer.cluster.pin(root, { ...defaultPinOptions(), ...fields })
+    expect(await peer.cluster.pinGet(root)).toMatchObject({ type: 'meta-pin', maxDepth: -1, reference, ...fields })
+    await peer.cluster.pin(root, defaultPinOptions())
+    expect(await peer.cluster.pinGet(root)).toMatchObject({ reference, name: '', metadata: null, expireAt: Time.ZERO })
+    expect(await peer.pinsOf(...PARTS)).toEqual(parts)
+  })
+
+  it('by pinning it again fails with replication options or the mode direct', async () => {
     const before = await peer.pinsOf()
-    const update = (from: CID, to: CID): Promise<Pin> =>
-      peer.cluster.pin(to, { ...defaultPinOptions(), pinUpdate: from })
-    await expect(update(testCid(1), root)).rejects.toMatchObject({ code: 'ERR_PIN_CONFLICT' })
-    await expect(update(root, testCid(2))).rejects.toMatchObject({ code: 'ERR_PIN_CONFLICT' })
-    await expect(peer.cluster.pin(root, defaultPinOptions())).rejects.toMatchObject({ code: 'ERR_PIN_CONFLICT' })
+    for (const options of [
+      { replicationFactorMin: 1, replicationFactorMax: 1 },
+      { replicationFactorMin: -1, replicationFactorMax: -1 },
+      { userAllocations: HOLDERS.slice(0, 1) },
+      { mode: 'direct' as const }
+    ]) {
+      await expect(peer.cluster.pin(root, { ...defaultPinOptions(), ...options })).rejects.toMatchObject({
+        code: 'ERR_BAD_REQUEST',
+        message: expect.stringContaining('ec convert')
+      })
+    }
     expect(await peer.pinsOf()).toEqual(before)
+  })
+
+  it('by pinning it again stores replicas if it is unpinned meanwhile', async () => {
+    const { swapPin } = peer.consensus
+    peer.consensus.swapPin = async (before, pin) => {
+      peer.consensus.swapPin = swapPin
+      await peer.cluster.unpin(root)
+      return peer.consensus.swapPin(before, pin)
+    }
+    await peer.cluster.pin(root, { ...defaultPinOptions(), name: 'again' })
+    expect([...(await peer.pinsOf()).values()]).toMatchObject([{ type: 'pin', reference: null, name: 'again' }])
+  })
+
+  it('by an update from another pin keeps its code', async () => {
+    const once = { replicationFactorMin: 1, replicationFactorMax: 1 }
+    await peer.cluster.pin(testCid(1), { ...defaultPinOptions(), ...once, name: 'old' })
+    const parts = await peer.pinsOf(...PARTS)
+    const { reference } = await peer.cluster.pinGet(root)
+    expect(await update(testCid(1), root)).toMatchObject({ type: 'meta-pin', reference, name: 'old' })
+    expect(await peer.pinsOf(...PARTS)).toEqual(parts)
+  })
+
+  it('to another CID stores that in replicas, and keeps the item', async () => {
+    const item = await peer.cluster.pinGet(root)
+    expect(await update(root, testCid(2))).toMatchObject({
+      type: 'pin',
+      reference: null,
+      name: 'n',
+      allocations: { length: 3 }
+    })
+    expect(await peer.cluster.pinGet(root)).toEqual(item)
+  })
+})
+
+describe('the status of an erasure-coded item', () => {
+  const { pinned, pin_error: pinError, sharded } = TrackerStatusBits
+
+  beforeEach(async () => {
+    await peer.add(big(), { redundancy: 'standard', name: 'n' })
+  })
+
+  /** Deletes data or parity shards from their peers. */
+  async function lose(count: number): Promise<void> {
+    const shards = [...(await peer.pinsOf('shard-pin')).values()].filter(({ reference }) => reference !== null)
+    for (const { cid, allocations } of shards.slice(0, count)) peer.stored.get(allocations![0]!)!.delete(blockKey(cid))
+  }
+
+  /** The different statuses of the members. */
+  function statusesOf({ peerMap }: GlobalPinInfo): string[] {
+    expect(Object.keys(peerMap)).toHaveLength(1 + HOLDERS.length)
+    return [...new Set(Object.values(peerMap).map(({ status, error }) => `${status} ${error}`.trim()))]
+  }
+
+  async function listed(filter: number): Promise<string[][]> {
+    const infos = await Array.fromAsync(peer.cluster.statusAll(filter))
+    return infos.filter(({ cid }) => cid.equals(root)).map(statusesOf)
+  }
+
+  it.each([
+    [0, 'pinned', pinned],
+    [1, 'pinned degraded: tolerates the loss of 1 peer; see "ec status"', pinned],
+    [2, 'pinned degraded: tolerates the loss of 0 peers; see "ec status"', pinned],
+    [3, 'pin_error unreadable: too many shards are lost; see "ec status"', pinError]
+  ])('without %i shards is the same on all members, and selects it in listings', async (lost, expected, filter) => {
+    await lose(lost)
+    expect(statusesOf(await peer.cluster.status(root))).toEqual([expected])
+    expect(statusesOf(await peer.cluster.recover(root))).toEqual([expected])
+    expect(await listed(0)).toEqual([[expected]])
+    expect(await listed(filter)).toEqual([[expected]])
+    expect(await listed(pinned + pinError - filter)).toEqual([])
+    expect(await listed(sharded)).toEqual([])
+  })
+
+  it('stays sharded for other peers, so that it confirms no replica', async () => {
+    expect(await peer.cluster.local.status(root)).toMatchObject({ status: 'sharded' })
+  })
+
+  it('does not apply to items without an erasure code', async () => {
+    const { cid } = await peer.add(big(2), SHARDED)
+    const infos = await Array.fromAsync(peer.cluster.statusAll(sharded))
+    expect(infos.map((info) => [info.cid, info.peerMap[PEER]?.status])).toEqual([[cid, 'sharded']])
   })
 })
 
@@ -471,6 +668,15 @@ describe('peers whose disk is full', () => {
     const allocations = [...(await peer.pinsOf('shard-pin')).values()].flatMap((pin) => pin.allocations)
     expect(allocations.filter((holder) => peer.full.has(holder!))).toEqual([])
     expect(await peer.read(root, blocks)).toBe(true)
+  })
+
+  it('get no new pins or shards once they report it', async () => {
+    peer.reportedFull.add(HOLDERS[0]!)
+    await peer.cluster.holdings.refresh()
+    await peer.add(big(), { redundancy: 'standard' })
+    await peer.cluster.pin(testCid(1), { ...defaultPinOptions(), replicationFactorMin: 1, replicationFactorMax: 7 })
+    const allocations = [...(await peer.pinsOf()).values()].flatMap((pin) => pin.allocations)
+    expect(new Set(allocations)).toEqual(new Set(HOLDERS.slice(1)))
   })
 
   it('make a conversion fail without a loss of redundancy', async () => {

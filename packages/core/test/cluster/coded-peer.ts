@@ -5,8 +5,11 @@ import { nullLogger } from '@ipfs-cluster/utils'
 import { base58btc } from 'multiformats/bases/base58'
 import type { CID } from 'multiformats/cid'
 import type { AddEntry } from '../../src/adder/interface.ts'
+import { isPart } from '../../src/adder/sharding/part-marks.ts'
+import type { ClusterInit } from '../../src/cluster/index.ts'
 import { NO_NETWORK } from '../../src/cluster/member.ts'
 import type { Member } from '../../src/cluster/member.ts'
+import { pinKey } from '../../src/codec/index.ts'
 import { blockKey } from '../../src/ipfs/block.ts'
 import type { Block } from '../../src/ipfs/interface.ts'
 import { PeerMarks } from '../../src/repair/index.ts'
@@ -29,13 +32,15 @@ export class CodedPeer extends TestPeer {
   readonly stored = new Map(HOLDERS.map((peer) => [peer, new Map<string, Uint8Array>()]))
   /** Peers whose disk is full. */
   readonly full: Set<PeerId>
+  /** Peers whose holdings report that they are full. */
+  readonly reportedFull = new Set<PeerId>()
 
-  constructor() {
+  constructor(init: Partial<ClusterInit> = {}) {
     const full = new Set<PeerId>()
     const latest = (name: string): Metric[] => HOLDERS.map((peer) => metricOf(name, peer))
     super({
       adder: adder(),
-      init: { stateSyncInterval: 20 },
+      init: { stateSyncInterval: 20, repair: { releaseAfter: 20 }, ...init },
       marks: Object.assign(new PeerMarks({ logger: nullLogger, isTrusted: () => true }), {
         subscribers: () => HOLDERS
       }),
@@ -44,14 +49,19 @@ export class CodedPeer extends TestPeer {
       network: { member: (peer) => this.#member(peer) }
     })
     this.full = full
+    this.emitChanges()
     this.consensus.members.push(...HOLDERS)
     this.consensus.leader = PEER
   }
 
-  /** Adds content, and returns the last output. */
+  /** Adds content, and returns the output of its last root. */
   async add(entries: readonly AddEntry[], params: Partial<AddParams> = {}): Promise<AddedOutput> {
     const outputs = this.cluster.add(toAsync(entries), { ...defaultAddParams(), ...FACTORS, ...params })
-    return (await Array.fromAsync(outputs)).at(-1)!
+    const isOfPart = ({ cid }: AddedOutput): boolean => {
+      const pin = cid === null ? undefined : this.consensus.state.now(cid)
+      return pin !== undefined && isPart(pin)
+    }
+    return (await Array.fromAsync(outputs)).findLast((output) => !isOfPart(output))!
   }
 
   async convert(root: CID, redundancy: Redundancy): Promise<AddedOutput> {
@@ -99,6 +109,24 @@ export class CodedPeer extends TestPeer {
         const status = isAllocated ? (isStored ? 'pinned' : 'pinning') : 'remote'
         return { ...(await this.cluster.local.status(cid)), peer, status, error: '' }
       },
+      holdings: async () => {
+        const pins = await Array.fromAsync(
+          this.consensus.state.list({ types: PinTypeBits.pin | PinTypeBits['shard-pin'] })
+        )
+        const missing = pins.filter(({ cid, allocations }) => allocations?.includes(peer) && !blocks.has(blockKey(cid)))
+        return {
+          node: 'up',
+          isFull: this.reportedFull.has(peer),
+          pinsetSize: await this.consensus.state.count(),
+          missing: missing.map(({ cid }) => pinKey(cid)),
+          unverified: [],
+          retained: [],
+          unlisted: 0,
+          unlistedRetained: 0
+        }
+      },
+      list: () => toAsync([]),
+      release: async () => 0,
       getBlock: async (cid) => {
         const data = blocks.get(blockKey(cid))
         if (data === undefined) throw new ClusterError('ERR_RPC_REMOTE', 'block was not found locally')

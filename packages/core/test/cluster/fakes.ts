@@ -96,6 +96,20 @@ export class FakeConsensus implements Consensus {
   }
 }
 
+/** A {@link FakeConsensus} that reports its progress. Set `progress.missing` to simulate unmerged changes. */
+export class SyncingConsensus extends FakeConsensus {
+  progress = {
+    state: 'syncing' as const,
+    height: 0,
+    reached: 0,
+    highestHeight: 0,
+    merged: 0,
+    missing: 0,
+    unavailable: 0,
+    rate: 0
+  }
+}
+
 /** An IPFS node in memory. */
 export class FakeIpfsNode extends FakeIpfs implements IpfsConnector {
   readonly blocks = new Map<string, Uint8Array>()
@@ -206,6 +220,7 @@ export class TestPeer {
       state: consensus.state,
       ipfs,
       ipfsIdentity: () => identity.last,
+      checkRelease: (pin, given) => this.cluster.checkRelease(pin, given),
       events
     })
     this.tracker = tracker
@@ -237,6 +252,22 @@ export class TestPeer {
       network: { ...NO_NETWORK, ...options.network }
     })
     this.#parts = [local, tracker, this.cluster]
+  }
+
+  /** Emits an event for each change of the pinset, as a real peer does. */
+  emitChanges(): this {
+    const { consensus, events, tracker } = this
+    consensus.hooks = {
+      onPut: (pin) => {
+        tracker.track(pin)
+        events.emit('pin:put', { pin })
+      },
+      onDelete: (cid) => {
+        tracker.untrack(cid)
+        events.emit('pin:delete', { cid })
+      }
+    }
+    return this
   }
 
   async start(): Promise<this> {

@@ -8,15 +8,7 @@ import { until } from '../../../utils/test/helpers/until.ts'
 let peer: TestPeer
 
 async function start(init: ConstructorParameters<typeof TestPeer>[0] = {}): Promise<TestPeer> {
-  peer = new TestPeer(init)
-  const { consensus, events, tracker } = peer
-  consensus.hooks = {
-    onPut: (pin) => {
-      tracker.track(pin)
-      events.emit('pin:put', { pin })
-    },
-    onDelete: (cid) => tracker.untrack(cid)
-  }
+  peer = new TestPeer(init).emitChanges()
   await peer.start()
   peer.ipfs.up()
   await peer.cluster.ready()

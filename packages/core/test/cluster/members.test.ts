@@ -86,6 +86,14 @@ class FakeMember implements Member {
     throw new Error('not implemented')
   }
 
+  async holdings(): Promise<never> {
+    throw new Error('not implemented')
+  }
+
+  async release(): Promise<never> {
+    throw new Error('not implemented')
+  }
+
   async swarmPeers(): Promise<string[]> {
     return []
   }

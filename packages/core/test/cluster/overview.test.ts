@@ -5,7 +5,8 @@ import { overviewOf, readState } from '../../src/cluster/overview.ts'
 import type { OverviewComponents } from '../../src/cluster/overview.ts'
 import type { PeerReport } from '../../src/cluster/peer-report.ts'
 import { PEER_A, PEER_B } from '../consensus/crdt/helpers.ts'
-import { PEER } from '../pintracker/fakes.ts'
+import { FakeState, OTHER_PEER as DOWN, PEER, testCid, testPin } from '../pintracker/fakes.ts'
+import { healthyHolders } from './holders.ts'
 import { pingFrom } from './ping.ts'
 
 interface Replies {
@@ -15,20 +16,18 @@ interface Replies {
 
 /** A cluster of PEER and the peers in `replies`. */
 function componentsOf(replies: Record<PeerId, Replies>, allocated: Record<PeerId, number> = {}): OverviewComponents {
-  const copies = { everywhere: 4, complete: 3, reduced: 0, underReplicated: 1, unavailable: 0, uncertain: 0 }
   const members = [PEER, ...Object.keys(replies)]
+  const holders = healthyHolders(members)
+  const state = Object.assign(new FakeState(), { pinsPerPeer: async () => new Map(Object.entries(allocated)) })
+  for (let n = 0; n < 8; n++) {
+    // Four pins are for every peer, three are healthy, and one has a replica on a peer that is down.
+    const allocations = n < 4 ? [] : n < 7 ? members : [PEER, DOWN]
+    const replicas = allocations.length || -1
+    state.put(testPin(testCid(n), { replicationFactorMin: replicas, replicationFactorMax: replicas, allocations }))
+  }
   return {
     peerId: PEER,
-    consensus: {
-      peers: async () => members,
-      state: {
-        copyCounts: async (alive: Iterable<PeerId>) => {
-          expect([...alive].sort()).toEqual(members.toSorted())
-          return { ...copies, byCopies: new Map([[2, 4]]) }
-        },
-        pinsPerPeer: async () => new Map(Object.entries(allocated))
-      } as unknown as OverviewComponents['consensus']['state']
-    },
+    consensus: { peers: async () => members, state },
     metrics: { latest: () => members.map(pingFrom), names: () => [], alerts: () => [] },
     marks: {
       get: (peer) => (peer === PEER_A ? { peer, kind: 'drain', at: 1, until: 0, toMinimum: false } : undefined)
@@ -49,13 +48,14 @@ function componentsOf(replies: Record<PeerId, Replies>, allocated: Record<PeerId
       { id: PEER_B, peername: 'b', lastSeen: 1_700_000_000_000 },
       { id: PEER_A, peername: 'a', lastSeen: 1 }
     ],
-    erasure: { overview: () => undefined, overviewWithout: async () => undefined },
+    erasure: { refresh: async () => holders, counts: async () => undefined },
+    holdings: { latest: () => holders },
     repair: { progress: () => ({ gone: [], placed: 0, trimmed: 0, waiting: 0, failed: 0, reasons: [] }) },
     isSettled: () => true
   }
 }
 
-const init = { clusterName: 'films', isRepinning: false, isFollower: false }
+const init = { clusterName: 'films', isRepinning: false, rebuildsShards: true, isFollower: false }
 
 async function createOverview(components: OverviewComponents, options = init): Promise<Overview> {
   return overviewOf(await readState(components, options))
@@ -78,7 +78,9 @@ describe('an overview', () => {
       underReplicated: 1,
       unavailable: 0,
       uncertain: 0,
-      byCopies: { '2': 4 }
+      retained: 0,
+      allocatedEverywhere: 4,
+      byCopies: { '1': 1, '2': 3 }
     })
     expect(peers).toMatchObject([
       { peername: 'a', state: 'up', allocated: 3, mark: 'drain', repoSize: 1n, storageMax: 3n, underWay: 2, failed: 0 },

@@ -1,3 +1,4 @@
+import type { Pin } from '@ipfs-cluster/api'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { EventBus } from '@ipfs-cluster/utils'
@@ -35,10 +36,16 @@ let state: FakeState
 let datastore: Datastore
 let events: EventBus<ClusterEvents>
 let pins: ProvisionalPins
+/** Pins that were handed to the pin tracker. */
+let released: Pin[]
 
 async function start(timeout: number): Promise<void> {
   const log = memoryLogger().logger.forComponent('adder')
-  pins = new ProvisionalPins({ log, peerId: PEER, ipfs: node, state, datastore, events }, { timeout, interval: 10 })
+  const release = (pin: Pin): void => void released.push(pin)
+  pins = new ProvisionalPins(
+    { log, peerId: PEER, ipfs: node, state, datastore, events, release },
+    { timeout, interval: 10 }
+  )
   await pins.afterStart()
 }
 
@@ -49,6 +56,7 @@ async function recorded(): Promise<number> {
 
 beforeEach(async () => {
   node = new Node()
+  released = []
   state = new FakeState()
   events = new EventBus()
   datastore = memoryDatastore()
@@ -90,24 +98,36 @@ it('unpins content that the cluster does not pin, with retries', async () => {
   node.isDown = false
   await until('the node unpins it', async () => (await recorded()) === 0)
   expect(node.unpinned).toEqual([testCid(2).toString()])
+  expect(released).toEqual([])
 })
 
-it('unpins the root of content that is pinned in shards', async () => {
+it('leaves the release of a root that is pinned in shards to the pin tracker', async () => {
   await start(20)
   await pins.putBlocks([block(2, true)])
   const pin = state.put(testPin(testCid(2), { type: 'meta-pin', reference: testCid(3) }))
   events.emit('pin:put', { pin })
-  await until('the node unpins it', () => node.unpinned.length === 1)
+  await until('the tracker gets the pin', () => released.length > 0)
+  expect(released[0]).toEqual(pin)
+  expect(node.unpinned).toEqual([])
 })
 
-it('unpins content that is allocated to other peers, also after a restart', async () => {
+it('leaves the release of content that is allocated to other peers to the pin tracker, also after a restart', async () => {
   await start(100_000)
   await pins.putBlocks([block(2, true)])
   const elsewhere = { replicationFactorMin: 1, replicationFactorMax: 1, allocations: [OTHER_PEER] }
-  events.emit('pin:put', { pin: state.put(testPin(testCid(2), elsewhere)) })
+  const pin = state.put(testPin(testCid(2), elsewhere))
+  events.emit('pin:put', { pin })
   await pins.beforeStop()
   await start(20)
-  await until('the node unpins it', () => node.unpinned.length === 1)
+  await until('the tracker gets the pin again', () => released.length > 1)
+  expect(released[0]).toEqual(pin)
+  expect(pins.has(testCid(2))).toBe(true)
+  expect(await recorded()).toBe(1)
+
+  // The tracker unpins it once other replicas are confirmed.
+  node.statuses.clear()
+  await until('the record is deleted', async () => (await recorded()) === 0)
+  expect(node.unpinned).toEqual([])
 })
 
 it('unpins abandoned content after a restart', async () => {

@@ -15,7 +15,7 @@ beforeEach(async () => {
   await peer.start()
   peer.ipfs.up()
   await peer.cluster.ready()
-  root = (await peer.add([file('f', noise(3 * 1024 * 1024))], { redundancy: 'standard' })).cid!
+  root = (await peer.add([file('f', noise(3 * 1024 * 1024))], { shard: true, shardSize: 1024 * 1024 })).cid!
 })
 afterEach(async () => {
   await peer.stop()
@@ -24,10 +24,10 @@ afterEach(async () => {
 it('pins parts of a new item again that another peer removes', async () => {
   const before = await peer.pinsOf(...PARTS)
   const parts = [...before.values()]
-  const index = parts.find(({ type, reference }) => type === 'shard-pin' && reference === null)!
-  const data = parts.find(({ reference }) => reference?.equals(index.cid))!
+  const first = parts.find(({ type, reference }) => type === 'shard-pin' && reference === null)!
+  const second = parts.find(({ reference }) => reference?.equals(first.cid))!
   const clusterDag = parts.find(({ type }) => type === 'clusterdag-pin')!
-  for (const lost of [[data], [index], [clusterDag], parts]) {
+  for (const lost of [[second], [first], [clusterDag], parts]) {
     for (const { cid } of lost) peer.consensus.state.delete(cid)
     await until('all are pinned as before', async () => {
       const now = await peer.pinsOf(...PARTS)

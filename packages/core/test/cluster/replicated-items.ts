@@ -1,4 +1,4 @@
-import { cidToText, defaultAddParams, defaultPinOptions } from '@ipfs-cluster/api'
+import { cidToText, defaultAddParams } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import { cidOfBlockId } from '@ipfs-cluster/merkle-crdt'
 import { nullLogger } from '@ipfs-cluster/utils'
@@ -85,8 +85,7 @@ export class ItemPeer {
         pinItems: (items, parts, options) => pinning.pinItems(items, parts, options),
         unpinParts: (created, anchors) => this.#parts.rollBack(created, anchors)
       },
-      defaultAddParams(),
-      defaultPinOptions()
+      defaultAddParams()
     )
     const shard = { size: 1, copies: 1, allocations: HOLDERS.slice(0, 1), index: 0 }
     try {

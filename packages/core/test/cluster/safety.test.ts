@@ -1,33 +1,43 @@
 import { describe, expect, it } from '@jest/globals'
-import type { CodedOverview, PeerId } from '@ipfs-cluster/api'
+import type { CodedOverview } from '@ipfs-cluster/api'
 import { assessSafety } from '../../src/cluster/safety.ts'
 import type { SafetyComponents } from '../../src/cluster/safety.ts'
-import { pingFrom } from './ping.ts'
+import { PEER_A as B, PEER_B as C } from '../consensus/crdt/helpers.ts'
+import { FakeState, PEER as SELF, testCid, testPin } from '../pintracker/fakes.ts'
+import { healthyHolders } from './holders.ts'
 
-const SELF = 'a'
 const items: CodedOverview = { total: 9, reduced: 4, critical: 0, lost: 0, unknown: 0 }
 
-/** Three peers, with a pin on each pair. One of two erasure-coded items is lost with `c`. */
+const state = new FakeState()
+for (let n = 0; n < 5; n++) state.put(testPin(testCid(n)))
+for (const [n, allocations] of [
+  [SELF, B],
+  [B, C],
+  [C, SELF]
+].entries()) {
+  state.put(testPin(testCid(10 + n), { replicationFactorMin: 2, replicationFactorMax: 2, allocations }))
+}
+
+/**
+ * Three peers, with a pin on each pair. An erasure-coded item is lost with `C`. At the last background poll, only this
+ * peer was up.
+ */
 const components: SafetyComponents = {
   peerId: SELF,
-  metrics: { latest: () => ['b', 'c'].map(pingFrom) },
-  state: {
-    copyCounts: async (alive: Iterable<PeerId>) => {
-      const up = [...alive]
-      const copies = ['ab', 'bc', 'ca'].map((pair) => up.filter((peer) => pair.includes(peer)).length)
-      const withCopies = (count: number): number => copies.filter((each) => each === count).length
-      const counts = { complete: withCopies(2), underReplicated: withCopies(1), unavailable: withCopies(0) }
-      return { everywhere: 5, reduced: 0, uncertain: 0, ...counts, byCopies: new Map([[1, withCopies(1)]]) }
-    }
-  },
+  state,
+  holdings: { latest: () => healthyHolders([SELF]) },
   erasure: {
-    overview: () => items,
-    overviewWithout: async (peers) => ({ ...items, critical: 2, lost: Number(peers.includes('c')) })
+    refresh: async () => healthyHolders([SELF, B, C]),
+    counts: async (_, without = []) => ({
+      items: without.length === 0 ? items : { ...items, critical: 2, lost: Number(without.includes(C)) },
+      alreadyUnavailable: 0,
+      possiblyUnavailable: without.length
+    })
   }
 }
 
 describe('assessSafety', () => {
-  it('counts the copies on all peers that are online', async () => {
+  it('counts the replicas on all peers that are online', async () => {
     expect(await assessSafety(components)).toMatchObject({
       peer: SELF,
       without: [],
@@ -39,15 +49,25 @@ describe('assessSafety', () => {
   })
 
   it('adds up what is not available if peers were lost, with the erasure-coded items', async () => {
-    expect(await assessSafety(components, { without: ['b', 'b'] })).toMatchObject({
-      without: ['b'],
+    expect(await assessSafety(components, { without: [B, B] })).toMatchObject({
+      without: [B],
       unavailable: 0,
       underReplicated: 2 + 2,
       pins: { total: 8, underReplicated: 2, byCopies: { 1: 2 } }
     })
-    expect(await assessSafety(components, { without: ['b', 'c'] })).toMatchObject({
+    expect(await assessSafety(components, { without: [B, C] })).toMatchObject({
       unavailable: 1 + 1,
+      alreadyUnavailable: 0,
+      possiblyUnavailable: 2,
       pins: { unavailable: 1, underReplicated: 2 }
+    })
+  })
+
+  it('uses the last background poll on request', async () => {
+    expect(await assessSafety(components, { isCached: true })).toMatchObject({
+      unavailable: 1,
+      alreadyUnavailable: 1,
+      underReplicated: 2
     })
   })
 })

@@ -46,10 +46,22 @@ describe('the shards of a file', () => {
     expect(shardOf.get(blockKey(root))).toBe(6)
   })
 
-  it('have the same CIDs each time', async () => {
+  it('have the same CIDs with the same salt', () => {
     const blocks = range(1, 20).map((i) => rawBlock(noise(i * 9000, i)))
-    const [a, b] = [new StoredItem(blocks, CODE), new StoredItem(blocks, CODE)]
+    const salt = noise(16)
+    const [a, b] = [new StoredItem(blocks, CODE, { salt }), new StoredItem(blocks, CODE, { salt })]
     expect(a.manifest).toEqual(b.manifest)
+  })
+
+  it('differ between two adds in every group, and list the same blocks', async () => {
+    const blocks = range(1, 8).map((i) => rawBlock(noise(UNIT, i)))
+    const [a, b] = [
+      new StoredItem(blocks, CODE, { shardSize: UNIT }),
+      new StoredItem(blocks, CODE, { shardSize: UNIT })
+    ]
+    const shards = [a, b].flatMap(({ manifest }) => manifest.groups.flat().map(String))
+    expect(new Set(shards).size).toBe(2 * 2 * 7)
+    expect(await a.listed(1, range(0, 6))).toEqual(await b.listed(1, range(0, 6)))
   })
 
   it('have different CIDs, even with the same blocks', () => {

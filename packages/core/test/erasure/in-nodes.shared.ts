@@ -75,7 +75,9 @@ async function addCoded(holders: ReadonlyMap<PeerId, Holder>): Promise<Manifest>
     }
   })
   await Array.fromAsync(
-    component.add(toAsync([file('f', noise(SIZE))]), defaultAddParams(), { redundancy: { code: CODE, text: '' } })
+    component.add(toAsync([file('f', noise(SIZE))]), defaultAddParams(), {
+      redundancy: { code: CODE, tolerates: { peers: 2, domains: 0 }, text: '' }
+    })
   )
   return manifest!
 }

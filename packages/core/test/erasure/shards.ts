@@ -26,8 +26,8 @@ export class StoredItem {
   /** Holders of the shards, by group. */
   readonly groups: Holder[][]
 
-  constructor(blocks: Iterable<Block>, code: ErasureCode, { shardSize = 1 << 30, root }: Options = {}) {
-    const encoder = new ErasureEncoder({ code, shardSize })
+  constructor(blocks: Iterable<Block>, code: ErasureCode, { shardSize = 1 << 30, root, salt }: Options = {}) {
+    const encoder = new ErasureEncoder({ code, shardSize, ...(salt && { salt }) })
     this.placed = [...blocks].flatMap((block) => [...encoder.put(block, root?.equals(block.cid))])
     this.placed.push(...encoder.finish())
     this.manifest = decodeManifest(encoder.manifest().data)!
@@ -83,5 +83,6 @@ function digestOf(data: Uint8Array): string {
 
 interface Options {
   shardSize?: number
+  salt?: Uint8Array
   root?: CID | undefined
 }

@@ -4,6 +4,9 @@ import type { HealthCheck, PeerOverview, PinsOverview } from '@ipfs-cluster/api'
 import { healthChecks, nextSteps } from '../../src/health/index.ts'
 import type { ClusterState } from '../../src/health/index.ts'
 
+const NO_ITEMS = { total: 0, reduced: 0, critical: 0, lost: 0, unknown: 0 }
+const LIST_AT_RISK = 'list them with "ipfs-cluster-ctl ec ls --at-risk"; crowded ones need another peer'
+
 function peer(peername: string, change: Partial<PeerOverview> = {}): PeerOverview {
   return {
     id: `12D3KooW${peername}`,
@@ -32,8 +35,9 @@ function state(peers: readonly PeerOverview[], pins: Partial<PinsOverview> = {},
     peer: '12D3KooWnode1',
     cluster: 'films',
     repinning,
-    pins: { total: 10, ...none, byCopies: {}, ...pins },
-    erasure: { total: 0, reduced: 0, critical: 0, lost: 0, unknown: 0 },
+    rebuildsShards: true,
+    pins: { total: 10, ...none, retained: 0, allocatedEverywhere: 0, byCopies: {}, ...pins },
+    erasure: NO_ITEMS,
     peers: [...peers],
     repair: { failed: 0, reasons: [] },
     clocks: new Map(),
@@ -59,7 +63,7 @@ describe('nextSteps', () => {
       'first, a peer that has the only copies',
       state([node1, gone, peer('node3', { problems: { pins: since } })], { unavailable: 1, underReplicated: 3 }),
       [
-        'start node2 again: 1 pin has no copy left',
+        'start node2 again: 1 pin has no replica',
         'start node2 again, or move the pins with "ipfs-cluster-ctl peers drain node2": node2 is gone',
         'see what failed with "ipfs-cluster-ctl status --filter error": pins or unpins fail on node3'
       ]
@@ -86,19 +90,63 @@ describe('nextSteps', () => {
       ['start node2 again: 2 erasure-coded items cannot be read']
     ],
     [
-      'lost shards, without repinning',
-      { ...state([node1, gone]), erasure: { total: 9, reduced: 0, critical: 1, lost: 0, unknown: 0 } },
+      'lost shards that are not rebuilt automatically',
+      {
+        ...state([node1, gone]),
+        rebuildsShards: false,
+        erasure: { total: 9, reduced: 0, critical: 1, lost: 0, unknown: 0 }
+      },
       [
-        'start node2 again, or rebuild them with "ipfs-cluster-ctl ec repair --all": 1 erasure-coded item has lost shards',
+        'start node2 again, or rebuild the shards with "ipfs-cluster-ctl ec repair --all": 1 erasure-coded item has lost redundancy',
         'start node2 again, or move the pins with "ipfs-cluster-ctl peers drain node2": node2 is gone'
       ]
     ],
     [
-      'nothing about lost shards, with repinning',
+      'lost shards that are rebuilt automatically',
       { ...state([node1, gone], {}, true), erasure: { total: 9, reduced: 1, critical: 0, lost: 0, unknown: 0 } },
+      [`${LIST_AT_RISK}: 1 erasure-coded item has lost redundancy`]
+    ],
+    [
+      'crowded items, while all peers are up',
+      { ...state([node1, node2]), rebuildsShards: false, erasure: { ...NO_ITEMS, total: 9, reduced: 1, critical: 1 } },
+      [`${LIST_AT_RISK}: 2 erasure-coded items have lost redundancy`]
+    ],
+    [
+      'items that cannot be read, while all peers are up',
+      { ...state([node1, node2]), erasure: { ...NO_ITEMS, total: 9, lost: 1 } },
+      ['start the peers and IPFS nodes that have its shards again: 1 erasure-coded item cannot be read']
+    ],
+    [
+      'pins without a replica, while all peers are up',
+      state([node1, node2], { unavailable: 2 }),
+      [
+        'list them with "ipfs-cluster-ctl pin ls --copies unavailable", and see why with "status --why CID": 2 pins have no replica'
+      ]
+    ],
+    [
+      'under-replicated pins while all peers are up, even with repinning',
+      state([node1, node2], { underReplicated: 1 }, true),
+      [
+        'list them with "ipfs-cluster-ctl pin ls --copies under_replicated", and see why with "status --why CID": 1 pin is under-replicated'
+      ]
+    ],
+    [
+      'an IPFS node that is full',
+      state([node1, peer('node2', { problems: { capacity: since } })]),
+      [
+        'free disk space on node2, raise limits.storage there, or add a peer: the IPFS node of node2 is full, and writes are failing'
+      ]
+    ],
+    [
+      'nothing about a drained peer that still retains content',
+      state([node1, peer('node2', { mark: 'drain', allocated: 0, retained: 1 })]),
       []
     ],
-    ['nothing about missing copies, with repinning', state([node1, gone], { underReplicated: 3 }, true), []],
+    [
+      'under-replicated pins that wait for repair',
+      state([node1, gone], { underReplicated: 3 }, true),
+      ['start node2 again, or wait until repair moves the pins (repair.after): 3 pins are under-replicated']
+    ],
     [
       'a peer that does not trust others',
       state([node1, peer('node3'), peer('node4', { distrusts: [node1.id, '12D3KooWnode3'] })]),
@@ -153,11 +201,23 @@ describe('healthChecks', () => {
       {
         name: 'copies',
         state: 'warning',
-        text: '3 pins have too few copies; copies left: 3 pins have 1, 7 pins have 2',
+        text: '3 pins are under-replicated; replicas left: 3 pins have 1, 7 pins have 2',
         peers: [gone.id]
       },
       { name: 'peers', state: 'warning', text: `node2 is gone, last seen ${since.toString()}`, peers: [gone.id] }
     ])
+  })
+
+  it.each<[string, ClusterState]>([
+    ['copies unknown', state([node1], { uncertain: 1 })],
+    ['copies warning', state([node1], { uncertain: 1, underReplicated: 1 })],
+    ['copies critical', state([node1], { uncertain: 1, underReplicated: 1, unavailable: 1 })],
+    ['shards unknown', { ...state([node1]), erasure: { ...NO_ITEMS, unknown: 1 } }],
+    ['shards warning', { ...state([node1]), erasure: { ...NO_ITEMS, unknown: 1, reduced: 1 } }],
+    ['shards critical', { ...state([node1]), erasure: { ...NO_ITEMS, unknown: 1, reduced: 1, lost: 1 } }],
+    ['capacity critical', state([peer('node1', { problems: { capacity: since } })])]
+  ])('reports the worst known state: %s', (expected, current) => {
+    expect(failing(current).map(({ name, state: result }) => `${name} ${result}`)).toEqual([expected])
   })
 
   it('begins with critical problems, since the first peer that had one', () => {

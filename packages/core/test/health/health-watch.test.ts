@@ -5,11 +5,13 @@ import { until } from '../../../utils/test/helpers/until.ts'
 import { HealthWatch } from '../../src/health/index.ts'
 import type { ClusterState } from '../../src/health/index.ts'
 
-const pins = { total: 3, everywhere: 0, complete: 3, reduced: 0, underReplicated: 0, unavailable: 0, uncertain: 0 }
+const none = { everywhere: 0, reduced: 0, underReplicated: 0, unavailable: 0, uncertain: 0 }
+const pins = { ...none, total: 3, complete: 3, retained: 0, allocatedEverywhere: 0 }
 const healthy: ClusterState = {
   peer: 'a',
   cluster: '',
   repinning: false,
+  rebuildsShards: true,
   pins: { ...pins, byCopies: { 2: 3 } },
   peers: [],
   repair: { failed: 0, reasons: [] },
@@ -41,6 +43,6 @@ describe('HealthWatch', () => {
     current = healthy
     await until(() => lines.some((line) => line.includes('copies is ok again')))
     expect(lines.filter((line) => line.includes('health check'))).toHaveLength(2)
-    expect(lines[0]).toContain('1 pin has no copy left; copies left: 1 pin has 0, 2 pins have 2. Next: pin them again')
+    expect(lines[0]).toContain('1 pin has no replica; replicas left: 1 pin has 0, 2 pins have 2. Next: list them with')
   })
 })

@@ -14,6 +14,8 @@ describe('the checks of a peer', () => {
     [['ipfs'], { ipfsError: 'refused' }],
     [['storage'], { repoSize: 96n, storageMax: 100n }],
     [['storage'], { repoSize: 200n, storageMax: 100n }],
+    [['capacity'], { isFull: true }],
+    [['capacity'], { repoSize: 100n, storageMax: 100n, isFull: true }],
     [['disk', 'pins', 'api'], { diskFree: 1e9, failed: 1, hasOpenApi: true }],
     [['queue'], { queuedSince: new Time(START / 1000 - 7 * 3600) }],
     [[], { queuedSince: new Time(START / 1000 - 5 * 3600) }]

@@ -153,7 +153,10 @@ export class FakeKubo {
       return json(response, { Strings: ['connect success'] })
     })
     this.on('config/show', (_, response) =>
-      json(response, { Datastore: { StorageMax: '10GB', Spec: { type: 'mount' } } })
+      json(response, {
+        Addresses: { API: '/ip4/127.0.0.1/tcp/5001' },
+        Datastore: { StorageMax: '10GB', Spec: { type: 'mount' } }
+      })
     )
   }
 

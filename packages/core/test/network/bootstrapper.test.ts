@@ -60,6 +60,23 @@ describe('Bootstrapper', () => {
     expect(lines.filter((line) => line.includes('nothing listens there'))).toHaveLength(1)
   })
 
+  it('does not log failures of a peer that it joins through, until the join is done', async () => {
+    const joinsThrough = new Set(['peer7'])
+    const dials = new Map<string, number>()
+    const { lines } = start({
+      joinsThrough,
+      dial: async ({ peer }) => {
+        dials.set(peer, (dials.get(peer) ?? 0) + 1)
+        if (peer === 'peer7' || peer === 'peer8') throw new Error(`${peer} is down`)
+      }
+    })
+    const failuresOf = (peer: string): number => lines.filter((line) => line.includes(`${peer} is down`)).length
+    await until('both were dialled', () => dials.has('peer7') && failuresOf('peer8') === 1)
+    expect(failuresOf('peer7')).toBe(0)
+    joinsThrough.clear()
+    await until('the next failure is logged', () => failuresOf('peer7') === 1)
+  })
+
   it('dials no more than it needs', async () => {
     const dialled: string[] = []
     const { connected } = start({ lowWater: 1, dial: async ({ peer }) => void dialled.push(peer) })

@@ -5,11 +5,19 @@ import type { AbortOptions } from '@ipfs-cluster/utils'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { create } from 'multiformats/hashes/digest'
-import { encodePin, pinKey, splitPinLines } from '../../src/codec/index.ts'
+import { encodePin, isPinKey, pinKey, pinKeyToCid, splitPinLines } from '../../src/codec/index.ts'
 import type { PinLine } from '../../src/codec/index.ts'
 import type { IpfsConnector, IpfsPin, IpfsPinStatus } from '../../src/ipfs/interface.ts'
-import { linesOfPins } from '../../src/state/index.ts'
-import type { DecodeOptions, ListOptions, PinLines, PinState, StoredPin } from '../../src/state/interface.ts'
+import { isPinnedEverywhere, isReplicated, linesOfPins, setOfPin, shortIdOfPeer } from '../../src/state/index.ts'
+import type {
+  AllocationCounts,
+  AllocationSet,
+  DecodeOptions,
+  ListOptions,
+  PinLines,
+  PinState,
+  StoredPin
+} from '../../src/state/interface.ts'
 
 export { OTHER_PEER, PEER } from '../../../utils/test/helpers/peers.ts'
 export const IPFS_ID = '12D3KooWG3ySxUXCtRdZEN8H7uEmHXydFJMhZJHnf1neJr5Fm5Rg'
@@ -107,8 +115,11 @@ export class FakeState implements PinState {
     if (batch.length > 0) yield batch
   }
 
-  async getStored(): Promise<never> {
-    throw new Error('not part of this fake')
+  async getStored(keys: readonly string[]): Promise<readonly StoredPin[]> {
+    return keys.flatMap((key) => {
+      const pin = isPinKey(key) ? this.now(pinKeyToCid(key)) : undefined
+      return pin === undefined ? [] : [{ key, value: encodePin(pin) }]
+    })
   }
 
   async *listLines(options: ListOptions = {}): AsyncIterable<PinLines> {
@@ -129,14 +140,24 @@ export class FakeState implements PinState {
 
   async pinsPerPeer(): Promise<Map<string, number>> {
     const counts = new Map<string, number>()
-    for await (const { allocations } of this.list()) {
-      for (const peer of allocations ?? []) counts.set(peer, (counts.get(peer) ?? 0) + 1)
+    for (const { allocations } of this.#pins.values().filter(isReplicated)) {
+      for (const peer of new Set(allocations)) counts.set(peer, (counts.get(peer) ?? 0) + 1)
     }
     return counts
   }
 
-  async copyCounts(): Promise<never> {
-    throw new Error('not part of this fake')
+  async allocationCounts(): Promise<AllocationCounts> {
+    const sets = new Map<string, AllocationSet>()
+    for (const pin of this.#pins.values().filter(isReplicated)) {
+      const key = setOfPin(pin)
+      const count = (sets.get(key)?.count ?? 0) + 1
+      const peers = Array.from(new Set(pin.allocations), shortIdOfPeer)
+      sets.set(
+        key,
+        isPinnedEverywhere(pin) ? { min: -1, peers: undefined, count } : { min: pin.replicationFactorMin, peers, count }
+      )
+    }
+    return { sets, uncounted: 0 }
   }
 
   async count(): Promise<number> {

@@ -10,12 +10,14 @@ const LIMITS = {
   maxPinQueueSize: 100,
   concurrentPins: 2,
   concurrentUnpins: 1,
+  concurrentReleases: 2,
   priorityPinMaxAge: 3600,
   priorityPinMaxRetries: 2,
-  retry: { initial: 1000, max: 8000 }
+  retry: { initial: 1000, max: 8000 },
+  confirmation: { initial: 40, max: 4000 }
 }
 
-type Outcome = 'well' | 'failed' | 'away'
+type Outcome = 'well' | 'failed' | 'away' | 'unconfirmed'
 type Command =
   | { kind: OperationKind; key: string; age: number }
   | { settle: number; outcome: Outcome }
@@ -30,7 +32,7 @@ const command: fc.Arbitrary<Command> = fc.oneof(
     key: fc.constantFrom('a', 'b', 'c', 'd', 'e'),
     age: fc.constantFrom(0, 7200)
   }),
-  fc.record({ settle: fc.nat(4), outcome: fc.constantFrom<Outcome>('well', 'failed', 'away') }),
+  fc.record({ settle: fc.nat(4), outcome: fc.constantFrom<Outcome>('well', 'failed', 'away', 'unconfirmed') }),
   fc.record({ progress: fc.nat(4), blocks: fc.nat(20) }),
   fc.record({ pass: fc.constantFrom(1, 50, 5000, 400_000) }),
   fc.record({ restart: fc.constant(true as const) }),
@@ -47,6 +49,10 @@ class Model {
   /** Calls that have not settled. */
   readonly calls = new Set<Operation>()
   readonly shown = new Map<string, TrackerStatus>()
+  /** CIDs whose release was refused, and has neither succeeded nor been replaced since. */
+  readonly retained = new Set<string>()
+  /** Failed pins without a request or a new block since. */
+  readonly failing = new Set<string>()
   isAway = false
   isOpen = false
   ms = 0
@@ -73,7 +79,10 @@ class Model {
         expect(this.calls.has(effect.operation)).toBe(true)
       } else if (effect.type === 'changed') {
         this.shown.set(effect.operation.key, effect.status)
-        if (this.operations.get(effect.operation.key) === undefined) this.wanted.delete(effect.operation.key)
+        const { key, kind, phase, attempts } = effect.operation
+        if (this.failing.has(key)) expect(effect.status).toBe('pin_error')
+        if (this.operations.get(key) === undefined) this.wanted.delete(key)
+        else if (kind === 'pin' && phase === 'error' && attempts > 0) this.failing.add(key)
       }
     }
     this.check()
@@ -82,13 +91,17 @@ class Model {
   run(each: Command): void {
     if ('kind' in each) {
       this.wanted.set(each.key, each.kind)
+      this.failing.delete(each.key)
+      if (each.kind !== 'remote') this.retained.delete(each.key)
       const pinnedAt = 1_700_000_000 - each.age
       this.step({ type: 'requested', kind: each.kind, key: each.key, pinnedAt })
     } else if ('settle' in each) {
       this.settle(each.settle, each.outcome)
     } else if ('progress' in each) {
       const operation = [...this.calls][each.progress]
-      if (operation !== undefined) this.step({ type: 'progress', operation, blocks: each.blocks })
+      if (operation === undefined) return
+      if (this.#isCurrent(operation) && each.blocks > operation.blocks) this.failing.delete(operation.key)
+      this.step({ type: 'progress', operation, blocks: each.blocks })
     } else if ('pass' in each) {
       this.ms += each.pass
       this.step({ type: 'woken' })
@@ -104,8 +117,17 @@ class Model {
     const operation = [...this.calls][at]
     if (operation === undefined) return
     this.calls.delete(operation)
-    const failure = outcome === 'well' ? {} : { error: outcome, isOutage: outcome === 'away' }
+    const isRetained = outcome === 'unconfirmed' && operation.kind === 'remote'
+    if (this.#isCurrent(operation)) {
+      if (isRetained) this.retained.add(operation.key)
+      if (outcome === 'well') for (const keys of [this.retained, this.failing]) keys.delete(operation.key)
+    }
+    const failure = outcome === 'well' ? {} : { error: outcome, isOutage: outcome === 'away', isRetained }
     this.step({ type: 'settled', operation, ...failure })
+  }
+
+  #isCurrent(operation: Operation): boolean {
+    return this.operations.get(operation.key) === operation
   }
 
   check(): void {
@@ -114,22 +136,27 @@ class Model {
     // Nothing is lost: the last request is kept until it is done.
     expect(new Map(all.map(({ key, kind }) => [key, kind]))).toEqual(this.wanted)
     // Never more calls than slots, and never two for one CID.
-    expect([...calls].filter(({ kind }) => kind === 'pin').length).toBeLessThanOrEqual(
-      LIMITS.concurrentPins * MAX_OVERCOMMIT
-    )
-    expect([...calls].filter(({ kind }) => kind !== 'pin').length).toBeLessThanOrEqual(LIMITS.concurrentUnpins)
+    const callsOf = (wanted: OperationKind): number => [...calls].filter(({ kind }) => kind === wanted).length
+    expect(callsOf('pin')).toBeLessThanOrEqual(LIMITS.concurrentPins * MAX_OVERCOMMIT)
+    expect(callsOf('unpin')).toBeLessThanOrEqual(LIMITS.concurrentUnpins)
+    expect(callsOf('remote')).toBeLessThanOrEqual(LIMITS.concurrentReleases)
     expect(new Set([...calls].map(({ key }) => key)).size).toBe(calls.size)
     for (const operation of all) if (operation.phase === 'running') expect(calls.has(operation)).toBe(true)
     // The counts match the operations.
-    const counted = { pin: 0, unpin: 0, remote: 0 }
-    for (const { kind, phase } of all) if (phase === 'queued') counted[kind]++
-    const { pin, unpin, remote } = operations.counts
-    expect({ pin: pin.queued, unpin: unpin.queued, remote: remote.queued }).toEqual(counted)
+    const none = { queued: 0, running: 0, error: 0 }
+    const counted = { pin: { ...none }, unpin: { ...none }, remote: { ...none } }
+    for (const { key, kind, phase } of all) counted[kind][this.failing.has(key) ? 'error' : phase]++
+    expect(operations.counts).toEqual(counted)
+    // Content stays retained until it is released, and a failing pin stays failed during its retries.
+    expect(Array.from(operations.retained, ({ key }) => key).sort()).toEqual([...this.retained].sort())
+    for (const operation of operations.retained) expect(this.#isCurrent(operation)).toBe(true)
+    for (const key of this.failing) expect(operations.statusOf(operations.get(key)!)).toBe('pin_error')
     // Queued operations have a reason: no free slot, the tracker is paused, or an earlier call for the same CID.
-    const free = [...calls].filter(({ kind }) => kind === 'pin').length < LIMITS.concurrentPins
-    if (!free || this.isAway || !this.isOpen) return
+    if (this.isAway || !this.isOpen) return
+    const slots = { pin: LIMITS.concurrentPins, unpin: LIMITS.concurrentUnpins, remote: LIMITS.concurrentReleases }
     for (const { key, kind, phase } of all) {
-      if (kind === 'pin' && phase === 'queued') expect([...calls].some((call) => call.key === key)).toBe(true)
+      if (phase === 'queued' && callsOf(kind) < slots[kind])
+        expect([...calls].some((call) => call.key === key)).toBe(true)
     }
   }
 }

@@ -1,5 +1,6 @@
 import { describe, expect, it, jest } from '@jest/globals'
 import { Time } from '@ipfs-cluster/api'
+import { backoff } from '@ipfs-cluster/utils'
 import {
   MAX_INTERRUPTIONS,
   MAX_OVERCOMMIT,
@@ -23,9 +24,11 @@ const LIMITS = {
   maxPinQueueSize: 2,
   concurrentPins: 1,
   concurrentUnpins: 1,
+  concurrentReleases: 1,
   priorityPinMaxAge: 24 * HOUR,
   priorityPinMaxRetries: 2,
-  retry: { initial: 30_000, max: 3_600_000 }
+  retry: { initial: 30_000, max: 3_600_000 },
+  confirmation: { initial: 500, max: 4000 }
 }
 
 /** A state machine with a clock that advances a millisecond per event by default, and a readable log of its effects. */
@@ -72,6 +75,14 @@ class Script {
     return this
   }
 
+  /** Ends a release without a confirmation. */
+  retain(key: string, reason = 'not confirmed'): this {
+    const operation = this.running.get(`remote ${key}`)!
+    this.running.delete(`remote ${key}`)
+    this.step({ type: 'settled', operation, error: reason, isRetained: true })
+    return this
+  }
+
   progress(name: string, blocks: number): this {
     this.step({ type: 'progress', operation: this.running.get(name)!, blocks })
     return this
@@ -86,6 +97,11 @@ class Script {
     }
     this.ms = Math.max(this.ms, end)
     return this
+  }
+
+  /** Advances the clock to the next timer. */
+  wake(): this {
+    return this.pass(this.operations.nextWake! - this.ms)
   }
 
   takeLog(): string[] {
@@ -525,4 +541,76 @@ it('reports the queue position', () => {
   script.ask('pin', 'b', 'c')
   const places = ['a', 'b', 'c', 'old'].map((key) => script.operations.placeOf(script.operations.get(key)!))
   expect(places).toEqual([0, 1, 2, 3])
+})
+
+describe('a release', () => {
+  it('has its own slots, so it delays neither pins nor unpins', () => {
+    const script = new Script().ask('remote', 'a', 'b').ask('unpin', 'c').ask('pin', 'd')
+    expect([...script.running.keys()]).toEqual(['remote a', 'unpin c', 'pin d'])
+  })
+
+  it('is retained without an error, and rechecked with backoff', () => {
+    const script = new Script().ask('remote', 'a').retain('a')
+    const { operations } = script
+    expect(operations.view(operations.get('a')!)).toMatchObject({ status: 'remote', error: '' })
+    const { retainedAt } = operations.get('a')!
+    const delays = Array.from({ length: 6 }, () => {
+      const delay = operations.get('a')!.retryAt - script.ms
+      script.wake().retain('a')
+      return delay
+    })
+    expect(delays).toEqual([1, 2, 3, 4, 5, 6].map((attempt) => backoff(attempt, LIMITS.confirmation, 0)))
+    expect([...operations.retained]).toMatchObject([{ key: 'a', retainedAt, error: 'not confirmed' }])
+    script.wake().settle('remote a')
+    expect([operations.size, operations.retained.size]).toEqual([0, 0])
+  })
+
+  it('is rechecked at once when the allocations change, and its backoff restarts', () => {
+    const script = new Script().ask('remote', 'a')
+    for (let i = 0; i < 4; i++) script.retain('a').wake()
+    script.retain('a').ask('remote', 'a').retain('a')
+    expect(script.operations.get('a')!.retryAt - script.ms).toBe(backoff(1, LIMITS.confirmation, 0))
+  })
+
+  it('of content that may be held goes before rechecks and other releases', () => {
+    const script = new Script({ maxPinQueueSize: 10 }).ask('remote', 'retained').retain('retained')
+    script.ask('remote', 'running', 'other', 'retained')
+    script.step({ type: 'requested', kind: 'remote', key: 'held', pinnedAt: 0, mayBeHeld: true })
+    script.settle('remote running')
+    expect([...script.running.keys()]).toEqual(['remote held'])
+  })
+})
+
+describe('a scheduled retry of a pin', () => {
+  function retrying(): Script {
+    const script = new Script().ask('pin', 'a').progress('pin a', 3).settle('pin a', 'no provider')
+    script.takeLog()
+    return script.wake()
+  }
+
+  it('is reported as failed until a new block arrives', () => {
+    const script = retrying().progress('pin a', 3)
+    const { operations } = script
+    expect(script.takeLog()).toEqual(['start pin a'])
+    expect(operations.view(operations.get('a')!)).toMatchObject({ status: 'pin_error', error: 'no provider' })
+    expect(operations.counts.pin).toEqual({ queued: 0, running: 0, error: 1 })
+    expect(script.progress('pin a', 4).takeLog()).toEqual(['a pinning'])
+    expect(operations.counts.pin).toEqual({ queued: 0, running: 1, error: 0 })
+  })
+
+  it('is reported as pinning when a user requests the pin again', () => {
+    expect(retrying().ask('pin', 'a').statuses()).toEqual({ a: 'pinning' })
+  })
+
+  it('reports its result', () => {
+    expect(retrying().settle('pin a').takeLog()).toEqual(['start pin a', 'a pinned'])
+    expect(retrying().settle('pin a', 'no provider').takeLog()).toEqual(['start pin a', 'a pin_error'])
+  })
+
+  it('occupies the queue', () => {
+    const script = new Script({ isOneByOne: true }).ask('pin', 'a', 'b').settle('pin a', 'no').settle('pin b', 'no')
+    script.ask('pin', 'c').wake()
+    expect(script.statuses()).toEqual({ a: 'pin_error', b: 'pin_error', c: 'pinning' })
+    expect([script.operations.hasPlace, script.operations.isHalfFree]).toEqual([false, false])
+  })
 })

@@ -28,11 +28,13 @@ type Command =
   /** `isDone`: the IPFS node completes the pending call although the peer was killed. */
   | { restart: 'stop' | 'kill'; isDone: boolean }
   | { pause: true }
+  | { isConfirmed: boolean }
 
 const command: fc.Arbitrary<Command> = fc.oneof(
   { weight: 5, arbitrary: changes() },
   fc.record({ node: fc.constantFrom('hang' as const, 'resume' as const) }),
   fc.record({ restart: fc.constantFrom('stop' as const, 'kill' as const), isDone: fc.boolean() }),
+  fc.record({ isConfirmed: fc.boolean() }),
   fc.record({ pause: fc.constant(true as const) })
 )
 
@@ -45,6 +47,8 @@ function changes(): fc.Arbitrary<Command> {
 /** An IPFS node that keeps running when the peer is killed, and can hang. */
 class Node {
   readonly held = new Set(FOREIGN)
+  /** True if the other peers confirm their replicas. */
+  isConfirmed = true
   #hanging: PromiseWithResolvers<void> | undefined
 
   set isHanging(isHanging: boolean) {
@@ -78,6 +82,7 @@ class Life {
     }
     this.tracker = new StatelessTracker({
       ...{ logger: nullLogger, peerId: PEER, peername: '', state, ipfs },
+      checkRelease: async () => (node.isConfirmed ? undefined : 'not confirmed'),
       ipfsIdentity: () => ({ id: IPFS_ID, addresses: [] }),
       datastore: {
         entries: (range, options) => datastore.entries(range, options),
@@ -138,6 +143,7 @@ class Peer {
   async run(command: Command): Promise<void> {
     if ('change' in command) await this.#change(command)
     else if ('node' in command) this.node.isHanging = command.node === 'hang'
+    else if ('isConfirmed' in command) this.node.isConfirmed = command.isConfirmed
     else if ('restart' in command) await this.restart(command)
     else await new Promise(setImmediate)
   }
@@ -187,10 +193,14 @@ it('the IPFS node ends up with what the pinset wants and with what others pinned
       await peer.life.tracker.start()
       for (const each of commands) await peer.run(each)
       peer.node.isHanging = false
+      peer.node.isConfirmed = true
       const { tracker } = peer.life
       await collect(tracker.recoverAll())
       const wanted = new Set(FOREIGN)
       for await (const pin of peer.state.list()) if (operationFor(pin, PEER) === 'pin') wanted.add(pin.cid.toString())
+      await peer.life.settled()
+      // A check that was running during the recover may have been refused, and its retry would need a timer.
+      if (tracker.operationTotals().retained > 0) await collect(tracker.recoverAll())
       await peer.life.settled()
       expect(peer.node.held).toEqual(wanted)
       await tracker.stop()

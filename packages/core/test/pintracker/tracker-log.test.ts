@@ -4,7 +4,7 @@ import type { ComponentLogger } from '@ipfs-cluster/utils'
 import { KuboError } from '../../src/ipfs/index.ts'
 import { StatelessTracker } from '../../src/pintracker/tracker.ts'
 import { until } from '../../../utils/test/helpers/until.ts'
-import { collect, FakeIpfs, FakeState, IPFS_ID, PEER, testCid, testPin } from './fakes.ts'
+import { collect, FakeIpfs, FakeState, IPFS_ID, OTHER_PEER, PEER, testCid, testPin } from './fakes.ts'
 
 let lines: string[]
 let state: FakeState
@@ -23,7 +23,8 @@ beforeEach(async () => {
   state = new FakeState()
   ipfs = new FakeIpfs()
   const ipfsIdentity = (): { id: string; addresses: string[] } => ({ id: IPFS_ID, addresses: [] })
-  tracker = new StatelessTracker({ logger, peerId: PEER, peername: 'peer0', state, ipfs, ipfsIdentity })
+  const checkRelease = async (): Promise<string> => '0 of 1 replicas are confirmed'
+  tracker = new StatelessTracker({ logger, peerId: PEER, peername: 'peer0', state, ipfs, ipfsIdentity, checkRelease })
   await tracker.start()
 })
 
@@ -50,6 +51,16 @@ describe('the log of the tracker', () => {
       `info pinned ${cidToText(testCid(0))}`,
       `warn could not pin ${cidToText(bad)}: no space left on device (pin: write /ipfs/blocks)`
     ])
+  })
+
+  it('has a line with the reason when content is retained', async () => {
+    const cid = testCid(1)
+    ipfs.held.set(cid.toString(), 'recursive')
+    tracker.track(
+      state.put(testPin(cid, { replicationFactorMin: 1, replicationFactorMax: 1, allocations: [OTHER_PEER] }))
+    )
+    await until('it is retained', () => tracker.operationTotals().retained === 1)
+    expect(lines).toEqual([`info retaining ${cidToText(cid)}: 0 of 1 replicas are confirmed`])
   })
 
   it('sums up thousands of pins', async () => {

@@ -1,12 +1,17 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { ClusterError, Time, TrackerStatusBits } from '@ipfs-cluster/api'
-import type { PinInfo, TrackerStatus } from '@ipfs-cluster/api'
+import type { Pin, PinInfo, TrackerStatus } from '@ipfs-cluster/api'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import { EventBus, FifoSet, nullLogger } from '@ipfs-cluster/utils'
+import { abortable, EventBus, FifoSet, nullLogger } from '@ipfs-cluster/utils'
 import { encodePin, pinKey } from '../../src/codec/index.ts'
 import { KuboError } from '../../src/ipfs/index.ts'
-import { DEFAULT_CONCURRENT_PINS, MAX_OVERCOMMIT } from '../../src/pintracker/defaults.ts'
+import {
+  AUDIT_SIZE,
+  DEFAULT_CONCURRENT_PINS,
+  MAX_LISTED_HOLDINGS,
+  MAX_OVERCOMMIT
+} from '../../src/pintracker/defaults.ts'
 import { NOT_PINNED_IN_IPFS, secondsOf } from '../../src/pintracker/index.ts'
 import type {
   ListPinsOptions,
@@ -22,11 +27,14 @@ import { until } from '../../../utils/test/helpers/until.ts'
 import { collect, FakeIpfs, FakeState, IPFS_ID, OTHER_PEER, PEER, testCid, testPin } from './fakes.ts'
 
 const DOWN = 'Post "http://127.0.0.1:5001/api/v0/pin/ls": dial tcp 127.0.0.1:5001: connect: connection refused'
+const ELSEWHERE = { replicationFactorMin: 1, replicationFactorMax: 1, allocations: [OTHER_PEER] }
+const UNCONFIRMED = '0 of 1 replicas are confirmed'
 
 let state: FakeState
 let ipfs: FakeIpfs
 let events: EventBus<PinTrackerEvents>
 let tracker: StatelessTracker
+let checkRelease: jest.Mock<PinTrackerComponents['checkRelease']>
 
 function newTracker(
   init?: PinTrackerInit,
@@ -36,7 +44,7 @@ function newTracker(
   const ipfsIdentity = (): { id: string; addresses: string[] } => ({ id: IPFS_ID, addresses: [] })
   return new StatelessTracker(
     {
-      ...{ logger: nullLogger, peerId: PEER, peername: 'peer0', state, ipfs, ipfsIdentity, events },
+      ...{ logger: nullLogger, peerId: PEER, peername: 'peer0', state, ipfs, ipfsIdentity, events, checkRelease },
       ...(datastore && { datastore }),
       ...(rebuildLost && { rebuildLost })
     },
@@ -48,6 +56,7 @@ beforeEach(async () => {
   state = new FakeState()
   ipfs = new FakeIpfs()
   events = new EventBus()
+  checkRelease = jest.fn(async () => undefined)
   tracker = newTracker()
   await tracker.start()
 })
@@ -73,6 +82,36 @@ function pin(n: number, fields: Parameters<typeof testPin>[1] = {}): void {
 function unpin(n: number): void {
   state.delete(testCid(n))
   tracker.untrack(testCid(n))
+}
+
+async function replaceTracker(init?: PinTrackerInit, datastore?: Datastore): Promise<void> {
+  await tracker.stop()
+  tracker = newTracker(init, datastore)
+  await tracker.start()
+}
+
+function isHeld(n: number): boolean {
+  return ipfs.held.has(testCid(n).toString())
+}
+
+/** Adds a pin that the IPFS node holds already, without an operation. */
+function settle(n: number, fields: Partial<Pin> = {}): void {
+  state.put(testPin(testCid(n), fields))
+  ipfs.held.set(testCid(n).toString(), fields.mode ?? 'recursive')
+}
+
+/** Changes a pin as a consensus does: writes the outbox, then calls the hook. */
+async function change(n: number, fields: Partial<Pin>, datastore?: Datastore): Promise<void> {
+  const [before, after] = [state.now(testCid(n)), testPin(testCid(n), fields)]
+  const writes = tracker.outbox([
+    { key: pinKey(after.cid), before: before && encodePin(before), after: encodePin(after) }
+  ])
+  await datastore?.batch(writes)
+  tracker.track(state.put(after))
+}
+
+async function retainedBecomes(count: number): Promise<void> {
+  await until(`${count} are retained`, () => tracker.operationTotals().retained === count)
 }
 
 async function statusBecomes(n: number, status: TrackerStatus): Promise<PinInfo> {
@@ -140,6 +179,50 @@ describe('a pin', () => {
     expect((await tracker.status(testCid(1))).status).toBe('unpinning')
     ipfs.finish('unpin', testCid(1))
     expect(await statusBecomes(1, 'unpinned')).toMatchObject({ allocations: null, origins: null, created: Time.ZERO })
+  })
+
+  it('that follows its unpin at once ends pinned, even if the IPFS node carries out the unpin late', async () => {
+    settle(1)
+    const carriedOut = Promise.withResolvers<void>()
+    // Like Kubo, which continues an unpin whose request was aborted.
+    const unpins = jest.spyOn(ipfs, 'unpin').mockImplementation(async (cid, options = {}) => {
+      await abortable(
+        carriedOut.promise.then(() => void ipfs.held.delete(cid.toString())),
+        options
+      )
+    })
+    unpin(1)
+    await until('the unpin is sent', () => unpins.mock.calls.length === 1)
+    pin(1)
+    pin(2)
+    await statusBecomes(2, 'pinned')
+    expect((await tracker.status(testCid(1))).status).toBe('pin_queued')
+    carriedOut.resolve()
+    await until('all operations are done', () => tracker.operationTotals().underWay === 0)
+    expect((await tracker.status(testCid(1))).status).toBe('pinned')
+  })
+
+  it('that keeps failing stays pin_error during scheduled retries', async () => {
+    await replaceTracker({ recoverInterval: 1 })
+    ipfs.immediate = false
+    pin(1)
+    const heard = new Set<TrackerStatus>()
+    events.on('pin:status', ({ status }) => heard.add(status))
+    await until('the call has been made', () => ipfs.isWaiting('pin', testCid(1)))
+    for (const attemptCount of [2, 3]) {
+      ipfs.finish('pin', testCid(1), new Error('no provider'))
+      await until('it is retried', () => ipfs.calls.length === attemptCount)
+      expect(await tracker.status(testCid(1))).toMatchObject({
+        status: 'pin_error',
+        error: 'no provider',
+        attemptCount
+      })
+      expect(await list('pin_error')).toEqual({ 1: 'pin_error' })
+      expect(tracker.operationTotals()).toEqual({ underWay: 0, failed: 1, retained: 0 })
+    }
+    expect([...heard]).toEqual(['pin_error'])
+    ipfs.progress(testCid(1), 1)
+    expect(await tracker.status(testCid(1))).toMatchObject({ status: 'pinning', error: '' })
   })
 
   it('uses the options that the pinset has when the call starts', async () => {
@@ -440,6 +523,7 @@ describe('recover', () => {
     ipfs.immediate = false
     pin(1)
     unpin(2)
+    ipfs.held.set(testCid(3).toString(), 'recursive')
     pin(3, { replicationFactorMin: 1, replicationFactorMax: 1, allocations: [OTHER_PEER] })
     for (const [name, n] of [
       ['pin', 1],
@@ -767,5 +851,323 @@ describe('over a restart', () => {
       await restart()
       expect((await tracker.status(testCid(1))).status).toBe('unpinned')
     }
+  })
+})
+
+describe('content that is reallocated to other peers', () => {
+  const datastore = memoryDatastore()
+  beforeAll(async () => datastore.open())
+  afterAll(async () => datastore.close())
+  beforeEach(async () => {
+    await datastore.deleteRange({ prefix: '/' })
+    await replaceTracker({}, datastore)
+    checkRelease.mockResolvedValue(UNCONFIRMED)
+  })
+
+  async function retain(...numbers: number[]): Promise<void> {
+    for (const n of numbers) {
+      settle(n)
+      await change(n, ELSEWHERE, datastore)
+    }
+    await retainedBecomes(numbers.length)
+  }
+
+  async function records(): Promise<string[]> {
+    await tracker.stop()
+    return (await Array.fromAsync(datastore.keys({ prefix: '/' }))).flat()
+  }
+
+  it('is retained until the replicas are confirmed', async () => {
+    await replaceTracker({ recoverInterval: 1 }, datastore)
+    await retain(1)
+    await until('it is rechecked', () => checkRelease.mock.calls.length >= 2)
+    expect(ipfs.calls).toEqual([])
+    const [first, second] = checkRelease.mock.calls.map(([, { retainedFor }]) => retainedFor)
+    expect(first).toBe(0)
+    expect(second).toBeGreaterThan(0)
+    checkRelease.mockResolvedValue(undefined)
+    await retainedBecomes(0)
+    expect(isHeld(1)).toBe(false)
+    expect(await records()).toEqual([])
+  })
+
+  it('has the status remote without an error, and an explanation', async () => {
+    await retain(1)
+    expect(await tracker.status(testCid(1))).toMatchObject({ status: 'remote', error: '' })
+    expect(await list()).toEqual({ 1: 'remote' })
+    expect(await list('pin_error', 'unpin_error', 'unpin_queued')).toEqual({})
+    expect((await tracker.counts()).statuses).toEqual({ remote: 1 })
+    expect(tracker.operationTotals()).toEqual({ underWay: 0, failed: 0, retained: 1 })
+    expect(await tracker.explain(testCid(1))).toMatchObject({
+      reason: `retained until the allocated peers have confirmed their replicas: ${UNCONFIRMED}`,
+      lastError: ''
+    })
+  })
+
+  it('is kept if the check fails', async () => {
+    checkRelease.mockRejectedValue(new Error('no route'))
+    settle(1)
+    await change(1, ELSEWHERE, datastore)
+    await until('it has failed', async () => (await tracker.status(testCid(1))).error === 'no route')
+    expect(isHeld(1)).toBe(true)
+  })
+
+  it('needs no confirmation if the IPFS node does not hold it', async () => {
+    const lookups = jest.spyOn(ipfs, 'pinStatus')
+    pin(1, ELSEWHERE)
+    await until('it is done', async () => (await tracker.status(testCid(1))).detail === undefined)
+    expect(lookups).toHaveBeenCalledTimes(1)
+    expect(checkRelease).not.toHaveBeenCalled()
+    expect(ipfs.calls).toEqual([])
+  })
+
+  it.each([
+    ['with', true],
+    ['without', false]
+  ])('stays retained across restarts, %s a record from the consensus', async (_, hasRecord) => {
+    settle(1)
+    if (hasRecord) await change(1, ELSEWHERE, datastore)
+    else pin(1, ELSEWHERE)
+    for (let restarts = 0; restarts < 2; restarts++) {
+      await retainedBecomes(1)
+      await replaceTracker({}, datastore)
+    }
+    await retainedBecomes(1)
+    expect(isHeld(1)).toBe(true)
+    checkRelease.mockResolvedValue(undefined)
+    await replaceTracker({}, datastore)
+    await statusBecomes(1, 'remote')
+    await until('it is released', async () => !isHeld(1) && (await tracker.status(testCid(1))).detail === undefined)
+    expect(await records()).toEqual([])
+  })
+
+  it('is unpinned at once by a user, while all checks hang', async () => {
+    checkRelease.mockImplementation((_, options) => abortable(new Promise<never>(() => {}), options))
+    for (let n = 0; n < 30; n++) settle(n)
+    for (let n = 1; n < 30; n++) await change(n, ELSEWHERE, datastore)
+    await until('checks are running', () => checkRelease.mock.calls.length > 1)
+    for (const n of [0, 1, 29]) unpin(n)
+    await until('they are unpinned', () => ![0, 1, 29].some(isHeld))
+    expect(ipfs.held.size).toBe(27)
+  })
+
+  it('is not unpinned by a late confirmation after it was allocated here again', async () => {
+    const confirmed = Promise.withResolvers<undefined>()
+    checkRelease.mockReturnValue(confirmed.promise)
+    settle(1)
+    await change(1, ELSEWHERE, datastore)
+    await until('the check is running', () => checkRelease.mock.calls.length === 1)
+    await change(1, {}, datastore)
+    confirmed.resolve(undefined)
+    await statusBecomes(1, 'pinned')
+    expect(ipfs.calls).toEqual([`pin ${testCid(1).toString()}`])
+    expect(await records()).toEqual([])
+  })
+
+  it('is released by force, one pin or all', async () => {
+    await retain(1, 2, 3)
+    settle(4)
+    expect([tracker.release(testCid(4)), tracker.release(testCid(1))]).toEqual([0, 1])
+    await statusBecomes(1, 'remote')
+    expect([1, 2, 3].map(isHeld)).toEqual([false, true, true])
+    expect(tracker.release(undefined)).toBe(2)
+    await until('all are released', () => tracker.operationTotals().underWay === 0)
+    expect([...ipfs.held.keys()]).toEqual([testCid(4).toString()])
+    expect(await list()).toEqual({ 1: 'remote', 2: 'remote', 3: 'remote', 4: 'pinned' })
+    expect(await records()).toEqual([])
+  })
+
+  it('is rechecked, and not released, by a recover', async () => {
+    await retain(1)
+    checkRelease.mockResolvedValue('still unconfirmed')
+    expect(await collect(tracker.recoverAll())).toEqual([])
+    await until(async () => (await tracker.explain(testCid(1))).reason.endsWith('still unconfirmed'))
+    expect(isHeld(1)).toBe(true)
+    checkRelease.mockResolvedValue(undefined)
+    expect((await tracker.recover(testCid(1))).status).toBe('remote')
+    await until('it is released', () => !isHeld(1))
+  })
+
+  it.each<[string, Partial<Pin>, Partial<Pin>]>([
+    ['a direct pin', { mode: 'direct' }, { mode: 'direct' }],
+    ['a direct pin that became recursive', { mode: 'direct' }, {}],
+    ['a recursive pin that became direct', {}, { mode: 'direct' }],
+    ['a pin that was converted to shards', {}, { type: 'meta-pin', mode: 'direct' }]
+  ])('is retained and released if it is %s', async (_, before, after) => {
+    // Like Kubo, which is asked for one type of pin.
+    jest.spyOn(ipfs, 'pinStatus').mockImplementation(async ({ cid, maxDepth }) => {
+      const type = maxDepth === 0 ? 'direct' : 'recursive'
+      return ipfs.held.get(cid.toString()) === type ? type : 'unpinned'
+    })
+    settle(1, before)
+    await change(1, { ...ELSEWHERE, ...after }, datastore)
+    await retainedBecomes(1)
+    expect((await tracker.holdings()).retained).toEqual([pinKey(testCid(1))])
+    checkRelease.mockResolvedValue(undefined)
+    await replaceTracker({}, datastore)
+    await until('it is released', () => !isHeld(1))
+  })
+})
+
+describe('a change of the pinset', () => {
+  const datastore = memoryDatastore()
+  beforeAll(async () => datastore.open())
+  afterAll(async () => datastore.close())
+  afterEach(() => void jest.restoreAllMocks())
+
+  it('is synced to disk before any pin, unpin or release, with one write for many', async () => {
+    await replaceTracker({}, datastore)
+    const synced = Promise.withResolvers<void>()
+    const batches = jest.spyOn(datastore, 'batch').mockReturnValue(synced.promise)
+    for (const n of [2, 3]) settle(n)
+    pin(1)
+    unpin(2)
+    pin(3, ELSEWHERE)
+    await until('the release is confirmed', () => checkRelease.mock.calls.length === 1)
+    await new Promise(setImmediate)
+    expect(ipfs.calls).toEqual([])
+    const syncs = (): number => batches.mock.calls.filter(([, options]) => options?.sync === true).length
+    expect(syncs()).toBeGreaterThan(0)
+    synced.resolve()
+    await until('all are done', () => isHeld(1) && !isHeld(2) && !isHeld(3))
+    batches.mockClear()
+    for (let n = 100; n < 300; n++) pin(n)
+    await until('all are pinned', () => ipfs.held.size === 201)
+    expect(syncs()).toBeLessThanOrEqual(DEFAULT_CONCURRENT_PINS + 1)
+  })
+
+  it('is carried out if the sync fails, so that unpins can free a full disk', async () => {
+    await replaceTracker({}, datastore)
+    jest.spyOn(datastore, 'batch').mockRejectedValue(new Error('no space left on device'))
+    settle(1)
+    unpin(1)
+    await until('it is unpinned', () => !isHeld(1))
+  })
+})
+
+describe('holdings', () => {
+  const NONE = { missing: [], unverified: [], retained: [], unlisted: 0, unlistedRetained: 0 }
+  const keysOf = (...numbers: number[]): string[] => numbers.map((n) => pinKey(testCid(n)))
+
+  it('list queued, pinning, failed and retained pins, but no settled ones', async () => {
+    await replaceTracker({ concurrentPins: 1 })
+    checkRelease.mockResolvedValue(UNCONFIRMED)
+    ipfs.immediate = false
+    for (const n of [1, 5]) settle(n)
+    for (const n of [2, 3, 4]) pin(n)
+    for (const n of [5, 6]) pin(n, ELSEWHERE)
+    await until('the call has been made', () => ipfs.isWaiting('pin', testCid(2)))
+    ipfs.finish('pin', testCid(2), new Error('no provider'))
+    await statusBecomes(2, 'pin_error')
+    await retainedBecomes(1)
+    expect(await tracker.holdings()).toEqual({ ...NONE, pinsetSize: 6, missing: keysOf(2, 3, 4), retained: keysOf(5) })
+  })
+
+  it('ask the IPFS node for pins that were edited, or whose release has not been checked', async () => {
+    checkRelease.mockImplementation((_, options) => abortable(new Promise<never>(() => {}), options))
+    ipfs.immediate = false
+    for (const n of [1, 2, 3]) settle(n)
+    ipfs.held.delete(testCid(2).toString())
+    for (const n of [1, 2]) await change(n, { name: 'renamed' })
+    tracker.track(state.put(testPin(testCid(3), ELSEWHERE)), true)
+    expect(await tracker.holdings()).toEqual({ ...NONE, pinsetSize: 3, missing: keysOf(2), retained: keysOf(3) })
+  })
+
+  it('list edited pins as unverified if they are too many to ask for', async () => {
+    await replaceTracker({ concurrentPins: 1, auditInterval: 0 })
+    ipfs.immediate = false
+    const numbers = Array.from({ length: AUDIT_SIZE + 1 }, (_, n) => n)
+    for (const n of numbers) tracker.track(state.put(testPin(testCid(n))), true)
+    expect(await tracker.holdings()).toEqual({ ...NONE, pinsetSize: numbers.length, unverified: keysOf(...numbers) })
+    expect(ipfs.calls.filter((call) => call.startsWith('findPins'))).toEqual([])
+  })
+
+  it('only count the pins of a long queue, and still list failed and retained ones', async () => {
+    await replaceTracker({ concurrentPins: 1, auditInterval: 0 })
+    checkRelease.mockResolvedValue(UNCONFIRMED)
+    ipfs.immediate = false
+    settle(0)
+    pin(0, ELSEWHERE)
+    pin(1)
+    await until('the call has been made', () => ipfs.isWaiting('pin', testCid(1)))
+    ipfs.finish('pin', testCid(1), new Error('no provider'))
+    await statusBecomes(1, 'pin_error')
+    await retainedBecomes(1)
+    for (let n = 2; n < MAX_LISTED_HOLDINGS; n++) pin(n)
+    const full = await tracker.holdings()
+    expect([full.missing.length, full.unlisted]).toEqual([MAX_LISTED_HOLDINGS - 1, 0])
+    pin(MAX_LISTED_HOLDINGS)
+    expect(await tracker.holdings()).toEqual({
+      ...NONE,
+      pinsetSize: MAX_LISTED_HOLDINGS + 1,
+      missing: keysOf(1),
+      retained: keysOf(0),
+      unlisted: MAX_LISTED_HOLDINGS - 1
+    })
+  })
+
+  it('report every pin as possibly missing until the recover after the start', async () => {
+    await replaceTracker({ recoversAtStart: true })
+    for (const n of [1, 2]) settle(n)
+    expect((await tracker.holdings()).unlisted).toBe(2)
+    await collect(tracker.recoverAll({ isAutomatic: true }))
+    expect(await tracker.holdings()).toEqual({ ...NONE, pinsetSize: 2 })
+  })
+
+  it('fail while the IPFS node is down', async () => {
+    settle(1)
+    ipfs.down = DOWN
+    await expect(tracker.holdings()).rejects.toThrow(DOWN)
+  })
+
+  describe('audit', () => {
+    const HOUR = 3_600_000
+
+    it('finds an emptied IPFS node, and pins everything again', async () => {
+      await replaceTracker({ auditInterval: HOUR })
+      for (const n of [1, 2, 3]) settle(n)
+      expect(await tracker.holdings()).toEqual({ ...NONE, pinsetSize: 3 })
+      ipfs.held.clear()
+      ipfs.immediate = false
+      ipfs.calls.length = 0
+      await tracker.holdings()
+      expect(ipfs.calls).toEqual([])
+      const { missing, unlisted } = await tracker.holdings({ isNodeNew: true })
+      expect(missing.length + unlisted).toBeGreaterThanOrEqual(3)
+      await until('all are listed', async () => (await tracker.holdings()).unlisted === 0)
+      expect((await tracker.holdings()).missing).toEqual(keysOf(1, 2, 3))
+      await until('all are requested', () => [1, 2, 3].every((n) => ipfs.isWaiting('pin', testCid(n))))
+    })
+
+    it('continues where the last one ended, and wraps around', async () => {
+      for (let n = 0; n < AUDIT_SIZE + 10; n++) settle(n)
+      const cids = (await collect(state.list())).map(({ cid }) => cid.toString())
+      const lookups = jest.spyOn(ipfs, 'findPins')
+      const audited = async (): Promise<Set<string>> => {
+        lookups.mockClear()
+        await tracker.holdings({ isNodeNew: true })
+        return new Set(lookups.mock.calls.flatMap(([, asked]) => asked))
+      }
+      expect(await audited()).toEqual(new Set(cids.slice(0, AUDIT_SIZE)))
+      expect(await audited()).toEqual(new Set([...cids.slice(-10), ...cids.slice(0, AUDIT_SIZE - 10)]))
+    })
+
+    it('stops reporting retained content that the IPFS node has lost', async () => {
+      checkRelease.mockResolvedValue(UNCONFIRMED)
+      settle(1)
+      pin(1, ELSEWHERE)
+      await retainedBecomes(1)
+      ipfs.held.clear()
+      await tracker.holdings()
+      await retainedBecomes(0)
+      expect((await tracker.holdings()).retained).toEqual([])
+    })
+
+    it('is disabled by an interval of 0', async () => {
+      await replaceTracker({ auditInterval: 0 })
+      state.put(testPin(testCid(1)))
+      expect(await tracker.holdings({ isNodeNew: true })).toEqual({ ...NONE, pinsetSize: 1 })
+      expect(ipfs.calls).toEqual([])
+    })
   })
 })

@@ -5,6 +5,10 @@ import { until } from '../../../utils/test/helpers/until.ts'
 
 const [A, B, C, D, E] = PEERS
 
+const ONE_REPLICA = { replicationFactorMin: 1, replicationFactorMax: 1 }
+const TWO_REPLICAS = { replicationFactorMin: 2, replicationFactorMax: 2 }
+const HOUR = 3_600_000
+
 let cluster: Simulation
 
 afterEach(async () => {
@@ -126,7 +130,83 @@ describe('Repair', () => {
       return cluster.of(peer).progress().reasons[0]?.includes('not enough peers: 2 more are needed') === true
     })
     expect(cluster.of(peer).progress()).toMatchObject({ gone: [A], placed: 0, waiting: 0, failed: 1 })
-    expect(cluster.lines).toContain('reallocated 0 pins; 0 are waiting for their content, 1 still have too few copies')
+    expect(cluster.lines).toContain('reallocated 0 pins; 0 are waiting for their content, 1 are still under-replicated')
+  })
+})
+
+describe('a peer whose IPFS node is down', () => {
+  it('loses its pins like a peer that is down, including those that it is responsible for', async () => {
+    cluster = new Simulation()
+    const cids = cluster.pin(30, [A, B], TWO_REPLICAS)
+    await cluster.start()
+    await cluster.scanAll()
+    cluster.stopNode(A)
+    await until('all pins have two replicas', () => cluster.isSettled(cids, 2))
+    for (const cid of cids) expect(await cluster.allocations(cid)).toEqual([B, C])
+    const line = `the IPFS node of ${A} is gone: reallocating its pins that have too few replicas`
+    await until('it is logged', () => cluster.lines.includes(line))
+    cluster.startNode(A)
+    await until('its replicas count again', () => cluster.of(B).progress().gone.length === 0)
+  })
+
+  it.each([
+    ['during the grace period', { repair: { after: HOUR } }],
+    ['until the node has been down for as long as a ping is valid', { monitorPingInterval: HOUR }],
+    ['if repinning is disabled', { disableRepinning: true }]
+  ])('keeps its pins %s', async (_, init) => {
+    cluster = new Simulation({ monitorPingInterval: 0.1, ...init })
+    cluster.pin(10, [A, B], TWO_REPLICAS)
+    await cluster.start()
+    await cluster.scanAll()
+    cluster.stopNode(A)
+    await cluster.scanAll()
+    expect(cluster.writes).toBe(0)
+  })
+})
+
+describe('a full peer', () => {
+  it('keeps the pins that it holds, and gives up those that it lacks', async () => {
+    cluster = new Simulation({ disableRepinning: true }, HOUR)
+    cluster.reportsFull = true
+    const held = cluster.pin(5, [A, B], TWO_REPLICAS)
+    const lacked = cluster.pin(5, [A, B], TWO_REPLICAS)
+    for (const cid of lacked) cluster.removeContent(A, cid)
+    await cluster.start()
+    await cluster.scanAll()
+    expect(cluster.writes).toBe(0)
+    cluster.full.add(A)
+    await until('the missing pins have moved', () => cluster.isSettled(lacked, 2))
+    await cluster.scanAll()
+    for (const cid of lacked) expect(await cluster.allocations(cid)).toEqual([B, C])
+    for (const cid of held) expect(await cluster.allocations(cid)).toEqual([A, B])
+  })
+
+  it('keeps the pins that it lacks until another peer has disk space', async () => {
+    cluster = new Simulation({}, HOUR)
+    cluster.reportsFull = true
+    const [cid] = cluster.pin(1, [A, B], TWO_REPLICAS)
+    cluster.removeContent(A, cid!)
+    for (const peer of [A, C, D, E]) cluster.full.add(peer)
+    await cluster.start()
+    await until('the failure is reported', () => PEERS.some((peer) => cluster.of(peer).progress().failed > 0))
+    expect(await cluster.allocations(cid!)).toEqual([A, B])
+    cluster.full.delete(D)
+    await until('the pin has moved', () => cluster.isSettled([cid!], 2))
+    expect(await cluster.allocations(cid!)).toEqual([B, D])
+  })
+})
+
+describe('a peer that retains content', () => {
+  it('is preferred as the new peer of the pin, whose only replica it may have', async () => {
+    cluster = new Simulation()
+    const [retained, other] = cluster.pin(2, [A], ONE_REPLICA)
+    cluster.retain(E, retained!)
+    await cluster.start()
+    await cluster.kill(A)
+    await until('the retained pin is repaired', () => cluster.isSettled([retained!], 1))
+    expect(await cluster.allocations(retained!)).toEqual([E])
+    await until('the other pin is reallocated', async () => (await cluster.allocations(other!)).length === 2)
+    expect(await cluster.allocations(other!)).toEqual([B, A])
   })
 })
 
@@ -166,7 +246,9 @@ describe('a drain', () => {
       left: 0,
       moving: 0,
       everywhere: 1,
-      reasons: []
+      reasons: [],
+      blocking: [],
+      neverHeld: []
     })
     expect(await cluster.isSettled(cids.slice(0, 10), 2)).toBe(true)
     expect(await cluster.isSettled(cids.slice(10), 3)).toBe(true)
@@ -258,6 +340,17 @@ describe('a drain', () => {
     expect(cluster.fewestCopies).toBe(2)
   })
 
+  it('names the pins that are left, with the error of their new peer', async () => {
+    cluster = new Simulation()
+    cluster.full.add(C)
+    const [cid] = cluster.pin(1, [A, B], TWO_REPLICAS)
+    await cluster.start()
+    await cluster.of(B).drain(A)
+    await until('the pin is allocated to another peer', async () => (await cluster.allocations(cid!)).length === 3)
+    const { blocking } = await cluster.of(D).drainProgress(A)
+    expect(blocking).toEqual([{ cid, reason: expect.stringMatching(`^${C}: .*space`) }])
+  })
+
   it('can be stopped', async () => {
     cluster = new Simulation()
     cluster.isFast = false
@@ -291,11 +384,10 @@ describe('a cordon', () => {
 
 describe('an imported pinset', () => {
   const OLD = [D, E]
-  const twoCopies = { replicationFactorMin: 2, replicationFactorMax: 2 }
 
   it('is reallocated to each peer that joins, also if repinning is disabled', async () => {
     cluster = new Simulation({ disableRepinning: true })
-    const cids = cluster.pin(20, OLD, twoCopies)
+    const cids = cluster.pin(20, OLD, TWO_REPLICAS)
     await cluster.kill(...PEERS)
     await cluster.markLost(...OLD)
     await cluster.startOne(A)
@@ -309,7 +401,7 @@ describe('an imported pinset', () => {
 
   it('is not reallocated if its peers start soon after', async () => {
     cluster = new Simulation({ disableRepinning: true, monitorPingInterval: 200 })
-    cluster.pin(5, OLD, twoCopies)
+    cluster.pin(5, OLD, TWO_REPLICAS)
     await cluster.kill(...PEERS)
     await cluster.markLost(...OLD)
     await cluster.startOne(A)
@@ -323,7 +415,7 @@ describe('an imported pinset', () => {
 
   it('does not affect members that are offline for other reasons', async () => {
     cluster = new Simulation({ disableRepinning: true })
-    cluster.pin(5, OLD, twoCopies)
+    cluster.pin(5, OLD, TWO_REPLICAS)
     await cluster.kill(E)
     await cluster.start([A, D])
     const miss = (count: number) => (): boolean =>
@@ -342,7 +434,7 @@ describe('an imported pinset', () => {
   it('is reallocated as a whole even if no peer has the content', async () => {
     cluster = new Simulation({ disableRepinning: true, repair: { concurrency: 2 } })
     cluster.isFast = false
-    const cids = cluster.pin(60, OLD, twoCopies)
+    const cids = cluster.pin(60, OLD, TWO_REPLICAS)
     await cluster.kill(...PEERS)
     await cluster.markLost(...OLD)
     await cluster.start([A, B])
@@ -367,14 +459,48 @@ describe('a drain of an offline peer', () => {
     await until('the pins are reallocated', () => cluster.isSettled(cids, 2))
     expect(await cluster.of(B).drainProgress(A)).toMatchObject({ left: 0 })
   })
+
+  it('does not wait for the grace period', async () => {
+    cluster = new Simulation({ repair: { after: HOUR } })
+    const cids = cluster.pin(5, [A, B])
+    await cluster.start()
+    await cluster.scanAll()
+    await cluster.kill(A)
+    await cluster.scanAll()
+    expect(cluster.writes).toBe(0)
+    await cluster.of(B).drain(A)
+    await until('the pins are reallocated', () => cluster.isSettled(cids, 2))
+  })
+
+  it('moves and lists pins that no peer has held, and names a pin that only this peer holds', async () => {
+    cluster = new Simulation({ disableRepinning: true })
+    const [neverHeld, onlyThere] = cluster.pin(2, [A], ONE_REPLICA)
+    const [heldElsewhere] = cluster.pin(1, [A, C], TWO_REPLICAS)
+    for (const cid of [neverHeld!, heldElsewhere!]) cluster.removeContent(A, cid)
+    await cluster.start()
+    await cluster.kill(A)
+    await cluster.of(B).drain(A)
+    await until('one pin is left', async () => {
+      const { left, moving } = await cluster.of(C).drainProgress(A)
+      return left === 1 && moving === 1
+    })
+    await cluster.scanAll()
+    expect(await cluster.allocations(neverHeld!)).toEqual([B])
+    expect(await cluster.allocations(onlyThere!)).toEqual([B, A])
+    const reason = `the drained peer is down and may have the only replica; ${B}: pinning`
+    expect(await cluster.of(C).drainProgress(A)).toMatchObject({
+      total: 3,
+      left: 1,
+      neverHeld: [neverHeld],
+      blocking: [{ cid: onlyThere, reason }]
+    })
+  })
 })
 
 describe('reallocateLost', () => {
-  const oneCopy = { replicationFactorMin: 1, replicationFactorMax: 1 }
-
   it('reallocates a pin at once, whatever the settings are', async () => {
     cluster = new Simulation({ disableRepinning: true, repair: { after: 3_600_000 } })
-    const [cid] = cluster.pin(1, [A], { ...oneCopy, type: 'shard-pin' })
+    const [cid] = cluster.pin(1, [A], { ...ONE_REPLICA, type: 'shard-pin' })
     await cluster.start()
     await cluster.kill(A)
     await until(
@@ -389,9 +515,18 @@ describe('reallocateLost', () => {
     await until('only the new peer is left', async () => (await cluster.allocations(cid!)).join() === B)
   })
 
+  it('reallocates a pin as soon as the IPFS node of its peer is down', async () => {
+    cluster = new Simulation({ disableRepinning: true, monitorPingInterval: HOUR })
+    const [cid] = cluster.pin(1, [A], ONE_REPLICA)
+    await cluster.start()
+    await cluster.scanAll()
+    cluster.stopNode(A)
+    expect(await cluster.of(B).reallocateLost(cid!, {})).toEqual([B])
+  })
+
   it('keeps a pin whose peer is online or under maintenance', async () => {
     cluster = new Simulation({ disableRepinning: true })
-    const [cid] = cluster.pin(1, [A], oneCopy)
+    const [cid] = cluster.pin(1, [A], ONE_REPLICA)
     await cluster.start()
     expect(await cluster.of(B).reallocateLost(cid!, {})).toEqual([])
     await cluster.of(B).setMaintenance(A)

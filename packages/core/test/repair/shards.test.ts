@@ -5,10 +5,12 @@ import { PEERS, Simulation } from './simulation.ts'
 
 const [A, B, C, D, E] = PEERS
 
+const HOUR = 3_600_000
+
 let cluster: Simulation
 
 beforeEach(() => {
-  cluster = new Simulation()
+  cluster = new Simulation({ repair: { after: 0 } })
 })
 afterEach(async () => {
   await cluster.stop()
@@ -29,7 +31,7 @@ async function writesWhenSettled(shards: readonly CID[]): Promise<number> {
   const indexShards = await Promise.all(shards.map(async (cid) => indexShardOf([cid])))
   await until('the index shards have their copies', () => cluster.isSettled(indexShards, 2))
   const before = cluster.writes
-  for (const repair of cluster.repairs.values()) await repair.scan(cluster.state.list())
+  await cluster.scanAll()
   return cluster.writes - before
 }
 
@@ -95,7 +97,7 @@ describe('shards of lost peers', () => {
   })
 
   it('are moved first if their group has lost several, however many others are waiting', async () => {
-    cluster = new Simulation({ repair: { concurrency: 1 } })
+    cluster = new Simulation({ repair: { after: 0, concurrency: 1 } })
     cluster.isFast = false
     const calm = Array.from({ length: 200 }, () => cluster.shards(A, B)).map(([shard]) => shard!)
     const endangered = cluster.shards(A, C, B).slice(0, 2)
@@ -122,6 +124,57 @@ describe('shards of lost peers', () => {
   })
 })
 
+describe('the rebuilding of shards', () => {
+  /** Starts all peers, and stops A once they have seen it. */
+  async function startAndLoseA(): Promise<void> {
+    await cluster.start()
+    await cluster.scanAll()
+    await cluster.kill(A)
+  }
+
+  it.each([
+    ['after their own delay', { after: HOUR, rebuildShardsAfter: 5 }],
+    ['after the delay of other pins if they have none', { after: 5 }]
+  ])('starts %s, even if repinning is disabled', async (_, repair) => {
+    cluster = new Simulation({ disableRepinning: true, repair }, HOUR)
+    const shards = cluster.shards(A, B, C)
+    const fields = { replicationFactorMin: 2, replicationFactorMax: 2 }
+    const replicated = [...cluster.pin(1, [A, B], fields), ...cluster.pin(1, [A, B], { ...fields, type: 'shard-pin' })]
+    await startAndLoseA()
+    expect(await settledPeers(shards)).toEqual([D, B, C])
+    await cluster.scanAll()
+    for (const cid of replicated) expect(await cluster.allocations(cid)).toEqual([A, B])
+  })
+
+  it.each([
+    ['by default', {}],
+    ['for their own delay', { after: 0, rebuildShardsAfter: HOUR }],
+    ['if it is disabled', { after: 0, rebuildShards: false }]
+  ])('waits %s, while other pins are repaired', async (_, repair) => {
+    cluster = new Simulation({ repair })
+    const [shard] = cluster.shards(A, B, C)
+    const replicated = cluster.pin(1, [A, B])
+    await startAndLoseA()
+    await until('the other pin is repaired', () => cluster.isSettled(replicated, 3))
+    await cluster.scanAll()
+    expect(await cluster.allocations(shard!)).toEqual([A])
+  })
+
+  it('starts when the IPFS node of a peer is down', async () => {
+    const shards = cluster.shards(A, B, C)
+    await cluster.start()
+    cluster.stopNode(A)
+    expect(await settledPeers(shards)).toEqual([D, B, C])
+  })
+
+  it('prefers a peer that retains the shard', async () => {
+    const shards = cluster.shards(A, B, C)
+    cluster.retain(E, shards[0]!)
+    await startAndLoseA()
+    expect(await settledPeers(shards)).toEqual([E, B, C])
+  })
+})
+
 describe('shards on the same peer', () => {
   it('are spread once when other peers join, with one additional copy meanwhile', async () => {
     const groups = Array.from({ length: 5 }, () => cluster.shards(A, B, A, B))
@@ -145,7 +198,7 @@ describe('shards on the same peer', () => {
       return lists.filter((peers) => peers.includes(C)).length === groups.length
     })
     await cluster.start([D, E])
-    for (const repair of cluster.repairs.values()) await repair.scan(cluster.state.list())
+    await cluster.scanAll()
     for (const cid of shards) if ((await cluster.allocations(cid)).includes(C)) cluster.addContent(C, cid)
     for (const group of groups) expect(new Set(await settledPeers(group))).toEqual(new Set([A, B, C]))
   })
@@ -165,9 +218,31 @@ describe('shards on the same peer', () => {
     })
   })
 
-  it('are not moved if repinning is disabled', async () => {
+  it('are spread without a scheduled scan when an IPFS node is back, also if its metrics arrive late', async () => {
+    cluster = new Simulation({ repair: { after: 0 } }, HOUR)
+    cluster.tags = { [A]: 'eu', [B]: 'us', [C]: 'asia' }
+    const shards = cluster.shards(A, B, C)
+    await startOnly(A, B, C)
+    cluster.stopNode(C)
+    cluster.withoutMetrics.add(C)
+    await until('the shard is rebuilt', async () => !(await settledPeers(shards)).includes(C))
+    await until('all peers have noticed', () => [A, B, C].every((peer) => cluster.of(peer).progress().gone.includes(C)))
+    cluster.startNode(C)
+    await cluster.scanAll()
+    cluster.withoutMetrics.delete(C)
+    await until('the shards have moved', async () => new Set(await settledPeers(shards)).size === 3)
+  })
+
+  it('are spread even if repinning is disabled', async () => {
     cluster = new Simulation({ disableRepinning: true })
-    cluster.shards(A, A)
+    const shards = cluster.shards(A, A, B)
+    await cluster.start()
+    await until('the shards have moved', async () => new Set(await settledPeers(shards)).size === 3)
+  })
+
+  it('are not moved if rebuilding is disabled', async () => {
+    cluster = new Simulation({ repair: { rebuildShards: false } })
+    cluster.shards(A, A, B)
     await cluster.start()
     for (const peer of PEERS) await cluster.of(peer).scan(cluster.state.list())
     expect(cluster.writes).toBe(0)

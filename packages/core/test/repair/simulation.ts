@@ -1,12 +1,15 @@
 import { isDeepStrictEqual } from 'node:util'
 import { ClusterError, Time } from '@ipfs-cluster/api'
-import type { Id, Metric, Pin } from '@ipfs-cluster/api'
+import type { Id, Metric, Pin, PinInfo } from '@ipfs-cluster/api'
 import { RepeatingTask, startAll, stopAll } from '@ipfs-cluster/utils'
 import type { ComponentLogger } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
+import { pinKey } from '../../src/codec/index.ts'
 import type { RepairTimes } from '../../src/repair/repair.ts'
 import type { PeerMarks as Marks, RepairInit } from '../../src/repair/index.ts'
 import { PeerMarks, Repair } from '../../src/repair/index.ts'
+import { Holders } from '../../src/replicas/index.ts'
+import { codedShardMetadata } from '../../src/state/index.ts'
 import { FakeState, testCid, testPin } from '../pintracker/fakes.ts'
 
 /** Peer IDs in the order in which the allocator selects them. */
@@ -25,6 +28,14 @@ export class Simulation {
   readonly repairs = new Map<string, Repair>()
   readonly lines: string[] = []
   readonly #content = new Map<string, Set<string>>()
+  /** CIDs of all pins by their keys. */
+  readonly #cids = new Map<string, CID>()
+  /** Times at which IPFS nodes were stopped. */
+  readonly #stoppedNodes = new Map<string, number>()
+  /** Pins that peers lacked when they, or their IPFS nodes, were stopped. */
+  readonly #lastMissing = new Map<string, ReadonlySet<string>>()
+  /** Peers that retain content, by the key of its pin. */
+  readonly #retainers = new Map<string, string[]>()
   readonly #scanTasks = new Map<string, RepeatingTask>()
   readonly #marks: Marks
   readonly #init: RepairInit & RepairTimes
@@ -38,8 +49,12 @@ export class Simulation {
   readonly refusing = new Set<string>()
   /** Peers whose disk is full, so that they fetch no more content. */
   readonly full = new Set<string>()
+  /** If true, full peers report that, and the allocator skips them. Otherwise, only their pins fail. */
+  reportsFull = false
   /** Go peers, which cannot rebuild shards. */
   readonly goPeers = new Set<string>()
+  /** Peers whose metrics have not arrived, so that the allocator skips them. */
+  readonly withoutMetrics = new Set<string>()
   /** Regions of peers. */
   tags: Record<string, string> = {}
   /** Free bytes of peers. */
@@ -63,6 +78,7 @@ export class Simulation {
       const factors = { replicationFactorMin: 2, replicationFactorMax: 3 }
       const pin = testPin(cid, { ...factors, allocations: [...allocations], timestamp: Time.now(), ...fields })
       this.state.put(pin)
+      this.#cids.set(pinKey(cid), cid)
       for (const repair of this.repairs.values()) repair.onPin(pin)
       this.#content.set(cid.toString(), new Set(allocations))
     }
@@ -71,7 +87,8 @@ export class Simulation {
 
   /** Stores the shards of an erasure-coded group, each on a peer, and its index shard on two. */
   shards(...holders: readonly string[]): CID[] {
-    const fields = { type: 'shard-pin', maxDepth: 1, replicationFactorMin: 1, replicationFactorMax: 1 } as const
+    const factors = { replicationFactorMin: 1, replicationFactorMax: 1 }
+    const fields = { type: 'shard-pin', maxDepth: 1, metadata: codedShardMetadata(1), ...factors } as const
     const copies = [...new Set(holders)].slice(0, 2)
     const [index = testCid(0)] = this.pin(1, copies, { ...fields, replicationFactorMin: 2, replicationFactorMax: 2 })
     return holders.flatMap((holder) => this.pin(1, [holder], { ...fields, reference: index }))
@@ -102,12 +119,30 @@ export class Simulation {
 
   /** Stops peers without notice. */
   async kill(...peers: string[]): Promise<void> {
-    for (const peer of peers) this.online.delete(peer)
+    for (const peer of peers) {
+      this.#lastMissing.set(peer, this.#missingOn(peer))
+      this.online.delete(peer)
+    }
     await Promise.all(peers.map(async (peer) => this.#stopOne(peer)))
+  }
+
+  /** Stops the IPFS node of a peer, which stays online. */
+  stopNode(peer: string): void {
+    this.#lastMissing.set(peer, this.#missingOn(peer))
+    this.#stoppedNodes.set(peer, performance.now())
+  }
+
+  startNode(peer: string): void {
+    this.#stoppedNodes.delete(peer)
   }
 
   async stop(): Promise<void> {
     await Promise.all([...this.repairs.keys()].map(async (peer) => this.#stopOne(peer)))
+  }
+
+  /** Scans the pinset on all running peers. */
+  async scanAll(): Promise<void> {
+    for (const repair of this.repairs.values()) await repair.scan(this.state.list())
   }
 
   of(peer: string): Repair {
@@ -121,13 +156,24 @@ export class Simulation {
   }
 
   holders(cid: CID): string[] {
-    return [...(this.#content.get(cid.toString()) ?? [])].filter((peer) => this.online.has(peer))
+    return [...(this.#content.get(cid.toString()) ?? [])].filter((peer) => this.#isUp(peer))
   }
 
   /** Adds the content of a pin to a peer. */
   addContent(peer: string, cid: CID): void {
     this.#content.get(cid.toString())?.add(peer)
     this.#countCopies(cid)
+  }
+
+  /** Removes the content of a pin from a peer, as if it had never fetched it. */
+  removeContent(peer: string, cid: CID): void {
+    this.#content.get(cid.toString())?.delete(peer)
+  }
+
+  /** Adds the content of a pin to a peer that it is not allocated to, and that reports it as retained. */
+  retain(peer: string, cid: CID): void {
+    this.addContent(peer, cid)
+    this.#retainers.set(pinKey(cid), [...(this.#retainers.get(pinKey(cid)) ?? []), peer])
   }
 
   /** True if each pin is allocated to that many peers, all of which are online and have its content. */
@@ -147,6 +193,23 @@ export class Simulation {
     if (repair !== undefined && scanTask !== undefined) await stopAll([scanTask, repair])
   }
 
+  /** True if a peer and its IPFS node are running. */
+  #isUp(peer: string): boolean {
+    return this.online.has(peer) && !this.#stoppedNodes.has(peer)
+  }
+
+  #fullPeers(): string[] {
+    return this.reportsFull ? [...this.full].filter((peer) => this.#isUp(peer)) : []
+  }
+
+  /** Keys of the pins that a peer lacked when it was last up. */
+  #missingOn(peer: string): ReadonlySet<string> {
+    if (!this.#isUp(peer)) return this.#lastMissing.get(peer) ?? new Set()
+    const isMissing = (cid: CID): boolean =>
+      this.state.now(cid)?.allocations?.includes(peer) === true && !this.holders(cid).includes(peer)
+    return new Set([...this.#cids].flatMap(([key, cid]) => (isMissing(cid) ? key : [])))
+  }
+
   /** Simulates the pin trackers. */
   #onPin(pin: Pin): void {
     const content = this.#content.get(pin.cid.toString())
@@ -154,9 +217,7 @@ export class Simulation {
     for (const peer of this.online) if (!listed.includes(peer)) content?.delete(peer)
     const hasSource = this.holders(pin.cid).length > 0
     const gets = (peer: string): boolean =>
-      this.online.has(peer) &&
-      !this.full.has(peer) &&
-      (hasSource || (pin.reference !== null && !this.goPeers.has(peer)))
+      this.#isUp(peer) && !this.full.has(peer) && (hasSource || (pin.reference !== null && !this.goPeers.has(peer)))
     if (this.isFast) for (const peer of listed) if (gets(peer)) content?.add(peer)
     this.#countCopies(pin.cid)
   }
@@ -207,7 +268,9 @@ export class Simulation {
       },
       allocator: {
         allocate: async ({ pin, exclude = [] }) => {
-          const able = PEERS.filter((peer) => this.online.has(peer) && !exclude.includes(peer))
+          const skipped = [...exclude, ...this.#fullPeers(), ...this.withoutMetrics]
+          const ranked = new Set([...(pin.userAllocations ?? []), ...PEERS])
+          const able = [...ranked].filter((peer) => this.#isUp(peer) && !skipped.includes(peer))
           if (able.length < pin.replicationFactorMin) throw new ClusterError('ERR_NOT_ENOUGH_PEERS', 'not enough peers')
           return able.slice(0, pin.replicationFactorMax)
         }
@@ -218,6 +281,21 @@ export class Simulation {
         await new Promise(setImmediate)
         if (this.refusing.has(peer)) throw new ClusterError('ERR_NOT_TRUSTED', 'client does not have permissions')
         return this.holders(cid).includes(peer)
+      },
+      statusOn: async (peer, cid) => {
+        const isPinned = this.holders(cid).includes(peer)
+        const error = !isPinned && this.full.has(peer) ? 'no space left on device' : ''
+        return { status: isPinned ? 'pinned' : error === '' ? 'pinning' : 'pin_error', error } as PinInfo
+      },
+      holdings: {
+        fullPeers: () => this.#fullPeers(),
+        lastMissing: (peer) => this.#missingOn(peer),
+        nodeDownFor: (peer) => {
+          const since = this.#stoppedNodes.get(peer)
+          return since === undefined ? 0 : Math.max(1, performance.now() - since)
+        },
+        refresh: async () => new Holders({ peers: new Map(), everywhere: [] }),
+        retainersOf: (key) => this.#retainers.get(key) ?? []
       },
       canRebuild: (peer) => !this.goPeers.has(peer),
       neighbours: async ({ cid, reference }) => {
@@ -237,7 +315,9 @@ export class Simulation {
       }),
       latest: (name) => {
         const values = name === 'freespace' ? this.freeSpace : this.tags
-        return Object.entries(values).map(([each, value]) => ({ name, peer: each, value: String(value) }) as Metric)
+        return Object.entries(values)
+          .filter(([each]) => !this.withoutMetrics.has(each))
+          .map(([each, value]) => ({ name, peer: each, value: String(value) }) as Metric)
       },
       names: () => ['tag:region']
     }

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
-import type { PeerId, Pin, PinInfo, TrackerStatus } from '@ipfs-cluster/api'
+import type { CodedOverview, PeerId, Pin, PinInfo, TrackerStatus } from '@ipfs-cluster/api'
 import { EventBus } from '@ipfs-cluster/utils'
 import { Erasure, LocalShards, ShardFinder } from '../../src/shards/index.ts'
-import type { ErasureEvents, ReallocateOptions } from '../../src/shards/index.ts'
+import type { CodedCounts, ErasureEvents, ReallocateOptions } from '../../src/shards/index.ts'
 import { until } from '../../../utils/test/helpers/until.ts'
 import { testCid, testPin } from '../pintracker/fakes.ts'
 import { CodedCluster, ROOT, SPARE } from './support.ts'
@@ -12,6 +12,8 @@ type Events = ErasureEvents & { 'pin:put': { pin: Pin }; 'pin:delete': { cid: Pi
 let cluster: CodedCluster
 let erasure: Erasure
 let events: EventBus<Events>
+/** Number of times that the watch has read the latest holdings. */
+let assessments = 0
 const maintained = new Set<PeerId>()
 const replaced: string[] = []
 /** Statuses of shards that are not pinned, by peer and CID. */
@@ -38,6 +40,14 @@ beforeEach(() => {
       state: cluster.state,
       shards: localOf(SPARE),
       events,
+      holdings: {
+        latest: () => {
+          assessments++
+          return cluster.holders()
+        },
+        refresh: async () => cluster.holders(),
+        addShardHolders: () => {}
+      },
       holder: (peer) => ({
         status: async (cid) => {
           const key = `${peer} ${cid.toString()}`
@@ -67,12 +77,17 @@ describe('coded items', () => {
     cluster.state.put(testPin(testCid(2)))
     const data = cluster.shards.slice(0, 4).map((cid) => cluster.state.now(cid)!.shardSize)
     const size = data.reduce((sum, each) => sum + each, 0)
-    const whole = { cid: ROOT, name: 'film', data: 4, parity: 2, size, margin: 2, state: 'whole' }
+    const item = { cid: ROOT, name: 'film', data: 4, parity: 2, size, promisedPeers: 2 }
+    const whole = { ...item, margin: 2, toleratedPeers: 2, state: 'whole' }
     expect(await Array.fromAsync(erasure.items())).toEqual([whole])
     cluster.live.delete('e')
-    expect(await Array.fromAsync(erasure.items())).toEqual([{ ...whole, margin: 1, state: 'endangered' }])
+    expect(await Array.fromAsync(erasure.items())).toEqual([
+      { ...item, margin: 1, toleratedPeers: 1, state: 'endangered' }
+    ])
     cluster.lose('e')
-    expect(await Array.fromAsync(erasure.items())).toEqual([{ ...whole, margin: 1, state: 'repairing' }])
+    expect(await Array.fromAsync(erasure.items())).toEqual([
+      { ...item, margin: 1, toleratedPeers: 1, state: 'repairing' }
+    ])
   })
 
   it('are listed as unknown if their list of shards cannot be read', async () => {
@@ -89,6 +104,17 @@ describe('the status of an item', () => {
     expect(status.shards.map(({ kind }) => kind).join()).toBe('data,data,data,data,parity,parity,index')
     expect(status.shards[1]!.holders).toMatchObject([
       { peer: 'b', peername: 'peer-b', domain: 'region=eu', status: 'pinned' }
+    ])
+  })
+
+  it('includes peers that retain a shard', async () => {
+    const pin = cluster.state.now(cluster.shards[4]!)!
+    cluster.state.put({ ...pin, allocations: [SPARE] })
+    const { state, margin, shards } = await erasure.status(ROOT)
+    expect({ state, margin }).toEqual({ state: 'whole', margin: 2 })
+    expect(shards[4]!.holders).toMatchObject([
+      { peer: SPARE, status: 'pinning' },
+      { peer: 'e', status: 'retained' }
     ])
   })
 
@@ -150,52 +176,87 @@ describe('a check and a repair', () => {
 })
 
 describe('the overview', () => {
+  const HEALTHY = { total: 1, reduced: 0, critical: 0, lost: 0, unknown: 0 }
   const reported: string[] = []
+  const without = async (...peers: PeerId[]): Promise<CodedCounts | undefined> =>
+    erasure.counts(cluster.holders(), peers)
+  const overview = async (): Promise<CodedOverview | undefined> => (await without())?.items
+
+  /** Waits until the watch has assessed the current holdings. */
+  async function assessed(): Promise<void> {
+    const before = assessments
+    await until(() => assessments >= before + 2)
+  }
 
   beforeEach(async () => {
     reported.length = 0
     events.on('erasure:critical', ({ margin }) => reported.push(`critical ${margin}`))
     events.on('erasure:whole', ({ margin }) => reported.push(`whole ${margin}`))
     erasure.start()
-    await until(() => erasure.overview()?.total === 1)
+    await assessed()
   })
 
   it('counts items by remaining redundancy, with an event when that is used up', async () => {
-    expect(erasure.overview()).toEqual({ total: 1, reduced: 0, critical: 0, lost: 0, unknown: 0 })
+    expect(await overview()).toEqual(HEALTHY)
     cluster.live.delete('e')
-    await until(() => erasure.overview()?.reduced === 1)
+    await assessed()
+    expect(await overview()).toEqual({ ...HEALTHY, reduced: 1 })
     expect(reported).toEqual([])
     cluster.live.delete('f')
-    await until(() => erasure.overview()?.critical === 1)
+    await assessed()
+    expect(await overview()).toEqual({ ...HEALTHY, critical: 1 })
     cluster.live.delete('d')
-    await until(() => erasure.overview()?.lost === 1)
+    await assessed()
+    expect(await overview()).toEqual({ ...HEALTHY, lost: 1 })
     for (const peer of ['d', 'e', 'f']) cluster.live.add(peer)
-    await until(() => erasure.overview()?.lost === 0)
-    expect(erasure.overview()).toEqual({ total: 1, reduced: 0, critical: 0, lost: 0, unknown: 0 })
+    await assessed()
+    expect(await overview()).toEqual(HEALTHY)
     expect(reported).toEqual(['critical 0', 'whole 2'])
   })
 
-  it('tells what the loss of further peers would mean', async () => {
-    const unchanged = erasure.overview()
-    const without = async (...peers: PeerId[]): Promise<unknown> => erasure.overviewWithout(peers)
-    expect(await without('z')).toEqual(unchanged)
-    expect(await without('e')).toEqual({ total: 1, reduced: 1, critical: 0, lost: 0, unknown: 0 })
-    expect(await without('e', 'f')).toMatchObject({ critical: 1, lost: 0 })
-    expect(await without('d', 'e', 'f')).toMatchObject({ critical: 0, lost: 1 })
-    expect(erasure.overview()).toEqual(unchanged)
+  it('assesses the loss of further peers', async () => {
+    const healthy = { items: HEALTHY, alreadyUnavailable: 0, possiblyUnavailable: 0 }
+    expect(await without('z')).toEqual(healthy)
+    expect(await without('e')).toEqual({ ...healthy, items: { ...HEALTHY, reduced: 1 } })
+    expect(await without('e', 'f')).toEqual({ ...healthy, items: { ...HEALTHY, critical: 1 } })
+    expect(await without('d', 'e', 'f')).toEqual({ ...healthy, items: { ...HEALTHY, lost: 1 } })
+    expect(await without()).toEqual(healthy)
+  })
+
+  it('includes shards that are already missing in the loss of further peers', async () => {
+    cluster.stoppedNodes.add('f')
+    cluster.pinned.delete(`e ${cluster.shards[4]!.toString()}`)
+    expect(await without('d')).toMatchObject({ items: { lost: 1 }, alreadyUnavailable: 0 })
+    cluster.live.delete('c')
+    expect(await without('d')).toMatchObject({ items: { lost: 1 }, alreadyUnavailable: 1 })
+  })
+
+  it('counts an item as possibly unavailable if it depends on peers that do not respond', async () => {
+    cluster.unresponsive.add('f')
+    expect(await without('d')).toMatchObject({ possiblyUnavailable: 0 })
+    expect(await without('d', 'e')).toMatchObject({ items: { lost: 0, unknown: 1 }, possiblyUnavailable: 1 })
+    for (const peer of ['d', 'e']) cluster.unresponsive.add(peer)
+    expect(await without()).toMatchObject({ possiblyUnavailable: 1 })
+    expect(await without(SPARE)).toMatchObject({ possiblyUnavailable: 0 })
   })
 
   it('follows the pinset', async () => {
     const pin = cluster.state.now(cluster.shards[0]!)!
+    cluster.pinned.delete(`a ${pin.cid.toString()}`)
+    cluster.pinned.add(`${SPARE} ${pin.cid.toString()}`)
+    cluster.live.delete(SPARE)
     events.emit('pin:put', { pin: cluster.state.put({ ...pin, allocations: ['x'] }) })
-    await until(() => erasure.overview()?.reduced === 1)
+    await until(async () => (await overview())?.reduced === 1)
+    cluster.live.add(SPARE)
     events.emit('pin:put', { pin: cluster.state.put({ ...pin, allocations: [SPARE] }) })
-    await until(() => erasure.overview()?.reduced === 0)
+    await until(async () => (await overview())?.reduced === 0)
     cluster.state.delete(ROOT)
     events.emit('pin:delete', { cid: ROOT })
-    expect(erasure.overview()?.total).toBe(0)
+    expect((await overview())?.total).toBe(0)
     cluster.pinItem()
     events.emit('pin:put', { pin: cluster.state.now(ROOT)! })
-    await until(() => erasure.overview()?.total === 1)
+    expect(await overview()).toEqual({ ...HEALTHY, unknown: 1 })
+    await erasure.refresh()
+    expect(await overview()).toEqual(HEALTHY)
   })
 })

@@ -1,49 +1,100 @@
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import { groupMargin, itemState, shardHealth, toleratedLosses } from '../../src/shards/shard-health.ts'
-import type { ShardHealth } from '../../src/shards/shard-health.ts'
+import type { HolderState } from '../../src/replicas/index.ts'
+import { assessItem, shardHealth, toleratedLosses } from '../../src/shards/shard-health.ts'
+import type { AssessedItem, KeyedShard } from '../../src/shards/shard-health.ts'
 import { choices } from '../erasure/shards.ts'
+import { DOWN, holdersOf, nodeUp, UNKNOWN } from '../replicas/support.ts'
 
 const CODE = { data: 4, parity: 2 }
 const PEERS = ['a', 'b', 'c', 'd', 'e', 'f']
-const WHOLE: ShardHealth = { copies: 1, state: 'whole' }
+const UP = nodeUp()
 
-function health(allocations: string[], copies: number, live: string): ShardHealth {
-  const pin = { allocations, replicationFactorMin: copies, replicationFactorMax: copies }
-  return shardHealth(pin, (peer) => live.includes(peer))
+type Nodes = Record<string, HolderState>
+
+/** @param allocations - one letter for each peer */
+function shard(key: string, allocations: string, replicas = allocations.length): KeyedShard {
+  return {
+    key,
+    pin: { allocations: allocations.split(''), replicationFactorMin: replicas, replicationFactorMax: replicas }
+  }
 }
 
-describe('a shard by its pin', () => {
-  it.each([
-    ['on a peer that is up', ['a'], 1, 'ab', 1, 'whole'],
-    ['on a peer that is down', ['a'], 1, 'b', 0, 'lost'],
-    ['reallocated to another peer, which may not have it yet', ['b', 'a'], 1, 'b', 0, 'repairing'],
-    ['drained, while the old peer is up', ['b', 'a'], 1, 'ab', 1, 'whole'],
-    ['with too few copies', ['a', 'b', 'c'], 3, 'ab', 2, 'reduced'],
-    ['with a copy that is being created', ['a', 'b', 'd', 'c'], 3, 'abd', 2, 'repairing']
-  ])('%s', (_, allocations, wanted, live, copies, state) => {
-    expect(health(allocations, wanted, live)).toEqual({ copies, state })
+function lacking(...keys: string[]): HolderState {
+  return nodeUp({ missing: new Set(keys) })
+}
+
+describe('a shard', () => {
+  it.each<[string, string, number, Nodes, string, string]>([
+    ['on a peer that is up', 'a', 1, { a: UP, b: UP }, 'a', 'whole'],
+    ['on a peer that is down', 'a', 1, { b: UP }, '', 'lost'],
+    ['on an IPFS node that is down', 'a', 1, { a: DOWN }, '', 'lost'],
+    ['on an IPFS node that has lost it', 'a', 1, { a: lacking('s') }, '', 'repairing'],
+    ['on a peer that cannot list what it lacks', 'a', 1, { a: nodeUp({ unlisted: 1 }) }, '', 'repairing'],
+    ['on a peer whose pinset lags', 'a', 1, { a: nodeUp({ lag: 1 }) }, 'a', 'whole'],
+    ['reallocated to a peer that lacks it', 'ba', 1, { b: lacking('s') }, '', 'repairing'],
+    ['reallocated to a peer that has rebuilt it', 'ba', 1, { b: UP }, 'b', 'whole'],
+    ['drained, while the old peer is up', 'ba', 1, { a: UP, b: lacking('s') }, 'a', 'whole'],
+    ['retained by its old peer', 'b', 1, { a: nodeUp({ retained: new Set('s') }), b: DOWN }, 'a', 'whole'],
+    ['that is under-replicated', 'abc', 3, { a: UP, b: UP }, 'ab', 'reduced'],
+    ['with a replica that is being created', 'abdc', 3, { a: UP, b: UP, d: lacking('s') }, 'ab', 'repairing']
+  ])('%s', (_, allocations, replicas, nodes, holders, state) => {
+    const health = shardHealth(shard('s', allocations, replicas), holdersOf(nodes))
+    expect(health).toEqual({ holders: holders.split(''), state })
   })
 
   it('without a pin is lost', () => {
-    expect(shardHealth(undefined, () => true)).toEqual({ copies: 0, state: 'lost' })
+    expect(shardHealth({ key: 's', pin: undefined }, holdersOf({ a: UP }))).toEqual({ holders: [], state: 'lost' })
   })
 })
 
-it.each([
-  [0, 2, 'whole'],
-  [1, 1, 'endangered'],
-  [2, 0, 'endangered'],
-  [3, -1, 'lost']
-])('a group of 4 + 2 shards that has lost %d has the margin %d, and its item is %s', (lost, margin, state) => {
-  const shards = PEERS.map((_, i) => (i < lost ? { copies: 0, state: 'lost' as const } : WHOLE))
-  const group = [...shards, { copies: 3, state: 'whole' as const }]
-  expect(groupMargin(CODE, group)).toBe(margin)
-  expect(itemState(margin, group)).toBe(state)
-})
+describe('an item of 4 + 2 shards', () => {
+  /**
+   * @param changes - the nodes that are not up with all of their shards
+   * @param peers - the peer of each shard, whose key is its position
+   */
+  function assess(changes: Nodes, { peers = 'abcdef', index = 'xyz', promisedPeers = 2 } = {}): AssessedItem {
+    const group = [...peers.split('').map((peer, i) => shard(String(i), peer)), shard('index', index)]
+    const nodes = Object.fromEntries([...PEERS, 'x', 'y', 'z'].map((peer) => [peer, UP]))
+    return assessItem({ code: CODE, promisedPeers, groups: [group] }, holdersOf({ ...nodes, ...changes }))
+  }
 
-it('without its index shard a group cannot be read', () => {
-  expect(groupMargin(CODE, [...PEERS.map(() => WHOLE), { copies: 0, state: 'lost' }])).toBe(-1)
+  it.each([
+    [0, 2, 'whole'],
+    [1, 1, 'endangered'],
+    [2, 0, 'endangered'],
+    [3, -1, 'lost']
+  ])('with %d IPFS nodes down has the margin %d, and is %s', (lost, margin, state) => {
+    const down = Object.fromEntries(PEERS.slice(0, lost).map((peer) => [peer, DOWN]))
+    expect(assess(down)).toEqual({ margin, state, toleratedPeers: Math.max(0, margin), mayBeReadable: margin >= 0 })
+  })
+
+  it('is lost without its index shard', () => {
+    expect(assess({ x: DOWN, y: DOWN, z: DOWN })).toMatchObject({ margin: -1, state: 'lost' })
+  })
+
+  it('does not count the shards of emptied nodes', () => {
+    expect(assess({ a: lacking('0') })).toMatchObject({ margin: 1, toleratedPeers: 1, state: 'repairing' })
+    const emptied = { a: lacking('0'), b: lacking('1'), c: lacking('2') }
+    expect(assess(emptied)).toMatchObject({ margin: -1, state: 'lost', mayBeReadable: false })
+  })
+
+  it('is crowded if it tolerates the loss of fewer peers than when it was stored', () => {
+    expect(assess({}, { peers: 'aacdef' })).toMatchObject({ margin: 2, toleratedPeers: 1, state: 'crowded' })
+    expect(assess({}, { peers: 'aaadef' })).toMatchObject({ margin: 2, toleratedPeers: 0, state: 'crowded' })
+    expect(assess({}, { index: 'xy' })).toMatchObject({ toleratedPeers: 1, state: 'crowded' })
+    expect(assess({}, { peers: 'aabbcc', promisedPeers: 1 })).toMatchObject({ toleratedPeers: 1, state: 'whole' })
+  })
+
+  it('is unknown if its state depends on peers that do not respond', () => {
+    expect(assess({ a: UNKNOWN })).toMatchObject({ margin: 1, state: 'unknown', mayBeReadable: true })
+    expect(assess({ a: UNKNOWN, b: DOWN, c: DOWN })).toMatchObject({
+      margin: -1,
+      state: 'unknown',
+      mayBeReadable: true
+    })
+    expect(assess({ a: UNKNOWN, b: DOWN, c: DOWN, d: DOWN })).toMatchObject({ state: 'lost', mayBeReadable: false })
+  })
 })
 
 it('tolerates any loss of a number of peers, but not any loss of one more', () => {

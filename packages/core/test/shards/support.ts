@@ -3,15 +3,20 @@ import type { PeerId } from '@ipfs-cluster/api'
 import * as dagPb from '@ipld/dag-pb'
 import { CID } from 'multiformats/cid'
 import { encodeManifest } from '../../src/erasure/manifest.ts'
+import { pinKey } from '../../src/codec/index.ts'
 import { blockKey, rawBlock } from '../../src/ipfs/block.ts'
 import type { Block } from '../../src/ipfs/interface.ts'
 import { KuboError } from '../../src/ipfs/kubo-error.ts'
+import { Holders } from '../../src/replicas/index.ts'
+import type { HolderState } from '../../src/replicas/index.ts'
 import type { LocalShardsComponents } from '../../src/shards/local-shards.ts'
 import { ShardFinder, ShardRebuilder } from '../../src/shards/index.ts'
+import { codedShardMetadata } from '../../src/state/index.ts'
 import { noise } from '../adder/support.ts'
 import { range, StoredItem } from '../erasure/shards.ts'
 import { memoryLogger } from '../../../utils/test/helpers/memory-logger.ts'
 import { FakeState, testCid, testPin } from '../pintracker/fakes.ts'
+import { nodeUp } from '../replicas/support.ts'
 
 export const CODE = { data: 4, parity: 2 }
 
@@ -37,6 +42,8 @@ export class CodedCluster {
   readonly live = new Set<PeerId>([...HOLDERS, SPARE])
   /** Peers that are listed as up, but do not respond. */
   readonly unresponsive = new Set<PeerId>()
+  /** Peers that are up, but whose IPFS nodes are not. */
+  readonly stoppedNodes = new Set<PeerId>()
   readonly stored = new Map<PeerId, Map<string, Uint8Array>>()
   readonly pinned = new Set<string>()
   /** Pins that the pin trackers were asked to recover. */
@@ -79,7 +86,8 @@ export class CodedCluster {
     const stored = new Map(blocks)
     const shardSize = bytesOf(stored)
     const copies = { replicationFactorMin: allocations.length, replicationFactorMax: allocations.length }
-    this.state.put(testPin(cid, { type: 'shard-pin', maxDepth: 1, allocations, reference, shardSize, ...copies }))
+    const fields = { type: 'shard-pin', maxDepth: 1, metadata: codedShardMetadata(CODE.parity) } as const
+    this.state.put(testPin(cid, { ...fields, allocations, reference, shardSize, ...copies }))
     for (const peer of allocations) {
       this.pinned.add(`${peer} ${cid.toString()}`)
       this.blocksOf(peer, stored)
@@ -103,6 +111,20 @@ export class CodedCluster {
     return cid
   }
 
+  /** What the peers report about their IPFS nodes. */
+  holders(): Holders {
+    const stateOf = (peer: PeerId): HolderState => {
+      if (this.unresponsive.has(peer)) return { node: 'unknown' }
+      if (this.stoppedNodes.has(peer)) return { node: 'down' }
+      const shards = this.item.manifest.groups.flat()
+      const missing = shards.filter((cid) => this.#isAllocated(peer, cid) && !this.#isPinned(peer, cid))
+      const retained = shards.filter((cid) => !this.#isAllocated(peer, cid) && this.#isPinned(peer, cid))
+      return nodeUp({ missing: new Set(missing.map(pinKey)), retained: new Set(retained.map(pinKey)) })
+    }
+    const live = [...this.live]
+    return new Holders({ peers: new Map(live.map((peer) => [peer, stateOf(peer)])), everywhere: live })
+  }
+
   /** Rebuilds a shard on the spare peer. */
   async rebuildLost(
     cid: CID,
@@ -119,6 +141,7 @@ export class CodedCluster {
       peerId: self,
       state: this.state,
       livePeers: () => [...this.live],
+      retainersOf: (cid) => [...this.live].filter((peer) => !this.#isAllocated(peer, cid) && this.#isPinned(peer, cid)),
       label: (peer) => `peer ${peer}`,
       recover: async (cid) => this.recovered.push(`${self} ${cid.toString()}`),
       canRebuild: () => true,
@@ -145,6 +168,14 @@ export class CodedCluster {
         removeBlocks: async (cids) => this.#remove(self, cids)
       }
     }
+  }
+
+  #isAllocated(peer: PeerId, cid: CID): boolean {
+    return this.state.now(cid)?.allocations?.includes(peer) === true
+  }
+
+  #isPinned(peer: PeerId, cid: CID): boolean {
+    return this.pinned.has(`${peer} ${cid.toString()}`)
   }
 
   /** Ignores existing blocks, like Kubo. */

@@ -1,17 +1,46 @@
 import { describe, expect, it, jest } from '@jest/globals'
 import { COPY_STATES, peerIdFromBytes, peerIdToBytes, PinTypeBits, Time } from '@ipfs-cluster/api'
-import type { Pin, PinType } from '@ipfs-cluster/api'
+import type { Pin, PinsOverview, PinType } from '@ipfs-cluster/api'
 import { encodePin, pinKey } from '@ipfs-cluster/core/codec'
-import { creationTime, datastorePinState, listByCopies, PinIndex } from '@ipfs-cluster/core/state'
-import type { CopyCounts, CreationListOptions, PinState } from '@ipfs-cluster/core/state'
+import { codedShardMetadata, creationTime, datastorePinState, ITEM_TYPES, PinIndex } from '@ipfs-cluster/core/state'
+import type { CreationListOptions, PinState } from '@ipfs-cluster/core/state'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { nullLogger } from '@ipfs-cluster/utils'
 import fc from 'fast-check'
 import { someCid } from '../../../merkle-crdt/test/support.ts'
+import { countReplicas, Holders, listByCopies } from '../../src/replicas/index.ts'
+import type { HolderState } from '../../src/replicas/index.ts'
 import { PEER_A, PEER_B, pinOf } from '../consensus/crdt/helpers.ts'
 
-const TYPES: PinType[] = ['pin', 'meta-pin', 'clusterdag-pin', 'shard-pin']
+/** Fields by kind of pin. */
+const KINDS = {
+  data: { type: 'pin' },
+  shardedItem: { type: 'meta-pin', mode: 'direct', maxDepth: 0 },
+  codedItem: { type: 'meta-pin' },
+  dag: { type: 'clusterdag-pin' },
+  shard: { type: 'shard-pin' },
+  codedShard: { type: 'shard-pin', metadata: codedShardMetadata(1) }
+} as const satisfies Record<string, Partial<Pin>>
+
+type Counts = Omit<PinsOverview, 'total' | 'retained' | 'allocatedEverywhere'>
+
+const UP: HolderState = {
+  node: 'up',
+  isFull: false,
+  missing: new Set(),
+  unverified: new Set(),
+  retained: new Set(),
+  unlisted: 0,
+  unlistedRetained: 0,
+  lag: 0
+}
+
+/** Peers that are up, and hold all of their pins. */
+function holdersOf(alive: readonly string[]): Holders {
+  return new Holders({ peers: new Map(alive.map((peer) => [peer, UP])), everywhere: alive })
+}
+
 const HOUR = 3600
 
 /** Pins with their index, and the same pins in a plain map for comparison. */
@@ -51,7 +80,9 @@ class IndexedPins {
   /** The expected result of a listing. */
   expected({ types = 0, before = Infinity, after = -Infinity, order, behind }: CreationListOptions): string[] {
     const all = [...this.pins]
-      .filter(([, { type }]) => types === 0 || (PinTypeBits[type] & types) !== 0)
+      .filter(
+        ([, each]) => types === 0 || (PinTypeBits[each.type] & types) !== 0 || (types === ITEM_TYPES && isCoded(each))
+      )
       .map(([key, { timestamp }]) => ({ key, created: creationTime(key, timestamp).toMilliseconds() }))
       .filter(({ created }) => created < before && created > after)
       .sort((a, b) => a.created - b.created || (a.key < b.key ? -1 : 1))
@@ -62,20 +93,21 @@ class IndexedPins {
 
   perPeer(): Map<string, number> {
     const counts = new Map<string, number>()
-    for (const { type, allocations } of this.pins.values()) {
-      for (const peer of type === 'pin' ? (allocations ?? []) : []) counts.set(peer, (counts.get(peer) ?? 0) + 1)
+    for (const { type, allocations, metadata } of this.pins.values()) {
+      const isReplicated = type === 'pin' || (type === 'shard-pin' && metadata !== KINDS.codedShard.metadata)
+      for (const peer of isReplicated ? (allocations ?? []) : []) counts.set(peer, (counts.get(peer) ?? 0) + 1)
     }
     return counts
   }
 
   /** Computed from all pins. */
-  copies(alive: readonly string[]): CopyCounts {
+  copies(alive: readonly string[]): Counts {
     const counts = { everywhere: 0, complete: 0, reduced: 0, underReplicated: 0, unavailable: 0, uncertain: 0 }
-    const byCopies = new Map<number, number>()
+    const byCopies: Record<string, number> = {}
     for (const { type, allocations, replicationFactorMin: min } of this.pins.values()) {
       if (type !== 'pin') continue
       const copies = (allocations ?? []).filter((peer) => alive.includes(peer)).length
-      if (min !== -1) byCopies.set(copies, (byCopies.get(copies) ?? 0) + 1)
+      if (min !== -1 || alive.length === 0) byCopies[copies] = (byCopies[copies] ?? 0) + 1
       if (min === -1 && alive.length > 0) counts.everywhere++
       else if (copies === 0) counts.unavailable++
       else if (copies < min) counts.underReplicated++
@@ -85,9 +117,24 @@ class IndexedPins {
     return { ...counts, byCopies }
   }
 
+  /** Computed from the index. */
+  async counted(alive: readonly string[]): Promise<Counts> {
+    const { total, retained, allocatedEverywhere, ...counts } = (await countReplicas(this.state, holdersOf(alive))).pins
+    expect({ total, retained, allocatedEverywhere }).toEqual({
+      total: this.pins.size,
+      retained: 0,
+      allocatedEverywhere: this.copies(PEERS).everywhere
+    })
+    return counts
+  }
+
   async listed(options: CreationListOptions): Promise<string[]> {
     return (await Array.fromAsync(this.state.listByCreation(options))).flat().map(({ key }) => key)
   }
+}
+
+function isCoded({ type, mode }: Pin): boolean {
+  return type === 'meta-pin' && mode === 'recursive'
 }
 
 function pin(n: number, seconds: number, type: PinType = 'pin', allocations: string[] = []): Pin {
@@ -108,7 +155,7 @@ const seconds = fc.oneof(
 const change = fc.record({
   n: fc.nat(30),
   seconds: fc.option(seconds, { nil: undefined }),
-  type: fc.constantFrom(...TYPES),
+  kind: fc.constantFrom(...Object.values<Partial<Pin>>(KINDS)),
   peers: fc.subarray([PEER_A, PEER_B])
 })
 const bound = fc.option(
@@ -154,7 +201,7 @@ describe('the copies of a pinset', () => {
       fc.asyncProperty(placements, fc.subarray(PEERS), async (batches, alive) => {
         const pins = new IndexedPins()
         await place(pins, batches)
-        expect(await pins.state.copyCounts(alive)).toEqual(pins.copies(alive))
+        expect(await pins.counted(alive)).toEqual(pins.copies(alive))
         await pins.datastore.close()
       }),
       { numRuns: 100 }
@@ -166,15 +213,15 @@ describe('the copies of a pinset', () => {
       fc.asyncProperty(placements, fc.subarray(PEERS), async (batches, alive) => {
         const pins = new IndexedPins(2)
         await place(pins, batches)
-        const { byCopies, uncertain, ...counts } = await pins.state.copyCounts(alive)
+        const { byCopies, uncertain, ...counts } = await pins.counted(alive)
         const { byCopies: _, uncertain: none, ...wanted } = pins.copies(alive)
         expect(counts.everywhere).toBe(wanted.everywhere)
         for (const name of ['complete', 'reduced', 'underReplicated', 'unavailable'] as const) {
           expect(counts[name]).toBeLessThanOrEqual(wanted[name])
         }
         expect(sum(Object.values(counts)) + uncertain).toBe(sum(Object.values(wanted)) + none)
-        expect((await pins.state.copyCounts(PEERS)).complete).toBe(pins.copies(PEERS).complete)
-        expect(sum([...byCopies.values()])).toBeLessThanOrEqual(sum([...pins.copies(alive).byCopies.values()]))
+        expect((await pins.counted(PEERS)).complete).toBe(pins.copies(PEERS).complete)
+        expect(sum(Object.values(byCopies))).toBeLessThanOrEqual(sum(Object.values(pins.copies(alive).byCopies)))
         await pins.datastore.close()
       }),
       { numRuns: 100 }
@@ -190,10 +237,10 @@ describe('a list of pins that lack copies', () => {
         await place(pins, batches)
         const reads = jest.spyOn(pins.state, 'listLines')
         const { reduced, underReplicated, unavailable } = pins.copies(alive)
-        const wanted = { reduced, under_replicated: underReplicated, unavailable }
+        const wanted = { reduced, under_replicated: underReplicated, unavailable, uncertain: 0 }
         for (const state of COPY_STATES) {
           reads.mockClear()
-          const filter = { states: new Set([state]), alive: new Set(alive) }
+          const filter = { states: new Set([state]), holders: holdersOf(alive) }
           const lines = (await Array.fromAsync(listByCopies(pins.state, filter))).map(({ bytes }) => String(bytes))
           expect(lines.join('').split('\n')).toHaveLength(wanted[state] + 1)
           expect(reads).toHaveBeenCalledTimes(Math.min(1, wanted[state]))
@@ -206,18 +253,18 @@ describe('a list of pins that lack copies', () => {
 })
 
 describe('the counts of copies', () => {
-  it('are read again after a change or with other peers, and only then', async () => {
+  it('are read again only after a change of the pinset', async () => {
     const pins = new IndexedPins()
     await place(pins, [[{ n: 1, pin: { peers: PEERS, min: 2 } }]])
     const reads = jest.spyOn(pins.datastore, 'entries')
     const readsFor = async (alive: readonly string[]): Promise<number> => {
       reads.mockClear()
-      expect(await pins.state.copyCounts(alive)).toEqual(pins.copies(alive))
+      expect(await pins.counted(alive)).toEqual(pins.copies(alive))
       return reads.mock.calls.length
     }
     expect(await readsFor(PEERS)).toBeGreaterThan(0)
-    expect(await readsFor(PEERS.toReversed())).toBe(0)
-    expect(await readsFor([PEER_A])).toBeGreaterThan(0)
+    expect(await readsFor(PEERS)).toBe(0)
+    expect(await readsFor([PEER_A])).toBe(0)
     await pins.change([1, undefined], [2, placedPin(2, [PEER_B], 1)])
     expect(await readsFor([PEER_A])).toBeGreaterThan(0)
     await pins.datastore.close()
@@ -231,15 +278,15 @@ describe('the index of a pinset', () => {
         fc.array(fc.array(change, { maxLength: 8 }), { maxLength: 12 }),
         fc.array(fc.record({ before: bound, after: bound }), { minLength: 1, maxLength: 4 }),
         fc.constantFrom('newest' as const, 'oldest' as const),
-        fc.constantFrom(0, PinTypeBits.pin, PinTypeBits['meta-pin'] | PinTypeBits['shard-pin']),
+        fc.constantFrom(0, PinTypeBits.pin, ITEM_TYPES, PinTypeBits['meta-pin'] | PinTypeBits['shard-pin']),
         async (batches, ranges, order, types) => {
           const pins = new IndexedPins()
           await pins.datastore.open()
           for (const batch of batches) {
             await pins.change(
               ...batch.map(
-                ({ n, seconds: at, type, peers }) =>
-                  [n, at === undefined ? undefined : pin(n, at, type, peers)] as const
+                ({ n, seconds: at, kind, peers }) =>
+                  [n, at === undefined ? undefined : { ...pin(n, at, 'pin', peers), ...kind }] as const
               )
             )
           }
@@ -247,12 +294,10 @@ describe('the index of a pinset', () => {
             const range = { ...(before !== undefined && { before }), ...(after !== undefined && { after }) }
             const wanted = pins.expected({ ...range, order, types })
             expect(await pins.listed({ ...range, order, types })).toEqual(wanted)
-            expect(await pins.state.countByCreation(range)).toBe(
-              pins.expected({ ...range, types: PinTypeBits.pin }).length
-            )
+            expect(await pins.state.countByCreation(range)).toBe(pins.expected({ ...range, types: ITEM_TYPES }).length)
           }
           const places = await pins.state.placesOf([...pins.pins.keys(), 'NONE'])
-          const listed = (await Array.fromAsync(pins.state.listByCreation({ types: PinTypeBits.pin }))).flat()
+          const listed = (await Array.fromAsync(pins.state.listByCreation({ types: ITEM_TYPES }))).flat()
           expect(new Map(places.map(({ key, created }) => [key, created]))).toEqual(
             new Map(listed.map(({ key, created }) => [key, created]))
           )

@@ -3,15 +3,19 @@ import { CtlCommand } from '../command.ts'
 import { EXIT } from '../exit-status.ts'
 import { requireExtended } from '../extended.ts'
 import { peers } from '../flags.ts'
-import { safetyPrinter } from '../output/safety.ts'
+import { isUnsafe, safetyPrinter } from '../output/safety.ts'
 import { resolvePeers } from '../peer-argument.ts'
 import { namesFor } from '../peer-names.ts'
 
 export class SafetyCommand extends CtlCommand {
-  static override summary = 'Show how many pins have how many copies, also if a peer were lost'
+  static override summary = 'Show how many pins have how many replicas, also if a peer were lost'
   static override description = `
-Counts the pins by their copies on peers that are up. With --without, some peers count as lost.
-The exit status is 2 if content is not available then, or may not be:
+Counts the pins by the replicas that the IPFS nodes hold. The exit status is 2 if content is
+unavailable, or if that is unknown.
+
+With --without, some peers count as lost. The exit status is then 2 if readable content would
+become unavailable, or if that is unknown. Content that is unavailable already is reported
+separately, and does not count:
 
   ipfs-cluster-ctl safety --without node3 && ssh node3 reboot
 `
@@ -22,11 +26,11 @@ The exit status is 2 if content is not available then, or may not be:
   async run(): Promise<number> {
     const { flags } = this.parse(SafetyCommand)
     return this.ask(async (client, output) => {
-      await requireExtended(client, 'count copies')
+      await requireExtended(client, 'count replicas')
       const without = flags.without === '' ? [] : await resolvePeers(client, flags.without.split(','))
       const safety = await client.safety({ without })
       output.print(safetyPrinter(await namesFor(client, output)), safety)
-      return safety.unavailable + safety.pins.uncertain > 0 ? EXIT.refused : 0
+      return isUnsafe(safety) ? EXIT.refused : 0
     })
   }
 }

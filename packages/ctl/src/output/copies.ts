@@ -7,17 +7,18 @@ export function countOf(pins: number): string {
   return pins === 1 ? '1 pin' : `${pins} pins`
 }
 
-/** Number of pins by their copies. */
+/** Number of pins by their replicas. */
 export function pinsText(pins: PinsOverview): string {
   const counts = partsOf([
     [pins.everywhere, 'on every peer'],
-    [pins.complete, 'with all copies'],
+    [pins.complete, 'with all replicas'],
     [pins.reduced, 'with enough'],
-    [pins.underReplicated, 'with too few'],
-    [pins.unavailable, 'with none'],
-    [pins.uncertain, 'that may have lost some']
+    [pins.underReplicated, 'under-replicated'],
+    [pins.unavailable, 'unavailable'],
+    [pins.uncertain, 'unknown']
   ])
-  return wrap(`${countOf(pins.total)}${counts}`)
+  const retained = `${pins.retained} retained until their new peers confirm them: see "peers release --help"`
+  return wrap(`${countOf(pins.total)}${counts}`) + (pins.retained === 0 ? '' : wrap(retained))
 }
 
 /** Number of erasure-coded items by their state; empty if there are none. */
@@ -26,10 +27,10 @@ export function codedItemsText({ total, reduced, critical, lost, unknown }: Code
   const whole = total - reduced - critical - lost - unknown
   const counts = partsOf([
     [whole, 'whole'],
-    [reduced, 'with fewer shards to spare'],
-    [critical, 'with none to spare'],
+    [reduced, 'with reduced redundancy'],
+    [critical, 'that cannot lose a peer'],
     [lost, 'that cannot be read'],
-    [unknown, 'not known']
+    [unknown, 'unknown']
   ])
   return wrap(`${total === 1 ? '1 erasure-coded item' : `${total} erasure-coded items`}${counts}`)
 }

@@ -1,8 +1,9 @@
-import { drainProgressToJSON } from '@ipfs-cluster/api'
+import { cidToText, drainProgressToJSON } from '@ipfs-cluster/api'
 import type { DrainProgressInfo } from '@ipfs-cluster/api'
 import { wordFor } from '../peer-names.ts'
 import type { NameOf } from '../peer-names.ts'
 import type { Printer } from './printer.ts'
+import { oneLine } from './sanitize.ts'
 
 /** Prints the progress of a drain, the reasons for delays, and the next step. */
 export function drainPrinter(nameOf: NameOf): Printer<DrainProgressInfo> {
@@ -36,9 +37,12 @@ function totalOf({ total, left }: DrainProgressInfo): number {
   return Math.max(total, left)
 }
 
-function delays({ moving, reasons }: DrainProgressInfo): string[] {
+function delays({ moving, reasons, blocking, neverHeld, left }: DrainProgressInfo): string[] {
   const waiting = moving === 0 ? [] : [`${moving} pins wait until another peer has their content`]
-  return [...waiting, ...reasons].map((reason) => `  > ${reason}`)
+  const named = blocking.map(({ cid, reason }) => `${cidToText(cid)}: ${reason}`)
+  const more = blocking.length > 0 && left > blocking.length ? [`and ${left - blocking.length} more`] : []
+  const empty = neverHeld.map((cid) => `${cidToText(cid)}: moved without content, which no peer has`)
+  return [...waiting, ...reasons, ...named, ...more, ...empty].map((reason) => `  > ${oneLine(reason)}`)
 }
 
 function nextStep({ peer, left }: DrainProgressInfo, nameOf: NameOf): string {

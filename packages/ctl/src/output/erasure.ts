@@ -19,6 +19,7 @@ const TONES: Readonly<Record<string, keyof Paint>> = {
   whole: 'good',
   pinned: 'good',
   repairing: 'busy',
+  crowded: 'busy',
   suspect: 'busy',
   reduced: 'busy'
 }
@@ -131,14 +132,17 @@ export function checkTotals(checks: { count: number; size: number; damaged: numb
 }
 
 function summaryOf(item: CodedItemInfo): string {
-  if (item.state === 'unknown') return 'unknown: the list of its shards cannot be read'
+  if (item.data === 0) return 'unknown: the list of its shards cannot be read'
+  const start = `${codeOf(item)} | ${sizeOf(item.size)} | ${item.state}`
+  if (item.state === 'unknown') return `${start}: some of its peers do not report their shards`
+  if (item.state === 'crowded') return `${start}, tolerates ${item.toleratedPeers} of ${item.promisedPeers} lost peers`
   const spare = item.margin < 0 ? 'cannot be read' : `${item.margin} to spare`
-  return `${codeOf(item)} | ${sizeOf(item.size)} | ${item.state}, ${spare}`
+  return `${start}, ${spare}`
 }
 
 function toleranceOf({ toleratedPeers: peers, toleratedDomains: domains }: CodedStatusInfo): string {
   if (peers === 0) return 'No peer may be lost'
-  const lost = peers === 1 ? 'Any peer may be lost' : `Any ${peers} peers may be lost`
+  const lost = peers === 1 ? 'Any one peer may be lost' : `Any ${peers} peers may be lost`
   if (domains === undefined) return lost
   if (domains === 0) return `${lost}, but no failure domain as a whole`
   return `${lost}, or any ${domains === 1 ? 'failure domain' : `${domains} failure domains`}`
@@ -168,6 +172,7 @@ function nextStep({ cid, state, shards }: CodedStatusInfo): string[] {
   const gone = [...new Set(holders.filter(({ status }) => status === 'gone').map(nameOf))]
   const start = gone.length === 0 ? '' : `start ${gone.join(', ')} again`
   if (state === 'lost') return start === '' ? [] : [`Next: ${start}: too many shards are lost to rebuild the others`]
+  if (state === 'crowded') return ['Next: add a peer; the shards are then spread again']
   if (state !== 'endangered' && holders.every(({ damaged }) => damaged === 0)) return []
   return [`Next: ${start === '' ? '' : `${start}, or `}ipfs-cluster-ctl ec repair ${cidToText(cid)}`]
 }

@@ -35,7 +35,7 @@ export function overviewPrinter(now: number): Printer<Overview> {
 }
 
 function overviewText(overview: Overview, now: number, paint: Paint = PLAIN): string {
-  const { cluster, peers, pins, erasure, quorum, next } = overview
+  const { cluster, peers, pins, erasure, quorum, repinning, next } = overview
   const up = peers.filter(({ state }) => state === 'up').length
   const majority = quorum === undefined ? '' : `, changes need ${quorum}`
   const name = cluster === '' ? '' : ` ${oneLine(cluster)}`
@@ -46,6 +46,7 @@ function overviewText(overview: Overview, now: number, paint: Paint = PLAIN): st
     wrap(title),
     pinsText(pins),
     codedItemsText(erasure),
+    repinning ? '' : wrap('Repair is off (cluster.disable_repinning): lost replicas are not replaced'),
     `${paint.strong(head)}\n`,
     ...peers.map((peer, i) => `${paint[toneOf(peer)](lines[i] ?? '')}\n${notesOf(peer, peers).join('')}`),
     ...next.map(({ text }, i) => wrap(oneLine(text), i === 0 ? 'Next: ' : MARGIN, MARGIN))
@@ -65,7 +66,7 @@ function rowOf(peer: PeerOverview, { pins }: Overview, now: number): string[] {
     name,
     peer.state,
     ipfsOf(peer),
-    String(peer.allocated + pins.everywhere),
+    String(peer.allocated + pins.allocatedEverywhere),
     freeOf(peer),
     oneLine(peer.version) || '-'
   ]
@@ -97,19 +98,23 @@ function ageOf(time: Time, now: number): string {
 }
 
 /** Problems and marks of a peer. */
-function notesOf({ id, mark, distrusts, error, ipfsError }: PeerOverview, peers: readonly PeerOverview[]): string[] {
+function notesOf(
+  { id, mark, distrusts, error, ipfsError, retained = 0 }: PeerOverview,
+  peers: readonly PeerOverview[]
+): string[] {
   const nameOf = (other: string): string =>
     oneLine(peers.find((peer) => peer.id === other)?.peername ?? '') || other.slice(0, SHORT_ID)
   return [
     mark === '' ? '' : `marked: ${mark}`,
+    retained === 0 ? '' : `retains ${countOf(retained)}`,
     distrusts.length === 0 ? '' : `does not take the pins of ${distrusts.map(nameOf).join(', ')}`,
     oneLine(error).replaceAll(id, nameOf(id)),
     ipfsError === '' ? '' : `IPFS: ${oneLine(ipfsError)}`
   ].flatMap((note) => (note === '' ? [] : wrap(note, NOTE)))
 }
 
-function toneOf({ state, ipfsError, distrusts }: PeerOverview): keyof Paint {
-  if (state !== 'up' || ipfsError !== '') return 'bad'
+function toneOf({ state, ipfsError, distrusts, problems }: PeerOverview): keyof Paint {
+  if (state !== 'up' || ipfsError !== '' || Object.hasOwn(problems, 'capacity')) return 'bad'
   return distrusts.length > 0 ? 'busy' : 'good'
 }
 

@@ -5,10 +5,11 @@ import { wrap } from './columns.ts'
 import { codedItemsText, countOf, pinsText } from './copies.ts'
 import type { Printer } from './printer.ts'
 
-/** Prints the number of pins by available copies, now or after the loss of peers. */
+/** Prints the number of pins by available replicas, now or after the loss of peers. */
 export function safetyPrinter(nameOf: NameOf): Printer<Safety> {
   return {
-    text: ({ without, pins, erasure }) => {
+    text: (safety) => {
+      const { without, pins, erasure } = safety
       const copies = Object.entries(pins.byCopies).map(([number, count]) => {
         return `${countOf(count)} ${count === 1 ? 'has' : 'have'} ${number}`
       })
@@ -16,7 +17,8 @@ export function safetyPrinter(nameOf: NameOf): Printer<Safety> {
         without.length === 0 ? '' : wrap(`Without ${without.map(nameOf).join(', ')}:`),
         pinsText(pins),
         codedItemsText(erasure),
-        copies.length === 0 ? '' : wrap(`Copies left: ${copies.join(', ')}`)
+        copies.length === 0 ? '' : wrap(`Replicas left: ${copies.join(', ')}`),
+        ...verdicts(safety).map((line) => wrap(line))
       ].join('')
     },
     json: safetyToJSON,
@@ -35,4 +37,26 @@ export function safetyPrinter(nameOf: NameOf): Printer<Safety> {
       ]
     }
   }
+}
+
+/** True if content is unavailable, or may be. With lost peers, content that is unavailable already does not count. */
+export function isUnsafe(safety: Safety): boolean {
+  const { without, unavailable, alreadyUnavailable, possiblyUnavailable, erasure } = safety
+  return (
+    unavailable - (without.length === 0 ? 0 : alreadyUnavailable) + possiblyUnavailable > 0 || erasure === undefined
+  )
+}
+
+function verdicts(safety: Safety): string[] {
+  const { without, unavailable, alreadyUnavailable: already, possiblyUnavailable: possibly, erasure } = safety
+  const isLoss = without.length > 0
+  const lines = [
+    isLoss && unavailable > already && `Not safe: ${countOf(unavailable - already)} would become unavailable.`,
+    possibly > 0 &&
+      `Unknown: up to ${countOf(possibly)} may ${isLoss ? 'become' : 'be'} unavailable; "overview" shows the peers that do not respond or are busy.`,
+    erasure === undefined && 'Unknown: this peer has not read the erasure-coded items yet.',
+    isLoss && !isUnsafe(safety) && 'Safe: no readable content would become unavailable.',
+    isLoss && already > 0 && `Already unavailable: ${countOf(already)}.`
+  ]
+  return lines.filter((line) => line !== false)
 }

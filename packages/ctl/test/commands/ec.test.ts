@@ -34,6 +34,19 @@ describe('ec ls', () => {
     })
   })
 
+  it.each([
+    [{ state: 'whole', margin: 2 }, '4+2 | 6.0 MB | whole, 2 to spare'],
+    [
+      { state: 'crowded', tolerated_peers: 1, promised_peers: 2 },
+      '4+2 | 6.0 MB | crowded, tolerates 1 of 2 lost peers'
+    ],
+    [{ state: 'unknown' }, '4+2 | 6.0 MB | unknown: some of its peers do not report their shards'],
+    [{ state: 'unknown', data: 0, parity: 0 }, 'unknown: the list of its shards cannot be read']
+  ])('prints an item with %j', async (fields, summary) => {
+    const { stdout } = await ask({ 'GET /erasure?at-risk=false': { stream: [{ ...item, ...fields }] } }, 'ls')
+    expect(stdout).toBe(`${CID} | film | ${summary}\n`)
+  })
+
   it('has exit status 2 if items are at risk', async () => {
     const path = 'GET /erasure?at-risk=true'
     expect(await ask({ [path]: { stream: [item] } }, 'ls', '--at-risk')).toMatchObject({ status: 2 })
@@ -54,7 +67,7 @@ it('ec status shows each shard, the tolerated losses and the next step', async (
   expect(status).toBe(2)
   expect(stdout).toBe(`${CID} | film
 4+2 | 6.0 MB | endangered, 1 to spare
-Any peer may be lost, but no failure domain as a whole
+Any one peer may be lost, but no failure domain as a whole
   0 data      1.5 MB  whole      node1 (region=eu)
   4 parity    1.5 MB  lost       node2 (region=eu): gone
   6 index     1.5 MB  whole      node1 (region=eu): 2 damaged blocks

@@ -7,6 +7,7 @@ import type { CannedResponse } from '../canned-peer.ts'
 import { run } from '../run.ts'
 
 const CID = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'
+const HELLO = 'bafkqabtimvwgy3yk'
 const PEER = '12D3KooWA768LzHMatxkjD1f9DrYW375GZJr6MHPCNEdDtHeTNRt'
 const OTHER = '12D3KooWHVXoJnv2ifmr9K6LWwJPXxkfvzZRHzjiTZMvybeTnwPy'
 
@@ -35,6 +36,21 @@ describe('peers drain', () => {
     expect(peer.requests.filter((request) => request !== 'GET /peers/known')).toEqual([
       `POST /peers/${PEER}/drain?to-minimum=true`,
       `GET /peers/${PEER}/drain`
+    ])
+  })
+
+  it('names the pins that block it, and those that no peer held', async () => {
+    const blocking = [{ cid: CID, reason: 'node1 failed:\ndisk full' }]
+    const progress = { peer: PEER, total: 9, left: 3, blocking, never_held: [HELLO] }
+    await using peer = await cannedPeer(named(() => ({ document: progress })))
+    const { stdout } = await run(['--host', peer.host, 'peers', 'drain', '--status', 'node2'])
+    expect(stdout.split('\n')).toEqual([
+      'node2: 6 of 9 pins moved',
+      expect.stringMatching(`^  > ${CID}: node1 failed:.+disk full$`),
+      '  > and 2 more',
+      `  > ${HELLO}: moved without content, which no peer has`,
+      'Next: ipfs-cluster-ctl peers drain --wait node2',
+      ''
     ])
   })
 
@@ -82,6 +98,67 @@ describe('peers drain', () => {
 
   it.each([[['drain']], [['drain', 'x']], [['drain', '--stop', '--wait', PEER]]])('rejects %j', async (words) => {
     expect(await run(['--host', '/ip4/127.0.0.1/tcp/1', 'peers', ...words])).toMatchObject({ status: 1, stdout: '' })
+  })
+})
+
+describe('peers release', () => {
+  const retained = [
+    { cid: CID, peer: PEER },
+    { cid: HELLO, peer: PEER },
+    { cid: CID, peer: OTHER }
+  ]
+  const advice = 'Nothing was released; --force unpins without a confirmation.'
+
+  it.each([
+    [['node2'], `${CID}\n${HELLO}\n`, `The peer retains 2 pins. ${advice}\n`],
+    [['node2', HELLO], `${HELLO}\n`, `The peer retains 1 pin. ${advice}\n`],
+    [['node1', HELLO], '', 'The peer retains 0 pins.\n']
+  ])('%j only lists the retained pins', async (words, stdout, stderr) => {
+    await using peer = await cannedPeer(named(() => ({ document: retained })))
+    expect(await run(['--host', peer.host, 'peers', 'release', ...words])).toMatchObject({ status: 0, stdout, stderr })
+    expect(peer.requests.filter((request) => request !== 'GET /peers/known')).toEqual(['GET /retained'])
+  })
+
+  it.each([
+    [['node2'], ''],
+    [['node2', CID], `?cid=${CID}`]
+  ])('--force %j releases them', async (words, query) => {
+    await using peer = await cannedPeer(named(() => ({ document: { released: 1 } })))
+    const result = await run(['--host', peer.host, 'peers', 'release', '--force', ...words])
+    expect(result).toMatchObject({ status: 0, stdout: 'Released 1 pin.\n' })
+    expect(peer.requests.at(-1)).toBe(`DELETE /peers/${PEER}/retained${query}`)
+  })
+
+  it.each([[[]], [[PEER, 'x']], [[PEER, '']]])('--force %j is rejected, and releases nothing', async (words) => {
+    await using peer = await cannedPeer(named(() => ({ document: { released: 1 } })))
+    expect(await run(['--host', peer.host, 'peers', 'release', '--force', ...words])).toMatchObject({
+      status: 1,
+      stdout: ''
+    })
+    expect(peer.requests.filter((request) => request.startsWith('DELETE'))).toEqual([])
+  })
+})
+
+describe('pin update', () => {
+  async function update(version: string, ...flags: string[]): Promise<{ status: number; posts: string[] }> {
+    await using peer = await cannedPeer((request) => ({
+      document: request === 'GET /version' ? { version } : { cid: HELLO }
+    }))
+    const { status } = await run(['--host', peer.host, 'pin', 'update', '--no-status', ...flags, CID, HELLO])
+    return { status, posts: peer.requests.filter((request) => !request.startsWith('GET')) }
+  }
+
+  it('has the peer remove the existing pin only with --unpin', async () => {
+    const {
+      posts: [plain = '']
+    } = await update('1.1.6+ts.0.1.0')
+    expect(plain).toContain(`pin-update=${CID}`)
+    expect(plain).not.toContain('unpin')
+    expect(await update('1.1.6+ts.0.1.0', '--unpin')).toEqual({ status: 0, posts: [`${plain}&unpin=true`] })
+  })
+
+  it('refuses --unpin for a Go peer, which would ignore it', async () => {
+    expect(await update('1.1.6', '--unpin')).toEqual({ status: 1, posts: [] })
   })
 })
 

@@ -30,7 +30,14 @@ const overview = {
   cluster: 'films',
   repinning: false,
   peers,
-  pins: { total: 66, everywhere: 3, complete: 60, under_replicated: 3, by_copies: { '1': 3, '2': 60 } },
+  pins: {
+    total: 66,
+    allocated_everywhere: 3,
+    everywhere: 3,
+    complete: 60,
+    under_replicated: 3,
+    by_copies: { '1': 3, '2': 60 }
+  },
   next: [
     {
       reason: 'distrust',
@@ -44,7 +51,8 @@ describe('overview', () => {
   it('fits a terminal of 80 columns', () => {
     const text = overviewPrinter(Date.parse('2026-12-19T10:02:30Z')).text(overviewFromJSON(overview))
     expect(text).toBe(`Cluster films: 2 of 3 peers up, 2 pins under way, 1 failed
-66 pins: 3 on every peer, 60 with all copies, 3 with too few
+66 pins: 3 on every peer, 60 with all replicas, 3 under-replicated
+Repair is off (cluster.disable_repinning): lost replicas are not replaced
 NAME                      STATE       IPFS      PINS  FREE        VERSION
 node1                     up          kubo        63  9.9 GB 99%  1.1.6+ts.0.1.0
 node2                     gone 2 min  -            3  -           -
@@ -56,6 +64,17 @@ Next: set consensus.crdt.trusted_peers to ["*"] in service.json of node3, or add
       see what failed: ipfs-cluster-ctl status --filter error
 `)
     expect(Math.max(...text.split('\n').map((line) => line.length))).toBeLessThanOrEqual(80)
+  })
+
+  it('mentions repair only if it is off', () => {
+    expect(overviewPrinter(0).text(overviewFromJSON({ ...overview, repinning: true }))).not.toContain('Repair')
+  })
+
+  it('counts retained pins, in total and for each peer', () => {
+    const retaining = { ...overview, pins: { ...overview.pins, retained: 5 }, peers: [{ ...peers[0], retained: 5 }] }
+    const text = overviewPrinter(0).text(overviewFromJSON(retaining))
+    expect(text).toContain('\n5 retained until their new peers confirm them: see "peers release --help"\n')
+    expect(text).toMatch(/\nnode1 .*\n {4}retains 5 pins\n/)
   })
 
   it('prints the response in JSON, and a row for each peer in a table', async () => {

@@ -19,9 +19,11 @@ describe('safety', () => {
     await using peer = await peerWith({ peer: ID, without: [ID], unavailable: 1, pins, erasure })
     const { status, stdout } = await run(['--host', peer.host, 'safety', '--without', 'node2'])
     expect(stdout).toBe(`Without node2:
-66 pins: 3 on every peer, 60 with all copies, 2 with too few, 1 with none
-2 erasure-coded items: 1 whole, 1 with fewer shards to spare
-Copies left: 1 pin has 0, 62 pins have 1
+66 pins: 3 on every peer, 60 with all replicas, 2 under-replicated, 1
+unavailable
+2 erasure-coded items: 1 whole, 1 with reduced redundancy
+Replicas left: 1 pin has 0, 62 pins have 1
+Not safe: 1 pin would become unavailable.
 `)
     expect(status).toBe(2)
     expect(peer.requests).toContain(`GET /safety?without=${ID}`)
@@ -31,8 +33,41 @@ Copies left: 1 pin has 0, 62 pins have 1
     [0, 0],
     [4, 2]
   ])('does not call %d pins safe that it cannot count', async (uncertain, expected) => {
-    await using peer = await peerWith({ peer: ID, without: [], unavailable: 0, pins: { ...pins, uncertain } })
+    await using peer = await peerWith({
+      peer: ID,
+      without: [],
+      possibly_unavailable: uncertain,
+      pins: { ...pins, uncertain },
+      erasure: {}
+    })
     expect((await run(['--host', peer.host, '--enc', 'table', 'safety'])).status).toBe(expected)
     expect(peer.requests).toContain('GET /safety')
+  })
+
+  const unknown = (verb: string): string =>
+    `Unknown: up to 4 pins may ${verb} unavailable; "overview" shows the peers that do not respond or are busy.`
+  const safe = 'Safe: no readable content would become unavailable.'
+  const unread = 'Unknown: this peer has not read the erasure-coded items yet.'
+
+  it.each<[string[], object, number, string]>([
+    [[], {}, 0, ''],
+    [[], { unavailable: 3, already_unavailable: 3 }, 2, ''],
+    [[], { possibly_unavailable: 4 }, 2, unknown('be')],
+    [[], { erasure: undefined }, 2, unread],
+    [[ID], {}, 0, safe],
+    [[ID], { unavailable: 3, already_unavailable: 3 }, 0, `${safe} Already unavailable: 3 pins.`],
+    [
+      [ID],
+      { unavailable: 5, already_unavailable: 3 },
+      2,
+      'Not safe: 2 pins would become unavailable. Already unavailable: 3 pins.'
+    ],
+    [[ID], { possibly_unavailable: 4 }, 2, unknown('become')],
+    [[ID], { erasure: undefined }, 2, unread]
+  ])('without %j and with %j exits with %d', async (without, counts, expected, verdict) => {
+    await using peer = await peerWith({ peer: ID, without, pins, erasure: {}, ...counts })
+    const { status, stdout } = await run(['--host', peer.host, 'safety', ...without.flatMap((id) => ['--without', id])])
+    const [, printed = ''] = stdout.split('62 pins have 1\n')
+    expect([status, printed.replaceAll(/\s+/g, ' ').trim()]).toEqual([expected, verdict])
   })
 })

@@ -3,6 +3,7 @@ import { bool, ExitError, string } from '@ipfs-cluster/cli-kit'
 import { ConfigError, loadIdentity, overrideIdentity } from '@ipfs-cluster/config'
 import type { Identity } from '@ipfs-cluster/config'
 import { ipfsHttp } from '@ipfs-cluster/core/ipfs'
+import { applyEnvironment } from '@ipfs-cluster/config'
 import { during, ipfsNodeProcess, loadDaemon, openLog, readLogLevels, StopSignals } from '@ipfs-cluster/daemon'
 import type { LineLog } from '@ipfs-cluster/daemon'
 import { withTimeout } from '@ipfs-cluster/utils'
@@ -18,7 +19,7 @@ import { chooseNode, gatewayOf } from '../ipfs/node.ts'
 import type { NodeChoice } from '../ipfs/node.ts'
 import { listenOnFreePorts } from '../listen.ts'
 import { ProgressLog } from '../pinset/progress.ts'
-import { readSettings, writeSettings } from '../settings.ts'
+import { baseConfig, readSettings, writeSettings } from '../settings.ts'
 import type { FollowerSettings } from '../settings.ts'
 import { followerConfig, warningsOf } from '../template/follower-config.ts'
 import { saveCopy, loadTemplate } from '../template/load.ts'
@@ -110,7 +111,8 @@ runs. If a configured port is in use, it chooses a free one and keeps it.
     const { folder } = this
     const { env } = this.context
     if (choice.isNew) this.print(`An IPFS node is run beside the peer, in ${resolve(folder.path, choice.node.repo)}.`)
-    const node = ipfsNodeProcess(choice.node, { folder, env }, { logger })
+    const { limits } = await during('applying environment variables', () => applyEnvironment(baseConfig(), env))
+    const node = ipfsNodeProcess(choice.node, { folder, env, limits }, { logger })
     try {
       await during('starting the embedded IPFS node', () => node.start(stop))
       // Content will be pinned there, so use the same node in later runs.

@@ -39,11 +39,15 @@ export interface LocalSettings {
  */
 export function followerConfig(template: ServiceConfig, local: LocalSettings): ServiceConfig {
   const { folder, env, ipfsNode, listenMultiaddress = template.cluster.listenMultiaddress } = local
-  const { restapi } = baseConfig().api
+  const {
+    api: { restapi },
+    limits
+  } = baseConfig()
   const own = restapi && { ...restapi, httpListenMultiaddress: [`/unix${folder.socket}`] }
   const cluster = { ...template.cluster, listenMultiaddress: [...listenMultiaddress] }
   const api = { ...(own && { restapi: own }) }
-  const config = applyEnvironment({ ...template, cluster, api, ipfsNode: undefined }, env)
+  // The limits of the publisher describe another machine.
+  const config = applyEnvironment({ ...template, cluster, api, limits, ipfsNode: undefined }, env)
   config.cluster.followerMode = true
   config.observations.metrics.enableStats = false
   config.observations.tracing.enableTracing = false

@@ -42,6 +42,13 @@ describe('the configuration of a follower', () => {
     expect(config.api.restapi?.httpListenMultiaddress).toEqual(['/ip4/127.0.0.1/tcp/1'])
   })
 
+  it('has its own limits, not those of the publisher', () => {
+    const published = template(({ limits }) => (limits.storage = 5e12))
+    expect(followerConfig(published, { folder, env: {} }).limits).toEqual({ storage: 0 })
+    const env = { CLUSTER_LIMITS_STORAGE: '20GB' }
+    expect(followerConfig(published, { folder, env }).limits).toEqual({ storage: 20e9 })
+  })
+
   it('contains no plugins of the publisher', () => {
     const plugin = { module: 'evil.mjs', options: {} }
     const published = template((config) => {

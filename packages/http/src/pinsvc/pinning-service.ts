@@ -1,8 +1,8 @@
 import { ClusterError, defaultPinOptions } from '@ipfs-cluster/api'
-import type { Pin } from '@ipfs-cluster/api'
+import type { Pin, PinOptions } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/cluster'
 import { pinKey, pinKeyToCid } from '@ipfs-cluster/core/codec'
-import { creationTime } from '@ipfs-cluster/core/state'
+import { creationTime, ITEM_TYPES, typeBitsOf } from '@ipfs-cluster/core/state'
 import type { CreationPlace } from '@ipfs-cluster/core/state'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
@@ -29,10 +29,10 @@ const MAX_SEARCHES = 3
 
 type ServedCluster = Pick<Cluster, 'state' | 'pin' | 'unpin' | 'status' | 'listStatuses' | 'metrics'>
 
-/** Pinning service over a cluster. Its pins are the pins of type `pin` in the pinset. */
+/** Pinning service over a cluster. Its pins are the data pins and the erasure-coded items of the pinset. */
 export class PinningService {
   readonly #cluster: ServedCluster
-  /** Serializes requests that replace or remove the same pin, so that only one of them succeeds. */
+  /** Serializes requests that replace or remove the same pin. */
   readonly #removals = new KeyedMutex()
 
   constructor(cluster: ServedCluster) {
@@ -58,6 +58,7 @@ export class PinningService {
 
   /**
    * Replaces a pin with one for another CID, on the same peers. Options that the request leaves out stay as they are.
+   * The old pin is removed once the new one has its minimum of replicas.
    *
    * @throws ClusterError `ERR_NOT_PINNED`
    */
@@ -76,14 +77,22 @@ export class PinningService {
     const old = await this.#find(cid, options)
     if (old === undefined) throw new ClusterError('ERR_NOT_PINNED', 'pin is not part of the pinset')
     const { origins = old.origins, metadata = old.metadata } = request
-    const pin = { ...old, name: request.name || old.name, origins, metadata, pinUpdate: null }
-    if (request.cid.equals(cid)) return this.#queued(await this.#cluster.pin(cid, pin, options))
-    const updated = await this.#cluster.pin(request.cid, { ...pin, pinUpdate: cid }, options)
+    const labels = { name: request.name || old.name, expireAt: old.expireAt, origins, metadata }
+    // An erasure-coded item is pinned again without replication options.
+    const pinOf = (pin: Pin): PinOptions => ({
+      ...(pin.type === 'pin' ? pin : defaultPinOptions()),
+      ...labels,
+      pinUpdate: null
+    })
+    if (request.cid.equals(cid)) return this.#queued(await this.#cluster.pin(cid, pinOf(old), options))
+    const updated = await this.#cluster.pin(
+      request.cid,
+      { ...pinOf(old), pinUpdate: cid },
+      { ...options, supersedes: cid }
+    )
     // A pin update copies all options of the old pin but the name.
     const isChanged = request.origins !== undefined || request.metadata !== undefined
-    const replaced = isChanged ? await this.#cluster.pin(request.cid, pin, options) : updated
-    await this.#cluster.unpin(cid, options)
-    return this.#queued(replaced)
+    return this.#queued(isChanged ? await this.#cluster.pin(request.cid, pinOf(updated), options) : updated)
   }
 
   async #listAny(query: ListQuery, options: AbortOptions): Promise<PinResults> {
@@ -156,10 +165,10 @@ export class PinningService {
     return new LivePeers(this.#cluster.metrics.latest('ping'))
   }
 
-  /** A pin of type `pin`. Sharded items and their parts are not pins of the service. */
+  /** Shards, and sharded items without an erasure code, are not pins of the service. */
   async #find(cid: CID, options: AbortOptions): Promise<Pin | undefined> {
     const pin = await this.#cluster.state.get(cid, options)
-    return pin?.type === 'pin' ? pin : undefined
+    return pin !== undefined && (typeBitsOf(pin) & ITEM_TYPES) !== 0 ? pin : undefined
   }
 }
 

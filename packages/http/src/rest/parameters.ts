@@ -144,7 +144,7 @@ const pinOptionParameters: readonly Parameter[] = [
 
 /** Options of a request to pin. */
 export type PinRequest =
-  | { readonly keep: false; readonly options: PinOptions }
+  | { readonly keep: false; readonly options: PinOptions; readonly supersedes: CID | undefined }
   /** Options that the request leaves out are those of the existing pin. */
   | { readonly keep: true; readonly changes: PinChanges }
 
@@ -156,10 +156,22 @@ export const pinRequest: QueryGroup<PinRequest> = {
       type: 'boolean',
       default: false,
       doc: 'Keep options of an existing pin that the request leaves out; only the text `true` counts'
+    },
+    {
+      name: 'unpin',
+      type: 'boolean',
+      default: false,
+      doc: 'Remove the pin named by `pin-update` once the new one has its minimum of replicas; only the text `true` counts'
     }
   ],
   read: (query) => {
-    if (query.get('keep') !== 'true') return { keep: false, options: pinOptionsFromQuery(query) }
+    const unpins = query.get('unpin') === 'true'
+    if (unpins && !query.get('pin-update'))
+      throw new ClusterError('ERR_BAD_REQUEST', 'unpin needs pin-update, which names the pin to remove')
+    if (query.get('keep') !== 'true') {
+      const options = pinOptionsFromQuery(query)
+      return { keep: false, options, supersedes: unpins ? (options.pinUpdate ?? undefined) : undefined }
+    }
     const { pinUpdate = null, shardSize: _, ...changes } = givenPinOptionsFromQuery(query)
     if (pinUpdate === null) return { keep: true, changes }
     throw new ClusterError('ERR_BAD_REQUEST', 'keep and pin-update exclude each other: they name different pins')

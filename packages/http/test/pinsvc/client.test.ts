@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import {
   Configuration,
@@ -6,8 +7,11 @@ import {
   TextMatchingStrategy
 } from '@ipfs-shipyard/pinning-service-client'
 import type { Pin, PinStatus } from '@ipfs-shipyard/pinning-service-client'
+import { send } from '../raw-client.ts'
 import { replayPeer } from '../replay/replay-peer.ts'
 import type { ReplayPeer } from '../replay/replay-peer.ts'
+import { joinedPeers } from '../replay/replay-suite.ts'
+import { until } from '../serve.ts'
 import { cidTextOf } from './service.ts'
 
 const EVERY_STATUS = [Status.Queued, Status.Pinning, Status.Pinned, Status.Failed]
@@ -55,6 +59,7 @@ describe('the client of the specification, with a peer and its IPFS node', () =>
     const { requestid } = status
     const replaced = await client.pinsRequestidPost({ requestid, pin: { cid: other, name: 'Yours', origins: [] } })
     expect(replaced.requestid).toBe(other)
+    await until(async () => (await client.pinsGet({ cid: [cid], status: EVERY_STATUS })).count === 0)
     await expect(client.pinsRequestidGet({ requestid })).rejects.toMatchObject({ status: 404 })
     await client.pinsRequestidDelete({ requestid: other })
     expect((await client.pinsGet({ status: EVERY_STATUS })).count).toBe(0)
@@ -74,4 +79,46 @@ describe('the client of the specification, with a peer and its IPFS node', () =>
     expect(seen.sort()).toEqual([...cids].sort())
     for (const requestid of cids) await client.pinsRequestidDelete({ requestid })
   })
+})
+
+describe('the client of the specification, with an erasure-coded item on three peers', () => {
+  it('lists it, pins it again with its code, and replaces it', async () => {
+    await using stack = new AsyncDisposableStack()
+    const peers = await joinedPeers(3, {})
+    for (const each of peers) stack.use(each)
+    const [first] = peers
+    const { target, pinsvc } = first
+    const service = new RemotePinningServiceClient(
+      new Configuration({ endpointUrl: `http://${pinsvc.host}:${pinsvc.port}` })
+    )
+    const listed = async (): Promise<string[]> =>
+      (await service.pinsGet({ status: EVERY_STATUS })).results.map(({ pin }) => pin.cid)
+
+    const body = new FormData()
+    // Smaller content would be replicated instead.
+    body.append('file', new Blob([randomBytes(1 << 20)]), 'film')
+    const code = 'erasure=true&data-shards=2&parity-shards=1'
+    const added = await fetch(`http://${target.host}:${target.port}/add?${code}`, { method: 'POST', body })
+    const { cid } = JSON.parse((await added.text()).trim().split('\n').at(-1) ?? '') as { cid: string }
+    await until(async () => (await service.pinsRequestidGet({ requestid: cid })).status === Status.Pinned)
+    expect(await listed()).toEqual([cid])
+    expect(await service.pinsGet({ status: [Status.Pinned] })).toMatchObject({
+      count: 1,
+      results: [{ requestid: cid }]
+    })
+
+    await service.pinsPost({ pin: { cid, name: 'again', origins: [] } })
+    await service.pinsRequestidPost({ requestid: cid, pin: { cid, meta: { app: 'x' }, origins: [] } })
+    expect((await service.pinsRequestidGet({ requestid: cid })).pin).toMatchObject({
+      name: 'again',
+      meta: { app: 'x' }
+    })
+    expect(JSON.parse((await send(target, { path: `/erasure/${cid}` })).body)).toMatchObject({ data: 2, parity: 1 })
+
+    const next = await first.give({ b: 'the content of b\n' })
+    const replaced = await service.pinsRequestidPost({ requestid: cid, pin: { cid: next, origins: [] } })
+    expect(replaced.pin).toMatchObject({ cid: next, name: 'again' })
+    await until(async () => !(await listed()).includes(cid))
+    expect(await listed()).toEqual([next])
+  }, 120_000)
 })

@@ -174,10 +174,10 @@ describe('a list of pins', () => {
     served.cluster.streams.clear()
   })
 
-  it('has no sharded items, nor their parts', async () => {
+  it('has no sharded items without an erasure code, nor their shards', async () => {
     for (const type of ['meta-pin', 'shard-pin', 'clusterdag-pin'] as const) {
       served.cluster.stored.clear()
-      served.cluster.put({ ...emptyPin(cidOf(1)), type })
+      served.cluster.put({ ...emptyPin(cidOf(1)), type, maxDepth: 0 })
       expect((await served.list()).count).toBe(0)
       expect((await served.list({ cid: cidTextOf(1) })).count).toBe(0)
       expect((await served.send({ path: `/pins/${cidTextOf(1)}` })).status).toBe(404)

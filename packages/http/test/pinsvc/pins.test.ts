@@ -22,6 +22,11 @@ async function failure(method: string, path: string, body = ''): Promise<{ statu
   return { status: response.status, error }
 }
 
+/** Old and new CID of each pending replacement. */
+function replacements(): string[][] {
+  return served.cluster.replacements().map(({ from, to }) => [from.toString(), to.toString()])
+}
+
 describe('a request to pin', () => {
   it('pins with all its options, and returns the pin as queued', async () => {
     const pin = { cid: cidTextOf(1), name: 'first', origins: [ORIGIN], meta: { b: '<2>', a: '1' } }
@@ -85,14 +90,15 @@ describe('a request to pin', () => {
 describe('replacing a pin', () => {
   const old = { name: 'old', metadata: { app: 'x' }, origins: [ORIGIN], replicationFactorMin: 2 }
 
-  it('keeps the options that the request leaves out, and unpins the old CID', async () => {
+  it('keeps the options that the request leaves out, and keeps the old CID until the new one has its replicas', async () => {
     served.cluster.put(pinOf(1, NOW, old))
     const status = await served.post(`/pins/${cidTextOf(1)}`, { cid: cidTextOf(2) })
     expect(status).toMatchObject({
       requestid: cidTextOf(2),
       pin: { name: 'old', meta: { app: 'x' }, origins: [ORIGIN] }
     })
-    expect([...served.cluster.stored.keys()]).toEqual([cidTextOf(2)])
+    expect([...served.cluster.stored.keys()]).toEqual([cidTextOf(1), cidTextOf(2)])
+    expect(replacements()).toEqual([[cidTextOf(1), cidTextOf(2)]])
   })
 
   it('uses the options of the request', async () => {
@@ -101,19 +107,16 @@ describe('replacing a pin', () => {
     const status = await served.post(`/pins/${cidTextOf(1)}`, pin)
     expect(status.pin).toEqual({ cid: cidTextOf(2), name: 'new', meta: { app: 'y' } })
     expect(await served.cluster.state.get(cidOf(2))).toMatchObject({ replicationFactorMin: 2, pinUpdate: null })
+    expect(replacements()).toEqual([[cidTextOf(1), cidTextOf(2)]])
   })
 
-  it('succeeds for one of several simultaneous requests', async () => {
+  it('succeeds for each of several simultaneous requests, since the old pin is still there', async () => {
     served.cluster.put(pinOf(1, NOW, old))
-    const responses = await Promise.all(
-      [2, 3, 4, 5, 6].map((n) =>
-        served.send({ method: 'POST', path: `/pins/${cidTextOf(1)}`, body: JSON.stringify({ cid: cidTextOf(n) }) })
-      )
-    )
-    expect(responses.map(({ status }) => status).sort()).toEqual([202, 404, 404, 404, 404])
-    const { body } = responses.find(({ status }) => status === 202) ?? { body: '{}' }
-    // The refused requests must not have pinned anything.
-    expect([...served.cluster.stored.keys()]).toEqual([(JSON.parse(body) as { requestid: string }).requestid])
+    const cids = [2, 3, 4, 5, 6].map(cidTextOf)
+    const statuses = await Promise.all(cids.map((cid) => served.post(`/pins/${cidTextOf(1)}`, { cid })))
+    expect(statuses.map(({ requestid }) => requestid)).toEqual(cids)
+    expect(new Set(served.cluster.stored.keys())).toEqual(new Set([cidTextOf(1), ...cids]))
+    expect(new Set(replacements())).toEqual(new Set(cids.map((cid) => [cidTextOf(1), cid])))
   })
 
   it('with the same CID changes its options', async () => {
@@ -121,6 +124,7 @@ describe('replacing a pin', () => {
     const status = await served.post(`/pins/${cidTextOf(1)}`, { cid: cidTextOf(1), name: 'same' })
     expect(status.pin).toMatchObject({ cid: cidTextOf(1), name: 'same', meta: { app: 'x' } })
     expect([...served.cluster.stored.keys()]).toEqual([cidTextOf(1)])
+    expect(replacements()).toEqual([])
   })
 
   it('fails for an unknown or malformed ID', async () => {
@@ -131,6 +135,56 @@ describe('replacing a pin', () => {
     })
     expect(await failure('POST', '/pins/abc', body)).toMatchObject({ status: 400, error: { reason: 'BAD_REQUEST' } })
     expect(served.cluster.stored.size).toBe(0)
+  })
+})
+
+describe('an erasure-coded item', () => {
+  const path = `/pins/${cidTextOf(1)}`
+  const withoutReplication = { replicationFactorMin: 0, replicationFactorMax: 0 }
+
+  beforeEach(() => {
+    const item = { type: 'meta-pin', name: 'film', metadata: { app: 'x' }, reference: cidOf(9) } as const
+    served.cluster.put(pinOf(1, NOW, { ...item, maxDepth: -1, replicationFactorMin: 1, replicationFactorMax: 1 }))
+    served.cluster.put(pinOf(7, NOW, { ...item, mode: 'direct', maxDepth: 0 }))
+    served.cluster.put(pinOf(8, NOW, { ...item, type: 'shard-pin', maxDepth: 1 }))
+  })
+
+  it.each<Record<string, string>>([
+    {},
+    { name: 'film' },
+    { meta: '{"app":"x"}' },
+    { status: 'pinned' },
+    { cid: [1, 7, 8].map(cidTextOf).join() }
+  ])('is listed for %j, unlike shards and sharded items without a code', async (query) => {
+    expect(await served.list(query)).toMatchObject({
+      count: 1,
+      results: [{ requestid: cidTextOf(1), status: 'pinned' }]
+    })
+  })
+
+  it('has a status, which is failed if it is unreadable', async () => {
+    expect(JSON.parse((await served.send({ path })).body)).toMatchObject({ status: 'pinned', pin: { name: 'film' } })
+    served.cluster.statuses.set(cidTextOf(1), 'pin_error')
+    expect(JSON.parse((await served.send({ path })).body)).toMatchObject({ status: 'failed' })
+    for (const n of [7, 8]) expect(await failure('GET', `/pins/${cidTextOf(n)}`)).toMatchObject({ status: 404 })
+  })
+
+  it.each(['/pins', path])('is pinned again without replication options by POST %s', async (target) => {
+    await served.post(target, { cid: cidTextOf(1), name: 'again' })
+    expect(served.cluster.pinOptions).toMatchObject([{ ...withoutReplication, name: 'again', pinUpdate: null }])
+    expect(replacements()).toEqual([])
+  })
+
+  it('is replaced by a pin with its name and metadata', async () => {
+    const status = await served.post(path, { cid: cidTextOf(2) })
+    expect(status).toMatchObject({ requestid: cidTextOf(2), pin: { name: 'film', meta: { app: 'x' } } })
+    expect(served.cluster.pinOptions).toMatchObject([withoutReplication])
+    expect(replacements()).toEqual([[cidTextOf(1), cidTextOf(2)]])
+  })
+
+  it('is removed', async () => {
+    expect((await served.send({ method: 'DELETE', path })).status).toBe(202)
+    expect(served.cluster.stored.has(cidTextOf(1))).toBe(false)
   })
 })
 

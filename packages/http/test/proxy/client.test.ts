@@ -6,6 +6,7 @@ import { PEER } from '../fake-cluster.ts'
 import { replayPeer } from '../replay/replay-peer.ts'
 import type { ReplayPeer } from '../replay/replay-peer.ts'
 import { send } from '../raw-client.ts'
+import { until } from '../serve.ts'
 
 const CONTENT = 'content of a file\n'
 
@@ -68,7 +69,8 @@ describe('a client of Kubo', () => {
     const listed = await all(client.pin.ls({ paths: first.cid }))
     expect(listed.map(({ cid, type }) => [String(cid), type])).toEqual([[String(first.cid), 'recursive']])
     await client.pin.update(first.cid, second.cid)
-    expect([await isInCluster(first.cid), await isInCluster(second.cid)]).toEqual([false, true])
+    expect(await isInCluster(second.cid)).toBe(true)
+    await until(async () => !(await isInCluster(first.cid)))
     expect((await all(client.pin.ls())).map(({ cid }) => String(cid))).toContain(String(second.cid))
     await client.pin.rm(second.cid)
     expect(await isInCluster(second.cid)).toBe(false)

@@ -71,17 +71,20 @@ describe('pin/update', () => {
     const response = await served.send(`pin/update?arg=${HELLO}&arg=/ipfs/${HELLO}`)
     expect(response).toMatchObject({ status: 200, body: `{"Pins":["${HELLO}","${HELLO}"]}\n` })
     expect(stored(served, HELLO).name).toBe('kept')
+    expect(served.cluster.replacements()).toEqual([])
   })
 
   it.each([
-    ['', false],
-    ['&unpin=true', false],
-    ['&unpin=false', true]
-  ])('with "%s" keeps the old pin: %s', async (query, isKept) => {
+    ['', true],
+    ['&unpin=true', true],
+    ['&unpin=false', false]
+  ])('with "%s" removes the old pin once the new one has its replicas: %s', async (query, isReplaced) => {
     await using served = await serveProxy()
     put(served, HELLO)
     expect((await served.send(`pin/update?arg=${HELLO}&arg=${OTHER}${query}`)).status).toBe(200)
-    expect(served.cluster.stored.has(HELLO)).toBe(isKept)
+    const replacements = served.cluster.replacements().map(({ from, to }) => [from.toString(), to.toString()])
+    expect(replacements).toEqual(isReplaced ? [[HELLO, OTHER]] : [])
+    expect(served.cluster.stored.has(HELLO)).toBe(true)
     expect(served.cluster.stored.has(OTHER)).toBe(true)
   })
 })

@@ -12,6 +12,13 @@ const METHODS: Readonly<Record<string, string>> = { '/pins': 'GET, POST', '/pins
 /** CID that was added on another peer just before the list was requested. */
 const ADDED_LOCALLY = 'QmczBvC3FUwB6c823eEB8x8Dd8uCCMorrLJe3WPwMgFqgf'
 
+/** Options of the pin that the transcript replaces. Its successors inherit them. */
+const REPLACED = {
+  name: 'first',
+  origins: ['/ip4/10.0.0.1/tcp/4001'],
+  meta: { app: 'x', k: 'v' }
+}
+
 /** Differences of the Pinning Service API, where the Go release deviates from the specification. */
 export const PINSVC_DIFFERENCES: readonly Difference[] = [
   {
@@ -85,11 +92,48 @@ export const PINSVC_DIFFERENCES: readonly Difference[] = [
     volatile: [{ at: 'body.created', kind: 'time' }]
   },
   {
+    reason: 'A replaced pin stays while the new one has no replica, here because no node provides it',
+    cases: ['replace-old-gone'],
+    correct: (response: Recorded, { request }: Case): Recorded => {
+      const cid = request.path.replace('/pins/', '')
+      return { ...response, status: 200, body: `${JSON.stringify(pinStatus('pinned', { cid, ...REPLACED }))}\n` }
+    },
+    volatile: [{ at: 'body.created', kind: 'time' }]
+  },
+  {
+    reason: 'The pin that has stayed can be replaced again',
+    cases: ['replace-missing'],
+    correct: (response: Recorded, { request }: Case): Recorded => {
+      const { cid } = JSON.parse(request.body ?? '') as { cid: string }
+      return { ...response, status: 202, body: `${JSON.stringify(pinStatus('queued', { cid, ...REPLACED }))}\n` }
+    },
+    volatile: [{ at: 'body.created', kind: 'time' }]
+  },
+  {
+    reason: 'The second replacement has its replica, so the old pin is removed; the new one has inherited its options',
+    cases: ['replace-same'],
+    awaitsReplacements: true,
+    correct: (response: Recorded): Recorded => {
+      const status = JSON.parse(response.body) as { pin: { cid: string } }
+      const pin = { cid: status.pin.cid, ...REPLACED, name: 'same' }
+      return withBody(response, `${JSON.stringify({ ...status, pin })}\n`)
+    }
+  },
+  {
+    reason: 'The inherited origin has the ID of our IPFS node',
+    cases: ['replace-old-gone', 'replace-missing', 'replace-same', 'replace-same-after'],
+    volatile: [{ at: 'body.pin.origins[]', kind: 'multiaddr' }]
+  },
+  {
     reason: 'Replacing a pin by the same CID keeps it',
     cases: ['replace-same-after'],
     correct: (response: Recorded, { request }: Case): Recorded => {
       const cid = request.path.replace('/pins/', '')
-      return { ...response, status: 200, body: `${JSON.stringify(pinStatus('pinned', { cid, name: 'same' }))}\n` }
+      return {
+        ...response,
+        status: 200,
+        body: `${JSON.stringify(pinStatus('pinned', { cid, ...REPLACED, name: 'same' }))}\n`
+      }
     },
     volatile: [
       { at: 'body.created', kind: 'time' },

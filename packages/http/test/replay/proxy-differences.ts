@@ -44,6 +44,11 @@ export const PROXY_DIFFERENCES: readonly Difference[] = [
     volatile: ['body.Keys.{peer}.Type', 'body[].Type'].map((at) => ({ at, kind: 'race: recursive or direct' }))
   },
   {
+    reason: 'An update removes the old pin only once the new one has its replicas',
+    cases: ['pin-ls-after-update'],
+    awaitsReplacements: true
+  },
+  {
     reason: 'A list of one type has no pins of other types',
     cases: ['pin-ls-cid-type'],
     correct: (response: Recorded, { request }: Case): Recorded => {

@@ -82,7 +82,7 @@ export function replayTranscript(name: keyof typeof TRANSCRIPTS, makeNode?: () =
 }
 
 /** Starts a cluster, and waits until each peer has the metrics of all others. */
-async function joinedPeers(
+export async function joinedPeers(
   count: number,
   { makeNode, raft, parts }: Pick<ReplayPeerInit, 'makeNode' | 'parts'> & Pick<ReplayOptions, 'raft'>
 ): Promise<ReplayPeers> {

@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
+import { until } from '../../../utils/test/helpers/until.ts'
 import { send } from '../raw-client.ts'
 import type { RawResponse, RawRequest, Target } from '../raw-client.ts'
 import { compare } from './compare.ts'
@@ -12,6 +13,8 @@ export interface Difference {
   cases: readonly string[] | ((recorded: Case) => boolean)
   /** True if the difference is due to the embedded IPFS node. */
   isOfEmbeddedNode?: boolean
+  /** True if the request is sent only when no replacement of a pin is pending. */
+  awaitsReplacements?: boolean
   /** Returns our response. */
   correct?(response: Recorded, recorded: Case): Recorded
   /** Values that may differ. */
@@ -52,6 +55,9 @@ export async function replayCase(
     else if ('do' in step) await act?.(step.do)
     else if (!mayRetry) await delay(step.sleep_s * 1000)
   }
+  if (applyingTo(recorded, intended).some(({ awaitsReplacements }) => awaitsReplacements)) {
+    await until(async () => (await send(rest, { path: '/replacements' })).body.trim() === '[]')
+  }
   const end = Date.now() + (isGet ? Math.max(retryTimeout, MIN_RETRY_TIMEOUT) : 0)
   for (;;) {
     const differences = await sendAndCompare(target, recorded, intended)
@@ -60,11 +66,13 @@ export async function replayCase(
   }
 }
 
+function applyingTo(recorded: Case, intended: readonly Difference[]): Difference[] {
+  return intended.filter(({ cases }) => (typeof cases === 'function' ? cases(recorded) : cases.includes(recorded.name)))
+}
+
 async function sendAndCompare(target: Target, recorded: Case, intended: readonly Difference[]): Promise<string[]> {
   const response = await send({ ...target, tls: recorded.request.tls }, requestOf(recorded))
-  const applying = intended.filter(({ cases }) =>
-    typeof cases === 'function' ? cases(recorded) : cases.includes(recorded.name)
-  )
+  const applying = applyingTo(recorded, intended)
   const expected = applying.reduce(
     (given, difference) => difference.correct?.(given, recorded) ?? given,
     recorded.response

@@ -14,7 +14,7 @@ function item(name: string, state: string): CodedStatusInfo {
   const holder = { peer: PEER, peername: 'peer0', domain: '', status: 'pinned', detail: '', damaged: 0 }
   const shard = { shard: SHARD, group: 0, index: 0, kind: 'data', size: 5, state: 'whole', holders: [holder] }
   const code = { data: 4, parity: 2, size: 20, margin: 1 }
-  return { cid: ITEM, name, ...code, state, toleratedPeers: 1, shards: [shard] }
+  return { cid: ITEM, name, ...code, state, toleratedPeers: 1, promisedPeers: 2, shards: [shard] }
 }
 
 async function lines(served: Served, method: string, path: string): Promise<unknown[]> {
@@ -27,9 +27,25 @@ describe('erasure-coded items', () => {
   it('are listed, all or only those at risk', async () => {
     await using served = await serve()
     served.cluster.erasure.known.push(item('a', 'whole'), item('b', 'endangered'))
-    const first = { cid: ITEM.toString(), name: 'a', data: 4, parity: 2, size: 20, margin: 1, state: 'whole' }
+    const first = {
+      cid: ITEM.toString(),
+      name: 'a',
+      data: 4,
+      parity: 2,
+      size: 20,
+      margin: 1,
+      tolerated_peers: 1,
+      promised_peers: 2,
+      state: 'whole'
+    }
     expect(await lines(served, 'GET', '/erasure')).toEqual([first, { ...first, name: 'b', state: 'endangered' }])
     expect(await lines(served, 'GET', '/erasure?at-risk=true')).toMatchObject([{ name: 'b' }])
+  })
+
+  it.each(['crowded', 'repairing', 'lost', 'unknown'])('are at risk in the state %s', async (state) => {
+    await using served = await serve()
+    served.cluster.erasure.known.push(item('a', 'whole'), item('b', state))
+    expect(await lines(served, 'GET', '/erasure?at-risk=true')).toMatchObject([{ name: 'b', state }])
   })
 
   it('have a status with their shards', async () => {

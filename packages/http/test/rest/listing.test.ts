@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from '@jest/globals'
 import { emptyPin, parseStatusFilter, Time } from '@ipfs-cluster/api'
 import { pinKey } from '@ipfs-cluster/core/codec'
+import type { HolderState } from '@ipfs-cluster/core/replicas'
 import fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
-import { pingFrom } from '../../../core/test/cluster/ping.ts'
 import { IPFS, PEER } from '../fake-cluster.ts'
 import type { RawResponse } from '../raw-client.ts'
 import { serve } from '../serve.ts'
@@ -33,6 +33,16 @@ function put(
   const replication = { replicationFactorMin: 2, replicationFactorMax: 3 }
   const timestamp = new Time(seconds, 0, 0)
   served.cluster.put({ ...emptyPin(cidOf(number)), ...replication, name, metadata, allocations, timestamp })
+}
+
+/** An IPFS node that is up, and holds its pins except those with the given numbers. */
+function holder(...missing: number[]): HolderState {
+  const listed = {
+    missing: new Set(missing.map((number) => pinKey(cidOf(number)))),
+    unverified: new Set<string>(),
+    retained: new Set<string>()
+  }
+  return { node: 'up', isFull: false, ...listed, unlisted: 0, unlistedRetained: 0, lag: 0 }
 }
 
 function header({ headers }: RawResponse, name: string): string | undefined {
@@ -113,8 +123,8 @@ describe.each(['/allocations', '/pins'])('pages of %s', (path) => {
     expect(items(await served.send({ path: `${path}?meta-app=tv` }))).toHaveLength(2)
   })
 
-  it('can be filtered by copies on peers that are up', async () => {
-    served.cluster.metricList = [pingFrom(IPFS)]
+  it('can be filtered by replicas on peers that are up', async () => {
+    served.cluster.holders.set(PEER, holder()).set(IPFS, holder())
     const gone = '12D3KooWKmHBwzDQUeKJhWjDEuDmvwCApkFrFRLWRuqmCCPT2eSG'
     for (const [number, allocations] of [[PEER, IPFS], [PEER, IPFS, gone], [PEER, gone], [gone], []].entries()) {
       put(number, { allocations })
@@ -125,6 +135,21 @@ describe.each(['/allocations', '/pins'])('pages of %s', (path) => {
     expect(await found('copies=unavailable,under_replicated&name=pin%203')).toEqual(['pin 3'])
     expect(await found('copies=unavailable&order=newest')).toEqual(['pin 4', 'pin 3'])
     expect(items(await served.send({ path: `${path}?copies=unavailable` }))).toHaveLength(2)
+  })
+
+  it('count only the replicas that the IPFS nodes hold', async () => {
+    served.cluster.holders.set(PEER, holder(1, 2)).set(IPFS, holder(2))
+    for (const number of [0, 1, 2]) put(number, { allocations: [PEER, IPFS] })
+    expect(await readPages(`${path}?limit=1&copies=under_replicated`)).toEqual(['pin 1'])
+    expect(await readPages(`${path}?limit=1&copies=unavailable`)).toEqual(['pin 2'])
+    expect(await readPages(`${path}?limit=1&copies=uncertain`)).toEqual([])
+  })
+
+  it('select pins on peers with unknown holdings as uncertain', async () => {
+    served.cluster.holders.set(PEER, holder()).set(IPFS, { node: 'unknown' })
+    for (const [number, allocations] of [[PEER, IPFS], [PEER], [IPFS]].entries()) put(number, { allocations })
+    expect(await readPages(`${path}?limit=1&copies=uncertain`)).toEqual(['pin 0', 'pin 2'])
+    expect(await readPages(`${path}?limit=1&copies=unavailable,under_replicated`)).toEqual(['pin 1'])
   })
 
   it('can be ordered by time', async () => {
@@ -165,7 +190,7 @@ describe.each(['/allocations', '/pins'])('pages of %s', (path) => {
     ['limit=x', 'parameter limit invalid'],
     ['order=size&limit=1', 'parameter order must be one of key, newest, oldest'],
     ['order=newest', 'order=newest needs a limit'],
-    ['copies=none', 'parameter copies must be some of reduced, under_replicated, unavailable'],
+    ['copies=none', 'parameter copies must be some of reduced, under_replicated, unavailable, uncertain'],
     ['match=regex', 'parameter match must be one of exact, iexact, partial, ipartial'],
     ['cursor=xyz', 'parameter cursor invalid'],
     [`cursor=${Buffer.from('newest:1:AFKQ').toString('base64url')}`, 'parameter cursor is of a list with order=newest']

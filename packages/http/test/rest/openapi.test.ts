@@ -3,7 +3,7 @@ import { Validator } from '@seriousme/openapi-schema-validator'
 import { emptyPin, Time } from '@ipfs-cluster/api'
 import { CID } from 'multiformats/cid'
 import { EventFeed, restRoutes } from '../../src/index.ts'
-import { PEER } from '../fake-cluster.ts'
+import { IPFS, PEER } from '../fake-cluster.ts'
 import { serve } from '../serve.ts'
 import type { Served } from '../serve.ts'
 import { DescribedApi, HELLO } from './described-api.ts'
@@ -20,6 +20,10 @@ beforeAll(async () => {
   document = api.document
   operations = api.operations
   served.cluster.put(emptyPin(CID.parse(HELLO)))
+  const cid = CID.parse(HELLO)
+  served.cluster.retained = [{ cid, peer: IPFS }]
+  served.cluster.replacing.push({ from: cid, to: cid, reason: 'peer0 is pinning it' })
+  served.cluster.repair.drained = { blocking: [{ cid, reason: 'peer0 is pinning it' }], neverHeld: [cid] }
   const metric = { name: 'ping', peer: PEER, value: '{}', expire: 1n, valid: true, weight: 0n, partitionable: false }
   served.cluster.metricList = [{ ...metric, receivedAt: 1n }]
   served.cluster.alertList = [{ ...metric, receivedAt: 1n, triggeredAt: Time.parse('2026-01-02T03:04:05Z') }]
@@ -39,6 +43,15 @@ describe('the OpenAPI document', () => {
   it('has every route', () => {
     const routes = restRoutes(new EventFeed(served.cluster)).map(({ name }) => name)
     expect(operations.map(({ operationId }) => operationId).sort()).toEqual([...routes, 'health', 'token'].sort())
+  })
+
+  it.each([
+    ['POST', '/pins/{cid}', { name: 'unpin' }],
+    ['DELETE', '/peers/{peer}/retained', { name: 'cid' }],
+    ['GET', '/allocations', { name: 'copies', schema: { items: { enum: expect.arrayContaining(['uncertain']) } } }]
+  ])('describes for %s %s the parameter %j', (method, path, expected) => {
+    const { parameters = [] } = operations.find((each) => each.method === method && each.path === path) ?? {}
+    expect(parameters.find(({ name }) => name === expected.name)).toMatchObject({ in: 'query', ...expected })
   })
 
   it('has every schema that it refers to', () => {

@@ -131,6 +131,21 @@ describe('the API of a real peer', () => {
     expect(await json('/openapi.json')).toMatchObject({ openapi: '3.1.0' })
   })
 
+  it('keeps a replaced pin, and cancels the replacement when it is pinned again', async () => {
+    const [from, to] = [cidOf(COUNT), cidOf(COUNT + 1)]
+    await json(`/pins/${from}`, 'POST')
+    await json(`/pins/${to}?pin-update=${from}&unpin=true`, 'POST')
+    expect(await json('/replacements')).toMatchObject([{ from, to }])
+    expect(await json(`/allocations/${from}`)).toMatchObject({ cid: from })
+    await json(`/pins/${from}`, 'POST')
+    expect(await json('/replacements')).toEqual([])
+  })
+
+  it('retains nothing without other peers', async () => {
+    expect(await json('/retained')).toEqual([])
+    expect(await json(`/peers/${PEER}/retained`, 'DELETE')).toEqual({ released: 0 })
+  })
+
   it('responds to any request as documented', async () => {
     const described = await DescribedApi.read(sendToApi)
     for (const operation of described.operations) {

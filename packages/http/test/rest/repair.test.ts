@@ -6,6 +6,7 @@ import { serve } from '../serve.ts'
 import type { Served } from '../serve.ts'
 
 const HELLO = CID.parse('bafkqabtimvwgy3yk')
+const EMPTY = CID.parse('bafkqaaa')
 const OTHER = '12D3KooWQ4gyJHKpUJXkaHt6BcyyGz9vuyZ7Ws61ApmaUHX7cTZc'
 const PLAN = { moves: [{ cid: HELLO.toString(), from: PEER, to: OTHER }] }
 
@@ -67,6 +68,74 @@ describe('marks on peers', () => {
   ])('%s %s is refused', async (method, path) => {
     await using served = await serve()
     expect((await json(served, method, path))[0]).toBe(400)
+    expect(served.cluster.calls).toEqual([])
+  })
+})
+
+describe('the progress of a drain', () => {
+  it('names the pins that block it, and those that no peer held', async () => {
+    await using served = await serve()
+    served.cluster.repair.drained = { blocking: [{ cid: HELLO, reason: 'node2 is pinning it' }], neverHeld: [EMPTY] }
+    expect((await json(served, 'GET', `/peers/${PEER}/drain`))[1]).toMatchObject({
+      blocking: [{ cid: HELLO.toString(), reason: 'node2 is pinning it' }],
+      never_held: [EMPTY.toString()]
+    })
+  })
+})
+
+describe('retained pins', () => {
+  it('are listed, and released one by one or all of a peer', async () => {
+    await using served = await serve()
+    expect(await json(served, 'GET', '/retained')).toEqual([200, []])
+    served.cluster.retained = [PEER, OTHER].flatMap((peer) => [HELLO, EMPTY].map((cid) => ({ cid, peer })))
+    expect(await json(served, 'DELETE', `/peers/${PEER}/retained?cid=${HELLO.toString()}`)).toEqual([
+      200,
+      { released: 1 }
+    ])
+    expect(await json(served, 'DELETE', `/peers/${OTHER}/retained`)).toEqual([200, { released: 2 }])
+    expect(await json(served, 'GET', '/retained')).toEqual([200, [{ cid: EMPTY.toString(), peer: PEER }]])
+  })
+
+  it.each(['/peers/xyz/retained', `/peers/${PEER}/retained?cid=xyz`, `/peers/${PEER}/retained?cid=`])(
+    'are not released by DELETE %s',
+    async (path) => {
+      await using served = await serve()
+      expect((await json(served, 'DELETE', path))[0]).toBe(400)
+      expect(served.cluster.calls).toEqual([])
+    }
+  )
+})
+
+describe('replacements', () => {
+  const update = `pin-update=${EMPTY.toString()}`
+
+  it.each([`/pins/${HELLO.toString()}`, `/pins/ipfs/${HELLO.toString()}`])(
+    'are started by POST %s with unpin=true, and listed',
+    async (path) => {
+      await using served = await serve()
+      for (const query of [update, `${update}&unpin=false`]) {
+        expect((await json(served, 'POST', `${path}?${query}`))[0]).toBe(200)
+      }
+      expect(await json(served, 'GET', '/replacements')).toEqual([200, []])
+      expect((await json(served, 'POST', `${path}?${update}&unpin=true`))[0]).toBe(200)
+      expect(await json(served, 'GET', '/replacements')).toEqual([
+        200,
+        [{ from: EMPTY.toString(), to: HELLO.toString() }]
+      ])
+      expect(served.cluster.calls).not.toContain('unpin')
+    }
+  )
+
+  it.each([
+    ['unpin=true', 'unpin needs pin-update'],
+    ['unpin=true&keep=true', 'unpin needs pin-update'],
+    [`unpin=true&keep=true&${update}`, 'keep and pin-update exclude each other']
+  ])('are refused with %s', async (query, message) => {
+    await using served = await serve()
+    expect(await json(served, 'POST', `/pins/${HELLO.toString()}?${query}`)).toMatchObject([
+      400,
+      { message: expect.stringContaining(message) }
+    ])
     expect(served.cluster.calls).toEqual([])
   })
 })

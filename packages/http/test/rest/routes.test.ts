@@ -65,12 +65,14 @@ describe('GET /overview', () => {
       next: [{ reason: 'failed', text: 'see what failed' }],
       pins: {
         total: 0,
+        allocated_everywhere: 0,
         everywhere: 0,
         complete: 0,
         reduced: 0,
         under_replicated: 0,
         unavailable: 0,
         uncertain: 0,
+        retained: 0,
         by_copies: {}
       },
       peers: [

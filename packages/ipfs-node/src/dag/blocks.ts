@@ -67,6 +67,8 @@ export class Blocks implements DagBlocks {
     options.signal?.throwIfAborted()
     checkDigest(cid)
     if (cid.multihash.code === IDENTITY) return cid.multihash.digest
+    // The node reads offline for its own purposes, such as garbage collection.
+    if (options.offline !== true) this.store.recent.onRead(cid.multihash.bytes)
     return (await this.store.get(cid.multihash.bytes)) ?? this.#fetch(cid, options)
   }
 

@@ -7,6 +7,7 @@ import { KuboError, messageOf } from '../errors.ts'
 import type { Entry } from '../store/block-store.ts'
 import { compact } from '../store/compact.ts'
 import { Mutex } from '../store/mutex.ts'
+import type { Location } from '../store/rows.ts'
 import type { Leases } from './leases.ts'
 import type { Pins } from './pins.ts'
 
@@ -15,6 +16,13 @@ const BATCH = 256
 
 /** A removed block, or an error that prevents the collection. */
 export type GcResult = { multihash: Uint8Array } | { error: string }
+
+export interface CollectOptions extends AbortOptions {
+  /** True for blocks to keep although they are not pinned. @default none */
+  spares?: (multihash: Uint8Array, location: Location) => boolean
+  /** Called after the removal; false leaves the compaction to a later collection. @default always true */
+  shouldCompact?: () => Promise<boolean>
+}
 
 export interface GarbageCollectorComponents {
   blocks: Blocks
@@ -38,17 +46,17 @@ export class GarbageCollector {
   }
 
   /** Runs a collection, and yields its results as it proceeds. */
-  async *collect(options: AbortOptions = {}): AsyncGenerator<GcResult> {
+  async *collect(options: CollectOptions = {}): AsyncGenerator<GcResult> {
     const { leases, blocks, checkPins } = this.#components
     await checkPins?.()
     using _lock = await this.#removal.lock()
     try {
       await leases.beginCollection()
-      yield* new Collection(this.#components, options.signal).run()
+      yield* new Collection(this.#components, options).run()
     } finally {
       leases.endCollection()
     }
-    await compact(blocks.store, options)
+    if ((await options.shouldCompact?.()) !== false) await compact(blocks.store, options)
   }
 
   /**
@@ -76,15 +84,17 @@ export class GarbageCollector {
 class Collection {
   readonly #components: GarbageCollectorComponents
   readonly #signal: AbortSignal | undefined
+  readonly #spares: CollectOptions['spares']
   /** Multihashes of the blocks to keep. */
   readonly #marked: FingerprintSet
   /** CIDs visited by the walks that mark blocks. */
   readonly #walked = new FingerprintSet()
   readonly #errors: string[] = []
 
-  constructor(components: GarbageCollectorComponents, signal: AbortSignal | undefined) {
+  constructor(components: GarbageCollectorComponents, { signal, spares }: CollectOptions) {
     this.#components = components
     this.#signal = signal
+    this.#spares = spares
     this.#marked = new FingerprintSet(components.blocks.store.segments.totals().count)
   }
 
@@ -121,8 +131,11 @@ class Collection {
     if (batch.length === 0) return []
     const { leases, blocks } = this.#components
     // The blocks of a new DAG are unknown until it is marked, so nothing is removed before.
-    const keep = (multihash: Uint8Array): boolean =>
-      leases.hasNewRoots || this.#marked.has(multihash) || leases.protects(multihash)
+    const keep = (multihash: Uint8Array, location: Location): boolean =>
+      leases.hasNewRoots ||
+      this.#marked.has(multihash) ||
+      leases.protects(multihash) ||
+      this.#spares?.(multihash, location) === true
     let removed: Entry[]
     do {
       // The DAG may be incomplete, as its blocks are still being fetched.

@@ -1,10 +1,4 @@
-import {
-  DEFAULT_API,
-  DEFAULT_GATEWAY,
-  DEFAULT_STORAGE_MAX,
-  DEFAULT_SWARM_LOOPBACK,
-  DEFAULT_SWARM_ONLINE
-} from '../defaults.ts'
+import { DEFAULT_API, DEFAULT_GATEWAY, DEFAULT_SWARM_LOOPBACK, DEFAULT_SWARM_ONLINE } from '../defaults.ts'
 import { KuboError } from '../errors.ts'
 
 /**
@@ -19,7 +13,6 @@ export const PROFILES: readonly Profile[] = ['offline', 'loopback', 'online']
 export interface NodeConfig {
   Identity: { PeerID: string; PrivKey: string }
   Addresses: { API: string; Gateway: string; Swarm: string[] }
-  Datastore: { StorageMax: string }
   /** Multiaddrs that a node with the profile `online` connects to when it starts. */
   Bootstrap: string[]
   Profile: Profile
@@ -39,13 +32,12 @@ export function newConfig(identity: NodeConfig['Identity'], profile: Profile): N
   return {
     Identity: identity,
     Addresses: { API: DEFAULT_API, Gateway: DEFAULT_GATEWAY, Swarm: [...swarm[profile]] },
-    Datastore: { StorageMax: DEFAULT_STORAGE_MAX },
     Bootstrap: profile === 'online' ? PUBLIC_BOOTSTRAP : [],
     Profile: profile
   }
 }
 
-/** Reads the value at a dotted key, such as `Datastore.StorageMax`. @throws KuboError with Kubo's message */
+/** Reads the value at a dotted key, such as `Addresses.API`. @throws KuboError with Kubo's message */
 export function getKey(config: Record<string, unknown>, key: string): unknown {
   let current: unknown = config
   const parts = key.split('.')
@@ -81,15 +73,4 @@ export function checkConfig(value: unknown): NodeConfig {
   if (typeof config?.Identity?.PrivKey === 'string' && typeof config.Addresses?.API === 'string')
     return config as NodeConfig
   throw new KuboError('the config must have Identity and Addresses')
-}
-
-const SIZE_UNITS = ['b', 'k', 'm', 'g', 't', 'p']
-
-/** Parses a size such as `10GB` (powers of 1000) or `10GiB` (powers of 1024). @returns bytes */
-export function parseSize(text: string): number {
-  const match = /^\s*(\d+(?:\.\d+)?)\s*([bkmgtp]?)(i?)b?\s*$/i.exec(text)
-  if (match === null) throw new KuboError(`cannot read the size ${JSON.stringify(text)}: write it like 10GB`)
-  const [, number, unit = '', binary] = match
-  const power = unit === '' ? 0 : SIZE_UNITS.indexOf(unit.toLowerCase())
-  return Math.floor(Number(number) * (binary === '' ? 1000 : 1024) ** power)
 }

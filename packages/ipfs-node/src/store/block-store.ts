@@ -1,8 +1,10 @@
 import { isBlock } from '../dag/hashes.ts'
+import { GC_GRACE_PERIOD } from '../defaults.ts'
 import { codeOf } from '../errors.ts'
 import { encodeSectionHeader } from './car-section.ts'
 import type { Change, Database } from './database.ts'
 import { Mutex } from './mutex.ts'
+import { RecentBlocks } from './recent-blocks.ts'
 import type { Location } from './rows.ts'
 import {
   BLOCK_PREFIX,
@@ -65,6 +67,7 @@ interface Pending {
  */
 export class BlockStore {
   readonly segments: Segments
+  readonly recent: RecentBlocks
   readonly #database: Database
   readonly #pending = new Map<string, Pending>()
   #queue: Pending[] = []
@@ -78,7 +81,9 @@ export class BlockStore {
   #onLost = (): void => {}
   #removing: { keys: Set<string>; done: Promise<void> } | undefined
 
-  constructor(database: Database, segments: Segments) {
+  /** @param recentPeriod - milliseconds for which blocks count as {@link recent} */
+  constructor(database: Database, segments: Segments, recentPeriod: number = GC_GRACE_PERIOD) {
+    this.recent = new RecentBlocks(recentPeriod)
     this.#database = database
     this.segments = segments
   }
@@ -88,6 +93,7 @@ export class BlockStore {
     const { unindexed, isTruncated } = await this.segments.open(this.#database)
     for (const segment of unindexed) await this.#index(segment)
     if (isTruncated) await this.#dropTruncated()
+    await this.recent.load(this.segments.all())
   }
 
   async close(): Promise<void> {
@@ -103,6 +109,7 @@ export class BlockStore {
     await this.#removal(key)
     // Read an existing block, as it may be damaged.
     const isIndexed = !this.#pending.has(key) && this.#lookup(multihash) !== undefined
+    if (isIndexed) this.recent.onRewrite(multihash)
     if (isIndexed && (await this.get(multihash)) !== undefined) return
     const pending = this.#pending.get(key) ?? this.#enqueue(key, multihash, data)
     await pending.written.promise
@@ -201,9 +208,12 @@ export class BlockStore {
    *
    * @returns the removed blocks
    */
-  async remove(entries: readonly Entry[], keep: (multihash: Uint8Array) => boolean = () => false): Promise<Entry[]> {
+  async remove(
+    entries: readonly Entry[],
+    keep: (multihash: Uint8Array, location: Location) => boolean = () => false
+  ): Promise<Entry[]> {
     using _lock = await this.#indexLock.lock()
-    const removed = entries.filter((entry) => !keep(entry.multihash))
+    const removed = entries.filter((entry) => !keep(entry.multihash, entry.location))
     const done = Promise.withResolvers<void>()
     this.#removing = { keys: new Set(removed.map(({ multihash }) => keyOf(multihash))), done: done.promise }
     try {
@@ -324,6 +334,7 @@ export class BlockStore {
     }
     const segment = await this.segments.forAppend(total, batch[0]?.movedFrom !== undefined)
     const position = segment.size
+    this.recent.onAppend({ segment: segment.id, offset: position })
     await segment.write(buffers, position)
     segment.size = position + total
     batch.forEach((pending, i) => {

@@ -22,7 +22,7 @@ import { NotFoundError } from 'interface-store'
 import batch from 'it-batch'
 import type { CID } from 'multiformats/cid'
 import { rawCid } from '../dag/hashes.ts'
-import { DISK_RESERVE, SEGMENT_SIZE } from '../defaults.ts'
+import { SEGMENT_SIZE } from '../defaults.ts'
 import { BlockStore, keyOf } from './block-store.ts'
 import { compact } from './compact.ts'
 import { Database } from './database.ts'
@@ -42,7 +42,7 @@ export interface CarBlockstoreInit {
   /**
    * Free disk space in bytes that is never used. Beyond it, `put` fails with the code `ENOSPC`.
    *
-   * @default 67_108_864
+   * @default 5 % of the file system, at least 64 MiB and at most 1 GiB
    */
   diskReserve?: number
 }
@@ -72,7 +72,7 @@ export class CarBlockstore extends BaseBlockstore {
     const segments = new Segments({
       folder: join(folder, 'blocks'),
       segmentSize: init.segmentSize ?? SEGMENT_SIZE,
-      reserve: init.diskReserve ?? DISK_RESERVE
+      reserve: init.diskReserve
     })
     const store = new BlockStore(database, segments)
     try {

@@ -1,5 +1,6 @@
 import { mkdir, open, readdir, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
+import { DISK_RESERVE } from '../defaults.ts'
 import type { Database } from './database.ts'
 import type { SegmentRow } from './rows.ts'
 import { decodeSegmentRow, SEGMENT_PREFIX, segmentOfKey } from './rows.ts'
@@ -14,8 +15,10 @@ export interface SegmentsInit {
   folder: string
   /** Maximum size of a segment, in bytes. */
   segmentSize: number
-  /** Free disk space that is never used, in bytes, so that the index can always be written. */
-  reserve: number
+  /** Free disk space that is never used, in bytes. @default see {@link DISK_RESERVE} */
+  reserve?: number | undefined
+  /** Maximum size of all segments together, in bytes. @default 0, no limit */
+  limit?: number | undefined
 }
 
 /** Segments in a folder, one of them open for appending. */
@@ -120,6 +123,19 @@ export class Segments {
     return totals
   }
 
+  /** Bytes that the segments can take: what they have and what the file system has left, or the limit if that is lower. */
+  async capacity(): Promise<number> {
+    return Math.min(this.totals().size + (await this.#available()), this.#init.limit || Infinity)
+  }
+
+  /** Free bytes of the file system, less the reserve. */
+  async #available(): Promise<number> {
+    const { bavail, blocks, bsize } = await statfs(this.#init.folder)
+    const { share, min, max } = DISK_RESERVE
+    const reserve = this.#init.reserve ?? Math.min(max, Math.max(min, Math.ceil(blocks * bsize * share)))
+    return Math.max(0, bavail * bsize - reserve)
+  }
+
   async #begin(): Promise<Segment> {
     const id = ([...this.#segments.keys()].at(-1) ?? 0) + 1
     const segment = new Segment(this.#init.folder, id)
@@ -138,14 +154,20 @@ export class Segments {
   }
 
   async #checkSpace(bytes: number): Promise<void> {
+    const { folder, limit = 0 } = this.#init
+    if (limit > 0 && this.totals().size + bytes > limit) throw noSpace(`storage limit of ${limit} bytes`)
     this.#uncheckedBytes += bytes
     if (this.#uncheckedBytes < SPACE_CHECK_BYTES) return
-    const { bavail, bsize } = await statfs(this.#init.folder)
-    if (bavail * bsize < bytes + this.#init.reserve) {
-      throw Object.assign(new Error(`write ${this.#init.folder}: no space left on device`), { code: 'ENOSPC' })
-    }
-    this.#uncheckedBytes = 0
+    const available = await this.#available()
+    if (available < bytes) throw noSpace(`write ${folder}`)
+    // Close to the reserve, every write is checked.
+    this.#uncheckedBytes = Math.max(0, SPACE_CHECK_BYTES - (available - bytes))
   }
+}
+
+/** The error of a full disk, by which clients of Kubo recognize one. */
+function noSpace(what: string): Error {
+  return Object.assign(new Error(`${what}: no space left on device`), { code: 'ENOSPC' })
 }
 
 /** Sizes of the segment files in a folder, in bytes, by id. */

@@ -1,37 +1,44 @@
+import { readdir, statfs, utimes } from 'node:fs/promises'
 import { join } from 'node:path'
-import { describe, expect, it } from '@jest/globals'
+import { describe, expect, it, jest } from '@jest/globals'
 import { CID } from 'multiformats/cid'
 import { Blocks } from '../../src/dag/blocks.ts'
 import { codecByCode } from '../../src/dag/codecs.ts'
 import { digest } from '../../src/dag/hashes.ts'
+import { GC_GRACE_PERIOD } from '../../src/defaults.ts'
 import { GarbageCollector } from '../../src/pins/garbage-collector.ts'
 import { Leases } from '../../src/pins/leases.ts'
 import { Pins } from '../../src/pins/pins.ts'
-import { BlockStore } from '../../src/store/block-store.ts'
-import { Database } from '../../src/store/database.ts'
-import { Segments } from '../../src/store/segments.ts'
-import { after, collect, form, joined, lines, pseudoRandom, startNode, temporaryFolder } from '../helpers.ts'
+import { WatermarkCollector } from '../../src/pins/watermark-collector.ts'
+import { after, collect, form, joined, lines, pseudoRandom, startNode, temporaryFolder, until } from '../helpers.ts'
+import type { TestNode } from '../helpers.ts'
+import { openStore } from '../store/support.ts'
 
 const SHA2_256 = 0x12
 const DAG_CBOR = 0x71
 
-async function setup(): Promise<{ blocks: Blocks; pins: Pins; leases: Leases; collector: GarbageCollector }> {
-  const folder = await temporaryFolder()
-  const database = new Database(join(folder, 'index'))
-  await database.open()
-  const store = new BlockStore(
-    database,
-    new Segments({ folder: join(folder, 'blocks'), segmentSize: 1 << 20, reserve: 0 })
-  )
-  await store.open()
-  after(async () => {
-    await store.close()
-    await database.close()
-  })
+interface Setup {
+  blocks: Blocks
+  pins: Pins
+  leases: Leases
+  collector: GarbageCollector
+  folder: string
+  close(): Promise<void>
+}
+
+async function setup(init: { folder?: string; limit?: number } = {}): Promise<Setup> {
+  const folder = init.folder ?? (await temporaryFolder())
+  const { store, database, close } = await openStore(folder, init)
   const blocks = new Blocks({ store })
   const leases = new Leases()
   const pins = new Pins({ database, blocks, leases })
-  return { blocks, pins, leases, collector: new GarbageCollector({ blocks, pins, leases }) }
+  return { blocks, pins, leases, collector: new GarbageCollector({ blocks, pins, leases }), folder, close }
+}
+
+/** Makes the blocks of a stopped store older than the grace period. */
+async function age(folder: string): Promise<void> {
+  const time = new Date(Date.now() - 2 * GC_GRACE_PERIOD)
+  for (const name of await readdir(join(folder, 'blocks'))) await utimes(join(folder, 'blocks', name), time, time)
 }
 
 async function put(blocks: Blocks, value: unknown): Promise<CID> {
@@ -119,6 +126,118 @@ describe('GarbageCollector', () => {
     for await (const _ of collector.collect()) break
     expect((await collect(collector.collect())).length).toBeGreaterThan(0)
     expect(blocks.store.segments.totals().count).toBe(0)
+  })
+})
+
+describe('WatermarkCollector', () => {
+  /** A block of about 10 kB. */
+  const content = (seed: number): Uint8Array => pseudoRandom(10_000, seed)
+
+  /** A store with a capacity of 100 kB that has restarted, with old blocks that are not pinned. */
+  async function withOldBlocks(count: number): Promise<Setup & { old: CID[] }> {
+    const { blocks, folder, close } = await setup()
+    const old: CID[] = []
+    for (let seed = 1; seed <= count; seed++) old.push(await put(blocks, content(seed)))
+    await close()
+    await age(folder)
+    return { ...(await setup({ folder, limit: 100_000 })), old }
+  }
+
+  /** Runs one check to its end. @returns which of the blocks are left */
+  async function check({ blocks, collector }: Setup, watermark: number, cids: CID[]): Promise<boolean[]> {
+    const { store } = blocks
+    const started = jest.spyOn(store.segments, 'capacity')
+    // Without its signal a collection is not aborted, so `stop` waits for the check.
+    const unabortable: Pick<GarbageCollector, 'collect'> = {
+      collect: ({ signal: _, ...options } = {}) => collector.collect(options)
+    }
+    const task = new WatermarkCollector({ store, collector: unabortable, log: () => {} }, { watermark, interval: 1 })
+    task.start()
+    await until(() => started.mock.calls.length > 0)
+    await task.stop()
+    started.mockRestore()
+    return Promise.all(cids.map((cid) => blocks.has(cid)))
+  }
+
+  it('removes old blocks that are not pinned, but only above the watermark', async () => {
+    const node = await withOldBlocks(3)
+    await node.pins.add(node.old[0]!, 'recursive')
+    expect(await check(node, 35, node.old)).toEqual([true, true, true])
+    expect(await check(node, 25, node.old)).toEqual([true, false, false])
+  })
+
+  it('spares blocks that are new, written again or leased', async () => {
+    const node = await withOldBlocks(3)
+    const added = await put(node.blocks, content(9))
+    await put(node.blocks, content(1))
+    node.leases.acquire().protect(node.old[1]!.multihash.bytes)
+    expect(await check(node, 1, [added, ...node.old])).toEqual([true, true, true, false])
+  })
+
+  it('spares new blocks after a restart, until the grace period is over', async () => {
+    const first = await setup()
+    const { folder } = first
+    const cid = await put(first.blocks, content(1))
+    await first.close()
+    const second = await setup({ folder, limit: 100_000 })
+    expect(await check(second, 1, [cid])).toEqual([true])
+    const now = jest.spyOn(Date, 'now').mockReturnValue(Date.now() + 2 * GC_GRACE_PERIOD)
+    after(async () => now.mockRestore())
+    expect(await check(second, 1, [cid])).toEqual([false])
+  })
+
+  it.each([
+    ['keeps read blocks if removing the others is enough', 25, [true, true, false, false]],
+    ['removes read blocks too if that is not enough', 15, [false, false, false, false]]
+  ])('%s', async (_case, watermark, left) => {
+    const node = await withOldBlocks(4)
+    for (const cid of node.old.slice(0, 2)) await node.blocks.get(cid, {})
+    expect(await check(node, watermark, node.old)).toEqual(left)
+  })
+})
+
+describe('the capacity of a node', () => {
+  const storageMax = async ({ client }: TestNode): Promise<number> => Number((await client.repo.stat()).storageMax)
+
+  it('is the free space of its file system less the reserve, even with a higher limit', async () => {
+    const { bavail, bsize } = await statfs(await temporaryFolder())
+    // Other programs write to the same file system.
+    const [free, diskReserve] = [bavail * bsize, Math.floor((bavail * bsize) / 2)]
+    const capacity = await storageMax(await startNode({ diskReserve, storageLimit: 2 * free }))
+    expect(Math.abs(capacity - diskReserve)).toBeLessThan(free / 4)
+    expect(await storageMax(await startNode({ diskReserve: 2 * free }))).toBe(0)
+  })
+
+  it('is the storage limit, above which writes fail until an unpin and a collection free space', async () => {
+    const node = await startNode({ storageLimit: 300_000 })
+    const { client } = node
+    expect(await storageMax(node)).toBe(300_000)
+    const { cid } = await client.add(pseudoRandom(200_000, 1))
+    await expect(client.add(pseudoRandom(200_000, 2))).rejects.toThrow('no space left on device')
+    await client.pin.rm(cid)
+    await collect(client.repo.gc())
+    await client.add(pseudoRandom(200_000, 2))
+  })
+
+  it('may be below what is stored: pins stay, and unpins and collections work', async () => {
+    const before = await startNode()
+    const { repo } = before
+    const [kept, unpinned] = [
+      await before.client.add(pseudoRandom(200_000, 1)),
+      await before.client.add(pseudoRandom(200_000, 2))
+    ]
+    await before.client.add(pseudoRandom(200_000, 3), { pin: false })
+    await before.node.stop()
+    await age(repo)
+    const { client } = await startNode({ repo, storageLimit: 1000, gc: { interval: 10 } })
+    const size = async (): Promise<number> => Number((await client.repo.stat()).repoSize)
+    await until(async () => (await size()) < 450_000)
+    for (const { cid } of [kept, unpinned]) expect(await joined(client.cat(cid))).toHaveLength(200_000)
+    await expect(client.add('new')).rejects.toThrow('no space left on device')
+    await client.pin.rm(unpinned.cid)
+    await collect(client.repo.gc())
+    expect(await size()).toBeLessThan(250_000)
+    expect(Buffer.compare(await joined(client.cat(kept.cid)), pseudoRandom(200_000, 1))).toBe(0)
   })
 })
 

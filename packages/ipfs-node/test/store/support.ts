@@ -17,14 +17,15 @@ export interface OpenStore {
 /** Opens a store, which is closed after the test. */
 export async function openStore(
   folder: string,
-  init: { segmentSize?: number; reserve?: number } = {}
+  init: { segmentSize?: number; reserve?: number; limit?: number } = {}
 ): Promise<OpenStore> {
   const database = new Database(join(folder, 'index'))
   await database.open()
   const segments = new Segments({
     folder: join(folder, 'blocks'),
     segmentSize: init.segmentSize ?? 1 << 20,
-    reserve: init.reserve ?? 0
+    reserve: init.reserve ?? 0,
+    limit: init.limit
   })
   const store = new BlockStore(database, segments)
   await store.open()

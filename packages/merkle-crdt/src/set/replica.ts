@@ -130,6 +130,11 @@ export class Replica implements MergeState {
     return this.#missing.size === 0 && !this.#mustRepair
   }
 
+  /** Height of the current value of a key; undefined if it has none. */
+  async heightOf(key: string): Promise<number | undefined> {
+    return (await this.#set.priorities([key]))[0]
+  }
+
   /** Loads the state that is kept in memory. The datastore must be open. */
   async open(): Promise<void> {
     if (await this.#datastore.has(this.keys.replacing)) {

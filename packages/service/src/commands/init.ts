@@ -10,6 +10,7 @@ import {
   formatSource,
   makeFolder,
   overrideIdentity,
+  parseByteSize,
   saveIdentity,
   writeFileAtomic
 } from '@ipfs-cluster/config'
@@ -23,6 +24,8 @@ import type { PeerAddress } from '../peer-address.ts'
 import { Prompt } from '../prompt.ts'
 
 const OVERWRITE = 'The configuration file will be overwritten. Continue? [y/n]:'
+/** Milliseconds: longer than a reboot. */
+const REPAIR_GRACE_PERIOD = 10 * 60_000
 const CONSENSUS = ['raft', 'crdt'] as const
 const DATASTORES = ['leveldb', 'badger', 'badger3', 'pebble'] as const
 
@@ -41,7 +44,8 @@ export class Init extends ServiceCommand {
     peers: string({ summary: 'comma-separated list of multiaddresses to init with (see help)' }),
     force: bool({ char: 'f', summary: 'overwrite configuration without prompting' }),
     randomports: bool({ summary: 'configure random ports to listen on instead of defaults' }),
-    'embedded-ipfs': bool({ summary: 'run an IPFS node beside the peer, so that no other is needed' })
+    'embedded-ipfs': bool({ summary: 'run an IPFS node beside the peer, so that no other is needed' }),
+    storage: string({ summary: 'disk space that the IPFS node may use, such as 500GB' })
   }
   static override description = `
 Creates the configuration of a peer (service.json) with all options at their
@@ -58,7 +62,9 @@ in CLUSTER_SECRET or, with --custom-secret, typed in.
 written to the file "peerstore", and their IDs become the trusted peers of crdt
 or the first members of raft.
 
---embedded-ipfs creates a peer that runs an IPFS node of its own.
+--embedded-ipfs creates a peer that runs an IPFS node of its own, and that
+replaces the replicas of a peer that has been down for 10 minutes. The node
+may fill its file system, less a reserve, unless --storage sets a limit.
 
 An existing identity is kept, even with --force. To get a new one, remove
 identity.json first.
@@ -101,10 +107,15 @@ identity.json first.
 
   async #configure(kind: ServiceConfigInit, flags: Flags, source: string, prompt: Prompt): Promise<ServiceConfig> {
     const defaults = defaultServiceConfig(kind)
+    if (flags['embedded-ipfs']) {
+      defaults.cluster.disableRepinning = false
+      defaults.cluster.repair.after = REPAIR_GRACE_PERIOD
+    }
     if (flags.randomports) await during('randomizing ports', () => randomizePorts(defaults))
     const config = await during('applying environment variables to configuration', () =>
       applyEnvironment(defaults, this.context.env)
     )
+    if (flags.storage !== '') config.limits.storage = readStorage(flags.storage, source)
     if (flags['custom-secret'] && source === '') {
       const text = await prompt.ask('Enter cluster secret (32-byte hex string): ')
       config.cluster.secret = await during('parsing user-provided secret', () => decodeSecret(text))
@@ -175,6 +186,19 @@ function readKind(flags: Flags): ServiceConfigInit {
     )
   }
   return { consensus, datastore, ipfsNode: flags['embedded-ipfs'] }
+}
+
+function readStorage(text: string, source: string): number {
+  if (source !== '') {
+    throw new ExitError(
+      'error: --storage cannot be written into a remote configuration: set CLUSTER_LIMITS_STORAGE for the daemon'
+    )
+  }
+  try {
+    return parseByteSize(text)
+  } catch {
+    throw new ExitError(`error parsing --storage: ${JSON.stringify(text)} is not a size such as 500GB or 2TiB`)
+  }
 }
 
 function readPeers(list: string): PeerAddress[] {

@@ -1,5 +1,5 @@
 import { access, constants } from 'node:fs/promises'
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, formatGoDuration } from '@ipfs-cluster/api'
 import { loadPeerConfig, lockFolder, NO_SECRET } from '@ipfs-cluster/config'
 import type { Environment, PeerConfig, PeerFolder } from '@ipfs-cluster/config'
 import { adviceFor } from '@ipfs-cluster/daemon'
@@ -16,6 +16,7 @@ import { checkPorts } from './ports.ts'
 
 const CHECKS: readonly Check[] = [
   async ({ loaded }) => checkSecret(loaded),
+  async ({ loaded }) => checkRepair(loaded),
   checkModes,
   checkDatastore,
   checkDisk,
@@ -54,6 +55,16 @@ function checkSecret({ config: { cluster, consensus }, identity }: PeerConfig): 
   const isOpen = consensus.raft !== undefined || consensus.crdt?.trustedPeers === '*'
   const access = isOpen ? 'every peer that has it can change the pinset' : 'only trusted peers can change the pinset'
   return [identified, ok('secret', `a secret is set; ${access}`)]
+}
+
+/** Repair that is off is no fault: it is the default of the Go release. */
+function checkRepair({ config: { cluster } }: PeerConfig): Finding[] {
+  if (cluster.followerMode) return []
+  const { after = 0 } = cluster.repair
+  const text = cluster.disableRepinning
+    ? 'repair is off: the replicas of a peer that is down are not replaced. To turn it on, set cluster.disable_repinning to false and cluster.repair.after to "10m"'
+    : `the replicas of a peer that is down are replaced ${after === 0 ? 'at once' : `after ${formatGoDuration(after)}`}`
+  return [ok('repair', text)]
 }
 
 /** Checks that the folder is writable, and finds out if a peer is running in it. */

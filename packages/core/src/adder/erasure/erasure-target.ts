@@ -1,11 +1,10 @@
-import { defaultPinOptions } from '@ipfs-cluster/api'
 import type { AddedOutput, AddParams, PeerId } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import { ErasureEncoder } from '../../erasure/index.ts'
 import { sizeOf, withPin } from '../../ipfs/block.ts'
 import { ItemPins } from '../sharding/item-pins.ts'
-import type { ErasureCode, ItemBlock } from '../../erasure/index.ts'
+import type { ErasureCode, ItemBlock, RedundancyPlan } from '../../erasure/index.ts'
 import type { Block } from '../../ipfs/interface.ts'
 import type { AddTarget, BlockSink, PinAddedOptions, ShardComponents } from '../interface.ts'
 
@@ -42,13 +41,18 @@ export class ErasureTarget implements AddTarget {
   /** Peers of the latest group. */
   allocations: readonly PeerId[] = []
 
-  constructor(code: ErasureCode, components: ShardComponents, params: AddParams, signal: AbortSignal) {
+  constructor(
+    { code, tolerates }: Pick<RedundancyPlan, 'code' | 'tolerates'>,
+    components: ShardComponents,
+    params: AddParams,
+    signal: AbortSignal
+  ) {
     this.#code = code
     this.#components = components
     this.#params = params
     this.#signal = signal
     this.#encoder = new ErasureEncoder({ code, ...(params.shardSize > 0 && { shardSize: params.shardSize }) })
-    this.#pins = new ItemPins(components, params, defaultPinOptions())
+    this.#pins = new ItemPins(components, params, { toleratedPeers: tolerates.peers })
   }
 
   get failed(): AbortSignal {
@@ -80,9 +84,8 @@ export class ErasureTarget implements AddTarget {
 
   async complete(roots: readonly CID[], options: PinAddedOptions): Promise<void> {
     if (this.#last !== undefined) await this.#store(this.#encoder.put(this.#last.block, this.#last.isRoot))
-    await this.#store(this.#encoder.finish(roots))
-    const hasOwnParts = this.#encoder.isOneGroup && roots.length === 1
-    await this.#pins.complete(this.#encoder.manifest(), roots, { ...options, hasOwnParts })
+    await this.#store(this.#encoder.finish())
+    await this.#pins.complete(this.#encoder.manifest(), roots, options)
   }
 
   async abort(reason: unknown): Promise<void> {

@@ -1,8 +1,9 @@
-import { cidToText, pinWithOptions } from '@ipfs-cluster/api'
+import { cidToText, defaultPinOptions, pinWithOptions } from '@ipfs-cluster/api'
 import type { AddedOutput, AddParams, PeerId, Pin, PinOptions } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import { pinOptionsOf } from '../pin-options.ts'
+import { codedShardMetadata } from '../../state/index.ts'
 import { withOwnParts } from './part-marks.ts'
 import type { Block } from '../../ipfs/interface.ts'
 import type { ItemPart, PinAddedOptions, PinPartOptions, ShardComponents } from '../interface.ts'
@@ -41,21 +42,25 @@ export class ItemPins {
   readonly #components: Omit<ShardComponents, 'openGroup' | 'relocate'>
   readonly #params: AddParams
   readonly #partOptions: PinOptions
+  readonly #isCoded: boolean
   /** In the order in which they were added. */
   readonly shards: CID[] = []
   #parts: AddedPart[] = []
   #outputs: AddedOutput[] = []
   #size = 0
 
-  /** @param partOptions - pin options of the parts */
+  /** @param coded - set for an erasure-coded item, whose parts do not get the options of the add */
   constructor(
     components: Omit<ShardComponents, 'openGroup' | 'relocate'>,
     params: AddParams,
-    partOptions = pinOptionsOf(params)
+    coded?: { readonly toleratedPeers: number }
   ) {
     this.#components = components
     this.#params = params
-    this.#partOptions = partOptions
+    this.#isCoded = coded !== undefined
+    this.#partOptions = coded
+      ? { ...defaultPinOptions(), metadata: codedShardMetadata(coded.toleratedPeers) }
+      : pinOptionsOf(params)
   }
 
   /** Returns the outputs for shards and cluster DAG since the last call. */
@@ -86,16 +91,8 @@ export class ItemPins {
     await this.#pin({ ...pin, type: 'shard-pin', maxDepth: 1, allocations: [...allocations], reference }, options)
   }
 
-  /**
-   * Pins the cluster DAG, then the items. Several roots share the cluster DAG, which is kept while any is pinned.
-   *
-   * @param options - `hasOwnParts`: no other item can have any of the parts
-   */
-  async complete(
-    clusterDag: Block,
-    roots: readonly CID[],
-    { hasOwnParts = false, ...options }: PinAddedOptions & { hasOwnParts?: boolean }
-  ): Promise<void> {
+  /** Pins the cluster DAG, then the items. Several roots share the cluster DAG, which is kept while any is pinned. */
+  async complete(clusterDag: Block, roots: readonly CID[], options: PinAddedOptions): Promise<void> {
     const last = roots.at(-1)
     if (last === undefined) return
     await this.#components.putLocal([clusterDag], options)
@@ -105,10 +102,13 @@ export class ItemPins {
     const everywhere = { replicationFactorMin: -1, replicationFactorMax: -1, mode: 'direct' } as const
     const dagPin = pinWithOptions(clusterDag.cid, { ...this.#partOptions, ...everywhere, name })
     const dag: Pin = { ...dagPin, type: 'clusterdag-pin', reference: last }
-    await this.#pin(hasOwnParts ? withOwnParts(dag) : dag, { ...options, isAnchor: true })
-    const itemOptions = { ...pinOptionsOf(this.#params), mode: 'direct' } as const
-    const unique = new Map(roots.map((root) => [cidToText(root), root])).values()
-    const items = Array.from(unique, (root): Pin => {
+    const unique = new Map(roots.map((root) => [cidToText(root), root]))
+    await this.#pin(this.#isCoded ? withOwnParts(dag, unique.size) : dag, { ...options, isAnchor: true })
+    // Garbage collection may delete the block until it is pinned, and the shards cannot be found without it.
+    await this.#components.pinLocal?.(dag, clusterDag, options)
+    // The mode marks an item as erasure-coded, see `isCodedItem`.
+    const itemOptions = { ...pinOptionsOf(this.#params), mode: this.#isCoded ? 'recursive' : 'direct' } as const
+    const items = Array.from(unique.values(), (root): Pin => {
       return { ...pinWithOptions(root, itemOptions), type: 'meta-pin', reference: clusterDag.cid }
     })
     await this.#components.pinItems(items, this.#parts, options)

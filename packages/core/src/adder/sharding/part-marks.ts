@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
-import { cidToText } from '@ipfs-cluster/api'
+import { cidToText, tryParseCid } from '@ipfs-cluster/api'
+import type { CID } from 'multiformats/cid'
 
 /**
  * Keys in the metadata of anchors: the peer that is adding the item, and the mark of a peer that is removing it. Both
@@ -10,9 +11,14 @@ const ADDING = 'pending'
 const REMOVING = 'removing'
 
 /**
- * Key in the metadata of a cluster DAG. The value is the CID of the cluster DAG, unlike that of any metadata of users.
+ * Keys in the metadata of a cluster DAG whose shards are parts of no other cluster DAG. The first value is its own CID,
+ * unlike that of any metadata of users. The second is the number of items that were added with it.
  */
 const OWN_PARTS = 'own-parts'
+const ITEMS = 'items'
+
+/** Key in the metadata of a cluster DAG. The value is the CID of the item that has been stored in another form since. */
+const REPLACED = 'replaced'
 
 /** True for a shard or cluster DAG: its pin exists only as a part of a sharded item. */
 export function isPart({ type }: Pin): boolean {
@@ -63,12 +69,32 @@ export function pendingOn(pin: Pin): PeerId | undefined {
   return addingPeer(pin) ?? removalOf(pin)?.split(' ', 1)[0]
 }
 
-/** Marks a cluster DAG whose shards cannot be parts of any other cluster DAG. */
-export function withOwnParts(pin: Pin): Pin {
-  return { ...pin, metadata: { ...pin.metadata, [OWN_PARTS]: cidToText(pin.cid) } }
+/**
+ * Marks a cluster DAG whose shards cannot be parts of any other cluster DAG.
+ *
+ * @param items - number of items that refer to it
+ */
+export function withOwnParts(pin: Pin, items: number): Pin {
+  return { ...pin, metadata: { [OWN_PARTS]: cidToText(pin.cid), [ITEMS]: String(items) } }
 }
 
 /** True for a cluster DAG with the mark of {@link withOwnParts}. */
 export function hasOwnParts(pin: Pin | undefined): boolean {
   return pin !== undefined && pin.metadata?.[OWN_PARTS] === cidToText(pin.cid)
+}
+
+/** True for a cluster DAG of which no part belongs to a second item. */
+export function isOfOneItem(pin: Pin | undefined): boolean {
+  return hasOwnParts(pin) && pin?.metadata?.[ITEMS] === '1'
+}
+
+/** Marks a cluster DAG whose item is about to be stored in another form; without an item, removes that mark. */
+export function withReplacedItem(pin: Pin, item: CID | undefined): Pin {
+  const { [REPLACED]: _replaced, ...metadata } = pin.metadata ?? {}
+  return { ...pin, metadata: item === undefined ? metadata : { ...metadata, [REPLACED]: cidToText(item) } }
+}
+
+/** The item of {@link withReplacedItem}. */
+export function replacedItemOf({ type, metadata }: Pin): CID | undefined {
+  return type === 'clusterdag-pin' ? tryParseCid(metadata?.[REPLACED] ?? '') : undefined
 }

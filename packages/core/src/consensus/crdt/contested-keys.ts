@@ -1,15 +1,15 @@
 import type { Write } from '@ipfs-cluster/datastore'
 import type { Delta, Merge, SetView } from '@ipfs-cluster/merkle-crdt'
-import { isReallocation, originalOf } from './reallocation.ts'
+import { covers, isRevision, revisionOf } from './revision.ts'
 
 const EMPTY = new Uint8Array(0)
 
 /**
- * Marks in the datastore for keys whose value is a reallocation that met a concurrent change: its height alone may have
+ * Marks in the datastore for keys whose value is a revision that met a concurrent change: its height alone may have
  * made it win. The `Reconciler` decides once no block is missing.
  */
 export class ContestedKeys {
-  /** Prefix of the marks; the rest is a key of the set and a letter. */
+  /** Prefix of the marks; the rest is a key of the set and the kind of the mark. */
   readonly prefix: string
 
   /** @param prefix - with its trailing slash */
@@ -22,9 +22,35 @@ export class ContestedKeys {
     return mark.slice(this.prefix.length, mark.lastIndexOf('/'))
   }
 
-  /** Marks a reallocation that met another value or a removal. */
+  /** Marks a revision that met another value or a removal. */
   markRival(key: string): Write {
     return { type: 'put', key: `${this.prefix}${key}/r`, value: EMPTY }
+  }
+
+  /**
+   * Marks a key that is removed while changes are missing. These may add older values of it, which the removal could not
+   * revoke.
+   *
+   * @param height - of the removed value; the set keeps no record of it
+   */
+  markRemoved(key: string, height: number): Write {
+    return { type: 'put', key: `${this.prefix}${key}/u${height}`, value: EMPTY }
+  }
+
+  /** The greatest height of each key in marks of {@link markRemoved}. */
+  removalsOf(marks: readonly string[]): Map<string, number> {
+    const heights = new Map<string, number>()
+    for (const mark of marks) {
+      const height = /\/u(\d+)$/.exec(mark)?.[1]
+      const key = this.keyOf(mark)
+      if (height !== undefined) heights.set(key, Math.max(Number(height), heights.get(key) ?? 0))
+    }
+    return heights
+  }
+
+  /** True for the mark of a revision that was merged while its original is absent. */
+  isOrphan(mark: string): boolean {
+    return mark.endsWith('/o')
   }
 
   /**
@@ -39,23 +65,23 @@ export class ContestedKeys {
     const winners = new Map(merge.changes.map(({ key, winner }) => [key, winner?.value]))
     const touched = [...removed.union(added)].filter((key) => {
       const winner = winners.get(key)
-      return winner === undefined ? !winners.has(key) : isReallocation(winner)
+      return winner === undefined ? !winners.has(key) : isRevision(winner)
     })
     const values = await before.values(touched)
     return touched.flatMap((key, i) => {
       const value = values[i]
       const winner = winners.get(key) ?? value
-      if (winner === undefined || !isReallocation(winner)) return []
+      if (winner === undefined || !isRevision(winner)) return []
       if (removed.has(key)) return this.markRival(key)
       // Its original was removed, or is below and has not been merged yet.
       if (value === undefined) return { type: 'put', key: this.#orphan(key), value: EMPTY }
       const other = winners.has(key) ? value : added.get(key)
-      if (other === undefined || originalOf(winner) !== originalOf(other)) return this.markRival(key)
-      return winners.has(key) || isReallocation(other) ? [] : { type: 'del', key: this.#orphan(key) }
+      if (other === undefined || !covers(revisionOf(winner), revisionOf(other))) return this.markRival(key)
+      return winners.has(key) || isRevision(other) ? [] : { type: 'del', key: this.#orphan(key) }
     })
   }
 
-  /** Mark of a reallocation that was merged while its original is absent. */
+  /** Mark of a revision that was merged while its original is absent. */
   #orphan(key: string): string {
     return `${this.prefix}${key}/o`
   }

@@ -14,9 +14,9 @@ import { limitedLogger, messageOf } from '@ipfs-cluster/utils'
 import type { AbortOptions, Logger, RepeatingTask } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import { decodePin, encodePin, isPinKey, keyToText, peerIdToBytes, pinKey, pinKeyToCid } from '../../codec/index.ts'
-import { datastorePinState, pageCompaction, PinIndex } from '../../state/index.ts'
+import { datastorePinState, isExpired, pageCompaction, PinIndex } from '../../state/index.ts'
 import type { ImportTarget, PinState, StoredPin } from '../../state/index.ts'
-import type { ChangeOptions, Consensus, PutOptions, UnpinOptions } from '../interface.ts'
+import type { ChangeOptions, Consensus, PutOptions, SwapOptions, UnpinOptions } from '../interface.ts'
 import { Batcher } from './batcher.ts'
 import { ContestedKeys } from './contested-keys.ts'
 import { DEFAULT_MAX_QUEUE_SIZE, DEFAULT_PEERSET_METRIC, EVERYBODY, MAX_WARNINGS_PER_MINUTE } from './defaults.ts'
@@ -131,8 +131,10 @@ export class CrdtConsensus implements Consensus, ImportTarget {
     return this.set.announcedHeights(options)
   }
 
-  giveUpUnavailable(): Promise<void> {
-    return this.set.giveUpUnavailable()
+  async giveUpUnavailable(): Promise<void> {
+    if (this.set.progress.unavailable > 0) await this.#reconciler?.keepOrphans()
+    await this.set.giveUpUnavailable()
+    this.#reconciler?.schedule()
   }
 
   async start(): Promise<void> {
@@ -188,24 +190,43 @@ export class CrdtConsensus implements Consensus, ImportTarget {
     return this.set.caughtUp(options)
   }
 
-  async logPin(pin: Pin, { replaces, ...options }: PutOptions = {}): Promise<void> {
+  async logPin(pin: Pin, { replaces, isRepin = false, ...options }: PutOptions = {}): Promise<void> {
     this.#firstSync?.requireDone()
-    const condition = replaces && { replaces: encodePin(replaces) }
+    const condition = replaces === undefined ? { isRepin } : { replaces: encodePin(replaces) }
     await this.#change({ type: 'add', key: pinKey(pin.cid), value: encodePin(pin), ...condition }, options)
   }
 
-  async swapPin(before: Pin | undefined, pin: Pin, options: ChangeOptions = {}): Promise<boolean> {
+  async swapPin(
+    before: Pin | undefined,
+    pin: Pin,
+    { isRequest = false, ...options }: SwapOptions = {}
+  ): Promise<boolean> {
     this.#firstSync?.requireDone()
     let isSwapped = true
     const onChanged = (): void => void (isSwapped = false)
-    const swap = { before: before && encodePin(before), value: encodePin(pin), onChanged }
+    const swap = { before: before && encodePin(before), value: encodePin(pin), isRequest, onChanged }
     await this.#change({ type: 'swap', key: pinKey(pin.cid), ...swap }, options)
     return isSwapped
   }
 
   async logUnpin(pin: Pin, { expiredBy, ...options }: UnpinOptions = {}): Promise<void> {
     this.#firstSync?.requireDone()
-    await this.#change({ type: 'remove', key: pinKey(pin.cid), ...(expiredBy && { expiredBy }) }, options)
+    const key = pinKey(pin.cid)
+    if (!this.set.isComplete) await this.#markRemoved(pin.cid, expiredBy)
+    await this.#change({ type: 'remove', key, ...(expiredBy && { expiredBy }) }, options)
+  }
+
+  /** The commit of the removal syncs the mark as well. */
+  async #markRemoved(cid: CID, expiredBy: UnpinOptions['expiredBy']): Promise<void> {
+    const key = pinKey(cid)
+    const height = await this.set.heightOf(key)
+    if (height === undefined) return
+    if (expiredBy !== undefined) {
+      // Read after the height, so that the mark never covers an extension of the expiry.
+      const pin = await this.state.get(cid)
+      if (pin === undefined || !isExpired(pin, expiredBy)) return
+    }
+    await this.#components.datastore.batch([this.#contested.markRemoved(key, height)])
   }
 
   /** Sorted by the bytes of the peer IDs. */

@@ -11,7 +11,7 @@ export interface LoggedChange {
   readonly key: string
 }
 
-const RecordField = { REMOVE: 1, KEY: 2, VALUE: 3, EXPIRED_BY: 4, REPLACES: 5 } as const
+const RecordField = { REMOVE: 1, KEY: 2, VALUE: 3, EXPIRED_BY: 4, REPLACES: 5, IS_REPIN: 6 } as const
 
 /** Digits of a sequence number in a key, so that keys sort numerically. */
 const SEQUENCE_DIGITS = 16
@@ -70,6 +70,7 @@ function encodeChange(change: DeferrableChange): Uint8Array {
   if (change.type === 'add') {
     writer.bytes(RecordField.VALUE, change.value)
     if (change.replaces !== undefined) writer.bytes(RecordField.REPLACES, change.replaces)
+    writer.uint64(RecordField.IS_REPIN, Number(change.isRepin === true))
   } else if (change.expiredBy !== undefined) {
     writer.uint64(RecordField.EXPIRED_BY, change.expiredBy.seconds)
   }
@@ -78,6 +79,7 @@ function encodeChange(change: DeferrableChange): Uint8Array {
 
 function decodeChange(bytes: Uint8Array): DeferrableChange {
   let remove = false
+  let isRepin = false
   let key = ''
   let value: Uint8Array = new Uint8Array(0)
   let expiredBy: Time | undefined
@@ -89,8 +91,9 @@ function decodeChange(bytes: Uint8Array): DeferrableChange {
     else if (reader.field === RecordField.VALUE) value = reader.bytes()
     else if (reader.field === RecordField.EXPIRED_BY) expiredBy = new Time(reader.uint64())
     else if (reader.field === RecordField.REPLACES) replaces = reader.bytes()
+    else if (reader.field === RecordField.IS_REPIN) isRepin = reader.uint32() === 1
     else reader.skip()
   }
   if (remove) return { type: 'remove', key, ...(expiredBy && { expiredBy }) }
-  return { type: 'add', key, value, ...(replaces && { replaces }) }
+  return { type: 'add', key, value, ...(replaces && { replaces }), ...(isRepin && { isRepin }) }
 }

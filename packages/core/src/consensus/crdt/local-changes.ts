@@ -2,7 +2,8 @@ import type { Pin, Time } from '@ipfs-cluster/api'
 import type { Change } from '@ipfs-cluster/merkle-crdt'
 import { decodePin, encodePin, pinKeyToCid } from '../../codec/index.ts'
 import { isExpired } from '../../state/index.ts'
-import { isReallocation, reallocationOf } from './reallocation.ts'
+import { haveSameLabels, haveSamePlacement, isRevision, revisionOf, withRevision } from './revision.ts'
+import type { Revision } from './revision.ts'
 
 /** A change of the pinset, requested on this peer. */
 export type LocalChange = DeferrableChange | Swap
@@ -14,13 +15,24 @@ export interface Swap {
   readonly value: Uint8Array
   /** Undefined: the key has no pin that can be decoded. */
   readonly before: Uint8Array | undefined
+  /** See `SwapOptions.isRequest`. */
+  readonly isRequest?: boolean
   onChanged(): void
 }
 
 /** A change that can be acknowledged before it is applied. */
 export type DeferrableChange =
-  /** `replaces` makes it a reallocation of that value, added only if the key still has the same pin. */
-  | { readonly type: 'add'; readonly key: string; readonly value: Uint8Array; readonly replaces?: Uint8Array }
+  /**
+   * `replaces` makes it a reallocation of that value, added only if the key still has the same pin. `isRepin`: see
+   * `PutOptions.isRepin`.
+   */
+  | {
+      readonly type: 'add'
+      readonly key: string
+      readonly value: Uint8Array
+      readonly replaces?: Uint8Array
+      readonly isRepin?: boolean
+    }
   /** `expiredBy` removes the pin only if it is expired at that time. */
   | { readonly type: 'remove'; readonly key: string; readonly expiredBy?: Time }
 
@@ -44,7 +56,8 @@ export function setChange(change: LocalChange): Change {
     }
   }
   const { value, replaces } = change
-  return replaces === undefined ? { type: 'put', key, value } : reallocation(key, value, replaces)
+  if (replaces !== undefined) return reallocation(key, value, replaces)
+  return change.isRepin === true ? repin(key, value) : { type: 'put', key, value }
 }
 
 function swap(change: Swap): Change {
@@ -53,12 +66,48 @@ function swap(change: Swap): Change {
     type: 'conditional',
     key,
     size: value.length,
-    resolve: (current) => {
-      if (isUnchanged(change, current)) return { type: 'put', key, value }
-      change.onChanged()
-      return undefined
+    resolve: (current, isCommitted) => {
+      if (!isUnchanged(change, current)) {
+        change.onChanged()
+        return undefined
+      }
+      if (change.before === undefined || current === undefined) return { type: 'put', key, value }
+      const revision = { ...revisionAfter(current, value), isRequest: change.isRequest === true }
+      return { type: 'put', key, value: revise(current, isCommitted, value, revision) }
     }
   }
+}
+
+/** A pin that keeps its placement revises the current one, so that it does not undo a concurrent move. */
+function repin(key: string, value: Uint8Array): Change {
+  return {
+    type: 'conditional',
+    key,
+    size: value.length,
+    resolve: (current, isCommitted) => {
+      if (!satisfies(current, (pin) => haveSamePlacement(pin, decodePin(value)))) return { type: 'put', key, value }
+      const revision = { ...revisionAfter(current, value), isRequest: true }
+      return { type: 'put', key, value: revise(current, isCommitted, value, revision) }
+    }
+  }
+}
+
+/** The revision after a change by a user. Both values must be pins. */
+function revisionAfter(current: Uint8Array, value: Uint8Array): Revision {
+  const [before, after] = [decodePin(current), decodePin(value)]
+  const revision = revisionOf(current)
+  return {
+    ...revision,
+    ...(!haveSamePlacement(before, after) && { forms: revision.forms + 1, moves: 0 }),
+    ...(!haveSameLabels(before, after) && { edits: revision.edits + 1 })
+  }
+}
+
+/** A value that is replaced within its commit gets no element of its own, so the new one takes over its request. */
+function revise(current: Uint8Array, isCommitted: boolean, value: Uint8Array, revision: Revision): Uint8Array {
+  if (isCommitted) return withRevision(value, revision)
+  if (!isRevision(current)) return value
+  return withRevision(value, { ...revision, isRequest: revision.isRequest || revisionOf(current).isRequest })
 }
 
 function reallocation(key: string, value: Uint8Array, replaces: Uint8Array): Change {
@@ -70,9 +119,9 @@ function reallocation(key: string, value: Uint8Array, replaces: Uint8Array): Cha
     size: value.length,
     resolve: (current, isCommitted) => {
       if (!satisfies(current, isSame)) return undefined
-      // A user's value that is replaced within the commit gets no element of its own, so this one takes its place.
-      const isOfUser = !isCommitted && !isReallocation(current)
-      return { type: 'put', key, value: isOfUser ? value : reallocationOf(current, value) }
+      const before = revisionOf(current)
+      const revision = { ...before, moves: before.moves + 1, isRequest: false }
+      return { type: 'put', key, value: revise(current, isCommitted, value, revision) }
     }
   }
 }
@@ -80,7 +129,7 @@ function reallocation(key: string, value: Uint8Array, replaces: Uint8Array): Cha
 function isUnchanged({ key, before }: Swap, current: Uint8Array | undefined): boolean {
   if (before === undefined) return !satisfies(current, () => true)
   const cid = pinKeyToCid(key)
-  // A Go peer may have encoded the same pin differently, and a reallocation has an additional field.
+  // A Go peer may have encoded the same pin differently, and a revision has an additional field.
   return satisfies(current, (pin) => Buffer.compare(encodePin({ ...pin, cid }), before) === 0)
 }
 

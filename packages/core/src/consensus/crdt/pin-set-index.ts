@@ -4,7 +4,7 @@ import { isPinKey } from '../../codec/index.ts'
 import { INDEX_VERSION, IndexGrowth, PageLoader } from '../../state/index.ts'
 import type { PinChange, PinIndex } from '../../state/index.ts'
 import type { ContestedKeys } from './contested-keys.ts'
-import { isReallocation } from './reallocation.ts'
+import { isRevision } from './revision.ts'
 
 /** Pins that are indexed in one batch. */
 const BATCH_SIZE = 1000
@@ -67,7 +67,7 @@ export class PinSetIndex implements SetIndex {
       for (let i = 0; i < included.length; i += BATCH_SIZE) {
         const batch = included.slice(i, i + BATCH_SIZE)
         // A Go peer that merged changes did not mark contested keys.
-        const marks = batch.filter(({ value }) => isReallocation(value)).map(({ key }) => contested.markRival(key))
+        const marks = batch.filter(({ value }) => isRevision(value)).map(({ key }) => contested.markRival(key))
         await datastore.batch([...index.add(batch), ...marks])
         if (index.isFull) await datastore.batch(await index.flush())
       }

@@ -1,11 +1,11 @@
 import type { Datastore } from '@ipfs-cluster/datastore'
-import { beats, liveIds } from '@ipfs-cluster/merkle-crdt'
+import { liveIds } from '@ipfs-cluster/merkle-crdt'
 import type { BlockId, Change, MerkleCrdt, SetView, Winner } from '@ipfs-cluster/merkle-crdt'
 import { messageOf } from '@ipfs-cluster/utils'
 import type { Logger } from '@ipfs-cluster/utils'
 import type { ContestedKeys } from './contested-keys.ts'
 import { RECONCILE_DELAY } from './defaults.ts'
-import { isReallocation, originalOf, reallocationOf } from './reallocation.ts'
+import { asRequest, covers, isRevision, mergeValues, revisionOf } from './revision.ts'
 
 /** Options of a {@link Reconciler}. */
 export interface ReconcilerInit {
@@ -18,8 +18,9 @@ export interface ReconcilerInit {
 }
 
 /**
- * Withdraws reallocations of pins that users removed or changed concurrently. Every peer can do it, whichever made the
- * reallocation; each waits for a random time, so that mostly one corrects and the others find nothing to do.
+ * Merges concurrent changes of a pin, and withdraws changes of pins that users removed concurrently. Every peer can do
+ * it, whichever made the changes; each waits for a random time, so that mostly one corrects and the others find nothing
+ * to do.
  */
 export class Reconciler {
   readonly #init: ReconcilerInit
@@ -58,11 +59,12 @@ export class Reconciler {
     for await (const marks of datastore.keys({ prefix: contested.prefix })) {
       if (this.#isStopped || !set.isComplete) break
       const keys = new Set(marks.map((mark) => contested.keyOf(mark)))
+      const removed = contested.removalsOf(marks)
       await set.commit(async (view) => {
         // A merge may have happened before this commit started.
         if (!set.isComplete) return []
         view.addWrites(marks.map((key) => ({ type: 'del', key })))
-        const corrections = followerMode ? [] : await correctionsFor([...keys], view)
+        const corrections = followerMode ? [] : await correctionsFor([...keys], removed, view)
         corrected += corrections.length
         return corrections
       })
@@ -70,68 +72,81 @@ export class Reconciler {
     return corrected
   }
 
+  /**
+   * Keeps the revisions whose original has not arrived. Call it before missing changes are given up: afterwards, a lost
+   * original cannot be told from a removed one.
+   */
+  async keepOrphans(): Promise<void> {
+    const { datastore, set, contested, followerMode } = this.#init
+    if (followerMode) return
+    for await (const marks of datastore.keys({ prefix: contested.prefix })) {
+      const removed = contested.removalsOf(marks)
+      const orphans = marks.filter((mark) => contested.isOrphan(mark)).map((mark) => contested.keyOf(mark))
+      const keys = orphans.filter((key) => !removed.has(key))
+      await set.commit(async (view) => {
+        const values = await view.values(keys)
+        return keys.flatMap((key, i): Change | [] => {
+          const value = values[i]
+          return value === undefined || revisionOf(value).isRequest ? [] : { type: 'put', key, value: asRequest(value) }
+        })
+      })
+    }
+  }
+
   async #tryReconcile(): Promise<void> {
     const { log } = this.#init
     try {
       const corrected = await this.reconcile()
-      if (corrected > 0)
-        log.info(`withdrew new allocations of ${corrected} pins that users had removed or changed meanwhile`)
+      if (corrected > 0) log.info(`merged concurrent changes of ${corrected} pins`)
     } catch (err) {
-      log.error(`could not reconcile reallocated pins with concurrent changes of users: ${messageOf(err)}`)
+      log.error(`could not merge concurrent changes of pins: ${messageOf(err)}`)
     }
   }
 }
 
 /**
- * Changes that restore the requests of users. A key without a user's value is removed. Where a reallocation hides a user's
- * value, that value is added again above the reallocation: a tombstone would make Go peers unpin the content although a
- * value is left.
+ * Changes that give each key the merge of its values. The merge is added above the others: a tombstone would make Go peers
+ * unpin the content although a value is left.
+ *
+ * @param removed - heights up to which this peer removed keys while changes were missing
  */
-async function correctionsFor(keys: readonly string[], set: SetView): Promise<Change[]> {
+async function correctionsFor(
+  keys: readonly string[],
+  removed: ReadonlyMap<string, number>,
+  set: SetView
+): Promise<Change[]> {
   const values = await set.values(keys)
-  const reallocations = new Map<string, Uint8Array>()
-  keys.forEach((key, i) => {
+  const current = keys.flatMap((key, i) => {
     const value = values[i]
-    if (value !== undefined && isReallocation(value)) reallocations.set(key, value)
+    const removedAt = removed.get(key) ?? 0
+    return value !== undefined && (isRevision(value) || removedAt > 0) ? { key, value, removedAt } : []
   })
-  const wanted = await wantedValues([...reallocations.keys()], set)
-  return [...reallocations].flatMap(([key, reallocation]): Change | [] => {
-    const value = wanted.get(key)
-    if (value === undefined) return { type: 'delete', key }
-    if (originalOf(value) === originalOf(reallocation)) return []
-    return { type: 'put', key, value: isReallocation(value) ? value : reallocationOf(value, value) }
+  const live = await liveValues(
+    current.map(({ key }) => key),
+    set
+  )
+  return current.flatMap(({ key, value, removedAt }): Change | [] => {
+    const merged = mergeValues(live.get(key)?.filter(({ priority }) => priority > removedAt) ?? [])
+    if (merged === undefined) return { type: 'delete', key }
+    return covers(revisionOf(value), revisionOf(merged)) ? [] : { type: 'put', key, value: merged }
   })
 }
 
-/**
- * For each key the latest reallocation of the value that would win without any reallocations, or that value if it has none.
- * The original alone may list peers that are gone while others hold the content.
- */
-async function wantedValues(keys: readonly string[], set: SetView): Promise<Map<string, Uint8Array>> {
+/** For each key, the values that no removal has revoked. */
+async function liveValues(keys: readonly string[], set: SetView): Promise<ReadonlyMap<string, Winner[]>> {
   const histories = await set.histories(keys)
   const addedBy = new Map<BlockId, Set<string>>()
-  keys.forEach((key, i) => {
+  for (const [i, key] of keys.entries()) {
     for (const id of liveIds(histories[i])) addedBy.set(id, (addedBy.get(id) ?? new Set()).add(key))
-  })
-  const ofUsers = new Map<string, Winner>()
-  const latest = new Map<string, Winner>()
+  }
+  const live = new Map(keys.map((key): [string, Winner[]] => [key, []]))
   // By block, since one may contain thousands of the keys.
   for (const [id, added] of addedBy) {
     const { elements, priority } = await set.delta(id)
     for (const [key, value] of new Map(elements.map((element) => [element.key, element.value]))) {
-      if (!added.has(key)) continue
       // Copied, because a subarray would keep the whole block in memory.
-      const winner = { value: Buffer.from(value), priority }
-      keepBest(latest, `${key} ${originalOf(value)}`, winner)
-      if (!isReallocation(value)) keepBest(ofUsers, key, winner)
+      if (added.has(key)) live.get(key)?.push({ value: Buffer.from(value), priority })
     }
   }
-  return new Map(
-    Array.from(ofUsers, ([key, { value }]) => [key, latest.get(`${key} ${originalOf(value)}`)?.value ?? value])
-  )
-}
-
-function keepBest(best: Map<string, Winner>, key: string, challenger: Winner): void {
-  const champion = best.get(key)
-  if (champion === undefined || beats(challenger, champion)) best.set(key, challenger)
+  return live
 }

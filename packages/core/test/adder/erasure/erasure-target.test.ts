@@ -84,7 +84,7 @@ async function run(entries: AddEntry[], { params = {}, code = CODE, onGroup, fai
     for await (const output of component.add(
       toAsync(entries),
       { ...defaultAddParams(), name: 'big', ...params },
-      { redundancy: { code, text: 'coded' } }
+      { redundancy: { code, tolerates: { peers: code.parity, domains: 0 }, text: 'coded' } }
     )) {
       result.outputs.push(output)
     }
@@ -118,6 +118,7 @@ describe('an erasure-coded add', () => {
         maxDepth: 1,
         mode: 'recursive',
         name: `big-shard-${i}`,
+        metadata: { 'erasure-tolerance': '2' },
         allocations: sinks[i]!.allocations,
         replicationFactorMin: i === 6 ? 3 : 1,
         replicationFactorMax: i === 6 ? 3 : 1,
@@ -126,7 +127,7 @@ describe('an erasure-coded add', () => {
     )
     expect(pins.slice(7)).toMatchObject([
       { cid: manifest.cid, type: 'clusterdag-pin', replicationFactorMin: -1, reference: root, mode: 'direct' },
-      { cid: root, type: 'meta-pin', reference: manifest.cid }
+      { cid: root, type: 'meta-pin', reference: manifest.cid, mode: 'recursive', maxDepth: -1 }
     ])
   })
 
@@ -138,6 +139,7 @@ describe('an erasure-coded add', () => {
     expect(loads[1]).toEqual({ peer0: 2, peer1: 2, peer2: 2, peer3: 1, peer4: 1, peer5: 1 })
     expect(pins.filter(({ type }) => type === 'shard-pin').length).toBe(14)
     expect(pins.filter(({ type }) => type === 'meta-pin').length).toBe(2)
+    expect(pins.find(({ type }) => type === 'clusterdag-pin')?.metadata).toMatchObject({ items: '2' })
   })
 
   it('pins nothing with noPin', async () => {

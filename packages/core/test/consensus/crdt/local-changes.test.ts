@@ -1,12 +1,15 @@
 import { Time } from '@ipfs-cluster/api'
+import type { Pin } from '@ipfs-cluster/api'
 import type { Delta } from '@ipfs-cluster/merkle-crdt'
 import { describe, expect, it } from '@jest/globals'
+import fc from 'fast-check'
 import { deltasFor } from '../../../../merkle-crdt/src/set/changes.ts'
 import { decodePin, encodePin, pinKey } from '../../../src/codec/index.ts'
 import { setChange } from '../../../src/consensus/crdt/local-changes.ts'
 import type { LocalChange } from '../../../src/consensus/crdt/local-changes.ts'
-import { reallocationOf } from '../../../src/consensus/crdt/reallocation.ts'
-import { testCid, testPin } from '../../pintracker/fakes.ts'
+import { covers, isRevision, mergeValues, revisionOf, withRevision } from '../../../src/consensus/crdt/revision.ts'
+import type { Revision } from '../../../src/consensus/crdt/revision.ts'
+import { OTHER_PEER, PEER, testCid, testPin } from '../../pintracker/fakes.ts'
 
 async function deltasOf(
   changes: readonly LocalChange[],
@@ -19,6 +22,15 @@ async function deltasOf(
     value: async () => value
   }
   return Array.fromAsync(deltasFor(changes.map(setChange), view))
+}
+
+/** `value` as a revision of `original`. */
+function revised(original: Uint8Array, value: Uint8Array, fields: Partial<Revision>): Uint8Array {
+  return withRevision(value, { ...revisionOf(original), isRequest: false, ...fields })
+}
+
+function reallocationOf(original: Uint8Array, value: Uint8Array, moves = 1): Uint8Array {
+  return revised(original, value, { moves })
 }
 
 const remove = (key: string): LocalChange => ({ type: 'remove', key })
@@ -84,10 +96,134 @@ describe('a change of the pinset', () => {
     expect(await added([change], foreign)).toEqual([reallocationOf(foreign, change.value)])
     // A reallocation that replaces another one keeps the original pin.
     const again: LocalChange = { type: 'add', key: 'A', value: named('once more'), replaces: change.value }
-    expect(await added([again], placement)).toEqual([reallocationOf(named('as read'), again.value)])
-    expect(await added([change, again], named('as read'))).toEqual([reallocationOf(named('as read'), again.value)])
+    expect(await added([again], placement)).toEqual([reallocationOf(named('as read'), again.value, 2)])
+    expect(await added([change, again], named('as read'))).toEqual([reallocationOf(named('as read'), again.value, 2)])
     // Combined with the pin of a user, the result is that pin.
     const read: LocalChange = { type: 'add', key: 'A', value: named('as read') }
     expect(await added([read, change], named('before'))).toEqual([change.value])
+  })
+})
+
+const KEY = pinKey(testCid(1))
+const PLACED = {
+  replicationFactorMin: 1,
+  replicationFactorMax: 1,
+  allocations: [PEER],
+  timestamp: new Time(1_700_000_000)
+}
+const valueOf = (fields: Partial<Pin> = {}): Uint8Array => encodePin(testPin(testCid(1), { ...PLACED, ...fields }))
+const ORIGINAL = valueOf()
+
+describe('a change of an existing pin', () => {
+  const swap = (before: Uint8Array, value: Uint8Array, isRequest = false): LocalChange => ({
+    type: 'swap',
+    key: KEY,
+    before,
+    value,
+    isRequest,
+    onChanged: () => {}
+  })
+  const repin = (value: Uint8Array): LocalChange => ({ type: 'add', key: KEY, value, isRepin: true })
+  const written = async (changes: LocalChange[], current?: Uint8Array): Promise<Uint8Array | undefined> =>
+    (await deltasOf(changes, { [KEY]: ['X'] }, current))[0]?.elements[0]?.value
+  const MOVED = revised(ORIGINAL, ORIGINAL, { forms: 1, moves: 2, edits: 3 })
+
+  it.each<[string, Partial<Pin>, Partial<Revision>]>([
+    ['name', { name: 'new' }, { edits: 4 }],
+    ['metadata', { metadata: { a: 'b' } }, { edits: 4 }],
+    ['expiry', { expireAt: new Time(1_900_000_000) }, { edits: 4 }],
+    ['form', { type: 'meta-pin', reference: testCid(2) }, { forms: 2, moves: 0 }],
+    ['replication factor', { replicationFactorMax: 2 }, { forms: 2, moves: 0 }],
+    ['name and allocations', { name: 'new', allocations: [OTHER_PEER] }, { forms: 2, moves: 0, edits: 4 }],
+    ['timestamp', { timestamp: new Time(1_700_000_001) }, {}]
+  ])('counts a new %s', async (_, fields, counted) => {
+    const value = (await written([swap(ORIGINAL, valueOf(fields))], MOVED))!
+    expect(revisionOf(value)).toEqual({ ...revisionOf(MOVED), ...counted })
+    expect(decodePin(value)).toEqual(decodePin(valueOf(fields)))
+  })
+
+  it('is a revision and a request if it pins again with the same placement, and otherwise an original', async () => {
+    const [renamed, elsewhere] = [valueOf({ name: 'new' }), valueOf({ allocations: [OTHER_PEER] })]
+    expect(revisionOf((await written([repin(renamed)], MOVED))!)).toEqual({
+      ...revisionOf(MOVED),
+      edits: 4,
+      isRequest: true
+    })
+    expect(await written([repin(elsewhere)], MOVED)).toEqual(elsewhere)
+    expect(await written([repin(renamed)])).toEqual(renamed)
+  })
+
+  it('takes over a request of the same commit, but not that of an earlier one', async () => {
+    const [first, second] = [valueOf({ name: 'first' }), valueOf({ name: 'second' })]
+    const request = (await written([swap(ORIGINAL, first, true)], ORIGINAL))!
+    expect(revisionOf(request).isRequest).toBe(true)
+    expect(revisionOf((await written([swap(first, second)], request))!).isRequest).toBe(false)
+    const both = await written([swap(ORIGINAL, first, true), swap(first, second)], ORIGINAL)
+    expect(revisionOf(both!)).toMatchObject({ edits: 2, isRequest: true })
+  })
+})
+
+describe('a revision', () => {
+  const counter = fc.nat(3)
+  const counters = fc.record({ forms: counter, moves: counter, edits: counter })
+
+  it('is stored in a field that decoders of pins ignore, with counters that saturate', () => {
+    const value = revised(ORIGINAL, ORIGINAL, { forms: 1, moves: 2 ** 32, edits: 3 })
+    expect([isRevision(ORIGINAL), isRevision(value)]).toEqual([false, true])
+    expect(revisionOf(value)).toEqual({
+      ...revisionOf(ORIGINAL),
+      forms: 1,
+      moves: 2 ** 32 - 1,
+      edits: 3,
+      isRequest: false
+    })
+    expect(decodePin(value)).toEqual(decodePin(ORIGINAL))
+  })
+
+  it('cannot be forged by the content of another field', () => {
+    const record = revised(ORIGINAL, new Uint8Array(0), { moves: 9 })
+    // Field 127, whose bytes are the record.
+    expect(isRevision(Buffer.concat([ORIGINAL, Buffer.from([0xfa, 0x07, record.length]), record]))).toBe(false)
+  })
+
+  it('merges to the newest placement and the newest name, in any order and at any heights', () => {
+    const revisions = fc.array(fc.record({ counts: counters, priority: fc.integer({ min: 2, max: 5 }) }), {
+      maxLength: 6
+    })
+    fc.assert(
+      fc.property(revisions, (all) => {
+        const placementOf = ({ forms, moves }: Pick<Revision, 'forms' | 'moves'>): number => 1 + 10 * forms + moves
+        const values = all.map(({ counts, priority }) => {
+          const value = valueOf({ name: 'e'.repeat(counts.edits), replicationFactorMax: placementOf(counts) })
+          return { value: revised(ORIGINAL, value, counts), priority }
+        })
+        values.push({ value: ORIGINAL, priority: 1 })
+        const merged = mergeValues(values)!
+        expect(decodePin(merged)).toMatchObject({
+          name: 'e'.repeat(Math.max(0, ...all.map(({ counts }) => counts.edits))),
+          replicationFactorMax: Math.max(1, ...all.map(({ counts }) => placementOf(counts)))
+        })
+        expect(mergeValues(values.toReversed())).toEqual(merged)
+        expect(mergeValues([...values, { value: merged, priority: 6 }])).toEqual(merged)
+        for (const { value } of values) expect(covers(revisionOf(merged), revisionOf(value))).toBe(true)
+      })
+    )
+  })
+
+  it('merges to nothing without a request', () => {
+    expect(mergeValues([{ value: revised(ORIGINAL, ORIGINAL, { edits: 1 }), priority: 2 }])).toBeUndefined()
+  })
+
+  it('is ignored if a later original exists', () => {
+    const later = valueOf({ name: 'later' })
+    const old = revised(ORIGINAL, valueOf({ name: 'old' }), { forms: 5, edits: 5, isRequest: true })
+    const merged = mergeValues([ORIGINAL, later, old].map((value, priority) => ({ value, priority })))!
+    expect(decodePin(merged)).toEqual(decodePin(later))
+    expect(covers(revisionOf(old), revisionOf(merged))).toBe(false)
+  })
+
+  it('of a value that is no pin is merged without an error', () => {
+    const value = Buffer.from([0x08, 0x01, 0x0a, 0x01, 0xff])
+    expect(mergeValues([{ value, priority: 1 }])).toEqual(revised(value, value, {}))
   })
 })

@@ -1,4 +1,4 @@
-import { Time } from '@ipfs-cluster/api'
+import { peerIdFromBytes, peerIdToBytes, Time } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
@@ -92,6 +92,21 @@ class Peer {
     if (pin === undefined) return
     const value = encodePin({ ...pin, allocations, timestamp: Time.now() })
     await this.#change({ type: 'add', key: KEYS[key]!, value, replaces: encodePin(pin) })
+  }
+
+  /** Changes some fields of a pin as a user. */
+  async edit(key: number, fields: Partial<Pin>, isRequest = false): Promise<void> {
+    const pin = await this.get(key)
+    if (pin === undefined) return
+    const [before, value] = [encodePin(pin), encodePin({ ...pin, ...fields })]
+    await this.#change({ type: 'swap', key: KEYS[key]!, before, value, isRequest, onChanged: () => {} })
+  }
+
+  /** Pins a CID again with its current placement. */
+  async repin(key: number, name: string): Promise<void> {
+    const pin = await this.get(key)
+    if (pin !== undefined)
+      await this.#change({ type: 'add', key: KEYS[key]!, value: encodePin({ ...pin, name }), isRepin: true })
   }
 
   /** Changes a pin as a user, followed by a repair in the same group commit. */
@@ -261,6 +276,44 @@ describe('a repair', () => {
   })
 })
 
+describe.each(['first', 'second'] as const)('concurrent changes, where the %s is higher in the DAG', (higher) => {
+  const CODED: Partial<Pin> = { type: 'meta-pin', reference: testCid(9), allocations: [] }
+  const LATER = new Time(2_000_000_000)
+  const CHANGES = {
+    'a rename': (peer) => peer.edit(0, { name: 'new' }),
+    'a re-pin': (peer) => peer.repin(0, 'new'),
+    'an extension': (peer) => peer.edit(0, { expireAt: LATER }, true),
+    'a conversion': (peer) => peer.edit(0, CODED),
+    'a reallocation': (peer) => peer.repair(0, [PEER_B]),
+    'an unpin': (peer) => peer.unpin(0)
+  } satisfies Record<string, (peer: Peer) => Promise<void>>
+
+  it.each<[keyof typeof CHANGES, keyof typeof CHANGES, Partial<Pin> | undefined]>([
+    ['a rename', 'a reallocation', { name: 'new', allocations: [PEER_B] }],
+    ['a re-pin', 'a reallocation', { name: 'new', allocations: [PEER_B] }],
+    ['an extension', 'a reallocation', { expireAt: LATER, allocations: [PEER_B] }],
+    ['a rename', 'a conversion', { ...CODED, name: 'new' }],
+    ['a re-pin', 'a conversion', { ...CODED, name: 'new' }],
+    ['a reallocation', 'a conversion', CODED],
+    ['an unpin', 'a rename', undefined],
+    ['an unpin', 'a conversion', undefined],
+    ['an unpin', 'a reallocation', undefined],
+    ['an unpin', 'a re-pin', { name: 'new' }],
+    ['an unpin', 'an extension', { expireAt: LATER }]
+  ])('merge %s with %s', async (first, second, expected) => {
+    const all = (await peers(2)) as [Peer, Peer]
+    const fields = { name: 'old', allocations: [PEER_A], expireAt: new Time(1_900_000_000), timestamp: new Time(1) }
+    await all[0].pin(0, fields)
+    await all[1].mergeFrom(all[0])
+    for (let i = 0; i < 3; i++) await all[higher === 'first' ? 0 : 1].pin(1, { name: `${i}` })
+    await CHANGES[first](all[0])
+    await CHANGES[second](all[1])
+    await agree(all)
+    const wanted = expected && { ...testPin(CIDS[0]!, { ...fields, ...expected }), timestamp: expect.any(Time) }
+    for (const peer of all) expect(await peer.get(0)).toEqual(wanted)
+  })
+})
+
 type Step =
   | { do: 'pin'; at: number; key: number; name: string }
   | { do: 'unpin' | 'reconcile'; at: number; key: number }
@@ -338,6 +391,96 @@ describe('replicas with repairs, once all has been exchanged', () => {
         for (const peer of open.splice(0)) await peer.close()
       }),
       { numRuns: 200 }
+    )
+  })
+})
+
+const EDITS = ['rename', 'repin', 'extend', 'convert', 'move'] as const
+
+type Edit = { do: (typeof EDITS)[number]; at: number }
+
+const edit: fc.Arbitrary<Edit> = fc.record({ do: fc.constantFrom(...EDITS), at })
+const exchange: fc.Arbitrary<Step> = fc.oneof(
+  fc.record({ do: fc.constant('merge' as const), at, from: at, blocks: fc.constantFrom(1, 2, 100) }),
+  fc.record({ do: fc.constant('reconcile' as const), at, key })
+)
+
+/** Three replicas that change one pin. Each change writes a name or an allocation that no other one has. */
+class EditedPin {
+  /** Names and allocations that a change has replaced. */
+  readonly replaced = new Set<string>()
+  /** Blocks of the requests to keep the pin, without those that an unpin has seen. */
+  readonly requests = new Set<string>()
+  readonly #all: readonly Peer[]
+  #changes = 0
+
+  private constructor(all: readonly Peer[]) {
+    this.#all = all
+  }
+
+  /** @returns the pin that all replicas converge on */
+  static async after(steps: readonly (Edit | Step)[]): Promise<{ pin: Pin | undefined; history: EditedPin }> {
+    const all = (await peers(3)) as [Peer, Peer, Peer]
+    const history = new EditedPin(all)
+    await all[0].pin(0, { name: 'first', allocations: [PEER_A] })
+    history.requests.add(all[0].replica.heads.ids()[0]!)
+    await agree(all)
+    for (const one of steps) await history.#perform(one)
+    await agree(all)
+    const pin = await all[0].get(0)
+    for (const peer of all) {
+      expect(await peer.get(0)).toEqual(pin)
+      expect(await peer.dump('/ts/crdt/c/contested/')).toEqual({})
+    }
+    for (const peer of open.splice(0)) await peer.close()
+    return { pin, history }
+  }
+
+  async #perform(one: Edit | Step): Promise<void> {
+    const peer = this.#all[one.at]!
+    if (one.do === 'merge' || one.do === 'reconcile') return perform(one, this.#all, new Users())
+    const pin = await peer.get(0)
+    if (pin === undefined) return
+    if (one.do === 'unpin') {
+      for (const block of await peer.replica.filterMerged([...this.requests])) this.requests.delete(block)
+      return peer.unpin(0)
+    }
+    const name = `name ${++this.#changes}`
+    const allocations = [peerIdFromBytes(Buffer.from(peerIdToBytes(PEER_A)).fill(this.#changes, 6))]
+    if (one.do === 'move') await peer.repair(0, allocations)
+    else if (one.do === 'convert')
+      await peer.edit(0, { type: 'meta-pin', reference: testCid(this.#changes), allocations })
+    else if (one.do === 'repin') await peer.repin(0, name)
+    else await peer.edit(0, { name, expireAt: new Time(1_900_000_000 + this.#changes) }, one.do === 'extend')
+    this.replaced.add(one.do === 'move' || one.do === 'convert' ? String(pin.allocations) : pin.name)
+    if (one.do === 'repin' || one.do === 'extend') this.requests.add(peer.replica.heads.ids()[0]!)
+  }
+}
+
+describe('replicas with edits, conversions and reallocations, once all has been exchanged', () => {
+  it('never have a name, allocations or a form that a change has replaced', async () => {
+    await fc.assert(
+      fc.asyncProperty(fc.array(fc.oneof(edit, exchange), { minLength: 3, maxLength: 20 }), async (steps) => {
+        const { pin, history } = await EditedPin.after(steps)
+        expect([...history.replaced]).not.toContain(pin!.name)
+        expect([...history.replaced]).not.toContain(String(pin!.allocations))
+        expect(pin!.type).toBe(steps.some((one) => one.do === 'convert') ? 'meta-pin' : 'pin')
+      }),
+      { numRuns: 60 }
+    )
+  })
+
+  it('have the pin only if a user requested it, and no unpin has seen that request', async () => {
+    const unpin = fc.record({ do: fc.constant('unpin' as const), at, key })
+    await fc.assert(
+      fc.asyncProperty(
+        fc.array(fc.oneof(edit, edit, exchange, exchange, unpin), { minLength: 3, maxLength: 20 }),
+        async (steps) => {
+          const { pin, history } = await EditedPin.after(steps)
+          expect(pin !== undefined).toBe(history.requests.size > 0)
+        }
+      ),
+      { numRuns: 60 }
     )
   })
 })

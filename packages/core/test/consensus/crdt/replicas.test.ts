@@ -6,7 +6,7 @@ import { Time } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import { pinKey } from '@ipfs-cluster/core/codec'
 import { blockIdOf, cidOfBlockId } from '@ipfs-cluster/merkle-crdt'
-import { creationTime } from '@ipfs-cluster/core/state'
+import { creationTime, setOfPin } from '@ipfs-cluster/core/state'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import { readBlock } from '@ipfs-cluster/merkle-crdt'
 import { decodeBroadcast, encodeBroadcast } from '../../../../merkle-crdt/src/sync/broadcast.ts'
@@ -100,14 +100,11 @@ async function expectIndexed({ consensus: { state } }: TestReplica): Promise<voi
   for (const peer of pins.flatMap(({ allocations }) => allocations ?? []))
     perPeer.set(peer, (perPeer.get(peer) ?? 0) + 1)
   expect(await state.pinsPerPeer()).toEqual(perPeer)
-  const { everywhere, complete, unavailable } = await state.copyCounts([PEER_A])
-  const placed = pins.filter(({ replicationFactorMin: min }) => min !== -1)
-  const isOnly = (peer: string) => (pin: Pin) => pin.allocations?.join() === peer
-  expect({ everywhere, complete, unavailable }).toEqual({
-    everywhere: pins.length - placed.length,
-    complete: placed.filter(isOnly(PEER_A)).length,
-    unavailable: placed.filter(isOnly(PEER_B)).length
-  })
+  const { sets, uncounted } = await state.allocationCounts()
+  expect(new Map(Array.from(sets, ([set, { count }]) => [set, count]))).toEqual(
+    new Map(Array.from(Map.groupBy(pins, setOfPin), ([set, { length }]) => [set, length]))
+  )
+  expect(uncounted).toBe(0)
   expect(await state.count()).toBe(pins.length)
 }
 
@@ -340,3 +337,77 @@ async function chainOf(replica: TestReplica): Promise<string[]> {
   }
   return chain
 }
+
+it('an unpin stays in effect when the original of the pin arrives after it', async () => {
+  const { replicas, blocks, exchange } = await cluster(2)
+  const [author, joiner] = replicas as [TestReplica, TestReplica]
+  const [removed, pinnedAgain] = CIDS.map((cid) => pinOf(cid, 'old')) as [Pin, Pin]
+  for (const pin of [removed, pinnedAgain]) await author.consensus.logPin(pin)
+  for (const pin of [removed, pinnedAgain]) await author.consensus.swapPin(pin, { ...pin, name: 'new' })
+  blocks.isAway = () => blocks.asked.length >= 2
+  await exchange(0, 1)
+  expect([await joiner.consensus.state.count(), joiner.consensus.set.isComplete]).toEqual([2, false])
+  for (const pin of [removed, pinnedAgain]) await joiner.consensus.logUnpin(pin)
+  await joiner.consensus.logPin({ ...pinnedAgain, name: 'again' })
+  blocks.isAway = () => false
+  await exchange(0, 1)
+  await until(
+    'the unpin is finished',
+    async () => Object.keys(await dump(joiner.datastore, '/ts/crdt/c/contested/')).length === 0
+  )
+  await exchange(1, 0)
+  for (const { consensus } of replicas) {
+    expect(await consensus.state.has(removed.cid)).toBe(false)
+    expect(await consensus.state.get(pinnedAgain.cid)).toMatchObject({ name: 'again' })
+  }
+})
+
+describe('a replica that has an edit of a pin, but not its original', () => {
+  const EXPIRY = 1_900_000_000
+  const original = { ...pinOf(CIDS[0]!, 'old'), expireAt: new Time(EXPIRY) }
+  const edited = { ...original, name: 'new', expireAt: new Time(EXPIRY + 100) }
+
+  async function withoutOriginal(): Promise<TestCluster & { joiner: TestReplica }> {
+    const peers = await cluster(2)
+    const [author, joiner] = peers.replicas as [TestReplica, TestReplica]
+    await author.consensus.logPin(original)
+    await author.consensus.swapPin(original, edited)
+    peers.blocks.isAway = () => peers.blocks.asked.length >= 1
+    await peers.exchange(0, 1)
+    expect(joiner.consensus.set.isComplete).toBe(false)
+    return { ...peers, joiner }
+  }
+
+  async function nameOnceReconciled({ consensus, datastore }: TestReplica): Promise<string | undefined> {
+    await until(
+      'it has reconciled',
+      async () => Object.keys(await dump(datastore, '/ts/crdt/c/contested/')).length === 0
+    )
+    return (await consensus.state.get(original.cid))?.name
+  }
+
+  it('keeps the pin when an outdated expiry is refused', async () => {
+    const { joiner, blocks, exchange } = await withoutOriginal()
+    await joiner.consensus.logUnpin(original, { expiredBy: new Time(EXPIRY + 50) })
+    blocks.isAway = () => false
+    await exchange(0, 1)
+    expect(await nameOnceReconciled(joiner)).toBe('new')
+  })
+})
+
+it('keeps a changed pin whose original is in changes that are given up', async () => {
+  const { replicas, blocks, exchange } = await cluster(2)
+  const [author, joiner] = replicas as [TestReplica, TestReplica]
+  const pin = pinOf(CIDS[0]!, 'old')
+  await author.consensus.logPin(pin)
+  await author.consensus.swapPin(pin, { ...pin, name: 'new' })
+  blocks.isAway = () => blocks.asked.length >= 1
+  await exchange(0, 1)
+  expect(joiner.consensus.set.isComplete).toBe(false)
+  await joiner.consensus.giveUpUnavailable()
+  await until(
+    'the marks are cleared',
+    async () => Object.keys(await dump(joiner.datastore, '/ts/crdt/c/contested/')).length === 0
+  )
+  expect(await joiner.consensus.state.get(pin.cid)).toMatchObject({ name: 'new' })
+})

@@ -4,6 +4,7 @@ import { nullLogger } from '@ipfs-cluster/utils'
 import { someCid } from '../../../../merkle-crdt/test/support.ts'
 import { encodeLogOp } from '../../../src/consensus/raft/log-op.ts'
 import { RaftState } from '../../../src/consensus/raft/raft-state.ts'
+import { shortIdOfPeer } from '../../../src/state/index.ts'
 import { PEER_A, pinOf } from '../crdt/helpers.ts'
 
 it('a pinset whose index is of another version is indexed again', async () => {
@@ -19,8 +20,8 @@ it('a pinset whose index is of another version is indexed again', async () => {
   const placement = { replicationFactorMin: 1, replicationFactorMax: 1, allocations: [PEER_A] }
   const pins = ['a', 'b'].map((name) => ({ ...pinOf(someCid(name), name), ...placement }))
   await state.apply(pins.map((pin, i) => ({ index: i + 1, term: 1, type: 0, data: encodeLogOp({ type: 'pin', pin }) })))
-  const copies = await state.pins.copyCounts([PEER_A])
-  expect(copies.complete).toBe(2)
+  const counts = await state.pins.allocationCounts()
+  expect([...counts.sets.values()]).toEqual([{ min: 1, peers: [shortIdOfPeer(PEER_A)], count: 2 }])
 
   for await (const entries of datastore.entries({ prefix: '/ts/raft/' })) {
     for (const { key, value } of entries) {
@@ -30,7 +31,7 @@ it('a pinset whose index is of another version is indexed again', async () => {
     }
   }
   const reopened = await openState()
-  expect(await reopened.pins.copyCounts([PEER_A])).toEqual(copies)
+  expect(await reopened.pins.allocationCounts()).toEqual(counts)
   expect(await reopened.pins.countByCreation()).toBe(2)
   await datastore.close()
 })

@@ -8,13 +8,14 @@ export class EcLsCommand extends CtlCommand {
   static override summary = 'List erasure-coded items'
   static override description = `
 Shows the code of each item (data and parity shards), its size, and how many further shards
-may be lost. Contacts no other peers. States:
+may be lost, according to the shards that the IPFS nodes hold. States:
 
-  - whole: all shards are on peers that are up
-  - repairing: lost shards are being rebuilt on other peers
+  - whole: all shards are held, and the item tolerates the losses that its add promised
+  - crowded: all shards are held, but on too few peers for that
+  - repairing: missing shards are being rebuilt on other peers
   - endangered: shards are lost, but the item can be read
   - lost: the item cannot be read until peers come back
-  - unknown: the list of its shards cannot be read
+  - unknown: the list of its shards cannot be read, or some of its peers do not respond
 
 With --at-risk the exit status is 2 if any item is listed, for use in scripts.
 `

@@ -11,13 +11,13 @@ import { waitForDrain } from '../../wait.ts'
 export class PeersDrainCommand extends CtlCommand {
   static override summary = 'Move the pins of a peer to other peers'
   static override description = `
-Allocates all pins of the peer to others. It keeps its copy of a pin until another peer has
-the content. When no pins are left, stop its daemon: the other peers forget it an hour later.
-Also works for a machine that is lost.
+Allocates all pins of the peer to others. It keeps a pin until another peer has the content;
+pins whose content it never had move at once. When no pins are left, stop its daemon: the other
+peers forget it an hour later. Also works for a machine that is lost.
 
-Prints the progress, and the reasons for delays. --status does so for a drain that was started
-before, --wait waits until no pins are left, and --stop ends the drain; pins that were moved
-stay where they are.
+Prints the progress, and the pins that block it with the reasons. --status does so for a drain
+that was started before, --wait waits until no pins are left, and --stop ends the drain; pins
+that were moved stay where they are.
 `
   static override usage = '<peer>'
   static override flags = {

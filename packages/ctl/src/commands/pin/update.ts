@@ -1,6 +1,7 @@
-import { arg } from '@ipfs-cluster/cli-kit'
+import { arg, bool } from '@ipfs-cluster/cli-kit'
 import { printPinResult } from '../../pin-result.ts'
 import { CtlCommand } from '../../command.ts'
+import { requireExtended } from '../../extended.ts'
 import { pinResultFlags, expireInFlag, nameFlag } from '../../flags.ts'
 import { readCid, readExpiry, readPath } from '../../parse.ts'
 
@@ -10,10 +11,16 @@ export class PinUpdateCommand extends CtlCommand {
 Pins a new item with all options of an existing pin, on the same peers. Their IPFS nodes
 update the pin, which is fast if both items have most blocks in common.
 
-The existing pin stays; remove it with "pin rm".
+The existing pin stays. With --unpin the peer removes it once the new one has its minimum of
+replicas, also after a restart. Pin the existing CID again, or unpin the new one, to cancel that.
 `
   static override usage = '<existing-CID> <new-CID|Path>'
-  static override flags = { name: nameFlag, 'expire-in': expireInFlag, ...pinResultFlags }
+  static override flags = {
+    name: nameFlag,
+    'expire-in': expireInFlag,
+    unpin: bool({ summary: 'remove the existing pin once the new one has its replicas' }),
+    ...pinResultFlags
+  }
   static override args = {
     from: arg({ required: true, description: 'CID of the existing pin' }),
     to: arg({ required: true, description: 'CID or path of the new item' })
@@ -24,7 +31,9 @@ The existing pin stays; remove it with "pin rm".
     return this.ask(async (client, output) => {
       const pinUpdate = readCid(args.from ?? '', 'parsing from Cid')
       const expireAt = readExpiry(flags['expire-in'])
-      const pin = await client.pinPath(readPath(args.to ?? ''), { pinUpdate, name: flags.name, expireAt })
+      const path = readPath(args.to ?? '')
+      if (flags.unpin) await requireExtended(client, 'remove a pin after its replacement')
+      const pin = await client.pinPath(path, { pinUpdate, name: flags.name, expireAt }, { unpin: flags.unpin })
       await printPinResult(client, output, pin, {
         flags,
         given,

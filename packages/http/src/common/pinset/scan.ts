@@ -1,7 +1,7 @@
-import { PinTypeBits, quote, Time } from '@ipfs-cluster/api'
+import { quote, Time } from '@ipfs-cluster/api'
 import type { PeerId, PinType } from '@ipfs-cluster/api'
 import { keyOfCidText } from '@ipfs-cluster/core/codec'
-import { creationTime } from '@ipfs-cluster/core/state'
+import { creationTime, typeBitsOf } from '@ipfs-cluster/core/state'
 import type { CreationPlace, ListOptions, NamePredicate, PinState } from '@ipfs-cluster/core/state'
 import { pinPredicate } from './pin-predicate.ts'
 import type { PinFilter } from './pin-predicate.ts'
@@ -19,6 +19,7 @@ interface PinJson {
   readonly name: string
   readonly metadata: Readonly<Record<string, string>> | null
   readonly allocations: readonly PeerId[]
+  readonly max_depth: number
   readonly timestamp: string
 }
 
@@ -41,8 +42,8 @@ export async function* scan(
     lines.release()
     const found: FoundPin[] = []
     for (const line of linesWith(required, text, ignoresCase)) {
-      const { cid, type, name, metadata, allocations, timestamp } = JSON.parse(line) as PinJson
-      if (types !== 0 && (PinTypeBits[type] & types) === 0) continue
+      const { cid, type, name, metadata, allocations, max_depth: maxDepth, timestamp } = JSON.parse(line) as PinJson
+      if (types !== 0 && (typeBitsOf({ type, maxDepth }) & types) === 0) continue
       const key = keyOfCidText(cid)
       const created = creationTime(key, Time.parse(timestamp)).toMilliseconds()
       if (matches({ name, metadata: new Map(Object.entries(metadata ?? {})) }, created)) {

@@ -59,7 +59,7 @@ export const pinRoutes: readonly Route<ProxyContext>[] = [
     name: 'pinUpdate',
     method: 'POST',
     path: '/api/v0/pin/update',
-    summary: 'Pins with the options of another pin, and removes the old pin',
+    summary: 'Pins with the options of another pin, and removes the old pin once the new one has its replicas',
     query: { keepOld: keepOldParameter },
     responses: [{ status: 200, doc: 'Old and new CID', type: 'Pins' }],
     errors: { 400: 'An argument is missing', 500: FAILED },
@@ -85,8 +85,11 @@ async function update(
     // Nothing changes, but the pin has to exist.
     await cluster.pinGet(from, { signal })
   } else {
-    await cluster.pin(to, { ...defaultPinOptions(), pinUpdate: from }, { signal })
-    if (!keepOld) await cluster.unpin(from, { signal })
+    await cluster.pin(
+      to,
+      { ...defaultPinOptions(), pinUpdate: from },
+      { signal, supersedes: keepOld ? undefined : from }
+    )
   }
   return pinsReply(cidToText(from), cidToText(to))
 }

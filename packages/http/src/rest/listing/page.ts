@@ -1,6 +1,5 @@
-import { livePeers } from '@ipfs-cluster/core/cluster'
 import type { Cluster } from '@ipfs-cluster/core/cluster'
-import { listByCopies } from '@ipfs-cluster/core/state'
+import { listByCopies } from '@ipfs-cluster/core/replicas'
 import type { CreationPlace, ListOptions, StoredPin } from '@ipfs-cluster/core/state'
 import { compareNewest, compareOldest, TopK } from '../../common/pinset/creation-order.ts'
 import { scan } from '../../common/pinset/scan.ts'
@@ -9,8 +8,8 @@ import { formatCursor } from './cursor.ts'
 import type { Place } from './cursor.ts'
 import type { Selection, SelectionFilter } from './selection.ts'
 
-/** The pinset, and the metrics of the peers that are online. */
-export type PinSource = Pick<Cluster, 'metrics' | 'peerId' | 'state'>
+/** The pinset, and what the IPFS nodes hold of it. */
+export type PinSource = Pick<Cluster, 'holdings' | 'state'>
 
 export interface PageOptions {
   /** Sum of `PinTypeBits`; 0: all. */
@@ -58,14 +57,14 @@ export async function* listSelected(
 }
 
 /** Scans the pinset. */
-function search(
-  { metrics, peerId, state }: PinSource,
+async function* search(
+  { holdings, state }: PinSource,
   { copies: states, ...filter }: SelectionFilter,
   options: ListOptions
 ): AsyncIterable<readonly FoundPin[]> {
-  if (states === undefined) return scan(state, filter, options)
-  const alive = new Set(livePeers(metrics, peerId))
-  return scan({ listLines: (range) => listByCopies(state, { states, alive }, range) }, filter, options)
+  if (states === undefined) return yield* scan(state, filter, options)
+  const holders = await holdings.refresh(options)
+  yield* scan({ listLines: (range) => listByCopies(state, { states, holders }, range) }, filter, options)
 }
 
 /** Reads only as many pins as it returns, if there is no predicate. */

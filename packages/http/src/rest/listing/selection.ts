@@ -50,7 +50,7 @@ export const selection: QueryGroup<Selection | undefined> = {
       type: 'string',
       list: true,
       choices: COPY_STATES,
-      doc: 'Only pins that lack copies on peers that are up, as `GET /safety` counts them'
+      doc: 'Only pins that lack replicas, or may, as `GET /safety` counts them'
     },
     {
       name: 'order',

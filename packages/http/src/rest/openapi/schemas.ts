@@ -104,7 +104,9 @@ const codedItem = {
   parity: { ...integer, description: 'Parity shards of a group' },
   size: { ...integer, description: 'Bytes of the content' },
   margin: { ...integer, description: 'Shards that may still be lost; below 0 the item cannot be read' },
-  state: { enum: ['whole', 'repairing', 'endangered', 'lost', 'unknown'] }
+  tolerated_peers: { ...integer, description: 'Arbitrary peers that may be lost at once' },
+  promised_peers: { ...integer, description: 'The same number when the item was added' },
+  state: { enum: ['whole', 'crowded', 'repairing', 'endangered', 'lost', 'unknown'] }
 }
 
 const shardPlace = { shard: cid, group: integer, index: integer }
@@ -235,7 +237,17 @@ export const SCHEMAS: Readonly<Record<string, Schema>> = {
   PeerMark: object({ peer: peerId, kind: mark, at: time }, { until: time, to_minimum: boolean }),
   DrainProgress: object(
     { peer: peerId, total: integer, left: integer, moving: integer, everywhere: integer },
-    { reasons: texts }
+    {
+      reasons: texts,
+      blocking: { ...list(object({ cid, reason: text })), description: 'The first pins that are left' },
+      never_held: { ...list(cid), description: 'The first pins that were moved although no peer has their content' }
+    }
+  ),
+  RetainedPin: object({ cid, peer: peerId }),
+  Released: object({ released: integer }),
+  Replacement: object(
+    { from: cid, to: cid },
+    { reason: { ...text, description: 'Why the new pin is not confirmed yet' } }
   ),
   RepairProgress: object({
     gone: list(peerId),
@@ -265,10 +277,7 @@ export const SCHEMAS: Readonly<Record<string, Schema>> = {
     reasons: texts
   }),
   CodedItem: object(codedItem),
-  CodedStatus: object(
-    { ...codedItem, tolerated_peers: integer, shards: list(ref('CodedShard')) },
-    { tolerated_domains: integer }
-  ),
+  CodedStatus: object({ ...codedItem, shards: list(ref('CodedShard')) }, { tolerated_domains: integer }),
   CodedShard: object({
     ...shardPlace,
     kind: { enum: ['data', 'parity', 'index'] },
@@ -336,10 +345,19 @@ export const SCHEMAS: Readonly<Record<string, Schema>> = {
     {
       peer: { ...peerId, description: 'The peer that counted' },
       without: { ...list(peerId), description: 'Peers that were counted as offline on request' },
-      unavailable: { ...integer, description: 'Pins without a copy, and erasure-coded items that cannot be read' },
+      unavailable: { ...integer, description: 'Pins without a replica, and erasure-coded items that cannot be read' },
+      already_unavailable: {
+        ...integer,
+        description: 'Those of them that are unavailable with the peers of `without`, too'
+      },
+      possibly_unavailable: {
+        ...integer,
+        description: 'Upper bound of further ones, where the holdings of peers are unknown'
+      },
       under_replicated: {
         ...integer,
-        description: 'Available pins below their minimum of copies, and erasure-coded items without a shard to spare'
+        description:
+          'Available pins below their minimum of replicas, and erasure-coded items that tolerate no lost peer'
       },
       pins: ref('PinsOverview')
     },
@@ -348,13 +366,15 @@ export const SCHEMAS: Readonly<Record<string, Schema>> = {
   CodedOverview: object({ total: integer, reduced: integer, critical: integer, lost: integer, unknown: integer }),
   PinsOverview: object({
     total: integer,
-    everywhere: integer,
+    allocated_everywhere: { ...integer, description: 'Pins for every peer, whatever their replicas are' },
+    everywhere: { ...integer, description: 'Those of them that all trusted peers hold' },
     complete: integer,
     reduced: integer,
     under_replicated: integer,
     unavailable: integer,
     uncertain: integer,
-    by_copies: { ...map(integer), description: 'Pins by number of copies on peers that are up' }
+    retained: integer,
+    by_copies: { ...map(integer), description: 'Pins by number of replicas that IPFS nodes hold' }
   }),
   PeerOverview: object(
     {
@@ -372,6 +392,7 @@ export const SCHEMAS: Readonly<Record<string, Schema>> = {
       ipfs_error: text,
       under_way: integer,
       failed: integer,
+      retained: integer,
       repo_size: integer,
       storage_max: integer,
       mark: text,

@@ -36,7 +36,7 @@ export const erasureRoutes: readonly Route<Cluster>[] = [
     method: 'GET',
     path: '/erasure',
     isExtension: true,
-    summary: 'Lists erasure-coded items with the number of shards to spare; sends no requests to other peers',
+    summary: 'Lists erasure-coded items with the losses that they tolerate; polls the other peers',
     query: { atRisk: atRiskFlag },
     responses: [{ status: 200, doc: 'The items', type: 'CodedItem', form: 'lines' }, NONE],
     errors: { 500: FAILED },

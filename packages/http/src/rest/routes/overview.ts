@@ -47,7 +47,7 @@ export const overviewRoutes: readonly Route<Cluster>[] = [
     method: 'GET',
     path: '/safety',
     isExtension: true,
-    summary: 'Counts the pins by their copies on peers that are up; sends no requests to other peers',
+    summary: 'Counts the pins by the replicas that the IPFS nodes hold; polls the other peers',
     query: { without: withoutPeers },
     responses: [{ status: 200, doc: 'The counts', type: 'Safety' }],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },

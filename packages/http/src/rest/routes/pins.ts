@@ -3,6 +3,7 @@ import {
   encodePinLine,
   explainedPinInfoToJSON,
   pinCountsToJSON,
+  replacementToJSON,
   stringify
 } from '@ipfs-cluster/api'
 import type { GlobalPinInfo, Pin } from '@ipfs-cluster/api'
@@ -118,6 +119,16 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     }
   }),
   clusterRoute({
+    name: 'replacements',
+    method: 'GET',
+    path: '/replacements',
+    isExtension: true,
+    summary: 'Lists the pins that this peer removes once the pins that replace them have their replicas',
+    responses: [{ status: 200, doc: 'The pending replacements', type: 'Replacement', form: 'list' }],
+    errors: {},
+    handle: (cluster) => document(stringify(cluster.replacements().map(replacementToJSON)))
+  }),
+  clusterRoute({
     name: 'status',
     method: 'GET',
     path: '/pins/{cid}',
@@ -174,7 +185,8 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     handle: async (cluster, { namespace, path, request, fsync }, { signal }) => {
       const text = readPath(namespace, path)
       const options = { signal, sync: fsync }
-      if (!request.keep) return pinLine(await cluster.pinPath(text, request.options, options))
+      if (!request.keep)
+        return pinLine(await cluster.pinPath(text, request.options, { ...options, supersedes: request.supersedes }))
       return pinLine(await addPin(cluster, await cluster.resolve(text, { signal }), request, options))
     }
   }),
@@ -222,7 +234,7 @@ export const pinRoutes: readonly Route<Cluster>[] = [
 ]
 
 async function addPin(cluster: Cluster, cid: CID, request: PinRequest, options: ChangeOptions): Promise<Pin> {
-  if (!request.keep) return cluster.pin(cid, request.options, options)
+  if (!request.keep) return cluster.pin(cid, request.options, { ...options, supersedes: request.supersedes })
   return cluster.changePin(cid, request.changes, { ...options, create: true })
 }
 

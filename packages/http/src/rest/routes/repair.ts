@@ -4,17 +4,20 @@ import {
   peerMarkToJSON,
   rebalancePlanToJSON,
   rebalanceProgressToJSON,
+  releasedToJSON,
   repairProgressToJSON,
+  retainedPinToJSON,
   stringify
 } from '@ipfs-cluster/api'
 import type { Cluster, PeerMark } from '@ipfs-cluster/core/cluster'
+import type { CID } from 'multiformats/cid'
 import { document, empty } from '../../common/reply.ts'
 import type { Reply } from '../../common/reply.ts'
 import { readText } from '../../common/body.ts'
 import { durationParameter } from '../../common/duration-parameter.ts'
 import { flag } from '../../common/route.ts'
-import type { Route } from '../../common/route.ts'
-import { peerParameter } from '../parameters.ts'
+import type { QueryGroup, Route } from '../../common/route.ts'
+import { cidParameter, peerParameter } from '../parameters.ts'
 import { knownPeers, markInfo, planInfo, readPlan } from '../repair.ts'
 import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
 
@@ -29,6 +32,14 @@ const toMinimumFlag = flag(
   'to-minimum',
   'Let pins go down to their smallest number of copies if there are too few peers'
 )
+
+const releasedCid: QueryGroup<CID | undefined> = {
+  parameters: [{ name: 'cid', type: 'cid', doc: 'Only this pin; by default all that the peer retains' }],
+  read: (query) => {
+    const text = query.get('cid') ?? undefined
+    return text === undefined ? undefined : cidParameter.read(text)
+  }
+}
 
 /** Routes for operators: repair, cordon, drain, maintenance and rebalance. */
 export const repairRoutes: readonly Route<Cluster>[] = [
@@ -127,6 +138,31 @@ export const repairRoutes: readonly Route<Cluster>[] = [
       await repair.clearMark(peer, { signal })
       return empty()
     }
+  }),
+  clusterRoute({
+    name: 'retained',
+    method: 'GET',
+    path: '/retained',
+    isExtension: true,
+    summary:
+      'Lists content that peers keep until others have confirmed their replicas; at most 10,000 pins of each peer',
+    responses: [{ status: 200, doc: 'The retained pins', type: 'RetainedPin', form: 'list' }],
+    errors: { 500: FAILED },
+    handle: async ({ members }, _values, { signal }) =>
+      document(stringify((await members.retained({ signal })).map(retainedPinToJSON)))
+  }),
+  clusterRoute({
+    name: 'peerRelease',
+    method: 'DELETE',
+    path: '/peers/{peer}/retained',
+    isExtension: true,
+    summary: 'Makes a peer unpin retained content without a confirmation, which may delete the last replica',
+    params: { peer: peerParameter },
+    query: { cid: releasedCid },
+    responses: [{ status: 200, doc: 'The number of pins', type: 'Released' }],
+    errors: { 400: BAD_ARGUMENT, 500: FAILED },
+    handle: async ({ members }, { peer, cid }, { signal }) =>
+      document(stringify(releasedToJSON({ released: await members.release(peer, cid, { signal }) })))
   }),
   clusterRoute({
     name: 'rebalancePlan',

@@ -1,7 +1,6 @@
 import { rawCid } from '../../dag/hashes.ts'
 import { REPO_VERSION } from '../../defaults.ts'
 import { KuboError } from '../../errors.ts'
-import { parseSize } from '../../repo/config.ts'
 import type { Command } from '../context.ts'
 
 /** `repo/stat` */
@@ -10,7 +9,7 @@ export const repoStat: Command = {
   async run({ node: { blocks, repo }, options, reply }) {
     await blocks.store.flush()
     const { size, count } = blocks.store.segments.totals()
-    const sizes = { RepoSize: size, StorageMax: parseSize(repo.config.Datastore.StorageMax) }
+    const sizes = { RepoSize: size, StorageMax: await blocks.store.segments.capacity() }
     if (options.bool('size-only') === true) {
       await reply.once({ ...sizes, NumObjects: 0, RepoPath: '', Version: '' })
       return

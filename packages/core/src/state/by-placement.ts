@@ -2,23 +2,21 @@ import { BoundedCache } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import type { PinLine } from '../codec/index.ts'
 
-/** How many copies a pin should have, and on which peers. */
-type Placement = Pick<Pin, 'replicationFactorMin' | 'replicationFactorMax' | 'allocations'>
+/** How many replicas a pin should have, and on which peers. */
+export type Placement = Pick<Pin, 'replicationFactorMin' | 'replicationFactorMax' | 'allocations'>
 
 /** Placements whose result is remembered, since many pins share one. */
 const MAX_PLACEMENTS = 10_000
 
 /**
- * Selects the lines of data pins by their placement, which is decoded once for all pins that share it: decoding each pin
- * would take 16 µs. Lines of other pins are not selected.
+ * Evaluates the placement of lines, which is decoded once for all pins that share it: decoding each pin would take 16 µs.
  */
-export function placementPredicate(isSelected: (placement: Placement) => boolean): (line: PinLine) => boolean {
-  const known = new BoundedCache<string, boolean>(MAX_PLACEMENTS)
+export function byPlacement<T>(evaluate: (placement: Placement) => T): (line: PinLine) => T {
+  const known = new BoundedCache<string, T>(MAX_PLACEMENTS)
   return (line) => {
-    if (line.type !== 'pin') return false
     const json = `{${line.replication},"allocations":${line.allocations}}`
     let result = known.get(json)
-    if (result === undefined) known.set(json, (result = isSelected(parsePlacement(json))))
+    if (result === undefined) known.set(json, (result = evaluate(parsePlacement(json))))
     return result
   }
 }

@@ -1,0 +1,55 @@
+import { compareText, matchesFilter, TrackerStatusBits } from '@ipfs-cluster/api'
+import type { PinInfo, StatusFilter } from '@ipfs-cluster/api'
+import type { ListedPin } from '../pintracker/index.ts'
+import { mergeSorted } from '../pintracker/listed-pin.ts'
+import type { AssessedItem } from '../shards/index.ts'
+
+/** Statuses that an erasure-coded item can have. */
+const CODED_STATUSES = TrackerStatusBits.pinned | TrackerStatusBits.pin_error | TrackerStatusBits.cluster_error
+
+export type CodedStatus = Pick<PinInfo, 'status' | 'error'>
+
+/**
+ * The status of an erasure-coded item, which is the same on all peers. Between peers it stays `sharded`, as in the Go
+ * release: `pinned` would confirm a replica.
+ */
+export function codedStatusOf({ state, margin, toleratedPeers }: AssessedItem): CodedStatus {
+  if (state === 'whole') return { status: 'pinned', error: '' }
+  if (state === 'lost') return { status: 'pin_error', error: 'unreadable: too many shards are lost; see "ec status"' }
+  if (margin < 0) return { status: 'cluster_error', error: 'unknown whether enough shards are held; see "ec status"' }
+  const peers = toleratedPeers === 1 ? '1 peer' : `${toleratedPeers} peers`
+  return { status: 'pinned', error: `degraded: tolerates the loss of ${peers}; see "ec status"` }
+}
+
+/** True if a listing with this filter has to include or leave out erasure-coded items by their status. */
+export function concernsCodedItems(filter: StatusFilter): boolean {
+  return filter === 0 || (filter & (CODED_STATUSES | TrackerStatusBits.sharded)) !== 0
+}
+
+/**
+ * Replaces the erasure-coded items in a listing by entries with their own status.
+ *
+ * @param items - by their keys in the pinset
+ * @param entryOf - returns undefined if the item is no longer pinned
+ */
+export function withCodedItems(
+  listing: AsyncIterable<readonly ListedPin[]>,
+  items: ReadonlyMap<string, AssessedItem>,
+  filter: StatusFilter,
+  entryOf: (key: string, status: CodedStatus) => Promise<ListedPin | undefined>
+): AsyncIterable<readonly ListedPin[]> {
+  async function* others(): AsyncGenerator<readonly ListedPin[], void, undefined> {
+    for await (const pins of listing) {
+      const kept = pins.filter(({ key }) => !items.has(key))
+      if (kept.length > 0) yield kept
+    }
+  }
+  async function* coded(): AsyncGenerator<ListedPin, void, undefined> {
+    const matching = [...items].filter(([, item]) => matchesFilter(codedStatusOf(item).status, filter))
+    for (const [key, item] of matching.sort(([a], [b]) => compareText(a, b))) {
+      const entry = await entryOf(key, codedStatusOf(item))
+      if (entry !== undefined) yield entry
+    }
+  }
+  return mergeSorted(others(), coded())
+}

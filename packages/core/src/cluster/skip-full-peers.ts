@@ -1,0 +1,43 @@
+import { ClusterError } from '@ipfs-cluster/api'
+import type { PeerId } from '@ipfs-cluster/api'
+import type { AllocationRequest, Allocator } from '../allocator/index.ts'
+
+/**
+ * Keeps an allocator from choosing peers that are full. Their metrics may still be valid, or not depend on disk space.
+ * Pins that are allocated to them stay there.
+ *
+ * @param nameOf - names a peer in messages
+ */
+export function skipFullPeers(
+  allocator: Allocator,
+  fullPeers: () => readonly PeerId[],
+  nameOf: (peer: PeerId) => string
+): Allocator {
+  const withoutFull = (request: AllocationRequest): AllocationRequest => {
+    const full = fullPeers().filter((peer) => request.existing?.allocations?.includes(peer) !== true)
+    return full.length === 0 ? request : { ...request, exclude: [...(request.exclude ?? []), ...full] }
+  }
+  const explain = allocator.explain?.bind(allocator)
+  return {
+    async allocate(request, options) {
+      try {
+        return await allocator.allocate(withoutFull(request), options)
+      } catch (cause) {
+        const full = fullPeers().map(nameOf)
+        if (!(cause instanceof ClusterError) || cause.code !== 'ERR_NOT_ENOUGH_PEERS' || full.length === 0) throw cause
+        throw new ClusterError(cause.code, `${cause.message} Peers without disk space: ${full.join(', ')}.`, { cause })
+      }
+    },
+    ...(explain && {
+      async explain(request, options) {
+        const explanation = await explain(withoutFull(request), options)
+        const peers = explanation.peers.map((verdict) =>
+          verdict.reason === 'excluded' && fullPeers().includes(verdict.peer)
+            ? { ...verdict, because: 'its IPFS node is full' }
+            : verdict
+        )
+        return { ...explanation, peers }
+      }
+    })
+  }
+}

@@ -1,0 +1,153 @@
+import { hash } from 'node:crypto'
+import type { Pin } from '@ipfs-cluster/api'
+import { beats } from '@ipfs-cluster/merkle-crdt'
+import type { Winner } from '@ipfs-cluster/merkle-crdt'
+import { ProtobufReader, ProtobufWriter } from '@ipfs-cluster/utils/protobuf'
+import { decodePin, encodePin } from '../../codec/index.ts'
+
+/**
+ * Position of a value in the history of a pin (docs/decisions/0015-repairs-give-way-to-users.md).
+ *
+ * A pin as a user created it is an original. Every later change of it is a revision: the changed pin with this record in
+ * an additional protobuf field. The counters tell which of two concurrent revisions has the newer placement, and which
+ * has the newer name, metadata and expiry.
+ */
+export interface Revision {
+  /** Short hash of the original, in hex. */
+  readonly original: string
+  /** Number of changes of the placement by users: conversions, and new replication factors. */
+  readonly forms: number
+  /** Number of reallocations since the last of those. */
+  readonly moves: number
+  /** Number of changes of the name, the metadata, the expiry or the origins. */
+  readonly edits: number
+  /** True if a user asked to keep the pin, so that it survives a concurrent unpin. Set for every original. */
+  readonly isRequest: boolean
+}
+
+/** The Go release never writes this field. It stores and forwards it, and ignores it otherwise. */
+const REVISION_FIELD = 1000
+
+/** Bytes of SHA2-256 that identify an original: enough to distinguish the few values that one pin ever had. */
+const HASH_SIZE = 8
+/** The hash, three counters of 32 bits, and a flag. */
+const RECORD_SIZE = HASH_SIZE + 13
+const MAX_COUNT = 2 ** 32 - 1
+
+/** Tag and length of the field, which is the last one of a value. */
+const FIELD_START = fieldOf(new Uint8Array(RECORD_SIZE)).slice(0, -RECORD_SIZE)
+
+/** False for an original. */
+export function isRevision(value: Uint8Array): boolean {
+  return readRecord(value) !== undefined
+}
+
+export function revisionOf(value: Uint8Array): Revision {
+  const record = readRecord(value)
+  if (record === undefined) {
+    const original = hash('sha256', value, 'buffer').toString('hex', 0, HASH_SIZE)
+    return { original, forms: 0, moves: 0, edits: 0, isRequest: true }
+  }
+  return {
+    original: record.toString('hex', 0, HASH_SIZE),
+    forms: record.readUInt32BE(HASH_SIZE),
+    moves: record.readUInt32BE(HASH_SIZE + 4),
+    edits: record.readUInt32BE(HASH_SIZE + 8),
+    isRequest: record[HASH_SIZE + 12] === 1
+  }
+}
+
+/** @param pin - an encoded pin without a revision */
+export function withRevision(pin: Uint8Array, { original, forms, moves, edits, isRequest }: Revision): Uint8Array {
+  const record = Buffer.alloc(RECORD_SIZE)
+  record.write(original, 'hex')
+  for (const [i, count] of [forms, moves, edits].entries()) {
+    record.writeUInt32BE(Math.min(count, MAX_COUNT), HASH_SIZE + 4 * i)
+  }
+  record[HASH_SIZE + 12] = Number(isRequest)
+  return Buffer.concat([pin, fieldOf(record)])
+}
+
+/** Returns a revision that stays in the pinset without its original. */
+export function asRequest(revision: Uint8Array): Uint8Array {
+  return withRevision(withoutRecord(revision), { ...revisionOf(revision), isRequest: true })
+}
+
+/** True if `a` has all changes that `b` has, or concurrent ones that are as recent. */
+export function covers(a: Revision, b: Revision): boolean {
+  return a.original === b.original && comparePlacements(a, b) >= 0 && a.edits >= b.edits
+}
+
+/** True if two pins are stored in the same form on the same peers. */
+export function haveSamePlacement(a: Pin, b: Pin): boolean {
+  const placementOf = ({ type, maxDepth, reference, replicationFactorMin, replicationFactorMax, allocations }: Pin) =>
+    [type, maxDepth, reference, replicationFactorMin, replicationFactorMax, allocations?.toSorted()].join()
+  return placementOf(a) === placementOf(b)
+}
+
+/** True if two pins have the same name, metadata, expiry and origins. */
+export function haveSameLabels(a: Pin, b: Pin): boolean {
+  return Buffer.compare(encodePin(a), encodePin(withLabels(a, b))) === 0
+}
+
+/**
+ * Merges the values of a pin that have not been removed. The latest original decides which of them count. The result has
+ * the newest placement among these, and the newest name, metadata and expiry.
+ *
+ * @returns a revision; undefined if no user has asked to keep the pin
+ */
+export function mergeValues(values: readonly Winner[]): Uint8Array | undefined {
+  const ranked = values
+    .toSorted((a, b) => Number(beats(b, a)) - Number(beats(a, b)))
+    .map(({ value }) => ({ value, ...revisionOf(value) }))
+  const request = ranked.find(({ value }) => !isRevision(value)) ?? ranked.find(({ isRequest }) => isRequest)
+  if (request === undefined) return undefined
+  const family = ranked.filter(({ original }) => original === request.original)
+  const placed = family.reduce((best, each) => (comparePlacements(each, best) > 0 ? each : best))
+  const edited = family.reduce((best, each) => (each.edits > best.edits ? each : best))
+  return withRevision(combine(placed.value, edited.value), { ...placed, edits: edited.edits, isRequest: false })
+}
+
+function combine(placed: Uint8Array, edited: Uint8Array): Uint8Array {
+  try {
+    return encodePin(withLabels(decodePin(placed), decodePin(edited)))
+  } catch {
+    // Another peer may have written a value that is no pin.
+    return withoutRecord(placed)
+  }
+}
+
+function withoutRecord(value: Uint8Array): Uint8Array {
+  return isRevision(value) ? value.subarray(0, -FIELD_START.length - RECORD_SIZE) : value
+}
+
+function withLabels(pin: Pin, { name, metadata, expireAt, origins }: Pin): Pin {
+  return { ...pin, name, metadata, expireAt, origins }
+}
+
+function comparePlacements(a: Revision, b: Revision): number {
+  return a.forms - b.forms || a.moves - b.moves
+}
+
+function fieldOf(record: Uint8Array): Uint8Array {
+  return new ProtobufWriter().alwaysBytes(REVISION_FIELD, record).finish()
+}
+
+function readRecord(value: Uint8Array): Buffer | undefined {
+  const start = value.length - FIELD_START.length - RECORD_SIZE
+  // Fast path: excludes nearly every original without parsing it.
+  if (FIELD_START.some((byte, i) => value[start + i] !== byte)) return undefined
+  try {
+    const reader = new ProtobufReader(value)
+    while (reader.next()) {
+      if (reader.field !== REVISION_FIELD) reader.skip()
+      else {
+        const record = Buffer.from(reader.bytes())
+        return record.length === RECORD_SIZE ? record : undefined
+      }
+    }
+  } catch {
+    // A malformed value is no revision.
+  }
+  return undefined
+}

@@ -1,0 +1,204 @@
+import { randomBytes } from 'node:crypto'
+import { ClusterError, plainReason } from '@ipfs-cluster/api'
+import type { IpfsRepoStat, Pin } from '@ipfs-cluster/api'
+import { messageOf, RepeatingTask } from '@ipfs-cluster/utils'
+import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/utils'
+import { rawBlock, sizeOf } from './block.ts'
+import type { Block, IpfsConnector } from './interface.ts'
+import { isOutOfSpace, KuboError } from './kubo-error.ts'
+import { isPinnedAs } from './pin-status.ts'
+
+/** Milliseconds for which the size of the repository is not requested again while pins and adds run. */
+const STAT_TTL = 200
+
+/** Bytes of an add between two checks of the limit. */
+const CHECK_BYTES = 4 << 20
+
+/** Bytes that a probe writes: the largest usual block. */
+const PROBE_SIZE = 1 << 20
+
+/** Kubo's error for a pin whose fetched blocks it could not store. It does not name the cause. */
+const FETCH_FAILED = 'failed to fetch all nodes'
+
+type PinOptions = NonNullable<Parameters<IpfsConnector['pin']>[1]>
+
+export interface CapacityComponents {
+  log: Logger
+  ipfs: IpfsConnector
+  /** Called when the IPFS node has become full, or has space again. */
+  onChange(isFull: boolean): void
+}
+
+export interface CapacityInit {
+  /**
+   * Bytes that the IPFS node may store: `limits.storage`.
+   *
+   * @default 0, no limit
+   */
+  storage?: number
+  /**
+   * Milliseconds between two test writes to a node whose disk was full.
+   *
+   * @default 30_000
+   */
+  probeInterval?: number
+}
+
+/**
+ * Tracks whether the IPFS node can store further content, and enforces the storage limit of the peer. Kubo reports neither
+ * the free space of its disk nor a full one, so a failed write marks the node as full until a test write succeeds.
+ */
+export class Capacity implements Startable {
+  /** The connector with the limit: it reports no more space than is left, and starts no pin or add without any. */
+  readonly ipfs: IpfsConnector
+  readonly #components: CapacityComponents
+  readonly #limit: bigint | undefined
+  readonly #probeInterval: number
+  readonly #task: RepeatingTask
+  #repoSize = 0n
+  #stat: { readonly at: number; readonly done: Promise<unknown> } | undefined
+  /** Reason of the last failed write; undefined after a successful probe. */
+  #writeError: string | undefined
+  #probedAt = -Infinity
+  #wasFull = false
+
+  constructor(components: CapacityComponents, { storage = 0, probeInterval = 30_000 }: CapacityInit = {}) {
+    this.#components = components
+    this.#limit = storage > 0 ? BigInt(storage) : undefined
+    this.#probeInterval = probeInterval
+    this.#task = new RepeatingTask({
+      interval: probeInterval,
+      run: async (signal) => {
+        if (this.#writeError !== undefined) await this.#probe({ signal })
+      },
+      onError: (err) => components.log.debug(`could not probe the IPFS node for disk space: ${messageOf(err)}`)
+    })
+    const limited: Partial<IpfsConnector> = {
+      repoStat: (options) => this.#repoStat(options),
+      pin: (pin, options) => this.#pin(pin, options),
+      putBlocks: (blocks, options) => this.#putBlocks(blocks, options)
+    }
+    this.ipfs = new Proxy(components.ipfs, {
+      get: (target, name: keyof IpfsConnector): unknown => {
+        const member: unknown = limited[name] ?? target[name]
+        return typeof member === 'function' ? member.bind(target) : member
+      }
+    })
+  }
+
+  start(): void {
+    this.#task.start()
+  }
+
+  async stop(): Promise<void> {
+    await this.#task.stop()
+  }
+
+  /** Why the IPFS node cannot store further content; undefined if it can. */
+  get fullReason(): string | undefined {
+    if (this.#limit === undefined || this.#repoSize < this.#limit) return this.#writeError
+    return `the storage limit is reached: ${this.#repoSize} of ${this.#limit} bytes are used (limits.storage)`
+  }
+
+  async #repoStat(options?: AbortOptions): Promise<IpfsRepoStat> {
+    const { repoSize, storageMax } = await this.#components.ipfs.repoStat(options)
+    this.#repoSize = repoSize
+    this.#report()
+    const limit = this.#limit !== undefined && this.#limit < storageMax ? this.#limit : storageMax
+    return { repoSize, storageMax: this.#writeError !== undefined && repoSize < limit ? repoSize : limit }
+  }
+
+  /** @returns an error if the node is full */
+  async #check(): Promise<ClusterError | undefined> {
+    if (this.#limit !== undefined) {
+      const now = performance.now()
+      // The call that follows reports a node that is down.
+      if (now - (this.#stat?.at ?? -Infinity) > STAT_TTL)
+        this.#stat = { at: now, done: this.#repoStat().catch(() => {}) }
+      await this.#stat?.done
+    }
+    const reason = this.fullReason
+    return reason === undefined ? undefined : new ClusterError('ERR_STORAGE_FULL', `the IPFS node is full: ${reason}`)
+  }
+
+  async #pin(pin: Pin, options: PinOptions = {}): Promise<void> {
+    const { ipfs } = this.#components
+    if (this.#limit === undefined && this.#writeError === undefined) return this.#write(ipfs.pin(pin, options))
+    const full = await this.#check()
+    if (full !== undefined) {
+      if (isPinnedAs(await ipfs.pinStatus(pin, options), pin.maxDepth)) return
+      throw full
+    }
+    const overLimit = new AbortController()
+    const onProgress = (blocks: number): void => {
+      options.onProgress?.(blocks)
+      void this.#check().then((error) => error && overLimit.abort(error))
+    }
+    const signal = options.signal ? AbortSignal.any([options.signal, overLimit.signal]) : overLimit.signal
+    await this.#write(ipfs.pin(pin, { signal, onProgress }))
+  }
+
+  async #putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options?: AbortOptions): Promise<void> {
+    const full = await this.#check()
+    if (full !== undefined) throw full
+    await this.#write(
+      this.#components.ipfs.putBlocks(this.#limit === undefined ? blocks : this.#limited(blocks), options)
+    )
+  }
+
+  async *#limited(blocks: AsyncIterable<Block> | Iterable<Block>): AsyncGenerator<Block, void, undefined> {
+    let unchecked = 0
+    for await (const block of blocks) {
+      yield block
+      unchecked += sizeOf(block)
+      if (unchecked < CHECK_BYTES) continue
+      unchecked = 0
+      const full = await this.#check()
+      if (full !== undefined) throw full
+    }
+  }
+
+  async #write(call: Promise<void>): Promise<void> {
+    try {
+      await call
+    } catch (err) {
+      const isSuspect = err instanceof KuboError && err.kuboMessage.endsWith(FETCH_FAILED)
+      if (isSuspect && performance.now() - this.#probedAt > this.#probeInterval) await this.#probe({}).catch(() => {})
+      this.#onError(err)
+      throw err
+    }
+  }
+
+  #onError(err: unknown): void {
+    // The blocks of an add come from elsewhere, and so may its error.
+    if (!(err instanceof ClusterError) || err.code !== 'ERR_IPFS' || !isOutOfSpace(err.message)) return
+    this.#writeError = plainReason(err.message)
+    this.#report()
+  }
+
+  /** Writes a block and removes it again. */
+  async #probe(options: AbortOptions): Promise<void> {
+    const { ipfs } = this.#components
+    this.#probedAt = performance.now()
+    const block = rawBlock(randomBytes(Math.min(PROBE_SIZE, Math.ceil(Number(this.#limit ?? Infinity) / 10))))
+    try {
+      await ipfs.putBlocks([block], options)
+    } catch (err) {
+      this.#onError(err)
+      throw err
+    }
+    this.#writeError = undefined
+    this.#report()
+    await ipfs.removeBlocks([block.cid], options)
+  }
+
+  #report(): void {
+    const { log } = this.#components
+    const reason = this.fullReason
+    if ((reason !== undefined) === this.#wasFull) return
+    this.#wasFull = reason !== undefined
+    if (reason === undefined) log.info('the IPFS node has space again')
+    else log.warn(`the IPFS node is full, so this peer takes no further pins: ${reason}`)
+    this.#components.onChange(this.#wasFull)
+  }
+}

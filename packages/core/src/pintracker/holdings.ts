@@ -1,0 +1,90 @@
+import { cidBytesToText, encodeBase32Upper } from '@ipfs-cluster/api'
+import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { IpfsConnector } from '../ipfs/interface.ts'
+import { bytesOfKey } from './cid-key.ts'
+import { AUDIT_SIZE, MAX_LISTED_HOLDINGS } from './defaults.ts'
+import type { Operation } from './operation.ts'
+import type { Operations } from './operations.ts'
+
+/**
+ * Differences between what the pinset allocates to a peer and what its IPFS node holds. The node holds every allocated pin
+ * that is not accounted for here. Pins are given by their keys in the pinset.
+ */
+export interface Holdings {
+  /** Number of pins in the pinset of the peer. */
+  pinsetSize: number
+  /** Allocated pins that are queued, pinning or failed. */
+  missing: string[]
+  /** Pins that the node may hold or not: they have changed, and are too many to ask it for. */
+  unverified: string[]
+  /** Pins that the node holds although they are allocated to other peers. */
+  retained: string[]
+  /** Upper bound of the allocated pins that are missing or unverified, but not listed. */
+  unlisted: number
+  /** Number of retained pins that are not listed. */
+  unlistedRetained: number
+}
+
+/**
+ * Lists the operations that affect what the IPFS node holds, at most {@link MAX_LISTED_HOLDINGS}. Of more than that, only
+ * failed pins and retained ones are listed: a long queue changes too fast for a list.
+ */
+export async function listHoldings(
+  operations: Pick<Operations, 'values' | 'counts' | 'retained'>,
+  ipfs: Pick<IpfsConnector, 'findPins'>,
+  options: AbortOptions
+): Promise<Omit<Holdings, 'pinsetSize'>> {
+  const { missing, unverified, retained, ...unlisted } = selectOperations(operations)
+  if (unverified.length <= AUDIT_SIZE) {
+    const lacking = new Set(await findLacking(unverified, ipfs, options))
+    for (const operation of unverified.splice(0)) {
+      if (operation.kind === 'pin' && lacking.has(operation)) missing.push(operation)
+      else if (operation.kind === 'remote' && !lacking.has(operation)) retained.push(operation)
+    }
+  }
+  return { ...unlisted, missing: missing.map(keyOf), unverified: unverified.map(keyOf), retained: retained.map(keyOf) }
+}
+
+/** Returns the operations whose CIDs the IPFS node has not pinned. */
+export async function findLacking(
+  operations: readonly Operation[],
+  ipfs: Pick<IpfsConnector, 'findPins'>,
+  options: AbortOptions
+): Promise<Operation[]> {
+  const lacking = new Map(operations.map((operation) => [cidBytesToText(bytesOfKey(operation.key)), operation]))
+  for (const type of ['recursive', 'direct'] as const) {
+    if (lacking.size === 0) break
+    for (const cid of await ipfs.findPins(type, [...lacking.keys()], options)) lacking.delete(cid)
+  }
+  return [...lacking.values()]
+}
+
+function selectOperations(
+  operations: Pick<Operations, 'values' | 'counts' | 'retained'>
+): Record<'missing' | 'unverified' | 'retained', Operation[]> & Pick<Holdings, 'unlisted' | 'unlistedRetained'> {
+  const { queued, running, error } = operations.counts.pin
+  const listsAll = queued + running + error + operations.retained.size <= MAX_LISTED_HOLDINGS
+  const retained = [...operations.retained.values().take(listsAll ? Infinity : MAX_LISTED_HOLDINGS / 2)]
+  const missing: Operation[] = []
+  const unverified: Operation[] = []
+  let unlisted = queued + running + error
+  let unlistedRetained = operations.retained.size - retained.length
+  const hasPlace = (): boolean => retained.length + missing.length + unverified.length < MAX_LISTED_HOLDINGS
+  for (const operation of operations.values()) {
+    if (operation.kind === 'pin') {
+      const hasFailed = operation.error !== '' && operation.attempts > 0
+      if (!(listsAll || hasFailed) || !hasPlace()) continue
+      const list = operation.mayBeHeld && !hasFailed && operation.blocks === 0 ? unverified : missing
+      list.push(operation)
+      unlisted--
+    } else if (operation.kind === 'remote' && operation.mayBeHeld && operation.retainedAt === undefined) {
+      if (hasPlace()) unverified.push(operation)
+      else unlistedRetained++
+    }
+  }
+  return { missing, unverified, retained, unlisted, unlistedRetained }
+}
+
+function keyOf({ key }: Operation): string {
+  return encodeBase32Upper(bytesOfKey(key))
+}

@@ -1,0 +1,44 @@
+import { plainReason } from '@ipfs-cluster/api'
+import type { PeerId, Pin } from '@ipfs-cluster/api'
+import { messageOf } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { RepairComponents } from './interface.ts'
+import type { PeerStates } from './peer-states.ts'
+
+type Components = Pick<RepairComponents, 'label' | 'marks' | 'statusOn'> & { states: Pick<PeerStates, 'isOnline'> }
+
+/** Explains why a pin is still allocated to a drained peer. Asks the peers that it is being moved to. */
+export async function whyBlocking(
+  components: Components,
+  pin: Pin,
+  drained: PeerId,
+  options: AbortOptions
+): Promise<string> {
+  const { marks, states, label } = components
+  const others = (pin.allocations ?? []).filter((peer) => peer !== drained && marks.kindOf(peer) !== 'drain')
+  const obstacles = await Promise.all(others.map((peer) => obstacleOn(components, peer, pin, options)))
+  const reasons = others.flatMap((peer, i) => (obstacles[i] === undefined ? [] : `${label(peer)}: ${obstacles[i]}`))
+  if (reasons.length === 0) {
+    const isPlaced = others.length >= pin.replicationFactorMax
+    return isPlaced ? 'its new replicas are complete' : 'no further peer has been allocated to it yet'
+  }
+  const isLast = reasons.length === others.length && !states.isOnline(drained)
+  return `${isLast ? 'the drained peer is down and may have the only replica; ' : ''}${reasons.join('; ')}`
+}
+
+/** @returns undefined if the peer has the content */
+async function obstacleOn(
+  { states, statusOn }: Components,
+  peer: PeerId,
+  { cid }: Pin,
+  options: AbortOptions
+): Promise<string | undefined> {
+  if (!states.isOnline(peer)) return 'down'
+  try {
+    const { status, error, detail } = await statusOn(peer, cid, options)
+    return status === 'pinned' ? undefined : plainReason(error) || (detail?.reason ?? status)
+  } catch (err) {
+    options.signal?.throwIfAborted()
+    return messageOf(err)
+  }
+}

@@ -1,0 +1,119 @@
+import type { CopyState, PeerId } from '@ipfs-cluster/api'
+import { isPinnedEverywhere } from '../state/index.ts'
+import type { Placement } from '../state/index.ts'
+
+/** What is known about the IPFS node of a peer that is online. Pins are given by their keys in the pinset. */
+export type HolderState =
+  | { readonly node: 'down' | 'unknown' }
+  | {
+      readonly node: 'up'
+      readonly isFull: boolean
+      /** See `Holdings`. */
+      readonly missing: ReadonlySet<string>
+      readonly unverified: ReadonlySet<string>
+      readonly retained: ReadonlySet<string>
+      readonly unlisted: number
+      readonly unlistedRetained: number
+      /** Pins in the pinset of this peer, less those in the pinset of that one, at the time of its report. */
+      readonly lag: number
+    }
+
+/** The peers that hold a pin, or may hold it. */
+export interface Replicas {
+  /** Their IPFS nodes are up, and hold it. */
+  readonly held: readonly PeerId[]
+  /** They hold most of their pins, but cannot list all that they lack. */
+  readonly presumed: readonly PeerId[]
+  readonly unknown: readonly PeerId[]
+  /** Number of peers that should hold it. */
+  readonly wanted: number
+  /** Minimum number of replicas, at least 1. */
+  readonly min: number
+}
+
+export interface HoldersInit {
+  /** Peers that are online, or may be. All others hold nothing. */
+  readonly peers: ReadonlyMap<PeerId, HolderState>
+  /** Those of them that count for pins on every peer: followers come and go, so only trusted ones do. */
+  readonly everywhere: readonly PeerId[]
+  /**
+   * Peers that count as lost.
+   *
+   * @default none
+   */
+  readonly lost?: ReadonlySet<PeerId>
+}
+
+/** A snapshot of what the IPFS nodes of the cluster hold. Pure, and immutable. */
+export class Holders {
+  readonly peers: ReadonlyMap<PeerId, HolderState>
+  readonly #everywhere: readonly PeerId[]
+  readonly #lost: ReadonlySet<PeerId>
+  /** Peers that hold some pins that are not allocated to them, or may. */
+  readonly #retaining: readonly PeerId[]
+
+  constructor({ peers, everywhere, lost = new Set() }: HoldersInit) {
+    this.peers = lost.size === 0 ? peers : new Map([...peers].filter(([peer]) => !lost.has(peer)))
+    this.#everywhere = everywhere
+    this.#lost = lost
+    this.#retaining = [...this.peers]
+      .filter(([, state]) => state.node === 'up' && state.retained.size + state.unverified.size > 0)
+      .map(([peer]) => peer)
+  }
+
+  /** The snapshot after the loss of further peers. */
+  without(peers: readonly PeerId[]): Holders {
+    if (peers.length === 0) return this
+    return new Holders({ peers: this.peers, everywhere: this.#everywhere, lost: this.#lost.union(new Set(peers)) })
+  }
+
+  /** Keys of all pins that some peer reports: for any other, {@link replicasOf} does not depend on the key. */
+  exceptions(): Set<string> {
+    const keys = new Set<string>()
+    for (const state of this.peers.values()) {
+      if (state.node !== 'up') continue
+      for (const listed of [state.missing, state.unverified, state.retained]) for (const key of listed) keys.add(key)
+    }
+    return keys
+  }
+
+  /** @param key - undefined for a pin that is none of the {@link exceptions} */
+  replicasOf(pin: Placement, key?: string): Replicas {
+    const allocated = isPinnedEverywhere(pin) ? this.#everywhere : [...new Set(pin.allocations)]
+    const others = key === undefined ? [] : this.#retaining.filter((peer) => !allocated.includes(peer))
+    const found: Record<Presence, PeerId[]> = { held: [], presumed: [], unknown: [], missing: [] }
+    for (const peer of allocated) found[presenceOn(this.peers.get(peer), key ?? '', true)].push(peer)
+    for (const peer of others) found[presenceOn(this.peers.get(peer), key ?? '', false)].push(peer)
+    const { held, presumed, unknown } = found
+    return { held, presumed, unknown, wanted: allocated.length, min: Math.max(1, pin.replicationFactorMin) }
+  }
+}
+
+type Presence = 'held' | 'presumed' | 'unknown' | 'missing'
+
+function presenceOn(state: HolderState | undefined, key: string, isAllocated: boolean): Presence {
+  if (state?.node !== 'up') return state?.node === 'unknown' ? 'unknown' : 'missing'
+  if (state.unverified.has(key)) return 'unknown'
+  if (state.retained.has(key)) return 'held'
+  if (!isAllocated || state.missing.has(key)) return 'missing'
+  return doubtOf(state) > 0 ? 'presumed' : 'held'
+}
+
+/** Upper bound of the pins that a peer is presumed to hold, but lacks. */
+export function doubtOf(state: HolderState): number {
+  return state.node === 'up' ? state.unlisted + Math.max(0, state.lag) : 0
+}
+
+/**
+ * State of a pin. Only replicas that are known to exist make it better; the others can make it `uncertain`.
+ *
+ * @param isPresuming - counts the presumed replicas as held
+ */
+export function copyStateOf(replicas: Replicas, isPresuming: boolean): CopyState | 'complete' {
+  const { held, presumed, unknown, wanted, min } = replicas
+  const known = held.length + (isPresuming ? presumed.length : 0)
+  const possible = held.length + presumed.length + unknown.length
+  if (known >= min) return known >= wanted ? 'complete' : 'reduced'
+  if (possible === 0) return 'unavailable'
+  return known > 0 && possible < min ? 'under_replicated' : 'uncertain'
+}

@@ -1,0 +1,21 @@
+import { msgpack } from '../codec/index.ts'
+import type { PeerHoldings } from './interface.ts'
+
+const { boolean, int, list, optional, struct, text } = msgpack
+
+export const holdingsMsgpack: msgpack.MsgpackCodec<PeerHoldings> = struct<PeerHoldings>({
+  node: optional('n', text),
+  isFull: optional('f', boolean),
+  pinsetSize: optional('s', int),
+  missing: optional('m', list(text)),
+  unverified: optional('u', list(text)),
+  retained: optional('r', list(text)),
+  unlisted: optional('um', int),
+  unlistedRetained: optional('ur', int)
+})
+
+/** The holdings of a peer whose IPFS node is not up. */
+export function noHoldings(node: 'down' | 'unresponsive'): PeerHoldings {
+  const lists = { missing: [], unverified: [], retained: [] }
+  return { node, isFull: false, pinsetSize: 0, unlisted: 0, unlistedRetained: 0, ...lists }
+}

@@ -1,0 +1,40 @@
+import type { IpfsRepoStat, PeerId, PinInfo, StatusFilter } from '@ipfs-cluster/api'
+import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { CID } from 'multiformats/cid'
+import type { Holdings, PeerPin } from '../pintracker/index.ts'
+import type { Holders } from './holders.ts'
+
+/** What a peer reports about its IPFS node. The lists are empty unless the node is `up`. */
+export interface PeerHoldings extends Holdings {
+  /** `up`; `down` if the node cannot be reached; `unresponsive` if it fails, or does not respond in time. */
+  node: string
+  /** True if the node cannot store further content. */
+  isFull: boolean
+}
+
+/** Calls to a peer whose holdings are polled. */
+export interface HoldingsSource {
+  /** @returns undefined for a Go peer, whose holdings follow from the other calls */
+  holdings(options?: AbortOptions): Promise<PeerHoldings | undefined>
+  list(filter: StatusFilter, options?: AbortOptions): AsyncIterable<readonly PeerPin[]>
+  status(cid: CID, options?: AbortOptions): Promise<PinInfo>
+  repoStat(options?: AbortOptions): Promise<IpfsRepoStat>
+}
+
+/** What the IPFS nodes of the cluster hold. */
+export interface ClusterHoldings {
+  /** As of the last poll. Makes no calls. Pins that have changed since are unknown. */
+  latest(): Holders
+  /** Polls the peers now. The holdings of those that do not respond within two seconds are unknown. */
+  refresh(options?: AbortOptions): Promise<Holders>
+  /** Peers that cannot store further content, as of the last poll. */
+  fullPeers(): readonly PeerId[]
+  /** Peers that hold a pin although it is allocated to others, as of the last poll. */
+  retainersOf(key: string): PeerId[]
+  /** Polls these peers as well, even if they are not trusted: erasure-coded shards are allocated to them. */
+  addShardHolders(peers: Iterable<PeerId>): void
+  /** Milliseconds for which a peer has reported that its IPFS node is not up; 0 if it is, or if that is unknown. */
+  nodeDownFor(peer: PeerId): number
+  /** Keys of the pins that a peer lacked when its IPFS node was last up. Kept while the peer is down, also across restarts. */
+  lastMissing(peer: PeerId): ReadonlySet<string>
+}

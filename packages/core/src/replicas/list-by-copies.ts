@@ -1,0 +1,40 @@
+import type { CopyState } from '@ipfs-cluster/api'
+import { joinPinLines, splitPinLines } from '../codec/index.ts'
+import type { PinLine } from '../codec/index.ts'
+import { byPlacement, isReplicated } from '../state/index.ts'
+import type { LineOptions, PinLines, PinState } from '../state/index.ts'
+import { countReplicas } from './count-replicas.ts'
+import type { Holders, Replicas } from './holders.ts'
+import { copyStateOf } from './holders.ts'
+
+/**
+ * Lists replicated pins that lack replicas. Reads the pinset only if there are such pins. Damaged pins match nothing.
+ *
+ * A peer with a long queue cannot list the pins that it lacks, so more pins may be listed as `uncertain` than are counted.
+ */
+export async function* listByCopies(
+  state: Pick<PinState, 'allocationCounts' | 'pinsPerPeer' | 'getStored' | 'listLines'>,
+  { states, holders }: { readonly states: ReadonlySet<CopyState>; readonly holders: Holders },
+  options: LineOptions = {}
+): AsyncGenerator<PinLines, void, undefined> {
+  const { pins } = await countReplicas(state, holders, options)
+  const counts = { ...pins, under_replicated: pins.underReplicated }
+  if (pins.uncertain === 0 && [...states].every((each) => counts[each] === 0)) return
+  const isSelected = (replicas: Replicas): boolean => {
+    const presumed = copyStateOf(replicas, true)
+    if (presumed !== 'complete' && states.has(presumed)) return true
+    return states.has('uncertain') && copyStateOf(replicas, false) === 'uncertain'
+  }
+  const exceptions = holders.exceptions()
+  const isSetSelected = byPlacement((placement) => isSelected(holders.replicasOf(placement)))
+  const matches = (line: PinLine): boolean => {
+    if (line.type !== 'pin' && !isReplicated(line.decode())) return false
+    if (exceptions.size === 0 || !exceptions.has(line.key())) return isSetSelected(line)
+    return isSelected(holders.replicasOf(line.decode(), line.key()))
+  }
+  for await (const lines of state.listLines(options)) {
+    const bytes = joinPinLines(splitPinLines(lines.bytes).filter(matches))
+    lines.release()
+    if (bytes.length > 0) yield { bytes, unreadable: [], release: () => {} }
+  }
+}

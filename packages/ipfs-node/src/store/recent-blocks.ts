@@ -1,0 +1,116 @@
+import { stat } from 'node:fs/promises'
+import { FingerprintSet } from '../dag/fingerprint-set.ts'
+import type { Location } from './rows.ts'
+import type { Segment } from './segment.ts'
+
+/** Number of spans into which the period is divided. Blocks count as recent for up to one span longer. */
+const SPANS = 60
+
+/** Read blocks that are remembered, at about 20 bytes each. Half of them are forgotten at once. */
+const MAX_READ = 1_000_000
+
+type Position = Pick<Location, 'segment' | 'offset'>
+
+/** Blocks that were appended from a position on. Times are in Unix milliseconds. */
+interface Span extends Position {
+  readonly firstWrite: number
+  lastWrite: number
+}
+
+/**
+ * Tracks which blocks were written or read lately. Segments only grow at their end, so the position of a block shows when
+ * it was written, without memory for each block.
+ */
+export class RecentBlocks {
+  readonly #period: number
+  /** The oldest first. */
+  #spans: Span[] = []
+  /** Blocks that were put although they were stored already. */
+  readonly #rewritten: Generations
+  readonly #read: Generations
+
+  /** @param period - milliseconds for which a block counts as recent */
+  constructor(period: number) {
+    this.#period = period
+    this.#rewritten = new Generations(period, Infinity)
+    this.#read = new Generations(period, MAX_READ / 2)
+  }
+
+  /** Recovers the times of writes before a restart from the files. */
+  async load(segments: readonly Segment[]): Promise<void> {
+    for (const { id, path } of segments.toSorted((a, b) => b.id - a.id)) {
+      const modified = (await stat(path).catch(() => undefined))?.mtimeMs ?? 0
+      if (Date.now() - modified > this.#period) return
+      this.#spans.unshift({ segment: id, offset: 0, firstWrite: 0, lastWrite: modified })
+    }
+  }
+
+  onAppend(position: Position): void {
+    const now = Date.now()
+    const last = this.#spans.at(-1)
+    // The number of a removed segment is used again, so a position may be lower than the one before.
+    if (last !== undefined && now - last.firstWrite < this.#period / SPANS && !isBefore(position, last)) {
+      last.lastWrite = now
+      return
+    }
+    this.#spans = this.#spans.filter(({ lastWrite }) => now - lastWrite <= this.#period)
+    this.#spans.push({ ...position, firstWrite: now, lastWrite: now })
+  }
+
+  onRewrite(multihash: Uint8Array): void {
+    this.#rewritten.add(multihash)
+  }
+
+  onRead(multihash: Uint8Array): void {
+    this.#read.add(multihash)
+  }
+
+  isWritten(multihash: Uint8Array, location: Position): boolean {
+    const oldest = Date.now() - this.#period
+    return (
+      this.#spans.some((span) => span.lastWrite >= oldest && !isBefore(location, span)) ||
+      this.#rewritten.has(multihash)
+    )
+  }
+
+  isRead(multihash: Uint8Array): boolean {
+    return this.#read.has(multihash)
+  }
+}
+
+function isBefore(a: Position, b: Position): boolean {
+  return a.segment === b.segment ? a.offset < b.offset : a.segment < b.segment
+}
+
+/** A set whose entries expire after one to two periods. */
+class Generations {
+  readonly #period: number
+  readonly #maxSize: number
+  #current = new FingerprintSet()
+  #previous = new FingerprintSet()
+  #since = Date.now()
+
+  /** @param maxSize - entries after which a generation ends early */
+  constructor(period: number, maxSize: number) {
+    this.#period = period
+    this.#maxSize = maxSize
+  }
+
+  add(multihash: Uint8Array): void {
+    this.#rotate()
+    this.#current.add(multihash)
+  }
+
+  has(multihash: Uint8Array): boolean {
+    this.#rotate()
+    return this.#current.has(multihash) || this.#previous.has(multihash)
+  }
+
+  #rotate(): void {
+    const age = Date.now() - this.#since
+    if (age < this.#period && this.#current.size < this.#maxSize) return
+    this.#previous = age < 2 * this.#period ? this.#current : new FingerprintSet()
+    this.#current = new FingerprintSet()
+    this.#since = Date.now()
+  }
+}
