@@ -15,6 +15,9 @@ x-peer: &peer
 x-settings: &settings
   CLUSTER_SECRET: ${CLUSTER_SECRET:?set it to 64 hexadecimal digits that all peers share}
   CLUSTER_CRDT_TRUSTEDPEERS: '*'
+  # Replace the replicas of a peer that has been down for 10 minutes.
+  CLUSTER_DISABLEREPINNING: ${CLUSTER_DISABLEREPINNING:-false}
+  CLUSTER_REPAIR_AFTER: ${CLUSTER_REPAIR_AFTER:-10m}
 
 x-kubo: &kubo
   image: ${KUBO_IMAGE:-ipfs/kubo:release}

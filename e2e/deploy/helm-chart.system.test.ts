@@ -51,6 +51,12 @@ function manifests(values: readonly string[]): Manifest[] {
   return parseAllDocuments(render(values)).map((document) => document.toJS() as Manifest)
 }
 
+/** Variables of the containers of a pod, as `NAME=value`. */
+function variables(values: readonly string[]): string[] {
+  const containers = manifests(values).find(({ kind }) => kind === 'StatefulSet')?.spec.template.spec.containers ?? []
+  return containers.flatMap(({ env }) => env.map(({ name, value = '' }) => `${name}=${value}`))
+}
+
 it('the Helm chart runs the programs that it is released with', () => {
   const { version } = JSON.parse(readFileSync(join(CHART, '../../../lerna.json'), 'utf8')) as { version: string }
   expect(parse(readFileSync(join(CHART, 'Chart.yaml'), 'utf8'))).toMatchObject({ version, appVersion: version })
@@ -62,8 +68,43 @@ needs('helm').describe('the Helm chart', () => {
     expect([status, stdout]).toEqual([0, expect.stringContaining('0 chart(s) failed')])
   })
 
-  it.each(['replica=3', 'consensus=paxos', 'ingress.enabled=true', 'env[0].value=2'])('refuses %s', (value) => {
+  it.each([
+    'replica=3',
+    'consensus=paxos',
+    'ingress.enabled=true',
+    'env[0].value=2',
+    'repair.after=soon',
+    'limits.storagePercent=101',
+    'limits.storage=lots'
+  ])('refuses %s', (value) => {
     expect(() => render([value])).toThrow()
+  })
+
+  it.each([
+    [[], 'false', '10m'],
+    [['ipfs.embedded=true'], 'false', '10m'],
+    [['repair.enabled=false', 'repair.after=1h30m'], 'true', '1h30m'],
+    [['env[0].name=CLUSTER_REPAIR_AFTER', 'env[0].value=5m'], 'false', '5m']
+  ])('configures repair for %j', (values, isDisabled, after) => {
+    expect(variables(values).filter((each) => /REPINNING|REPAIR/.test(each))).toEqual([
+      `CLUSTER_DISABLEREPINNING=${isDisabled}`,
+      `CLUSTER_REPAIR_AFTER=${after}`
+    ])
+  })
+
+  it.each([
+    [[], 90 * 2 ** 30],
+    [['ipfs.persistence.size=1.5T'], 1.35e12],
+    [['ipfs.persistence.size=2Ti', 'limits.storagePercent=50'], 2 ** 40],
+    [['limits.storage=450Gi'], 450 * 2 ** 30]
+  ])('gives the peer and Kubo the same storage limit for %j', (values, bytes) => {
+    expect(variables(values)).toEqual(
+      expect.arrayContaining([`CLUSTER_LIMITS_STORAGE=${bytes}B`, `IPFS_STORAGE_MAX=${bytes}B`])
+    )
+  })
+
+  it('derives the storage limit of the embedded node from the volume of the peer', () => {
+    expect(variables(['ipfs.embedded=true'])).toContain(`CLUSTER_LIMITS_STORAGE=${9 * 2 ** 30}B`)
   })
 
   it('has no secret in it, and makes one that no other installation has', () => {

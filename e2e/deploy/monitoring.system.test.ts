@@ -10,7 +10,7 @@ import { queries, rules } from '../../scripts/test/monitoring.shared.ts'
 
 needs('prometheus').describe('the alert rules and the dashboard', () => {
   it('are valid', () => {
-    expect(execFileSync('promtool', ['check', 'rules', join(root, ALERTS)], { encoding: 'utf8' })).toContain('15 rules')
+    expect(execFileSync('promtool', ['check', 'rules', join(root, ALERTS)], { encoding: 'utf8' })).toContain('21 rules')
     // Grafana replaces its variables before it sends a query.
     const groups = [{ name: 'dashboard', rules: queries.map(([, expr], i) => ({ record: `query:${i}`, expr })) }]
     expect(promtool(['check', 'rules'], { groups })).toContain(`${queries.length} rules`)
@@ -39,6 +39,18 @@ const FAULTS: Readonly<Record<string, Fault>> = {
   },
   IpfsClusterPinsUnavailable: { series: { ipfscluster_pins_unavailable: '0x10 7x900' }, since: 11 },
   IpfsClusterPinsUnderReplicated: { series: { ipfscluster_pins_under_replicated: '0x10 7x900' }, since: 11 },
+  IpfsClusterPinsUncertain: { series: { ipfscluster_pins_uncertain: '0x10 7x900' }, since: 11 },
+  IpfsClusterErasureItemsLost: { series: { 'ipfscluster_erasure_items{state="lost"}': '0x10 1x900' }, since: 11 },
+  IpfsClusterErasureItemsAtRisk: {
+    series: {
+      'ipfscluster_erasure_items{state="whole"}': '5x900',
+      'ipfscluster_erasure_items{state="reduced"}': '0x10 1x900'
+    },
+    since: 11
+  },
+  IpfsClusterPinsRetained: { series: { ipfscluster_pins_retained: '0x10 7x900' }, since: 11 },
+  IpfsClusterStorageFull: { series: { ipfscluster_ipfs_full: '0x10 1x900' }, since: 11 },
+  IpfsClusterDatastoreDiskLow: { series: { ipfscluster_datastore_free_bytes: '1000000000x10 1000000x900' }, since: 11 },
   IpfsClusterRepairStuck: { series: { 'ipfscluster_repair_pins{state="failed"}': '0x10 7x900' }, since: 11 },
   // Waiting since the first minute.
   IpfsClusterPinStuck: { series: { ipfscluster_pins_oldest_queued_timestamp_seconds: '60x900' }, since: 362 },
@@ -73,7 +85,7 @@ needs('prometheus').describe('the alerts', () => {
         ]
       }
     })
-    expect(tests).toHaveLength(15)
+    expect(tests).toHaveLength(21)
     const file = { rule_files: [join(root, ALERTS)], evaluation_interval: '1m', tests }
     expect(promtool(['test', 'rules'], file)).toContain('SUCCESS')
   })

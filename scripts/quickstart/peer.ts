@@ -43,6 +43,9 @@ export class QuickstartPeer {
       CLUSTER_LISTENMULTIADDRESS: this.#address('cluster swarm'),
       CLUSTER_MDNSINTERVAL: '0s',
       CLUSTER_PEERWATCHINTERVAL: '500ms',
+      // `init` sets these, too, but not for the peers of an earlier run.
+      CLUSTER_DISABLEREPINNING: 'false',
+      CLUSTER_REPAIR_AFTER: '10m',
       CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS: this.#address('REST API'),
       CLUSTER_PINSVCAPI_HTTPLISTENMULTIADDRESS: this.#address('pinning API'),
       CLUSTER_IPFSPROXY_LISTENMULTIADDRESS: this.#address('IPFS proxy'),

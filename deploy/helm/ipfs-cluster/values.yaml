@@ -11,6 +11,19 @@ raft:
   # -- Pod that begins the cluster, and that adds the others to it. Name another one if the volume of this pod was lost.
   firstPod: 0
 
+repair:
+  # -- Replace the replicas of a peer that is down, or whose IPFS node is down. Lost erasure-coded shards are rebuilt either way.
+  enabled: true
+  # -- Grace period before that. Keep it longer than a pod takes to be rescheduled.
+  after: 10m
+
+limits:
+  # -- Share of the volume with the blocks that the IPFS node may fill, in percent. That volume is `ipfs.persistence`, or
+  # `persistence` with the embedded node. Sets `limits.storage` of the peer and `Datastore.StorageMax` of Kubo.
+  storagePercent: 90
+  # -- A fixed limit instead, such as `450Gi`. Set it after you have expanded the volumes.
+  storage: ''
+
 # -- DNS domain of the Kubernetes cluster.
 clusterDomain: cluster.local
 

@@ -43,7 +43,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The IPFS node of {{ $labels.instance }} is full within three days'
-          action: 'Collect garbage (ipfs-cluster-ctl ipfs gc), raise its StorageMax, or add peers'
+          action: 'Collect garbage (ipfs-cluster-ctl ipfs gc), raise limits.storage (and StorageMax of a Kubo), or add peers'
       - alert: IpfsClusterFewFileDescriptors
         expr: process_open_fds{job=~".*ipfs-cluster.*"} / process_max_fds > 0.8
         for: 10m
@@ -58,15 +58,57 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $value }} pins have no copy on any present peer'
-          action: 'Bring back the peers that are away. The pins: ipfs-cluster-ctl pin ls --copies unavailable'
+          summary: '{{ $value }} pins are held by no IPFS node, or cannot be read'
+          action: 'Start the peers and IPFS nodes that are down. The pins: ipfs-cluster-ctl pin ls --copies unavailable'
       - alert: IpfsClusterPinsUnderReplicated
         expr: max by (job) (ipfscluster_pins_under_replicated) > 0
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value }} pins have fewer copies than their minimum'
+          summary: '{{ $value }} pins have fewer replicas than their minimum'
           action: 'See ipfs-cluster-ctl overview. The pins: ipfs-cluster-ctl pin ls --copies under_replicated'
+      - alert: IpfsClusterPinsUncertain
+        expr: min by (job) (ipfscluster_pins_uncertain) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: 'The replicas of {{ $value }} pins are unknown'
+          action: 'See ipfs-cluster-ctl overview for peers that do not respond, or have a long queue'
+      - alert: IpfsClusterErasureItemsLost
+        expr: max by (job) (ipfscluster_erasure_items{state="lost"}) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $value }} erasure-coded items cannot be read'
+          action: 'Start the peers and IPFS nodes that are down. The items: ipfs-cluster-ctl ec ls --at-risk'
+      - alert: IpfsClusterErasureItemsAtRisk
+        expr: max by (job) (sum without (state) (ipfscluster_erasure_items{state=~"reduced|critical|unknown"})) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} erasure-coded items are not known to tolerate the promised losses'
+          action: 'ipfs-cluster-ctl ec ls --at-risk. Crowded items need another peer'
+      - alert: IpfsClusterPinsRetained
+        expr: ipfscluster_pins_retained > 0
+        for: 6h
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} retains {{ $value }} pins that their allocated peers have not confirmed'
+          action: 'ipfs-cluster-ctl peers release PEER lists them, and status --why CID has the reason'
+      - alert: IpfsClusterStorageFull
+        expr: ipfscluster_ipfs_full == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The IPFS node of {{ $labels.instance }} is full, and writes are failing'
+          action: 'Free disk space, raise limits.storage, or add a peer'
+      - alert: IpfsClusterDatastoreDiskLow
+        expr: ipfscluster_datastore_free_bytes < 512 * 1024 * 1024
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The disk of the datastore of {{ $labels.instance }} has {{ $value | humanize1024 }}B free'
+          action: 'Free disk space: the peer cannot store changes of the pinset without it'
       - alert: IpfsClusterRepairStuck
         expr: max by (job) (ipfscluster_repair_pins{state="failed"}) > 0
         for: 1h

@@ -96,6 +96,9 @@ spec:
             - name: CLUSTER_METRICS_PROMETHEUSENDPOINT
               value: /ip4/0.0.0.0/tcp/8888
             {{- end }}
+            {{- with include "ipfs-cluster.defaultEnv" . }}
+            {{- trim . | nindent 12 }}
+            {{- end }}
             {{- with .Values.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -154,17 +157,23 @@ spec:
           image: {{ printf "%s:%s" .Values.ipfs.image.repository .Values.ipfs.image.tag | quote }}
           imagePullPolicy: {{ .Values.ipfs.image.pullPolicy }}
           # Not by the script of the image, which would open the RPC API to all pods.
-          command: [ipfs]
+          # `ipfs config` fails on the repository of an older Kubo, so the migration comes first.
+          command: [sh, -ec]
           args:
-            - daemon
-            - --init
-            - --migrate
-            {{- with .Values.ipfs.profile }}
-            - {{ printf "--init-profile=%s" . | quote }}
-            {{- end }}
+            - |
+              [ -e "$IPFS_PATH/config" ] || ipfs init ${IPFS_PROFILE:+"--profile=$IPFS_PROFILE"}
+              ipfs repo migrate
+              ipfs config Datastore.StorageMax "$IPFS_STORAGE_MAX"
+              exec ipfs daemon
           env:
             - name: IPFS_PATH
               value: /data/ipfs
+            - name: IPFS_STORAGE_MAX
+              value: {{ include "ipfs-cluster.storageLimit" . | quote }}
+            {{- with .Values.ipfs.profile }}
+            - name: IPFS_PROFILE
+              value: {{ . | quote }}
+            {{- end }}
           ports:
             - name: ipfs-swarm
               containerPort: 4001
