@@ -35,7 +35,7 @@ const CODE = [
 const COMMAND_REFERENCE = /^docs\/reference\/ipfs-cluster-\w+\.md$/
 
 /** Pages whose shell examples the tests of the guide run, on several machines. */
-const GUIDE = /^docs\/guide\/(backup|from-go|peers|three-machines|trouble|upgrades)\.md$/
+const GUIDE = /^docs\/guide\/(backup|data-safety|from-go|peers|three-machines|trouble|upgrades)\.md$/
 
 /** First line of the programs that the test of docs/embedding.md runs against the packed packages. */
 const EMBEDDING = /^\/\/ (single|member|client)\.ts\n/

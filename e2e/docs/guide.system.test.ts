@@ -35,6 +35,14 @@ needs('namespaces', 'bash', 'curl', 'openssl', 'tar').describe('the guide', () =
   )
 
   it(
+    'checks that a peer can be stopped',
+    async () => {
+      await follow('data-safety.md')
+    },
+    LIMIT
+  )
+
+  it(
     'adds a peer, takes it away, and replaces one that has burnt down',
     async () => {
       await follow('peers.md', {

@@ -32,13 +32,10 @@ export const TEXT_PIN = 'weather-2026-12.csv'
 /** A cluster as a small organization may have it, to be looked at: three peers with named pins. */
 export async function exampleCluster(): Promise<TestCluster> {
   const cluster = new TestCluster({
-    env: { CLUSTER_REPLICATIONFACTORMIN: '2', CLUSTER_REPLICATIONFACTORMAX: '2', CLUSTER_DISABLEREPINNING: 'true' }
+    env: { CLUSTER_REPLICATIONFACTORMIN: '2', CLUSTER_REPLICATIONFACTORMAX: '2', CLUSTER_LIMITS_STORAGE: STORAGE_MAX }
   })
   for (const name of PEERS) await cluster.make(undefined, { ipfsPort: undefined, env: { CLUSTER_PEERNAME: name } })
   await cluster.joinAll(cluster.peers)
-  for (const { ipfsRpc } of cluster.peers) {
-    await fetch(`${ipfsRpc}/config?arg=Datastore.StorageMax&arg=${STORAGE_MAX}`, { method: 'POST' })
-  }
   const client = nodeClient({ hosts: [`/ip4/127.0.0.1/tcp/${cluster.at(0).restPort}`] })
   const add = async (name: string, content: Uint8Array, peers: readonly number[]): Promise<void> => {
     const userAllocations = peers.map((index) => cluster.at(index).id)

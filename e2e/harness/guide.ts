@@ -22,7 +22,8 @@ export interface Step {
 }
 
 /** Read-only commands, which are repeated until they print the expected output. */
-const READ_ONLY = /^(curl|journalctl|ls|runuser .* doctor|ipfs-cluster-ctl (health|overview|peers ls|pin ls|status))\b/
+const READ_ONLY =
+  /^(curl|journalctl|ls|runuser .* doctor|ipfs-cluster-ctl (health|overview|peers ls|pin ls|safety|status))\b/
 
 /** Milliseconds for which read-only commands are repeated. */
 const RETRY_TIMEOUT = 60_000

@@ -83,13 +83,21 @@ export class Peer {
       CLUSTER_IPFSPROXY_LISTENMULTIADDRESS: tcp(proxy),
       CLUSTER_IPFSPROXY_NODEMULTIADDRESS: ipfs,
       CLUSTER_IPFSHTTP_NODEMULTIADDRESS: ipfs,
+      // Tests that unpin behind the back of a peer need it to stay that way until they recover.
+      CLUSTER_STATELESS_AUDITINTERVAL: '0s',
+      CLUSTER_REPAIR_RELEASEAFTER: '1s',
       ...(options.ipfsPort === undefined && {
+        // As beside another IPFS node: tests turn repair on, and free space does not depend on the machine.
+        CLUSTER_DISABLEREPINNING: 'true',
+        CLUSTER_LIMITS_STORAGE: '10GB',
         CLUSTER_IPFSNODE_APIMULTIADDRESS: tcp(rpc),
         CLUSTER_IPFSNODE_GATEWAYMULTIADDRESS: tcp(gateway),
         CLUSTER_IPFSNODE_SWARMMULTIADDRESS: tcp(ipfsSwarm, options.host),
         // Networks of the tests are isolated, so `online` does not reach the public network.
         CLUSTER_IPFSNODE_PROFILE: options.host === undefined ? 'loopback' : 'online'
       }),
+      // A test that turns repair on does not wait for a grace period, unless it sets one.
+      ...(options.env?.['CLUSTER_DISABLEREPINNING'] === 'false' && { CLUSTER_REPAIR_AFTER: '0s' }),
       ...options.env
     }
     const forwarded = {

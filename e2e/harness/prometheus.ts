@@ -12,7 +12,7 @@ export interface Sample {
 }
 
 /** URL of the metrics of a peer that was started with `CLUSTER_METRICS_PROMETHEUSENDPOINT`. */
-export function metricsUrl({ env }: Peer): string {
+export function metricsUrl({ env }: Pick<Peer, 'env'>): string {
   const [, , host = '', , port = ''] = env.CLUSTER_METRICS_PROMETHEUSENDPOINT?.split('/') ?? []
   return `http://${host}:${port}/metrics`
 }
@@ -30,7 +30,7 @@ export class Prometheus implements AsyncDisposable {
   }
 
   /** @param peers - by their value of the label `instance` */
-  static async start(peers: Readonly<Record<string, Peer>>): Promise<Prometheus> {
+  static async start(peers: Readonly<Record<string, Pick<Peer, 'env'>>>): Promise<Prometheus> {
     const folder = temporaryFolder()
     const [port = 0] = await freePorts(1)
     const targets = Object.entries(peers).map(([instance, peer]) => ({
