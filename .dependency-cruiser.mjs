@@ -8,6 +8,7 @@ const CORE_LAYERS = [
   ['monitor'],
   ['consensus', 'allocator'],
   ['pintracker', 'adder'],
+  ['replicas'],
   ['shards'],
   ['repair'],
   ['health'],
