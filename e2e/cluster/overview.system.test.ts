@@ -73,14 +73,17 @@ describe('an overview of three peers with embedded IPFS nodes', () => {
   it('has checks that name the loss, and end when it is repaired', async () => {
     const lost = await cluster.at(0).ctl('health', 'checks')
     expect(lost.stdout).toMatch(
-      /^WARNING: 3 pins have too few copies; copies left: 3 pins have 1, 1 pin has 2; peer1 is gone/
+      /^WARNING: 3 pins are under-replicated; replicas left: 3 pins have 1, 1 pin has 2; peer1 is gone/
     )
     expect(lost.stdout).toMatch(/^warning +peers +peer1 is gone, last seen \d{4}-/m)
     expect(lost.code).toBe(1)
-    await cluster.at(0).daemon.waitFor(/health check copies is warning: 3 pins have too few copies/)
+    await cluster.at(0).daemon.waitFor(/health check copies is warning: 3 pins are under-replicated/)
     expect((await cluster.at(0).ctl('safety')).code).toBe(0)
     const without = await cluster.at(0).ctl('safety', '--without', 'peer2')
-    expect(without).toMatchObject({ code: 2, stdout: expect.stringContaining('1 with none') })
+    expect(without).toMatchObject({
+      code: 2,
+      stdout: expect.stringContaining('Not safe: 1 pin would become unavailable.')
+    })
 
     await cluster.at(1).start()
     await until(async () => (await cluster.at(0).ctl('health', 'checks')).code === 0)

@@ -152,6 +152,10 @@ async function contentOf(node: Node): Promise<{ blocks: Set<string>; bytes: numb
 }
 
 async function holdsAnyOf(node: Node, pins: readonly PinLine[]): Promise<boolean> {
-  const held = (await rpcLines(node, 'pin/ls?type=recursive&stream=true')) as { Cid: string }[]
+  // The cluster DAG is a direct pin, and is unpinned last.
+  const lists = await Promise.all(
+    ['recursive', 'direct'].map((type) => rpcLines(node, `pin/ls?type=${type}&stream=true`))
+  )
+  const held = lists.flat() as { Cid: string }[]
   return held.some(({ Cid }) => pins.some(({ cid }) => cid === Cid))
 }

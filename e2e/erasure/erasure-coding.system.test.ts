@@ -69,7 +69,7 @@ describe('a file that outlives any two of five peers', () => {
   })
 
   it.each([4, 3])(
-    'is read without peer %d, and whole again after a while',
+    'is read without peer %d, is rebuilt, and reports that it tolerates fewer lost peers',
     async (killed) => {
       const { id } = cluster.at(killed)
       await cluster.at(killed).kill()
@@ -83,7 +83,8 @@ describe('a file that outlives any two of five peers', () => {
       expect(pins.map(({ cid }) => cid).toSorted()).toEqual([...shards, index].toSorted())
       expect(pins.flatMap(({ allocations }) => allocations)).not.toContain(id)
       const status = await cluster.at(0).ctl('ec', 'status', root)
-      expect(status).toMatchObject({ code: 0, stdout: expect.stringContaining('whole, ') })
+      expect(status).toMatchObject({ code: 2, stdout: expect.stringContaining('crowded, tolerates 1 of 2 lost peers') })
+      expect(status.stdout.match(/ whole /g)).toHaveLength(6)
     },
     120_000
   )

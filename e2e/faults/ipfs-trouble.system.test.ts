@@ -217,7 +217,7 @@ describe('a peer whose IPFS node is in trouble', () => {
   }, 180_000)
 
   it.each<[string, (response: ServerResponse) => void, string]>([
-    ['an error', (response) => fail(response, 'write: no space left on device'), 'no space left on device'],
+    ['an error', (response) => fail(response, 'write: input/output error'), 'input/output error'],
     ['HTML', (response) => response.writeHead(502).end('<html>Bad Gateway</html>'), 'Bad Gateway'],
     ['HTML as if all were well', (response) => response.end('<html></html>'), 'invalid response from IPFS'],
     ['nothing', (response) => response.end(), 'does not confirm the pin'],

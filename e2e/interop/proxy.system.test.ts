@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { create } from 'kubo-rpc-client'
 import type { KuboRPCClient } from 'kubo-rpc-client'
 import { CID } from 'multiformats/cid'
+import { until } from '../../packages/utils/test/helpers/until.ts'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { temporaryFolder } from '../harness/folder.ts'
@@ -53,7 +54,8 @@ needs('kubo').describe('the proxy before a Kubo', () => {
     expect((await client.dag.get(object)).value).toEqual({ hello: 'you' })
     const second = await client.add('second', { pin: false })
     await client.pin.update(cid, second.cid)
-    expect([await hasPin(peer, String(cid)), await hasPin(peer, String(second.cid))]).toEqual([false, true])
+    await until('the old pin is removed', async () => !(await hasPin(peer, String(cid))))
+    expect(await hasPin(peer, String(second.cid))).toBe(true)
     await client.pin.rm(second.cid)
     const { numObjects, repoSize, version } = await client.repo.stat()
     expect(numObjects > 0n && repoSize > 0n && version.startsWith('fs-repo@')).toBe(true)
