@@ -86,11 +86,12 @@ export function spreads(open: () => Promise<Setting>): void {
   }, 120_000)
 
   it('is gone from all of them when it is unpinned', async () => {
+    const parts = await pinsOf(at(0), 'all')
     const { status } = await fetch(`${at(0).rest}/pins/${root}`, { method: 'DELETE' })
     expect(status).toBe(200)
     expect(await pinsOf(at(0), 'all')).toEqual([])
     for (const peer of setting.peers) await until(async () => (await pinsOf(peer, 'all')).length === 0)
-    for (const node of setting.nodes) await until(async () => !(await holdsAnyOf(node, pins)))
+    for (const node of setting.nodes) await until(async () => !(await holdsAnyOf(node, parts)))
     await collectGarbage()
     for (const [i, node] of setting.nodes.entries()) {
       const { blocks } = await contentOf(node)
