@@ -6,6 +6,7 @@ import { Blocks } from '../../src/dag/blocks.ts'
 import { digest } from '../../src/dag/hashes.ts'
 import { walkDepthFirst, walk } from '../../src/dag/walk.ts'
 import type { BlockStore } from '../../src/store/block-store.ts'
+import { RecentBlocks } from '../../src/store/recent-blocks.ts'
 
 const SHA2_256 = 0x12
 const IDENTITY = 0x00
@@ -16,7 +17,7 @@ const LEAVES = 5000
 function wideDag(): { blocks: Blocks; root: CID } {
   const leaves = Array.from({ length: LEAVES }, (_, i) => CID.createV1(RAW, digest(Buffer.from(`${i}`), SHA2_256)))
   const bytes = dagCbor.encode(leaves)
-  const store: Partial<BlockStore> = { get: async () => bytes, has: async () => true }
+  const store: Partial<BlockStore> = { recent: new RecentBlocks(1000), get: async () => bytes, has: async () => true }
   return {
     blocks: new Blocks({ store: store as BlockStore }),
     root: CID.createV1(dagCbor.code, digest(bytes, SHA2_256))

@@ -5,6 +5,7 @@ import { CID } from 'multiformats/cid'
 import { Blocks } from '../../src/dag/blocks.ts'
 import { digest } from '../../src/dag/hashes.ts'
 import type { BlockStore } from '../../src/store/block-store.ts'
+import { RecentBlocks } from '../../src/store/recent-blocks.ts'
 import { keyOf } from '../../src/store/block-store.ts'
 import { form } from '../helpers.ts'
 import type { TestNode } from '../helpers.ts'
@@ -19,7 +20,10 @@ export class DagBuilder {
   readonly #all: { cid: CID; bytes: Uint8Array }[] = []
 
   constructor() {
-    const store: Partial<BlockStore> = { get: async (multihash) => this.#bytes.get(keyOf(multihash)) }
+    const store: Partial<BlockStore> = {
+      recent: new RecentBlocks(1000),
+      get: async (multihash) => this.#bytes.get(keyOf(multihash))
+    }
     this.blocks = new Blocks({ store: store as BlockStore })
   }
 
