@@ -8,6 +8,10 @@ import { startKubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
 import { Peer } from '../harness/peer.ts'
 
+/** Milliseconds; a pin takes about one second. */
+const STALL_TIMEOUT = 30_000
+const PIN_ATTEMPTS = 3
+
 needs('kubo').describe('an embedded IPFS node and a Kubo', () => {
   const kuboBin = pathOf('kubo')
   const folder = temporaryFolder()
@@ -35,7 +39,7 @@ needs('kubo').describe('an embedded IPFS node and a Kubo', () => {
     for (const [from, to] of [rpcs, rpcs.toReversed()]) {
       const content = randomBytes(5_000_000)
       const cid = await add(from, content, `chunker=${chunker}`)
-      await call(to, `pin/add?arg=${cid}`)
+      await (to === kubo.rpc ? pinOnKubo(to, cid) : call(to, `pin/add?arg=${cid}`))
       const copy = await fetch(`${to}/cat?arg=${cid}&offline=true`, { method: 'POST' })
       expect(content.equals(await copy.bytes())).toBe(true)
     }
@@ -52,15 +56,27 @@ needs('kubo').describe('an embedded IPFS node and a Kubo', () => {
   })
 })
 
+/** Repeats a stalled pin as a cluster peer does, since Kubo can drop its only provider (docs/upstream/bitswap-session.md). */
+async function pinOnKubo(rpc: string, cid: string): Promise<void> {
+  for (let attempt = 1; ; attempt++) {
+    const signal = AbortSignal.timeout(STALL_TIMEOUT)
+    try {
+      return await call(rpc, `pin/add?arg=${cid}`, { signal })
+    } catch (err) {
+      if (!signal.aborted || attempt === PIN_ATTEMPTS) throw err
+    }
+  }
+}
+
 async function add(rpc: string | undefined, content: Uint8Array<ArrayBuffer>, options: string): Promise<string> {
   const body = new FormData()
   body.append('file', new Blob([content]))
-  return (await call<{ Hash: string }>(rpc, `add?${options}`, body)).Hash
+  return (await call<{ Hash: string }>(rpc, `add?${options}`, { body })).Hash
 }
 
 /** @returns the last of the values that the node answers with */
-async function call<T>(rpc: string | undefined, command: string, body?: FormData): Promise<T> {
-  const answer = await fetch(`${rpc}/${command}`, { method: 'POST', ...(body && { body }) })
+async function call<T>(rpc: string | undefined, command: string, init: RequestInit = {}): Promise<T> {
+  const answer = await fetch(`${rpc}/${command}`, { method: 'POST', ...init })
   const text = await answer.text()
   if (!answer.ok) throw new Error(`${command}: ${text}`)
   return JSON.parse(text.trim().split('\n').at(-1) ?? '') as T

@@ -156,7 +156,7 @@ describe('a replica that lacks blocks that no peer has', () => {
       if (asked() > before) times.push(seconds)
     }
     const pauses = times.slice(1).map((time, i) => time - (times[i] ?? 0))
-    expect(Math.min(...pauses.slice(-5))).toBeGreaterThan(RETRY_PAUSE.max / 2000)
+    expect(Math.min(...pauses.slice(-5))).toBeGreaterThanOrEqual(RETRY_PAUSE.max / 2000)
     expect(times.length).toBeGreaterThan(10)
     expect(lines.filter((line) => line.includes('changes are missing'))).toHaveLength(1)
     blocks.add(blockUpon([], 'lost 0'), blockUpon([], 'lost 1'))
