@@ -4,7 +4,7 @@ import { isRefusal } from '@ipfs-cluster/gorpc'
 import { mapAhead, messageOf, withDeadline } from '@ipfs-cluster/utils'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
-import { removalOf, replacedItemOf } from '../adder/sharding/part-marks.ts'
+import { removalOf, replacedItemsOf } from '../adder/sharding/part-marks.ts'
 import type { ReleaseCheck } from '../pintracker/index.ts'
 import { isPinnedEverywhere } from '../state/index.ts'
 import { MEMBER_TIMEOUT } from './defaults.ts'
@@ -82,11 +82,11 @@ export class Confirmations {
     return summarize('no trusted peer has it', obstacles)
   }
 
-  async #confirmParts({ reference }: Pin, options: AbortOptions): Promise<Unconfirmed | undefined> {
+  async #confirmParts({ cid, reference }: Pin, options: AbortOptions): Promise<Unconfirmed | undefined> {
     const { state } = this.#components
     const clusterDag = reference === null ? undefined : await state.get(reference, options)
     if (clusterDag === undefined) return summarize('its list of shards is not pinned')
-    if ((replacedItemOf(clusterDag) ?? removalOf(clusterDag)) !== undefined) {
+    if (removalOf(clusterDag) !== undefined || replacedItemsOf(clusterDag).some((item) => item.equals(cid))) {
       return summarize('its shards are marked for removal')
     }
     const confirmShard = async (shard: CID): Promise<Unconfirmed | undefined> => {

@@ -3,7 +3,7 @@ import type { Pin } from '@ipfs-cluster/api'
 import { messageOf, RepeatingTask } from '@ipfs-cluster/utils'
 import type { AbortOptions, EventSource, Logger, Startable } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
-import { hasOwnParts, isOfOneItem, pendingOn, replacedItemOf } from '../adder/sharding/part-marks.ts'
+import { hasOwnParts, isOfOneItem, pendingOn, replacedItemsOf } from '../adder/sharding/part-marks.ts'
 import type { Consensus } from '../consensus/interface.ts'
 import type { Confirmations } from './confirmations.ts'
 import type { ClusterEvents } from './events.ts'
@@ -20,7 +20,7 @@ export interface FormCollectorComponents {
   log: Logger
   consensus: Pick<Consensus, 'state' | 'progress'>
   events: EventSource<ClusterEvents>
-  parts: Pick<ItemParts, 'sweep' | 'markReplaced' | 'isReferenced'>
+  parts: Pick<ItemParts, 'sweep' | 'unmarkReplaced' | 'isNeeded'>
   confirmations: Pick<Confirmations, 'confirm'>
   /** True if this peer is the one that removes a cluster DAG. */
   isOurs: (clusterDag: CID) => boolean
@@ -29,7 +29,7 @@ export interface FormCollectorComponents {
 interface Waiting {
   readonly clusterDag: CID
   /** The items that were stored in this form, by their CIDs as text. The roots of one add share a form. */
-  readonly items: Map<string, CID>
+  readonly items: ReadonlyMap<string, CID>
   /** On the clock `performance.now()`. */
   dueAt: number
 }
@@ -62,8 +62,7 @@ export class FormCollector implements Startable {
 
   start(): void {
     this.#unsubscribe ??= this.#components.events.on('pin:put', ({ pin }) => {
-      const item = replacedItemOf(pin)
-      if (item !== undefined) this.#add(pin.cid, item)
+      this.#add(pin.cid, replacedItemsOf(pin))
     })
     this.#task.start()
   }
@@ -76,58 +75,65 @@ export class FormCollector implements Startable {
 
   /** Called for each cluster DAG that a scan of the pinset finds. */
   async consider(clusterDag: Pin, options: AbortOptions): Promise<void> {
-    const replaced = replacedItemOf(clusterDag)
-    if (replaced !== undefined) return this.#add(clusterDag.cid, replaced)
+    const replaced = replacedItemsOf(clusterDag)
+    if (replaced.length > 0) return this.#add(clusterDag.cid, replaced)
     if (!hasOwnParts(clusterDag) || clusterDag.reference === null) return
     const item = await this.#components.consensus.state.get(clusterDag.reference, options)
     const isUsed = item?.reference?.equals(clusterDag.cid) === true
-    if (!isUsed && pendingOn(clusterDag) === undefined) this.#add(clusterDag.cid, clusterDag.reference)
+    if (!isUsed && pendingOn(clusterDag) === undefined) this.#add(clusterDag.cid, [clusterDag.reference])
   }
 
-  #add(clusterDag: CID, item: CID): void {
+  /** Each new item restarts the grace period. */
+  #add(clusterDag: CID, replaced: readonly CID[]): void {
+    if (replaced.length === 0) return
     const key = cidToText(clusterDag)
     const waiting = this.#waiting.get(key)
-    if (waiting === undefined ? this.#waiting.size >= MAX_WAITING : waiting.items.has(cidToText(item))) return
-    const items = (waiting?.items ?? new Map<string, CID>()).set(cidToText(item), item)
+    if (waiting === undefined && this.#waiting.size >= MAX_WAITING) return
+    const items = new Map(waiting?.items)
+    for (const item of replaced) items.set(cidToText(item), item)
+    if (items.size === waiting?.items.size) return
     this.#waiting.set(key, { clusterDag, items, dueAt: performance.now() + this.#gracePeriod })
   }
 
   async #collect(options: AbortOptions): Promise<void> {
     const { consensus, parts } = this.#components
     const unused: Pin[] = []
+    const released: CID[] = []
     for (const [key, waiting] of this.#waiting) {
       const clusterDag = await consensus.state.get(waiting.clusterDag, options)
       const isCandidate =
-        clusterDag !== undefined && (replacedItemOf(clusterDag) !== undefined || hasOwnParts(clusterDag))
+        clusterDag !== undefined && (replacedItemsOf(clusterDag).length > 0 || hasOwnParts(clusterDag))
       // An add or a removal is responsible for a cluster DAG with its mark.
       if (!isCandidate || pendingOn(clusterDag) !== undefined) this.#waiting.delete(key)
-      else if (await this.#isUnused(clusterDag, waiting, options)) unused.push(clusterDag)
+      else if (await this.#isUnused(clusterDag, waiting, options)) {
+        unused.push(clusterDag)
+        released.push(...waiting.items.values())
+      }
     }
-    await parts.sweep(unused, options)
+    await parts.sweep(unused, { ...options, released })
   }
 
   async #isUnused(clusterDag: Pin, waiting: Waiting, options: AbortOptions): Promise<boolean> {
     const { consensus, parts, confirmations, isOurs } = this.#components
     // The item may be in a change that has not been merged yet.
     if ((consensus.progress?.missing ?? 0) > 0 || !isOurs(clusterDag.cid)) return false
-    const isReplaced = replacedItemOf(clusterDag) !== undefined
+    const isReplaced = replacedItemsOf(clusterDag).length > 0
     const pinned: CID[] = []
     for (const item of waiting.items.values()) if (await consensus.state.has(item, options)) pinned.push(item)
     if (performance.now() < waiting.dueAt && (pinned.length > 0 || !isReplaced)) return false
     waiting.dueAt = performance.now() + Math.min(RETRY_DELAY, this.#gracePeriod)
-    const items = await Promise.all(pinned.map((item) => consensus.state.get(item, options)))
-    const isUsed =
-      items.some((item) => item?.reference?.equals(clusterDag.cid) === true) ||
-      (!isOfOneItem(clusterDag) && (await parts.isReferenced(clusterDag.cid, options)))
-    if (!isUsed) {
-      for (const item of items) {
-        if (item === undefined || (await confirmations.confirm(item, options)) !== undefined) return false
-      }
-      // A root that was converted meanwhile has its own grace period.
-      return this.#waiting.get(cidToText(clusterDag.cid)) === waiting
+    let isUsed = false
+    for (const item of await Promise.all(pinned.map((cid) => consensus.state.get(cid, options)))) {
+      if (item?.reference?.equals(clusterDag.cid) === true) isUsed = true
+      else if (item === undefined || (await confirmations.confirm(item, options)) !== undefined) return false
     }
-    if (isReplaced) await parts.markReplaced(clusterDag.cid, undefined)
+    const released = [...waiting.items.values()]
+    isUsed ||= !isOfOneItem(clusterDag) && (await parts.isNeeded(clusterDag.cid, { ...options, released }))
+    // A root that was converted meanwhile has its own grace period.
+    if (this.#waiting.get(cidToText(clusterDag.cid)) !== waiting) return false
+    if (!isUsed) return true
     this.#waiting.delete(cidToText(clusterDag.cid))
+    await parts.unmarkReplaced(clusterDag.cid, released)
     return false
   }
 }

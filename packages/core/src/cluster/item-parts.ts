@@ -13,14 +13,16 @@ import {
   pendingOn,
   removalMark,
   removalOf,
+  replacedItemsOf,
   withoutPending,
-  withReplacedItem
+  withReplacedItems
 } from '../adder/sharding/part-marks.ts'
 import type { Consensus } from '../consensus/interface.ts'
 import type { IpfsConnector } from '../ipfs/interface.ts'
 import { MAX_PARALLEL_CHANGES, MAX_STATE_LAG, STATE_CHECK_INTERVAL } from './defaults.ts'
 import type { MetaPinSources } from './meta-pins.ts'
 import { partsOfClusterDag, partsOfMetaPin } from './meta-pins.ts'
+import type { ReleaseOptions } from './shared-parts.ts'
 import { SharedParts } from './shared-parts.ts'
 
 export interface ItemPartsComponents {
@@ -115,7 +117,7 @@ export class ItemParts {
     this.#adding.delete(anchors)
     const parts = new Map(pins.map(({ cid }) => [cidToText(cid), cid]))
     try {
-      if (isComplete) await this.#shared.exclude(parts, undefined, {})
+      if (isComplete) await this.#shared.exclude(parts, {})
       await this.#unpinParts(parts.values(), (anchor) => addingPeer(anchor) === peerId, {})
     } catch (err) {
       log.warn(`could not remove the shards of a failed add, retrying later: ${messageOf(err)}`)
@@ -148,24 +150,28 @@ export class ItemParts {
       if (clusterDag !== undefined) await this.#mark([clusterDag.cid], this.#newMark(), options)
     }
     await this.#remove(parts, [], options, async () => {
-      if (!isOfOneItem(clusterDag)) await this.#shared.exclude(parts, item.cid, options).catch(leaveParts)
+      if (!isOfOneItem(clusterDag))
+        await this.#shared.exclude(parts, { ...options, except: item.cid }).catch(leaveParts)
       if ((await unpin())?.reference?.equals(reference) === true) parts.clear()
     })
   }
 
-  /**
-   * Marks the parts of an item that is about to be stored in another form, which `FormCollector` removes later.
-   *
-   * @param item - undefined to clear that mark
-   */
-  async markReplaced(clusterDag: CID, item: CID | undefined): Promise<void> {
-    await this.#swap(clusterDag, (pin) => withReplacedItem(pin, item), {})
+  /** Marks the parts of items that are about to be stored in another form. `FormCollector` removes them later. */
+  async markReplaced(clusterDag: CID, items: readonly CID[]): Promise<void> {
+    await this.#swap(clusterDag, (pin) => withReplacedItems(pin, [...replacedItemsOf(pin), ...items]), {})
   }
 
-  /** True if a pinned item refers to a cluster DAG. */
-  async isReferenced(clusterDag: CID, options: AbortOptions): Promise<boolean> {
+  /** Reverts {@link markReplaced} for some items. */
+  async unmarkReplaced(clusterDag: CID, items: readonly CID[]): Promise<void> {
+    const keys = new Set(items.map(cidToText))
+    const others = (pin: Pin): CID[] => replacedItemsOf(pin).filter((item) => !keys.has(cidToText(item)))
+    await this.#swap(clusterDag, (pin) => withReplacedItems(pin, others(pin)), {})
+  }
+
+  /** True if a pinned item needs a cluster DAG, as its current form or a replaced one. */
+  async isNeeded(clusterDag: CID, options: ReleaseOptions): Promise<boolean> {
     const parts = new Map([[cidToText(clusterDag), clusterDag]])
-    await this.#shared.exclude(parts, undefined, options)
+    await this.#shared.exclude(parts, options)
     return parts.size === 0
   }
 
@@ -179,7 +185,7 @@ export class ItemParts {
    *
    * @param anchors - pins with the mark of such a peer, or cluster DAGs
    */
-  async sweep(anchors: readonly Pin[], options: AbortOptions): Promise<void> {
+  async sweep(anchors: readonly Pin[], { released, ...options }: ReleaseOptions): Promise<void> {
     const orphans = anchors.filter(({ cid }) => !this.isActive(cid))
     if (orphans.length === 0) return
     const parts = new Map<string, CID>()
@@ -202,7 +208,7 @@ export class ItemParts {
     const failedPeers = orphans.flatMap((pin) => pendingOn(pin) ?? [])
     // The mark of a shard may outlive its add: after a crash, or when a concurrent reallocation restores it.
     const hasLooseShards = orphans.some(({ type }) => type !== 'clusterdag-pin')
-    const select = (): Promise<void> => this.#shared.exclude(parts, undefined, { ...options, hasLooseShards })
+    const select = (): Promise<void> => this.#shared.exclude(parts, { ...options, released, hasLooseShards })
     const { anchors: marked, mark, count } = await this.#remove(parts, failedPeers, options, select)
     const staying = marked.filter((cid) => !parts.has(cidToText(cid)))
     await this.#unmark(staying, (pin) => removalOf(pin) === mark)

@@ -303,13 +303,9 @@ export class Pinning {
       })
     )
     options.signal?.throwIfAborted()
-    await Promise.all(
-      changes.map(async ({ existing, pin }) => {
-        await this.#retireForm(existing, pin)
-        // Without the signal: an aborted caller could not know whether the item is pinned.
-        await consensus.logPin(pin, { isRepin: existing !== undefined })
-      })
-    )
+    await this.#retireForms(changes)
+    // Without the signal: an aborted caller could not know whether the item is pinned.
+    await Promise.all(changes.map(({ existing, pin }) => consensus.logPin(pin, { isRepin: existing !== undefined })))
   }
 
   /** Replaces the pin of a converted item. Options that changed during the conversion are kept. */
@@ -320,15 +316,21 @@ export class Pinning {
       const requested = { ...item, name, expireAt, metadata, origins, timestamp: Time.now() }
       const pin = await this.#prepare(requested, existing, { ...options, isNewContent: true })
       options.signal?.throwIfAborted()
-      await this.#retireForm(existing, pin)
+      await this.#retireForms([{ existing, pin }])
       isConverted = await this.#components.consensus.swapPin(existing, pin)
     }
   }
 
-  /** Marks the shards of an item before its pin is replaced by one without them, so that no crash leaves them behind. */
-  async #retireForm(existing: Pin | undefined, pin: Pin): Promise<void> {
-    if (existing?.type !== 'meta-pin' || existing.reference === null || existing.reference.equals(pin.reference)) return
-    await this.#parts.markReplaced(existing.reference, existing.cid)
+  /** Marks the shards of items before their pins are replaced by others, so that no crash leaves the shards behind. */
+  async #retireForms(changes: readonly { existing: Pin | undefined; pin: Pin }[]): Promise<void> {
+    const replaced = changes.flatMap(({ existing, pin }) => {
+      const clusterDag = existing?.type === 'meta-pin' ? existing.reference : null
+      return clusterDag === null || clusterDag.equals(pin.reference) ? [] : { clusterDag, item: pin.cid }
+    })
+    for (const group of Map.groupBy(replaced, ({ clusterDag }) => cidToText(clusterDag)).values()) {
+      const items = group.map(({ item }) => item)
+      if (group[0] !== undefined) await this.#parts.markReplaced(group[0].clusterDag, items)
+    }
   }
 
   async #allocations(

@@ -1,8 +1,9 @@
 import { cidToText, PinTypeBits } from '@ipfs-cluster/api'
+import type { Pin } from '@ipfs-cluster/api'
 import { GroupCommit, mapAhead, withTimeout } from '@ipfs-cluster/utils'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
-import { hasOwnParts } from '../adder/sharding/part-marks.ts'
+import { hasOwnParts, replacedItemsOf } from '../adder/sharding/part-marks.ts'
 import { CLUSTER_DAG_TIMEOUT } from './defaults.ts'
 import type { MetaPinSources } from './meta-pins.ts'
 import { linksOf } from './meta-pins.ts'
@@ -21,10 +22,29 @@ interface Search {
   readonly parts: Map<string, CID>
   /** An item that is ignored. */
   readonly except: CID | undefined
+  /** CIDs as text. */
+  readonly released: ReadonlySet<string>
   readonly hasLooseShards: boolean
 }
 
-export interface ExcludeOptions extends AbortOptions {
+/** A pinned item that needs the parts of a cluster DAG. */
+interface Use {
+  readonly item: CID
+  readonly isReplaced: boolean
+}
+
+export interface ReleaseOptions extends AbortOptions {
+  /**
+   * Items whose current form is confirmed. Any other item still needs the parts of its replaced forms.
+   *
+   * @default none
+   */
+  released?: readonly CID[] | undefined
+}
+
+export interface ExcludeOptions extends ReleaseOptions {
+  /** An item that is ignored. */
+  except?: CID
   /**
    * Set if there may be shards without their cluster DAG among the parts. The cluster DAGs of erasure-coded items are read
    * then as well.
@@ -38,7 +58,7 @@ export interface ExcludeOptions extends AbortOptions {
  * Finds the parts that pinned items share. Shards are named by their content, so items that begin alike have some in
  * common, and only their cluster DAGs tell which.
  *
- * Searches that are requested at the same time share one walk over the pinset, and those of a burst read each cluster
+ * Searches that are requested at the same time share one scan of the pinset, and those of a burst read each cluster
  * DAG once.
  */
 export class SharedParts {
@@ -62,15 +82,14 @@ export class SharedParts {
    * Deletes from a map the parts that any pinned item needs, at the time of the call or later.
    *
    * @param parts - by their CIDs as text
-   * @param except - an item that is ignored
    * @throws ClusterError `ERR_IPFS` if the cluster DAG of another item cannot be read
    */
   async exclude(
     parts: Map<string, CID>,
-    except: CID | undefined,
-    { hasLooseShards = false, ...options }: ExcludeOptions
+    { except, released = [], hasLooseShards = false, ...options }: ExcludeOptions
   ): Promise<void> {
-    if (parts.size > 0) await this.#searches.add({ parts, except, hasLooseShards }, options)
+    if (parts.size === 0) return
+    await this.#searches.add({ parts, except, released: new Set(released.map(cidToText)), hasLooseShards }, options)
   }
 
   async #search(searches: readonly Search[]): Promise<void> {
@@ -85,17 +104,28 @@ export class SharedParts {
     const readsAll = searches.some(({ hasLooseShards }) => hasLooseShards)
     clearTimeout(this.#timer)
     try {
-      const pins = this.#sources.state.list({ types: PinTypeBits['meta-pin'] })
-      const items = mapAhead(pins, READS_AT_ONCE, async ({ cid, reference }) => {
-        return { cid, parts: reference === null ? [] : await this.#partsOf(reference, wanted, readsAll) }
+      const pins = this.#sources.state.list({ types: PinTypeBits['meta-pin'] | PinTypeBits['clusterdag-pin'] })
+      const forms = mapAhead(pins, READS_AT_ONCE, async (pin) => {
+        const uses = await this.#usesOf(pin)
+        const clusterDag = pin.type === 'meta-pin' ? pin.reference : pin.cid
+        const isUsed = clusterDag !== null && uses.length > 0
+        return { uses, parts: isUsed ? await this.#partsOf(clusterDag, wanted, readsAll) : [] }
       })
-      for await (const { cid, parts } of items) {
-        for (const part of parts) excludePart(part, cid, wanted)
+      for await (const { uses, parts } of forms) {
+        for (const part of parts) excludePart(part, uses, wanted)
         if (searches.every((search) => search.parts.size === 0)) return
       }
     } finally {
       this.#timer = setTimeout(() => this.#clearCache(), CACHE_TIME).unref()
     }
+  }
+
+  async #usesOf(pin: Pin): Promise<Use[]> {
+    if (pin.type === 'meta-pin') return [{ item: pin.cid, isReplaced: false }]
+    const uses: Use[] = []
+    for (const item of replacedItemsOf(pin))
+      if (await this.#sources.state.has(item)) uses.push({ item, isReplaced: true })
+    return uses
   }
 
   /** Returns a cluster DAG and its shards; an empty list if none of them can be wanted. */
@@ -134,11 +164,15 @@ export class SharedParts {
   }
 }
 
-/** Deletes a part of an item from the searches for which the item counts. */
-function excludePart(part: string, item: CID, wanted: Map<string, Search[]>): void {
+/** Deletes a part from the searches for which one of its uses counts. */
+function excludePart(part: string, uses: readonly Use[], wanted: Map<string, Search[]>): void {
   const searches = wanted.get(part)
   if (searches === undefined) return
-  for (const { parts, except } of searches) if (except?.equals(item) !== true) parts.delete(part)
+  for (const { parts, except, released } of searches) {
+    const counts = ({ item, isReplaced }: Use): boolean =>
+      except?.equals(item) !== true && !(isReplaced && released.has(cidToText(item)))
+    if (uses.some(counts)) parts.delete(part)
+  }
   // Thousands of searches may want a part, and each other item with it would go through them again.
   const open = searches.filter(({ parts }) => parts.has(part))
   wanted.set(part, open)

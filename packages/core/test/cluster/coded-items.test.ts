@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { ClusterError, defaultPinOptions, PinTypeBits, Time, TrackerStatusBits } from '@ipfs-cluster/api'
 import type { AddParams, GlobalPinInfo, Pin } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
-import { asPending, replacedItemOf } from '../../src/adder/sharding/part-marks.ts'
+import { asPending, replacedItemsOf } from '../../src/adder/sharding/part-marks.ts'
 import type { AddEntry } from '../../src/adder/interface.ts'
 import { readIndex, readLists } from '../../src/erasure/index.ts'
 import { blockKey } from '../../src/ipfs/block.ts'
@@ -201,7 +201,7 @@ describe('a conversion', () => {
     await peer.convert(root, 'none')
     await peer.scanned()
     expect((await peer.pinsOf(...PARTS)).size).toBe(8)
-    expect([...(await peer.pinsOf('clusterdag-pin')).values()].map(replacedItemOf)).toEqual([root])
+    expect([...(await peer.pinsOf('clusterdag-pin')).values()].flatMap(replacedItemsOf)).toEqual([root])
     await peer.cluster.unpin(root)
     await untilPins(0)
   })
@@ -297,7 +297,7 @@ describe('an add of shards that are being removed', () => {
     let isFirst = true
     state.list = async function* (options = {}) {
       yield* list(options)
-      if (options.types !== PinTypeBits['meta-pin'] || !isFirst) return
+      if (options.types !== (PinTypeBits['meta-pin'] | PinTypeBits['clusterdag-pin']) || !isFirst) return
       isFirst = false
       await work().then(done.resolve, done.reject)
     }

@@ -2,7 +2,7 @@ import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import type { PeerId, Pin, PinInfo } from '@ipfs-cluster/api'
 import { beforeEach, describe, expect, it } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
-import { asRemoved, removalMark, withReplacedItem } from '../../src/adder/sharding/part-marks.ts'
+import { asRemoved, removalMark, withReplacedItems } from '../../src/adder/sharding/part-marks.ts'
 import { Confirmations, releaseCheck } from '../../src/cluster/confirmations.ts'
 import { cborBlock } from '../../src/ipfs/block.ts'
 import { until } from '../../../utils/test/helpers/until.ts'
@@ -150,7 +150,7 @@ describe('a sharded item', () => {
   })
 
   it.each([
-    ['replaced', withReplacedItem(clusterDag, item.cid)],
+    ['replaced', withReplacedItems(clusterDag, [item.cid])],
     ['being removed', asRemoved(clusterDag, removalMark('a'))]
   ])('is not confirmed by a form that is marked as %s', async (_, marked) => {
     state.put(marked)

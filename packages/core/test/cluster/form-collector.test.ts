@@ -2,7 +2,7 @@ import type { Pin } from '@ipfs-cluster/api'
 import { EventBus, nullLogger } from '@ipfs-cluster/utils'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
-import { asPending, replacedItemOf, withOwnParts } from '../../src/adder/sharding/part-marks.ts'
+import { asPending, replacedItemsOf, withOwnParts } from '../../src/adder/sharding/part-marks.ts'
 import { FormCollector } from '../../src/cluster/form-collector.ts'
 import type { ClusterEvents } from '../../src/cluster/index.ts'
 import { ItemParts } from '../../src/cluster/item-parts.ts'
@@ -69,7 +69,7 @@ function putForm(roots: readonly CID[] = [ITEM]): Pin {
 
 /** Stores an item in replicas, as a conversion does. */
 async function convert(root = ITEM): Promise<Pin> {
-  await parts.markReplaced(BLOCK.cid, root)
+  await parts.markReplaced(BLOCK.cid, [root])
   return consensus.state.put(testPin(root))
 }
 
@@ -200,7 +200,7 @@ describe('a form with several roots', () => {
     putForm([ITEM, SECOND_ROOT])
     await convert()
     expect(await partsAfter(GRACE_PERIOD)).toBe(3)
-    expect(replacedItemOf(consensus.state.now(BLOCK.cid)!)).toBeUndefined()
+    expect(replacedItemsOf(consensus.state.now(BLOCK.cid)!)).toEqual([])
     await convert(SECOND_ROOT)
     expect(await partsAfter(GRACE_PERIOD - 1)).toBe(3)
     expect(await partsAfter(1)).toBe(0)
@@ -214,6 +214,29 @@ describe('a form with several roots', () => {
     expect(await partsAfter(GRACE_PERIOD - 1)).toBe(3)
     expect(await partsAfter(1)).toBe(0)
     expect(checked.map(({ cid }) => cid)).toEqual([ITEM, SECOND_ROOT])
+  })
+
+  it('waits for each converted root after a restart', async () => {
+    await collector.stop()
+    putForm([ITEM, SECOND_ROOT])
+    await convert()
+    await convert(SECOND_ROOT)
+    collector.start()
+    await collector.consider(consensus.state.now(BLOCK.cid)!, {})
+    expect(await partsAfter(GRACE_PERIOD)).toBe(0)
+    expect(checked.map(({ cid }) => cid)).toEqual([ITEM, SECOND_ROOT])
+  })
+
+  it('stays for an unconfirmed root when the last root that uses it is unpinned', async () => {
+    isConfirmed = false
+    putForm([ITEM, SECOND_ROOT])
+    await convert()
+    expect(await partsAfter(GRACE_PERIOD)).toBe(3)
+    await parts.remove(consensus.state.now(SECOND_ROOT)!, async () => void consensus.state.delete(SECOND_ROOT), {})
+    await parts.sweep([consensus.state.now(SHARDS[0])!, consensus.state.now(BLOCK.cid)!], {})
+    expect(await partsAfter(GRACE_PERIOD)).toBe(3)
+    isConfirmed = true
+    expect(await partsAfter(GRACE_PERIOD)).toBe(0)
   })
 
   it('stays for a converted root when another one is unpinned', async () => {

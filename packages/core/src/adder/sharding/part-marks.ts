@@ -17,8 +17,12 @@ const REMOVING = 'removing'
 const OWN_PARTS = 'own-parts'
 const ITEMS = 'items'
 
-/** Key in the metadata of a cluster DAG. The value is the CID of the item that has been stored in another form since. */
+/**
+ * Key in the metadata of a cluster DAG. The value lists the items that have been stored in another form since, separated
+ * by spaces. The list is limited so that the pin stays small.
+ */
 const REPLACED = 'replaced'
+const MAX_REPLACED = 1000
 
 /** True for a shard or cluster DAG: its pin exists only as a part of a sharded item. */
 export function isPart({ type }: Pin): boolean {
@@ -88,13 +92,16 @@ export function isOfOneItem(pin: Pin | undefined): boolean {
   return hasOwnParts(pin) && pin?.metadata?.[ITEMS] === '1'
 }
 
-/** Marks a cluster DAG whose item is about to be stored in another form; without an item, removes that mark. */
-export function withReplacedItem(pin: Pin, item: CID | undefined): Pin {
-  const { [REPLACED]: _replaced, ...metadata } = pin.metadata ?? {}
-  return { ...pin, metadata: item === undefined ? metadata : { ...metadata, [REPLACED]: cidToText(item) } }
+/** Lists the items of a cluster DAG that are about to be stored in another form. An empty list removes that mark. */
+export function withReplacedItems(pin: Pin, items: readonly CID[]): Pin {
+  const { [REPLACED]: before = '', ...metadata } = pin.metadata ?? {}
+  const list = [...new Set(items.map(cidToText))].slice(0, MAX_REPLACED).join(' ')
+  if (list === before) return pin
+  return { ...pin, metadata: list === '' ? metadata : { ...metadata, [REPLACED]: list } }
 }
 
-/** The item of {@link withReplacedItem}. */
-export function replacedItemOf({ type, metadata }: Pin): CID | undefined {
-  return type === 'clusterdag-pin' ? tryParseCid(metadata?.[REPLACED] ?? '') : undefined
+/** The items of {@link withReplacedItems}; empty for any other pin. */
+export function replacedItemsOf({ type, metadata }: Pin): CID[] {
+  const list = type === 'clusterdag-pin' ? metadata?.[REPLACED] : undefined
+  return list?.split(' ', MAX_REPLACED).flatMap((text) => tryParseCid(text) ?? []) ?? []
 }
