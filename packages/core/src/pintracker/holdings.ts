@@ -64,11 +64,14 @@ function selectOperations(
 ): Record<'missing' | 'unverified' | 'retained', Operation[]> & Pick<Holdings, 'unlisted' | 'unlistedRetained'> {
   const { queued, running, error } = operations.counts.pin
   const listsAll = queued + running + error + operations.retained.size <= MAX_LISTED_HOLDINGS
-  const retained = [...operations.retained.values().take(listsAll ? Infinity : MAX_LISTED_HOLDINGS / 2)]
+  const listed = [...operations.retained.values().take(listsAll ? Infinity : MAX_LISTED_HOLDINGS / 2)]
+  // A recheck is requested when the IPFS node has lost retained content.
+  const isRechecked = ({ phase, attempts }: Operation): boolean => phase !== 'error' && attempts <= 1
+  const retained = listed.filter((operation) => !isRechecked(operation))
+  const unverified = listed.filter(isRechecked)
   const missing: Operation[] = []
-  const unverified: Operation[] = []
   let unlisted = queued + running + error
-  let unlistedRetained = operations.retained.size - retained.length
+  let unlistedRetained = operations.retained.size - listed.length
   const hasPlace = (): boolean => retained.length + missing.length + unverified.length < MAX_LISTED_HOLDINGS
   for (const operation of operations.values()) {
     if (operation.kind === 'pin') {

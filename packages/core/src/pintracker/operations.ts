@@ -293,15 +293,17 @@ export class Operations {
   /** @param isScheduled - true for a retry that nobody has requested */
   #request({ kind, key, pinnedAt, mayBeHeld = false }: OperationRequest, isScheduled: boolean, now: StepContext): void {
     const existing = this.#operations.get(key)
+    const isReleased = kind === 'remote' && mayBeHeld
     if (existing?.kind === kind && existing.phase !== 'error') {
       existing.needsRerun = existing.phase === 'running'
+      existing.mayBeHeld ||= isReleased
       this.#endRetry(existing)
       return
     }
     // Attempts are counted across retries.
     const operation =
       existing?.kind === kind
-        ? { ...existing, pinnedAt }
+        ? { ...existing, pinnedAt, mayBeHeld: existing.mayBeHeld || isReleased }
         : { ...newOperation(kind, key, pinnedAt), mayBeHeld: mayBeHeld || isUnreleased(existing) }
     operation.isRetry = isScheduled && kind === 'pin' && operation.attempts > 0
     // New allocations are confirmed without the backoff of the old ones.

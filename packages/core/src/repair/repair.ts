@@ -230,13 +230,12 @@ export class Repair implements ClusterRepair {
     return { ...counts, reasons, blocking, neverHeld }
   }
 
+  /** False if a peer of the pin is down or does not respond, since it may hold the content. */
   async #isHeldByNobody({ cid, allocations }: Pin, options: AbortOptions): Promise<boolean> {
-    const components = this.#components
-    const online = (allocations ?? []).filter((peer) => this.#states.isOnline(peer))
-    const answers = await Promise.all(
-      online.map((peer) => components.hasContent(peer, cid, options).catch(() => false))
-    )
-    return online.length > 0 && !answers.includes(true)
+    const mayHold = async (peer: PeerId): Promise<boolean> =>
+      !this.#states.isOnline(peer) || this.#components.hasContent(peer, cid, options).catch(() => true)
+    const answers = await Promise.all((allocations ?? []).map(mayHold))
+    return answers.length > 0 && !answers.includes(true)
   }
 
   /** Remembers what drained peers lack, since they no longer report a pin once it has been moved. */
@@ -300,7 +299,7 @@ export class Repair implements ClusterRepair {
     const lost = newlyGone.filter((peer) => this.#components.marks.kindOf(peer) === 'lost')
     for (const peer of newlyGone) {
       const subject = this.#components.holdings.nodeDownFor(peer) > 0 ? `the IPFS node of ${peer}` : peer
-      if (!lost.includes(peer)) this.#log.warn(`${subject} is gone: ${this.#reallocator.lossConsequence}`)
+      if (!lost.includes(peer)) this.#log.warn(`${subject} is down: ${this.#reallocator.lossConsequence}`)
     }
     if (lost.length > 0) await this.#logRestore(lost, options)
     for (const peer of returned) this.#log.info(`${peer} is back online: its replicas count again`)

@@ -25,7 +25,8 @@ const EVERYWHERE = 'all/'
  *
  * Sets that differ in their last peer share an entry: reading 19,600 counts takes 12 ms, and 61 ms with an entry for each.
  *
- * Once {@link MAX_SETS} sets have a count, pins of further sets are counted together. A set may then have pins in both
+ * Once {@link MAX_SETS} sets have a count, pins of further sets are counted together, unless they have fewer
+ * allocations than their minimum, which no allocator produces. A set may then have pins in both
  * counts; its own count is reduced first, so both stay correct.
  */
 export class AllocationSets {
@@ -63,7 +64,8 @@ export class AllocationSets {
       for (const [set, by] of changes) {
         const lastPeer = set.slice(entry.length)
         const before = counts.get(lastPeer) ?? 0
-        const hasCount = before > 0 || size < this.#maxSets || entry === EVERYWHERE
+        // Pins without a count of their own are assumed to have their minimum of allocations.
+        const hasCount = before > 0 || size < this.#maxSets || entry === EVERYWHERE || isBelowMinimum(set)
         const after = hasCount ? Math.max(0, before + by) : 0
         others += before + by - after
         size += Number(after > 0) - Number(before > 0)
@@ -131,6 +133,11 @@ function parseSet(set: string, count: number): AllocationSet {
   const peers: string[] = []
   for (let at = start; at < set.length; at += SHORT_ID) peers.push(set.slice(at, at + SHORT_ID))
   return { min: Number(set.slice(0, start - 1)), peers, count }
+}
+
+function isBelowMinimum(set: string): boolean {
+  const { min, peers } = parseSet(set, 0)
+  return peers !== undefined && peers.length < Math.max(1, min)
 }
 
 function shortIdOf(hex: string): string {

@@ -572,6 +572,14 @@ describe('a release', () => {
     expect(script.operations.get('a')!.retryAt - script.ms).toBe(backoff(1, LIMITS.confirmation, 0))
   })
 
+  it('remembers from a second request that the content may be held', () => {
+    const script = new Script().ask('remote', 'running', 'queued')
+    for (const key of ['running', 'queued']) {
+      script.step({ type: 'requested', kind: 'remote', key, pinnedAt: 0, mayBeHeld: true })
+      expect(script.operations.get(key)?.mayBeHeld).toBe(true)
+    }
+  })
+
   it('of content that may be held goes before rechecks and other releases', () => {
     const script = new Script({ maxPinQueueSize: 10 }).ask('remote', 'retained').retain('retained')
     script.ask('remote', 'running', 'other', 'retained')

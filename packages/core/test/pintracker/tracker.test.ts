@@ -1158,9 +1158,8 @@ describe('holdings', () => {
       pin(1, ELSEWHERE)
       await retainedBecomes(1)
       ipfs.held.clear()
-      await tracker.holdings()
+      expect(await tracker.holdings()).toMatchObject({ retained: [], unverified: [] })
       await retainedBecomes(0)
-      expect((await tracker.holdings()).retained).toEqual([])
     })
 
     it('is disabled by an interval of 0', async () => {

@@ -143,7 +143,7 @@ describe('a peer whose IPFS node is down', () => {
     cluster.stopNode(A)
     await until('all pins have two replicas', () => cluster.isSettled(cids, 2))
     for (const cid of cids) expect(await cluster.allocations(cid)).toEqual([B, C])
-    const line = `the IPFS node of ${A} is gone: reallocating its pins that have too few replicas`
+    const line = `the IPFS node of ${A} is down: reallocating its pins that have too few replicas`
     await until('it is logged', () => cluster.lines.includes(line))
     cluster.startNode(A)
     await until('its replicas count again', () => cluster.of(B).progress().gone.length === 0)

@@ -174,7 +174,7 @@ interface Placement {
 }
 const placement: fc.Arbitrary<Placement> = fc.record({
   n: fc.nat(12),
-  pin: fc.option(fc.record({ peers: fc.subarray(PEERS, { minLength: 3 }), min: fc.constantFrom(-1, 1, 2, 3) }), {
+  pin: fc.option(fc.record({ peers: fc.subarray(PEERS, { minLength: 2 }), min: fc.constantFrom(-1, 1, 2, 3) }), {
     nil: undefined
   })
 })
