@@ -80,7 +80,7 @@ export function string(options: ValueFlagOptions<string> = {}): GoFlag<string> {
 }
 
 /** A list of strings, one per occurrence of the flag. Commas do not separate items. */
-export function strings(options: FlagOptions = {}): GoFlag<string[]> {
+export function strings(options: FlagOptions & { choices?: Choices } = {}): GoFlag<string[]> {
   const read = (text: string, previous: string[] | undefined): string[] => [...(previous ?? []), text]
   const parse = async (input: unknown): Promise<never> => input as never
   const go: GoValue<string[]> = { initial: [], shown: undefined, read }

@@ -1,4 +1,5 @@
-import { GoCommand } from '@ipfs-cluster/cli-kit'
+import { ExitError, GoCommand } from '@ipfs-cluster/cli-kit'
+import type { ArgMap, FlagMap, Parsed } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import type { Globals } from './globals.ts'
 import { reportFailure } from './output/failure.ts'
@@ -8,6 +9,19 @@ import { openClient, readSettings } from './session.ts'
 
 /** A command that sends requests to a peer. */
 export abstract class CtlCommand extends GoCommand<Globals> {
+  /**
+   * Like `parse`, but rejects surplus arguments, which the commands of the Go release ignore. Use it where an ignored peer
+   * would seem safe to stop.
+   *
+   * @throws ExitError
+   */
+  protected parseExactly<F extends FlagMap, A extends ArgMap>(declared: { flags: F; args: A }): Parsed<F, A> {
+    const parsed = this.parse(declared)
+    const surplus = parsed.argv[Object.keys(declared.args).length]
+    if (surplus === undefined) return parsed
+    throw new ExitError(`error : unexpected argument ${JSON.stringify(surplus)}\nhint: --help shows the usage`)
+  }
+
   /**
    * Runs the command with a client of the peer and the requested output. Prints the error of a failed request after the
    * output so far, and returns its exit status.

@@ -1,4 +1,4 @@
-import { string } from '@ipfs-cluster/cli-kit'
+import { strings } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../command.ts'
 import { EXIT } from '../exit-status.ts'
 import { requireExtended } from '../extended.ts'
@@ -20,14 +20,17 @@ separately, and does not count:
   ipfs-cluster-ctl safety --without node3 && ssh node3 reboot
 `
   static override flags = {
-    without: string({ choices: peers, summary: 'names or IDs of peers, separated by commas' })
+    without: strings({ choices: peers, summary: 'names or IDs of peers, separated by commas; may be repeated' })
   }
 
   async run(): Promise<number> {
-    const { flags } = this.parse(SafetyCommand)
+    const { flags } = this.parseExactly(SafetyCommand)
     return this.ask(async (client, output) => {
       await requireExtended(client, 'count replicas')
-      const without = flags.without === '' ? [] : await resolvePeers(client, flags.without.split(','))
+      const without = await resolvePeers(
+        client,
+        flags.without.flatMap((list) => list.split(','))
+      )
       const safety = await client.safety({ without })
       output.print(safetyPrinter(await namesFor(client, output)), safety)
       return isUnsafe(safety) ? EXIT.refused : 0

@@ -96,9 +96,12 @@ describe('peers drain', () => {
     expect(stderr).toMatch(/^hint: This peer does not offer it: it runs the Go release/)
   })
 
-  it.each([[['drain']], [['drain', 'x']], [['drain', '--stop', '--wait', PEER]]])('rejects %j', async (words) => {
-    expect(await run(['--host', '/ip4/127.0.0.1/tcp/1', 'peers', ...words])).toMatchObject({ status: 1, stdout: '' })
-  })
+  it.each([[['drain']], [['drain', 'x']], [['drain', PEER, OTHER]], [['drain', '--stop', '--wait', PEER]]])(
+    'rejects %j',
+    async (words) => {
+      expect(await run(['--host', '/ip4/127.0.0.1/tcp/1', 'peers', ...words])).toMatchObject({ status: 1, stdout: '' })
+    }
+  )
 })
 
 describe('peers release', () => {
@@ -116,7 +119,9 @@ describe('peers release', () => {
   ])('%j only lists the retained pins', async (words, stdout, stderr) => {
     await using peer = await cannedPeer(named(() => ({ document: retained })))
     expect(await run(['--host', peer.host, 'peers', 'release', ...words])).toMatchObject({ status: 0, stdout, stderr })
-    expect(peer.requests.filter((request) => request !== 'GET /peers/known')).toEqual(['GET /retained'])
+    expect(peer.requests.filter((request) => request !== 'GET /peers/known')).toEqual([
+      `GET /retained?peer=${words[0] === 'node2' ? PEER : OTHER}`
+    ])
   })
 
   it.each([

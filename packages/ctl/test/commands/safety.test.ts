@@ -4,6 +4,7 @@ import type { CannedPeer } from '../canned-peer.ts'
 import { run } from '../run.ts'
 
 const ID = '12D3KooWHVXoJnv2ifmr9K6LWwJPXxkfvzZRHzjiTZMvybeTnwPy'
+const OTHER = '12D3KooWAk2z2zZL2UeA69uzy7WHGC9JFJ4LHuJy27BhWwGppLXw'
 const pins = { total: 66, everywhere: 3, complete: 60, under_replicated: 2, unavailable: 1, by_copies: { 0: 1, 1: 62 } }
 
 async function peerWith(safety: object): Promise<CannedPeer> {
@@ -27,6 +28,17 @@ Not safe: 1 pin would become unavailable.
 `)
     expect(status).toBe(2)
     expect(peer.requests).toContain(`GET /safety?without=${ID}`)
+  })
+
+  it('counts the peers of every --without', async () => {
+    await using peer = await peerWith({ peer: ID, without: [ID], pins, erasure: {} })
+    await run(['--host', peer.host, 'safety', '--without', 'node2', '--without', OTHER])
+    expect(decodeURIComponent(peer.requests.join())).toContain(`GET /safety?without=${ID},${OTHER}`)
+  })
+
+  it.each([[['node2']], [['--without', '']], [['--without', OTHER, 'node2']]])('rejects %j', async (words) => {
+    await using peer = await peerWith({ peer: ID, without: [], pins, erasure: {} })
+    expect(await run(['--host', peer.host, 'safety', ...words])).toMatchObject({ status: 1, stdout: '' })
   })
 
   it.each([

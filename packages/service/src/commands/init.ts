@@ -194,6 +194,8 @@ function readStorage(text: string, source: string): number {
       'error: --storage cannot be written into a remote configuration: set CLUSTER_LIMITS_STORAGE for the daemon'
     )
   }
+  if (/^\s*[1-9]\d{0,5}\s*$/.test(text))
+    throw new ExitError(`error parsing --storage: add a unit, as in ${text.trim()}GB`)
   try {
     return parseByteSize(text)
   } catch {

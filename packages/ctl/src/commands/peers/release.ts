@@ -34,7 +34,7 @@ garbage collection then deletes.
   static override args = { peer: peerArg, cid: arg({ description: 'only this pin' }) }
 
   async run(): Promise<number> {
-    const { args, flags } = this.parse(PeersReleaseCommand)
+    const { args, flags } = this.parseExactly(PeersReleaseCommand)
     return this.ask(async (client, output) => {
       const cid = args.cid === undefined ? undefined : readCid(args.cid, 'parsing cid')
       const peer = await resolvePeer(client, args.peer)
@@ -42,7 +42,9 @@ garbage collection then deletes.
         output.print(releasedPrinter, { released: await client.peerRelease(peer, { cid }) })
         return
       }
-      const retained = (await client.retained()).filter((each) => each.peer === peer && (cid?.equals(each.cid) ?? true))
+      const retained = (await client.retained({ peer })).filter(
+        (each) => each.peer === peer && (cid?.equals(each.cid) ?? true)
+      )
       for (const each of retained) output.print(retainedPrinter, each)
       const advice = retained.length === 0 ? '' : ' Nothing was released; --force unpins without a confirmation.'
       this.context.stderr.write(`The peer retains ${countOf(retained.length)}.${advice}\n`)
