@@ -46,7 +46,7 @@ export interface DrainProgressInfo {
   peer: PeerId
   /** Pins allocated to the peer when the drain began; 0 if unknown. */
   total: number
-  /** Pins still allocated to the peer. At 0 it can be removed. */
+  /** Pins still allocated to the peer, and then those that it retains. At 0 it can be removed. */
   left: number
   moving: number
   everywhere: number

@@ -545,9 +545,14 @@ export class ClusterClient {
     return this.#requester.document('GET', `${peerPath(peer)}/drain`, answers.drainProgress, options)
   }
 
-  /** Content that peers keep until the peers that it is allocated to have confirmed their replicas. */
-  async retained(options: AbortOptions = {}): Promise<RetainedPinInfo[]> {
-    return this.#requester.document('GET', '/retained', answers.retained, options)
+  /**
+   * Content that peers keep until the peers that it is allocated to have confirmed their replicas.
+   *
+   * @param options.peer - only this peer; the request then fails if it is down
+   */
+  async retained({ peer, ...options }: AbortOptions & { peer?: PeerId } = {}): Promise<RetainedPinInfo[]> {
+    const query = peer === undefined ? '' : `?peer=${encodeURIComponent(peer)}`
+    return this.#requester.document('GET', `/retained${query}`, answers.retained, options)
   }
 
   /**

@@ -68,7 +68,8 @@ export class MerkleCrdt implements LocalDag, Startable {
     this.blocks = repairingBlockReader(replica.blocks, (id) => this.#blockRepair.enqueue(id))
     this.#writer = new Writer({ replica, onHead: (head, blocks) => this.#replication?.announce(head, blocks) })
     const unavailable = (): number => this.#replication?.unavailable ?? 0
-    this.#meter = new ProgressMeter({ replica, unavailable, texts: this.#texts, log: this.#log })
+    const hasFailed = (): boolean => this.#replication?.hasFailed === true
+    this.#meter = new ProgressMeter({ replica, unavailable, hasFailed, texts: this.#texts, log: this.#log })
     const mark = datastore.highWaterMark
     this.#lossDetector = new LossDetector({ replica, mark, texts: this.#texts, log: this.#log })
     this.#blockRepair = this.#makeBlockRepair()

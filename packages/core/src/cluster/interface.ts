@@ -171,8 +171,12 @@ export interface ClusterMembers {
    * and does not scan the pinset.
    */
   safety(options?: SafetyOptions): Promise<Safety>
-  /** Content that peers keep until others have confirmed their replicas; of each peer at most 10,000 pins. */
-  retained(options?: AbortOptions): Promise<RetainedPinInfo[]>
+  /**
+   * Content that peers keep until others have confirmed their replicas; of each peer that responds at most 10,000 pins.
+   *
+   * @throws ClusterError `ERR_PEER_UNREACHABLE` if `peer` is given, and its holdings are unknown
+   */
+  retained(options?: AbortOptions & { peer?: PeerId | undefined }): Promise<RetainedPinInfo[]>
   /**
    * Makes a peer unpin retained content without a confirmation. That may delete the last replica.
    *

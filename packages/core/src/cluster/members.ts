@@ -1,3 +1,4 @@
+import { ClusterError } from '@ipfs-cluster/api'
 import type {
   ConnectGraph,
   GlobalRepoGc,
@@ -31,7 +32,7 @@ import type { SafetyOptions } from './safety.ts'
 
 export interface MembersComponents extends Omit<OverviewComponents, 'gone' | 'isSettled'> {
   log: Logger
-  consensus: Pick<Consensus, 'state' | 'peers' | 'addPeer' | 'removePeer' | 'isTrusted' | 'quorum'>
+  consensus: Pick<Consensus, 'state' | 'peers' | 'addPeer' | 'removePeer' | 'isTrusted' | 'quorum' | 'progress'>
   /** Absent: former members are not remembered. */
   known?: Pick<KnownMembers, 'gone'> | undefined
   member: (peer: PeerId) => Member
@@ -98,11 +99,21 @@ export class Members implements ClusterMembers, Startable {
     return assessSafety({ ...this.#components, state: this.#components.consensus.state }, options)
   }
 
-  async retained(options?: AbortOptions): Promise<RetainedPinInfo[]> {
+  async retained({ peer: only, ...options }: AbortOptions & { peer?: PeerId | undefined } = {}): Promise<
+    RetainedPinInfo[]
+  > {
     const { peers } = await this.#components.erasure.refresh(options)
-    return [...peers].flatMap(([peer, state]) =>
-      state.node === 'up' ? Array.from(state.retained, (key) => ({ cid: pinKeyToCid(key), peer })) : []
-    )
+    if (only !== undefined && peers.get(only)?.node !== 'up') {
+      throw new ClusterError(
+        'ERR_PEER_UNREACHABLE',
+        `unknown what ${only} retains: the peer or its IPFS node has not reported it`
+      )
+    }
+    return [...peers]
+      .filter(([peer]) => peer === (only ?? peer))
+      .flatMap(([peer, state]) =>
+        state.node === 'up' ? Array.from(state.retained, (key) => ({ cid: pinKeyToCid(key), peer })) : []
+      )
   }
 
   async release(peer: PeerId, cid: CID | undefined, options?: AbortOptions): Promise<number> {

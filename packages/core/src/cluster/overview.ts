@@ -18,7 +18,7 @@ import type { SafetyComponents } from './safety.ts'
 
 export interface OverviewComponents {
   peerId: PeerId
-  consensus: Pick<Consensus, 'peers' | 'quorum' | 'state'>
+  consensus: Pick<Consensus, 'peers' | 'quorum' | 'state' | 'progress'>
   metrics: ClusterMetrics
   marks: Pick<PeerMarks, 'get'>
   member: (peer: PeerId) => Pick<Member, 'id' | 'report'>

@@ -3,7 +3,7 @@ import type { PeerId } from '@ipfs-cluster/api'
 import type { LevelDatastoreInit } from '@ipfs-cluster/datastore'
 import { EXTENSION_PROTOCOL, rpcServer } from '@ipfs-cluster/gorpc'
 import type { ServedService } from '@ipfs-cluster/gorpc'
-import { EventBus, messageOf, nullLogger, startAll, stopAll } from '@ipfs-cluster/utils'
+import { abortable, EventBus, messageOf, nullLogger, startAll, stopAll, withDeadline } from '@ipfs-cluster/utils'
 import type { AbortOptions, ComponentLogger, Metrics, Startable, Tracer } from '@ipfs-cluster/utils'
 import type { Adder, AdderComponents } from '../adder/index.ts'
 import { adder } from '../adder/index.ts'
@@ -19,13 +19,13 @@ import type { PinTracker, PinTrackerInit } from '../pintracker/index.ts'
 import { pinTracker } from '../pintracker/index.ts'
 import type { Network } from '../network/index.ts'
 import type { Monitor, MonitorInit } from '../monitor/index.ts'
-import { monitor, pingTtl } from '../monitor/index.ts'
+import { DEFAULT_PING_INTERVAL, monitor, pingTtl } from '../monitor/index.ts'
 import { PeerMarks } from '../repair/index.ts'
 import { measuredServices } from '../rpc/measured-calls.ts'
 import { SERVICES } from '../rpc/services.ts'
 import { ClusterPeer } from './cluster-peer.ts'
 import type { ClusterInit } from './defaults.ts'
-import { DEFAULT_CLUSTER_NAME, DEFAULT_PEER_WATCH_INTERVAL } from './defaults.ts'
+import { DEFAULT_CLUSTER_NAME, DEFAULT_PEER_WATCH_INTERVAL, NODE_TIMEOUT } from './defaults.ts'
 import { diskUsageOf } from './disk-usage.ts'
 import type { ClusterEvents } from './events.ts'
 import type { Cluster } from './interface.ts'
@@ -195,12 +195,13 @@ export function createPeer(init: PeerInit): Peer {
     checkRelease: (pin, options) => cluster.checkRelease(pin, options),
     rebuildLost: (pin, options) => cluster.content.rebuildLost(pin, options)
   })
+  const pingPatience = (init.cluster.monitorPingInterval ?? DEFAULT_PING_INTERVAL) / 2
   const metrics = monitor({ pingInterval: init.cluster.monitorPingInterval, followerMode, ...init.monitor })({
     logger,
     peerId,
     ...(connections && { pubsub: connections.network.pubsub }),
     ...(peerset && { peerset }),
-    ping: (options) => readPing(peername, ipfsIdentity, options),
+    ping: (options) => readPing(peername, ipfsIdentity, pingPatience, options),
     informers: [
       ...informersOf(init.informers, { ipfs, tracker }),
       ...(parts.informers ?? []).map((make) => make({ ipfs, tracker, log: logger.forComponent('informer') }))
@@ -411,8 +412,19 @@ function defaultConsensus(init: PeerInit): (components: ConsensusComponents) => 
   return crdtParts({ datastore, clusterName, crdt: { ...init.crdt, followerMode: cluster.followerMode ?? false } })
 }
 
-/** The ping of this peer. While the IPFS node is unavailable, its last known ID is sent. */
-async function readPing(peername: string, identity: IpfsIdentity, options: AbortOptions): Promise<string> {
-  await identity.refresh(options).catch(() => {})
+/**
+ * The ping of this peer. While the IPFS node is unavailable, its last known ID is sent.
+ *
+ * @param patience - milliseconds to wait for the IPFS node
+ */
+async function readPing(
+  peername: string,
+  identity: IpfsIdentity,
+  patience: number,
+  options: AbortOptions
+): Promise<string> {
+  const refreshed = withDeadline(NODE_TIMEOUT, options.signal, (signal) => identity.refresh({ signal }))
+  // A hung IPFS node must not delay the ping, or the peer itself would seem to be down.
+  await withDeadline(patience, options.signal, (signal) => abortable(refreshed, { signal })).catch(() => {})
   return formatPing({ peername, ipfsId: identity.last.id, ipfsAddresses: identity.last.addresses })
 }

@@ -12,7 +12,7 @@ import { MAX_STATE_LAG } from './defaults.ts'
 import type { ClusterEvents } from './events.ts'
 
 const KEY_PREFIX = `${OWN_PREFIX}/replacing/`
-const RecordField = { TO: 1, OLD_PIN: 2 } as const
+const RecordField = { TO: 1, OLD_PIN: 2, NEW_PIN: 3 } as const
 
 /** Pending replacements of one peer, at about 1 KiB each. */
 const MAX_REPLACEMENTS = 50_000
@@ -36,6 +36,10 @@ interface Replacement {
   to: CID
   /** The old pin as it was last seen. */
   old: Pin
+  /** The new pin as it was last seen. */
+  next?: Pin | undefined
+  /** True after a restart, until the first check. An unpin of the new pin may have been missed. */
+  isRestored?: boolean
   reason: string
   checks: number
   /** Times on the clock `performance.now()`. */
@@ -115,7 +119,8 @@ export class Replacements implements Startable {
   async add(old: Pin, to: CID): Promise<void> {
     const replacement = newReplacement(old, to)
     this.#pending.set(cidToText(old.cid), replacement)
-    await this.#store(replacement)
+    replacement.next = await this.#components.consensus.state.get(to)
+    if (this.#pending.get(cidToText(old.cid)) === replacement) await this.#store(replacement)
     if (this.#isChecking) this.#task.runNow()
   }
 
@@ -176,6 +181,12 @@ export class Replacements implements Startable {
       if (performance.now() - replacement.since > MAX_STATE_LAG) await this.cancel(cid, `${cidToText(to)} was unpinned`)
       return
     }
+    const seen = replacement.next?.cid.equals(to) === true ? replacement.next : undefined
+    if (replacement.isRestored === true && seen !== undefined && isRepin(seen, next)) {
+      return this.cancel(cid, `${cidToText(to)} may have been unpinned and pinned again while this peer was down`)
+    }
+    Object.assign(replacement, { next, isRestored: false })
+    if (seen === undefined || !isSame(seen, next)) await this.#store(replacement)
     const unconfirmed = await confirmations.confirm(next, options)
     replacement.reason = unconfirmed?.reason ?? ''
     if (unconfirmed !== undefined || this.#pending.get(text) !== replacement) return
@@ -194,8 +205,9 @@ export class Replacements implements Startable {
     await this.#write((store) => store.delete(KEY_PREFIX + text, { sync: true }))
   }
 
-  #store({ old, to }: Replacement): Promise<void> {
+  #store({ old, to, next }: Replacement): Promise<void> {
     const record = new ProtobufWriter().string(RecordField.TO, cidToText(to)).bytes(RecordField.OLD_PIN, encodePin(old))
+    if (next !== undefined) record.bytes(RecordField.NEW_PIN, encodePin(next))
     return this.#write((store) => store.put(KEY_PREFIX + cidToText(old.cid), record.finish(), { sync: true }))
   }
 
@@ -219,13 +231,15 @@ function newReplacement(old: Pin, to: CID): Replacement {
 function decodeRecord(value: Uint8Array): Replacement {
   let to = ''
   let old: Uint8Array = new Uint8Array(0)
+  let next: Pin | undefined
   const reader = new ProtobufReader(value)
   while (reader.next()) {
     if (reader.field === RecordField.TO) to = reader.string()
     else if (reader.field === RecordField.OLD_PIN) old = reader.bytes()
+    else if (reader.field === RecordField.NEW_PIN) next = decodePin(reader.bytes())
     else reader.skip()
   }
-  return newReplacement(decodePin(old), parseCid(to))
+  return { ...newReplacement(decodePin(old), parseCid(to)), next, isRestored: true }
 }
 
 function isSame(a: Pin, b: Pin): boolean {

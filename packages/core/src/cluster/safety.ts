@@ -1,5 +1,6 @@
 import type { PeerId, Safety } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { Consensus } from '../consensus/interface.ts'
 import { countReplicas } from '../replicas/index.ts'
 import type { ClusterHoldings } from '../replicas/index.ts'
 import type { ClusterErasure } from '../shards/index.ts'
@@ -8,6 +9,7 @@ import type { PinState } from '../state/index.ts'
 export interface SafetyComponents {
   peerId: PeerId
   state: Pick<PinState, 'allocationCounts' | 'pinsPerPeer' | 'getStored'>
+  consensus?: Pick<Consensus, 'progress'>
   holdings: Pick<ClusterHoldings, 'latest'>
   erasure: Pick<ClusterErasure, 'counts' | 'refresh'>
 }
@@ -29,12 +31,12 @@ export interface SafetyOptions extends AbortOptions {
 
 /** Counts the pins and erasure-coded items by what the IPFS nodes hold. Every health report is based on this. */
 export async function assessSafety(
-  { peerId, state, holdings, erasure }: SafetyComponents,
+  { peerId, state, consensus, holdings, erasure }: SafetyComponents,
   { without = [], isCached = false, ...options }: SafetyOptions = {}
 ): Promise<Safety> {
   const holders = isCached ? holdings.latest() : await erasure.refresh(options)
   const [replicas, coded] = await Promise.all([
-    countReplicas(state, holders, { ...options, without }),
+    countReplicas(state, holders, { ...options, without, isBehind: consensus?.progress?.state === 'incomplete' }),
     erasure.counts(holders, without)
   ])
   const { pins } = replicas

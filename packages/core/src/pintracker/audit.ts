@@ -8,7 +8,7 @@ import type { Operations } from './operations.ts'
 import type { PinsetListing } from './pinset-listing.ts'
 
 export interface AuditComponents {
-  state: Pick<PinState, 'listStored'>
+  state: Pick<PinState, 'listStored' | 'get'>
   ipfs: Pick<IpfsConnector, 'findPins'>
   pinset: Pick<PinsetListing, 'listSome'>
   operations: Pick<Operations, 'retained'>
@@ -75,8 +75,7 @@ export class Audit {
   }
 
   async #compareRetained(options: AbortOptions): Promise<void> {
-    const { operations, ipfs } = this.#components
-    const sample = [...operations.retained.values().take(AUDIT_SIZE)]
-    if ((await findLacking(sample, ipfs, options)).length > 0) this.#components.onRetainedMissing()
+    const sample = [...this.#components.operations.retained.values().take(AUDIT_SIZE)]
+    if ((await findLacking(sample, this.#components, options)).length > 0) this.#components.onRetainedMissing()
   }
 }

@@ -1,7 +1,8 @@
 import { cidBytesToText, encodeBase32Upper } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import type { IpfsConnector } from '../ipfs/interface.ts'
-import { bytesOfKey } from './cid-key.ts'
+import type { PinState } from '../state/interface.ts'
+import { bytesOfKey, cidOfKey } from './cid-key.ts'
 import { AUDIT_SIZE, MAX_LISTED_HOLDINGS } from './defaults.ts'
 import type { Operation } from './operation.ts'
 import type { Operations } from './operations.ts'
@@ -25,18 +26,25 @@ export interface Holdings {
   unlistedRetained: number
 }
 
+interface HoldingsSources {
+  ipfs: Pick<IpfsConnector, 'findPins'>
+  state: Pick<PinState, 'get'>
+}
+
 /**
  * Lists the operations that affect what the IPFS node holds, at most {@link MAX_LISTED_HOLDINGS}. Of more than that, only
  * failed pins and retained ones are listed: a long queue changes too fast for a list.
  */
 export async function listHoldings(
   operations: Pick<Operations, 'values' | 'counts' | 'retained'>,
-  ipfs: Pick<IpfsConnector, 'findPins'>,
+  sources: HoldingsSources,
   options: AbortOptions
 ): Promise<Omit<Holdings, 'pinsetSize'>> {
-  const { missing, unverified, retained, ...unlisted } = selectOperations(operations)
+  const { missing, unverified, retained: listed, ...unlisted } = selectOperations(operations)
+  const notHeld = new Set(listed.length <= AUDIT_SIZE ? await findLacking(listed, sources, options) : [])
+  const retained = listed.filter((operation) => !notHeld.has(operation))
   if (unverified.length <= AUDIT_SIZE) {
-    const lacking = new Set(await findLacking(unverified, ipfs, options))
+    const lacking = new Set(await findLacking(unverified, sources, options))
     for (const operation of unverified.splice(0)) {
       if (operation.kind === 'pin' && lacking.has(operation)) missing.push(operation)
       else if (operation.kind === 'remote' && !lacking.has(operation)) retained.push(operation)
@@ -45,16 +53,20 @@ export async function listHoldings(
   return { ...unlisted, missing: missing.map(keyOf), unverified: unverified.map(keyOf), retained: retained.map(keyOf) }
 }
 
-/** Returns the operations whose CIDs the IPFS node has not pinned. */
+/** Returns the operations whose CIDs the IPFS node has not pinned, or only directly where the whole DAG is wanted. */
 export async function findLacking(
   operations: readonly Operation[],
-  ipfs: Pick<IpfsConnector, 'findPins'>,
+  sources: HoldingsSources,
   options: AbortOptions
 ): Promise<Operation[]> {
   const lacking = new Map(operations.map((operation) => [cidBytesToText(bytesOfKey(operation.key)), operation]))
-  for (const type of ['recursive', 'direct'] as const) {
-    if (lacking.size === 0) break
-    for (const cid of await ipfs.findPins(type, [...lacking.keys()], options)) lacking.delete(cid)
+  const find = async (type: 'recursive' | 'direct'): Promise<Iterable<string>> =>
+    lacking.size === 0 ? [] : sources.ipfs.findPins(type, [...lacking.keys()], options)
+  for (const cid of await find('recursive')) lacking.delete(cid)
+  for (const cid of await find('direct')) {
+    const key = lacking.get(cid)?.key
+    const pin = key === undefined ? undefined : await sources.state.get(cidOfKey(key), options)
+    if (pin?.maxDepth === 0 && pin.type !== 'meta-pin') lacking.delete(cid)
   }
   return [...lacking.values()]
 }

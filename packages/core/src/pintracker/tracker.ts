@@ -210,7 +210,7 @@ export class StatelessTracker implements PinTracker {
     if (isNodeNew) this.#audit.expire()
     if (!this.#isCatchingUp) await this.#audit.run(options)
     const pinsetSize = await this.#components.state.count()
-    const holdings = { pinsetSize, ...(await listHoldings(this.#runner.operations, this.#components.ipfs, options)) }
+    const holdings = { pinsetSize, ...(await listHoldings(this.#runner.operations, this.#components, options)) }
     // Any pin may be missing until the pinset has been compared with the IPFS node.
     return this.#isCatchingUp ? { ...holdings, unlisted: pinsetSize } : holdings
   }

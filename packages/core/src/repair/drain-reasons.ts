@@ -20,7 +20,9 @@ export async function whyBlocking(
   const reasons = others.flatMap((peer, i) => (obstacles[i] === undefined ? [] : `${label(peer)}: ${obstacles[i]}`))
   if (reasons.length === 0) {
     const isPlaced = others.length >= pin.replicationFactorMax
-    return isPlaced ? 'its new replicas are complete' : 'no further peer has been allocated to it yet'
+    return isPlaced
+      ? 'its new replicas are complete'
+      : 'no further peer has been allocated to it yet; are there enough peers?'
   }
   const isLast = reasons.length === others.length && !states.isOnline(drained)
   return `${isLast ? 'the drained peer is down and may have the only replica; ' : ''}${reasons.join('; ')}`

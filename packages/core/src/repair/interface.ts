@@ -120,7 +120,7 @@ export interface DrainProgress {
   peer: PeerId
   /** Number of pins on the peer when the drain began; 0 if it is not drained. */
   total: number
-  /** Number of pins still allocated to the peer. At 0, it can be removed. */
+  /** Number of pins still allocated to the peer, and then of those that it retains. At 0, it can be removed. */
   left: number
   /** Number of these pins that were reallocated, but whose new peers do not have the content yet. */
   moving: number

@@ -46,6 +46,9 @@ interface WaitingPin {
 /** Makes a pin part of the next recheck. */
 const DUE_NEXT = { dueIn: 1, pause: 1 } as const
 
+/** Failed pins that are remembered, so that each is counted once. */
+const MAX_COUNTED = 10_000
+
 /**
  * Reallocates pins with missing copies, and removes surplus ones, for the pins that this peer is responsible for. Every
  * decision is derived from the pinset, the states of the peers and their marks, so the next scan, here or on another
@@ -73,6 +76,8 @@ export class Reallocator {
   #placed = 0
   #trimmed = 0
   #failed = 0
+  /** The first of these pins, which a recheck must not count again. */
+  readonly #counted = new Set<string>()
   #reasons: string[] = []
   /** Peers that refused to report whether they have the content of a pin. */
   readonly #refusing = new Set<PeerId>()
@@ -181,6 +186,7 @@ export class Reallocator {
    */
   async scan(pins: AsyncIterable<Pin>, options: AbortOptions = {}): Promise<void> {
     this.#failed = 0
+    this.#counted.clear()
     this.#reasons = []
     this.#refusing.clear()
     const before = this.#placed
@@ -454,6 +460,8 @@ export class Reallocator {
   }
 
   #fail(cid: CID, reason: string): void {
+    if (this.#counted.has(keyOfCid(cid))) return
+    if (this.#counted.size < MAX_COUNTED) this.#counted.add(keyOfCid(cid))
     this.#failed++
     if (this.#reasons.length < MAX_LOGGED_FAILURES) this.#reasons.push(`${cidToText(cid)}: ${reason}`)
   }

@@ -3,7 +3,7 @@ import type { PeerId, Pin } from '@ipfs-cluster/api'
 import { messageOf, RepeatingTask, startAll, stopAll } from '@ipfs-cluster/utils'
 import type { AbortOptions, Logger } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
-import { pinKey } from '../codec/index.ts'
+import { pinKey, pinKeyToCid } from '../codec/index.ts'
 import { trustAdvice } from '../consensus/trust-advice.ts'
 import { DEFAULT_PING_INTERVAL, pingTtl } from '../monitor/index.ts'
 import { isPinnedEverywhere } from '../state/index.ts'
@@ -221,13 +221,32 @@ export class Repair implements ClusterRepair {
       // The new peers are allocated in addition, until one of them has the content.
       if (allocations.length > pin.replicationFactorMax) counts.moving++
     }
-    if (counts.left === 0) return { ...counts, reasons: [], blocking: [], neverHeld }
+    if (counts.left === 0) return { ...counts, ...(await this.#stillHeld(peer, options)), neverHeld }
     const reasons = [...(await this.#findDistrust(otherHolders, options)), ...this.#reallocator.failures]
     const components = { ...this.#components, states: this.#states }
     const blocking = await Promise.all(
       waiting.map(async (pin) => ({ cid: pin.cid, reason: await whyBlocking(components, pin, peer, options) }))
     )
     return { ...counts, reasons, blocking, neverHeld }
+  }
+
+  /** A peer without allocations may still retain the last replica of a pin. */
+  async #stillHeld(peer: PeerId, options: AbortOptions): Promise<Pick<DrainProgress, 'left' | 'reasons' | 'blocking'>> {
+    const { holdings, label, marks } = this.#components
+    const isAsked = marks.kindOf(peer) === 'drain' && this.#states.isOnline(peer)
+    const state = isAsked ? (await holdings.refresh(options)).peers.get(peer) : undefined
+    if (state?.node === 'unknown') {
+      return { left: 1, reasons: [`${label(peer)} has not reported yet whether it retains any content`], blocking: [] }
+    }
+    if (state?.node !== 'up') return { left: 0, reasons: [], blocking: [] }
+    const reason =
+      'retained until its allocated peers confirm their replicas; run "ipfs-cluster-ctl status --why" for it'
+    const named = state.retained.values().take(MAX_NAMED_PINS)
+    return {
+      left: state.retained.size + state.unlistedRetained,
+      reasons: [],
+      blocking: Array.from(named, (key) => ({ cid: pinKeyToCid(key), reason }))
+    }
   }
 
   /** False if a peer of the pin is down or does not respond, since it may hold the content. */

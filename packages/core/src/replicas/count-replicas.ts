@@ -32,12 +32,17 @@ type CountedState = Pick<PinState, 'allocationCounts' | 'pinsPerPeer' | 'getStor
  * Counts the replicated pins by the replicas that exist. It reads the index of the pinset, and the pins that peers report
  * as exceptions, so its cost does not depend on the number of settled pins.
  *
- * @param options - `without`: peers to count as lost
+ * @param options - `without`: peers to count as lost. `isBehind`: this peer cannot merge some changes, so the further pins
+ *   of other peers count as uncertain
  */
 export async function countReplicas(
   state: CountedState,
   holders: Holders,
-  { without = [], ...options }: AbortOptions & { without?: readonly PeerId[] } = {}
+  {
+    without = [],
+    isBehind = false,
+    ...options
+  }: AbortOptions & { without?: readonly PeerId[]; isBehind?: boolean } = {}
 ): Promise<ReplicaCounts> {
   const allocations = await state.allocationCounts(options)
   const { classes, uncounted } = await classify(state, allocations, holders, options)
@@ -54,6 +59,11 @@ export async function countReplicas(
     tally.add({ replicas: left, count, isEverywhere: isPinnedEverywhere(placement), isAffected })
   }
   if (uncounted > 0) tally.addUncounted(uncounted, await uncountedLosses(state, allocations, after, options))
+  const unmerged = Math.max(
+    0,
+    ...holders.peers.values().map((each) => (isBehind && each.node === 'up' ? -each.lag : 0))
+  )
+  tally.addUncounted(unmerged, unmerged)
   const { pins, possiblyUnavailable } = tally.end()
   const allocatedEverywhere = allocations.sets.values().find(({ peers }) => peers === undefined)?.count ?? 0
   let retained = 0

@@ -169,6 +169,10 @@ describe('a replacement is canceled', () => {
       () => consensus.logPin(pinOf(A, { timestamp: LATER, allocations: [PEER, OTHER_PEER], name: 'new' }))
     ],
     ['a re-pin while this peer is down', () => restart(() => consensus.logPin(pinOf(A, { timestamp: LATER })))],
+    [
+      'an unpin and another pin of the new CID while this peer is down',
+      () => restart(() => consensus.logPin(pinOf(B, { timestamp: LATER, name: 'unrelated' })))
+    ],
     ['an unpin of the new pin', () => consensus.logUnpin(pinOf(B))],
     [
       'an unpin of the new pin while this peer is down',

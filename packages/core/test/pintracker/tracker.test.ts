@@ -988,12 +988,12 @@ describe('content that is reallocated to other peers', () => {
     await until('it is released', () => !isHeld(1))
   })
 
-  it.each<[string, Partial<Pin>, Partial<Pin>]>([
-    ['a direct pin', { mode: 'direct' }, { mode: 'direct' }],
-    ['a direct pin that became recursive', { mode: 'direct' }, {}],
-    ['a recursive pin that became direct', {}, { mode: 'direct' }],
-    ['a pin that was converted to shards', {}, { type: 'meta-pin', mode: 'direct' }]
-  ])('is retained and released if it is %s', async (_, before, after) => {
+  it.each<[string, Partial<Pin>, Partial<Pin>, boolean]>([
+    ['a direct pin', { mode: 'direct' }, { mode: 'direct' }, true],
+    ['a direct pin that became recursive, and is no replica of that', { mode: 'direct' }, {}, false],
+    ['a recursive pin that became direct', {}, { mode: 'direct' }, true],
+    ['a pin that was converted to shards', {}, { type: 'meta-pin', mode: 'direct' }, true]
+  ])('is retained and released if it is %s', async (_, before, after, isReplica) => {
     // Like Kubo, which is asked for one type of pin.
     jest.spyOn(ipfs, 'pinStatus').mockImplementation(async ({ cid, maxDepth }) => {
       const type = maxDepth === 0 ? 'direct' : 'recursive'
@@ -1002,7 +1002,7 @@ describe('content that is reallocated to other peers', () => {
     settle(1, before)
     await change(1, { ...ELSEWHERE, ...after }, datastore)
     await retainedBecomes(1)
-    expect((await tracker.holdings()).retained).toEqual([pinKey(testCid(1))])
+    expect((await tracker.holdings()).retained).toEqual(isReplica ? [pinKey(testCid(1))] : [])
     checkRelease.mockResolvedValue(undefined)
     await replaceTracker({}, datastore)
     await until('it is released', () => !isHeld(1))
@@ -1112,6 +1112,13 @@ describe('holdings', () => {
     expect((await tracker.holdings()).unlisted).toBe(2)
     await collect(tracker.recoverAll({ isAutomatic: true }))
     expect(await tracker.holdings()).toEqual({ ...NONE, pinsetSize: 2 })
+  })
+
+  it('do not count a direct pin as a replica of a recursive one', async () => {
+    ipfs.immediate = false
+    ipfs.held.set(testCid(1).toString(), 'direct')
+    tracker.track(state.put(testPin(testCid(1))), true)
+    expect((await tracker.holdings()).missing).toEqual(keysOf(1))
   })
 
   it('fail while the IPFS node is down', async () => {

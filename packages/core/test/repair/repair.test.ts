@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, it } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
+import { pinKey } from '../../src/codec/index.ts'
 import { PEERS, Simulation } from './simulation.ts'
 import { until } from '../../../utils/test/helpers/until.ts'
 
@@ -470,6 +471,33 @@ describe('a drain of an offline peer', () => {
     expect(cluster.writes).toBe(0)
     await cluster.of(B).drain(A)
     await until('the pins are reallocated', () => cluster.isSettled(cids, 2))
+  })
+
+  it('does not end while the peer retains content, or that is unknown', async () => {
+    cluster = new Simulation({ disableRepinning: true })
+    const [cid] = cluster.pin(1, [B], ONE_REPLICA)
+    await cluster.start()
+    await cluster.of(B).drain(A)
+    await cluster.scanAll()
+    const none = new Set<string>()
+    const up = {
+      node: 'up',
+      isFull: false,
+      missing: none,
+      unverified: none,
+      unlisted: 0,
+      unlistedRetained: 0,
+      lag: 0
+    } as const
+    cluster.holderStates.set(A, { ...up, retained: new Set([pinKey(cid!)]) })
+    expect(await cluster.of(B).drainProgress(A)).toMatchObject({ left: 1, blocking: [{ cid }] })
+    cluster.holderStates.set(A, { node: 'unknown' })
+    expect(await cluster.of(B).drainProgress(A)).toMatchObject({
+      left: 1,
+      reasons: [expect.stringContaining('not reported')]
+    })
+    cluster.holderStates.set(A, { ...up, retained: none })
+    expect(await cluster.of(B).drainProgress(A)).toMatchObject({ left: 0 })
   })
 
   it('moves and lists pins that no peer has held, and names a pin that only this peer holds', async () => {

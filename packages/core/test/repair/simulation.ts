@@ -8,6 +8,7 @@ import { pinKey } from '../../src/codec/index.ts'
 import type { RepairTimes } from '../../src/repair/repair.ts'
 import type { PeerMarks as Marks, RepairInit } from '../../src/repair/index.ts'
 import { PeerMarks, Repair } from '../../src/repair/index.ts'
+import type { HolderState } from '../../src/replicas/holders.ts'
 import { Holders } from '../../src/replicas/index.ts'
 import { codedShardMetadata } from '../../src/state/index.ts'
 import { FakeState, testCid, testPin } from '../pintracker/fakes.ts'
@@ -23,6 +24,8 @@ export const PEERS = [
 
 /** Peers with one pinset, each with its own repair. Changes reach all of them at once. */
 export class Simulation {
+  /** What the peers report when they are polled. */
+  readonly holderStates = new Map<string, HolderState>()
   readonly state = new FakeState()
   readonly online = new Set<string>(PEERS)
   readonly repairs = new Map<string, Repair>()
@@ -294,7 +297,7 @@ export class Simulation {
           const since = this.#stoppedNodes.get(peer)
           return since === undefined ? 0 : Math.max(1, performance.now() - since)
         },
-        refresh: async () => new Holders({ peers: new Map(), everywhere: [] }),
+        refresh: async () => new Holders({ peers: this.holderStates, everywhere: [] }),
         retainersOf: (key) => this.#retainers.get(key) ?? []
       },
       canRebuild: (peer) => !this.goPeers.has(peer),

@@ -263,6 +263,13 @@ describe('countReplicas', () => {
     expect((await count([], holders, B)).possiblyUnavailable).toBe(0)
   })
 
+  it('counts the further pins of other peers as uncertain while this peer cannot merge', async () => {
+    const holders = holdersOf({ [A]: nodeUp({ lag: -9 }), [B]: nodeUp() })
+    const counts = await countReplicas(new FakeState(), holders, { isBehind: true })
+    expect(counts).toMatchObject({ pins: { total: 9, uncertain: 9 }, possiblyUnavailable: 9 })
+    expect((await countReplicas(new FakeState(), holders)).pins.uncertain).toBe(0)
+  })
+
   it('expects pins on every peer only on trusted peers', async () => {
     const peers = new Map([A, B].map((peer) => [peer, nodeUp({ missing: new Set(peer === B ? [keyOf(0)] : []) })]))
     expect((await count([{}], new Holders({ peers, everywhere: [A] }))).pins).toMatchObject({ everywhere: 1 })

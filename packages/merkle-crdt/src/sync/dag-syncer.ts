@@ -61,6 +61,11 @@ export class DagSyncer {
     return this.#fetcher.unavailable.size
   }
 
+  /** True if the last merge failed, for example on a full disk. Changes are missing then that no record names. */
+  get hasFailed(): boolean {
+    return this.#hasFailed
+  }
+
   /** Syncs from heads that another replica announced. Does not wait. */
   syncFrom(heads: readonly CID[], from: PeerId): void {
     this.#init.meter.announced()

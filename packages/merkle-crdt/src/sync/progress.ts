@@ -8,8 +8,8 @@ import type { Replica } from '../set/replica.ts'
 /** Synchronization of a replica with the changes of the others. */
 export interface SyncProgress {
   /**
-   * `complete`: nothing is known to be missing; `incomplete`: everything that is missing is unavailable; `repairing`:
-   * the whole store is being checked.
+   * `complete`: nothing is known to be missing; `incomplete`: everything that is missing is unavailable, or cannot be
+   * stored; `repairing`: the whole store is being checked.
    */
   readonly state: 'complete' | 'syncing' | 'incomplete' | 'repairing'
   /** All changes up to this height are merged; 0 if that is not known. The first change has height 1. */
@@ -33,6 +33,8 @@ export interface ProgressMeterInit {
   replica: Pick<Replica, 'heads' | 'missing' | 'size' | 'mustRepair'>
   /** Number of missing blocks that no peer has delivered. */
   unavailable(): number
+  /** True while received changes cannot be stored. Absent: never. */
+  hasFailed?(): boolean
   texts: Pick<LogTexts, 'entries'>
   log: Logger
   /**
@@ -73,16 +75,21 @@ export class ProgressMeter {
     const { heads, missing, mustRepair } = this.#init.replica
     const highest = heads.maxHeight
     const walk = this.#sync
-    const isComplete = missing.size === 0 && !mustRepair
+    const hasFailed = this.#init.hasFailed?.() === true
+    const isComplete = missing.size === 0 && !mustRepair && !hasFailed
     const unavailable = this.#init.unavailable()
-    const state = isComplete ? 'complete' : unavailable < missing.size || mustRepair ? 'syncing' : 'incomplete'
+    const state = isComplete
+      ? 'complete'
+      : !hasFailed && (unavailable < missing.size || mustRepair)
+        ? 'syncing'
+        : 'incomplete'
     return {
       state: this.#isRepairing ? 'repairing' : state,
       height: isComplete ? highest : (walk?.base ?? 0),
       reached: isComplete ? highest : Math.min(walk?.reached ?? highest, highest),
       highestHeight: highest,
       merged: walk?.merged ?? 0,
-      missing: missing.size,
+      missing: Math.max(missing.size, Number(hasFailed)),
       unavailable,
       rate: walk === undefined ? 0 : this.#rate(walk)
     }

@@ -124,6 +124,11 @@ export class Replication {
     return this.#dagSyncer.unavailable
   }
 
+  /** See `DagSyncer.hasFailed`. */
+  get hasFailed(): boolean {
+    return this.#dagSyncer.hasFailed
+  }
+
   giveUpUnavailable(): Promise<void> {
     return this.#dagSyncer.giveUpUnavailable()
   }

@@ -102,6 +102,19 @@ function uponLost(label: string, count: number): DeltaBlock {
 
 const inOrder = (links: readonly CID[]): CID[] => links.toSorted((a, b) => Buffer.compare(a.bytes, b.bytes))
 
+describe('a replica that cannot store changes', () => {
+  it('reports that some are missing until a merge succeeds', async () => {
+    const chain = chainOf(2)
+    blocks.add(...chain)
+    const batch = jest.spyOn(replica.datastore, 'batch').mockRejectedValue(new Error('no space left on device'))
+    await tell(chain.slice(-1))
+    expect(replica.set.progress).toMatchObject({ state: 'incomplete', missing: 1 })
+    batch.mockRestore()
+    await tell(chain.slice(-1))
+    expect(replica.set.progress).toMatchObject({ state: 'complete', missing: 0 })
+  })
+})
+
 describe('a replica that lacks blocks that no peer has', () => {
   it('merges new heads at once', async () => {
     const hollow = uponLost('lost', 1000)

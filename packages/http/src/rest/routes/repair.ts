@@ -9,6 +9,7 @@ import {
   retainedPinToJSON,
   stringify
 } from '@ipfs-cluster/api'
+import type { PeerId } from '@ipfs-cluster/api'
 import type { Cluster, PeerMark } from '@ipfs-cluster/core/cluster'
 import type { CID } from 'multiformats/cid'
 import { document, empty } from '../../common/reply.ts'
@@ -38,6 +39,14 @@ const releasedCid: QueryGroup<CID | undefined> = {
   read: (query) => {
     const text = query.get('cid') ?? undefined
     return text === undefined ? undefined : cidParameter.read(text)
+  }
+}
+
+const retainingPeer: QueryGroup<PeerId | undefined> = {
+  parameters: [{ name: 'peer', type: 'peer-id', doc: 'Only this peer. The request fails if its holdings are unknown' }],
+  read: (query) => {
+    const text = query.get('peer') ?? undefined
+    return text === undefined ? undefined : peerParameter.read(text)
   }
 }
 
@@ -146,10 +155,11 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     isExtension: true,
     summary:
       'Lists content that peers keep until others have confirmed their replicas; at most 10,000 pins of each peer',
+    query: { peer: retainingPeer },
     responses: [{ status: 200, doc: 'The retained pins', type: 'RetainedPin', form: 'list' }],
-    errors: { 500: FAILED },
-    handle: async ({ members }, _values, { signal }) =>
-      document(stringify((await members.retained({ signal })).map(retainedPinToJSON)))
+    errors: { 400: BAD_ARGUMENT, 500: FAILED },
+    handle: async ({ members }, { peer }, { signal }) =>
+      document(stringify((await members.retained({ peer, signal })).map(retainedPinToJSON)))
   }),
   clusterRoute({
     name: 'peerRelease',
