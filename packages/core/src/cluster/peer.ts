@@ -195,13 +195,13 @@ export function createPeer(init: PeerInit): Peer {
     checkRelease: (pin, options) => cluster.checkRelease(pin, options),
     rebuildLost: (pin, options) => cluster.content.rebuildLost(pin, options)
   })
-  const pingPatience = (init.cluster.monitorPingInterval ?? DEFAULT_PING_INTERVAL) / 2
+  const pingTimeout = (init.cluster.monitorPingInterval ?? DEFAULT_PING_INTERVAL) / 2
   const metrics = monitor({ pingInterval: init.cluster.monitorPingInterval, followerMode, ...init.monitor })({
     logger,
     peerId,
     ...(connections && { pubsub: connections.network.pubsub }),
     ...(peerset && { peerset }),
-    ping: (options) => readPing(peername, ipfsIdentity, pingPatience, options),
+    ping: (options) => readPing(peername, ipfsIdentity, pingTimeout, options),
     informers: [
       ...informersOf(init.informers, { ipfs, tracker }),
       ...(parts.informers ?? []).map((make) => make({ ipfs, tracker, log: logger.forComponent('informer') }))
@@ -415,16 +415,16 @@ function defaultConsensus(init: PeerInit): (components: ConsensusComponents) => 
 /**
  * The ping of this peer. While the IPFS node is unavailable, its last known ID is sent.
  *
- * @param patience - milliseconds to wait for the IPFS node
+ * @param timeout - milliseconds to wait for the IPFS node
  */
 async function readPing(
   peername: string,
   identity: IpfsIdentity,
-  patience: number,
+  timeout: number,
   options: AbortOptions
 ): Promise<string> {
   const refreshed = withDeadline(NODE_TIMEOUT, options.signal, (signal) => identity.refresh({ signal }))
   // A hung IPFS node must not delay the ping, or the peer itself would seem to be down.
-  await withDeadline(patience, options.signal, (signal) => abortable(refreshed, { signal })).catch(() => {})
+  await withDeadline(timeout, options.signal, (signal) => abortable(refreshed, { signal })).catch(() => {})
   return formatPing({ peername, ipfsId: identity.last.id, ipfsAddresses: identity.last.addresses })
 }
