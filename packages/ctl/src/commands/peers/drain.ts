@@ -13,7 +13,8 @@ export class PeersDrainCommand extends CtlCommand {
   static override description = `
 Allocates all pins of the peer to others. It keeps a pin until another peer has the content;
 pins whose content it never had move at once. When no pins are left, stop its daemon: the other
-peers forget it an hour later. Also works for a machine that is lost.
+peers forget it an hour later. Also works for a machine that is lost. Content that the peer still
+retains for others counts as left.
 
 Prints the progress, and the pins that block it with the reasons. --status does so for a drain
 that was started before, --wait waits until no pins are left, and --stop ends the drain; pins
