@@ -110,7 +110,7 @@ export class Members implements ClusterMembers, Startable {
       )
     }
     return [...peers]
-      .filter(([peer]) => peer === (only ?? peer))
+      .filter(([peer]) => only === undefined || peer === only)
       .flatMap(([peer, state]) =>
         state.node === 'up' ? Array.from(state.retained, (key) => ({ cid: pinKeyToCid(key), peer })) : []
       )

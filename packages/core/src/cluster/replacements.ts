@@ -14,7 +14,7 @@ import type { ClusterEvents } from './events.ts'
 const KEY_PREFIX = `${OWN_PREFIX}/replacing/`
 const RecordField = { TO: 1, OLD_PIN: 2, NEW_PIN: 3 } as const
 
-/** Pending replacements of one peer, at about 1 KiB each. */
+/** Pending replacements of one peer, each with two pins in memory. */
 const MAX_REPLACEMENTS = 50_000
 
 /** Milliseconds between two checks of a replacement. */
@@ -185,7 +185,8 @@ export class Replacements implements Startable {
     if (replacement.isRestored === true && seen !== undefined && isRepin(seen, next)) {
       return this.cancel(cid, `${cidToText(to)} may have been unpinned and pinned again while this peer was down`)
     }
-    Object.assign(replacement, { next, isRestored: false })
+    replacement.next = next
+    replacement.isRestored = false
     if (seen === undefined || !isSame(seen, next)) await this.#store(replacement)
     const unconfirmed = await confirmations.confirm(next, options)
     replacement.reason = unconfirmed?.reason ?? ''

@@ -141,3 +141,14 @@ export function flag(name: string, doc: string): QueryGroup<boolean> {
     read: (query) => query.get(name) === 'true'
   }
 }
+
+/** A query parameter with the type and syntax of a path parameter. Its value is `undefined` if it is absent. */
+export function optional<T>(name: string, parameter: PathParameter<T>, doc: string): QueryGroup<T | undefined> {
+  return {
+    parameters: [{ name, type: parameter.type, doc }],
+    read: (query) => {
+      const text = query.get(name) ?? undefined
+      return text === undefined ? undefined : parameter.read(text)
+    }
+  }
+}

@@ -78,11 +78,8 @@ export class ProgressMeter {
     const hasFailed = this.#init.hasFailed?.() === true
     const isComplete = missing.size === 0 && !mustRepair && !hasFailed
     const unavailable = this.#init.unavailable()
-    const state = isComplete
-      ? 'complete'
-      : !hasFailed && (unavailable < missing.size || mustRepair)
-        ? 'syncing'
-        : 'incomplete'
+    const canAdvance = !hasFailed && (unavailable < missing.size || mustRepair)
+    const state = isComplete ? 'complete' : canAdvance ? 'syncing' : 'incomplete'
     return {
       state: this.#isRepairing ? 'repairing' : state,
       height: isComplete ? highest : (walk?.base ?? 0),

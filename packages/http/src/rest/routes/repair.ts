@@ -9,15 +9,13 @@ import {
   retainedPinToJSON,
   stringify
 } from '@ipfs-cluster/api'
-import type { PeerId } from '@ipfs-cluster/api'
 import type { Cluster, PeerMark } from '@ipfs-cluster/core/cluster'
-import type { CID } from 'multiformats/cid'
 import { document, empty } from '../../common/reply.ts'
 import type { Reply } from '../../common/reply.ts'
 import { readText } from '../../common/body.ts'
 import { durationParameter } from '../../common/duration-parameter.ts'
-import { flag } from '../../common/route.ts'
-import type { QueryGroup, Route } from '../../common/route.ts'
+import { flag, optional } from '../../common/route.ts'
+import type { Route } from '../../common/route.ts'
 import { cidParameter, peerParameter } from '../parameters.ts'
 import { knownPeers, markInfo, planInfo, readPlan } from '../repair.ts'
 import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
@@ -34,21 +32,9 @@ const toMinimumFlag = flag(
   'Let pins go down to their smallest number of copies if there are too few peers'
 )
 
-const releasedCid: QueryGroup<CID | undefined> = {
-  parameters: [{ name: 'cid', type: 'cid', doc: 'Only this pin; by default all that the peer retains' }],
-  read: (query) => {
-    const text = query.get('cid') ?? undefined
-    return text === undefined ? undefined : cidParameter.read(text)
-  }
-}
+const releasedCid = optional('cid', cidParameter, 'Only this pin; by default all that the peer retains')
 
-const retainingPeer: QueryGroup<PeerId | undefined> = {
-  parameters: [{ name: 'peer', type: 'peer-id', doc: 'Only this peer. The request fails if its holdings are unknown' }],
-  read: (query) => {
-    const text = query.get('peer') ?? undefined
-    return text === undefined ? undefined : peerParameter.read(text)
-  }
-}
+const retainingPeer = optional('peer', peerParameter, 'Only this peer. The request fails if its holdings are unknown')
 
 /** Routes for operators: repair, cordon, drain, maintenance and rebalance. */
 export const repairRoutes: readonly Route<Cluster>[] = [
