@@ -1,6 +1,8 @@
 import { MemoryDatastore } from 'datastore-core/memory'
-import type { AbortOptions } from '@ipfs-cluster/utils'
-import { MAX_RECORDS } from './defaults.ts'
+import type { AbortOptions } from '@libp2p/interface'
+
+/** Records of each kind that libp2p keeps: peers, and their DHT entries. More than a large cluster has. */
+export const MAX_RECORDS = 10_000
 
 type Key = Parameters<MemoryDatastore['put']>[0]
 

@@ -1,7 +1,6 @@
 import { expect, it } from '@jest/globals'
 import { Key } from 'interface-datastore'
-import { BoundedDatastore } from '../../src/network/bounded-datastore.ts'
-import { MAX_RECORDS } from '../../src/network/defaults.ts'
+import { BoundedDatastore, MAX_RECORDS } from '../../src/libp2p/bounded-datastore.ts'
 
 it('keeps the newest of each kind', () => {
   const store = new BoundedDatastore()

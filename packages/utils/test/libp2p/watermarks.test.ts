@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import { connectionsToTrim } from '../../src/network/watermarks.ts'
+import { connectionsToTrim } from '../../src/libp2p/watermarks.ts'
 
 const marks = { highWater: 4, lowWater: 2, gracePeriod: 100 }
 const connection = fc.record({

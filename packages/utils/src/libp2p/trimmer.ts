@@ -1,13 +1,13 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import type { Logger } from '@ipfs-cluster/utils'
 import type { Connection, Libp2p } from '@libp2p/interface'
+import type { Logger } from '../logger.ts'
 import type { Watermarks } from './watermarks.ts'
 import { connectionsToTrim } from './watermarks.ts'
 
 /** Options of a {@link Trimmer}. */
 export interface TrimmerInit {
   marks: Watermarks
-  log: Logger
+  log?: Logger
   isProtected(peer: PeerId): boolean
 }
 
@@ -34,7 +34,7 @@ export class Trimmer {
       streams: connection.streams.length
     }))
     const surplus = connectionsToTrim(open, marks, Date.now(), (peer) => this.#init.isProtected(peer))
-    if (surplus.length > 0) log.info(`closing ${surplus.length} of ${open.length} connections: more than high_water`)
+    if (surplus.length > 0) log?.info(`closing ${surplus.length} of ${open.length} connections: more than high_water`)
     for (const { connection } of surplus) closeQuietly(connection)
   }
 }
