@@ -20,6 +20,7 @@ import { licensesOf, packagesOf } from './licenses.ts'
 import { lazyBuiltins } from './lazy-builtins.ts'
 import { findBun, root, SOURCE_CONDITION, toolPath } from './project.ts'
 import { isStale, writeRecord, recipeHash } from './stale.ts'
+import { ssdpVersion } from './ssdp-version.ts'
 
 /**
  * A program bundled for Node: a main file, and chunks that are loaded on demand. If the program has commands, `oclif.mjs` is
@@ -72,7 +73,7 @@ const ESBUILD: BuildOptions = {
   },
   minifySyntax: true,
   minifyWhitespace: true,
-  plugins: [lazyBuiltins],
+  plugins: [lazyBuiltins, ssdpVersion],
   sourcemap: 'linked',
   metafile: true,
   logLevel: 'warning'
@@ -89,6 +90,7 @@ export async function buildPrograms(log: (text: string) => void): Promise<void> 
       'licenses.ts',
       'no-paths.ts',
       'lazy-builtins.ts',
+      'ssdp-version.ts',
       'stale.ts'
     ].map((name) => join(import.meta.dirname, name)),
     JSON.stringify([ESBUILD, CONSOLE_OPTIONS])

@@ -46,7 +46,8 @@ export function openConnections(
   const net = network(init)({ privateKey: init.privateKey, logger, metrics })
   const rpcNetwork = persistentNetwork({
     network: net,
-    supports: (peer, protocol) => net.supports(peer, protocol)
+    supports: (peer, protocol) => net.supports(peer, protocol),
+    connectionId: (peer) => net.connectionId(peer)
   })
   const components = { peerId, network: rpcNetwork, tracer }
   const rpc = measuredClient(rpcClient()(components), metrics)

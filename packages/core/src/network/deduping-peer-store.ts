@@ -1,5 +1,5 @@
+import { MAX_RECORDS } from '@ipfs-cluster/utils/libp2p'
 import type { AbortOptions, Peer, PeerData, PeerId, PeerInfo, PeerQuery, PeerStore } from '@libp2p/interface'
-import { MAX_RECORDS } from './defaults.ts'
 
 /** Milliseconds after which a protocol is recorded again, so that libp2p does not expire the peer. */
 const REFRESH_INTERVAL = 600_000

@@ -1,6 +1,6 @@
 import type { Multiaddr } from '@ipfs-cluster/api'
 import { VERSION } from '@ipfs-cluster/api'
-import type { Watermarks } from './watermarks.ts'
+import type { Watermarks } from '@ipfs-cluster/utils/libp2p'
 
 /** Defaults of the Go release v1.1.6, in milliseconds. */
 export const DEFAULT_LISTEN: readonly Multiaddr[] = ['/ip4/0.0.0.0/tcp/9096']
@@ -92,6 +92,3 @@ export const DUPLICATE_TIMEOUT = 5000
 
 /** Rate of reports about one duplicate identity. */
 export const DUPLICATE_REPORTS = { perSecond: 1 / 600, burst: 1 }
-
-/** Records of each kind that libp2p keeps: peers, and their DHT entries. More than a large cluster has. */
-export const MAX_RECORDS = 10_000

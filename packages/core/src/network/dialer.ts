@@ -35,7 +35,7 @@ export class Dialer {
    * @throws ClusterError `ERR_PEER_UNREACHABLE`, `ERR_WRONG_SECRET`
    */
   async connection(peer: PeerId, options: AbortOptions = {}): Promise<Connection> {
-    const open = this.#openConnection(peer)
+    const open = this.openConnection(peer)
     if (open !== undefined) return open
     const addresses = this.#init.book.addressesOf(peer)
     if (addresses.length === 0) return this.dial({ peer, addresses: await this.#findAddresses(peer, options) }, options)
@@ -48,6 +48,13 @@ export class Dialer {
       if (unknown.length === 0) throw err
       return this.dial({ peer, addresses: unknown }, options)
     }
+  }
+
+  /** The newest open connection to a peer, a direct one if possible. An older one may lead to a process that has died. */
+  openConnection(peer: PeerId): Connection | undefined {
+    const connections = this.#init.libp2p.getConnections(peerIdFromString(peer))
+    const open = connections.filter(({ status }) => status === 'open')
+    return open.findLast(({ direct }) => direct) ?? open.at(-1)
   }
 
   /**
@@ -80,12 +87,6 @@ export class Dialer {
         hasWrongSecret: addresses.some((address) => secretCheck?.hasWrongSecret(address) === true)
       })
     }
-  }
-
-  #openConnection(peer: PeerId): Connection | undefined {
-    const connections = this.#init.libp2p.getConnections(peerIdFromString(peer))
-    const open = connections.filter(({ status }) => status === 'open')
-    return open.find(({ direct }) => direct) ?? open[0]
   }
 
   /** Finds the addresses of a peer through the DHT. */

@@ -1,8 +1,9 @@
 import { totalmem } from 'node:os'
-import type { Multiaddr } from '@ipfs-cluster/api'
+import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
+import type { Logger } from '@ipfs-cluster/utils'
 import { lazyTls } from '@ipfs-cluster/utils/encryption'
+import { BoundedDatastore, ownAddresses, staleConnections } from '@ipfs-cluster/utils/libp2p'
 import { circuitRelayServer, circuitRelayTransport } from '@libp2p/circuit-relay-v2'
-import { gossipsub } from '@libp2p/gossipsub'
 import { identify, identifyPush } from '@libp2p/identify'
 import type { ConnectionProtector, Libp2p, Metrics, PeerStore, PrivateKey } from '@libp2p/interface'
 import { kadDHT, passthroughMapper } from '@libp2p/kad-dht'
@@ -14,7 +15,6 @@ import type { Libp2pOptions, ServiceFactoryMap } from 'libp2p'
 import { announceFilter } from './announce-filter.ts'
 import { BandwidthMetrics } from './bandwidth-metrics.ts'
 import type { BandwidthCounter } from './bandwidth.ts'
-import { BoundedDatastore } from './bounded-datastore.ts'
 import {
   DEFAULT_AGENT_VERSION,
   DEFAULT_DIAL_TIMEOUT,
@@ -29,22 +29,29 @@ import { DedupingPeerStore } from './deduping-peer-store.ts'
 import { libp2pLogger } from './libp2p-logger.ts'
 import { listening } from './listening.ts'
 import { coalescingYamux } from './muxer/coalescing-yamux.ts'
-import { ownAddresses } from './own-addresses.ts'
+import { withoutUnusableRelays } from './nat/addresses.ts'
+import { MAX_RESERVATIONS, MEMBER_RELAY_LIMITS } from './nat/defaults.ts'
+import type { NatComponents } from './nat/interface.ts'
+import { NatTraversal } from './nat/nat-traversal.ts'
+import { noSecret } from './no-secret.ts'
 import { gossipOptions } from './pubsub/gossip-options.ts'
-import type { ValidatingGossipSub } from './pubsub/gossip-options.ts'
+import { reconnectingGossipsub } from './pubsub/gossip-streams.ts'
 import type { HostServices } from './services.ts'
 import { signingKey } from './signing-key.ts'
-import { isWebSocket, webSocketTransport } from './web-socket.ts'
+import { webSocketTransport } from './web-socket.ts'
 
 /** Components of a host. */
 export interface HostComponents {
   privateKey: PrivateKey
   /** Absent: any peer may connect. */
   protector: ConnectionProtector | undefined
+  log: Logger
   bandwidth: BandwidthCounter
   metrics?: Metrics | undefined
   /** True if this peer is subscribed to the pubsub topic. */
   isSubscribed: (topic: string) => boolean
+  /** Called when the pubsub stream to a peer was replaced. */
+  onPubsubReopened: (peer: PeerId) => void
 }
 
 /** Connections per MiB of memory that connections may use, as in the Go release. */
@@ -62,7 +69,7 @@ export async function createHost(
   listen: readonly Multiaddr[],
   components: HostComponents
 ): Promise<Libp2p<HostServices>> {
-  const { privateKey, protector, bandwidth, metrics } = components
+  const { privateKey, protector = noSecret, bandwidth, metrics } = components
   return createLibp2p<HostServices>({
     privateKey: signingKey(privateKey),
     start: false,
@@ -71,8 +78,8 @@ export async function createHost(
     metrics: () => new BandwidthMetrics(bandwidth, metrics),
     nodeInfo: { userAgent: init.agentVersion ?? DEFAULT_AGENT_VERSION },
     addresses: addressOptions(init),
-    transports: [tcp(), await webSocketTransport(listen.some(isWebSocket)), circuitRelayTransport()],
-    ...(protector && { connectionProtector: () => protector }),
+    transports: [tcp(), await webSocketTransport(listen), circuitRelayTransport()],
+    connectionProtector: () => protector,
     ...(init.connectionGater && { connectionGater: init.connectionGater }),
     connectionEncrypters: [noise(), lazyTls()],
     // Peers open streams as soon as they are connected, possibly before we have set up the connection.
@@ -92,7 +99,9 @@ function addressOptions(init: NetworkInit): Libp2pOptions['addresses'] {
   return {
     announce: [...announceMultiaddress],
     announceFilter: (addresses) =>
-      addresses.filter((address) => mayTell(address.toString().replace(/\/p2p\/[^/]+$/, '')))
+      (announceMultiaddress.length > 0 ? addresses : withoutUnusableRelays(addresses)).filter((address) =>
+        mayTell(address.toString().replace(/\/p2p\/[^/]+$/, ''))
+      )
   }
 }
 
@@ -117,7 +126,11 @@ function connectionLimit(init: NonNullable<NetworkInit['resourceManager']>): num
   return fileDescriptorsLimit > 0 ? Math.min(byMemory, fileDescriptorsLimit) : byMemory
 }
 
-function services(init: NetworkInit, { isSubscribed }: HostComponents): ServiceFactoryMap<HostServices> {
+function services(init: NetworkInit, components: HostComponents): ServiceFactoryMap<HostServices> {
+  const { isSubscribed, onPubsubReopened, protector = noSecret, log } = components
+  const { connectionGater, portMapping = true, announceMultiaddress = [] } = init
+  const nat = { protector, connectionGater, log, portMapping, hasAnnounceAddresses: announceMultiaddress.length > 0 }
+  const reservations = { maxReservations: MAX_RESERVATIONS, ...(init.secret !== undefined && MEMBER_RELAY_LIMITS) }
   return {
     // libp2p gives this to all others in place of its own, as a service replaces the component of the same name.
     peerStore: ({ peerStore }: { peerStore: PeerStore }) => new DedupingPeerStore(peerStore, () => performance.now()),
@@ -125,6 +138,8 @@ function services(init: NetworkInit, { isSubscribed }: HostComponents): ServiceF
     identifyPush: identifyPush(),
     listening: listening(),
     ownAddresses: ownAddresses(),
+    staleConnections: staleConnections(),
+    natTraversal: (libp2p: NatComponents) => new NatTraversal(libp2p, nat),
     ping: ping(),
     dht: kadDHT({
       protocol: DHT_PROTOCOL,
@@ -132,7 +147,7 @@ function services(init: NetworkInit, { isSubscribed }: HostComponents): ServiceF
       allowQueryWithZeroPeers: true,
       peerInfoMapper: passthroughMapper
     }),
-    pubsub: (components) => gossipsub(gossipOptions(init, isSubscribed))(components) as ValidatingGossipSub,
-    ...(init.enableRelayHop === true && { relay: circuitRelayServer() })
+    pubsub: reconnectingGossipsub(gossipOptions(init, isSubscribed), onPubsubReopened),
+    ...(init.enableRelayHop === true && { relay: circuitRelayServer({ reservations }) })
   }
 }

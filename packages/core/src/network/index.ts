@@ -21,8 +21,6 @@ export { messageId } from './message-id.ts'
 export { formatPeerstore, parsePeerstore, splitPeer } from './peerstore-file.ts'
 export type { KnownPeer } from './peerstore-file.ts'
 export type { Pubsub, PubsubMessage, Topic, TopicOptions } from './pubsub/interface.ts'
-export { connectionsToTrim } from './watermarks.ts'
-export type { OpenConnection, Watermarks } from './watermarks.ts'
 
 /** Creates the network of a peer. */
 export function network(init: NetworkInit = {}): (components: NetworkComponents) => Network {

@@ -33,10 +33,14 @@ export interface Network extends Startable, EventSource<NetworkEvents> {
   addressesOf(peers: readonly PeerId[]): Multiaddr[]
   /** Peers with an open connection, sorted by ID. */
   connectedPeers(): PeerId[]
+  /** Remote addresses of the direct connections to a peer. */
+  connectedAddresses(peer: PeerId): Multiaddr[]
   /** Protocols that a peer supports according to identify; empty if unknown. */
   protocolsOf(peer: PeerId, options?: AbortOptions): Promise<string[]>
   /** True if a peer is connected and has announced the protocol by identify. */
   supports(peer: PeerId, protocol: string): boolean
+  /** Identifies the connection that {@link open} would use now; undefined if the peer is not connected. */
+  connectionId(peer: PeerId): string | undefined
   bandwidthByProtocol(): Record<string, Bandwidth>
 
   /**
@@ -147,6 +151,13 @@ export interface NetworkInit {
    * @default false
    */
   enableRelayHop?: boolean
+  /**
+   * Asks the router for a port mapping by UPnP, once another peer has found this one unreachable behind NAT. A peer that
+   * listens only on loopback, or has only peers with private addresses, never does.
+   *
+   * @default true
+   */
+  portMapping?: boolean
   connectionManager?: { highWater?: number; lowWater?: number; gracePeriod?: number }
   /** Limits for the number of connections. */
   resourceManager?: { enabled?: boolean; memoryLimitBytes?: number; fileDescriptorsLimit?: number }

@@ -8,6 +8,11 @@ export function isServable(address: Multiaddr): boolean {
   return protocols[1] === 'tcp' && protocols.slice(2).every((protocol) => protocol === 'ws' || protocol === 'p2p')
 }
 
+/** True if the address leads through a relay. */
+export function isRelayed(address: Multiaddr): boolean {
+  return address.includes('/p2p-circuit')
+}
+
 /** The error for an address that cannot be listened on. */
 export function listenFailure(cause: unknown, address: Multiaddr): unknown {
   const reason = LISTEN_CAUSES.find(([pattern]) => pattern.test(messageOf(cause)))?.[1]

@@ -2,6 +2,7 @@ import { ClusterError, comparePeerIds, VERSION } from '@ipfs-cluster/api'
 import type { Bandwidth, Multiaddr, PeerId } from '@ipfs-cluster/api'
 import { EventBus, messageOf, RepeatingTask, startAll, stopAll } from '@ipfs-cluster/utils'
 import type { AbortOptions, AddressListener, Logger, Startable } from '@ipfs-cluster/utils'
+import { Trimmer } from '@ipfs-cluster/utils/libp2p'
 import { libp2pByteStream } from '@ipfs-cluster/utils/streams'
 import type { ByteStream } from '@ipfs-cluster/utils/streams'
 import type { Connection, Libp2p, Stream } from '@libp2p/interface'
@@ -22,7 +23,7 @@ import { Dialer } from './dialer.ts'
 import { DuplicateIdentityCheck } from './duplicate-identity.ts'
 import type { Network, NetworkComponents, NetworkEvents, NetworkInit } from './interface.ts'
 import { RateLimiter } from './rate-limiter.ts'
-import { isServable } from './listen-addresses.ts'
+import { isRelayed, isServable } from './listen-addresses.ts'
 import { Mdns } from './mdns/mdns.ts'
 import { addConfiguredAddresses, Peerstore } from './peerstore.ts'
 import { splitPeer } from './peerstore-file.ts'
@@ -31,7 +32,6 @@ import { GossipPubsub } from './pubsub/gossip-pubsub.ts'
 import type { SecretCheck } from './secret-check.ts'
 import type { HostServices } from './services.ts'
 import { startHost } from './start-host.ts'
-import { Trimmer } from './trimmer.ts'
 import { VersionCheck } from './version-check.ts'
 
 /** Components that exist while the network runs. */
@@ -95,8 +95,7 @@ export class Libp2pNetwork implements Network {
     await this.#peerstore?.load()
     const secretCheck = await this.#secretCheck()
     const { libp2p, listener } = await this.#listen(secretCheck)
-    const listening = (): Multiaddr[] => libp2p.services.ownAddresses.listening().map(String)
-    const dialer = new Dialer({ libp2p, listening, book: this.#book, secretCheck })
+    const dialer = new Dialer({ libp2p, listening: () => listeningAddresses(libp2p), book: this.#book, secretCheck })
     this.#running = { libp2p, listener, dialer, tasks: this.#tasks(libp2p, dialer) }
     this.pubsub.attach(libp2p.services.pubsub)
     this.#log.info(`IPFS Cluster v${VERSION} listening on:`)
@@ -135,6 +134,11 @@ export class Libp2pNetwork implements Network {
     return this.#running?.libp2p.getPeers().map(String).sort(comparePeerIds) ?? []
   }
 
+  connectedAddresses(peer: PeerId): Multiaddr[] {
+    const connections = this.#running?.libp2p.getConnections(peerIdFromString(peer)) ?? []
+    return connections.filter(({ direct }) => direct).map(({ remoteAddr }) => remoteAddr.toString())
+  }
+
   async protocolsOf(peer: PeerId, options: AbortOptions = {}): Promise<string[]> {
     const { libp2p } = this.#require()
     const cached = this.#protocols.get(peer)
@@ -146,6 +150,10 @@ export class Libp2pNetwork implements Network {
 
   supports(peer: PeerId, protocol: string): boolean {
     return this.#protocols.get(peer)?.includes(protocol) === true
+  }
+
+  connectionId(peer: PeerId): string | undefined {
+    return this.#running?.dialer.openConnection(peer)?.id
   }
 
   bandwidthByProtocol(): Record<string, Bandwidth> {
@@ -209,9 +217,11 @@ export class Libp2pNetwork implements Network {
     const libp2p = await createHost(this.#init, addresses, {
       privateKey: this.#components.privateKey,
       protector,
+      log: this.#log,
       bandwidth: this.#bandwidth,
       metrics: this.#components.metrics,
-      isSubscribed: (topic) => this.pubsub.isSubscribed(topic)
+      isSubscribed: (topic) => this.pubsub.isSubscribed(topic),
+      onPubsubReopened: (peer) => this.pubsub.onReopened(peer)
     })
     this.#addListeners(libp2p)
     return { libp2p, listener: await startHost(libp2p, addresses, this.#log) }
@@ -280,7 +290,7 @@ export class Libp2pNetwork implements Network {
         joinsThrough,
         connectionCount: () => libp2p.getConnections().length,
         isConnected: (peer) => libp2p.getConnections(peerIdFromString(peer)).length > 0,
-        dial: async (known, options) => void (await dialer.dial(known, options)),
+        dial: async (known, options) => void (await dialer.dial(preferDirect(known), options)),
         onReached: (peer) => this.#events.emit('peer:reached', { peer })
       })
     ]
@@ -292,8 +302,7 @@ export class Libp2pNetwork implements Network {
     if (mdnsInterval <= 0) return []
     const { peerId } = this
     const log = this.#log
-    const addresses = (): Multiaddr[] =>
-      libp2p.services.ownAddresses.listening().map((address) => `${address.toString()}/p2p/${peerId}`)
+    const addresses = (): Multiaddr[] => listeningAddresses(libp2p).map((address) => `${address}/p2p/${peerId}`)
     const calls = new RateLimiter<PeerId>(FOREIGN_PEER_RATE, now)
     const onPeer = (known: KnownPeer): void => {
       const isConnected = libp2p.getConnections(peerIdFromString(known.peer)).length > 0
@@ -309,7 +318,7 @@ export class Libp2pNetwork implements Network {
     const addresses = (this.#init.peerAddresses ?? []).filter((address) => splitPeer(address) === undefined)
     if (addresses.length === 0) return []
     const isReached = (address: Multiaddr): boolean =>
-      libp2p.services.ownAddresses.listening().some((own) => own.toString() === address) ||
+      listeningAddresses(libp2p).includes(address) ||
       this.connectedPeers().some((peer) => this.#book.addressesOf(peer).includes(address))
     const dial = async (address: Multiaddr, options: AbortOptions): Promise<PeerId> =>
       (await dialer.dialAddress(address, options)).remotePeer.toString()
@@ -321,6 +330,18 @@ export class Libp2pNetwork implements Network {
     if (this.#running !== undefined) return this.#running
     throw new ClusterError('ERR_NOT_RUNNING', 'the network is not running')
   }
+}
+
+/** Without relay addresses: other peers have the same ones. */
+function listeningAddresses(libp2p: Libp2p<HostServices>): Multiaddr[] {
+  const addresses = libp2p.services.ownAddresses.listening().map(String)
+  return addresses.filter((address) => !isRelayed(address))
+}
+
+/** Relayed connections are opened on demand only: a relay has few slots, and they carry no pubsub. */
+function preferDirect({ peer, addresses }: KnownPeer): KnownPeer {
+  const direct = addresses.filter((address) => !isRelayed(address))
+  return { peer, addresses: direct.length > 0 ? direct : addresses }
 }
 
 /** Errors after which a connection is unusable. */

@@ -2,6 +2,7 @@ import { ClusterError } from '@ipfs-cluster/api'
 import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
 import type { AddressListener } from '@ipfs-cluster/utils'
 import { lazyTls } from '@ipfs-cluster/utils/encryption'
+import { BoundedDatastore } from '@ipfs-cluster/utils/libp2p'
 import { libp2pByteStream, STREAM_OPTIONS } from '@ipfs-cluster/utils/streams'
 import type { ByteStream } from '@ipfs-cluster/utils/streams'
 import { identify } from '@libp2p/identify'
@@ -14,7 +15,6 @@ import type { Ping } from '@libp2p/ping'
 import { tcp } from '@libp2p/tcp'
 import { yamux } from '@libp2p/yamux'
 import { createLibp2p } from 'libp2p'
-import { BoundedDatastore } from './bounded-datastore.ts'
 import {
   DEFAULT_AGENT_VERSION,
   INBOUND_PER_SECOND_AND_HOST,
@@ -25,7 +25,7 @@ import type { ProtocolHost, ProtocolHostInit } from './interface.ts'
 import { listening } from './listening.ts'
 import type { Listening } from './listening.ts'
 import { startHost } from './start-host.ts'
-import { isWebSocket, webSocketTransport } from './web-socket.ts'
+import { webSocketTransport } from './web-socket.ts'
 
 interface ProtocolServices {
   [name: string]: unknown
@@ -82,7 +82,7 @@ async function createHost(listen: readonly Multiaddr[], privateKey: PrivateKey):
     start: false,
     datastore: new BoundedDatastore(),
     nodeInfo: { userAgent: DEFAULT_AGENT_VERSION },
-    transports: [tcp(), await webSocketTransport(listen.some(isWebSocket))],
+    transports: [tcp(), await webSocketTransport(listen)],
     connectionEncrypters: [noise(), lazyTls()],
     // Clients open streams as soon as they are connected, possibly before we have set up the connection.
     streamMuxers: [

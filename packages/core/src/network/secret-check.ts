@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto'
 import { privateStream } from '@ipfs-cluster/utils/encryption'
 import type { AbortOptions, ConnectionProtector, MessageStream, MultiaddrConnection } from '@libp2p/interface'
 import { DEFAULT_DIAL_TIMEOUT, HANDSHAKE_TIMEOUT } from './defaults.ts'
@@ -6,6 +7,9 @@ import { HalfOpenConnections } from './half-open-connections.ts'
 /** Maximum number of remembered addresses. */
 const MAX_WRONG_SECRET_ADDRESSES = 256
 
+/** Size of the first message of a connection, the header of multistream-select. */
+const GREETING_BYTES = 20
+
 /** Handles the first message of a connection, which is valid only if the other side has the same secret. */
 type OnGreeting = (isValid: boolean) => void
 
@@ -13,7 +17,7 @@ type OnGreeting = (isValid: boolean) => void
 export class SecretCheck implements ConnectionProtector {
   readonly #secret: Uint8Array
   readonly #onWrongSecret: (address: string) => void
-  /** Addresses whose last outbound connection ended before a valid message arrived. */
+  /** Addresses whose last outbound connection began with an invalid message. Silence or a reset proves nothing. */
   readonly #wrongSecretAddresses = new Set<string>()
   readonly #halfOpen = new HalfOpenConnections()
 
@@ -34,9 +38,7 @@ export class SecretCheck implements ConnectionProtector {
   ): Promise<MessageStream> {
     const address = connection.remoteAddr.toString()
     const onGreeting =
-      connection.direction === 'outbound'
-        ? this.#watchOutbound(connection, address)
-        : this.#watchInbound(connection, address)
+      connection.direction === 'outbound' ? this.#watchOutbound(address) : this.#watchInbound(connection, address)
     return privateStream(connection, { secret: this.#secret, onGreeting }, options)
   }
 
@@ -54,17 +56,17 @@ export class SecretCheck implements ConnectionProtector {
       release()
     }
     connection.addEventListener('close', onDecided)
-    return (isValid) => (isValid ? onDecided() : this.#onWrongSecret(address))
+    const refuse = (): void => {
+      this.#onWrongSecret(address)
+      // js-libp2p would not greet at all, and the dialer could not distinguish the refusal from a cut link.
+      if (connection.status === 'open') connection.send(randomBytes(GREETING_BYTES))
+    }
+    return (isValid) => (isValid ? onDecided() : refuse())
   }
 
-  #watchOutbound(connection: MessageStream, address: string): OnGreeting {
-    let hasSameSecret = false
+  #watchOutbound(address: string): OnGreeting {
     this.#wrongSecretAddresses.delete(address)
-    connection.addEventListener('close', () => {
-      if (!hasSameSecret) this.#rememberWrongSecret(address)
-    })
     return (isValid) => {
-      hasSameSecret = isValid
       if (!isValid) this.#rememberWrongSecret(address)
     }
   }

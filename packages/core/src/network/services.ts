@@ -1,10 +1,11 @@
+import type { OwnAddresses, StaleConnections } from '@ipfs-cluster/utils/libp2p'
 import type { CircuitRelayService } from '@libp2p/circuit-relay-v2'
 import type { Identify, IdentifyPush } from '@libp2p/identify'
 import type { PeerStore } from '@libp2p/interface'
 import type { KadDHT } from '@libp2p/kad-dht'
 import type { Ping } from '@libp2p/ping'
 import type { Listening } from './listening.ts'
-import type { OwnAddresses } from './own-addresses.ts'
+import type { NatTraversal } from './nat/nat-traversal.ts'
 import type { ValidatingGossipSub } from './pubsub/gossip-options.ts'
 
 /** Services of every host. */
@@ -15,6 +16,8 @@ export interface HostServices {
   identifyPush: IdentifyPush
   listening: Listening
   ownAddresses: OwnAddresses
+  staleConnections: StaleConnections
+  natTraversal: NatTraversal
   ping: Ping
   dht: KadDHT
   pubsub: ValidatingGossipSub

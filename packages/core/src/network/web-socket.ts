@@ -1,8 +1,9 @@
 import { parseMultiaddr } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
+import { lazyTransport } from '@ipfs-cluster/utils/libp2p'
 import type { Transport } from '@libp2p/interface'
-import { transportSymbol } from '@libp2p/interface'
 import type { WebSocketsComponents } from '@libp2p/websockets'
+import { multiaddr } from '@multiformats/multiaddr'
 
 type Factory = (components: WebSocketsComponents) => Transport
 
@@ -19,24 +20,11 @@ export function isWebSocket(address: Multiaddr): boolean {
  * WebSocket transport. Few peers use it, so its library is loaded at startup only for peers that listen on it, and
  * otherwise at the first dial.
  */
-export async function webSocketTransport(listens: boolean): Promise<Factory> {
-  const load = async (): Promise<Factory> => (await import('@libp2p/websockets')).webSockets()
-  return listens ? load() : dialOnly(load)
-}
-
-function dialOnly(load: () => Promise<Factory>): Factory {
-  return (components) => {
-    let loading: Promise<Transport> | undefined
-    const transport = (): Promise<Transport> => (loading ??= load().then((factory) => factory(components)))
-    return {
-      [transportSymbol]: true,
-      [Symbol.toStringTag]: '@libp2p/websockets',
-      dial: async (address, options) => (await transport()).dial(address, options),
-      dialFilter: (addresses) => addresses.filter((address) => isWebSocket(address.toString())),
-      listenFilter: () => [],
-      createListener: () => {
-        throw new Error('this host does not listen on WebSocket addresses')
-      }
-    }
-  }
+export async function webSocketTransport(listen: readonly Multiaddr[]): Promise<Factory> {
+  return lazyTransport({
+    name: '@libp2p/websockets',
+    listen: listen.map((address) => multiaddr(address)),
+    matches: (address) => isWebSocket(address.toString()),
+    load: async () => (await import('@libp2p/websockets')).webSockets()
+  })
 }

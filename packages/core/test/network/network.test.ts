@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { readFile, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
-import type { AddressInfo } from 'node:net'
+import type { AddressInfo, Socket } from 'node:net'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it } from '@jest/globals'
 import { tls } from '@libp2p/tls'
@@ -188,12 +188,20 @@ describe('connecting', () => {
 })
 
 describe('failures', () => {
+  const OPEN = { secret: undefined }
+
   it('reports a different secret on both sides', async () => {
     const a = await networks.start()
     const outsider = await networks.start({ secret: new Uint8Array(32).fill(8) })
     await expect(outsider.net.connect(a.address)).rejects.toMatchObject({ code: 'ERR_WRONG_SECRET' })
     await until('the other side logs it', () => a.lines.some((line) => line.includes('another cluster secret')))
     expect(a.net.connectedPeers()).toEqual([])
+  })
+
+  it('reports a different secret over WebSocket', async () => {
+    const a = await networks.start({ listenMultiaddress: ['/ip4/127.0.0.1/tcp/0/ws'] })
+    const outsider = await networks.start({ secret: new Uint8Array(32).fill(8) })
+    await expect(outsider.net.connect(a.address)).rejects.toMatchObject({ code: 'ERR_WRONG_SECRET' })
   })
 
   it('reports a different secret if the other side has none', async () => {
@@ -204,6 +212,29 @@ describe('failures', () => {
       const { net } = await networks.start()
       const address = `/ip4/127.0.0.1/tcp/${port}/p2p/${NOBODY}`
       await expect(net.connect(address)).rejects.toMatchObject({ code: 'ERR_WRONG_SECRET' })
+    } finally {
+      server.close()
+    }
+  })
+
+  it('reports a different secret if the other side is one of ours without a secret', async () => {
+    const [a, open, other] = [await networks.start(), await networks.start(OPEN), await networks.start(OPEN)]
+    await expect(a.net.connect(open.address)).rejects.toMatchObject({ code: 'ERR_WRONG_SECRET' })
+    expect(await other.net.connect(open.address)).toBe(open.net.peerId)
+  })
+
+  it.each<[string, (socket: Socket) => void]>([
+    ['is reset', (socket) => socket.once('data', () => socket.resetAndDestroy())],
+    ['is closed after the nonce', (socket) => socket.resume().end(new Uint8Array(24))],
+    ['falls silent after the nonce', (socket) => socket.resume().write(new Uint8Array(24))]
+  ])('does not report a different secret if the connection %s', async (_, serve) => {
+    const server = createServer((socket) => serve(socket.on('error', () => {})))
+    try {
+      await once(server.listen(0, '127.0.0.1'), 'listening')
+      const { port } = server.address() as AddressInfo
+      const { net } = await networks.start({ dialPeerTimeout: 200 })
+      const address = `/ip4/127.0.0.1/tcp/${port}/p2p/${NOBODY}`
+      await expect(net.connect(address)).rejects.toMatchObject({ code: 'ERR_PEER_UNREACHABLE' })
     } finally {
       server.close()
     }

@@ -1,8 +1,10 @@
 import { startAll, stopAll } from '@ipfs-cluster/utils'
 import { afterEach, describe, expect, it } from '@jest/globals'
+import { generateKeyPair } from '@libp2p/crypto/keys'
 import type { PubsubMessage } from '../../src/network/index.ts'
 import { messageId } from '../../src/network/index.ts'
 import { readVectors } from '../codec/vectors.ts'
+import { TcpLink } from '../../../utils/test/helpers/tcp-link.ts'
 import { until } from '../../../utils/test/helpers/until.ts'
 import type { TestNetwork } from './networks.ts'
 import { TestNetworks } from './networks.ts'
@@ -69,6 +71,31 @@ describe('a peer that stops', () => {
     await until('they are neighbours again', areNeighbours)
     // Far shorter than the prune backoff for a peer that has left a topic.
     expect(performance.now() - backSince).toBeLessThan(8000)
+  })
+})
+
+describe('a peer that returns while its old connection is still open', () => {
+  it('exchanges messages in both directions, and counts as a new subscriber, once that connection is aborted', async () => {
+    const identity = await generateKeyPair('Ed25519')
+    const [a, before, after] = [
+      await networks.start(),
+      await networks.start({}, identity),
+      await networks.start({}, identity)
+    ]
+    const [heardByA, heardBefore, heardAfter] = [listen(a), listen(before), listen(after)]
+    using link = await TcpLink.to(a.address)
+    await before.net.connect(link.address)
+    await publishUntil(a, 'before', () => heardBefore.length > 0)
+    const [dead] = a.net.libp2p.getConnections()
+    link.cut()
+    const subscribers: string[] = []
+    a.net.pubsub.topic(TOPIC).onSubscriber((peer) => subscribers.push(peer))
+    await after.net.connect(a.address)
+    await until('its subscription has arrived', () => subscribers.splice(0).length > 0)
+    dead?.abort(new Error('it does not respond'))
+    await publishUntil(a, 'there', () => heardAfter.length > 0)
+    await publishUntil(after, 'back', () => words(heardByA).includes('back'))
+    expect(subscribers).toContain(after.net.peerId)
   })
 })
 

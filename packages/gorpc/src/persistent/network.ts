@@ -12,6 +12,11 @@ export interface PersistentNetworkComponents {
   network: RpcNetwork
   /** True if that peer is connected and has announced the protocol. */
   supports(peer: PeerId, protocol: string): boolean
+  /**
+   * Identifies the connection on which a new stream to that peer would open. Streams on other connections are not
+   * reused: the peer may have restarted without closing them. Absent: all streams are reused.
+   */
+  connectionId?(peer: PeerId): string | undefined
 }
 
 /**
@@ -20,7 +25,7 @@ export interface PersistentNetworkComponents {
  */
 export class PersistentNetwork implements RpcNetwork {
   readonly #components: PersistentNetworkComponents
-  /** By peer and protocol. */
+  /** By peer, connection and protocol. */
   readonly #pools = new Map<string, StreamPool>()
 
   constructor(components: PersistentNetworkComponents) {
@@ -31,7 +36,7 @@ export class PersistentNetwork implements RpcNetwork {
     const { network } = this.#components
     const persistent = PERSISTENT_PREFIX + protocol
     if (!this.#components.supports(peer, persistent)) return network.open(peer, protocol, options)
-    const pool = this.#poolOf(`${peer} ${protocol}`)
+    const pool = this.#poolOf(`${peer} ${this.#components.connectionId?.(peer) ?? ''} ${protocol}`)
     const idle = pool.begin()
     if (idle !== undefined) return idle
     if (pool.isFull) return network.open(peer, protocol, options)

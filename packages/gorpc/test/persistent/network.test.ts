@@ -13,15 +13,17 @@ let network: MemoryNetwork
 let server: RpcServer
 let client: RpcClient
 let isSupported: boolean
+let connection: string
 /** Answers the calls that hang. */
 let release: (() => void)[]
 
 beforeEach(async () => {
   network = new MemoryNetwork()
   isSupported = true
+  connection = 'first'
   release = []
   const persistent = (peer: string): ReturnType<typeof persistentNetwork> =>
-    persistentNetwork({ network: network.of(peer), supports: () => isSupported })
+    persistentNetwork({ network: network.of(peer), supports: () => isSupported, connectionId: () => connection })
   server = rpcServer()({
     logger: memoryLogger().logger,
     network: persistent(PEER),
@@ -56,6 +58,14 @@ describe('calls between peers with persistent streams', () => {
       expect(await Array.fromAsync(client.stream(PEER, Slow.St, ['a', 'b']))).toEqual(['a', 'b'])
     }
     expect(opened()).toBe(1)
+  })
+
+  it('do not reuse a stream of an older connection', async () => {
+    await client.call(PEER, Slow.Do, 'before')
+    await client.call(PEER, Slow.Do, 'before')
+    connection = 'second'
+    await client.call(PEER, Slow.Do, 'after')
+    expect(opened()).toBe(2)
   })
 
   it('take one message to ask', async () => {

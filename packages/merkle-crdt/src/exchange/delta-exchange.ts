@@ -37,7 +37,8 @@ export class PeerDeltaExchange implements DeltaExchange {
       get: (cid, options) => dag().blocks.get(cid, options),
       has: (cid, options) => dag().blocks.has(cid, options)
     }
-    this.#bitswap = new Bitswap({ network, logger, blocks })
+    const usesOtherProtocol = (peer: PeerId): boolean => this.#peers?.has(peer) === true
+    this.#bitswap = new Bitswap({ network, logger, blocks, usesOtherProtocol })
     if (init.useDeltasProtocol === false) return
     const server = new DeltaServer({
       blocks,
@@ -52,6 +53,7 @@ export class PeerDeltaExchange implements DeltaExchange {
       maxStreams: MAX_STREAMS_PER_PEER,
       onStream: (stream, peer) => void server.serve(stream, peer),
       onConnect: (peer) => this.#subscribeTo(peer),
+      onConnectionChange: (peer) => this.#unsubscribeFrom(peer),
       onDisconnect: (peer) => this.#unsubscribeFrom(peer)
     })
   }
@@ -113,8 +115,9 @@ export class PeerDeltaExchange implements DeltaExchange {
     const end = new AbortController()
     const signal = AbortSignal.any([this.#abort.signal, end.signal])
     this.#subscriptions.set(peer, end)
-    void this.#requestHeads(peer, signal)
+    // The subscription first, so that the heads cover all blocks before it.
     if (this.#components.dag().isTrusted(peer)) void this.#receivePushed(peer, signal)
+    void this.#requestHeads(peer, signal)
   }
 
   #unsubscribeFrom(peer: PeerId): void {

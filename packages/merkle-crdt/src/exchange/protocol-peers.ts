@@ -33,14 +33,25 @@ export interface ProtocolPeersInit {
   onStream(stream: ByteStream, peer: PeerId, protocol: string): void
   /** Called when a peer that supports the protocol is connected, possibly more than once. */
   onConnect(peer: PeerId): void
+  /**
+   * Called before `onConnect` when a peer that stays connected has opened or lost a connection. Streams that were opened
+   * before may lead to a process that has died.
+   */
+  onConnectionChange(peer: PeerId): void
   onDisconnect(peer: PeerId): void
+}
+
+interface ConnectedPeer {
+  readonly id: Libp2pPeerId
+  /** Its newest connection when it was last known to support the protocol. */
+  readonly connection: Connection | undefined
 }
 
 /** Connected peers that support a protocol, according to identify or because they have used it already. Never dials. */
 export class ProtocolPeers implements Startable {
   readonly #init: ProtocolPeersInit
-  readonly #peers = new Map<PeerId, Libp2pPeerId>()
-  readonly #onDisconnect = ({ detail }: CustomEvent<Libp2pPeerId>): void => this.#remove(detail)
+  readonly #peers = new Map<PeerId, ConnectedPeer>()
+  readonly #onClose = ({ detail }: CustomEvent<Connection>): void => this.#onConnectionLost(detail)
   #topologies: string[] = []
 
   constructor(init: ProtocolPeersInit) {
@@ -61,7 +72,7 @@ export class ProtocolPeers implements Startable {
     const { protocols, maxStreams } = this.#init
     const { libp2p } = this.#init.network
     const topology = { onConnect: (peer: Libp2pPeerId) => this.#add(peer) }
-    libp2p.addEventListener('peer:disconnect', this.#onDisconnect)
+    libp2p.addEventListener('connection:close', this.#onClose)
     this.#topologies = await Promise.all(protocols.map((protocol) => libp2p.register(protocol, topology)))
     await libp2p.handle([...protocols], (stream, connection) => this.#accept(stream, connection), {
       maxInboundStreams: maxStreams
@@ -74,21 +85,20 @@ export class ProtocolPeers implements Startable {
     if (topologies.length === 0) return
     const { libp2p } = this.#init.network
     for (const id of topologies) libp2p.unregister(id)
-    libp2p.removeEventListener('peer:disconnect', this.#onDisconnect)
+    libp2p.removeEventListener('connection:close', this.#onClose)
     for (const peer of this.#peers.keys()) this.#init.onDisconnect(peer)
     this.#peers.clear()
     await libp2p.unhandle([...this.#init.protocols])
   }
 
   /**
-   * Opens a stream over an existing connection.
+   * Opens a stream over the newest connection.
    *
    * @throws ClusterError `ERR_PEER_UNREACHABLE` if the peer is not connected
    */
   async open(peer: PeerId, options: AbortOptions): Promise<{ stream: ByteStream; protocol: string }> {
-    const id = this.#peers.get(peer)
-    const connections = id === undefined ? [] : this.#init.network.libp2p.getConnections(id)
-    const connection = connections.find(({ status, limits }) => status === 'open' && limits === undefined)
+    const id = this.#peers.get(peer)?.id
+    const connection = id === undefined ? undefined : this.#newestConnection(id)
     if (connection === undefined) throw new ClusterError('ERR_PEER_UNREACHABLE', `there is no connection to ${peer}`)
     const stream = await connection.newStream([...this.#init.protocols], options)
     return { stream: libp2pByteStream(stream), protocol: stream.protocol }
@@ -101,7 +111,7 @@ export class ProtocolPeers implements Startable {
       bytes.abort(new Error('this peer does not accept the stream'))
       return
     }
-    if (!this.#peers.has(peer)) this.#add(remotePeer)
+    if (this.#peers.get(peer)?.connection !== this.#newestConnection(remotePeer)) this.#add(remotePeer)
     this.#init.onStream(bytes, peer, stream.protocol)
   }
 
@@ -116,15 +126,35 @@ export class ProtocolPeers implements Startable {
     }
   }
 
-  #add(peer: Libp2pPeerId): void {
-    if (this.#topologies.length === 0) return
-    this.#peers.set(peer.toString(), peer)
-    this.#init.onConnect(peer.toString())
+  #add(id: Libp2pPeerId): void {
+    const connection = this.#newestConnection(id)
+    if (this.#topologies.length > 0 && connection !== undefined) this.#update({ id, connection })
   }
 
-  /** libp2p may report a lost connection when there is a new one already. */
-  #remove(peer: Libp2pPeerId): void {
-    if (this.#init.network.libp2p.getConnections(peer).length > 0) return
-    if (this.#peers.delete(peer.toString())) this.#init.onDisconnect(peer.toString())
+  #onConnectionLost({ remotePeer: id, limits }: Connection): void {
+    const peer = id.toString()
+    if (limits !== undefined || !this.#peers.has(peer)) return
+    if (this.#newestConnection(id) === undefined) {
+      this.#peers.delete(peer)
+      this.#init.onDisconnect(peer)
+    } else {
+      // The process on the remaining connection may not serve the protocol yet, so its identify counts as a change too.
+      this.#update({ id, connection: undefined })
+    }
+  }
+
+  #update(next: ConnectedPeer): void {
+    const peer = next.id.toString()
+    const known = this.#peers.get(peer)
+    this.#peers.set(peer, next)
+    const isSame = next.connection !== undefined && next.connection === known?.connection
+    if (known !== undefined && !isSame) this.#init.onConnectionChange(peer)
+    this.#init.onConnect(peer)
+  }
+
+  /** Relayed connections have limits that do not allow for blocks. */
+  #newestConnection(peer: Libp2pPeerId): Connection | undefined {
+    const connections = this.#init.network.libp2p.getConnections(peer)
+    return connections.findLast(({ status, limits }) => status === 'open' && limits === undefined)
   }
 }

@@ -5,6 +5,7 @@ import { frame, libp2pByteStream, readFrames } from '@ipfs-cluster/utils/streams
 import type { ByteStream } from '@ipfs-cluster/utils/streams'
 import { afterEach, describe, expect, it } from '@jest/globals'
 import type { Libp2p } from '@libp2p/interface'
+import { multiaddr } from '@multiformats/multiaddr'
 import type { CID } from 'multiformats/cid'
 import { blockIdOf, deltaExchange, DELTAS_PROTOCOL } from '../../src/index.ts'
 import type { DeltaExchange } from '../../src/index.ts'
@@ -15,6 +16,7 @@ import { encodeBroadcast } from '../../src/sync/broadcast.ts'
 import { dump, PEER_B, testSet, TestTopic } from '../replicas.ts'
 import type { TestSet } from '../replicas.ts'
 import { chainOf, identifyingHost, someCid } from '../support.ts'
+import { TcpLink } from '../../../utils/test/helpers/tcp-link.ts'
 import { until } from '../../../utils/test/helpers/until.ts'
 
 /** A replica with its own libp2p host. */
@@ -212,6 +214,35 @@ describe('deltaExchange', () => {
     await untilEqual(again, full)
     expect(await dump(datastore, '/ts/crdt/c/missing/')).toEqual({})
     if (before < 600) expect(served).toBeLessThan(600 - before + 20)
+  })
+
+  it('syncs over a new connection while a dead one is still open', async () => {
+    const [a, b] = [await peer(), await peer()]
+    using link = await TcpLink.to(String(a.libp2p.getMultiaddrs()[0]))
+    await put(a, 1, 'BEFORE')
+    await b.libp2p.dial(multiaddr(link.address))
+    await until('they are in sync', () => String(b.set.heads) === String(a.set.heads))
+    link.cut()
+    await put(a, 1, 'MISSED')
+    await b.libp2p.dial(a.libp2p.getMultiaddrs(), { force: true })
+    await until('it has the missed change', () => String(b.set.heads) === String(a.set.heads))
+    await put(b, 1, 'AFTER')
+    await until('the next change is pushed', () => String(b.set.heads) === String(a.set.heads))
+  })
+
+  it('fetches by bitswap over a new connection while a dead one is still open', async () => {
+    const [a, b] = [await peer({ useDeltasProtocol: false }), await peer({ useDeltasProtocol: false })]
+    using link = await TcpLink.to(String(a.libp2p.getMultiaddrs()[0]))
+    const fetchNew = async (label: string): Promise<string | undefined> => {
+      await put(a, 1, label)
+      const [id = ''] = a.set.heads.map(blockIdOf)
+      return (await b.exchange.getBlock(id, { signal: AbortSignal.timeout(20_000) })).from
+    }
+    await b.libp2p.dial(multiaddr(link.address))
+    await fetchNew('BEFORE')
+    link.cut()
+    const [from] = await Promise.all([fetchNew('AFTER'), b.libp2p.dial(a.libp2p.getMultiaddrs(), { force: true })])
+    expect(from).toBe(a.libp2p.peerId.toString())
   })
 
   it('ignores the heads of an untrusted peer', async () => {

@@ -3,9 +3,10 @@ import { DEFAULT_PUBSUB } from '../defaults.ts'
 import type { NetworkInit } from '../interface.ts'
 import { messageId } from '../message-id.ts'
 
-/** Gossipsub with the method that its option `asyncValidation` requires, and its types lack (docs/upstream/gossipsub-types.md). */
+/** Gossipsub with public methods that its types lack (docs/upstream/gossipsub-types.md). */
 export interface ValidatingGossipSub extends GossipSub {
   reportMessageValidationResult(msgId: string, propagationSource: string, acceptance: TopicValidatorResult): void
+  getMeshPeers(topic: string): string[]
 }
 
 /** Maximum size of an encoded message: Go peers reset the stream of a peer that exceeds it. */

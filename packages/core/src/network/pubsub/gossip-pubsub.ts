@@ -87,6 +87,13 @@ export class GossipPubsub implements Pubsub {
     return this.#subscriptions.has(topic)
   }
 
+  /** Reports a neighbour as a new subscriber of its topics, because it may have missed messages. */
+  onReopened(peer: PeerId): void {
+    for (const name of this.#subscriptions.keys()) {
+      if (this.topic(name).subscribers().includes(peer)) this.#subscribers.emit(name, peer)
+    }
+  }
+
   /** Drops the rate limit of a disconnected neighbour. */
   forget(peer: PeerId): void {
     this.#flow.forget(peer)

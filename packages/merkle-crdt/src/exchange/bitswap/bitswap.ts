@@ -10,7 +10,7 @@ import { decodeBlock, hashBlock } from '../../blocks/delta-block.ts'
 import type { ReceivedBlock } from '../../sync/interface.ts'
 import { ProtocolPeers } from '../protocol-peers.ts'
 import type { ProtocolNetwork } from '../protocol-peers.ts'
-import { BITSWAP_PROTOCOLS, MAX_MESSAGE_SIZE, TICK_INTERVAL } from './defaults.ts'
+import { BITSWAP_PROTOCOLS, MAX_MESSAGE_SIZE, REMINDER_INTERVAL, TICK_INTERVAL } from './defaults.ts'
 import { decodeMessage } from './message.ts'
 import type { Dialect, ReceivedMessage } from './message.ts'
 import { PeerQueue } from './peer-queue.ts'
@@ -24,6 +24,8 @@ export interface BitswapComponents {
   /** Blocks to serve. */
   blocks: BlockReader
   logger: ComponentLogger
+  /** True for peers that fetch blocks by another protocol, and so get no reminders. Absent: all peers get them. */
+  usesOtherProtocol?: (peer: PeerId) => boolean
 }
 
 /** Callers that wait for the same block. */
@@ -46,9 +48,14 @@ export class Bitswap implements Startable {
   readonly #queues = new Map<PeerId, PeerQueue>()
   readonly #wants = new Wants()
   readonly #pending = new Map<BlockId, PendingWant>()
+  /** Peers that have sent a want on their current connection. */
+  readonly #requesters = new Set<PeerId>()
+  readonly #usesOtherProtocol: (peer: PeerId) => boolean
   #ticks: NodeJS.Timeout | undefined
+  #reminders: NodeJS.Timeout | undefined
 
-  constructor({ network, blocks, logger }: BitswapComponents) {
+  constructor({ network, blocks, logger, usesOtherProtocol = () => false }: BitswapComponents) {
+    this.#usesOtherProtocol = usesOtherProtocol
     this.#blocks = blocks
     this.#log = logger.forComponent('bitswap')
     this.#peers = new ProtocolPeers({
@@ -57,15 +64,19 @@ export class Bitswap implements Startable {
       maxStreams: MAX_STREAMS,
       onStream: (stream, peer) => void this.#serve(stream, peer),
       onConnect: (peer) => this.#send(this.#wants.onConnect(peer, performance.now())),
+      onConnectionChange: (peer) => this.#onConnectionChange(peer),
       onDisconnect: (peer) => this.#onDisconnect(peer)
     })
   }
 
   async start(): Promise<void> {
+    this.#reminders ??= setInterval(() => this.#remind(), REMINDER_INTERVAL).unref()
     await this.#peers.start()
   }
 
   async stop(): Promise<void> {
+    clearInterval(this.#reminders)
+    this.#reminders = undefined
     await this.#peers.stop()
     clearInterval(this.#ticks)
     this.#ticks = undefined
@@ -127,7 +138,24 @@ export class Bitswap implements Startable {
     return { bytes: stream, dialect: dialectOf(protocol) }
   }
 
+  /**
+   * If this peer has restarted without closing its connection, the next want of a Go peer fails on the old stream. The
+   * Go peer then requests nothing more until it receives a message (docs/upstream/bitswap-unresponsive.md). A
+   * cancellation has no other effect.
+   */
+  #remind(): void {
+    const entry = { cid: hashBlock(new Uint8Array(0)).cid, kind: 'block', cancel: true, sendDontHave: false } as const
+    const silent = this.#peers.all().filter((peer) => !this.#requesters.has(peer) && !this.#usesOtherProtocol(peer))
+    this.#send(silent.map((peer) => ({ peer, entry })))
+  }
+
+  #onConnectionChange(peer: PeerId): void {
+    this.#requesters.delete(peer)
+    this.#queues.get(peer)?.closeStream()
+  }
+
   #onDisconnect(peer: PeerId): void {
+    this.#requesters.delete(peer)
     this.#queues.get(peer)?.stop()
     this.#queues.delete(peer)
     this.#send(this.#wants.onDisconnect(peer, performance.now()))
@@ -150,7 +178,9 @@ export class Bitswap implements Startable {
     for (const { cid, isThere } of presences) {
       this.#send(this.#wants.onPresence(peer, blockIdOf(cid), isThere, performance.now()))
     }
-    if ((wants.length > 0 || full) && this.#peers.has(peer)) this.#queueOf(peer).receiveWants(wants, full)
+    if ((wants.length === 0 && !full) || !this.#peers.has(peer)) return
+    this.#requesters.add(peer)
+    this.#queueOf(peer).receiveWants(wants, full)
   }
 
   #receiveBlock(view: Uint8Array, from: PeerId): void {

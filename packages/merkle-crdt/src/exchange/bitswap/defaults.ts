@@ -41,3 +41,6 @@ export const REBROADCAST_DELAY = 10_000
 
 /** Milliseconds between checks whether another peer should be asked. */
 export const TICK_INTERVAL = 100
+
+/** Milliseconds between reminders to a peer that has not sent a want on its current connection. */
+export const REMINDER_INTERVAL = 10_000

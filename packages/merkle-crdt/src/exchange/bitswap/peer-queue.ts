@@ -76,6 +76,12 @@ export class PeerQueue {
     if (met.length > 0) this.receiveWants(met, false)
   }
 
+  /** Sends further messages on a new stream. */
+  closeStream(): void {
+    void this.#stream?.bytes.close()
+    this.#stream = undefined
+  }
+
   stop(): void {
     const reason = new Error('the peer has disconnected')
     this.#abort.abort(reason)

@@ -1,0 +1,158 @@
+import { ClusterError } from '@ipfs-cluster/api'
+import type { PeerId } from '@ipfs-cluster/api'
+import { toError } from '@ipfs-cluster/utils'
+import { ProtobufReader, ProtobufWriter } from '@ipfs-cluster/utils/protobuf'
+import { frame, libp2pByteStream, readFrames } from '@ipfs-cluster/utils/streams'
+import type { ByteStream } from '@ipfs-cluster/utils/streams'
+import type { Connection, PeerId as Libp2pPeerId, Stream } from '@libp2p/interface'
+import { isPrivate } from '@libp2p/utils'
+import { multiaddr } from '@multiformats/multiaddr'
+import type { Multiaddr } from '@multiformats/multiaddr'
+import { RateLimiter } from '../rate-limiter.ts'
+import { publicIp } from './addresses.ts'
+import {
+  AUTONAT_PROTOCOL,
+  AUTONAT_TIMEOUT,
+  DIAL_BACKS,
+  DIAL_BACKS_PER_PEER,
+  MAX_AUTONAT_MESSAGE,
+  MAX_DIAL_BACK_ADDRESSES
+} from './defaults.ts'
+
+/** Result of a dial-back; `unknown` if the other peer refused it. */
+export type Reachability = 'reachable' | 'unreachable' | 'unknown'
+
+/** `Message.ResponseStatus` of autonat.proto. */
+const STATUS = { reachable: 0, unreachable: 100, unknown: 101 } as const
+
+/** `type: DIAL` and `status: OK` have the value 0 in field 1, which proto2 writes out. */
+const ZERO_IN_FIELD_1 = Uint8Array.of(0x08, 0)
+
+/**
+ * Asks a peer to dial this one.
+ *
+ * @throws Error if the stream breaks, the response is malformed, or the signal aborts
+ */
+export async function requestDialBack(
+  connection: Connection,
+  self: { id: Libp2pPeerId; addresses: readonly Multiaddr[] },
+  signal: AbortSignal
+): Promise<Reachability> {
+  const peer = new ProtobufWriter().bytes(1, self.id.toMultihash().bytes)
+  for (const { bytes } of self.addresses) peer.bytes(2, bytes)
+  const dial = new ProtobufWriter().bytes(2, new ProtobufWriter().bytes(1, peer.finish()).finish())
+  return exchange(await connection.newStream(AUTONAT_PROTOCOL, { signal }), signal, async (stream) => {
+    await stream.write(frame(Buffer.concat([ZERO_IN_FIELD_1, dial.finish()])))
+    const [response] = fields(await readMessage(stream), 3)
+    if (response === undefined) return 'unknown'
+    const status = statusOf(response)
+    if (status === STATUS.reachable) return 'reachable'
+    return status === STATUS.unreachable ? 'unreachable' : 'unknown'
+  })
+}
+
+/** Options of an {@link AutoNatServer}. */
+export interface AutoNatServerInit {
+  /** Dials the addresses on a connection of its own. Resolves to the one that works, or undefined. */
+  dial(addresses: readonly Multiaddr[], signal: AbortSignal): Promise<Multiaddr | undefined>
+  /** Monotonic clock in milliseconds. */
+  now(): number
+}
+
+/**
+ * Tests for other peers whether they can be dialled. A Go peer offers its relay only after a positive result
+ * (docs/decisions/0049-nat-traversal.md).
+ */
+export class AutoNatServer {
+  readonly #init: AutoNatServerInit
+  readonly #perPeer: RateLimiter<PeerId>
+  readonly #total: RateLimiter<'all'>
+
+  constructor(init: AutoNatServerInit) {
+    this.#init = init
+    this.#perPeer = new RateLimiter(DIAL_BACKS_PER_PEER, () => init.now())
+    this.#total = new RateLimiter(DIAL_BACKS, () => init.now())
+  }
+
+  /** @throws Error if the request is malformed or too slow; the stream is aborted then */
+  async serve(stream: Stream, connection: Connection, signal = AbortSignal.timeout(AUTONAT_TIMEOUT)): Promise<void> {
+    await exchange(stream, signal, async (bytes) => {
+      const peers = fields(await readMessage(bytes), 2).flatMap((dial) => fields(dial, 1))
+      const addresses = peers.flatMap((peer) => fields(peer, 2))
+      const result = await this.#test(connection, addresses, signal)
+      const response =
+        typeof result === 'string'
+          ? new ProtobufWriter().uint64(1, STATUS[result]).finish()
+          : Buffer.concat([ZERO_IN_FIELD_1, new ProtobufWriter().bytes(3, result.bytes).finish()])
+      await bytes.write(frame(new ProtobufWriter().uint64(1, 1).bytes(3, response).finish()))
+    })
+  }
+
+  /** @returns the address at which the peer is reachable, or why there is none */
+  async #test(
+    { remoteAddr, remotePeer, direction, direct }: Connection,
+    addresses: readonly Uint8Array[],
+    signal: AbortSignal
+  ): Promise<Multiaddr | 'unreachable' | 'unknown'> {
+    if (!direct || isPrivate(remoteAddr)) return 'unknown'
+    // This peer has dialled it already, possibly by a DNS name.
+    if (direction === 'outbound') return remoteAddr.decapsulate(`/p2p/${remotePeer.toString()}`)
+    const ip = publicIp(remoteAddr)
+    const peer = remotePeer.toString()
+    // Only at the address that the request came from, so that a peer cannot direct dials at a third party.
+    const host = `/ip${ip?.includes(':') === true ? 6 : 4}/${ip}`
+    const ports = [...new Set(addresses.flatMap(portOf))].slice(0, MAX_DIAL_BACK_ADDRESSES)
+    if (ip === undefined || ports.length === 0) return 'unknown'
+    if (!this.#perPeer.tryConsume(peer, 1) || !this.#total.tryConsume('all', 1)) return 'unknown'
+    const targets = ports.map((port) => multiaddr(`${host}${port}/p2p/${peer}`))
+    return (await this.#init.dial(targets, signal))?.decapsulate(`/p2p/${peer}`) ?? 'unreachable'
+  }
+}
+
+/** The part of a TCP or WebSocket address after its host; empty for other addresses. */
+function portOf(address: Uint8Array): string[] {
+  try {
+    return /^\/[^/]+\/[^/]+(\/tcp\/\d+(?:\/ws)?)(?:\/p2p\/[^/]+)?$/.exec(multiaddr(address).toString())?.slice(1) ?? []
+  } catch {
+    return []
+  }
+}
+
+/** Runs a request and its response, and closes the stream. */
+async function exchange<T>(stream: Stream, signal: AbortSignal, run: (bytes: ByteStream) => Promise<T>): Promise<T> {
+  const bytes = libp2pByteStream(stream)
+  const onAbort = (): void => bytes.abort(toError(signal.reason))
+  signal.addEventListener('abort', onAbort)
+  try {
+    signal.throwIfAborted()
+    return await run(bytes)
+  } catch (err) {
+    bytes.abort(toError(err))
+    throw err
+  } finally {
+    signal.removeEventListener('abort', onAbort)
+    await bytes.close()
+  }
+}
+
+async function readMessage(stream: ByteStream): Promise<Uint8Array> {
+  for await (const message of readFrames(stream, MAX_AUTONAT_MESSAGE)) return message
+  throw new ClusterError('ERR_STREAM', 'the stream ended before the AutoNAT message')
+}
+
+/** Values of a length-delimited field. */
+function fields(message: Uint8Array, field: number): Uint8Array[] {
+  const values: Uint8Array[] = []
+  for (const reader = new ProtobufReader(message); reader.next();) {
+    if (reader.field === field) values.push(reader.bytes())
+    else reader.skip()
+  }
+  return values
+}
+
+function statusOf(response: Uint8Array): number {
+  for (const reader = new ProtobufReader(response); reader.next(); reader.skip()) {
+    if (reader.field === 1) return reader.uint32()
+  }
+  return STATUS.reachable
+}

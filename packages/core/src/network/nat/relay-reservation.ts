@@ -1,0 +1,49 @@
+import type { Connection, Listener } from '@libp2p/interface'
+import type { Multiaddr } from '@multiformats/multiaddr'
+import { isRelayed } from '../listen-addresses.ts'
+
+/** The part of libp2p's transport manager that a reservation uses. */
+export interface Listeners {
+  listen(addresses: Multiaddr[]): Promise<void>
+  getListeners(): Listener[]
+}
+
+/**
+ * A reservation on one relay, which adds its address to those of this peer. The relay is chosen by the caller: the
+ * library's own search walks the DHT without a pause until it finds one, which in a small cluster may be never.
+ */
+export class RelayReservation {
+  readonly #transports: Listeners
+  /** Reused for every relay: libp2p keeps each listener, also one that has failed. */
+  #listener: Listener | undefined
+
+  constructor(transports: Listeners) {
+    this.#transports = transports
+  }
+
+  /** False again when the connection to the relay has closed. */
+  get isActive(): boolean {
+    return this.#activeListeners().length > 0
+  }
+
+  /** @throws Error if the relay refuses or does not respond */
+  async reserve({ remoteAddr }: Connection): Promise<void> {
+    const address = remoteAddr.encapsulate('/p2p-circuit')
+    if (this.#listener !== undefined) return this.#listener.listen(address)
+    const others = new Set(this.#transports.getListeners())
+    const listening = this.#transports.listen([address])
+    this.#listener = this.#transports.getListeners().find((listener) => !others.has(listener))
+    return listening
+  }
+
+  async release(): Promise<void> {
+    const active = this.#activeListeners()
+    if (this.#listener !== undefined && active.includes(this.#listener)) this.#listener = undefined
+    await Promise.all(active.map((listener) => listener.close()))
+  }
+
+  /** The library also makes a reservation by itself, when a relay forwards a connection after a restart of this peer. */
+  #activeListeners(): Listener[] {
+    return this.#transports.getListeners().filter((listener) => listener.getAddrs().map(String).some(isRelayed))
+  }
+}

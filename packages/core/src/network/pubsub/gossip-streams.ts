@@ -1,0 +1,197 @@
+import type { PeerId } from '@ipfs-cluster/api'
+import { backoff, toError } from '@ipfs-cluster/utils'
+import { ProtobufWriter } from '@ipfs-cluster/utils/protobuf'
+import { frame } from '@ipfs-cluster/utils/streams'
+import { gossipsub } from '@libp2p/gossipsub'
+import type { GossipSubComponents, GossipsubOpts } from '@libp2p/gossipsub'
+import type {
+  Connection,
+  Libp2pEvents,
+  PeerId as Libp2pPeerId,
+  Stream,
+  StreamHandler,
+  StreamHandlerOptions,
+  Topology,
+  TypedEventTarget
+} from '@libp2p/interface'
+import type { ValidatingGossipSub } from './gossip-options.ts'
+
+/** Components of libp2p that gossipsub and its streams use. */
+export type GossipStreamsComponents = GossipSubComponents & { events: TypedEventTarget<Libp2pEvents> }
+
+/** Milliseconds before an outbound stream is opened again. A peer may reset each one. */
+const REOPEN_BACKOFF = { initial: 100, max: 60_000 }
+
+/** The outbound stream to a connected peer. */
+interface Outbound {
+  stream: Stream | undefined
+  /** Streams that were lost or could not be opened since the last connection closed. */
+  failures: number
+  timer: NodeJS.Timeout | undefined
+}
+
+/**
+ * Gossipsub that survives the loss of one of several connections to a peer. The library keeps one stream per peer and
+ * direction: it never replaces a lost outbound stream, and forgets the peer when an inbound stream breaks that it has
+ * replaced already (docs/upstream/gossipsub-streams.md).
+ *
+ * @param onReopened - called when a lost outbound stream is replaced: the peer may have missed messages
+ */
+export function reconnectingGossipsub(
+  options: Partial<GossipsubOpts>,
+  onReopened: (peer: PeerId) => void
+): (components: GossipStreamsComponents) => ValidatingGossipSub {
+  return (components) => new GossipStreams(components, options, onReopened).gossip
+}
+
+/** Stands between gossipsub and libp2p's registrar, through which gossipsub gets all connections and streams. */
+class GossipStreams {
+  readonly gossip: ValidatingGossipSub
+  readonly #components: GossipStreamsComponents
+  readonly #onReopened: (peer: PeerId) => void
+  readonly #outbound = new Map<PeerId, Outbound>()
+  /** Connections to peers of this implementation, according to identify. */
+  readonly #ours = new WeakSet<Connection>()
+  #topology: Topology | undefined
+
+  constructor(
+    components: GossipStreamsComponents,
+    options: Partial<GossipsubOpts>,
+    onReopened: (peer: PeerId) => void
+  ) {
+    this.#components = components
+    this.#onReopened = onReopened
+    const { registrar, events } = components
+    const intercepting = {
+      unhandle: registrar.unhandle.bind(registrar),
+      unregister: registrar.unregister.bind(registrar),
+      handle: (protocol: string, handler: StreamHandler, limits?: StreamHandlerOptions) =>
+        registrar.handle(protocol, (stream, connection) => this.#accept(stream, connection, handler), limits),
+      register: (protocol: string, topology: Topology) => {
+        this.#topology = topology
+        // Without `onDisconnect`, which the registrar calls late, possibly after the next connection has opened.
+        return registrar.register(protocol, { onConnect: (peer) => this.#connect(peer) })
+      }
+    }
+    const wrapped = Object.create(components, { registrar: { value: intercepting } }) as GossipSubComponents
+    this.gossip = gossipsub(options)(wrapped) as ValidatingGossipSub
+    events.addEventListener('peer:identify', ({ detail: { connection, protocols } }) => {
+      if (protocols.some((protocol) => protocol.startsWith('/ipfscluster-ts/'))) this.#ours.add(connection)
+    })
+    events.addEventListener('peer:update', ({ detail: { peer, previous } }) => {
+      const protocol = this.#outbound.get(peer.id.toString())?.stream?.protocol ?? ''
+      if (previous?.protocols.includes(protocol) === true && !peer.protocols.includes(protocol)) this.#remove(peer.id)
+    })
+    events.addEventListener('connection:close', ({ detail }) => this.#onClose(detail.remotePeer))
+  }
+
+  /** Makes gossipsub open an outbound stream, unless it has one. */
+  #connect(peer: Libp2pPeerId): void {
+    const connection = this.#newestConnection(peer)
+    if (connection !== undefined) void this.#topology?.onConnect?.(peer, this.#intercept(connection))
+  }
+
+  #accept(stream: Stream, connection: Connection, handler: StreamHandler): void {
+    if (connection.status !== 'open') return
+    void handler(withoutErrors(stream), this.#intercept(connection))
+    // A Go peer forgets our subscriptions whenever it replaces its outbound stream.
+    if (!this.#ours.has(connection)) this.#sendState(connection.remotePeer.toString())
+  }
+
+  #onClose(peer: Libp2pPeerId): void {
+    const outbound = this.#outbound.get(peer.toString())
+    if (outbound === undefined) return
+    if (this.#newestConnection(peer) !== undefined) {
+      outbound.failures = 0
+      if (outbound.stream === undefined) this.#reopenLater(peer, outbound)
+    } else {
+      this.#remove(peer)
+    }
+  }
+
+  /** For a peer that has disconnected or has withdrawn the protocol. */
+  #remove(peer: Libp2pPeerId): void {
+    clearTimeout(this.#outbound.get(peer.toString())?.timer)
+    this.#outbound.delete(peer.toString())
+    void this.#topology?.onDisconnect?.(peer)
+  }
+
+  /** The members of a connection that gossipsub uses. */
+  #intercept({ remotePeer, remoteAddr, direction, status }: Connection): Connection {
+    const outbound = this.#outbound.get(remotePeer.toString()) ?? { stream: undefined, failures: 0, timer: undefined }
+    this.#outbound.set(remotePeer.toString(), outbound)
+    const newStream: Connection['newStream'] = (...args) => this.#open(remotePeer, outbound, args)
+    return { remotePeer, remoteAddr, direction, status, newStream } as Connection
+  }
+
+  async #open(peer: Libp2pPeerId, outbound: Outbound, args: Parameters<Connection['newStream']>): Promise<Stream> {
+    try {
+      const stream = await this.#newestConnection(peer)?.newStream(...args)
+      if (stream?.status !== 'open') throw new Error('the connection has closed')
+      outbound.stream = stream
+      stream.addEventListener('close', () => {
+        if (outbound.stream === stream) this.#reopenLater(peer, outbound)
+      })
+      // Gossipsub has not stored the stream yet.
+      if (outbound.timer !== undefined) setImmediate(() => this.#afterReopen(peer.toString()))
+      return stream
+    } catch (err) {
+      if (toError(err).name !== 'UnsupportedProtocolError') this.#reopenLater(peer, outbound)
+      throw err
+    }
+  }
+
+  #reopenLater(peer: Libp2pPeerId, outbound: Outbound): void {
+    outbound.stream = undefined
+    clearTimeout(outbound.timer)
+    if (this.#outbound.get(peer.toString()) !== outbound) return
+    const delay = backoff(++outbound.failures, REOPEN_BACKOFF, Math.random())
+    outbound.timer = setTimeout(() => this.#connect(peer), delay).unref()
+  }
+
+  #afterReopen(peer: PeerId): void {
+    this.#sendState(peer)
+    this.#onReopened(peer)
+  }
+
+  /** Repeats our subscriptions, and a GRAFT for each mesh that has the peer (`RPC` of the pubsub specification). */
+  #sendState(peer: PeerId): void {
+    const stream = this.#outbound.get(peer)?.stream
+    if (stream?.writeStatus !== 'writable') return
+    try {
+      const [rpc, control] = [new ProtobufWriter(), new ProtobufWriter()]
+      for (const topic of this.gossip.getTopics()) {
+        rpc.bytes(1, new ProtobufWriter().uint64(1, 1).string(2, topic).finish())
+        const isInMesh = this.gossip.getMeshPeers(topic).includes(peer)
+        if (isInMesh) control.bytes(3, new ProtobufWriter().string(1, topic).finish())
+      }
+      if (rpc.length > 0) stream.send(frame(rpc.bytes(3, control.finish()).finish()))
+    } catch (err) {
+      stream.abort(toError(err))
+    }
+  }
+
+  #newestConnection(peer: Libp2pPeerId): Connection | undefined {
+    const connections = this.#components.connectionManager.getConnections(peer)
+    return connections.findLast(({ status, limits }) => status === 'open' && limits === undefined)
+  }
+}
+
+/** The members of an inbound stream that gossipsub uses. If the stream breaks, it only falls silent. */
+function withoutErrors(stream: Stream): Stream {
+  async function* read(): AsyncGenerator<unknown> {
+    let hasEnded = false
+    try {
+      yield* stream
+      hasEnded = true
+    } catch {
+      // An end within a message would be an error too. The pending reader is garbage collected.
+      await new Promise(() => {})
+    } finally {
+      // The peer opens another stream after a reset.
+      if (!hasEnded) stream.abort(new Error('malformed or oversized pubsub message'))
+    }
+  }
+  const members = { [Symbol.asyncIterator]: read, close: stream.close.bind(stream), abort: stream.abort.bind(stream) }
+  return members as unknown as Stream
+}
