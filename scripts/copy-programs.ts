@@ -11,4 +11,7 @@ const [folder, architecture = ''] = process.argv.slice(2)
 if (folder === undefined) throw new Error('usage: copy-programs.ts FOLDER [ARCHITECTURE]')
 const arch = architecture === '' ? process.arch : architecture.replace('amd64', 'x64')
 await buildPrograms((text) => process.stderr.write(`${text}\n`))
-for (const program of PROGRAMS) copyProgram(program, folder, `linux-${arch}`)
+// The Node that builds has the same C library as the one in the image.
+const { header } = process.report.getReport() as { header: { glibcVersionRuntime?: string } }
+const libc = header.glibcVersionRuntime === undefined ? 'musl' : 'gnu'
+for (const program of PROGRAMS) copyProgram(program, folder, `linux-${arch}`, libc)

@@ -94,9 +94,11 @@ async function stageProgram(program: ProgramName, folder: string): Promise<strin
 
 /** The manifest of a program's package, without the dependencies that are in the bundle. */
 function programManifest(program: ProgramName): object {
-  const { folder, packages } = programFiles(program)
+  const { folder, packages, hasNode } = programFiles(program)
   const { name, version, description, license, bin, oclif } = readManifest(join(root, 'packages', folder))
-  const { optionalDependencies } = readManifest(root)
+  // npm installs the one addon that fits the machine.
+  const addons = hasNode ? readManifest(toolPath('@chainsafe/libp2p-quic')).optionalDependencies : {}
+  const optionalDependencies = { ...addons, ...readManifest(root).optionalDependencies }
   return {
     name,
     version,

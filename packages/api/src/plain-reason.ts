@@ -5,7 +5,7 @@ const IPFS_PREFIX = '/api/v0/'
 const IPFS_ERROR = /^IPFS (?:error|request failed) .*?\)\.? Code:? \d+(?:\. Message)?: (.*)$/s
 const NOT_LISTENING = /connect: (?:connection refused|no such file or directory)$/
 /** The timeout of a pin. The IPFS node works, but finds nobody who has the content. */
-const NO_PROGRESS = /^no answer within (\S+) \(pin_timeout/
+const NO_PROGRESS = /^no answer within (\S+) \(pin_timeout[^)]*\)?(: .*)?/s
 /** The error of the operating system, after a description of what was attempted. */
 const SYSTEM_REASON = /^(.*): (no space left on device|disk quota exceeded|read-only file system|permission denied)$/s
 
@@ -24,8 +24,8 @@ export function plainReason(message: string): string {
   if (NOT_LISTENING.test(reason)) {
     return isIpfs ? `the IPFS node is down (nothing listens at ${place})` : `nothing listens at ${place}`
   }
-  const [, idle] = NO_PROGRESS.exec(reason) ?? []
-  if (idle !== undefined) return `no provider sent a block for ${idle} (pin_timeout)`
+  const [, idle, diagnosis = ''] = NO_PROGRESS.exec(reason) ?? []
+  if (idle !== undefined) return `no provider sent a block for ${idle} (pin_timeout)${diagnosis}`
   const cause = reason.replace(/^dial \S+ \S+: (?:connect: )?/, '')
   return `${isIpfs ? 'the IPFS node' : 'the peer'} at ${place}: ${cause}`
 }

@@ -17,6 +17,10 @@ describe('plainReason', () => {
     ],
     [`Post "${PIN}": no answer within 300s (pin_timeout)`, 'no provider sent a block for 300s (pin_timeout)'],
     [
+      `Post "${PIN}": no answer within 9s (pin_timeout: time without progress): no provider found`,
+      'no provider sent a block for 9s (pin_timeout): no provider found'
+    ],
+    [
       `Post "${PIN}": no answer within 300s (ipfs_request_timeout)`,
       'the IPFS node at 127.0.0.1:5001: no answer within 300s (ipfs_request_timeout)'
     ],

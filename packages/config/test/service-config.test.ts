@@ -83,11 +83,19 @@ describe('limits', () => {
 
   it.each<[Record<string, object>, string]>([
     [{ limits: { storage: 'plenty' } }, 'limits.storage'],
+    [{ ipfs_node: { bootstrap: ['/ip4/10.0.0.1/tcp/4001'] } }, 'ipfs_node.bootstrap'],
+    [{ ipfs_node: { routers: ['router.example'] } }, 'ipfs_node.routers'],
+    [{ ipfs_node: { announce_strategy: 'all' } }, 'ipfs_node.announce_strategy'],
     [{ ipfs_node: { gc_watermark: 101 } }, 'ipfs_node.gc_watermark']
   ])('refuse %j', (sections, key) => {
     const { message, hint } = failure(initWith(sections))
     expect(`${message} ${hint}`).toContain(key)
   })
+})
+
+it('keeps an empty list of routers, also after the environment is applied', () => {
+  const config = parseServiceConfig(initWith({ ipfs_node: { enabled: true, routers: [] } }), 'f')
+  expect(applyEnvironment(config, { CLUSTER_PEERNAME: 'a' }).ipfsNode?.routers).toEqual([])
 })
 
 describe.each([

@@ -90,9 +90,12 @@ export class FreePorts implements AsyncDisposable {
 
   async #search(reserve: (port: number) => Promise<number>): Promise<number> {
     for (let tries = 1; ; tries++) {
+      const port = this.#next()
       try {
-        return await reserve(this.#next())
+        return await reserve(port)
       } catch (err) {
+        // On a machine without IPv6, no program can use a port of that family.
+        if ((err as NodeJS.ErrnoException).code === 'EAFNOSUPPORT') return port
         if (!isTaken(err) || tries === MAX_TRIES) throw err
       }
     }

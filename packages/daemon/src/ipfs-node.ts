@@ -202,6 +202,17 @@ function parseAddresses(line: string): { id?: string; api?: string } {
   }
 }
 
+/** Describes what a profile of the embedded node exposes, for the output of `init`. */
+export function describeProfile(profile: IpfsNodeConfig['profile']): string {
+  const exposure = {
+    online: 'it joins the public IPFS network, where anyone who knows a CID can fetch pinned content',
+    private: 'it connects only to the IPFS nodes of this cluster, and announces nothing',
+    loopback: 'it connects only to IPFS nodes on this machine',
+    offline: 'it connects to no other node, so it cannot replicate content'
+  }
+  return `embedded IPFS node with the profile "${profile}": ${exposure[profile]}.`
+}
+
 /** Creates the process for the configuration of a peer. */
 export function ipfsNodeProcess(
   config: IpfsNodeConfig,
@@ -215,6 +226,10 @@ export function ipfsNodeProcess(
     '--gateway': config.gatewayMultiaddress,
     '--swarm': config.swarmMultiaddress.join(','),
     '--profile': config.profile,
+    '--announce': config.announceMultiaddress.join(','),
+    ...(config.bootstrap.length > 0 && { '--bootstrap': config.bootstrap.join(',') }),
+    '--routers': config.routers.join(','),
+    '--strategy': config.announceStrategy,
     '--storage': String(limits.storage),
     '--gc-watermark': String(config.gcWatermark)
   }

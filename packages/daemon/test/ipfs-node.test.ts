@@ -11,6 +11,8 @@ import { IpfsNodeProcess, ipfsNodeProcess } from '../src/ipfs-node.ts'
 import type { IpfsNodeProcessComponents } from '../src/ipfs-node.ts'
 import { RecordingLog } from './helpers/recording-log.ts'
 
+const NO_NETWORK = { announceMultiaddress: [], bootstrap: [], routers: [], announceStrategy: 'none' }
+
 /** Prints its addresses, and stops when its standard input ends; with an argument, exits with that status. */
 const NODE = `
   process.stdout.write(JSON.stringify({ ready: true, id: 'node' + process.pid, api: '/ip4/127.0.0.1/tcp/1' }) + '\\n')
@@ -153,6 +155,7 @@ describe('the process of the embedded IPFS node', () => {
         apiMultiaddress: free,
         gatewayMultiaddress: taken,
         swarmMultiaddress: [free],
+        ...NO_NETWORK,
         gcWatermark: 90
       },
       { folder: peerFolder(folder), env: process.env, limits: { storage: 0 } },
@@ -167,7 +170,7 @@ describe('the process of the embedded IPFS node', () => {
     const free = '/ip4/127.0.0.1/tcp/0'
     const addresses = { apiMultiaddress: free, gatewayMultiaddress: free, swarmMultiaddress: [free] }
     const node = ipfsNodeProcess(
-      { enabled: true, repo: 'limited', profile: 'offline', ...addresses, gcWatermark: 80 },
+      { enabled: true, repo: 'limited', profile: 'offline', ...addresses, ...NO_NETWORK, gcWatermark: 80 },
       { folder: peerFolder(folder), env: process.env, limits: { storage: 1_234_567 } },
       { logger: log }
     )

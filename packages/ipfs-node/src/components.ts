@@ -1,6 +1,7 @@
 import type { Blocks } from './dag/blocks.ts'
 import type { Swarm } from './exchange/swarm.ts'
 import type { Names } from './names/names.ts'
+import type { NetworkProblems } from './network/status.ts'
 import type { GarbageCollector } from './pins/garbage-collector.ts'
 import type { Leases } from './pins/leases.ts'
 import type { PinLookup } from './pins/pin-lookup.ts'
@@ -17,7 +18,8 @@ export interface NodeComponents {
   pinLookup: PinLookup
   leases: Leases
   collector: GarbageCollector
-  /** Absent with the profile `offline`. */
+  networkProblems(): NetworkProblems
+  /** Absent with the profile `offline`, and if `swarm.key` is malformed. */
   swarm?: Swarm
   /** Absent unless the profile is `online`. */
   names?: Names

@@ -9,7 +9,10 @@ export const AGENT_VERSION = 'ipfs-cluster-node/0.1.0'
 export const DEFAULT_API = '/ip4/127.0.0.1/tcp/5001'
 export const DEFAULT_GATEWAY = '/ip4/127.0.0.1/tcp/8080'
 export const DEFAULT_SWARM_LOOPBACK = ['/ip4/127.0.0.1/tcp/4001']
-export const DEFAULT_SWARM_ONLINE = ['/ip4/0.0.0.0/tcp/4001', '/ip6/::/tcp/4001']
+export const DEFAULT_SWARM = ['/ip4/0.0.0.0/tcp/4001', '/ip6/::/tcp/4001']
+
+/** Delegated routers of the public network, as in Kubo's automatic configuration. */
+export const DEFAULT_ROUTERS = ['https://delegated-ipfs.dev', 'https://cid.contact']
 
 /** Percentage of the capacity above which garbage is collected. */
 export const DEFAULT_GC_WATERMARK = 90

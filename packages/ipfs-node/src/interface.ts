@@ -1,5 +1,5 @@
 import type { RebuildBlock } from './exchange/recovery.ts'
-import type { Profile } from './repo/config.ts'
+import type { AnnounceStrategy, Profile } from './repo/config.ts'
 
 export type { RebuildBlock } from './exchange/recovery.ts'
 
@@ -31,6 +31,32 @@ export interface IpfsNodeInit {
    * @default `Addresses.Swarm` in the configuration
    */
   swarm?: readonly string[]
+  /**
+   * Multiaddrs at which other nodes reach this one. They replace the listen addresses in what those nodes learn.
+   *
+   * @default the listen addresses, and public ones that AutoNAT confirms
+   */
+  announce?: readonly string[] | undefined
+  /**
+   * Multiaddrs of the first nodes to connect to, each ending in `/p2p/<id>`. With the profile `private`, they count as
+   * members.
+   *
+   * @default `Bootstrap` in the configuration; for a new repo with the profile `online`, nodes of the public network
+   */
+  bootstrap?: readonly string[] | undefined
+  /**
+   * URLs of delegated routers, which are asked for providers besides the DHT, and so learn the CIDs that this node fetches.
+   * Used with the profile `online` only.
+   *
+   * @default ['https://delegated-ipfs.dev', 'https://cid.contact']
+   */
+  routers?: readonly string[] | undefined
+  /**
+   * Content to announce to the DHT. Used with the profile `online` only.
+   *
+   * @default 'pinned'
+   */
+  announceStrategy?: AnnounceStrategy | undefined
   /**
    * Addresses of DNS servers for DNSLinks, such as `1.2.3.4` or `1.2.3.4:53`. Used with the profile `online` only.
    *

@@ -1,18 +1,22 @@
 import { parseArgs } from 'node:util'
 import { messageOf, StartError } from './errors.ts'
 import { ipfsNode } from './index.ts'
-import type { IpfsNode, IpfsNodeInit, Profile } from './index.ts'
+import type { IpfsNode, IpfsNodeInit } from './index.ts'
 import { rebuildViaParent } from './parent.ts'
-import { PROFILES } from './repo/config.ts'
+import { ANNOUNCE_STRATEGIES, PROFILES } from './repo/config.ts'
 
 const HELP = `Runs an IPFS node with the RPC API of Kubo.
 
   --repo DIR             folder of the node, created if missing (required)
   --profile PROFILE      networks to connect to: offline (none), loopback (nodes on this machine; default for a
-                         new repo) or online (the public IPFS network)
+                         new repo), private (the nodes of the cluster) or online (the public IPFS network)
   --api MULTIADDR        address of the RPC API (default /ip4/127.0.0.1/tcp/5001); port 0 selects a free port
   --gateway MULTIADDR    address of the gateway (default /ip4/127.0.0.1/tcp/8080), or "none"
   --swarm MADDR[,MADDR]  addresses for other nodes (default /ip4/127.0.0.1/tcp/4001)
+  --announce MADDR[,…]   addresses at which other nodes reach this one (default: those of --swarm)
+  --bootstrap MADDR[,…]  nodes to connect to first (default: Bootstrap in the configuration)
+  --routers URL[,URL]    delegated routers, or "" for none (default: those of the public network)
+  --strategy STRATEGY    content to announce: pinned (all blocks; default), roots or none
   --storage BYTES        disk space that blocks may use (default 0: the file system, less a reserve)
   --gc-watermark PERCENT share of that above which garbage is collected (default 90)
 
@@ -58,6 +62,10 @@ function readArguments(args: string[]): IpfsNodeInit | undefined {
       api: { type: 'string' },
       gateway: { type: 'string' },
       swarm: { type: 'string' },
+      announce: { type: 'string' },
+      bootstrap: { type: 'string' },
+      routers: { type: 'string' },
+      strategy: { type: 'string' },
       storage: { type: 'string' },
       'gc-watermark': { type: 'string' },
       help: { type: 'boolean', short: 'h' }
@@ -68,17 +76,17 @@ function readArguments(args: string[]): IpfsNodeInit | undefined {
     return undefined
   }
   if (values.repo === undefined) throw new StartError('--repo is missing: set it to the folder of the node')
-  const { profile } = values
-  if (profile !== undefined && !isProfile(profile)) {
-    throw new StartError(`--profile ${profile}: choose one of ${PROFILES.join(', ')}`)
-  }
   return {
     repo: values.repo,
-    profile,
+    profile: readChoice('--profile', values.profile, PROFILES),
     log,
     api: values.api,
     gateway: values.gateway === 'none' ? '' : values.gateway,
-    swarm: values.swarm?.split(',').filter((address) => address !== ''),
+    swarm: readList(values.swarm),
+    announce: readList(values.announce),
+    bootstrap: readList(values.bootstrap),
+    routers: readList(values.routers),
+    announceStrategy: readChoice('--strategy', values.strategy, ANNOUNCE_STRATEGIES),
     storageLimit: readNumber('--storage', values.storage),
     gc: { watermark: readNumber('--gc-watermark', values['gc-watermark']) },
     rebuildBlock: rebuildViaParent()
@@ -91,8 +99,14 @@ function readNumber(flag: string, text: string | undefined): number | undefined 
   throw new StartError(`${flag} ${text}: give a whole number`)
 }
 
-function isProfile(text: string): text is Profile {
-  return (PROFILES as readonly string[]).includes(text)
+function readList(text: string | undefined): string[] | undefined {
+  return text?.split(',').filter((item) => item !== '')
+}
+
+function readChoice<T extends string>(flag: string, text: string | undefined, choices: readonly T[]): T | undefined {
+  const choice = choices.find((each) => each === text)
+  if (text === undefined || choice !== undefined) return choice
+  throw new StartError(`${flag} ${text}: choose one of ${choices.join(', ')}`)
 }
 
 function log(message: string): void {

@@ -1,8 +1,10 @@
 import type { Server } from 'node:http'
-import type { CID } from 'multiformats/cid'
+import { join } from 'node:path'
+import type { Reprovider } from './announce/reprovider.ts'
 import type { NodeComponents } from './components.ts'
 import { Blocks } from './dag/blocks.ts'
-import { DEFAULT_GC_WATERMARK, SEGMENT_SIZE } from './defaults.ts'
+import { DEFAULT_GC_WATERMARK, DEFAULT_ROUTERS, SEGMENT_SIZE } from './defaults.ts'
+import { messageOf } from './errors.ts'
 import type { Swarm } from './exchange/swarm.ts'
 import { gatewayServer } from './gateway/server.ts'
 import { closeServer, listen, withPort } from './http/server.ts'
@@ -10,14 +12,15 @@ import type { IpfsNode, IpfsNodeInit } from './interface.ts'
 import { txtResolver } from './names/dnslink.ts'
 import { readIpnsRecord } from './names/ipns.ts'
 import { Names } from './names/names.ts'
+import type { NetworkProblems } from './network/status.ts'
+import { readSwarmKey } from './network/swarm-key.ts'
 import { BlockRepair } from './pins/block-repair.ts'
-import { cidsToProvide, CodedBlocks } from './pins/coded-blocks.ts'
+import { CodedBlocks } from './pins/coded-blocks.ts'
 import { GarbageCollector } from './pins/garbage-collector.ts'
 import { Leases } from './pins/leases.ts'
 import { PinLookup } from './pins/pin-lookup.ts'
 import { Pins } from './pins/pins.ts'
 import { WatermarkCollector } from './pins/watermark-collector.ts'
-import type { Profile } from './repo/config.ts'
 import { loadIdentity } from './repo/identity.ts'
 import { Repo } from './repo/repo.ts'
 import { rpcServer } from './rpc/server.ts'
@@ -105,13 +108,11 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
   const store = new BlockStore(repo.database, segments, init.gc?.gracePeriod)
   await store.open()
   cleanups.push(() => store.close())
-  const swarm = await startSwarm(init, { repo, identity, store }, cleanups)
+  const { swarm, problems } = await startSwarm({ ...init, log }, { repo, identity, store }, cleanups)
   const blocks = new Blocks({ store, blockBroker: swarm?.exchange })
   const leases = new Leases()
-  const onPinned = async (root: CID): Promise<void> => {
-    if (swarm?.isOnline === true) for (const cid of await cidsToProvide(blocks, root)) swarm.provide(cid)
-  }
-  const pins = new Pins({ database: repo.database, blocks, leases, onPinned: (root) => void onPinned(root) })
+  const reprovider = await startReprovider({ ...init, log }, { repo, blocks, swarm }, cleanups)
+  const pins = new Pins({ database: repo.database, blocks, leases, reprovider })
   const repair = new BlockRepair({ blocks, pins, log })
   const scrubber = new Scrubber({ store, database: repo.database, log })
   const collector = new GarbageCollector({ blocks, pins, leases, checkPins: () => repo.checkPins() })
@@ -135,8 +136,9 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
     pinLookup: new PinLookup({ pins, blocks }),
     leases,
     collector,
+    networkProblems: () => ({ ...problems, ...swarm?.publicNetwork?.problems(), announcing: reprovider?.problem }),
     swarm,
-    names: swarm !== undefined && profileOf(init, repo) === 'online' ? createNames(init, swarm) : undefined
+    names: swarm?.publicNetwork !== undefined ? createNames(init, swarm) : undefined
   }
 }
 
@@ -147,25 +149,54 @@ function createNames({ dns }: IpfsNodeInit, swarm: Swarm): Names {
   })
 }
 
-function profileOf(init: IpfsNodeInit, { config }: Repo): Profile {
-  return init.profile ?? config.Profile
-}
+type LoggingInit = IpfsNodeInit & Required<Pick<IpfsNodeInit, 'log'>>
 
 async function startSwarm(
-  init: IpfsNodeInit,
+  init: LoggingInit,
   { repo, identity, store }: Pick<NodeComponents, 'repo' | 'identity'> & { store: BlockStore },
   cleanups: Cleanups
-): Promise<Swarm | undefined> {
-  const { config } = repo
-  const profile = profileOf(init, repo)
-  if (profile === 'offline') return undefined
+): Promise<{ swarm?: Swarm; problems?: NetworkProblems }> {
+  const { config, database } = repo
+  const { log, profile = config.Profile } = init
+  if (profile === 'offline') return {}
+  let swarmKey: Uint8Array | undefined
+  try {
+    swarmKey = await readSwarmKey(join(repo.path, 'swarm.key'))
+  } catch (err) {
+    // Without the key, the node could expose private content.
+    log(`${messageOf(err)}. The node makes no connections until you fix the file and restart it`)
+    return { problems: { swarmKey: messageOf(err) } }
+  }
+  if (swarmKey !== undefined) log('swarm.key found: the node connects only to nodes with the same key')
   const { Swarm } = await import('./exchange/swarm.ts')
   const swarm = await Swarm.start(
-    { profile, listen: init.swarm ?? config.Addresses.Swarm, bootstrap: config.Bootstrap },
-    { identity, store, coded: new CodedBlocks(repo.database), rebuildBlock: init.rebuildBlock }
+    {
+      profile: swarmKey !== undefined && profile === 'online' ? 'private' : profile,
+      swarmKey,
+      listen: init.swarm ?? config.Addresses.Swarm,
+      announce: init.announce ?? [],
+      bootstrap: init.bootstrap ?? config.Bootstrap ?? [],
+      routers: init.routers ?? DEFAULT_ROUTERS
+    },
+    { identity, store, database, coded: new CodedBlocks(database), rebuildBlock: init.rebuildBlock, log }
   )
   cleanups.push(() => swarm.stop())
-  return swarm
+  return { swarm }
+}
+
+async function startReprovider(
+  { announceStrategy = 'pinned', log }: LoggingInit,
+  { repo: { database }, blocks, swarm }: Pick<NodeComponents, 'repo' | 'blocks' | 'swarm'>,
+  cleanups: Cleanups
+): Promise<Reprovider | undefined> {
+  const network = swarm?.publicNetwork
+  if (network === undefined || announceStrategy === 'none') return undefined
+  const { Reprovider } = await import('./announce/reprovider.ts')
+  const canAnnounce = (): boolean => network.canAnnounce
+  const reprovider = new Reprovider({ database, blocks, records: network.records, canAnnounce, log }, announceStrategy)
+  await reprovider.start()
+  cleanups.push(() => reprovider.stop())
+  return reprovider
 }
 
 /** Runs all cleanups in reverse order, even if some fail. */

@@ -44,7 +44,9 @@ export interface TestNode {
 export async function startNode(init: Partial<IpfsNodeInit> = {}): Promise<TestNode> {
   const repo = init.repo ?? (await temporaryFolder())
   const any = '/ip4/127.0.0.1/tcp/0'
-  const node = await ipfsNode({ repo, profile: 'offline', api: any, gateway: any, swarm: [any], ...init })
+  // Without bootstrap peers and routers, even the profile `online` sends nothing off this machine.
+  const network = { swarm: [any], bootstrap: [], routers: [] }
+  const node = await ipfsNode({ repo, profile: 'offline', api: any, gateway: any, ...network, ...init })
   after(() => node.stop())
   const api = `${urlOf(node.apiMultiaddr)}/api/v0`
   return {

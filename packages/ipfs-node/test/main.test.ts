@@ -90,7 +90,7 @@ describe('the program', () => {
     const profile = spawnMain(['--repo', await temporaryFolder(), '--profile', 'moon'])
     expect([await profile.exited, await profile.stderr]).toEqual([
       1,
-      expect.stringContaining('offline, loopback, online')
+      expect.stringContaining('offline, loopback, private, online')
     ])
     const storage = spawnMain(['--repo', await temporaryFolder(), '--storage', '5GB'])
     expect([await storage.exited, await storage.stderr]).toEqual([1, expect.stringContaining('--storage 5GB')])

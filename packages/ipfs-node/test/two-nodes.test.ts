@@ -89,15 +89,7 @@ describe('two nodes on loopback', () => {
   })
 
   it('exchange blocks with the profile online', async () => {
-    // Repos created with another profile have no bootstrap nodes, so nothing leaves this machine.
-    const repos = await Promise.all(
-      [1, 2].map(async () => {
-        const { node, repo } = await startNode()
-        await node.stop()
-        return repo
-      })
-    )
-    const [a, b] = await Promise.all(repos.map((repo) => startNode({ repo, profile: 'online' })))
+    const [a, b] = await Promise.all([1, 2].map(() => startNode({ profile: 'online' })))
     const { cid } = await a!.client.add('found by asking those who are connected')
     await b!.client.swarm.connect(a!.node.swarmMultiaddrs[0] as never)
     await b!.client.pin.add(cid)

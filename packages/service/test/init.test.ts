@@ -164,9 +164,30 @@ describe('init', () => {
       ipfsNode!.gatewayMultiaddress,
       ...ipfsNode!.swarmMultiaddress
     ].flatMap((address) => /\/tcp\/(\d+)/.exec(address)?.[1] ?? [])
-    expect(new Set(tcp).size).toBe(7)
+    expect(new Set(tcp).size).toBe(8)
     for (const port of ['9094', '9095', '9096', '9097', '5001', '8080', '4001']) expect(tcp).not.toContain(port)
   })
+
+  it.each([
+    [[], 'online', 'anyone who knows a CID can fetch pinned content'],
+    [['--ipfs-profile', 'private'], 'private', 'only to the IPFS nodes of this cluster']
+  ])('with %j writes the profile %s, and prints what it exposes', async (words, profile, exposure) => {
+    const folder = join(root, `profile-${profile}`)
+    const run = await runHere(['-c', folder, 'init', '--embedded-ipfs', ...words], { HOME: home })
+    expect(run).toMatchObject({ status: 0, stderr: expect.stringContaining(exposure) })
+    const config = parseServiceConfig(await readFile(join(folder, 'service.json'), 'utf8'), 'service.json')
+    expect(config.ipfsNode?.profile).toBe(profile)
+  })
+
+  it.each([[['--embedded-ipfs', '--ipfs-profile', 'secret']], [['--ipfs-profile', 'private']]])(
+    'refuses %j, and creates nothing',
+    async (words) => {
+      const folder = join(root, 'refused-profile')
+      const run = await runHere(['-c', folder, 'init', ...words], { HOME: home })
+      expect(run).toMatchObject({ status: 1, stderr: expect.stringContaining('--ipfs-profile') })
+      expect(existsSync(folder)).toBe(false)
+    }
+  )
 
   it('reports the name and the error of an invalid variable', async () => {
     const run = await runHere(['-c', join(root, 'bad'), 'init'], { HOME: home, CLUSTER_STATESYNCINTERVAL: 'often' })

@@ -1,19 +1,24 @@
 import { cpSync, readFileSync } from 'node:fs'
 import { basename, join, relative, sep } from 'node:path'
+import { lockedPackage } from '../lockfile.ts'
+import type { LockedPackage } from '../lockfile.ts'
 import { root, toolPath } from '../project.ts'
+import { fetchPackage } from './platforms.ts'
 
 interface ProgramFiles {
   /** Folder in `packages`. */
   readonly folder: string
   /** Packages with native addons, which are not in the bundle but loaded at run time. */
   readonly packages: readonly string[]
+  /** True if it runs the embedded IPFS node, which loads the addon for QUIC. */
+  readonly hasNode: boolean
 }
 
 /** Files that the programs need, besides Node. */
 const FILES = {
-  'ipfs-cluster-service': { folder: 'service', packages: ['classic-level'] },
-  'ipfs-cluster-follow': { folder: 'follow', packages: ['classic-level'] },
-  'ipfs-cluster-ctl': { folder: 'ctl', packages: [] }
+  'ipfs-cluster-service': { folder: 'service', packages: ['classic-level'], hasNode: true },
+  'ipfs-cluster-follow': { folder: 'follow', packages: ['classic-level'], hasNode: true },
+  'ipfs-cluster-ctl': { folder: 'ctl', packages: [], hasNode: false }
 } satisfies Record<string, ProgramFiles>
 
 export type ProgramName = keyof typeof FILES
@@ -29,6 +34,13 @@ const BUILD_FILE = /\.map$|\.made-from\.json$/
 /** Files of a package that are not needed at run time, except for licences. */
 const UNUSED = /^(deps|test|types)$|\.(cc|gyp|h|d\.ts)$|^(?!licen[cs]e).*\.md$/i
 
+/** The addon of `@chainsafe/libp2p-quic` for a platform, such as `linux-x64`. Each platform has its own package. */
+export function quicAddon(platform: string, libc: 'gnu' | 'musl' = 'gnu'): LockedPackage {
+  return lockedPackage(
+    `node_modules/@chainsafe/libp2p-quic-${platform}${platform.startsWith('linux') ? `-${libc}` : ''}`
+  )
+}
+
 /** Package folder of a program, and the packages that it loads at run time. */
 export function programFiles(program: ProgramName): ProgramFiles {
   return FILES[program]
@@ -39,12 +51,14 @@ export function programFiles(program: ProgramName): ProgramFiles {
  * PATH. For ctl, copies the Node bundle, not the executable.
  *
  * @param platform - platform of the native addons by its name in Node, such as `linux-x64`
+ * @param libc - C library of that platform, for Linux
  * @default platform - the one of this machine
  */
 export function copyProgram(
   program: ProgramName,
   folder: string,
-  platform = `${process.platform}-${process.arch}`
+  platform = `${process.platform}-${process.arch}`,
+  libc?: 'gnu' | 'musl'
 ): void {
   copyBundle(program, folder)
   for (const dependency of withDependencies(programFiles(program).packages)) {
@@ -54,6 +68,9 @@ export function copyProgram(
       filter: (path) => path === from || isUsed(relative(from, path), platform)
     })
   }
+  if (!programFiles(program).hasNode) return
+  const addon = quicAddon(platform, libc)
+  cpSync(fetchPackage(addon), join(folder, 'node_modules', addon.name), { recursive: true })
 }
 
 /** Copies a program without the packages that it loads at run time. */

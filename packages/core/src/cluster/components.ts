@@ -35,6 +35,8 @@ export interface PeerComponents {
   known?: Pick<KnownMembers, 'gone' | 'isForgotten'>
   /** Stores added blocks in the IPFS node. Absent: `ipfs` does, without protection from garbage collection. */
   blockWriter?: Pick<IpfsConnector, 'putBlocks'>
+  /** True if the IPFS node cannot connect to that of a trusted peer. Absent: that is not checked. */
+  hasUnconnectedMembers?: () => boolean
   /** Absent: the IPFS node never counts as full. */
   capacity?: Pick<Capacity, 'fullReason'>
   /** Room that the datastore takes and has. Absent: it is not known. */
@@ -47,7 +49,16 @@ export interface PeerComponents {
   traces?: Pick<PinTraces, 'ofChanges'>
 }
 
-type OptionalName = 'marks' | 'capacity' | 'known' | 'blockWriter' | 'datastore' | 'diskUsage' | 'clocks' | 'traces'
+type OptionalName =
+  | 'marks'
+  | 'hasUnconnectedMembers'
+  | 'capacity'
+  | 'known'
+  | 'blockWriter'
+  | 'datastore'
+  | 'diskUsage'
+  | 'clocks'
+  | 'traces'
 
 /** Names of the required components, for callers without type checks. */
 const REQUIRED = {

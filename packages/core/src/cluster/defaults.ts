@@ -82,6 +82,9 @@ export const SWARM_BACKOFF = { initial: 15_000, max: 10 * 60 * 1000 } as const
 /** Time until the connection of two IPFS nodes is checked again. */
 export const SWARM_RECHECK_INTERVAL = 60_000
 
+/** Failed dials in a row after which the IPFS node of a member counts as unconnected. The first may be too early. */
+export const SWARM_FAILURES = 2
+
 /** IPFS nodes that are dialed in parallel, to limit the burst in a cluster of hundreds. */
 export const MAX_PARALLEL_SWARM_DIALS = 8
 

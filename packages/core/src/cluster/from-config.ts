@@ -84,12 +84,14 @@ export function allocatorInitFromConfig({ allocator, cluster }: ServiceConfig): 
   return { ...allocator.balanced, pinOnlyOnTrustedPeers, pinOnlyOnUntrustedPeers }
 }
 
-function connectionsFromConfig({ cluster, consensus }: ServiceConfig, place: PeerPlace): ConnectionsInit {
+function connectionsFromConfig({ cluster, consensus, ipfsNode }: ServiceConfig, place: PeerPlace): ConnectionsInit {
   return {
     ...cluster,
     privateKey: place.identity.privateKey,
     clusterName: consensus.crdt?.clusterName ?? DEFAULT_CLUSTER_NAME,
     peerstorePath: resolve(place.folder, cluster.peerstoreFile || PEERSTORE),
-    bootstrap: place.bootstrap ?? []
+    bootstrap: place.bootstrap ?? [],
+    // UPnP talks to the router, and the other profiles promise not to contact hosts outside the cluster.
+    portMapping: ipfsNode?.enabled !== true || ipfsNode.profile === 'online'
   }
 }

@@ -1,4 +1,5 @@
-import type { PeerId } from '@ipfs-cluster/api'
+import { isPeerId, plainReason } from '@ipfs-cluster/api'
+import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
 import { backoff, messageOf, RepeatingTask, withTimeout } from '@ipfs-cluster/utils'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/utils'
 import type { IpfsConnector } from '../ipfs/interface.ts'
@@ -6,6 +7,7 @@ import {
   MAX_SWARM_ADDRESSES,
   MEMBER_TIMEOUT,
   SWARM_BACKOFF,
+  SWARM_FAILURES,
   MAX_PARALLEL_SWARM_DIALS,
   SWARM_RECHECK_INTERVAL
 } from './defaults.ts'
@@ -27,8 +29,11 @@ export interface IpfsSwarmComponents {
   log: Logger
   peerId: PeerId
   metrics: Pick<ClusterMetrics, 'latest'>
-  ipfs: Pick<IpfsConnector, 'swarmPeers' | 'swarmConnect'>
-  member(peer: PeerId): Pick<Member, 'id'>
+  ipfs: Pick<IpfsConnector, 'swarmPeers' | 'swarmConnect' | 'addMembers'>
+  isTrusted: (peer: PeerId) => boolean
+  /** Remote addresses of the direct connections to a cluster peer. */
+  connectedAddresses: (peer: PeerId) => readonly Multiaddr[]
+  member: (peer: PeerId) => Pick<Member, 'id'>
   /** Milliseconds since some fixed time. */
   now?: () => number
 }
@@ -42,6 +47,8 @@ interface Link {
   dueAt: number
   /** Dial attempts since the two nodes were last connected. */
   attempts: number
+  /** Dials that have failed in a row. */
+  failures: number
 }
 
 /**
@@ -90,13 +97,24 @@ export class IpfsSwarm implements Startable {
     this.#hasBegun = true
     this.#links = this.#updateLinks()
     const due = [...this.#links.values()].filter(({ dueAt }) => dueAt <= this.#now()).slice(0, MAX_PARALLEL_SWARM_DIALS)
-    if (due.length === 0) return
-    const connected = new Set(await this.#components.ipfs.swarmPeers(options))
-    await Promise.all(
-      due.map(async (link) => {
-        if (connected.has(link.ipfsId)) this.#onConnected(link)
-        else await this.#dial(link, options)
-      })
+    // The other node may have dialed meanwhile, which ends the problem.
+    const failing = this.#failing()
+    if (due.length + failing.length === 0) return
+    const { ipfs } = this.#components
+    await ipfs.addMembers?.(due.map(({ ipfsId }) => ipfsId).filter(isPeerId), options)
+    const connected = new Set(await ipfs.swarmPeers({ ...options, isDirect: true }))
+    for (const link of [...due, ...failing]) if (connected.has(link.ipfsId)) this.#onConnected(link)
+    await Promise.all(due.filter(({ ipfsId }) => !connected.has(ipfsId)).map((link) => this.#dial(link, options)))
+  }
+
+  /** True if the IPFS node cannot connect to that of a trusted peer. Followers are often behind NAT, so they do not count. */
+  get hasUnconnectedMembers(): boolean {
+    return this.#failing().length > 0
+  }
+
+  #failing(): Link[] {
+    return [...this.#links.values()].filter(
+      (link) => link.failures >= SWARM_FAILURES && this.#components.isTrusted(link.peer)
     )
   }
 
@@ -107,28 +125,48 @@ export class IpfsSwarm implements Startable {
       const { ipfsId } = parsePing(value)
       if (peer === this.#components.peerId) continue
       const known = this.#links.get(peer)
-      links.set(peer, known?.ipfsId === ipfsId ? known : { peer, ipfsId, dueAt: -Infinity, attempts: 0 })
+      links.set(peer, known?.ipfsId === ipfsId ? known : { peer, ipfsId, dueAt: -Infinity, attempts: 0, failures: 0 })
     }
     return links
   }
 
   #onConnected(link: Link): void {
-    link.attempts = 0
+    link.attempts = link.failures = 0
     link.dueAt = this.#now() + SWARM_RECHECK_INTERVAL
   }
 
   /** Uses the addresses from the ID of the member: its ping contains only those that all hosts can reach. */
   async #dial(link: Link, { signal }: AbortOptions): Promise<void> {
-    const { log, ipfs } = this.#components
+    const { log, ipfs, member, isTrusted, connectedAddresses } = this.#components
     link.dueAt = this.#now() + backoff(++link.attempts, SWARM_BACKOFF, Math.random())
-    const limited = { signal: withTimeout(MEMBER_TIMEOUT, signal) }
+    let addresses: Multiaddr[] | undefined
     try {
-      const { addresses } = (await this.#components.member(link.peer).id(limited)).ipfs
-      await ipfs.swarmConnect((addresses ?? []).slice(0, MAX_SWARM_ADDRESSES), limited)
+      const { ipfs: node } = await member(link.peer).id({ signal: withTimeout(MEMBER_TIMEOUT, signal) })
+      addresses = nodeAddresses(node.addresses ?? [], connectedAddresses(link.peer))
+      await ipfs.swarmConnect(addresses, { signal: withTimeout(MEMBER_TIMEOUT, signal) })
+      link.failures = 0
       log.debug(`asked the IPFS node to connect to that of ${link.peer}`)
     } catch (err) {
       signal?.throwIfAborted()
-      log.debug(`the IPFS node could not connect to that of ${link.peer}: ${messageOf(err)}`)
+      const message = `the IPFS node could not connect to that of ${link.peer}: ${plainReason(messageOf(err))}`
+      const isNew = addresses !== undefined && ++link.failures === SWARM_FAILURES && isTrusted(link.peer)
+      if (isNew)
+        log.warn(`${message}. Tried: ${addresses?.map((each) => each.replace(/\/p2p\/[^/]+$/, '')).join(', ')}`)
+      else log.debug(message)
     }
   }
+}
+
+/**
+ * Addresses to dial for the IPFS node of a member. Its TCP ports on the host of its cluster peer come first: a node in a
+ * container or behind forwarded ports does not know that host.
+ *
+ * @param listed - addresses that the node reports, each ending in `/p2p/<id>`
+ * @param connected - addresses at which its cluster peer is connected
+ */
+export function nodeAddresses(listed: readonly Multiaddr[], connected: readonly Multiaddr[]): Multiaddr[] {
+  const hosts = connected.flatMap((address) => /^\/ip[46]\/[^/]+/.exec(address)?.[0] ?? [])
+  const ports = listed.flatMap((address) => /^\/ip[46]\/[^/]+(\/tcp\/\d+\/p2p\/[^/]+)$/.exec(address)?.[1] ?? [])
+  const derived = hosts.flatMap((host) => ports.map((port) => host + port))
+  return [...new Set([...derived, ...listed])].slice(0, MAX_SWARM_ADDRESSES)
 }

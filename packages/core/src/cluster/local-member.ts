@@ -39,6 +39,7 @@ export interface LocalMemberComponents {
   /** Stores blocks in the IPFS node. */
   blockWriter: Pick<IpfsConnector, 'putBlocks'>
   tracker: PinTracker
+  hasUnconnectedMembers?: (() => boolean) | undefined
   capacity?: Pick<Capacity, 'fullReason'> | undefined
   shards: Pick<LocalShards, 'check' | 'repair' | 'damaged'>
   network: ClusterNetwork
@@ -170,9 +171,10 @@ export class LocalMember implements Member, LocalPeer {
 
   async report(options: AbortOptions = {}): Promise<PeerReport> {
     const { ipfs, tracker, consensus, hasOpenApi } = this.#components
-    const [ipfsAgent, repoStat, disk] = await Promise.all([
+    const [ipfsAgent, repoStat, ipfsNetwork, disk] = await Promise.all([
       ipfs.agentVersion?.(options).catch(() => undefined),
       ipfs.repoStat(options).catch(() => undefined),
+      ipfs.networkProblems?.(options).catch(() => undefined),
       this.diskUsage().catch(() => undefined)
     ])
     options.signal?.throwIfAborted()
@@ -182,6 +184,8 @@ export class LocalMember implements Member, LocalPeer {
       ...repoStat,
       ipfsError: repoStat === undefined ? 'no response' : '',
       isFull: this.isFull(),
+      ipfsNetwork,
+      hasUnconnectedMembers: this.#components.hasUnconnectedMembers?.(),
       diskFree: disk?.free,
       failed: totals.failed,
       queuedSince: tracker.queuedSince(),

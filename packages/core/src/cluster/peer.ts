@@ -251,6 +251,7 @@ export function createPeer(init: PeerInit): Peer {
       marks,
       known,
       datastore,
+      hasUnconnectedMembers: () => ipfsSwarm.hasUnconnectedMembers,
       clocks: () => metrics.clockWarnings(),
       diskUsage: () => diskUsageOf(datastore, init.datastore.location),
       adder: parts.adder ?? adder(),
@@ -260,8 +261,16 @@ export function createPeer(init: PeerInit): Peer {
     { ...(init.connections && { clusterName: init.connections.clusterName }), ...init.cluster }
   )
   if (registry !== undefined) registerGauges(registry, { cluster, tracker, isIpfsUp: () => ipfsIdentity.isUp })
-  const ipfsSwarm = new IpfsSwarm(
-    { log: logger.forComponent('cluster'), peerId, metrics, ipfs, member: (peer) => members.member(peer) },
+  const ipfsSwarm: IpfsSwarm = new IpfsSwarm(
+    {
+      log: logger.forComponent('cluster'),
+      peerId,
+      metrics,
+      ipfs,
+      isTrusted,
+      member: (peer) => members.member(peer),
+      connectedAddresses: (peer) => connections?.network.connectedAddresses(peer) ?? []
+    },
     {
       delay: init.ipfsHttp?.connectSwarmsDelay ?? IPFS_HTTP_DEFAULTS.connectSwarmsDelay,
       interval: peerWatchInterval

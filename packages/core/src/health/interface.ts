@@ -1,4 +1,5 @@
 import type { Overview, PeerId, Time } from '@ipfs-cluster/api'
+import type { IpfsNetworkProblems } from '../ipfs/index.ts'
 import type { RepairProgress } from '../repair/index.ts'
 
 /** State of a cluster that the checks evaluate. */
@@ -23,6 +24,9 @@ export interface PeerState {
   readonly storageMax?: bigint | undefined
   /** True if the IPFS node cannot store further content. */
   readonly isFull?: boolean | undefined
+  readonly ipfsNetwork?: IpfsNetworkProblems | undefined
+  /** True if the IPFS node cannot connect to that of a trusted peer that is online. */
+  readonly hasUnconnectedMembers?: boolean | undefined
   /** Free bytes on the disk of the datastore. */
   readonly diskFree?: number | undefined
   /** Number of failed pins and unpins. */

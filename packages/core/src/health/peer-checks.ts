@@ -58,6 +58,48 @@ export const PEER_CHECKS = {
     text: (names) => `the IPFS storage of ${names} is nearly full`,
     advice: (names) => `free space on ${names} with "ipfs-cluster-ctl ipfs gc", then "ipfs-cluster-ctl rebalance"`
   },
+  swarm_key: {
+    severity: 'critical',
+    ok: 'no swarm.key is malformed',
+    isFailing: ({ ipfsNetwork }) => ipfsNetwork?.swarmKey !== undefined,
+    text: (names) => `the IPFS node of ${names} cannot use its swarm.key, and makes no connections`,
+    advice: (names) => `fix the file that the log of ${names} names, and restart the peer`
+  },
+  swarm: {
+    severity: 'warning',
+    ok: 'the IPFS nodes of the cluster reach each other',
+    isFailing: ({ hasUnconnectedMembers = false }) => hasUnconnectedMembers,
+    text: (names) => `the IPFS node of ${names} cannot connect to that of another peer, so replication can stall`,
+    advice: (names) => `open the IPFS swarm port (4001) of the peer that the log of ${names} names`
+  },
+  network: {
+    severity: 'warning',
+    ok: 'no IPFS node is isolated',
+    isFailing: ({ ipfsNetwork }) => ipfsNetwork?.isolated !== undefined,
+    text: (names) => `the IPFS node of ${names} is not connected to the public network`,
+    advice: (names) => `check the uplink and ipfs_node.bootstrap of ${names}, or set ipfs_node.profile to "private"`
+  },
+  reachable: {
+    severity: 'warning',
+    ok: 'no IPFS node is hidden behind a firewall',
+    isFailing: ({ ipfsNetwork }) => ipfsNetwork?.unreachable !== undefined,
+    text: (names) => `the IPFS node of ${names} is unreachable from the public network, so nobody can fetch from it`,
+    advice: (names) => `open or forward the IPFS swarm port (4001) of ${names}`
+  },
+  address: {
+    severity: 'warning',
+    ok: 'no IPFS node announces a wrong address',
+    isFailing: ({ ipfsNetwork }) => ipfsNetwork?.address !== undefined,
+    text: (names) => `the IPFS node of ${names} announces an address at which no other node has seen it`,
+    advice: (names) => `correct ipfs_node.announce_multiaddress of ${names}; its log shows the observed address`
+  },
+  announcing: {
+    severity: 'warning',
+    ok: 'no provider records expire',
+    isFailing: ({ ipfsNetwork }) => ipfsNetwork?.announcing !== undefined,
+    text: (names) => `the IPFS node of ${names} cannot announce its pins before their provider records expire`,
+    advice: (names) => `check the uplink of ${names}, or set ipfs_node.announce_strategy to "roots"`
+  },
   sync: {
     severity: 'warning',
     after: 15 * MINUTE,

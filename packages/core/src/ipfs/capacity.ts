@@ -4,7 +4,7 @@ import type { IpfsRepoStat, Pin } from '@ipfs-cluster/api'
 import { messageOf, RepeatingTask } from '@ipfs-cluster/utils'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/utils'
 import { rawBlock, sizeOf } from './block.ts'
-import type { Block, IpfsConnector } from './interface.ts'
+import type { Block, IpfsConnector, IpfsPinOptions } from './interface.ts'
 import { isOutOfSpace, KuboError } from './kubo-error.ts'
 import { isPinnedAs } from './pin-status.ts'
 
@@ -19,8 +19,6 @@ const PROBE_SIZE = 1 << 20
 
 /** Kubo's error for a pin whose fetched blocks it could not store. It does not name the cause. */
 const FETCH_FAILED = 'failed to fetch all nodes'
-
-type PinOptions = NonNullable<Parameters<IpfsConnector['pin']>[1]>
 
 export interface CapacityComponents {
   log: Logger
@@ -121,7 +119,7 @@ export class Capacity implements Startable {
     return reason === undefined ? undefined : new ClusterError('ERR_STORAGE_FULL', `the IPFS node is full: ${reason}`)
   }
 
-  async #pin(pin: Pin, options: PinOptions = {}): Promise<void> {
+  async #pin(pin: Pin, options: IpfsPinOptions = {}): Promise<void> {
     const { ipfs } = this.#components
     if (this.#limit === undefined && this.#writeError === undefined) return this.#write(ipfs.pin(pin, options))
     const full = await this.#check()
@@ -135,7 +133,7 @@ export class Capacity implements Startable {
       void this.#check().then((error) => error && overLimit.abort(error))
     }
     const signal = options.signal ? AbortSignal.any([options.signal, overLimit.signal]) : overLimit.signal
-    await this.#write(ipfs.pin(pin, { signal, onProgress }))
+    await this.#write(ipfs.pin(pin, { ...options, signal, onProgress }))
   }
 
   async #putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options?: AbortOptions): Promise<void> {

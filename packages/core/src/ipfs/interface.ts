@@ -32,6 +32,28 @@ export interface GetContentOptions extends AbortOptions {
   timeout?: number | undefined
 }
 
+/** Options of {@link IpfsConnector.pin}. */
+export interface IpfsPinOptions extends AbortOptions {
+  /** Receives the number of blocks so far. */
+  onProgress?(blocks: number): void
+  /** Receives the reason while no block arrives, if the node knows it. */
+  onStall?(reason: string): void
+}
+
+/** Network problems that an IPFS node has diagnosed, each with a sentence about it. */
+export interface IpfsNetworkProblems {
+  /** It should be connected to the public network, but is not. */
+  isolated?: string
+  /** The public network cannot dial it. */
+  unreachable?: string
+  /** It announces addresses of another host. */
+  address?: string
+  /** Its provider records expire before they are renewed. */
+  announcing?: string
+  /** It cannot use its `swarm.key`. */
+  swarmKey?: string
+}
+
 /** Blocks of pinned content, from any peer of the cluster. */
 export interface ContentSource {
   /**
@@ -56,7 +78,7 @@ export interface IpfsConnector extends Startable {
   /** Resolves when the node responds. */
   ready(options?: AbortOptions): Promise<void>
   /** Pins, and fetches missing blocks. Fails after `pinTimeout` without a new block, however many came before. */
-  pin(pin: Pin, options?: AbortOptions & { onProgress?(blocks: number): void }): Promise<void>
+  pin(pin: Pin, options?: IpfsPinOptions): Promise<void>
   /** Removes a pin. Does nothing if there is none. */
   unpin(cid: CID, options?: AbortOptions): Promise<void>
   /** Status of the CID as the root of a pin of this depth. */
@@ -82,7 +104,12 @@ export interface IpfsConnector extends Startable {
   repoGc(options?: AbortOptions): AsyncIterable<IpfsRepoGc>
   /** Resolves a path such as `/ipfs/bafy.../a/b` or `/ipns/name` to a CID. */
   resolve(path: string, options?: AbortOptions): Promise<CID>
-  swarmPeers(options?: AbortOptions): Promise<PeerId[]>
+  /** @param options - `isDirect` leaves out nodes that are connected only through a relay, which carries no blocks */
+  swarmPeers(options?: AbortOptions & { isDirect?: boolean }): Promise<PeerId[]>
+  /** Names IPFS nodes of the cluster, which the node may then admit and prefer for a while. */
+  addMembers?(nodes: readonly PeerId[], options?: AbortOptions): Promise<void>
+  /** Empty for a node that does not diagnose its network. */
+  networkProblems?(options?: AbortOptions): Promise<IpfsNetworkProblems>
   /** Connects the node to other nodes. Fails only if no address can be reached. */
   swarmConnect(addresses: readonly Multiaddr[], options?: AbortOptions): Promise<void>
   /** A value of the node's configuration, e.g. of `Datastore/StorageMax`. */

@@ -24,7 +24,16 @@ import { parseIpfsPath } from './paths.ts'
 import { PinListParser } from './pin-list-parser.ts'
 import { firstPinStatus, isPinnedAs } from './pin-status.ts'
 import { Pinner } from './pinner.ts'
-import type { Block, IpfsConnector, IpfsHttpComponents, IpfsHttpInit, IpfsPin, IpfsPinStatus } from './interface.ts'
+import type {
+  Block,
+  IpfsConnector,
+  IpfsHttpComponents,
+  IpfsHttpInit,
+  IpfsNetworkProblems,
+  IpfsPin,
+  IpfsPinOptions,
+  IpfsPinStatus
+} from './interface.ts'
 
 /** The response of `id`, without unused members. */
 interface IdResponse {
@@ -107,7 +116,7 @@ export class IpfsHttp implements IpfsConnector {
     }
   }
 
-  async pin(pin: Pin, options: AbortOptions & { onProgress?(blocks: number): void } = {}): Promise<void> {
+  async pin(pin: Pin, options: IpfsPinOptions = {}): Promise<void> {
     const text = cidToText(pin.cid)
     // Kubo's `pin/add` removes an existing recursive pin, with its name, and then walks the DAG again. If that fails or
     // is aborted, the pin is lost.
@@ -250,9 +259,25 @@ export class IpfsHttp implements IpfsConnector {
     return parseResponseCid(call, Path?.split('/')[2])
   }
 
-  async swarmPeers(options: AbortOptions = {}): Promise<PeerId[]> {
+  async swarmPeers(options: AbortOptions & { isDirect?: boolean } = {}): Promise<PeerId[]> {
     const { connectedPeers } = await import('./kubo-commands.ts')
     return connectedPeers(this.#rpc, options)
+  }
+
+  async addMembers(nodes: readonly PeerId[], options: AbortOptions = {}): Promise<void> {
+    if (nodes.length === 0 || !(await this.#isEmbedded(options))) return
+    await this.#rpc.bytes(`cluster/members?${nodes.map((id) => `arg=${encodeURIComponent(id)}`).join('&')}`, options)
+  }
+
+  async networkProblems(options: AbortOptions = {}): Promise<IpfsNetworkProblems> {
+    if (!(await this.#isEmbedded(options))) return {}
+    const { Problems } = await this.#rpc.json<{ Problems?: object | null }>('cluster/network', options)
+    return Object.fromEntries(Object.entries(Problems ?? {}).filter(([, text]) => typeof text === 'string'))
+  }
+
+  /** True for the embedded node, which has further commands. */
+  async #isEmbedded(options: AbortOptions): Promise<boolean> {
+    return (await this.agentVersion(options)).startsWith('ipfs-cluster-node/')
   }
 
   async swarmConnect(addresses: readonly Multiaddr[], options: AbortOptions = {}): Promise<void> {

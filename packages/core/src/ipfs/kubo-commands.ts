@@ -49,10 +49,14 @@ export async function removeBlocks(rpc: KuboRpc, cids: readonly CID[], options: 
   }
 }
 
-export async function connectedPeers(rpc: KuboRpc, options: AbortOptions): Promise<PeerId[]> {
+export async function connectedPeers(
+  rpc: KuboRpc,
+  { isDirect = false, ...options }: AbortOptions & { isDirect?: boolean }
+): Promise<PeerId[]> {
   try {
     const connections = await createSwarm(new RpcHttpClient(rpc, options)).peers()
-    return connections.map(({ peer }) => peer.toString())
+    const wanted = connections.filter(({ addr }) => !isDirect || !addr.toString().includes('/p2p-circuit'))
+    return wanted.map(({ peer }) => peer.toString())
   } catch (err) {
     throw toClusterError('swarm/peers', err, options)
   }

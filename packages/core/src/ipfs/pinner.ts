@@ -1,7 +1,9 @@
-import { cidToText } from '@ipfs-cluster/api'
+import { cidToText, ClusterError } from '@ipfs-cluster/api'
+import { plainLine } from '@ipfs-cluster/utils'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import { ALIVE_CHECK_INTERVAL } from './defaults.ts'
+import type { IpfsPinOptions } from './interface.ts'
 import { invalidResponse } from './kubo-error.ts'
 import type { KuboRpc } from './kubo-rpc.ts'
 
@@ -15,6 +17,8 @@ export interface PinnerInit {
 interface PinAddObject {
   Pins?: string[] | null
   Progress?: number
+  /** Why no block arrives. Only the embedded node sends it. */
+  Waiting?: unknown
 }
 
 /** Calls that pin content. They may take days, so their timeout restarts with every block. */
@@ -28,11 +32,7 @@ export class Pinner {
   }
 
   /** @param options - `onProgress` receives the number of blocks, up to twice a second */
-  async add(
-    cid: string,
-    maxDepth: number,
-    options: AbortOptions & { onProgress?(blocks: number): void }
-  ): Promise<void> {
+  async add(cid: string, maxDepth: number, options: IpfsPinOptions): Promise<void> {
     const depth = maxDepth > 0 ? `max-depth=${maxDepth}&` : ''
     const path = `pin/add?arg=${cid}&${depth}recursive=${maxDepth !== 0}&progress=true`
     const timeout = this.#rpc.startTimeout(path, {
@@ -42,7 +42,10 @@ export class Pinner {
     })
     let progress = 0
     let isPinned = false
-    const onObject = ({ Pins, Progress = 0 }: PinAddObject): void => {
+    let stall: string | undefined
+    const onObject = ({ Pins, Progress = 0, Waiting }: PinAddObject): void => {
+      stall = typeof Waiting === 'string' ? plainLine(Waiting) : undefined
+      if (stall !== undefined) options.onStall?.(stall)
       isPinned ||= Boolean(Pins)
       if (Progress <= progress) return
       progress = Progress
@@ -51,6 +54,9 @@ export class Pinner {
     }
     try {
       await this.#rpc.forEachObject<PinAddObject>(path, onObject, { timeout })
+    } catch (err) {
+      if (stall === undefined || !(err instanceof ClusterError) || err.code !== 'ERR_IPFS_TIMEOUT') throw err
+      throw new ClusterError(err.code, `${err.message}: ${stall}`, { cause: err })
     } finally {
       timeout.dispose()
     }

@@ -13,6 +13,8 @@ export interface OperationContext {
   /** Milliseconds until the next retry. */
   retryIn: number
   now: Time
+  /** Why no block arrives, according to the IPFS node. */
+  stall?: string | undefined
 }
 
 /** Explains the state of an operation. */
@@ -66,9 +68,11 @@ const REASONS: Readonly<Record<Operation['phase'], (operation: Operation, circum
       if (operation.preemptions > 0) return `no block came for a while, so others go first; ${where}`
       return where
     },
-    running({ kind, blocks, progressAt, since }, { now }) {
+    running({ kind, blocks, progressAt, since }, { now, stall }) {
       if (kind === 'remote') return 'it is allocated to other peers; checking whether this one has to release it'
       if (kind !== 'pin') return 'the IPFS node is unpinning it'
+      if (stall !== undefined)
+        return `no block has come for ${seconds(progressAt.isZero ? since : progressAt, now)} s: ${stall}`
       if (progressAt.isZero) {
         return `no block has come for ${seconds(since, now)} s: the IPFS node may not find any peer with the content`
       }

@@ -80,7 +80,7 @@ export class OperationRunner {
   readonly operations: Operations
   readonly #components: OperationRunnerComponents
   readonly #pinLog: BurstLog
-  readonly #calls = new Map<Operation, { abort: AbortController; done: Promise<void> }>()
+  readonly #calls = new Map<Operation, { abort: AbortController; done: Promise<void>; stall: string | undefined }>()
   #stopped = new AbortController()
   #probe: Promise<void> | undefined
   #timer: NodeJS.Timeout | undefined
@@ -225,13 +225,18 @@ export class OperationRunner {
     await this.#components.ipfs.ready({ signal })
   }
 
+  /** Why no block arrives for a running pin, if the IPFS node reports it. */
+  stallOf(operation: Operation): string | undefined {
+    return this.#calls.get(operation)?.stall
+  }
+
   #start(operation: Operation): void {
     const abort = new AbortController()
     const done = this.#call(operation, abort.signal).then(
       (reason) => this.#settled(operation, reason === undefined ? undefined : { error: reason, isRetained: true }),
       (err: unknown) => this.#settled(operation, { error: messageOf(err), isOutage: isNodeAway(err) })
     )
-    this.#calls.set(operation, { abort, done })
+    this.#calls.set(operation, { abort, done, stall: undefined })
   }
 
   #settled(operation: Operation, failure?: { error: string; isOutage?: boolean; isRetained?: boolean }): void {
@@ -284,11 +289,18 @@ export class OperationRunner {
     await retryStore?.sync()
     const pin = await state.get(cid, { signal })
     signal.throwIfAborted()
-    const onProgress = (blocks: number): void => void this.step({ type: 'progress', operation, blocks })
+    const onStall = (stall: string | undefined): void => {
+      const call = this.#calls.get(operation)
+      if (call !== undefined) call.stall = stall
+    }
+    const onProgress = (blocks: number): void => {
+      onStall(undefined)
+      this.step({ type: 'progress', operation, blocks })
+    }
     if (pin === undefined) return
     const lost = await rebuildLost?.(pin, { signal, onProgress }).then(() => undefined, shardsLost)
     try {
-      await ipfs.pin(pin, { signal, onProgress })
+      await ipfs.pin(pin, { signal, onProgress, onStall })
     } catch (err) {
       if (lost === undefined || signal.aborted || isNodeAway(err)) throw err
       throw lost

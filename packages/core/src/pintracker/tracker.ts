@@ -555,7 +555,8 @@ export class StatelessTracker implements PinTracker {
       place: operations.placeOf(operation),
       waiting: operation.kind === 'pin' ? pins.queued : (operation.kind === 'unpin' ? unpin : remote).queued,
       retryIn: Math.max(0, operation.retryAt - performance.now()),
-      now: Time.now()
+      now: Time.now(),
+      stall: this.#runner.stallOf(operation)
     })
   }
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { Id, Metric, PeerId } from '@ipfs-cluster/api'
-import { IpfsSwarm } from '../../src/cluster/ipfs-swarm.ts'
+import { IpfsSwarm, nodeAddresses } from '../../src/cluster/ipfs-swarm.ts'
 import { formatPing } from '../../src/cluster/metrics.ts'
 import { until } from '../../../utils/test/helpers/until.ts'
 
@@ -17,6 +17,7 @@ class TestSwarm {
   readonly queried: PeerId[] = []
   readonly dialed: string[] = []
   isDown = false
+  isFirewalled = false
   now = 0
   readonly swarm = new IpfsSwarm(
     {
@@ -30,12 +31,15 @@ class TestSwarm {
         },
         swarmConnect: async (addresses) => {
           this.dialed.push(...addresses)
+          if (this.isFirewalled) throw new ClusterError('ERR_IPFS', 'timeout')
           for (const [peer, ipfsId] of this.nodes) {
             if (!this.unreachable.has(peer) && addresses.includes(addressOf(ipfsId))) this.connected.add(ipfsId)
           }
         }
       },
       member: (peer) => ({ id: async () => this.#idOf(peer) }),
+      isTrusted: (peer) => peer !== 'follower',
+      connectedAddresses: () => [],
       now: () => this.now
     },
     { delay: 1, interval: 60 * MINUTE }
@@ -57,7 +61,42 @@ class TestSwarm {
   }
 }
 
+describe('nodeAddresses', () => {
+  it('puts the TCP ports of a node on the hosts of its cluster peer first', () => {
+    const listed = [
+      '/ip4/127.0.0.1/tcp/4001/p2p/n',
+      '/ip4/172.17.0.2/tcp/4001/p2p/n',
+      '/ip4/172.17.0.2/udp/4001/quic-v1/p2p/n'
+    ]
+    expect(nodeAddresses(listed, ['/ip4/41.0.0.1/tcp/53124/p2p/c', '/ip6/2a41::1/tcp/9096/p2p/c'])).toEqual([
+      '/ip4/41.0.0.1/tcp/4001/p2p/n',
+      '/ip6/2a41::1/tcp/4001/p2p/n',
+      ...listed
+    ])
+  })
+
+  it('does not use the port of a relay', () => {
+    const listed = ['/ip4/50.0.0.1/tcp/4005/p2p/relay/p2p-circuit/p2p/n']
+    expect(nodeAddresses(listed, ['/ip4/41.0.0.1/tcp/9096'])).toEqual(listed)
+  })
+})
+
 describe('IpfsSwarm', () => {
+  it('reports a trusted member after two failed dials, until either side connects', async () => {
+    const test = new TestSwarm()
+    test.isFirewalled = true
+    const reportedAfter = async (milliseconds: number): Promise<boolean> => {
+      await test.after(milliseconds)
+      return test.swarm.hasUnconnectedMembers
+    }
+    test.nodes.set('follower', 'ipfs-follower')
+    expect([await reportedAfter(0), await reportedAfter(MINUTE)]).toEqual([false, false])
+    test.nodes.set('b', 'ipfs-b')
+    expect([await reportedAfter(0), await reportedAfter(MINUTE)]).toEqual([false, true])
+    test.connected.add('ipfs-b')
+    expect(await reportedAfter(0)).toBe(false)
+  })
+
   it('connects to each member once, including later ones', async () => {
     const test = new TestSwarm()
     expect(await test.after(0)).toEqual([])

@@ -4,7 +4,15 @@ import { ConfigError, loadIdentity, overrideIdentity } from '@ipfs-cluster/confi
 import type { Identity } from '@ipfs-cluster/config'
 import { ipfsHttp } from '@ipfs-cluster/core/ipfs'
 import { applyEnvironment } from '@ipfs-cluster/config'
-import { during, ipfsNodeProcess, loadDaemon, openLog, readLogLevels, StopSignals } from '@ipfs-cluster/daemon'
+import {
+  describeProfile,
+  during,
+  ipfsNodeProcess,
+  loadDaemon,
+  openLog,
+  readLogLevels,
+  StopSignals
+} from '@ipfs-cluster/daemon'
 import type { LineLog } from '@ipfs-cluster/daemon'
 import { withTimeout } from '@ipfs-cluster/utils'
 import { clearSocket } from '../api-socket.ts'
@@ -117,8 +125,9 @@ runs. If a configured port is in use, it chooses a free one and keeps it.
       await during('starting the embedded IPFS node', () => node.start(stop))
       // Content will be pinned there, so use the same node in later runs.
       if (choice.isNew) await writeSettings(folder, { ipfsNode: choice.node })
-      const { swarmMultiaddress } = choice.node
+      const { swarmMultiaddress, profile } = choice.node
       const log = logger.forComponent('ipfs-node')
+      log.info(describeProfile(profile))
       log.info(`gateway: ${gatewayOf(choice.node)}, swarm: ${swarmMultiaddress.join(', ')}`)
       return await this.#runPeer(settings, choice, logger, stop)
     } finally {

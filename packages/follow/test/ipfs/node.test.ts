@@ -19,7 +19,7 @@ describe('the IPFS node of a follower', () => {
       expect(gatewayOf(choice.node)).toMatch(/^http:\/\/127\.0\.0\.1:\d+$/)
       return [choice.node.apiMultiaddress, choice.node.gatewayMultiaddress, ...choice.node.swarmMultiaddress]
     })
-    expect(new Set(addresses[0])).toHaveProperty('size', 3)
+    expect(new Set(addresses[0])).toHaveProperty('size', 4)
     expect(addresses.flat()).not.toContain('/ip4/127.0.0.1/tcp/5001')
   })
 

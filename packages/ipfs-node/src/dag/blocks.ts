@@ -13,6 +13,8 @@ export interface ReadOptions extends AbortOptions {
    * @default false
    */
   offline?: boolean
+  /** Contains the CIDs that this read currently waits for. */
+  fetching?: Set<CID>
 }
 
 /** Source of the blocks of files, directories and paths. */
@@ -116,9 +118,10 @@ export class Blocks implements DagBlocks {
     await this.#blockBroker?.announce(cid)
   }
 
-  async #fetch(cid: CID, { signal, offline }: ReadOptions): Promise<Uint8Array> {
+  async #fetch(cid: CID, { signal, offline, fetching }: ReadOptions): Promise<Uint8Array> {
     if (this.#blockBroker === undefined || offline === true) throw new BlockNotFoundError(cid)
-    const bytes = await this.#blockBroker.retrieve(cid, { signal })
+    fetching?.add(cid)
+    const bytes = await this.#blockBroker.retrieve(cid, { signal }).finally(() => fetching?.delete(cid))
     await this.put(cid, bytes)
     return bytes
   }

@@ -52,6 +52,11 @@ export class SharedWants {
     return this.#wants.has(key)
   }
 
+  /** A signal that aborts when a block is no longer wanted; undefined if it is not wanted. */
+  signalOf(key: string): AbortSignal | undefined {
+    return this.#wants.get(key)?.stop.signal
+  }
+
   /** Provides a block that was obtained in another way. */
   resolve(key: string, bytes: Uint8Array): void {
     this.#wants.get(key)?.result.resolve(bytes)

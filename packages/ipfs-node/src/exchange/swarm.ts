@@ -1,41 +1,54 @@
-import { lazyTls } from '@ipfs-cluster/utils/encryption'
-import { noise } from '@libp2p/noise'
-import { identify } from '@libp2p/identify'
+import { RepeatingTask, startAll, stopAll } from '@ipfs-cluster/utils'
+import type { Startable } from '@ipfs-cluster/utils'
+import { Trimmer } from '@ipfs-cluster/utils/libp2p'
 import type { Connection, Libp2p, PeerId } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
-import { tcp } from '@libp2p/tcp'
-import { yamux } from '@libp2p/yamux'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { Multiaddr } from '@multiformats/multiaddr'
-import { createLibp2p } from 'libp2p'
 import type { CID } from 'multiformats/cid'
-import { AGENT_VERSION } from '../defaults.ts'
-import { codeOf, KuboError, messageOf, StartError } from '../errors.ts'
+import { KuboError, messageOf } from '../errors.ts'
+import { Bootstrapper } from '../network/bootstrapper.ts'
+import { CHECK_INTERVAL, PUBLIC_BOOTSTRAP, WATERMARKS } from '../network/defaults.ts'
+import { dialReason } from '../network/dial-reason.ts'
+import type { HostAddresses } from '../network/host.ts'
+import { loopbackOptions, privateOptions, startHost } from '../network/host.ts'
+import { Members } from '../network/members.ts'
+import type { PublicNetwork } from '../network/public-network.ts'
 import type { CodedBlocks } from '../pins/coded-blocks.ts'
 import type { Profile } from '../repo/config.ts'
 import type { Identity } from '../repo/identity.ts'
 import type { BlockStore } from '../store/block-store.ts'
+import type { Database } from '../store/database.ts'
 import { BitswapExchange } from './bitswap/index.ts'
 import { DirectExchange } from './direct/index.ts'
-import { onlineServices } from './online.ts'
 import type { RebuildBlock } from './recovery.ts'
 import { Recovery } from './recovery.ts'
 import type { FetchFirst } from './shared-wants.ts'
 
-const PROVIDE_TIMEOUT_MS = 60_000
-
-export interface SwarmInit {
+export interface SwarmInit extends HostAddresses {
   profile: Exclude<Profile, 'offline'>
-  listen: readonly string[]
+  /** Pre-shared key of a private swarm. Not for the profile `online`. */
+  swarmKey: Uint8Array | undefined
+  /** Multiaddrs, or `auto` for those of the public network. */
   bootstrap: readonly string[]
+  /** URLs of delegated routers. */
+  routers: readonly string[]
 }
 
 export interface SwarmComponents {
   identity: Identity
   store: BlockStore
+  database: Database
   coded: CodedBlocks
   /** Absent: lost blocks of erasure-coded items stay lost. */
   rebuildBlock?: RebuildBlock | undefined
+  log: (message: string) => void
+}
+
+interface Host {
+  libp2p: Libp2p
+  members: Members
+  publicNetwork?: PublicNetwork
 }
 
 /** Information about another node, from identify. */
@@ -49,58 +62,76 @@ export interface PeerDetails {
 /** The libp2p host of the node, and the block exchanges on it. */
 export class Swarm {
   readonly exchange: BitswapExchange
-  readonly #direct: DirectExchange
+  readonly #members: Members
+  /** Absent unless the profile is `online`. */
+  readonly publicNetwork: PublicNetwork | undefined
   readonly #libp2p: Libp2p
-  /** True if the node is connected to the public network. */
-  readonly isOnline: boolean
+  readonly #services: readonly Startable[]
 
-  private constructor(
-    libp2p: Libp2p,
-    { exchange, direct }: { exchange: BitswapExchange; direct: DirectExchange },
-    isOnline: boolean
-  ) {
+  private constructor(host: Host, init: SwarmInit, { store, coded, rebuildBlock, log }: SwarmComponents) {
+    const { libp2p, members, publicNetwork } = host
     this.#libp2p = libp2p
-    this.exchange = exchange
-    this.#direct = direct
-    this.isOnline = isOnline
-  }
-
-  /** @throws StartError if an address is in use */
-  static async start(init: SwarmInit, { identity, store, coded, rebuildBlock }: SwarmComponents): Promise<Swarm> {
-    const isOnline = init.profile === 'online'
-    const libp2p = await createLibp2p({
-      privateKey: identity.privateKey,
-      addresses: { listen: [...init.listen] },
-      nodeInfo: { userAgent: AGENT_VERSION },
-      transports: [tcp()],
-      connectionEncrypters: [lazyTls(), noise()],
-      streamMuxers: [yamux()],
-      services: { identify: identify(), ...(isOnline ? await onlineServices() : {}) },
-      ...(isOnline ? {} : { connectionGater: { denyDialMultiaddr: (address: Multiaddr) => !isLoopback(address) } })
-    }).catch((err: unknown) => {
-      throw startFailure(err, init.listen)
-    })
+    this.#members = members
+    this.publicNetwork = publicNetwork
     const direct = new DirectExchange({ libp2p, store })
     const fetchFirst: FetchFirst = (cid, signal) => direct.fetch(cid, signal)
     const recovery = new Recovery({ coded, fetch: fetchFirst, rebuild: rebuildBlock })
-    const exchange = new BitswapExchange({
+    const providers = publicNetwork?.search
+    const isMember = (id: string): boolean => init.swarmKey !== undefined || members.has(id)
+    this.exchange = new BitswapExchange({
       libp2p,
       store: recovery.over(store),
       recovery,
       fetchFirst,
-      ...(isOnline ? { findProviders: (cid, options) => findProviders(libp2p, cid, options) } : {})
+      providers,
+      isMember
     })
-    await direct.start()
-    await exchange.start()
-    const swarm = new Swarm(libp2p, { exchange, direct }, isOnline)
-    for (const address of isOnline ? init.bootstrap : []) libp2p.dial(multiaddr(address)).catch(() => {})
+    const bootstrapper = new Bootstrapper({
+      missing: () => publicNetwork?.bootstrapPeers(init.bootstrap) ?? init.bootstrap,
+      dial: async (address, signal) => this.connect(address, signal),
+      log
+    })
+    const connections = new RepeatingTask({
+      interval: CHECK_INTERVAL,
+      run: async () => this.#closeSurplus(init.profile === 'private' && init.swarmKey === undefined),
+      onError: (err) => log(`cannot close connections: ${messageOf(err)}`)
+    })
+    this.#services = [direct, this.exchange, bootstrapper, connections, ...(publicNetwork ? [publicNetwork] : [])]
+  }
+
+  /** @throws StartError if an address is in use */
+  static async start(given: SwarmInit, components: SwarmComponents): Promise<Swarm> {
+    const init = { ...given, bootstrap: bootstrapPeers(given, components.log) }
+    const swarm = new Swarm(await openHost(init, components), init, components)
+    await startAll(swarm.#services)
     return swarm
   }
 
   async stop(): Promise<void> {
-    await this.exchange.stop()
-    await this.#direct.stop()
+    await stopAll(this.#services)
     await this.#libp2p.stop()
+  }
+
+  /** Admits a node of the cluster for a while, and keeps its connection. */
+  addMember(id: string): void {
+    this.#members.add(id)
+    this.exchange.introduce(id)
+  }
+
+  /** Explains why a wanted block has not arrived. */
+  explain(cid: CID): string {
+    const { length } = this.#libp2p.getPeers()
+    if (length === 0) return 'the IPFS node is not connected to any other node'
+    return this.publicNetwork?.search.explain(cid) ?? `no provider found among the connected nodes (${length})`
+  }
+
+  /** @param isMembersOnly - also closes the connections to nodes that are no longer members */
+  #closeSurplus(isMembersOnly: boolean): void {
+    const isProtected = (peer: string): boolean => this.#members.has(peer) || this.publicNetwork?.isRelay(peer) === true
+    new Trimmer({ marks: WATERMARKS, isProtected }).trim(this.#libp2p)
+    for (const connection of isMembersOnly ? this.connections() : []) {
+      if (!this.#members.has(connection.remotePeer.toString())) connection.abort(new Error('not a member'))
+    }
   }
 
   /** Addresses of this node, each ending in `/p2p/<id>`. */
@@ -122,15 +153,9 @@ export class Swarm {
     try {
       await this.#libp2p.dial(target.address, { signal })
     } catch (err) {
-      throw new KuboError(`connect ${target.id} failure: failed to dial: ${messageOf(err)}`, { cause: err })
+      throw new KuboError(`connect ${target.id} failure: failed to dial: ${dialReason(err)}`, { cause: err })
     }
     return target.id
-  }
-
-  /** Announces to the public network that this node has a block, in the background. */
-  provide(cid: CID): void {
-    if (!this.isOnline) return
-    this.#libp2p.contentRouting.provide(cid, { signal: AbortSignal.timeout(PROVIDE_TIMEOUT_MS) }).catch(() => {})
   }
 
   /** Looks up a DHT record. @throws Error if there is none */
@@ -189,27 +214,28 @@ function parseAddress(text: string): { address: Multiaddr; id: string } {
   return { address, id }
 }
 
-function isLoopback(address: Multiaddr): boolean {
-  const [host] = address.getComponents()
-  if (host?.name === 'ip4') return host.value?.startsWith('127.') === true
-  if (host?.name === 'ip6') return host.value === '::1'
-  // A bare peer ID: libp2p asks again for each address of the peer.
-  return host?.name === 'p2p'
-}
-
-async function* findProviders(
-  libp2p: Libp2p,
-  cid: CID,
-  options: { signal: AbortSignal }
-): AsyncGenerator<PeerId, void, undefined> {
-  for await (const { id, multiaddrs } of libp2p.contentRouting.findProviders(cid, options)) {
-    await libp2p.peerStore.merge(id, { multiaddrs })
-    yield id
+async function openHost(init: SwarmInit, { identity: { privateKey }, database, log }: SwarmComponents): Promise<Host> {
+  if (init.profile === 'online') {
+    const { PublicNetwork } = await import('../network/public-network.ts')
+    const publicNetwork = await PublicNetwork.open({ privateKey, database, log }, init)
+    return { libp2p: publicNetwork.libp2p, members: new Members(), publicNetwork }
   }
+  const members = new Members(init.bootstrap.map((address) => parseAddress(address).id))
+  const options =
+    init.profile === 'private' ? privateOptions(init, members, init.swarmKey) : loopbackOptions(init, init.swarmKey)
+  return { libp2p: await startHost(privateKey, options), members }
 }
 
-function startFailure(err: unknown, listen: readonly string[]): unknown {
-  const text = `${messageOf(err)} ${String(codeOf(err))}`
-  if (!/EADDRINUSE|No transport|UnsupportedListen|could not listen/i.test(text)) return err
-  return new StartError(`cannot listen on ${listen.join(', ')}: address in use by another program`, { cause: err })
+/** Expands `auto`, and leaves out invalid addresses. */
+function bootstrapPeers({ profile, bootstrap }: SwarmInit, log: SwarmComponents['log']): string[] {
+  return bootstrap.flatMap((address) => {
+    if (address === 'auto') return profile === 'online' ? PUBLIC_BOOTSTRAP : []
+    try {
+      parseAddress(address)
+      return address
+    } catch (err) {
+      log(`ignoring a bootstrap peer: ${messageOf(err)}`)
+      return []
+    }
+  })
 }

@@ -24,7 +24,8 @@ export async function readIpnsRecord(name: string, get: GetRecord, options: Abor
     return unmarshalIPNSRecord(record).value
   } catch (err) {
     options.signal?.throwIfAborted()
-    throw new KuboError(`could not resolve name: ${messageOf(err)}`, { cause: err })
+    const reason = err instanceof AggregateError ? `the DHT has no record for ${name}` : messageOf(err)
+    throw new KuboError(`could not resolve name: ${reason}`, { cause: err })
   }
 }
 

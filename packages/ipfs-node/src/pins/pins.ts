@@ -1,5 +1,6 @@
 import type { AbortOptions } from '@libp2p/interface'
 import { CID } from 'multiformats/cid'
+import type { Reprovider } from '../announce/reprovider.ts'
 import type { Blocks, ReadOptions } from '../dag/blocks.ts'
 import { FingerprintSet } from '../dag/fingerprint-set.ts'
 import { walk } from '../dag/walk.ts'
@@ -32,8 +33,8 @@ export interface PinsComponents {
   database: Database
   blocks: Blocks
   leases: Leases
-  /** Called after a pin was added. */
-  onPinned?: (root: CID) => void
+  /** Absent: pins are not announced. */
+  reprovider?: Pick<Reprovider, 'rowsOf' | 'onPinned'> | undefined
 }
 
 /** First byte of the stored name of an incomplete pin. Names are UTF-8, which never contains it. */
@@ -44,13 +45,13 @@ export class Pins {
   readonly #database: Database
   readonly #blocks: Blocks
   readonly #leases: Leases
-  readonly #onPinned: ((root: CID) => void) | undefined
+  readonly #reprovider: PinsComponents['reprovider']
   /** Keys of pins that changed since {@link markIncomplete} started; undefined while it does not run. */
   #changed: FingerprintSet | undefined
   #marking: Promise<void> = Promise.resolve()
 
   constructor(components: PinsComponents) {
-    this.#onPinned = components.onPinned
+    this.#reprovider = components.reprovider
     this.#database = components.database
     this.#blocks = components.blocks
     this.#leases = components.leases
@@ -74,13 +75,13 @@ export class Pins {
   async record(root: CID, mode: PinMode, name = ''): Promise<void> {
     await this.#blocks.store.flush()
     const other = mode === 'recursive' ? 'direct' : 'recursive'
-    const coded = mode === 'recursive' ? await codedRows(this.#blocks, root) : []
+    const rows = await this.#rowsOf(root, mode)
     await this.#write([
       { type: 'put', key: pinKey(root, mode), value: Buffer.from(name) },
       { type: 'del', key: pinKey(root, other) },
-      ...coded.map(({ key, value }) => ({ type: 'put' as const, key, value }))
+      ...rows.map(({ key, value }) => ({ type: 'put' as const, key, value }))
     ])
-    this.#onPinned?.(root)
+    this.#reprovider?.onPinned()
   }
 
   /** @throws KuboError if there is no such pin, or it is recursive and `recursive` is false */
@@ -90,8 +91,8 @@ export class Pins {
     if (entry.mode === 'recursive' && !options.recursive) {
       throw new KuboError(`${root.toString()} is pinned recursively`)
     }
-    const coded = entry.mode === 'recursive' ? await codedRows(this.#blocks, root) : []
-    await this.#write([pinKey(root, entry.mode), ...coded.map(({ key }) => key)].map((key) => ({ type: 'del', key })))
+    const rows = await this.#rowsOf(root, entry.mode)
+    await this.#write([pinKey(root, entry.mode), ...rows.map(({ key }) => key)].map((key) => ({ type: 'del', key })))
   }
 
   /** Pins `to` with the name of `from`. @param options.unpin - also removes the pin of `from` */
@@ -132,6 +133,12 @@ export class Pins {
     } finally {
       this.#changed = undefined
     }
+  }
+
+  /** Further rows that are written and deleted with a pin. */
+  async #rowsOf(root: CID, mode: PinMode): Promise<{ key: Buffer; value: Buffer }[]> {
+    const coded = mode === 'recursive' ? await codedRows(this.#blocks, root) : []
+    return coded.concat((await this.#reprovider?.rowsOf(root, mode)) ?? [])
   }
 
   async #write(changes: Change[]): Promise<void> {

@@ -1,38 +1,36 @@
-import { DEFAULT_API, DEFAULT_GATEWAY, DEFAULT_SWARM_LOOPBACK, DEFAULT_SWARM_ONLINE } from '../defaults.ts'
+import { DEFAULT_API, DEFAULT_GATEWAY, DEFAULT_SWARM, DEFAULT_SWARM_LOOPBACK } from '../defaults.ts'
 import { KuboError } from '../errors.ts'
 
 /**
- * Networks that a node connects to: `offline` for none, `loopback` for nodes on this machine, which are connected manually,
- * and `online` for the public IPFS network.
+ * Networks that a node connects to: `offline` for none, `loopback` for nodes on this machine, `private` for the nodes of
+ * its cluster or of a swarm with its `swarm.key`, and `online` for the public IPFS network.
  */
-export type Profile = 'offline' | 'loopback' | 'online'
+export type Profile = 'offline' | 'loopback' | 'private' | 'online'
 
-export const PROFILES: readonly Profile[] = ['offline', 'loopback', 'online']
+export const PROFILES: readonly Profile[] = ['offline', 'loopback', 'private', 'online']
+
+/** Content that an `online` node announces to the DHT: every block of its pins, only their roots, or nothing. */
+export type AnnounceStrategy = 'pinned' | 'roots' | 'none'
+
+export const ANNOUNCE_STRATEGIES: readonly AnnounceStrategy[] = ['pinned', 'roots', 'none']
 
 /** Contents of the file `config`. Keys that Kubo has, too, have the same meaning. */
 export interface NodeConfig {
   Identity: { PeerID: string; PrivKey: string }
   Addresses: { API: string; Gateway: string; Swarm: string[] }
-  /** Multiaddrs that a node with the profile `online` connects to when it starts. */
-  Bootstrap: string[]
+  /** Multiaddrs of the first nodes to connect to. With the profile `online`, `auto` stands for those of the public network. */
+  Bootstrap: string[] | null
   Profile: Profile
   [key: string]: unknown
 }
 
-/** Bootstrap nodes of the public network, a part of Kubo's defaults. */
-const PUBLIC_BOOTSTRAP = [
-  '/dnsaddr/bootstrap.libp2p.io/p2p/QmNnooDu7bfjPFoTZYxMNLWUQJyrVwtbZg5gBMjTezGAJN',
-  '/dnsaddr/bootstrap.libp2p.io/p2p/QmbLHAnMoJPWSCR5Zhtx6BHJX9KiKNN6tpvbUcqanj75Nb',
-  '/ip4/104.131.131.82/tcp/4001/p2p/QmaCpDMGvV2BGHeYERUEnRQAwe3N8SzbUtfsmvsqQLuvuJ'
-]
-
 /** Configuration of a new repo. */
 export function newConfig(identity: NodeConfig['Identity'], profile: Profile): NodeConfig {
-  const swarm = { offline: [], loopback: DEFAULT_SWARM_LOOPBACK, online: DEFAULT_SWARM_ONLINE }
+  const swarm = { offline: [], loopback: DEFAULT_SWARM_LOOPBACK, private: DEFAULT_SWARM, online: DEFAULT_SWARM }
   return {
     Identity: identity,
     Addresses: { API: DEFAULT_API, Gateway: DEFAULT_GATEWAY, Swarm: [...swarm[profile]] },
-    Bootstrap: profile === 'online' ? PUBLIC_BOOTSTRAP : [],
+    Bootstrap: ['auto'],
     Profile: profile
   }
 }

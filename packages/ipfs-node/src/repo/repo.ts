@@ -25,6 +25,7 @@ export interface RepoInit {
  * - `blocks/`: blocks in CAR files
  * - `index/`: LevelDB with the locations of the blocks, and the pins. Its lock keeps other processes out
  * - `index.damaged-TIME/`: a damaged index that was replaced
+ * - `swarm.key`: optional key of a private swarm, in Kubo's format
  * - `api`, `gateway`: multiaddrs of the running node
  */
 export class Repo {

@@ -46,6 +46,9 @@ export const LOST_PREFIX: Buffer = Buffer.of(LOST)
 /** Key, with an empty multihash, that stands for an unknown number of lost blocks. */
 export const UNKNOWN_LOST_KEY: Buffer = LOST_PREFIX
 
+/** Key prefix of all pins. */
+export const PIN_PREFIX: Buffer = Buffer.from('p')
+
 /** Key prefixes of pins, by mode. */
 export const PIN_PREFIXES = { recursive: Buffer.from('pr'), direct: Buffer.from('pd') } as const
 
@@ -54,6 +57,20 @@ export type PinMode = keyof typeof PIN_PREFIXES
 
 /** Key of the progress of the scrubber. */
 export const SCRUB_KEY: Buffer = Buffer.from('v')
+
+/** Key prefixes of provider records that wait, by queue; and of new pins whose blocks are not queued yet. */
+export const ANNOUNCE_PREFIXES = {
+  roots: Buffer.from('a0'),
+  blocks: Buffer.from('a1'),
+  renewal: Buffer.from('a2'),
+  pins: Buffer.from('ap')
+} as const
+
+/** Key of the progress of the renewal of provider records. */
+export const RENEWAL_KEY: Buffer = Buffer.from('ar')
+
+/** Key of the addresses of DHT servers that serve as further bootstrap peers. */
+export const BACKUP_PEERS_KEY: Buffer = Buffer.from('n')
 
 export function blockKey(multihash: Uint8Array): Buffer {
   return Buffer.concat([BLOCK_PREFIX, multihash])

@@ -102,7 +102,6 @@ describe('txtResolver', () => {
 describe('a node with the profile online', () => {
   it('resolves DNSLinks in its gateway and its RPC API', async () => {
     const repo = await temporaryFolder()
-    // Repos created with another profile have no bootstrap nodes.
     const first = await startNode({ repo, profile: 'loopback' })
     const { cid } = await first.client.add('hello names')
     await first.node.stop()

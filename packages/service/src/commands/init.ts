@@ -8,6 +8,7 @@ import {
   defaultServiceConfig,
   formatServiceConfig,
   formatSource,
+  IPFS_NODE_PROFILES,
   makeFolder,
   overrideIdentity,
   parseByteSize,
@@ -15,7 +16,7 @@ import {
   writeFileAtomic
 } from '@ipfs-cluster/config'
 import type { ServiceConfig, ServiceConfigInit } from '@ipfs-cluster/config'
-import { during, failure } from '@ipfs-cluster/daemon'
+import { describeProfile, during, failure } from '@ipfs-cluster/daemon'
 import type { ComponentLogger } from '@ipfs-cluster/utils'
 import { ServiceCommand } from '../command.ts'
 import { randomizePorts } from '../init/random-ports.ts'
@@ -45,6 +46,7 @@ export class Init extends ServiceCommand {
     force: bool({ char: 'f', summary: 'overwrite configuration without prompting' }),
     randomports: bool({ summary: 'configure random ports to listen on instead of defaults' }),
     'embedded-ipfs': bool({ summary: 'run an IPFS node beside the peer, so that no other is needed' }),
+    'ipfs-profile': string({ summary: "network of that node: 'online' (default), 'private', 'loopback' or 'offline'" }),
     storage: string({ summary: 'disk space that the IPFS node may use, such as 500GB' })
   }
   static override description = `
@@ -65,6 +67,8 @@ or the first members of raft.
 --embedded-ipfs creates a peer that runs an IPFS node of its own, and that
 replaces the replicas of a peer that has been down for 10 minutes. The node
 may fill its file system, less a reserve, unless --storage sets a limit.
+It joins the public IPFS network, where anyone can fetch pinned content by its
+CID. With --ipfs-profile private, it connects only to the nodes of the cluster.
 
 An existing identity is kept, even with --force. To get a new one, remove
 identity.json first.
@@ -102,7 +106,12 @@ identity.json first.
     await during('saving default configuration', () => this.#saveConfig(config, source, log))
     if (!hasIdentity) await this.#saveIdentity(log)
     // A remote configuration contains the addresses of its peers.
-    if (source === '') await this.#savePeerstore(peers)
+    if (source !== '') return
+    await this.#savePeerstore(peers)
+    if (config.ipfsNode?.enabled !== true) return
+    const { profile } = config.ipfsNode
+    this.#print(describeProfile(profile))
+    if (profile === 'online') this.#print('to keep content within the cluster, set ipfs_node.profile to "private".')
   }
 
   async #configure(kind: ServiceConfigInit, flags: Flags, source: string, prompt: Prompt): Promise<ServiceConfig> {
@@ -116,6 +125,7 @@ identity.json first.
       applyEnvironment(defaults, this.context.env)
     )
     if (flags.storage !== '') config.limits.storage = readStorage(flags.storage, source)
+    if (flags['ipfs-profile'] !== '') setProfile(config, flags['ipfs-profile'], source)
     if (flags['custom-secret'] && source === '') {
       const text = await prompt.ask('Enter cluster secret (32-byte hex string): ')
       config.cluster.secret = await during('parsing user-provided secret', () => decodeSecret(text))
@@ -186,6 +196,19 @@ function readKind(flags: Flags): ServiceConfigInit {
     )
   }
   return { consensus, datastore, ipfsNode: flags['embedded-ipfs'] }
+}
+
+function setProfile({ ipfsNode }: ServiceConfig, text: string, source: string): void {
+  const profile = IPFS_NODE_PROFILES.find((word) => word === text)
+  if (profile === undefined)
+    throw new ExitError(`error choosing --ipfs-profile: use one of ${IPFS_NODE_PROFILES.join(', ')}`)
+  if (ipfsNode === undefined) throw new ExitError('error: --ipfs-profile needs --embedded-ipfs')
+  if (source !== '') {
+    throw new ExitError(
+      'error: --ipfs-profile cannot be written into a remote configuration: set CLUSTER_IPFSNODE_PROFILE for the daemon'
+    )
+  }
+  ipfsNode.profile = profile
 }
 
 function readStorage(text: string, source: string): number {

@@ -65,7 +65,8 @@ function listenersOf({ cluster, api, ipfsNode }: ServiceConfig): Listener[] {
     ...at('the IPFS proxy', 'api.ipfsproxy.listen_multiaddress', api.ipfsproxy?.listenMultiaddress),
     ...at('the API of the IPFS node', 'ipfs_node.api_multiaddress', node && [node.apiMultiaddress]),
     ...at('the gateway of the IPFS node', 'ipfs_node.gateway_multiaddress', node && [node.gatewayMultiaddress]),
-    ...at('the IPFS node', 'ipfs_node.swarm_multiaddress', node?.swarmMultiaddress)
+    // The node also runs on machines without IPv6.
+    ...at('the IPFS node', 'ipfs_node.swarm_multiaddress', node?.swarmMultiaddress).filter(({ host }) => host !== '::')
   ]
 }
 

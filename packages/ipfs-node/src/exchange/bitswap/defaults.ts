@@ -34,5 +34,3 @@ export const SEND_TIMEOUT = 60_000
 export const IDLE_CLOSE = 2_000
 /** Milliseconds without any block from a peer after which another one is asked for the blocks that it should send. */
 export const STALL_TIMEOUT = 2_000
-/** Providers to connect to for one block. */
-export const MAX_PROVIDERS = 5

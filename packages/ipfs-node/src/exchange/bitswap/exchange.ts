@@ -1,8 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { BlockBroker } from '@helia/interface'
 import type { AbortOptions, Connection, Libp2p, PeerId, Stream } from '@libp2p/interface'
-import type { CID } from 'multiformats/cid'
+import { CID } from 'multiformats/cid'
 import { digest } from '../../dag/hashes.ts'
+import type { ProviderSearch } from '../../network/provider-search.ts'
 import { keyOf } from '../../store/block-store.ts'
 import { SharedWants } from '../shared-wants.ts'
 import type { FetchFirst } from '../shared-wants.ts'
@@ -11,14 +12,13 @@ import { readMessages } from '../stream.ts'
 import {
   BITSWAP_PROTOCOL,
   MAX_MESSAGE_SIZE,
-  MAX_PROVIDERS,
   MAX_STREAMS_PER_CONNECTION,
   MAX_UNREAD,
   MAX_UNSENT,
   RECOVERY_DELAY,
   SEND_TIMEOUT
 } from './defaults.ts'
-import { decodeMessage } from './message.ts'
+import { decodeMessage, ResponseBuilder } from './message.ts'
 import type { Payload, WantKind } from './message.ts'
 import { MessageSender } from './message-sender.ts'
 import { Responder } from './responder.ts'
@@ -27,13 +27,15 @@ import { WantManager } from './want-manager.ts'
 import type { WantPeer } from './want-manager.ts'
 import { WantSender } from './want-sender.ts'
 
-/** Finds peers that provide a block. */
-export type FindProviders = (cid: CID, options: { signal: AbortSignal }) => AsyncIterable<PeerId>
+/** The empty block, which every node has since its CID contains it. */
+const EMPTY_BLOCK = CID.parse('bafkqaaa')
 
 export interface BitswapComponents extends ResponderComponents {
   libp2p: Libp2p
   /** Content routing. If absent, only connected peers are asked for blocks. */
-  findProviders?: FindProviders
+  providers?: Pick<ProviderSearch, 'search'> | undefined
+  /** True for a peer that should ask this node for blocks, see {@link BitswapExchange.introduce}. */
+  isMember?: (id: string) => boolean
   /** Faster way to fetch a block, which is tried first. */
   fetchFirst?: FetchFirst
 }
@@ -54,20 +56,20 @@ export class BitswapExchange implements BlockBroker {
   readonly #unread = new StreamMemory(MAX_UNREAD)
   readonly #unsent = new StreamMemory(MAX_UNSENT)
   readonly #peers = new Map<string, Peer>()
-  readonly #onDisconnect = ({ detail }: CustomEvent<PeerId>): void => this.#remove(detail)
+  readonly #onDisconnect = ({ detail }: CustomEvent<Connection>): void => this.#remove(detail.remotePeer)
   #topology: string | undefined
   #blocksReceived = 0
   #dataReceived = 0
 
   constructor(components: BitswapComponents) {
     this.#components = components
-    this.#wantManager = new WantManager((cid, signal) => void this.#connectProviders(cid, signal))
+    this.#wantManager = new WantManager((cid) => this.#searchProviders(cid))
     this.#sharedWants = new SharedWants((cid, signal) => this.#request(cid, signal), components.fetchFirst)
   }
 
   async start(): Promise<void> {
     const { libp2p } = this.#components
-    libp2p.addEventListener('peer:disconnect', this.#onDisconnect)
+    libp2p.addEventListener('connection:close', this.#onDisconnect)
     await libp2p.handle(BITSWAP_PROTOCOL, (stream, connection) => this.#onStream(stream, connection), {
       maxInboundStreams: MAX_STREAMS_PER_CONNECTION
     })
@@ -77,7 +79,7 @@ export class BitswapExchange implements BlockBroker {
   async stop(): Promise<void> {
     const { libp2p } = this.#components
     if (this.#topology !== undefined) libp2p.unregister(this.#topology)
-    libp2p.removeEventListener('peer:disconnect', this.#onDisconnect)
+    libp2p.removeEventListener('connection:close', this.#onDisconnect)
     await libp2p.unhandle(BITSWAP_PROTOCOL)
     for (const peer of this.#peers.values()) peer.close()
     this.#peers.clear()
@@ -98,6 +100,14 @@ export class BitswapExchange implements BlockBroker {
     if (!this.#sharedWants.has(key)) return
     const bytes = await this.#components.store.get(multihash.bytes)
     if (bytes !== undefined) this.#sharedWants.resolve(key, bytes)
+  }
+
+  /**
+   * Makes a connected Kubo ask this node for blocks. Without a provider record, Kubo asks only nodes in its own network,
+   * and those that have reported any block before (`Internal.Bitswap.BroadcastControl`).
+   */
+  introduce(id: string): void {
+    this.#peers.get(id)?.introduce()
   }
 
   stat(): BitswapStat {
@@ -131,21 +141,28 @@ export class BitswapExchange implements BlockBroker {
     const peer = new Peer(this.#components, newSender)
     this.#peers.set(id.toString(), peer)
     this.#wantManager.onConnect(peer)
+    if (this.#components.isMember?.(id.toString()) === true) peer.introduce()
     return peer
   }
 
   #remove(id: PeerId): void {
     const peer = this.#peers.get(id.toString())
     // The event may come after the peer has reconnected.
-    if (peer === undefined || this.#components.libp2p.getConnections(id).length > 0) return
+    if (peer === undefined || this.#connectionTo(id) !== undefined) return
     this.#peers.delete(id.toString())
     this.#wantManager.onDisconnect(peer)
     peer.close()
   }
 
+  /** The newest connection, as older ones may be stale. Relays allow too few bytes for blocks. */
+  #connectionTo(id: PeerId): Connection | undefined {
+    const connections = this.#components.libp2p.getConnections(id)
+    return connections.findLast(({ status, limits }) => status === 'open' && limits === undefined)
+  }
+
   /** Opens a stream on an existing connection: peers are not dialed to respond to them. */
   async #open(id: PeerId): Promise<Stream> {
-    const connection = this.#components.libp2p.getConnections(id).find(({ status }) => status === 'open')
+    const connection = this.#connectionTo(id)
     if (connection === undefined) throw new Error('the peer is not connected')
     return connection.newStream(BITSWAP_PROTOCOL, { signal: AbortSignal.timeout(SEND_TIMEOUT) })
   }
@@ -174,20 +191,13 @@ export class BitswapExchange implements BlockBroker {
     if (wants.length > 0 || isFull) peer.responder.update(wants, isFull)
   }
 
-  /** Connects to providers of a block. The want manager asks them once they are connected. */
-  async #connectProviders(cid: CID, signal: AbortSignal): Promise<void> {
-    const { findProviders, libp2p } = this.#components
-    if (findProviders === undefined) return
-    let dialed = 0
-    try {
-      for await (const id of findProviders(cid, { signal })) {
-        if (this.#peers.has(id.toString())) continue
-        libp2p.dial(id, { signal }).catch(() => {})
-        if (++dialed === MAX_PROVIDERS) return
-      }
-    } catch {
-      // Connected peers may still have the block, and the request is repeated after a while.
-    }
+  /** The want manager asks providers once they are connected. A search outlasts the request that started it. */
+  #searchProviders(cid: CID): void {
+    const key = keyOf(cid.multihash.bytes)
+    const signal = this.#sharedWants.signalOf(key)
+    if (signal === undefined) return
+    // Connected peers may still have the block, and the request is repeated after a while.
+    this.#components.providers?.search(cid, signal, (bytes) => this.#sharedWants.resolve(key, bytes)).catch(() => {})
   }
 }
 
@@ -196,10 +206,12 @@ class Peer implements WantPeer {
   readonly responder: Responder
   readonly #wantSender: WantSender
   readonly #senders: readonly MessageSender[]
+  readonly #newSender: () => MessageSender
 
   constructor(components: ResponderComponents, newSender: () => MessageSender) {
     // Two streams, so that our wants are not queued behind blocks.
     const [forResponses, forWants] = [newSender(), newSender()]
+    this.#newSender = newSender
     this.#senders = [forResponses, forWants]
     this.responder = new Responder(components, forResponses)
     this.#wantSender = new WantSender(forWants)
@@ -207,6 +219,15 @@ class Peer implements WantPeer {
 
   sendWant(cid: CID, kind: WantKind): void {
     this.#wantSender.add({ cid, kind, sendDontHave: kind !== 'cancel' })
+  }
+
+  introduce(): void {
+    const message = new ResponseBuilder()
+    message.addPresence({ cid: EMPTY_BLOCK, have: true })
+    // The other senders may be busy. This one closes its stream when it is idle.
+    this.#newSender()
+      .send(message.finish())
+      .catch(() => {})
   }
 
   close(): void {

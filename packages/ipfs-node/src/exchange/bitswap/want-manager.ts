@@ -8,12 +8,11 @@ export interface WantPeer {
   sendWant(cid: CID, kind: WantKind): void
 }
 
-/** Finds and connects further providers of a block, until the signal aborts. */
-export type FindMorePeers = (cid: CID, signal: AbortSignal) => void
+/** Finds and connects further providers of a block. */
+export type FindMorePeers = (cid: CID) => void
 
 interface Want {
   readonly cid: CID
-  readonly signal: AbortSignal
   readonly result: PromiseWithResolvers<Uint8Array>
   /** Peers that have our want in their wantlist. */
   readonly asked: Set<WantPeer>
@@ -53,7 +52,6 @@ export class WantManager {
     const result = Promise.withResolvers<Uint8Array>()
     const want: Want = {
       cid,
-      signal,
       result,
       asked: new Set(),
       providers: new Set(),
@@ -138,7 +136,7 @@ export class WantManager {
   #askAll(want: Want): void {
     want.isBroadcast = true
     for (const peer of this.#peers) this.#askPresence(want, peer)
-    this.#findMorePeers(want.cid, want.signal)
+    this.#findMorePeers(want.cid)
   }
 
   #askPresence(want: Want, peer: WantPeer): void {

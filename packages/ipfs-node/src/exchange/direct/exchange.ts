@@ -99,9 +99,10 @@ export class DirectExchange {
   }
 
   #add(peer: PeerId): void {
+    // libp2p reports a peer again for each further connection, and when its addresses change.
+    if (this.#peers.has(peer.toString())) return
     const open = (): Promise<Stream> =>
       this.#libp2p.dialProtocol(peer, BLOCKS_PROTOCOL, { signal: AbortSignal.timeout(STEP_TIMEOUT) })
-    this.#remove(peer)
     const id = peer.toString()
     const backoffUntil = this.#violations.get(id) ?? 0
     this.#peers.set(id, { id, client: new BlockClient(open), missedLast: false, backoffUntil })

@@ -1,6 +1,7 @@
 import type { Command } from '../context.ts'
 import { add } from './add.ts'
 import { blockGet, blockPut, blockRm, blockStat } from './block.ts'
+import { clusterMembers, clusterNetwork } from './cluster.ts'
 import { dagExport, dagGet, dagImport, dagPut, dagResolve, dagStat } from './dag.ts'
 import { cat, filesStat, get, ls } from './files.ts'
 import {
@@ -31,6 +32,8 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   'block/rm': blockRm,
   'block/stat': blockStat,
   cat,
+  'cluster/members': clusterMembers,
+  'cluster/network': clusterNetwork,
   config,
   'config/replace': configReplace,
   'config/show': configShow,

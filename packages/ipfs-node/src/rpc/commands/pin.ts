@@ -10,7 +10,10 @@ import { checkPinName } from './pin-name.ts'
 /** Milliseconds between two progress reports, as in Kubo. */
 const PROGRESS_MS = 500
 
-/** `pin/add` */
+/** Progress reports without a new block until they explain the delay. */
+const STALL_REPORTS = 4
+
+/** `pin/add`. Unlike in Kubo, a progress report has the member `Waiting`, with the reason, while no block arrives. */
 export const pinAdd: Command = {
   args: { name: 'ipfs-path', min: 1 },
   options: { recursive: 'bool', r: '=recursive', name: 'string', n: '=name', progress: 'bool' },
@@ -22,9 +25,19 @@ export const pinAdd: Command = {
       return
     }
     let blocks = 0
-    const timer = setInterval(() => void reply.emit({ Progress: blocks }).catch(() => {}), PROGRESS_MS)
+    let idleReports = 0
+    const fetching = new Set<CID>()
+    const report = (): void => {
+      const [oldest] = ++idleReports > STALL_REPORTS ? fetching : []
+      reply.emit({ Progress: blocks, Waiting: oldest && context.node.swarm?.explain(oldest) }).catch(() => {})
+    }
+    const onBlock = (): void => {
+      blocks++
+      idleReports = 0
+    }
+    const timer = setInterval(report, PROGRESS_MS)
     try {
-      const pins = await pinAll(context, () => blocks++)
+      const pins = await pinAll(context, onBlock, fetching)
       if (blocks > 0) await reply.emit({ Progress: blocks })
       await reply.emit({ Pins: pins })
     } finally {
@@ -115,14 +128,14 @@ interface ListedPin {
   Type: string
 }
 
-async function pinAll(context: RpcContext, onBlock: () => void): Promise<string[]> {
+async function pinAll(context: RpcContext, onBlock: () => void, fetching?: Set<CID>): Promise<string[]> {
   const { node, args, options, read, encode } = context
   const mode = options.bool('recursive') === false ? 'direct' : 'recursive'
   const pinned: string[] = []
   for (const path of args) {
     const cid = await resolveBlock(node.blocks, path, read)
     try {
-      await node.pins.add(cid, mode, { ...read, name: options.string('name'), onProgress: onBlock })
+      await node.pins.add(cid, mode, { ...read, fetching, name: options.string('name'), onProgress: onBlock })
       pinned.push(encode(cid))
     } catch (err) {
       throw new KuboError(`pin: ${messageOf(err)}`, { cause: err })

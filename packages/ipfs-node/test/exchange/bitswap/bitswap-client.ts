@@ -1,7 +1,9 @@
+import { quic } from '@chainsafe/libp2p-quic'
 import { noise } from '@libp2p/noise'
 import { identify } from '@libp2p/identify'
 import type { Connection, Libp2p, Stream } from '@libp2p/interface'
 import { tcp } from '@libp2p/tcp'
+import { webSockets } from '@libp2p/websockets'
 import { yamux } from '@libp2p/yamux'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
@@ -24,7 +26,7 @@ export class BitswapClient implements AsyncDisposable {
   /** Connects to a node. @param onMessage - called with each response; if absent, responses are not read */
   static async connect(address: string, onMessage?: (message: Message) => void): Promise<BitswapClient> {
     const host = await createLibp2p({
-      transports: [tcp()],
+      transports: [address.includes('/quic-v1') ? quic() : address.includes('/ws') ? webSockets() : tcp()],
       connectionEncrypters: [noise()],
       streamMuxers: [yamux()],
       services: { identify: identify() }

@@ -1,0 +1,25 @@
+const HOUR = 60 * 60_000
+
+/** Milliseconds for which DHT servers keep a provider record (https://specs.ipfs.tech/routing/kad-dht/). */
+export const RECORD_LIFETIME = 48 * HOUR
+/** Milliseconds between the starts of two renewals of all records, as in Kubo. */
+export const RENEWAL_INTERVAL = 22 * HOUR
+/** Milliseconds that a renewal has to send records until its duration is extrapolated. */
+export const MIN_SAMPLE_TIME = HOUR
+
+/** Milliseconds between two checks for work, which also batch new pins; and the same after a failure. */
+export const POLL_INTERVAL = 1000
+export const RETRY_DELAY = 10_000
+
+/** The key space is divided into 2^n lanes that are announced concurrently. */
+export const LANE_BITS = 2
+/** Records that are queued in one write, or sent to a DHT server on one stream. */
+export const BATCH_SIZE = 250
+/** Batches that are sent to the servers of one lookup. */
+export const BATCHES_PER_LOOKUP = 40
+/** Batches between two garbage collections. */
+export const BATCHES_PER_COLLECTION = 10
+
+/** Milliseconds to find the DHT servers of a region, and to send a batch to one of them. */
+export const LOOKUP_TIMEOUT = 120_000
+export const SEND_TIMEOUT = 60_000

@@ -1,0 +1,100 @@
+import { withDeadline } from '@ipfs-cluster/utils'
+import type { Libp2p, PeerId } from '@libp2p/interface'
+import type { SingleKadDHT } from '@libp2p/kad-dht'
+import type { Multiaddr } from '@multiformats/multiaddr'
+import { Uint8ArrayList } from 'uint8arraylist'
+import { bytesTag, encodeFramed, varintTag } from '../exchange/protobuf.ts'
+import { sendAll } from '../exchange/stream.ts'
+import { DHT_PROTOCOL } from '../network/defaults.ts'
+import { LOOKUP_TIMEOUT, SEND_TIMEOUT } from './defaults.ts'
+import { positionOf, sharedBits } from './key-space.ts'
+
+export interface ProviderRecordsComponents {
+  libp2p: Pick<Libp2p, 'peerId' | 'dialProtocol'>
+  dht: Pick<SingleKadDHT, 'getClosestPeers' | 'k' | 'routingTable'>
+  /** Addresses to put into the records. */
+  addresses(): readonly Multiaddr[]
+}
+
+/** The DHT servers that are responsible for a key, and for all keys with the same first `bits` bits. */
+export interface Neighborhood {
+  readonly bits: number
+  /** Stores provider records for these multihashes. @throws Error if too few servers accept them */
+  send(multihashes: readonly Uint8Array[], signal: AbortSignal): Promise<void>
+}
+
+/** Fields of a [DHT message](https://specs.ipfs.tech/routing/kad-dht/#rpc-messages). */
+const MessageField = { TYPE: 1, KEY: 2, PROVIDER_PEERS: 9 } as const
+const PeerField = { ID: 1, ADDRS: 2 } as const
+const ADD_PROVIDER = 2
+
+/** Share of the servers that must accept a record. */
+const MIN_SUCCESS = 0.25
+
+/**
+ * Stores provider records in the DHT, many per lookup. `provide()` of `@libp2p/kad-dht` needs a lookup and 20 streams for
+ * each record, and keeps all of them in memory (docs/decisions/0050-public-network.md).
+ */
+export class ProviderRecords {
+  readonly #components: ProviderRecordsComponents
+
+  constructor(components: ProviderRecordsComponents) {
+    this.#components = components
+  }
+
+  /** @throws Error if no DHT server responds */
+  async lookUp(multihash: Uint8Array, signal: AbortSignal): Promise<Neighborhood> {
+    const { dht } = this.#components
+    const servers: PeerId[] = []
+    await withDeadline(LOOKUP_TIMEOUT, signal, async (limited) => {
+      for await (const event of dht.getClosestPeers(multihash, { signal: limited })) {
+        if (event.name === 'FINAL_PEER') servers.push(event.peer.id)
+      }
+    })
+    if (servers.length === 0) throw new Error('no DHT server responds')
+    const positions = servers.map((id) => positionOf(id.toMultihash().bytes))
+    // In a small network every server stores every record. In a large one, few servers mean that the lookup was poor.
+    const ifFew = dht.routingTable.size < dht.k ? 0 : Infinity
+    const bits = servers.length < dht.k ? ifFew : sharedBits(positionOf(multihash), positions)
+    return { bits, send: (multihashes, each) => this.#send(servers, multihashes, each) }
+  }
+
+  async #send(servers: readonly PeerId[], multihashes: readonly Uint8Array[], signal: AbortSignal): Promise<void> {
+    const { peerId } = this.#components.libp2p
+    const addresses = this.#components.addresses().map((address) => address.decapsulate(`/p2p/${peerId.toString()}`))
+    const messages = Buffer.concat(multihashes.map((multihash) => encodeAddProvider(multihash, peerId, addresses)))
+    const results = await Promise.allSettled(
+      servers.map((server) => withDeadline(SEND_TIMEOUT, signal, (limited) => this.#sendTo(server, messages, limited)))
+    )
+    const failures = results.filter((result) => result.status === 'rejected')
+    if (servers.length - failures.length >= servers.length * MIN_SUCCESS) return
+    throw new Error(`${failures.length} of ${servers.length} DHT servers failed`, { cause: failures[0]?.reason })
+  }
+
+  /** There is no response, but a server closes the stream once it has handled all messages, and resets it on an error. */
+  async #sendTo(server: PeerId, messages: Uint8Array, signal: AbortSignal): Promise<void> {
+    const stream = await this.#components.libp2p.dialProtocol(server, DHT_PROTOCOL, { signal })
+    const closed = Promise.withResolvers<void>()
+    const onAbort = (): void => stream.abort(new Error('the server is too slow'))
+    stream.addEventListener('message', () => {})
+    stream.addEventListener('close', ({ error }) => (error === undefined ? closed.resolve() : closed.reject(error)))
+    signal.addEventListener('abort', onAbort)
+    try {
+      const sent = sendAll(stream, new Uint8ArrayList(messages)).then(() => stream.close({ signal }))
+      await Promise.all([sent, closed.promise])
+    } finally {
+      signal.removeEventListener('abort', onAbort)
+    }
+  }
+}
+
+function encodeAddProvider(multihash: Uint8Array, provider: PeerId, addresses: readonly Multiaddr[]): Uint8Array {
+  return encodeFramed((message) => {
+    message.uint32(varintTag(MessageField.TYPE)).uint32(ADD_PROVIDER)
+    message.uint32(bytesTag(MessageField.KEY)).bytes(multihash)
+    message.uint32(bytesTag(MessageField.PROVIDER_PEERS)).fork()
+    message.uint32(bytesTag(PeerField.ID)).bytes(provider.toMultihash().bytes)
+    for (const { bytes } of addresses) message.uint32(bytesTag(PeerField.ADDRS)).bytes(bytes)
+    message.ldelim()
+  })
+}

@@ -1,0 +1,54 @@
+import { CID } from 'multiformats/cid'
+import { IDENTITY } from '../dag/multicodec.ts'
+import type { Change, Database } from '../store/database.ts'
+import { ANNOUNCE_PREFIXES } from '../store/rows.ts'
+import type { Region } from './key-space.ts'
+import { kademliaKey } from './key-space.ts'
+
+/** Queues of records, the most urgent first: roots of new pins, their other blocks, and the renewal of all records. */
+export const QUEUES = ['roots', 'blocks', 'renewal'] as const
+
+export type QueueName = (typeof QUEUES)[number]
+
+/** A provider record that has to be sent. */
+export interface QueuedRecord {
+  readonly queue: QueueName
+  /** Key of its row. */
+  readonly key: Buffer
+  readonly position: number
+  readonly multihash: Uint8Array
+  /** The pin that needs the record. */
+  readonly root: CID
+}
+
+/**
+ * The rows that queue the record for a block of a pin; none if its CID contains the block. Rows are sorted by Kademlia
+ * key, so records for the same DHT servers are adjacent.
+ */
+export function recordRows(queue: QueueName, { multihash }: CID, root: CID): Extract<Change, { type: 'put' }>[] {
+  if (multihash.code === IDENTITY) return []
+  const key = Buffer.concat([ANNOUNCE_PREFIXES[queue], kademliaKey(multihash.bytes)])
+  return [{ type: 'put', key, value: Buffer.concat([root.bytes, multihash.bytes]) }]
+}
+
+/** Reads up to `limit` records of a region, queue by queue. */
+export async function readRecords(
+  database: Database,
+  queues: readonly QueueName[],
+  region: Region,
+  limit: number
+): Promise<QueuedRecord[]> {
+  const records: QueuedRecord[] = []
+  for (const queue of queues) {
+    const prefix = ANNOUNCE_PREFIXES[queue]
+    const start = Buffer.concat([prefix], prefix.length + 4)
+    start.writeUInt32BE(region.first, prefix.length)
+    for await (const [key, value] of database.entries(prefix, start)) {
+      const position = key.readUInt32BE(prefix.length)
+      if (position > region.last) break
+      const [root, multihash] = CID.decodeFirst(value)
+      if (records.push({ queue, key, position, multihash, root }) === limit) return records
+    }
+  }
+  return records
+}

@@ -1,0 +1,52 @@
+/** Kademlia DHT of the public network. */
+export const DHT_PROTOCOL = '/ipfs/kad/1.0.0'
+
+/** Bootstrap peers of the public network, a part of Kubo's defaults. */
+export const PUBLIC_BOOTSTRAP = [
+  '/dnsaddr/bootstrap.libp2p.io/p2p/QmNnooDu7bfjPFoTZYxMNLWUQJyrVwtbZg5gBMjTezGAJN',
+  '/dnsaddr/bootstrap.libp2p.io/p2p/QmbLHAnMoJPWSCR5Zhtx6BHJX9KiKNN6tpvbUcqanj75Nb',
+  '/ip4/104.131.131.82/tcp/4001/p2p/QmaCpDMGvV2BGHeYERUEnRQAwe3N8SzbUtfsmvsqQLuvuJ'
+]
+
+/** Connection limits as in Kubo. libp2p alone would stay at its maximum, and refuse inbound connections there. */
+export const WATERMARKS = { highWater: 96, lowWater: 32, gracePeriod: 20_000 } as const
+export const MAX_CONNECTIONS = 1024
+
+/** Milliseconds to dial one address, and all addresses of a node. libp2p tries them one after the other. */
+export const DIAL_TIMEOUT = { address: 5000, total: 30_000 } as const
+
+/** Milliseconds between two checks of the connections. */
+export const CHECK_INTERVAL = 5000
+
+/** Milliseconds for which a node counts as a member after the cluster peer last named it. */
+export const MEMBER_TTL = 30 * 60_000
+export const MAX_MEMBERS = 10_000
+
+/** Milliseconds between two rounds of dials to bootstrap peers. */
+export const BOOTSTRAP_BACKOFF = { initial: 2000, max: 30_000 } as const
+/** Connected DHT servers that make bootstrap peers unnecessary, as in Kubo. */
+export const MIN_DHT_SERVERS = 4
+/** DHT servers that are stored as further bootstrap peers, and the milliseconds between two updates of that list. */
+export const MAX_BACKUP_PEERS = 20
+export const BACKUP_INTERVAL = 60 * 60_000
+
+/** Milliseconds without a DHT server until the node counts as isolated. */
+export const ISOLATED_AFTER = 15_000
+/** Milliseconds on the public network without an inbound connection until the node uses a relay. */
+export const RELAY_AFTER = 5000
+/** Milliseconds on the public network until a node without a working address counts as unreachable. */
+export const UNREACHABLE_AFTER = 45_000
+/** Hosts at which other nodes have seen this one, and how many of them are offered to AutoNAT. */
+export const MAX_OBSERVED_HOSTS = 64
+export const MAX_MAPPED_HOSTS = 3
+
+/** Concurrent searches for providers, and the milliseconds for one. */
+export const MAX_SEARCHES = 8
+export const SEARCH_TIMEOUT = 30_000
+/** Providers of one block that are tried. Many provider records are stale. */
+export const MAX_PROVIDERS = 20
+/** HTTP gateways that are asked before a search because they sent an earlier block, and concurrent requests to gateways. */
+export const MAX_GATEWAYS = 4
+export const MAX_GATEWAY_REQUESTS = 16
+/** Milliseconds for a gateway to send a block. */
+export const GATEWAY_TIMEOUT = 20_000

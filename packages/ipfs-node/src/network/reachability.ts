@@ -1,0 +1,117 @@
+import type { Connection, IdentifyResult, Libp2pEvents, TypedEventTarget } from '@libp2p/interface'
+import type { AddressManager, TransportManager } from '@libp2p/interface-internal'
+import { getNetConfig, isLoopback, isNetworkAddress, isPrivate } from '@libp2p/utils'
+import { multiaddr } from '@multiformats/multiaddr'
+import type { Multiaddr } from '@multiformats/multiaddr'
+import { MAX_MAPPED_HOSTS, MAX_OBSERVED_HOSTS } from './defaults.ts'
+
+export interface ReachabilityComponents {
+  addressManager: AddressManager
+  transportManager: TransportManager
+  events: TypedEventTarget<Libp2pEvents>
+}
+
+/**
+ * Finds out whether the public network can dial this node, and at which addresses. It offers candidates to AutoNAT. Any
+ * inbound connection from a public address, such as a dial-back of AutoNAT, proves that no relay is needed.
+ */
+export class Reachability {
+  readonly #components: ReachabilityComponents
+  readonly #announce: readonly Multiaddr[]
+  /** Public hosts at which other nodes have seen this one, the most recent last. */
+  readonly #observed = new Set<string>()
+  /** Hosts that are offered to AutoNAT with the ports of this node, in case a router forwards those. */
+  readonly #mapped = new Set<string>()
+  #isPublic = false
+  #usesRelay = false
+
+  /** @param announce - configured addresses, which replace all direct ones */
+  constructor(components: ReachabilityComponents, announce: readonly Multiaddr[]) {
+    this.#components = components
+    this.#announce = announce
+    const { events, addressManager } = components
+    events.addEventListener('transport:listening', ({ detail: listener }) => {
+      for (const address of listener.getAddrs()) {
+        // libp2p withholds a public address until it is confirmed. With no TTL it is used at once, and probed anyway.
+        addressManager.confirmObservedAddr(address, { type: 'transport', ttl: isRelayed(address) ? Infinity : 0 })
+      }
+    })
+    events.addEventListener('connection:open', ({ detail }) => this.#onConnection(detail))
+    events.addEventListener('peer:identify', ({ detail }) => this.#onIdentify(detail))
+  }
+
+  /** True once a node of the public network has connected to this one directly. */
+  get isPublic(): boolean {
+    return this.#isPublic
+  }
+
+  /** Describes the configured addresses if other nodes see this one only at other hosts. */
+  get addressMismatch(): string | undefined {
+    const hosts = this.#announce.map(publicHostOf)
+    // A DNS name or a private address cannot be compared with the observations.
+    const isComparable = hosts.length > 0 && this.#observed.size > 0 && !hosts.includes(undefined)
+    if (!isComparable || hosts.some((host) => this.#observed.has(host ?? ''))) return undefined
+    return `the node announces ${hosts.join(', ')}, but other nodes see it at ${[...this.#observed].at(-1)}`
+  }
+
+  /** Selects the addresses that other nodes learn, of those that libp2p has confirmed. */
+  select(confirmed: readonly Multiaddr[]): Multiaddr[] {
+    const direct = this.#announce.length > 0 ? this.#announce : confirmed.filter((address) => !isRelayed(address))
+    return [...direct, ...(this.#isPublic ? [] : confirmed.filter(isRelayed))]
+  }
+
+  /** Reserves a slot on one of the connected relays, and on another one whenever that is lost. */
+  async useRelay(): Promise<void> {
+    if (this.#usesRelay) return
+    this.#usesRelay = true
+    await this.#components.transportManager.listen([multiaddr('/p2p-circuit')])
+  }
+
+  #onConnection({ direction, remoteAddr }: Connection): void {
+    this.#isPublic ||= direction === 'inbound' && !isRelayed(remoteAddr) && publicHostOf(remoteAddr) !== undefined
+  }
+
+  #onIdentify({ observedAddr, connection }: IdentifyResult): void {
+    const host = observedAddr === undefined || isRelayed(observedAddr) ? undefined : publicHostOf(observedAddr)
+    if (host === undefined || isRelayed(connection.remoteAddr)) return
+    this.#observed.delete(host)
+    this.#observed.add(host)
+    const [oldest = ''] = this.#observed
+    if (this.#observed.size > MAX_OBSERVED_HOSTS) this.#observed.delete(oldest)
+    if (observedAddr?.getComponents()[0]?.name === 'ip4') this.#map(host)
+  }
+
+  /** The source port of an outbound connection is temporary, so the candidate has the listen port instead. */
+  #map(host: string): void {
+    const { addressManager, transportManager } = this.#components
+    const direct = transportManager.getAddrs().filter((address) => !isRelayed(address) && !isLoopback(address))
+    if (this.#mapped.has(host) || direct.some((address) => publicHostOf(address) === host)) return
+    const sockets = direct.map(getNetConfig).filter(({ type }) => type === 'ip4')
+    // Other nodes may lie, so a confirmed host is kept.
+    const confirmed = addressManager.getAddressesWithMetadata().filter(({ verified }) => verified)
+    const stale = [...this.#mapped].find((each) => !confirmed.some(({ multiaddr }) => publicHostOf(multiaddr) === each))
+    if (this.#mapped.size >= MAX_MAPPED_HOSTS) {
+      if (stale === undefined) return
+      this.#mapped.delete(stale)
+      for (const { host: own, port = 0, protocol } of sockets) {
+        addressManager.removePublicAddressMapping(own, port, stale, port, protocol)
+      }
+    }
+    this.#mapped.add(host)
+    for (const { host: own, port = 0, protocol } of sockets) {
+      addressManager.addPublicAddressMapping(own, port, host, port, protocol)
+    }
+  }
+}
+
+/** True for an address on a relay. */
+export function isRelayed(address: Multiaddr): boolean {
+  return address.getComponents().some(({ name }) => name === 'p2p-circuit')
+}
+
+/** The IP address in a multiaddr; undefined if it has none, or a private one. */
+function publicHostOf(address: Multiaddr): string | undefined {
+  if (!isNetworkAddress(address) || isPrivate(address)) return undefined
+  const { type, host } = getNetConfig(address)
+  return type === 'ip4' || type === 'ip6' ? host : undefined
+}

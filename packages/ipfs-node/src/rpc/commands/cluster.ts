@@ -1,0 +1,27 @@
+import { peerIdFromString } from '@libp2p/peer-id'
+import { KuboError } from '../../errors.ts'
+import type { Command } from '../context.ts'
+
+/** `cluster/members`, which Kubo does not have: names IPFS nodes of the cluster. They count as members for 30 minutes. */
+export const clusterMembers: Command = {
+  args: { name: 'peerid', min: 1 },
+  async run({ node, args, reply }) {
+    for (const id of args.map(canonicalId)) node.swarm?.addMember(id)
+    await reply.end()
+  }
+}
+
+/** `cluster/network`, which Kubo does not have: responds with `{ Problems: NetworkProblems }`. */
+export const clusterNetwork: Command = {
+  async run({ node, reply }) {
+    await reply.once({ Problems: node.networkProblems() })
+  }
+}
+
+function canonicalId(text: string): string {
+  try {
+    return peerIdFromString(text).toString()
+  } catch (cause) {
+    throw new KuboError(`invalid peer id ${JSON.stringify(text)}`, { cause, rpcCode: 1 })
+  }
+}

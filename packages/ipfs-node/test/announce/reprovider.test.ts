@@ -1,0 +1,157 @@
+import * as dagCbor from '@ipld/dag-cbor'
+import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
+import { CID } from 'multiformats/cid'
+import { Reprovider } from '../../src/announce/reprovider.ts'
+import {
+  BATCH_SIZE,
+  MIN_SAMPLE_TIME,
+  RECORD_LIFETIME,
+  RENEWAL_INTERVAL,
+  RETRY_DELAY
+} from '../../src/announce/defaults.ts'
+import { Blocks } from '../../src/dag/blocks.ts'
+import { digest } from '../../src/dag/hashes.ts'
+import { DAG_CBOR, RAW, SHA2_256 } from '../../src/dag/multicodec.ts'
+import { Leases } from '../../src/pins/leases.ts'
+import { Pins } from '../../src/pins/pins.ts'
+import type { Database } from '../../src/store/database.ts'
+import { pinKey } from '../../src/store/rows.ts'
+import { after, temporaryFolder } from '../helpers.ts'
+import { openStore } from '../store/support.ts'
+
+let database: Database
+let blocks: Blocks
+let reprovider: Reprovider
+let pins: Pins
+let isOnline: boolean
+/** Multihashes in hex, in the order in which they were sent. */
+let sent: string[]
+let lookups: number
+/** Batches that the DHT accepts before it fails. */
+let accepted: number
+let lines: string[]
+
+beforeEach(async () => {
+  const opened = await openStore(await temporaryFolder())
+  database = opened.database
+  blocks = new Blocks({ store: opened.store })
+  ;[isOnline, sent, lookups, accepted, lines] = [true, [], 0, Infinity, []]
+  jest.useFakeTimers({ doNotFake: ['nextTick', 'queueMicrotask', 'setImmediate'] })
+})
+
+afterEach(() => void jest.useRealTimers())
+
+async function start(strategy: 'roots' | 'pinned'): Promise<void> {
+  const send = async (multihashes: readonly Uint8Array[]): Promise<void> => {
+    if (accepted-- <= 0) throw new Error('the servers are down')
+    sent.push(...multihashes.map(hex))
+  }
+  const records = { lookUp: async () => (lookups++, { bits: 0, send }) }
+  const log = (line: string): number => lines.push(line)
+  const started = new Reprovider({ database, blocks, records, canAnnounce: () => isOnline, log }, strategy)
+  reprovider = started
+  pins = new Pins({ database, blocks, leases: new Leases(), reprovider })
+  after(() => started.stop())
+  await started.start()
+}
+
+/** Fires the timers of the reprovider until a condition holds. */
+async function runUntil(condition: () => boolean): Promise<void> {
+  while (!condition()) {
+    jest.advanceTimersByTime(RETRY_DELAY)
+    await database.write([{ type: 'del', key: Buffer.from('none') }])
+  }
+}
+
+function renewals(): number {
+  return lines.filter((line) => line.startsWith('renewed')).length
+}
+
+function hex(bytes: Uint8Array): string {
+  return Buffer.from(bytes).toString('hex')
+}
+
+function hashesOf(...cids: CID[]): Set<string> {
+  return new Set(cids.map(({ multihash }) => hex(multihash.bytes)))
+}
+
+async function put(codec: number, bytes: Uint8Array): Promise<CID> {
+  const cid = CID.createV1(codec, digest(bytes, SHA2_256))
+  await blocks.put(cid, bytes)
+  return cid
+}
+
+async function putDag(name: string): Promise<[root: CID, leaf: CID]> {
+  const leaf = await put(RAW, Buffer.from(name))
+  return [await put(DAG_CBOR, dagCbor.encode({ leaf })), leaf]
+}
+
+/** Stores pins as an earlier run without announcing would. */
+async function storePins(count: number): Promise<CID[]> {
+  const cids = Array.from({ length: count }, (_, n) => CID.createV1(RAW, digest(Buffer.from(String(n)), SHA2_256)))
+  await database.write(cids.map((cid) => ({ type: 'put', key: pinKey(cid, 'recursive'), value: Buffer.of() })))
+  return cids
+}
+
+describe('the reprovider', () => {
+  it.each([
+    ['pinned', 'recursive', 2],
+    ['pinned', 'direct', 1],
+    ['roots', 'recursive', 1]
+  ] as const)('with the strategy %s announces and renews a %s pin with %d records', async (strategy, mode, count) => {
+    const [old] = await storePins(1)
+    await start(strategy)
+    await runUntil(() => renewals() === 1)
+    const dag = await putDag('new')
+    await pins.add(dag[0], mode)
+    const wanted = hashesOf(old!, ...dag.slice(0, count))
+    await runUntil(() => sent.length >= wanted.size)
+    expect(new Set(sent.splice(0))).toEqual(wanted)
+    jest.setSystemTime(Date.now() + RENEWAL_INTERVAL)
+    await runUntil(() => renewals() === 2)
+    expect(sent.toSorted()).toEqual([...wanted].sort())
+  })
+
+  it('waits for the network, and drops what was unpinned meanwhile', async () => {
+    isOnline = false
+    await start('pinned')
+    const [kept, removed] = [await putDag('kept'), await putDag('removed')]
+    for (const [root] of [kept, removed]) await pins.add(root, 'recursive')
+    await pins.remove(removed[0], { recursive: true })
+    jest.advanceTimersByTime(RETRY_DELAY)
+    expect(lookups).toBe(0)
+    isOnline = true
+    await runUntil(() => renewals() === 1)
+    expect(new Set(sent)).toEqual(hashesOf(...kept))
+  })
+
+  it('resumes a renewal after a restart, with one lookup per batch, and without pins that were removed', async () => {
+    const cids = await storePins(2 * BATCH_SIZE)
+    accepted = 2
+    await start('roots')
+    await runUntil(() => lines.includes('cannot announce content, retrying: the servers are down'))
+    await reprovider.stop()
+    const removed = cids.find(({ multihash }) => !sent.includes(hex(multihash.bytes)))!
+    await pins.remove(removed, { recursive: true })
+    accepted = Infinity
+    await start('roots')
+    await runUntil(() => renewals() === 1)
+    expect(sent.toSorted()).toEqual([...hashesOf(...cids.filter((cid) => cid !== removed))].sort())
+    expect(lookups).toBeLessThan(10)
+  })
+
+  it('reports a renewal that is too slow, and one that is overdue', async () => {
+    await storePins(10)
+    accepted = 0
+    await start('roots')
+    await runUntil(() => lines.length > 0)
+    expect(reprovider.problem).toBeUndefined()
+    jest.setSystemTime(Date.now() + MIN_SAMPLE_TIME)
+    expect(reprovider.problem).toBe('10 provider records cannot be renewed within their lifetime: the servers are down')
+    jest.setSystemTime(Date.now() + RECORD_LIFETIME)
+    expect(reprovider.problem).toMatch(/^provider records were not renewed/)
+    accepted = Infinity
+    await runUntil(() => renewals() === 1)
+    expect(reprovider.problem).toBeUndefined()
+  })
+})
