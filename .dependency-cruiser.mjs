@@ -32,6 +32,7 @@ const PACKAGES = {
   'merkle-crdt': ['api', 'datastore', 'utils'],
   core: ['api', 'config', 'datastore', 'gorpc', 'merkle-crdt', 'multipart', 'utils'],
   'ipfs-node': ['leveldb-verify', 'multipart', 'utils'],
+  helia: ['api', 'core', 'utils'],
   http: ['api', 'config', 'core', 'ipfs-node', 'multipart', 'utils'],
   ctl: ['api', 'client', 'cli-kit'],
   daemon: ['api', 'cli-kit', 'config', 'core', 'datastore', 'go-datastores', 'http', 'ipfs-node', 'metrics', 'utils'],

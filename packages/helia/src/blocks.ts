@@ -1,0 +1,137 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { abortable, backoff, withDeadline } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { Helia } from 'helia'
+import { createUnsafe } from 'multiformats/block'
+import { equals } from 'multiformats/bytes'
+import type { CID } from 'multiformats/cid'
+import * as raw from 'multiformats/codecs/raw'
+import { identity } from 'multiformats/hashes/identity'
+import type { BlockIndex, Lease } from './block-index.ts'
+
+/** Milliseconds after which a block is requested again. Later attempts leave time for a provider lookup. */
+const ATTEMPT_TIMEOUT = { initial: 5000, max: 60_000, jitter: 0 } as const
+
+/** Milliseconds between attempts. Helia ignores a new want until it has cleaned up the canceled one. */
+const ATTEMPT_PAUSE = 100
+
+/** IPFS nodes reject shorter digests, for which collisions can be found. */
+const MIN_DIGEST_BYTES = 20
+
+/** Reads and writes the blocks of the cluster. Each block is claimed first, so that no collection deletes it. */
+export class Blocks {
+  readonly #helia: Helia
+  readonly #index: BlockIndex
+
+  constructor(helia: Helia, index: BlockIndex) {
+    this.#helia = helia
+    this.#index = index
+  }
+
+  /** @throws Error if the bytes do not match the CID */
+  async put(cid: CID, data: Uint8Array, lease: Lease, options: AbortOptions): Promise<void> {
+    if (isInline(cid)) return
+    await this.#verify(cid, data)
+    await this.#index.claim(cid, lease)
+    // Through Helia, which sends the block to peers that wait for it. Copied, since the caller may reuse its buffer.
+    await abortable(Promise.resolve(this.#helia.blockstore.put(cid, new Uint8Array(data), options)), options)
+    await this.#index.count(cid, data.length)
+  }
+
+  /** @returns the stored bytes without verifying them, or undefined if the block is missing */
+  async getLocal(cid: CID): Promise<Uint8Array | undefined> {
+    if (isInline(cid)) return cid.multihash.digest
+    const { blocks } = this.#index
+    return (await blocks.has(cid)) ? concat(blocks.get(cid)) : undefined
+  }
+
+  /** Fetches a missing block. It then belongs to the cluster, whose next collection deletes it. */
+  async get(cid: CID, options: AbortOptions): Promise<Uint8Array> {
+    const local = await this.getLocal(cid)
+    if (local !== undefined) return local
+    using lease = this.#index.lease()
+    await this.#index.claim(cid, lease)
+    const data = await this.#fetch(cid, options)
+    await this.#index.count(cid, data.length)
+    return data
+  }
+
+  /**
+   * Claims a block for a pin, and fetches it if it is missing.
+   *
+   * @returns its links, or undefined if the lease has visited it before
+   */
+  async pin(cid: CID, lease: Lease, options: AbortOptions): Promise<CID[] | undefined> {
+    if (isInline(cid)) return this.#links(cid, cid.multihash.digest)
+    const { isFirst, isCounted } = await this.#index.claim(cid, lease)
+    if (!isFirst) return undefined
+    if (isCounted && cid.code === raw.code && (await this.#index.blocks.has(cid))) return []
+    const local = await this.getLocal(cid)
+    if (local !== undefined) await this.#verify(cid, local)
+    const data = local ?? (await this.#fetch(cid, options))
+    await this.#index.count(cid, data.length)
+    return this.#links(cid, data)
+  }
+
+  /**
+   * Claims a block for a collection, without fetching it.
+   *
+   * @param isOwned - false for blocks below `helia.pins`, which may be missing since those pins can have a depth
+   * @returns its links, or undefined if the lease has visited it before
+   * @throws Error if its links cannot be read
+   */
+  async mark(cid: CID, lease: Lease, isOwned: boolean): Promise<CID[] | undefined> {
+    if (!isInline(cid) && !(await this.#index.claim(cid, lease, isOwned)).isFirst) return undefined
+    if (cid.code === raw.code) return []
+    const data = await this.getLocal(cid)
+    if (data === undefined) {
+      if (isOwned) throw new Error(`block ${cid.toString()} is missing`)
+      return []
+    }
+    if (!isInline(cid)) await this.#verify(cid, data)
+    return this.#links(cid, data)
+  }
+
+  /**
+   * Helia verifies and stores the block. It drops a want for all of its callers when one of them aborts, or when the
+   * block is stored locally, so a single request could wait forever (docs/upstream/helia-wants.md).
+   */
+  async #fetch(cid: CID, options: AbortOptions): Promise<Uint8Array> {
+    for (let attempt = 1; ; attempt++) {
+      const data = await withDeadline(backoff(attempt, ATTEMPT_TIMEOUT, 0), options.signal, async (signal) => {
+        try {
+          // Helia ignores the signal while it waits for its lock.
+          return await abortable(concat(this.#helia.blockstore.get(cid, { signal })), { signal })
+        } catch (err) {
+          if (signal.aborted) return undefined
+          throw err
+        }
+      })
+      if (data !== undefined) return data
+      await sleep(ATTEMPT_PAUSE, undefined, options)
+    }
+  }
+
+  async #verify(cid: CID, data: Uint8Array): Promise<void> {
+    const { code, digest } = cid.multihash
+    const actual = await (await this.#helia.getHasher(code)).digest(data)
+    if (digest.length < MIN_DIGEST_BYTES || !equals(actual.digest.subarray(0, digest.length), digest)) {
+      throw new Error(`block ${cid.toString()} does not match its hash`)
+    }
+  }
+
+  async #links(cid: CID, bytes: Uint8Array): Promise<CID[]> {
+    if (cid.code === raw.code) return []
+    const block = createUnsafe({ cid, bytes, codec: await this.#helia.getCodec(cid.code) })
+    return Array.from(block.links(), ([, link]) => link)
+  }
+}
+
+/** True if the CID contains its block, which is therefore never stored. */
+export function isInline(cid: CID): boolean {
+  return cid.multihash.code === identity.code
+}
+
+async function concat(chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<Uint8Array> {
+  return Buffer.concat(await Array.fromAsync(chunks))
+}
