@@ -37,6 +37,11 @@ export class Namespace implements AsyncDisposable {
     return ['nsenter', `--net=/proc/${this.#forwarder.pid}/ns/net`]
   }
 
+  /** ID of a process in this namespace, by which `ip link` names it. */
+  get pid(): number {
+    return this.#forwarder.pid
+  }
+
   /** Returns free ports of this namespace. */
   ports(count: number): number[] {
     return Array.from({ length: count }, () => this.#nextPort++)
