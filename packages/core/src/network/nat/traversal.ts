@@ -1,5 +1,6 @@
 import { messageOf, RepeatingTask, withTimeout } from '@ipfs-cluster/utils'
 import type { Startable } from '@ipfs-cluster/utils'
+import { RelayReservation } from '@ipfs-cluster/utils/libp2p'
 import { RELAY_V2_HOP_CODEC } from '@libp2p/circuit-relay-v2'
 import { dcutr } from '@libp2p/dcutr'
 import { start, stop } from '@libp2p/interface'
@@ -20,7 +21,6 @@ import {
 import { dialBack } from './dial-back.ts'
 import { ExternalAddress } from './external-address.ts'
 import type { NatComponents, NatTraversalInit, PublicConnection } from './interface.ts'
-import { RelayReservation } from './relay-reservation.ts'
 
 /** Tests whether other peers can dial this one. If not, maps its port by UPnP and reserves a slot on a relay. */
 export class Traversal implements Startable {

@@ -1,6 +1,5 @@
 import type { Connection, Listener } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
-import { isRelayed } from '../listen-addresses.ts'
 
 /** The part of libp2p's transport manager that a reservation uses. */
 export interface Listeners {
@@ -10,7 +9,8 @@ export interface Listeners {
 
 /**
  * A reservation on one relay, which adds its address to those of this peer. The relay is chosen by the caller: the
- * library's own search walks the DHT without a pause until it finds one, which in a small cluster may be never.
+ * library's own search walks the DHT without a pause until it finds one, which in a small network may be never, and it
+ * does not retry a relay that has refused.
  */
 export class RelayReservation {
   readonly #transports: Listeners
@@ -44,6 +44,7 @@ export class RelayReservation {
 
   /** The library also makes a reservation by itself, when a relay forwards a connection after a restart of this peer. */
   #activeListeners(): Listener[] {
-    return this.#transports.getListeners().filter((listener) => listener.getAddrs().map(String).some(isRelayed))
+    const isRelayed = (address: Multiaddr): boolean => address.toString().includes('/p2p-circuit')
+    return this.#transports.getListeners().filter((listener) => listener.getAddrs().some(isRelayed))
   }
 }
