@@ -99,7 +99,7 @@ export class Swarm {
     this.#services = [direct, this.exchange, bootstrapper, connections, ...(publicNetwork ? [publicNetwork] : [])]
   }
 
-  /** @throws StartError if an address is in use */
+  /** @throws StartError if it cannot listen */
   static async start(given: SwarmInit, components: SwarmComponents): Promise<Swarm> {
     const init = { ...given, bootstrap: bootstrapPeers(given, components.log) }
     const swarm = new Swarm(await openHost(init, components), init, components)
@@ -220,10 +220,17 @@ async function openHost(init: SwarmInit, { identity: { privateKey }, database, l
     const publicNetwork = await PublicNetwork.open({ privateKey, database, log }, init)
     return { libp2p: publicNetwork.libp2p, members: new Members(), publicNetwork }
   }
-  const members = new Members(init.bootstrap.map((address) => parseAddress(address).id))
+  const admitted = new Set(init.bootstrap.map((address) => parseAddress(address).id))
+  if (init.profile === 'private' && init.swarmKey === undefined && admitted.size > 0) {
+    log(
+      `bootstrap peers can fetch all content of this private node: ${[...admitted].join(', ')}. ` +
+        'Remove those that you do not trust from ipfs_node.bootstrap, and from Bootstrap in the config of the node'
+    )
+  }
+  const members = new Members(admitted)
   const options =
     init.profile === 'private' ? privateOptions(init, members, init.swarmKey) : loopbackOptions(init, init.swarmKey)
-  return { libp2p: await startHost(privateKey, options), members }
+  return { libp2p: await startHost({ privateKey, log }, options), members }
 }
 
 /** Expands `auto`, and leaves out invalid addresses. */

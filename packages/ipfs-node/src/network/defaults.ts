@@ -34,6 +34,10 @@ export const BACKUP_INTERVAL = 60 * 60_000
 export const ISOLATED_AFTER = 15_000
 /** Milliseconds on the public network without an inbound connection until the node uses a relay. */
 export const RELAY_AFTER = 5000
+/** Relays that are asked for a slot in one check. Many are full. */
+export const RELAYS_PER_CHECK = 3
+/** Milliseconds for which an inbound connection proves that the node is public. AutoNAT asks for one every 10 minutes. */
+export const PUBLIC_TTL = 30 * 60_000
 /** Milliseconds on the public network until a node without a working address counts as unreachable. */
 export const UNREACHABLE_AFTER = 45_000
 /** Hosts at which other nodes have seen this one, and how many of them are offered to AutoNAT. */

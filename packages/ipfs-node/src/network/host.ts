@@ -9,14 +9,16 @@ import type {
   PeerId,
   PrivateKey
 } from '@libp2p/interface'
+import type { TransportManager } from '@libp2p/interface-internal'
 import { noise } from '@libp2p/noise'
 import { tcp } from '@libp2p/tcp'
 import { isLoopback } from '@libp2p/utils'
 import { yamux } from '@libp2p/yamux'
+import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import type { Libp2pOptions } from 'libp2p'
 import { AGENT_VERSION } from '../defaults.ts'
-import { codeOf, messageOf, StartError } from '../errors.ts'
+import { messageOf, StartError } from '../errors.ts'
 import { DIAL_TIMEOUT, MAX_CONNECTIONS } from './defaults.ts'
 import type { Members } from './members.ts'
 
@@ -33,8 +35,38 @@ export interface HostAddresses {
   announce: readonly string[]
 }
 
-/** Creates and starts the libp2p host of a node. @throws StartError if it cannot listen */
-export async function startHost(privateKey: PrivateKey, options: ProfileOptions): Promise<Libp2p> {
+export interface HostComponents {
+  privateKey: PrivateKey
+  log: (message: string) => void
+}
+
+const UNSUPPORTED = 'unsupported transport (use TCP; QUIC and WebSockets need the profile "online" and no swarm.key)'
+
+/** Causes of listen errors. The QUIC library reports the text of the system, without a code. */
+const LISTEN_CAUSES: readonly [RegExp, string][] = [
+  [/EADDRINUSE|already in use/, 'address in use by another program'],
+  [/EADDRNOTAVAIL|assign requested address/, 'this machine has no such address'],
+  [/EACCES|Permission denied/, 'permission denied'],
+  [/UnsupportedListenAddressError/, UNSUPPORTED]
+]
+
+/**
+ * Creates and starts the libp2p host of a node. Skips and logs listen addresses for which it has no transport.
+ *
+ * @throws StartError if it cannot listen on an address, or has a transport for none
+ */
+export async function startHost({ privateKey, log }: HostComponents, options: ProfileOptions): Promise<Libp2p> {
+  const listen = options.addresses?.listen ?? []
+  // libp2p skips these addresses silently.
+  const listenCheck = ({ transportManager }: { transportManager: TransportManager }): unknown => ({
+    start() {
+      const skipped = listen.filter(
+        (each) => transportManager.listenTransportForMultiaddr(multiaddr(each)) === undefined
+      )
+      if (skipped.length > 0) log(`not listening on ${skipped.join(', ')}: ${UNSUPPORTED}`)
+    },
+    stop() {}
+  })
   try {
     return await createLibp2p({
       ...options,
@@ -53,11 +85,12 @@ export async function startHost(privateKey: PrivateKey, options: ProfileOptions)
         identify: identify(),
         identifyPush: identifyPush(),
         staleConnections: staleConnections(),
+        listenCheck,
         ...options.services
       }
     })
   } catch (err) {
-    throw startFailure(err, options.addresses?.listen ?? [])
+    throw startFailure(err)
   }
 }
 
@@ -87,17 +120,18 @@ function withoutRouting({ listen, announce }: HostAddresses, secret: Uint8Array 
     protect: (connection: MultiaddrConnection, options = {}) => privateStream(connection, { secret }, options)
   }
   return {
-    addresses: { listen: listen.filter((address) => /\/tcp\/\d+$/.test(address)), announce: [...announce] },
+    addresses: { listen: [...listen], announce: [...announce] },
     services: { ownAddresses: ownAddresses() },
     ...(protector && { connectionProtector: () => protector })
   }
 }
 
-function startFailure(err: unknown, listen: readonly string[]): unknown {
-  const text = `${messageOf(err)} ${String(codeOf(err))}`
-  if (!/EADDRINUSE|No transport|UnsupportedListen|could not listen/i.test(text)) return err
-  const cause = text.includes('EADDRNOTAVAIL')
-    ? 'this machine has no such address'
-    : 'address in use by another program'
-  return new StartError(`cannot listen on ${listen.join(', ')}: ${cause}`, { cause: err })
+/** libp2p has the cause for each address only in its message, as lines of the form `  ADDRESS: STACK`. */
+function startFailure(err: unknown): unknown {
+  if (!(err instanceof Error) || err.name !== 'UnsupportedListenAddressesError') return err
+  const failures = Array.from(messageOf(err).matchAll(/^ {2}(\/\S+): (.*)$/gm), ([, address, text = '']) => {
+    const cause = LISTEN_CAUSES.find(([pattern]) => pattern.test(text))?.[1] ?? text.replace(/^\w*Error: /, '')
+    return `${address}: ${cause}`
+  })
+  return failures.length === 0 ? err : new StartError(`cannot listen on ${failures.join('; ')}`, { cause: err })
 }

@@ -108,7 +108,7 @@ export class PublicNetwork implements Startable {
       autoNAT: withoutRandomWalk(clientOnly(autoNAT())),
       dcutr: dcutr()
     }
-    const libp2p = await startHost(components.privateKey, {
+    const libp2p = await startHost(components, {
       addresses: {
         listen: [...init.listen],
         announceFilter: (confirmed) => reachability?.select(confirmed) ?? []
@@ -194,8 +194,7 @@ export class PublicNetwork implements Startable {
     for (const [name, text] of Object.entries(problems)) if (!this.#logged.includes(name)) this.#components.log(text)
     this.#logged = Object.keys(problems)
     if (this.#joinedFor < RELAY_AFTER) return
-    const { reachability } = this.libp2p.services
-    if (!reachability.isPublic) await reachability.useRelay()
+    await this.libp2p.services.reachability.updateRelay()
     // The servers that have been connected longest are the most likely to be there at the next start.
     const dialed = servers.filter(({ direction }) => direction === 'outbound').slice(0, MAX_BACKUP_PEERS)
     if (dialed.length < MIN_DHT_SERVERS || performance.now() - this.#savedAt < BACKUP_INTERVAL) return

@@ -1,18 +1,21 @@
+import { randomInt } from 'node:crypto'
+import { RelayReservation } from '@ipfs-cluster/utils/libp2p'
+import { RELAY_V2_HOP_CODEC } from '@libp2p/circuit-relay-v2'
 import type { Connection, IdentifyResult, Libp2pEvents, TypedEventTarget } from '@libp2p/interface'
-import type { AddressManager, TransportManager } from '@libp2p/interface-internal'
+import type { AddressManager, ConnectionManager, TransportManager } from '@libp2p/interface-internal'
 import { getNetConfig, isLoopback, isNetworkAddress, isPrivate } from '@libp2p/utils'
-import { multiaddr } from '@multiformats/multiaddr'
 import type { Multiaddr } from '@multiformats/multiaddr'
-import { MAX_MAPPED_HOSTS, MAX_OBSERVED_HOSTS } from './defaults.ts'
+import { MAX_MAPPED_HOSTS, MAX_OBSERVED_HOSTS, PUBLIC_TTL, RELAYS_PER_CHECK } from './defaults.ts'
 
 export interface ReachabilityComponents {
   addressManager: AddressManager
+  connectionManager: ConnectionManager
   transportManager: TransportManager
   events: TypedEventTarget<Libp2pEvents>
 }
 
 /**
- * Finds out whether the public network can dial this node, and at which addresses. It offers candidates to AutoNAT. Any
+ * Finds out whether the public network can dial this node, and at which addresses. It offers candidates to AutoNAT. A recent
  * inbound connection from a public address, such as a dial-back of AutoNAT, proves that no relay is needed.
  */
 export class Reachability {
@@ -22,13 +25,17 @@ export class Reachability {
   readonly #observed = new Set<string>()
   /** Hosts that are offered to AutoNAT with the ports of this node, in case a router forwards those. */
   readonly #mapped = new Set<string>()
-  #isPublic = false
-  #usesRelay = false
+  /** Direct connections to nodes that offer a relay. */
+  readonly #relays = new WeakSet<Connection>()
+  readonly #reservation: RelayReservation
+  /** Time of the last inbound connection from the public network, on the clock `performance.now()`. */
+  #dialedAt = -Infinity
 
   /** @param announce - configured addresses, which replace all direct ones */
   constructor(components: ReachabilityComponents, announce: readonly Multiaddr[]) {
     this.#components = components
     this.#announce = announce
+    this.#reservation = new RelayReservation(components.transportManager)
     const { events, addressManager } = components
     events.addEventListener('transport:listening', ({ detail: listener }) => {
       for (const address of listener.getAddrs()) {
@@ -40,9 +47,9 @@ export class Reachability {
     events.addEventListener('peer:identify', ({ detail }) => this.#onIdentify(detail))
   }
 
-  /** True once a node of the public network has connected to this one directly. */
+  /** True if a node of the public network has recently connected to this one directly. */
   get isPublic(): boolean {
-    return this.#isPublic
+    return performance.now() - this.#dialedAt < PUBLIC_TTL
   }
 
   /** Describes the configured addresses if other nodes see this one only at other hosts. */
@@ -57,21 +64,31 @@ export class Reachability {
   /** Selects the addresses that other nodes learn, of those that libp2p has confirmed. */
   select(confirmed: readonly Multiaddr[]): Multiaddr[] {
     const direct = this.#announce.length > 0 ? this.#announce : confirmed.filter((address) => !isRelayed(address))
-    return [...direct, ...(this.#isPublic ? [] : confirmed.filter(isRelayed))]
+    return [...direct, ...(this.isPublic ? [] : confirmed.filter(isRelayed))]
   }
 
-  /** Reserves a slot on one of the connected relays, and on another one whenever that is lost. */
-  async useRelay(): Promise<void> {
-    if (this.#usesRelay) return
-    this.#usesRelay = true
-    await this.#components.transportManager.listen([multiaddr('/p2p-circuit')])
+  /** Reserves a slot on one of the connected relays, or releases it if the node is public. Call it periodically. */
+  async updateRelay(): Promise<void> {
+    if (this.isPublic) return this.#reservation.release()
+    const relays = this.#components.connectionManager.getConnections().filter((each) => this.#relays.has(each))
+    for (let n = 0; n < RELAYS_PER_CHECK && relays.length > 0 && !this.#reservation.isActive; n++) {
+      const [relay] = relays.splice(randomInt(relays.length), 1)
+      // Refusals are routine. The `reachable` health check reports a node that finds no relay at all.
+      if (relay !== undefined) await this.#reservation.reserve(relay).catch(() => {})
+    }
   }
 
-  #onConnection({ direction, remoteAddr }: Connection): void {
-    this.#isPublic ||= direction === 'inbound' && !isRelayed(remoteAddr) && publicHostOf(remoteAddr) !== undefined
+  #onConnection({ direction, remoteAddr, remotePeer }: Connection): void {
+    if (direction !== 'inbound' || isRelayed(remoteAddr) || publicHostOf(remoteAddr) === undefined) return
+    // A node that came through the relay may have punched a hole, which is open to that node only.
+    const others = this.#components.connectionManager.getConnections(remotePeer)
+    if (others.some((other) => other.direction === 'inbound' && isRelayed(other.remoteAddr))) return
+    this.#dialedAt = performance.now()
   }
 
-  #onIdentify({ observedAddr, connection }: IdentifyResult): void {
+  #onIdentify({ observedAddr, connection, protocols }: IdentifyResult): void {
+    if (protocols.includes(RELAY_V2_HOP_CODEC) && !isRelayed(connection.remoteAddr)) this.#relays.add(connection)
+    else this.#relays.delete(connection)
     const host = observedAddr === undefined || isRelayed(observedAddr) ? undefined : publicHostOf(observedAddr)
     if (host === undefined || isRelayed(connection.remoteAddr)) return
     this.#observed.delete(host)

@@ -1,0 +1,184 @@
+import { describe, expect, it, jest } from '@jest/globals'
+import { circuitRelayServer, circuitRelayTransport } from '@libp2p/circuit-relay-v2'
+import { generateKeyPair } from '@libp2p/crypto/keys'
+import type { Libp2p } from '@libp2p/interface'
+import { multiaddr } from '@multiformats/multiaddr'
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { PUBLIC_TTL } from '../../src/network/defaults.ts'
+import type { ProfileOptions } from '../../src/network/host.ts'
+import { startHost } from '../../src/network/host.ts'
+import type { ReachabilityComponents } from '../../src/network/reachability.ts'
+import { isRelayed, Reachability } from '../../src/network/reachability.ts'
+import { readSwarmKey } from '../../src/network/swarm-key.ts'
+import type { TestNode } from '../helpers.ts'
+import { after, startNode, temporaryFolder, until } from '../helpers.ts'
+
+const KEY = Buffer.from(Array.from({ length: 32 }, (_, n) => 8 * n))
+const TCP = '/ip4/127.0.0.1/tcp/0'
+const QUIC = '/ip4/127.0.0.1/udp/0/quic-v1'
+const HEADER = '/key/swarm/psk/1.0.0/\n'
+
+async function repoWithKey(text: string): Promise<string> {
+  const repo = await temporaryFolder()
+  await writeFile(join(repo, 'swarm.key'), text, 'latin1')
+  return repo
+}
+
+async function connect(from: TestNode, to: TestNode): Promise<boolean> {
+  return (await from.post(`swarm/connect?arg=${to.node.swarmMultiaddrs[0]}`)).ok
+}
+
+describe('swarm.key', () => {
+  it.each([
+    `${HEADER}/base16/\n${KEY.toString('hex')}\n`,
+    `${HEADER}/base16/\n${KEY.toString('hex')}\n`.replaceAll('\n', '\r\n'),
+    `${HEADER}/base64/\n${KEY.toString('base64')}`,
+    `${HEADER}/bin/\n${KEY.toString('latin1')}`
+  ])('is read from %j', async (text) => {
+    expect(await readSwarmKey(join(await repoWithKey(text), 'swarm.key'))).toEqual(KEY)
+  })
+
+  it.each([
+    '',
+    KEY.toString('hex'),
+    `${HEADER}/base16/\n${'z'.repeat(64)}`,
+    `${HEADER}/base32/\n${KEY.toString('hex')}`
+  ])('with the content %j leaves the node without connections', async (text) => {
+    const { node, post } = await startNode({ repo: await repoWithKey(text), profile: 'online' })
+    expect(node.swarmMultiaddrs).toEqual([])
+    expect(await (await post('cluster/network')).json()).toEqual({
+      Problems: { swarmKey: expect.stringContaining('malformed') }
+    })
+  })
+
+  it('admits only nodes with the same key', async () => {
+    const start = async (key: Buffer): Promise<TestNode> =>
+      startNode({ repo: await repoWithKey(`${HEADER}/base16/\n${key.toString('hex')}`), profile: 'private' })
+    const [a, b, other] = [await start(KEY), await start(KEY), await start(Buffer.alloc(32))]
+    expect([await connect(a, b), await connect(a, other)]).toEqual([true, false])
+  })
+})
+
+describe('a private node', () => {
+  it('connects to a node only once both are members of each other', async () => {
+    const [a, b] = [await startNode({ profile: 'private' }), await startNode({ profile: 'private' })]
+    const { cid } = await a.client.add('for members')
+    expect(await connect(b, a)).toBe(false)
+    await b.post(`cluster/members?arg=${a.node.peerId}`)
+    await connect(b, a)
+    expect(await a.client.swarm.peers()).toEqual([])
+    await a.post(`cluster/members?arg=${b.node.peerId}`)
+    expect(await connect(a, b)).toBe(true)
+    expect((await b.client.pin.add(cid)).toString()).toBe(cid.toString())
+  })
+
+  it('logs that it admits its bootstrap peers', async () => {
+    const { node } = await startNode({ profile: 'loopback' })
+    const lines: string[] = []
+    await startNode({
+      profile: 'private',
+      bootstrap: ['auto', ...node.swarmMultiaddrs],
+      log: (line) => lines.push(line)
+    })
+    expect(lines).toContainEqual(expect.stringMatching(`bootstrap peers can fetch all content.*: ${node.peerId}\\.`))
+  })
+
+  it('rejects an invalid member', async () => {
+    expect((await (await startNode({ profile: 'private' })).post('cluster/members?arg=nobody')).status).toBe(400)
+  })
+})
+
+describe('listen addresses', () => {
+  it('are named with their own cause if they fail', async () => {
+    const taken = (await startNode({ profile: 'loopback' })).node.swarmMultiaddrs[0]!.replace(/\/p2p\/.*/, '')
+    const foreign = '/ip4/192.0.2.1/tcp/0'
+    await expect(startNode({ profile: 'private', swarm: [TCP, taken, foreign] })).rejects.toMatchObject({
+      message: `cannot listen on ${taken}: address in use by another program; ${foreign}: this machine has no such address`
+    })
+  })
+
+  it('are logged if the profile has no transport for them', async () => {
+    const lines: string[] = []
+    await startNode({ profile: 'private', swarm: [TCP, QUIC, `${TCP}/ws`], log: (line) => lines.push(line) })
+    expect(lines).toContainEqual(expect.stringContaining(`not listening on ${QUIC}, ${TCP}/ws: unsupported transport`))
+  })
+
+  it('fail the start if the profile has no transport for any', async () => {
+    await expect(startNode({ profile: 'loopback', swarm: [QUIC] })).rejects.toThrow(
+      `cannot listen on ${QUIC}: unsupported transport`
+    )
+  })
+})
+
+describe('reachability', () => {
+  async function openHost(options: ProfileOptions): Promise<Libp2p> {
+    const privateKey = await generateKeyPair('Ed25519')
+    const host = await startHost({ privateKey, log: () => {} }, { addresses: { listen: [TCP] }, ...options })
+    after(async () => host.stop())
+    return host
+  }
+
+  /** A host that is connected to a relay, and takes direct inbound connections for those of the public network. */
+  async function besideRelay(isRefused = (): boolean => false) {
+    const relay = await openHost({
+      services: { relay: circuitRelayServer() },
+      connectionGater: { denyInboundRelayReservation: isRefused }
+    })
+    let reachability!: Reachability
+    const create = (components: ReachabilityComponents): Reachability => {
+      components.events.addEventListener('connection:open', ({ detail }) => {
+        if (detail.direction === 'outbound' || isRelayed(detail.remoteAddr)) return
+        Object.assign(detail, { remoteAddr: multiaddr('/ip4/41.0.0.1/tcp/1') })
+      })
+      return (reachability = new Reachability(components, []))
+    }
+    const host = await openHost({
+      addresses: { listen: [TCP], announceFilter: (confirmed) => reachability.select(confirmed) },
+      transports: [circuitRelayTransport()],
+      services: { reachability: create }
+    })
+    await host.dial(relay.getMultiaddrs())
+    const untilRelayed = (): Promise<unknown> =>
+      until('the host has a relay address', async () => {
+        await reachability.updateRelay()
+        return host.getMultiaddrs().some(isRelayed)
+      })
+    return { host, reachability, untilRelayed }
+  }
+
+  it('uses a relay again once inbound connections have ceased', async () => {
+    const { host, reachability, untilRelayed } = await besideRelay()
+    await untilRelayed()
+    await (await openHost({})).dial(host.getMultiaddrs().filter((address) => !isRelayed(address)))
+    await until('the host is public', () => reachability.isPublic)
+    await reachability.updateRelay()
+    expect(host.getMultiaddrs().filter(isRelayed)).toEqual([])
+    const now = performance.now.bind(performance)
+    const clock = jest.spyOn(performance, 'now').mockImplementation(() => now() + PUBLIC_TTL)
+    after(async () => clock.mockRestore())
+    expect(reachability.isPublic).toBe(false)
+    await untilRelayed()
+  })
+
+  it('does not take a hole punch for proof that the node is public', async () => {
+    const { host, reachability, untilRelayed } = await besideRelay()
+    await untilRelayed()
+    const reader = await openHost({ transports: [circuitRelayTransport()] })
+    const addresses = host.getMultiaddrs()
+    await reader.dial(addresses.filter(isRelayed))
+    await reader.dial(
+      addresses.filter((address) => !isRelayed(address)),
+      { force: true }
+    )
+    await until('both connections are open', () => host.getConnections(reader.peerId).length === 2)
+    expect(reachability.isPublic).toBe(false)
+  })
+
+  it('retries a reservation that the relay has refused', async () => {
+    let requests = 0
+    const { untilRelayed } = await besideRelay(() => ++requests <= 2)
+    await untilRelayed()
+    expect(requests).toBe(3)
+  })
+})
