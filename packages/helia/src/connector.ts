@@ -234,8 +234,13 @@ export class HeliaConnector implements IpfsConnector {
     return this.#run(`resolve?arg=${text}`, options, follow, 'requestTimeout')
   }
 
-  swarmPeers(options: AbortOptions = {}): Promise<PeerId[]> {
-    return this.#run('swarm/peers', options, () => this.#helia.libp2p.getPeers().map(String))
+  swarmPeers(options: AbortOptions & { isDirect?: boolean } = {}): Promise<PeerId[]> {
+    return this.#run('swarm/peers', options, () => {
+      const connections = this.#helia.libp2p
+        .getConnections()
+        .filter(({ direct }) => direct || options.isDirect !== true)
+      return [...new Set(connections.map(({ remotePeer }) => remotePeer.toString()))]
+    })
   }
 
   async swarmConnect(addresses: readonly Multiaddr[], options: AbortOptions = {}): Promise<void> {

@@ -4,7 +4,7 @@ import type { ClusterBlockstore } from './cluster-blockstore.ts'
 
 /** A Helia node with libp2p, as `createHelia` returns it. */
 export interface HeliaNode extends Helia {
-  readonly libp2p: Pick<Libp2p, 'peerId' | 'getMultiaddrs' | 'getPeers' | 'dial'>
+  readonly libp2p: Pick<Libp2p, 'peerId' | 'getMultiaddrs' | 'getConnections' | 'dial'>
 }
 
 /** Options of `heliaConnector`. Durations are in milliseconds; 0 disables a timeout. */

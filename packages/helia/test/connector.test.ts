@@ -374,6 +374,23 @@ it.each([1, 1 << 20])('resolves paths in directories that are sharded from %d by
   }
 })
 
+it('leaves out relayed nodes when asked for direct connections', async () => {
+  const datastore = new MemoryDatastore()
+  const blockstore = new ClusterBlockstore(new MemoryBlockstore(), datastore)
+  const helia = await startHelia(blockstore, datastore)
+  stops.push(() => helia.stop())
+  const connections = [
+    { remotePeer: 'near', direct: true },
+    { remotePeer: 'far', direct: false }
+  ]
+  jest
+    .spyOn(helia.libp2p, 'getConnections')
+    .mockReturnValueOnce(connections as never)
+    .mockReturnValueOnce(connections as never)
+  const ipfs = heliaConnector(helia, { blockstore })()
+  expect([await ipfs.swarmPeers(), await ipfs.swarmPeers({ isDirect: true })]).toEqual([['near', 'far'], ['near']])
+})
+
 it('connects to the origins of a pin, and fails to connect only if no address works', async () => {
   const [source, target] = await Promise.all(
     [0, 1].map(async () => {

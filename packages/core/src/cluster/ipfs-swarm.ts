@@ -144,6 +144,8 @@ export class IpfsSwarm implements Startable {
       const { ipfs: node } = await member(link.peer).id({ signal: withTimeout(MEMBER_TIMEOUT, signal) })
       addresses = nodeAddresses(node.addresses ?? [], connectedAddresses(link.peer))
       await ipfs.swarmConnect(addresses, { signal: withTimeout(MEMBER_TIMEOUT, signal) })
+      if (await this.#isRelayedOnly(node.id, { signal }))
+        throw new Error('only a relay connects them, which carries no blocks')
       link.failures = 0
       log.debug(`asked the IPFS node to connect to that of ${link.peer}`)
     } catch (err) {
@@ -154,6 +156,13 @@ export class IpfsSwarm implements Startable {
         log.warn(`${message}. Tried: ${addresses?.map((each) => each.replace(/\/p2p\/[^/]+$/, '')).join(', ')}`)
       else log.debug(message)
     }
+  }
+
+  /** A dial also succeeds through a relay. If hole punching succeeds later, the next check finds the direct connection. */
+  async #isRelayedOnly(node: PeerId, options: AbortOptions): Promise<boolean> {
+    const { ipfs } = this.#components
+    if ((await ipfs.swarmPeers({ ...options, isDirect: true })).includes(node)) return false
+    return (await ipfs.swarmPeers(options)).includes(node)
   }
 }
 

@@ -13,6 +13,8 @@ class TestSwarm {
   /** IPFS node of each member, including this one. */
   readonly nodes = new Map<PeerId, PeerId>([[SELF, 'ipfs-self']])
   readonly connected = new Set<PeerId>()
+  /** Nodes that a dial reaches only through a relay. */
+  readonly relayed = new Set<PeerId>()
   readonly unreachable = new Set<PeerId>()
   readonly queried: PeerId[] = []
   readonly dialed: string[] = []
@@ -25,9 +27,9 @@ class TestSwarm {
       peerId: SELF,
       metrics: { latest: () => [...this.nodes].map(([peer, ipfsId]) => ping(peer, ipfsId)) },
       ipfs: {
-        swarmPeers: async () => {
+        swarmPeers: async ({ isDirect = false } = {}) => {
           if (this.isDown) throw new ClusterError('ERR_IPFS_UNAVAILABLE', 'down')
-          return [...this.connected]
+          return [...this.connected].filter((id) => !isDirect || !this.relayed.has(id))
         },
         swarmConnect: async (addresses) => {
           this.dialed.push(...addresses)
@@ -95,6 +97,18 @@ describe('IpfsSwarm', () => {
     expect([await reportedAfter(0), await reportedAfter(MINUTE)]).toEqual([false, true])
     test.connected.add('ipfs-b')
     expect(await reportedAfter(0)).toBe(false)
+  })
+
+  it('reports a member that is connected only through a relay, until the connection is direct', async () => {
+    const test = new TestSwarm()
+    test.nodes.set('b', 'ipfs-b')
+    test.relayed.add('ipfs-b')
+    await test.after(0)
+    await test.after(MINUTE)
+    expect(test.swarm.hasUnconnectedMembers).toBe(true)
+    test.relayed.clear()
+    await test.after(0)
+    expect(test.swarm.hasUnconnectedMembers).toBe(false)
   })
 
   it('connects to each member once, including later ones', async () => {
