@@ -5,10 +5,11 @@ import { ANNOUNCE_PREFIXES } from '../store/rows.ts'
 import type { Region } from './key-space.ts'
 import { kademliaKey } from './key-space.ts'
 
-/** Queues of records, the most urgent first: roots of new pins, their other blocks, and the renewal of all records. */
-export const QUEUES = ['roots', 'blocks', 'renewal'] as const
+/** Queues of records: roots of new pins, their other blocks, and the renewal of all records. */
+export type QueueName = 'roots' | 'blocks' | 'renewal'
 
-export type QueueName = (typeof QUEUES)[number]
+/** Bytes of a Kademlia key. */
+const KEY_SIZE = 32
 
 /** A provider record that has to be sent. */
 export interface QueuedRecord {
@@ -23,12 +24,13 @@ export interface QueuedRecord {
 
 /**
  * The rows that queue the record for a block of a pin; none if its CID contains the block. Rows are sorted by Kademlia
- * key, so records for the same DHT servers are adjacent.
+ * key, so records for the same DHT servers are adjacent. Each pin has its own row for a shared block, so that unpinning
+ * one keeps the record for the others.
  */
 export function recordRows(queue: QueueName, { multihash }: CID, root: CID): Extract<Change, { type: 'put' }>[] {
   if (multihash.code === IDENTITY) return []
-  const key = Buffer.concat([ANNOUNCE_PREFIXES[queue], kademliaKey(multihash.bytes)])
-  return [{ type: 'put', key, value: Buffer.concat([root.bytes, multihash.bytes]) }]
+  const key = Buffer.concat([ANNOUNCE_PREFIXES[queue], kademliaKey(multihash.bytes), root.bytes])
+  return [{ type: 'put', key, value: Buffer.from(multihash.bytes) }]
 }
 
 /** Reads up to `limit` records of a region, queue by queue. */
@@ -43,10 +45,10 @@ export async function readRecords(
     const prefix = ANNOUNCE_PREFIXES[queue]
     const start = Buffer.concat([prefix], prefix.length + 4)
     start.writeUInt32BE(region.first, prefix.length)
-    for await (const [key, value] of database.entries(prefix, start)) {
+    for await (const [key, multihash] of database.entries(prefix, start)) {
       const position = key.readUInt32BE(prefix.length)
       if (position > region.last) break
-      const [root, multihash] = CID.decodeFirst(value)
+      const root = CID.decode(key.subarray(prefix.length + KEY_SIZE))
       if (records.push({ queue, key, position, multihash, root }) === limit) return records
     }
   }

@@ -25,7 +25,7 @@ import type { Region } from './key-space.ts'
 import { regionAround } from './key-space.ts'
 import type { Neighborhood, ProviderRecords } from './provider-records.ts'
 import type { QueuedRecord, QueueName } from './queue.ts'
-import { QUEUES, readRecords, recordRows } from './queue.ts'
+import { readRecords, recordRows } from './queue.ts'
 
 export interface ReproviderComponents {
   database: Database
@@ -36,17 +36,23 @@ export interface ReproviderComponents {
   log(message: string): void
 }
 
+type Strategy = 'roots' | 'pinned'
+
 /** Progress of the renewal of all records, which survives a restart. Times are Unix milliseconds. */
 interface Renewal {
   /** `scanning` queues the records of all pins, and `sending` empties that queue. */
   phase: 'scanning' | 'sending' | 'done'
+  strategy: Strategy
   startedAt: number
-  /** Start of the phase `sending`. */
-  sendingAt: number
+  /** Milliseconds since the start during which the node was running and could announce. */
+  activeTime: number
+  /** The part of `activeTime` that the phase `scanning` took. */
+  scanTime: number
   /** End of the last renewal; before the first one, when announcing began. */
   renewedAt: number
   /** Key of the last pin that was scanned, in hex. */
   cursor: string
+  /** Rows in the queue after the scan, and how many of them are done. */
   queued: number
   sent: number
 }
@@ -59,29 +65,42 @@ const LANES = Array.from({ length: 2 ** LANE_BITS }, (_, n) => regionAround(n * 
  */
 export class Reprovider implements Startable {
   readonly #components: ReproviderComponents
-  readonly #strategy: 'roots' | 'pinned'
+  readonly #strategy: Strategy
   readonly #tasks: readonly RepeatingTask[]
   #renewal: Renewal
-  /** True if there may be new pins whose blocks are not queued, or queued records. */
-  readonly #isDue = { expand: true, send: true }
-  #lastError: string | undefined
+  /** Last update of `activeTime`. */
+  #tickedAt = Date.now()
+  /** True if there may be new pins whose blocks are not queued. */
+  #isExpandDue = true
+  /** Lanes that may have queued records of new pins. */
+  #dueLanes = new Set(LANES)
+  /** Error messages of the tasks whose last run has failed. */
+  readonly #errors = new Map<RepeatingTask, string>()
   #batches = 0
 
   /** @param strategy - `roots` announces the root of each pin, `pinned` all of its blocks */
-  constructor(components: ReproviderComponents, strategy: 'roots' | 'pinned') {
+  constructor(components: ReproviderComponents, strategy: Strategy) {
     this.#components = components
     this.#strategy = strategy
     const stored = readRenewal(components.database)
-    // The addresses may have changed, and pins may have been made with another profile or strategy.
-    this.#renewal = stored?.phase === 'scanning' || stored?.phase === 'sending' ? stored : newRenewal(stored?.renewedAt)
+    // Even a finished renewal is repeated, as the addresses may have changed.
+    const canResume = stored?.strategy === strategy && (stored.phase === 'scanning' || stored.phase === 'sending')
+    this.#renewal = canResume ? stored : newRenewal(strategy, stored?.renewedAt)
+    // Separate tasks, so that neither a renewal nor a slow or failing lane delays the others.
     this.#tasks = [
       this.#task((signal) => this.#renew(signal)),
-      this.#task((signal) => this.#ifDue('expand', () => this.#expandNewPins(signal))),
-      this.#task((signal) => this.#ifDue('send', () => this.#sendAll(signal)))
+      this.#task((signal) => this.#expandIfDue(signal)),
+      ...LANES.map((lane) => this.#task((signal, isRetry) => this.#sendNewPins(lane, isRetry, signal))),
+      ...LANES.map((lane) => this.#task((signal, isRetry) => this.#sendRenewal(lane, isRetry, signal)))
     ]
   }
 
   async start(): Promise<void> {
+    const { database } = this.#components
+    // Otherwise a switch back would resume that renewal, without the pins that were made meanwhile.
+    const stored = readRenewal(database)
+    if (stored !== undefined && stored.strategy !== this.#strategy)
+      await database.write([{ type: 'del', key: RENEWAL_KEY }])
     await startAll(this.#tasks)
   }
 
@@ -103,48 +122,61 @@ export class Reprovider implements Startable {
 
   /** Call after the rows of a pin were written. */
   onPinned(): void {
-    this.#isDue.expand = this.#isDue.send = true
+    this.#isExpandDue = true
+    this.#dueLanes = new Set(LANES)
   }
 
   /** Describes why records expire before they are renewed; undefined if they do not. */
   get problem(): string | undefined {
-    const { phase, startedAt, sendingAt, renewedAt, queued, sent } = this.#renewal
-    const now = Date.now()
-    const cause = this.#lastError === undefined ? '' : `: ${this.#lastError}`
+    const { phase, scanTime, renewedAt, queued, sent } = this.#renewal
+    const [error] = this.#errors.values()
+    const cause = error === undefined ? '' : `: ${error}`
     if (phase === 'done') return undefined
-    if (now - renewedAt > RECORD_LIFETIME) return `provider records were not renewed within their lifetime${cause}`
-    if (phase !== 'sending' || now - sendingAt < MIN_SAMPLE_TIME) return undefined
-    const duration = sendingAt - startedAt + ((now - sendingAt) * queued) / sent
-    return duration > RECORD_LIFETIME
-      ? `${queued} provider records cannot be renewed within their lifetime${cause}`
-      : undefined
+    if (Date.now() - renewedAt > RECORD_LIFETIME)
+      return `provider records were not renewed within their lifetime${cause}`
+    const sendTime = this.#activeTime - scanTime
+    if (phase !== 'sending' || sendTime < MIN_SAMPLE_TIME || sent >= queued) return undefined
+    const isTooSlow = sent === 0 || scanTime + (sendTime * queued) / sent > RECORD_LIFETIME
+    return isTooSlow ? `${queued} provider records cannot be renewed within their lifetime${cause}` : undefined
   }
 
-  #task(work: (signal: AbortSignal) => Promise<void>): RepeatingTask {
-    let hasFailed = false
-    return new RepeatingTask({
+  get #activeTime(): number {
+    return this.#renewal.activeTime + (this.#components.canAnnounce() ? Math.max(0, Date.now() - this.#tickedAt) : 0)
+  }
+
+  #tick(): void {
+    this.#renewal.activeTime = this.#activeTime
+    this.#tickedAt = Date.now()
+  }
+
+  #task(work: (signal: AbortSignal, isRetry: boolean) => Promise<void>): RepeatingTask {
+    const errors = this.#errors
+    const task: RepeatingTask = new RepeatingTask({
       get interval() {
-        return hasFailed ? RETRY_DELAY : POLL_INTERVAL
+        return errors.has(task) ? RETRY_DELAY : POLL_INTERVAL
       },
       run: async (signal) => {
-        hasFailed = true
-        await work(signal)
-        hasFailed = false
+        await work(signal, errors.has(task))
+        errors.delete(task)
       },
       onError: (err) => {
-        this.#lastError = messageOf(err)
-        this.#components.log(`cannot announce content, retrying: ${this.#lastError}`)
+        const message = messageOf(err)
+        // Lanes usually fail together.
+        if (![...errors.values()].includes(message))
+          this.#components.log(`cannot announce content, retrying: ${message}`)
+        errors.set(task, message)
       }
     })
+    return task
   }
 
-  async #ifDue(kind: 'expand' | 'send', work: () => Promise<void>): Promise<void> {
-    if (!this.#isDue[kind] || !this.#components.canAnnounce()) return
-    this.#isDue[kind] = false
+  async #expandIfDue(signal: AbortSignal): Promise<void> {
+    if (!this.#isExpandDue || !this.#components.canAnnounce()) return
+    this.#isExpandDue = false
     try {
-      await work()
+      await this.#expandNewPins(signal)
     } catch (err) {
-      this.#isDue[kind] = true
+      this.#isExpandDue = true
       throw err
     }
   }
@@ -167,7 +199,7 @@ export class Reprovider implements Startable {
     const flush = async (limit: number): Promise<void> => {
       if (changes.length < limit) return
       await this.#save(changes.splice(0))
-      this.#isDue.send = true
+      this.#dueLanes = new Set(LANES)
     }
     for await (const [key] of database.entries(ANNOUNCE_PREFIXES.pins)) {
       signal.throwIfAborted()
@@ -183,13 +215,29 @@ export class Reprovider implements Startable {
   }
 
   async #renew(signal: AbortSignal): Promise<void> {
+    const { database } = this.#components
+    this.#tick()
     const { phase, startedAt, renewedAt } = this.#renewal
+    if (phase === 'sending') return this.#finishIfSent()
     // The absolute value, as the clock may have been set back.
-    if (phase === 'done' && Math.abs(Date.now() - startedAt) >= RENEWAL_INTERVAL) this.#renewal = newRenewal(renewedAt)
+    const isDue = Math.abs(Date.now() - startedAt) >= RENEWAL_INTERVAL
+    if (phase === 'done' && isDue) this.#renewal = newRenewal(this.#strategy, renewedAt)
     if (this.#renewal.phase !== 'scanning' || !this.#components.canAnnounce()) return
+    // An abandoned renewal leaves rows, possibly of another strategy.
+    if (this.#renewal.cursor === '') await database.clear(ANNOUNCE_PREFIXES.renewal)
     await this.#scanPins(signal)
-    await this.#save([], { phase: 'sending', sendingAt: Date.now() })
-    this.#isDue.send = true
+    // Counted afterwards, as a scan that was interrupted within a pin writes some rows twice.
+    const queued = await database.count(ANNOUNCE_PREFIXES.renewal)
+    await this.#save([], { phase: 'sending', scanTime: this.#activeTime, queued })
+  }
+
+  async #finishIfSent(): Promise<void> {
+    const left = await readRecords(this.#components.database, ['renewal'], regionAround(0, 0), 1)
+    if (left.length > 0) return
+    const { queued, startedAt } = this.#renewal
+    await this.#save([], { phase: 'done', renewedAt: Date.now() })
+    const seconds = Math.round((Date.now() - startedAt) / 1000)
+    if (queued > 0) this.#components.log(`renewed ${queued} provider records in ${seconds} s`)
   }
 
   async #scanPins(signal: AbortSignal): Promise<void> {
@@ -198,8 +246,7 @@ export class Reprovider implements Startable {
     let { cursor } = this.#renewal
     const flush = async (limit: number): Promise<void> => {
       if (changes.length < limit) return
-      const queued = this.#renewal.queued + changes.length
-      await this.#save(changes.splice(0), { cursor, queued })
+      await this.#save(changes.splice(0), { cursor })
     }
     for await (const [key] of database.entries(PIN_PREFIX, cursor === '' ? undefined : Buffer.from(cursor, 'hex'))) {
       signal.throwIfAborted()
@@ -217,33 +264,37 @@ export class Reprovider implements Startable {
     await flush(1)
   }
 
-  /** Writes changes together with the progress that they make. */
-  async #save(changes: readonly Change[], progress: Partial<Renewal> = {}): Promise<void> {
+  /** @param progress - of the renewal, which is written together with the changes; absent for those of new pins */
+  async #save(changes: Change[], progress?: Partial<Renewal>): Promise<void> {
+    this.#tick()
     const value = Buffer.from(JSON.stringify({ ...this.#renewal, ...progress }))
-    await this.#components.database.write([...changes, { type: 'put', key: RENEWAL_KEY, value }])
+    await this.#components.database.write(progress ? [...changes, { type: 'put', key: RENEWAL_KEY, value }] : changes)
     Object.assign(this.#renewal, progress)
     // V8 would let the heap grow fourfold first, and the small buffers of the rows hold native memory that it does not count.
     if (changes.length >= BATCH_SIZE && ++this.#batches % BATCHES_PER_COLLECTION === 0) await collectGarbage('usual')
   }
 
-  async #sendAll(signal: AbortSignal): Promise<void> {
-    // A renewal waits for the end of its scan, so that each region is looked up once.
-    const isRenewing = this.#renewal.phase === 'sending'
-    const queues = isRenewing ? QUEUES : QUEUES.filter((queue) => queue !== 'renewal')
-    const results = await Promise.allSettled(LANES.map((lane) => this.#sendLane(lane, queues, signal)))
-    for (const result of results) if (result.status === 'rejected') throw result.reason
-    this.#lastError = undefined
-    if (!isRenewing) return
-    const { sent, startedAt } = this.#renewal
-    await this.#save([], { phase: 'done', renewedAt: Date.now() })
-    const seconds = Math.round((Date.now() - startedAt) / 1000)
-    if (sent > 0) this.#components.log(`renewed ${sent} provider records in ${seconds} s`)
+  async #sendNewPins(lane: Region, isRetry: boolean, signal: AbortSignal): Promise<void> {
+    if (!this.#components.canAnnounce() || !this.#dueLanes.delete(lane)) return
+    try {
+      await this.#sendLane(lane, ['roots', 'blocks'], isRetry, signal)
+    } catch (err) {
+      this.#dueLanes.add(lane)
+      throw err
+    }
   }
 
-  async #sendLane(lane: Region, queues: readonly QueueName[], signal: AbortSignal): Promise<void> {
+  async #sendRenewal(lane: Region, isRetry: boolean, signal: AbortSignal): Promise<void> {
+    // A renewal waits for the end of its scan, so that each region is looked up once.
+    if (this.#renewal.phase !== 'sending' || !this.#components.canAnnounce()) return
+    await this.#sendLane(lane, ['renewal'], isRetry, signal)
+  }
+
+  /** @param queues - the most urgent first */
+  async #sendLane(lane: Region, queues: readonly QueueName[], isRetry: boolean, signal: AbortSignal): Promise<void> {
     const { database, records } = this.#components
     // After a failure, start at a random place, so that one bad region does not block those behind it.
-    let first = this.#lastError === undefined ? lane.first : randomInt(lane.first, lane.last)
+    let first = isRetry ? randomInt(lane.first, lane.last) : lane.first
     for (;;) {
       signal.throwIfAborted()
       const [next] = await readRecords(database, queues, { ...lane, first }, 1)
@@ -263,10 +314,16 @@ export class Reprovider implements Startable {
   }
 
   async #sendBatch(batch: readonly QueuedRecord[], servers: Neighborhood, signal: AbortSignal): Promise<void> {
-    const wanted = batch.filter((record) => this.#isPinned(record)).map(({ multihash }) => multihash)
+    const pinned = batch.filter((record) => this.#isPinned(record)).map(({ multihash }) => multihash)
+    // The rows of a block that several pins share are adjacent.
+    const wanted = pinned.filter((multihash, n) => Buffer.compare(multihash, pinned[n - 1] ?? Buffer.of()) !== 0)
     if (wanted.length > 0) await servers.send(wanted, signal)
-    this.#renewal.sent += batch.filter(({ queue }) => queue === 'renewal').length
-    await this.#save(batch.map(({ key }) => ({ type: 'del', key })))
+    const renewed = batch.filter(({ queue }) => queue === 'renewal').length
+    this.#renewal.sent += renewed
+    await this.#save(
+      batch.map(({ key }) => ({ type: 'del', key })),
+      renewed > 0 ? {} : undefined
+    )
   }
 
   #isPinned({ root }: QueuedRecord): boolean {
@@ -275,15 +332,16 @@ export class Reprovider implements Startable {
   }
 }
 
-function newRenewal(renewedAt = Date.now()): Renewal {
-  return { phase: 'scanning', startedAt: Date.now(), sendingAt: 0, renewedAt, cursor: '', queued: 0, sent: 0 }
+function newRenewal(strategy: Strategy, renewedAt = Date.now()): Renewal {
+  const progress = { activeTime: 0, scanTime: 0, cursor: '', queued: 0, sent: 0 }
+  return { phase: 'scanning', strategy, startedAt: Date.now(), renewedAt, ...progress }
 }
 
 /** @returns undefined if none is stored, or its row is damaged */
 function readRenewal(database: Database): Renewal | undefined {
   try {
     const stored = JSON.parse(String(database.get(RENEWAL_KEY))) as Record<string, unknown>
-    const isValid = Object.entries(newRenewal()).every(([name, value]) => typeof stored[name] === typeof value)
+    const isValid = Object.entries(newRenewal('roots')).every(([name, value]) => typeof stored[name] === typeof value)
     return isValid ? (stored as unknown as Renewal) : undefined
   } catch {
     return undefined

@@ -7,7 +7,7 @@ import { walk } from '../dag/walk.ts'
 import { KuboError } from '../errors.ts'
 import type { Change, Database } from '../store/database.ts'
 import type { PinMode } from '../store/rows.ts'
-import { PIN_PREFIXES, pinKey } from '../store/rows.ts'
+import { PIN_PREFIXES, pinKey, RENEWAL_KEY } from '../store/rows.ts'
 import { codedRows } from './coded-blocks.ts'
 import type { Lease, Leases } from './leases.ts'
 
@@ -79,6 +79,8 @@ export class Pins {
     await this.#write([
       { type: 'put', key: pinKey(root, mode), value: Buffer.from(name) },
       { type: 'del', key: pinKey(root, other) },
+      // A renewal that was interrupted earlier would miss this pin, so it has to start again.
+      ...(this.#reprovider === undefined ? [{ type: 'del' as const, key: RENEWAL_KEY }] : []),
       ...rows.map(({ key, value }) => ({ type: 'put' as const, key, value }))
     ])
     this.#reprovider?.onPinned()

@@ -52,6 +52,22 @@ export class Database {
     }
   }
 
+  /** Deletes all entries whose key starts with `prefix`. Not atomic. */
+  async clear(prefix: Buffer): Promise<void> {
+    await this.#level.clear({ gte: prefix, lt: endOf(prefix) })
+  }
+
+  /** Number of entries whose key starts with `prefix`. */
+  async count(prefix: Buffer): Promise<number> {
+    const iterator = this.#level.keys({ gte: prefix, lt: endOf(prefix), fillCache: false })
+    try {
+      while ((await iterator.nextv(256)).length > 0);
+      return iterator.count
+    } finally {
+      await iterator.close()
+    }
+  }
+
   /** Rewrites the whole database, which drops old values. */
   async compact(): Promise<void> {
     await this.#level.compactRange(Buffer.of(0), Buffer.of(0xff))

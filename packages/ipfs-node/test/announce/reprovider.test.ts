@@ -1,6 +1,7 @@
 import * as dagCbor from '@ipld/dag-cbor'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { CID } from 'multiformats/cid'
+import { once } from 'node:events'
 import { Reprovider } from '../../src/announce/reprovider.ts'
 import {
   BATCH_SIZE,
@@ -30,19 +31,23 @@ let lookups: number
 /** Batches that the DHT accepts before it fails. */
 let accepted: number
 let lines: string[]
+/** Runs before the DHT receives a batch. */
+let onSend: (hashes: string[], signal: AbortSignal) => Promise<void> | void
 
 beforeEach(async () => {
   const opened = await openStore(await temporaryFolder())
   database = opened.database
   blocks = new Blocks({ store: opened.store })
   ;[isOnline, sent, lookups, accepted, lines] = [true, [], 0, Infinity, []]
+  onSend = () => {}
   jest.useFakeTimers({ doNotFake: ['nextTick', 'queueMicrotask', 'setImmediate'] })
 })
 
 afterEach(() => void jest.useRealTimers())
 
 async function start(strategy: 'roots' | 'pinned'): Promise<void> {
-  const send = async (multihashes: readonly Uint8Array[]): Promise<void> => {
+  const send = async (multihashes: readonly Uint8Array[], signal: AbortSignal): Promise<void> => {
+    await onSend(multihashes.map(hex), signal)
     if (accepted-- <= 0) throw new Error('the servers are down')
     sent.push(...multihashes.map(hex))
   }
@@ -93,6 +98,15 @@ async function storePins(count: number): Promise<CID[]> {
   return cids
 }
 
+/** Stops the reprovider in a renewal, after the DHT has accepted some batches. */
+async function interruptRenewal(strategy: 'roots' | 'pinned', batches = 0): Promise<void> {
+  accepted = batches
+  await start(strategy)
+  await runUntil(() => lines.length > 0)
+  await reprovider.stop()
+  accepted = Infinity
+}
+
 describe('the reprovider', () => {
   it.each([
     ['pinned', 'recursive', 2],
@@ -138,6 +152,102 @@ describe('the reprovider', () => {
     await runUntil(() => renewals() === 1)
     expect(sent.toSorted()).toEqual([...hashesOf(...cids.filter((cid) => cid !== removed))].sort())
     expect(lookups).toBeLessThan(10)
+  })
+
+  it.each([0, 1])('keeps the record of a shared block when pin %d of two is removed', async (removed) => {
+    const leaf = await put(RAW, Buffer.from('shared'))
+    const roots = await Promise.all([0, 1].map((n) => put(DAG_CBOR, dagCbor.encode({ leaf, n }))))
+    await database.write(roots.map((cid) => ({ type: 'put', key: pinKey(cid, 'recursive'), value: Buffer.of() })))
+    await interruptRenewal('pinned')
+    await pins.remove(roots[removed]!, { recursive: true })
+    await start('pinned')
+    await runUntil(() => renewals() === 1)
+    expect(new Set(sent)).toEqual(hashesOf(leaf, roots[1 - removed]!))
+  })
+
+  it('sends the record of a shared block once', async () => {
+    const dag = await putDag('shared')
+    await database.write(dag.map((cid) => ({ type: 'put', key: pinKey(cid, 'recursive'), value: Buffer.of() })))
+    await start('pinned')
+    await runUntil(() => renewals() === 1)
+    expect(sent.toSorted()).toEqual([...hashesOf(...dag)].sort())
+  })
+
+  it('starts an interrupted renewal again after pins were made without announcing', async () => {
+    const old = await storePins(1)
+    await interruptRenewal('pinned')
+    const dag = await putDag('unannounced')
+    await new Pins({ database, blocks, leases: new Leases() }).add(dag[0], 'recursive')
+    await start('pinned')
+    await runUntil(() => renewals() === 1)
+    expect(new Set(sent)).toEqual(hashesOf(...old, ...dag))
+  })
+
+  it.each([
+    ['roots', 'pinned', 2],
+    ['pinned', 'roots', 1]
+  ] as const)('starts an interrupted renewal again after a switch from %s to %s', async (from, to, count) => {
+    const dag = await putDag('switched')
+    await new Pins({ database, blocks, leases: new Leases() }).add(dag[0], 'recursive')
+    await interruptRenewal(from)
+    await start(to)
+    await runUntil(() => renewals() === 1)
+    expect(new Set(sent)).toEqual(hashesOf(...dag.slice(0, count)))
+  })
+
+  it('starts an interrupted renewal again after a run with another strategy that had no network', async () => {
+    const old = await storePins(1)
+    await interruptRenewal('pinned')
+    isOnline = false
+    await start('roots')
+    const dag = await putDag('meanwhile')
+    await pins.add(dag[0], 'recursive')
+    await reprovider.stop()
+    isOnline = true
+    await start('pinned')
+    await runUntil(() => renewals() === 1)
+    expect(new Set(sent)).toEqual(hashesOf(...old, ...dag))
+  })
+
+  it('announces a new pin while a renewal waits for slow servers', async () => {
+    const old = hashesOf(...(await storePins(1)))
+    let isWaiting = false
+    onSend = async (hashes, signal) => {
+      if (!hashes.some((hash) => old.has(hash))) return
+      isWaiting = true
+      await once(signal, 'abort')
+    }
+    await start('pinned')
+    await runUntil(() => isWaiting)
+    const dag = await putDag('urgent')
+    await pins.add(dag[0], 'recursive')
+    await runUntil(() => sent.length >= dag.length)
+    expect(new Set(sent)).toEqual(hashesOf(...dag))
+  })
+
+  it.each([0, 1])('does not count downtime as the time to send %d batches', async (batches) => {
+    await storePins(40)
+    await interruptRenewal('roots', batches)
+    jest.setSystemTime(Date.now() + RECORD_LIFETIME - MIN_SAMPLE_TIME)
+    await start('roots')
+    expect(reprovider.problem).toBeUndefined()
+  })
+
+  it('does not count records twice that an interrupted scan has queued', async () => {
+    const leaves = Array.from({ length: BATCH_SIZE }, (_, n) => put(RAW, Buffer.from(String(n))))
+    const root = await put(DAG_CBOR, dagCbor.encode(await Promise.all(leaves)))
+    await database.write([{ type: 'put', key: pinKey(root, 'recursive'), value: Buffer.of() }])
+    const write = database.write.bind(database)
+    let writes = 0
+    jest.spyOn(database, 'write').mockImplementation(async (changes) => {
+      if (changes.some(({ type }) => type === 'put') && ++writes === 2) throw new Error('the disk is full')
+      await write(changes)
+    })
+    accepted = 0
+    await start('pinned')
+    await runUntil(() => lines.some((line) => line.endsWith('the servers are down')))
+    jest.setSystemTime(Date.now() + MIN_SAMPLE_TIME)
+    expect(reprovider.problem).toMatch(`${BATCH_SIZE + 1} provider records cannot be renewed`)
   })
 
   it('reports a renewal that is too slow, and one that is overdue', async () => {
