@@ -242,12 +242,16 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     using folder = temporaryFolder()
     const [plan, draft] = ['plan.txt', 'draft.txt'].map((name) => join(folder.path, name)) as [string, string]
     for (const path of [plan, draft]) writeFileSync(path, path)
-    const token = await login('1s')
+    const [token, expired] = [await login('1h'), await login('1s')]
+    await until(async () => (await version(expired)).status === 401)
     await page.evaluate(`sessionStorage.setItem('ipfs-cluster.token', '${token}')`)
     await page.reload()
-    await page.route('**/add?*', async (route) => {
-      await until(async () => (await version(token)).status === 401)
-      await route.continue()
+    // The login expires with the first upload, however long the browser takes to get there.
+    let hasExpired = false
+    await page.route('**', async (route) => {
+      const request = route.request()
+      hasExpired ||= new URL(request.url()).pathname === '/add'
+      await route.continue(hasExpired ? { headers: { ...request.headers(), authorization: `Bearer ${expired}` } } : {})
     })
     await browser.goTo('Add')
     await page.getByLabel('Choose files').setInputFiles([plan, draft])
@@ -257,7 +261,7 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     // Changed while it waits.
     writeFileSync(draft, 'another text')
     utimesSync(draft, 1, 1)
-    await page.unroute('**/add?*')
+    await page.unrouteAll({ behavior: 'wait' })
     await dialog.getByLabel('User').fill('ann')
     await dialog.getByLabel('Password').fill('secret')
     await dialog.getByRole('button', { name: 'Log in' }).click()
