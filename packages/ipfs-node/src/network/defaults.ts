@@ -49,6 +49,8 @@ export const MAX_SEARCHES = 8
 export const SEARCH_TIMEOUT = 30_000
 /** Providers of one block that are tried. Many provider records are stale. */
 export const MAX_PROVIDERS = 20
+/** Characters of one response of a delegated router. */
+export const MAX_ROUTER_RESPONSE = 2 << 20
 /** HTTP gateways that are asked before a search because they sent an earlier block, and concurrent requests to gateways. */
 export const MAX_GATEWAYS = 4
 export const MAX_GATEWAY_REQUESTS = 16

@@ -74,7 +74,7 @@ export class PublicNetwork implements Startable {
     this.libp2p = libp2p
     this.#components = components
     this.#isAnnounceSet = init.announce.length > 0
-    const routers = [dhtRouter(libp2p), ...init.routers.map((url) => delegatedRouter(url, libp2p))]
+    const routers = [dhtRouter(libp2p), ...init.routers.map((url) => delegatedRouter(url))]
     this.search = new ProviderSearch({ libp2p, routers, gateways: new Gateways(libp2p.logger) })
     this.records = new ProviderRecords({ libp2p, dht: libp2p.services.dht, addresses: () => this.#publicAddresses() })
     this.#task = new RepeatingTask({

@@ -1,9 +1,9 @@
-import type { DelegatedRoutingV1HttpApiClient } from '@helia/delegated-routing-v1-http-api-client'
 import type { Libp2p, PeerInfo } from '@libp2p/interface'
-import { peerIdFromCID } from '@libp2p/peer-id'
+import { peerIdFromString } from '@libp2p/peer-id'
 import { isPrivate } from '@libp2p/utils'
+import { multiaddr } from '@multiformats/multiaddr'
 import type { CID } from 'multiformats/cid'
-import { MAX_SEARCHES } from './defaults.ts'
+import { MAX_ROUTER_RESPONSE } from './defaults.ts'
 
 /** Finds the providers of a block. */
 export interface Router {
@@ -17,22 +17,61 @@ export function dhtRouter({ contentRouting }: Libp2p): Router {
   return { name: 'the DHT', findProviders: (cid, options) => contentRouting.findProviders(cid, options) }
 }
 
-/** A [delegated router](https://specs.ipfs.tech/routing/http-routing-v1/). Its client is loaded for the first search. */
-export function delegatedRouter(url: string, { logger }: Pick<Libp2p, 'logger'>): Router {
-  let loading: Promise<DelegatedRoutingV1HttpApiClient> | undefined
-  const load = async (): Promise<DelegatedRoutingV1HttpApiClient> => {
-    const { delegatedRoutingV1HttpApiClient } = await import('@helia/delegated-routing-v1-http-api-client')
-    const init = { url: url.endsWith('/') ? url : `${url}/`, concurrentRequests: MAX_SEARCHES }
-    return delegatedRoutingV1HttpApiClient(init)({ logger })
-  }
+/**
+ * A [delegated router](https://specs.ipfs.tech/routing/http-routing-v1/). Helia's client is not used: it crashes the process
+ * if a search ends during a streamed response, and reads responses of any size.
+ */
+export function delegatedRouter(url: string): Router {
   return {
     name: url,
-    async *findProviders(cid, options) {
-      const client = await (loading ??= load())
-      for await (const { ID, Addrs } of client.getProviders(cid, options)) {
-        // A record must not make this node dial hosts of its own network.
-        yield { id: peerIdFromCID(ID), multiaddrs: Addrs.filter((address) => !isPrivate(address)) }
-      }
+    async *findProviders(cid, { signal }) {
+      const headers = { accept: 'application/x-ndjson, application/json;q=0.8' }
+      const response = await fetch(`${url.replace(/\/$/, '')}/routing/v1/providers/${cid.toString()}`, {
+        headers,
+        signal
+      })
+      if (!response.ok) await response.body?.cancel()
+      // Older routers return 404 if they have no record.
+      if (response.status === 404) return
+      if (!response.ok) throw new Error(`HTTP status ${response.status}`)
+      for await (const record of readRecords(response)) yield* parseRecord(record)
     }
+  }
+}
+
+async function* readRecords({ headers, body }: Response): AsyncGenerator {
+  const isStream = headers.get('content-type')?.includes('application/x-ndjson') === true
+  let text = ''
+  let length = 0
+  for await (const chunk of body?.pipeThrough(new TextDecoderStream()) ?? []) {
+    length += chunk.length
+    if (length > MAX_ROUTER_RESPONSE) throw new Error('the response is too large')
+    const lines = isStream ? chunk.split('\n') : [chunk]
+    lines[0] = text + lines[0]
+    text = lines.pop() ?? ''
+    yield* lines.flatMap(parseJson)
+  }
+  const last = parseJson(text)
+  yield* isStream ? last : last.flatMap((value) => (value as { Providers?: unknown } | null)?.Providers ?? [])
+}
+
+/** @returns no value for a blank text */
+function parseJson(text: string): unknown[] {
+  try {
+    return text.trim() === '' ? [] : [JSON.parse(text)]
+  } catch (err) {
+    throw new Error('the response is not JSON', { cause: err })
+  }
+}
+
+/** @returns no provider for a malformed record, or one of an unknown schema */
+function parseRecord(record: unknown): PeerInfo[] {
+  try {
+    const { ID, Addrs } = record as { ID: string; Addrs?: string[] | null }
+    // A record must not make this node dial hosts of its own network.
+    const multiaddrs = (Addrs ?? []).map((address) => multiaddr(address)).filter((address) => !isPrivate(address))
+    return [{ id: peerIdFromString(ID), multiaddrs }]
+  } catch {
+    return []
   }
 }

@@ -3,13 +3,19 @@ import { circuitRelayServer, circuitRelayTransport } from '@libp2p/circuit-relay
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import type { Libp2p } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'
+import { CID } from 'multiformats/cid'
+import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import type { ServerResponse } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import { PUBLIC_TTL } from '../../src/network/defaults.ts'
+import { MAX_ROUTER_RESPONSE, PUBLIC_TTL } from '../../src/network/defaults.ts'
 import type { ProfileOptions } from '../../src/network/host.ts'
 import { startHost } from '../../src/network/host.ts'
 import type { ReachabilityComponents } from '../../src/network/reachability.ts'
 import { isRelayed, Reachability } from '../../src/network/reachability.ts'
+import { delegatedRouter } from '../../src/network/routers.ts'
 import { readSwarmKey } from '../../src/network/swarm-key.ts'
 import type { TestNode } from '../helpers.ts'
 import { after, startNode, temporaryFolder, until } from '../helpers.ts'
@@ -180,5 +186,55 @@ describe('reachability', () => {
     const { untilRelayed } = await besideRelay(() => ++requests <= 2)
     await untilRelayed()
     expect(requests).toBe(3)
+  })
+})
+
+describe('a delegated router', () => {
+  const ID = '12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA'
+  const ADDRESS = '/ip4/44.0.0.1/tcp/4001'
+  const RECORD = { Schema: 'peer', ID, Addrs: [ADDRESS, '/ip4/10.0.0.1/tcp/4001'] }
+  const RECORDS = [null, { ID: 'x' }, { ID, Addrs: 7 }, RECORD]
+  const NDJSON = 'application/x-ndjson'
+
+  async function* search(
+    respond: (response: ServerResponse) => unknown,
+    signal = new AbortController().signal
+  ): AsyncGenerator<string> {
+    const server = createServer((_request, response) => void respond(response)).listen(0, '127.0.0.1')
+    after(async () => server.close().closeAllConnections())
+    await once(server, 'listening')
+    const router = delegatedRouter(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)
+    for await (const { id, multiaddrs } of router.findProviders(CID.parse('bafkqaaa'), { signal })) {
+      yield [id, ...multiaddrs].join(' ')
+    }
+  }
+
+  it.each([
+    ['application/json', JSON.stringify({ Providers: RECORDS })],
+    [NDJSON, RECORDS.map((record) => JSON.stringify(record)).join('\n')]
+  ])('yields the public addresses of the valid records in %s', async (type, body) => {
+    const found = search((response) => response.writeHead(200, { 'content-type': type }).end(body))
+    expect(await Array.fromAsync(found)).toEqual([`${ID} ${ADDRESS}`])
+  })
+
+  it('can be aborted during a streamed response', async () => {
+    const controller = new AbortController()
+    const line = `${JSON.stringify(RECORD)}\n`
+    const found = search(
+      (response) => response.writeHead(200, { 'content-type': NDJSON }).write(line),
+      controller.signal
+    )
+    expect((await found.next()).value).toBe(`${ID} ${ADDRESS}`)
+    const next = found.next()
+    controller.abort()
+    await expect(next).rejects.toMatchObject({ name: 'AbortError' })
+  })
+
+  it.each([
+    ['HTTP status 500', 500, ''],
+    ['the response is not JSON', 200, '<html>'],
+    ['the response is too large', 200, ' '.repeat(MAX_ROUTER_RESPONSE + 1)]
+  ])('fails with "%s"', async (message, status, body) => {
+    await expect(Array.fromAsync(search((response) => response.writeHead(status).end(body)))).rejects.toThrow(message)
   })
 })
