@@ -1,7 +1,11 @@
+import { statfs } from 'node:fs/promises'
 import { ClassicLevel } from 'classic-level'
 import { codeOf, StartError } from '../errors.ts'
 
 export type Change = { type: 'put'; key: Buffer; value: Buffer } | { type: 'del'; key: Buffer }
+
+/** Free bytes that LevelDB needs to open: it rewrites its logs as tables. */
+const MIN_FREE_BYTES = 8 << 20
 
 /**
  * LevelDB with the locations of all blocks, and the pins. Its lock keeps other processes out, and the system releases
@@ -10,6 +14,9 @@ export type Change = { type: 'put'; key: Buffer; value: Buffer } | { type: 'del'
 export class Database {
   readonly #level: ClassicLevel<Buffer, Buffer>
   readonly #path: string
+  /** Error of a write since which LevelDB was not reopened. It rejects all others until then. */
+  #failure: unknown
+  #reopening: Promise<void> | undefined
 
   constructor(path: string) {
     this.#path = path
@@ -33,23 +40,41 @@ export class Database {
   }
 
   async close(): Promise<void> {
+    await this.#reopening?.catch(() => {})
+    this.#failure = undefined
     await this.#level.close()
   }
 
   /** Reads a value synchronously: most are cached in memory, and a switch to a worker thread costs many times the read. */
   get(key: Buffer): Buffer | undefined {
+    // If a reopen has failed, no write may follow to retry it: most of them read first.
+    if (this.#level.status === 'closed') this.#recover()?.catch(() => {})
     return this.#level.getSync(key)
   }
 
   /** Applies changes atomically, and resolves once they are on disk. */
   async write(changes: Change[]): Promise<void> {
+    if (this.#failure !== undefined) await this.#recover()
     try {
       await this.#level.batch(changes, { sync: true })
     } catch (err) {
-      // After a failed write, LevelDB rejects all others until it is reopened.
-      await this.#level.close().then(() => this.#level.open())
+      if (this.#level.status === 'open') this.#failure = err
       throw err
     }
+  }
+
+  #recover(): Promise<void> | undefined {
+    if (this.#failure === undefined) return undefined
+    return (this.#reopening ??= this.#reopen().finally(() => (this.#reopening = undefined)))
+  }
+
+  /** On a full disk, LevelDB stays open for reads, as it could not be opened again. */
+  async #reopen(): Promise<void> {
+    const { bavail, bsize } = await statfs(this.#path)
+    if (bavail * bsize < MIN_FREE_BYTES) throw this.#failure
+    await this.#level.close()
+    await this.#level.open()
+    this.#failure = undefined
   }
 
   /** Deletes all entries whose key starts with `prefix`. Not atomic. */

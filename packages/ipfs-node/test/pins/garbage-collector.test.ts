@@ -10,6 +10,7 @@ import { GarbageCollector } from '../../src/pins/garbage-collector.ts'
 import { Leases } from '../../src/pins/leases.ts'
 import { Pins } from '../../src/pins/pins.ts'
 import { WatermarkCollector } from '../../src/pins/watermark-collector.ts'
+import { BlockStore } from '../../src/store/block-store.ts'
 import { after, collect, form, joined, lines, pseudoRandom, startNode, temporaryFolder, until } from '../helpers.ts'
 import type { TestNode } from '../helpers.ts'
 import { openStore } from '../store/support.ts'
@@ -206,6 +207,12 @@ describe('the capacity of a node', () => {
     const capacity = await storageMax(await startNode({ diskReserve, storageLimit: 2 * free }))
     expect(Math.abs(capacity - diskReserve)).toBeLessThan(free / 4)
     expect(await storageMax(await startNode({ diskReserve: 2 * free }))).toBe(0)
+  })
+
+  it('is reported while the index cannot be written', async () => {
+    const node = await startNode({ storageLimit: 300_000 })
+    const flush = jest.spyOn(BlockStore.prototype, 'flush').mockRejectedValue(new Error('No space left on device'))
+    expect(await storageMax(node).finally(() => flush.mockRestore())).toBe(300_000)
   })
 
   it('is the storage limit, above which writes fail until an unpin and a collection free space', async () => {

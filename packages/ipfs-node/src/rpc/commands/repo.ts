@@ -7,7 +7,8 @@ import type { Command } from '../context.ts'
 export const repoStat: Command = {
   options: { 'size-only': 'bool', s: '=size-only', human: 'bool', H: '=human' },
   async run({ node: { blocks, repo }, options, reply }) {
-    await blocks.store.flush()
+    // The flush fails on a full disk, and the cluster peer takes a node without statistics for one that is down.
+    await blocks.store.flush().catch(() => {})
     const { size, count } = blocks.store.segments.totals()
     const sizes = { RepoSize: size, StorageMax: await blocks.store.segments.capacity() }
     if (options.bool('size-only') === true) {
