@@ -93,7 +93,7 @@ export const PEER_CHECKS = {
     text: (names) => `the IPFS node of ${names} announces an address at which no other node has seen it`,
     advice: (names) => `correct ipfs_node.announce_multiaddress of ${names}; its log shows the observed address`
   },
-  announcing: {
+  announce: {
     severity: 'warning',
     ok: 'no provider records expire',
     isFailing: ({ ipfsNetwork }) => ipfsNetwork?.announcing !== undefined,

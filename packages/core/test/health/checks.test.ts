@@ -3,6 +3,7 @@ import { Time } from '@ipfs-cluster/api'
 import type { HealthCheck, PeerOverview, PinsOverview } from '@ipfs-cluster/api'
 import { healthChecks, nextSteps } from '../../src/health/index.ts'
 import type { ClusterState } from '../../src/health/index.ts'
+import { PEER_CHECKS } from '../../src/health/peer-checks.ts'
 
 const NO_ITEMS = { total: 0, reduced: 0, critical: 0, lost: 0, unknown: 0 }
 const LIST_AT_RISK = 'list them with "ipfs-cluster-ctl ec ls --at-risk"; crowded ones need another peer'
@@ -259,4 +260,8 @@ describe('healthChecks', () => {
     const local = { ...state([node1, node2]), isComplete: false, erasure: undefined }
     expect(failing(local).map(({ name }) => name)).toEqual(['shards', 'trust', 'height', 'versions'])
   })
+})
+
+it('names the checks with at most 9 characters, the column width of ctl and doctor', () => {
+  expect(Object.keys(PEER_CHECKS).filter((name) => name.length > 9)).toEqual([])
 })
