@@ -230,8 +230,11 @@ export class Libp2pNetwork implements Network {
   #listenAddresses(): Multiaddr[] {
     const { listenMultiaddress = DEFAULT_LISTEN } = this.#init
     const skipped = listenMultiaddress.filter((address) => !isServable(address))
-    if (skipped.length > 0)
-      this.#log.debug(`ignored listen addresses other than TCP and WebSocket: ${skipped.join(', ')}`)
+    const message = `ignored listen addresses other than TCP and WebSocket: ${skipped.join(', ')}`
+    if (skipped.length > 0 && skipped.length === listenMultiaddress.length)
+      this.#log.warn(`no peer can connect to this one: ${message}. Add a TCP address to cluster.listen_multiaddress.`)
+    // The default configuration has a QUIC address, so skipping one is routine.
+    else if (skipped.length > 0) this.#log.debug(message)
     return listenMultiaddress.filter(isServable)
   }
 
