@@ -10,6 +10,8 @@ export interface FailedDial {
   addresses: readonly Multiaddr[]
   /** True if the other side responded, but its bytes made no sense. */
   hasWrongSecret: boolean
+  /** ID of the peer that has dialled. */
+  self?: string
 }
 
 /** Error patterns and their meaning: first those that rule out a wrong secret. */
@@ -22,21 +24,28 @@ const CONNECTION_CAUSES: readonly Cause[] = [
   [/ETIMEDOUT|timed? ?out|TimeoutError|aborted due to timeout/i, 'no answer in time']
 ]
 
-const IDENTITY_CAUSES: readonly Cause[] = [
+/** Causes that do not rule it out. */
+const OTHER_CAUSES: readonly Cause[] = [
+  [/operation was aborted/, 'no answer in time'],
   [/does not match expected remote|Payload identity key|UnexpectedPeer/i, 'another peer answers there']
 ]
 
 type Cause = readonly [RegExp, string]
 
 /** The error of a failed dial, with a cause that users understand. */
-export function dialFailure(cause: unknown, { target, addresses, hasWrongSecret }: FailedDial): ClusterError {
+export function dialFailure(cause: unknown, { target, addresses, hasWrongSecret, self }: FailedDial): ClusterError {
   const errors: unknown[] = cause instanceof AggregateError && cause.errors.length > 0 ? cause.errors : [cause]
   if (hasWrongSecret && errors.some((error) => meaningOf(error, CONNECTION_CAUSES) === undefined)) {
     return new ClusterError('ERR_WRONG_SECRET', `${target} answers, but has another cluster secret`, { cause })
   }
   const at = addresses.length === 0 ? '' : ` (${addresses.join(', ')})`
+  // libp2p also dials the addresses in its own store, where the loopback address of a remote peer leads to this one.
+  const isSelf = (text: string): boolean => /dial self/i.test(text) || (self !== undefined && text.includes(self))
+  const remote = errors.filter((error) => !isSelf(messageOf(error)))
   const reasons = new Set(
-    errors.map((error) => meaningOf(error, [...CONNECTION_CAUSES, ...IDENTITY_CAUSES]) ?? messageOf(error))
+    (remote.length > 0 ? remote : errors).map(
+      (error) => meaningOf(error, [...CONNECTION_CAUSES, ...OTHER_CAUSES]) ?? messageOf(error)
+    )
   )
   return new ClusterError('ERR_PEER_UNREACHABLE', `failed to dial ${target}${at}: ${[...reasons].join('; ')}`, {
     cause

@@ -84,6 +84,7 @@ export class Dialer {
       throw dialFailure(err, {
         target,
         addresses: shown,
+        self: libp2p.peerId.toString(),
         hasWrongSecret: addresses.some((address) => secretCheck?.hasWrongSecret(address) === true)
       })
     }

@@ -18,6 +18,13 @@ describe('dialFailure', () => {
     expect(dialFailure(refused, { ...call, hasWrongSecret: true }).code).toBe('ERR_PEER_UNREACHABLE')
   })
 
+  it('reports a cut link as a timeout, though a loopback address has led to this peer', () => {
+    const self = new Error('Payload identity key SELF does not match expected remote identity key X')
+    const many = new AggregateError([new Error('The operation was aborted'), new Error('Can not dial self'), self])
+    expect(dialFailure(many, { ...call, self: 'SELF' }).message).toMatch(/\): no answer in time$/)
+    expect(dialFailure(self, { ...call, self: 'SELF' }).message).toContain('another peer answers there')
+  })
+
   it('keeps the message of unknown causes', () => {
     expect(dialFailure(new Error('the sky fell'), call).message).toContain('the sky fell')
   })
