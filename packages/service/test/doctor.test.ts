@@ -149,6 +149,15 @@ describe('doctor', () => {
     })
   })
 
+  it.each([
+    ['private', true],
+    ['offline', false]
+  ])('with the profile %s, checks the swarm port: %s', async (profile, isChecked) => {
+    await runHere(['-c', folder, 'init', '-f', '--embedded-ipfs', '--ipfs-profile', profile], env)
+    const { findings } = await examine()
+    expect(findings.some(({ check, message }) => check === 'ports' && message.includes('/tcp/4001'))).toBe(isChecked)
+  })
+
   it('reports an IPFS node that does not respond', async () => {
     const gone = await takenPort()
     gone.close()

@@ -58,6 +58,7 @@ async function checkListening({ name, setting, address, host, port }: Listener):
 
 function listenersOf({ cluster, api, ipfsNode }: ServiceConfig): Listener[] {
   const node = ipfsNode?.enabled === true ? ipfsNode : undefined
+  const swarm = node?.profile === 'offline' ? [] : node?.swarmMultiaddress
   return [
     ...at('the cluster', 'cluster.listen_multiaddress', cluster.listenMultiaddress),
     ...at('the REST API', 'api.restapi.http_listen_multiaddress', api.restapi?.httpListenMultiaddress),
@@ -66,7 +67,7 @@ function listenersOf({ cluster, api, ipfsNode }: ServiceConfig): Listener[] {
     ...at('the API of the IPFS node', 'ipfs_node.api_multiaddress', node && [node.apiMultiaddress]),
     ...at('the gateway of the IPFS node', 'ipfs_node.gateway_multiaddress', node && [node.gatewayMultiaddress]),
     // The node also runs on machines without IPv6.
-    ...at('the IPFS node', 'ipfs_node.swarm_multiaddress', node?.swarmMultiaddress).filter(({ host }) => host !== '::')
+    ...at('the IPFS node', 'ipfs_node.swarm_multiaddress', swarm).filter(({ host }) => host !== '::')
   ]
 }
 
