@@ -18,6 +18,9 @@ class TestSwarm {
   readonly unreachable = new Set<PeerId>()
   readonly queried: PeerId[] = []
   readonly dialed: string[] = []
+  /** Members whose ping does not name their node. */
+  readonly unpublished = new Set<PeerId>()
+  readonly admitted: PeerId[] = []
   isDown = false
   isFirewalled = false
   now = 0
@@ -25,8 +28,11 @@ class TestSwarm {
     {
       log: { error: () => {}, warn: () => {}, info: () => {}, debug: () => {} },
       peerId: SELF,
-      metrics: { latest: () => [...this.nodes].map(([peer, ipfsId]) => ping(peer, ipfsId)) },
+      metrics: {
+        latest: () => [...this.nodes].map(([peer, ipfsId]) => ping(peer, this.unpublished.has(peer) ? '' : ipfsId))
+      },
       ipfs: {
+        addMembers: async (nodes) => void this.admitted.push(...nodes),
         swarmPeers: async ({ isDirect = false } = {}) => {
           if (this.isDown) throw new ClusterError('ERR_IPFS_UNAVAILABLE', 'down')
           return [...this.connected].filter((id) => !isDirect || !this.relayed.has(id))
@@ -84,6 +90,15 @@ describe('nodeAddresses', () => {
 })
 
 describe('IpfsSwarm', () => {
+  it('admits the node of a member whose first ping has not arrived', async () => {
+    const test = new TestSwarm()
+    const node = '12D3KooWK99VoVxNE7XzyBwXEzW7xhK7Gpv85r9F3V3fyKSUKPH5'
+    test.nodes.set('b', node)
+    test.unpublished.add('b')
+    expect(await test.after(0)).toEqual([addressOf(node)])
+    expect(test.admitted).toEqual([node])
+  })
+
   it('reports a trusted member after two failed dials, until either side connects', async () => {
     const test = new TestSwarm()
     test.isFirewalled = true
