@@ -67,13 +67,14 @@ async function runCommand(suite: Command, files: readonly string[]): Promise<Cou
     fail(describeMissing(missing) + hint)
   }
 
-  // Side by side, since the slowest steps of both use only one core.
-  const [checks] = await Promise.all([suite === 'default' && args.length === 0 ? runStaticChecks() : [], build()])
+  // Beside the build and the tests, since the slowest checks use only one core.
+  const checking = suite === 'default' && args.length === 0 ? runStaticChecks() : []
+  await build()
   process.stdout.write('\n== tests\n')
   // Some tests run Kubo or a Go peer beside hosts in the process of Jest. Long tests download packages.
   const isIsolated = needs.includes('namespaces') && suite !== 'long'
   const counts = await runJest(suite, [], isIsolated ? ISOLATED : [])
-  for (const [index, code] of checks.entries()) {
+  for (const [index, code] of (await checking).entries()) {
     counts[code === 0 ? 'passed' : 'failed']++
     // Its output has scrolled away by now.
     if (code !== 0) process.stderr.write(`\nThe static check '${STATIC_CHECKS[index]}' failed: see its output above.\n`)

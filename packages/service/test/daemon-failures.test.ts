@@ -14,7 +14,7 @@ import type { Placeholders } from '../../cli-kit/test-suites/replay/transcript.t
 
 const transcripts = readTranscripts(import.meta.dirname, 'service-daemon-failures')
 
-/** Tested in daemon.test.ts, since it needs another process that holds the lock. */
+/** Tested in e2e/cli/daemon.system.test.ts, since it needs another process that holds the lock. */
 const ELSEWHERE = new Set(['second-daemon-same-folder'])
 
 type Document = Record<string, Record<string, unknown>>

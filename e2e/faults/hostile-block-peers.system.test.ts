@@ -3,12 +3,22 @@ import { once } from 'node:events'
 import { describe, expect, it } from '@jest/globals'
 import type { Stream } from '@libp2p/interface'
 import { Uint8ArrayList } from 'uint8arraylist'
-import { MAX_PENDING_WANTS } from '../../../src/exchange/direct/defaults.ts'
-import { encodeBlockHeader, encodeWants } from '../../../src/exchange/direct/messages.ts'
-import { PeerUnavailableError, BlockClient, ProtocolError } from '../../../src/exchange/direct/block-client.ts'
-import { collect, startNode } from '../../helpers.ts'
-import type { TestNode } from '../../helpers.ts'
-import { connect, dial, rawBlock, ServingHost, testHost } from './support.ts'
+import { MAX_PENDING_WANTS } from '../../packages/ipfs-node/src/exchange/direct/defaults.ts'
+import { encodeBlockHeader, encodeWants } from '../../packages/ipfs-node/src/exchange/direct/messages.ts'
+import {
+  PeerUnavailableError,
+  BlockClient,
+  ProtocolError
+} from '../../packages/ipfs-node/src/exchange/direct/block-client.ts'
+import { collect, startNode } from '../../packages/ipfs-node/test/helpers.ts'
+import type { TestNode } from '../../packages/ipfs-node/test/helpers.ts'
+import {
+  connect,
+  dial,
+  rawBlock,
+  ServingHost,
+  testHost
+} from '../../packages/ipfs-node/test/exchange/direct/support.ts'
 
 const wanted = rawBlock('wanted')
 const never = new AbortController().signal

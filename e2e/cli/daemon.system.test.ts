@@ -8,9 +8,9 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { VERSION } from '@ipfs-cluster/api'
 import { FreePorts } from '@ipfs-cluster/daemon'
-import { MockIpfs } from './helpers/mock-ipfs.ts'
-import { Service } from './helpers/service.ts'
-import { runHere } from './helpers/run-here.ts'
+import { MockIpfs } from '../../packages/service/test/helpers/mock-ipfs.ts'
+import { Service } from '../../packages/service/test/helpers/service.ts'
+import { runHere } from '../../packages/service/test/helpers/run-here.ts'
 
 let root: string
 let folder: string

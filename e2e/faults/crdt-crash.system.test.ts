@@ -4,10 +4,10 @@ import { levelDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { readBlock } from '@ipfs-cluster/merkle-crdt'
 import type { DeltaBlock } from '@ipfs-cluster/merkle-crdt'
-import { decodeVarint } from '../../../../merkle-crdt/src/set/varint.ts'
-import { startChild } from '../../../../utils/test/helpers/child.ts'
-import { removeFolder, temporaryFolder } from '../../../../utils/test/helpers/temp-folder.ts'
-import { testReplica } from './helpers.ts'
+import { decodeVarint } from '../../packages/merkle-crdt/src/set/varint.ts'
+import { startChild } from '../../packages/utils/test/helpers/child.ts'
+import { removeFolder, temporaryFolder } from '../../packages/utils/test/helpers/temp-folder.ts'
+import { testReplica } from '../../packages/core/test/consensus/crdt/helpers.ts'
 
 let location: string
 
@@ -99,7 +99,11 @@ describe('a peer that is killed while it writes', () => {
       const ledger = new Ledger()
       let height = 0
       for (let round = 0; round < rounds; round++) {
-        const child = startChild(new URL('pin-writer.ts', import.meta.url), [location, String(round), batchSize])
+        const child = startChild(new URL('../../packages/core/test/consensus/crdt/pin-writer.ts', import.meta.url), [
+          location,
+          String(round),
+          batchSize
+        ])
         // Killed after a random number of changes, sometimes before the first, but not in each round.
         let remaining = round === 0 ? 300 : Math.floor(Math.random() * 200)
         for await (const line of child.lines) {

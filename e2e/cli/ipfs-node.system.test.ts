@@ -4,10 +4,10 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { describe, expect, it } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
-import type { BlockReply, BlockRequest } from '../src/index.ts'
-import { spawnMain, startChild } from './child.ts'
-import { CodedGroup } from './exchange/coded-group.ts'
-import { after, startNode, temporaryFolder } from './helpers.ts'
+import type { BlockReply, BlockRequest } from '../../packages/ipfs-node/src/index.ts'
+import { spawnMain, startChild } from '../../packages/ipfs-node/test/child.ts'
+import { CodedGroup } from '../../packages/ipfs-node/test/exchange/coded-group.ts'
+import { after, startNode, temporaryFolder } from '../../packages/ipfs-node/test/helpers.ts'
 
 describe('the program', () => {
   it('prints its addresses, and keeps its identity', async () => {

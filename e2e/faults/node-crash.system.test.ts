@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { create } from 'kubo-rpc-client'
-import { startChild } from './child.ts'
-import { form, joined, lines, pseudoRandom, temporaryFolder } from './helpers.ts'
+import { startChild } from '../../packages/ipfs-node/test/child.ts'
+import { form, joined, lines, pseudoRandom, temporaryFolder } from '../../packages/ipfs-node/test/helpers.ts'
 
 /** Number of times that the node is killed while it adds files. */
 const ROUNDS = 4
