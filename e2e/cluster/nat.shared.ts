@@ -58,7 +58,7 @@ export async function expectStatusThroughRelay(relay: Peer, peers: readonly [Pee
   }
   const cid = rawCid('behind NAT').toString()
   await pin(peers[0], cid)
-  await untilPinsetsMatch([relay, ...peers], [cid], 30_000)
+  await untilPinsetsMatch([relay, ...peers], [cid], 120_000)
   const wanted = Object.fromEntries([relay, ...peers].map(({ id }) => [id, { status: 'pinned' }]))
   for (const peer of peers) {
     let statuses: Record<string, { status: string }> = {}

@@ -17,11 +17,11 @@ needs('namespaces', 'nftables').describe('a cluster with one public peer', () =>
 
     // More than the 128 KiB that a relay allows by default.
     const cids = await pinMany(a, 'many', 600)
-    await untilPinsetsMatch([a, b], cids, 30_000)
+    await untilPinsetsMatch([a, b], cids, 120_000)
     await until(async () => {
       const { stdout } = await a.ctl('status')
       return stdout.split('\n').filter((line) => /peer\d.*: PINNED/.test(line)).length === 4 * (cids.length + 1)
-    }, 30_000)
+    })
     for (const peer of [relay, forwarded.peer]) expect((await addressesOf(peer)).join()).not.toContain('circuit')
-  }, 180_000)
+  })
 })

@@ -113,7 +113,10 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     const elsewhere = async (method: string, changes?: object, query = ''): Promise<void> => {
       const url = `${cluster.at(1).rest}/pins/${cid}${query}`
       const response = await fetch(url, { method, ...(changes && { body: JSON.stringify(changes) }) })
-      expect(response.ok).toBe(true)
+      expect([response.status, await response.text()]).toEqual([200, expect.any(String)])
+      // The next step in the browser must find the change on its own peer.
+      const pinAt = async ({ rest }: Peer): Promise<string> => (await fetch(`${rest}/allocations/${cid}`)).text()
+      await until(async () => (await pinAt(cluster.at(0))) === (await pinAt(cluster.at(1))))
     }
     await page.getByRole('button', { name: 'Change' }).click()
     const dialog = page.getByRole('dialog')

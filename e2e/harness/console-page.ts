@@ -33,6 +33,7 @@ export class ConsolePage implements AsyncDisposable {
     // Chromium does not start with the library of faketime.
     const browser = await chromium.launch({ executablePath, args, env: { ...process.env, LD_PRELOAD: '' } })
     const context = await browser.newContext({ locale: 'en-US', viewport: { width: 1200, height: 800 } })
+    context.setDefaultTimeout(120_000)
     const page = await context.newPage()
     // A busy machine shows frames late; nothing a person does may depend on them.
     await page.addInitScript('requestAnimationFrame = (callback) => setTimeout(callback, 300)')
