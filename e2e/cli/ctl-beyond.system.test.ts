@@ -34,7 +34,7 @@ describe('ipfs-cluster-ctl beyond the Go release', () => {
   beforeAll(async () => {
     for (let i = 0; i < 3; i++) await cluster.add()
     await cluster.settled()
-  }, 120_000)
+  })
   afterAll(async () => {
     await cluster[Symbol.asyncDispose]()
     folder[Symbol.dispose]()
@@ -88,7 +88,7 @@ describe('ipfs-cluster-ctl beyond the Go release', () => {
     await watching.waitFor(new RegExp(`^${cid}:\\n( {4}> .*UNPINNED.*\\n){3}`, 'm'), 60_000)
     expect(await watching.stop('SIGINT')).toBe('SIGINT')
     expect(watching.stderr).toBe('')
-  }, 240_000)
+  })
 
   it('lays out the status as a table', async () => {
     const { stdout } = await ctl('--enc', 'table', 'status', ...CIDS.slice(0, 2))
@@ -106,7 +106,7 @@ describe('ipfs-cluster-ctl beyond the Go release', () => {
     expect((await ctl('peers', 'maintenance')).stdout).toContain('peer2 | drain | ')
     expect(await ctl('peers', 'drain', '--stop', 'peer2')).toMatchObject({ code: 0, stdout: '' })
     expect((await ctl('peers', 'maintenance')).stdout).toBe('')
-  }, 240_000)
+  })
 
   it('plans a rebalancing, and tells how far it is', async () => {
     expect((await ctl('rebalance', '--plan')).stdout).toMatch(/^Moves: \d+$/m)
@@ -131,7 +131,7 @@ describe('ipfs-cluster-ctl beyond the Go release', () => {
     for (const peer of cluster.peers) {
       await until(async () => new Set(CIDS).isSubsetOf(new Set(await ipfsPins(peer.ipfsRpc))))
     }
-  }, 120_000)
+  })
 
   it('removes all that it is given, and names what it cannot', async () => {
     const unknown = rawCid('unknown').toString()
@@ -141,7 +141,7 @@ describe('ipfs-cluster-ctl beyond the Go release', () => {
     for (const peer of cluster.peers) {
       await until(async () => new Set(CIDS).isDisjointFrom(new Set(await ipfsPins(peer.ipfsRpc))))
     }
-  }, 120_000)
+  })
 
   it('takes a peer away, and tells that it is gone', async () => {
     const leaving = cluster.at(2)
@@ -160,7 +160,7 @@ describe('ipfs-cluster-ctl beyond the Go release', () => {
     // Its name is still good for commands.
     expect(await ctl('peers', 'uncordon', 'peer2')).toMatchObject({ code: 0 })
     expect((await ctl('peers', 'maintenance')).stdout).toBe('')
-  }, 240_000)
+  })
 
   function host(): string[] {
     return ['--host', `/ip4/127.0.0.1/tcp/${first().restPort}`]

@@ -70,7 +70,7 @@ needs('bun').describe('ipfs-cluster-ctl as bytecode, which releases for other pl
   const folder = temporaryFolder()
   const bytecode = join(folder.path, 'ipfs-cluster-ctl')
 
-  beforeAll(() => compileCtl({ outfile: bytecode, form: 'bytecode', metafile: `${bytecode}.meta.json` }), 120_000)
+  beforeAll(() => compileCtl({ outfile: bytecode, form: 'bytecode', metafile: `${bytecode}.meta.json` }))
   afterAll(() => folder[Symbol.dispose]())
 
   it('does not contain the path of the checkout', () => {

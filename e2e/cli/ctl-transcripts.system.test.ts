@@ -99,7 +99,7 @@ describe('the transcripts of ipfs-cluster-ctl', () => {
     placeholders = await placeholdersOf(cluster.peers, { $FIX: fix, $TMP: folder.path })
     writeFileSync(join(fix, 'dir.car'), await addContent(cluster.peers))
     await until(async () => (await ipfsOf(cluster.peers[0]).swarm.peers()).length >= 2)
-  }, 180_000)
+  })
   afterAll(async () => {
     await cluster[Symbol.asyncDispose]()
     folder[Symbol.dispose]()

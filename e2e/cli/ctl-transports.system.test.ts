@@ -69,7 +69,7 @@ describe('the transcripts of ipfs-cluster-ctl about credentials, TLS and libp2p'
       $FIX: folder.path,
       $TMP: folder.path
     }
-  }, 120_000)
+  })
   afterAll(async () => {
     await cluster[Symbol.asyncDispose]()
     folder[Symbol.dispose]()
@@ -107,7 +107,7 @@ describe('ipfs-cluster-ctl at a host over libp2p', () => {
       CLUSTER_RESTAPI_PRIVATEKEY: identity.private_key
     }
     await cluster.add(OUR_BINS, { env, ipfsPort: undefined })
-  }, 120_000)
+  })
   afterAll(async () => cluster[Symbol.asyncDispose]())
 
   it('asks, adds and streams', async () => {

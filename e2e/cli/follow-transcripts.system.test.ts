@@ -90,7 +90,7 @@ describe('the transcripts of ipfs-cluster-follow', () => {
       QmXZrtE5jQwXNqCJMfHUTQkvhQ4ZAnqMnmzFMJfLewuabc: await ipfsIdOf(trusted),
       '1.1.6': VERSION
     }
-  }, 120_000)
+  })
   afterAll(async () => {
     for (const program of running.values()) await program.stop('SIGKILL')
     await cluster[Symbol.asyncDispose]()
@@ -101,19 +101,15 @@ describe('the transcripts of ipfs-cluster-follow', () => {
   for (const recorded of followTranscripts('follow')) {
     const { name } = recorded
     const transcript = { ...recorded, ...CHANGED[name]?.(recorded) }
-    it(
-      name,
-      async () => {
-        for (const { cluster } of RUNNING.filter(({ from }) => from === name)) await start(cluster)
-        try {
-          expect(await replay(transcript)).toEqual([])
-          checkFiles(transcript)
-        } finally {
-          for (const { cluster } of RUNNING.filter(({ to }) => to === name)) await stop(cluster)
-        }
-      },
-      120_000
-    )
+    it(name, async () => {
+      for (const { cluster } of RUNNING.filter(({ from }) => from === name)) await start(cluster)
+      try {
+        expect(await replay(transcript)).toEqual([])
+        checkFiles(transcript)
+      } finally {
+        for (const { cluster } of RUNNING.filter(({ to }) => to === name)) await stop(cluster)
+      }
+    })
   }
 
   /** What the Go release does where this program differs, brought into the form of this one. */

@@ -18,7 +18,7 @@ const peer = join(folder.path, 'peer')
 beforeAll(async () => {
   // Builds whatever is stale, which is no part of what the tests below wait for.
   await runProgram(process.execPath, ['--conditions=@ipfs-cluster/source', 'scripts/build.ts'], { cwd: root, env })
-}, 120_000)
+})
 /** Milliseconds that a run is given to come to a point; it has up to eight processes. */
 const LIMIT = 120_000
 jest.setTimeout(2 * LIMIT)

@@ -25,7 +25,7 @@ needs('bash').describe('ipfs-cluster-ctl in the scripts of a shell', () => {
     peer = await Peer.init({ folder: folder.path, ipfsPort: ipfs.port })
     await importPins()
     await peer.start()
-  }, 120_000)
+  })
   afterAll(async () => {
     await peer.stop()
     await ipfs.stop()

@@ -14,7 +14,7 @@ export function keepsWhatIsAdded(open: () => Promise<{ peers: readonly Peer[]; r
 
   beforeAll(async () => {
     ;({ peers, rpcs } = await open())
-  }, 180_000)
+  })
 
   it('keep what is being added when their garbage is collected, and what has just been added', async () => {
     let release = (): void => {}
@@ -32,7 +32,7 @@ export function keepsWhatIsAdded(open: () => Promise<{ peers: readonly Peer[]; r
     await Promise.all(collecting)
     await Promise.all(rpcs.map(collectGarbage))
     for (const rpc of rpcs) expect(CONTENT.equals(await read(rpc, root))).toBe(true)
-  }, 120_000)
+  })
 
   it('hold nothing of an add that was given up', async () => {
     const stop = new AbortController()

@@ -36,7 +36,7 @@ describe('content', () => {
     const { stdout, stderr } = await holder.ctl('add', '-r', '-Q', ...words, source)
     expect(stderr).toBe('')
     root = stdout.trim()
-  }, 120_000)
+  })
 
   afterAll(async () => {
     await cluster[Symbol.asyncDispose]()

@@ -54,7 +54,7 @@ describe('a collaborative cluster', () => {
       cids.push(await add(path))
     }
     cids.sort()
-  }, 120_000)
+  })
   afterAll(async () => {
     await Promise.all([beside, alone, byIpfs].map(async (follower) => follower.dispose()))
     await publisher[Symbol.asyncDispose]()
@@ -84,7 +84,7 @@ describe('a collaborative cluster', () => {
     await Promise.all([beside.run(), byIpfs.run(), alone.run('--init', url, '--embedded-ipfs')])
     expect(byIpfs.program.stderr).toContain(`loading configuration from ${trusted.gateway}/ipfs/${templateCid}`)
     await until(async () => (await trusted.ctl('peers', 'ls')).stdout.match(/Sees [23] other peers/g)?.length === 4)
-  }, 180_000)
+  })
 
   it('has its followers pin what the trusted peer pins, also those without a Kubo', async () => {
     for (const follower of [beside, alone, byIpfs]) {
@@ -93,7 +93,7 @@ describe('a collaborative cluster', () => {
     await alone.program.waitFor(/3 of 3 items are pinned/)
     const answer = await fetch(`${gatewayOf(alone)}/ipfs/${templateCid}`)
     expect(await answer.text()).toBe(readFileSync(join(folder.path, 'published/service.json'), 'utf8'))
-  }, 180_000)
+  })
 
   it('cannot be changed by them', async () => {
     const refused = expect.stringContaining('this peer is configured to be in follower mode')
@@ -154,7 +154,7 @@ describe('a collaborative cluster', () => {
     expect(alone.program.stderr).toContain(`loading configuration from ${gateway}/ipfs/${templateCid}`)
     expect(alone.program.stderr).not.toContain('using the copy')
     await until(async () => (await alone.pinned()).join() === cids.join())
-  }, 120_000)
+  })
 
   it('is left, with what was pinned for it', async () => {
     const running = await beside.command('leave', '--yes')

@@ -16,7 +16,7 @@ describe('a peer that measures after every few changes of its IPFS node', () => 
     const env = { CLUSTER_DISK_METRICTTL: '1h', CLUSTER_IPFSHTTP_INFORMERTRIGGERINTERVAL: String(2 * PINS + 1) }
     cluster = new TestCluster({ env })
     peer = await cluster.add()
-  }, 120_000)
+  })
   afterAll(async () => cluster[Symbol.asyncDispose]())
 
   it('tells of its free space then, long before the last measurement is an hour old', async () => {
@@ -28,7 +28,7 @@ describe('a peer that measures after every few changes of its IPFS node', () => 
     expect(await measuredAt()).toBe(before)
     await pinned('the last one')
     await until(async () => (await measuredAt()) > before)
-  }, 120_000)
+  })
 
   /** Resolves when the IPFS node has the pin. */
   async function pinned(name: string): Promise<void> {

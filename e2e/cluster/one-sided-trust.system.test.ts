@@ -25,7 +25,7 @@ describe('a peer that trusts only one of the others', () => {
     careful = await cluster.make(OUR_BINS, { init: ['--peers', friend.swarmAddress] })
     await careful.start()
     await cluster.settled()
-  }, 120_000)
+  })
   afterAll(async () => cluster[Symbol.asyncDispose]())
 
   it('says so in its log when it meets them, and so do they, each once', async () => {
@@ -98,7 +98,7 @@ describe('a peer that trusts only one of the others', () => {
     await until(async () => holdsAll(careful, cids))
     const others = await Promise.all([friend, untrusted].map(async (peer) => ipfsPins(peer.ipfsRpc)))
     for (const cid of cids) expect(others.filter((held) => held.includes(cid))).toHaveLength(1)
-  }, 120_000)
+  })
 })
 
 async function holdsAll(peer: Peer, cids: readonly string[]): Promise<boolean> {

@@ -29,11 +29,11 @@ describe('three daemons and clients of the API', () => {
       clients.push(nodeClient({ hosts: [`/ip4/127.0.0.1/tcp/${peer.restPort}`] }))
     }
     await cluster.settled()
-  }, 180_000)
+  })
   afterAll(async () => {
     await Promise.all(clients.map((client) => client.close()))
     await cluster[Symbol.asyncDispose]()
-  }, 180_000)
+  })
 
   it('pin many at once, and tell of each on another peer', async () => {
     const controller = new AbortController()
@@ -57,7 +57,7 @@ describe('three daemons and clients of the API', () => {
     second.abort()
     await rest
     expect(again.slice(0, 9).map(({ id }) => id)).toEqual(heard.slice(-9).map(({ id }) => id))
-  }, 180_000)
+  })
 
   async function pinned(of: ClusterClient, cid: CID): Promise<boolean> {
     await of.pin(cid)
@@ -87,7 +87,7 @@ describe('three daemons and clients of the API', () => {
     await until(
       async () => (await client(1).allocationPage(['pin'], { limit: 1, order: 'newest' })).items[0]?.name === 'newest'
     )
-  }, 180_000)
+  })
 
   it('count the states, and say why a pin is where it is', async () => {
     const all = await countOf(client(0))
@@ -100,7 +100,7 @@ describe('three daemons and clients of the API', () => {
     const { info, allocation } = explained(await client(0).explain(rawCid('pin 7')))
     expect(Object.keys(info)).toHaveLength(3)
     expect(allocation).toHaveLength(3)
-  }, 180_000)
+  })
 
   it('export the same pinset, and describe themselves', async () => {
     const [first, second] = await Promise.all([exported(client(0)), exported(client(1))])
@@ -108,7 +108,7 @@ describe('three daemons and clients of the API', () => {
     expect(first).toHaveLength(await countOf(client(0)))
     expect(await client(0).openApi()).toMatchObject({ openapi: '3.1.0', paths: { '/pins/counts': {} } })
     expect(await client(0).sync()).toMatchObject({ state: 'complete' })
-  }, 180_000)
+  })
 
   it('agree on the marks of peers, and plan moves', async () => {
     const third = cluster.at(2).id
@@ -127,40 +127,32 @@ describe('three daemons and clients of the API', () => {
     expect(await client(0).rebalance({ ...plan, moves: [] })).toMatchObject({ total: 0 })
     await until(async () => (await client(0).rebalanceProgress()).state === 'idle')
     expect(await client(0).repairProgress()).toMatchObject({ gone: [] })
-  }, 180_000)
+  })
 
-  needs('linux').it(
-    'answer a fast client whatever 200 slow ones do, in bounded memory',
-    async () => {
-      const before = residentBytes(cluster.at(0))
-      const ways = [
-        'GET /versi',
-        'POST /pins/batch HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n5\r\n{"cid\r\n',
-        'POST /add HTTP/1.1\r\nHost: a\r\nContent-Type: multipart/form-data; boundary=b\r\nContent-Length: 500\r\n\r\n--b\r\n',
-        'GET /events HTTP/1.1\r\nHost: a\r\n\r\n',
-        // Asks for many lists at once, and reads none.
-        'GET /allocations HTTP/1.1\r\nHost: a\r\n\r\n'.repeat(100)
-      ]
-      const sockets = await Promise.all(
-        Array.from({ length: 200 }, async (_, i) => slowClient(ways[i % ways.length] ?? ''))
-      )
-      for (let n = 0; n < 20; n++) expect((await client(0).id()).id).toBe(cluster.at(0).id)
-      expect(residentBytes(cluster.at(0)) - before).toBeLessThan(150 * MIB)
-      for (const socket of sockets) socket.destroy()
-      expect((await client(0).version()).version).toMatch(/^1\.1\.6/)
-    },
-    180_000
-  )
+  needs('linux').it('answer a fast client whatever 200 slow ones do, in bounded memory', async () => {
+    const before = residentBytes(cluster.at(0))
+    const ways = [
+      'GET /versi',
+      'POST /pins/batch HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n5\r\n{"cid\r\n',
+      'POST /add HTTP/1.1\r\nHost: a\r\nContent-Type: multipart/form-data; boundary=b\r\nContent-Length: 500\r\n\r\n--b\r\n',
+      'GET /events HTTP/1.1\r\nHost: a\r\n\r\n',
+      // Asks for many lists at once, and reads none.
+      'GET /allocations HTTP/1.1\r\nHost: a\r\n\r\n'.repeat(100)
+    ]
+    const sockets = await Promise.all(
+      Array.from({ length: 200 }, async (_, i) => slowClient(ways[i % ways.length] ?? ''))
+    )
+    for (let n = 0; n < 20; n++) expect((await client(0).id()).id).toBe(cluster.at(0).id)
+    expect(residentBytes(cluster.at(0)) - before).toBeLessThan(150 * MIB)
+    for (const socket of sockets) socket.destroy()
+    expect((await client(0).version()).version).toMatch(/^1\.1\.6/)
+  })
 
-  needs('linux').it(
-    'answer the same list again and again, and keep nothing of it',
-    async () => {
-      const before = residentBytes(cluster.at(0))
-      for (let n = 0; n < 2000; n++) await (await fetch(`${cluster.at(0).rest}/allocations`)).arrayBuffer()
-      expect(residentBytes(cluster.at(0)) - before).toBeLessThan(100 * MIB)
-    },
-    180_000
-  )
+  needs('linux').it('answer the same list again and again, and keep nothing of it', async () => {
+    const before = residentBytes(cluster.at(0))
+    for (let n = 0; n < 2000; n++) await (await fetch(`${cluster.at(0).rest}/allocations`)).arrayBuffer()
+    expect(residentBytes(cluster.at(0)) - before).toBeLessThan(100 * MIB)
+  })
 
   /** All pins, and one among them that cannot be. */
   function* batch(): Generator<{

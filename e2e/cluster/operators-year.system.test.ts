@@ -43,7 +43,7 @@ needs('namespaces').describe("an operator's year", () => {
       cids.push(await addRandomFile(at(i % 3), join(folder.path, name), ['--name', name]))
     }
     await haveCopies(2)
-  }, 120_000)
+  })
 
   it('brings a fourth one, which takes new pins', async () => {
     const fourth = await addMachine()
@@ -54,7 +54,7 @@ needs('namespaces').describe("an operator's year", () => {
     names.push('for the fourth')
     await haveCopies(2)
     expect((await fourth.ctl('peers', 'ls')).stdout.match(/ \| Sees 3 other peers/g)).toHaveLength(4)
-  }, 120_000)
+  })
 
   it('loses a machine, whose pins go to others, and gets it back with an empty disk', async () => {
     const lost = at(2)
@@ -66,20 +66,20 @@ needs('namespaces').describe("an operator's year", () => {
     expect(await lost.service(['init', '--embedded-ipfs'])).toMatchObject({ code: 0 })
     await cluster.join(lost)
     await cluster.settled()
-  }, 180_000)
+  })
 
   it('drains a machine, and takes it away', async () => {
     await succeeds(at(0), 'peers', 'drain', '--wait', 'peer1')
     expect(await at(1).stop()).toBe(0)
     await haveCopies(2)
-  }, 180_000)
+  })
 
   it('changes the copies of everything, and of nothing else', async () => {
     await succeeds(at(0), 'pin', 'set', '--all', '--rmin', '3', '--rmax', '3')
     await haveCopies(3)
     const pins = (await pinset(at(3))).map((line) => (JSON.parse(line) as { name: string }).name)
     expect(pins.sort()).toEqual(names.toSorted())
-  }, 120_000)
+  })
 
   it('ends with a backup that is restored on new machines', async () => {
     await succeeds(at(0), 'state', 'export', '--file', backup)
@@ -90,7 +90,7 @@ needs('namespaces').describe("an operator's year", () => {
       await others.join(peer)
     }
     await everyPin(cids, { peers: others.peers, asked: others.at(1) }, ({ live }) => live === 2, 90_000)
-  }, 180_000)
+  })
 
   function at(index: number): Peer {
     return cluster.at(index)

@@ -33,7 +33,7 @@ describe('an overview of three peers with embedded IPFS nodes', () => {
       const allocations = places.map((place) => cluster.at(place).id).join()
       cids.push(await addRandomFile(cluster.at(0), join(folder.path, `file ${n}`), [`--allocations=${allocations}`]))
     }
-  }, 120_000)
+  })
   afterAll(async () => {
     await client?.close()
     await cluster[Symbol.asyncDispose]()
@@ -88,7 +88,7 @@ describe('an overview of three peers with embedded IPFS nodes', () => {
     await cluster.at(1).start()
     await until(async () => (await cluster.at(0).ctl('health', 'checks')).code === 0)
     await cluster.at(0).daemon.waitFor(/health check copies is ok again/)
-  }, 60_000)
+  })
 
   async function when(condition: (overview: Overview) => boolean): Promise<Overview> {
     let overview = await client.overview()

@@ -19,7 +19,7 @@ describe('whoever runs peers that follow a leader', () => {
     peers = await makeRaftPeers(cluster, [OUR_BINS, OUR_BINS, OUR_BINS])
     cids = await pinMany(at(1), 'before', 20)
     await untilPinsetsMatch(peers, cids, 60_000)
-  }, 240_000)
+  })
   afterAll(async () => cluster[Symbol.asyncDispose]())
 
   it('adds a peer by --bootstrap, and takes it out with ctl, which ends it', async () => {
@@ -30,7 +30,7 @@ describe('whoever runs peers that follow a leader', () => {
     expect(await fourth.daemon.exited).toBe(0)
     expect(existsSync(join(fourth.folder, 'peer', 'raft'))).toBe(false)
     expect(existsSync(join(fourth.folder, 'peer', 'raft.old.0'))).toBe(true)
-  }, 240_000)
+  })
 
   it('is told who is missing when most peers are gone, and reads on', async () => {
     await at(1).kill()
@@ -47,7 +47,7 @@ describe('whoever runs peers that follow a leader', () => {
       code: 0,
       stderr: expect.stringMatching(/^the cluster has had no leader since .*\n$/)
     })
-  }, 240_000)
+  })
 
   it('exports all pins of a peer that was killed', async () => {
     const { code, stdout } = await at(1).service(['state', 'export'])
@@ -65,7 +65,7 @@ describe('whoever runs peers that follow a leader', () => {
     // It gives up what it has of the old cluster.
     await at(2).start('ready', ['--bootstrap', at(0).swarmAddress])
     await untilPinsetsMatch([at(0), at(2)], [...cids, cid], 60_000)
-  }, 240_000)
+  })
 
   function at(index: number): Peer {
     const peer = peers[index]

@@ -17,7 +17,7 @@ describe('three peers that follow a leader', () => {
 
   beforeAll(async () => {
     peers = await makeRaftPeers(cluster, [OUR_BINS, OUR_BINS, OUR_BINS])
-  }, 240_000)
+  })
   afterAll(async () => cluster[Symbol.asyncDispose]())
 
   it(
@@ -65,7 +65,7 @@ describe('three peers that follow a leader', () => {
     if (other === undefined) throw new Error('there is no other peer')
     await pin(other, cid)
     expect(await pinnedCids(other)).toContain(cid)
-  }, 240_000)
+  })
 })
 
 /** The last line that says who leads. */

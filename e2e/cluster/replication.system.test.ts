@@ -29,7 +29,7 @@ describe('pins with two to three copies on five peers', () => {
     cids = []
     for (let n = 0; n < PINS; n++) cids.push(await add(at(n % 5), n, ...(n % 2 === 0 ? [lastTwo] : [])))
     await everyPinIs(({ allocations, live }) => allocations.length === 3 && live === 3)
-  }, 120_000)
+  })
   afterAll(async () => {
     await operator?.[Symbol.asyncDispose]()
     await cluster[Symbol.asyncDispose]()
@@ -47,7 +47,7 @@ describe('pins with two to three copies on five peers', () => {
     await everyPinIs(({ live }) => live >= 2)
     await Promise.all(dead.map(async (peer) => cluster.join(peer)))
     await everyPinIs(({ allocations, live, held }) => allocations.length === 3 && live === 3 && held === 3)
-  }, 120_000)
+  })
 
   it('leave a peer that is drained, and never have fewer copies meanwhile', async () => {
     operator = await startOperator(join(folder.path, 'operator'), cluster)
@@ -70,7 +70,7 @@ describe('pins with two to three copies on five peers', () => {
     // New pins stay away from it.
     const cid = await add(at(1), PINS)
     expect((await look(cid)).allocations).not.toContain(leaving.id)
-  }, 120_000)
+  })
 
   function at(index: number): Peer {
     return cluster.at(index)

@@ -30,4 +30,4 @@ it('a backup is restored to new peers, which are started one after the other', a
   await everyPin(CIDS, { peers: [first, second], asked: second }, ({ allocations, live }) => {
     return allocations.length === 2 && live === 2
   })
-}, 120_000)
+})

@@ -49,7 +49,7 @@ export function spreads(open: () => Promise<Setting>): void {
     // All have the list of shards as well.
     const [dag] = await pinsOf(at(0), 'clusterdag-pin')
     await until(async () => (await statusOf(at(0), dag?.cid ?? '')).filter((each) => each === 'pinned').length === 4)
-  }, 180_000)
+  })
   afterAll(async () => {
     await setting[Symbol.asyncDispose]()
   })
@@ -73,7 +73,7 @@ export function spreads(open: () => Promise<Setting>): void {
       expect(bytes).toBeLessThan(own.reduce((total, { shard_size: size }) => total + size, 0) * 1.05)
     }
     expect(grown.reduce((total, bytes) => total + bytes, 0)).toBeLessThan(CONTENT.length * 1.05)
-  }, 120_000)
+  })
 
   it('can be read from a node that has nothing of it', async () => {
     const { outsider, nodes } = setting
@@ -83,7 +83,7 @@ export function spreads(open: () => Promise<Setting>): void {
     }
     const answer = await fetch(`${outsider.rpc}/cat?arg=${root}`, { method: 'POST' })
     expect(CONTENT.equals(Buffer.from(await answer.arrayBuffer()))).toBe(true)
-  }, 120_000)
+  })
 
   it('is gone from all of them when it is unpinned', async () => {
     const parts = await pinsOf(at(0), 'all')
@@ -97,7 +97,7 @@ export function spreads(open: () => Promise<Setting>): void {
       const { blocks } = await contentOf(node)
       expect([...blocks].filter((block) => before[i]?.blocks.has(block) !== true)).toEqual([])
     }
-  }, 120_000)
+  })
 
   function at(index: number): Peer {
     const peer = setting.peers[index]

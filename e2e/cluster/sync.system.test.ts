@@ -27,7 +27,7 @@ describe('a peer that has much to catch up with', () => {
     fresh = await Peer.init({ folder: folders[1]?.path ?? '', ipfsPort: ipfs.port, env })
     await full.start()
     await pin(full, 0, PINS)
-  }, 180_000)
+  })
   afterAll(async () => {
     await Promise.allSettled([full.kill(), fresh.kill()])
     await ipfs.stop()
@@ -51,7 +51,7 @@ describe('a peer that has much to catch up with', () => {
     await join()
     await until(async () => (await count(fresh)) === PINS)
     expect(await pinset(fresh)).toEqual(await pinset(full))
-  }, 120_000)
+  })
 
   it('has all that was pinned while it was away, and says so', async () => {
     await fresh.kill()
@@ -59,7 +59,7 @@ describe('a peer that has much to catch up with', () => {
     await fresh.start('rest', ['--bootstrap', full.swarmAddress])
     await until(async () => (await count(fresh)) === PINS + MORE)
     await fresh.daemon.waitFor(/merged \d+ changes of other peers .* nothing is missing: 4000 pins/)
-  }, 240_000)
+  })
 })
 
 async function pin(peer: Peer, from: number, to: number): Promise<void> {

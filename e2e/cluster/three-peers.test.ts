@@ -121,7 +121,7 @@ describe('three peers', () => {
       process.kill(at(2).daemon.pid, 'SIGCONT')
     }
     // Its connection would end after half a minute.
-  }, 25_000)
+  })
 
   /** Sends a request to the first peer, and returns the spans of its trace once they are complete. */
   async function trace(

@@ -20,7 +20,7 @@ describe('a peer whose configuration trusts nobody', () => {
     careful = await cluster.make()
     configuration = trustNobody(careful)
     await pinned(writer, 'before')
-  }, 120_000)
+  })
   afterAll(async () => cluster[Symbol.asyncDispose]())
 
   it('takes no pins of a peer that it is told to join but not to trust', async () => {
@@ -28,7 +28,7 @@ describe('a peer whose configuration trusts nobody', () => {
     await pinned(writer, 'unheard')
     await wasHeard('first')
     expect(await pinnedCids(careful)).toEqual(new Set([cid('first')]))
-  }, 120_000)
+  })
 
   it('takes those of a peer that it joins, for as long as it runs', async () => {
     expect(await careful.stop()).toBe(0)
@@ -37,7 +37,7 @@ describe('a peer whose configuration trusts nobody', () => {
     await until(async () => all.isSubsetOf(await pinnedCids(careful)))
     await pinned(writer, 'during')
     await until(async () => (await pinnedCids(careful)).has(cid('during')))
-  }, 120_000)
+  })
 
   it('has forgotten that when it is started again, and its configuration is as it was', async () => {
     expect(await careful.stop()).toBe(0)
@@ -48,7 +48,7 @@ describe('a peer whose configuration trusts nobody', () => {
     await wasHeard('last')
     expect((await pinnedCids(careful)).has(cid('afterwards'))).toBe(false)
     expect((await pinnedCids(careful)).has(cid('during'))).toBe(true)
-  }, 120_000)
+  })
 
   /** Resolves when the writer has a change of the careful peer that was made after all those of the writer. */
   async function wasHeard(name: string): Promise<void> {

@@ -26,6 +26,5 @@ needs('namespaces', 'nftables').it(
 
     expect(await peer.stop()).toBe(0)
     await gateway.waitFor(new RegExp(`DeletePortMapping ${port}\n`), 5000)
-  },
-  120_000
+  }
 )

@@ -45,7 +45,7 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     proxy = await PrefixProxy.open(cluster.at(0).rest, '/a/b')
     browser = await ConsolePage.open(chromium, proxy.url)
     page = browser.page
-  }, 120_000)
+  })
   afterAll(async () => {
     await browser?.[Symbol.asyncDispose]()
     await proxy?.[Symbol.asyncDispose]()
@@ -214,7 +214,7 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
       .first()
       .waitFor()
     await isAccessible()
-  }, 60_000)
+  })
 
   it('removes a pin after a question', async () => {
     await browser.goTo('Pins')
@@ -239,7 +239,7 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     await shows(/peers up/)
     await page.getByRole('button', { name: 'Log out' }).click()
     await page.getByLabel('User').waitFor()
-  }, 60_000)
+  })
 
   it('goes on with uploads after a login that expired in the middle of them', async () => {
     using folder = temporaryFolder()
@@ -279,7 +279,7 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     await openContent()
     await page.getByRole('link', { name: 'plan.txt' }).click()
     await shows(plan)
-  }, 60_000)
+  })
 
   it('says that its peer has died, and goes on when it is back', async () => {
     await browser.goTo('Overview')
@@ -289,7 +289,7 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     await isAccessible()
     await killed.start()
     await page.getByText('The peer of this page does not respond').waitFor({ state: 'detached' })
-  }, 60_000)
+  })
 
   it('tells times by the clock of the peer if that of the computer is wrong', async () => {
     const late = await page.context().newPage()

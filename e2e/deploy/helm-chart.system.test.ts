@@ -167,39 +167,35 @@ async function makePods(all: readonly Manifest[], machines: Machines, folder: st
 }
 
 needs('helm', 'namespaces').describe('the pods of the Helm chart', () => {
-  it.each(['crdt', 'raft'])(
-    'find each other, pin, and come back, with %s',
-    async (consensus) => {
-      await using machines = await Machines.open()
-      using folder = temporaryFolder()
-      const pods = await makePods(manifests(['ipfs.embedded=true', `consensus=${consensus}`]), machines, folder.path)
-      const areReady = async (): Promise<boolean> =>
-        (await Promise.all(pods.map((pod) => pod.passes('readinessProbe')))).every(Boolean)
-      try {
-        await Promise.all(pods.map((pod) => pod.start()))
-        await until(areReady)
-        const [first, , last] = pods
-        const peersSeen = async (): Promise<number> =>
-          ((await first?.ctl('peers', 'ls'))?.stdout.match(/Sees 2 other peers/g) ?? []).length
-        await until(async () => (await peersSeen()) === pods.length)
+  it.each(['crdt', 'raft'])('find each other, pin, and come back, with %s', async (consensus) => {
+    await using machines = await Machines.open()
+    using folder = temporaryFolder()
+    const pods = await makePods(manifests(['ipfs.embedded=true', `consensus=${consensus}`]), machines, folder.path)
+    const areReady = async (): Promise<boolean> =>
+      (await Promise.all(pods.map((pod) => pod.passes('readinessProbe')))).every(Boolean)
+    try {
+      await Promise.all(pods.map((pod) => pod.start()))
+      await until(areReady)
+      const [first, , last] = pods
+      const peersSeen = async (): Promise<number> =>
+        ((await first?.ctl('peers', 'ls'))?.stdout.match(/Sees 2 other peers/g) ?? []).length
+      await until(async () => (await peersSeen()) === pods.length)
 
-        const added = await first?.ctl('add', '--wait', join(CHART, 'Chart.yaml'))
-        expect(added).toMatchObject({ code: 0 })
-        const [, cid = ''] = added?.stdout.split(' ') ?? []
-        const copies = async (): Promise<number> =>
-          ((await first?.ctl('status', cid))?.stdout.match(/: PINNED/g) ?? []).length
-        await until(async () => (await copies()) === pods.length)
+      const added = await first?.ctl('add', '--wait', join(CHART, 'Chart.yaml'))
+      expect(added).toMatchObject({ code: 0 })
+      const [, cid = ''] = added?.stdout.split(' ') ?? []
+      const copies = async (): Promise<number> =>
+        ((await first?.ctl('status', cid))?.stdout.match(/: PINNED/g) ?? []).length
+      await until(async () => (await copies()) === pods.length)
 
-        await last?.kill()
-        expect(await last?.passes('livenessProbe')).toBe(false)
-        expect(await first?.passes('readinessProbe')).toBe(true)
-        await last?.start()
-        await until(areReady)
-        expect((await last?.ctl('pin', 'ls', cid))?.stdout).toContain(cid)
-      } finally {
-        await Promise.all(pods.map((pod) => pod.kill()))
-      }
-    },
-    240_000
-  )
+      await last?.kill()
+      expect(await last?.passes('livenessProbe')).toBe(false)
+      expect(await first?.passes('readinessProbe')).toBe(true)
+      await last?.start()
+      await until(areReady)
+      expect((await last?.ctl('pin', 'ls', cid))?.stdout).toContain(cid)
+    } finally {
+      await Promise.all(pods.map((pod) => pod.kill()))
+    }
+  })
 })

@@ -55,7 +55,7 @@ needs('tar').describe('a program of a user', () => {
   it('compiles with strict types', async () => {
     const outcome = await node(toolPath('typescript/bin/tsc'), '-p', project.path)
     expect(outcome).toEqual({ code: 0, stdout: '', stderr: '' })
-  }, 120_000)
+  })
 
   it('runs a peer, pins and lists', async () => {
     expect(await node('single.ts')).toEqual({ code: 0, stdout: expect.stringMatching(GREETING), stderr: '' })

@@ -285,7 +285,7 @@ describe('an add whose shards are removed concurrently', () => {
     await expect(peer.add(big(), { redundancy: 'standard' })).rejects.toMatchObject({ code: 'ERR_SHARDS_LOST' })
     state.has = has
     await until('no pins are left', async () => (await peer.pinsOf()).size === 0)
-  }, 20_000)
+  })
 })
 
 describe('an add of shards that are being removed', () => {
@@ -352,7 +352,7 @@ describe('an add that fails in its last step', () => {
       expect((await peer.pinsOf()).size).toBe(isPinned ? 9 : 0)
       if (isPinned) await peer.cluster.unpin(root)
     }
-  }, 30_000)
+  })
 })
 
 describe('a lost item', () => {

@@ -32,7 +32,7 @@ describe('a file that outlives any two of five peers', () => {
   beforeAll(async () => {
     for (let i = 0; i < SHARDS; i++) await cluster.make(OUR_BINS, { ipfsPort: undefined })
     await cluster.joinAll(cluster.peers)
-  }, 120_000)
+  })
   afterAll(async () => {
     await cluster[Symbol.asyncDispose]()
     folder[Symbol.dispose]()
@@ -85,8 +85,7 @@ describe('a file that outlives any two of five peers', () => {
       const status = await cluster.at(0).ctl('ec', 'status', root)
       expect(status).toMatchObject({ code: 2, stdout: expect.stringContaining('crowded, tolerates 1 of 2 lost peers') })
       expect(status.stdout.match(/ whole /g)).toHaveLength(6)
-    },
-    120_000
+    }
   )
 
   it('is read from the IPFS nodes that are left', async () => {

@@ -93,7 +93,7 @@ describe('items of a cluster of four peers', () => {
   beforeAll(async () => {
     for (let i = 0; i < 4; i++) await cluster.make(OUR_BINS, { ipfsPort: undefined })
     await cluster.joinAll(cluster.peers)
-  }, 120_000)
+  })
   afterAll(async () => {
     await cluster[Symbol.asyncDispose]()
     folder[Symbol.dispose]()
@@ -144,7 +144,7 @@ describe('items of a cluster of four peers', () => {
     const copied = [...(await pinsetOf(cluster.at(1))).values()]
     expect(copied).toMatchObject([{ cid: root, type: 'pin', name: 'n', metadata: { k: 'v' } }])
     await nodesAgree()
-  }, 120_000)
+  })
 
   it('of which a killed peer had added a part are gone after its next start', async () => {
     const [adder, other] = [cluster.at(2), cluster.at(0)]
@@ -157,7 +157,7 @@ describe('items of a cluster of four peers', () => {
     await cluster.join(adder)
     await until(async () => (await pinsetOf(other)).size === size)
     await nodesAgree()
-  }, 120_000)
+  })
 
   it('are added also when a peer is killed that gets shards', async () => {
     const [adder, holder] = [cluster.at(0), cluster.at(3)]
@@ -172,5 +172,5 @@ describe('items of a cluster of four peers', () => {
     await adder.ctl('pin', 'rm', cid)
     await cluster.join(holder)
     await nodesAgree()
-  }, 120_000)
+  })
 })

@@ -15,7 +15,7 @@ describe('an IPFS node that is not in the cluster', () => {
     await reader.start()
     await file.add()
     await file.connect(reader.ipfsRpc)
-  }, 180_000)
+  })
   afterAll(async () => {
     await reader?.dispose()
     await file[Symbol.asyncDispose]()

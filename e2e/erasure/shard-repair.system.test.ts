@@ -36,7 +36,7 @@ needs('root').describe('the shards of a file on five peers', () => {
     root = stdout.trim()
     shards = [...(await holders()).keys()]
     expect(shards).toHaveLength(SHARDS)
-  }, 240_000)
+  })
   afterAll(async () => {
     await cluster[Symbol.asyncDispose]()
     disk?.[Symbol.dispose]()
@@ -52,7 +52,7 @@ needs('root').describe('the shards of a file on five peers', () => {
 
     expect(await at(0).ctl('peers', 'maintenance', '--end', away.id)).toMatchObject({ code: 0 })
     await everyPin(shards, view(), ({ allocations, live }) => allocations.length === 1 && live === 1)
-  }, 120_000)
+  })
 
   it('move to peers that join, each to one of its own, but not to one whose disk is full', async () => {
     expect(new Set([...(await holders()).values()].flat()).size).toBe(SHARDS - 1)
@@ -69,7 +69,7 @@ needs('root').describe('the shards of a file on five peers', () => {
     const copy = join(folder.path, 'copy')
     expect(await at(0).ctl('get', root, '-o', copy)).toMatchObject({ code: 0 })
     expect(CONTENT.equals(readFileSync(copy))).toBe(true)
-  }, 180_000)
+  })
 
   function at(index: number): Peer {
     return cluster.at(index)

@@ -21,7 +21,7 @@ describe('a peer whose disk flips a bit of its embedded IPFS node', () => {
     writeFileSync(path, content)
     cid = (await hit.ctl('add', '-Q', path)).stdout.trim()
     await until(async () => (await ipfsPins(other.ipfsRpc)).includes(cid))
-  }, 120_000)
+  })
   afterAll(async () => cluster[Symbol.asyncDispose]())
 
   it('gives the right bytes, which the other peer still has', async () => {
@@ -40,7 +40,7 @@ describe('a peer whose disk flips a bit of its embedded IPFS node', () => {
     await until(async () => (await statuses(['--local'])).join() === 'pinned')
     expect(content.equals(await download(hit))).toBe(true)
     expect(await call(hit, 'pin/verify')).toBe('')
-  }, 120_000)
+  })
 
   async function statuses(options: readonly string[] = []): Promise<string[]> {
     const { stdout } = await hit.ctl('--enc', 'json', 'status', ...options, cid)

@@ -69,25 +69,21 @@ async function expectAlive(): Promise<void> {
   expect(status).toBe(200)
 }
 
-needs('linux').it(
-  `a daemon is as it was after hostile inputs of seed ${SEED} on all of its protocols`,
-  async () => {
-    const [pinset, before, lines] = [await pins(), memory(peer.daemon.pid), peer.daemon.stderr.split('\n').length]
-    const target = { address: peer.swarmAddress, secret: Buffer.from(SECRET, 'hex'), clusterName: CLUSTER_NAME }
-    for (const each of [...UNTRUSTED_ATTACKS, ...TRUSTED_ATTACKS]) {
-      const some = each.inputs(SEED, COUNT).filter((_, i) => i % STEP === SEED % STEP)
-      await attack(target, each, some, expectAlive)
-    }
-    // A member may add pins, and some of the inputs do.
-    expect((await pins()).filter((line) => pinset.includes(line))).toEqual(pinset)
-    expect(memory(peer.daemon.pid) - before).toBeLessThan(MAX_GROWTH)
-    expect(peer.daemon.stderr.split('\n').length - lines).toBeLessThan(MAX_LINES)
-    const added = await peer.ctl('pin', 'add', '--no-status', rawCid('afterwards').toString())
-    expect(added.code).toBe(0)
-    expect(peer.daemon.running).toBe(true)
-  },
-  120_000
-)
+needs('linux').it(`a daemon is as it was after hostile inputs of seed ${SEED} on all of its protocols`, async () => {
+  const [pinset, before, lines] = [await pins(), memory(peer.daemon.pid), peer.daemon.stderr.split('\n').length]
+  const target = { address: peer.swarmAddress, secret: Buffer.from(SECRET, 'hex'), clusterName: CLUSTER_NAME }
+  for (const each of [...UNTRUSTED_ATTACKS, ...TRUSTED_ATTACKS]) {
+    const some = each.inputs(SEED, COUNT).filter((_, i) => i % STEP === SEED % STEP)
+    await attack(target, each, some, expectAlive)
+  }
+  // A member may add pins, and some of the inputs do.
+  expect((await pins()).filter((line) => pinset.includes(line))).toEqual(pinset)
+  expect(memory(peer.daemon.pid) - before).toBeLessThan(MAX_GROWTH)
+  expect(peer.daemon.stderr.split('\n').length - lines).toBeLessThan(MAX_LINES)
+  const added = await peer.ctl('pin', 'add', '--no-status', rawCid('afterwards').toString())
+  expect(added.code).toBe(0)
+  expect(peer.daemon.running).toBe(true)
+})
 
 describe('an embedded IPFS node, whose port is open to everybody', () => {
   const home = temporaryFolder()

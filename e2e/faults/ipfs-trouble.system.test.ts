@@ -214,7 +214,7 @@ describe('a peer whose IPFS node is in trouble', () => {
     expect(ipfs.mostRunning).toBeLessThanOrEqual(40)
     expect(await statusOf('first7')).toMatchObject({ status: 'pinning', error: '' })
     expect((await statusOf('first7')).detail?.reason).toContain('no block has come')
-  }, 180_000)
+  })
 
   it.each<[string, (response: ServerResponse) => void, string]>([
     ['an error', (response) => fail(response, 'write: input/output error'), 'input/output error'],

@@ -53,7 +53,7 @@ describe('a peer that is killed while pins come in', () => {
     const pinned = await listPins(peer)
     expect([...acknowledged].filter((cid) => !pinned.has(cid))).toEqual([])
     expect(await peer.stop()).toBe(0)
-  }, 120_000)
+  })
 })
 
 async function listPins(peer: Peer): Promise<Set<string>> {

@@ -45,5 +45,5 @@ describe('kill -9', () => {
     for (const [cid, content] of acknowledged) {
       expect(Buffer.compare(await joined(client.cat(cid)), content)).toBe(0)
     }
-  }, 60_000)
+  })
 })

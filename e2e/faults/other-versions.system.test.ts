@@ -106,20 +106,16 @@ describe('a clock that is an hour wrong', () => {
   it.each([
     ['behind', -HOUR],
     ['ahead of', HOUR]
-  ])(
-    'is told of once when it is %s ours',
-    async (word, skew) => {
-      await using outsider = await SwarmMember.join(host, OUR_PROTOCOL)
-      for (let count = 0; count < 3; count++) await outsider.ping(skew + 30)
-      const line = new RegExp(`\\tWARN\\t.*the clock of ${outsider.id} is about 60 min ${word} ours: .*`)
-      await host.daemon.waitFor(line)
-      await outsider.ping(skew + 30)
-      expect((await members()).some(({ id }) => id === outsider.id)).toBe(skew > 0)
-      expect(warnings(host, new RegExp(`clock of ${outsider.id}`))).toHaveLength(1)
-      await goesOn(host)
-    },
-    60_000
-  )
+  ])('is told of once when it is %s ours', async (word, skew) => {
+    await using outsider = await SwarmMember.join(host, OUR_PROTOCOL)
+    for (let count = 0; count < 3; count++) await outsider.ping(skew + 30)
+    const line = new RegExp(`\\tWARN\\t.*the clock of ${outsider.id} is about 60 min ${word} ours: .*`)
+    await host.daemon.waitFor(line)
+    await outsider.ping(skew + 30)
+    expect((await members()).some(({ id }) => id === outsider.id)).toBe(skew > 0)
+    expect(warnings(host, new RegExp(`clock of ${outsider.id}`))).toHaveLength(1)
+    await goesOn(host)
+  })
 
   it('does not matter to the pins that the peer makes, nor to their order', async () => {
     await using outsider = await SwarmMember.join(host, OUR_PROTOCOL)

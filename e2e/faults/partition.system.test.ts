@@ -7,10 +7,10 @@ needs('namespaces').describe('two halves of a cluster without a way between them
   it('go on by themselves, and agree on all of it when there is a way again', async () => {
     await using halves = await makeHalves([OUR_BINS, OUR_BINS], [OUR_BINS, OUR_BINS])
     await livesThroughSplits(halves)
-  }, 240_000)
+  })
 
   it('keep what users removed and changed, though both made new copies of every pin meanwhile', async () => {
     await using halves = await makeHalves([OUR_BINS, OUR_BINS], [OUR_BINS, OUR_BINS], { env: TWO_COPIES })
     await keepsChangesOfUsers(halves, 100)
-  }, 120_000)
+  })
 })

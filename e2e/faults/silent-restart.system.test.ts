@@ -13,6 +13,5 @@ needs('namespaces', 'nftables').it(
       await restarts.untilMetricsArrive(30_000)
     }
     expect(restarts.staying.daemon.stderr).not.toMatch(/secret|in use twice/)
-  },
-  180_000
+  }
 )

@@ -21,10 +21,8 @@ afterAll(async () => {
   await both.stop()
 })
 
-it.each(TRUSTED_ATTACKS)(
-  `$name: 200 hostile inputs with seed ${SEED} from a trusted peer do no harm`,
-  (attack) => expectNoHarm(both, attack),
-  120_000
+it.each(TRUSTED_ATTACKS)(`$name: 200 hostile inputs with seed ${SEED} from a trusted peer do no harm`, (attack) =>
+  expectNoHarm(both, attack)
 )
 
 it('new changes still get a valid height after a peer has announced huge ones', async () => {

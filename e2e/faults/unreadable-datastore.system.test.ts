@@ -27,4 +27,4 @@ it('a peer whose old datastore cannot be read is ready when it has the pinset of
   expect(readdirSync(folder)).toEqual(expect.arrayContaining(['leveldb', 'pebble']))
   expect(readdirSync(folder)).not.toContain('leveldb.incomplete')
   expect(readFileSync(join(folder, 'service.json'), 'utf8')).toContain('"leveldb"')
-}, 120_000)
+})

@@ -26,7 +26,7 @@ needs('kubo').describe('an embedded IPFS node and a Kubo', () => {
     await peer.start()
     const { Addresses } = await call<{ Addresses: string[] }>(peer.ipfsRpc, 'id')
     await call(kubo.rpc, `swarm/connect?arg=${Addresses[0]}`)
-  }, 120_000)
+  })
   afterAll(async () => {
     await peer.kill()
     await kubo.stop()

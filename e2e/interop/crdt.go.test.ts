@@ -49,5 +49,5 @@ needs('go-release').describe('a peer of the Go release', () => {
     })
     // Far shorter than the rebroadcast interval of at least 42 s.
     expect(performance.now() - since).toBeLessThan(15_000)
-  }, 60_000)
+  })
 })

@@ -46,7 +46,7 @@ needs('go-release').describe('files in an erasure code on three peers of ours an
       // It has no shard yet, so it is the first choice for every one that is lost.
       await cluster.join(await makeGo())
       await cluster.settled()
-    }, 240_000)
+    })
     afterAll(async () => {
       await cluster[Symbol.asyncDispose]()
       await Promise.all(kubos.map(async (kubo) => kubo.stop()))
@@ -79,7 +79,7 @@ needs('go-release').describe('files in an erasure code on three peers of ours an
         const held = (await Promise.all(running.map(async ({ ipfsRpc }) => ipfsPins(ipfsRpc)))).flat()
         return !held.some((cid) => shards.includes(cid))
       })
-    }, 120_000)
+    })
 
     function at(index: number): Peer {
       return cluster.at(index)

@@ -45,7 +45,7 @@ needs('go-release').describe('followers of this and of the Go release', () => {
         followers.push(follower)
         await follower.run('--init', url)
       }
-    }, 120_000)
+    })
     afterAll(async () => {
       await Promise.all(followers.map(async (follower) => follower.dispose()))
       await publisher[Symbol.asyncDispose]()
@@ -79,7 +79,7 @@ needs('go-release').describe('followers of this and of the Go release', () => {
       await pin(rawCid('d').toString())
       await until(async () => (await followers[0]?.pinned())?.includes(cids[2] ?? '') === true)
       await until(async () => (await followers[1]?.pinned())?.includes(cids[2] ?? '') === true)
-    }, 120_000)
+    })
 
     async function pin(cid = ''): Promise<void> {
       expect((await fetch(`${trusted.rest}/pins/${cid}`, { method: 'POST' })).status).toBe(200)

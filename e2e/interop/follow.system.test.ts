@@ -29,7 +29,7 @@ needs('kubo').describe('a follower beside a Kubo', () => {
     before = await pinsOfKubo()
     trusted = await cluster.add()
     follower = new Follower({ folder: join(folder.path, 'follower'), ipfsPort: kubo.port, namespace })
-  }, 120_000)
+  })
   afterAll(async () => {
     await follower.dispose()
     await kubo.stop()
@@ -55,7 +55,7 @@ needs('kubo').describe('a follower beside a Kubo', () => {
     await pinnedInKubo(second.cid)
     expect((await follower.ctl('id')).stdout).toContain('| second |')
     expect(readFileSync(join(follower.home, 'template.json'), 'utf8')).toContain('"second"')
-  }, 180_000)
+  })
 
   it('leaves nothing pinned in the Kubo when it is told to, but for what others have pinned there', async () => {
     await follower.stop()

@@ -53,7 +53,7 @@ needs('kubo', 'namespaces').describe('a cluster with a Kubo, a Helia and an embe
       }
     }
     await startHeliaPeer()
-  }, 180_000)
+  })
   afterAll(async () => {
     await heliaPeer?.stop('SIGKILL')
     await cluster[Symbol.asyncDispose]()

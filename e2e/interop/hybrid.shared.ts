@@ -41,7 +41,7 @@ export function sharesContent(kuboBin: string, releases: readonly string[]): voi
       places.push({ peer: await cluster.add(bins, { ipfsPort: kubo.port }), gateway: kubo.gateway })
     }
     await cluster.settled()
-  }, 180_000)
+  })
   afterAll(async () => {
     await cluster[Symbol.asyncDispose]()
     await Promise.all(kubos.map(async (kubo) => kubo.stop()))
@@ -56,7 +56,7 @@ export function sharesContent(kuboBin: string, releases: readonly string[]): voi
       for (const { peer: other } of places) await until(async () => (await statuses(other, cid)).every(isPinned))
       for (const { gateway } of places) expect((await download(gateway, cid)).equals(content)).toBe(true)
     }
-  }, 120_000)
+  })
 
   it('has what is meant for one node on that one, wherever it is added', async () => {
     for (const [index, { peer }] of places.entries()) {
@@ -68,7 +68,7 @@ export function sharesContent(kuboBin: string, releases: readonly string[]): voi
       expect(elsewhere.map(([, is]) => is)).toEqual(places.slice(1).map(() => 'remote'))
       expect((await download(target.gateway, cid)).equals(content)).toBe(true)
     }
-  }, 120_000)
+  })
 
   it('fetches from one another what only one node has', async () => {
     for (const [index, kubo] of kubos.entries()) {
@@ -81,7 +81,7 @@ export function sharesContent(kuboBin: string, releases: readonly string[]): voi
       for (const { peer } of places) await until(async () => (await statuses(peer, cid)).every(isPinned))
       for (const { gateway } of places) expect((await download(gateway, cid)).equals(content)).toBe(true)
     }
-  }, 120_000)
+  })
 
   function at(index: number): Place {
     const place = places[index]

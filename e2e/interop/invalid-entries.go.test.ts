@@ -39,5 +39,5 @@ needs('go-release').describe('a Go peer', () => {
     ]
     expect(cidsIn(exported.stdout)).toEqual(cidsIn(exportedByGo.stdout))
     expect(exportedByGo.stderr).not.toContain('bad key')
-  }, 120_000)
+  })
 })

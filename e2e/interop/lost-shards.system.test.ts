@@ -18,7 +18,7 @@ needs('kubo').describe('a Kubo that is not in the cluster', () => {
     kubo = await startKubo(kuboBin, folder.path, namespace)
     await file.add(namespace)
     await file.connect(kubo.rpc)
-  }, 180_000)
+  })
   afterAll(async () => {
     await kubo.stop()
     await file[Symbol.asyncDispose]()

@@ -40,7 +40,7 @@ needs('go-release').describe('two Go peers and one of ours', () => {
       cluster = new TestCluster({ namespace })
       for (let index = 0; index < 3; index++) await cluster.add(index === place ? OUR_BINS : goBins)
       await cluster.settled()
-    }, 120_000)
+    })
     afterAll(async () => {
       await cluster[Symbol.asyncDispose]()
       await namespace[Symbol.asyncDispose]()
@@ -108,7 +108,7 @@ needs('go-release').describe('two Go peers and one of ours', () => {
       const [first, ...others] = await Promise.all(cluster.peers.map(pinset))
       expect(first).toHaveLength(8 * 3)
       for (const other of others) expect(other).toEqual(first)
-    }, 120_000)
+    })
 
     it('say the same of where each pin is, by either ctl', async () => {
       const cids = ['plain', 'here', 'two', 'updated', 'origins', 'never pinned'].map((name) => `${name} 0`)
@@ -130,7 +130,7 @@ needs('go-release').describe('two Go peers and one of ours', () => {
         lists.add(JSON.stringify(all.map((status) => [status.cid, status.name, statuses(status)])))
       })
       expect([...lists]).toHaveLength(1)
-    }, 120_000)
+    })
 
     /** Does the same with both ctls against all peers. */
     async function eachWay(

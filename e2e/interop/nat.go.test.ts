@@ -8,6 +8,5 @@ needs('go-release', 'namespaces', 'nftables').it(
     const { peer: relay } = await cluster.add('public', pathOf('go-release'))
     const [{ peer: a }, { peer: b }] = [await cluster.add('nat'), await cluster.add('nat')]
     await expectStatusThroughRelay(relay, [a, b])
-  },
-  240_000
+  }
 )

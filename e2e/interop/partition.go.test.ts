@@ -8,10 +8,10 @@ needs('go-release').describe('two halves with Go peers in both', () => {
   it('agree on all of it when there is a way again', async () => {
     await using halves = await makeHalves([OUR_BINS, go], [go, OUR_BINS])
     await livesThroughSplits(halves)
-  }, 240_000)
+  })
 
   it('keep what users removed and changed, though our peers made new copies of pins meanwhile', async () => {
     await using halves = await makeHalves([OUR_BINS, go], [go, OUR_BINS], { env: TWO_COPIES })
     await keepsChangesOfUsers(halves, 20)
-  }, 240_000)
+  })
 })

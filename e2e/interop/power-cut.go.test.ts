@@ -14,5 +14,5 @@ needs('go-release').describe('two peers and a Go peer that lose power together',
     await losePower(cluster)
     for (const peer of cluster.peers) await peer.start('rest')
     await cluster.settled()
-  }, 120_000)
+  })
 })

@@ -24,22 +24,18 @@ needs('go-release').describe('clusters of this and of the Go release over one an
   it.each([
     ['a Go peer over ours', OUR_BINS, goBins],
     ['ours over a Go peer', goBins, OUR_BINS]
-  ])(
-    '%s',
-    async (_what, lowerBins, upperBins) => {
-      const apart = (): Record<string, string> => ({ CLUSTER_SECRET: randomBytes(32).toString('hex') })
-      const lower = await cluster.make(lowerBins, { env: apart() })
-      await lower.start()
-      const upper = await cluster.make(upperBins, { env: apart(), ipfsPort: proxyPort(lower) })
-      await upper.start()
-      const cid = 'bafkqabtimvwgy3yk'
-      expect((await upper.ctl('pin', 'add', cid)).code).toBe(0)
-      await hasStatus(upper, cid, ['pinned'])
-      await hasStatus(lower, cid, ['pinned'])
-      expect((await upper.ctl('pin', 'rm', cid)).code).toBe(0)
-      await until(async () => !(await hasPin(lower, cid)))
-      await hasStatus(upper, cid, ['unpinned'])
-    },
-    60_000
-  )
+  ])('%s', async (_what, lowerBins, upperBins) => {
+    const apart = (): Record<string, string> => ({ CLUSTER_SECRET: randomBytes(32).toString('hex') })
+    const lower = await cluster.make(lowerBins, { env: apart() })
+    await lower.start()
+    const upper = await cluster.make(upperBins, { env: apart(), ipfsPort: proxyPort(lower) })
+    await upper.start()
+    const cid = 'bafkqabtimvwgy3yk'
+    expect((await upper.ctl('pin', 'add', cid)).code).toBe(0)
+    await hasStatus(upper, cid, ['pinned'])
+    await hasStatus(lower, cid, ['pinned'])
+    expect((await upper.ctl('pin', 'rm', cid)).code).toBe(0)
+    await until(async () => !(await hasPin(lower, cid)))
+    await hasStatus(upper, cid, ['unpinned'])
+  })
 })

@@ -77,26 +77,22 @@ needs('go-release').describe('a Raft cluster with peers of both releases', () =>
   it.each([
     ['a Go peer takes a snapshot of ours', [OUR_BINS, OUR_BINS, go]],
     ['ours takes a snapshot of a Go peer', [go, go, OUR_BINS]]
-  ])(
-    'brings back a peer that is far behind: %s',
-    async (_, bins) => {
-      await using namespace = await Namespace.open()
-      await using cluster = new TestCluster({ namespace, env: SHORT_LOG })
-      const peers = await makeRaftPeers(cluster, bins)
-      const cids = await pinMany(cluster.at(0), 'before', 5)
-      await untilPinsetsMatch(peers, cids, 20_000)
-      await cluster.at(2).stop()
-      const before = snapshots(cluster.at(2))
-      cids.push(...(await pinMany(cluster.at(0), 'meanwhile', 100)))
-      // Until Go peers have shortened their logs, they would send entries instead of a snapshot.
-      const goPeers = peers.slice(0, 2).filter((peer) => peer.bins === go)
-      await until(async () => goPeers.every((peer) => lastSnapshotIndex(peer) >= 50), 20_000)
-      await startAgain(cluster.at(2))
-      await untilPinsetsMatch(peers, cids, 60_000)
-      expect(snapshots(cluster.at(2)).filter((name) => !before.includes(name))).not.toEqual([])
-    },
-    120_000
-  )
+  ])('brings back a peer that is far behind: %s', async (_, bins) => {
+    await using namespace = await Namespace.open()
+    await using cluster = new TestCluster({ namespace, env: SHORT_LOG })
+    const peers = await makeRaftPeers(cluster, bins)
+    const cids = await pinMany(cluster.at(0), 'before', 5)
+    await untilPinsetsMatch(peers, cids, 20_000)
+    await cluster.at(2).stop()
+    const before = snapshots(cluster.at(2))
+    cids.push(...(await pinMany(cluster.at(0), 'meanwhile', 100)))
+    // Until Go peers have shortened their logs, they would send entries instead of a snapshot.
+    const goPeers = peers.slice(0, 2).filter((peer) => peer.bins === go)
+    await until(async () => goPeers.every((peer) => lastSnapshotIndex(peer) >= 50), 20_000)
+    await startAgain(cluster.at(2))
+    await untilPinsetsMatch(peers, cids, 60_000)
+    expect(snapshots(cluster.at(2)).filter((name) => !before.includes(name))).not.toEqual([])
+  })
 })
 
 /**

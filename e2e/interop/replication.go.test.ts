@@ -23,7 +23,7 @@ needs('go-release').describe('pins with two to three copies on three peers of ou
     for (const bins of [OUR_BINS, goBins, OUR_BINS, OUR_BINS, goBins]) await cluster.add(bins)
     await cluster.settled()
     cids = await pinMost('first')
-  }, 180_000)
+  })
   afterAll(async () => {
     await cluster[Symbol.asyncDispose]()
     await namespace[Symbol.asyncDispose]()

@@ -32,7 +32,7 @@ needs('kubo').describe('pins with two to three copies on embedded IPFS nodes and
     cids = []
     for (let n = 0; n < PINS; n++) cids.push(await add(at(n % 5), n, ...(n % 2 === 0 ? [lastTwo] : [])))
     await everyPin(cids, { peers: cluster.peers, asked: at(0) }, isComplete)
-  }, 180_000)
+  })
   afterAll(async () => {
     await cluster[Symbol.asyncDispose]()
     await Promise.all([...kubos.values()].map(async (kubo) => kubo.stop()))
@@ -46,7 +46,7 @@ needs('kubo').describe('pins with two to three copies on embedded IPFS nodes and
     const lost = (await Promise.all(cids.map(async (cid) => copiesOf(cid, view)))).filter(({ live }) => live < 2)
     expect(lost.length).toBeGreaterThanOrEqual(PINS / 2)
     await everyPin(cids, view, ({ live }) => live >= 2, REPAIR_TIMEOUT)
-  }, 240_000)
+  })
 
   it('have three copies, and no more, when these are back', async () => {
     for (const peer of [at(3), at(4)]) {
@@ -54,7 +54,7 @@ needs('kubo').describe('pins with two to three copies on embedded IPFS nodes and
       await cluster.join(peer)
     }
     await everyPin(cids, { peers: cluster.peers, asked: at(0) }, isComplete, REPAIR_TIMEOUT)
-  }, 240_000)
+  })
 
   async function makeEmbedded(): Promise<void> {
     await cluster.make(OUR_BINS, { ipfsPort: undefined })

@@ -24,5 +24,5 @@ needs('go-release').describe('restored pins', () => {
     await everyPin(CIDS, { peers: [ours, go], asked: go }, ({ allocations: listed, live }) => {
       return listed.length === 2 && live === 2
     })
-  }, 180_000)
+  })
 })

@@ -12,7 +12,7 @@ needs('go-release', 'namespaces', 'nftables').describe('a restart without closin
     // First, since a Go peer repeats a head that it has published to nobody only after a minute or two.
     await restarts.untilMetricsArrive(30_000)
     await restarts.pinOnBothSides(30_000)
-  }, 180_000)
+  })
 
   // A Go peer writes to the dead connection until its keep-alive fails after 40 s.
   it('of our peer: pins and metrics reach the other side once the Go peer has dropped the dead connection', async () => {
@@ -21,5 +21,5 @@ needs('go-release', 'namespaces', 'nftables').describe('a restart without closin
     await restarts.restart('new address')
     await restarts.untilMetricsArrive(90_000)
     await restarts.pinOnBothSides(30_000)
-  }, 240_000)
+  })
 })

@@ -24,7 +24,7 @@ needs('go-release').describe('a peer that starts from nothing', () => {
     ours = await cluster.add()
     await cluster.settled()
     for (const peer of cluster.peers) cids.push(...(await pinMany(peer, peer.id, 400)))
-  }, 120_000)
+  })
   afterAll(async () => {
     await cluster[Symbol.asyncDispose]()
     await namespace[Symbol.asyncDispose]()
@@ -32,7 +32,7 @@ needs('go-release').describe('a peer that starts from nothing', () => {
 
   it('has all that the three wrote', async () => {
     await untilPinsetsMatch(cluster.peers, cids, 30_000)
-  }, 40_000)
+  })
 
   it('is brought up by ours alone when it is a Go peer', async () => {
     await otherGo.stop()
@@ -40,7 +40,7 @@ needs('go-release').describe('a peer that starts from nothing', () => {
     await untilPinsetsMatch([go, ours], cids, 60_000)
     await cluster.join(otherGo)
     await untilPinsetsMatch(cluster.peers, cids, 30_000)
-  }, 150_000)
+  })
 
   it('is brought up by a Go peer alone when it is ours', async () => {
     await otherGo.stop()
@@ -48,7 +48,7 @@ needs('go-release').describe('a peer that starts from nothing', () => {
     await untilPinsetsMatch([go, ours], cids, 60_000)
     await cluster.join(otherGo)
     await untilPinsetsMatch(cluster.peers, cids, 30_000)
-  }, 150_000)
+  })
 
   it('gets back what was removed, when ours restores a backup', async () => {
     const backup = join(ours.folder, 'backup.json')
@@ -60,7 +60,7 @@ needs('go-release').describe('a peer that starts from nothing', () => {
     expect(await ours.service(['state', 'import', '--force', backup])).toMatchObject({ code: 0 })
     await cluster.join(ours)
     await untilPinsetsMatch(cluster.peers, cids, 60_000)
-  }, 150_000)
+  })
 
   async function startOver(peer: Peer): Promise<void> {
     await peer.stop()
@@ -75,17 +75,13 @@ needs('go-release').describe('a flood of pins', () => {
   it.each([
     ['ours', 2],
     ['a Go peer', 0]
-  ])(
-    'of which each peer has the last one soon, written by %s',
-    async (_, writer) => {
-      await using namespace = await Namespace.open()
-      await using cluster = new TestCluster({ namespace })
-      for (const bins of [goBins, goBins, undefined]) await cluster.add(bins)
-      await cluster.settled()
-      for (let round = 0; round < 3; round++) {
-        await untilPinsetsMatch(cluster.peers, await pinMany(cluster.at(writer), `flood ${round}`, 500), 20_000)
-      }
-    },
-    150_000
-  )
+  ])('of which each peer has the last one soon, written by %s', async (_, writer) => {
+    await using namespace = await Namespace.open()
+    await using cluster = new TestCluster({ namespace })
+    for (const bins of [goBins, goBins, undefined]) await cluster.add(bins)
+    await cluster.settled()
+    for (let round = 0; round < 3; round++) {
+      await untilPinsetsMatch(cluster.peers, await pinMany(cluster.at(writer), `flood ${round}`, 500), 20_000)
+    }
+  })
 })

@@ -96,6 +96,5 @@ it.each([1, 2, 3, 12])(
     }
     await one.pull(other)
     for (const peer of [one, other]) expect(await peer.faults(items)).toEqual([])
-  },
-  30_000
+  }
 )

@@ -303,5 +303,5 @@ describe('a malicious member', () => {
     expect(heard).toBeGreaterThanOrEqual(32)
     // A burst of 32 MiB, then 2 MiB per second.
     expect(heard).toBeLessThanOrEqual(34 + (2 * (performance.now() - begin)) / 1000)
-  }, 180_000)
+  })
 })

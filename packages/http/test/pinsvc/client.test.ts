@@ -120,5 +120,5 @@ describe('the client of the specification, with an erasure-coded item on three p
     expect(replaced.pin).toMatchObject({ cid: next, name: 'again' })
     await until(async () => !(await listed()).includes(cid))
     expect(await listed()).toEqual([next])
-  }, 120_000)
+  })
 })

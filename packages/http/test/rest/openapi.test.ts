@@ -68,7 +68,7 @@ describe('every route', () => {
     const finite = operations.filter(({ operationId }) => operationId !== 'events')
     for (const operation of finite) await api.tryOut(operation, { runs: 25, mayFail: false })
     expect((await served.send({ path: '/version' })).status).toBe(200)
-  }, 120_000)
+  })
 
   it('requires credentials, except for health probes', async () => {
     await using closed = await serve({ basicAuthCredentials: { alice: 'secret' } })

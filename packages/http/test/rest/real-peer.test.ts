@@ -153,5 +153,5 @@ describe('the API of a real peer', () => {
       if (operation.operationId !== 'events') await described.tryOut(operation, { runs: 6, mayFail: true })
     }
     expect((await sendToApi({ path: '/version' })).status).toBe(200)
-  }, 120_000)
+  })
 })

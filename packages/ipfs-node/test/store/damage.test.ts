@@ -131,7 +131,7 @@ describe('a damaged block', () => {
       ),
       { numRuns: 40 }
     )
-  }, 60_000)
+  })
 })
 
 function headSize(key: Uint8Array, bytes: Uint8Array): number {

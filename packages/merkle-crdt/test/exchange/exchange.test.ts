@@ -372,7 +372,7 @@ describe('deltaExchange', () => {
     const fresh = await peer()
     await connect(fresh, full)
     await untilEqual(fresh, full)
-  }, 60_000)
+  })
 
   it('can be stopped at any time, and started again', async () => {
     const [a, b] = [await peer(), await peer()]

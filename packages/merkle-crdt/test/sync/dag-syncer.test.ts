@@ -175,7 +175,7 @@ describe('a replica that lacks blocks that no peer has', () => {
     blocks.add(blockUpon([], 'lost 0'), blockUpon([], 'lost 1'))
     for (let passed = 0; passed < 2 * RETRY_PAUSE.max; passed += 60_000) await pass(60_000)
     expect(replica.set.progress).toMatchObject({ state: 'complete', missing: 0, unavailable: 0 })
-  }, 60_000)
+  })
 
   it('retries them soon after a peer has joined', async () => {
     const hollow = uponLost('lost', 2)

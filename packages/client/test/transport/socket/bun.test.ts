@@ -7,18 +7,14 @@ import { SHARED_ENV } from '../../../../cli-kit/test-suites/environment.ts'
 const root = join(import.meta.dirname, '../../../../..')
 
 // The release form of ctl runs on Bun, where the transport has sockets of its own; Bun's test runner reads the suite as is.
-needs('bun').it(
-  'keeps the contract of transports on Bun',
-  () => {
-    const suite = join(import.meta.dirname, 'transport.test.ts')
-    const { status, stderr } = spawnSync(pathOf('bun'), ['test', '--conditions=@ipfs-cluster/source', suite], {
-      cwd: root,
-      env: SHARED_ENV,
-      encoding: 'utf8'
-    })
-    expect(stderr).toMatch(/^ [1-9]\d* pass$/m)
-    expect(stderr).toMatch(/^ 0 fail$/m)
-    expect(status).toBe(0)
-  },
-  60_000
-)
+needs('bun').it('keeps the contract of transports on Bun', () => {
+  const suite = join(import.meta.dirname, 'transport.test.ts')
+  const { status, stderr } = spawnSync(pathOf('bun'), ['test', '--conditions=@ipfs-cluster/source', suite], {
+    cwd: root,
+    env: SHARED_ENV,
+    encoding: 'utf8'
+  })
+  expect(stderr).toMatch(/^ [1-9]\d* pass$/m)
+  expect(stderr).toMatch(/^ 0 fail$/m)
+  expect(status).toBe(0)
+})

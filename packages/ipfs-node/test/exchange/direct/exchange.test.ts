@@ -74,7 +74,7 @@ describe('the blocks protocol', () => {
     // Only blocks that were in transit may have been served twice.
     expect(whole.served.length).toBeLessThan(blocks.size)
     expect(new Set([...whole.served, ...breaking.served]).size).toBe(blocks.size)
-  }, 60_000)
+  })
 
   it('fetches only missing blocks', async () => {
     const content = pseudoRandom(2_000_000)
