@@ -1,5 +1,7 @@
 import { totalmem } from 'node:os'
+import { ClusterError } from '@ipfs-cluster/api'
 import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
+import { messageOf } from '@ipfs-cluster/utils'
 import type { Logger } from '@ipfs-cluster/utils'
 import { lazyTls } from '@ipfs-cluster/utils/encryption'
 import { BoundedDatastore, ownAddresses, staleConnections } from '@ipfs-cluster/utils/libp2p'
@@ -10,6 +12,7 @@ import { kadDHT, passthroughMapper } from '@libp2p/kad-dht'
 import { noise } from '@libp2p/noise'
 import { ping } from '@libp2p/ping'
 import { tcp } from '@libp2p/tcp'
+import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import type { Libp2pOptions, ServiceFactoryMap } from 'libp2p'
 import { announceFilter } from './announce-filter.ts'
@@ -97,11 +100,21 @@ function addressOptions(init: NetworkInit): Libp2pOptions['addresses'] {
   const { announceMultiaddress = [], noAnnounceMultiaddress = [] } = init
   const mayTell = announceFilter(noAnnounceMultiaddress)
   return {
-    announce: [...announceMultiaddress],
+    announce: announceMultiaddress.map(announceable),
     announceFilter: (addresses) =>
       (announceMultiaddress.length > 0 ? addresses : withoutUnusableRelays(addresses)).filter((address) =>
         mayTell(address.toString().replace(/\/p2p\/[^/]+$/, ''))
       )
+  }
+}
+
+/** libp2p parses these addresses in a timer, where an error would end the process. */
+function announceable(address: Multiaddr): Multiaddr {
+  try {
+    return multiaddr(address).toString()
+  } catch (cause) {
+    const message = `cannot announce ${address}: ${messageOf(cause)}. Correct cluster.announce_multiaddress`
+    throw new ClusterError('ERR_BAD_MULTIADDR', message, { cause })
   }
 }
 

@@ -193,6 +193,11 @@ describe('connecting', () => {
     })
     expect(net.addresses()).toEqual([`/dns4/a.example/tcp/9096/p2p/${net.peerId}`])
   })
+
+  it('does not start with an announce address that libp2p cannot parse', async () => {
+    const address = '/ip4/192.0.2.1/tcp/1/plaintextv2'
+    await expect(networks.start({ announceMultiaddress: [address] })).rejects.toThrow(`cannot announce ${address}`)
+  })
 })
 
 describe('failures', () => {

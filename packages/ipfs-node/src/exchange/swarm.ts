@@ -6,7 +6,7 @@ import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { CID } from 'multiformats/cid'
-import { KuboError, messageOf } from '../errors.ts'
+import { KuboError, messageOf, StartError } from '../errors.ts'
 import { Bootstrapper } from '../network/bootstrapper.ts'
 import { CHECK_INTERVAL, PUBLIC_BOOTSTRAP, WATERMARKS } from '../network/defaults.ts'
 import { dialReason } from '../network/dial-reason.ts'
@@ -214,7 +214,20 @@ function parseAddress(text: string): { address: Multiaddr; id: string } {
   return { address, id }
 }
 
+/** Errors of libp2p do not name the address, and it parses announced ones only after the start. */
+function requireMultiaddr(flag: string, address: string): void {
+  try {
+    multiaddr(address)
+  } catch (err) {
+    throw new StartError(`${flag}: ${JSON.stringify(address)} is not a supported address: ${messageOf(err)}`, {
+      cause: err
+    })
+  }
+}
+
 async function openHost(init: SwarmInit, { identity: { privateKey }, database, log }: SwarmComponents): Promise<Host> {
+  for (const address of init.listen) requireMultiaddr('--swarm', address)
+  for (const address of init.announce) requireMultiaddr('--announce', address)
   if (init.profile === 'online') {
     const { PublicNetwork } = await import('../network/public-network.ts')
     const publicNetwork = await PublicNetwork.open({ privateKey, database, log }, init)

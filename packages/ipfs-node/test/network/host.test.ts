@@ -117,6 +117,11 @@ describe('listen addresses', () => {
   })
 })
 
+it('does not start with an announce address that libp2p cannot parse', async () => {
+  const address = '/ip4/192.0.2.1/tcp/1/plaintextv2'
+  await expect(startNode({ profile: 'loopback', announce: [address] })).rejects.toThrow(`--announce: "${address}"`)
+})
+
 describe('reachability', () => {
   async function openHost(options: ProfileOptions): Promise<Libp2p> {
     const privateKey = await generateKeyPair('Ed25519')
