@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { rawCid } from '../harness/cids.ts'
 import { TestCluster } from '../harness/cluster.ts'
+import type { Copies } from '../harness/copies.ts'
 import { copiesOf, everyPin } from '../harness/copies.ts'
 import { Namespace } from '../harness/namespace.ts'
 import type { Peer } from '../harness/peer.ts'
@@ -36,8 +37,12 @@ needs('go-release').describe('pins with two to three copies on three peers of ou
 
   it('have three copies, and no more, when these are back', async () => {
     for (const peer of cluster.peers.slice(3)) await cluster.join(peer)
+    // The Go peer that returns may keep a surplus replica (docs/upstream/recover-at-start.md).
+    const others = cluster.peers.slice(0, 4)
+    const hasThree = ({ allocations, live }: Copies): boolean => allocations.length === 3 && live === 3
     for (const asked of cluster.peers) {
-      await everyPin(cids, { peers: cluster.peers, asked }, isComplete, REPAIR_TIMEOUT)
+      await everyPin(cids, { peers: cluster.peers, asked }, hasThree, REPAIR_TIMEOUT)
+      await everyPin(cids, { peers: others, asked }, ({ held, live }) => held === live, REPAIR_TIMEOUT)
     }
     await untilPinsetsMatch(cluster.peers, cids, 60_000)
   }, 300_000)
