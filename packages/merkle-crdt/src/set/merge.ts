@@ -59,7 +59,8 @@ export interface MergeOptions {
 
 /** A key during the merge. `value` is absent while it is the stored one and has not been read. */
 interface KeyState {
-  readonly existed: boolean
+  /** Height of the stored value; undefined if the key is absent. */
+  readonly storedPriority: number | undefined
   winner: { value?: Uint8Array; priority: number } | undefined
   changed: boolean
 }
@@ -104,7 +105,7 @@ async function loadStates(keys: readonly string[], view: SetView): Promise<Map<s
 }
 
 function stateFrom(priority: number | undefined): KeyState {
-  return { existed: priority !== undefined, winner: priority === undefined ? undefined : { priority }, changed: false }
+  return { storedPriority: priority, winner: priority === undefined ? undefined : { priority }, changed: false }
 }
 
 function stateOf(states: Map<string, KeyState>, key: string): KeyState {
@@ -127,7 +128,7 @@ async function removeElements(
       liveIds(histories[i]).filter((id) => !ids.has(id)),
       view
     )
-    state.changed = best === undefined ? state.existed : !(await isCurrent(key, best, state, view))
+    state.changed = best === undefined ? state.storedPriority !== undefined : !(await isCurrent(key, best, state, view))
     state.winner = best
   }
 }
@@ -138,7 +139,7 @@ export function liveIds(history: History | undefined): BlockId[] {
 }
 
 async function isCurrent(key: string, winner: Winner, state: KeyState, view: SetView): Promise<boolean> {
-  if (state.winner?.priority !== winner.priority) return false
+  if (state.storedPriority !== winner.priority) return false
   const value = await view.value(key)
   return value !== undefined && Buffer.compare(value, winner.value) === 0
 }
@@ -167,12 +168,14 @@ async function addElement(key: string, challenger: Winner, state: KeyState, view
     if (value !== undefined && Buffer.compare(challenger.value, value) <= 0) return
   }
   state.winner = challenger
-  state.changed = true
+  // A delta can revoke the stored value and add the same one.
+  state.changed = !state.changed || !(await isCurrent(key, challenger, state, view))
 }
 
 function changesOf(states: Map<string, KeyState>): KeyChange[] {
   const changes: KeyChange[] = []
-  for (const [key, { existed, winner, changed }] of states) {
+  for (const [key, { storedPriority, winner, changed }] of states) {
+    const existed = storedPriority !== undefined
     // A winner without a value is the stored one.
     if (changed) changes.push({ key, existed, winner: winner?.value === undefined ? undefined : (winner as Winner) })
   }

@@ -132,4 +132,12 @@ describe('mergeDelta', () => {
       { numRuns: 500 }
     )
   })
+
+  it('reports no change if a delta revokes a value and adds the same one', async () => {
+    const set = new MemorySet()
+    const first = { elements: [{ key: 'K1', value: Uint8Array.of(4) }], tombstones: [], priority: 3 }
+    await set.merge('CIQ0', first)
+    const { changes } = await set.merge('CIQ1', { ...first, tombstones: [{ key: 'K1', id: 'CIQ0' }] })
+    expect(changes).toEqual([])
+  })
 })
