@@ -1,4 +1,5 @@
 import { connect } from 'node:net'
+import { guardYamux } from '@ipfs-cluster/utils/streams'
 import type { Stream } from '@libp2p/interface'
 import { noise } from '@libp2p/noise'
 import { tcp } from '@libp2p/tcp'
@@ -17,7 +18,7 @@ export async function bridgeTo(port: number, protocol = '/libp2p-http'): Promise
     addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
     transports: [tcp()],
     connectionEncrypters: [noise()],
-    streamMuxers: [yamux()]
+    streamMuxers: [guardYamux(yamux())]
   })
   await host.handle(protocol, (stream) => join(stream, port))
   return {

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { guardYamux } from '@ipfs-cluster/utils/streams'
 import { identify } from '@libp2p/identify'
 import type { Libp2p } from '@libp2p/interface'
 import { noise } from '@libp2p/noise'
@@ -18,7 +19,7 @@ export function identifyingHost(): Promise<Libp2p> {
     addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
     transports: [tcp()],
     connectionEncrypters: [noise()],
-    streamMuxers: [yamux()],
+    streamMuxers: [guardYamux(yamux())],
     connectionGater: { denyDialMultiaddr: () => false },
     connectionMonitor: { enabled: false },
     services: { identify: identify() }

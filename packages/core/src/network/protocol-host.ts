@@ -3,7 +3,7 @@ import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
 import type { AddressListener } from '@ipfs-cluster/utils'
 import { lazyTls } from '@ipfs-cluster/utils/encryption'
 import { BoundedDatastore } from '@ipfs-cluster/utils/libp2p'
-import { libp2pByteStream, STREAM_OPTIONS } from '@ipfs-cluster/utils/streams'
+import { guardYamux, libp2pByteStream, STREAM_OPTIONS } from '@ipfs-cluster/utils/streams'
 import type { ByteStream } from '@ipfs-cluster/utils/streams'
 import { identify } from '@libp2p/identify'
 import type { Identify } from '@libp2p/identify'
@@ -86,11 +86,13 @@ async function createHost(listen: readonly Multiaddr[], privateKey: PrivateKey):
     connectionEncrypters: [noise(), lazyTls()],
     // Clients open streams as soon as they are connected, possibly before we have set up the connection.
     streamMuxers: [
-      yamux({
-        maxInboundStreams: MAX_CLIENT_STREAMS,
-        maxEarlyStreams: MAX_CLIENT_STREAMS,
-        streamOptions: STREAM_OPTIONS
-      })
+      guardYamux(
+        yamux({
+          maxInboundStreams: MAX_CLIENT_STREAMS,
+          maxEarlyStreams: MAX_CLIENT_STREAMS,
+          streamOptions: STREAM_OPTIONS
+        })
+      )
     ],
     connectionManager: {
       inboundConnectionThreshold: INBOUND_PER_SECOND_AND_HOST,

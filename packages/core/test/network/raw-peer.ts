@@ -1,3 +1,4 @@
+import { guardYamux } from '@ipfs-cluster/utils/streams'
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { identify } from '@libp2p/identify'
 import type { Libp2p, PrivateKey, Stream } from '@libp2p/interface'
@@ -41,7 +42,7 @@ export class RawPeer {
       transports: [tcp()],
       connectionProtector: preSharedKey({ psk: swarmKey(SECRET) }),
       connectionEncrypters: [noise()],
-      streamMuxers: [yamux()],
+      streamMuxers: [guardYamux(yamux())],
       connectionMonitor: { enabled: false },
       services: { identify: identify() }
     })

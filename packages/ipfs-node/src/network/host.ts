@@ -1,5 +1,6 @@
 import { lazyTls, privateStream } from '@ipfs-cluster/utils/encryption'
 import { BoundedDatastore, ownAddresses, staleConnections } from '@ipfs-cluster/utils/libp2p'
+import { guardYamux } from '@ipfs-cluster/utils/streams'
 import { identify, identifyPush } from '@libp2p/identify'
 import type {
   ConnectionGater,
@@ -75,7 +76,7 @@ export async function startHost({ privateKey, log }: HostComponents, options: Pr
       nodeInfo: { userAgent: AGENT_VERSION },
       transports: [tcp(), ...(options.transports ?? [])],
       connectionEncrypters: [lazyTls(), noise()],
-      streamMuxers: [yamux()],
+      streamMuxers: [guardYamux(yamux())],
       connectionManager: {
         maxConnections: MAX_CONNECTIONS,
         addressDialTimeout: DIAL_TIMEOUT.address,

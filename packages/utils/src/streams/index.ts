@@ -11,5 +11,6 @@
 export type { ByteStream } from './byte-stream.ts'
 export { ChunkQueue } from './chunk-queue.ts'
 export { frame, frameHeader, readFrames } from './frames.ts'
+export { guardYamux } from './guard-yamux.ts'
 export { libp2pByteStream, someSent, STREAM_OPTIONS } from './libp2p-byte-stream.ts'
 export { followLowerStream } from './lower-stream.ts'

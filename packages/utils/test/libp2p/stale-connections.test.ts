@@ -8,6 +8,7 @@ import { createLibp2p } from 'libp2p'
 import { staleConnections } from '../../src/libp2p/index.ts'
 import { TcpLink } from '../helpers/tcp-link.ts'
 import { until } from '../helpers/until.ts'
+import { guardYamux } from '../../src/streams/guard-yamux.ts'
 
 const TIMEOUT = 250
 /** Bytes that fit into the initial window of a yamux stream. */
@@ -23,7 +24,7 @@ async function host(services = {}): Promise<Libp2p> {
     addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
     transports: [tcp()],
     connectionEncrypters: [noise()],
-    streamMuxers: [yamux()],
+    streamMuxers: [guardYamux(yamux())],
     connectionMonitor: { enabled: false },
     services
   })

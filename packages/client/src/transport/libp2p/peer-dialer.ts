@@ -1,4 +1,4 @@
-import { libp2pByteStream, STREAM_OPTIONS } from '@ipfs-cluster/utils/streams'
+import { guardYamux, libp2pByteStream, STREAM_OPTIONS } from '@ipfs-cluster/utils/streams'
 import type { ByteStream } from '@ipfs-cluster/utils/streams'
 import type { Connection, Libp2p } from '@libp2p/interface'
 import { noise } from '@libp2p/noise'
@@ -48,7 +48,7 @@ export class PeerDialer {
       connectionProtector: () => protector,
       ...(init.dns !== undefined && { dns: init.dns }),
       connectionEncrypters: [noise()],
-      streamMuxers: [yamux({ maxOutboundStreams: MAX_STREAMS, streamOptions: STREAM_OPTIONS })],
+      streamMuxers: [guardYamux(yamux({ maxOutboundStreams: MAX_STREAMS, streamOptions: STREAM_OPTIONS }))],
       connectionMonitor: { enabled: false }
     })
     return new PeerDialer(libp2p, init, protector)

@@ -1,3 +1,4 @@
+import { guardYamux } from '@ipfs-cluster/utils/streams'
 import type { ConnectionGater, ConnectionProtector } from '@libp2p/interface'
 import { noise } from '@libp2p/noise'
 import { tcp } from '@libp2p/tcp'
@@ -32,7 +33,7 @@ export async function dialBack(
     connectionProtector: () => protector,
     connectionGater,
     connectionEncrypters: [noise()],
-    streamMuxers: [yamux()],
+    streamMuxers: [guardYamux(yamux())],
     connectionManager: { addressDialTimeout: DIAL_BACK_TIMEOUT },
     connectionMonitor: { enabled: false }
   })

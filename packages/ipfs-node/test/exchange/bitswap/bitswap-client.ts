@@ -1,4 +1,5 @@
 import { quic } from '@chainsafe/libp2p-quic'
+import { guardYamux } from '@ipfs-cluster/utils/streams'
 import { noise } from '@libp2p/noise'
 import { identify } from '@libp2p/identify'
 import type { Connection, Libp2p, Stream } from '@libp2p/interface'
@@ -28,7 +29,7 @@ export class BitswapClient implements AsyncDisposable {
     const host = await createLibp2p({
       transports: [address.includes('/quic-v1') ? quic() : address.includes('/ws') ? webSockets() : tcp()],
       connectionEncrypters: [noise()],
-      streamMuxers: [yamux()],
+      streamMuxers: [guardYamux(yamux())],
       services: { identify: identify() }
     })
     await host.handle(BITSWAP_PROTOCOL, (stream) => {

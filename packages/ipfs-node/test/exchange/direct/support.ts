@@ -1,3 +1,4 @@
+import { guardYamux } from '@ipfs-cluster/utils/streams'
 import { noise } from '@libp2p/noise'
 import { identify } from '@libp2p/identify'
 import type { Libp2p, Stream } from '@libp2p/interface'
@@ -21,7 +22,7 @@ export async function testHost(onStream?: (stream: Stream) => void): Promise<Lib
     addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
     transports: [tcp()],
     connectionEncrypters: [noise()],
-    streamMuxers: [yamux()],
+    streamMuxers: [guardYamux(yamux())],
     services: { identify: identify() }
   })
   after(async () => host.stop())
