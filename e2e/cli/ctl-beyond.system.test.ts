@@ -29,7 +29,9 @@ const SLOW_READER = `
 /** What `ipfs-cluster-ctl` has beyond the Go release, at peers that run. */
 describe('ipfs-cluster-ctl beyond the Go release', () => {
   const folder = temporaryFolder()
-  const cluster = new TestCluster({ env: { CLUSTER_REPLICATIONFACTORMIN: '1', CLUSTER_REPLICATIONFACTORMAX: '1' } })
+  const cluster = new TestCluster({
+    env: { CLUSTER_REPLICATIONFACTORMIN: '1', CLUSTER_REPLICATIONFACTORMAX: '1', CLUSTER_STATESYNCINTERVAL: '30s' }
+  })
 
   beforeAll(async () => {
     for (let i = 0; i < 3; i++) await cluster.add()

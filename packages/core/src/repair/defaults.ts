@@ -73,6 +73,8 @@ export const MAX_MOVES = 10_000
 
 /** Time from a change of a pin to the scan that handles it, since pins usually change in groups. */
 export const SCAN_DELAY = 2000
+/** Further scans, each after that delay, while a drain finds no peer for some pins. */
+export const MAX_DRAIN_RETRIES = 3
 
 /**
  * Maximum time by which a mark may be ahead of the clock of this peer. The latest mark wins, so one from the far future

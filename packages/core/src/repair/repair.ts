@@ -7,7 +7,14 @@ import { pinKey, pinKeyToCid } from '../codec/index.ts'
 import { trustAdvice } from '../consensus/trust-advice.ts'
 import { DEFAULT_PING_INTERVAL, pingTtl } from '../monitor/index.ts'
 import { isPinnedEverywhere } from '../state/index.ts'
-import { DEFAULT_REBUILD_AFTER, MAX_NAMED_PINS, RECHECK_INTERVAL, REMOVED_AFTER, SCAN_DELAY } from './defaults.ts'
+import {
+  DEFAULT_REBUILD_AFTER,
+  MAX_DRAIN_RETRIES,
+  MAX_NAMED_PINS,
+  RECHECK_INTERVAL,
+  REMOVED_AFTER,
+  SCAN_DELAY
+} from './defaults.ts'
 import { whyBlocking } from './drain-reasons.ts'
 import { failureDomainsOf } from './failure-domains.ts'
 import type {
@@ -81,6 +88,8 @@ export class Repair implements ClusterRepair {
   #returned = new Set<PeerId>()
   #unsubscribe: (() => void) | undefined
   #scanTimer: NodeJS.Timeout | undefined
+  /** Scans in a row that have left pins of a drain without a new peer. */
+  #failedScans = 0
 
   constructor(components: RepairComponents, init: RepairInit & RepairTimes = {}) {
     const { logger, marks } = components
@@ -139,6 +148,10 @@ export class Repair implements ClusterRepair {
     await this.#reallocator.scan(this.#rebuildsShards ? this.#survey.record(pins) : pins, options)
     if (this.#rebuildsShards) await this.#relocateShards(options)
     await this.#completeDrains(options)
+    // The metric of a peer may have expired for a moment, and the next regular scan is minutes away.
+    const isDraining = this.#components.marks.list().some(({ kind }) => kind === 'drain')
+    this.#failedScans = isDraining && this.#reallocator.failures.length > 0 ? this.#failedScans + 1 : 0
+    if (this.#failedScans > 0 && this.#failedScans <= MAX_DRAIN_RETRIES) this.#scheduleScan()
   }
 
   /**
@@ -146,8 +159,11 @@ export class Repair implements ClusterRepair {
    * the last scan, and no other peer may handle it.
    */
   onPin(pin: Pin): void {
-    if (this.#scanTimer !== undefined || !this.#reallocator.needsScan(pin)) return
-    this.#scanTimer = setTimeout(() => {
+    if (this.#scanTimer === undefined && this.#reallocator.needsScan(pin)) this.#scheduleScan()
+  }
+
+  #scheduleScan(): void {
+    this.#scanTimer ??= setTimeout(() => {
       this.#scanTimer = undefined
       this.#components.requestScan()
     }, SCAN_DELAY).unref()

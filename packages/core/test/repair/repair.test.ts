@@ -294,6 +294,17 @@ describe('a drain', () => {
     await until('the minimum of copies is left', () => cluster.isSettled(cids, 2))
   })
 
+  it('tries again before the next regular scan if metrics had expired', async () => {
+    cluster = new Simulation({}, HOUR)
+    const cids = cluster.pin(1, [A, B, C])
+    await cluster.start()
+    for (const peer of [D, E]) cluster.withoutMetrics.add(peer)
+    await cluster.of(B).drain(A)
+    await until('the failure is reported', () => PEERS.some((peer) => cluster.of(peer).progress().failed > 0))
+    cluster.withoutMetrics.clear()
+    await until('the pin has moved', async () => !(await cluster.allocations(cids[0]!)).includes(A))
+  })
+
   it('ends once the peer was stopped and no pins are left', async () => {
     cluster = new Simulation({ removedAfter: 50 })
     const cids = cluster.pin(3, [A, B])
