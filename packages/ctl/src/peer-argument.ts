@@ -32,12 +32,21 @@ export async function resolvePeer(client: ClusterClient, text: string = ''): Pro
 /** Like {@link resolvePeers}, but returns the problems. */
 export async function findPeers(client: ClusterClient, texts: readonly string[]): Promise<FoundPeers> {
   const needsNames = texts.some((text) => text.trim() !== '' && idIn(text) === undefined)
-  const known = needsNames ? await listPeers(client).catch((error: unknown) => messageOf(error)) : []
+  const known = needsNames ? await peersFor(client, texts).catch((error: unknown) => messageOf(error)) : []
   const found = texts.map((text) => idIn(text) ?? findPeer(text.trim(), known))
   return {
     peers: found.filter((each) => typeof each === 'string'),
     problems: found.filter((each) => typeof each !== 'string').map(({ problem }) => problem)
   }
+}
+
+/** The known peers. If a text is not found, asks for the names that are missing: those arrive with a peer's first ping. */
+async function peersFor(client: ClusterClient, texts: readonly string[]): Promise<NamedPeer[]> {
+  const known = await listPeers(client)
+  const isFound = (text: string): boolean => typeof (idIn(text) ?? findPeer(text.trim(), known)) === 'string'
+  if (texts.every(isFound) || known.every(({ peername }) => peername !== '')) return known
+  const asked = await Array.fromAsync<NamedPeer>(client.peers()).catch((): NamedPeer[] => [])
+  return known.map((peer) => (peer.peername === '' ? (asked.find(({ id }) => id === peer.id) ?? peer) : peer))
 }
 
 /** @param known - all peers, or the reason why they are not known */

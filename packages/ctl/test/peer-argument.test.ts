@@ -68,6 +68,14 @@ describe('commands with a peer as argument', () => {
     expect(peer.requests).toEqual([...lookups, `DELETE /peers/${A}`])
   })
 
+  it('accept the name of a peer whose first ping has not arrived', async () => {
+    await using peer = await cannedPeer((request) =>
+      request === 'GET /peers/known' ? { document: [{ id: A, peername: '' }] } : answers(true)(request)
+    )
+    expect(await run(['--host', peer.host, 'peers', 'rm', 'node1'])).toMatchObject({ status: 0 })
+    expect(peer.requests).toEqual(['GET /peers/known', 'GET /peers', `DELETE /peers/${A}`])
+  })
+
   it.each([['drain', '--stop'], ['maintenance', '--end'], ['uncordon']])(
     '%s accepts an abbreviated ID',
     async (...words) => {
