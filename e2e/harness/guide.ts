@@ -7,6 +7,9 @@ import type { Terminal, Transcript } from './terminal.ts'
 /** Folder of the guide. */
 export const GUIDE: string = join(root, 'docs/guide')
 
+/** Advice that `overview` adds after 15 seconds, since the machines of a test have no uplink. */
+const NO_UPLINK = /\nNext: check the uplink .*(\n {6}.*)*/
+
 /** A code block with commands. */
 export interface Step {
   /** `page.md:line`, for error messages. */
@@ -128,7 +131,8 @@ export class Reader {
         return '([\\w-]+)'
       })
       .join('')
-    const found = new RegExp(`^${pattern}$`).exec(output.trimEnd())
+    const expected = new RegExp(`^${pattern}$`)
+    const found = expected.exec(output.trimEnd()) ?? expected.exec(output.replace(NO_UPLINK, '').trimEnd())
     for (const [index, word] of words.entries()) this.#copied.set(word, found?.[index + 1] ?? '')
     return found !== null
   }
