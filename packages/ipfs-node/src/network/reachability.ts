@@ -1,5 +1,5 @@
 import { randomInt } from 'node:crypto'
-import { RelayReservation } from '@ipfs-cluster/utils/libp2p'
+import { isRelayed, RelayReservation } from '@ipfs-cluster/utils/libp2p'
 import { RELAY_V2_HOP_CODEC } from '@libp2p/circuit-relay-v2'
 import type { Connection, IdentifyResult, Libp2pEvents, TypedEventTarget } from '@libp2p/interface'
 import type { AddressManager, ConnectionManager, TransportManager } from '@libp2p/interface-internal'
@@ -119,11 +119,6 @@ export class Reachability {
       addressManager.addPublicAddressMapping(own, port, host, port, protocol)
     }
   }
-}
-
-/** True for an address on a relay. */
-export function isRelayed(address: Multiaddr): boolean {
-  return address.getComponents().some(({ name }) => name === 'p2p-circuit')
 }
 
 /** The IP address in a multiaddr; undefined if it has none, or a private one. */

@@ -44,7 +44,11 @@ export class RelayReservation {
 
   /** The library also makes a reservation by itself, when a relay forwards a connection after a restart of this peer. */
   #activeListeners(): Listener[] {
-    const isRelayed = (address: Multiaddr): boolean => address.toString().includes('/p2p-circuit')
     return this.#transports.getListeners().filter((listener) => listener.getAddrs().some(isRelayed))
   }
+}
+
+/** True for an address on a relay. */
+export function isRelayed(address: Multiaddr): boolean {
+  return address.getComponents().some(({ name }) => name === 'p2p-circuit')
 }
