@@ -106,7 +106,7 @@ describe('a clock that is an hour wrong', () => {
   it.each([
     ['behind', -HOUR],
     ['ahead of', HOUR]
-  ])('is told of once when it is %s ours', async (word, skew) => {
+  ])('is logged once when it is %s ours', async (word, skew) => {
     await using outsider = await SwarmMember.join(host, OUR_PROTOCOL)
     for (let count = 0; count < 3; count++) await outsider.ping(skew + 30)
     const line = new RegExp(`\\tWARN\\t.*the clock of ${outsider.id} is about 60 min ${word} ours: .*`)
