@@ -1,7 +1,7 @@
 import type { AddedOutput, AddParams, PeerId } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
-import { ErasureEncoder } from '../../erasure/index.ts'
+import { ErasureEncoder, survivableLosses } from '../../erasure/index.ts'
 import { sizeOf, withPin } from '../../ipfs/block.ts'
 import { ItemPins } from '../sharding/item-pins.ts'
 import type { ErasureCode, ItemBlock, RedundancyPlan } from '../../erasure/index.ts'
@@ -36,6 +36,8 @@ export class ErasureTarget implements AddTarget {
   #open: readonly OpenShard[] = []
   #groups = 0
   #relocated = 0
+  /** Number of peers that may be lost: by the plan, and by the placement of the worst group. */
+  readonly #tolerance: { readonly planned: number; placed: number }
   /** Held back until it is known if it is a root. */
   #last: { readonly block: Block; isRoot: boolean } | undefined
   /** Peers of the latest group. */
@@ -51,6 +53,7 @@ export class ErasureTarget implements AddTarget {
     this.#components = components
     this.#params = params
     this.#signal = signal
+    this.#tolerance = { planned: tolerates.peers, placed: tolerates.peers }
     this.#encoder = new ErasureEncoder({ code, ...(params.shardSize > 0 && { shardSize: params.shardSize }) })
     this.#pins = new ItemPins(components, params, { toleratedPeers: tolerates.peers })
   }
@@ -60,6 +63,17 @@ export class ErasureTarget implements AddTarget {
   }
 
   get details(): string | undefined {
+    const details = [this.#relocation, this.#shortfall].filter((text) => text !== undefined)
+    return details.length === 0 ? undefined : details.join('; ')
+  }
+
+  get #shortfall(): string | undefined {
+    const { planned, placed } = this.#tolerance
+    if (placed === planned) return undefined
+    return `but only ${placed} of these losses can be tolerated for now, since peers became unavailable during the add`
+  }
+
+  get #relocation(): string | undefined {
     if (this.#relocated === 0) return undefined
     const shards = this.#relocated === 1 ? '1 shard is' : `${this.#relocated} shards are`
     const reasons = Array.from(this.#failedPeers, ([peer, reason]) => `${peer} took no more blocks (${reason})`)
@@ -124,6 +138,9 @@ export class ErasureTarget implements AddTarget {
     const options = { signal: this.#signal, load: this.#load, exclude, code: this.#code, group }
     const sinks = await this.#components.openGroup(this.#params, options)
     this.allocations = [...new Set(sinks.flatMap((sink) => sink.allocations))]
+    const byPeer = Map.groupBy(sinks.slice(0, -1), ({ allocations }) => allocations[0])
+    const counts = Array.from(byPeer.values(), ({ length }) => length)
+    this.#tolerance.placed = Math.min(this.#tolerance.placed, survivableLosses(counts, this.#code.parity))
     this.#open = sinks.map((sink) => ({ sink, size: 0 }))
     for (const sink of sinks) sink.failed.addEventListener('abort', () => this.#onFailure(sink), { once: true })
   }

@@ -95,6 +95,11 @@ async function run(entries: AddEntry[], { params = {}, code = CODE, onGroup, fai
 }
 
 describe('an erasure-coded add', () => {
+  it('reports a lower tolerance than planned if two shards share a peer', async () => {
+    const { outputs } = await run([file('f', noise(3 * MIB))], { onGroup: (sinks) => (sinks[5] = sinkOf('peer0')) })
+    expect(outputs.at(-1)?.redundancy).toContain('only 1 of these losses can be tolerated')
+  })
+
   it('stores each block with one shard, and pins the shards on their peers', async () => {
     const { outputs, groups, pins, local, replicated, error } = await run([file('f', noise(3 * MIB))])
     expect(error).toBeUndefined()
