@@ -25,6 +25,7 @@ describe('an IPFS node that is not in the cluster', () => {
   it('serves a file through its gateway of which two shards were lost just now', async () => {
     await file.loseTwoPeers()
     const answer = await fetch(`${reader?.gateway}/ipfs/${file.root}`)
+    expect(answer.status).toBe(200)
     expect(file.content.equals(await answer.bytes())).toBe(true)
   })
 })

@@ -5,11 +5,14 @@ import { TestCluster } from './cluster.ts'
 import { temporaryFolder } from './folder.ts'
 import type { Namespace } from './namespace.ts'
 import { OUR_BINS } from './peer.ts'
+import type { Peer } from './peer.ts'
+import { until } from './until.ts'
 
 /** An erasure-coded file on five peers with embedded IPFS nodes. Each has a shard, and any three are enough. */
 export class CodedFile implements AsyncDisposable {
   readonly content: Buffer = randomBytes(6 * 1024 * 1024 + 1234)
-  readonly #cluster = new TestCluster()
+  // If a short-lived metric expired during the add, one peer would get two shards.
+  readonly #cluster = new TestCluster({ intervals: 'default' })
   #root = ''
 
   /** Starts the peers and adds the file. */
@@ -24,6 +27,10 @@ export class CodedFile implements AsyncDisposable {
     const { code, stdout, stderr } = await cluster.at(0).ctl('add', '--quieter', '--redundancy=standard', path)
     if (code !== 0) throw new Error(`add failed: ${stderr}`)
     this.#root = stdout.trim()
+    // The pinset replicates asynchronously, and the first peer may be among those that are killed.
+    const countPins = async ({ rest }: Peer): Promise<number> =>
+      (await (await fetch(`${rest}/allocations`)).text()).split('\n').length
+    await until(async () => new Set(await Promise.all(cluster.peers.map(countPins))).size === 1)
   }
 
   /** CID of the file. */
