@@ -62,6 +62,12 @@ export interface ContentSource {
    * @throws ClusterError `ERR_CONTENT_UNAVAILABLE` if no peer sends the block in time
    */
   getBlock(cid: CID, options?: GetContentOptions): Promise<Uint8Array>
+  /**
+   * Announces that all blocks below a CID will be requested, in depth-first order.
+   *
+   * @param signal - abort it after the last block
+   */
+  readAhead?(root: CID, signal: AbortSignal): void
 }
 
 /**
@@ -98,6 +104,8 @@ export interface IpfsConnector extends Startable {
   putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options?: AbortOptions): Promise<void>
   /** @param options - `isLocal` prevents the node from fetching the block from others */
   getBlock(cid: CID, options?: AbortOptions & { isLocal?: boolean }): Promise<Uint8Array>
+  /** Streams a DAG as a CAR in depth-first order, not verified. Fails at the first block that the node lacks. */
+  exportDag?(root: CID, options?: AbortOptions): AsyncIterable<Uint8Array>
   /** Deletes blocks. Ignores missing ones, and fails for those of a pin. */
   removeBlocks(cids: readonly CID[], options?: AbortOptions): Promise<void>
   repoStat(options?: AbortOptions): Promise<IpfsRepoStat>

@@ -6,7 +6,7 @@ import type { AbortOptions, Logger } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import { BlockWriter } from './block-writer.ts'
 import {
-  ID_TTL,
+  ID_SHARING,
   IPFS_HTTP_DEFAULTS,
   MAX_ADDRESSES,
   MAX_AGENT_VERSION,
@@ -84,11 +84,11 @@ export class IpfsHttp implements IpfsConnector {
   }
 
   async id(options: AbortOptions = {}): Promise<IpfsId> {
-    return (await this.#cachedIdentity(options)).id
+    return (await this.#currentIdentity(options)).id
   }
 
   async agentVersion(options: AbortOptions = {}): Promise<string> {
-    return (await this.#cachedIdentity(options)).agentVersion
+    return (await this.#currentIdentity(options)).agentVersion
   }
 
   async ready(options: AbortOptions = {}): Promise<void> {
@@ -213,6 +213,11 @@ export class IpfsHttp implements IpfsConnector {
     return this.#rpc.bytes(`block/get?arg=${cidToText(cid)}${isLocal ? '&offline=true' : ''}`, options)
   }
 
+  exportDag(root: CID, options: AbortOptions = {}): AsyncIterable<Uint8Array> {
+    const path = `dag/export?arg=${cidToText(root)}&offline=true`
+    return this.#rpc.stream(path, { ...options, timeout: { kind: 'idle' } })
+  }
+
   async removeBlocks(cids: readonly CID[], options: AbortOptions = {}): Promise<void> {
     const { removeBlocks } = await import('./kubo-commands.ts')
     for (let i = 0; i < cids.length; i += REMOVE_BATCH_SIZE) {
@@ -327,11 +332,13 @@ export class IpfsHttp implements IpfsConnector {
     return () => connecting.abort()
   }
 
-  async #cachedIdentity(options: AbortOptions): Promise<NodeIdentity> {
+  /** Never cached, since callers report it as the current state of the node. */
+  async #currentIdentity(options: AbortOptions): Promise<NodeIdentity> {
     options.signal?.throwIfAborted()
-    if (this.#identity === undefined || performance.now() - this.#identity.requestedAt > ID_TTL) {
+    if (this.#identity === undefined || performance.now() - this.#identity.requestedAt > ID_SHARING) {
       // Shared by concurrent callers, so it must not end with the signal of one.
-      this.#identity = { requestedAt: performance.now(), response: this.#fetchIdentity({}) }
+      const response = this.#fetchIdentity({}).finally(() => (this.#identity = undefined))
+      this.#identity = { requestedAt: performance.now(), response }
     }
     return abortable(this.#identity.response, options)
   }
