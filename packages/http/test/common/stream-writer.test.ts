@@ -3,7 +3,7 @@ import { PassThrough, Writable } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, it, jest } from '@jest/globals'
 import { STREAM_BUFFER } from '../../src/common/defaults.ts'
-import { LineWriter } from '../../src/common/line-writer.ts'
+import { StreamWriter } from '../../src/common/stream-writer.ts'
 import type { LineBytes } from '../../src/common/reply.ts'
 
 const ENOUGH = 5_000_000
@@ -17,7 +17,7 @@ it('yields to the event loop even if neither the source nor the client blocks', 
   async function* lines(): AsyncGenerator<string, void, undefined> {
     for (; !hadTurn && given < ENOUGH; given++) yield 'a line\n'
   }
-  const writer = new LineWriter(response, () => {})
+  const writer = new StreamWriter(response, () => {})
   await writer.writeAll(lines(), new AbortController().signal)
   expect(hadTurn).toBe(true)
   expect(writer.bytes).toBe(given * 'a line\n'.length)
@@ -35,7 +35,7 @@ it('shares the event-loop budget between a hundred responses', async () => {
   const writers = Array.from({ length: 100 }, async (_, i) => {
     const response = new PassThrough() as unknown as ServerResponse & PassThrough
     response.resume()
-    await new LineWriter(response, () => {}).writeAll(lines(i), abort.signal)
+    await new StreamWriter(response, () => {}).writeAll(lines(i), abort.signal)
   })
   // All of them start.
   await nextTurn()
@@ -57,7 +57,7 @@ it('writes text and bytes in their order', async () => {
     yield { bytes: Buffer.from('ö 😀\n'), release: () => {} }
     yield 'ü\n'
   }
-  const writer = new LineWriter(response, () => {})
+  const writer = new StreamWriter(response, () => {})
   await writer.writeAll(lines(), new AbortController().signal)
   response.end()
   const written = Buffer.concat((await response.toArray()) as Buffer[])
@@ -69,7 +69,7 @@ it('releases bytes when they are sent, and not before', async () => {
   let onSent = (): void => {}
   const response = new Writable({ write: (_bytes, _encoding, done) => (onSent = done) })
   const release = jest.fn()
-  const writer = new LineWriter(response as ServerResponse, () => {})
+  const writer = new StreamWriter(response as ServerResponse, () => {})
   await writer.writeAll(ReadableStream.from([{ bytes: Buffer.from('a\n'), release }]), new AbortController().signal)
   await nextTurn()
   expect(release).not.toHaveBeenCalled()
@@ -84,7 +84,7 @@ it('reads no further lines while its client reads none', async () => {
   async function* lines(): AsyncGenerator<LineBytes, void, undefined> {
     for (let i = 0; i < 1000; i++) yield { bytes: Buffer.alloc(1024), release: () => {} }
   }
-  const writer = new LineWriter(response as ServerResponse, () => {})
+  const writer = new StreamWriter(response as ServerResponse, () => {})
   const isWaiting = new Promise((resolve) => response.on('newListener', (event) => event === 'drain' && resolve(true)))
   const writing = writer.writeAll(lines(), abort.signal)
   await Promise.race([isWaiting, writing])

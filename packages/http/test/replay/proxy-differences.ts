@@ -1,4 +1,4 @@
-import { withoutHeader } from './differences.ts'
+import { withErrorStatus, withoutHeader } from './differences.ts'
 import type { Difference } from './replay.ts'
 import type { Case, Recorded } from './vectors.ts'
 
@@ -72,6 +72,11 @@ export const PROXY_DIFFERENCES: readonly Difference[] = [
     reason: 'A refused request adds nothing',
     cases: ['add-only-hash'],
     correct: (response) => ({ ...response, body_kind: 'json', body: `${response.body.split('}{', 1)[0]}}` })
+  },
+  {
+    reason: 'An add that fails before its first line has an error status',
+    cases: ['add-hash-error'],
+    correct: withErrorStatus
   },
   {
     reason: 'Refused requests have created no pins',
