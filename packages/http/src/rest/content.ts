@@ -14,6 +14,7 @@ import {
   writeTar
 } from '@ipfs-cluster/ipfs-node/unixfs'
 import type { BlockReader, ContentPath, UnixfsNode } from '@ipfs-cluster/ipfs-node/unixfs'
+import { heapGrowth } from '@ipfs-cluster/utils'
 import type { Reply, BytesReply, HeaderList } from '../common/reply.ts'
 import { empty, lines } from '../common/reply.ts'
 import { blockReader } from '../common/block-reader.ts'
@@ -157,7 +158,7 @@ function rangeOf(
 function bytesReply(
   reply: Pick<BytesReply, 'bytes' | 'contentType' | 'headers' | 'length'> & { status?: number }
 ): Reply {
-  return { status: 200, ...reply, kind: 'bytes', ownContentType: true }
+  return { status: 200, ...reply, bytes: heapGrowth.receiving(reply.bytes), kind: 'bytes', ownContentType: true }
 }
 
 function cacheHeaders(tag: string): HeaderList {
