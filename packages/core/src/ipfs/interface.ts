@@ -1,5 +1,6 @@
 import type { IpfsId, IpfsRepoGc, IpfsRepoStat, Multiaddr, PeerId, Pin } from '@ipfs-cluster/api'
 import type { AbortOptions, ComponentLogger, Metrics, Startable, Tracer } from '@ipfs-cluster/utils'
+import type { Block as DagBlock } from '@ipfs-cluster/unixfs'
 import type { CID } from 'multiformats/cid'
 
 /** State of a CID in the pinset of an IPFS node. */
@@ -13,11 +14,7 @@ export interface IpfsPin {
 }
 
 /** A block to store in an IPFS node. */
-export interface Block {
-  cid: CID
-  readonly data: Uint8Array
-  /** The same bytes in several buffers. Prefer it to `data`, which may have to be concatenated first. */
-  readonly parts?: readonly Uint8Array[]
+export interface Block extends DagBlock {
   /** If true, `putBlocks` pins this block recursively after it has stored all blocks. */
   pin?: boolean
 }

@@ -1,6 +1,5 @@
-import { MAX_LINKS, TRICKLE_REPEAT } from '../defaults.ts'
+import { TRICKLE_REPEAT } from '../defaults.ts'
 import { withoutData } from './nodes.ts'
-import type { Block } from '../../ipfs/interface.ts'
 import type { FileLayout } from './layout.ts'
 import type { BuiltNode, DagBlocks, DagNode, NodeBuilder } from './nodes.ts'
 
@@ -15,18 +14,20 @@ interface OpenNode {
 export class TrickleLayout implements FileLayout {
   readonly leafType = 'raw'
   readonly #nodes: NodeBuilder
+  readonly #maxLinks: number
   /** The node to which leaves are added, and its ancestors from the root down. */
   #current: OpenNode = { maxDepth: Infinity, children: [] }
   readonly #parents: OpenNode[] = []
 
-  constructor(nodes: NodeBuilder) {
+  constructor(nodes: NodeBuilder, maxLinks: number) {
+    this.#maxLinks = maxLinks
     this.#nodes = nodes
   }
 
-  *add(leaf: DagNode): Generator<Block, void, undefined> {
-    while (this.#current.children.length >= MAX_LINKS) {
+  *add(leaf: DagNode): Generator<BuiltNode, void, undefined> {
+    while (this.#current.children.length >= this.#maxLinks) {
       const { children, maxDepth } = this.#current
-      const depth = 1 + Math.floor((children.length - MAX_LINKS) / TRICKLE_REPEAT)
+      const depth = 1 + Math.floor((children.length - this.#maxLinks) / TRICKLE_REPEAT)
       if (depth < maxDepth) {
         this.#parents.push(this.#current)
         this.#current = { maxDepth: depth, children: [] }

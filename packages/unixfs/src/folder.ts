@@ -1,11 +1,13 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import { outputName } from './entry-path.ts'
-import { sortByName } from './unixfs/directory.ts'
-import type { DagNode } from './unixfs/nodes.ts'
+import { sortByName } from './dag/directory.ts'
+import type { FileMetadata } from './metadata.ts'
+import type { DagNode } from './dag/nodes.ts'
 
 /** A folder that is not complete. Holds its subfolders, and of files and symlinks their links only. */
 export class Folder {
   readonly children = new Map<string, DagNode | Folder>()
+  metadata: FileMetadata = {}
 
   /**
    * Returns the subfolder at a path. Creates it and its parents if necessary.
@@ -39,11 +41,11 @@ export interface CompleteFolder {
   /** Name in the outputs. */
   readonly path: string
   readonly children: ReadonlyMap<string, DagNode>
+  readonly metadata: FileMetadata
 }
 
 /** A folder whose children are being built. */
-interface OpenFolder {
-  readonly path: string
+interface OpenFolder extends CompleteFolder {
   readonly name: string
   /** Children that are not built yet, sorted by name. */
   readonly rest: Iterator<[string, DagNode | Folder]>
@@ -55,13 +57,18 @@ interface OpenFolder {
  * Not recursive, since a path can have thousands of segments.
  *
  * @param path - name of the root in the outputs
+ * @param emptyDirs - false omits subfolders that had no entries, but like Kubo not their parents
  * @returns the node of the root
  */
-export function* foldersBottomUp(root: Folder, path: string): Generator<CompleteFolder, DagNode, DagNode> {
+export function* foldersBottomUp(
+  root: Folder,
+  path: string,
+  emptyDirs: boolean
+): Generator<CompleteFolder, DagNode, DagNode> {
   const above: OpenFolder[] = []
   let current = opened(root, '', path)
   for (;;) {
-    const inner = nextFolder(current)
+    const inner = nextFolder(current, emptyDirs)
     if (inner !== undefined) {
       above.push(current)
       current = inner
@@ -77,15 +84,15 @@ export function* foldersBottomUp(root: Folder, path: string): Generator<Complete
 
 function opened(folder: Folder, name: string, path: string): OpenFolder {
   const rest = sortByName([...folder.children], ([name]) => name).values()
-  return { path, name, rest, children: new Map() }
+  return { path, name, rest, children: new Map(), metadata: folder.metadata }
 }
 
 /** Returns the next subfolder, and copies the nodes before it to `children`. */
-function nextFolder({ path, rest, children }: OpenFolder): OpenFolder | undefined {
+function nextFolder({ path, rest, children }: OpenFolder, emptyDirs: boolean): OpenFolder | undefined {
   for (let next = rest.next(); next.done !== true; next = rest.next()) {
     const [name, child] = next.value
-    if (child instanceof Folder) return opened(child, name, outputName(path, [name]))
-    children.set(name, child)
+    if (!(child instanceof Folder)) children.set(name, child)
+    else if (emptyDirs || child.children.size > 0) return opened(child, name, outputName(path, [name]))
   }
   return undefined
 }

@@ -1,5 +1,5 @@
 import { MIN_PART_BYTES } from '../defaults.ts'
-import { lengthOf } from '../../ipfs/block.ts'
+import { lengthOf } from '../block.ts'
 import { joined, Pieces } from '../pieces.ts'
 import type { Chunker } from './chunker.ts'
 

@@ -5,23 +5,31 @@ import type { CID } from 'multiformats/cid'
 import { MAX_BLOCKING_TIME, MAX_SYMLINK_BYTES, PROGRESS_INTERVAL } from './defaults.ts'
 import { outputName, splitEntryPath } from './entry-path.ts'
 import { Folder, foldersBottomUp } from './folder.ts'
+import { encodeMetadata } from './metadata.ts'
 import { piecesOf } from './pieces.ts'
-import { directoryBlocks } from './unixfs/directory.ts'
-import { FileBuilder } from './unixfs/file-builder.ts'
-import { NodeBuilder, withoutData } from './unixfs/nodes.ts'
-import { lengthOf, sizeOf } from '../ipfs/block.ts'
-import type { Block } from '../ipfs/interface.ts'
+import { directoryBlocks } from './dag/directory.ts'
+import { FileBuilder } from './dag/file-builder.ts'
+import { NodeBuilder, withoutData } from './dag/nodes.ts'
+import { lengthOf, sizeOf } from './block.ts'
+import type { Block } from './block.ts'
 import type { EntryPath } from './entry-path.ts'
-import type { AddEntry, EntrySession, SessionInit } from './interface.ts'
+import type { AddEntry, BlockTarget } from './interface.ts'
+import type { FileMetadata } from './metadata.ts'
 import type { ImportProfile } from './profile.ts'
-import type { DagNode } from './unixfs/nodes.ts'
+import type { DagNode } from './dag/nodes.ts'
 
-export interface UnixfsSessionInit extends SessionInit {
+export interface UnixfsSessionInit {
+  target: BlockTarget
+  /** Wraps all entries in a folder without a name. */
+  wrap: boolean
+  /** Yields progress outputs. */
+  progress: boolean
+  signal: AbortSignal
   profile: ImportProfile
 }
 
 /** Builds the UnixFS DAGs of one add and passes their blocks to its target. */
-export class UnixfsSession implements EntrySession {
+export class UnixfsSession {
   readonly isFull = false
   readonly #init: UnixfsSessionInit
   readonly #nodes: NodeBuilder
@@ -46,7 +54,7 @@ export class UnixfsSession implements EntrySession {
     if (this.#open !== undefined && (!isInFolder || this.#open.name !== path.root)) yield* this.finish()
     if (isInFolder) this.#open ??= { name: path.root, folder: new Folder() }
     if (entry.kind === 'directory') {
-      this.#open?.folder.folder(path.below)
+      this.#addFolder(path, entry)
       return
     }
     const name = outputName('', path.below)
@@ -61,6 +69,19 @@ export class UnixfsSession implements EntrySession {
     const { name, folder } = this.#open
     this.#open = undefined
     this.#addRoot(yield* this.#folder(folder, name))
+  }
+
+  #addFolder({ below }: EntryPath, { mode, mtime }: AddEntry): void {
+    if (this.#open !== undefined) this.#open.folder.folder(below).metadata = { mode, mtime }
+  }
+
+  /** As in Kubo, the preserve options win over fixed values, even for an entry without metadata. */
+  #metadata(own: FileMetadata, kind: 'file' | 'directory' | 'symlink'): number[] {
+    const { preserveMode, preserveMtime, metadata } = this.#init.profile
+    return encodeMetadata(
+      { mode: (preserveMode ? own : metadata).mode, mtime: (preserveMtime ? own : metadata).mtime },
+      kind
+    )
   }
 
   #addRoot({ cid }: DagNode): void {
@@ -98,7 +119,7 @@ export class UnixfsSession implements EntrySession {
     if (this.#init.profile.noCopy && (entry.source ?? '') === '') {
       throw new ClusterError('ERR_ADD_OPTION', "missing file path or URL, can't create filestore reference")
     }
-    const file = new FileBuilder(this.#nodes, this.#init.profile)
+    const file = new FileBuilder(this.#nodes, this.#init.profile, this.#metadata(entry, 'file'))
     const progress = new Progress(this.#init.progress, name)
     for await (const item of this.#read(entry)) {
       const pieces = piecesOf(item)
@@ -117,16 +138,18 @@ export class UnixfsSession implements EntrySession {
         throw new ClusterError('ERR_BAD_REQUEST', `the target of ${entry.path} is too long`)
       }
     }
-    const node = this.#nodes.symlink(Buffer.concat(target))
+    const node = this.#nodes.withMetadata(this.#nodes.symlink(Buffer.concat(target)), this.#metadata(entry, 'symlink'))
     await this.#init.target.put(node)
     return withoutData(node)
   }
 
   async *#folder(root: Folder, path: string): AsyncGenerator<AddedOutput, DagNode, undefined> {
-    const folders = foldersBottomUp(root, path)
+    const { profile } = this.#init
+    const folders = foldersBottomUp(root, path, profile.emptyDirs)
     let next = folders.next()
     while (next.done !== true) {
-      const node = await this.#store(directoryBlocks(this.#nodes, next.value.children))
+      const metadata = this.#metadata(next.value.metadata, 'directory')
+      const node = await this.#store(directoryBlocks(this.#nodes, next.value.children, profile, metadata))
       yield this.#output(next.value.path, node)
       next = folders.next(node)
     }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
-import { hasherOf } from '../../src/ipfs/hashers.ts'
+import { hasherOf } from '../src/hashers.ts'
 import { cidToText } from '@ipfs-cluster/api'
-import { file, noise, runAdd } from '../adder/support.ts'
+import { file, noise, runAdd } from '../../core/test/adder/support.ts'
 
 // Digests of `abc` from the specifications of the hash functions.
 const ABC = [

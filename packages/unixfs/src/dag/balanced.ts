@@ -1,26 +1,26 @@
-import { MAX_LINKS } from '../defaults.ts'
 import { withoutData } from './nodes.ts'
-import type { Block } from '../../ipfs/interface.ts'
 import type { FileLayout } from './layout.ts'
-import type { DagBlocks, DagNode, NodeBuilder } from './nodes.ts'
+import type { BuiltNode, DagBlocks, DagNode, NodeBuilder } from './nodes.ts'
 
 /** The default layout: all leaves have the same depth, and all nodes but the last of each level are full. */
 export class BalancedLayout implements FileLayout {
   readonly leafType = 'file'
   readonly #nodes: NodeBuilder
-  /** Nodes without a parent, by level, the leaves first. Each level has fewer than {@link MAX_LINKS}. */
+  readonly #maxLinks: number
+  /** Nodes without a parent, by level, the leaves first. Each level has fewer than `maxLinks`. */
   readonly #levels: DagNode[][] = []
 
-  constructor(nodes: NodeBuilder) {
+  constructor(nodes: NodeBuilder, maxLinks: number) {
+    this.#maxLinks = maxLinks
     this.#nodes = nodes
   }
 
-  *add(leaf: DagNode): Generator<Block, void, undefined> {
+  *add(leaf: DagNode): Generator<BuiltNode, void, undefined> {
     let node = leaf
     for (let level = 0; ; level++) {
       const siblings = (this.#levels[level] ??= [])
       siblings.push(node)
-      if (siblings.length < MAX_LINKS) return
+      if (siblings.length < this.#maxLinks) return
       const parent = this.#nodes.inner(siblings)
       yield parent
       siblings.length = 0
@@ -42,7 +42,7 @@ export class BalancedLayout implements FileLayout {
     }
   }
 
-  *#addEmptyLeaf(): Generator<Block, void, undefined> {
+  *#addEmptyLeaf(): Generator<BuiltNode, void, undefined> {
     const leaf = this.#nodes.leaf([], this.leafType)
     yield leaf
     yield* this.add(withoutData(leaf))

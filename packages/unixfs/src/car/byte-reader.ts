@@ -1,5 +1,5 @@
-import { ClusterError } from '@ipfs-cluster/api'
 import { joined, Pieces, piecesOf } from '../pieces.ts'
+import { ClusterError } from '@ipfs-cluster/api'
 
 /** Maximum length of a varint whose value a number represents exactly. */
 const MAX_VARINT_BYTES = 8
@@ -13,6 +13,11 @@ export class ByteReader {
 
   constructor(source: AsyncIterable<Uint8Array | readonly Uint8Array[]>) {
     this.#source = source[Symbol.asyncIterator]()
+  }
+
+  /** Bytes that can be read without waiting. */
+  get buffered(): number {
+    return Math.min(this.#pieces.length, this.#left)
   }
 
   /** Ignores everything after this number of further bytes. */

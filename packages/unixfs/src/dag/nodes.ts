@@ -1,13 +1,15 @@
-import { code as DAG_PB, createNode, encode } from '@ipld/dag-pb'
+import { ClusterError } from '@ipfs-cluster/api'
+import { code as DAG_PB, createNode, decode, encode } from '@ipld/dag-pb'
 import { UnixFS } from 'ipfs-unixfs'
-import { varint } from 'multiformats'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import * as Digest from 'multiformats/hashes/digest'
-import { SMALL_LEAF_BYTES } from '../defaults.ts'
-import { blockOfParts, lengthOf } from '../../ipfs/block.ts'
+import { identity } from 'multiformats/hashes/identity'
+import { varintOf } from '../metadata.ts'
+import { MAX_BLOCK_BYTES, SMALL_LEAF_BYTES } from '../defaults.ts'
+import { blockOfParts, lengthOf } from '../block.ts'
 import type { PBLink } from '@ipld/dag-pb'
-import type { Block } from '../../ipfs/interface.ts'
+import type { Block } from '../block.ts'
 import type { ImportProfile } from '../profile.ts'
 
 /** Link to a node of a DAG. */
@@ -28,13 +30,13 @@ export function withoutData({ cid, size, fileSize }: DagNode): DagNode {
 }
 
 /** Yields the blocks of a DAG, and returns its root. */
-export type DagBlocks = Generator<Block, DagNode, undefined>
+export type DagBlocks = Generator<BuiltNode, DagNode, undefined>
 
 /** Encodes the nodes of UnixFS DAGs. Pure. */
 export class NodeBuilder {
-  readonly #profile: Pick<ImportProfile, 'cidVersion' | 'hasher' | 'rawLeaves'>
+  readonly #profile: ImportProfile
 
-  constructor(profile: Pick<ImportProfile, 'cidVersion' | 'hasher' | 'rawLeaves'>) {
+  constructor(profile: ImportProfile) {
     this.#profile = profile
   }
 
@@ -49,7 +51,7 @@ export class NodeBuilder {
     const framed = this.#profile.rawLeaves ? chunk : frameLeaf(chunk, fileSize, type)
     const size = lengthOf(framed)
     const parts = size > SMALL_LEAF_BYTES || framed.length === 1 ? framed : [Buffer.concat(framed, size)]
-    const cid = this.#leafCid(this.#digest(parts))
+    const cid = this.#cid(this.#profile.rawLeaves ? raw.code : DAG_PB, parts)
     const [only] = parts
     const block = only !== undefined && parts.length === 1 ? { cid, data: only } : blockOfParts(cid, parts)
     // Spreading the block would lose the data of several pieces.
@@ -78,19 +80,30 @@ export class NodeBuilder {
     return this.#node(new UnixFS({ type: 'symlink', data: new Uint8Array(target) }), [], [])
   }
 
+  /** Returns a dag-pb node with metadata from `encodeMetadata`. */
+  withMetadata(node: BuiltNode, metadata: readonly number[]): BuiltNode {
+    if (metadata.length === 0) return node
+    const { Data = new Uint8Array(), Links } = decode(node.data)
+    const data = encode({ Data: new Uint8Array(Buffer.concat([Data, Buffer.from(metadata)])), Links })
+    const size = node.size - node.data.length + data.length
+    return { cid: this.#cid(DAG_PB, [data]), data, size, fileSize: node.fileSize }
+  }
+
   #node(unixfs: UnixFS, links: PBLink[], children: readonly DagNode[]): BuiltNode {
     const data = encode(createNode(unixfs.marshal(), links))
+    if (data.length > MAX_BLOCK_BYTES) {
+      const problem = `a node with ${links.length} links exceeds the block size limit of 2 MiB`
+      throw new ClusterError('ERR_ADD_OPTION', `${problem}: lower max-file-links or max-directory-links`)
+    }
     const size = children.reduce((sum, child) => sum + child.size, data.length)
     const fileSize = children.reduce((sum, child) => sum + child.fileSize, 0)
-    return { cid: this.#dagPbCid(this.#digest([data])), data, size, fileSize }
+    return { cid: this.#cid(DAG_PB, [data]), data, size, fileSize }
   }
 
-  #leafCid(digest: Digest.Digest<number, number>): CID {
-    return this.#profile.rawLeaves ? CID.createV1(raw.code, digest) : this.#dagPbCid(digest)
-  }
-
-  #dagPbCid(digest: Digest.Digest<number, number>): CID {
-    return CID.create(this.#profile.cidVersion, DAG_PB, digest)
+  #cid(codec: number, parts: readonly Uint8Array[]): CID {
+    const { cidVersion, inline, inlineLimit } = this.#profile
+    if (inline && lengthOf(parts) <= inlineLimit) return CID.createV1(codec, identity.digest(Buffer.concat(parts)))
+    return CID.create(codec === DAG_PB ? cidVersion : 1, codec, this.#digest(parts))
   }
 
   #digest(parts: readonly Uint8Array[]): Digest.Digest<number, number> {
@@ -122,8 +135,4 @@ function frameLeaf(chunk: readonly Uint8Array[], length: number, type: 'file' | 
   const tail = [0x18, ...varintOf(length)]
   const prefix = [0x0a, ...varintOf(head.length + length + tail.length), ...head]
   return [Uint8Array.from(prefix), ...chunk, Uint8Array.from(tail)]
-}
-
-function varintOf(value: number): Uint8Array {
-  return varint.encodeTo(value, new Uint8Array(varint.encodingLength(value)))
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import { joined, Pieces } from '../../src/adder/pieces.ts'
-import { noise } from './support.ts'
+import { joined, Pieces } from '../src/pieces.ts'
+import { noise } from '../../core/test/adder/support.ts'
 
 type Step = { do: 'push' | 'take'; bytes: number } | { do: 'putBack' }
 

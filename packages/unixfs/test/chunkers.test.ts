@@ -1,9 +1,9 @@
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import { ChunkBuffer } from '../../src/adder/chunkers/chunk-buffer.ts'
-import { parseChunker } from '../../src/adder/chunkers/parse.ts'
-import { noise } from './support.ts'
-import type { Chunker } from '../../src/adder/chunkers/chunker.ts'
+import { ChunkBuffer } from '../src/chunkers/chunk-buffer.ts'
+import { parseChunker } from '../src/chunkers/parse.ts'
+import { noise } from '../../core/test/adder/support.ts'
+import type { Chunker } from '../src/chunkers/chunker.ts'
 
 /** Returns the sizes of chunks for content that arrives in pieces of the given sizes, in turn. */
 function chunkSizes(chunker: Chunker, content: Uint8Array, pieces: readonly number[]): number[] {

@@ -8,7 +8,8 @@ import { HASH_CODES } from './multicodec.ts'
 export interface Hasher {
   /** Multihash code. */
   readonly code: number
-  digest(data: Uint8Array): Uint8Array
+  /** @param length - bytes that are needed. Only BLAKE3 extends its output, up to 128 bytes; none truncates it. */
+  digest(data: Uint8Array, length?: number): Uint8Array
   /** Digest of the concatenated parts. */
   digestOf(parts: readonly Uint8Array[]): Uint8Array
 }
@@ -33,11 +34,11 @@ const NODE_ALGORITHMS: Readonly<Record<string, { algorithm: string; outputLength
 
 /** Hash functions that Node does not have. */
 const DIGESTS: Readonly<Record<string, Digest>> = {
-  'keccak-224': keccak_224,
-  'keccak-256': keccak_256,
-  'keccak-384': keccak_384,
-  'keccak-512': keccak_512,
-  blake3,
+  'keccak-224': (data) => keccak_224(data),
+  'keccak-256': (data) => keccak_256(data),
+  'keccak-384': (data) => keccak_384(data),
+  'keccak-512': (data) => keccak_512(data),
+  blake3: (data, length = 0) => blake3(data, { dkLen: Math.min(Math.max(length, 32), 128) }),
   'dbl-sha2-256': (data) => sha256(sha256(data))
 }
 
