@@ -127,7 +127,8 @@ async function makeParts(init: DaemonInit): Promise<Parts> {
   }
   if (ipfsproxy !== undefined) {
     const logFile = absolute(ipfsproxy.logFile, folder.path)
-    parts.push(apiPart('IPFS Proxy', ipfsProxy({ ...ipfsproxy, logFile })(components)))
+    const nodeRequiresAuth = config.ipfsConnector.ipfshttp.authSecret !== ''
+    parts.push(apiPart('IPFS Proxy', ipfsProxy({ ...ipfsproxy, logFile, nodeRequiresAuth })(components)))
   }
   return { parts, removed }
 }

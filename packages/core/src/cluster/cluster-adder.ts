@@ -53,6 +53,14 @@ export class ClusterAdder {
     })
   }
 
+  /** Stores the root again with a pin, which the block writer records as provisional. */
+  async pinProvisionally(cid: CID, options?: AbortOptions): Promise<void> {
+    const { pinning, ipfs, blockWriter } = this.#components
+    pinning.checkWritable()
+    const data = await ipfs.getBlock(cid, { ...options, isLocal: true })
+    await blockWriter.putBlocks([{ cid, data, pin: true }], options)
+  }
+
   async *add(
     entries: AsyncIterable<AddEntry>,
     params: AddParams,

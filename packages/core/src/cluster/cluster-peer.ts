@@ -279,6 +279,10 @@ export class ClusterPeer implements Cluster, Startable {
     return this.pin(await this.resolve(path, options), pinOptions, options)
   }
 
+  async pinProvisionally(cid: CID, options?: AbortOptions): Promise<void> {
+    return this.#adder.pinProvisionally(cid, options)
+  }
+
   async changePin(cid: CID, changes: PinChanges, options?: ChangePinOptions): Promise<Pin> {
     if (options?.create === true) await this.#replacements.cancel(cid)
     return this.#pinning.change(cid, changes, options)

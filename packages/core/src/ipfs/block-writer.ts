@@ -50,7 +50,13 @@ export class BlockWriter {
 
   async put(blocks: AsyncIterable<Block> | Iterable<Block>, options: AbortOptions): Promise<void> {
     this.#hasImport ??= await this.#probeImport(options)
-    return this.#hasImport ? this.#import(blocks, options) : this.#putAll(blocks, options)
+    try {
+      await (this.#hasImport ? this.#import(blocks, options) : this.#putAll(blocks, options))
+    } catch (err) {
+      // The node or its access rules may have changed since the probe.
+      this.#hasImport = undefined
+      throw err
+    }
   }
 
   /** Sends an import without a body, which a node that has the command refuses with another status. */
@@ -78,10 +84,6 @@ export class BlockWriter {
         stored ??= Stats?.BlockCount
       }
       if (stored !== sent.blocks) throw invalidResponse(IMPORT, `stored ${stored ?? 'no'} blocks of ${sent.blocks}`)
-    } catch (err) {
-      // The node may have been replaced by one without the command.
-      this.#hasImport = undefined
-      throw err
     } finally {
       clearInterval(watch)
       timeout.dispose()

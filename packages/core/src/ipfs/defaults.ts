@@ -1,6 +1,7 @@
 /** Values of `ipfs_connector.ipfshttp` as the Go release v1.1.6 writes them; durations in milliseconds. */
 export const IPFS_HTTP_DEFAULTS = {
   nodeMultiaddress: '/ip4/127.0.0.1/tcp/5001',
+  authSecret: '',
   connectSwarmsDelay: 30_000,
   ipfsRequestTimeout: 5 * 60_000,
   pinTimeout: 2 * 60_000,

@@ -24,9 +24,7 @@ export { IpfsContent } from './ipfs-content.ts'
 export { JsonObjects } from './json-objects.ts'
 export { connectReason, isNodeAway, isOutOfSpace, KuboError } from './kubo-error.ts'
 export { HASH_CODES } from '@ipfs-cluster/unixfs'
-export { parseIpfsPath } from './paths.ts'
 export { isPinnedAs } from './pin-status.ts'
-export type { IpfsPath } from './paths.ts'
 export type * from './interface.ts'
 
 /**

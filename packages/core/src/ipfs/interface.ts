@@ -130,6 +130,12 @@ export interface IpfsHttpInit {
    */
   nodeMultiaddress?: Multiaddr
   /**
+   * Credentials for the node, in the format of Kubo's `AuthSecret`: `bearer:TOKEN` or `basic:USER:PASSWORD`.
+   *
+   * @default none
+   */
+  authSecret?: string
+  /**
    * Delay after the start until the IPFS nodes of all peers are connected to one another, so that they find blocks
    * without the DHT; 0 disables it.
    *

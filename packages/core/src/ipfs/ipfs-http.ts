@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { ClusterError, cidToText, encodeQuery, plainReason } from '@ipfs-cluster/api'
+import { ClusterError, cidToText, encodeQuery, parseIpfsPath, plainReason } from '@ipfs-cluster/api'
 import type { IpfsId, IpfsRepoGc, IpfsRepoStat, Multiaddr, PeerId, Pin } from '@ipfs-cluster/api'
 import { abortable, backoff, messageOf, nullLogger } from '@ipfs-cluster/utils'
 import type { AbortOptions, Logger } from '@ipfs-cluster/utils'
@@ -20,7 +20,6 @@ import { findPins } from './find-pins.ts'
 import { IpfsMetrics } from './ipfs-metrics.ts'
 import { invalidResponse, KuboError, parseResponseCid, responseError, isNotPinnedResponse } from './kubo-error.ts'
 import { KuboRpc } from './kubo-rpc.ts'
-import { parseIpfsPath } from './paths.ts'
 import { PinListParser } from './pin-list-parser.ts'
 import { firstPinStatus, isPinnedAs } from './pin-status.ts'
 import { Pinner } from './pinner.ts'
@@ -61,7 +60,7 @@ export class IpfsHttp implements IpfsConnector {
   #ready: Promise<void> | undefined
   #changes = 0
 
-  /** @throws ClusterError `ERR_BAD_MULTIADDR` */
+  /** @throws ClusterError `ERR_BAD_MULTIADDR`, `ERR_IPFS_AUTH` for a malformed secret */
   constructor(components: IpfsHttpComponents, init: IpfsHttpInit = {}) {
     this.#components = components
     this.#settings = { ...IPFS_HTTP_DEFAULTS, ...init }
@@ -69,6 +68,7 @@ export class IpfsHttp implements IpfsConnector {
     const { nodeMultiaddress, ipfsRequestTimeout, pinTimeout } = this.#settings
     this.#rpc = new KuboRpc({
       endpoint: parseEndpoint(nodeMultiaddress),
+      authSecret: this.#settings.authSecret,
       requestTimeout: ipfsRequestTimeout,
       tracer: components.tracer
     })

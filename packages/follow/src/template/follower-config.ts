@@ -54,6 +54,9 @@ export function followerConfig(template: ServiceConfig, local: LocalSettings): S
   // Do not run code that the publisher chose.
   delete config.allocator.plugin
   delete config.informer.plugin
+  // Do not send local credentials to an address that the publisher chose.
+  const { authSecret, nodeMultiaddress } = applyEnvironment(baseConfig(), env).ipfsConnector.ipfshttp
+  if (authSecret !== '') config.ipfsConnector.ipfshttp.nodeMultiaddress = nodeMultiaddress
   if (ipfsNode !== undefined) config.ipfsConnector.ipfshttp.nodeMultiaddress = ipfsNode.apiMultiaddress
   return config
 }
