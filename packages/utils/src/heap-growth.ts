@@ -48,7 +48,8 @@ export class HeapGrowth {
     this.#update()
     try {
       for await (const pieces of source) {
-        for (const { length } of pieces instanceof Uint8Array ? [pieces] : pieces) this.#received += length
+        const list: readonly Uint8Array[] = pieces instanceof Uint8Array ? [pieces] : pieces
+        for (const { length } of list) this.#received += length
         if (this.#received >= COLLECT_INTERVAL) this.#collect()
         yield pieces
       }
