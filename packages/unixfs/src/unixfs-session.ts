@@ -75,11 +75,14 @@ export class UnixfsSession {
     if (this.#open !== undefined) this.#open.folder.folder(below).metadata = { mode, mtime }
   }
 
-  /** As in Kubo, the preserve options win over fixed values, even for an entry without metadata. */
+  /** As in Kubo, fixed values win over the preserve options. */
   #metadata(own: FileMetadata, kind: 'file' | 'directory' | 'symlink'): number[] {
     const { preserveMode, preserveMtime, metadata } = this.#init.profile
     return encodeMetadata(
-      { mode: (preserveMode ? own : metadata).mode, mtime: (preserveMtime ? own : metadata).mtime },
+      {
+        mode: (preserveMode && metadata.mode === 0 ? own : metadata).mode,
+        mtime: (preserveMtime && metadata.mtime === undefined ? own : metadata).mtime
+      },
       kind
     )
   }
