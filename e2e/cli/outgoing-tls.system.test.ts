@@ -113,7 +113,8 @@ needs('namespaces', 'openssl').describe('outgoing TLS with a private authority',
       router: async (port) => {
         await post(`${peer.rest}/pins/${CID}`)
         const why = async (): Promise<string> => (await peer.ctl('status', '--why', CID)).stdout
-        return store === 'no store' ? until(why, (text) => text.includes(`${url(port)} failed`)) : why()
+        if (store === 'no store') await until(async () => (await why()).includes(`${url(port)} failed`))
+        return why()
       },
       nodeWss: (port) => post(`${peer.ipfsRpc}/swarm/connect?arg=${wss(port)}`)
     }
