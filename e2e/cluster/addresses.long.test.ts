@@ -102,7 +102,7 @@ needs('namespaces').describe('other addresses', () => {
       await using own = new AsyncDisposableStack()
       const peer = await newPeer(own)
       peer.env[variable] = form.replace('DIR', target.folder)
-      if (!works) return expect(peer.start()).rejects.toThrow(form)
+      if (!works) return await expect(peer.start()).rejects.toThrow(form)
       await peer.start()
       const { ID } = (await (await fetch(`${peer.ipfsProxy}/id`, { method: 'POST' })).json()) as { ID: string }
       expect((await peer.ctl('id')).stdout).toContain(ID)
@@ -118,7 +118,7 @@ needs('namespaces').describe('other addresses', () => {
     if (place === 'peer_addresses') peer.env['CLUSTER_PEERADDRESSES'] = address
     if (place === 'peerstore') writeFileSync(join(peer.folder, 'peer/peerstore'), address)
     await peer.start('ready', place === '--bootstrap' ? [place, address] : [])
-    if (!works) return peer.daemon.waitFor(new RegExp(`(WARN|ERROR).*${form}`))
+    if (!works) return await peer.daemon.waitFor(new RegExp(`(WARN|ERROR).*${form}`))
     await until(async () => (await peer.ctl('health', 'metrics', 'ping')).stdout.includes(target.id))
   })
 

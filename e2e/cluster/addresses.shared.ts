@@ -95,7 +95,7 @@ async function outcomeOf(peer: Peer, hosts: readonly string[]): Promise<string> 
   try {
     await peer.start()
   } catch {
-    const error = /^error.*/ms.exec(peer.daemon.stderr)?.[0] ?? ''
+    const error = /^(?:error|Failed).*/ms.exec(peer.daemon.stderr)?.[0] ?? ''
     return peer.daemon.child.exitCode === 1 && error.includes('7000') ? 'refused' : `failed: ${error}`
   }
   for (const host of hosts) {
