@@ -7,13 +7,16 @@ needs('go-release').describe('the Go release', () => {
   const settings = Object.entries(LISTEN_SETTINGS).filter(([variable]) => !variable.includes('IPFSNODE'))
 
   it.each(settings)(
-    'serves no form of %s that we refuse, except for plain HTTP at WebSocket addresses',
+    'serves no form of %s that we refuse, except for plain HTTP at addresses of other transports',
     async (variable, working) => {
       const refused = (Object.keys(LISTEN_FORMS) as ListenForm[]).filter(
         (form) => !working.includes(form) && !(working.includes('http') && LISTEN_FORMS[form][0].endsWith('/ws'))
       )
       const outcomes = await tryListening(variable, ['ip4', ...refused], pathOf('go-release'))
-      expect(Object.keys(outcomes).filter((form) => outcomes[form] === 'works')).toEqual(['ip4'])
+      // Its metrics endpoint opens a TCP port for a UDP address.
+      expect(Object.keys(outcomes).filter((form) => outcomes[form] === 'works')).toEqual(
+        variable.includes('METRICS') ? ['ip4', 'quic'] : ['ip4']
+      )
     }
   )
 })

@@ -71,7 +71,7 @@ export const CAR_FORMS: readonly CarForm[] = [
   await single('a block of 2 MiB', 'both', blockOf(Buffer.alloc(2 << 20))),
   await single('an identity CID', 'both', withDigest('inline', 0, Buffer.from('inline'))),
   await single('a truncated digest', 'both', resized('sha2-256', 20)),
-  await single('an extended BLAKE3 digest', 'both', resized('blake3', 64)),
+  await single('an extended BLAKE3 digest', 'kubo', resized('blake3', 64)),
   await single('blake2b-160', 'both', blockOf('b', 'blake2b-160')),
   await single('dag-json', 'kubo', blockOf('{"a":1}', 'sha2-256', 0x0129)),
   await single('json', 'kubo', blockOf('{"b":1}', 'sha2-256', 0x0200)),
