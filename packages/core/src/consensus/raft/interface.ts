@@ -8,8 +8,10 @@ import type { RaftNetwork } from './transport.ts'
 
 /** Options of the Raft consensus, named as in `service.json`. Times are in milliseconds. */
 export interface RaftInit {
-  /** Folder of log and snapshots in the format of Go peers: imported at the start, and exported at the stop. */
+  /** Directory of log, vote and snapshots, in the format of Go peers. The datastore only caches the pinset. */
   dataFolder: string
+  /** Members after an import besides this one: the peers in the peerstore file. Absent or empty: `initPeerset`. */
+  importPeerset?: readonly PeerId[]
   /** Initial members of a new cluster besides this one. Must be the same for all of them. */
   initPeerset?: readonly PeerId[]
   /**

@@ -130,7 +130,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
     await this.#disk.state.compaction.stop()
     await server.stop()
     await this.#transport?.stop()
-    await this.#disk.exportForGo(server.core.ballot, server.entriesAfter(0))
+    await this.#disk.close()
   }
 
   /** Resolves when there is a leader, this peer has a vote, and all committed changes are applied. */

@@ -46,6 +46,9 @@ const REFUSALS: Readonly<Record<Refusal, string>> = {
   lastVoter: 'cannot remove ourselves from a 1-peer cluster'
 }
 
+/** A snapshot writes all pins, so a large pinset waits for this many log entries per pin. */
+const SNAPSHOT_ENTRIES_PER_PIN = 0.1
+
 /** Error for a server of an older cluster. */
 const IN_NEWER_CLUSTER = 'this peer is in a newer cluster'
 
@@ -69,6 +72,9 @@ export class RaftServer {
   #waiting: Effect[] = []
   #writing: Promise<void> | undefined
   #applying: Promise<void> = Promise.resolve()
+  #snapshotting: Promise<void> | undefined
+  /** Applied index at the last attempt to save a snapshot. */
+  #snapshotAttempt = 0
   /** Changes of the state that wait for the disk: a snapshot, and the entries after it. */
   #heldChanges = 0
   #timer: NodeJS.Timeout | undefined
@@ -181,11 +187,7 @@ export class RaftServer {
     this.#failProposals('the peer stops')
     while (this.#writing !== undefined) await this.#writing
     await this.#applying
-  }
-
-  /** Entries that a Go peer would store in addition to a snapshot of the state. */
-  entriesAfter(index: number): readonly Entry[] {
-    return this.#core.entriesAfter(index)
+    await this.#snapshotting
   }
 
   async #propose(event: RaftEvent): Promise<void> {
@@ -227,9 +229,9 @@ export class RaftServer {
       case 'receiveSnapshot':
         return void this.#receiveSnapshot(effect.id, effect.snapshot)
       case 'apply':
-        // Committed entries need not be on this disk yet, but must not overtake a preceding snapshot.
-        if (this.#heldChanges === 0) return this.#afterApplying(() => this.#apply(effect.entries))
-        return this.#hold(effect)
+        // The state must overtake neither the log on disk, from which it is rebuilt, nor a preceding snapshot.
+        if (this.#heldChanges > 0 || !this.#init.store.has(effect.entries)) return this.#hold(effect)
+        return this.#afterApplying(() => this.#apply(effect.entries))
       case 'restore':
         return this.#hold(effect)
       case 'roleChanged':
@@ -329,8 +331,9 @@ export class RaftServer {
   }
 
   async #apply(entries: readonly Entry[]): Promise<void> {
-    const { state, snapshotThreshold, onChange } = this.#init
+    const { state, store, onChange } = this.#init
     await state.apply(entries)
+    store.setCommit(state.applied.last.index)
     for (const proposal of this.#proposals) {
       const entry = entries.find(({ index }) => index === proposal.last)
       if (entry === undefined) continue
@@ -339,9 +342,24 @@ export class RaftServer {
       else proposal.applied.reject(lost('another leader replaced the change'))
     }
     onChange()
-    if (state.applied.last.index - this.#core.snapshotIndex >= snapshotThreshold) {
-      this.#step({ type: 'snapshotSaved', snapshot: state.applied })
-    }
+    this.#snapshotIfDue()
+  }
+
+  /** Saves a snapshot in the background. The log is compacted only when that is on disk. */
+  #snapshotIfDue(): void {
+    const { state, snapshots, snapshotThreshold, log } = this.#init
+    const entries = state.applied.last.index - Math.max(this.#core.snapshotIndex, this.#snapshotAttempt)
+    const isDue = entries >= Math.max(1, snapshotThreshold, state.size * SNAPSHOT_ENTRIES_PER_PIN)
+    if (!isDue || this.#isStopped || this.#snapshotting !== undefined) return
+    this.#snapshotAttempt = state.applied.last.index
+    this.#snapshotting = state
+      .save(snapshots)
+      .then(({ mark }) => void this.#step({ type: 'snapshotSaved', snapshot: mark }))
+      .catch((err: unknown) => log.error(`could not save a snapshot, so the log keeps growing: ${messageOf(err)}`))
+      .finally(() => {
+        this.#snapshotting = undefined
+        this.#snapshotIfDue()
+      })
   }
 
   async #restore(snapshot: SnapshotMark): Promise<void> {
@@ -410,22 +428,13 @@ export function isFromNewerCluster(err: unknown): boolean {
   return messageOf(err).includes(IN_NEWER_CLUSTER)
 }
 
-type Restoring = Pick<RaftServerInit, 'store' | 'state' | 'snapshots'>
-
-/** Completes an interrupted restoration of the state from a received snapshot. */
-export async function finishRestore(parts: Restoring): Promise<void> {
-  const interrupted = await parts.store.interruptedRestore()
-  if (interrupted !== undefined) await restoreState(interrupted, parts)
-}
-
 /** Can be repeated, because the snapshot stays on disk until there is a newer one. */
-async function restoreState(mark: SnapshotMark, { store, state, snapshots }: Restoring): Promise<void> {
+async function restoreState(mark: SnapshotMark, { state, snapshots }: RaftServerInit): Promise<void> {
   const file = await snapshots.newest()
   if (file === undefined || file.mark.last.index < mark.last.index) {
     throw new ClusterError('ERR_DATASTORE_CORRUPT', 'the snapshot from which to restore the state is missing')
   }
   await state.restore(file)
-  await store.restored()
 }
 
 function isForDisk(effect: Effect): effect is DiskEffect {

@@ -1,6 +1,7 @@
 import { Readable } from 'node:stream'
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import { encodePin, pinKey } from '../../../src/codec/index.ts'
+import { BoltFile } from '../../../src/consensus/raft/bolt/write.ts'
 import { encodeLogOp } from '../../../src/consensus/raft/log-op.ts'
 import { encodeStatePins } from '../../../src/consensus/raft/state-file.ts'
 import { until } from '../../../../utils/test/helpers/until.ts'
@@ -87,10 +88,12 @@ describe('three peers', () => {
     const state = encodeStatePins([{ key: pinKey(testCid(1)), value: encodePin(pin(1)) }])
     const file = { mark, size: state.length, read: () => Readable.from([state]) }
     const disk = Promise.withResolvers<void>()
-    const batch = server.datastore.batch.bind(server.datastore)
-    const written = jest.spyOn(server.datastore, 'batch').mockImplementation(async (writes, options) => {
-      if (options?.sync === true) await disk.promise
-      await batch(writes, options)
+    const written = jest.spyOn(BoltFile.prototype, 'write').mockImplementationOnce(async function (
+      this: BoltFile,
+      buckets
+    ) {
+      await disk.promise
+      await this.write(buckets)
     })
     const installed = cluster.send('z', 'a', { type: 'snapshot', term: 5, snapshot: mark }, file)
     await until('the snapshot is there', () => server.raft.progress.highestHeight === 9)

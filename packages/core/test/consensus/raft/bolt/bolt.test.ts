@@ -5,7 +5,7 @@ import fc from 'fast-check'
 import { unpackArchive } from '../../../../../utils/test/helpers/archive.ts'
 import { readBucket } from '../../../../src/consensus/raft/bolt/read.ts'
 import type { BucketEntries } from '../../../../src/consensus/raft/bolt/write.ts'
-import { writeBuckets } from '../../../../src/consensus/raft/bolt/write.ts'
+import { BoltFile } from '../../../../src/consensus/raft/bolt/write.ts'
 import { decodeEntry, encodeEntry } from '../../../../src/consensus/raft/log-codec.ts'
 import { removeFolder, temporaryFolder } from '../../../../../utils/test/helpers/temp-folder.ts'
 
@@ -67,7 +67,7 @@ it('reads what it has written, whatever the sizes', async () => {
   const path = join(folder, 'written.db')
   await fc.assert(
     fc.asyncProperty(bucket, bucket, async (conf, logs) => {
-      await writeBuckets(path, { conf, logs })
+      await new BoltFile(path).write({ conf, logs })
       const hex = (entries: BucketEntries): string[][] =>
         entries.map((entry) => entry.map((each) => Buffer.from(each).toString('hex')))
       expect(await entriesOf(path, 'conf')).toEqual(hex(conf))
