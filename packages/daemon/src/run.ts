@@ -15,6 +15,7 @@ import type { AbortOptions, Startable } from '@ipfs-cluster/utils'
 import { logContainerApiHint } from './container-api.ts'
 import { prepareDatastore } from './datastore/prepare.ts'
 import type { PreparedDatastore } from './datastore/prepare.ts'
+import { lockRaftFolder } from './datastore/raft-lock.ts'
 import { consoleFolder } from './console-folder.ts'
 import { during, failure } from './failure.ts'
 import { ipfsNodeProcess } from './ipfs-node.ts'
@@ -48,6 +49,7 @@ export interface DaemonInit extends Pick<PeerConfig, 'config' | 'identity' | 'fo
 export async function runDaemon(init: DaemonInit): Promise<number> {
   const log = init.logger.forComponent('service')
   for (const line of ['Configuration:', ...displayServiceConfig(init.config).split('\n')]) log.debug(line)
+  await using _lock = await during('locking the Raft directory', () => lockRaftFolder(init))
   const { parts, removed } = await makeParts(init)
   try {
     await startAll(parts, init.stop)
@@ -56,7 +58,7 @@ export async function runDaemon(init: DaemonInit): Promise<number> {
   }
   logContainerApiHint(init.config, init.io.env, log)
   await Promise.race([init.stop.received(), removed])
-  return stopParts(parts, init.io)
+  return await stopParts(parts, init.io)
 }
 
 interface Parts {

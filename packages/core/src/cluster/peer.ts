@@ -253,7 +253,7 @@ export function createPeer(init: PeerInit): Peer {
       datastore,
       hasUnconnectedMembers: () => ipfsSwarm.hasUnconnectedMembers,
       clocks: () => metrics.clockWarnings(),
-      diskUsage: () => diskUsageOf(datastore, init.datastore.location),
+      diskUsage: () => diskUsageOf(datastore, init.datastore.location, init.raft?.dataFolder),
       adder: parts.adder ?? adder(),
       network: members,
       ...(traces && { traces })

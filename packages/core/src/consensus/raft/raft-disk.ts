@@ -94,7 +94,7 @@ export class RaftDisk {
     await rm(draft, { recursive: true, force: true })
     const mark: SnapshotMark = {
       last: { index: IMPORT_INDEX, term: 1 },
-      configuration: this.#firstServers(this.#init.importPeerset),
+      configuration: this.#firstServers(await this.#peersAfterImport()),
       configurationIndex: 1
     }
     async function* pieces(): AsyncGenerator<Uint8Array> {
@@ -112,6 +112,16 @@ export class RaftDisk {
     }
     await this.openState()
     this.#logImportedMembers(mark.configuration.voters, before)
+  }
+
+  /** The peerstore file also lists peers that were removed or never joined, which would count for the quorum. */
+  async #peersAfterImport(): Promise<PeerId[]> {
+    const { importPeerset = [], initPeerset = [] } = this.#init
+    const listed = (importPeerset.length > 0 ? importPeerset : initPeerset).filter((peer) => peer !== this.#peerId)
+    const { log } = await this.store.load()
+    const members = listed.filter((peer) => log.configuration.configuration.voters.includes(peer))
+    const former = [log.snapshot, ...log.slice(1, log.last.index)].flatMap((each) => each.configuration?.voters ?? [])
+    return members.length > 0 ? members : listed.filter((peer) => !former.includes(peer))
   }
 
   #logImportedMembers(members: readonly PeerId[], before: readonly PeerId[]): void {
@@ -159,8 +169,7 @@ export class RaftDisk {
     return voters.filter((voter) => voter !== peerId)
   }
 
-  #firstServers(peers: readonly PeerId[] = []): { voters: PeerId[]; learners: PeerId[] } {
-    const others = peers.length > 0 ? peers : (this.#init.initPeerset ?? [])
+  #firstServers(others = this.#init.initPeerset ?? []): { voters: PeerId[]; learners: PeerId[] } {
     return { voters: [...new Set([...others, this.#peerId])], learners: [] }
   }
 
