@@ -29,23 +29,25 @@ it('a peer that cannot leave keeps its pins', async () => {
   expect(await pinnedCids(peer)).toEqual(new Set(cids))
 })
 
-needs('root').it.each([
-  ['raft', 'CLUSTER_RAFT_DATAFOLDER', /^volume\.old\.0$/],
-  ['crdt', 'CLUSTER_LEVELDB_FOLDER', /^leveldb\.damaged-/]
-])('an import and a rebuild of the datastore work on a mount point: %s', async (consensus, variable, backup) => {
-  using folder = temporaryFolder()
-  using volume = new SmallDisk(join(folder.path, 'volume'), 100)
-  await using cluster = new TestCluster({ env: { [variable]: volume.path } })
-  const peer = await cluster.add(OUR_BINS, { init: ['--consensus', consensus] })
-  const cids = await pinMany(peer, 'kept', 3)
-  await peer.kill()
-  const { stdout } = await peer.service(['state', 'export'])
-  expect(await peer.service(['state', 'import', '-f'], stdout)).toMatchObject({ code: 0 })
-  writeFileSync(join(consensus === 'raft' ? join(peer.folder, 'peer/leveldb') : volume.path, 'CURRENT'), 'damaged')
-  await peer.start()
-  expect(await pinnedCids(peer)).toEqual(new Set(cids))
-  expect(readdirSync(folder.path)).toEqual(['volume'])
-  expect(readdirSync(volume.path)).toContainEqual(expect.stringMatching(backup))
+needs('root').describe('on a mount point', () => {
+  it.each([
+    ['raft', 'CLUSTER_RAFT_DATAFOLDER', /^volume\.old\.0$/],
+    ['crdt', 'CLUSTER_LEVELDB_FOLDER', /^leveldb\.damaged-/]
+  ])('an import and a rebuild of the datastore work: %s', async (consensus, variable, backup) => {
+    using folder = temporaryFolder()
+    using volume = new SmallDisk(join(folder.path, 'volume'), 100)
+    await using cluster = new TestCluster({ env: { [variable]: volume.path } })
+    const peer = await cluster.add(OUR_BINS, { init: ['--consensus', consensus] })
+    const cids = await pinMany(peer, 'kept', 3)
+    await peer.kill()
+    const { stdout } = await peer.service(['state', 'export'])
+    expect(await peer.service(['state', 'import', '-f'], stdout)).toMatchObject({ code: 0 })
+    writeFileSync(join(consensus === 'raft' ? join(peer.folder, 'peer/leveldb') : volume.path, 'CURRENT'), 'damaged')
+    await peer.start()
+    expect(await pinnedCids(peer)).toEqual(new Set(cids))
+    expect(readdirSync(folder.path)).toEqual(['volume'])
+    expect(readdirSync(volume.path)).toContainEqual(expect.stringMatching(backup))
+  })
 })
 
 it('a data_folder that is in use cannot be cleaned from another peer directory', async () => {

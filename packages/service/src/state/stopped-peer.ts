@@ -88,20 +88,22 @@ export async function openStoppedRaft(
   const { parsePeerstore } = await import('@ipfs-cluster/core/network')
   const { config, identity, folder } = loaded
   const importPeerset = parsePeerstore(await storedAddresses(loaded)).map(({ peer }) => peer)
-  await using stack = new AsyncDisposableStack()
-  stack.use(await lockRaftFolder(loaded))
-  const { datastore, confirm } = await openDatastore(loaded, logger, options)
-  stack.defer(() => datastore.close())
   const init = { ...raftInitFromConfig(config.consensus.raft, { folder: folder.path }), importPeerset }
+  const { datastore, confirm } = await openDatastore(loaded, logger, options)
   const consensus = raft(init)({ peerId: identity.id, datastore, logger, hooks: NO_HOOKS })
+  let lock: AsyncDisposable | undefined
+  const close = (): Promise<void> => datastore.close().finally(() => lock?.[Symbol.asyncDispose]())
   try {
+    lock = await lockRaftFolder(loaded)
     await consensus.open()
   } catch (err) {
-    if (!isDamage(err) || options?.ignoreMissingPinset !== true) throw err
+    if (!isDamage(err) || options?.ignoreMissingPinset !== true) {
+      await close()
+      throw err
+    }
     logger.forComponent('service').warn(messageOf(err))
   }
-  const opened = stack.move()
-  return { datastore, consensus, confirm, open: async () => {}, [Symbol.asyncDispose]: () => opened.disposeAsync() }
+  return { datastore, consensus, confirm, open: async () => {}, [Symbol.asyncDispose]: close }
 }
 
 async function openDatastore(
