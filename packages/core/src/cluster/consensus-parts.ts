@@ -150,6 +150,6 @@ function makeRaftParts(
     store: replacedIfDamaged(datastore, init.datastore.location, logger.forComponent('raft')),
     helpers: [],
     peerset: () => consensus.members(),
-    services: [serve(EXTENSIONS.Consensus, { Change: (change, options) => consensus.changeIf(change, options) })]
+    services: [serve(EXTENSIONS.Consensus, { Change: (change) => consensus.commitForwarded(change) })]
   }
 }

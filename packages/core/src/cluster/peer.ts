@@ -144,6 +144,7 @@ export function createPeer(init: PeerInit): Peer {
         tracker.untrack(cid)
         events.emit('pin:delete', { cid })
       },
+      onHalt: (reason) => events.emit('halted', { reason }),
       outbox: (changes) => tracker.outbox(changes)
     },
     members: (metric) => metrics.latest(metric).map(({ peer }) => peer),

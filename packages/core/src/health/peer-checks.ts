@@ -38,6 +38,13 @@ export const PEER_CHECKS = {
     text: (names) => `no IPFS node responds on ${names}, so that pins wait there`,
     advice: (names) => `start the IPFS node of ${names}`
   },
+  consensus: {
+    severity: 'critical',
+    ok: 'no running peer is excluded from the consensus',
+    isFailing: ({ isStalled = false }) => isStalled,
+    text: (names) => `the Raft log is not replicated to ${names}, so the cluster tolerates fewer failures`,
+    advice: (names) => `check the log of ${names} for a diverged Raft log or a lost connection to the leader`
+  },
   disk: {
     severity: 'critical',
     ok: 'the peers have room for further pins',

@@ -2,7 +2,7 @@ import type { PeerId, Pin } from '@ipfs-cluster/api'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import type { AbortOptions, ComponentLogger, Metrics } from '@ipfs-cluster/utils'
 import type { ConsensusHooks } from '../interface.ts'
-import type { ConditionalChange } from './condition.ts'
+import type { ChangeResult, ForwardedChange } from './forwarded-change.ts'
 import type { AskMembers } from './removal-detector.ts'
 import type { RaftNetwork } from './transport.ts'
 
@@ -101,9 +101,9 @@ export interface LeaderCalls {
   /**
    * Asks the leader to make a change if its condition is met.
    *
-   * @returns true if it was made; undefined if the leader does not support conditions, as Go peers
+   * @returns undefined if the leader does not have this method, as Go peers
    */
-  change(leader: PeerId, change: ConditionalChange, options: AbortOptions): Promise<boolean | undefined>
+  change(leader: PeerId, change: ForwardedChange, options: AbortOptions): Promise<ChangeResult | undefined>
   addPeer(leader: PeerId, peer: PeerId, options: AbortOptions): Promise<void>
   removePeer(leader: PeerId, peer: PeerId, options: AbortOptions): Promise<void>
 }

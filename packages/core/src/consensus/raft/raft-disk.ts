@@ -12,6 +12,7 @@ import type { RaftLog } from './core/log.ts'
 import type { SnapshotMark } from './core/types.ts'
 import { EntryType } from './core/types.ts'
 import { DAMAGED_DATABASE, DATABASE, moveToBackup, namesIn, removeData, SNAPSHOTS } from './data-folder.ts'
+import { ImportId } from './import-id.ts'
 import type { RaftComponents, RaftInit } from './interface.ts'
 import { readRecords } from './log-records.ts'
 import { EMPTY_LOG, RaftLogStore } from './raft-log-store.ts'
@@ -97,8 +98,12 @@ export class RaftDisk {
       configuration: this.#firstServers(await this.#peersAfterImport()),
       configurationIndex: 1
     }
+    const id = new ImportId()
     async function* pieces(): AsyncGenerator<Uint8Array> {
-      for await (const some of pins) yield encodeStatePins(some)
+      for await (const some of pins) {
+        id.add(some)
+        yield encodeStatePins(some)
+      }
     }
     try {
       await new SnapshotFiles(draft, this.#log).write(mark, pieces())
@@ -110,6 +115,8 @@ export class RaftDisk {
       // Only succeeds if a failed import has created the directory.
       await rmdir(dataFolder).catch(() => {})
     }
+    const { ballot } = await this.load()
+    await this.store.write([{ type: 'saveBallot', ballot: { ...ballot, cluster: id.toString() } }])
     await this.openState()
     this.#logImportedMembers(mark.configuration.voters, before)
   }
@@ -159,12 +166,13 @@ export class RaftDisk {
         'this peer has no vote in a cluster, so there is nothing to continue from'
       )
     }
+    const { isNew: _, ...kept } = ballot
     const term = ballot.term + NEW_CLUSTER_TERMS
     const configuration = { voters: [peerId], learners: [] }
     const index = log.last.index + 1
     await this.store.write([
       { type: 'append', entries: [{ index, term, type: EntryType.configuration, data: NO_DATA, configuration }] },
-      { type: 'saveBallot', ballot: { term, vote: undefined } }
+      { type: 'saveBallot', ballot: { ...kept, term, vote: undefined } }
     ])
     return voters.filter((voter) => voter !== peerId)
   }

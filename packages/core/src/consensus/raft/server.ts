@@ -3,9 +3,12 @@ import type { PeerId } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/utils'
 import type { Logger } from '@ipfs-cluster/utils'
 import type { Outage } from '../interface.ts'
+import { AppliedWatch } from './applied-watch.ts'
+import { untilCaughtUp } from './catch-up.ts'
 import { RaftCore } from './core/core.ts'
 import type { RaftTimeouts } from './core/core.ts'
 import type { Effect, Entry, RaftEvent, Refusal, Request, RequestId, Response, SnapshotMark } from './core/types.ts'
+import { Divergence, divergenceText } from './divergence.ts'
 import { OutageDetector } from './outage-detector.ts'
 import type { DiskEffect, RaftLogStore } from './raft-log-store.ts'
 import type { RaftState } from './raft-state.ts'
@@ -30,6 +33,8 @@ export interface RaftServerInit {
   peers: RaftPeers
   /** Called when role, leader or configuration have changed, or entries were applied. Must not throw. */
   onChange: () => void
+  /** Called when the server cannot continue before a restart. Must not throw. */
+  onHalt: (reason: string) => void
 }
 
 /** Entries proposed by this server that have not been applied yet. */
@@ -51,6 +56,7 @@ const SNAPSHOT_ENTRIES_PER_PIN = 0.1
 
 /** Error for a server of an older cluster. */
 const IN_NEWER_CLUSTER = 'this peer is in a newer cluster'
+const IN_OTHER_CLUSTER = 'cluster ID mismatch'
 
 /**
  * Host of the algorithm: feeds it with time, messages and disk events, and executes its effects. Effects that arrive
@@ -65,8 +71,11 @@ export class RaftServer {
   readonly #outageDetector: OutageDetector
   /** Servers whose cluster was forced from that of this server. */
   readonly newerClusters = new Set<PeerId>()
-  /** Leaders of other clusters that were logged. */
-  readonly #diverged = new Set<PeerId>()
+  readonly appliedWatch: AppliedWatch = new AppliedWatch()
+  readonly #divergence: Divergence
+  readonly #joining = new Map<PeerId, Promise<void>>()
+  #hasEverCaughtUp = false
+  #hasStateFailed = false
   #requests = 0
   #wasCaughtUp = false
   #waiting: Effect[] = []
@@ -85,6 +94,7 @@ export class RaftServer {
   private constructor(init: RaftServerInit, core: RaftCore) {
     this.#init = init
     this.#core = core
+    this.#divergence = new Divergence(init.log)
     this.#outageDetector = new OutageDetector(init, core)
     this.#schedule()
   }
@@ -98,6 +108,7 @@ export class RaftServer {
       commit: state.applied.last.index,
       timeouts,
       random: Math.random,
+      wallClock,
       now: performance.now()
     })
     return new RaftServer(init, core)
@@ -123,7 +134,28 @@ export class RaftServer {
 
   /** Why there is no leader, and what to do about it. */
   get reason(): string {
-    return this.#halted?.reason ?? this.#outageDetector.reason
+    return this.fault ?? this.#outageDetector.reason
+  }
+
+  /** Why the state of this server must not be served: it has halted, or is not in the cluster that counts on it. */
+  get fault(): string | undefined {
+    if (this.#halted !== undefined) return this.#halted.reason
+    const { peer } = this.#divergence
+    if (peer === undefined) return undefined
+    const { configuration, leader, isCaughtUp } = this.#core
+    // A member that lost its disk may have founded a cluster alone.
+    const isAlone = configuration.voters.length === 1
+    const hasOwnLeader = this.#hasEverCaughtUp && this.outage === undefined && (leader !== peer || isCaughtUp)
+    return isAlone || !hasOwnLeader ? divergenceText(peer) : undefined
+  }
+
+  /** Voters that do not replicate the log: this server, and on the leader also its followers. */
+  get stalled(): PeerId[] {
+    const { peerId, timeouts } = this.#init
+    // After quorum loss, the missing members are the problem.
+    if (this.fault !== undefined || (this.outage !== undefined && this.mayElect)) return [peerId]
+    const since = performance.now() - 2 * (timeouts.heartbeat + timeouts.election)
+    return this.#core.configuration.voters.filter((voter) => (this.#core.progressOf(voter)?.matchedAt ?? since) < since)
   }
 
   /** True if there is a leader, and everything that it last reported as committed is applied. */
@@ -140,11 +172,18 @@ export class RaftServer {
    * commands may still be committed
    */
   propose(commands: readonly Uint8Array[]): Promise<void> {
-    return this.#propose({ type: 'propose', commands, at: BigInt(Date.now()) * 1_000_000n })
+    return this.#propose({ type: 'propose', commands, at: wallClock() })
   }
 
-  addVoter(server: PeerId): Promise<void> {
-    return this.#propose({ type: 'addVoter', server })
+  /**
+   * Replicates the log to a server, and gives it a vote once it has caught up.
+   *
+   * @param timeout - milliseconds without progress after which the server is not added
+   */
+  addVoter(server: PeerId, timeout: number): Promise<void> {
+    const added = this.#joining.get(server) ?? this.#join(server, timeout).finally(() => this.#joining.delete(server))
+    this.#joining.set(server, added)
+    return added
   }
 
   removeServer(server: PeerId): Promise<void> {
@@ -162,9 +201,14 @@ export class RaftServer {
    */
   async withdraw(): Promise<void> {
     if (this.#isStopped) return
-    this.#halt('the identity of this peer is in use elsewhere. Stop the other process, then start this one again')
-    while (this.#writing !== undefined) await this.#writing
-    await this.#init.store.write([{ type: 'saveBallot', ballot: { ...this.#core.ballot, isNew: true } }])
+    const reason = 'the identity of this peer is in use elsewhere. Stop the other process, then start this one again'
+    this.#suspend(reason)
+    try {
+      while (this.#writing !== undefined) await this.#writing
+      await this.#init.store.write([{ type: 'saveBallot', ballot: { ...this.#core.ballot, isNew: true } }])
+    } finally {
+      this.#init.onHalt(reason)
+    }
   }
 
   /** Handles a request of another server. */
@@ -190,6 +234,17 @@ export class RaftServer {
     await this.#snapshotting
   }
 
+  async #join(server: PeerId, timeout: number): Promise<void> {
+    this.#step({ type: 'startCatchUp', server })
+    try {
+      const maxRoundTime = this.#init.timeouts.election
+      await untilCaughtUp(server, { core: this.#core, isStopped: () => this.#isStopped, maxRoundTime, timeout })
+      await this.#propose({ type: 'addVoter', server })
+    } finally {
+      this.#step({ type: 'endCatchUp', server })
+    }
+  }
+
   async #propose(event: RaftEvent): Promise<void> {
     const effects = this.#step(event)
     const refused = effects.find((effect) => effect.type === 'refused')
@@ -209,14 +264,16 @@ export class RaftServer {
 
   #step(event: RaftEvent): readonly Effect[] {
     if (this.#isStopped) return []
+    const { term } = this.#core
     const effects = this.#core.step(event, performance.now())
     for (const effect of effects) this.#execute(effect)
     this.#write()
     this.#schedule()
     if (this.#core.isCaughtUp !== this.#wasCaughtUp) {
       this.#wasCaughtUp = !this.#wasCaughtUp
+      this.#hasEverCaughtUp = true
       this.#init.onChange()
-    }
+    } else if (this.#core.term !== term) this.#init.onChange()
     return effects
   }
 
@@ -241,10 +298,9 @@ export class RaftServer {
         if (effect.role !== 'leader') this.#failProposals('leadership lost while committing log', this.#core.commit)
         return this.#init.onChange()
       case 'diverged':
-        return this.#reportDivergence(effect.from)
+        return this.#divergence.record(effect.from, effect.isSuperseded)
       case 'ignore':
-        this.#replies.get(effect.id)?.reject(new ClusterError('ERR_NOT_SUPPORTED', IN_NEWER_CLUSTER))
-        return this.#forget(effect.id)
+        return this.#ignore(effect.id, effect.isSuperseded)
       case 'accepted':
       case 'refused':
         return
@@ -258,14 +314,10 @@ export class RaftServer {
     this.#waiting.push(effect)
   }
 
-  #reportDivergence(leader: PeerId): void {
-    if (this.#diverged.has(leader)) return
-    this.#diverged.add(leader)
-    this.#init.log.error(
-      `${leader} leads a cluster whose log has diverged from that of this peer, which therefore ignores it. ` +
-        'Choose one of them. On each peer of the other, run `ipfs-cluster-service state cleanup` while it is stopped, and ' +
-        'start it with --bootstrap and an address of the first'
-    )
+  #ignore(id: RequestId, isSuperseded: boolean): void {
+    const text = isSuperseded ? IN_NEWER_CLUSTER : IN_OTHER_CLUSTER
+    this.#replies.get(id)?.reject(new ClusterError('ERR_NOT_SUPPORTED', text))
+    this.#forget(id)
   }
 
   #send(to: PeerId, request: Request): void {
@@ -325,7 +377,10 @@ export class RaftServer {
 
   /** Runs work sequentially, in the order of the log. */
   #afterApplying(work: () => Promise<void>): void {
-    this.#applying = this.#applying.then(work).catch((err: unknown) => {
+    // Work after a failure would move the applied index past the failed entries, which a restart then skips.
+    const next = async (): Promise<void> => (this.#hasStateFailed ? undefined : work())
+    this.#applying = this.#applying.then(next).catch((err: unknown) => {
+      this.#hasStateFailed = true
       this.#halt(`could not update the state: ${messageOf(err)}`)
     })
   }
@@ -334,6 +389,7 @@ export class RaftServer {
     const { state, store, onChange } = this.#init
     await state.apply(entries)
     store.setCommit(state.applied.last.index)
+    this.appliedWatch.onApplied(entries)
     for (const proposal of this.#proposals) {
       const entry = entries.find(({ index }) => index === proposal.last)
       if (entry === undefined) continue
@@ -364,6 +420,7 @@ export class RaftServer {
 
   async #restore(snapshot: SnapshotMark): Promise<void> {
     await restoreState(snapshot, this.#init)
+    this.appliedWatch.onRestored()
     this.#init.onChange()
   }
 
@@ -374,7 +431,7 @@ export class RaftServer {
     try {
       const isRecent = newest !== undefined && newest.mark.last.index >= this.#core.snapshotIndex
       const file = isRecent ? newest : await state.save(snapshots)
-      request = { type: 'snapshot', term, snapshot: file.mark }
+      request = { type: 'snapshot', term, snapshot: file.mark, cluster: this.#core.ballot.cluster }
       log.info(`sending a snapshot of ${file.size} bytes to ${to}, which is far behind`)
       const response = await peers.sendSnapshot(to, request, file)
       this.#step({ type: 'response', from: to, request, response })
@@ -396,7 +453,14 @@ export class RaftServer {
     this.#step({ type: 'snapshotReceived', id, snapshot: mark })
   }
 
-  #halt(reason: string): void {
+  /** A failed write may be on disk in part. Only a restart, which reads the disk again, can safely continue. */
+  #halt(problem: string): void {
+    const reason = `${problem}. Free disk space or replace the disk, then start the peer again`
+    this.#suspend(reason)
+    this.#init.onHalt(reason)
+  }
+
+  #suspend(reason: string): void {
     this.#init.log.error(reason)
     this.#isStopped = true
     this.#halted ??= { since: Date.now(), reason }
@@ -439,6 +503,11 @@ async function restoreState(mark: SnapshotMark, { state, snapshots }: RaftServer
 
 function isForDisk(effect: Effect): effect is DiskEffect {
   return ['saveBallot', 'append', 'truncate', 'compact', 'restore'].includes(effect.type)
+}
+
+/** Unix nanoseconds. */
+function wallClock(): bigint {
+  return BigInt(Date.now()) * 1_000_000n
 }
 
 function lost(reason: string): ClusterError {

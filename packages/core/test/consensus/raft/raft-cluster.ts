@@ -119,6 +119,7 @@ export class Cluster implements AsyncDisposable {
         metrics,
         network: this.#network.of(peerId),
         hooks: {
+          onHalt: (reason) => void told.push(`halted: ${reason}`),
           onPut: ({ name }) => void told.push(`+${name}`),
           onDelete: (cid) => void told.push(`-${cid.toString()}`)
         },
@@ -131,7 +132,7 @@ export class Cluster implements AsyncDisposable {
           logUnpin: (leader, pin) => peerOf(leader).logUnpin(pin),
           addPeer: (leader, peer) => peerOf(leader).addPeer(peer),
           removePeer: (leader, peer) => peerOf(leader).removePeer(peer),
-          change: async (leader, change) => (this.hasGoLeader ? undefined : peerOf(leader).changeIf(change))
+          change: async (leader, change) => (this.hasGoLeader ? undefined : peerOf(leader).commitForwarded(change))
         }
       },
       { dataFolder: join(folder, 'raft'), ...QUICK, ...init }

@@ -140,6 +140,7 @@ describe('three peers', () => {
     // It still requests to be added.
     const added = cluster.servers.get('a')?.raft.addPeer('c')
     added?.catch(() => {})
+    await again.raft.ready()
     await b.raft.logPin(pin(2))
     await again.raft.ready()
     expect(await again.names()).toBe('pin 1,pin 2')
@@ -218,11 +219,13 @@ describe('three peers', () => {
       await new Promise((resolve) => setTimeout(resolve, 50))
     }
     await cluster.restart(a)
+    await again.raft.ready()
     await again.raft.logPin(pin(2))
     expect(await again.names()).toBe('pin 1,pin 2')
     // Both logs start with a different entry at the same index.
     await until('it is told', () => wiped.lines.some((line) => line.includes('log has diverged')))
     expect(await wiped.names()).toBe('pin 9')
+    expect(wiped.raft.fault).toContain('is in another cluster')
   })
 
   it('drop a change whose condition is not met', async () => {
@@ -331,6 +334,7 @@ describe('three peers', () => {
     await first.raft.logPin(pin(4))
     expect(first.lines.filter((line) => / leads, in term /.test(line))).toHaveLength(1)
     expect(await first.names()).toBe('pin 1,pin 2,pin 4')
+    expect(first.raft.fault).toBeUndefined()
 
     // A single server learns that it is no longer a member, and discards its state when it joins.
     await cluster.stop(other.peerId)
