@@ -249,7 +249,9 @@ export class RaftConsensus implements Consensus, ImportTarget {
   async addPeer(peer: PeerId, options: AbortOptions = {}): Promise<void> {
     await this.#onLeader(options, {
       here: async (server) => {
-        if (!server.core.configuration.voters.includes(peer)) await server.addVoter(peer, this.#leaderTimeout)
+        if (server.core.configuration.voters.includes(peer)) return
+        const isDown = await this.#isDown(peer, options)
+        await (isDown ? server.addAbsentVoter(peer) : server.addVoter(peer, this.#leaderTimeout))
       },
       there: (forwarder, leader) => forwarder.addPeer(leader, peer, options)
     })
@@ -423,6 +425,16 @@ export class RaftConsensus implements Consensus, ImportTarget {
       throw new ClusterError('ERR_NO_LEADER', 'the leader changed while conditions were checked')
     }
     if (wanted.length > 0) await server.propose(wanted.map(({ op }) => encodeLogOp(op)))
+  }
+
+  async #isDown(peer: PeerId, { signal }: AbortOptions): Promise<boolean> {
+    try {
+      await this.#components.ping?.(peer, { signal: withTimeout(this.#leaderTimeout, signal) })
+      return false
+    } catch (err) {
+      signal?.throwIfAborted()
+      return err instanceof ClusterError && err.code === 'ERR_PEER_UNREACHABLE'
+    }
   }
 
   async #isJoined(): Promise<boolean> {

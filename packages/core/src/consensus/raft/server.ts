@@ -5,7 +5,7 @@ import type { Logger } from '@ipfs-cluster/utils'
 import type { Outage } from '../interface.ts'
 import { AppliedWatch } from './applied-watch.ts'
 import { untilCaughtUp } from './catch-up.ts'
-import { RaftCore } from './core/core.ts'
+import { isHeartbeat, RaftCore } from './core/core.ts'
 import type { RaftTimeouts } from './core/core.ts'
 import type { Effect, Entry, RaftEvent, Refusal, Request, RequestId, Response, SnapshotMark } from './core/types.ts'
 import { Divergence, divergenceText } from './divergence.ts'
@@ -186,6 +186,20 @@ export class RaftServer {
     return added
   }
 
+  /**
+   * Adds a server that is down, as the Go release does, unless the running voters would then be no quorum.
+   *
+   * @throws ClusterError `ERR_NOT_SUPPORTED` in that case
+   */
+  async addAbsentVoter(server: PeerId): Promise<void> {
+    const { length } = this.#core.configuration.voters
+    if (length - this.stalled.length <= (length + 1) / 2) {
+      const reason = 'it is unreachable, and the cluster would lose its quorum. Start it with --bootstrap'
+      throw new ClusterError('ERR_NOT_SUPPORTED', `${server} was not added: ${reason}`)
+    }
+    await this.#propose({ type: 'addVoter', server })
+  }
+
   removeServer(server: PeerId): Promise<void> {
     return this.#propose({ type: 'removeServer', server })
   }
@@ -219,8 +233,13 @@ export class RaftServer {
     const answer = Promise.withResolvers<Response>()
     this.#replies.set(id, answer)
     if (snapshot !== undefined) this.#incoming.set(id, snapshot)
-    this.#step({ type: 'request', from, id, request })
-    return answer.promise
+    const reply = this.#step({ type: 'request', from, id, request }).find((effect) => effect.type === 'reply')
+    // A heartbeat confirms no entries. If it waited for a slow disk, the leader would lose its lease.
+    if (reply !== undefined && request.type === 'append' && isHeartbeat(request)) return reply.response
+    const response = await answer.promise
+    // A joining peer has not caught up before it has restored the snapshot.
+    if (snapshot !== undefined) await this.#applying
+    return response
   }
 
   /** Resolves when all pending writes are done and applied. */
@@ -483,7 +502,9 @@ export class RaftServer {
     clearTimeout(this.#timer)
     const { deadline } = this.#core
     if (this.#isStopped || deadline === Infinity) return
-    this.#timer = setTimeout(() => this.#step({ type: 'tick' }), Math.max(0, deadline - performance.now()))
+    // After a stall of the event loop, messages that have arrived come before the timeout.
+    const tick = (): void => void setImmediate(() => this.#step({ type: 'tick' }))
+    this.#timer = setTimeout(tick, Math.max(0, deadline - performance.now()))
   }
 }
 

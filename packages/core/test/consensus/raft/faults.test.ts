@@ -2,6 +2,7 @@ import { Readable } from 'node:stream'
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import { encodePin, pinKey } from '../../../src/codec/index.ts'
 import { encodeLogOp } from '../../../src/consensus/raft/log-op.ts'
+import { RaftLogStore } from '../../../src/consensus/raft/raft-log-store.ts'
 import { until } from '../../../../utils/test/helpers/until.ts'
 import { Cluster, pin } from './raft-cluster.ts'
 import type { Server } from './raft-cluster.ts'
@@ -132,12 +133,23 @@ describe('a joining peer', () => {
     expect([await b.names(), await a.raft.peers()]).toEqual(['pin 1', ['a', 'b']])
   })
 
-  it('is not added if it is unreachable', async () => {
+  it('is not added if it is down and needed for the quorum, or makes no progress', async () => {
     const a = await cluster.add('a', { waitForLeaderTimeout: 50 })
     await a.raft.ready()
-    await expect(a.raft.addPeer('b')).rejects.toThrow('b was not added: it is unreachable')
+    await expect(a.raft.addPeer('b')).rejects.toThrow('would lose its quorum')
+    cluster.starting.add('b')
+    await cluster.add('b', { isStaging: true })
+    await expect(a.raft.addPeer('b')).rejects.toThrow('b was not added: it is unreachable or has')
     expect(await a.raft.peers()).toEqual(['a'])
   })
+})
+
+it('a follower responds to heartbeats while its disk is busy', async () => {
+  await cluster.add('a', { ...PASSIVE, initPeerset: ['z'] })
+  const disk = Promise.withResolvers<void>()
+  jest.spyOn(RaftLogStore.prototype, 'write').mockImplementation(() => disk.promise)
+  const heartbeat = { type: 'append', term: 2, previous: { index: 0, term: 0 }, entries: [], commit: 0 } as const
+  expect(await cluster.send('z', 'a', heartbeat).finally(disk.resolve)).toMatchObject({ success: true })
 })
 
 it('a peer halts if it cannot apply an entry, and does not skip it', async () => {

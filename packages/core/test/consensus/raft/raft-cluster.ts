@@ -1,5 +1,6 @@
 import { cp } from 'node:fs/promises'
 import { join } from 'node:path'
+import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
@@ -125,6 +126,7 @@ export class Cluster implements AsyncDisposable {
         },
         askMembers: async (id) => peerOf(id).peers(),
         ping: async (peer) => {
+          if (!this.servers.has(peer)) throw new ClusterError('ERR_PEER_UNREACHABLE', `${peer} is down`)
           if (this.starting.has(peer)) throw new Error(`${peer} does not answer calls yet`)
         },
         leaderCalls: {

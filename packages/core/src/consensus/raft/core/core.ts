@@ -775,7 +775,7 @@ function timeOf(appendedAt: bigint | undefined): Pick<Entry, 'appendedAt'> {
 }
 
 /** True for a request that only confirms the presence of the leader. */
-function isHeartbeat({ previous, entries, commit }: AppendEntries): boolean {
+export function isHeartbeat({ previous, entries, commit }: AppendEntries): boolean {
   return previous.index === 0 && entries.length === 0 && commit === 0
 }
 
