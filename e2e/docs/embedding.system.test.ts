@@ -20,7 +20,6 @@ const PACKAGES = [
   'leveldb-verify',
   'merkle-crdt',
   'multipart',
-  'unixfs',
   'utils'
 ]
 

@@ -1,5 +1,4 @@
 import type { AddParams } from './add.ts'
-import { DEFAULT_IMPORT_OPTIONS } from './import-options.ts'
 import { defaultPinOptions } from './pin-defaults.ts'
 
 /** Bytes per shard that clients of the Go release request: 100 MiB. */
@@ -9,7 +8,6 @@ export const DEFAULT_SHARD_SIZE = 100 * 1024 * 1024
 export function defaultAddParams(): AddParams {
   return {
     ...defaultPinOptions(),
-    ...DEFAULT_IMPORT_OPTIONS,
     shardSize: DEFAULT_SHARD_SIZE,
     metadata: {},
     local: false,

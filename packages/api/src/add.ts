@@ -1,5 +1,4 @@
 import type { CID } from 'multiformats/cid'
-import type { ImportOptions } from './import-options.ts'
 import type { PeerId } from './peer.ts'
 import type { PinOptions } from './pin.ts'
 
@@ -41,7 +40,7 @@ export const REDUNDANCY_CODES = {
 } as const satisfies Record<Exclude<Redundancy, 'none'>, ErasureCode>
 
 /** Parameters of an add: how content becomes blocks, and where they go (docs/spec/rest.md#6-post-add). */
-export interface AddParams extends PinOptions, ImportOptions {
+export interface AddParams extends PinOptions {
   /** Stores blocks on the contacted peer only, which becomes an allocation. */
   local: boolean
   recursive: boolean

@@ -180,7 +180,7 @@ export class ClusterClient {
    * than the peer. The error of an incomplete add says what has been stored, and how to continue.
    *
    * With `streamChannels: false` the peer responds when it has everything, and an error has a status. Browsers need that
-   * for many files: they read no response before they have sent the whole request.
+   * for many files: they read no response before they have sent the whole request, nor an error at its end.
    */
   async *add(
     entries: AsyncIterable<AddEntry> | Iterable<AddEntry>,
@@ -205,7 +205,6 @@ export class ClusterClient {
         upload.onOutput(output)
         yield output
       }
-      upload.requireOutput()
     } catch (error) {
       throw upload.withAdvice(error)
     }
@@ -238,7 +237,9 @@ export class ClusterClient {
 
   /** Reads a file or a whole folder as a tar archive, whose entries begin with the last name of the path. */
   contentArchive(path: string, options: AbortOptions = {}): AsyncIterable<Uint8Array> {
-    return this.#requester.bytes(`/content/${escapePath(path)}?format=tar`, options)
+    // Errors in the middle of the content come in a trailer.
+    const headers = { te: 'trailers' }
+    return this.#requester.bytes(`/content/${escapePath(path)}?format=tar`, { ...options, headers })
   }
 
   /** Lists a folder. */
@@ -471,8 +472,7 @@ export class ClusterClient {
       ['types', types.join(',')]
     ])
     const how = { isEndless: true, ...(signal && { signal }), ...(onOpen && { onAnswer: onOpen }) }
-    // Not framed: proxies recognize this type, and do not buffer it.
-    const bytes = this.#requester.bytes(`/events?${query}`, { ...how, headers: { accept: 'text/event-stream' } })
+    const bytes = this.#requester.bytes(`/events?${query}`, how)
     const { readEvents } = await import('./events.ts')
     yield* readEvents(bytes)
   }

@@ -1,12 +1,4 @@
-import {
-  ERRORS,
-  parseCidOrRootPath,
-  parseDuration,
-  parseIpfsPath,
-  parsePeerId,
-  REDUNDANCIES,
-  Time
-} from '@ipfs-cluster/api'
+import { ERRORS, parseCid, parseDuration, parsePeerId, REDUNDANCIES, Time } from '@ipfs-cluster/api'
 import type { PeerId, Redundancy } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { CID } from 'multiformats/cid'
@@ -16,10 +8,10 @@ const V0_LENGTH = 46
 /** Parsers of command-line arguments. They throw ExitError. */
 
 /** @param action - failed action for the error message, such as `parsing cid` */
-export function readCid(text: string, action: string, parse: (text: string) => CID = parseCidOrRootPath): CID {
+export function readCid(text: string, action: string): CID {
   return attempt(
     action,
-    () => parse(text),
+    () => parseCid(text),
     () => hintFor(text)
   )
 }
@@ -49,29 +41,57 @@ export function readMetadata(pairs: readonly string[]): Record<string, string> {
 
 /** Normalizes an IPFS path, such as `/ipfs/<cid>/<path>` or `/ipns/<name>`. Adds `/ipfs/` to a CID. */
 export function readPath(text: string): string {
-  const slash = text.endsWith('/') ? '/' : ''
   try {
-    return parseIpfsPath(text).text + slash
+    // A bare CID is no path.
+    if (text.includes('/')) return parsePath(text)
   } catch {
-    // The Go release reports the error of a second attempt, for which it adds the namespace.
+    // It may lack the namespace.
   }
   return attempt(
     '',
-    () => parseIpfsPath(`/ipfs/${text.replace(/^ipfs:\/*/, '')}`).text + slash,
+    () => parsePath(`/ipfs/${text}`),
     () => hintFor(text.replace(/^\/ipfs\//, '').replace(/\/.*/s, ''))
   )
 }
 
-/** Converts an IPFS path to the form that `GET /content` takes. */
+/** Parses a CID with a path below it. `/ipfs/` at the start is optional. */
 export function readContentPath(text: string): string {
   const [, namespace, ...steps] = readPath(text).replace(/\/$/, '').split('/')
-  return (namespace === 'ipns' ? [namespace, ...steps] : steps).join('/')
+  if (namespace === 'ipfs') return steps.join('/')
+  throw new ExitError(`error : ${text} does not begin with a CID: this command does not resolve names`)
 }
 
 /** Hint for a mistyped CID, as the messages of the Go release do not explain it. */
 function hintFor(cid: string): string {
   if (!cid.startsWith('Qm') || cid.length === V0_LENGTH) return ERRORS.ERR_BAD_CID.next
   return `a CID that begins with Qm has ${V0_LENGTH} characters, this one has ${cid.length}`
+}
+
+function parsePath(text: string): string {
+  const invalid = (reason: string): Error => new Error(`invalid path ${JSON.stringify(text)}: ${reason}`)
+  const steps = cleanSteps(text)
+  const [namespace, root] = steps
+  if (namespace === undefined || root === undefined) throw invalid('path does not have enough components')
+  if (namespace === 'ipfs' || namespace === 'ipld') {
+    try {
+      parseCid(root)
+    } catch (error) {
+      throw invalid(messageOf(error))
+    }
+  } else if (namespace !== 'ipns') {
+    throw invalid(`unknown namespace: ${JSON.stringify(namespace)}`)
+  }
+  return `/${steps.join('/')}${text.endsWith('/') ? '/' : ''}`
+}
+
+/** Steps of a path, without empty ones, `.` and `..`. */
+function cleanSteps(path: string): string[] {
+  const steps: string[] = []
+  for (const step of path.split('/')) {
+    if (step === '..') steps.pop()
+    else if (step !== '' && step !== '.') steps.push(step)
+  }
+  return steps
 }
 
 function attempt<T>(action: string, read: () => T, hint?: () => string): T {

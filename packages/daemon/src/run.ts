@@ -15,7 +15,6 @@ import type { AbortOptions, Startable } from '@ipfs-cluster/utils'
 import { logContainerApiHint } from './container-api.ts'
 import { prepareDatastore } from './datastore/prepare.ts'
 import type { PreparedDatastore } from './datastore/prepare.ts'
-import { lockRaftFolder } from './datastore/raft-lock.ts'
 import { consoleFolder } from './console-folder.ts'
 import { during, failure } from './failure.ts'
 import { ipfsNodeProcess } from './ipfs-node.ts'
@@ -44,23 +43,20 @@ export interface DaemonInit extends Pick<PeerConfig, 'config' | 'identity' | 'fo
  * Runs a peer until a signal stops it, or it is removed from the cluster.
  *
  * @returns the exit status
- * @throws ExitError if the peer cannot be started, is stopped before, or its consensus halts
+ * @throws ExitError if the peer cannot be started, or is stopped before
  */
 export async function runDaemon(init: DaemonInit): Promise<number> {
   const log = init.logger.forComponent('service')
   for (const line of ['Configuration:', ...displayServiceConfig(init.config).split('\n')]) log.debug(line)
-  await using _lock = await during('locking the Raft directory', () => lockRaftFolder(init))
-  const { parts, removed, halted } = await makeParts(init)
+  const { parts, removed } = await makeParts(init)
   try {
     await startAll(parts, init.stop)
   } catch (err) {
     throw startFailure(err)
   }
   logContainerApiHint(init.config, init.io.env, log)
-  const cause = await Promise.race([init.stop.received(), removed, halted])
-  const status = await stopParts(parts, init.io)
-  if (cause instanceof ExitError) throw cause
-  return status
+  await Promise.race([init.stop.received(), removed])
+  return stopParts(parts, init.io)
 }
 
 interface Parts {
@@ -68,8 +64,6 @@ interface Parts {
   readonly parts: readonly Startable[]
   /** Resolves when the peer was removed from its cluster. */
   readonly removed: Promise<void>
-  /** Resolves when the consensus needs a restart, which a failing exit status requests from the service manager. */
-  readonly halted: Promise<ExitError>
 }
 
 async function makeParts(init: DaemonInit): Promise<Parts> {
@@ -98,9 +92,6 @@ async function makeParts(init: DaemonInit): Promise<Parts> {
     })
   )
   const removed = new Promise<void>((resolve) => peer.cluster.events.on('removed', () => resolve()))
-  const halted = new Promise<ExitError>((resolve) =>
-    peer.cluster.events.on('halted', ({ reason }) => resolve(failure('running the consensus', new Error(reason))))
-  )
   const parts: Startable[] = [...(metrics?.parts ?? []), new IdleCollector(), ...tracing]
   if (config.ipfsNode?.enabled === true) {
     const { cluster } = peer
@@ -136,10 +127,9 @@ async function makeParts(init: DaemonInit): Promise<Parts> {
   }
   if (ipfsproxy !== undefined) {
     const logFile = absolute(ipfsproxy.logFile, folder.path)
-    const nodeRequiresAuth = config.ipfsConnector.ipfshttp.authSecret !== ''
-    parts.push(apiPart('IPFS Proxy', ipfsProxy({ ...ipfsproxy, logFile, nodeRequiresAuth })(components)))
+    parts.push(apiPart('IPFS Proxy', ipfsProxy({ ...ipfsproxy, logFile })(components)))
   }
-  return { parts, removed, halted }
+  return { parts, removed }
 }
 
 /** Settings of the peer without the values of secrets. */

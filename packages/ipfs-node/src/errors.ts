@@ -38,7 +38,9 @@ export class StartError extends Error {
   override readonly name = 'StartError'
 }
 
-export { messageOf } from '@ipfs-cluster/utils'
+export function messageOf(err: unknown): string {
+  return err instanceof Error ? err.message : String(err)
+}
 
 /** The `code` of a system or library error, undefined for others. */
 export function codeOf(err: unknown): string | undefined {

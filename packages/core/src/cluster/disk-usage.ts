@@ -11,20 +11,11 @@ export interface DiskUsage {
   readonly total: number
 }
 
-/**
- * @param location - directory of the datastore
- * @param raftFolder - directory of the Raft log, whose disk is reported if it has less free space
- */
-export async function diskUsageOf(
-  datastore: Pick<Datastore, 'approximateSize'>,
-  location: string,
-  raftFolder: string = location
-): Promise<DiskUsage> {
-  const [size, own, raft] = await Promise.all([
+/** @param location - folder of the datastore */
+export async function diskUsageOf(datastore: Pick<Datastore, 'approximateSize'>, location: string): Promise<DiskUsage> {
+  const [size, { bavail, blocks, bsize }] = await Promise.all([
     datastore.approximateSize({ prefix: '/' }),
-    statfs(location),
-    statfs(raftFolder)
+    statfs(location)
   ])
-  const { bavail, blocks, bsize } = raft.bavail * raft.bsize < own.bavail * own.bsize ? raft : own
   return { datastore: size, free: bavail * bsize, total: blocks * bsize }
 }

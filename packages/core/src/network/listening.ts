@@ -1,7 +1,6 @@
 import { createServer } from 'node:net'
-import type { ListenOptions } from 'node:net'
+import { multiaddrValue, parseMultiaddr } from '@ipfs-cluster/api'
 import type { Multiaddr as AddressText } from '@ipfs-cluster/api'
-import { bindOptions, tcpAddress } from '@ipfs-cluster/utils/multiaddr'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { listenFailure } from './listen-addresses.ts'
@@ -21,15 +20,8 @@ export function listening(): (components: ListeningComponents) => Listening {
   return ({ transportManager }) => ({
     async listen(address) {
       try {
-        const tcp = tcpAddress(address)
-        if (tcp === undefined) throw new Error('it has no TCP port')
-        const options = await bindOptions(tcp)
-        await checkAvailable(options)
-        // libp2p would resolve a name without regard to its IP version.
-        const ip = `/${options.host.includes(':') ? 'ip6' : 'ip4'}/${options.host}`
-        await transportManager.listen([
-          multiaddr(address.replace(/^\/dns[46]?\/[^/]+/, ip).replace(/\/p2p\/[^/]+$/, ''))
-        ])
+        await checkAvailable(address)
+        await transportManager.listen([multiaddr(address)])
       } catch (err) {
         throw listenFailure(err, address)
       }
@@ -38,11 +30,12 @@ export function listening(): (components: ListeningComponents) => Listening {
 }
 
 /** libp2p keeps a listener that has failed, so availability is checked first. */
-async function checkAvailable(options: ListenOptions): Promise<void> {
+async function checkAvailable(address: AddressText): Promise<void> {
+  const parts = parseMultiaddr(address)
   const server = createServer()
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject)
-    server.listen(options, resolve)
+    server.listen({ host: parts[0]?.value, port: Number(multiaddrValue(parts, 'tcp')) }, resolve)
   })
   await new Promise((resolve) => server.close(resolve))
 }

@@ -1,6 +1,3 @@
-/** Bytes that an entry counts at least, so that the number of tiny blocks is bounded too. */
-const MIN_ENTRY_SIZE = 512
-
 /** Cache of active and recent reads, so that concurrent and repeated requests cause a single read. */
 export class RecentReads {
   readonly #limit: number
@@ -21,7 +18,7 @@ export class RecentReads {
     const data = read()
     this.#reads.set(key, data)
     data.then(
-      ({ length }) => this.#cache(key, Math.max(length, MIN_ENTRY_SIZE)),
+      ({ length }) => this.#cache(key, length),
       () => this.#reads.delete(key)
     )
     return data

@@ -1,5 +1,4 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import { ClusterError } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
 import { ipfsHttp } from '@ipfs-cluster/core/ipfs'
 import { withTimeout } from '@ipfs-cluster/utils'
@@ -15,7 +14,7 @@ const ATTEMPTS_PER_LINE = 10
 const ATTEMPT_TIMEOUT = 30_000
 
 /**
- * True if an IPFS node responds, even if it requires credentials.
+ * True if an IPFS node responds.
  *
  * @param timeout - milliseconds
  */
@@ -28,8 +27,8 @@ export async function isIpfsOnline(
   try {
     await ipfs.id({ signal: withTimeout(timeout, signal) })
     return true
-  } catch (err) {
-    return err instanceof ClusterError && err.code === 'ERR_IPFS_AUTH'
+  } catch {
+    return false
   } finally {
     await ipfs.stop?.()
   }

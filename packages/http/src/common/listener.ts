@@ -1,9 +1,7 @@
-import { once } from 'node:events'
 import { createServer } from 'node:net'
 import type { ListenOptions, Server, Socket } from 'node:net'
 import { ClusterError, parseMultiaddr } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
-import { bindOptions, httpAddress } from '@ipfs-cluster/utils/multiaddr'
 
 /** Address to listen at. */
 interface ListenTarget {
@@ -11,10 +9,16 @@ interface ListenTarget {
   readonly network: 'tcp4' | 'tcp6' | 'tcp' | 'unix'
   /** Address in the form that Go prints. */
   readonly text: string
-  options(): Promise<ListenOptions>
+  readonly options: ListenOptions
 }
 
-const NETWORKS = { 0: 'tcp', 4: 'tcp4', 6: 'tcp6' } as const
+const NETWORKS: Readonly<Record<string, ListenTarget['network']>> = {
+  ip4: 'tcp4',
+  ip6: 'tcp6',
+  dns4: 'tcp4',
+  dns6: 'tcp6',
+  dns: 'tcp'
+}
 
 const REASONS: Readonly<Record<string, string>> = {
   EADDRINUSE: 'bind: address already in use',
@@ -54,18 +58,18 @@ export class SocketListener implements ConnectionListener {
       socket.once('close', () => sockets.delete(socket))
       onConnection(socket)
     })
-    try {
-      await once(server.listen(await target.options()), 'listening')
-    } catch (err) {
-      throw listenError(target, err as NodeJS.ErrnoException)
-    }
+    await new Promise<void>((resolve, reject) => {
+      server.once('error', (err: NodeJS.ErrnoException) => reject(listenError(target, err)))
+      server.listen(target.options, resolve)
+    })
+    server.removeAllListeners('error')
     return new SocketListener(server, address, sockets)
   }
 
   get addresses(): Multiaddr[] {
     const bound = this.#server.address()
     const hasPort = bound !== null && typeof bound !== 'string'
-    return [hasPort ? this.#address.replace(/\/tcp\/\d+(?:\/http)?\/?$/, `/tcp/${bound.port}`) : this.#address]
+    return [hasPort ? this.#address.replace(/\d+$/, String(bound.port)) : this.#address]
   }
 
   dropConnections(): void {
@@ -79,18 +83,18 @@ export class SocketListener implements ConnectionListener {
 }
 
 function readTarget(address: Multiaddr): ListenTarget {
-  const [first] = parseMultiaddr(address)
-  if (first?.protocol === 'unix')
-    return { network: 'unix', text: first.value, options: async () => ({ path: first.value }) }
-  const tcp = httpAddress(address)
-  if (tcp === undefined) {
+  const [first, second, more] = parseMultiaddr(address)
+  if (first?.protocol === 'unix') return { network: 'unix', text: first.value, options: { path: first.value } }
+  const network = NETWORKS[first?.protocol ?? '']
+  if (first === undefined || network === undefined || second?.protocol !== 'tcp' || more !== undefined) {
     throw new ClusterError(
       'ERR_BAD_MULTIADDR',
       `cannot listen at ${address}: give /ip4, /ip6 or /dns4 with /tcp, or /unix`
     )
   }
-  const text = `${tcp.host.includes(':') ? `[${tcp.host}]` : tcp.host}:${tcp.port}`
-  return { network: NETWORKS[tcp.family], text, options: () => bindOptions(tcp) }
+  const host = first.value
+  const text = `${network === 'tcp6' ? `[${host}]` : host}:${second.value}`
+  return { network, text, options: { host, port: Number(second.value), ipv6Only: network === 'tcp6' } }
 }
 
 function listenError({ network, text }: ListenTarget, cause: NodeJS.ErrnoException): ClusterError {

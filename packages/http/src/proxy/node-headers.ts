@@ -2,8 +2,7 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { BoundedCache } from '@ipfs-cluster/api'
 import type { HeaderList } from '../common/reply.ts'
 import { HEADERS_RETRY, MAX_ORIGINS } from './defaults.ts'
-import { credentialsOf } from './proxied-node.ts'
-import type { Credentials, ProxiedNode } from './proxied-node.ts'
+import type { ProxiedNode } from './proxied-node.ts'
 import { CachedValue } from './cached-value.ts'
 
 /** Headers from the preflight response to the origin of the request. */
@@ -12,8 +11,8 @@ const CORS_HEADERS = ['Access-Control-Allow-Origin', 'Vary', 'Access-Control-All
 /** Headers that all responses of the node have. */
 const COMMON_HEADERS = ['Access-Control-Expose-Headers']
 
-/** Kubo has the same CORS rules for all commands, and allows this one with any valid credentials. */
-const COMMAND = '/api/v0/version'
+/** Any command will do for a preflight: the node has the same CORS rules for all. */
+const COMMAND = '/api/v0/pin/ls'
 
 export interface NodeHeadersInit {
   /** Names of further headers to copy. */
@@ -32,48 +31,42 @@ export class NodeHeaders {
   readonly #node: Pick<ProxiedNode, 'headers'>
   readonly #ttl: number
   readonly #names: readonly string[]
-  readonly #common: CachedValue<IncomingHttpHeaders, Credentials>
-  readonly #preflights = new BoundedCache<string, CachedValue<IncomingHttpHeaders, Credentials>>(MAX_ORIGINS)
+  readonly #common: CachedValue<IncomingHttpHeaders>
+  readonly #preflights = new BoundedCache<string, CachedValue<IncomingHttpHeaders>>(MAX_ORIGINS)
 
   constructor(node: Pick<ProxiedNode, 'headers'>, { extra, path, ttl }: NodeHeadersInit) {
     this.#node = node
     this.#ttl = ttl
     this.#names = [...COMMON_HEADERS, ...extra]
-    this.#common = this.#cache((credentials) => node.headers('POST', path, credentials))
+    this.#common = this.#cache(() => node.headers('POST', path))
   }
 
   /** Headers for the response to a request. Fewer while the node is down. */
-  async for(request: IncomingMessage): Promise<HeaderList> {
-    const [preflight, common] = await Promise.all([
-      this.#preflight(request, request.headers.origin),
-      this.#common.get(credentialsOf(request))
-    ])
+  async for({ method = '', headers: { origin } }: IncomingMessage): Promise<HeaderList> {
+    const [preflight, common] = await Promise.all([this.#preflight(method, origin), this.#common.get()])
     return [...pick(preflight, CORS_HEADERS), ...pick(common, this.#names)]
   }
 
   /**
    * True if the node allows an origin to use a method. While the node is down, only origins in the cache are allowed.
    */
-  async allows(request: IncomingMessage, origin: string): Promise<boolean> {
-    const allowed = (await this.#preflight(request, origin))['access-control-allow-origin']
+  async allows(method: string, origin: string): Promise<boolean> {
+    const allowed = (await this.#preflight(method, origin))['access-control-allow-origin']
     return allowed === '*' || allowed === origin
   }
 
-  async #preflight(request: IncomingMessage, origin: string | undefined): Promise<IncomingHttpHeaders> {
-    const { method = '' } = request
+  async #preflight(method: string, origin: string | undefined): Promise<IncomingHttpHeaders> {
     const key = `${method} ${origin ?? ''}`
     let cached = this.#preflights.get(key)
     if (cached === undefined) {
       const headers = { 'Access-Control-Request-Method': method, ...(origin !== undefined && { Origin: origin }) }
-      cached = this.#cache((credentials) => this.#node.headers('OPTIONS', COMMAND, { ...headers, ...credentials }))
+      cached = this.#cache(() => this.#node.headers('OPTIONS', COMMAND, headers))
       this.#preflights.set(key, cached)
     }
-    return cached.get(credentialsOf(request))
+    return cached.get()
   }
 
-  #cache(
-    fetch: (credentials: Credentials) => Promise<IncomingHttpHeaders>
-  ): CachedValue<IncomingHttpHeaders, Credentials> {
+  #cache(fetch: () => Promise<IncomingHttpHeaders>): CachedValue<IncomingHttpHeaders> {
     return new CachedValue(fetch, { initial: {}, ttl: this.#ttl, retryDelay: HEADERS_RETRY })
   }
 }

@@ -1,7 +1,6 @@
 import type { Route } from '../common/route.ts'
 import type { ProxyContext } from './route.ts'
 import { addRoutes } from './routes/add.ts'
-import { dagImportRoutes } from './routes/dag-import.ts'
 import { pinLsRoutes } from './routes/pin-ls.ts'
 import { pinRoutes } from './routes/pins.ts'
 import { putRoutes } from './routes/puts.ts'
@@ -13,6 +12,5 @@ export const ipfsProxyRoutes: readonly Route<ProxyContext>[] = [
   ...pinLsRoutes,
   ...addRoutes,
   ...repoRoutes,
-  ...putRoutes,
-  ...dagImportRoutes
+  ...putRoutes
 ]

@@ -1,5 +1,4 @@
-import { parseCar } from '@ipfs-cluster/unixfs'
-import type { Car } from '@ipfs-cluster/unixfs'
+import { CarBlockIterator } from '@ipld/car/iterator'
 import * as dagCbor from '@ipld/dag-cbor'
 import { varint } from 'multiformats'
 import type { CID } from 'multiformats/cid'
@@ -17,15 +16,16 @@ export interface CarReader {
 
 /** Reads a CAR. @throws KuboError with Kubo's message if it is malformed */
 export async function readCar(source: AsyncIterable<Uint8Array>): Promise<CarReader> {
-  const { roots, blocks } = await parseCar(source).catch((err: unknown) => {
+  const iterator = await CarBlockIterator.fromIterable(source).catch((err: unknown) => {
     throw new KuboError(`import failed: ${messageOf(err)}`, { cause: err })
   })
-  return { roots: roots.map(toCid), blocks: blocksOf(blocks) }
+  const roots = await iterator.getRoots()
+  return { roots: roots.map(toCid), blocks: blocksOf(iterator) }
 }
 
-async function* blocksOf(source: Car['blocks']): AsyncGenerator<{ cid: CID; bytes: Uint8Array }> {
+async function* blocksOf(iterator: CarBlockIterator): AsyncGenerator<{ cid: CID; bytes: Uint8Array }> {
   let previous: CID | undefined
-  const blocks = source[Symbol.asyncIterator]()
+  const blocks = iterator[Symbol.asyncIterator]()
   for (;;) {
     const next = await blocks.next().catch((err: unknown) => {
       const place = previous === undefined ? '' : ` after block "${previous.toString()}"`
@@ -33,7 +33,7 @@ async function* blocksOf(source: Car['blocks']): AsyncGenerator<{ cid: CID; byte
     })
     if (next.done === true) return
     previous = toCid(next.value.cid)
-    yield { cid: previous, bytes: next.value.data }
+    yield { cid: previous, bytes: next.value.bytes }
   }
 }
 

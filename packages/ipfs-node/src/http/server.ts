@@ -1,8 +1,7 @@
 import { createServer } from 'node:http'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { bindOptions, httpAddress } from '@ipfs-cluster/utils/multiaddr'
-import type { TcpAddress } from '@ipfs-cluster/utils/multiaddr'
+import { multiaddr } from '@multiformats/multiaddr'
 import { codeOf, messageOf, StartError } from '../errors.ts'
 
 /** Milliseconds that a stopping server waits for running requests. */
@@ -35,11 +34,10 @@ export function httpServer(handle: RequestHandler): Server {
  * @throws StartError if the address is invalid or in use
  */
 export async function listen(server: Server, address: string, flag: string): Promise<number> {
-  const tcp = hostAndPort(address, flag)
+  const { host, port } = hostAndPort(address, flag)
   const { promise, resolve, reject } = Promise.withResolvers<void>()
+  server.once('error', reject).listen({ host, port }, resolve)
   try {
-    const { host, port } = await bindOptions(tcp)
-    server.once('error', reject).listen({ host, port }, resolve)
     await promise
   } catch (err) {
     const reason = codeOf(err) === 'EADDRINUSE' ? 'address in use by another program' : messageOf(err)
@@ -67,10 +65,13 @@ export function withPort(address: string, port: number): string {
   return address.replace(/\/tcp\/\d+/, `/tcp/${port}`)
 }
 
-function hostAndPort(address: string, flag: string): TcpAddress {
+function hostAndPort(address: string, flag: string): { host: string; port: number } {
   try {
-    const tcp = httpAddress(address)
-    if (tcp !== undefined) return tcp
+    const [host, tcp] = multiaddr(address).getComponents()
+    const port = Number(tcp?.value)
+    if (host?.value !== undefined && /^(ip4|ip6|dns4|dns6|dns)$/.test(host.name) && tcp?.name === 'tcp') {
+      return { host: host.value, port }
+    }
   } catch {
     // Throws the error below.
   }

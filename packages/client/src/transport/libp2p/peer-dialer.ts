@@ -1,4 +1,3 @@
-import { withWebSocketErrors } from '@ipfs-cluster/utils/libp2p'
 import { guardYamux, libp2pByteStream, STREAM_OPTIONS } from '@ipfs-cluster/utils/streams'
 import type { ByteStream } from '@ipfs-cluster/utils/streams'
 import type { Connection, Libp2p } from '@libp2p/interface'
@@ -45,7 +44,7 @@ export class PeerDialer {
     const protector = new RecordingProtector(init.secret)
     const libp2p = await createLibp2p({
       addresses: { listen: [] },
-      transports: [tcp(), withWebSocketErrors(webSockets())],
+      transports: [tcp(), webSockets()],
       connectionProtector: () => protector,
       ...(init.dns !== undefined && { dns: init.dns }),
       connectionEncrypters: [noise()],

@@ -3,11 +3,10 @@ import type { GlobalRepoGc } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/utils'
 import { document } from '../../common/reply.ts'
 import type { LinesReply } from '../../common/reply.ts'
+import { flag } from '../../common/route.ts'
 import type { Route } from '../../common/route.ts'
-import type { CommandQuery } from '../command-query.ts'
 import { ItemErrors } from '../item-errors.ts'
-import { credentialsOf } from '../proxied-node.ts'
-import { commandRoutes } from '../route.ts'
+import { FAILED, proxyRoute } from '../route.ts'
 import type { ProxyContext } from '../route.ts'
 
 const STAT = '/api/v0/repo/stat'
@@ -20,17 +19,23 @@ interface NodeRepo {
   Version?: string
 }
 
+const sizeOnlyFlag = flag('size-only', 'Return only the sizes, which is faster')
+const streamErrorsFlag = flag('stream-errors', 'Send errors in the lines')
+
 /** Commands over the repositories of all peers. */
 export const repoRoutes: readonly Route<ProxyContext>[] = [
-  ...commandRoutes({
+  proxyRoute({
     name: 'repoStat',
-    command: 'repo/stat',
+    method: 'POST',
+    path: STAT,
     summary: 'Shows the repository sizes of all peers together, and other statistics of the IPFS node behind the proxy',
-    handle: async ({ cluster, node, logger }, { raw, query, signal }) => {
-      const sizeOnly = query.bool('size-only') === true
+    query: { sizeOnly: sizeOnlyFlag },
+    responses: [{ status: 200, doc: 'The sum over all peers that responded', type: 'RepoStat' }],
+    errors: { 500: FAILED },
+    handle: async ({ cluster, node, logger }, { sizeOnly }, { signal }) => {
       const nodeRepo = async (): Promise<NodeRepo> => {
         try {
-          return await node.json<NodeRepo>(STAT, credentialsOf(raw), { signal })
+          return await node.json<NodeRepo>(STAT, { signal })
         } catch (err) {
           signal.throwIfAborted()
           logger.warn(`cannot read the repository statistics of the IPFS node: ${messageOf(err)}`)
@@ -45,27 +50,30 @@ export const repoRoutes: readonly Route<ProxyContext>[] = [
       return document(sizeOnly ? `{${sizes}}` : `{${sizes},${describe(repo)}}`)
     }
   }),
-  ...commandRoutes({
+  proxyRoute({
     name: 'repoGc',
-    command: 'repo/gc',
+    method: 'POST',
+    path: '/api/v0/repo/gc',
     summary: 'Collects garbage on the IPFS nodes of all peers',
-    handle: async ({ cluster }, { query, signal }): Promise<LinesReply> => {
+    query: { streamErrors: streamErrorsFlag },
+    responses: [{ status: 200, doc: 'The removed blocks', type: 'RepoGcKey', form: 'lines' }],
+    errors: { 500: FAILED },
+    handle: async ({ cluster, logger }, { streamErrors }, { signal }): Promise<LinesReply> => {
       const collected = await cluster.members.repoGc({ signal })
-      return { kind: 'lines', status: 200, eager: true, lines: gcLines(collected, query) }
+      for (const { peer, error } of Object.values(collected.peerMap)) {
+        if (error !== '') logger.error(`${peer} failed to collect garbage: ${error}`)
+      }
+      return { kind: 'lines', status: 200, eager: true, lines: gcLines(collected, streamErrors) }
     }
   })
 ]
 
-async function* gcLines({ peerMap }: GlobalRepoGc, query: CommandQuery): AsyncGenerator<string, void, undefined> {
-  const streamErrors = query.bool('stream-errors') === true
-  // Kubo ignores `silent` if it streams errors.
-  const isSilent = query.bool('silent') === true && !streamErrors
+async function* gcLines({ peerMap }: GlobalRepoGc, streamErrors: boolean): AsyncGenerator<string, void, undefined> {
   const errors = new ItemErrors()
-  for (const [peer, { keys, error: peerError }] of Object.entries(peerMap)) {
-    if (peerError !== '') errors.add(`peer ${peer}: ${peerError}`)
+  for (const { keys } of Object.values(peerMap)) {
     for (const { key, error } of keys) {
       const errorMember = streamErrors && error !== '' ? `,"Error":${quote(error)}` : ''
-      if (!isSilent) yield `{"Key":${key === null ? 'null' : `{"/":"${cidToText(key)}"}`}${errorMember}}\n`
+      yield `{"Key":${key === null ? 'null' : `{"/":"${cidToText(key)}"}`}${errorMember}}\n`
       if (!streamErrors && error !== '') errors.add(error)
     }
   }

@@ -28,11 +28,7 @@ export function logRoutes(log: PeerLog = NO_LOG): readonly Route<Cluster>[] {
       errors: {},
       handle: (_cluster, { follow }, request) => {
         const signal = AbortSignal.any([request.signal, request.closing])
-        return {
-          ...lines(mapStream(log.lines({ follow, signal }), encodeLogLine)),
-          eager: follow,
-          headers: ['X-Accel-Buffering', 'no']
-        }
+        return { ...lines(mapStream(log.lines({ follow, signal }), encodeLogLine)), eager: follow }
       }
     }),
     clusterRoute({

@@ -41,8 +41,6 @@ export interface RaftCoreInit {
   readonly timeouts: RaftTimeouts
   /** A number from 0 to below 1, as from `Math.random`. */
   readonly random: () => number
-  /** Unix nanoseconds for the first entry of a leader. Absent: that entry has no time. */
-  readonly wallClock?: () => bigint
   /** Term and vote as persisted. */
   readonly ballot: Ballot
   readonly log: RaftLog
@@ -69,11 +67,11 @@ const GIVE_UP_AFTER = 10
  */
 export const NEW_CLUSTER_TERMS = 1_000_000
 
-/** Range from which the first term of a cluster is chosen; too small to look like a forced cluster. */
+/**
+ * Range from which a server that founds a cluster alone chooses its first term; too small to look like a forced
+ * cluster.
+ */
 const FIRST_TERMS = NEW_CLUSTER_TERMS / 10
-
-/** Index of the first entry that a leader writes, which follows the initial configuration. */
-const FOUNDING_INDEX = 2
 
 const NO_DATA = new Uint8Array(0)
 
@@ -95,7 +93,6 @@ export class RaftCore {
   readonly id: ServerId
   readonly #timeouts: RaftTimeouts
   readonly #random: () => number
-  readonly #wallClock: (() => bigint) | undefined
   readonly #log: RaftLog
   #ballot: Ballot
   #role: Role = 'follower'
@@ -114,14 +111,11 @@ export class RaftCore {
   #transfer: Transfer | undefined
   /** Leaders of other clusters, as their last entries have shown. */
   readonly #foreignLeaders = new Set<ServerId>()
-  /** True once a candidate has shown that the cluster exists, so that this server must not found it again. */
-  #hasSeenCluster = false
 
-  constructor({ id, timeouts, random, wallClock, ballot, log, commit = 0, now }: RaftCoreInit) {
+  constructor({ id, timeouts, random, ballot, log, commit = 0, now }: RaftCoreInit) {
     this.id = id
     this.#timeouts = timeouts
     this.#random = random
-    this.#wallClock = wallClock
     this.#ballot = ballot
     this.#log = log
     this.#commit = Math.max(log.snapshot.last.index, Math.min(commit, log.last.index))
@@ -183,11 +177,6 @@ export class RaftCore {
     return this.#isCommitCurrent && index <= this.#commit && !membersOf(configuration).includes(this.id)
   }
 
-  /** Replication to another server; undefined unless this one leads and sends it the log. */
-  progressOf(server: ServerId): Readonly<Pick<Follower, 'match' | 'matchedAt' | 'isReceivingSnapshot'>> | undefined {
-    return this.#followers.get(server)
-  }
-
   /** Time of the next `tick`. */
   get deadline(): number {
     if (this.#role !== 'leader') return this.#awaitsLeader() ? this.#electionAt : Infinity
@@ -221,10 +210,6 @@ export class RaftCore {
         return this.#onPersisted(event.last)
       case 'propose':
         return this.#propose(event.commands.map((data) => ({ type: EntryType.command, data, ...timeOf(event.at) })))
-      case 'startCatchUp':
-        return this.#startCatchUp(event.server)
-      case 'endCatchUp':
-        return this.#endCatchUp(event.server)
       case 'addVoter':
         return this.#changeServers((voters) => [...new Set([...voters, event.server])])
       case 'removeServer':
@@ -302,11 +287,11 @@ export class RaftCore {
   }
 
   /**
-   * The first term is random, so that the entries of two clusters differ even for servers that have no cluster ID, or
-   * whose clusters started from the same import.
+   * Two servers may each found a cluster alone and meet later. With the same first term, their entries would be
+   * indistinguishable.
    */
   #nextTerm(): number {
-    const isFounder = this.term <= 1
+    const isFounder = this.configuration.voters.length === 1 && this.#isFirstStart()
     return this.term + 1 + (isFounder ? Math.floor(this.#random() * FIRST_TERMS) : 0)
   }
 
@@ -333,12 +318,11 @@ export class RaftCore {
 
   /** True if this server has never received a command, so that the cluster may be as new as itself. */
   #isFirstStart(): boolean {
-    if (this.#ballot.isNew !== true || this.snapshotIndex > 0 || this.#hasSeenCluster) return false
+    if (this.#ballot.isNew !== true || this.snapshotIndex > 0) return false
     return !this.entriesAfter(0).some(({ type }) => type === EntryType.command)
   }
 
-  #onPreVote(from: ServerId, id: RequestId, request: RequestPreVote & Request): void {
-    if (request.cluster !== undefined && this.configuration.voters.includes(from)) this.#hasSeenCluster = true
+  #onPreVote(from: ServerId, id: RequestId, request: RequestPreVote): void {
     const isGranted = request.term >= this.term && this.#mayVoteFor(from, request) && this.#isUpToDate(request.last)
     // The response has the term of the future election. Neither the term nor the election timeout changes here.
     this.#replyVote(id, isGranted, isGranted ? request.term : this.term)
@@ -400,7 +384,7 @@ export class RaftCore {
     for (const server of membersOf(this.configuration)) this.#addFollower(server, next)
     this.#become('leader', this.id)
     // Entries of earlier terms are committed with the first one of this term.
-    this.#append([{ type: EntryType.noop, data: NO_DATA, ...timeOf(this.#wallClock?.()) }])
+    this.#append([{ type: EntryType.noop, data: NO_DATA }])
   }
 
   // Leading
@@ -434,23 +418,9 @@ export class RaftCore {
     const place = this.#log.last.index + 1
     for (const server of membersOf(next)) if (!this.#followers.has(server)) this.#addFollower(server, place)
     for (const [server, follower] of this.#followers) {
-      const isMember = membersOf(next).includes(server)
-      if (isMember) follower.isJoining = false
-      follower.leavesAt = isMember || follower.isJoining ? undefined : place
+      follower.leavesAt = membersOf(next).includes(server) ? undefined : place
     }
     this.#append([{ type: EntryType.configuration, data: NO_DATA, configuration: next }])
-  }
-
-  #startCatchUp(server: ServerId): void {
-    if (this.#role !== 'leader' || server === this.id || membersOf(this.configuration).includes(server)) return
-    const follower = new Follower(this.#log.last.index + 1, this.#now)
-    follower.isJoining = true
-    this.#followers.set(server, follower)
-    this.#replicate(server, follower)
-  }
-
-  #endCatchUp(server: ServerId): void {
-    if (this.#followers.get(server)?.isJoining === true) this.#followers.delete(server)
   }
 
   #addFollower(server: ServerId, next: number): void {
@@ -544,8 +514,8 @@ export class RaftCore {
   // Following
 
   #onRequest(from: ServerId, id: RequestId, request: Request): void {
-    const isSuperseded = 'term' in request && request.term < this.term - NEW_CLUSTER_TERMS / 2
-    if (isSuperseded || this.#isOtherCluster(request)) return this.#ignore({ from, id, isSuperseded }, request)
+    if ('term' in request && request.term < this.term - NEW_CLUSTER_TERMS / 2)
+      return this.#ignoreOldCluster(from, id, request)
     switch (request.type) {
       case 'preVote':
         return this.#onPreVote(from, id, request)
@@ -557,41 +527,33 @@ export class RaftCore {
         return
       case 'append':
       case 'snapshot':
-        return this.#onLeaderRequest(from, id, request)
+        if (request.term < this.term || this.#leadsOtherCluster(from, request)) return this.#reply(id, false)
+        // A request of a leader ends the candidacy for this term.
+        if (request.term > this.term || this.#role !== 'follower' || this.#leader !== from) {
+          this.#follow(request.term, from)
+        }
+        this.#resetElectionTimer()
+        if (request.type === 'append') this.#onAppend(id, request)
+        else this.#onSnapshot(id, request.snapshot)
     }
   }
 
-  #onLeaderRequest(from: ServerId, id: RequestId, request: AppendEntries | InstallSnapshot): void {
-    if (request.term < this.term || this.#leadsOtherCluster(from, request)) return this.#reply(id, false)
-    // A request of a leader ends the candidacy for this term.
-    if (request.term > this.term || this.#role !== 'follower' || this.#leader !== from) this.#follow(request.term, from)
-    this.#resetElectionTimer()
-    if (request.type === 'append') this.#onAppend(id, request)
-    else this.#onSnapshot(id, request.snapshot)
+  /**
+   * Does not respond: otherwise the sender would count this server or learn its term, and the old cluster would
+   * continue with that.
+   */
+  #ignoreOldCluster(from: ServerId, id: RequestId, request: Request): void {
+    if (request.type === 'append' || request.type === 'snapshot') this.#effect({ type: 'diverged', from })
+    this.#effect({ type: 'ignore', id })
   }
 
-  #isOtherCluster({ cluster }: Request): boolean {
-    return cluster !== undefined && cluster !== (this.#ballot.cluster ?? cluster)
-  }
-
-  /** Does not respond: otherwise the other cluster would count this server, or continue with its term. */
-  #ignore(
-    { from, id, isSuperseded }: { from: ServerId; id: RequestId; isSuperseded: boolean },
-    { type }: Request
-  ): void {
-    const isVoter = !isSuperseded && this.configuration.voters.includes(from)
-    if (type === 'append' || type === 'snapshot' || isVoter) this.#effect({ type: 'diverged', from, isSuperseded })
-    this.#effect({ type: 'ignore', id, isSuperseded })
-  }
-
-  #onAppend(id: RequestId, request: AppendEntries & Request): void {
+  #onAppend(id: RequestId, request: AppendEntries): void {
     const { previous, entries, commit } = request
     if (isHeartbeat(request)) return this.#reply(id, true)
     this.#leaderCommit = Math.max(this.#leaderCommit, commit)
     if (!this.#has(previous) || !isContinuous(previous, entries)) return this.#reply(id, false)
     this.#appendNew(entries)
     this.#commitTo(Math.min(commit, previous.index + entries.length))
-    if (this.isCaughtUp) this.#identifyCluster(request.cluster)
     this.#reply(id, true)
   }
 
@@ -604,16 +566,13 @@ export class RaftCore {
     this.#foreignLeaders.delete(from)
     if (!positionsIn(request).some((position) => this.#isDiverged(position))) return false
     this.#foreignLeaders.add(from)
-    this.#effect({ type: 'diverged', from, isSuperseded: false })
+    this.#effect({ type: 'diverged', from })
     return true
   }
 
   /** True if another entry is committed at this index. */
   #isDiverged({ index, term }: Position): boolean {
-    if (index > this.#commit) return false
-    const own = this.#log.termAt(index)
-    // Terms never decrease, so a compacted entry cannot have a higher one than the snapshot.
-    return own === undefined ? term > this.#log.snapshot.last.term : own !== term
+    return index <= this.#commit && (this.#log.termAt(index) ?? term) !== term
   }
 
   /** Committed entries are the same everywhere, even those that are no longer in the log. */
@@ -662,23 +621,18 @@ export class RaftCore {
     if (request.type === 'timeoutNow' || follower === undefined || request.term !== this.term) return
     follower.contactAt = this.#now
     if (request.type === 'snapshot') this.#onSnapshotResponse(follower, request.snapshot, response.success)
-    else if (!isHeartbeat(request)) this.#onAppendResponse(follower, request, response)
+    else if (!isHeartbeat(request)) {
+      if (response.success) follower.onAccepted(request)
+      // Even the start of the log was rejected, so retry later.
+      else if (request.previous.index === 0) follower.onFailure(this.#now, FIRST_RETRY, this.#timeouts.heartbeat)
+      else follower.onRejected(request, response.last ?? request.previous.index - 1)
+    }
     this.#advanceCommit()
     this.#replicate(from, follower)
     this.#handOver()
     const { leavesAt = Infinity } = follower
     const knowsCommit = request.type === 'append' && response.success && request.commit >= leavesAt
     if (knowsCommit && follower.match >= leavesAt) this.#followers.delete(from)
-  }
-
-  #onAppendResponse(follower: Follower, request: AppendEntries, { success, last }: Response): void {
-    if (success) {
-      follower.onAccepted(request)
-      follower.matchedAt = this.#now
-    }
-    // Even the start of the log was rejected, so retry later.
-    else if (request.previous.index === 0) follower.onFailure(this.#now, FIRST_RETRY, this.#timeouts.heartbeat)
-    else follower.onRejected(request, last ?? request.previous.index - 1)
   }
 
   #onSnapshotResponse(follower: Follower, { last }: SnapshotMark, isInstalled: boolean): void {
@@ -695,8 +649,6 @@ export class RaftCore {
     else if (request.type === 'snapshot') follower.isReceivingSnapshot = false
     if (request.type !== 'append' || !isHeartbeat(request)) {
       follower.onFailure(this.#now, FIRST_RETRY, this.#timeouts.heartbeat)
-      // A lost request shows nothing about the log there. A snapshot would replace that log without comparing it.
-      if (request.type === 'append' && follower.match === 0) follower.next = request.previous.index + 1
     }
   }
 
@@ -709,20 +661,6 @@ export class RaftCore {
     this.#effect({ type: 'apply', entries })
     const { isNew, ...ballot } = this.#ballot
     if (isNew === true && this.isCaughtUp) this.#setBallot(ballot)
-    this.#identifyCluster(undefined)
-  }
-
-  /**
-   * Stores the cluster ID once. It derives from the first committed entry of a leader, so all servers find the same
-   * one, also under a Go leader.
-   *
-   * @param announced - the ID of the leader, for a server that has a snapshot in place of that entry
-   */
-  #identifyCluster(announced: string | undefined): void {
-    if (this.#ballot.cluster !== undefined) return
-    const [first] = this.#log.slice(FOUNDING_INDEX, Math.min(FOUNDING_INDEX, this.#commit))
-    const cluster = first?.appendedAt === undefined ? announced : `${first.term}-${first.appendedAt}`
-    if (cluster !== undefined) this.#setBallot({ ...this.#ballot, cluster })
   }
 
   #compact(snapshot: SnapshotMark): void {
@@ -761,10 +699,7 @@ export class RaftCore {
   }
 
   #effect(...effects: readonly Effect[]): void {
-    const { cluster } = this.#ballot
-    for (const effect of effects) {
-      this.#effects.push('request' in effect ? { ...effect, request: { ...effect.request, cluster } } : effect)
-    }
+    this.#effects.push(...effects)
   }
 }
 
@@ -775,7 +710,7 @@ function timeOf(appendedAt: bigint | undefined): Pick<Entry, 'appendedAt'> {
 }
 
 /** True for a request that only confirms the presence of the leader. */
-export function isHeartbeat({ previous, entries, commit }: AppendEntries): boolean {
+function isHeartbeat({ previous, entries, commit }: AppendEntries): boolean {
   return previous.index === 0 && entries.length === 0 && commit === 0
 }
 
