@@ -22,6 +22,7 @@ import { webConsole } from './scenarios/console.ts'
 import { codedAdds } from './scenarios/coded-adds.ts'
 import { ctlStart } from './scenarios/ctl-start.ts'
 import { erasure } from './scenarios/erasure.ts'
+import { gets } from './scenarios/gets.ts'
 import { idle } from './scenarios/idle.ts'
 import { joining } from './scenarios/join.ts'
 import { pauses } from './scenarios/pauses.ts'
@@ -55,6 +56,7 @@ const SCENARIOS: readonly Scenario[] = [
   recovery,
   queue,
   adds,
+  gets,
   blocks,
   codedAdds,
   repairs,

@@ -145,10 +145,11 @@ function expectNoMatch({ stderr }: Service, pattern: RegExp): void {
   expect(stderr).not.toMatch(pattern)
 }
 
-/** docs/differences.md: the datastore is LevelDB, with Raft too. */
+/** docs/differences.md: the datastore is LevelDB, with Raft too, and a peer that cannot leave keeps its data. */
 async function expectFiles({ name, files_after: recorded, argv }: Transcript): Promise<void> {
   if (recorded === undefined) return
-  const files = name.startsWith('raft-') ? [...recorded, { path: 'leveldb/', mode: '700' }] : recorded
+  const kept = name === 'raft-leave' ? [{ path: 'raft/', mode: '700' }] : []
+  const files = name.startsWith('raft-') ? [...recorded, ...kept, { path: 'leveldb/', mode: '700' }] : recorded
   const folder = fillIn(argv[2]!, placeholders)
   const found = (await readdir(folder)).map(async (file) => {
     const entry = await stat(join(folder, file))

@@ -20,6 +20,7 @@ const PACKAGES = [
   'leveldb-verify',
   'merkle-crdt',
   'multipart',
+  'unixfs',
   'utils'
 ]
 

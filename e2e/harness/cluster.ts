@@ -17,12 +17,15 @@ export interface ClusterOptions {
   intervals?: 'quick' | 'default'
 }
 
-/** Environment variables that shorten the intervals of periodic tasks, so that tests need not wait for them. */
+/**
+ * Environment variables that shorten the intervals of periodic tasks, so that tests need not wait for them. Metrics
+ * expire if a peer stalls for half of their lifetime, and stalls of a second are common on a busy machine.
+ */
 export const QUICK: Readonly<Record<string, string>> = {
-  CLUSTER_MONITORPINGINTERVAL: '1s',
+  CLUSTER_MONITORPINGINTERVAL: '3s',
   CLUSTER_PUBSUBMON_CHECKINTERVAL: '1s',
-  CLUSTER_DISK_METRICTTL: '2s',
-  CLUSTER_TAGS_METRICTTL: '2s',
+  CLUSTER_DISK_METRICTTL: '6s',
+  CLUSTER_TAGS_METRICTTL: '6s',
   CLUSTER_CRDT_REBROADCASTINTERVAL: '2s'
 }
 

@@ -7,10 +7,6 @@ import type { Peer } from './peer.ts'
 /** Environment variables of peers that keep two to three copies of each pin and replace lost ones quickly. */
 export const TWO_TO_THREE_COPIES: Record<string, string> = {
   CLUSTER_DISABLEREPINNING: 'false',
-  // Long enough that a peer on a busy machine is not considered down.
-  CLUSTER_MONITORPINGINTERVAL: '3s',
-  CLUSTER_DISK_METRICTTL: '6s',
-  CLUSTER_TAGS_METRICTTL: '6s',
   CLUSTER_PEERWATCHINTERVAL: '1s',
   CLUSTER_STATESYNCINTERVAL: '5s',
   CLUSTER_REPLICATIONFACTORMIN: '2',

@@ -11,17 +11,42 @@ const ENV = {
   CLUSTER_PEERWATCHINTERVAL: '1s'
 }
 
+const STEADY_LEADER = {
+  CLUSTER_RAFT_HEARTBEATTIMEOUT: '4s',
+  CLUSTER_RAFT_ELECTIONTIMEOUT: '4s',
+  CLUSTER_RAFT_LEADERLEASETIMEOUT: '4s',
+  CLUSTER_RAFT_WAITFORLEADERTIMEOUT: '2m'
+}
+const STEADY_FOLLOWER = { ...STEADY_LEADER, CLUSTER_RAFT_HEARTBEATTIMEOUT: '1h', CLUSTER_RAFT_ELECTIONTIMEOUT: '1h' }
+
+export interface RaftPeersOptions {
+  /** Index of the only peer that starts elections. Default: all do. */
+  leader?: number
+  /** RPC port of the IPFS node of each peer. Default: mock nodes. */
+  ipfsPorts?: readonly number[]
+}
+
 /**
  * Creates and starts peers with Raft consensus.
  *
  * @param cluster - a cluster without peers
  * @param bins - folder of the programs of each peer
  */
-export async function makeRaftPeers(cluster: TestCluster, bins: readonly string[]): Promise<Peer[]> {
+export async function makeRaftPeers(
+  cluster: TestCluster,
+  bins: readonly string[],
+  { leader, ipfsPorts = [] }: RaftPeersOptions = {}
+): Promise<Peer[]> {
   const peers: Peer[] = []
-  for (const each of bins) peers.push(await cluster.make(each, { init: ['--consensus', 'raft'], env: ENV }))
+  for (const [n, each] of bins.entries()) {
+    const ipfsPort = ipfsPorts[n]
+    peers.push(
+      await cluster.make(each, { init: ['--consensus', 'raft'], env: ENV, ...(ipfsPort !== undefined && { ipfsPort }) })
+    )
+  }
   for (const peer of peers) {
     const others = peers.filter((other) => other !== peer)
+    if (leader !== undefined) Object.assign(peer.env, peer === peers[leader] ? STEADY_LEADER : STEADY_FOLLOWER)
     peer.env.CLUSTER_RAFT_INITPEERSET = others.map(({ id }) => id).join()
     peer.env.CLUSTER_PEERADDRESSES = others.map(({ swarmAddress }) => swarmAddress).join()
   }

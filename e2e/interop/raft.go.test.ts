@@ -74,6 +74,25 @@ needs('go-release').describe('a Raft cluster with peers of both releases', () =>
     }
   }, 300_000)
 
+  it('keeps all changes when the releases take over from each other after kills', async () => {
+    await using namespace = await Namespace.open()
+    await using cluster = new TestCluster({ namespace })
+    await makeRaftPeers(cluster, [OUR_BINS])
+    const peer = cluster.at(0)
+    const cids: string[] = []
+    for (const [round, bins] of [go, OUR_BINS, go, OUR_BINS, go].entries()) {
+      // Enough for a tree of three levels in raft.db, which the Go peer of the third round compacts.
+      cids.push(...(await pinMany(peer, `round ${round}`, round === 0 ? 3000 : 50)))
+      for (const cid of cids.splice(0, 3)) await unpin(peer, cid)
+      if (round > 2) await until(async () => lastSnapshotIndex(peer) > 3000)
+      await peer.kill()
+      if (round === 2) Object.assign(peer.env, SHORT_LOG)
+      peer.bins = bins
+      await startAgain(peer)
+      await until(async () => (await pinnedCids(peer)).symmetricDifference(new Set(cids)).size === 0)
+    }
+  })
+
   it.each([
     ['a Go peer takes a snapshot of ours', [OUR_BINS, OUR_BINS, go]],
     ['ours takes a snapshot of a Go peer', [go, go, OUR_BINS]]

@@ -1,4 +1,5 @@
 import type { AddParams } from './add.ts'
+import { DEFAULT_IMPORT_OPTIONS } from './import-options.ts'
 import { defaultPinOptions } from './pin-defaults.ts'
 
 /** Bytes per shard that clients of the Go release request: 100 MiB. */
@@ -8,6 +9,7 @@ export const DEFAULT_SHARD_SIZE = 100 * 1024 * 1024
 export function defaultAddParams(): AddParams {
   return {
     ...defaultPinOptions(),
+    ...DEFAULT_IMPORT_OPTIONS,
     shardSize: DEFAULT_SHARD_SIZE,
     metadata: {},
     local: false,

@@ -1,4 +1,5 @@
 import type { CID } from 'multiformats/cid'
+import type { ImportOptions } from './import-options.ts'
 import type { PeerId } from './peer.ts'
 import type { PinOptions } from './pin.ts'
 
@@ -40,7 +41,7 @@ export const REDUNDANCY_CODES = {
 } as const satisfies Record<Exclude<Redundancy, 'none'>, ErasureCode>
 
 /** Parameters of an add: how content becomes blocks, and where they go (docs/spec/rest.md#6-post-add). */
-export interface AddParams extends PinOptions {
+export interface AddParams extends PinOptions, ImportOptions {
   /** Stores blocks on the contacted peer only, which becomes an allocation. */
   local: boolean
   recursive: boolean

@@ -1,6 +1,7 @@
+import { base256emoji } from 'multiformats/bases/base256emoji'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
-import { badCid, cidTextToBytes, isCidV0, isCidV0Text, isCommonCidV1 } from './cid-text.ts'
+import { badCid, cidTextToBytes, isCidV0, isCommonCidV1 } from './cid-text.ts'
 
 /**
  * Placeholder for a CID that a document lacks: `null` in JSON, nil in msgpack, absent in protobuf. Test for it with
@@ -32,14 +33,20 @@ export function cidFromBytes(bytes: Uint8Array): CID {
 }
 
 /**
- * Reads a CID of either version in any usual base.
+ * Reads a CID of either version in any text encoding that Go accepts.
  *
  * @throws ClusterError `ERR_BAD_CID`, with the message of the Go release where clients see it
  */
 export function parseCid(text: string): CID {
-  const cid = cidOfText(cidTextToBytes(text))
-  if (cid.version === 0 && !isCidV0Text(text)) throw badCid('a version 0 CID has no multibase prefix')
-  return cid
+  return cidOfText(text.startsWith(base256emoji.prefix) ? decodeEmoji(text) : cidTextToBytes(text))
+}
+
+function decodeEmoji(text: string): Uint8Array {
+  try {
+    return base256emoji.decode(text)
+  } catch (cause) {
+    throw badCid('a character is not in the base256emoji alphabet', cause)
+  }
 }
 
 /** Like {@link parseCid}, but returns undefined for a text that is not a CID. */

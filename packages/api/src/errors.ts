@@ -93,6 +93,10 @@ export const ERRORS = {
     next: 'Run the newer program that wrote this folder, or start with a new folder.'
   },
   ERR_IPFS: { status: 500, next: 'The IPFS node refused: its own words are in the message. Look at its log.' },
+  ERR_IPFS_AUTH: {
+    status: 500,
+    next: "Set `ipfs_connector.ipfshttp.auth_secret` to an `AuthSecret` in Kubo's `API.Authorizations` that allows `/api/v0`."
+  },
   ERR_IPFS_NODE_START: {
     status: 500,
     next: 'Free the address or folder that the message names, or set another one under `ipfs_node` in service.json.'

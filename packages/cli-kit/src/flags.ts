@@ -67,8 +67,11 @@ export type ArgMap = Record<string, GoArg>
 export type ArgValues<A extends ArgMap> = { [K in keyof A]: string | undefined }
 
 /** A boolean flag: `--flag`, `--flag=false`. The next argument is never its value. */
-export function bool(options: FlagOptions = {}): GoFlag<boolean> {
-  const go: GoValue<boolean> = { initial: false, shown: undefined, read: reading(parseGoBool) }
+export function bool({
+  default: initial = false,
+  ...options
+}: FlagOptions & { default?: boolean } = {}): GoFlag<boolean> {
+  const go: GoValue<boolean> = { initial, shown: initial ? 'true' : undefined, read: reading(parseGoBool) }
   return { ...options, name: '', type: 'boolean', allowNo: false, parse: async (input) => input as never, go }
 }
 

@@ -180,7 +180,7 @@ export class ClusterClient {
    * than the peer. The error of an incomplete add says what has been stored, and how to continue.
    *
    * With `streamChannels: false` the peer responds when it has everything, and an error has a status. Browsers need that
-   * for many files: they read no response before they have sent the whole request, nor an error at its end.
+   * for many files: they read no response before they have sent the whole request.
    */
   async *add(
     entries: AsyncIterable<AddEntry> | Iterable<AddEntry>,
@@ -205,6 +205,7 @@ export class ClusterClient {
         upload.onOutput(output)
         yield output
       }
+      upload.requireOutput()
     } catch (error) {
       throw upload.withAdvice(error)
     }
@@ -237,9 +238,7 @@ export class ClusterClient {
 
   /** Reads a file or a whole folder as a tar archive, whose entries begin with the last name of the path. */
   contentArchive(path: string, options: AbortOptions = {}): AsyncIterable<Uint8Array> {
-    // Errors in the middle of the content come in a trailer.
-    const headers = { te: 'trailers' }
-    return this.#requester.bytes(`/content/${escapePath(path)}?format=tar`, { ...options, headers })
+    return this.#requester.bytes(`/content/${escapePath(path)}?format=tar`, options)
   }
 
   /** Lists a folder. */
@@ -472,7 +471,8 @@ export class ClusterClient {
       ['types', types.join(',')]
     ])
     const how = { isEndless: true, ...(signal && { signal }), ...(onOpen && { onAnswer: onOpen }) }
-    const bytes = this.#requester.bytes(`/events?${query}`, how)
+    // Not framed: proxies recognize this type, and do not buffer it.
+    const bytes = this.#requester.bytes(`/events?${query}`, { ...how, headers: { accept: 'text/event-stream' } })
     const { readEvents } = await import('./events.ts')
     yield* readEvents(bytes)
   }

@@ -41,6 +41,8 @@ export function parseEndpoint(address: string, options: EndpointOptions = {}): E
   const [first] = parts
   if (first === undefined) throw unreachableBy(address)
   if (first.protocol === 'unix') return { scheme, host: 'restapi', unixPath: first.value, isName: false }
+  if (multiaddrValue(parts, 'udp') !== undefined)
+    throw new ClusterError('ERR_BAD_MULTIADDR', `${address} leads to no HTTP API: it needs /tcp, not /udp`)
   const port = multiaddrValue(parts, 'tcp')
   const at = port === undefined ? {} : { port: Number(port) }
   if (first.protocol === 'ip4' || first.protocol === 'ip6') return { scheme, host: first.value, ...at, isName: false }

@@ -1,9 +1,10 @@
-import { parseJSON, stringify } from '@ipfs-cluster/api'
+import { FRAMED_STREAM_TYPE, parseJSON, stringify } from '@ipfs-cluster/api'
 import type { JsonValue } from '@ipfs-cluster/api'
 import type { Answer, ReadAnswer } from './answers/index.ts'
 import { ApiError, TransportError } from './errors.ts'
 import { describe, parseNdjson } from './ndjson.ts'
 import type { Transport, TransportRequest, TransportResponse } from './transport/interface.ts'
+import { unframe } from './unframe.ts'
 
 /** Options for all requests of a client. */
 export interface RequesterInit {
@@ -90,14 +91,14 @@ export class Requester {
     return readAnswer(response.status, text, read)
   }
 
-  /** Requests a stream of documents. Throws an error in the trailer after the last document. */
+  /** Requests a stream of documents. Throws the error of a failed stream after its last document. */
   async *stream<T>(
     method: TransportRequest['method'],
     path: string,
     answer: Answer<T>,
     options: RequestOptions = {}
   ): AsyncGenerator<T, void, void> {
-    const [response, read] = await Promise.all([this.#send(method, path, options), answer()])
+    const [response, read] = await Promise.all([this.#send(method, path, framed(options)), answer()])
     yield* this.#documents(response, read)
   }
 
@@ -107,8 +108,7 @@ export class Requester {
       await this.#readAll(response)
       throw new ApiError(response.status, 'expected streaming response with code 200/204')
     }
-    for await (const value of parseNdjson(response.body, this.#init.maxDocument)) yield read(value)
-    throwStreamError(response)
+    for await (const value of parseNdjson(streamBody(response), this.#init.maxDocument)) yield read(value)
   }
 
   /** Requests a stream of documents and collects it, together with a response header. */
@@ -118,19 +118,18 @@ export class Requester {
     answer: Answer<T>,
     options: RequestOptions = {}
   ): Promise<{ items: T[]; header: string | undefined }> {
-    const [response, read] = await Promise.all([this.#send('GET', path, options), answer()])
+    const [response, read] = await Promise.all([this.#send('GET', path, framed(options)), answer()])
     const items: T[] = []
     for await (const item of this.#documents(response, read)) items.push(item)
     return { items, header: response.header(header) }
   }
 
-  /** Requests a stream of bytes. Throws an error in the trailer after the last byte. */
+  /** Requests a stream of bytes. Throws the error of a failed stream after its last byte. */
   async *bytes(path: string, options: RequestOptions = {}): AsyncGenerator<Uint8Array, void, void> {
-    const response = await this.#send('GET', path, options)
+    const response = await this.#send('GET', path, framed(options))
     if (response.status >= 400) throw errorOf(response.status, await this.#readAll(response))
     options.onAnswer?.((name) => response.header(name))
-    yield* response.body
-    throwStreamError(response)
+    yield* streamBody(response)
   }
 
   async #send(method: TransportRequest['method'], path: string, options: RequestOptions): Promise<TransportResponse> {
@@ -148,7 +147,7 @@ export class Requester {
     if (body !== undefined) {
       return this.#transport.request({
         ...base,
-        headers: { ...this.#headers, 'content-type': body.type },
+        headers: { ...this.#headers, ...options.headers, 'content-type': body.type },
         body: guarded(body.bytes),
         ...(body.parts && { parts: guarded(body.parts) })
       })
@@ -156,7 +155,7 @@ export class Requester {
     if (content === undefined) {
       return this.#transport.request({ ...base, headers: { ...this.#headers, ...options.headers } })
     }
-    const headers = { ...this.#headers, 'content-type': 'application/json' }
+    const headers = { ...this.#headers, ...options.headers, 'content-type': 'application/json' }
     return this.#transport.request({ ...base, headers, body: once(encoder.encode(stringify(content))) })
   }
 
@@ -180,9 +179,19 @@ export class Requester {
   }
 }
 
-/** @throws ApiError for an error in the trailer */
-function throwStreamError(response: TransportResponse): void {
-  const errors = response.trailer('x-stream-error').filter((line) => line !== '')
+/** Asks for a closing record. Go peers ignore the header, and browsers send it without a CORS preflight. */
+function framed(options: RequestOptions): RequestOptions {
+  return { ...options, headers: { accept: `${FRAMED_STREAM_TYPE}, */*`, ...options.headers } }
+}
+
+/** @throws ApiError for an error in the closing record or the trailer, after all content */
+async function* streamBody(response: TransportResponse): AsyncGenerator<Uint8Array, void, void> {
+  let errors: readonly string[]
+  if (response.header('content-type')?.startsWith(FRAMED_STREAM_TYPE) === true) errors = yield* unframe(response.body)
+  else {
+    yield* response.body
+    errors = response.trailer('x-stream-error').filter((line) => line !== '')
+  }
   if (errors.length > 0) throw new ApiError(500, errors.join('; '))
 }
 

@@ -29,6 +29,7 @@ export {
 export { COMPONENTS } from './layout.ts'
 export { fetchConfiguration, loadPeerConfig, NO_SECRET } from './load.ts'
 export { lockFolder, lockHolder } from './lock.ts'
+export { environmentNotices } from './env-notices.ts'
 export { noticesOf } from './notices.ts'
 export { settingsOf } from './origins.ts'
 export { requireOwnPaths, resetForeignPaths } from './own-paths.ts'

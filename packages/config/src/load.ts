@@ -3,6 +3,7 @@ import { messageOf } from '@ipfs-cluster/utils'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import { applyEnvironment, clusterSectionOf, parseServiceConfig, sourceOf } from './service-config.ts'
 import type { Environment } from './env.ts'
+import { environmentNotices } from './env-notices.ts'
 import { ConfigError, withFile } from './errors.ts'
 import { requireOwnPaths } from './own-paths.ts'
 import { fileFailure } from './files.ts'
@@ -53,6 +54,7 @@ export async function loadPeerConfig(
     notices: [
       ...notices,
       ...noticesOf(document.text, document.name),
+      ...environmentNotices(config, env),
       ...(config.cluster.secret === undefined ? [NO_SECRET] : [])
     ],
     ...(source === undefined ? {} : { source })

@@ -21,6 +21,8 @@ export interface OptionInit<T> {
   written?: Written
   /** The value is secret: never shown in logs and errors. */
   hidden?: boolean
+  /** Displayed for a secret that is empty, so that it does not appear to be set. @default the mask of all secrets */
+  shownIfEmpty?: string
   /** Replaces an invalid value by the default or by 0. @default an error */
   unreadable?: 'default' | 'zero'
   /** Returns the error message for an invalid value. @default `error parsing SECTION.KEY: REASON` */

@@ -21,7 +21,8 @@ interface Place {
 
 /**
  * Refuses a fetched configuration with a path outside the folder of the peer, or to one of the peer's own files: the
- * publisher must not choose which files are read and written on this machine.
+ * publisher must not choose which files are read and written on this machine. Makes Raft's `data_folder` absolute,
+ * because it would be relative to the working directory.
  *
  * @throws ConfigError with the location of the option
  */
@@ -37,6 +38,8 @@ export function requireOwnPaths(config: ServiceConfig, folder: PeerFolder): void
       })
     }
   }
+  const { raft } = config.consensus
+  if (raft !== undefined && raft.dataFolder !== '') raft.dataFolder = resolve(folder.path, raft.dataFolder)
 }
 
 /** Resets paths that {@link requireOwnPaths} would refuse to their defaults, except for Unix sockets. */

@@ -14,6 +14,7 @@ export function writeSection<O extends Options>(section: Section<O>, config: Val
 export function displaySection<O extends Options>(section: Section<O>, config: Values<O>): JsonObject {
   return writeOptions(section.options, config, (option, json) => {
     if (option.written === 'never') return undefined
+    if (json === '' && option.shownIfEmpty !== undefined) return option.shownIfEmpty
     return option.hidden === true ? HIDDEN : json
   })
 }

@@ -1,4 +1,12 @@
-import { ERRORS, parseCid, parseDuration, parsePeerId, REDUNDANCIES, Time } from '@ipfs-cluster/api'
+import {
+  ERRORS,
+  parseCidOrRootPath,
+  parseDuration,
+  parseIpfsPath,
+  parsePeerId,
+  REDUNDANCIES,
+  Time
+} from '@ipfs-cluster/api'
 import type { PeerId, Redundancy } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { CID } from 'multiformats/cid'
@@ -8,10 +16,10 @@ const V0_LENGTH = 46
 /** Parsers of command-line arguments. They throw ExitError. */
 
 /** @param action - failed action for the error message, such as `parsing cid` */
-export function readCid(text: string, action: string): CID {
+export function readCid(text: string, action: string, parse: (text: string) => CID = parseCidOrRootPath): CID {
   return attempt(
     action,
-    () => parseCid(text),
+    () => parse(text),
     () => hintFor(text)
   )
 }
@@ -41,57 +49,29 @@ export function readMetadata(pairs: readonly string[]): Record<string, string> {
 
 /** Normalizes an IPFS path, such as `/ipfs/<cid>/<path>` or `/ipns/<name>`. Adds `/ipfs/` to a CID. */
 export function readPath(text: string): string {
+  const slash = text.endsWith('/') ? '/' : ''
   try {
-    // A bare CID is no path.
-    if (text.includes('/')) return parsePath(text)
+    return parseIpfsPath(text).text + slash
   } catch {
-    // It may lack the namespace.
+    // The Go release reports the error of a second attempt, for which it adds the namespace.
   }
   return attempt(
     '',
-    () => parsePath(`/ipfs/${text}`),
+    () => parseIpfsPath(`/ipfs/${text.replace(/^ipfs:\/*/, '')}`).text + slash,
     () => hintFor(text.replace(/^\/ipfs\//, '').replace(/\/.*/s, ''))
   )
 }
 
-/** Parses a CID with a path below it. `/ipfs/` at the start is optional. */
+/** Converts an IPFS path to the form that `GET /content` takes. */
 export function readContentPath(text: string): string {
   const [, namespace, ...steps] = readPath(text).replace(/\/$/, '').split('/')
-  if (namespace === 'ipfs') return steps.join('/')
-  throw new ExitError(`error : ${text} does not begin with a CID: this command does not resolve names`)
+  return (namespace === 'ipns' ? [namespace, ...steps] : steps).join('/')
 }
 
 /** Hint for a mistyped CID, as the messages of the Go release do not explain it. */
 function hintFor(cid: string): string {
   if (!cid.startsWith('Qm') || cid.length === V0_LENGTH) return ERRORS.ERR_BAD_CID.next
   return `a CID that begins with Qm has ${V0_LENGTH} characters, this one has ${cid.length}`
-}
-
-function parsePath(text: string): string {
-  const invalid = (reason: string): Error => new Error(`invalid path ${JSON.stringify(text)}: ${reason}`)
-  const steps = cleanSteps(text)
-  const [namespace, root] = steps
-  if (namespace === undefined || root === undefined) throw invalid('path does not have enough components')
-  if (namespace === 'ipfs' || namespace === 'ipld') {
-    try {
-      parseCid(root)
-    } catch (error) {
-      throw invalid(messageOf(error))
-    }
-  } else if (namespace !== 'ipns') {
-    throw invalid(`unknown namespace: ${JSON.stringify(namespace)}`)
-  }
-  return `/${steps.join('/')}${text.endsWith('/') ? '/' : ''}`
-}
-
-/** Steps of a path, without empty ones, `.` and `..`. */
-function cleanSteps(path: string): string[] {
-  const steps: string[] = []
-  for (const step of path.split('/')) {
-    if (step === '..') steps.pop()
-    else if (step !== '' && step !== '.') steps.push(step)
-  }
-  return steps
 }
 
 function attempt<T>(action: string, read: () => T, hint?: () => string): T {

@@ -151,12 +151,12 @@ async function resolve(endpoint: Endpoint): Promise<readonly Endpoint[]> {
 }
 
 /** Certificates in `SSL_CERT_FILE`, which Go programs trust too. */
-async function trustedAuthorities(hosts: readonly Host[], { env }: Io): Promise<{ ca?: string }> {
+async function trustedAuthorities(hosts: readonly Host[], { env }: Io): Promise<{ extraCa?: string }> {
   const file = env.SSL_CERT_FILE
   if (file === undefined || file === '' || !hosts.some((host) => !isPeerHost(host) && host.scheme === 'https'))
     return {}
   const { readFile } = await import('node:fs/promises')
-  return { ca: await readFile(file, 'utf8').catch(() => '') }
+  return { extraCa: await readFile(file, 'utf8').catch(() => '') }
 }
 
 function parseHost(host: string, tls: boolean, secret: string): Host {

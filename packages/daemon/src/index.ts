@@ -14,6 +14,7 @@
  */
 export { findDatastore, GO_ENGINES } from './datastore/find.ts'
 export { prepareDatastore } from './datastore/prepare.ts'
+export { lockRaftFolder } from './datastore/raft-lock.ts'
 export { adviceFor, during, failure } from './failure.ts'
 export { FreePorts } from './free-ports.ts'
 export { describeProfile, IpfsNodeProcess, ipfsNodeProcess } from './ipfs-node.ts'

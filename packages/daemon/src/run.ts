@@ -15,6 +15,7 @@ import type { AbortOptions, Startable } from '@ipfs-cluster/utils'
 import { logContainerApiHint } from './container-api.ts'
 import { prepareDatastore } from './datastore/prepare.ts'
 import type { PreparedDatastore } from './datastore/prepare.ts'
+import { lockRaftFolder } from './datastore/raft-lock.ts'
 import { consoleFolder } from './console-folder.ts'
 import { during, failure } from './failure.ts'
 import { ipfsNodeProcess } from './ipfs-node.ts'
@@ -43,20 +44,23 @@ export interface DaemonInit extends Pick<PeerConfig, 'config' | 'identity' | 'fo
  * Runs a peer until a signal stops it, or it is removed from the cluster.
  *
  * @returns the exit status
- * @throws ExitError if the peer cannot be started, or is stopped before
+ * @throws ExitError if the peer cannot be started, is stopped before, or its consensus halts
  */
 export async function runDaemon(init: DaemonInit): Promise<number> {
   const log = init.logger.forComponent('service')
   for (const line of ['Configuration:', ...displayServiceConfig(init.config).split('\n')]) log.debug(line)
-  const { parts, removed } = await makeParts(init)
+  await using _lock = await during('locking the Raft directory', () => lockRaftFolder(init))
+  const { parts, removed, halted } = await makeParts(init)
   try {
     await startAll(parts, init.stop)
   } catch (err) {
     throw startFailure(err)
   }
   logContainerApiHint(init.config, init.io.env, log)
-  await Promise.race([init.stop.received(), removed])
-  return stopParts(parts, init.io)
+  const cause = await Promise.race([init.stop.received(), removed, halted])
+  const status = await stopParts(parts, init.io)
+  if (cause instanceof ExitError) throw cause
+  return status
 }
 
 interface Parts {
@@ -64,6 +68,8 @@ interface Parts {
   readonly parts: readonly Startable[]
   /** Resolves when the peer was removed from its cluster. */
   readonly removed: Promise<void>
+  /** Resolves when the consensus needs a restart, which a failing exit status requests from the service manager. */
+  readonly halted: Promise<ExitError>
 }
 
 async function makeParts(init: DaemonInit): Promise<Parts> {
@@ -92,6 +98,9 @@ async function makeParts(init: DaemonInit): Promise<Parts> {
     })
   )
   const removed = new Promise<void>((resolve) => peer.cluster.events.on('removed', () => resolve()))
+  const halted = new Promise<ExitError>((resolve) =>
+    peer.cluster.events.on('halted', ({ reason }) => resolve(failure('running the consensus', new Error(reason))))
+  )
   const parts: Startable[] = [...(metrics?.parts ?? []), new IdleCollector(), ...tracing]
   if (config.ipfsNode?.enabled === true) {
     const { cluster } = peer
@@ -127,9 +136,10 @@ async function makeParts(init: DaemonInit): Promise<Parts> {
   }
   if (ipfsproxy !== undefined) {
     const logFile = absolute(ipfsproxy.logFile, folder.path)
-    parts.push(apiPart('IPFS Proxy', ipfsProxy({ ...ipfsproxy, logFile })(components)))
+    const nodeRequiresAuth = config.ipfsConnector.ipfshttp.authSecret !== ''
+    parts.push(apiPart('IPFS Proxy', ipfsProxy({ ...ipfsproxy, logFile, nodeRequiresAuth })(components)))
   }
-  return { parts, removed }
+  return { parts, removed, halted }
 }
 
 /** Settings of the peer without the values of secrets. */

@@ -1,4 +1,4 @@
-import { cp, link, mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { cp, link, mkdir, mkdtemp, readdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeEach, describe, expect, it } from '@jest/globals'
@@ -179,10 +179,27 @@ describe('the datastore of a Go peer', () => {
     const config = defaultServiceConfig({ consensus: 'crdt', datastore: engine })
     if (config.datastore.pebble !== undefined) config.datastore.pebble.folder = 'disk'
     const { location } = await prepareDatastore({ config, folder }, log.forComponent())
-    expect(location).toBe(join(folder.path, 'disk.leveldb'))
+    expect(location).toBe(join(folder.path, 'disk/leveldb'))
     expect(await pinsetIn(location)).toEqual(linesOf(pinset))
     const written = parseServiceConfig(await readFile(folder.service, 'utf8'), '')
-    expect(written.datastore.leveldb?.folder).toBe('disk.leveldb')
+    expect(written.datastore.leveldb?.folder).toBe('disk/leveldb')
+  })
+})
+
+describe('a datastore on a volume, with a configuration that is created at each start', () => {
+  it.each(['pebble-24', 'badger3-gc', 'badger-gc'])('stays on the volume: %s', async (name) => {
+    const { engine, theirs, pinset } = await place(name)
+    await rename(theirs, join(folder.path, 'volume'))
+    await symlink('volume', theirs)
+    for (const named of [engine, engine]) expect((await prepare(named)).location).toBe(join(theirs, 'leveldb'))
+    expect(await pinsetIn(join(folder.path, 'volume/leveldb'))).toEqual(linesOf(pinset))
+    expect(log.messages.filter((message) => message.startsWith('copying'))).toHaveLength(1)
+  })
+
+  it('is created on a newly formatted volume', async () => {
+    await mkdir(join(folder.path, 'volume/lost+found'), { recursive: true })
+    await symlink('volume', join(folder.path, 'pebble'))
+    expect((await prepare('pebble')).location).toBe(join(folder.path, 'pebble/leveldb'))
   })
 })
 

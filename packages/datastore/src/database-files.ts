@@ -1,12 +1,24 @@
 import { readdir } from 'node:fs/promises'
+import { join } from 'node:path'
 import { MARK_FILE } from './high-water-mark.ts'
+import { isVolume } from './volume.ts'
 
 /** Files with data, or with references to it. A folder without any of them is no database. */
 const DATA_FILE = /^(CURRENT|MANIFEST-\d+|\d+\.(ldb|sst|log))$/
 
+/** True for the name of a file that holds the content of a database. */
+export function isDatabaseFile(name: string): boolean {
+  return DATA_FILE.test(name) || name === MARK_FILE
+}
+
+/** Path for the files of a repair: next to the database, or inside its directory if that is a volume. */
+export function workLocation(location: string, suffix: string): string {
+  return isVolume(location) ? join(location, `leveldb.${suffix}`) : `${location}.${suffix}`
+}
+
 /** Folder of a database that replaces a damaged one as soon as it is complete. */
 export function rebuiltLocation(location: string): string {
-  return `${location}.new`
+  return workLocation(location, 'new')
 }
 
 /** True if there is a LevelDB database in the folder, damaged or not, or one that is about to be moved there. */

@@ -16,7 +16,8 @@ import type { Datastore, FileDatastore, LevelDatastoreInit } from './interface.t
 import { MemoryDatastore } from './memory.ts'
 
 export { findDamage } from './damage.ts'
-export { hasDatabase, isOwnDatabase, rebuiltLocation } from './database-files.ts'
+export { hasDatabase, isDatabaseFile, isOwnDatabase, rebuiltLocation, workLocation } from './database-files.ts'
+export { isVolume } from './volume.ts'
 export { isDamage } from './errors.ts'
 export type * from './interface.ts'
 export { DHT_PREFIX, OWN_PREFIX } from './prefixes.ts'

@@ -3,10 +3,11 @@ import { copyIntact } from '@ipfs-cluster/leveldb-verify'
 import type { CopyOptions } from '@ipfs-cluster/leveldb-verify'
 import { ClassicLevel } from 'classic-level'
 import { ClassicDatastore } from './classic.ts'
+import { workLocation } from './database-files.ts'
 import type { DatastoreReader } from './interface.ts'
 
 /**
- * Reads the intact entries of a damaged store from a temporary copy next to its folder, which is not changed. Batches
+ * Reads the intact entries of a damaged store from a temporary copy, without changing its files. Batches
  * may be incomplete, and deleted entries may reappear.
  *
  * @param isProven - true if the entry proves its own integrity; such entries are also read from damaged blocks
@@ -16,7 +17,7 @@ export async function salvage<T>(
   isProven: (key: string, value: Uint8Array) => boolean,
   read: (store: Pick<DatastoreReader, 'entries'>) => Promise<T>
 ): Promise<T> {
-  const copy = `${location}.intact`
+  const copy = workLocation(location, 'intact')
   const options: CopyOptions = { isProven: (key, value) => isProven(Buffer.from(key).toString(), value) }
   await rm(copy, { recursive: true, force: true })
   try {

@@ -301,6 +301,10 @@ export class FakeCluster implements Cluster {
     return this.pin(CID.parse('bafkqabtimvwgy3yk'), options, change)
   }
 
+  async pinProvisionally(): Promise<void> {
+    this.#called('pinProvisionally')
+  }
+
   async unpinPath(path: string, change?: ChangeOptions): Promise<Pin> {
     this.#called(`unpinPath ${path}`)
     return this.unpin(CID.parse('bafkqabtimvwgy3yk'), change)

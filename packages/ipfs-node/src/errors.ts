@@ -38,9 +38,7 @@ export class StartError extends Error {
   override readonly name = 'StartError'
 }
 
-export function messageOf(err: unknown): string {
-  return err instanceof Error ? err.message : String(err)
-}
+export { messageOf } from '@ipfs-cluster/utils'
 
 /** The `code` of a system or library error, undefined for others. */
 export function codeOf(err: unknown): string | undefined {

@@ -1,12 +1,11 @@
 import { createServer } from 'node:http'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
-import { ClusterError, parseMultiaddr } from '@ipfs-cluster/api'
+import { ClusterError } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
 import type { Startable } from '@ipfs-cluster/utils'
+import { bindOptions, httpAddress } from '@ipfs-cluster/utils/multiaddr'
 import type { PrometheusMetrics } from './prometheus-metrics.ts'
 import { CONTENT_TYPE } from './text-format.ts'
-
-const HOST_PROTOCOLS: readonly string[] = ['ip4', 'ip6', 'dns', 'dns4', 'dns6']
 
 const REASONS: Readonly<Record<string, string>> = {
   EADDRINUSE: 'address already in use',
@@ -36,21 +35,24 @@ export class MetricsEndpoint implements Startable {
 
   /** @throws ClusterError `ERR_BAD_MULTIADDR`, or `ERR_LISTEN` */
   async start(): Promise<void> {
-    const [host, port, more] = parseMultiaddr(this.#address)
-    if (!HOST_PROTOCOLS.includes(host?.protocol ?? '') || port?.protocol !== 'tcp' || more !== undefined) {
+    const tcp = httpAddress(this.#address)
+    if (tcp === undefined) {
       throw new ClusterError(
         'ERR_BAD_MULTIADDR',
         `cannot listen at ${this.#address}: give /ip4, /ip6 or /dns4 with /tcp`
       )
     }
-    const target = { host: host?.value ?? '', port: Number(port.value) }
     await new Promise<void>((resolve, reject) => {
-      this.#server.on('error', (cause: NodeJS.ErrnoException) => {
+      const fail = (cause: NodeJS.ErrnoException): void => {
         const reason = REASONS[cause.code ?? ''] ?? cause.message
-        const address = `${host?.protocol === 'ip6' ? `[${target.host}]` : target.host}:${target.port}`
+        const address = `${tcp.host.includes(':') ? `[${tcp.host}]` : tcp.host}:${tcp.port}`
         reject(new ClusterError('ERR_LISTEN', `listen tcp ${address}: bind: ${reason}`, { cause }))
-      })
-      this.#server.listen(target, resolve)
+      }
+      this.#server.on('error', fail)
+      // The setting takes one address, so `::` serves IPv4 too, as in the Go release.
+      bindOptions(tcp)
+        .then(({ host, port }) => this.#server.listen({ host, port }, resolve))
+        .catch(fail)
     })
   }
 

@@ -3,9 +3,16 @@ import { resolve } from 'node:path'
 import type { PeerConfig } from '@ipfs-cluster/config'
 
 /** Configured and stored addresses of other peers, in the format of the peerstore file. */
-export async function knownAddresses({ config, folder }: PeerConfig): Promise<string> {
-  const { peerstoreFile, peerAddresses } = config.cluster
-  const path = resolve(folder.path, peerstoreFile === '' ? folder.peerstore : peerstoreFile)
-  const stored = await readFile(path, 'utf8').catch(() => '')
-  return `${peerAddresses.join('\n')}\n${stored}`
+export async function knownAddresses(loaded: PeerConfig): Promise<string> {
+  return `${loaded.config.cluster.peerAddresses.join('\n')}\n${await storedAddresses(loaded).catch(() => '')}`
+}
+
+/** Content of the peerstore file; empty if it does not exist. */
+export async function storedAddresses({ config, folder }: PeerConfig): Promise<string> {
+  try {
+    return await readFile(resolve(folder.path, config.cluster.peerstoreFile || folder.peerstore), 'utf8')
+  } catch (err) {
+    if ((err as NodeJS.ErrnoException).code === 'ENOENT') return ''
+    throw err
+  }
 }

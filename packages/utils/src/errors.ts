@@ -1,6 +1,13 @@
-/** Message of any thrown value. */
+/** Message of any thrown value. Includes the cause for the network errors of Node whose own message has none. */
 export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
+  if (!(error instanceof Error)) return String(error)
+  if (error instanceof AggregateError && error.message === '') return error.errors.map(messageOf).join('; ')
+  if (error.message === 'fetch failed' && error.cause !== undefined) return `fetch failed: ${messageOf(error.cause)}`
+  // The programs use the system store already, and take no options of Node.
+  return error.message.replace(
+    /; if the root CA is installed locally.*--use-system-ca/,
+    '; add its CA to the system store or to SSL_CERT_FILE'
+  )
 }
 
 /**

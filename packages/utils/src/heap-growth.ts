@@ -41,14 +41,15 @@ export class HeapGrowth {
   }
 
   /** Passes on content that is received, and loosens the limit until the iteration ends. */
-  async *receiving(
-    source: AsyncIterable<readonly Uint8Array[]>
-  ): AsyncGenerator<readonly Uint8Array[], void, undefined> {
+  async *receiving<T extends Uint8Array | readonly Uint8Array[]>(
+    source: AsyncIterable<T>
+  ): AsyncGenerator<T, void, undefined> {
     this.#streams++
     this.#update()
     try {
       for await (const pieces of source) {
-        for (const { length } of pieces) this.#received += length
+        const list: readonly Uint8Array[] = pieces instanceof Uint8Array ? [pieces] : pieces
+        for (const { length } of list) this.#received += length
         if (this.#received >= COLLECT_INTERVAL) this.#collect()
         yield pieces
       }

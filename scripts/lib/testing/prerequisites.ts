@@ -73,6 +73,7 @@ const PREREQUISITES = {
   jq: debian('jq'),
   'kubernetes-validate': programs(['kubernetes-validate'], pypi('kubernetes-validate', '1.37.0')),
   nftables: { ...debian('nftables', 'nft'), isPossible: isLinux },
+  nginx: debian('nginx-light', 'nginx'),
   openssl: debian('openssl'),
   podman: {
     ...programs(['podman', 'podman-compose', 'mmdebstrap'], {

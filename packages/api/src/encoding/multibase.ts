@@ -3,23 +3,28 @@ import { decodeBase58 } from './base58.ts'
 
 /** Bases that are powers of two, by their prefix: those of RFC 4648 but base32, which has a decoder of its own. */
 const BITS: Readonly<Record<string, readonly [bits: number, alphabet: string]>> = {
+  0: [1, '01'],
   f: [4, '0123456789abcdef'],
-  F: [4, '0123456789ABCDEF'],
+  c: [5, 'abcdefghijklmnopqrstuvwxyz234567'],
+  t: [5, '0123456789abcdefghijklmnopqrstuv'],
   v: [5, '0123456789abcdefghijklmnopqrstuv'],
-  V: [5, '0123456789ABCDEFGHIJKLMNOPQRSTUV'],
   m: [6, 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/'],
   M: [6, 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/'],
   u: [6, 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_'],
   U: [6, 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_']
 }
 
-const BASE36_LOWER = '0123456789abcdefghijklmnopqrstuvwxyz'
+const BASE36 = '0123456789abcdefghijklmnopqrstuvwxyz'
+const BASE58_FLICKR = '123456789abcdefghijkmnopqrstuvwxyzABCDEFGHJKLMNPQRSTUVWXYZ'
 
-/** Longest accepted base36 text, far beyond any CID: decoding takes quadratic time. */
-const MAX_BASE36 = 4096
+/** Prefixes of the bases that Go decodes in any mix of upper and lower case. */
+const CASE_INSENSITIVE = /^[cfktv]/i
+
+/** Longest accepted text in base36 or base58flickr, far beyond any CID: decoding takes quadratic time. */
+const MAX_DIGITS = 4096
 
 /**
- * Decodes multibase text in the usual bases. Replaces the decoders of multiformats, which take longer to load than a
+ * Decodes multibase text in Go's ASCII bases. Replaces the decoders of multiformats, which take longer to load than a
  * short-lived program runs.
  *
  * @returns undefined for an unknown prefix
@@ -29,10 +34,11 @@ export function decodeMultibase(text: string): Uint8Array | undefined {
   const prefix = text.charAt(0)
   if (prefix === 'b' || prefix === 'B') return decodeBase32(text, 1)
   if (prefix === 'z') return decodeBase58(text.slice(1))
-  if (prefix === 'k') return decodeBase36(text.slice(1), BASE36_LOWER)
-  if (prefix === 'K') return decodeBase36(text.slice(1), BASE36_LOWER.toUpperCase())
-  const base = Object.hasOwn(BITS, prefix) ? BITS[prefix] : undefined
-  return base === undefined ? undefined : decodeBits(text.slice(1), ...base)
+  if (prefix === 'Z') return decodeNumber(text.slice(1), BASE58_FLICKR)
+  const folded = CASE_INSENSITIVE.test(text) ? text.replace(/[A-Z]+/g, (upper) => upper.toLowerCase()) : text
+  if (folded.startsWith('k')) return decodeNumber(folded.slice(1), BASE36)
+  const base = BITS[folded.charAt(0)]
+  return base === undefined ? undefined : decodeBits(folded.slice(1), ...base)
 }
 
 /** Ignores padding; unused bits must be zero. */
@@ -55,13 +61,15 @@ function decodeBits(text: string, width: number, alphabet: string): Uint8Array {
   return bytes
 }
 
-/** Base36 is not a power of two: the text is one large number, after a zero byte for each leading zero. */
-function decodeBase36(text: string, alphabet: string): Uint8Array {
-  if (text.length > MAX_BASE36) throw new SyntaxError(`base36 text of ${text.length} characters is too long`)
+/** Decodes a base that is not a power of two: the text is one large number, after a zero byte for each leading zero. */
+function decodeNumber(text: string, alphabet: string): Uint8Array {
+  if (text.length > MAX_DIGITS)
+    throw new SyntaxError(`base${alphabet.length} text of ${text.length} characters is too long`)
   let zeros = 0
-  while (text[zeros] === '0') zeros++
+  while (text[zeros] === alphabet[0]) zeros++
   let number = 0n
-  for (let i = zeros; i < text.length; i++) number = number * 36n + BigInt(valueOf(text, i, alphabet))
+  for (let i = zeros; i < text.length; i++)
+    number = number * BigInt(alphabet.length) + BigInt(valueOf(text, i, alphabet))
   const hex = number === 0n ? '' : number.toString(16)
   const padded = hex.padStart(hex.length + (hex.length % 2), '0')
   const bytes = new Uint8Array(zeros + padded.length / 2)

@@ -3,18 +3,23 @@ import type { AddParams } from '../add.ts'
 import { REDUNDANCIES, REDUNDANCY_CODES } from '../add.ts'
 import { chooseRedundancy } from '../choose-redundancy.ts'
 import { ClusterError } from '../errors.ts'
+import { HAMT_SIZE_ESTIMATIONS, IMPORT_PROFILE_NAMES, IMPORT_PROFILES, storesMetadata } from '../import-options.ts'
+import type { ImportOptions } from '../import-options.ts'
 import { pinOptionsFromQuery } from './pin-options.ts'
 import { getBoolean, getInteger, getText } from './query.ts'
 import type { QueryParams } from './query.ts'
 
 /**
  * Reads the parameters of an add from a URL query. Ignores `mode` and `pin-update`: added content is pinned
- * recursively. CIDv1 implies raw leaves, unless `raw-leaves` is given.
+ * recursively. CIDv1 implies raw leaves, unless `raw-leaves` is given or metadata is stored. `profile` sets the
+ * defaults of the other parameters.
  *
  * @throws ClusterError `ERR_BAD_REQUEST` or `ERR_NOT_UTF8` with the message of the Go release
  */
 export function addParamsFromQuery(query: QueryParams): AddParams {
-  const defaults = defaultAddParams()
+  const profile = IMPORT_PROFILES[readWord(query, 'profile', IMPORT_PROFILE_NAMES, 'unixfs-v0-2015')]
+  const defaults = { ...defaultAddParams(), ...profile }
+  const importOptions = readImportOptions(query, defaults)
   const pinOptions = pinOptionsFromQuery(query)
   const layout = readWord(query, 'layout', ['balanced', 'trickle'], defaults.layout)
   const format = readWord(query, 'format', ['unixfs', 'car'], defaults.format)
@@ -22,6 +27,7 @@ export function addParamsFromQuery(query: QueryParams): AddParams {
   const cidVersion = getInteger(query, 'cid-version', defaults.cidVersion)
   return {
     ...pinOptions,
+    ...importOptions,
     mode: 'recursive',
     pinUpdate: null,
     local: flag('local', defaults.local),
@@ -35,11 +41,29 @@ export function addParamsFromQuery(query: QueryParams): AddParams {
     noPin: flag('no-pin', defaults.noPin),
     layout,
     chunker: getText(query, 'chunker') || defaults.chunker,
-    rawLeaves: flag('raw-leaves', cidVersion > 0),
+    rawLeaves: flag('raw-leaves', (cidVersion > 0 || defaults.rawLeaves) && !storesMetadata(importOptions)),
     progress: flag('progress', defaults.progress),
     cidVersion,
     hash: getText(query, 'hash') || defaults.hash,
     noCopy: flag('nocopy', defaults.noCopy)
+  }
+}
+
+function readImportOptions(query: QueryParams, defaults: ImportOptions): ImportOptions {
+  return {
+    maxFileLinks: getInteger(query, 'max-file-links', defaults.maxFileLinks),
+    maxDirectoryLinks: getInteger(query, 'max-directory-links', defaults.maxDirectoryLinks),
+    maxHamtFanout: getInteger(query, 'max-hamt-fanout', defaults.maxHamtFanout),
+    hamtThreshold: getInteger(query, 'hamt-threshold', defaults.hamtThreshold),
+    hamtSizeEstimation: readWord(query, 'hamt-size-estimation', HAMT_SIZE_ESTIMATIONS, defaults.hamtSizeEstimation),
+    inline: getBoolean(query, 'inline', defaults.inline),
+    inlineLimit: getInteger(query, 'inline-limit', defaults.inlineLimit),
+    emptyDirs: getBoolean(query, 'empty-dirs', defaults.emptyDirs),
+    preserveMode: getBoolean(query, 'preserve-mode', defaults.preserveMode),
+    preserveMtime: getBoolean(query, 'preserve-mtime', defaults.preserveMtime),
+    fileMode: getInteger(query, 'file-mode', defaults.fileMode),
+    mtime: getInteger(query, 'mtime', defaults.mtime),
+    mtimeNsecs: getInteger(query, 'mtime-nsecs', defaults.mtimeNsecs)
   }
 }
 

@@ -1,5 +1,6 @@
 import type { AddParams } from '../add.ts'
 import { cidToText } from '../cid-text.ts'
+import { importOptionsToParams } from '../import-options.ts'
 import { defaultPinOptions } from '../pin-defaults.ts'
 import type { PinOptions } from '../pin.ts'
 import { encodeQuery } from './query.ts'
@@ -77,6 +78,7 @@ export function addParamsToQuery(params: AddParams): string {
     .set('hash', params.hash)
     .set('format', params.format)
   // Go peers do not know these parameters.
+  for (const [name, value] of importOptionsToParams(params)) query.set(name, value)
   const { redundancy } = params
   if (typeof redundancy === 'object') {
     query.set('erasure', 'true')

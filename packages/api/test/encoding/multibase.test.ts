@@ -37,7 +37,7 @@ describe('multibase', () => {
     expect(decodeMultibase(text)).toBeUndefined()
   })
 
-  it.each(['f0', 'fzz', 'f=0', 'v1', 'k-', 'kA', 'mAB', 'mA', 'u+A', 'b1', 'zO'])('refuses %j', (text) => {
+  it.each(['f0', 'fzz', 'f=0', 'v1', 'k-', 'Z0', '02', 'c1', 'mAB', 'mA', 'u+A', 'b1', 'zO'])('refuses %j', (text) => {
     expect(() => decodeMultibase(text)).toThrow(SyntaxError)
   })
 

@@ -10,6 +10,10 @@ export type AddEntry = AddedFile | AddedDirectory | AddedSymlink
 interface NamedEntry {
   /** Relative path with slashes: `photos/2026/a.jpg`. Empty for content without a name. */
   readonly name: string
+  /** POSIX permissions, such as `0o644`. Stored only with `preserveMode`. */
+  readonly mode?: number
+  /** Modification time in nanoseconds since the Unix epoch. Stored only with `preserveMtime`. */
+  readonly mtimeNs?: bigint
 }
 
 export interface AddedFile extends NamedEntry {
@@ -63,11 +67,26 @@ async function* toParts<T>(
 ): AsyncGenerator<PartToEncode<T>, void, void> {
   for await (const entry of entries) {
     const headers = {
-      'Content-Disposition': `form-data; name="file"; filename="${encodeURIComponent(entry.name)}"`,
+      'Content-Disposition': `form-data; name="${fieldName(entry)}"; filename="${encodeURIComponent(entry.name)}"`,
       'Content-Type': CONTENT_TYPES[entry.type],
       ...(entry.type === 'file' && entry.source !== undefined && { Abspath: encodeURI(entry.source) })
     }
     const body = entry.type === 'directory' ? [] : read(entry.type === 'symlink' ? entry.target : entry.content)
     yield { headers, body }
   }
+}
+
+const SECOND_NS = 1_000_000_000n
+
+/** Encodes metadata like Kubo's clients, with setuid, setgid and sticky at their positions in Go's `fs.FileMode`. */
+function fieldName({ mode, mtimeNs }: AddEntry): string {
+  const params: string[] = []
+  if (mode !== undefined) {
+    params.push(`mode=0${((mode & 0o777) | ((mode & 0o6000) << 12) | ((mode & 0o1000) << 11)).toString(8)}`)
+  }
+  if (mtimeNs !== undefined) {
+    const fraction = ((mtimeNs % SECOND_NS) + SECOND_NS) % SECOND_NS
+    params.push(`mtime=${(mtimeNs - fraction) / SECOND_NS}`, `mtime-nsecs=${fraction}`)
+  }
+  return params.length === 0 ? 'file' : `file?${params.join('&')}`
 }

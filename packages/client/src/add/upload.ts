@@ -40,6 +40,12 @@ export class Upload {
     this.#last = name
   }
 
+  /** @throws ApiError if no object was stored. A Go peer reports the reason only in a trailer, which may be lost */
+  requireOutput(): void {
+    if (this.#stored > 0) return
+    throw new ApiError(500, 'the peer added nothing; a proxy may have dropped its error, so check the log of the peer')
+  }
+
   /** Adds to an error what has been stored so far, and how to continue. */
   withAdvice(error: unknown): unknown {
     const options = { cause: error, advice: this.#advice(error) }

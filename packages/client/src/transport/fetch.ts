@@ -1,8 +1,8 @@
 /**
  * @packageDocumentation
  *
- * The transport for browsers. `fetch` has two limitations: it hides trailers, so an error at the end of a stream looks
- * like the end of the stream; and over HTTP/1.1 browsers cannot stream a request body, so uploads are first collected
+ * The transport for browsers. `fetch` has two limitations: it hides trailers, so a failed stream of a Go peer
+ * looks complete; and over HTTP/1.1 browsers cannot stream a request body, so uploads are first collected
  * in a Blob. Files that the user chose are not copied for that.
  *
  * @example

@@ -1,4 +1,5 @@
-import { address, bool, duration, int } from '../kinds.ts'
+import { authorizationOf } from '@ipfs-cluster/api'
+import { address, bool, duration, int, text } from '../kinds.ts'
 import { option, section } from '../option.ts'
 import type { ConfigOf } from '../option.ts'
 import { notBelow0 } from './checks.ts'
@@ -16,6 +17,16 @@ export const ipfshttpSection = section({
       absent: 'zero',
       failure: (reason) => `error parsing ipfs_node_multiaddress: ${reason}`,
       doc: 'Address of the RPC API of the IPFS node.'
+    }),
+    auth_secret: option(text, {
+      default: '',
+      written: 'filled',
+      hidden: true,
+      shownIfEmpty: '(none: set this key or CLUSTER_IPFSHTTP_AUTHSECRET)',
+      check: (value) =>
+        value === '' || authorizationOf(value) !== undefined ? undefined : 'ipfshttp.auth_secret is invalid',
+      range: 'bearer:TOKEN or basic:USER:PASSWORD',
+      doc: "Credentials for the IPFS node: an `AuthSecret` in Kubo's `API.Authorizations` that allows `/api/v0`. Empty: none."
     }),
     connect_swarms_delay: option(duration, {
       default: 30_000,

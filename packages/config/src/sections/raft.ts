@@ -14,7 +14,7 @@ export const raftSection = section({
     data_folder: option(path, {
       default: '',
       written: 'filled',
-      doc: 'Folder of the log and the snapshots. Empty: `raft`.'
+      doc: 'Directory of the log and the snapshots, absolute or relative to the working directory. Empty: `raft` in the peer directory.'
     }),
     init_peerset: option(lenientPeers, {
       default: [],
@@ -75,9 +75,12 @@ export const raftSection = section({
     snapshot_interval: option(duration, {
       default: 120_000,
       unreadable: 'default',
-      doc: 'Interval at which the need for a snapshot is checked.'
+      doc: 'Has no effect: `snapshot_threshold` is checked after each change.'
     }),
-    snapshot_threshold: option(uint, { default: 8192, doc: 'Number of new log entries that triggers a snapshot.' }),
+    snapshot_threshold: option(uint, {
+      default: 8192,
+      doc: 'Number of new log entries that triggers a snapshot. At least a tenth of the number of pins is used.'
+    }),
     leader_lease_timeout: option(duration, {
       default: 500,
       unreadable: 'default',

@@ -1,16 +1,15 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { AddedOutput, AddParams } from '@ipfs-cluster/api'
 import { withSignal } from '@ipfs-cluster/utils'
+import { importProfile, UnixfsSession } from '@ipfs-cluster/unixfs'
+import type { ImportProfile } from '@ipfs-cluster/unixfs'
 import { CarSession } from './car/car-session.ts'
 import { DeferredTarget } from './erasure/deferred-target.ts'
 import { ErasureTarget } from './erasure/erasure-target.ts'
-import { importProfile } from './profile.ts'
 import { ReplicatedTarget } from './replicated-target.ts'
 import { ShardedTarget } from './sharding/sharded-target.ts'
-import { UnixfsSession } from './unixfs-session.ts'
 import { whyCopies } from '../erasure/index.ts'
 import type { AddEntry, Adder, AdderComponents, AddOptions, AddTarget, EntrySession } from './interface.ts'
-import type { ImportProfile } from './profile.ts'
 
 /** Adds files, folders and symlinks as UnixFS, and the blocks of CARs unchanged. */
 export class ContentAdder implements Adder {

@@ -17,6 +17,7 @@
 import { ContentAdder } from './content-adder.ts'
 import type { Adder, AdderComponents } from './interface.ts'
 
+export { readCar } from './car/car-reader.ts'
 export { ipfsSink } from './ipfs-sink.ts'
 export type {
   Adder,

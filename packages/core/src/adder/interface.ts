@@ -1,24 +1,11 @@
 import type { AddedOutput, AddParams, PeerId, Pin, PinOptions } from '@ipfs-cluster/api'
+import type { AddEntry, UnixfsSessionInit } from '@ipfs-cluster/unixfs'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import type { ErasureCode, RedundancyPlan } from '../erasure/index.ts'
 import type { Block } from '../ipfs/interface.ts'
 
-/** A file, folder or symlink to be added, or a DAG that is stored already. Parent folders need no entry. */
-export interface AddEntry {
-  /** Path below the root of the add, separated by `/`; empty for a single file without a name. */
-  path: string
-  kind: 'file' | 'directory' | 'symlink' | 'dag'
-  /**
-   * Content of a file, or target of a symlink. It is read once, as fast as the destinations accept blocks. Pieces that
-   * are there at once should be yielded together: each item of the iteration takes some steps.
-   */
-  content?: AsyncIterable<Uint8Array | readonly Uint8Array[]>
-  /** Path or URL from which a file can be read again; required with `noCopy`. */
-  source?: string
-  /** All blocks of a DAG, the root last. */
-  blocks?: AsyncIterable<Block>
-}
+export type { AddEntry }
 
 /** Destination of the blocks of an add, or of a shard: one IPFS node or several. */
 export interface BlockSink {
@@ -50,15 +37,9 @@ export interface AddTarget extends Pick<BlockSink, 'allocations' | 'failed' | 'p
   abort(reason: unknown): Promise<void>
 }
 
-export interface SessionInit {
-  target: Pick<AddTarget, 'allocations' | 'put' | 'markRoot'>
-  /** Wraps all entries in a folder without a name. */
-  wrap: boolean
-  /** Yields progress outputs. */
-  progress: boolean
+export interface SessionInit extends Omit<UnixfsSessionInit, 'profile'> {
   /** Rejects content with several roots. */
   singleRoot: boolean
-  signal: AbortSignal
 }
 
 /** Converts the entries of one add to blocks. */

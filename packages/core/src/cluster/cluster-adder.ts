@@ -18,7 +18,7 @@ const NO_OUTPUT: AddedOutput = { name: '', cid: null, bytes: 0, size: 0, allocat
 
 export interface ClusterAdderComponents extends Omit<AddingComponents, 'pinning'> {
   adder: PeerComponents['adder']
-  ipfs: Pick<IpfsConnector, 'getBlock' | 'pin'>
+  ipfs: Pick<IpfsConnector, 'getBlock' | 'pin' | 'pinStatus'>
   /** Stores blocks in the IPFS node of this peer. */
   blockWriter: Pick<IpfsConnector, 'putBlocks'>
   pinning: Pinning
@@ -44,13 +44,26 @@ export class ClusterAdder {
         putLocal: (blocks, options) => blockWriter.putBlocks(blocks, options),
         pinLocal: async (pin, block, options) => {
           await blockWriter.putBlocks([block], options)
-          await ipfs.pin(pin, options)
+          try {
+            await ipfs.pin(pin, options)
+          } catch (err) {
+            // Kubo refuses a direct pin beside a recursive one, which a Go peer under Raft makes of a cluster DAG.
+            if ((await ipfs.pinStatus({ cid: pin.cid, maxDepth: -1 }, options)) !== 'recursive') throw err
+          }
         },
         pinPart: (pin, options) => pinning.pinPart(pin, options),
         pinItems: (items, itemParts, options) => pinning.pinItems(items, itemParts, options),
         unpinParts: (pins, anchors) => parts.rollBack(pins, anchors)
       }
     })
+  }
+
+  /** Stores the root again with a pin, which the block writer records as provisional. */
+  async pinProvisionally(cid: CID, options?: AbortOptions): Promise<void> {
+    const { pinning, ipfs, blockWriter } = this.#components
+    pinning.checkWritable()
+    const data = await ipfs.getBlock(cid, { ...options, isLocal: true })
+    await blockWriter.putBlocks([{ cid, data, pin: true }], options)
   }
 
   async *add(

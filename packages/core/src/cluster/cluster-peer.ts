@@ -1,3 +1,4 @@
+import { ClusterError } from '@ipfs-cluster/api'
 import type {
   AddedOutput,
   AddParams,
@@ -50,6 +51,9 @@ import { skipFullPeers } from './skip-full-peers.ts'
 import { erasureComponents, shardsComponents } from './shards-components.ts'
 import { Statuses } from './statuses.ts'
 import { TrustWatch } from './trust-watch.ts'
+
+/** Milliseconds to leave the cluster, within the time limit of a graceful shutdown. */
+const LEAVE_TIMEOUT = 20_000
 
 /** Connects the parts of a peer, and runs them once its consensus and its IPFS node are available. */
 export class ClusterPeer implements Cluster, Startable {
@@ -279,6 +283,10 @@ export class ClusterPeer implements Cluster, Startable {
     return this.pin(await this.resolve(path, options), pinOptions, options)
   }
 
+  async pinProvisionally(cid: CID, options?: AbortOptions): Promise<void> {
+    return this.#adder.pinProvisionally(cid, options)
+  }
+
   async changePin(cid: CID, changes: PinChanges, options?: ChangePinOptions): Promise<Pin> {
     if (options?.create === true) await this.#replacements.cancel(cid)
     return this.#pinning.change(cid, changes, options)
@@ -346,10 +354,15 @@ export class ClusterPeer implements Cluster, Startable {
   }
 
   async #leave(): Promise<void> {
-    this.#hasLeft = true
     this.#log.warn('attempting to leave the cluster. This may take some seconds')
-    await this.consensus
-      .removePeer(this.peerId)
-      .catch((err: unknown) => this.#log.error(`leaving cluster: ${messageOf(err)}`))
+    try {
+      await this.consensus.removePeer(this.peerId, { signal: AbortSignal.timeout(LEAVE_TIMEOUT) })
+      this.#hasLeft = true
+    } catch (err) {
+      this.#log.error(`leaving cluster: ${messageOf(err)}`)
+      // CRDT has no membership: a peer leaves by stopping.
+      if (err instanceof ClusterError && err.code === 'ERR_PEER_REMOVAL') this.#hasLeft = true
+      else this.#log.warn('this peer could not leave, so it keeps its data. To delete that, run "state cleanup"')
+    }
   }
 }

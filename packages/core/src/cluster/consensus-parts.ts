@@ -13,7 +13,7 @@ import type { RaftInit } from '../consensus/raft/index.ts'
 import { raft } from '../consensus/raft/index.ts'
 import { SERVICES } from '../rpc/services.ts'
 import type { Connections } from './connections.ts'
-import { DatastoreRecovery } from './datastore-recovery.ts'
+import { DatastoreRecovery, replacedIfDamaged } from './datastore-recovery.ts'
 import { EXTENSIONS } from './extensions.ts'
 
 /** Components for a consensus. */
@@ -147,9 +147,9 @@ function makeRaftParts(
   return {
     consensus,
     datastore,
-    store: datastore,
+    store: replacedIfDamaged(datastore, init.datastore.location, logger.forComponent('raft')),
     helpers: [],
     peerset: () => consensus.members(),
-    services: [serve(EXTENSIONS.Consensus, { Change: (change, options) => consensus.changeIf(change, options) })]
+    services: [serve(EXTENSIONS.Consensus, { Change: (change) => consensus.commitForwarded(change) })]
   }
 }

@@ -1,5 +1,16 @@
-import { access, readFile, rename, rm, writeFile } from 'node:fs/promises'
-import { findDamage, isDamage, levelDatastore, rebuiltLocation, salvage } from '@ipfs-cluster/datastore'
+import { access, link, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { syncFolder } from '@ipfs-cluster/config'
+import {
+  findDamage,
+  isDamage,
+  isDatabaseFile,
+  isVolume,
+  levelDatastore,
+  rebuiltLocation,
+  salvage,
+  workLocation
+} from '@ipfs-cluster/datastore'
 import type { Datastore, FileDatastore } from '@ipfs-cluster/datastore'
 import { messageOf, RepeatingTask } from '@ipfs-cluster/utils'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/utils'
@@ -36,7 +47,7 @@ export class DatastoreRecovery {
   constructor(init: DatastoreRecoveryInit) {
     const { location, checkInterval: interval, log } = init
     this.#init = init
-    this.#request = `${location}.damaged`
+    this.#request = workLocation(location, 'damaged')
     this.#check = new RepeatingTask({
       interval,
       delay: interval,
@@ -143,9 +154,10 @@ export class DatastoreRecovery {
 
   async #replace(): Promise<void> {
     const { location, log } = this.#init
-    const aside = `${location}.damaged-${new Date().toISOString().replaceAll(/[:.]/g, '-')}`
-    await rename(location, aside)
-    await this.#moveIntoPlace()
+    const aside = asideLocation(location)
+    if (isVolume(location)) await rename(this.#next, workLocation(location, 'complete'))
+    else await rename(location, aside)
+    await this.#moveIntoPlace(aside)
     await rm(this.#request, { force: true })
     log.error(`rebuilt the datastore; the damaged one is kept as ${aside}. Check the disk, then delete that folder`)
   }
@@ -156,10 +168,46 @@ export class DatastoreRecovery {
   }
 
   /** Moves the new datastore into place. It is complete if the old one is gone, also after a kill between the two moves. */
-  async #moveIntoPlace(): Promise<void> {
+  async #moveIntoPlace(aside = asideLocation(this.#init.location)): Promise<void> {
     const { location } = this.#init
     if (!(await isThere(location)) && (await isThere(this.#next))) await rename(this.#next, location)
+    const complete = workLocation(location, 'complete')
+    if (!(await isThere(complete))) return
+    // A volume cannot be renamed, so its files are replaced. Links keep the source complete, to repeat this after a kill.
+    await moveFiles(location, aside)
+    for (const name of (await readdir(complete)).filter(isDatabaseFile))
+      await link(join(complete, name), join(location, name))
+    await rename(complete, this.#next)
+    await syncFolder(location)
+    await rm(this.#next, { recursive: true })
   }
+}
+
+/** Starts the datastore of a Raft peer. A damaged one is replaced by an empty one, which is then filled from the log. */
+export function replacedIfDamaged(datastore: Datastore, location: string, log: Logger): Startable {
+  return {
+    start: async (options) => {
+      try {
+        await datastore.open(options)
+      } catch (err) {
+        if (!isDamage(err)) throw err
+        const aside = asideLocation(location)
+        await moveFiles(location, aside)
+        log.error(`${messageOf(err)}. Rebuilding the pinset from the Raft log. Check the disk, then delete ${aside}`)
+        await datastore.open(options)
+      }
+    },
+    stop: () => datastore.close()
+  }
+}
+
+function asideLocation(location: string): string {
+  return workLocation(location, `damaged-${new Date().toISOString().replaceAll(/[:.]/g, '-')}`)
+}
+
+async function moveFiles(from: string, to: string): Promise<void> {
+  await mkdir(to, { mode: 0o700 })
+  for (const name of (await readdir(from)).filter(isDatabaseFile)) await rename(join(from, name), join(to, name))
 }
 
 function isThere(path: string): Promise<boolean> {

@@ -11,11 +11,20 @@ export interface DiskUsage {
   readonly total: number
 }
 
-/** @param location - folder of the datastore */
-export async function diskUsageOf(datastore: Pick<Datastore, 'approximateSize'>, location: string): Promise<DiskUsage> {
-  const [size, { bavail, blocks, bsize }] = await Promise.all([
+/**
+ * @param location - directory of the datastore
+ * @param raftFolder - directory of the Raft log, whose disk is reported if it has less free space
+ */
+export async function diskUsageOf(
+  datastore: Pick<Datastore, 'approximateSize'>,
+  location: string,
+  raftFolder: string = location
+): Promise<DiskUsage> {
+  const [size, own, raft] = await Promise.all([
     datastore.approximateSize({ prefix: '/' }),
-    statfs(location)
+    statfs(location),
+    statfs(raftFolder)
   ])
+  const { bavail, blocks, bsize } = raft.bavail * raft.bsize < own.bavail * own.bsize ? raft : own
   return { datastore: size, free: bavail * bsize, total: blocks * bsize }
 }

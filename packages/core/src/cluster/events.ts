@@ -9,6 +9,8 @@ export interface ClusterEvents extends PinTrackerEvents, ErasureEvents {
   ready: { peerId: PeerId; ipfsId: PeerId }
   /** The other members have removed this peer from the cluster. It has to be stopped. */
   removed: { peerId: PeerId }
+  /** The consensus cannot continue, for example because the disk is full. The peer has to be restarted. */
+  halted: { reason: string }
   /** A pin was added or changed, by any peer. */
   'pin:put': { pin: Pin }
   /** A pin was removed, by any peer. */

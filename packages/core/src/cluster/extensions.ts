@@ -1,6 +1,6 @@
 import { defineService, streaming, unary } from '@ipfs-cluster/gorpc'
 import { msgpack } from '../codec/index.ts'
-import { conditionalChangeMsgpack } from '../consensus/raft/index.ts'
+import { changeResultMsgpack, forwardedChangeMsgpack } from '../consensus/raft/index.ts'
 import { holdingsMsgpack } from '../replicas/index.ts'
 import { listingMessage, listingQuery } from './listing-messages.ts'
 import { peerReportMsgpack } from './peer-report.ts'
@@ -18,7 +18,7 @@ export const EXTENSIONS = {
   IPFSConnector: defineService('IPFSConnector', {
     LocalBlock: unary(msgpack.cid, msgpack.bytes, 'trusted', { maxReplyBytes: MAX_BLOCK_REPLY })
   }),
-  Consensus: defineService('Consensus', { Change: unary(conditionalChangeMsgpack, msgpack.boolean, 'trusted') }),
+  Consensus: defineService('Consensus', { Change: unary(forwardedChangeMsgpack, changeResultMsgpack, 'trusted') }),
   PinTracker: defineService('PinTracker', {
     Holdings: unary(msgpack.empty, holdingsMsgpack, 'trusted', { maxReplyBytes: MAX_HOLDINGS_REPLY }),
     /** The argument is one CID, or empty for all retained content. */

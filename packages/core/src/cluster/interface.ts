@@ -75,6 +75,13 @@ export interface Cluster {
   /** Pins the CID that an IPFS path currently resolves to. */
   pinPath(path: string, pinOptions: PinOptions, options?: PinCidOptions): Promise<Pin>
   /**
+   * Protects a DAG on the IPFS node of this peer from garbage collection until the cluster has pinned it. If the cluster
+   * does not, the protection ends after 10 minutes.
+   *
+   * @throws ClusterError `ERR_FOLLOWER_MODE`; `ERR_IPFS` if the node lacks the root or cannot complete the DAG
+   */
+  pinProvisionally(cid: CID, options?: AbortOptions): Promise<void>
+  /**
    * Changes some options of a pin. Its allocations stay the same unless the number of copies changes.
    *
    * @throws ClusterError `ERR_NOT_PINNED` without `create`

@@ -179,7 +179,7 @@ export class LocalMember implements Member, LocalPeer {
     ])
     options.signal?.throwIfAborted()
     const totals = tracker.operationTotals()
-    const { progress } = consensus
+    const { progress, stalled } = consensus
     const problems = this.#health.update({
       ...repoStat,
       ipfsError: repoStat === undefined ? 'no response' : '',
@@ -189,10 +189,11 @@ export class LocalMember implements Member, LocalPeer {
       diskFree: disk?.free,
       failed: totals.failed,
       queuedSince: tracker.queuedSince(),
+      isStalled: stalled?.includes(this.#components.peerId),
       lacksChanges: progress !== undefined && progress.missing > 0,
       hasOpenApi
     })
-    return { ...totals, ipfsAgent, repoStat, height: progress?.highestHeight, problems }
+    return { ...totals, ipfsAgent, repoStat, height: progress?.highestHeight, problems, stalled: stalled?.slice() }
   }
 
   queuedSince(): Time | undefined {

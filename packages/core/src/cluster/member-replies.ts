@@ -29,6 +29,8 @@ export interface MemberReply {
   readonly peer: ReportedPeer
   /** Peers that the member does not trust. Absent if it does not report them, as Go peers. */
   readonly distrusts?: readonly PeerId[] | undefined
+  /** See {@link PeerReport.stalled}. */
+  readonly stalled?: readonly PeerId[] | undefined
   /** True if the member refused a call, and so does not trust this peer. */
   readonly isRefusing: boolean
 }
@@ -52,6 +54,7 @@ export async function queryMember(
   const problems = facts.problems ?? Object.fromEntries(found.map((name) => [name, Time.ZERO]))
   return {
     peer: withReport(up, { ...facts, problems }),
+    stalled: facts.stalled,
     distrusts,
     isRefusing: report.status === 'rejected' && isRefusal(report.reason)
   }
@@ -68,12 +71,23 @@ export async function ownReply(
   member: Pick<Member, 'report'>,
   options: AbortOptions
 ): Promise<MemberReply> {
-  return { peer: withReport(presumedReply(self, true).peer, await member.report(options)), isRefusing: false }
+  const report = await member.report(options)
+  return { peer: withReport(presumedReply(self, true).peer, report), stalled: report.stalled, isRefusing: false }
 }
 
 function withReport(peer: ReportedPeer, report: PeerReport): ReportedPeer {
-  const { ipfsAgent = '', repoStat, problems = {}, ...facts } = report
+  const { ipfsAgent = '', repoStat, problems = {}, stalled: _stalled, ...facts } = report
   return { ...peer, ...facts, ...repoStat, ipfsAgent, problems: knownProblems(problems) }
+}
+
+/** Adds the problem `consensus` to running members that the leader reports as stalled. Go peers report none themselves. */
+export function withStalled(replies: readonly MemberReply[]): MemberReply[] {
+  const stalled = new Set(replies.flatMap((reply) => reply.stalled ?? []))
+  return replies.map((reply) => {
+    const { peer } = reply
+    if (peer.state !== 'up' || !stalled.has(peer.id)) return reply
+    return { ...reply, peer: { ...peer, problems: { consensus: Time.ZERO, ...peer.problems } } }
+  })
 }
 
 /**

@@ -9,7 +9,7 @@ import type { ClusterRepair, PeerMarks } from '../repair/index.ts'
 import { MAX_GONE_PEERS, OVERVIEW_TIMEOUT } from './defaults.ts'
 import type { GoneMember } from './known-members.ts'
 import type { Member } from './member.ts'
-import { emptyReport, ownReply, presumedReply, queryMember, withDistrust } from './member-replies.ts'
+import { emptyReport, ownReply, presumedReply, queryMember, withDistrust, withStalled } from './member-replies.ts'
 import type { MemberReply, ReportedPeer } from './member-replies.ts'
 import type { ClusterMetrics } from './metrics.ts'
 import { livePeers, pingOf } from './metrics.ts'
@@ -62,7 +62,7 @@ export async function readState(
     consensus.state.pinsPerPeer(options),
     isLocal ? knownReplies(components, members, options) : queryMembers(components, members, options)
   ])
-  const online = withDistrust(replies, { peerId, isFollower })
+  const online = withDistrust(withStalled(replies), { peerId, isFollower })
   const peers = [...online, ...gonePeers(gone, members, allocated)]
     .map((peer) => ({
       ...peer,

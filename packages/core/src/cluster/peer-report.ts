@@ -1,4 +1,4 @@
-import type { IpfsRepoStat, Time } from '@ipfs-cluster/api'
+import type { IpfsRepoStat, PeerId, Time } from '@ipfs-cluster/api'
 import { msgpack } from '../codec/index.ts'
 import type { OperationTotals } from '../pintracker/index.ts'
 
@@ -10,11 +10,13 @@ export interface PeerReport extends Partial<OperationTotals> {
   repoStat?: IpfsRepoStat | undefined
   /** Height of the highest change that it has merged. */
   height?: number | undefined
+  /** Raft members that do not replicate the log, as far as this peer can detect it. */
+  stalled?: PeerId[] | undefined
   /** Start of each problem of the peer, by the name of its check. */
   problems?: Record<string, Time> | undefined
 }
 
-const { absentable, int, ipfsRepoStatMsgpack, optional, record, struct, text, time } = msgpack
+const { absentable, int, ipfsRepoStatMsgpack, list, optional, record, struct, text, time } = msgpack
 
 export const peerReportMsgpack: msgpack.MsgpackCodec<PeerReport> = struct<PeerReport>({
   ipfsAgent: optional('a', absentable(text)),
@@ -23,5 +25,6 @@ export const peerReportMsgpack: msgpack.MsgpackCodec<PeerReport> = struct<PeerRe
   failed: optional('f', absentable(int)),
   retained: optional('rt', absentable(int)),
   height: optional('h', absentable(int)),
+  stalled: optional('s', absentable(list(text))),
   problems: optional('p', absentable(record(time)))
 })

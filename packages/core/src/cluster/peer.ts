@@ -144,6 +144,7 @@ export function createPeer(init: PeerInit): Peer {
         tracker.untrack(cid)
         events.emit('pin:delete', { cid })
       },
+      onHalt: (reason) => events.emit('halted', { reason }),
       outbox: (changes) => tracker.outbox(changes)
     },
     members: (metric) => metrics.latest(metric).map(({ peer }) => peer),
@@ -253,7 +254,7 @@ export function createPeer(init: PeerInit): Peer {
       datastore,
       hasUnconnectedMembers: () => ipfsSwarm.hasUnconnectedMembers,
       clocks: () => metrics.clockWarnings(),
-      diskUsage: () => diskUsageOf(datastore, init.datastore.location),
+      diskUsage: () => diskUsageOf(datastore, init.datastore.location, init.raft?.dataFolder),
       adder: parts.adder ?? adder(),
       network: members,
       ...(traces && { traces })

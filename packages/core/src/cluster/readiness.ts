@@ -9,7 +9,7 @@ import type { ClusterEvents } from './events.ts'
 export interface ReadinessComponents {
   log: Logger
   peerId: PeerId
-  consensus: Pick<Consensus, 'ready' | 'caughtUp' | 'peers' | 'outage'>
+  consensus: Pick<Consensus, 'ready' | 'caughtUp' | 'peers' | 'outage' | 'fault'>
   ipfs: Pick<IpfsConnector, 'ready' | 'id'>
   events: Pick<EventBus<ClusterEvents>, 'emit'>
 }
@@ -38,6 +38,8 @@ export class Readiness {
    * other members are offline can serve: otherwise, an orchestrator that restarts peers one by one would wait forever.
    */
   get waitingFor(): string | undefined {
+    const { fault } = this.#components.consensus
+    if (fault !== undefined) return `the consensus: ${fault}`
     const hasNoQuorum = !this.#isReady && (this.#components.consensus.outage?.missing.length ?? 0) > 0
     return hasNoQuorum ? undefined : this.#waitingFor
   }

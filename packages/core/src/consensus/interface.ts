@@ -68,6 +68,12 @@ export interface Consensus extends Startable {
    */
   readonly outage?: Outage | undefined
 
+  /** Why this peer must not serve requests, with the next step: it has halted, or has the log of another cluster. */
+  readonly fault?: string | undefined
+
+  /** Members that do not replicate the log, and so add nothing to the quorum. Only a leader reports other peers. */
+  readonly stalled?: readonly PeerId[]
+
   /** Number of members that must be online for a change; absent where each peer can change the pinset alone. */
   readonly quorum?: number
 
@@ -135,6 +141,8 @@ export interface UnpinOptions extends ChangeOptions {
 export interface ConsensusHooks {
   onPut(pin: Pin): void
   onDelete(cid: CID): void
+  /** The consensus cannot continue before the peer is restarted. */
+  onHalt?(reason: string): void
   /**
    * Transactional outbox: writes that reach the disk in the same batch as the changes, so that the work they cause on
    * this peer survives a restart. Called before the batch is written, and so before the other hooks.

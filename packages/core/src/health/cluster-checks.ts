@@ -19,15 +19,17 @@ const majority: Check = {
   ok: 'enough peers are up to change the pinset',
   find({ peers, quorum = 0 }) {
     const silent = peers.filter(({ state }) => state === 'silent')
-    const spare = peers.filter(({ state }) => state === 'up').length - quorum
-    if (silent.length === 0 || spare > 0) return undefined
-    const names = namesOf(silent)
+    const up = peers.filter(({ state }) => state === 'up')
+    const stalled = up.filter(({ problems }) => Object.hasOwn(problems, 'consensus'))
+    const spare = up.length - stalled.length - quorum
+    const lost = idsOf([...silent, ...stalled])
+    if (lost.length === 0 || spare > 0) return undefined
+    const advice = silent.length > 0 ? `start ${namesOf(silent)}` : `restore the replication to ${namesOf(stalled)}`
     if (spare === 0) {
       const text = 'if one more peer fails, nothing can be changed'
-      return { state: 'warning', text, advice: `start ${names} soon`, peers: idsOf(silent) }
+      return { state: 'warning', text, advice: `${advice} soon`, peers: lost }
     }
-    const text = `nothing can be changed before ${quorum} peers are up`
-    return { state: 'critical', text, advice: `start ${names}`, peers: idsOf(silent) }
+    return { state: 'critical', text: `nothing can be changed before ${quorum} peers are up`, advice, peers: lost }
   }
 }
 

@@ -35,6 +35,8 @@ export interface PeerState {
   readonly queuedSince?: Time | undefined
   /** True if the peer knows of changes that it has not merged. */
   readonly lacksChanges?: boolean | undefined
+  /** True if the peer is a Raft member that does not replicate the log. */
+  readonly isStalled?: boolean | undefined
   /** True if anybody in the network can use an API that changes pins. */
   readonly hasOpenApi?: boolean | undefined
 }

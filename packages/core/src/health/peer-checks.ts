@@ -20,6 +20,8 @@ interface PeerCheck {
    * @default 0
    */
   readonly after?: number
+  /** True if the facts come from the IPFS node, and are unknown while it is down. */
+  readonly needsNode?: boolean
   readonly ok: string
   /** @param now - Unix milliseconds */
   readonly isFailing: (peer: PeerState, now: number) => boolean
@@ -36,6 +38,13 @@ export const PEER_CHECKS = {
     text: (names) => `no IPFS node responds on ${names}, so that pins wait there`,
     advice: (names) => `start the IPFS node of ${names}`
   },
+  consensus: {
+    severity: 'critical',
+    ok: 'no running peer is excluded from the consensus',
+    isFailing: ({ isStalled = false }) => isStalled,
+    text: (names) => `the Raft log is not replicated to ${names}, so the cluster tolerates fewer failures`,
+    advice: (names) => `check the log of ${names} for a diverged Raft log or a lost connection to the leader`
+  },
   disk: {
     severity: 'critical',
     ok: 'the peers have room for further pins',
@@ -44,6 +53,7 @@ export const PEER_CHECKS = {
     advice: (names) => `free space on the disk that has the peer folder of ${names}`
   },
   capacity: {
+    needsNode: true,
     severity: 'critical',
     ok: 'no IPFS node is full',
     isFailing: ({ isFull = false }) => isFull,
@@ -51,6 +61,7 @@ export const PEER_CHECKS = {
     advice: (names) => `free disk space on ${names}, raise limits.storage there, or add a peer`
   },
   storage: {
+    needsNode: true,
     severity: 'warning',
     ok: 'the IPFS nodes have room for further content',
     isFailing: ({ repoSize = 0n, storageMax = 0n, isFull = false }) =>
@@ -59,6 +70,7 @@ export const PEER_CHECKS = {
     advice: (names) => `free space on ${names} with "ipfs-cluster-ctl ipfs gc", then "ipfs-cluster-ctl rebalance"`
   },
   swarm_key: {
+    needsNode: true,
     severity: 'critical',
     ok: 'no swarm.key is malformed',
     isFailing: ({ ipfsNetwork }) => ipfsNetwork?.swarmKey !== undefined,
@@ -66,6 +78,7 @@ export const PEER_CHECKS = {
     advice: (names) => `fix the file that the log of ${names} names, and restart the peer`
   },
   swarm: {
+    needsNode: true,
     severity: 'warning',
     ok: 'the IPFS nodes of the cluster reach each other',
     isFailing: ({ hasUnconnectedMembers = false }) => hasUnconnectedMembers,
@@ -73,6 +86,7 @@ export const PEER_CHECKS = {
     advice: (names) => `open the IPFS swarm port (4001) of the peer that the log of ${names} names`
   },
   network: {
+    needsNode: true,
     severity: 'warning',
     ok: 'no IPFS node is isolated',
     isFailing: ({ ipfsNetwork }) => ipfsNetwork?.isolated !== undefined,
@@ -80,6 +94,7 @@ export const PEER_CHECKS = {
     advice: (names) => `check the uplink and ipfs_node.bootstrap of ${names}, or set ipfs_node.profile to "private"`
   },
   reachable: {
+    needsNode: true,
     severity: 'warning',
     ok: 'no IPFS node is hidden behind a firewall',
     isFailing: ({ ipfsNetwork }) => ipfsNetwork?.unreachable !== undefined,
@@ -87,6 +102,7 @@ export const PEER_CHECKS = {
     advice: (names) => `open or forward the IPFS swarm port (4001) of ${names}`
   },
   address: {
+    needsNode: true,
     severity: 'warning',
     ok: 'no IPFS node announces a wrong address',
     isFailing: ({ ipfsNetwork }) => ipfsNetwork?.address !== undefined,
@@ -94,6 +110,7 @@ export const PEER_CHECKS = {
     advice: (names) => `correct ipfs_node.announce_multiaddress of ${names}; its log shows the observed address`
   },
   announce: {
+    needsNode: true,
     severity: 'warning',
     ok: 'no provider records expire',
     isFailing: ({ ipfsNetwork }) => ipfsNetwork?.announcing !== undefined,
@@ -149,16 +166,20 @@ export function knownProblems(problems: Readonly<Record<string, Time>>): Record<
 }
 
 /** Checks of the peers, each with all peers that fail it. */
-export const peerChecks: readonly Check[] = Array.from(BY_NAME, ([name, { severity, ok, text, advice }]) => ({
-  name,
-  ok,
-  find({ peers }) {
-    const failing = peers.filter(({ problems }) => Object.hasOwn(problems, name))
-    const names = namesOf(failing)
-    if (failing.length === 0) return undefined
-    return { state: severity, text: text(names), advice: advice(names), peers: failing.map(({ id }) => id) }
-  }
-}))
+export const peerChecks: readonly Check[] = Array.from(
+  BY_NAME,
+  ([name, { severity, needsNode = false, ok, text, advice }]) => ({
+    name,
+    ok,
+    find({ peers }) {
+      const failing = peers.filter(({ problems }) => Object.hasOwn(problems, name))
+      const names = namesOf(failing)
+      const isUnknown = needsNode && peers.some(({ problems }) => Object.hasOwn(problems, 'ipfs'))
+      if (failing.length === 0) return isUnknown ? 'unknown' : undefined
+      return { state: severity, text: text(names), advice: advice(names), peers: failing.map(({ id }) => id) }
+    }
+  })
+)
 
 /** Start of a problem as the peers that have it report; undefined if none does. */
 export function failingSince(name: string, peers: readonly Pick<PeerOverview, 'problems'>[]): Time | undefined {

@@ -4,11 +4,11 @@ import type { PartToEncode } from '@ipfs-cluster/multipart'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import { equals } from 'multiformats/bytes'
 import type { CID } from 'multiformats/cid'
+import { codecName, hashName } from '@ipfs-cluster/unixfs'
 import { partsOf } from './block.ts'
 import { encodeCar, encodeCarHeader } from './car.ts'
 import { ALIVE_CHECK_INTERVAL, PARALLEL_CALLS } from './defaults.ts'
 import { invalidResponse, parseResponseCid } from './kubo-error.ts'
-import { codecName, hashName } from './multicodec.ts'
 import type { CallTimeout } from './call-timeout.ts'
 import type { CarStats } from './car.ts'
 import type { Block } from './interface.ts'
@@ -50,7 +50,13 @@ export class BlockWriter {
 
   async put(blocks: AsyncIterable<Block> | Iterable<Block>, options: AbortOptions): Promise<void> {
     this.#hasImport ??= await this.#probeImport(options)
-    return this.#hasImport ? this.#import(blocks, options) : this.#putAll(blocks, options)
+    try {
+      await (this.#hasImport ? this.#import(blocks, options) : this.#putAll(blocks, options))
+    } catch (err) {
+      // The node or its access rules may have changed since the probe.
+      this.#hasImport = undefined
+      throw err
+    }
   }
 
   /** Sends an import without a body, which a node that has the command refuses with another status. */
@@ -78,10 +84,6 @@ export class BlockWriter {
         stored ??= Stats?.BlockCount
       }
       if (stored !== sent.blocks) throw invalidResponse(IMPORT, `stored ${stored ?? 'no'} blocks of ${sent.blocks}`)
-    } catch (err) {
-      // The node may have been replaced by one without the command.
-      this.#hasImport = undefined
-      throw err
     } finally {
       clearInterval(watch)
       timeout.dispose()

@@ -1,36 +1,14 @@
 import { hash } from 'node:crypto'
+import { blockOfParts } from '@ipfs-cluster/unixfs'
 import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import * as Digest from 'multiformats/hashes/digest'
 import type { Block } from './interface.ts'
 
+export { blockOfParts, sizeOf } from '@ipfs-cluster/unixfs'
+
 const SHA2_256 = 0x12
-
-/**
- * A block in several buffers. V8 would keep the getter of an object literal, and with it the buffers, until it collects
- * the whole heap; those of a class are freed with the young objects.
- */
-class BlockOfParts implements Block {
-  readonly cid: CID
-  readonly parts: readonly Uint8Array[]
-  pin?: boolean
-  #data: Uint8Array | undefined
-
-  constructor(cid: CID, parts: readonly Uint8Array[]) {
-    this.cid = cid
-    this.parts = parts
-  }
-
-  get data(): Uint8Array {
-    return (this.#data ??= Buffer.concat(this.parts))
-  }
-}
-
-/** Creates a block from several buffers, which are concatenated only if `data` is read. */
-export function blockOfParts(cid: CID, parts: readonly Uint8Array[]): Block {
-  return new BlockOfParts(cid, parts)
-}
 
 /** Returns a copy of a block with another `pin`. Spreading a block would lose the data of {@link blockOfParts}. */
 export function withPin(block: Block, pin: boolean): Block {
@@ -38,19 +16,9 @@ export function withPin(block: Block, pin: boolean): Block {
   return Object.assign(parts === undefined ? { cid, data: block.data } : blockOfParts(cid, parts), { pin })
 }
 
-/** Size of a block in bytes. */
-export function sizeOf(block: Block): number {
-  return block.parts === undefined ? block.data.length : lengthOf(block.parts)
-}
-
 /** The bytes of a block, without concatenating them. */
 export function partsOf(block: Block): readonly Uint8Array[] {
   return block.parts ?? [block.data]
-}
-
-/** Total size in bytes. */
-export function lengthOf(parts: readonly Uint8Array[]): number {
-  return parts.reduce((sum, { length }) => sum + length, 0)
 }
 
 /** Key for maps: the multihash as text, since all CIDs with the same multihash name the same block. */

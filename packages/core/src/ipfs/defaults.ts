@@ -1,6 +1,7 @@
 /** Values of `ipfs_connector.ipfshttp` as the Go release v1.1.6 writes them; durations in milliseconds. */
 export const IPFS_HTTP_DEFAULTS = {
   nodeMultiaddress: '/ip4/127.0.0.1/tcp/5001',
+  authSecret: '',
   connectSwarmsDelay: 30_000,
   ipfsRequestTimeout: 5 * 60_000,
   pinTimeout: 2 * 60_000,
@@ -19,8 +20,8 @@ export const MAX_ADDRESSES = 1000
 /** Characters of the agent version that are kept. */
 export const MAX_AGENT_VERSION = 100
 
-/** Milliseconds for which the node's identity is cached, so that a list of a million statuses requests it once. */
-export const ID_TTL = 1000
+/** Milliseconds for which callers share a pending request for the node's identity. */
+export const ID_SHARING = 1000
 
 /** Delays between attempts to reach the node. */
 export const READY_BACKOFF = { initial: 100, max: 1000, jitter: 0 } as const

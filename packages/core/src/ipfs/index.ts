@@ -23,10 +23,8 @@ export type { Endpoint } from './endpoint.ts'
 export { IpfsContent } from './ipfs-content.ts'
 export { JsonObjects } from './json-objects.ts'
 export { connectReason, isNodeAway, isOutOfSpace, KuboError } from './kubo-error.ts'
-export { HASH_CODES } from './multicodec.ts'
-export { parseIpfsPath } from './paths.ts'
+export { HASH_CODES } from '@ipfs-cluster/unixfs'
 export { isPinnedAs } from './pin-status.ts'
-export type { IpfsPath } from './paths.ts'
 export type * from './interface.ts'
 
 /**

@@ -1,5 +1,6 @@
 import type { IpfsId, IpfsRepoGc, IpfsRepoStat, Multiaddr, PeerId, Pin } from '@ipfs-cluster/api'
 import type { AbortOptions, ComponentLogger, Metrics, Startable, Tracer } from '@ipfs-cluster/utils'
+import type { Block as DagBlock } from '@ipfs-cluster/unixfs'
 import type { CID } from 'multiformats/cid'
 
 /** State of a CID in the pinset of an IPFS node. */
@@ -13,11 +14,7 @@ export interface IpfsPin {
 }
 
 /** A block to store in an IPFS node. */
-export interface Block {
-  cid: CID
-  readonly data: Uint8Array
-  /** The same bytes in several buffers. Prefer it to `data`, which may have to be concatenated first. */
-  readonly parts?: readonly Uint8Array[]
+export interface Block extends DagBlock {
   /** If true, `putBlocks` pins this block recursively after it has stored all blocks. */
   pin?: boolean
 }
@@ -62,6 +59,12 @@ export interface ContentSource {
    * @throws ClusterError `ERR_CONTENT_UNAVAILABLE` if no peer sends the block in time
    */
   getBlock(cid: CID, options?: GetContentOptions): Promise<Uint8Array>
+  /**
+   * Announces that all blocks below a CID will be requested, in depth-first order.
+   *
+   * @param signal - abort it after the last block
+   */
+  readAhead?(root: CID, signal: AbortSignal): void
 }
 
 /**
@@ -98,6 +101,8 @@ export interface IpfsConnector extends Startable {
   putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options?: AbortOptions): Promise<void>
   /** @param options - `isLocal` prevents the node from fetching the block from others */
   getBlock(cid: CID, options?: AbortOptions & { isLocal?: boolean }): Promise<Uint8Array>
+  /** Streams a DAG as a CAR in depth-first order, not verified. Fails at the first block that the node lacks. */
+  exportDag?(root: CID, options?: AbortOptions): AsyncIterable<Uint8Array>
   /** Deletes blocks. Ignores missing ones, and fails for those of a pin. */
   removeBlocks(cids: readonly CID[], options?: AbortOptions): Promise<void>
   repoStat(options?: AbortOptions): Promise<IpfsRepoStat>
@@ -124,6 +129,12 @@ export interface IpfsHttpInit {
    * @default '/ip4/127.0.0.1/tcp/5001'
    */
   nodeMultiaddress?: Multiaddr
+  /**
+   * Credentials for the node, in the format of Kubo's `AuthSecret`: `bearer:TOKEN` or `basic:USER:PASSWORD`.
+   *
+   * @default none
+   */
+  authSecret?: string
   /**
    * Delay after the start until the IPFS nodes of all peers are connected to one another, so that they find blocks
    * without the DHT; 0 disables it.

@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { ClusterError, cidToText, encodeQuery, plainReason } from '@ipfs-cluster/api'
+import { ClusterError, cidToText, encodeQuery, parseIpfsPath, plainReason } from '@ipfs-cluster/api'
 import type { IpfsId, IpfsRepoGc, IpfsRepoStat, Multiaddr, PeerId, Pin } from '@ipfs-cluster/api'
 import { abortable, backoff, messageOf, nullLogger } from '@ipfs-cluster/utils'
 import type { AbortOptions, Logger } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import { BlockWriter } from './block-writer.ts'
 import {
-  ID_TTL,
+  ID_SHARING,
   IPFS_HTTP_DEFAULTS,
   MAX_ADDRESSES,
   MAX_AGENT_VERSION,
@@ -20,7 +20,6 @@ import { findPins } from './find-pins.ts'
 import { IpfsMetrics } from './ipfs-metrics.ts'
 import { invalidResponse, KuboError, parseResponseCid, responseError, isNotPinnedResponse } from './kubo-error.ts'
 import { KuboRpc } from './kubo-rpc.ts'
-import { parseIpfsPath } from './paths.ts'
 import { PinListParser } from './pin-list-parser.ts'
 import { firstPinStatus, isPinnedAs } from './pin-status.ts'
 import { Pinner } from './pinner.ts'
@@ -61,7 +60,7 @@ export class IpfsHttp implements IpfsConnector {
   #ready: Promise<void> | undefined
   #changes = 0
 
-  /** @throws ClusterError `ERR_BAD_MULTIADDR` */
+  /** @throws ClusterError `ERR_BAD_MULTIADDR`, `ERR_IPFS_AUTH` for a malformed secret */
   constructor(components: IpfsHttpComponents, init: IpfsHttpInit = {}) {
     this.#components = components
     this.#settings = { ...IPFS_HTTP_DEFAULTS, ...init }
@@ -69,6 +68,7 @@ export class IpfsHttp implements IpfsConnector {
     const { nodeMultiaddress, ipfsRequestTimeout, pinTimeout } = this.#settings
     this.#rpc = new KuboRpc({
       endpoint: parseEndpoint(nodeMultiaddress),
+      authSecret: this.#settings.authSecret,
       requestTimeout: ipfsRequestTimeout,
       tracer: components.tracer
     })
@@ -84,11 +84,11 @@ export class IpfsHttp implements IpfsConnector {
   }
 
   async id(options: AbortOptions = {}): Promise<IpfsId> {
-    return (await this.#cachedIdentity(options)).id
+    return (await this.#currentIdentity(options)).id
   }
 
   async agentVersion(options: AbortOptions = {}): Promise<string> {
-    return (await this.#cachedIdentity(options)).agentVersion
+    return (await this.#currentIdentity(options)).agentVersion
   }
 
   async ready(options: AbortOptions = {}): Promise<void> {
@@ -213,6 +213,11 @@ export class IpfsHttp implements IpfsConnector {
     return this.#rpc.bytes(`block/get?arg=${cidToText(cid)}${isLocal ? '&offline=true' : ''}`, options)
   }
 
+  exportDag(root: CID, options: AbortOptions = {}): AsyncIterable<Uint8Array> {
+    const path = `dag/export?arg=${cidToText(root)}&offline=true`
+    return this.#rpc.stream(path, { ...options, timeout: { kind: 'idle' } })
+  }
+
   async removeBlocks(cids: readonly CID[], options: AbortOptions = {}): Promise<void> {
     const { removeBlocks } = await import('./kubo-commands.ts')
     for (let i = 0; i < cids.length; i += REMOVE_BATCH_SIZE) {
@@ -327,11 +332,13 @@ export class IpfsHttp implements IpfsConnector {
     return () => connecting.abort()
   }
 
-  async #cachedIdentity(options: AbortOptions): Promise<NodeIdentity> {
+  /** Never cached, since callers report it as the current state of the node. */
+  async #currentIdentity(options: AbortOptions): Promise<NodeIdentity> {
     options.signal?.throwIfAborted()
-    if (this.#identity === undefined || performance.now() - this.#identity.requestedAt > ID_TTL) {
+    if (this.#identity === undefined || performance.now() - this.#identity.requestedAt > ID_SHARING) {
       // Shared by concurrent callers, so it must not end with the signal of one.
-      this.#identity = { requestedAt: performance.now(), response: this.#fetchIdentity({}) }
+      const response = this.#fetchIdentity({}).finally(() => (this.#identity = undefined))
+      this.#identity = { requestedAt: performance.now(), response }
     }
     return abortable(this.#identity.response, options)
   }

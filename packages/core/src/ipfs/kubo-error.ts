@@ -51,6 +51,10 @@ export function responseError(path: string, status: number, body: Uint8Array): C
   const message = kuboMessageIn(text)
   if (message !== undefined) return new KuboError(path, status, message)
   const excerpt = text.slice(0, MAX_EXCERPT)
+  if (status === 401 || status === 403) {
+    const reason = `the IPFS node denied access; check ipfs_connector.ipfshttp.auth_secret (${excerpt.trim()})`
+    return new ClusterError('ERR_IPFS_AUTH', `IPFS request failed (${path}). Code ${status}: ${reason}`)
+  }
   return new ClusterError('ERR_IPFS', `IPFS request failed (is it running?) (${path}). Code ${status}: ${excerpt}`)
 }
 

@@ -1,4 +1,4 @@
-import { ClusterError } from '@ipfs-cluster/api'
+import { authorizationOf, ClusterError } from '@ipfs-cluster/api'
 import { messageOf, traced } from '@ipfs-cluster/utils'
 import type { AbortOptions, Tracer } from '@ipfs-cluster/utils'
 import { Pool } from 'undici'
@@ -54,6 +54,8 @@ interface StreamedResponse {
 
 export interface KuboRpcInit {
   endpoint: Endpoint
+  /** `auth_secret`. @default none */
+  authSecret?: string
   /** `ipfs_request_timeout` in milliseconds. */
   requestTimeout: number
   /** Absent: calls are not traced. */
@@ -64,8 +66,8 @@ export interface KuboRpcInit {
  * Client of a node's RPC API. A `path` is the part of the URL after `/api/v0/`, including the query.
  *
  * Every call throws ClusterError `ERR_IPFS_UNAVAILABLE` if the node cannot be reached or disconnects, `ERR_IPFS` if it
- * returns an error or an invalid response, `ERR_IPFS_TIMEOUT` on timeout, and the reason of the caller's signal if that
- * aborts.
+ * returns an error or an invalid response, `ERR_IPFS_AUTH` if it denies access, `ERR_IPFS_TIMEOUT` on timeout, and the
+ * reason of the caller's signal if that aborts.
  */
 export class KuboRpc {
   readonly #endpoint: Endpoint
@@ -75,8 +77,14 @@ export class KuboRpc {
   /** For responses that are read as they arrive. */
   readonly #pool: Pool
   readonly #tracer: Tracer | undefined
+  readonly #credentials: Readonly<Record<string, string>>
 
-  constructor({ endpoint, requestTimeout, tracer }: KuboRpcInit) {
+  constructor({ endpoint, authSecret = '', requestTimeout, tracer }: KuboRpcInit) {
+    const authorization = authorizationOf(authSecret)
+    if (authSecret !== '' && authorization === undefined) {
+      throw new ClusterError('ERR_IPFS_AUTH', 'invalid auth_secret: use bearer:TOKEN or basic:USER:PASSWORD')
+    }
+    this.#credentials = authorization === undefined ? {} : { authorization }
     this.#endpoint = endpoint
     this.#tracer = tracer
     this.#timeout = { kind: 'total', milliseconds: requestTimeout, setting: 'ipfs_request_timeout' }
@@ -129,7 +137,7 @@ export class KuboRpc {
   ): Promise<CollectedResponse> {
     const timeout = this.#timeoutOf(path, options)
     const collector = new ResponseCollector({ limits: RESPONSE_LIMITS, onData })
-    const cancel = this.#connections.post(API + path, this.#traceHeaders(), collector)
+    const cancel = this.#connections.post(API + path, this.#headers(), collector)
     const onAbort = (): void => cancel(timeout.signal.reason as Error)
     timeout.signal.addEventListener('abort', onAbort, { once: true })
     try {
@@ -219,7 +227,7 @@ export class KuboRpc {
 
   async #request(path: string, { upload }: StreamOptions, timeout: CallTimeout): Promise<StreamedResponse> {
     const { signal } = timeout
-    const headers = this.#traceHeaders()
+    const headers = this.#headers()
     try {
       if (upload === undefined) {
         const response = await this.#pool.request({ method: 'POST', path: API + path, headers, signal })
@@ -240,9 +248,9 @@ export class KuboRpc {
     return traced(this.#tracer, `POST ${API}${command}`, { kind: 'client', attributes }, call)
   }
 
-  #traceHeaders(): Record<string, string> {
+  #headers(): Record<string, string> {
     const span = this.#tracer?.active
-    return span === undefined ? {} : { traceparent: span.traceparent }
+    return span === undefined ? this.#credentials : { ...this.#credentials, traceparent: span.traceparent }
   }
 
   #toClusterError(path: string, error: unknown, timeout: CallTimeout): unknown {

@@ -2,8 +2,7 @@ import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import { equals } from 'multiformats/bytes'
 import * as Digest from 'multiformats/hashes/digest'
 import { CID } from 'multiformats/cid'
-import { codecName, hashName } from './multicodec.ts'
-import { hasherOf } from './hashers.ts'
+import { codecName, hashName, hasherOf } from '@ipfs-cluster/unixfs'
 import type { Block } from './interface.ts'
 
 /** IPFS nodes reject shorter digests, for which collisions can be found. */
@@ -39,5 +38,5 @@ function digestOf(cid: CID, data: Uint8Array): Uint8Array {
     const code = `0x${cid.multihash.code.toString(16)}`
     throw new ClusterError('ERR_BAD_CAR', `block ${cidToText(cid)}: unknown hash function ${code}`)
   }
-  return hasher.digest(data).subarray(0, cid.multihash.size)
+  return hasher.digest(data, cid.multihash.size).subarray(0, cid.multihash.size)
 }

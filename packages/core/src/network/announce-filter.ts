@@ -10,22 +10,23 @@ import type { Multiaddr } from '@ipfs-cluster/api'
  */
 export function announceFilter(denied: readonly Multiaddr[]): (address: Multiaddr) => boolean {
   const exact = new Set<string>()
-  const networks = new BlockList()
+  // In one list, an IPv6 network such as ::/3 would also match all IPv4 addresses, by their mapped form.
+  const networks = { ipv4: new BlockList(), ipv6: new BlockList() }
   for (const address of denied) {
     if (!addMask(networks, address)) exact.add(address)
   }
   return (address) => {
     if (exact.has(address)) return false
     const host = hostOf(address)
-    return host === undefined || !networks.check(host.value, host.family)
+    return host === undefined || !networks[host.family].check(host.value, host.family)
   }
 }
 
-function addMask(networks: BlockList, address: Multiaddr): boolean {
+function addMask(networks: Record<'ipv4' | 'ipv6', BlockList>, address: Multiaddr): boolean {
   const prefix = multiaddrValue(parseMultiaddr(address), 'ipcidr')
   const host = hostOf(address)
   if (prefix === undefined || host === undefined) return false
-  networks.addSubnet(host.value, Number(prefix), host.family)
+  networks[host.family].addSubnet(host.value, Number(prefix), host.family)
   return true
 }
 

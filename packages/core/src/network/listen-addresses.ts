@@ -1,11 +1,37 @@
-import { ClusterError, parseMultiaddr } from '@ipfs-cluster/api'
+import { ClusterError } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/utils'
+import type { Logger } from '@ipfs-cluster/utils'
+import { tcpAddress } from '@ipfs-cluster/utils/multiaddr'
 
-/** True if this peer can listen on the address or dial it: TCP, or WebSocket over TCP. */
-export function isServable(address: Multiaddr): boolean {
-  const protocols = parseMultiaddr(address).map(({ protocol }) => protocol)
-  return protocols[1] === 'tcp' && protocols.slice(2).every((protocol) => protocol === 'ws' || protocol === 'p2p')
+const SUPPORTED = 'use /tcp/PORT or /tcp/PORT/ws'
+
+/**
+ * Selects the addresses that a host can listen on, TCP and WebSocket, and logs the others.
+ *
+ * @throws ClusterError `ERR_LISTEN` if there are only others
+ */
+export function servableAddresses(addresses: readonly Multiaddr[], log: Logger): Multiaddr[] {
+  const servable = addresses.filter((address) =>
+    ['', 'ws', 'p2p', 'ws/p2p'].includes(tcpAddress(address)?.suffix ?? 'none')
+  )
+  const skipped = addresses.filter((address) => !servable.includes(address))
+  if (servable.length === 0 && skipped.length > 0) {
+    throw new ClusterError('ERR_LISTEN', `cannot listen on ${skipped.join(', ')}: unsupported transport; ${SUPPORTED}`)
+  }
+  for (const address of skipped) {
+    // The default configuration has an address of draft QUIC, which the Go release skips as well.
+    log[address.endsWith('/quic') ? 'debug' : 'warn'](
+      `not listening on ${address}: unsupported transport; ${SUPPORTED}`
+    )
+  }
+  return [...new Set(servable)].filter((address) => !isCovered(address, servable))
+}
+
+/** True if a wildcard address has the same port. The Go release binds both, with `SO_REUSEPORT`. */
+function isCovered(address: Multiaddr, all: readonly Multiaddr[]): boolean {
+  const wildcard = address.replace(/^\/ip4\/[^/]+/, '/ip4/0.0.0.0').replace(/^\/ip6\/[^/]+/, '/ip6/::')
+  return wildcard !== address && tcpAddress(address)?.port !== 0 && all.includes(wildcard)
 }
 
 /** True if the address leads through a relay. */
@@ -14,9 +40,8 @@ export function isRelayed(address: Multiaddr): boolean {
 }
 
 /** The error for an address that cannot be listened on. */
-export function listenFailure(cause: unknown, address: Multiaddr): unknown {
-  const reason = LISTEN_CAUSES.find(([pattern]) => pattern.test(messageOf(cause)))?.[1]
-  if (reason === undefined) return cause
+export function listenFailure(cause: unknown, address: Multiaddr): ClusterError {
+  const reason = LISTEN_CAUSES.find(([pattern]) => pattern.test(messageOf(cause)))?.[1] ?? messageOf(cause)
   return new ClusterError('ERR_LISTEN', `cannot listen on ${address}: ${reason}`, { cause })
 }
 

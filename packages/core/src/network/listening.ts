@@ -1,6 +1,7 @@
 import { createServer } from 'node:net'
-import { multiaddrValue, parseMultiaddr } from '@ipfs-cluster/api'
+import type { ListenOptions } from 'node:net'
 import type { Multiaddr as AddressText } from '@ipfs-cluster/api'
+import { bindOptions, tcpAddress } from '@ipfs-cluster/utils/multiaddr'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { listenFailure } from './listen-addresses.ts'
@@ -20,8 +21,15 @@ export function listening(): (components: ListeningComponents) => Listening {
   return ({ transportManager }) => ({
     async listen(address) {
       try {
-        await checkAvailable(address)
-        await transportManager.listen([multiaddr(address)])
+        const tcp = tcpAddress(address)
+        if (tcp === undefined) throw new Error('it has no TCP port')
+        const options = await bindOptions(tcp)
+        await checkAvailable(options)
+        // libp2p would resolve a name without regard to its IP version.
+        const ip = `/${options.host.includes(':') ? 'ip6' : 'ip4'}/${options.host}`
+        await transportManager.listen([
+          multiaddr(address.replace(/^\/dns[46]?\/[^/]+/, ip).replace(/\/p2p\/[^/]+$/, ''))
+        ])
       } catch (err) {
         throw listenFailure(err, address)
       }
@@ -30,12 +38,11 @@ export function listening(): (components: ListeningComponents) => Listening {
 }
 
 /** libp2p keeps a listener that has failed, so availability is checked first. */
-async function checkAvailable(address: AddressText): Promise<void> {
-  const parts = parseMultiaddr(address)
+async function checkAvailable(options: ListenOptions): Promise<void> {
   const server = createServer()
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject)
-    server.listen({ host: parts[0]?.value, port: Number(multiaddrValue(parts, 'tcp')) }, resolve)
+    server.listen(options, resolve)
   })
   await new Promise((resolve) => server.close(resolve))
 }

@@ -23,7 +23,7 @@ import { Dialer } from './dialer.ts'
 import { DuplicateIdentityCheck } from './duplicate-identity.ts'
 import type { Network, NetworkComponents, NetworkEvents, NetworkInit } from './interface.ts'
 import { RateLimiter } from './rate-limiter.ts'
-import { isRelayed, isServable } from './listen-addresses.ts'
+import { isRelayed, servableAddresses } from './listen-addresses.ts'
 import { Mdns } from './mdns/mdns.ts'
 import { addConfiguredAddresses, Peerstore } from './peerstore.ts'
 import { splitPeer } from './peerstore-file.ts'
@@ -228,14 +228,7 @@ export class Libp2pNetwork implements Network {
   }
 
   #listenAddresses(): Multiaddr[] {
-    const { listenMultiaddress = DEFAULT_LISTEN } = this.#init
-    const skipped = listenMultiaddress.filter((address) => !isServable(address))
-    const message = `ignored listen addresses other than TCP and WebSocket: ${skipped.join(', ')}`
-    if (skipped.length > 0 && skipped.length === listenMultiaddress.length)
-      this.#log.warn(`no peer can connect to this one: ${message}. Add a TCP address to cluster.listen_multiaddress.`)
-    // The default configuration has a QUIC address, so skipping one is routine.
-    else if (skipped.length > 0) this.#log.debug(message)
-    return listenMultiaddress.filter(isServable)
+    return servableAddresses(this.#init.listenMultiaddress ?? DEFAULT_LISTEN, this.#log)
   }
 
   #addListeners(libp2p: Libp2p<HostServices>): void {

@@ -22,6 +22,7 @@ import {
   MAX_PENDING_INBOUND
 } from './defaults.ts'
 import type { ProtocolHost, ProtocolHostInit } from './interface.ts'
+import { servableAddresses } from './listen-addresses.ts'
 import { listening } from './listening.ts'
 import type { Listening } from './listening.ts'
 import { startHost } from './start-host.ts'
@@ -52,7 +53,8 @@ export class Libp2pProtocolHost implements ProtocolHost {
 
   async start(): Promise<void> {
     if (this.#libp2p !== undefined) return
-    const { listenMultiaddress: addresses, privateKey, log } = this.#init
+    const { listenMultiaddress, privateKey, log } = this.#init
+    const addresses = servableAddresses(listenMultiaddress, log)
     const libp2p = await createHost(addresses, privateKey)
     this.#listener = await startHost(libp2p, addresses, log)
     this.#libp2p = libp2p

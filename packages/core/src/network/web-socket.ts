@@ -1,6 +1,6 @@
 import { parseMultiaddr } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
-import { lazyTransport } from '@ipfs-cluster/utils/libp2p'
+import { lazyTransport, withWebSocketErrors } from '@ipfs-cluster/utils/libp2p'
 import type { Transport } from '@libp2p/interface'
 import type { WebSocketsComponents } from '@libp2p/websockets'
 import { multiaddr } from '@multiformats/multiaddr'
@@ -25,6 +25,6 @@ export async function webSocketTransport(listen: readonly Multiaddr[]): Promise<
     name: '@libp2p/websockets',
     listen: listen.map((address) => multiaddr(address)),
     matches: (address) => isWebSocket(address.toString()),
-    load: async () => (await import('@libp2p/websockets')).webSockets()
+    load: async () => withWebSocketErrors((await import('@libp2p/websockets')).webSockets())
   })
 }

@@ -29,7 +29,7 @@ export interface ShardsComponents {
   logger: ComponentLogger
   peerId: PeerId
   state: Pick<PinState, 'get'>
-  ipfs: Pick<IpfsConnector, 'getBlock' | 'putBlocks' | 'pinStatus'>
+  ipfs: Pick<IpfsConnector, 'getBlock' | 'exportDag' | 'putBlocks' | 'pinStatus'>
   /** Peers that are up according to their metrics, including this one. */
   livePeers(): readonly PeerId[]
   /** Peers that hold a shard although it is allocated to others. */

@@ -1,8 +1,9 @@
 import { abortable } from '@ipfs-cluster/utils'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
-import type { ContentSource, GetContentOptions, IpfsConnector } from '../ipfs/interface.ts'
+import type { ContentSource, GetContentOptions } from '../ipfs/interface.ts'
 import { getVerified, readContent } from '../ipfs/ipfs-content.ts'
+import { ExportedBlocks } from './exported-blocks.ts'
 import type { ItemComponents } from './item-blocks.ts'
 import { ItemBlocks } from './item-blocks.ts'
 
@@ -35,18 +36,26 @@ export async function incompleteContent(
 }
 
 class ItemContent implements ContentSource {
-  readonly #ipfs: Pick<IpfsConnector, 'getBlock'>
+  readonly #ipfs: ItemComponents['ipfs']
   readonly #item: () => Promise<ItemBlocks | undefined>
+  #exported: ExportedBlocks | undefined
 
-  constructor(ipfs: Pick<IpfsConnector, 'getBlock'>, item: () => Promise<ItemBlocks | undefined>) {
+  constructor(ipfs: ItemComponents['ipfs'], item: () => Promise<ItemBlocks | undefined>) {
     this.#ipfs = ipfs
     this.#item = item
+  }
+
+  readAhead(root: CID, signal: AbortSignal): void {
+    const car = this.#ipfs.exportDag?.(root, { signal })
+    this.#exported = car && new ExportedBlocks(car)
   }
 
   async getBlock(cid: CID, options: GetContentOptions = {}): Promise<Uint8Array> {
     return readContent(cid, options, async (signal) => {
       const item = await abortable(this.#item(), { signal })
-      return (await item?.getBlock(cid, { signal })) ?? getVerified(this.#ipfs, cid, { signal })
+      const fetch = (): Promise<Uint8Array> => getVerified(this.#ipfs, cid, { signal })
+      if (item !== undefined) return (await item.getBlock(cid, { signal })) ?? fetch()
+      return this.#exported === undefined ? fetch() : abortable(this.#exported.get(cid, fetch), { signal })
     })
   }
 }

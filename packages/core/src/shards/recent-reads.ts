@@ -1,3 +1,6 @@
+/** Bytes that an entry counts at least, so that the number of tiny blocks is bounded too. */
+const MIN_ENTRY_SIZE = 512
+
 /** Cache of active and recent reads, so that concurrent and repeated requests cause a single read. */
 export class RecentReads {
   readonly #limit: number
@@ -18,7 +21,7 @@ export class RecentReads {
     const data = read()
     this.#reads.set(key, data)
     data.then(
-      ({ length }) => this.#cache(key, length),
+      ({ length }) => this.#cache(key, Math.max(length, MIN_ENTRY_SIZE)),
       () => this.#reads.delete(key)
     )
     return data

@@ -230,7 +230,13 @@ describe('healthChecks', () => {
       { ipfs: Time.ZERO }
     ]
     const found = failing(state(peers.map((problems, n) => peer(`node${n}`, { problems }))))
-    expect(found.map(({ name, state: result }) => `${name} ${result}`)).toEqual(['ipfs critical', 'pins warning'])
+    expect(found.map(({ name, state: result }) => `${name} ${result}`)).toEqual([
+      'ipfs critical',
+      'pins warning',
+      ...['capacity', 'storage', 'swarm_key', 'swarm', 'network', 'reachable', 'address', 'announce'].map(
+        (name) => `${name} unknown`
+      )
+    ])
     expect(found[0]).toMatchObject({ since, peers: ['12D3KooWnode1', '12D3KooWnode2', '12D3KooWnode3'] })
   })
 

@@ -1,11 +1,10 @@
+import { hasherOf, HASH_CODES } from '@ipfs-cluster/unixfs'
 import { createServer } from 'node:http'
 import { once } from 'node:events'
 import { parseMultipart } from '@ipfs-cluster/multipart'
 import { CarBlockIterator } from '@ipld/car'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
-import { hasherOf } from '../../src/ipfs/hashers.ts'
-import { HASH_CODES } from '../../src/ipfs/multicodec.ts'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 

@@ -570,6 +570,13 @@ describe('the identity of the node', () => {
     expect(node.calls).toEqual(['id'])
   })
 
+  it('is an error as soon as the node has died', async () => {
+    const ipfs = connect()
+    await ipfs.id()
+    node.on('id', (_, response) => response.destroy())
+    expect(await errorOf(ipfs.id())).toMatchObject({ code: 'ERR_IPFS_UNAVAILABLE' })
+  })
+
   it('is returned to the other callers if one aborts', async () => {
     const answer = Promise.withResolvers<void>()
     node.on('id', async (_, response) => {

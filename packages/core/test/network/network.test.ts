@@ -161,11 +161,10 @@ describe('connecting', () => {
     expect(await roundTrip(await b.net.open(a.net.peerId, PROTOCOL), 'web')).toBe('web')
   })
 
-  it('warns if it ignores all listen addresses, but not if one is left', async () => {
+  it('fails if it can serve none of its listen addresses, but not if one is left', async () => {
     const quic = '/ip4/0.0.0.0/udp/9096/quic'
-    const none = await networks.start({ listenMultiaddress: [quic] })
+    await expect(networks.start({ listenMultiaddress: [quic] })).rejects.toThrow(`cannot listen on ${quic}`)
     const one = await networks.start({ listenMultiaddress: [quic, '/ip4/127.0.0.1/tcp/0'] })
-    expect(none.lines).toContainEqual(expect.stringMatching(/^no peer can connect to this one: .*\/udp\/9096\/quic/))
     expect(one.lines.join()).not.toContain(quic)
   })
 

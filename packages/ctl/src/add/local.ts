@@ -12,6 +12,8 @@ export interface WalkOptions {
   readonly recursive: boolean
   /** Includes files whose name begins with a dot. Those named on the command line are always included. */
   readonly hidden: boolean
+  readonly preserveMode?: boolean
+  readonly preserveMtime?: boolean
 }
 
 /** Size of the chunks of a large file in bytes: few system calls, and little memory with many files. */
@@ -40,16 +42,24 @@ interface Walk extends WalkOptions {
 }
 
 async function* walk(path: string, name: string, type: FileType, options: Walk): AsyncGenerator<AddEntry, void, void> {
+  const metadata = options.preserveMode === true || options.preserveMtime === true ? await metadataOf(path) : {}
   if (type.isDirectory()) {
-    yield { type: 'directory', name }
+    yield { type: 'directory', name, ...metadata }
     yield* walkFolder(path, name, options)
   } else if (type.isSymbolicLink()) {
-    yield { type: 'symlink', name, target: await readlink(path) }
+    yield { type: 'symlink', name, ...metadata, target: await readlink(path) }
   } else if (type.isFile()) {
-    yield { type: 'file', name, content: options.smallFiles.read(path) ?? readFile(path) }
+    yield { type: 'file', name, ...metadata, content: options.smallFiles.read(path) ?? readFile(path) }
   } else {
     throw new Error(`unrecognized file type for ${path}: it is not a file, folder or symbolic link`)
   }
+}
+
+async function metadataOf(path: string): Promise<Pick<AddEntry, 'mode' | 'mtimeNs'>> {
+  const { mode, mtimeNs } = await lstat(path, { bigint: true }).catch((error: unknown) => {
+    throw lstatError(error, path)
+  })
+  return { mode: Number(mode), mtimeNs }
 }
 
 async function* walkFolder(folder: string, name: string, options: Walk): AsyncGenerator<AddEntry, void, void> {

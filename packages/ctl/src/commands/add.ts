@@ -2,6 +2,7 @@ import {
   chooseRedundancy,
   DEFAULT_SHARD_SIZE,
   defaultAddParams,
+  importOptionsToParams,
   REDUNDANCIES,
   REDUNDANCY_CODES
 } from '@ipfs-cluster/api'
@@ -10,6 +11,7 @@ import { arg, bool, ExitError, int, LiveLine, string } from '@ipfs-cluster/cli-k
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { collectEntries } from '../add/entries.ts'
+import { importFlags, readImportFlags } from '../add/import-flags.ts'
 import { AddReport } from '../add/report.ts'
 import { CtlCommand } from '../command.ts'
 import { requireExtended } from '../extended.ts'
@@ -26,8 +28,6 @@ import { parseRedundancy, readExpiry, readMetadata } from '../parse.ts'
 import { findPeers } from '../peer-argument.ts'
 import { totalSize, TransferLine } from '../transfer-line.ts'
 import { waitFor } from '../wait.ts'
-
-const DEFAULT_HASH = 'sha2-256'
 
 const flags = {
   recursive: bool({ char: 'r', summary: 'add folders with their content' }),
@@ -65,15 +65,7 @@ const flags = {
   format: string({ default: 'unixfs', summary: 'unixfs for files and folders, car for a CAR file' }),
   layout: string({ summary: 'layout of the DAG: balanced (default) or trickle' }),
   hidden: bool({ char: 'H', summary: 'add files whose name begins with a dot. Only with --recursive' }),
-  chunker: string({
-    char: 's',
-    default: 'size-262144',
-    summary: 'chunker for files: size-<bytes>, rabin-<min>-<avg>-<max> or buzhash'
-  }),
-  'raw-leaves': bool({ summary: 'use raw blocks for leaves' }),
-  'cid-version': int({ summary: 'version of the CIDs. 1 implies raw leaves' }),
-  hash: string({ default: DEFAULT_HASH, summary: 'hash function. Any but the default implies CID version 1' }),
-  nocopy: bool({ summary: 'leave the content at its URL (filestore). Implies raw leaves' })
+  ...importFlags
 }
 
 type Flags = FlagValues<typeof flags>
@@ -104,11 +96,13 @@ parity shards; the command prints the tolerated losses first.
   static override args = { path: arg({ required: true, description: 'file, folder or URL' }) }
 
   async run(): Promise<number> {
-    const { argv: paths, flags } = this.parse(AddCommand)
+    const { argv: paths, flags, given } = this.parse(AddCommand)
     return this.ask(async (client, output) => {
       if (paths.length === 0) throw new ExitError('error : need at least one path')
-      const params = this.#params(flags, paths.length > 1)
+      const params = this.#params(flags, given, paths.length > 1)
       if (params.redundancy !== 'none') await requireExtended(client, 'store content in an erasure code')
+      const extensions = importOptionsToParams(params).map(([name]) => name)
+      if (extensions.length > 0) await requireExtended(client, `import with ${extensions.join(', ')}`)
       params.userAllocations = await this.#allocations(client, flags.allocations)
       const entries = await collectEntries(paths, params)
       const report = new AddReport(output, { ...flags, noStream: flags['no-stream'] })
@@ -132,8 +126,7 @@ parity shards; the command prints the tolerated losses first.
     })
   }
 
-  #params(values: Flags, hasSeveralPaths: boolean): AddParams {
-    const cidVersion = values.hash === DEFAULT_HASH ? values['cid-version'] : 1
+  #params(values: Flags, given: ReadonlySet<string>, hasSeveralPaths: boolean): AddParams {
     const params: AddParams = {
       ...defaultAddParams(),
       replicationFactorMin: values['replication-min'],
@@ -149,13 +142,9 @@ parity shards; the command prints the tolerated losses first.
       // The peer refuses unknown values.
       format: values.format as AddParams['format'],
       layout: values.layout as AddParams['layout'],
-      chunker: values.chunker,
-      rawLeaves: values['raw-leaves'] || cidVersion > 0 || values.nocopy,
       hidden: values.hidden,
       wrap: values['wrap-with-directory'] || hasSeveralPaths,
-      cidVersion,
-      hash: values.hash,
-      noCopy: values.nocopy
+      ...readImportFlags(values, given)
     }
     if (params.wrap && values.format === 'car') {
       throw new ExitError('error : only a single CAR file can be added and wrap-with-directory is not supported')

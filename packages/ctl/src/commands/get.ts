@@ -27,7 +27,9 @@ Lost shards of erasure-coded content are rebuilt on the way. "ecget" is an alias
     output: string({ char: 'o', summary: 'path to write to, or - for standard output' }),
     archive: bool({ char: 'a', summary: 'write a TAR archive' })
   }
-  static override args = { path: arg({ required: true, description: 'CID, with an optional path below it' }) }
+  static override args = {
+    path: arg({ required: true, description: 'CID or /ipns/NAME, with an optional path below it' })
+  }
 
   async run(): Promise<number> {
     const { argv, flags } = this.parse(GetCommand)

@@ -33,7 +33,7 @@ async function* readFile(path: string): AsyncGenerator<Uint8Array, void, void> {
   try {
     for await (const chunk of createReadStream(path)) yield chunk as Uint8Array
   } catch (error) {
-    throw explainSystemError(error, 'open', path)
+    throw ExitError.during('', explainSystemError(error, 'open', path))
   }
 }
 
@@ -46,7 +46,7 @@ export async function* readLines(source: AsyncIterable<Uint8Array | string>): As
   for await (const chunk of source) {
     const lines = (pending + (typeof chunk === 'string' ? chunk : decoder.decode(chunk, { stream: true }))).split('\n')
     pending = lines.pop() ?? ''
-    if (pending.length > MAX_LINE) throw new Error(`line ${number + lines.length + 1} is too long`)
+    if (pending.length > MAX_LINE) throw new ExitError(`error : line ${number + lines.length + 1} is too long`)
     for (const text of lines) {
       const line = lineOf(text)
       if (isItem(line)) yield line

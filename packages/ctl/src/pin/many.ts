@@ -1,6 +1,6 @@
-import { parseCid } from '@ipfs-cluster/api'
-import type { BatchResult } from '@ipfs-cluster/api'
-import { LiveLine } from '@ipfs-cluster/cli-kit'
+import { parseCidOrRootPath, parseIpfsPath, UNDEFINED_CID } from '@ipfs-cluster/api'
+import type { BatchResult, PinOptions } from '@ipfs-cluster/api'
+import { ExitError, LiveLine } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { ApiError } from '@ipfs-cluster/client'
 import type { BatchChange, ClusterClient } from '@ipfs-cluster/client'
@@ -16,9 +16,12 @@ import { existingPin, OverwrittenReport } from './overwritten.ts'
 /** Parallel requests to peers of the Go release, which have no batches. */
 const CONCURRENCY = 16
 
+/** A change. If it has a path, the peer resolves that, and `cid` is unused. */
+type Change = BatchChange & { readonly path?: string }
+
 /** Changes to many pins. */
 export interface ManyChanges {
-  /** Lines with a CID each. */
+  /** Lines with a CID or path each. */
   readonly lines: AsyncIterable<Line> | Iterable<Line>
   /** Returns the change for a CID. */
   readonly changeOf: (cid: CID) => BatchChange
@@ -55,7 +58,7 @@ export async function changeMany(
     if (error === undefined) sent.push(line)
     else fail(line, error, badLineStatus)
   })
-  const results = (await isExtended(client)) ? client.pinBatch(changes) : changeEach(client, changes)
+  const results = (await isExtended(client)) ? changeInBatches(client, changes) : changeEach(client, changes)
   for await (const result of results) {
     const line = sent.shift() ?? { text: `item ${result.line}` }
     if (result.error !== undefined) fail(line, result.error.message, EXIT.refused)
@@ -74,24 +77,56 @@ async function* readChanges(
   lines: ManyChanges['lines'],
   changeOf: ManyChanges['changeOf'],
   onLine: (line: Line, error?: string) => void
-): AsyncGenerator<BatchChange, void, void> {
+): AsyncGenerator<Change, void, void> {
   for await (const line of lines) {
-    let cid
+    let change
     try {
-      cid = parseCid(line.text.replace(/^\/ipfs\//, ''))
+      change = readChange(line.text, changeOf)
     } catch (error) {
       onLine(line, messageOf(error))
       continue
     }
     onLine(line)
-    yield changeOf(cid)
+    yield change
+  }
+}
+
+function readChange(text: string, changeOf: ManyChanges['changeOf']): Change {
+  try {
+    return changeOf(parseCidOrRootPath(text))
+  } catch (error) {
+    const change = changeOf(UNDEFINED_CID)
+    if (change.op === 'set' || !/[/:]/.test(text)) throw error
+    return { ...change, path: parseIpfsPath(text).text }
+  }
+}
+
+/** A batch takes only CIDs, so each path ends the batch and gets its own request. */
+async function* changeInBatches(
+  client: ClusterClient,
+  changes: AsyncGenerator<Change, void, void>
+): AsyncGenerator<BatchResult, void, void> {
+  let next = await changes.next()
+  let count = 0
+  const isBatchable = (): boolean => next.done !== true && next.value.path === undefined
+  async function* untilPath(): AsyncGenerator<BatchChange, void, void> {
+    for (; next.done !== true && isBatchable(); next = await changes.next()) yield next.value
+  }
+  while (next.done !== true) {
+    if (isBatchable()) {
+      for await (const result of client.pinBatch(untilPath())) yield { ...result, line: ++count }
+      if (isBatchable()) throw new ExitError('error : the peer ended the batch early; run the command again')
+    } else {
+      yield await changeOne(client, next.value, ++count)
+      next = await changes.next()
+    }
   }
 }
 
 /** Sends a request for each change, for peers of the Go release. */
 async function* changeEach(
   client: ClusterClient,
-  changes: AsyncIterable<BatchChange>
+  changes: AsyncIterable<Change>
 ): AsyncGenerator<BatchResult, void, void> {
   const running: Promise<BatchResult>[] = []
   let count = 0
@@ -107,11 +142,17 @@ async function* first(running: Promise<BatchResult>[]): AsyncGenerator<BatchResu
   if (result !== undefined) yield await result
 }
 
-async function changeOne(client: ClusterClient, change: BatchChange, line: number): Promise<BatchResult> {
+async function changeOne(client: ClusterClient, { path, ...change }: Change, line: number): Promise<BatchResult> {
   try {
-    if (change.op === 'rm') return { line, pin: await client.unpin(change.cid) }
-    if (change.op === 'set' || change.keep === true) throw new TypeError('the Go release cannot change pins')
-    const { cid, op: _op, keep: _keep, ...options } = change
+    if (change.op === 'rm') {
+      return { line, pin: await (path === undefined ? client.unpin(change.cid) : client.unpinPath(path)) }
+    }
+    if (change.op === 'set') throw new TypeError('only a batch can change pins')
+    const { cid, op: _op, keep = false, ...rest } = change
+    // Only `pin set` removes metadata, with null values.
+    const options = rest as Partial<PinOptions>
+    if (path !== undefined) return { line, pin: await client.pinPath(path, options, { keep }) }
+    if (keep) throw new TypeError('the Go release cannot change pins')
     const replaced = await existingPin(client, cid)
     return { line, pin: await client.pin(cid, options), replaced }
   } catch (error) {

@@ -1,4 +1,4 @@
-import { cidToText, parseCid } from '@ipfs-cluster/api'
+import { cidToText, parseIpfsPath } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import type { TextSink } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
@@ -39,8 +39,8 @@ export async function existingPin(client: ClusterClient, cid: CID): Promise<Pin 
 
 /** Existing pin of a path; undefined if the peer has to resolve the path. */
 export async function pinAt(client: ClusterClient, path: string): Promise<Pin | undefined> {
-  const [, text] = /^\/ipfs\/([^/]+)\/?$/.exec(path) ?? []
-  return text === undefined ? undefined : existingPin(client, parseCid(text))
+  const { cid } = parseIpfsPath(path)
+  return cid === undefined ? undefined : existingPin(client, cid)
 }
 
 function lostBetween(before: Pin, after: Pin): string[] {

@@ -168,7 +168,7 @@ describe('get', () => {
     expect(outcome).toMatchObject({ status: 2, stdout: expect.stringContaining('Code: 504') })
     expect(outcome.stderr).toContain('ipfs-cluster-ctl status')
     expect(readdirSync(folder)).toEqual([])
-    for (const words of [['notacid'], ['/ipns/example.org'], [], [CID, CID]]) {
+    for (const words of [['notacid'], ['/ipns/'], [], [CID, CID]]) {
       expect(await run(['--host', peer.host, 'get', ...words])).toMatchObject({ status: 1 })
     }
   })

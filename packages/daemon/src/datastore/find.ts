@@ -1,11 +1,14 @@
 import { readdir } from 'node:fs/promises'
-import { resolve } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { consensusOf, datastoreOf } from '@ipfs-cluster/config'
 import type { PeerConfig } from '@ipfs-cluster/config'
-import { hasDatabase, isOwnDatabase } from '@ipfs-cluster/datastore'
+import { hasDatabase, isOwnDatabase, isVolume } from '@ipfs-cluster/datastore'
 import type { GoEngine } from '@ipfs-cluster/go-datastores'
 
 const OWN_FOLDER = 'leveldb'
+
+/** Left by a Go peer that failed to start, by `mkfs`, and by this program. */
+const NO_DATA = /^(LOCK|lost\+found|leveldb(\..*)?)$/
 
 /** Engines of the Go release whose content is migrated to LevelDB. */
 export const GO_ENGINES = ['pebble', 'badger3', 'badger'] as const satisfies readonly GoEngine[]
@@ -49,15 +52,20 @@ export async function findDatastore({
   const unused = isRaft ? [] : await withData(GO_ENGINES.filter((other) => other !== engine).map(at))
   if (engine === 'leveldb') {
     const own = config.datastore.leveldb?.folder ?? OWN_FOLDER
-    return { location: at(own), folder: own, exists: await hasDatabase(at(own)), mustMigrate: false, unused }
+    const others = unused.filter((path) => path !== dirname(at(own)))
+    return { location: at(own), folder: own, exists: await hasDatabase(at(own)), mustMigrate: false, unused: others }
   }
   const theirs = config.datastore[engine]?.folder ?? engine
   const named = { engine, location: at(theirs) }
   const hasData = await hasFiles(named.location)
   // A Go peer may have used LevelDB before the engine that is named now.
   const isTaken = hasData && (await hasDatabase(at(OWN_FOLDER))) && !(await isOwnDatabase(at(OWN_FOLDER)))
-  // A custom folder may be on another disk, chosen for its space or speed: stay there.
-  const own = theirs === engine && !isTaken ? OWN_FOLDER : `${theirs}.${OWN_FOLDER}`
+  // A custom or mounted directory may be the only one that persists, so the data stays inside it.
+  const inside = join(theirs, OWN_FOLDER)
+  const isMounted = isVolume(named.location) && !(await isOwnDatabase(at(OWN_FOLDER)))
+  const staysInside = theirs !== engine || isMounted || (await hasDatabase(at(inside)))
+  const beside = isTaken ? `${theirs}.${OWN_FOLDER}` : OWN_FOLDER
+  const own = staysInside ? inside : beside
   const exists = await hasDatabase(at(own))
   if (isTaken) unused.push(at(OWN_FOLDER))
   return { location: at(own), folder: own, named, exists, mustMigrate: !exists && hasData, unused }
@@ -68,10 +76,10 @@ async function withData(locations: readonly string[]): Promise<string[]> {
   return locations.filter((_, index) => found[index])
 }
 
-/** True if a folder contains more than a lock file, which a Go peer leaves behind if it fails to start. */
+/** True if a directory has files of a Go datastore. */
 async function hasFiles(location: string): Promise<boolean> {
   try {
-    return (await readdir(location)).some((name) => name !== 'LOCK')
+    return (await readdir(location)).some((name) => !NO_DATA.test(name))
   } catch (err) {
     if ((err as NodeJS.ErrnoException).code === 'ENOENT') return false
     throw err

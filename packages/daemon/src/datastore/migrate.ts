@@ -32,7 +32,11 @@ export async function migrateDatastore(
   try {
     const count = await copyAll(from, partial, log, options)
     await moveDatabase(partial, to)
-    log.info(`copied ${count} entries. ${from.location} is unchanged and no longer used: keep it as a backup`)
+    log.info(
+      dirname(to) === from.location
+        ? `copied ${count} entries. Keep ${to}: only the other files in ${from.location} are no longer used`
+        : `copied ${count} entries. ${from.location} is unchanged and no longer used: keep it as a backup`
+    )
   } catch (err) {
     await rm(partial, { recursive: true, force: true })
     throw err

@@ -1,4 +1,5 @@
 import { stringify } from '@ipfs-cluster/api'
+import { messageOf, plainLine, toError } from '@ipfs-cluster/utils'
 import { bool } from '@ipfs-cluster/cli-kit'
 import { ConfigError, loadIdentity, overrideIdentity } from '@ipfs-cluster/config'
 import type { ServiceConfig } from '@ipfs-cluster/config'
@@ -71,6 +72,9 @@ how much of the pinset is pinned.
       return { template: template.config, isAvailable: template.stale === undefined }
     } catch (err) {
       if (!isUnreachable(err)) throw err
+      // Unlike an offline machine, a certificate problem is not obvious and does not go away.
+      const reason = messageOf(toError(err).cause)
+      if (/certificate|SSL/.test(reason)) this.context.stderr.write(`warning: ${source}: ${plainLine(reason)}\n`)
       return { template: baseConfig(), isAvailable: false }
     }
   }

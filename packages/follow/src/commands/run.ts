@@ -29,7 +29,7 @@ import { listenOnFreePorts } from '../listen.ts'
 import { ProgressLog } from '../pinset/progress.ts'
 import { baseConfig, readSettings, writeSettings } from '../settings.ts'
 import type { FollowerSettings } from '../settings.ts'
-import { followerConfig, warningsOf } from '../template/follower-config.ts'
+import { followerConfig, variableWarnings, warningsOf } from '../template/follower-config.ts'
 import { saveCopy, loadTemplate } from '../template/load.ts'
 import { throughGateway, withScheme } from '../template/source.ts'
 import { gateway } from './init.ts'
@@ -155,6 +155,7 @@ runs. If a configured port is in use, it chooses a free one and keeps it.
     })
     const log = logger.forComponent('cluster')
     for (const warning of warningsOf(loaded.config)) log.warn(warning)
+    for (const warning of variableWarnings({ ...loaded.config, ipfsNode }, env)) log.warn(warning)
     await clearSocket(folder, env)
     const runDaemon = await loadDaemon()
     await listenOnFreePorts(loaded.config, { folder, env, log })

@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
+import { ClusterError } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
 import { ipfsHttp } from '@ipfs-cluster/core/ipfs'
 import { withTimeout } from '@ipfs-cluster/utils'
@@ -14,7 +15,7 @@ const ATTEMPTS_PER_LINE = 10
 const ATTEMPT_TIMEOUT = 30_000
 
 /**
- * True if an IPFS node responds.
+ * True if an IPFS node responds, even if it requires credentials.
  *
  * @param timeout - milliseconds
  */
@@ -27,8 +28,8 @@ export async function isIpfsOnline(
   try {
     await ipfs.id({ signal: withTimeout(timeout, signal) })
     return true
-  } catch {
-    return false
+  } catch (err) {
+    return err instanceof ClusterError && err.code === 'ERR_IPFS_AUTH'
   } finally {
     await ipfs.stop?.()
   }

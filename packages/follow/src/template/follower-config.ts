@@ -1,5 +1,11 @@
 import type { Multiaddr } from '@ipfs-cluster/api'
-import { applyEnvironment, ConfigError, consensusOf, parseServiceConfig } from '@ipfs-cluster/config'
+import {
+  applyEnvironment,
+  ConfigError,
+  consensusOf,
+  environmentNotices,
+  parseServiceConfig
+} from '@ipfs-cluster/config'
 import type { Environment, IpfsNodeConfig, ServiceConfig } from '@ipfs-cluster/config'
 import type { FollowerFolder } from '../folder.ts'
 import { baseConfig } from '../settings.ts'
@@ -54,6 +60,9 @@ export function followerConfig(template: ServiceConfig, local: LocalSettings): S
   // Do not run code that the publisher chose.
   delete config.allocator.plugin
   delete config.informer.plugin
+  // Do not send local credentials to an address that the publisher chose.
+  const { authSecret, nodeMultiaddress } = applyEnvironment(baseConfig(), env).ipfsConnector.ipfshttp
+  if (authSecret !== '') config.ipfsConnector.ipfshttp.nodeMultiaddress = nodeMultiaddress
   if (ipfsNode !== undefined) config.ipfsConnector.ipfshttp.nodeMultiaddress = ipfsNode.apiMultiaddress
   return config
 }
@@ -65,5 +74,19 @@ export function warningsOf({ cluster, consensus }: ServiceConfig): string[] {
     ...(consensus.crdt?.trustedPeers === '*'
       ? ['this configuration trusts all peers ("trusted_peers": "*"): each of them can add pins to this one']
       : [])
+  ]
+}
+
+/** Variables of the settings that {@link followerConfig} enforces. */
+const ENFORCED = /^CLUSTER_(?:FOLLOWERMODE$|METRICS_|TRACING_)/
+
+/** Warnings about environment variables that have no effect on a follower, one line each. */
+export function variableWarnings(config: ServiceConfig, env: Environment): string[] {
+  const enforced = Object.keys(env).filter((name) => ENFORCED.test(name))
+  return [
+    ...environmentNotices(config, env),
+    ...enforced.map(
+      (name) => `environment variable ${name} is ignored: followers are read-only, without metrics and tracing`
+    )
   ]
 }

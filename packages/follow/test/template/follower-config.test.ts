@@ -42,6 +42,14 @@ describe('the configuration of a follower', () => {
     expect(config.api.restapi?.httpListenMultiaddress).toEqual(['/ip4/127.0.0.1/tcp/1'])
   })
 
+  it('does not send local credentials to an IPFS node that the publisher chose', () => {
+    const published = template(({ ipfsConnector }) => {
+      ipfsConnector.ipfshttp.nodeMultiaddress = '/dns4/publisher.example/tcp/5001'
+    })
+    const { ipfsConnector } = followerConfig(published, { folder, env: { CLUSTER_IPFSHTTP_AUTHSECRET: 'mine' } })
+    expect(ipfsConnector.ipfshttp).toMatchObject({ authSecret: 'mine', nodeMultiaddress: '/ip4/127.0.0.1/tcp/5001' })
+  })
+
   it('has its own limits, not those of the publisher', () => {
     const published = template(({ limits }) => (limits.storage = 5e12))
     expect(followerConfig(published, { folder, env: {} }).limits).toEqual({ storage: 0 })

@@ -38,7 +38,7 @@ export class AccessLog {
     const { method = '-', httpVersion, socket, headers } = request
     const user = headers.authorization === undefined ? '-' : readBasic(headers.authorization)?.user || '-'
     const client = `${socket.remoteAddress ?? '-'} - ${escape(user)}`
-    const line = `${client} [${this.#clock()}] "${method} ${escape(target)} HTTP/${httpVersion}" ${response.statusCode} ${size}`
+    const line = `${client} [${this.#clock()}] "${method} ${escape(redactTarget(target))} HTTP/${httpVersion}" ${response.statusCode} ${size}`
     if (this.#file === undefined) this.#logger.info(line)
     else if (this.#file.writableLength < MAX_WAITING) this.#file.write(`${line}\n`)
   }
@@ -59,6 +59,11 @@ export class AccessLog {
     this.#file.end()
     await once(this.#file, 'close')
   }
+}
+
+/** Hides the credentials in a request target: `ipfs --api-auth` sends them in the query as well as in a header. */
+export function redactTarget(target: string): string {
+  return target.replace(/([?&]api-auth=)[^&]*/g, '$1REDACTED')
 }
 
 function escape(text: string): string {

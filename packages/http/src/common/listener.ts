@@ -1,7 +1,9 @@
+import { once } from 'node:events'
 import { createServer } from 'node:net'
 import type { ListenOptions, Server, Socket } from 'node:net'
 import { ClusterError, parseMultiaddr } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
+import { bindOptions, httpAddress } from '@ipfs-cluster/utils/multiaddr'
 
 /** Address to listen at. */
 interface ListenTarget {
@@ -9,16 +11,10 @@ interface ListenTarget {
   readonly network: 'tcp4' | 'tcp6' | 'tcp' | 'unix'
   /** Address in the form that Go prints. */
   readonly text: string
-  readonly options: ListenOptions
+  options(): Promise<ListenOptions>
 }
 
-const NETWORKS: Readonly<Record<string, ListenTarget['network']>> = {
-  ip4: 'tcp4',
-  ip6: 'tcp6',
-  dns4: 'tcp4',
-  dns6: 'tcp6',
-  dns: 'tcp'
-}
+const NETWORKS = { 0: 'tcp', 4: 'tcp4', 6: 'tcp6' } as const
 
 const REASONS: Readonly<Record<string, string>> = {
   EADDRINUSE: 'bind: address already in use',
@@ -58,18 +54,18 @@ export class SocketListener implements ConnectionListener {
       socket.once('close', () => sockets.delete(socket))
       onConnection(socket)
     })
-    await new Promise<void>((resolve, reject) => {
-      server.once('error', (err: NodeJS.ErrnoException) => reject(listenError(target, err)))
-      server.listen(target.options, resolve)
-    })
-    server.removeAllListeners('error')
+    try {
+      await once(server.listen(await target.options()), 'listening')
+    } catch (err) {
+      throw listenError(target, err as NodeJS.ErrnoException)
+    }
     return new SocketListener(server, address, sockets)
   }
 
   get addresses(): Multiaddr[] {
     const bound = this.#server.address()
     const hasPort = bound !== null && typeof bound !== 'string'
-    return [hasPort ? this.#address.replace(/\d+$/, String(bound.port)) : this.#address]
+    return [hasPort ? this.#address.replace(/\/tcp\/\d+(?:\/http)?\/?$/, `/tcp/${bound.port}`) : this.#address]
   }
 
   dropConnections(): void {
@@ -83,18 +79,18 @@ export class SocketListener implements ConnectionListener {
 }
 
 function readTarget(address: Multiaddr): ListenTarget {
-  const [first, second, more] = parseMultiaddr(address)
-  if (first?.protocol === 'unix') return { network: 'unix', text: first.value, options: { path: first.value } }
-  const network = NETWORKS[first?.protocol ?? '']
-  if (first === undefined || network === undefined || second?.protocol !== 'tcp' || more !== undefined) {
+  const [first] = parseMultiaddr(address)
+  if (first?.protocol === 'unix')
+    return { network: 'unix', text: first.value, options: async () => ({ path: first.value }) }
+  const tcp = httpAddress(address)
+  if (tcp === undefined) {
     throw new ClusterError(
       'ERR_BAD_MULTIADDR',
       `cannot listen at ${address}: give /ip4, /ip6 or /dns4 with /tcp, or /unix`
     )
   }
-  const host = first.value
-  const text = `${network === 'tcp6' ? `[${host}]` : host}:${second.value}`
-  return { network, text, options: { host, port: Number(second.value), ipv6Only: network === 'tcp6' } }
+  const text = `${tcp.host.includes(':') ? `[${tcp.host}]` : tcp.host}:${tcp.port}`
+  return { network: NETWORKS[tcp.family], text, options: () => bindOptions(tcp) }
 }
 
 function listenError({ network, text }: ListenTarget, cause: NodeJS.ErrnoException): ClusterError {

@@ -39,8 +39,8 @@ export interface LinesReply extends ReplyHead {
   readonly kind: 'lines'
   readonly lines: AsyncIterable<string | LineBytes>
   /**
-   * Sends the status at once, and a trailer only after a failure, as the Go release does for adding. Otherwise nothing is
-   * sent before the first line, and there always is a trailer.
+   * Follows Kubo's conventions: an empty stream has the status 200, and only a failure has a trailer. Otherwise an empty
+   * stream has the status 204, and all others have a trailer.
    */
   readonly eager?: boolean
   /**
@@ -52,7 +52,7 @@ export interface LinesReply extends ReplyHead {
 
 /**
  * A stream of bytes. A failure resets the connection, so that a client does not take a part for the whole. Clients that
- * send `TE: trailers` get the reason in a trailer instead, if the length is not known.
+ * accept a framed stream get the reason in its closing record instead, if the length is not known.
  */
 export interface BytesReply extends ReplyHead {
   readonly kind: 'bytes'

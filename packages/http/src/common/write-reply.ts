@@ -1,16 +1,24 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { finished } from 'node:stream/promises'
+import { FRAMED_STREAM_TYPE } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/utils'
 import { LINGER_TIMEOUT } from './defaults.ts'
 import type { Exchange } from './exchange.ts'
-import { ItemsLeftOutError, messagesOf } from './failure.ts'
+import { failure, ItemsLeftOutError, messagesOf } from './failure.ts'
 import type { ErrorBody } from './failure.ts'
-import { drained, LineWriter } from './line-writer.ts'
+import { StreamWriter } from './stream-writer.ts'
 import type { BytesReply, DocumentReply, LinesReply, Reply } from './reply.ts'
 
 const STREAM_ERROR = 'X-Stream-Error'
 const TRAILER_HEADER = ['Trailer', STREAM_ERROR]
 const JSON_TYPE = 'application/json'
+/** A framed stream that has failed is still a complete response, which caches must not keep. */
+const FRAMED_HEADERS = ['Cache-Control', 'no-store']
+
+type StreamReply = LinesReply | BytesReply
+
+/** Where a stream reports an error after its status. */
+type Ending = 'record' | 'trailer' | 'none'
 
 /** Parts that all responses of an API have in common. */
 export interface ReplyDefaults {
@@ -38,9 +46,8 @@ export async function writeReply(defaults: ReplyDefaults, exchange: Exchange, re
     case 'empty':
       return writeHead(defaults, exchange, reply)
     case 'lines':
-      return writeLines(defaults, exchange, reply)
     case 'bytes':
-      return writeBytes(defaults, exchange, reply)
+      return writeStream(defaults, exchange, reply)
   }
 }
 
@@ -86,61 +93,76 @@ async function writeDocument(defaults: ReplyDefaults, exchange: Exchange, reply:
   return size
 }
 
-async function writeLines(defaults: ReplyDefaults, exchange: Exchange, reply: LinesReply): Promise<number> {
+async function writeStream(defaults: ReplyDefaults, exchange: Exchange, reply: StreamReply): Promise<number> {
   const { request, response } = exchange
-  const writer = new LineWriter(response, () => writeStreamHead(defaults, exchange, reply))
-  if (reply.eager === true) writer.open()
-  let errors: readonly string[] = reply.eager === true ? [] : ['']
+  const ending = endingOf(request.raw, reply)
+  const onOpen = (): void => void response.writeHead(reply.status, streamHead(defaults, exchange, reply, ending))
+  const writer = new StreamWriter(response, onOpen, { isFramed: ending === 'record' })
+  const isList = reply.kind === 'lines' && reply.eager !== true
+  let errors: readonly string[] = []
   try {
-    await writer.writeAll(reply.lines, request.signal)
+    await writer.writeAll(reply.kind === 'lines' ? reply.lines : reply.bytes, request.signal)
+    if (!isList) writer.open()
   } catch (err) {
+    if (isDisconnected(response)) return writer.bytes
     errors = messagesOf(err)
-    if (!isDisconnected(response)) for (const message of errors) defaults.onStreamError(message)
-    const isCutShort = !(err instanceof ItemsLeftOutError)
-    if (isCutShort && response.headersSent && reply.resetOnError === true) response.destroy()
+    for (const message of errors) defaults.onStreamError(message)
     if (!response.headersSent) return writeFailure(defaults, exchange, reply, errors[0] ?? messageOf(err))
+    if (mustReset(reply, ending, err)) reset(request.raw, response)
   }
   if (isDisconnected(response)) return writer.bytes
-  if (response.headersSent) await finish(request.raw, response, errors)
   // A response without a body has no trailers (RFC 9110), and node:http refuses to announce them.
-  else response.writeHead(204, headOf(defaults, exchange, reply)).end()
+  if (!response.headersSent) response.writeHead(204, headOf(defaults, exchange, reply))
+  else if (ending === 'record') writer.writeClosingRecord({ errors })
+  else addTrailers(response, isList && errors.length === 0 ? [''] : errors)
+  await end(request.raw, response)
   return writer.bytes
 }
 
-/** Writes no faster than the client reads. */
-async function writeBytes(defaults: ReplyDefaults, exchange: Exchange, reply: BytesReply): Promise<number> {
-  const { request, response } = exchange
-  const acceptsTrailers = /\btrailers\b/i.test(String(request.raw.headers.te))
-  const trailer = reply.length === undefined && acceptsTrailers ? trailerHeader(request.raw) : []
-  let size = 0
-  response.writeHead(reply.status, [...headOf(defaults, exchange, reply), ...trailer])
-  try {
-    for await (const chunk of reply.bytes) {
-      request.signal.throwIfAborted()
-      size += chunk.length
-      if (!response.write(chunk)) await drained(response, request.signal)
-    }
-    response.end()
-  } catch (err) {
-    if (isDisconnected(response)) return size
-    defaults.onStreamError(messageOf(err))
-    if (trailer.length > 0) await finish(request.raw, response, [messageOf(err)])
-    else response.destroy()
-  }
-  return size
+function endingOf(request: IncomingMessage, reply: StreamReply): Ending {
+  // Clients notice if they get less than the announced length.
+  if (reply.kind === 'bytes' && reply.length !== undefined) return 'none'
+  if (request.headers.accept?.includes(FRAMED_STREAM_TYPE) === true) return 'record'
+  return reply.kind === 'lines' ? 'trailer' : 'none'
 }
 
-function writeStreamHead(defaults: ReplyDefaults, exchange: Exchange, reply: LinesReply): void {
-  const head = headOf(defaults, exchange, reply)
-  exchange.response.writeHead(reply.status, [...head, ...trailerHeader(exchange.request.raw)])
+function streamHead(defaults: ReplyDefaults, exchange: Exchange, reply: StreamReply, ending: Ending): string[] {
+  if (ending === 'record') {
+    const framed = { ...reply, ownContentType: true, contentType: FRAMED_STREAM_TYPE }
+    return [...headOf(defaults, exchange, framed), ...FRAMED_HEADERS]
+  }
+  return [...headOf(defaults, exchange, reply), ...(ending === 'trailer' ? trailerHeader(exchange.request.raw) : [])]
+}
+
+function mustReset(reply: StreamReply, ending: Ending, err: unknown): boolean {
+  if (ending === 'record') return false
+  return reply.kind === 'bytes' || (reply.resetOnError === true && !(err instanceof ItemsLeftOutError))
+}
+
+/** In HTTP/1.0, which nginx uses by default, closing the connection is the regular end of a body. A TCP reset is not. */
+function reset({ httpVersionMinor, socket }: IncomingMessage, response: ServerResponse): void {
+  try {
+    if (httpVersionMinor === 0) socket.resetAndDestroy()
+  } catch {
+    // Only plain TCP sockets support it.
+  }
+  response.destroy()
 }
 
 /** Nothing was sent yet, so the failure gets a status. As in the Go release it is chunked, without the trailer. */
-function writeFailure(defaults: ReplyDefaults, exchange: Exchange, reply: LinesReply, message: string): number {
-  const body = defaults.errorBody(500, message)
-  const head = headOf(defaults, exchange, reply)
-  exchange.response.writeHead(500, [...head, ...trailerHeader(exchange.request.raw)]).end(body)
-  return Buffer.byteLength(body)
+async function writeFailure(
+  defaults: ReplyDefaults,
+  exchange: Exchange,
+  reply: StreamReply,
+  message: string
+): Promise<number> {
+  const { request, response } = exchange
+  const error = failure(defaults.errorBody, 500, message)
+  // The headers of bytes describe the content, and would let caches keep the error.
+  const head = headOf(defaults, exchange, reply.kind === 'lines' ? reply : error)
+  response.writeHead(error.status, [...head, ...trailerHeader(request.raw)]).write(error.body)
+  await end(request.raw, response)
+  return Buffer.byteLength(error.body)
 }
 
 /** HTTP/1.0 has no chunks, and so no trailers. */
@@ -148,10 +170,11 @@ function trailerHeader({ httpVersionMinor }: IncomingMessage): readonly string[]
   return httpVersionMinor === 0 ? [] : TRAILER_HEADER
 }
 
-async function finish(request: IncomingMessage, response: ServerResponse, errors: readonly string[]): Promise<void> {
-  if (errors.length > 0) {
-    response.addTrailers(errors.map((text): [string, string] => [STREAM_ERROR, toHeaderValue(text)]))
-  }
+function addTrailers(response: ServerResponse, errors: readonly string[]): void {
+  response.addTrailers(errors.map((text): [string, string] => [STREAM_ERROR, toHeaderValue(text)]))
+}
+
+async function end(request: IncomingMessage, response: ServerResponse): Promise<void> {
   if (mustLinger(request, response)) await linger(request)
   response.end()
 }

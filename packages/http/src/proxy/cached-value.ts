@@ -1,6 +1,6 @@
 /** Fetches a value when it is needed, and caches it. If fetching fails, the last value stays in use. */
-export class CachedValue<T> {
-  readonly #fetch: () => Promise<T>
+export class CachedValue<T, A = void> {
+  readonly #fetch: (argument: A) => Promise<T>
   readonly #ttl: number
   readonly #retryDelay: number
   #value: T
@@ -12,23 +12,27 @@ export class CachedValue<T> {
    * @param ttl - milliseconds for which a value is valid; 0: forever
    * @param retryDelay - milliseconds before the next fetch after a failed one
    */
-  constructor(fetch: () => Promise<T>, { initial, ttl, retryDelay }: { initial: T; ttl: number; retryDelay: number }) {
+  constructor(
+    fetch: (argument: A) => Promise<T>,
+    { initial, ttl, retryDelay }: { initial: T; ttl: number; retryDelay: number }
+  ) {
     this.#fetch = fetch
     this.#ttl = ttl === 0 ? Infinity : ttl
     this.#retryDelay = retryDelay
     this.#value = initial
   }
 
-  async get(): Promise<T> {
+  /** @param argument - passed to the fetch, if there is one */
+  async get(argument: A): Promise<T> {
     if (performance.now() < this.#validUntil) return this.#value
-    this.#fetching ??= this.#renew().finally(() => (this.#fetching = undefined))
+    this.#fetching ??= this.#renew(argument).finally(() => (this.#fetching = undefined))
     await this.#fetching
     return this.#value
   }
 
-  async #renew(): Promise<void> {
+  async #renew(argument: A): Promise<void> {
     try {
-      this.#value = await this.#fetch()
+      this.#value = await this.#fetch(argument)
       this.#validUntil = performance.now() + this.#ttl
     } catch {
       this.#validUntil = performance.now() + this.#retryDelay

@@ -26,3 +26,12 @@ export const MAX_SMALL_RESPONSE = 64 * 1024
 
 /** Errors that get a trailer each; the last trailer has the number of all others. */
 export const MAX_REPORTED_ERRORS = 16
+
+/** Most arguments in a request body, and most roots of an import. */
+export const MAX_ARGUMENTS = 100_000
+
+/** Most bytes of arguments in a request body, and of the header of a CAR. */
+export const MAX_ARGUMENT_BYTES = 16 * 1024 * 1024
+
+/** Names of unknown options that are logged. */
+export const MAX_UNKNOWN_OPTIONS = 64

@@ -6,14 +6,11 @@ import type { NodeHeaders } from './node-headers.ts'
  * pin and unpin, and so can a page in a browser on this machine. As in Kubo, a browser that names no page is refused
  * too.
  */
-export async function isCrossOrigin(
-  { method = '', headers }: IncomingMessage,
-  node: Pick<NodeHeaders, 'allows'>
-): Promise<boolean> {
-  const { origin, referer, 'user-agent': agent = '' } = headers
+export async function isCrossOrigin(request: IncomingMessage, node: Pick<NodeHeaders, 'allows'>): Promise<boolean> {
+  const { origin, referer, 'user-agent': agent = '' } = request.headers
   if (origin === undefined && referer === undefined) return agent.startsWith('Mozilla')
-  if (origin !== undefined && !(await node.allows(method, origin))) return true
-  return referer !== undefined && !(await node.allows(method, originOf(referer)))
+  if (origin !== undefined && !(await node.allows(request, origin))) return true
+  return referer !== undefined && !(await node.allows(request, originOf(referer)))
 }
 
 function originOf(url: string): string {

@@ -16,6 +16,13 @@ export interface IpfsProxyInit extends Pick<
   nodeMultiaddress?: Multiaddr
   /** True if the node serves HTTPS. Its certificate must be trusted. @default false */
   nodeHttps?: boolean
+  /**
+   * True if the node requires credentials. While it is down and cannot check them, all commands are then refused. The
+   * proxy also detects this from the first request that the node denies.
+   *
+   * @default false
+   */
+  nodeRequiresAuth?: boolean
   /** File that gets a line for each request. @default the log of the peer */
   logFile?: string
   /** Headers of the node to copy into responses of the cluster, besides those of CORS. */

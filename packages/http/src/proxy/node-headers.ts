@@ -2,7 +2,8 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { BoundedCache } from '@ipfs-cluster/api'
 import type { HeaderList } from '../common/reply.ts'
 import { HEADERS_RETRY, MAX_ORIGINS } from './defaults.ts'
-import type { ProxiedNode } from './proxied-node.ts'
+import { credentialsOf } from './proxied-node.ts'
+import type { Credentials, ProxiedNode } from './proxied-node.ts'
 import { CachedValue } from './cached-value.ts'
 
 /** Headers from the preflight response to the origin of the request. */
@@ -11,8 +12,8 @@ const CORS_HEADERS = ['Access-Control-Allow-Origin', 'Vary', 'Access-Control-All
 /** Headers that all responses of the node have. */
 const COMMON_HEADERS = ['Access-Control-Expose-Headers']
 
-/** Any command will do for a preflight: the node has the same CORS rules for all. */
-const COMMAND = '/api/v0/pin/ls'
+/** Kubo has the same CORS rules for all commands, and allows this one with any valid credentials. */
+const COMMAND = '/api/v0/version'
 
 export interface NodeHeadersInit {
   /** Names of further headers to copy. */
@@ -31,42 +32,48 @@ export class NodeHeaders {
   readonly #node: Pick<ProxiedNode, 'headers'>
   readonly #ttl: number
   readonly #names: readonly string[]
-  readonly #common: CachedValue<IncomingHttpHeaders>
-  readonly #preflights = new BoundedCache<string, CachedValue<IncomingHttpHeaders>>(MAX_ORIGINS)
+  readonly #common: CachedValue<IncomingHttpHeaders, Credentials>
+  readonly #preflights = new BoundedCache<string, CachedValue<IncomingHttpHeaders, Credentials>>(MAX_ORIGINS)
 
   constructor(node: Pick<ProxiedNode, 'headers'>, { extra, path, ttl }: NodeHeadersInit) {
     this.#node = node
     this.#ttl = ttl
     this.#names = [...COMMON_HEADERS, ...extra]
-    this.#common = this.#cache(() => node.headers('POST', path))
+    this.#common = this.#cache((credentials) => node.headers('POST', path, credentials))
   }
 
   /** Headers for the response to a request. Fewer while the node is down. */
-  async for({ method = '', headers: { origin } }: IncomingMessage): Promise<HeaderList> {
-    const [preflight, common] = await Promise.all([this.#preflight(method, origin), this.#common.get()])
+  async for(request: IncomingMessage): Promise<HeaderList> {
+    const [preflight, common] = await Promise.all([
+      this.#preflight(request, request.headers.origin),
+      this.#common.get(credentialsOf(request))
+    ])
     return [...pick(preflight, CORS_HEADERS), ...pick(common, this.#names)]
   }
 
   /**
    * True if the node allows an origin to use a method. While the node is down, only origins in the cache are allowed.
    */
-  async allows(method: string, origin: string): Promise<boolean> {
-    const allowed = (await this.#preflight(method, origin))['access-control-allow-origin']
+  async allows(request: IncomingMessage, origin: string): Promise<boolean> {
+    const allowed = (await this.#preflight(request, origin))['access-control-allow-origin']
     return allowed === '*' || allowed === origin
   }
 
-  async #preflight(method: string, origin: string | undefined): Promise<IncomingHttpHeaders> {
+  async #preflight(request: IncomingMessage, origin: string | undefined): Promise<IncomingHttpHeaders> {
+    const { method = '' } = request
     const key = `${method} ${origin ?? ''}`
     let cached = this.#preflights.get(key)
     if (cached === undefined) {
       const headers = { 'Access-Control-Request-Method': method, ...(origin !== undefined && { Origin: origin }) }
-      cached = this.#cache(() => this.#node.headers('OPTIONS', COMMAND, headers))
+      cached = this.#cache((credentials) => this.#node.headers('OPTIONS', COMMAND, { ...headers, ...credentials }))
       this.#preflights.set(key, cached)
     }
-    return cached.get()
+    return cached.get(credentialsOf(request))
   }
 
-  #cache(fetch: () => Promise<IncomingHttpHeaders>): CachedValue<IncomingHttpHeaders> {
+  #cache(
+    fetch: (credentials: Credentials) => Promise<IncomingHttpHeaders>
+  ): CachedValue<IncomingHttpHeaders, Credentials> {
     return new CachedValue(fetch, { initial: {}, ttl: this.#ttl, retryDelay: HEADERS_RETRY })
   }
 }

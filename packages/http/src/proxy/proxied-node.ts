@@ -1,8 +1,10 @@
 import type { IncomingMessage } from 'node:http'
+import { Readable } from 'node:stream'
+import { ClusterError } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
 import { connectReason, JsonObjects, parseEndpoint } from '@ipfs-cluster/core/ipfs'
 import type { Endpoint } from '@ipfs-cluster/core/ipfs'
-import { withTimeout } from '@ipfs-cluster/utils'
+import { withDeadline, withTimeout } from '@ipfs-cluster/utils'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import { Pool } from 'undici'
 import type { Dispatcher } from 'undici'
@@ -19,6 +21,14 @@ type NodeHeaders = Dispatcher.ResponseData['headers']
 export interface NodeResponse {
   readonly status: number
   readonly body: AsyncIterable<Uint8Array>
+}
+
+/** The `Authorization` header of a client, if it has sent one. */
+export type Credentials = Readonly<Record<string, string>>
+
+/** The proxy calls the node with the credentials of its client, never with those of the peer. */
+export function credentialsOf({ headers: { authorization } }: IncomingMessage): Credentials {
+  return authorization === undefined ? {} : { authorization }
 }
 
 /** IPFS node behind the proxy. */
@@ -72,11 +82,36 @@ export class ProxiedNode {
    */
   async post(request: IncomingMessage, target: string, { signal }: AbortOptions): Promise<NodeResponse> {
     const requestBody = hasBody(request) ? readableBody(request) : undefined
-    const { statusCode, body } = await this.#pool.request({
+    const { statusCode, body, trailers } = await this.#pool.request({
       ...requestOptions(request, 'POST', target, requestBody),
       ...(signal && { signal })
     })
-    return { status: statusCode, body: body as AsyncIterable<Uint8Array> }
+    return { status: statusCode, body: statusCode === 200 ? checked(body, trailers) : body }
+  }
+
+  /** Like {@link post}, with another body. */
+  async upload(
+    target: string,
+    headers: Record<string, string>,
+    content: AsyncIterable<Uint8Array>,
+    { signal }: AbortOptions
+  ): Promise<NodeResponse> {
+    const { statusCode, body, trailers } = await this.#pool.request({
+      method: 'POST',
+      path: target,
+      headers,
+      body: Readable.from(content, { objectMode: false }),
+      ...(signal && { signal })
+    })
+    return { status: statusCode, body: statusCode === 200 ? checked(body, trailers) : body }
+  }
+
+  /** Sends OPTIONS for a command, which Kubo authorizes like the command itself but does not run. */
+  async probe(path: string, credentials: Credentials): Promise<{ status: number; headers: NodeHeaders; text: string }> {
+    return withDeadline(HEADERS_TIMEOUT, undefined, async (signal) => {
+      const response = await this.#pool.request({ method: 'OPTIONS', path, headers: credentials, signal })
+      return { status: response.statusCode, headers: response.headers, text: await readSmallText(response.body) }
+    })
   }
 
   /** Headers of the response to a request without a body. */
@@ -88,8 +123,8 @@ export class ProxiedNode {
   }
 
   /** JSON response to a command. */
-  async json<T>(path: string, { signal }: AbortOptions): Promise<T> {
-    const { body } = await this.#pool.request({ method: 'POST', path, ...(signal && { signal }) })
+  async json<T>(path: string, headers: Credentials, { signal }: AbortOptions): Promise<T> {
+    const { body } = await this.#pool.request({ method: 'POST', path, headers, ...(signal && { signal }) })
     return JSON.parse(await readSmallText(body)) as T
   }
 
@@ -101,6 +136,16 @@ export class ProxiedNode {
   async close(): Promise<void> {
     await this.#pool.destroy()
   }
+}
+
+/** Yields a response body, then throws the error in its trailer, if there is one. */
+async function* checked(
+  body: AsyncIterable<Uint8Array>,
+  trailers: Readonly<Record<string, string>>
+): AsyncGenerator<Uint8Array, void, undefined> {
+  yield* body
+  const error = trailers['x-stream-error'] ?? ''
+  if (error !== '') throw new ClusterError('ERR_IPFS', error)
 }
 
 /** Parses a stream of JSON objects. @throws SyntaxError for anything else */
@@ -137,7 +182,7 @@ function requestOptions(
   }
 }
 
-function hasBody({ headers }: IncomingMessage): boolean {
+export function hasBody({ headers }: IncomingMessage): boolean {
   return headers['transfer-encoding'] !== undefined || Number(headers['content-length'] ?? 0) > 0
 }
 

@@ -1,8 +1,10 @@
 import type { IncomingMessage } from 'node:http'
+import { ClusterError, quote } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
 import { answerContent } from '@ipfs-cluster/ipfs-node/content'
 import { messageOf } from '@ipfs-cluster/utils'
 import type { ComponentLogger, Logger } from '@ipfs-cluster/utils'
+import { redactTarget } from '../common/access-log.ts'
 import type { Exchange, RoutedExchange } from '../common/exchange.ts'
 import type { HttpRequest } from '../common/request.ts'
 import { failure, levelOf } from '../common/failure.ts'
@@ -17,6 +19,7 @@ import {
   DEFAULT_EXTRACT_HEADERS_PATH,
   DEFAULT_EXTRACT_HEADERS_TTL,
   DEFAULT_NODE_MULTIADDRESS,
+  MAX_UNKNOWN_OPTIONS,
   SERVER
 } from './defaults.ts'
 import { BAD_GATEWAY, FORBIDDEN, proxyErrorBody } from './failure.ts'
@@ -24,14 +27,18 @@ import { isCrossOrigin } from './guard.ts'
 import { incompleteContent } from './incomplete-content.ts'
 import type { BlocksOf } from './incomplete-content.ts'
 import type { IpfsProxyInit } from './interface.ts'
+import { NodeAccess } from './node-access.ts'
 import { NodeHeaders } from './node-headers.ts'
 import { ProxiedNode } from './proxied-node.ts'
 import type { ProxiedCluster, ProxyContext } from './route.ts'
 import { ipfsProxyRoutes } from './routes.ts'
-import { isPlainPut } from './routes/puts.ts'
+import { storesWithoutPin } from './routes/puts.ts'
 
 /** Methods for which the Go release handles a command itself. */
 const METHODS: readonly Method[] = ['POST', 'PUT', 'GET']
+
+/** Longest delay of a timer in Node, in milliseconds. */
+const MAX_TIMER = 2 ** 31 - 1
 
 /** Sends commands about pins to the cluster and all others to the IPFS node. */
 export class ProxyHandler implements RequestHandler<ProxyContext> {
@@ -42,7 +49,9 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
   readonly #nodeAddress: Multiaddr
   readonly #node: ProxiedNode
   readonly #headers: NodeHeaders
-  readonly #context: ProxyContext
+  readonly #access: NodeAccess
+  readonly #context: Omit<ProxyContext, 'setDeadline'>
+  readonly #unknownOptions = new Set<string>()
 
   /** @throws ClusterError `ERR_BAD_MULTIADDR` for the address of the node */
   constructor(init: IpfsProxyInit, cluster: ProxiedCluster, logger: ComponentLogger) {
@@ -54,7 +63,8 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
       path: init.extractHeadersPath ?? DEFAULT_EXTRACT_HEADERS_PATH,
       ttl: init.extractHeadersTtl ?? DEFAULT_EXTRACT_HEADERS_TTL
     })
-    this.#context = { cluster, node: this.#node, logger: this.#logger }
+    this.#access = new NodeAccess(this.#node, init.nodeRequiresAuth ?? false)
+    this.#context = { cluster, node: this.#node, logger: this.#logger, onUnknownOption: this.#warnOfOption.bind(this) }
   }
 
   listenMessage(address: Multiaddr): string {
@@ -75,21 +85,41 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
     const { request, target, redirect, route } = exchange
     const refusal = missingHost(request.raw) ?? redirect
     if (refusal !== undefined) return writeReply(this.#defaults(), exchange, refusal)
-    // Without its argument in the path, `pin/ls/` is a path of the node.
-    if (route === undefined || request.params['arg'] === '' || isPlainPut(route, request.query)) {
+    if (route === undefined || storesWithoutPin(route, request)) {
       const blocksOf = await this.#incompleteContent(request, target)
       return blocksOf === undefined ? this.#relay(exchange, target) : this.#readContent(exchange, blocksOf)
     }
-    const forbidden = await this.#checkOrigin(request.raw)
+    const forbidden = await this.#checkAccess(request)
     if (forbidden !== undefined) return writeReply(this.#defaults(), exchange, forbidden)
     const headers = await this.#headers.for(request.raw)
-    return writeReply(this.#defaults(headers), exchange, await this.#callRoute(route, request))
+    let deadline: NodeJS.Timeout | undefined
+    const setDeadline = (milliseconds: number): void => {
+      const abort = (): void => request.abort(new ClusterError('ERR_IPFS_TIMEOUT', 'context deadline exceeded'))
+      deadline = setTimeout(abort, Math.min(milliseconds, MAX_TIMER))
+    }
+    try {
+      const reply = await this.#callRoute(route, { ...this.#context, setDeadline }, request)
+      return await writeReply(this.#defaults(headers), exchange, reply)
+    } finally {
+      clearTimeout(deadline)
+    }
   }
 
-  /** The node checks the origin of its own requests; those that the cluster serves never get there. */
-  async #checkOrigin(request: IncomingMessage): Promise<Reply | undefined> {
-    if (!(await isCrossOrigin(request, this.#headers))) return undefined
-    this.#logger.warn(`refused a request for ${request.url} from a page of ${request.headers.origin ?? 'no origin'}`)
+  /** Kubo ignores unknown options, and client libraries rely on that. */
+  #warnOfOption(command: string, name: string): void {
+    const text = `${quote(name)} of ${command}`
+    if (this.#unknownOptions.has(text) || this.#unknownOptions.size === MAX_UNKNOWN_OPTIONS) return
+    this.#unknownOptions.add(text)
+    this.#logger.warn(`ignoring the unknown option ${text}`)
+  }
+
+  /** The node checks the credentials and origin of its own requests; those that the cluster serves never get there. */
+  async #checkAccess(request: HttpRequest): Promise<Reply | undefined> {
+    const { raw, url } = request
+    const denied = await this.#access.check(request)
+    if (denied !== undefined) return denied
+    if (!(await isCrossOrigin(raw, this.#headers))) return undefined
+    this.#logger.warn(`refused a request for ${redactTarget(url)} from a page of ${raw.headers.origin ?? 'no origin'}`)
     return FORBIDDEN
   }
 
@@ -100,7 +130,9 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
       return await this.#node.relay(raw, target, { response, signal })
     } catch (err) {
       if (signal.aborted) return 0
-      this.#logger.error(`the IPFS node did not answer ${raw.method} ${target}: ${this.#node.reasonOf(err)}`)
+      this.#logger.error(
+        `the IPFS node did not answer ${raw.method} ${redactTarget(target)}: ${this.#node.reasonOf(err)}`
+      )
       if (!response.headersSent) return writeReply(this.#defaults(), exchange, BAD_GATEWAY)
       // The client must not take a part of the response for the whole.
       response.destroy()
@@ -114,7 +146,7 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
       return await incompleteContent(this.#context.cluster, target, { signal })
     } catch (err) {
       // The node may have the content, or respond with an error of its own.
-      this.#logger.debug(`relaying ${target} to the IPFS node: ${messageOf(err)}`)
+      this.#logger.debug(`relaying ${redactTarget(target)} to the IPFS node: ${messageOf(err)}`)
       return undefined
     }
   }
@@ -122,16 +154,16 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
   async #readContent(exchange: Exchange, blocksOf: BlocksOf): Promise<number> {
     const { request, response } = exchange
     const { raw, signal } = request
-    const forbidden = await this.#checkOrigin(raw)
+    const forbidden = await this.#checkAccess(request)
     if (forbidden !== undefined) return writeReply(this.#defaults(), exchange, forbidden)
     const headers = ['Server', SERVER, ...(await this.#headers.for(raw))]
     for (let i = 0; i < headers.length; i += 2) response.appendHeader(headers[i] ?? '', headers[i + 1] ?? '')
     return answerContent(blocksOf, { request: raw, response, signal })
   }
 
-  async #callRoute(route: Route<ProxyContext>, request: HttpRequest): Promise<Reply> {
+  async #callRoute(route: Route<ProxyContext>, context: ProxyContext, request: HttpRequest): Promise<Reply> {
     try {
-      return await route.handle(this.#context, request)
+      return await route.handle(context, request)
     } catch (err) {
       if (!request.signal.aborted) this.#logger[levelOf(err)](`sending error response: ${messageOf(err)}`)
       return failure(proxyErrorBody, 500, messageOf(err))

@@ -1,80 +1,84 @@
-import { ClusterError } from '@ipfs-cluster/api'
+import { cidToText, ClusterError, parseIpfsPath } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/cluster'
-import { parseIpfsPath } from '@ipfs-cluster/core/ipfs'
+import { cidEncoder, parseTimeout } from '@ipfs-cluster/ipfs-node/content'
 import { messageOf } from '@ipfs-cluster/utils'
 import type { Logger } from '@ipfs-cluster/utils'
-import { document } from '../common/reply.ts'
-import type { DocumentReply } from '../common/reply.ts'
-import { route } from '../common/route.ts'
-import type { QueryGroup, Route, RouteDoc } from '../common/route.ts'
+import type { CID } from 'multiformats/cid'
+import type { Reply } from '../common/reply.ts'
+import type { HttpRequest } from '../common/request.ts'
+import type { Route } from '../common/route.ts'
+import { CommandQuery } from './command-query.ts'
+import { COMMAND_OPTIONS } from './options.ts'
+import type { CommandPath } from './options.ts'
 import type { ProxiedNode } from './proxied-node.ts'
 
 /** Methods of the cluster that replace commands of the node. */
 export type ProxiedCluster = Pick<
   Cluster,
-  'pin' | 'unpin' | 'pinPath' | 'unpinPath' | 'pinGet' | 'state' | 'resolve' | 'add' | 'content' | 'members'
+  'pin' | 'unpin' | 'pinGet' | 'pinProvisionally' | 'state' | 'resolve' | 'add' | 'content' | 'members'
 >
 
-export const FAILED = 'The command failed; the message has the reason'
-
-/** Context of the route handlers. */
+/** Context of the route handlers, for one request. */
 export interface ProxyContext {
   readonly cluster: ProxiedCluster
   readonly node: ProxiedNode
   readonly logger: Logger
+  /** Aborts the request after a number of milliseconds, unless it has ended. */
+  readonly setDeadline: (milliseconds: number) => void
+  readonly onUnknownOption: (command: CommandPath, name: string) => void
 }
 
-/** Route of a command that the cluster serves. */
-export const proxyRoute: ReturnType<typeof route<ProxyContext>> = route<ProxyContext>()
+/** A request for a command, with its options checked. */
+export interface CommandRequest extends HttpRequest {
+  readonly query: CommandQuery
+  /** Arguments in the path and in the query. */
+  readonly args: readonly string[]
+  /** Encodes a CID in the base that the request names. */
+  readonly encodeCid: (cid: CID) => string
+}
 
-/** Command with one argument, in the query or, as Kubo also accepts, at the end of the path. */
-export interface CommandSpec<T> {
+/** A command that the cluster serves. */
+export interface CommandSpec {
+  /** Name of its route in metrics. */
   readonly name: string
-  readonly path: string
+  readonly command: CommandPath
   readonly summary: string
-  /** Schema of the response. */
-  readonly type: string
-  /** Further query parameters. */
-  readonly options: QueryGroup<T>
-  readonly handle: (
-    context: ProxyContext,
-    values: { readonly arg: string; readonly options: T },
-    signal: AbortSignal
-  ) => ReturnType<Route<ProxyContext>['handle']>
+  readonly handle: (context: ProxyContext, request: CommandRequest) => Promise<Reply>
 }
 
-const ARGUMENT = { type: 'string', doc: 'A CID, or a path such as `/ipfs/<cid>/a/b`' } as const
-
-const argument: QueryGroup<string> = {
-  parameters: [{ name: 'arg', ...ARGUMENT }],
-  read: (query) => query.get('arg') ?? ''
-}
-
-export function commandRoutes<T>(spec: CommandSpec<T>): readonly Route<ProxyContext>[] {
-  const { name, path, summary, type, options, handle } = spec
-  const common: Pick<RouteDoc, 'method' | 'summary' | 'responses' | 'errors'> = {
+/** Routes of a command. Kubo also runs it if a slash and the first argument follow its path. */
+export function commandRoutes({ name, command, summary, handle }: CommandSpec): readonly Route<ProxyContext>[] {
+  const rules = COMMAND_OPTIONS[command]
+  const route: Route<ProxyContext> = {
+    name,
     method: 'POST',
+    path: `/api/v0/${command}`,
     summary,
-    responses: [{ status: 200, doc: 'Response of Kubo', type }],
-    errors: { 500: FAILED }
+    pathParameters: [],
+    queryParameters: [],
+    responses: [{ status: 200, doc: "Response in Kubo's format" }],
+    errors: { 500: 'The command failed; the message has the reason' },
+    handle(context, request) {
+      const query = new CommandQuery(request.url, rules)
+      for (const option of query.unknown) context.onUnknownOption(command, option)
+      const timeout = readOption('timeout', () => parseTimeout(query.get('timeout') || '0'))
+      if (timeout > 0) context.setDeadline(timeout)
+      const hasBase = query.has('cid-base') || query.has('upgrade-cidv0-in-output')
+      const encodeCid = hasBase ? readOption('cid-base', () => cidEncoder(query)) : cidToText
+      const first = request.params['arg']
+      const args = first === undefined ? query.args : [first, ...query.args]
+      return handle(context, { ...request, query, args, encodeCid })
+    }
   }
-  return [
-    proxyRoute({
-      ...common,
-      name,
-      path,
-      query: { arg: argument, options },
-      handle: (context, values, { signal }) => handle(context, values, signal)
-    }),
-    proxyRoute({
-      ...common,
-      name: `${name}Slash`,
-      path: `${path}/{arg}`,
-      params: { arg: { ...ARGUMENT, read: (text: string) => text } },
-      query: { options },
-      handle: (context, values, { signal }) => handle(context, values, signal)
-    })
-  ]
+  return [route, { ...route, name: `${name}Slash`, path: `${route.path}/{arg...}` }]
+}
+
+function readOption<T>(name: string, read: () => T): T {
+  try {
+    return read()
+  } catch (cause) {
+    throw new ClusterError('ERR_BAD_REQUEST', `invalid option "${name}": ${messageOf(cause)}`, { cause })
+  }
 }
 
 /**
@@ -94,9 +98,4 @@ export function readPath(text: string, prefix: string): string {
       : `invalid path ${JSON.stringify(text)}: path does not have enough components`
     throw new ClusterError('ERR_BAD_REQUEST', `${prefix}: ${reason}`, { cause })
   }
-}
-
-/** `{"Pins":[...]}` */
-export function pinsReply(...cids: readonly string[]): DocumentReply {
-  return document(`{"Pins":${JSON.stringify(cids)}}`)
 }

@@ -1,6 +1,7 @@
 import type { Route } from '../common/route.ts'
 import type { ProxyContext } from './route.ts'
 import { addRoutes } from './routes/add.ts'
+import { dagImportRoutes } from './routes/dag-import.ts'
 import { pinLsRoutes } from './routes/pin-ls.ts'
 import { pinRoutes } from './routes/pins.ts'
 import { putRoutes } from './routes/puts.ts'
@@ -12,5 +13,6 @@ export const ipfsProxyRoutes: readonly Route<ProxyContext>[] = [
   ...pinLsRoutes,
   ...addRoutes,
   ...repoRoutes,
-  ...putRoutes
+  ...putRoutes,
+  ...dagImportRoutes
 ]

@@ -14,6 +14,7 @@ import {
   writeTar
 } from '@ipfs-cluster/ipfs-node/unixfs'
 import type { BlockReader, ContentPath, UnixfsNode } from '@ipfs-cluster/ipfs-node/unixfs'
+import { heapGrowth } from '@ipfs-cluster/utils'
 import type { Reply, BytesReply, HeaderList } from '../common/reply.ts'
 import { empty, lines } from '../common/reply.ts'
 import { blockReader } from '../common/block-reader.ts'
@@ -57,7 +58,7 @@ export async function contentReply(
   try {
     const node = await findNode(opening, path, request)
     const found = { node, name, opening, blocks: blockReader(source) }
-    if (form.format === 'tar') return await tarReply(found, request)
+    if (form.format === 'tar') return await tarReply(source, found, request)
     if (node.type === 'directory') return listReply(found, node, request)
     if (form.format === 'list') throw new ClusterError('ERR_BAD_REQUEST', `${name} is a file: only folders have a list`)
     return await fileReply(found, form, request)
@@ -72,14 +73,29 @@ async function findNode(blocks: BlockReader, path: ContentPath, { signal }: Http
   return unixfsNode(blocks, cid, { signal })
 }
 
-async function tarReply({ node, name, blocks }: Found, request: HttpRequest): Promise<Reply> {
+async function tarReply(source: ContentSource, found: Found, request: HttpRequest): Promise<Reply> {
+  const { node, name } = found
   const { raw, signal } = request
   // Files without a modification time get that of the request, so the ETag is a weak one.
   const tag = `W/"${cidToText(node.cid)}.tar"`
   const headers = [...cacheHeaders(tag), 'Content-Disposition', disposition('attachment', `${name}.tar`)]
   if (isKnownTag(raw.headers, tag)) return { ...empty(304), headers }
-  const bytes = await withFirstChunk(writeTar(blocks, node, name, { signal }), request)
+  const bytes = await withFirstChunk(archive(source, found, signal), request)
   return bytesReply({ headers, bytes, contentType: 'application/x-tar' })
+}
+
+async function* archive(
+  source: ContentSource,
+  { node, name, blocks }: Found,
+  signal: AbortSignal
+): AsyncGenerator<Uint8Array> {
+  const done = new AbortController()
+  try {
+    if (node.type === 'directory') source.readAhead?.(node.cid, AbortSignal.any([signal, done.signal]))
+    yield* writeTar(blocks, node, name, { signal })
+  } finally {
+    done.abort()
+  }
 }
 
 function listReply({ blocks }: Found, directory: UnixfsNode & { type: 'directory' }, { signal }: HttpRequest): Reply {
@@ -142,7 +158,7 @@ function rangeOf(
 function bytesReply(
   reply: Pick<BytesReply, 'bytes' | 'contentType' | 'headers' | 'length'> & { status?: number }
 ): Reply {
-  return { status: 200, ...reply, kind: 'bytes', ownContentType: true }
+  return { status: 200, ...reply, bytes: heapGrowth.receiving(reply.bytes), kind: 'bytes', ownContentType: true }
 }
 
 function cacheHeaders(tag: string): HeaderList {

@@ -16,6 +16,7 @@ import type { CID } from 'multiformats/cid'
 import { parseArgument } from '../common/parse-argument.ts'
 import { flag } from '../common/route.ts'
 import type { Parameter, PathParameter, QueryGroup } from '../common/route.ts'
+import { importParameters } from './add/import-parameters.ts'
 
 export const cidParameter: PathParameter<CID> = {
   type: 'cid',
@@ -213,6 +214,7 @@ export const addParams: QueryGroup<AddParams> = {
     { name: 'hash', type: 'string', default: 'sha2-256', doc: 'Name of a multihash function' },
     { name: 'cid-version', type: 'integer', default: 0, doc: '0 or 1; 1 implies `raw-leaves`' },
     { name: 'raw-leaves', type: 'boolean', default: false, doc: 'Use raw blocks for leaves' },
+    ...importParameters,
     { name: 'wrap-with-directory', type: 'boolean', default: false, doc: 'Wrap the upload in a directory' },
     { name: 'recursive', type: 'boolean', default: false, doc: 'Ignored: the client selects the files' },
     { name: 'hidden', type: 'boolean', default: false, doc: 'Ignored: the client selects the files' },

@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { describe, expect, it } from '@jest/globals'
 import { ClusterError, defaultPinOptions, pinWithOptions } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
@@ -5,6 +6,7 @@ import { decodePin } from '@ipfs-cluster/core/codec'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { identity } from 'multiformats/hashes/identity'
+import { RELAYED_COMMANDS } from './relayed-commands.ts'
 import { hostAndPort, header, serveProxy } from './serve-proxy.ts'
 import type { ServedProxy } from './serve-proxy.ts'
 
@@ -171,8 +173,7 @@ describe('add', () => {
     await using served = await serveProxy()
     const whole = upload('hello\n')
     const response = await served.send('add', { ...whole, body: whole.body.slice(0, -6) })
-    expect(response).toMatchObject({ status: 200, body: '' })
-    expect(response.trailers).toEqual([['X-Stream-Error', 'multipart: NextPart: EOF']])
+    expect(response).toMatchObject({ status: 500, body: expect.stringContaining('multipart: NextPart: EOF') })
     expect(served.cluster.entries).toEqual([])
   })
 })
@@ -213,11 +214,11 @@ describe('repo/gc', () => {
     const line = `{"Key":{"/":"${HELLO}"}}\n`
     expect(await served.send('repo/gc')).toMatchObject({
       body: `${line}{"Key":null}\n${line}`,
-      trailers: [['X-Stream-Error', 'no; never;']]
+      trailers: [['X-Stream-Error', 'no; never; peer q: down;']]
     })
     expect(await served.send('repo/gc?stream-errors=true')).toMatchObject({
       body: `${line}{"Key":null,"Error":"no"}\n{"Key":{"/":"${HELLO}"},"Error":"never"}\n`,
-      trailers: []
+      trailers: [['X-Stream-Error', 'peer q: down;']]
     })
   })
 })
@@ -236,18 +237,20 @@ describe('block/put and dag/put with pin=true', () => {
     expect([...served.cluster.stored.keys()].sort()).toEqual([HELLO, OTHER].sort())
     expect((await served.send('dag/put?pin=true&x=y', upload('x'))).body).toBe(`{"Cid":{"/":"${HELLO}"}}\n`)
     const urls = served.node.requests.map(({ url }) => url)
-    expect(urls).toContain('/api/v0/block/put?pin=true&mhtype=identity')
+    expect(urls).toContain('/api/v0/block/put?mhtype=identity&pin=false')
     expect(urls).toContain('/api/v0/dag/put?pin=false&x=y')
   })
 
   it('send an error for each block that cannot be pinned, up to a limit', async () => {
     await using served = await serveProxy()
-    served.cluster.failures.set('pin', new Error('no room'))
+    const pin = served.cluster.pin.bind(served.cluster)
+    served.cluster.pin = (...args) =>
+      pin(...args).finally(() => served.cluster.failures.set('pin', new Error('no room')))
     served.node.on('block/put', (request, response) => {
-      request.resume().on('end', () => response.end(`{"Key":"${HELLO}","Size":6}\n`.repeat(20)))
+      request.resume().on('end', () => response.end(`{"Key":"${HELLO}","Size":6}\n`.repeat(21)))
     })
     const response = await served.send('block/put?pin=true', upload('x'))
-    expect(response.body.split('\n')).toHaveLength(21)
+    expect(response.body.split('\n')).toHaveLength(22)
     const expected = [...Array.from({ length: 16 }, () => 'no room'), 'and 4 more']
     expect(response.trailers).toEqual(expected.map((text) => ['X-Stream-Error', text]))
   })
@@ -278,5 +281,103 @@ describe('block/put and dag/put with pin=true', () => {
     const { trailers } = await served.send('block/put?pin=true', upload('x'))
     expect(trailers).toHaveLength(1)
     expect(trailers?.[0]?.[0]).toBe('X-Stream-Error')
+  })
+})
+
+describe('several arguments', () => {
+  it.each([
+    ['the query', `?arg=${HELLO}&arg=${OTHER}`, {}],
+    ['the path and the query', `/${HELLO}?arg=${OTHER}`, {}],
+    ['the query and the body', `?arg=${HELLO}`, upload(`${OTHER}\r\n`)],
+    ['the body', '', upload(`${HELLO}\n${OTHER}`)]
+  ])('in %s are all pinned and unpinned', async (_place, target, body) => {
+    await using served = await serveProxy()
+    const pins = { status: 200, body: `{"Pins":["${HELLO}","${OTHER}"]}\n` }
+    expect(await served.send(`pin/add${target}`, body)).toMatchObject(pins)
+    expect(served.cluster.stored.size).toBe(2)
+    expect(await served.send(`pin/rm${target}`, body)).toMatchObject(pins)
+    expect(served.cluster.stored.size).toBe(0)
+  })
+
+  it('are processed up to the first failure, which the error names', async () => {
+    await using served = await serveProxy()
+    put(served, HELLO)
+    expect(await served.send(`pin/ls?stream&arg=${HELLO}&arg=${OTHER}`)).toMatchObject({
+      body: `{"Cid":"${HELLO}","Type":"recursive"}\n`,
+      trailers: [['X-Stream-Error', `Error: path '${OTHER}' is not pinned`]]
+    })
+    const { status, body } = await served.send(`pin/rm?arg=${HELLO}&arg=${OTHER}`)
+    expect([status, body]).toEqual([500, expect.stringContaining(`argument 2 of 2 (/ipfs/${OTHER})`)])
+  })
+})
+
+describe('every command', () => {
+  it.each([
+    ['pin/ls/', 'invalid path'],
+    [`pin/add/?arg=${HELLO}`, 'invalid path'],
+    [`pin/add?arg=${HELLO}&arg=typo`, 'typo'],
+    [`pin/add?arg=${HELLO}&recursive=no`, 'recursive'],
+    [`pin/add?arg=${HELLO}&name=a&n=b`, 'name'],
+    [`pin/add?arg=${HELLO}&name=a;b`, 'name'],
+    [`pin/add?arg=${HELLO}&enc=xml`, 'encoding'],
+    [`pin/add?arg=${HELLO}&cid-base=none`, 'cid-base'],
+    [`pin/add?arg=${HELLO}&timeout=soon`, 'timeout'],
+    [`pin/update?arg=${HELLO}&arg=${OTHER}&arg=${OTHER}`, 'got 3']
+  ])('refuses %s before it changes anything', async (target, cause) => {
+    await using served = await serveProxy()
+    const { status, body } = await served.send(target)
+    expect(status).toBeGreaterThanOrEqual(400)
+    expect(body).toContain(cause)
+    expect(served.cluster.calls).toEqual([])
+  })
+
+  it('ends after its timeout', async () => {
+    await using served = await serveProxy()
+    served.cluster.resolve = async (_path, options?: { signal: AbortSignal }) => {
+      await once(options!.signal, 'abort')
+      throw options!.signal.reason
+    }
+    const { status, body } = await served.send('pin/add?arg=/ipns/example.org&timeout=1ms')
+    expect([status, body]).toEqual([500, expect.stringContaining('context deadline exceeded')])
+  })
+
+  it.each(['pin/ls?stream', 'repo/gc', 'block/put?pin', 'dag/put?pin'])(
+    'uses an error status if %s fails before its first line',
+    async (target) => {
+      await using served = await serveProxy()
+      const { cluster, node } = served
+      cluster.failures.set('pin', new Error('disk failure'))
+      cluster.streams.set('listStored', () => {
+        throw new Error('disk failure')
+      })
+      cluster.members.repoGc = async () => ({
+        peerMap: { p: { peer: 'p', peername: '', keys: [], error: 'disk failure' } }
+      })
+      node.on('block/put', (request, response) => request.resume().on('end', () => response.end(`{"Key":"${HELLO}"}`)))
+      node.on('dag/put', (request, response) => {
+        response.writeHead(200, { Trailer: 'X-Stream-Error' }).addTrailers({ 'X-Stream-Error': 'disk failure' })
+        request.resume().on('end', () => response.end())
+      })
+      const { status, body } = await served.send(target, upload('x'))
+      expect([status, body]).toEqual([500, expect.stringContaining('disk failure')])
+    }
+  )
+
+  it('that does not pin reaches the node with all arguments and options', async () => {
+    await using served = await serveProxy()
+    const targets = Object.entries(RELAYED_COMMANDS).map(
+      ([command, options]) => `${command}?arg=a&arg=b&${options.replaceAll(' ', '=1&')}`
+    )
+    targets.push('block/put?pin=0', 'dag/put', 'dag/import?pin-roots=F')
+    for (const target of targets) await served.send(target)
+    expect(served.node.requests.map(({ url }) => url)).toEqual(targets.map((target) => `/api/v0/${target}`))
+    expect(served.cluster.calls).toEqual([])
+  })
+
+  it('is refused while a node that requires credentials is down', async () => {
+    await using served = await serveProxy({ nodeRequiresAuth: true })
+    await served.node[Symbol.asyncDispose]()
+    expect((await served.send(`pin/add?arg=${HELLO}`)).status).toBe(502)
+    expect(served.cluster.calls).toEqual([])
   })
 })

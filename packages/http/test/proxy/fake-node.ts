@@ -47,6 +47,11 @@ export class FakeNode implements AsyncDisposable {
     return this.requests.filter((request) => request.method === method).length
   }
 
+  /** CORS preflights, without the OPTIONS requests that check credentials. */
+  get preflights(): ReceivedRequest[] {
+    return this.requests.filter(({ headers }) => 'access-control-request-method' in headers)
+  }
+
   /** Closes the server and resets all connections. */
   async [Symbol.asyncDispose](): Promise<void> {
     if (!this.#server.listening) return

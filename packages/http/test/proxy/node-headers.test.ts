@@ -13,7 +13,7 @@ describe('headers of the node in responses of the cluster', () => {
     expect(header(nobody, 'access-control-allow-origin')).toBeUndefined()
     expect(header(nobody, 'vary')).toBe('Origin')
     expect(header(nobody, 'server')).toBe('ipfs-cluster/ipfsproxy/1.1.6')
-    const [preflight] = served.node.requests.filter(({ method }) => method === 'OPTIONS')
+    const [preflight] = served.node.preflights
     expect(preflight?.headers).toMatchObject({ origin: FRIEND, 'access-control-request-method': 'POST' })
   })
 
@@ -24,7 +24,7 @@ describe('headers of the node in responses of the cluster', () => {
     await Promise.all(
       Array.from({ length: 5 }, () => served.send('pin/ls', { headers: { Referer: 'http://else.example' } }))
     )
-    expect(served.node.count('OPTIONS')).toBe(3)
+    expect(served.node.preflights).toHaveLength(3)
     expect(served.node.count('POST')).toBe(1)
     expect(served.node.requests.find(({ method }) => method === 'POST')?.url).toBe('/api/v0/version')
   })
@@ -34,7 +34,7 @@ describe('headers of the node in responses of the cluster', () => {
     await served.send('pin/ls')
     await new Promise((resolve) => setTimeout(resolve, 5))
     await served.send('pin/ls')
-    expect(served.node.count('OPTIONS')).toBe(2)
+    expect(served.node.preflights).toHaveLength(2)
   })
 
   it('include those that the configuration lists, from the path that it names', async () => {

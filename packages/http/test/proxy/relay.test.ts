@@ -67,7 +67,7 @@ describe('a request for the node', () => {
     expect(headers['x-mine']).toBeUndefined()
   })
 
-  it.each(['pin/ls/', 'pin/add/', 'pin/verify', 'pin/lsx', 'block/put', 'dag/put?pin=false', 'block/put?pin=True'])(
+  it.each(['pin/verify', 'pin/lsx', 'block/put', 'dag/put?pin=false', 'block/put?pin=False'])(
     'may be %s',
     async (path) => {
       await using served = await serveProxy()

@@ -155,14 +155,19 @@ export const PEER_DIFFERENCES: readonly Difference[] = [
     ]
   },
   {
+    reason: 'An add that fails before its first line has an error status',
+    cases: ['add-hash-unknown-stream', 'add-not-enough-stream', 'add-no-body'],
+    correct: withErrorStatus
+  },
+  {
     reason: 'Objects that could not be stored are not reported as added',
     cases: ['ipfsdown-add-stream'],
-    correct: (response) => ({ ...response, body_kind: 'empty', body: '' })
+    correct: withErrorStatus
   },
   {
     reason: 'A truncated file is refused',
     cases: ['add-truncated'],
-    correct: (response) => ({ ...response, body_kind: 'empty', body: '' })
+    correct: withErrorStatus
   },
   {
     reason: 'The newest pin had not reached all recorded peers yet',
@@ -193,6 +198,13 @@ export const PEER_DIFFERENCES: readonly Difference[] = [
     correct: (response) => withBody(response, response.body.replace('"name":"r3"', '"name":""'))
   }
 ]
+
+/** Moves the error of a stream from its trailer into a response with the status 500. */
+export function withErrorStatus(response: Recorded, { api }: Case): Recorded {
+  const message = response.trailers?.[0]?.[1]
+  const error = api === 'proxy' ? { Message: message, Code: 0, Type: 'error' } : { code: 500, message }
+  return { ...response, status: 500, body_kind: 'json', body: `${JSON.stringify(error)}\n`, trailers: [] }
+}
 
 /** Line of the item with a name, with its newline. */
 function lineOf(body: string, name: string): string {

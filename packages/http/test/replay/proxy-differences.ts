@@ -1,4 +1,4 @@
-import { withoutHeader } from './differences.ts'
+import { withErrorStatus, withoutHeader } from './differences.ts'
 import type { Difference } from './replay.ts'
 import type { Case, Recorded } from './vectors.ts'
 
@@ -17,7 +17,7 @@ const NODE_CASES = /^(?:pass-|options|head$|delete-|pin-verify|cors-pass|referer
 
 /** True if the recorded response is that of the node. */
 export function isOfNode({ name }: Case): boolean {
-  return name !== 'pass-double-slash' && NODE_CASES.test(name)
+  return !['pass-double-slash', 'pass-trailing-slash'].includes(name) && NODE_CASES.test(name)
 }
 
 /** Differences of the IPFS proxy. */
@@ -49,6 +49,32 @@ export const PROXY_DIFFERENCES: readonly Difference[] = [
     awaitsReplacements: true
   },
   {
+    reason: 'Every argument is pinned, not only the first',
+    cases: ['pin-add-two-args'],
+    correct: (response, { request }) =>
+      withBody(response, JSON.stringify({ Pins: new URLSearchParams(request.path.split('?')[1]).getAll('arg') }))
+  },
+  {
+    reason: 'This CID has a recursive pin already, as the second argument of pin-add-two-args',
+    cases: ['pin-add-recursive-false'],
+    correct: (response) =>
+      failed(
+        response,
+        'cannot repin a CID which is already pinned in recursive mode (new pin is pinned as direct). Unpin it first.'
+      )
+  },
+  {
+    reason: 'The cluster also serves its commands with a trailing slash, which Kubo reads as an empty argument',
+    cases: ['pass-trailing-slash'],
+    correct: (response) => ({
+      ...failed(response, 'Error parsing IPFS Path: invalid path "": path does not have enough components'),
+      framing: 'content-length',
+      headers: ['Trailer', 'Access-Control-Allow-Headers']
+        .reduce(withoutHeader, response.headers)
+        .map(([name, value]) => [name, name === 'Server' ? 'ipfs-cluster/ipfsproxy/1.1.6' : value])
+    })
+  },
+  {
     reason: 'A list of one type has no pins of other types',
     cases: ['pin-ls-cid-type'],
     correct: (response: Recorded, { request }: Case): Recorded => {
@@ -72,6 +98,11 @@ export const PROXY_DIFFERENCES: readonly Difference[] = [
     reason: 'A refused request adds nothing',
     cases: ['add-only-hash'],
     correct: (response) => ({ ...response, body_kind: 'json', body: `${response.body.split('}{', 1)[0]}}` })
+  },
+  {
+    reason: 'An add that fails before its first line has an error status',
+    cases: ['add-hash-error'],
+    correct: withErrorStatus
   },
   {
     reason: 'Refused requests have created no pins',
@@ -104,6 +135,10 @@ export const PROXY_DIFFERENCES: readonly Difference[] = [
     volatile: [{ at: 'body.Message', kind: 'text' }]
   }
 ]
+
+function failed(response: Recorded, message: string): Recorded {
+  return { ...response, status: 500, body: JSON.stringify({ Message: message, Code: 0, Type: 'error' }) }
+}
 
 function withBody(response: Recorded, body: string): Recorded {
   return { ...response, body }

@@ -94,9 +94,8 @@ describe('POST /add', () => {
   it('refuses a truncated file', async () => {
     const response = await add(part('fox.txt', 'the quick brown').slice(0, -2))
     expect(response).toMatchObject({
-      status: 200,
-      body: '',
-      trailers: [['X-Stream-Error', 'multipart: NextPart: EOF']]
+      status: 500,
+      body: '{"code":500,"message":"multipart: NextPart: EOF"}\n'
     })
     expect(served.cluster.entries).toEqual([])
     expect(await add(part('fox.txt', 'the quick'), '?stream-channels=false')).toMatchObject({ status: 500 })
@@ -180,7 +179,7 @@ describe('POST /add', () => {
       '?layout=foo',
       { status: 400, body: '{"code":400,"message":"layout parameter is invalid"}\n' }
     ],
-    ['the add fails early', '', { status: 200, trailers: [['X-Stream-Error', 'disk is full']] }]
+    ['the add fails early', '', { status: 500, body: '{"code":500,"message":"disk is full"}\n' }]
   ])('lets a client that is still sending read that %s', async (_reason, query, expected) => {
     served.cluster.add = async function* (entries) {
       for await (const { content } of entries) {

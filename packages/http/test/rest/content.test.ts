@@ -153,7 +153,7 @@ describe('GET /content', () => {
     }
   })
 
-  it('reports a late error in a trailer if the client accepts one, or resets the connection', async () => {
+  it('reports a late error in a closing record if the client accepts one, or resets the connection', async () => {
     const whole = served.cluster.source
     let left = 0
     served.cluster.source = {
@@ -163,8 +163,9 @@ describe('GET /content', () => {
       }
     }
     left = 8
-    const withTrailer = await get(`${root}/sub?format=tar`, { TE: 'trailers' })
-    expect(withTrailer).toMatchObject({ status: 200, trailers: [['X-Stream-Error', 'it is gone']] })
+    const framed = await get(`${root}/sub?format=tar`, { Accept: 'application/vnd.ipfs-cluster.stream' })
+    expect(framed.status).toBe(200)
+    expect(framed.body.slice(-29)).toBe('\0\0\0\0{"errors":["it is gone"]}')
     left = 8
     await expect(get(`${root}/sub?format=tar`)).rejects.toThrow('cut off')
     served.cluster.source = whole

@@ -1,4 +1,5 @@
-import { CarBlockIterator } from '@ipld/car/iterator'
+import { parseCar } from '@ipfs-cluster/unixfs'
+import type { Car } from '@ipfs-cluster/unixfs'
 import * as dagCbor from '@ipld/dag-cbor'
 import { varint } from 'multiformats'
 import type { CID } from 'multiformats/cid'
@@ -16,16 +17,15 @@ export interface CarReader {
 
 /** Reads a CAR. @throws KuboError with Kubo's message if it is malformed */
 export async function readCar(source: AsyncIterable<Uint8Array>): Promise<CarReader> {
-  const iterator = await CarBlockIterator.fromIterable(source).catch((err: unknown) => {
+  const { roots, blocks } = await parseCar(source).catch((err: unknown) => {
     throw new KuboError(`import failed: ${messageOf(err)}`, { cause: err })
   })
-  const roots = await iterator.getRoots()
-  return { roots: roots.map(toCid), blocks: blocksOf(iterator) }
+  return { roots: roots.map(toCid), blocks: blocksOf(blocks) }
 }
 
-async function* blocksOf(iterator: CarBlockIterator): AsyncGenerator<{ cid: CID; bytes: Uint8Array }> {
+async function* blocksOf(source: Car['blocks']): AsyncGenerator<{ cid: CID; bytes: Uint8Array }> {
   let previous: CID | undefined
-  const blocks = iterator[Symbol.asyncIterator]()
+  const blocks = source[Symbol.asyncIterator]()
   for (;;) {
     const next = await blocks.next().catch((err: unknown) => {
       const place = previous === undefined ? '' : ` after block "${previous.toString()}"`
@@ -33,7 +33,7 @@ async function* blocksOf(iterator: CarBlockIterator): AsyncGenerator<{ cid: CID;
     })
     if (next.done === true) return
     previous = toCid(next.value.cid)
-    yield { cid: previous, bytes: next.value.bytes }
+    yield { cid: previous, bytes: next.value.data }
   }
 }
 

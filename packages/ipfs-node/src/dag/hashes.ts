@@ -1,7 +1,4 @@
-import { hash as nodeHash } from 'node:crypto'
-import { blake2b } from '@noble/hashes/blake2.js'
-import { blake3 } from '@noble/hashes/blake3.js'
-import { keccak_256 } from '@noble/hashes/sha3.js'
+import { HASH_CODES, hasherOf } from '@ipfs-cluster/unixfs'
 import { CID } from 'multiformats/cid'
 import type { Link } from 'multiformats'
 import { create as createDigest, decode as decodeDigest } from 'multiformats/hashes/digest'
@@ -9,30 +6,18 @@ import type { Digest } from 'multiformats/hashes/digest'
 import { KuboError } from '../errors.ts'
 import { IDENTITY, RAW } from './multicodec.ts'
 
-type HashFunction = (bytes: Uint8Array) => Uint8Array
+type HashFunction = (bytes: Uint8Array, length?: number) => Uint8Array
 
-const openssl =
-  (algorithm: string): HashFunction =>
-  (bytes) =>
-    nodeHash(algorithm, bytes, 'buffer')
-
-const sha256 = openssl('sha256')
+/** Hash functions that are not on Kubo's allowlist. */
+const INSECURE = new Set(['md5', 'shake-128'])
 
 /** Hash functions by their [multicodec](https://github.com/multiformats/multicodec/blob/master/table.csv) names. */
 const FUNCTIONS: Record<string, { code: number; run: HashFunction }> = {
-  identity: { code: 0x00, run: (bytes) => bytes },
-  sha1: { code: 0x11, run: openssl('sha1') },
-  'sha2-256': { code: 0x12, run: sha256 },
-  'sha2-512': { code: 0x13, run: openssl('sha512') },
-  'sha3-512': { code: 0x14, run: openssl('sha3-512') },
-  'sha3-384': { code: 0x15, run: openssl('sha3-384') },
-  'sha3-256': { code: 0x16, run: openssl('sha3-256') },
-  'sha3-224': { code: 0x17, run: openssl('sha3-224') },
-  'keccak-256': { code: 0x1b, run: (bytes) => keccak_256(bytes) },
-  blake3: { code: 0x1e, run: (bytes) => blake3(bytes) },
-  'dbl-sha2-256': { code: 0x56, run: (bytes) => sha256(sha256(bytes)) },
-  'blake2b-256': { code: 0xb220, run: (bytes) => blake2b(bytes, { dkLen: 32 }) },
-  'blake2b-512': { code: 0xb240, run: openssl('blake2b512') }
+  identity: { code: IDENTITY, run: (bytes) => bytes }
+}
+for (const [name, code] of HASH_CODES) {
+  const hasher = INSECURE.has(name) ? undefined : hasherOf(name)
+  if (hasher !== undefined) FUNCTIONS[name] = { code, run: (bytes, length) => hasher.digest(bytes, length) }
 }
 
 const BY_CODE = new Map(Object.values(FUNCTIONS).map(({ code, run }) => [code, run]))
@@ -56,8 +41,8 @@ export function digest(bytes: Uint8Array, code: number, length?: number): Digest
   const run = BY_CODE.get(code)
   if (run === undefined)
     throw new KuboError(`unknown multihash code 0x${code.toString(16)}: blocks with it cannot be checked`)
-  if (length !== undefined) assertDigestSize(code, length)
-  const full = run(bytes)
+  const full = run(bytes, length)
+  assertDigestSize(code, length ?? full.length)
   return createDigest(code, length === undefined ? full : full.subarray(0, length))
 }
 

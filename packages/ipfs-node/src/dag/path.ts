@@ -1,6 +1,6 @@
+import { parseCid as parseCidText, splitIpfsPath } from '@ipfs-cluster/api'
 import { murmur3128 } from '@multiformats/murmur3'
 import { UnixFS } from 'ipfs-unixfs'
-import { base36 } from 'multiformats/bases/base36'
 import { CID } from 'multiformats/cid'
 import { KuboError, messageOf, NoLinkError } from '../errors.ts'
 import type { BlockReader, ReadOptions } from './blocks.ts'
@@ -28,9 +28,9 @@ export interface Resolved {
 /** Parses a CID of any version and base. @throws KuboError */
 export function parseCid(text: string): CID {
   try {
-    return text.startsWith('k') ? CID.parse(text, base36) : CID.parse(text)
+    return parseCidText(text)
   } catch (err) {
-    throw new KuboError(`invalid cid: ${messageOf(err)}`, { cause: err })
+    throw new KuboError(messageOf(err), { cause: err })
   }
 }
 
@@ -40,11 +40,7 @@ export function parseCid(text: string): CID {
  * @throws KuboError if the path is malformed, or an `/ipns/` path, which must be resolved before
  */
 export function parsePath(text: string): ContentPath {
-  const canonical = text.replace(/^(ipfs|ipns):(?:\/\/)?/, '/$1/')
-  const absolute = canonical.startsWith('/') ? canonical : `/ipfs/${canonical}`
-  const [namespace = '', root = '', ...segments] = absolute
-    .split('/')
-    .filter((segment) => segment !== '' && segment !== '.')
+  const [namespace = '', root = '', ...segments] = splitIpfsPath(text)
   const invalid = (why: string): KuboError => new KuboError(`invalid path ${JSON.stringify(text)}: ${why}`)
   if (root === '') throw invalid('path does not have enough components')
   if (namespace === 'ipns')
@@ -54,7 +50,7 @@ export function parsePath(text: string): ContentPath {
     return { namespace, root: parseCid(root), segments }
   } catch (err) {
     // Kubo reports the path as a whole if it does not start with a slash.
-    throw canonical.startsWith('/') ? invalid(messageOf(err)) : invalid('path does not have enough components')
+    throw /^(?:\/|ipfs:)/.test(text) ? invalid(messageOf(err)) : invalid('path does not have enough components')
   }
 }
 

@@ -1,7 +1,8 @@
 import { createServer } from 'node:http'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { multiaddr } from '@multiformats/multiaddr'
+import { bindOptions, httpAddress } from '@ipfs-cluster/utils/multiaddr'
+import type { TcpAddress } from '@ipfs-cluster/utils/multiaddr'
 import { codeOf, messageOf, StartError } from '../errors.ts'
 
 /** Milliseconds that a stopping server waits for running requests. */
@@ -34,10 +35,11 @@ export function httpServer(handle: RequestHandler): Server {
  * @throws StartError if the address is invalid or in use
  */
 export async function listen(server: Server, address: string, flag: string): Promise<number> {
-  const { host, port } = hostAndPort(address, flag)
+  const tcp = hostAndPort(address, flag)
   const { promise, resolve, reject } = Promise.withResolvers<void>()
-  server.once('error', reject).listen({ host, port }, resolve)
   try {
+    const { host, port } = await bindOptions(tcp)
+    server.once('error', reject).listen({ host, port }, resolve)
     await promise
   } catch (err) {
     const reason = codeOf(err) === 'EADDRINUSE' ? 'address in use by another program' : messageOf(err)
@@ -65,13 +67,10 @@ export function withPort(address: string, port: number): string {
   return address.replace(/\/tcp\/\d+/, `/tcp/${port}`)
 }
 
-function hostAndPort(address: string, flag: string): { host: string; port: number } {
+function hostAndPort(address: string, flag: string): TcpAddress {
   try {
-    const [host, tcp] = multiaddr(address).getComponents()
-    const port = Number(tcp?.value)
-    if (host?.value !== undefined && /^(ip4|ip6|dns4|dns6|dns)$/.test(host.name) && tcp?.name === 'tcp') {
-      return { host: host.value, port }
-    }
+    const tcp = httpAddress(address)
+    if (tcp !== undefined) return tcp
   } catch {
     // Throws the error below.
   }

@@ -1,6 +1,6 @@
 import { RepeatingTask } from '@ipfs-cluster/utils'
 import type { Startable } from '@ipfs-cluster/utils'
-import { isRelayed, clientOnly, lazyTransport } from '@ipfs-cluster/utils/libp2p'
+import { isRelayed, clientOnly, lazyTransport, withWebSocketErrors } from '@ipfs-cluster/utils/libp2p'
 import { autoNAT } from '@libp2p/autonat'
 import { circuitRelayTransport } from '@libp2p/circuit-relay-v2'
 import { dcutr } from '@libp2p/dcutr'
@@ -119,7 +119,7 @@ export class PublicNetwork implements Startable {
           name: '@libp2p/websockets',
           listen,
           matches: (address) => WebSockets.exactMatch(address) || WebSocketsSecure.exactMatch(address),
-          load: async () => (await import('@libp2p/websockets')).webSockets()
+          load: async () => withWebSocketErrors((await import('@libp2p/websockets')).webSockets())
         }),
         await lazyTransport({
           name: 'quic',

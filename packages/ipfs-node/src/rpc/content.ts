@@ -18,7 +18,9 @@ import type { Commands, RpcExchange } from './run-command.ts'
 import { findCommand, runCommand } from './run-command.ts'
 
 export type { BlockReader } from '../dag/blocks.ts'
+export { readCar } from '../dag/car.ts'
 export { parsePath } from '../dag/path.ts'
+export { cidEncoder, parseTimeout } from './context.ts'
 export type { RpcExchange } from './run-command.ts'
 
 const COMMANDS: Commands<ReadContext> = { cat, get, 'dag/export': dagExport }

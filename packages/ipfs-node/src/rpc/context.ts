@@ -1,9 +1,4 @@
-import { base16 } from 'multiformats/bases/base16'
-import { base32, base32upper } from 'multiformats/bases/base32'
-import { base36 } from 'multiformats/bases/base36'
-import { base58btc } from 'multiformats/bases/base58'
-import { base64, base64url } from 'multiformats/bases/base64'
-import type { MultibaseEncoder } from 'multiformats'
+import { bases } from 'multiformats/basics'
 import type { CID } from 'multiformats/cid'
 import type { DagBlocks, ReadOptions } from '../dag/blocks.ts'
 import { KuboError } from '../errors.ts'
@@ -55,25 +50,15 @@ export const GLOBAL_OPTIONS: OptionSpecs = {
   'upgrade-cidv0-in-output': 'bool'
 }
 
-const BASES: Record<string, MultibaseEncoder<string>> = {
-  base16,
-  base32,
-  base32upper,
-  base36,
-  base58btc,
-  base64,
-  base64url
-}
-
 /** Creates the encoder for the options `cid-base` and `upgrade-cidv0-in-output`. */
-export function cidEncoder(options: Options): (cid: CID) => string {
+export function cidEncoder(options: Pick<Options, 'string' | 'bool'>): (cid: CID) => string {
   const name = options.string('cid-base')
   if (name === undefined || name === '') {
     return options.bool('upgrade-cidv0-in-output') === true ? (cid) => cid.toV1().toString() : (cid) => cid.toString()
   }
-  const base = BASES[name]
+  const base = Object.values(bases).find((each) => each.name === name || each.prefix === name)
   if (base === undefined) throw new KuboError(`Unsupported multibase encoding: ${name}`)
-  const upgrade = options.bool('upgrade-cidv0-in-output') ?? name !== 'base58btc'
+  const upgrade = options.bool('upgrade-cidv0-in-output') ?? base.name !== 'base58btc'
   return (cid) => (cid.version === 0 && !upgrade ? cid.toString() : cid.toV1().toString(base))
 }
 

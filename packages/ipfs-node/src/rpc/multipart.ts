@@ -1,15 +1,15 @@
 import { posix } from 'node:path'
 import { parseMultipart } from '@ipfs-cluster/multipart'
 import type { Part } from '@ipfs-cluster/multipart'
+import { metadataOfField } from '@ipfs-cluster/unixfs'
+import type { FileMetadata } from '@ipfs-cluster/unixfs'
 import { KuboError } from '../errors.ts'
 
 /** Metadata of a file, from the headers of its part. */
-export interface PartInfo {
+export interface PartInfo extends FileMetadata {
   /** Normalized path without a leading slash; empty for a file without a name. */
   path: string
   type: 'file' | 'directory' | 'symlink'
-  mode?: number
-  mtime?: { secs: bigint; nsecs?: number }
 }
 
 /** Boundary in a `Content-Type` header. @returns undefined for other types than `multipart/form-data`. @throws KuboError */
@@ -45,23 +45,16 @@ async function* eachPiece(body: Part['body']): AsyncGenerator<Uint8Array, void, 
 export function describePart(headers: ReadonlyMap<string, string>): PartInfo {
   const disposition = headers.get('content-disposition') ?? ''
   const contentType = (headers.get('content-type') ?? '').split(';', 1)[0]?.trim()
-  const [, query = ''] = (parameter(disposition, 'name') ?? '').split('?', 2)
   const type =
     contentType === 'application/x-directory' || contentType === 'multipart/form-data'
       ? 'directory'
       : contentType === 'application/symlink'
         ? 'symlink'
         : 'file'
-  return { path: cleanPath(parameter(disposition, 'filename') ?? ''), type, ...metadata(new URLSearchParams(query)) }
-}
-
-function metadata(params: URLSearchParams): Pick<PartInfo, 'mode' | 'mtime'> {
-  const mode = Number.parseInt(params.get('mode') ?? '', 8)
-  const secs = params.get('mtime') ?? ''
-  const nsecs = Number.parseInt(params.get('mtime-nsecs') ?? '', 10)
   return {
-    ...(Number.isNaN(mode) ? {} : { mode }),
-    ...(/^-?\d+$/.test(secs) ? { mtime: { secs: BigInt(secs), ...(nsecs > 0 ? { nsecs } : {}) } } : {})
+    path: cleanPath(parameter(disposition, 'filename') ?? ''),
+    type,
+    ...metadataOfField(parameter(disposition, 'name') ?? '')
   }
 }
 

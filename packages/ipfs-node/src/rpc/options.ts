@@ -40,6 +40,11 @@ export class Options {
     return this.#values.get(name) as number | undefined
   }
 
+  /** Value of an option of any type as text; empty if it is absent. */
+  text(name: string): string {
+    return String(this.#values.get(name) ?? '')
+  }
+
   string(name: string): string | undefined {
     return this.#values.get(name) as string | undefined
   }

@@ -1,9 +1,8 @@
 import type { BlockReader, ReadOptions } from '../dag/blocks.ts'
 import { KuboError } from '../errors.ts'
-import { listDirectory } from './directory.ts'
 import type { UnixfsNode } from './node.ts'
-import { unixfsNode } from './node.ts'
 import { readFile } from './read.ts'
+import { walkTree } from './tree.ts'
 
 const BLOCK = 512
 const MAX_NAME = 100
@@ -40,23 +39,8 @@ export async function* writeTar(
   // Reads the first bytes of a file before its header is sent, so that a missing block results in an error status.
   const content = root.type === 'file' ? await startReading(readFile(blocks, root, options)) : undefined
   yield* writeEntry(blocks, root, name, options, content)
-  // Directories from the root to the current one. Not recursive, as they can be nested deeper than the call stack.
-  const stack = root.type === 'directory' ? [{ path: name, entries: listDirectory(blocks, root, options) }] : []
-  for (let directory = stack.at(-1); directory !== undefined; directory = stack.at(-1)) {
-    const next = await directory.entries.next()
-    if (next.done === true) {
-      stack.pop()
-      continue
-    }
-    const entry = next.value
-    if (entry.name === '' || entry.name === '..' || entry.name.includes('/')) {
-      throw new KuboError(`invalid file name in a directory: ${JSON.stringify(entry.name)}`)
-    }
-    const path = `${directory.path}/${entry.name}`
-    const node = await unixfsNode(blocks, entry.cid, options)
+  for await (const { path, node } of walkTree(blocks, root, name, options))
     yield* writeEntry(blocks, node, path, options)
-    if (node.type === 'directory') stack.push({ path, entries: listDirectory(blocks, node, options) })
-  }
   yield Buffer.alloc(2 * BLOCK)
 }
 

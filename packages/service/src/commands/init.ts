@@ -6,6 +6,7 @@ import {
   createIdentity,
   decodeSecret,
   defaultServiceConfig,
+  environmentNotices,
   formatServiceConfig,
   formatSource,
   IPFS_NODE_PROFILES,
@@ -101,6 +102,8 @@ identity.json first.
   ): Promise<void> {
     const log = this.openLog()
     const config = await this.#configure(kind, flags, source, prompt)
+    if (source === '')
+      for (const notice of environmentNotices(config, this.context.env)) log.forComponent('config').warn(notice)
     const peers = readPeers(flags.peers)
     if (flags.peers !== '') trustPeers(config, peers)
     await during('saving default configuration', () => this.#saveConfig(config, source, log))

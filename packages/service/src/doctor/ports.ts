@@ -1,24 +1,23 @@
 import { once } from 'node:events'
 import { createServer, connect } from 'node:net'
-import { parseMultiaddr } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
 import type { ServiceConfig } from '@ipfs-cluster/config'
 import { describeHolder, portHolder } from '@ipfs-cluster/daemon'
 import { messageOf } from '@ipfs-cluster/utils'
+import { bindOptions, tcpAddress } from '@ipfs-cluster/utils/multiaddr'
+import type { TcpAddress } from '@ipfs-cluster/utils/multiaddr'
 import { fail, ok } from './finding.ts'
 import type { Finding, CheckContext } from './finding.ts'
 
 /** Milliseconds after which a connection to this machine fails. */
 const TIMEOUT = 3000
 
-interface Listener {
+interface Listener extends TcpAddress {
   /** Name for messages, e.g. `the REST API`. */
   readonly name: string
   /** Configuration key of the address. */
   readonly setting: string
   readonly address: Multiaddr
-  readonly host: string
-  readonly port: number
 }
 
 /** Checks that the configured ports are free, or that a running peer listens on them. */
@@ -27,10 +26,10 @@ export async function checkPorts({ loaded: { config }, isRunning }: CheckContext
 }
 
 async function checkFree(listener: Listener): Promise<Finding> {
-  const { name, setting, address, host, port } = listener
+  const { name, setting, address, port } = listener
   const server = createServer()
   try {
-    server.listen({ host, port, exclusive: true })
+    server.listen({ ...(await bindOptions(listener)), exclusive: true })
     await once(server, 'listening')
     return ok('ports', `${name} can listen at ${address}`)
   } catch (err) {
@@ -74,11 +73,8 @@ function listenersOf({ cluster, api, ipfsNode }: ServiceConfig): Listener[] {
 /** Listeners on fixed TCP ports. Port 0, Unix sockets and UDP are not checked. */
 function at(name: string, setting: string, addresses: readonly Multiaddr[] = []): Listener[] {
   return addresses.flatMap((address) => {
-    const parts = parseMultiaddr(address)
-    const [first, second] = parts
-    if (first === undefined || second?.protocol !== 'tcp') return []
-    const port = Number(second.value)
-    return port === 0 ? [] : [{ name, setting, address, host: first.value, port }]
+    const tcp = tcpAddress(address)
+    return tcp === undefined || tcp.port === 0 ? [] : [{ name, setting, address, ...tcp }]
   })
 }
 

@@ -3,10 +3,12 @@ import type { PeerConfig } from '@ipfs-cluster/config'
 import { crdt } from '@ipfs-cluster/core/consensus/crdt'
 import type { CrdtConsensus } from '@ipfs-cluster/core/consensus/crdt'
 import type { RaftConsensus } from '@ipfs-cluster/core/consensus/raft'
-import { prepareDatastore } from '@ipfs-cluster/daemon'
-import { levelDatastore } from '@ipfs-cluster/datastore'
+import { lockRaftFolder, prepareDatastore } from '@ipfs-cluster/daemon'
+import { isDamage, levelDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
+import { messageOf } from '@ipfs-cluster/utils'
 import type { ComponentLogger } from '@ipfs-cluster/utils'
+import { storedAddresses } from '../known-addresses.ts'
 
 /** The stored state of a peer that is not running. */
 export interface StoppedPeer extends AsyncDisposable {
@@ -24,7 +26,7 @@ export type StoppedConsensus = Pick<CrdtConsensus & RaftConsensus, 'state' | 'cl
 
 /** Options of {@link openStoppedPeer}. */
 export interface StoppedPeerOptions {
-  /** Continue if the datastore of a Go peer cannot be read, because the pinset will be replaced. @default false */
+  /** Continue if the stored pinset cannot be read, because it will be replaced. @default false */
   ignoreMissingPinset?: boolean
   /** Use a larger write buffer and fewer full garbage collections, for writing a whole pinset. @default false */
   isBulkWrite?: boolean
@@ -83,17 +85,25 @@ export async function openStoppedRaft(
 ): Promise<StoppedPeer & { readonly consensus: RaftConsensus }> {
   // Few peers need it, and it would take a tenth of the start of a short command.
   const { raft, raftInitFromConfig } = await import('@ipfs-cluster/core/consensus/raft')
+  const { parsePeerstore } = await import('@ipfs-cluster/core/network')
   const { config, identity, folder } = loaded
+  const importPeerset = parsePeerstore(await storedAddresses(loaded)).map(({ peer }) => peer)
+  const init = { ...raftInitFromConfig(config.consensus.raft, { folder: folder.path }), importPeerset }
   const { datastore, confirm } = await openDatastore(loaded, logger, options)
-  const init = raftInitFromConfig(config.consensus.raft, { folder: folder.path })
   const consensus = raft(init)({ peerId: identity.id, datastore, logger, hooks: NO_HOOKS })
+  let lock: AsyncDisposable | undefined
+  const close = (): Promise<void> => datastore.close().finally(() => lock?.[Symbol.asyncDispose]())
   try {
+    lock = await lockRaftFolder(loaded)
     await consensus.open()
   } catch (err) {
-    await datastore.close()
-    throw err
+    if (!isDamage(err) || options?.ignoreMissingPinset !== true) {
+      await close()
+      throw err
+    }
+    logger.forComponent('service').warn(messageOf(err))
   }
-  return { datastore, consensus, confirm, open: async () => {}, [Symbol.asyncDispose]: () => datastore.close() }
+  return { datastore, consensus, confirm, open: async () => {}, [Symbol.asyncDispose]: close }
 }
 
 async function openDatastore(

@@ -16,3 +16,4 @@ export type { StaleConnections, StaleConnectionsInit } from './stale-connections
 export { Trimmer } from './trimmer.ts'
 export type { TrimmerInit } from './trimmer.ts'
 export type { Watermarks } from './watermarks.ts'
+export { withWebSocketErrors } from './web-socket-errors.ts'

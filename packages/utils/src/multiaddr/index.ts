@@ -3,6 +3,9 @@ import type { Multiaddr as ParsedMultiaddr } from '@multiformats/multiaddr'
 import { BoundedCache, ClusterError, goQuote, isHostName } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
 
+export { bindOptions, httpAddress, tcpAddress } from './tcp-address.ts'
+export type { TcpAddress } from './tcp-address.ts'
+
 /** Addresses of peers and their IPFS nodes, and origins shared by many pins. */
 const CACHE_SIZE = 2048
 

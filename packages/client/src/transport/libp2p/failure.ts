@@ -1,3 +1,4 @@
+import { messageOf } from '@ipfs-cluster/utils'
 import { TransportError } from '../../errors.ts'
 import type { PeerTarget } from './target.ts'
 
@@ -44,8 +45,4 @@ function meaningOf(error: unknown): string | undefined {
   const code = error instanceof Error && 'code' in error ? String(error.code) : ''
   const words = error instanceof Error ? `${error.name} ${error.message} ${code}` : String(error)
   return CAUSES.find(([pattern]) => pattern.test(words))?.[1]
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
 }

@@ -1,3 +1,4 @@
+import { withWebSocketErrors } from '@ipfs-cluster/utils/libp2p'
 import { guardYamux, libp2pByteStream, STREAM_OPTIONS } from '@ipfs-cluster/utils/streams'
 import type { ByteStream } from '@ipfs-cluster/utils/streams'
 import type { Connection, Libp2p } from '@libp2p/interface'
@@ -44,7 +45,7 @@ export class PeerDialer {
     const protector = new RecordingProtector(init.secret)
     const libp2p = await createLibp2p({
       addresses: { listen: [] },
-      transports: [tcp(), webSockets()],
+      transports: [tcp(), withWebSocketErrors(webSockets())],
       connectionProtector: () => protector,
       ...(init.dns !== undefined && { dns: init.dns }),
       connectionEncrypters: [noise()],

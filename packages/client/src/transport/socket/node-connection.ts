@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net'
+import type * as Tls from 'node:tls'
 import { portOrDefault } from '../../endpoint.ts'
 import type { Endpoint } from '../../endpoint.ts'
 import { Inbox } from './connection.ts'
@@ -6,8 +7,10 @@ import type { Connection } from './connection.ts'
 
 /** Verification of the server's certificate. */
 export interface TlsTrust {
-  /** Trusted authorities in PEM. @default those of the platform */
+  /** Trusted authorities in PEM. @default those of the runtime, the system store, `SSL_CERT_FILE` and `SSL_CERT_DIR` */
   readonly ca?: string
+  /** Authorities in PEM that are trusted in addition to the default ones. Ignored with `ca`. */
+  readonly extraCa?: string
   /** Set to false to accept any certificate. @default true */
   readonly rejectUnauthorized?: boolean
 }
@@ -27,7 +30,7 @@ export async function openNodeConnection(
   }
   const tls = await import('node:tls')
   signal?.throwIfAborted()
-  const socket = tls.connect({ ...target, ...serverName(endpoint), ...trust })
+  const socket = tls.connect({ ...target, ...serverName(endpoint), ...verification(tls, trust) })
   return new NodeConnection(await opened(socket, 'secureConnect', signal))
 }
 
@@ -40,8 +43,28 @@ export async function secure(
 ): Promise<NodeConnection> {
   const tls = await import('node:tls')
   signal?.throwIfAborted()
-  const socket = tls.connect({ socket: connection.release(), ...serverName(endpoint), ...trust })
+  const socket = tls.connect({
+    socket: connection.release(),
+    host: endpoint.host,
+    ...serverName(endpoint),
+    ...verification(tls, trust)
+  })
   return new NodeConnection(await opened(socket, 'secureConnect', signal))
+}
+
+/** Parsing the system store takes too long to repeat it for each connection. */
+const contexts = new WeakMap<TlsTrust, Tls.SecureContext>()
+
+function verification(tls: typeof Tls, trust: TlsTrust): Tls.ConnectionOptions {
+  const { extraCa = '', ...options } = trust
+  if (options.ca !== undefined || options.rejectUnauthorized === false) return options
+  let secureContext = contexts.get(trust)
+  if (secureContext === undefined) {
+    const all = [...tls.getCACertificates('default'), ...tls.getCACertificates('system'), extraCa]
+    secureContext = tls.createSecureContext({ ca: [...new Set(all.filter((pem) => pem.includes('-----BEGIN')))] })
+    contexts.set(trust, secureContext)
+  }
+  return { ...options, secureContext }
 }
 
 function serverName({ isName, host }: Endpoint): { servername?: string } {

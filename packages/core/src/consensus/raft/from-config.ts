@@ -9,7 +9,7 @@ const DATA_FOLDER = 'raft'
 /**
  * Options of the consensus from the section `consensus.raft` of service.json.
  *
- * @param place - the folder of the peer, to which paths are relative, and addresses of peers to join
+ * @param place - the folder of the peer, and addresses of peers to join
  */
 export function raftInitFromConfig(
   raft: Partial<RaftConfig> = {},
@@ -17,7 +17,8 @@ export function raftInitFromConfig(
 ): RaftInit {
   return {
     ...raft,
-    dataFolder: resolve(folder, raft.dataFolder || DATA_FOLDER),
+    // Unlike other paths, relative to the working directory, as in the Go release.
+    dataFolder: raft.dataFolder ? resolve(raft.dataFolder) : resolve(folder, DATA_FOLDER),
     isStaging: bootstrap.length > 0,
     bootstrapPeers: bootstrap.flatMap((address) => /\/p2p\/([^/]+)$/.exec(address)?.[1] ?? [])
   }

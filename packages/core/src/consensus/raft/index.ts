@@ -15,7 +15,7 @@
 import type { RaftComponents, RaftInit } from './interface.ts'
 import { RaftConsensus } from './raft.ts'
 
-export { conditionalChangeMsgpack } from './condition.ts'
+export { changeResultMsgpack, forwardedChangeMsgpack } from './forwarded-change.ts'
 export { raftInitFromConfig } from './from-config.ts'
 export type * from './interface.ts'
 export type { RaftConsensus } from './raft.ts'

@@ -2,14 +2,16 @@ import type { PeerId, Pin } from '@ipfs-cluster/api'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import type { AbortOptions, ComponentLogger, Metrics } from '@ipfs-cluster/utils'
 import type { ConsensusHooks } from '../interface.ts'
-import type { ConditionalChange } from './condition.ts'
+import type { ChangeResult, ForwardedChange } from './forwarded-change.ts'
 import type { AskMembers } from './removal-detector.ts'
 import type { RaftNetwork } from './transport.ts'
 
 /** Options of the Raft consensus, named as in `service.json`. Times are in milliseconds. */
 export interface RaftInit {
-  /** Folder of log and snapshots in the format of Go peers: imported at the start, and exported at the stop. */
+  /** Directory of log, vote and snapshots, in the format of Go peers. The datastore only caches the pinset. */
   dataFolder: string
+  /** Members after an import besides this one: the peers in the peerstore file. Absent or empty: `initPeerset`. */
+  importPeerset?: readonly PeerId[]
   /** Initial members of a new cluster besides this one. Must be the same for all of them. */
   initPeerset?: readonly PeerId[]
   /**
@@ -99,9 +101,9 @@ export interface LeaderCalls {
   /**
    * Asks the leader to make a change if its condition is met.
    *
-   * @returns true if it was made; undefined if the leader does not support conditions, as Go peers
+   * @returns undefined if the leader does not have this method, as Go peers
    */
-  change(leader: PeerId, change: ConditionalChange, options: AbortOptions): Promise<boolean | undefined>
+  change(leader: PeerId, change: ForwardedChange, options: AbortOptions): Promise<ChangeResult | undefined>
   addPeer(leader: PeerId, peer: PeerId, options: AbortOptions): Promise<void>
   removePeer(leader: PeerId, peer: PeerId, options: AbortOptions): Promise<void>
 }

@@ -1,7 +1,8 @@
+import { ClusterError } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import { msgpack } from '../../codec/index.ts'
 
-const { decodeMsgpack, encodeMsgpack, everyKey, field, struct, uint } = msgpack
+const { absentable, decodeMsgpack, encodeMsgpack, everyKey, field, struct, uint } = msgpack
 
 /** A change of the pinset as a log command. An unpin contains the removed pin. */
 export interface LogOp {
@@ -12,21 +13,23 @@ export interface LogOp {
 const TYPES = { pin: 1, unpin: 2 } as const
 
 interface OpFields {
+  reset: Pin | undefined
   pin: Pin
   type: number
 }
 
+const pinCodec = struct<Pin>(everyKey(msgpack.pinMsgpackFields))
+const fields = { pin: field('c', pinCodec), type: field('p', uint) }
+const codec = struct<{ pin: Pin | undefined; type: number }>({ ...fields, pin: field('c', absentable(pinCodec)) })
+
 /**
- * Encodes every member of the pin: a Go peer decodes each command into the object of the previous one, so omitted
- * members would keep their old value ([spec](../../../../../docs/spec/wire.md)).
+ * A Go peer decodes each command into the object of the previous one: omitted members keep their value, and metadata is
+ * merged. The pin is therefore sent twice, first as nil, which clears that object (docs/spec/wire.md#66-commands).
  */
-const codec = struct<OpFields>({
-  pin: field('c', struct<Pin>(everyKey(msgpack.pinMsgpackFields))),
-  type: field('p', uint)
-})
+const clearingCodec = struct<OpFields>({ reset: field('c', absentable(pinCodec)), ...fields })
 
 export function encodeLogOp({ type, pin }: LogOp): Uint8Array {
-  return encodeMsgpack(codec, { pin, type: TYPES[type] })
+  return encodeMsgpack(clearingCodec, { reset: undefined, pin, type: TYPES[type] })
 }
 
 /**
@@ -37,6 +40,7 @@ export function encodeLogOp({ type, pin }: LogOp): Uint8Array {
  */
 export function decodeLogOp(bytes: Uint8Array): LogOp | undefined {
   const { pin, type } = decodeMsgpack(codec, bytes)
+  if (pin === undefined) throw new ClusterError('ERR_BAD_ENCODING', 'the command has no pin')
   if (type === TYPES.pin) return { type: 'pin', pin }
   return type === TYPES.unpin ? { type: 'unpin', pin } : undefined
 }

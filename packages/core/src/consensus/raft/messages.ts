@@ -12,15 +12,21 @@ const REQUEST_TYPES = ['append', 'vote', 'snapshot', 'timeoutNow', 'preVote'] as
 /** Protocol versions that current Go peers accept; they send the last one. */
 const VERSIONS = [2, 3]
 
+/** Characters of a cluster ID. */
+const MAX_CLUSTER_ID = 64
+
 /** Members of every message. */
 interface Header {
   Addr: string
+  /** Extension of requests that Go peers ignore; empty if the cluster ID is unknown. */
+  Cluster: string
   ID: string
   ProtocolVersion: number
 }
 
 const header: Fields<Header> = {
   Addr: field('Addr', text),
+  Cluster: optional('Cluster', text),
   ID: field('ID', text),
   ProtocolVersion: field('ProtocolVersion', int)
 }
@@ -146,7 +152,7 @@ export interface ReceivedRequest {
 /** @param snapshotSize - bytes that follow a snapshot request */
 export function encodeRequest(self: ServerId, request: Request, snapshotSize: number = 0): Uint8Array {
   const type = REQUEST_TYPES.indexOf(request.type)
-  return Buffer.concat([Uint8Array.of(type), encodeBody(headerOf(self), request, snapshotSize)])
+  return Buffer.concat([Uint8Array.of(type), encodeBody(headerOf(self, request.cluster), request, snapshotSize)])
 }
 
 function encodeBody(head: Header, request: Request, size: number): Uint8Array {
@@ -196,13 +202,21 @@ function encodeBody(head: Header, request: Request, size: number): Uint8Array {
  */
 export function decodeRequest(type: number, bytes: Uint8Array): ReceivedRequest {
   const reader = new msgpack.MsgpackReader(bytes)
+  let cluster = ''
   const checked = <T extends Header>(codec: Codec<T>): T => {
     const fields = readValue(codec, reader)
+    cluster = fields.Cluster
+    if (cluster.length > MAX_CLUSTER_ID) throw reader.fail('the cluster ID is too long')
     if (VERSIONS.includes(fields.ProtocolVersion)) return fields
     throw reader.fail(`operation not supported with current protocol version: ${fields.ProtocolVersion}`)
   }
   const name = REQUEST_TYPES[type]
   if (name === undefined) throw reader.fail(`unknown rpc type ${type}`)
+  const received = readRequest(name, checked)
+  return cluster === '' ? received : { ...received, request: { ...received.request, cluster } }
+}
+
+function readRequest(name: Request['type'], checked: <T extends Header>(codec: Codec<T>) => T): ReceivedRequest {
   switch (name) {
     case 'append': {
       const { ID, Term, PrevLogEntry, PrevLogTerm, Entries, LeaderCommitIndex } = checked(append)
@@ -296,8 +310,8 @@ export function decodeResponse(type: Request['type'], bytes: Uint8Array): Respon
   }
 }
 
-function headerOf(id: ServerId): Header {
-  return { Addr: id, ID: id, ProtocolVersion: VERSIONS.at(-1) ?? 0 }
+function headerOf(id: ServerId, cluster = ''): Header {
+  return { Addr: id, Cluster: cluster, ID: id, ProtocolVersion: VERSIONS.at(-1) ?? 0 }
 }
 
 /** Addresses of the voters, the predecessor of configurations. */

@@ -1,90 +1,150 @@
-import { rename, rm } from 'node:fs/promises'
+import { randomUUID } from 'node:crypto'
+import { copyFile, rename, rm, rmdir } from 'node:fs/promises'
+import { join } from 'node:path'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
+import { syncFolder } from '@ipfs-cluster/config'
 import { messageOf } from '@ipfs-cluster/utils'
 import type { Logger } from '@ipfs-cluster/utils'
 import type { StoredPin } from '../../state/index.ts'
 import { NEW_CLUSTER_TERMS } from './core/core.ts'
-import type { Ballot, Entry, SnapshotMark } from './core/types.ts'
+import type { RaftLog } from './core/log.ts'
+import type { SnapshotMark } from './core/types.ts'
 import { EntryType } from './core/types.ts'
-import type { GoLog } from './go-folder.ts'
-import { goLogStamp, readGoLog, rotateFolder, setGoLogAside, writeGoLog } from './go-folder.ts'
+import { DAMAGED_DATABASE, DATABASE, moveToBackup, namesIn, removeData, SNAPSHOTS } from './data-folder.ts'
+import { ImportId } from './import-id.ts'
 import type { RaftComponents, RaftInit } from './interface.ts'
-import { RaftLogStore } from './raft-log-store.ts'
+import { readRecords } from './log-records.ts'
+import { EMPTY_LOG, RaftLogStore } from './raft-log-store.ts'
 import { RaftState } from './raft-state.ts'
-import { finishRestore } from './server.ts'
 import { SnapshotFiles } from './snapshot-files.ts'
+import type { SnapshotFile } from './snapshot-files.ts'
 import { encodeStatePins } from './state-file.ts'
 
 const NO_DATA = new Uint8Array(0)
 
-/** Log, state and snapshots of a peer, and the folder with the files of Go peers. Works without other peers. */
+/** Index of an imported snapshot, as in the Go release. */
+const IMPORT_INDEX = 2
+
+/**
+ * Log, vote and snapshots in the data directory, and the pinset that results from them. The directory is the only
+ * source of truth ([decision](../../../../../docs/decisions/0051-raft-storage.md)). Works without other peers.
+ */
 export class RaftDisk {
   readonly store: RaftLogStore
   readonly state: RaftState
   readonly snapshots: SnapshotFiles
   readonly #peerId: PeerId
-  readonly #init: Pick<RaftInit, 'backupsRotate' | 'dataFolder' | 'initPeerset'>
+  readonly #init: Pick<RaftInit, 'backupsRotate' | 'dataFolder' | 'importPeerset' | 'initPeerset'>
   readonly #log: Logger
+  /** The newest snapshot when the directory was read. */
+  #snapshot: SnapshotFile | undefined
+  /** True if {@link store} has the content of the directory. */
+  #isRead = false
 
   constructor(components: RaftComponents, init: RaftInit) {
     this.#peerId = components.peerId
     this.#init = init
     this.#log = components.logger.forComponent('raft')
-    this.store = new RaftLogStore(components.datastore)
+    this.store = new RaftLogStore(init.dataFolder)
     this.state = new RaftState(components)
     this.snapshots = new SnapshotFiles(init.dataFolder, this.#log)
   }
 
-  /** Vote and log, imported from a Go peer if necessary. */
+  /**
+   * Vote and log.
+   *
+   * @throws ClusterError `ERR_DATASTORE_CORRUPT` if they are damaged, and there are no other members to repair them
+   */
   async load(): ReturnType<RaftLogStore['load']> {
-    await this.#importGoLog()
+    const damage = this.#isRead ? undefined : await this.#read()
+    if (damage !== undefined) await this.#continueWithoutLog(damage)
     return this.store.load()
   }
 
   /**
    * Opens the stored pinset without taking part in the cluster, for programs that read it while the peer is stopped.
-   * For the only member of a cluster it includes all acknowledged changes; for one of several, changes shortly before a
-   * power failure may be missing until it runs again.
+   * It includes all changes in the log, because the leader may have acknowledged any of them.
+   *
+   * @throws ClusterError `ERR_DATASTORE_CORRUPT` if the log is damaged, and no pinset is cached
    */
   async open(): Promise<void> {
-    await this.#importGoLog()
-    await this.openState()
+    const damage = await this.#read()
+    if (damage !== undefined) {
+      if (this.state.size === 0) throw damage
+      return this.#log.error(`${damage.message}. Using the ${this.state.size} pins that this peer last applied`)
+    }
     const { log } = await this.store.load()
-    const { voters } = log.configuration.configuration
-    // The entries of a single voter are all committed.
-    if (voters.length === 1 && voters[0] === this.#peerId) await this.state.apply(log.slice(1, log.last.index))
+    await this.#discardForeignState(log)
+    // A leader may yet replace the last entries, and a running peer must see their unpins.
+    if (this.state.applied.last.index < log.last.index) await this.state.saveRunId(undefined)
+    await this.#applyUpTo(log, log.last.index)
   }
 
-  /** Deletes all data, and keeps a snapshot of the pins in the renamed folder. */
+  /** Moves all data to a backup, with a snapshot of the pins. */
   async clean(): Promise<void> {
     await this.#setAside()
-    await this.store.clean()
     await this.state.clean()
   }
 
   /** All peers of the cluster must import the same pins, or start empty and be added. */
   async replaceAll(pins: AsyncIterable<readonly StoredPin[]>): Promise<void> {
     const { dataFolder } = this.#init
-    const draft = `${dataFolder}.import`
+    const before = this.state.applied.configuration.voters
+    const draft = join(dataFolder, 'import.tmp')
     await rm(draft, { recursive: true, force: true })
     const mark: SnapshotMark = {
-      last: { index: 2, term: 1 },
-      configuration: this.#firstServers(),
+      last: { index: IMPORT_INDEX, term: 1 },
+      configuration: this.#firstServers(await this.#peersAfterImport()),
       configurationIndex: 1
     }
+    const id = new ImportId()
     async function* pieces(): AsyncGenerator<Uint8Array> {
-      for await (const some of pins) yield encodeStatePins(some)
+      for await (const some of pins) {
+        id.add(some)
+        yield encodeStatePins(some)
+      }
     }
     try {
       await new SnapshotFiles(draft, this.#log).write(mark, pieces())
-      await this.#setAside()
-      await rename(draft, dataFolder)
+      await this.clean()
+      await rename(join(draft, SNAPSHOTS), join(dataFolder, SNAPSHOTS))
+      await syncFolder(dataFolder)
     } finally {
       await rm(draft, { recursive: true, force: true })
+      // Only succeeds if a failed import has created the directory.
+      await rmdir(dataFolder).catch(() => {})
     }
-    await this.store.clean()
-    await this.open()
+    const { ballot } = await this.load()
+    await this.store.write([{ type: 'saveBallot', ballot: { ...ballot, cluster: id.toString() } }])
+    await this.openState()
+    this.#logImportedMembers(mark.configuration.voters, before)
+  }
+
+  /** The peerstore file also lists peers that were removed or never joined, which would count for the quorum. */
+  async #peersAfterImport(): Promise<PeerId[]> {
+    const { importPeerset = [], initPeerset = [] } = this.#init
+    const listed = (importPeerset.length > 0 ? importPeerset : initPeerset).filter((peer) => peer !== this.#peerId)
+    const { log } = await this.store.load()
+    const members = listed.filter((peer) => log.configuration.configuration.voters.includes(peer))
+    const former = [log.snapshot, ...log.slice(1, log.last.index)].flatMap((each) => each.configuration?.voters ?? [])
+    return members.length > 0 ? members : listed.filter((peer) => !former.includes(peer))
+  }
+
+  #logImportedMembers(members: readonly PeerId[], before: readonly PeerId[]): void {
+    const dropped = before.filter((peer) => !members.includes(peer))
+    if (dropped.length > 0) {
+      this.#log.warn(
+        `no longer members, because the peerstore file does not list them: ${dropped.join(', ')}. Start them with ` +
+          '--bootstrap, or add their addresses to that file and import again'
+      )
+    }
+    this.#log.info(
+      members.length === 1
+        ? 'this peer is the only member after the import'
+        : `members after the import: ${members.join(', ')}. Import the same file on each of them, or run ` +
+            '"ipfs-cluster-service state raft force-new-cluster" to start this peer alone'
+    )
   }
 
   /**
@@ -95,7 +155,8 @@ export class RaftDisk {
    * @throws ClusterError `ERR_NOT_SUPPORTED` if this peer was not a member of a cluster
    */
   async forceNewCluster(): Promise<PeerId[]> {
-    await this.open()
+    const damage = await this.#read()
+    if (damage !== undefined) throw damage
     const peerId = this.#peerId
     const { ballot, log } = await this.store.load()
     const { voters } = log.configuration.configuration
@@ -105,23 +166,24 @@ export class RaftDisk {
         'this peer has no vote in a cluster, so there is nothing to continue from'
       )
     }
+    const { isNew: _, ...kept } = ballot
     const term = ballot.term + NEW_CLUSTER_TERMS
     const configuration = { voters: [peerId], learners: [] }
     const index = log.last.index + 1
     await this.store.write([
       { type: 'append', entries: [{ index, term, type: EntryType.configuration, data: NO_DATA, configuration }] },
-      { type: 'saveBallot', ballot: { term, vote: undefined } }
+      { type: 'saveBallot', ballot: { ...kept, term, vote: undefined } }
     ])
     return voters.filter((voter) => voter !== peerId)
   }
 
-  #firstServers(): { voters: PeerId[]; learners: PeerId[] } {
-    return { voters: [...new Set([...(this.#init.initPeerset ?? []), this.#peerId])], learners: [] }
+  #firstServers(others = this.#init.initPeerset ?? []): { voters: PeerId[]; learners: PeerId[] } {
+    return { voters: [...new Set([...others, this.#peerId])], learners: [] }
   }
 
   /** Continues with existing data, or founds a new cluster. */
   async begin(): Promise<void> {
-    await this.#importGoLog()
+    await this.load()
     if (!(await this.store.isEmpty())) return
     const configuration = this.#firstServers()
     await this.store.write([
@@ -130,81 +192,160 @@ export class RaftDisk {
     ])
   }
 
+  /** Brings the pinset up to the last entry that is known to be committed, and ties it to the log. */
   async openState(): Promise<void> {
-    await this.state.open()
-    await finishRestore({ store: this.store, state: this.state, snapshots: this.snapshots })
+    const { log } = await this.load()
+    await this.snapshots.removeUnfinished()
+    await this.#discardForeignState(log)
+    // New in each run, because copies of a directory can continue with different entries at the same index and term.
+    const runId = randomUUID()
+    await this.store.saveRunId(runId)
+    await this.state.saveRunId(runId)
+    await this.#applyUpTo(log, this.store.commit)
+    const { voters } = log.configuration.configuration
+    // The entries of a single voter are all committed.
+    if (voters.length === 1 && voters[0] === this.#peerId) await this.#applyUpTo(log, log.last.index)
+    this.store.setCommit(this.state.applied.last.index)
   }
 
-  /** Imports data that a Go peer or an import has left since this program last ran. */
-  async #importGoLog(): Promise<void> {
-    const { dataFolder } = this.#init
-    const stamp = await goLogStamp(dataFolder)
-    if (!(await this.store.isEmpty()) && (stamp === '' || stamp === (await this.store.goStamp()))) return
-    const snapshot = await this.snapshots.newest()
-    let found: GoLog | undefined
+  /** Saves a snapshot at a graceful shutdown, because `state export` of the Go release ignores the log. */
+  async close(): Promise<void> {
+    this.#isRead = false
+    await this.#saveSnapshot()
+  }
+
+  async #saveSnapshot(): Promise<void> {
     try {
-      found = await readGoLog(dataFolder)
-      if ((found?.entries[0]?.index ?? 0) > (snapshot?.mark.last.index ?? 0) + 1) {
-        throw new ClusterError(
-          'ERR_DATASTORE_CORRUPT',
-          `the snapshot before the log in ${dataFolder} is gone or damaged`
-        )
-      }
+      const saved = (await this.snapshots.newest())?.mark.last.index ?? 0
+      if (saved === 0 && this.state.size === 0) return
+      if (saved < this.state.applied.last.index) await this.state.save(this.snapshots)
     } catch (err) {
-      return this.#continueWithoutGoLog(err, snapshot?.mark)
+      this.#log.warn(`could not save a snapshot: ${messageOf(err)}. The log still has all changes`)
     }
-    if (found === undefined && snapshot === undefined) return
-    const ballot = found?.ballot ?? { term: snapshot?.mark.last.term ?? 0, vote: undefined }
-    await this.store.replace(ballot, snapshot?.mark, found?.entries ?? [])
-    if (snapshot === undefined) await this.state.clean()
-    // From now on our log is the newer one, also after a crash.
-    await this.store.saveGoStamp(stamp)
-    this.#log.info(`imported the state in ${dataFolder}`)
   }
 
   /**
-   * Continues without the log of a Go peer that cannot be read: the other members have its content, and this peer may
-   * not vote before it has that, too.
+   * Reads the directory into the store.
+   *
+   * @returns the error if it is damaged; the store then has the intact part
+   */
+  async #read(): Promise<ClusterError | undefined> {
+    this.#isRead = false
+    await this.state.open()
+    try {
+      await this.#readFiles()
+    } catch (err) {
+      if (err instanceof ClusterError && err.code === 'ERR_DATASTORE_CORRUPT') return err
+      throw err
+    }
+    this.#isRead = true
+    return undefined
+  }
+
+  async #readFiles(): Promise<void> {
+    const { dataFolder } = this.#init
+    this.#snapshot = await this.snapshots.newest()
+    const snapshot = this.#snapshot?.mark
+    const { index = 0, term = 0 } = snapshot?.last ?? {}
+    // Only an import leaves a snapshot without a log. Otherwise, votes and entries were lost.
+    const ballot = index === IMPORT_INDEX ? { term, vote: undefined } : { ...EMPTY_LOG.ballot, term }
+    this.store.reset({ ...EMPTY_LOG, ballot, snapshot })
+    if ((await namesIn(dataFolder)).includes(DATABASE)) await this.#readDatabase()
+    const { log } = await this.store.load()
+    if (log.last.index === 0 && this.store.runId === undefined && !(await this.snapshots.isEmpty())) {
+      throw new ClusterError('ERR_DATASTORE_CORRUPT', `all snapshots in ${dataFolder} are damaged`)
+    }
+  }
+
+  async #readDatabase(): Promise<void> {
+    const { dataFolder } = this.#init
+    const { header, entries } = await readRecords(join(dataFolder, DATABASE))
+    const base = entries[0] === undefined ? header.base : entries[0].index - 1
+    const isComplete = (): boolean => (this.#snapshot?.mark.last.index ?? 0) >= base
+    const { last } = this.state.applied
+    const isInLog = last.index === base || entries[last.index - base - 1]?.term === last.term
+    if (!isComplete() && isInLog && (await this.state.isFrom(header.runId))) {
+      this.#snapshot = await this.state.save(this.snapshots)
+      this.#log.warn(`replaced a missing or damaged snapshot in ${dataFolder} with the applied pinset. Check the disk`)
+    }
+    const snapshot = this.#snapshot?.mark
+    const term = snapshot?.last.term ?? 0
+    const ballot = header.ballot.term < term ? { ...header.ballot, term, vote: undefined } : header.ballot
+    this.store.reset({ ...header, ballot, snapshot, entries })
+    if (!isComplete()) {
+      throw new ClusterError('ERR_DATASTORE_CORRUPT', `the snapshot before the log in ${dataFolder} is gone or damaged`)
+    }
+  }
+
+  /**
+   * Continues without a log that cannot be read: the other members have its content, and this peer may not vote before
+   * it has that, too.
    *
    * @throws ClusterError `ERR_DATASTORE_CORRUPT` if there are no other members
    */
-  async #continueWithoutGoLog(err: unknown, snapshot: SnapshotMark | undefined): Promise<void> {
+  async #continueWithoutLog(err: ClusterError): Promise<void> {
     const { dataFolder, initPeerset = [] } = this.#init
-    const isEmpty = await this.store.isEmpty()
-    const { ballot, log } = await this.store.load()
-    const known = isEmpty ? snapshot?.configuration : log.configuration.configuration
-    if ((known?.voters ?? initPeerset).every((voter) => voter === this.#peerId)) {
-      const advice = `restore it from a backup, or remove ${dataFolder}/raft.db to continue with the remaining data`
+    const database = join(dataFolder, DATABASE)
+    const known = this.state.applied.last.index > 0 ? this.state.applied : this.#snapshot?.mark
+    if ((known?.configuration.voters ?? initPeerset).every((voter) => voter === this.#peerId)) {
+      const salvage = `run "state export" and "state import" to keep the ${this.state.size} pins that were last applied, `
+      const advice = `restore it from a backup, or remove ${database} to continue with the remaining data`
       throw new ClusterError(
         'ERR_DATASTORE_CORRUPT',
-        `${messageOf(err)}, and no other peer has what was in it: ${advice}`
+        `${messageOf(err)}, and no other peer has what was in it: ${this.state.size > 0 ? salvage : ''}${advice}`
       )
     }
     this.#log.error(`${messageOf(err)}. This peer continues without it, and gets the missing entries from the others`)
-    if (!isEmpty) await this.store.write([{ type: 'saveBallot', ballot: { ...ballot, isNew: true } }])
-    else if (snapshot !== undefined) {
-      await this.store.replace({ term: snapshot.last.term, vote: undefined, isNew: true }, snapshot, [])
-    }
-    await setGoLogAside(dataFolder)
+    // Copied, because a directory without a log would found a new cluster after a crash.
+    if ((await namesIn(dataFolder)).includes(DATABASE)) await copyFile(database, join(dataFolder, DAMAGED_DATABASE))
+    const { ballot } = await this.store.load()
+    await this.state.clean()
+    await this.store.write([{ type: 'saveBallot', ballot: { ...ballot, term: Math.max(1, ballot.term), isNew: true } }])
+    this.#isRead = true
   }
 
-  /** Renames the folder, with a snapshot of all pins in it. */
+  /** True if the state results from this log, and has nothing that the log lacks. */
+  async #isStateOf(log: RaftLog): Promise<boolean> {
+    const { index, term } = this.state.applied.last
+    return (
+      (await this.state.isFrom(this.store.runId)) && (index < log.snapshot.last.index || log.termAt(index) === term)
+    )
+  }
+
+  async #discardForeignState(log: RaftLog): Promise<void> {
+    if (await this.#isStateOf(log)) return
+    const { dataFolder } = this.#init
+    const { size, applied } = this.state
+    if (size > 0 && applied.last.index > log.last.index) {
+      this.#log.warn(
+        `${dataFolder} was removed or replaced: discarding the ${size} pins of the last run, whose content stays on the ` +
+          'IPFS node. If that is a mistake, stop the peer, and check data_folder and its volume'
+      )
+    } else if (log.last.index > 1) this.#log.info(`loading the pinset from ${dataFolder}`)
+    await this.state.clean()
+  }
+
+  async #applyUpTo(log: RaftLog, index: number): Promise<void> {
+    if (this.state.applied.last.index < log.snapshot.last.index) {
+      const isCurrent = this.#snapshot?.mark.last.index === log.snapshot.last.index
+      const file = isCurrent ? this.#snapshot : await this.snapshots.newest()
+      if (file !== undefined) await this.state.restore(file)
+    }
+    await this.state.apply(log.slice(1, index))
+  }
+
+  /** Empties the directory. Keeps a backup unless it has never had a pin. */
   async #setAside(): Promise<void> {
     const { dataFolder, backupsRotate = 6 } = this.#init
-    await this.state.open()
-    const { last } = this.state.applied
-    const saved = (await this.snapshots.newest())?.mark.last.index ?? 0
-    if (saved < last.index && (await this.state.pins.count()) > 0) await this.state.save(this.snapshots)
-    await rotateFolder(dataFolder, backupsRotate)
-  }
-
-  /** Exports the files of a Go peer, which could continue where this one has stopped. */
-  async exportForGo(ballot: Ballot, entries: readonly Entry[]): Promise<void> {
-    const { dataFolder } = this.#init
-    if (this.state.applied.last.index === 0) return
-    // A complete log without pins needs no snapshot.
-    if (entries[0]?.index !== 1 || (await this.state.pins.count()) > 0) await this.state.save(this.snapshots)
-    await writeGoLog(dataFolder, { ballot, entries })
-    await this.store.saveGoStamp(await goLogStamp(dataFolder))
+    const damage = await this.#read()
+    const { log } = await this.store.load()
+    if (await this.#isStateOf(log)) await this.#saveSnapshot()
+    const hasCommands = log.slice(1, log.last.index).some(({ type }) => type === EntryType.command)
+    if (damage !== undefined || hasCommands || !(await this.snapshots.isEmpty())) {
+      this.#log.warn(`moved the Raft data in ${dataFolder} to ${await moveToBackup(dataFolder, backupsRotate)}`)
+    }
+    await removeData(dataFolder)
+    this.store.reset(EMPTY_LOG)
+    this.#isRead = false
   }
 }

@@ -1,140 +1,139 @@
-import { OWN_PREFIX } from '@ipfs-cluster/datastore'
-import type { Datastore, Write } from '@ipfs-cluster/datastore'
+import { join } from 'node:path'
+import { BoltFile } from './bolt/write.ts'
+import type { BucketEntries } from './bolt/write.ts'
 import { RaftLog } from './core/log.ts'
-import type { Ballot, Effect, Entry, SnapshotMark } from './core/types.ts'
-import { decodeEntry, encodeEntry } from './log-codec.ts'
-
-const PREFIX = `${OWN_PREFIX}/raft/`
-const LOG = `${PREFIX}log/`
-const BALLOT = `${PREFIX}ballot`
-/** The snapshot that precedes the log. */
-const BASE = `${PREFIX}base`
-/** A received snapshot that is replacing the state. Must survive a crash, since the log before it is deleted. */
-const RESTORING = `${PREFIX}restoring`
-/** Fingerprint of the database that was exported for Go peers. */
-const GO_STAMP = `${PREFIX}go-stamp`
-
-/** Digits of an index in a key, so that keys sort numerically. */
-const DIGITS = 16
+import type { Ballot, Effect, Entry, Position, SnapshotMark } from './core/types.ts'
+import { DATABASE } from './data-folder.ts'
+import { entryRecord, headerRecords } from './log-records.ts'
+import type { LogHeader } from './log-records.ts'
 
 /** Effects that {@link RaftLogStore.write} persists. */
 export type DiskEffect = Extract<Effect, { type: 'saveBallot' | 'append' | 'truncate' | 'compact' | 'restore' }>
 
-/** Log and vote of this server on disk. */
-export class RaftLogStore {
-  readonly #datastore: Datastore
-  #last = 0
-  #first = 1
+/** The content of the data directory. */
+export interface StoredLog extends Omit<LogHeader, 'base'> {
+  readonly snapshot: SnapshotMark | undefined
+  /** Without gaps, possibly starting before the end of the snapshot. */
+  readonly entries: readonly Entry[]
+}
 
-  constructor(datastore: Datastore) {
-    this.#datastore = datastore
+interface Content extends StoredLog {
+  /** The encoded entries. */
+  readonly records: BucketEntries
+}
+
+/** The log of a server without data. */
+export const EMPTY_LOG: StoredLog = {
+  ballot: { term: 0, vote: undefined, isNew: true },
+  commit: 0,
+  snapshot: undefined,
+  entries: []
+}
+
+/** Log and vote of this server in `raft.db`, with which a Go peer can continue after any write. */
+export class RaftLogStore {
+  readonly #path: string
+  #file: BoltFile
+  #content: Content = { ...EMPTY_LOG, records: [] }
+  #commit = 0
+  #writing: Promise<void> = Promise.resolve()
+
+  constructor(dataFolder: string) {
+    this.#path = join(dataFolder, DATABASE)
+    this.#file = new BoltFile(this.#path)
+  }
+
+  /** See {@link LogHeader.runId}. */
+  get runId(): string | undefined {
+    return this.#content.runId
+  }
+
+  /** See {@link LogHeader.commit}. */
+  get commit(): number {
+    return this.#commit
+  }
+
+  /** Continues from this content. The next write replaces the file. */
+  reset(stored: StoredLog): void {
+    const { last } = new RaftLog(stored.snapshot, stored.entries)
+    const end = stored.entries.at(-1)
+    // Drops entries that a received snapshot has superseded.
+    const entries = end?.index === last.index && end.term === last.term ? stored.entries : []
+    this.#content = { ...stored, entries, records: entries.map(entryRecord) }
+    this.#commit = Math.min(stored.commit, last.index)
+    this.#file = new BoltFile(this.#path)
   }
 
   async load(): Promise<{ ballot: Ballot; log: RaftLog }> {
-    const [ballot, base] = await this.#datastore.getMany([BALLOT, BASE])
-    const entries: Entry[] = []
-    for await (const chunk of this.#datastore.entries({ prefix: LOG })) {
-      for (const { value } of chunk) entries.push(decodeEntry(value))
-    }
-    const log = new RaftLog(base && (parse(base) as SnapshotMark), entries)
-    this.#first = entries[0]?.index ?? log.last.index + 1
-    this.#last = log.last.index
-    if (ballot === undefined) return { ballot: { term: 0, vote: undefined, isNew: true }, log }
-    // JSON has no undefined.
-    return { ballot: { vote: undefined, ...(parse(ballot) as Omit<Ballot, 'vote'>) }, log }
+    await this.#writing
+    const { ballot, snapshot, entries } = this.#content
+    return { ballot, log: new RaftLog(snapshot, entries) }
   }
 
-  /** The snapshot that was replacing the state when the process ended. */
-  async interruptedRestore(): Promise<SnapshotMark | undefined> {
-    const mark = await this.#datastore.get(RESTORING)
-    return mark && (parse(mark) as SnapshotMark)
-  }
-
-  async restored(): Promise<void> {
-    await this.#datastore.delete(RESTORING)
-  }
-
-  /** True if nothing was ever written. */
+  /** True if this server has never been part of a cluster. */
   async isEmpty(): Promise<boolean> {
-    return !(await this.#datastore.has(BALLOT))
+    await this.#writing
+    return this.#content.ballot.term === 0
   }
 
-  /** Persists effects in order, in one synced batch. */
-  async write(effects: readonly DiskEffect[]): Promise<void> {
-    await this.#datastore.batch(
-      effects.flatMap((effect) => this.#writesFor(effect)),
-      { sync: true }
-    )
+  /** True if these consecutive entries are on disk. */
+  has(entries: readonly Position[]): boolean {
+    const last = entries.at(-1)
+    const stored = this.#content.entries
+    return last === undefined || stored[last.index - (stored[0]?.index ?? 0)]?.term === last.term
   }
 
-  /** Replaces everything by the data of another program. The state has to be restored from the snapshot. */
-  async replace(ballot: Ballot, snapshot: SnapshotMark | undefined, entries: readonly Entry[]): Promise<void> {
-    await this.clean()
-    const base: DiskEffect[] =
-      snapshot === undefined
-        ? []
-        : [
-            { type: 'compact', to: 0, snapshot },
-            { type: 'restore', snapshot }
-          ]
-    await this.write([{ type: 'append', entries }, ...base, { type: 'saveBallot', ballot }])
+  /** Records the commit index with the next write, so that a lost pinset can be rebuilt that far without a leader. */
+  setCommit(index: number): void {
+    this.#commit = index
   }
 
-  /** Fingerprint of the database that this program last exported for Go peers. */
-  async goStamp(): Promise<string> {
-    return Buffer.from((await this.#datastore.get(GO_STAMP)) ?? []).toString()
+  /** Persists effects in order, in one synced transaction. Can be repeated if it fails. */
+  write(effects: readonly DiskEffect[]): Promise<void> {
+    return this.#update((content) => effects.reduce(withEffect, content))
   }
 
-  async saveGoStamp(stamp: string): Promise<void> {
-    await this.#datastore.put(GO_STAMP, Buffer.from(stamp), { sync: true })
+  saveRunId(runId: string): Promise<void> {
+    return this.#update((content) => ({ ...content, runId }))
   }
 
-  async clean(): Promise<void> {
-    // Without a ballot the store counts as empty, even if a crash leaves a part of the log.
-    await this.#datastore.batch(
-      [BALLOT, BASE, RESTORING, GO_STAMP].map((key) => ({ type: 'del', key })),
-      { sync: true }
-    )
-    await this.#datastore.deleteRange({ prefix: LOG })
-    this.#first = 1
-    this.#last = 0
+  #update(change: (content: Content) => Content): Promise<void> {
+    const written = this.#writing.then(() => this.#save(change(this.#content)))
+    this.#writing = written.catch(() => {})
+    return written
   }
 
-  #writesFor(effect: DiskEffect): Write[] {
-    switch (effect.type) {
-      case 'saveBallot':
-        return [{ type: 'put', key: BALLOT, value: textOf(effect.ballot) }]
-      case 'append':
-        this.#last = effect.entries.at(-1)?.index ?? this.#last
-        return effect.entries.map((entry) => ({ type: 'put', key: keyOf(entry.index), value: encodeEntry(entry) }))
-      case 'truncate': {
-        const writes = this.#deletes(Math.max(effect.from, this.#first), this.#last)
-        this.#last = Math.max(0, effect.from - 1)
-        return writes
+  async #save(content: Content): Promise<void> {
+    const { ballot, runId, snapshot, entries, records } = content
+    const base = entries[0] === undefined ? (snapshot?.last.index ?? 0) : entries[0].index - 1
+    await this.#file.write({ conf: headerRecords({ ballot, runId, base, commit: this.#commit }), logs: records })
+    this.#content = content
+  }
+}
+
+function withEffect(content: Content, effect: DiskEffect): Content {
+  const { entries, records } = content
+  const offsetOf = (index: number): number => Math.max(0, index - (entries[0]?.index ?? 0))
+  const sliced = (start: number, end?: number): Content => ({
+    ...content,
+    entries: entries.slice(start, end),
+    records: records.slice(start, end)
+  })
+  switch (effect.type) {
+    case 'saveBallot':
+      return { ...content, ballot: effect.ballot }
+    case 'append':
+      return {
+        ...content,
+        entries: entries.concat(effect.entries),
+        records: records.concat(effect.entries.map(entryRecord))
       }
-      case 'compact': {
-        const writes = this.#deletes(this.#first, Math.min(effect.to, this.#last))
-        this.#first = Math.max(this.#first, effect.to + 1)
-        return [...writes, { type: 'put', key: BASE, value: textOf(effect.snapshot) }]
-      }
-      case 'restore':
-        return [{ type: 'put', key: RESTORING, value: textOf(effect.snapshot) }]
-    }
+    case 'truncate':
+      return sliced(0, offsetOf(effect.from))
+    case 'compact':
+      return { ...sliced(offsetOf(effect.to + 1)), snapshot: effect.snapshot }
+    case 'restore':
+      // The snapshot is on disk already, and each start restores a state that is older.
+      return content
   }
-
-  #deletes(from: number, to: number): Write[] {
-    return Array.from({ length: Math.max(0, to - from + 1) }, (_, i) => ({ type: 'del', key: keyOf(from + i) }))
-  }
-}
-
-function keyOf(index: number): string {
-  return LOG + String(index).padStart(DIGITS, '0')
-}
-
-function textOf(value: Ballot | SnapshotMark): Uint8Array {
-  return Buffer.from(JSON.stringify(value))
-}
-
-function parse(bytes: Uint8Array): unknown {
-  return JSON.parse(Buffer.from(bytes).toString())
 }

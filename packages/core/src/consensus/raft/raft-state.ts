@@ -17,6 +17,7 @@ const PINS = `${PREFIX}pins/`
 /** Pins of a snapshot while it replaces the state. */
 const NEXT = `${PREFIX}next/`
 const APPLIED = `${PREFIX}applied`
+const RUN_ID = `${PREFIX}run-id`
 const BATCH_SIZE = 1000
 
 /** Progress of the state, written in the same batch. */
@@ -40,8 +41,8 @@ export interface RaftStateComponents {
 }
 
 /**
- * The pinset that results from the log. It need not be durable before a change is acknowledged, because the log is:
- * after a crash, missing entries are applied again.
+ * The pinset that results from snapshot and log. It is a cache: after a crash, missing entries are applied again, and
+ * it is rebuilt if it is lost or belongs to another log.
  */
 export class RaftState {
   readonly pins: PinState
@@ -52,6 +53,8 @@ export class RaftState {
   readonly #log: Logger
   readonly #index = new PinIndex(`${PREFIX}index/`)
   #applied = NOTHING
+  /** Set while the pins are a mix of the old state and a snapshot. */
+  #isRestoring = false
 
   constructor({ datastore, hooks, logger }: RaftStateComponents) {
     this.#datastore = datastore
@@ -69,6 +72,23 @@ export class RaftState {
     return this.#applied
   }
 
+  /** Number of pins. */
+  get size(): number {
+    return this.#applied.pins
+  }
+
+  /** True if the state was applied from the log with this run ID. */
+  async isFrom(runId: string | undefined): Promise<boolean> {
+    const stored = await this.#datastore.get(RUN_ID)
+    return stored !== undefined && Buffer.from(stored).toString() === runId
+  }
+
+  /** @param runId - undefined to have the state rebuilt at the next start */
+  async saveRunId(runId: string | undefined): Promise<void> {
+    if (runId === undefined) await this.#datastore.delete(RUN_ID, { sync: true })
+    else await this.#datastore.put(RUN_ID, Buffer.from(runId), { sync: true })
+  }
+
   async open(): Promise<void> {
     this.#applied = parse(await this.#datastore.get(APPLIED))
     if (this.#applied.pins > 0 && this.#applied.indexVersion !== INDEX_VERSION) await this.#rebuildIndex()
@@ -82,23 +102,30 @@ export class RaftState {
   /** Applies entries in order, skipping those that are applied already. */
   async apply(entries: readonly Entry[]): Promise<void> {
     const fresh = entries.filter(({ index }) => index > this.#applied.last.index)
+    const next = this.#applied.last.index + 1
+    // After a failed write, later entries would hide that some are missing.
+    if ((fresh[0]?.index ?? next) !== next) throw new Error(`entry ${next} of the log has not been applied`)
     for (let i = 0; i < fresh.length; i += BATCH_SIZE) await this.#applyBatch(fresh.slice(i, i + BATCH_SIZE))
   }
 
   /** Replaces the state by that of a snapshot. Can be repeated after a crash. */
   async restore({ mark, read }: SnapshotFile): Promise<void> {
+    this.#isRestoring = true
+    const hadPins = this.size > 0
     await this.#datastore.deleteRange({ prefix: NEXT })
     for await (const pins of decodeStatePins(read())) {
-      await this.#datastore.batch(pins.map(({ key, value }) => ({ type: 'put', key: NEXT + key, value })))
+      if (hadPins) await this.#datastore.batch(pins.map(({ key, value }) => ({ type: 'put', key: NEXT + key, value })))
       await this.#change(new Map(pins.map(({ key, value }) => [key, value])), this.#applied)
     }
-    await this.#removeOthers()
+    if (hadPins) await this.#removeOthers()
     await this.#write([], this.#applied.pins, mark)
+    this.#isRestoring = false
     await this.#datastore.deleteRange({ prefix: NEXT })
   }
 
   /** Writes a snapshot of the current state. */
   async save(snapshots: SnapshotFiles): Promise<SnapshotFile> {
+    if (this.#isRestoring) throw new Error('the state is being restored from a snapshot')
     await using view = this.#datastore.snapshot()
     const mark = parse(await view.get(APPLIED))
     async function* pieces(): AsyncGenerator<Uint8Array> {
@@ -109,10 +136,15 @@ export class RaftState {
     return await snapshots.write(mark, pieces())
   }
 
+  /** Deletes the pins without calling hooks, so their content stays on the IPFS node. */
   async clean(): Promise<void> {
+    await this.#datastore.batch(
+      [RUN_ID, APPLIED].map((key) => ({ type: 'del', key })),
+      { sync: true }
+    )
     for (const prefix of [PINS, NEXT, this.#index.prefix]) await this.#datastore.deleteRange({ prefix })
-    await this.#datastore.delete(APPLIED, { sync: true })
     this.#applied = NOTHING
+    this.#isRestoring = false
   }
 
   async #rebuildIndex(): Promise<void> {

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import { abortable, GroupCommit, messageOf, withTimeout } from '@ipfs-cluster/utils'
@@ -5,12 +6,15 @@ import type { AbortOptions, Logger, Metrics } from '@ipfs-cluster/utils'
 import { encodePin, pinKey } from '../../codec/index.ts'
 import type { ImportTarget, PinState, StoredPin } from '../../state/index.ts'
 import type { Consensus, Outage, PutOptions, SyncProgress, UnpinOptions } from '../interface.ts'
-import type { Condition, ConditionalChange } from './condition.ts'
+import type { Condition } from './condition.ts'
 import { decide } from './condition.ts'
 import { RemovalDetector } from './removal-detector.ts'
 import type { Request } from './core/types.ts'
+import { RecentChanges } from './forwarded-change.ts'
+import type { ChangeResult, ForwardedChange } from './forwarded-change.ts'
+import { Forwarder, UnconfirmedChangeError } from './forwarder.ts'
 import { isJoined } from './is-joined.ts'
-import type { LeaderCalls, RaftComponents, RaftInit } from './interface.ts'
+import type { RaftComponents, RaftInit } from './interface.ts'
 import { encodeLogOp } from './log-op.ts'
 import type { LogOp } from './log-op.ts'
 import { RaftDisk } from './raft-disk.ts'
@@ -33,6 +37,10 @@ const NO_SERVERS = { voters: [], learners: [] }
 interface Change {
   readonly op: LogOp
   readonly condition?: Condition | undefined
+  /** Term in which a forwarded change must be appended. */
+  readonly term?: number
+  /** Set if that term is over. */
+  isStale?: boolean
   /** Set if the condition was not met. */
   isDropped?: boolean
 }
@@ -47,6 +55,8 @@ export class RaftConsensus implements Consensus, ImportTarget {
   readonly #transport: RaftTransport | undefined
   readonly #group: GroupCommit<Change>
   readonly #removalDetector: RemovalDetector | undefined
+  readonly #forwarder: Forwarder | undefined
+  readonly #recentChanges = new RecentChanges()
   #server: RaftServer | undefined
   /** True if this peer was a member before; otherwise it waits to be added. */
   #wasMember = false
@@ -74,6 +84,17 @@ export class RaftConsensus implements Consensus, ImportTarget {
     const settleTime = 2 * (this.#heartbeatTimeout + this.#electionTimeout)
     const isInNewerCluster = (peer: PeerId): boolean => this.#server?.newerClusters.has(peer) === true
     this.#removalDetector = ask && new RemovalDetector({ peerId, ask, isInNewerCluster, settleTime })
+    this.#forwarder =
+      components.leaderCalls &&
+      new Forwarder({
+        calls: components.leaderCalls,
+        state: () => this.#disk.state,
+        server: () => this.#running,
+        until: (isSo, signal) => this.#until(isSo, signal),
+        caughtUp: (signal) => this.#caughtUp(withTimeout(CATCH_UP_TIMEOUT, signal)),
+        applyTimeout: this.#leaderTimeout,
+        gracePeriod: settleTime
+      })
     this.#group = new GroupCommit({
       commit: (changes) => this.#commit(changes),
       sizeOf: () => 1,
@@ -104,6 +125,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
       },
       snapshotThreshold: this.#init.snapshotThreshold ?? 8192,
       peers: this.#transport ?? ALONE,
+      onHalt: (reason) => this.#components.hooks.onHalt?.(reason),
       onChange: () => this.#onChange()
     })
     await this.#transport?.start()
@@ -130,12 +152,15 @@ export class RaftConsensus implements Consensus, ImportTarget {
     await this.#disk.state.compaction.stop()
     await server.stop()
     await this.#transport?.stop()
-    await this.#disk.exportForGo(server.core.ballot, server.entriesAfter(0))
+    await this.#disk.close()
   }
 
   /** Resolves when there is a leader, this peer has a vote, and all committed changes are applied. */
   async ready(options: AbortOptions = {}): Promise<void> {
-    await this.#until(() => this.#hasVote(this.#running), options.signal)
+    // A peer that joins again finds itself in old configurations before it has caught up.
+    await this.#until(() => this.#hasVote(this.#running) && this.#running.core.isCaughtUp, options.signal)
+    await this.#caughtUp(options.signal)
+    // Restoring a snapshot can take minutes, in which further changes were committed.
     await this.#caughtUp(options.signal)
   }
 
@@ -145,7 +170,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
   }
 
   async swapPin(before: Pin | undefined, pin: Pin, options: AbortOptions = {}): Promise<boolean> {
-    return this.changeIf(
+    return this.#change(
       { op: { type: 'pin', pin }, condition: { type: 'is', value: before && encodePin(before) } },
       options
     )
@@ -157,14 +182,26 @@ export class RaftConsensus implements Consensus, ImportTarget {
   }
 
   /**
-   * Makes a change if its condition is met when it is applied.
+   * Commits the change of a follower. Never relays it: the follower may have sent it to the next leader long ago.
    *
-   * @returns true if it was made
+   * @throws ClusterError `ERR_NO_LEADER` unless this peer is the leader in the term of the change
    */
-  async changeIf({ op, condition }: ConditionalChange, options: AbortOptions = {}): Promise<boolean> {
-    const change: Change = { op, condition }
-    await this.#change(change, options)
-    return change.isDropped !== true
+  async commitForwarded({ id, ...forwarded }: ForwardedChange): Promise<ChangeResult> {
+    return this.#recentChanges.once(id, async () => {
+      const change: Change = forwarded
+      if (this.leader === this.#components.peerId) await this.#group.add(change)
+      else change.isStale = true
+      if (change.isStale === true) throw new ClusterError('ERR_NO_LEADER', 'node is not the leader')
+      return { isMade: change.isDropped !== true, index: this.#disk.state.applied.last.index }
+    })
+  }
+
+  get fault(): string | undefined {
+    return this.#server?.fault
+  }
+
+  get stalled(): readonly PeerId[] {
+    return this.#server?.stalled ?? []
   }
 
   get leader(): PeerId | undefined {
@@ -212,9 +249,11 @@ export class RaftConsensus implements Consensus, ImportTarget {
   async addPeer(peer: PeerId, options: AbortOptions = {}): Promise<void> {
     await this.#onLeader(options, {
       here: async (server) => {
-        if (!server.core.configuration.voters.includes(peer)) await server.addVoter(peer)
+        if (server.core.configuration.voters.includes(peer)) return
+        const isDown = await this.#isDown(peer, options)
+        await (isDown ? server.addAbsentVoter(peer) : server.addVoter(peer, this.#leaderTimeout))
       },
-      there: (calls, leader) => calls.addPeer(leader, peer, options)
+      there: (forwarder, leader) => forwarder.addPeer(leader, peer, options)
     })
   }
 
@@ -223,7 +262,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
       here: async (server) => {
         if (server.core.configuration.voters.includes(peer)) await server.removeServer(peer)
       },
-      there: (calls, leader) => calls.removePeer(leader, peer, options)
+      there: (forwarder, leader) => forwarder.removePeer(leader, peer, options)
     })
   }
 
@@ -282,30 +321,21 @@ export class RaftConsensus implements Consensus, ImportTarget {
 
   // Changes
 
-  async #change(change: Change, options: AbortOptions): Promise<void> {
+  /** @returns false if the condition was not met */
+  async #change(change: Change, options: AbortOptions): Promise<boolean> {
+    let id: string | undefined
     await this.#onLeader(options, {
       here: () => this.#group.add(change, options),
-      there: (calls, leader) => this.#redirect(change, { calls, leader }, options)
+      there: async (forwarder, leader) => {
+        id ??= randomUUID()
+        change.isDropped = !(await forwarder.change(
+          leader,
+          { op: change.op, condition: change.condition, id },
+          options
+        ))
+      }
     })
-  }
-
-  async #redirect(
-    change: Change,
-    { calls, leader }: { calls: LeaderCalls; leader: PeerId },
-    options: AbortOptions
-  ): Promise<void> {
-    const { op, condition } = change
-    if (condition !== undefined) {
-      const isMade = await calls.change(leader, { op, condition }, options)
-      change.isDropped = isMade === false
-      if (isMade !== undefined) return
-      // A leader that does not support conditions: check against the local state.
-      await this.#caughtUp(withTimeout(CATCH_UP_TIMEOUT, options.signal))
-      const decision = decide({ op, condition }, await this.#disk.state.value(pinKey(op.pin.cid)))
-      change.isDropped = decision === 'drop'
-      if (decision !== 'make') return
-    }
-    await (op.type === 'pin' ? calls.logPin(leader, op.pin, options) : calls.logUnpin(leader, op.pin, options))
+    return change.isDropped !== true
   }
 
   /** Runs an operation on the leader, and retries if the leader has changed. */
@@ -313,26 +343,30 @@ export class RaftConsensus implements Consensus, ImportTarget {
     { signal }: AbortOptions,
     way: {
       here(server: RaftServer): Promise<void>
-      there(calls: LeaderCalls, leader: PeerId): Promise<void>
+      there(forwarder: Forwarder, leader: PeerId): Promise<void>
     }
   ): Promise<void> {
     const { commitRetries = 1, commitRetryDelay = 200 } = this.#init
     const end = performance.now() + this.#leaderTimeout
     for (let attempt = 0; ; attempt++) {
       const leader = await this.#waitForLeader(signal)
+      const { core } = this.#running
+      const { term } = core
       try {
         if (leader === this.#components.peerId) await way.here(this.#running)
-        else if (this.#components.leaderCalls !== undefined) await way.there(this.#components.leaderCalls, leader)
+        else if (this.#forwarder !== undefined) await way.there(this.#forwarder, leader)
         else throw new ClusterError('ERR_NO_LEADER', `${leader} leads, and there is no way to it`)
         return
       } catch (err) {
         signal?.throwIfAborted()
+        if (err instanceof UnconfirmedChangeError) throw err
         // Changes are idempotent, and an election is soon over.
         const isWaiting = isLeaderLost(err) && performance.now() < end
         if (attempt >= commitRetries && !isWaiting) throw err
         const isHere = leader === this.#components.peerId
         const pause = withTimeout(isHere ? commitRetryDelay : 2 * this.#heartbeatTimeout, signal)
-        await this.#until(() => !isHere && this.leader !== leader, pause).catch(() => signal?.throwIfAborted())
+        const hasChanged = (): boolean => !isHere && (this.leader !== leader || core.term !== term)
+        await this.#until(hasChanged, pause).catch(() => signal?.throwIfAborted())
       }
     }
   }
@@ -377,6 +411,8 @@ export class RaftConsensus implements Consensus, ImportTarget {
     for (const key of keys) values.set(key, await this.#disk.state.value(key))
     const wanted = changes.filter((change) => {
       const { op, condition } = change
+      change.isStale = (change.term ?? term) !== term
+      if (change.isStale) return false
       const key = pinKey(op.pin.cid)
       const decision = condition === undefined ? 'make' : decide({ op, condition }, values.get(key))
       change.isDropped = decision === 'drop'
@@ -389,6 +425,16 @@ export class RaftConsensus implements Consensus, ImportTarget {
       throw new ClusterError('ERR_NO_LEADER', 'the leader changed while conditions were checked')
     }
     if (wanted.length > 0) await server.propose(wanted.map(({ op }) => encodeLogOp(op)))
+  }
+
+  async #isDown(peer: PeerId, { signal }: AbortOptions): Promise<boolean> {
+    try {
+      await this.#components.ping?.(peer, { signal: withTimeout(this.#leaderTimeout, signal) })
+      return false
+    } catch (err) {
+      signal?.throwIfAborted()
+      return err instanceof ClusterError && err.code === 'ERR_PEER_UNREACHABLE'
+    }
   }
 
   async #isJoined(): Promise<boolean> {
@@ -422,6 +468,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
 
   #onChange(): void {
     if (this.#server?.core.isCaughtUp === true && this.#hasVote(this.#server)) this.#wasMember = true
+    if (this.#server !== undefined) this.#forwarder?.onChange(this.#server)
     this.#nextChange.resolve()
     this.#nextChange = Promise.withResolvers()
   }

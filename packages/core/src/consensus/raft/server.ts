@@ -3,9 +3,12 @@ import type { PeerId } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/utils'
 import type { Logger } from '@ipfs-cluster/utils'
 import type { Outage } from '../interface.ts'
-import { RaftCore } from './core/core.ts'
+import { AppliedWatch } from './applied-watch.ts'
+import { untilCaughtUp } from './catch-up.ts'
+import { isHeartbeat, RaftCore } from './core/core.ts'
 import type { RaftTimeouts } from './core/core.ts'
 import type { Effect, Entry, RaftEvent, Refusal, Request, RequestId, Response, SnapshotMark } from './core/types.ts'
+import { Divergence, divergenceText } from './divergence.ts'
 import { OutageDetector } from './outage-detector.ts'
 import type { DiskEffect, RaftLogStore } from './raft-log-store.ts'
 import type { RaftState } from './raft-state.ts'
@@ -30,6 +33,8 @@ export interface RaftServerInit {
   peers: RaftPeers
   /** Called when role, leader or configuration have changed, or entries were applied. Must not throw. */
   onChange: () => void
+  /** Called when the server cannot continue before a restart. Must not throw. */
+  onHalt: (reason: string) => void
 }
 
 /** Entries proposed by this server that have not been applied yet. */
@@ -46,8 +51,12 @@ const REFUSALS: Readonly<Record<Refusal, string>> = {
   lastVoter: 'cannot remove ourselves from a 1-peer cluster'
 }
 
+/** A snapshot writes all pins, so a large pinset waits for this many log entries per pin. */
+const SNAPSHOT_ENTRIES_PER_PIN = 0.1
+
 /** Error for a server of an older cluster. */
 const IN_NEWER_CLUSTER = 'this peer is in a newer cluster'
+const IN_OTHER_CLUSTER = 'cluster ID mismatch'
 
 /**
  * Host of the algorithm: feeds it with time, messages and disk events, and executes its effects. Effects that arrive
@@ -62,13 +71,19 @@ export class RaftServer {
   readonly #outageDetector: OutageDetector
   /** Servers whose cluster was forced from that of this server. */
   readonly newerClusters = new Set<PeerId>()
-  /** Leaders of other clusters that were logged. */
-  readonly #diverged = new Set<PeerId>()
+  readonly appliedWatch: AppliedWatch = new AppliedWatch()
+  readonly #divergence: Divergence
+  readonly #joining = new Map<PeerId, Promise<void>>()
+  #hasEverCaughtUp = false
+  #hasStateFailed = false
   #requests = 0
   #wasCaughtUp = false
   #waiting: Effect[] = []
   #writing: Promise<void> | undefined
   #applying: Promise<void> = Promise.resolve()
+  #snapshotting: Promise<void> | undefined
+  /** Applied index at the last attempt to save a snapshot. */
+  #snapshotAttempt = 0
   /** Changes of the state that wait for the disk: a snapshot, and the entries after it. */
   #heldChanges = 0
   #timer: NodeJS.Timeout | undefined
@@ -79,6 +94,7 @@ export class RaftServer {
   private constructor(init: RaftServerInit, core: RaftCore) {
     this.#init = init
     this.#core = core
+    this.#divergence = new Divergence(init.log)
     this.#outageDetector = new OutageDetector(init, core)
     this.#schedule()
   }
@@ -92,6 +108,7 @@ export class RaftServer {
       commit: state.applied.last.index,
       timeouts,
       random: Math.random,
+      wallClock,
       now: performance.now()
     })
     return new RaftServer(init, core)
@@ -117,7 +134,28 @@ export class RaftServer {
 
   /** Why there is no leader, and what to do about it. */
   get reason(): string {
-    return this.#halted?.reason ?? this.#outageDetector.reason
+    return this.fault ?? this.#outageDetector.reason
+  }
+
+  /** Why the state of this server must not be served: it has halted, or is not in the cluster that counts on it. */
+  get fault(): string | undefined {
+    if (this.#halted !== undefined) return this.#halted.reason
+    const { peer } = this.#divergence
+    if (peer === undefined) return undefined
+    const { configuration, leader, isCaughtUp } = this.#core
+    // A member that lost its disk may have founded a cluster alone.
+    const isAlone = configuration.voters.length === 1
+    const hasOwnLeader = this.#hasEverCaughtUp && this.outage === undefined && (leader !== peer || isCaughtUp)
+    return isAlone || !hasOwnLeader ? divergenceText(peer) : undefined
+  }
+
+  /** Voters that do not replicate the log: this server, and on the leader also its followers. */
+  get stalled(): PeerId[] {
+    const { peerId, timeouts } = this.#init
+    // After quorum loss, the missing members are the problem.
+    if (this.fault !== undefined || (this.outage !== undefined && this.mayElect)) return [peerId]
+    const since = performance.now() - 2 * (timeouts.heartbeat + timeouts.election)
+    return this.#core.configuration.voters.filter((voter) => (this.#core.progressOf(voter)?.matchedAt ?? since) < since)
   }
 
   /** True if there is a leader, and everything that it last reported as committed is applied. */
@@ -134,11 +172,32 @@ export class RaftServer {
    * commands may still be committed
    */
   propose(commands: readonly Uint8Array[]): Promise<void> {
-    return this.#propose({ type: 'propose', commands, at: BigInt(Date.now()) * 1_000_000n })
+    return this.#propose({ type: 'propose', commands, at: wallClock() })
   }
 
-  addVoter(server: PeerId): Promise<void> {
-    return this.#propose({ type: 'addVoter', server })
+  /**
+   * Replicates the log to a server, and gives it a vote once it has caught up.
+   *
+   * @param timeout - milliseconds without progress after which the server is not added
+   */
+  addVoter(server: PeerId, timeout: number): Promise<void> {
+    const added = this.#joining.get(server) ?? this.#join(server, timeout).finally(() => this.#joining.delete(server))
+    this.#joining.set(server, added)
+    return added
+  }
+
+  /**
+   * Adds a server that is down, as the Go release does, unless the running voters would then be no quorum.
+   *
+   * @throws ClusterError `ERR_NOT_SUPPORTED` in that case
+   */
+  async addAbsentVoter(server: PeerId): Promise<void> {
+    const { length } = this.#core.configuration.voters
+    if (length - this.stalled.length <= (length + 1) / 2) {
+      const reason = 'it is unreachable, and the cluster would lose its quorum. Start it with --bootstrap'
+      throw new ClusterError('ERR_NOT_SUPPORTED', `${server} was not added: ${reason}`)
+    }
+    await this.#propose({ type: 'addVoter', server })
   }
 
   removeServer(server: PeerId): Promise<void> {
@@ -156,9 +215,14 @@ export class RaftServer {
    */
   async withdraw(): Promise<void> {
     if (this.#isStopped) return
-    this.#halt('the identity of this peer is in use elsewhere. Stop the other process, then start this one again')
-    while (this.#writing !== undefined) await this.#writing
-    await this.#init.store.write([{ type: 'saveBallot', ballot: { ...this.#core.ballot, isNew: true } }])
+    const reason = 'the identity of this peer is in use elsewhere. Stop the other process, then start this one again'
+    this.#suspend(reason)
+    try {
+      while (this.#writing !== undefined) await this.#writing
+      await this.#init.store.write([{ type: 'saveBallot', ballot: { ...this.#core.ballot, isNew: true } }])
+    } finally {
+      this.#init.onHalt(reason)
+    }
   }
 
   /** Handles a request of another server. */
@@ -169,8 +233,13 @@ export class RaftServer {
     const answer = Promise.withResolvers<Response>()
     this.#replies.set(id, answer)
     if (snapshot !== undefined) this.#incoming.set(id, snapshot)
-    this.#step({ type: 'request', from, id, request })
-    return answer.promise
+    const reply = this.#step({ type: 'request', from, id, request }).find((effect) => effect.type === 'reply')
+    // A heartbeat confirms no entries. If it waited for a slow disk, the leader would lose its lease.
+    if (reply !== undefined && request.type === 'append' && isHeartbeat(request)) return reply.response
+    const response = await answer.promise
+    // A joining peer has not caught up before it has restored the snapshot.
+    if (snapshot !== undefined) await this.#applying
+    return response
   }
 
   /** Resolves when all pending writes are done and applied. */
@@ -181,11 +250,18 @@ export class RaftServer {
     this.#failProposals('the peer stops')
     while (this.#writing !== undefined) await this.#writing
     await this.#applying
+    await this.#snapshotting
   }
 
-  /** Entries that a Go peer would store in addition to a snapshot of the state. */
-  entriesAfter(index: number): readonly Entry[] {
-    return this.#core.entriesAfter(index)
+  async #join(server: PeerId, timeout: number): Promise<void> {
+    this.#step({ type: 'startCatchUp', server })
+    try {
+      const maxRoundTime = this.#init.timeouts.election
+      await untilCaughtUp(server, { core: this.#core, isStopped: () => this.#isStopped, maxRoundTime, timeout })
+      await this.#propose({ type: 'addVoter', server })
+    } finally {
+      this.#step({ type: 'endCatchUp', server })
+    }
   }
 
   async #propose(event: RaftEvent): Promise<void> {
@@ -207,14 +283,16 @@ export class RaftServer {
 
   #step(event: RaftEvent): readonly Effect[] {
     if (this.#isStopped) return []
+    const { term } = this.#core
     const effects = this.#core.step(event, performance.now())
     for (const effect of effects) this.#execute(effect)
     this.#write()
     this.#schedule()
     if (this.#core.isCaughtUp !== this.#wasCaughtUp) {
       this.#wasCaughtUp = !this.#wasCaughtUp
+      this.#hasEverCaughtUp = true
       this.#init.onChange()
-    }
+    } else if (this.#core.term !== term) this.#init.onChange()
     return effects
   }
 
@@ -227,9 +305,9 @@ export class RaftServer {
       case 'receiveSnapshot':
         return void this.#receiveSnapshot(effect.id, effect.snapshot)
       case 'apply':
-        // Committed entries need not be on this disk yet, but must not overtake a preceding snapshot.
-        if (this.#heldChanges === 0) return this.#afterApplying(() => this.#apply(effect.entries))
-        return this.#hold(effect)
+        // The state must overtake neither the log on disk, from which it is rebuilt, nor a preceding snapshot.
+        if (this.#heldChanges > 0 || !this.#init.store.has(effect.entries)) return this.#hold(effect)
+        return this.#afterApplying(() => this.#apply(effect.entries))
       case 'restore':
         return this.#hold(effect)
       case 'roleChanged':
@@ -239,10 +317,9 @@ export class RaftServer {
         if (effect.role !== 'leader') this.#failProposals('leadership lost while committing log', this.#core.commit)
         return this.#init.onChange()
       case 'diverged':
-        return this.#reportDivergence(effect.from)
+        return this.#divergence.record(effect.from, effect.isSuperseded)
       case 'ignore':
-        this.#replies.get(effect.id)?.reject(new ClusterError('ERR_NOT_SUPPORTED', IN_NEWER_CLUSTER))
-        return this.#forget(effect.id)
+        return this.#ignore(effect.id, effect.isSuperseded)
       case 'accepted':
       case 'refused':
         return
@@ -256,14 +333,10 @@ export class RaftServer {
     this.#waiting.push(effect)
   }
 
-  #reportDivergence(leader: PeerId): void {
-    if (this.#diverged.has(leader)) return
-    this.#diverged.add(leader)
-    this.#init.log.error(
-      `${leader} leads a cluster whose log has diverged from that of this peer, which therefore ignores it. ` +
-        'Choose one of them. On each peer of the other, run `ipfs-cluster-service state cleanup` while it is stopped, and ' +
-        'start it with --bootstrap and an address of the first'
-    )
+  #ignore(id: RequestId, isSuperseded: boolean): void {
+    const text = isSuperseded ? IN_NEWER_CLUSTER : IN_OTHER_CLUSTER
+    this.#replies.get(id)?.reject(new ClusterError('ERR_NOT_SUPPORTED', text))
+    this.#forget(id)
   }
 
   #send(to: PeerId, request: Request): void {
@@ -323,14 +396,19 @@ export class RaftServer {
 
   /** Runs work sequentially, in the order of the log. */
   #afterApplying(work: () => Promise<void>): void {
-    this.#applying = this.#applying.then(work).catch((err: unknown) => {
+    // Work after a failure would move the applied index past the failed entries, which a restart then skips.
+    const next = async (): Promise<void> => (this.#hasStateFailed ? undefined : work())
+    this.#applying = this.#applying.then(next).catch((err: unknown) => {
+      this.#hasStateFailed = true
       this.#halt(`could not update the state: ${messageOf(err)}`)
     })
   }
 
   async #apply(entries: readonly Entry[]): Promise<void> {
-    const { state, snapshotThreshold, onChange } = this.#init
+    const { state, store, onChange } = this.#init
     await state.apply(entries)
+    store.setCommit(state.applied.last.index)
+    this.appliedWatch.onApplied(entries)
     for (const proposal of this.#proposals) {
       const entry = entries.find(({ index }) => index === proposal.last)
       if (entry === undefined) continue
@@ -339,13 +417,29 @@ export class RaftServer {
       else proposal.applied.reject(lost('another leader replaced the change'))
     }
     onChange()
-    if (state.applied.last.index - this.#core.snapshotIndex >= snapshotThreshold) {
-      this.#step({ type: 'snapshotSaved', snapshot: state.applied })
-    }
+    this.#snapshotIfDue()
+  }
+
+  /** Saves a snapshot in the background. The log is compacted only when that is on disk. */
+  #snapshotIfDue(): void {
+    const { state, snapshots, snapshotThreshold, log } = this.#init
+    const entries = state.applied.last.index - Math.max(this.#core.snapshotIndex, this.#snapshotAttempt)
+    const isDue = entries >= Math.max(1, snapshotThreshold, state.size * SNAPSHOT_ENTRIES_PER_PIN)
+    if (!isDue || this.#isStopped || this.#snapshotting !== undefined) return
+    this.#snapshotAttempt = state.applied.last.index
+    this.#snapshotting = state
+      .save(snapshots)
+      .then(({ mark }) => void this.#step({ type: 'snapshotSaved', snapshot: mark }))
+      .catch((err: unknown) => log.error(`could not save a snapshot, so the log keeps growing: ${messageOf(err)}`))
+      .finally(() => {
+        this.#snapshotting = undefined
+        this.#snapshotIfDue()
+      })
   }
 
   async #restore(snapshot: SnapshotMark): Promise<void> {
     await restoreState(snapshot, this.#init)
+    this.appliedWatch.onRestored()
     this.#init.onChange()
   }
 
@@ -356,7 +450,7 @@ export class RaftServer {
     try {
       const isRecent = newest !== undefined && newest.mark.last.index >= this.#core.snapshotIndex
       const file = isRecent ? newest : await state.save(snapshots)
-      request = { type: 'snapshot', term, snapshot: file.mark }
+      request = { type: 'snapshot', term, snapshot: file.mark, cluster: this.#core.ballot.cluster }
       log.info(`sending a snapshot of ${file.size} bytes to ${to}, which is far behind`)
       const response = await peers.sendSnapshot(to, request, file)
       this.#step({ type: 'response', from: to, request, response })
@@ -378,7 +472,14 @@ export class RaftServer {
     this.#step({ type: 'snapshotReceived', id, snapshot: mark })
   }
 
-  #halt(reason: string): void {
+  /** A failed write may be on disk in part. Only a restart, which reads the disk again, can safely continue. */
+  #halt(problem: string): void {
+    const reason = `${problem}. Free disk space or replace the disk, then start the peer again`
+    this.#suspend(reason)
+    this.#init.onHalt(reason)
+  }
+
+  #suspend(reason: string): void {
     this.#init.log.error(reason)
     this.#isStopped = true
     this.#halted ??= { since: Date.now(), reason }
@@ -401,7 +502,9 @@ export class RaftServer {
     clearTimeout(this.#timer)
     const { deadline } = this.#core
     if (this.#isStopped || deadline === Infinity) return
-    this.#timer = setTimeout(() => this.#step({ type: 'tick' }), Math.max(0, deadline - performance.now()))
+    // After a stall of the event loop, messages that have arrived come before the timeout.
+    const tick = (): void => void setImmediate(() => this.#step({ type: 'tick' }))
+    this.#timer = setTimeout(tick, Math.max(0, deadline - performance.now()))
   }
 }
 
@@ -410,26 +513,22 @@ export function isFromNewerCluster(err: unknown): boolean {
   return messageOf(err).includes(IN_NEWER_CLUSTER)
 }
 
-type Restoring = Pick<RaftServerInit, 'store' | 'state' | 'snapshots'>
-
-/** Completes an interrupted restoration of the state from a received snapshot. */
-export async function finishRestore(parts: Restoring): Promise<void> {
-  const interrupted = await parts.store.interruptedRestore()
-  if (interrupted !== undefined) await restoreState(interrupted, parts)
-}
-
 /** Can be repeated, because the snapshot stays on disk until there is a newer one. */
-async function restoreState(mark: SnapshotMark, { store, state, snapshots }: Restoring): Promise<void> {
+async function restoreState(mark: SnapshotMark, { state, snapshots }: RaftServerInit): Promise<void> {
   const file = await snapshots.newest()
   if (file === undefined || file.mark.last.index < mark.last.index) {
     throw new ClusterError('ERR_DATASTORE_CORRUPT', 'the snapshot from which to restore the state is missing')
   }
   await state.restore(file)
-  await store.restored()
 }
 
 function isForDisk(effect: Effect): effect is DiskEffect {
   return ['saveBallot', 'append', 'truncate', 'compact', 'restore'].includes(effect.type)
+}
+
+/** Unix nanoseconds. */
+function wallClock(): bigint {
+  return BigInt(Date.now()) * 1_000_000n
 }
 
 function lost(reason: string): ClusterError {

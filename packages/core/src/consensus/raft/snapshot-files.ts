@@ -1,5 +1,5 @@
 import { createReadStream } from 'node:fs'
-import { mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
+import { mkdir, open, readFile, rename, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { ClusterError } from '@ipfs-cluster/api'
 import { syncFolder } from '@ipfs-cluster/config'
@@ -7,6 +7,7 @@ import { messageOf } from '@ipfs-cluster/utils'
 import type { Logger } from '@ipfs-cluster/utils'
 import type { SnapshotMark } from './core/types.ts'
 import { Crc64 } from './crc64.ts'
+import { namesIn, SNAPSHOTS } from './data-folder.ts'
 import { pinKeyToCid } from '../../codec/index.ts'
 import { configurationOf } from './log-codec.ts'
 import { encodePeers } from './messages.ts'
@@ -45,7 +46,7 @@ export class SnapshotFiles {
 
   /** @param folder - folder with the raft data of a peer */
   constructor(folder: string, log: Logger) {
-    this.#folder = join(folder, 'snapshots')
+    this.#folder = join(folder, SNAPSHOTS)
     this.#log = log
   }
 
@@ -80,6 +81,7 @@ export class SnapshotFiles {
       // Validates a snapshot from another peer, because it will replace the whole state.
       if (size !== undefined) await checkState(createReadStream(path))
       await writeWhole(join(draft, 'meta.json'), `${JSON.stringify(metaOf(name, mark, written))}\n`)
+      await syncFolder(draft)
       await rename(draft, join(this.#folder, name))
       // Synced, because the log before the snapshot is deleted next. All of these folders may be new.
       const parent = dirname(this.#folder)
@@ -94,9 +96,21 @@ export class SnapshotFiles {
     return this.#open(name)
   }
 
+  /** True if there is no snapshot, not even a damaged one. */
+  async isEmpty(): Promise<boolean> {
+    return (await this.#names()).length === 0
+  }
+
+  /** Deletes the snapshots that were being written when a process ended. */
+  async removeUnfinished(): Promise<void> {
+    for (const name of await namesIn(this.#folder)) {
+      if (name.endsWith(UNFINISHED)) await rm(join(this.#folder, name), { recursive: true, force: true })
+    }
+  }
+
   /** Names of the snapshots, newest first. */
   async #names(): Promise<string[]> {
-    const names = await readdir(this.#folder).catch(() => [])
+    const names = await namesIn(this.#folder)
     const placeOf = (name: string): number[] => name.split('-').map(Number)
     return names
       .filter((name) => /^\d+-\d+-\d+$/.test(name))

@@ -33,8 +33,8 @@ describe('commands of the log', () => {
   it('encodes every member, so that a Go peer keeps nothing of the previous command', () => {
     const last = vectors<JsonValue>('raft_logop_reuse').findLast(({ extra }) => extra?.leaks === false)
     const pin = pinFromJSON(last?.json_value ?? null)
-    // Nil means a depth of 0.
-    const expected = last?.hex?.replace('a16400', 'a164c0')
+    // Nil means a depth of 0. The leading nil pin clears the metadata, which Go would merge.
+    const expected = last?.hex?.replace('a16400', 'a164c0').replace(/^82/, '83a163c0')
     expect(Buffer.from(encodeLogOp({ type: 'pin', pin })).toString('hex')).toBe(expected)
   })
 })

@@ -1,5 +1,6 @@
 import { cp } from 'node:fs/promises'
 import { join } from 'node:path'
+import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
@@ -119,11 +120,13 @@ export class Cluster implements AsyncDisposable {
         metrics,
         network: this.#network.of(peerId),
         hooks: {
+          onHalt: (reason) => void told.push(`halted: ${reason}`),
           onPut: ({ name }) => void told.push(`+${name}`),
           onDelete: (cid) => void told.push(`-${cid.toString()}`)
         },
         askMembers: async (id) => peerOf(id).peers(),
         ping: async (peer) => {
+          if (!this.servers.has(peer)) throw new ClusterError('ERR_PEER_UNREACHABLE', `${peer} is down`)
           if (this.starting.has(peer)) throw new Error(`${peer} does not answer calls yet`)
         },
         leaderCalls: {
@@ -131,7 +134,7 @@ export class Cluster implements AsyncDisposable {
           logUnpin: (leader, pin) => peerOf(leader).logUnpin(pin),
           addPeer: (leader, peer) => peerOf(leader).addPeer(peer),
           removePeer: (leader, peer) => peerOf(leader).removePeer(peer),
-          change: async (leader, change) => (this.hasGoLeader ? undefined : peerOf(leader).changeIf(change))
+          change: async (leader, change) => (this.hasGoLeader ? undefined : peerOf(leader).commitForwarded(change))
         }
       },
       { dataFolder: join(folder, 'raft'), ...QUICK, ...init }

@@ -1,6 +1,7 @@
 import { Readable } from 'node:stream'
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import { encodePin, pinKey } from '../../../src/codec/index.ts'
+import { BoltFile } from '../../../src/consensus/raft/bolt/write.ts'
 import { encodeLogOp } from '../../../src/consensus/raft/log-op.ts'
 import { encodeStatePins } from '../../../src/consensus/raft/state-file.ts'
 import { until } from '../../../../utils/test/helpers/until.ts'
@@ -87,10 +88,12 @@ describe('three peers', () => {
     const state = encodeStatePins([{ key: pinKey(testCid(1)), value: encodePin(pin(1)) }])
     const file = { mark, size: state.length, read: () => Readable.from([state]) }
     const disk = Promise.withResolvers<void>()
-    const batch = server.datastore.batch.bind(server.datastore)
-    const written = jest.spyOn(server.datastore, 'batch').mockImplementation(async (writes, options) => {
-      if (options?.sync === true) await disk.promise
-      await batch(writes, options)
+    const written = jest.spyOn(BoltFile.prototype, 'write').mockImplementationOnce(async function (
+      this: BoltFile,
+      buckets
+    ) {
+      await disk.promise
+      await this.write(buckets)
     })
     const installed = cluster.send('z', 'a', { type: 'snapshot', term: 5, snapshot: mark }, file)
     await until('the snapshot is there', () => server.raft.progress.highestHeight === 9)
@@ -137,6 +140,7 @@ describe('three peers', () => {
     // It still requests to be added.
     const added = cluster.servers.get('a')?.raft.addPeer('c')
     added?.catch(() => {})
+    await again.raft.ready()
     await b.raft.logPin(pin(2))
     await again.raft.ready()
     expect(await again.names()).toBe('pin 1,pin 2')
@@ -215,11 +219,13 @@ describe('three peers', () => {
       await new Promise((resolve) => setTimeout(resolve, 50))
     }
     await cluster.restart(a)
+    await again.raft.ready()
     await again.raft.logPin(pin(2))
     expect(await again.names()).toBe('pin 1,pin 2')
     // Both logs start with a different entry at the same index.
     await until('it is told', () => wiped.lines.some((line) => line.includes('log has diverged')))
     expect(await wiped.names()).toBe('pin 9')
+    expect(wiped.raft.fault).toContain('is in another cluster')
   })
 
   it('drop a change whose condition is not met', async () => {
@@ -328,6 +334,7 @@ describe('three peers', () => {
     await first.raft.logPin(pin(4))
     expect(first.lines.filter((line) => / leads, in term /.test(line))).toHaveLength(1)
     expect(await first.names()).toBe('pin 1,pin 2,pin 4')
+    expect(first.raft.fault).toBeUndefined()
 
     // A single server learns that it is no longer a member, and discards its state when it joins.
     await cluster.stop(other.peerId)

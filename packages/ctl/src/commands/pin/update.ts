@@ -1,3 +1,4 @@
+import { parseCid } from '@ipfs-cluster/api'
 import { arg, bool } from '@ipfs-cluster/cli-kit'
 import { printPinResult } from '../../pin-result.ts'
 import { CtlCommand } from '../../command.ts'
@@ -29,7 +30,8 @@ replicas, also after a restart. Pin the existing CID again, or unpin the new one
   async run(): Promise<number> {
     const { args, flags, given } = this.parse(PinUpdateCommand)
     return this.ask(async (client, output) => {
-      const pinUpdate = readCid(args.from ?? '', 'parsing from Cid')
+      // As in the Go release, only the second argument may be a path.
+      const pinUpdate = readCid(args.from ?? '', 'parsing from Cid', parseCid)
       const expireAt = readExpiry(flags['expire-in'])
       const path = readPath(args.to ?? '')
       if (flags.unpin) await requireExtended(client, 'remove a pin after its replacement')

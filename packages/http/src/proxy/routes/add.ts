@@ -1,51 +1,58 @@
-import { addParamsFromQuery, cidToText, ClusterError, getStoredText, quote } from '@ipfs-cluster/api'
+import { addParamsFromQuery, ClusterError, getStoredText, quote } from '@ipfs-cluster/api'
 import type { AddedOutput, AddParams } from '@ipfs-cluster/api'
+import type { Cluster } from '@ipfs-cluster/core/cluster'
 import { messageOf } from '@ipfs-cluster/utils'
 import { parseArgument } from '../../common/parse-argument.ts'
-import type { QueryGroup, Route } from '../../common/route.ts'
+import type { Route } from '../../common/route.ts'
 import { addReply } from '../../rest/add/add-reply.ts'
 import { readBoundary } from '../../rest/add/entries.ts'
-import { addParams } from '../../rest/parameters.ts'
-import { FAILED, proxyRoute } from '../route.ts'
-import type { ProxyContext } from '../route.ts'
+import { mapStream } from '../../rest/streams.ts'
+import { commandRoutes } from '../route.ts'
+import type { CommandRequest, ProxyContext } from '../route.ts'
 
-/** Query parameters of Kubo; some have other names in a cluster. */
-const kuboAddParams: QueryGroup<AddParams> = {
-  parameters: [
-    ...addParams.parameters,
-    { name: 'trickle', type: 'boolean', default: false, doc: 'The same as `layout=trickle`' },
-    { name: 'pin', type: 'boolean', default: true, doc: '`false` is the same as `no-pin=true`' },
-    { name: 'pin-name', type: 'string', doc: 'The same as `name`' },
-    { name: 'only-hash', type: 'boolean', default: false, doc: 'Refused: a cluster has to store the blocks' }
-  ],
-  read: (query) => {
-    if (query.get('only-hash') === 'true') {
-      throw new ClusterError('ERR_BAD_REQUEST', 'only-hash is not supported when adding to cluster')
+export const addRoutes: readonly Route<ProxyContext>[] = commandRoutes({
+  name: 'add',
+  command: 'add',
+  summary: 'Adds and pins files in the cluster',
+  handle: ({ cluster }, request) => {
+    const params = readKuboParams(request)
+    parseArgument('error reading request', () => readBoundary(request.raw.headers['content-type']))
+    const adder = request.query.bool('silent') === true ? silent(cluster) : cluster
+    return addReply(adder, params, request, (output) => encodeAdded(output, request))
+  }
+})
+
+/** With `silent`, Kubo reports directories and progress, but not files. */
+function silent(cluster: Pick<Cluster, 'add'>): Pick<Cluster, 'add'> {
+  return {
+    async *add(entries, params, options) {
+      const files = new Set<string>()
+      const recorded = mapStream(entries, (entry) => {
+        if (entry.kind !== 'directory') files.add(entry.path)
+        return entry
+      })
+      for await (const output of cluster.add(recorded, params, options)) {
+        // A file without a name is reported under its CID.
+        if (output.cid === null || !(files.delete(output.name) || files.delete(''))) yield output
+      }
     }
-    const params = readParams(query)
-    if (query.get('trickle') === 'true') params.layout = 'trickle'
-    if (query.get('pin') === 'false') params.noPin = true
-    params.name ||= getStoredText(query, 'pin-name')
-    return params
   }
 }
 
-export const addRoutes: readonly Route<ProxyContext>[] = [
-  proxyRoute({
-    name: 'add',
-    method: 'POST',
-    path: '/api/v0/add',
-    summary: 'Adds and pins files in the cluster',
-    query: { params: kuboAddParams },
-    body: { contentType: 'multipart/form-data', doc: 'Files, folders and symlinks, one part each' },
-    responses: [{ status: 200, doc: 'An object on each line, the root last', type: 'KuboAdded', form: 'lines' }],
-    errors: { 500: FAILED },
-    handle: ({ cluster }, { params }, request) => {
-      parseArgument('error reading request', () => readBoundary(request.raw.headers['content-type']))
-      return addReply(cluster, params, request, encodeAdded)
-    }
-  })
-]
+/** Some of Kubo's options have other names in a cluster, or imply others. */
+function readKuboParams({ query }: CommandRequest): AddParams {
+  // Clients of the REST API send the pin mode under the same name.
+  const mode = query.get('mode') ?? 'recursive'
+  if (mode !== 'recursive' && mode !== 'direct') query.set('file-mode', mode)
+  const hash = query.get('hash')?.toLowerCase() || 'sha2-256'
+  if (hash !== 'sha2-256' && !query.has('cid-version')) query.set('cid-version', '1')
+  if (query.bool('nocopy') === true && !query.has('raw-leaves')) query.set('raw-leaves', 'true')
+  const params = readParams(query)
+  if (query.bool('trickle') === true) params.layout = 'trickle'
+  if (query.bool('pin') === false) params.noPin = true
+  params.name ||= getStoredText(query, 'pin-name')
+  return params
+}
 
 /** The message of the Go release has no space after the colon. */
 function readParams(query: Parameters<typeof addParamsFromQuery>[0]): AddParams {
@@ -57,9 +64,9 @@ function readParams(query: Parameters<typeof addParamsFromQuery>[0]): AddParams 
 }
 
 /** Encodes an object of Kubo: the size is a string, and zero values are left out. */
-function encodeAdded({ name, cid, bytes, size }: AddedOutput): string {
+function encodeAdded({ name, cid, bytes, size }: AddedOutput, { encodeCid }: CommandRequest): string {
   let text = `{"Name":${quote(name)}`
-  if (cid !== null) text += `,"Hash":"${cidToText(cid)}"`
+  if (cid !== null) text += `,"Hash":"${encodeCid(cid)}"`
   if (bytes !== 0) text += `,"Bytes":${bytes}`
   if (size !== 0) text += `,"Size":"${size}"`
   return `${text}}\n`

@@ -1,12 +1,12 @@
-import { cidToText, ClusterError, quote, tryParseCid } from '@ipfs-cluster/api'
+import { ClusterError, quote, tryParseCid } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import { document } from '../../common/reply.ts'
 import type { Reply } from '../../common/reply.ts'
 import { STREAM_CHUNK } from '../../common/defaults.ts'
-import type { QueryGroup, Route } from '../../common/route.ts'
+import type { Route } from '../../common/route.ts'
 import { commandRoutes, readPath } from '../route.ts'
-import type { ProxyContext } from '../route.ts'
+import type { CommandRequest, ProxyContext } from '../route.ts'
 
 const TYPES = ['all', 'recursive', 'direct', 'indirect'] as const
 
@@ -18,66 +18,60 @@ interface Listing {
   readonly hasNames: boolean
   /** Text that the name of a pin has to contain; empty: any name. */
   readonly name: string
+  readonly encodeCid: CommandRequest['encodeCid']
 }
 
-const listing: QueryGroup<Listing> = {
-  parameters: [
-    {
-      name: 'type',
-      type: 'string',
-      choices: TYPES,
-      default: 'all',
-      doc: 'Type of the pins; a cluster has no indirect ones'
-    },
-    { name: 'stream', type: 'boolean', default: false, doc: 'Send a line for each pin; also `s`' },
-    { name: 'names', type: 'boolean', default: false, doc: 'Include the names of pins' },
-    { name: 'name', type: 'string', doc: 'Only pins whose name contains this text' }
-  ],
-  read: (query) => {
-    const text = query.get('type') || 'all'
-    const type = TYPES.find((word) => word === text)
-    if (type === undefined) {
-      const message = `invalid type '${text}', must be one of {direct, indirect, recursive, all}`
-      throw new ClusterError('ERR_BAD_REQUEST', message)
-    }
-    const name = query.get('name') ?? ''
-    return {
-      type,
-      isStream: query.get('stream') === 'true' || query.get('s') === 'true',
-      hasNames: query.get('names') === 'true' || name !== '',
-      name
-    }
+function readListing({ query, encodeCid }: CommandRequest): Listing {
+  const text = query.get('type') || 'all'
+  const type = TYPES.find((word) => word === text)
+  if (type === undefined) {
+    const message = `invalid type '${text}', must be one of {direct, indirect, recursive, all}`
+    throw new ClusterError('ERR_BAD_REQUEST', message)
   }
+  const name = query.get('name') ?? ''
+  const hasNames = query.bool('names') === true || name !== ''
+  return { type, isStream: query.bool('stream') === true, hasNames, name, encodeCid }
 }
 
 /** Lists the pinset of the cluster, including pins that no peer has pinned yet. */
 export const pinLsRoutes: readonly Route<ProxyContext>[] = commandRoutes({
   name: 'pinLs',
-  path: '/api/v0/pin/ls',
+  command: 'pin/ls',
   summary: 'Lists the pins of the cluster, including those that no peer has pinned yet',
-  type: 'PinList',
-  options: listing,
-  handle: ({ cluster }, { arg, options }, signal) =>
-    arg === '' ? list(cluster, options, signal) : listOne(cluster, arg, options, signal)
+  handle: async ({ cluster }, request) => {
+    const { args, params, signal } = request
+    const listing = readListing(request)
+    // The Go release takes an empty `arg` for none.
+    if (args.join('') === '' && params['arg'] === undefined) return list(cluster.state.list({ signal }), listing)
+    // As in Kubo, `name` does not filter arguments.
+    const options = { ...listing, name: '' }
+    const pins = findEach(cluster, args, options, signal)
+    if (options.isStream && args.length > 1) return list(pins, options)
+    const encode = options.isStream ? pinObject : pinMember
+    const text = [...new Set(await Array.fromAsync(pins, (pin) => encode(pin, options)))].join(',')
+    return document(options.isStream ? text : `{"Keys":{${text}}}`)
+  }
 })
 
-async function listOne(
+async function* findEach(
   cluster: ProxyContext['cluster'],
-  arg: string,
+  args: readonly string[],
   options: Listing,
   signal: AbortSignal
-): Promise<Reply> {
-  const pin = await find(cluster, await readArgument(cluster, arg, signal), signal)
-  if (pin === undefined || !isListed(pin, options)) {
-    throw new ClusterError('ERR_NOT_PINNED', `Error: path '${arg}' is not pinned`)
+): AsyncGenerator<Pin, void, undefined> {
+  for (const arg of args) {
+    const pin = await find(cluster, await readArgument(cluster, arg, signal), signal)
+    if (pin === undefined || !isListed(pin, options)) {
+      throw new ClusterError('ERR_NOT_PINNED', `Error: path '${arg}' is not pinned`)
+    }
+    yield pin
   }
-  return document(options.isStream ? pinObject(pin, options) : `{"Keys":{${pinMember(pin, options)}}}`)
 }
 
 async function readArgument(cluster: ProxyContext['cluster'], arg: string, signal: AbortSignal): Promise<CID> {
   const cid = tryParseCid(arg)
   if (cid !== undefined) return cid
-  if (!arg.includes('/')) throw new ClusterError('ERR_BAD_CID', 'invalid cid: selected encoding not supported')
+  if (/^[^/:]+$/.test(arg)) throw new ClusterError('ERR_BAD_CID', 'invalid cid: selected encoding not supported')
   return cluster.resolve(readPath(arg, 'Error parsing IPFS Path'), { signal })
 }
 
@@ -90,8 +84,7 @@ async function find(cluster: ProxyContext['cluster'], cid: CID, signal: AbortSig
   }
 }
 
-async function list(cluster: ProxyContext['cluster'], options: Listing, signal: AbortSignal): Promise<Reply> {
-  const pins = cluster.state.list({ signal })
+async function list(pins: AsyncIterable<Pin>, options: Listing): Promise<Reply> {
   if (options.isStream) return { kind: 'lines', status: 200, eager: true, lines: pinLines(pins, options) }
   return documentOrStream(keysMap(pins, options))
 }
@@ -134,11 +127,11 @@ function isListed({ mode, name }: Pin, options: Listing): boolean {
 }
 
 function pinObject(pin: Pin, options: Listing): string {
-  return `{"Cid":"${cidToText(pin.cid)}",${nameOf(pin, options)}"Type":"${pin.mode}"}`
+  return `{"Cid":"${options.encodeCid(pin.cid)}",${nameOf(pin, options)}"Type":"${pin.mode}"}`
 }
 
 function pinMember(pin: Pin, options: Listing): string {
-  return `"${cidToText(pin.cid)}":{${nameOf(pin, options)}"Type":"${pin.mode}"}`
+  return `"${options.encodeCid(pin.cid)}":{${nameOf(pin, options)}"Type":"${pin.mode}"}`
 }
 
 function nameOf({ name }: Pin, { hasNames }: Listing): string {

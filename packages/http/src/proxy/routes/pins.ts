@@ -1,78 +1,81 @@
-import { cidToText, defaultPinOptions, getStoredText } from '@ipfs-cluster/api'
+import { cidToText, ClusterError, defaultPinOptions, getStoredText } from '@ipfs-cluster/api'
 import type { PinOptions } from '@ipfs-cluster/api'
-import type { Reply } from '../../common/reply.ts'
+import type { CID } from 'multiformats/cid'
 import { failure } from '../../common/failure.ts'
-import type { QueryGroup, Route } from '../../common/route.ts'
+import { document } from '../../common/reply.ts'
+import type { Reply } from '../../common/reply.ts'
+import type { Route } from '../../common/route.ts'
 import { proxyErrorBody } from '../failure.ts'
-import { commandRoutes, FAILED, pinsReply, proxyRoute, readPath } from '../route.ts'
-import type { ProxyContext } from '../route.ts'
-
-const BAD_PATH = 'Error parsing IPFS Path'
-
-const pinOptions: QueryGroup<PinOptions> = {
-  parameters: [
-    { name: 'name', type: 'string', doc: 'Name of the pin' },
-    { name: 'recursive', type: 'boolean', default: true, doc: '`false` pins the root block alone' },
-    { name: 'type', type: 'string', choices: ['recursive', 'direct'], doc: '`direct` is the same as `recursive=false`' }
-  ],
-  read: (query) => ({
-    ...defaultPinOptions(),
-    name: getStoredText(query, 'name'),
-    mode: query.get('type') === 'direct' || query.get('recursive') === 'false' ? 'direct' : 'recursive'
-  })
-}
-
-const noOptions: QueryGroup<undefined> = { parameters: [], read: () => undefined }
-
-const keepOldParameter: QueryGroup<boolean> = {
-  parameters: [
-    { name: 'unpin', type: 'boolean', default: true, doc: 'Remove the old pin; only the text `false` keeps it' }
-  ],
-  read: (query) => query.get('unpin') === 'false'
-}
+import { commandRoutes, readPath } from '../route.ts'
+import type { CommandRequest, ProxyContext } from '../route.ts'
+import { bodyArguments } from '../uploads.ts'
 
 /** Commands that change the pinset. */
 export const pinRoutes: readonly Route<ProxyContext>[] = [
   ...commandRoutes({
     name: 'pinAdd',
-    path: '/api/v0/pin/add',
-    summary: 'Pins in the cluster; responds when the pin is part of the pinset',
-    type: 'Pins',
-    options: pinOptions,
-    handle: async ({ cluster }, { arg, options }, signal) => {
-      const pin = await cluster.pinPath(readPath(arg, BAD_PATH), options, { signal })
-      return pinsReply(cidToText(pin.cid))
-    }
+    command: 'pin/add',
+    summary: 'Pins in the cluster; responds when the pins are part of the pinset',
+    handle: add
   }),
+  ...commandRoutes({ name: 'pinRm', command: 'pin/rm', summary: 'Unpins in the cluster', handle: remove }),
   ...commandRoutes({
-    name: 'pinRm',
-    path: '/api/v0/pin/rm',
-    summary: 'Unpins in the cluster',
-    type: 'Pins',
-    options: noOptions,
-    handle: async ({ cluster }, { arg }, signal) => {
-      const pin = await cluster.unpinPath(readPath(arg, BAD_PATH), { signal })
-      return pinsReply(cidToText(pin.cid))
-    }
-  }),
-  proxyRoute({
     name: 'pinUpdate',
-    method: 'POST',
-    path: '/api/v0/pin/update',
+    command: 'pin/update',
     summary: 'Pins with the options of another pin, and removes the old pin once the new one has its replicas',
-    query: { keepOld: keepOldParameter },
-    responses: [{ status: 200, doc: 'Old and new CID', type: 'Pins' }],
-    errors: { 400: 'An argument is missing', 500: FAILED },
-    handle: ({ cluster }, { keepOld }, { url, signal }) => update(cluster, argumentsOf(url), keepOld, signal)
+    handle: update
   })
 ]
 
-async function update(
+async function add({ cluster }: ProxyContext, request: CommandRequest): Promise<Reply> {
+  const { query, signal } = request
+  const options: PinOptions = {
+    ...defaultPinOptions(),
+    name: getStoredText(query, 'name'),
+    mode: query.get('type') === 'direct' || query.bool('recursive') === false ? 'direct' : 'recursive'
+  }
+  return changeEach(cluster, request, (cid) => cluster.pin(cid, options, { signal }))
+}
+
+async function remove({ cluster }: ProxyContext, request: CommandRequest): Promise<Reply> {
+  const { query, signal } = request
+  return changeEach(cluster, request, async (cid) => {
+    if (query.bool('recursive') === false && (await cluster.pinGet(cid, { signal })).mode !== 'direct') {
+      throw new ClusterError('ERR_BAD_REQUEST', `${cidToText(cid)} is pinned recursively`)
+    }
+    await cluster.unpin(cid, { signal })
+  })
+}
+
+/** Applies a change to each argument. As in Kubo, the first failure ends the command, and earlier changes remain. */
+async function changeEach(
   cluster: ProxyContext['cluster'],
-  [fromPath, toPath]: readonly string[],
-  keepOld: boolean,
-  signal: AbortSignal
+  { raw, args, signal, encodeCid }: CommandRequest,
+  change: (cid: CID) => Promise<unknown>
 ): Promise<Reply> {
+  const given = [...args, ...(await bodyArguments(raw))]
+  // The Go release reports a missing argument as an empty one.
+  const paths = (given.length === 0 ? [''] : given).map((arg) => readPath(arg, 'Error parsing IPFS Path'))
+  const done: string[] = []
+  for (const path of paths) {
+    signal.throwIfAborted()
+    try {
+      const cid = await cluster.resolve(path, { signal })
+      await change(cid)
+      done.push(encodeCid(cid))
+    } catch (cause) {
+      if (paths.length === 1 || !(cause instanceof ClusterError)) throw cause
+      const place = `stopped at argument ${done.length + 1} of ${paths.length} (${path})`
+      throw new ClusterError(cause.code, `${place}: ${cause.message}`, { cause })
+    }
+  }
+  return pinsReply(done)
+}
+
+async function update({ cluster }: ProxyContext, { args, query, signal, encodeCid }: CommandRequest): Promise<Reply> {
+  const [fromPath, toPath] = args
+  const keepOld = query.bool('unpin') === false
+  if (args.length > 2) return failure(proxyErrorBody, 400, `expected 2 argument(s), got ${args.length}`)
   if (fromPath === undefined) return missing('from-path')
   if (toPath === undefined) return missing('to-path')
   const paths = [
@@ -91,14 +94,13 @@ async function update(
       { signal, supersedes: keepOld ? undefined : from }
     )
   }
-  return pinsReply(cidToText(from), cidToText(to))
+  return pinsReply([encodeCid(from), encodeCid(to)])
 }
 
 function missing(argument: string): Reply {
   return failure(proxyErrorBody, 400, `argument "${argument}" is required`)
 }
 
-function argumentsOf(target: string): string[] {
-  const mark = target.indexOf('?')
-  return mark < 0 ? [] : new URLSearchParams(target.slice(mark + 1)).getAll('arg')
+function pinsReply(cids: readonly string[]): Reply {
+  return document(JSON.stringify({ Pins: cids }))
 }

@@ -3,10 +3,11 @@ import type { GlobalRepoGc } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/utils'
 import { document } from '../../common/reply.ts'
 import type { LinesReply } from '../../common/reply.ts'
-import { flag } from '../../common/route.ts'
 import type { Route } from '../../common/route.ts'
+import type { CommandQuery } from '../command-query.ts'
 import { ItemErrors } from '../item-errors.ts'
-import { FAILED, proxyRoute } from '../route.ts'
+import { credentialsOf } from '../proxied-node.ts'
+import { commandRoutes } from '../route.ts'
 import type { ProxyContext } from '../route.ts'
 
 const STAT = '/api/v0/repo/stat'
@@ -19,23 +20,17 @@ interface NodeRepo {
   Version?: string
 }
 
-const sizeOnlyFlag = flag('size-only', 'Return only the sizes, which is faster')
-const streamErrorsFlag = flag('stream-errors', 'Send errors in the lines')
-
 /** Commands over the repositories of all peers. */
 export const repoRoutes: readonly Route<ProxyContext>[] = [
-  proxyRoute({
+  ...commandRoutes({
     name: 'repoStat',
-    method: 'POST',
-    path: STAT,
+    command: 'repo/stat',
     summary: 'Shows the repository sizes of all peers together, and other statistics of the IPFS node behind the proxy',
-    query: { sizeOnly: sizeOnlyFlag },
-    responses: [{ status: 200, doc: 'The sum over all peers that responded', type: 'RepoStat' }],
-    errors: { 500: FAILED },
-    handle: async ({ cluster, node, logger }, { sizeOnly }, { signal }) => {
+    handle: async ({ cluster, node, logger }, { raw, query, signal }) => {
+      const sizeOnly = query.bool('size-only') === true
       const nodeRepo = async (): Promise<NodeRepo> => {
         try {
-          return await node.json<NodeRepo>(STAT, { signal })
+          return await node.json<NodeRepo>(STAT, credentialsOf(raw), { signal })
         } catch (err) {
           signal.throwIfAborted()
           logger.warn(`cannot read the repository statistics of the IPFS node: ${messageOf(err)}`)
@@ -50,30 +45,27 @@ export const repoRoutes: readonly Route<ProxyContext>[] = [
       return document(sizeOnly ? `{${sizes}}` : `{${sizes},${describe(repo)}}`)
     }
   }),
-  proxyRoute({
+  ...commandRoutes({
     name: 'repoGc',
-    method: 'POST',
-    path: '/api/v0/repo/gc',
+    command: 'repo/gc',
     summary: 'Collects garbage on the IPFS nodes of all peers',
-    query: { streamErrors: streamErrorsFlag },
-    responses: [{ status: 200, doc: 'The removed blocks', type: 'RepoGcKey', form: 'lines' }],
-    errors: { 500: FAILED },
-    handle: async ({ cluster, logger }, { streamErrors }, { signal }): Promise<LinesReply> => {
+    handle: async ({ cluster }, { query, signal }): Promise<LinesReply> => {
       const collected = await cluster.members.repoGc({ signal })
-      for (const { peer, error } of Object.values(collected.peerMap)) {
-        if (error !== '') logger.error(`${peer} failed to collect garbage: ${error}`)
-      }
-      return { kind: 'lines', status: 200, eager: true, lines: gcLines(collected, streamErrors) }
+      return { kind: 'lines', status: 200, eager: true, lines: gcLines(collected, query) }
     }
   })
 ]
 
-async function* gcLines({ peerMap }: GlobalRepoGc, streamErrors: boolean): AsyncGenerator<string, void, undefined> {
+async function* gcLines({ peerMap }: GlobalRepoGc, query: CommandQuery): AsyncGenerator<string, void, undefined> {
+  const streamErrors = query.bool('stream-errors') === true
+  // Kubo ignores `silent` if it streams errors.
+  const isSilent = query.bool('silent') === true && !streamErrors
   const errors = new ItemErrors()
-  for (const { keys } of Object.values(peerMap)) {
+  for (const [peer, { keys, error: peerError }] of Object.entries(peerMap)) {
+    if (peerError !== '') errors.add(`peer ${peer}: ${peerError}`)
     for (const { key, error } of keys) {
       const errorMember = streamErrors && error !== '' ? `,"Error":${quote(error)}` : ''
-      yield `{"Key":${key === null ? 'null' : `{"/":"${cidToText(key)}"}`}${errorMember}}\n`
+      if (!isSilent) yield `{"Key":${key === null ? 'null' : `{"/":"${cidToText(key)}"}`}${errorMember}}\n`
       if (!streamErrors && error !== '') errors.add(error)
     }
   }

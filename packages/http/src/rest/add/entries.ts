@@ -3,6 +3,7 @@ import { MIMEType } from 'node:util'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { AddEntry } from '@ipfs-cluster/core/cluster'
 import type { Part } from '@ipfs-cluster/multipart'
+import { metadataOfField } from '@ipfs-cluster/unixfs'
 import { decodeEscapes } from '../../common/escapes.ts'
 
 /**
@@ -22,16 +23,16 @@ export function readBoundary(contentType: string | undefined): string {
 
 /**
  * Converts the parts of an upload to entries. The path is percent-encoded in `filename`, and the content type
- * distinguishes folders and symlinks (docs/spec/rest.md#6-post-add). Other headers, such as mode and mtime, are
- * ignored.
+ * distinguishes folders and symlinks (docs/spec/rest.md#6-post-add). Mode and mtime are in the field name.
  */
 export async function* toEntries(parts: AsyncIterable<Part>): AsyncGenerator<AddEntry, void, undefined> {
   for await (const { headers, body } of parts) {
     const path = pathOf(headers.get('content-disposition'))
     const kind = kindOf(headers.get('content-type'))
     const source = sourceOf(headers)
-    if (kind === 'directory') yield { path, kind }
-    else yield { path, kind, content: body, ...(source !== undefined && { source }) }
+    const metadata = metadataOfField(/;\s*name="([^"]*)"/i.exec(headers.get('content-disposition') ?? '')?.[1] ?? '')
+    if (kind === 'directory') yield { path, kind, ...metadata }
+    else yield { path, kind, ...metadata, content: body, ...(source !== undefined && { source }) }
   }
 }
 

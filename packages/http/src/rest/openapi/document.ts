@@ -1,3 +1,4 @@
+import { FRAMED_STREAM_TYPE } from '@ipfs-cluster/api'
 import type { JsonObject, JsonValue } from '@ipfs-cluster/api'
 import type { ResponseDoc, BodyDoc, Parameter, ParameterType, RouteDoc } from '../../common/route.ts'
 import type { Schema } from './schemas.ts'
@@ -15,7 +16,9 @@ export interface OpenApiInfo {
 }
 
 const JSON_TYPE = 'application/json'
-const STREAM_ERROR = 'Sent as a trailer: the reason if lines are missing; empty if the stream is complete'
+const STREAM_ERROR =
+  'Sent as a trailer: the reason if lines are missing; empty if the stream is complete. Where trailers are dropped, ' +
+  `send \`Accept: ${FRAMED_STREAM_TYPE}\` to get frames and a closing record instead`
 
 const TYPES: Readonly<Record<ParameterType, Schema>> = {
   string: { type: 'string' },

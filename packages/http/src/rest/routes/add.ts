@@ -45,7 +45,7 @@ export const addRoutes: readonly Route<Cluster>[] = [
     ],
     errors: {
       400: BAD_ARGUMENT,
-      500: `${FAILED}; with \`stream-channels=false\` only, otherwise the error is in the trailer`
+      500: `${FAILED}; after the first line, the error is in the trailer`
     },
     handle: (cluster, { params }, request) => addReply(cluster, params, request, encodeAddedOutputLine)
   }),

@@ -1,4 +1,4 @@
-import { ClusterError, quote } from '@ipfs-cluster/api'
+import { ClusterError, quote, splitIpfsPath } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/cluster'
 import type { ContentPath } from '@ipfs-cluster/ipfs-node/unixfs'
 import type { HeaderList } from '../../common/reply.ts'
@@ -8,11 +8,18 @@ import type { ContentForm } from '../content.ts'
 import { cidParameter } from '../parameters.ts'
 import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
 
-const contentPath: PathParameter<ContentPath> = {
+/** Path below an IPNS or DNSLink name. */
+interface NamedPath {
+  readonly name: string
+  readonly segments: string[]
+}
+
+const contentPath: PathParameter<ContentPath | NamedPath> = {
   type: 'string',
-  doc: 'A CID and a path below it: `bafy.../photos/cat.jpg`',
+  doc: 'A CID and a path below it: `bafy.../photos/cat.jpg`. Also `ipfs/<cid>/...` and `ipns/<name>/...`',
   read: (text) => {
-    const [root = '', ...segments] = text.split('/')
+    const [namespace, root = '', ...segments] = splitIpfsPath(text)
+    if (namespace === 'ipns') return { name: root, segments }
     return { namespace: 'ipfs', root: cidParameter.read(root), segments }
   }
 }
@@ -91,8 +98,18 @@ export const contentRoute: Route<Cluster> = clusterRoute({
     500: FAILED,
     504: 'No peer sent the content in time'
   },
-  handle: (cluster, { path, form }, request) =>
-    contentReply(cluster.content.open(path.root, { signal: request.signal }), path, form, request)
+  handle: async (cluster, { path, form }, request) => {
+    const { signal } = request
+    const root = 'name' in path ? await cluster.resolve(`/ipns/${path.name}`, { signal }) : path.root
+    const resolved: ContentPath = { namespace: 'ipfs', root, segments: path.segments }
+    const reply = await contentReply(cluster.content.open(root, { signal }), resolved, form, request)
+    if (!('name' in path)) return reply
+    // A name may point to other content later.
+    return {
+      ...reply,
+      headers: reply.headers?.map((text, i, all) => (all[i - 1] === 'Cache-Control' ? 'no-cache' : text))
+    }
+  }
 })
 
 /** `/content/{cid}?format=tar`, under the name that a fork with erasure coding has for it. */

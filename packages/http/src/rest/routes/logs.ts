@@ -28,7 +28,11 @@ export function logRoutes(log: PeerLog = NO_LOG): readonly Route<Cluster>[] {
       errors: {},
       handle: (_cluster, { follow }, request) => {
         const signal = AbortSignal.any([request.signal, request.closing])
-        return { ...lines(mapStream(log.lines({ follow, signal }), encodeLogLine)), eager: follow }
+        return {
+          ...lines(mapStream(log.lines({ follow, signal }), encodeLogLine)),
+          eager: follow,
+          headers: ['X-Accel-Buffering', 'no']
+        }
       }
     }),
     clusterRoute({

@@ -2,6 +2,7 @@ import {
   encodeGlobalPinInfoLine,
   encodePinLine,
   explainedPinInfoToJSON,
+  parseIpfsPath,
   pinCountsToJSON,
   replacementToJSON,
   stringify
@@ -9,7 +10,6 @@ import {
 import type { GlobalPinInfo, Pin } from '@ipfs-cluster/api'
 import { globalPinInfoOf } from '@ipfs-cluster/core/cluster'
 import type { ChangeOptions, Cluster, ListedPin } from '@ipfs-cluster/core/cluster'
-import { parseIpfsPath } from '@ipfs-cluster/core/ipfs'
 import type { CID } from 'multiformats/cid'
 import { document, line, lines } from '../../common/reply.ts'
 import type { Reply, LinesReply } from '../../common/reply.ts'

@@ -1,16 +1,18 @@
+import { addParamsFromQuery, IMPORT_PARAMETERS } from '@ipfs-cluster/api'
+import type { AddedOutput } from '@ipfs-cluster/api'
+import { importProfile, UnixfsSession } from '@ipfs-cluster/unixfs'
+import type { AddEntry, ImportProfile } from '@ipfs-cluster/unixfs'
 import { KuboError } from '../../errors.ts'
 import type { Lease } from '../../pins/leases.ts'
-import type { Added, AddEntry, AddSettings } from '../../unixfs/add.ts'
-import { addEntries } from '../../unixfs/add.ts'
 import type { Command, RpcContext } from '../context.ts'
 import { describePart } from '../multipart.ts'
 import type { Options } from '../options.ts'
-import { hashCode } from '../../dag/hashes.ts'
+import { assertDigestSize, digest, hashCode } from '../../dag/hashes.ts'
 import { SHA2_256 } from '../../dag/multicodec.ts'
 import { WriteWindow } from '../write-window.ts'
 import { checkPinName } from './pin-name.ts'
 
-const UNSUPPORTED = ['inline', 'nocopy', 'fscache', 'to-files'] as const
+const UNSUPPORTED = ['nocopy', 'fscache', 'to-files'] as const
 
 /** `add`: adds files and directories. Each top-level entry is a separate DAG with its own pin. */
 export const add: Command = {
@@ -30,6 +32,14 @@ export const add: Command = {
     s: '=chunker',
     'raw-leaves': 'bool',
     'max-file-links': 'int',
+    'max-directory-links': 'int',
+    'max-hamt-fanout': 'int',
+    'empty-dirs': 'bool',
+    E: '=empty-dirs',
+    // Kubo has these three in its configuration only.
+    profile: 'string',
+    'hamt-threshold': 'int',
+    'hamt-size-estimation': 'string',
     nocopy: 'bool',
     fscache: 'bool',
     'cid-version': 'int',
@@ -57,7 +67,7 @@ export const add: Command = {
 }
 
 interface Request {
-  settings: AddSettings
+  profile: ImportProfile
   wrap: boolean
   onlyHash: boolean
   pin: boolean
@@ -69,58 +79,51 @@ interface Request {
 async function addOne(context: RpcContext, entries: AsyncIterable<AddEntry>, request: Request): Promise<void> {
   const { blocks, pins, leases } = context.node
   using lease: Lease = leases.acquire()
-  const events = new AddEvents(context, request)
+  const { profile, wrap, progress, onlyHash } = request
   const writes = new WriteWindow()
-  let root: Added | undefined
-  const all = addEntries(entries, request.wrap, {
-    ...request.settings,
-    put: (cid, bytes) => {
-      const written = request.onlyHash ? Promise.resolve() : blocks.put(cid, bytes, lease)
-      return { written, admitted: writes.add(written) }
-    },
-    onProgress: (path, bytes) => {
-      if (request.progress) events.progress(path, bytes)
+  const session = new UnixfsSession({
+    profile,
+    wrap,
+    progress,
+    signal: context.signal,
+    target: {
+      allocations: [],
+      put: (block) => (onlyHash ? undefined : writes.add(blocks.put(block.cid, block.data, lease))),
+      markRoot: () => {}
     }
   })
-  for await (const one of all) {
+  let last: AddedOutput | undefined
+  for await (const output of outputsOf(session, entries)) {
     context.signal.throwIfAborted()
-    if (root !== undefined) await events.added(root)
-    root = one
+    if (last !== undefined) await report(context, request, last)
+    last = output
   }
-  if (root === undefined) return
+  const [root] = session.roots
+  if (last === undefined || root === undefined) return
   await writes.end()
   // Clients may rely on the root as soon as they receive it, so it is reported once it is durable.
-  if (!request.onlyHash) await blocks.store.flush()
-  if (request.pin) await pins.record(root.cid, 'recursive', request.pinName)
-  await events.added(root)
+  if (!onlyHash) await blocks.store.flush()
+  if (request.pin) await pins.record(root, 'recursive', request.pinName)
+  await report(context, request, last)
 }
 
-/** Writes the lines of the response. Progress is queued, as it is reported while a file is read. */
-class AddEvents {
-  readonly #context: RpcContext
-  readonly #silent: boolean
-  #last: Promise<void> = Promise.resolve()
-
-  constructor(context: RpcContext, { silent }: Request) {
-    this.#context = context
-    this.#silent = silent
+/** Yields outputs with Kubo's names: progress has the full path, and a file without a name has its CID. */
+async function* outputsOf(session: UnixfsSession, entries: AsyncIterable<AddEntry>): AsyncGenerator<AddedOutput> {
+  for await (const entry of entries) {
+    for await (const output of session.add(entry))
+      yield { ...output, name: entry.path || (output.cid?.toString() ?? '') }
   }
-
-  progress(path: string, bytes: number): void {
-    this.#last = this.#last.then(() => this.#context.reply.emit({ Name: path, Bytes: bytes }))
-    this.#last.catch(() => {})
-  }
-
-  async added({ path, cid, size }: Added): Promise<void> {
-    await this.#last
-    if (this.#silent) return
-    const hash = this.#context.encode(cid)
-    await this.#context.reply.emit({ Name: path === UNNAMED ? hash : path, Hash: hash, Size: size.toString() })
-  }
+  yield* session.finish()
 }
 
-/** Placeholder for the empty path of a file without a name, which the importer does not accept. */
-const UNNAMED = '\0'
+async function report(
+  context: RpcContext,
+  { silent }: Request,
+  { name, cid, bytes, size }: AddedOutput
+): Promise<void> {
+  if (cid === null) await context.reply.emit({ Name: name, Bytes: bytes })
+  else if (!silent) await context.reply.emit({ Name: name, Hash: context.encode(cid), Size: String(size) })
+}
 
 /** Groups entries by DAG: a top-level directory with its contents, or a single file. With `wrap`, there is one group. */
 async function* topLevelEntries(context: RpcContext): AsyncGenerator<AsyncIterable<AddEntry>> {
@@ -141,13 +144,13 @@ async function* topLevelEntries(context: RpcContext): AsyncGenerator<AsyncIterab
 }
 
 function isWithin(entry: AddEntry, top: string | undefined): boolean {
-  return entry.type === 'directory' || entry.path !== top
+  return entry.kind === 'directory' || entry.path !== top
 }
 
 async function* readEntries(context: RpcContext): AsyncGenerator<AddEntry> {
   for await (const { headers, body } of context.files()) {
-    const info = describePart(headers)
-    yield { ...info, path: info.path === '' ? UNNAMED : info.path, content: body }
+    const { type, ...info } = describePart(headers)
+    yield { ...info, kind: type, content: body }
   }
 }
 
@@ -156,17 +159,13 @@ function addSettings(options: Options): Request {
     if (options.has(name) && options.bool(name) !== false)
       throw new KuboError(`this node does not have the option ${name}`)
   }
-  const hash = (options.string('hash') ?? '') || 'sha2-256'
-  if (hashCode(hash) === undefined)
-    throw new KuboError(`unrecognized hash function: ${JSON.stringify(hash.toLowerCase())}`)
-  if (hashCode(hash) !== SHA2_256) throw new KuboError(`this node adds with sha2-256 only, not with ${hash}`)
   const onlyHash = options.bool('only-hash') === true
   const pin = !onlyHash && options.bool('pin') !== false
   const pinName = options.string('pin-name') ?? ''
   if (!pin && options.has('pin-name')) throw new KuboError('pin-name option requires pin to be set')
   checkPinName(pinName)
   return {
-    settings: unixfsSettings(options),
+    profile: readProfile(options),
     wrap: options.bool('wrap-with-directory') === true,
     onlyHash,
     pin,
@@ -176,29 +175,30 @@ function addSettings(options: Options): Request {
   }
 }
 
-function unixfsSettings(options: Options): AddSettings {
-  const cidVersion = options.int('cid-version') ?? 0
-  if (cidVersion !== 0 && cidVersion !== 1) throw new KuboError(`unknown CID version: ${cidVersion}`)
-  const mtime = options.int('mtime')
-  const nsecs = options.int('mtime-nsecs')
-  if (nsecs !== undefined && mtime === undefined) {
-    throw new KuboError('option "mtime-nsecs" requires "mtime" to be provided as well')
+/** Options with the same name and meaning in the cluster's REST API. */
+const SHARED_OPTIONS = [
+  'profile',
+  'chunker',
+  'raw-leaves',
+  'cid-version',
+  'hash',
+  ...IMPORT_PARAMETERS.map(([, name]) => name)
+]
+
+function readProfile(options: Options): ImportProfile {
+  const text = (name: string): string => options.text(name)
+  const query = new Map(SHARED_OPTIONS.map((name) => [name, text(name)]))
+  query.set('file-mode', text('mode'))
+  if (options.bool('trickle') === true) query.set('layout', 'trickle')
+  const hash = text('hash').toLowerCase() || 'sha2-256'
+  const code = hashCode(hash)
+  if (code === undefined) throw new KuboError(`unrecognized hash function: ${JSON.stringify(hash)}`)
+  assertDigestSize(code, digest(new Uint8Array(), code).size)
+  const version = options.int('cid-version') ?? 1
+  if (version !== 0 && version !== 1) throw new KuboError(`unknown CID version: ${version}`)
+  if (code !== SHA2_256) {
+    if (version === 0) throw new KuboError('CIDv0 only supports sha2-256')
+    query.set('cid-version', '1')
   }
-  const preserveMode = options.bool('preserve-mode') === true
-  const preserveMtime = options.bool('preserve-mtime') === true
-  const hasMetadata = preserveMode || preserveMtime || options.has('mode') || mtime !== undefined
-  if (hasMetadata && options.bool('raw-leaves') === true) {
-    throw new KuboError("raw-leaves can't be used with UnixFS metadata like mode or modification time")
-  }
-  return {
-    cidVersion,
-    rawLeaves: hasMetadata ? false : (options.bool('raw-leaves') ?? cidVersion === 1),
-    chunker: options.string('chunker') ?? '',
-    trickle: options.bool('trickle') === true,
-    maxFileLinks: options.int('max-file-links'),
-    preserveMode,
-    preserveMtime,
-    mode: options.int('mode'),
-    ...(mtime === undefined ? {} : { mtime: { secs: BigInt(mtime), ...(nsecs === undefined ? {} : { nsecs }) } })
-  }
+  return importProfile(addParamsFromQuery(query))
 }

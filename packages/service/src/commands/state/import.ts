@@ -38,8 +38,9 @@ Replaces the pinset of this peer with that of an exported file. The whole file i
 checked before anything changes: an error is reported with its line, and the
 pinset stays as it is.
 
-The peer must not be running. When it runs again, it merges its pinset with those
-of the other peers.
+The peer must not be running. With CRDT, it merges its pinset with those of the
+other peers when it runs again. With Raft, the peers in its peerstore file stay
+members: import the same file on each of them.
 
 A backup can be restored to new peers: if this peer knows none of the peers in
 the allocations, the pins of those that do not appear soon after the start are

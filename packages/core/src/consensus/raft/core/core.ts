@@ -41,6 +41,8 @@ export interface RaftCoreInit {
   readonly timeouts: RaftTimeouts
   /** A number from 0 to below 1, as from `Math.random`. */
   readonly random: () => number
+  /** Unix nanoseconds for the first entry of a leader. Absent: that entry has no time. */
+  readonly wallClock?: () => bigint
   /** Term and vote as persisted. */
   readonly ballot: Ballot
   readonly log: RaftLog
@@ -67,11 +69,11 @@ const GIVE_UP_AFTER = 10
  */
 export const NEW_CLUSTER_TERMS = 1_000_000
 
-/**
- * Range from which a server that founds a cluster alone chooses its first term; too small to look like a forced
- * cluster.
- */
+/** Range from which the first term of a cluster is chosen; too small to look like a forced cluster. */
 const FIRST_TERMS = NEW_CLUSTER_TERMS / 10
+
+/** Index of the first entry that a leader writes, which follows the initial configuration. */
+const FOUNDING_INDEX = 2
 
 const NO_DATA = new Uint8Array(0)
 
@@ -93,6 +95,7 @@ export class RaftCore {
   readonly id: ServerId
   readonly #timeouts: RaftTimeouts
   readonly #random: () => number
+  readonly #wallClock: (() => bigint) | undefined
   readonly #log: RaftLog
   #ballot: Ballot
   #role: Role = 'follower'
@@ -111,11 +114,14 @@ export class RaftCore {
   #transfer: Transfer | undefined
   /** Leaders of other clusters, as their last entries have shown. */
   readonly #foreignLeaders = new Set<ServerId>()
+  /** True once a candidate has shown that the cluster exists, so that this server must not found it again. */
+  #hasSeenCluster = false
 
-  constructor({ id, timeouts, random, ballot, log, commit = 0, now }: RaftCoreInit) {
+  constructor({ id, timeouts, random, wallClock, ballot, log, commit = 0, now }: RaftCoreInit) {
     this.id = id
     this.#timeouts = timeouts
     this.#random = random
+    this.#wallClock = wallClock
     this.#ballot = ballot
     this.#log = log
     this.#commit = Math.max(log.snapshot.last.index, Math.min(commit, log.last.index))
@@ -177,6 +183,11 @@ export class RaftCore {
     return this.#isCommitCurrent && index <= this.#commit && !membersOf(configuration).includes(this.id)
   }
 
+  /** Replication to another server; undefined unless this one leads and sends it the log. */
+  progressOf(server: ServerId): Readonly<Pick<Follower, 'match' | 'matchedAt' | 'isReceivingSnapshot'>> | undefined {
+    return this.#followers.get(server)
+  }
+
   /** Time of the next `tick`. */
   get deadline(): number {
     if (this.#role !== 'leader') return this.#awaitsLeader() ? this.#electionAt : Infinity
@@ -210,6 +221,10 @@ export class RaftCore {
         return this.#onPersisted(event.last)
       case 'propose':
         return this.#propose(event.commands.map((data) => ({ type: EntryType.command, data, ...timeOf(event.at) })))
+      case 'startCatchUp':
+        return this.#startCatchUp(event.server)
+      case 'endCatchUp':
+        return this.#endCatchUp(event.server)
       case 'addVoter':
         return this.#changeServers((voters) => [...new Set([...voters, event.server])])
       case 'removeServer':
@@ -287,11 +302,11 @@ export class RaftCore {
   }
 
   /**
-   * Two servers may each found a cluster alone and meet later. With the same first term, their entries would be
-   * indistinguishable.
+   * The first term is random, so that the entries of two clusters differ even for servers that have no cluster ID, or
+   * whose clusters started from the same import.
    */
   #nextTerm(): number {
-    const isFounder = this.configuration.voters.length === 1 && this.#isFirstStart()
+    const isFounder = this.term <= 1
     return this.term + 1 + (isFounder ? Math.floor(this.#random() * FIRST_TERMS) : 0)
   }
 
@@ -318,11 +333,12 @@ export class RaftCore {
 
   /** True if this server has never received a command, so that the cluster may be as new as itself. */
   #isFirstStart(): boolean {
-    if (this.#ballot.isNew !== true || this.snapshotIndex > 0) return false
+    if (this.#ballot.isNew !== true || this.snapshotIndex > 0 || this.#hasSeenCluster) return false
     return !this.entriesAfter(0).some(({ type }) => type === EntryType.command)
   }
 
-  #onPreVote(from: ServerId, id: RequestId, request: RequestPreVote): void {
+  #onPreVote(from: ServerId, id: RequestId, request: RequestPreVote & Request): void {
+    if (request.cluster !== undefined && this.configuration.voters.includes(from)) this.#hasSeenCluster = true
     const isGranted = request.term >= this.term && this.#mayVoteFor(from, request) && this.#isUpToDate(request.last)
     // The response has the term of the future election. Neither the term nor the election timeout changes here.
     this.#replyVote(id, isGranted, isGranted ? request.term : this.term)
@@ -384,7 +400,7 @@ export class RaftCore {
     for (const server of membersOf(this.configuration)) this.#addFollower(server, next)
     this.#become('leader', this.id)
     // Entries of earlier terms are committed with the first one of this term.
-    this.#append([{ type: EntryType.noop, data: NO_DATA }])
+    this.#append([{ type: EntryType.noop, data: NO_DATA, ...timeOf(this.#wallClock?.()) }])
   }
 
   // Leading
@@ -418,9 +434,23 @@ export class RaftCore {
     const place = this.#log.last.index + 1
     for (const server of membersOf(next)) if (!this.#followers.has(server)) this.#addFollower(server, place)
     for (const [server, follower] of this.#followers) {
-      follower.leavesAt = membersOf(next).includes(server) ? undefined : place
+      const isMember = membersOf(next).includes(server)
+      if (isMember) follower.isJoining = false
+      follower.leavesAt = isMember || follower.isJoining ? undefined : place
     }
     this.#append([{ type: EntryType.configuration, data: NO_DATA, configuration: next }])
+  }
+
+  #startCatchUp(server: ServerId): void {
+    if (this.#role !== 'leader' || server === this.id || membersOf(this.configuration).includes(server)) return
+    const follower = new Follower(this.#log.last.index + 1, this.#now)
+    follower.isJoining = true
+    this.#followers.set(server, follower)
+    this.#replicate(server, follower)
+  }
+
+  #endCatchUp(server: ServerId): void {
+    if (this.#followers.get(server)?.isJoining === true) this.#followers.delete(server)
   }
 
   #addFollower(server: ServerId, next: number): void {
@@ -514,8 +544,8 @@ export class RaftCore {
   // Following
 
   #onRequest(from: ServerId, id: RequestId, request: Request): void {
-    if ('term' in request && request.term < this.term - NEW_CLUSTER_TERMS / 2)
-      return this.#ignoreOldCluster(from, id, request)
+    const isSuperseded = 'term' in request && request.term < this.term - NEW_CLUSTER_TERMS / 2
+    if (isSuperseded || this.#isOtherCluster(request)) return this.#ignore({ from, id, isSuperseded }, request)
     switch (request.type) {
       case 'preVote':
         return this.#onPreVote(from, id, request)
@@ -527,33 +557,41 @@ export class RaftCore {
         return
       case 'append':
       case 'snapshot':
-        if (request.term < this.term || this.#leadsOtherCluster(from, request)) return this.#reply(id, false)
-        // A request of a leader ends the candidacy for this term.
-        if (request.term > this.term || this.#role !== 'follower' || this.#leader !== from) {
-          this.#follow(request.term, from)
-        }
-        this.#resetElectionTimer()
-        if (request.type === 'append') this.#onAppend(id, request)
-        else this.#onSnapshot(id, request.snapshot)
+        return this.#onLeaderRequest(from, id, request)
     }
   }
 
-  /**
-   * Does not respond: otherwise the sender would count this server or learn its term, and the old cluster would
-   * continue with that.
-   */
-  #ignoreOldCluster(from: ServerId, id: RequestId, request: Request): void {
-    if (request.type === 'append' || request.type === 'snapshot') this.#effect({ type: 'diverged', from })
-    this.#effect({ type: 'ignore', id })
+  #onLeaderRequest(from: ServerId, id: RequestId, request: AppendEntries | InstallSnapshot): void {
+    if (request.term < this.term || this.#leadsOtherCluster(from, request)) return this.#reply(id, false)
+    // A request of a leader ends the candidacy for this term.
+    if (request.term > this.term || this.#role !== 'follower' || this.#leader !== from) this.#follow(request.term, from)
+    this.#resetElectionTimer()
+    if (request.type === 'append') this.#onAppend(id, request)
+    else this.#onSnapshot(id, request.snapshot)
   }
 
-  #onAppend(id: RequestId, request: AppendEntries): void {
+  #isOtherCluster({ cluster }: Request): boolean {
+    return cluster !== undefined && cluster !== (this.#ballot.cluster ?? cluster)
+  }
+
+  /** Does not respond: otherwise the other cluster would count this server, or continue with its term. */
+  #ignore(
+    { from, id, isSuperseded }: { from: ServerId; id: RequestId; isSuperseded: boolean },
+    { type }: Request
+  ): void {
+    const isVoter = !isSuperseded && this.configuration.voters.includes(from)
+    if (type === 'append' || type === 'snapshot' || isVoter) this.#effect({ type: 'diverged', from, isSuperseded })
+    this.#effect({ type: 'ignore', id, isSuperseded })
+  }
+
+  #onAppend(id: RequestId, request: AppendEntries & Request): void {
     const { previous, entries, commit } = request
     if (isHeartbeat(request)) return this.#reply(id, true)
     this.#leaderCommit = Math.max(this.#leaderCommit, commit)
     if (!this.#has(previous) || !isContinuous(previous, entries)) return this.#reply(id, false)
     this.#appendNew(entries)
     this.#commitTo(Math.min(commit, previous.index + entries.length))
+    if (this.isCaughtUp) this.#identifyCluster(request.cluster)
     this.#reply(id, true)
   }
 
@@ -566,13 +604,16 @@ export class RaftCore {
     this.#foreignLeaders.delete(from)
     if (!positionsIn(request).some((position) => this.#isDiverged(position))) return false
     this.#foreignLeaders.add(from)
-    this.#effect({ type: 'diverged', from })
+    this.#effect({ type: 'diverged', from, isSuperseded: false })
     return true
   }
 
   /** True if another entry is committed at this index. */
   #isDiverged({ index, term }: Position): boolean {
-    return index <= this.#commit && (this.#log.termAt(index) ?? term) !== term
+    if (index > this.#commit) return false
+    const own = this.#log.termAt(index)
+    // Terms never decrease, so a compacted entry cannot have a higher one than the snapshot.
+    return own === undefined ? term > this.#log.snapshot.last.term : own !== term
   }
 
   /** Committed entries are the same everywhere, even those that are no longer in the log. */
@@ -621,18 +662,23 @@ export class RaftCore {
     if (request.type === 'timeoutNow' || follower === undefined || request.term !== this.term) return
     follower.contactAt = this.#now
     if (request.type === 'snapshot') this.#onSnapshotResponse(follower, request.snapshot, response.success)
-    else if (!isHeartbeat(request)) {
-      if (response.success) follower.onAccepted(request)
-      // Even the start of the log was rejected, so retry later.
-      else if (request.previous.index === 0) follower.onFailure(this.#now, FIRST_RETRY, this.#timeouts.heartbeat)
-      else follower.onRejected(request, response.last ?? request.previous.index - 1)
-    }
+    else if (!isHeartbeat(request)) this.#onAppendResponse(follower, request, response)
     this.#advanceCommit()
     this.#replicate(from, follower)
     this.#handOver()
     const { leavesAt = Infinity } = follower
     const knowsCommit = request.type === 'append' && response.success && request.commit >= leavesAt
     if (knowsCommit && follower.match >= leavesAt) this.#followers.delete(from)
+  }
+
+  #onAppendResponse(follower: Follower, request: AppendEntries, { success, last }: Response): void {
+    if (success) {
+      follower.onAccepted(request)
+      follower.matchedAt = this.#now
+    }
+    // Even the start of the log was rejected, so retry later.
+    else if (request.previous.index === 0) follower.onFailure(this.#now, FIRST_RETRY, this.#timeouts.heartbeat)
+    else follower.onRejected(request, last ?? request.previous.index - 1)
   }
 
   #onSnapshotResponse(follower: Follower, { last }: SnapshotMark, isInstalled: boolean): void {
@@ -649,6 +695,8 @@ export class RaftCore {
     else if (request.type === 'snapshot') follower.isReceivingSnapshot = false
     if (request.type !== 'append' || !isHeartbeat(request)) {
       follower.onFailure(this.#now, FIRST_RETRY, this.#timeouts.heartbeat)
+      // A lost request shows nothing about the log there. A snapshot would replace that log without comparing it.
+      if (request.type === 'append' && follower.match === 0) follower.next = request.previous.index + 1
     }
   }
 
@@ -661,6 +709,20 @@ export class RaftCore {
     this.#effect({ type: 'apply', entries })
     const { isNew, ...ballot } = this.#ballot
     if (isNew === true && this.isCaughtUp) this.#setBallot(ballot)
+    this.#identifyCluster(undefined)
+  }
+
+  /**
+   * Stores the cluster ID once. It derives from the first committed entry of a leader, so all servers find the same
+   * one, also under a Go leader.
+   *
+   * @param announced - the ID of the leader, for a server that has a snapshot in place of that entry
+   */
+  #identifyCluster(announced: string | undefined): void {
+    if (this.#ballot.cluster !== undefined) return
+    const [first] = this.#log.slice(FOUNDING_INDEX, Math.min(FOUNDING_INDEX, this.#commit))
+    const cluster = first?.appendedAt === undefined ? announced : `${first.term}-${first.appendedAt}`
+    if (cluster !== undefined) this.#setBallot({ ...this.#ballot, cluster })
   }
 
   #compact(snapshot: SnapshotMark): void {
@@ -699,7 +761,10 @@ export class RaftCore {
   }
 
   #effect(...effects: readonly Effect[]): void {
-    this.#effects.push(...effects)
+    const { cluster } = this.#ballot
+    for (const effect of effects) {
+      this.#effects.push('request' in effect ? { ...effect, request: { ...effect.request, cluster } } : effect)
+    }
   }
 }
 
@@ -710,7 +775,7 @@ function timeOf(appendedAt: bigint | undefined): Pick<Entry, 'appendedAt'> {
 }
 
 /** True for a request that only confirms the presence of the leader. */
-function isHeartbeat({ previous, entries, commit }: AppendEntries): boolean {
+export function isHeartbeat({ previous, entries, commit }: AppendEntries): boolean {
   return previous.index === 0 && entries.length === 0 && commit === 0
 }
 

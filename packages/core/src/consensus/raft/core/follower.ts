@@ -13,12 +13,16 @@ export class Follower {
   sentCommit = 0
   /** Time of the last response. */
   contactAt: number
+  /** Time at which it last confirmed a log position. */
+  matchedAt: number
   heartbeatAt: number
   /** Earliest time of the next request after a failure. */
   retryAt = 0
   isReceivingSnapshot = false
   /** Set when the server was removed: it gets entries up to this one, to learn of its removal. */
   leavesAt: number | undefined
+  /** True while it catches up before it becomes a member. */
+  isJoining = false
   #inFlight = 0
   #failures = 0
   /** True while the end of its log is unknown. */
@@ -27,6 +31,7 @@ export class Follower {
   constructor(next: number, now: number) {
     this.next = next
     this.contactAt = now
+    this.matchedAt = now
     this.heartbeatAt = now
   }
 

@@ -39,6 +39,8 @@ export interface Ballot {
    * lost, so its vote says nothing about the log of a candidate.
    */
   readonly isNew?: true
+  /** ID of the cluster that the log belongs to; absent while unknown (docs/decisions/0023-raft-members.md). */
+  readonly cluster?: string
 }
 
 /** A snapshot includes everything up to `last`. */
@@ -85,7 +87,10 @@ export interface TimeoutNow {
   readonly type: 'timeoutNow'
 }
 
-export type Request = AppendEntries | RequestVote | RequestPreVote | InstallSnapshot | TimeoutNow
+export type Request = (AppendEntries | RequestVote | RequestPreVote | InstallSnapshot | TimeoutNow) & {
+  /** {@link Ballot.cluster} of the sender; never from Go peers. */
+  readonly cluster?: string | undefined
+}
 
 export interface Response {
   readonly term: number
@@ -110,6 +115,8 @@ export type RaftEvent =
   | { readonly type: 'persisted'; readonly last: Position }
   /** Appends commands. Refused by an effect unless this server is the leader. */
   | { readonly type: 'propose'; readonly commands: readonly Uint8Array[]; readonly at?: bigint }
+  /** Starts or ends the replication to a server that is not a member yet. */
+  | { readonly type: 'startCatchUp' | 'endCatchUp'; readonly server: ServerId }
   | { readonly type: 'addVoter'; readonly server: ServerId }
   | { readonly type: 'removeServer'; readonly server: ServerId }
   /** Transfers the leadership, by default to the server with the longest log. */
@@ -136,8 +143,8 @@ export type Effect =
   | { readonly type: 'append'; readonly entries: readonly Entry[] }
   | { readonly type: 'send' | 'replicate'; readonly to: ServerId; readonly request: Request }
   | { readonly type: 'reply'; readonly id: RequestId; readonly response: Response }
-  /** Do not respond to the request, as if this server were down. */
-  | { readonly type: 'ignore'; readonly id: RequestId }
+  /** Do not respond to the request, as if this server were down. `isSuperseded`: as for `diverged`. */
+  | { readonly type: 'ignore'; readonly id: RequestId; readonly isSuperseded: boolean }
   /** Receive the announced snapshot, then report `snapshotReceived`. */
   | { readonly type: 'receiveSnapshot'; readonly id: RequestId; readonly snapshot: SnapshotMark }
   /** Send the latest snapshot, and report its response or failure as for any request. */
@@ -146,8 +153,11 @@ export type Effect =
   | { readonly type: 'restore'; readonly snapshot: SnapshotMark }
   /** Remove entries up to this index from the disk, since the snapshot includes them. */
   | { readonly type: 'compact'; readonly to: number; readonly snapshot: SnapshotMark }
-  /** The log of a leader differs from committed entries here, so it leads another cluster. Its request was refused. */
-  | { readonly type: 'diverged'; readonly from: ServerId }
+  /**
+   * A request was refused, because its sender has another cluster ID or other committed entries. `isSuperseded`: this
+   * cluster was forced from that of the sender.
+   */
+  | { readonly type: 'diverged'; readonly from: ServerId; readonly isSuperseded: boolean }
   /** Apply committed entries to the state. */
   | { readonly type: 'apply'; readonly entries: readonly Entry[] }
   /** Proposals were appended here. They are lost if `apply` has an entry of another term at the same index. */

@@ -1,11 +1,11 @@
-import { readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { unpackArchive } from '../../../../../utils/test/helpers/archive.ts'
 import { readBucket } from '../../../../src/consensus/raft/bolt/read.ts'
 import type { BucketEntries } from '../../../../src/consensus/raft/bolt/write.ts'
-import { writeBuckets } from '../../../../src/consensus/raft/bolt/write.ts'
+import { BoltFile } from '../../../../src/consensus/raft/bolt/write.ts'
 import { decodeEntry, encodeEntry } from '../../../../src/consensus/raft/log-codec.ts'
 import { removeFolder, temporaryFolder } from '../../../../../utils/test/helpers/temp-folder.ts'
 
@@ -22,6 +22,9 @@ async function entriesOf(path: string, bucket: string): Promise<[string, string]
   for await (const [key, value] of readBucket(path, bucket)) entries.push([key.toString('hex'), value.toString('hex')])
   return entries
 }
+
+const hex = (entries: BucketEntries): string[][] =>
+  entries.map((entry) => entry.map((each) => Buffer.from(each).toString('hex')))
 
 describe('the file of a Go peer', () => {
   let path = ''
@@ -55,6 +58,56 @@ describe('the file of a Go peer', () => {
   })
 })
 
+describe('a file that is updated', () => {
+  /** Long keys make deep trees from few entries. */
+  const entry = (n: number, value = ''): BucketEntries[number] => [
+    Buffer.from(String(n).padStart(600, '0')),
+    Buffer.from(value)
+  ]
+
+  it('has the new content after each transaction, and the old one without its meta page', async () => {
+    const [path, torn] = [join(folder, 'updated.db'), join(folder, 'torn.db')]
+    const step = fc.record({ dropped: fc.constantFrom(0, 0, 0, 9), cut: fc.nat(8), added: fc.nat(40) })
+    await fc.assert(
+      fc.asyncProperty(fc.array(step, { maxLength: 6 }), async (steps) => {
+        const file = new BoltFile(path)
+        let logs: BucketEntries = []
+        await file.write({ logs })
+        for (const [n, { dropped, cut, added }] of steps.entries()) {
+          const [before, metas] = [logs, readFileSync(path).subarray(0, 8192)]
+          logs = [
+            ...logs.slice(dropped, -cut || undefined),
+            ...Array.from({ length: added }, (_, i) => entry(100 * n + i))
+          ]
+          await file.write({ logs })
+          expect(await entriesOf(path, 'logs')).toEqual(hex(logs))
+          writeFileSync(torn, Buffer.concat([metas, readFileSync(path).subarray(8192)]))
+          expect(await entriesOf(torn, 'logs')).toEqual(hex(before))
+        }
+      }),
+      { numRuns: 15 }
+    )
+  })
+
+  it('reclaims the space of replaced pages', async () => {
+    const path = join(folder, 'bounded.db')
+    const file = new BoltFile(path)
+    for (let i = 0; i < 20; i++) await file.write({ logs: [entry(i, 'x'.repeat(500_000))] })
+    expect(statSync(path).size).toBeLessThan(7_000_000)
+  })
+
+  it('fails a write after it was deleted, and is complete after the next one', async () => {
+    const path = join(folder, 'deleted.db')
+    const file = new BoltFile(path)
+    const logs = Array.from({ length: 30 }, (_, i) => entry(i))
+    await file.write({ logs })
+    rmSync(path)
+    await expect(file.write({ logs })).rejects.toThrow('ENOENT')
+    await file.write({ logs })
+    expect(await entriesOf(path, 'logs')).toEqual(hex(logs))
+  })
+})
+
 it('reads what it has written, whatever the sizes', async () => {
   const bytes = fc.uint8Array({ minLength: 1, maxLength: 40 })
   const value = fc.oneof(
@@ -67,9 +120,7 @@ it('reads what it has written, whatever the sizes', async () => {
   const path = join(folder, 'written.db')
   await fc.assert(
     fc.asyncProperty(bucket, bucket, async (conf, logs) => {
-      await writeBuckets(path, { conf, logs })
-      const hex = (entries: BucketEntries): string[][] =>
-        entries.map((entry) => entry.map((each) => Buffer.from(each).toString('hex')))
+      await new BoltFile(path).write({ conf, logs })
       expect(await entriesOf(path, 'conf')).toEqual(hex(conf))
       expect(await entriesOf(path, 'logs')).toEqual(hex(logs))
     }),

@@ -92,6 +92,12 @@ class Player {
     return this.#core
   }
 
+  #lastSent(type: string | undefined, to: ServerId): Request {
+    const sent = this.#sent.get(`${type} ${to}`)
+    if (sent === undefined) throw new Error(`${to} was not sent ${type}`)
+    return sent
+  }
+
   #start(id: ServerId, get: (name: string) => string): string[] {
     const first = { index: 1, term: 1, type: 5, data: NO_DATA, configuration: configurationOf(get('of') || 'abc') }
     const snapshot = get('snapshot') === '' ? undefined : snapshotOf(get('snapshot'), get('of') || 'abc')
@@ -99,7 +105,11 @@ class Player {
       snapshot,
       snapshot === undefined ? [first, ...entriesOf(get('log'))] : entriesOf(get('log'))
     )
-    const ballot = { term: Number(get('term') || 1), vote: get('vote') || undefined }
+    const ballot = {
+      term: Number(get('term') || 1),
+      vote: get('vote') || undefined,
+      ...(get('cluster') !== '' && { cluster: get('cluster') })
+    }
     const commit = Number(get('commit'))
     this.#core = new RaftCore({ id, timeouts: TIMEOUTS, random: () => 0, ballot, log, commit, now: this.#now })
     return []
@@ -109,7 +119,12 @@ class Player {
     const from = get('from')
     const term = Number(get('term'))
     const last = positionOf(get('last'))
-    const request = (each: Request): RaftEvent => ({ type: 'request', from, id: this.#requests++, request: each })
+    const request = (each: Request): RaftEvent => ({
+      type: 'request',
+      from,
+      id: this.#requests++,
+      request: { ...each, cluster: get('cluster') || undefined }
+    })
     switch (verb) {
       case 'wait':
         return { type: 'tick' }
@@ -141,8 +156,7 @@ class Player {
         }
       case 'yes':
       case 'no': {
-        const sent = this.#sent.get(`${words[0]} ${from}`)
-        if (sent === undefined) throw new Error(`${from} was not sent ${words[0]}`)
+        const sent = this.#lastSent(words[0], from)
         const asked = 'term' in sent ? sent.term : 0
         const response = {
           term: Number(get('term') || asked),
@@ -152,12 +166,17 @@ class Player {
         }
         return { type: 'response', from, request: sent, response }
       }
+      case 'lost':
+        return { type: 'failure', to: get('to'), request: this.#lastSent(words[0], get('to')) }
       case 'persisted':
         return { type: 'persisted', last: this.#running.last }
       case 'propose':
         return { type: 'propose', commands: words.map((word) => Buffer.from(word)) }
       case 'add':
         return { type: 'addVoter', server: words[0] ?? '' }
+      case 'startCatchUp':
+      case 'endCatchUp':
+        return { type: verb, server: words[0] ?? '' }
       case 'remove':
         return { type: 'removeServer', server: words[0] ?? '' }
       case 'handOver':

@@ -1,0 +1,63 @@
+import { join } from 'node:path'
+import { expect, it } from '@jest/globals'
+import { needs } from '../../scripts/jest/needs.ts'
+import { rawCid } from '../harness/cids.ts'
+import { TestCluster } from '../harness/cluster.ts'
+import { OUR_BINS } from '../harness/peer.ts'
+import { pin, pinMany, untilPinsetsMatch } from '../harness/pins.ts'
+import { failingChecks } from '../harness/public-network.ts'
+import { makeRaftPeers } from '../harness/raft.ts'
+import { SmallDisk } from '../harness/small-disk.ts'
+import { until } from '../harness/until.ts'
+
+it('a Raft member with the log of another cluster is reported by all members until it is replaced', async () => {
+  await using cluster = new TestCluster()
+  const peers = await makeRaftPeers(cluster, [OUR_BINS, OUR_BINS, OUR_BINS], { leader: 0 })
+  const member = cluster.at(2)
+  const cids = await pinMany(member, 'before', 3)
+  await member.stop()
+  const { stdout } = await member.service(['state', 'export'])
+  expect(await member.service(['state', 'import', '-f'], stdout)).toMatchObject({ code: 0 })
+  await member.start('rest')
+  await until(async () => {
+    const response = await fetch(`${member.rest}/health/ready`)
+    return (await response.text()).includes('is in another cluster') && response.status === 503
+  })
+  for (const peer of peers) {
+    await until(async () => {
+      const { consensus = '', majority = '' } = await failingChecks(peer)
+      return consensus.includes('peer2') && majority.includes('if one more peer fails')
+    })
+  }
+
+  await member.stop()
+  expect(await cluster.at(1).ctl('peers', 'rm', member.id)).toMatchObject({ code: 0 })
+  await cluster.add(OUR_BINS, { init: ['--consensus', 'raft'] })
+  await untilPinsetsMatch([cluster.at(0), cluster.at(3)], cids, 60_000)
+  await until(async () => {
+    const { consensus, majority } = await failingChecks(cluster.at(1))
+    return consensus === undefined && majority === undefined
+  })
+})
+
+needs('root').it('a Raft peer exits when its disk is full, and keeps its pins', async () => {
+  await using cluster = new TestCluster()
+  const peer = await cluster.make(OUR_BINS, { init: ['--consensus', 'raft'] })
+  using disk = new SmallDisk(join(peer.folder, 'peer', 'raft'), 8)
+  await peer.start()
+  const cids = await pinMany(peer, 'before', 3)
+  disk.fill()
+  const pinUntilFull = async (): Promise<void> => {
+    for (let n = 0; n < 1000; n++) {
+      const cid = rawCid(`full ${n}`).toString()
+      await pin(peer, cid, { 'meta-padding': 'x'.repeat(4000) })
+      cids.push(cid)
+    }
+  }
+  await expect(pinUntilFull()).rejects.toThrow()
+  expect(await peer.daemon.exited).toBe(1)
+  expect(peer.daemon.stderr).toMatch(/error running the consensus: could not write the log: .*Free disk space/)
+  disk.free()
+  await peer.start()
+  await untilPinsetsMatch([peer], cids, 60_000)
+})

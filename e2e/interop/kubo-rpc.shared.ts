@@ -1,0 +1,33 @@
+/** A response of Kubo's RPC API, or of an API that imitates it. */
+export interface RpcResponse {
+  status: number
+  text: string
+}
+
+/** Sends a command. @param base - URL that ends in `/api/v0` */
+export async function rpc(base: string, target: string, body?: FormData, headers = {}): Promise<RpcResponse> {
+  const response = await fetch(`${base}/${target}`, { method: 'POST', headers, ...(body && { body }) })
+  return { status: response.status, text: await response.text() }
+}
+
+/** An upload of files by their paths. `null` is a directory. */
+export function files(contents: Record<string, string | Blob | null>, field = 'file'): FormData {
+  const form = new FormData()
+  for (const [path, content] of Object.entries(contents)) {
+    const type = content === null ? 'application/x-directory' : 'application/octet-stream'
+    form.append(field, new Blob([content ?? ''], { type }), encodeURIComponent(path))
+  }
+  return form
+}
+
+export function objectsOf<T = Record<string, unknown>>({ text }: RpcResponse): T[] {
+  return text.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line) as T]))
+}
+
+/** Adds files without a pin, and returns the root CID. */
+export async function store(base: string, body: FormData, query = ''): Promise<string> {
+  const response = await rpc(base, `add?pin=false&${query}`, body)
+  const root = objectsOf<{ Hash?: string }>(response).at(-1)?.Hash
+  if (root === undefined) throw new Error(`cannot add: ${response.text}`)
+  return root
+}

@@ -1,0 +1,46 @@
+import { FRAME_PREFIX_SIZE } from '@ipfs-cluster/api'
+import type { ClosingRecord } from '@ipfs-cluster/api'
+import { TransportError } from './errors.ts'
+
+/** Longest closing record, in UTF-16 units. */
+const MAX_RECORD = 16 << 20
+
+/**
+ * Yields the content of a framed stream as it arrives.
+ *
+ * @returns the errors of the closing record
+ * @throws TransportError `ERR_BAD_RESPONSE` if the stream has no complete closing record
+ */
+export async function* unframe(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, readonly string[], void> {
+  const decoder = new TextDecoder()
+  let prefixLeft = FRAME_PREFIX_SIZE
+  let contentLeft = 0
+  let record = ''
+  for await (const chunk of body) {
+    let at = 0
+    while (at < chunk.length && prefixLeft + contentLeft > 0) {
+      if (prefixLeft > 0) {
+        contentLeft = contentLeft * 256 + (chunk[at++] ?? 0)
+        prefixLeft--
+        continue
+      }
+      const content = chunk.subarray(at, at + contentLeft)
+      at += content.length
+      contentLeft -= content.length
+      if (contentLeft === 0) prefixLeft = FRAME_PREFIX_SIZE
+      yield content
+    }
+    record += decoder.decode(chunk.subarray(at), { stream: true })
+    if (record.length > MAX_RECORD) break
+  }
+  return parseRecord(record)
+}
+
+function parseRecord(text: string): readonly string[] {
+  try {
+    return (JSON.parse(text) as ClosingRecord).errors.map(String)
+  } catch (cause) {
+    const advice = 'The response was cut off. Check the logs of the peer and of any proxy in front of it, then retry.'
+    throw new TransportError('ERR_BAD_RESPONSE', 'unexpected EOF', { cause, answered: true, advice })
+  }
+}

@@ -1,0 +1,103 @@
+import { ClusterError, Time } from '@ipfs-cluster/api'
+import { msgpack } from '../../codec/index.ts'
+import type { Condition } from './condition.ts'
+import type { LogOp } from './log-op.ts'
+import { decodeLogOp, encodeLogOp } from './log-op.ts'
+
+const { boolean, bytes, field, optional, struct, text, time, uint } = msgpack
+
+const NO_VALUE = new Uint8Array(0)
+
+/**
+ * A change that a follower sends to the leader; an extension that Go peers do not have. An abandoned attempt can arrive
+ * long after its retry, and would then undo later changes. `term` and `id` prevent that.
+ */
+export interface ForwardedChange {
+  readonly op: LogOp
+  /** Absent: the change is made in any case. */
+  readonly condition?: Condition | undefined
+  /** Fencing token: only the leader of this term accepts the change. */
+  readonly term: number
+  /** Idempotency key, the same for all attempts. */
+  readonly id: string
+}
+
+/** Response of the leader to a {@link ForwardedChange}. */
+export interface ChangeResult {
+  /** False if the condition was not met. */
+  readonly isMade: boolean
+  /** Log index that a peer must apply before its reads reflect the result. */
+  readonly index: number
+}
+
+interface ChangeFields {
+  command: Uint8Array
+  term: number
+  id: string
+  hasCondition: boolean
+  expiredBy: Time
+  /** Empty if the pin is absent or cannot be decoded. */
+  value: Uint8Array
+}
+
+const fields = struct<ChangeFields>({
+  command: field('Command', bytes),
+  term: field('Term', uint),
+  id: field('ID', text),
+  hasCondition: optional('HasCondition', boolean),
+  expiredBy: optional('ExpiredBy', time),
+  value: field('Value', bytes)
+})
+
+const MAX_ID_LENGTH = 64
+
+export const forwardedChangeMsgpack: msgpack.MsgpackCodec<ForwardedChange> = {
+  write(writer, { op, condition, term, id }) {
+    const expiredBy = condition?.type === 'expired' ? condition.by : Time.ZERO
+    const value = (condition?.type === 'is' ? condition.value : undefined) ?? NO_VALUE
+    const hasCondition = condition !== undefined
+    fields.write(writer, { command: encodeLogOp(op), term, id, hasCondition, expiredBy, value })
+  },
+  read(reader) {
+    const { command, term, id, hasCondition, expiredBy, value } = fields.read(reader)
+    const op = decodeLogOp(command)
+    if (op === undefined) throw reader.fail('a change of an unknown type')
+    if (id === '' || id.length > MAX_ID_LENGTH) throw reader.fail('a change without a valid ID')
+    if (!hasCondition) return { op, term, id }
+    if (!expiredBy.isZero) return { op, term, id, condition: { type: 'expired', by: expiredBy } }
+    return { op, term, id, condition: { type: 'is', value: value.length === 0 ? undefined : value } }
+  },
+  zero: () => {
+    throw new ClusterError('ERR_BAD_ENCODING', 'the change is missing')
+  },
+  isEmpty: () => false
+}
+
+export const changeResultMsgpack: msgpack.MsgpackCodec<ChangeResult> = struct<ChangeResult>({
+  isMade: field('Made', boolean),
+  index: field('Index', uint)
+})
+
+/** Number of results that {@link RecentChanges} keeps at least. */
+const MAX_RECENT = 8192
+
+/** Results of the latest forwarded changes, so that a duplicate is not committed again. */
+export class RecentChanges {
+  #newer = new Map<string, Promise<ChangeResult>>()
+  #older = new Map<string, Promise<ChangeResult>>()
+
+  /** Calls `commit` unless an attempt with this ID is pending or has succeeded. */
+  once(id: string, commit: () => Promise<ChangeResult>): Promise<ChangeResult> {
+    const known = this.#newer.get(id) ?? this.#older.get(id)
+    if (known !== undefined) return known
+    if (this.#newer.size >= MAX_RECENT) {
+      this.#older = this.#newer
+      this.#newer = new Map()
+    }
+    const results = this.#newer
+    const result = commit()
+    results.set(id, result)
+    result.catch(() => results.delete(id))
+    return result
+  }
+}

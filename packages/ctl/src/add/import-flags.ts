@@ -1,0 +1,101 @@
+import {
+  DEFAULT_IMPORT_OPTIONS as DEFAULTS,
+  IMPORT_PROFILE_NAMES,
+  IMPORT_PROFILES,
+  storesMetadata
+} from '@ipfs-cluster/api'
+import type { AddParams, ImportOptions } from '@ipfs-cluster/api'
+import { bool, ExitError, int, string } from '@ipfs-cluster/cli-kit'
+import type { FlagValues } from '@ipfs-cluster/cli-kit'
+
+const DEFAULT_HASH = 'sha2-256'
+
+/** Flags that determine CIDs, named as in `ipfs add`. */
+export const importFlags = {
+  chunker: string({
+    char: 's',
+    default: 'size-262144',
+    summary: 'chunker for files: size-<bytes>, rabin-<min>-<avg>-<max> or buzhash'
+  }),
+  'raw-leaves': bool({ summary: 'use raw blocks for leaves' }),
+  'cid-version': int({ summary: 'version of the CIDs. 1 implies raw leaves' }),
+  hash: string({ default: DEFAULT_HASH, summary: 'hash function. Any but the default implies CID version 1' }),
+  nocopy: bool({ summary: 'leave the content at its URL (filestore). Implies raw leaves' }),
+  profile: string({
+    default: 'unixfs-v0-2015',
+    summary: `import profile, which other flags override: ${IMPORT_PROFILE_NAMES.join(' or ')}`
+  }),
+  'max-file-links': int({ default: DEFAULTS.maxFileLinks, summary: 'maximum number of links of a file node' }),
+  'max-directory-links': int({ summary: 'number of entries above which a directory becomes a HAMT; 0 sets no limit' }),
+  'max-hamt-fanout': int({
+    default: DEFAULTS.maxHamtFanout,
+    summary: 'maximum number of links of a HAMT node: a power of two from 8 to 1024'
+  }),
+  'hamt-threshold': int({
+    default: DEFAULTS.hamtThreshold,
+    summary: 'size in bytes above which a directory becomes a HAMT; 0 disables HAMTs'
+  }),
+  'hamt-size-estimation': string({
+    default: DEFAULTS.hamtSizeEstimation,
+    summary: 'measure of the size of a directory: links (names and CIDs), block or disabled'
+  }),
+  inline: bool({ summary: 'inline small blocks into identity CIDs' }),
+  'inline-limit': int({
+    default: DEFAULTS.inlineLimit,
+    summary: 'maximum size of an inlined block in bytes, up to 128'
+  }),
+  'empty-dirs': bool({ default: DEFAULTS.emptyDirs, summary: 'include empty directories' }),
+  'preserve-mode': bool({ summary: 'store the permissions of each entry. Disables raw leaves' }),
+  'preserve-mtime': bool({ summary: 'store the modification time of each entry. Disables raw leaves' }),
+  mode: int({ summary: 'permissions of all entries, such as 0644; 0 stores none. Disables raw leaves' }),
+  mtime: int({ summary: 'modification time of all entries in Unix seconds; 0 stores none. Disables raw leaves' }),
+  'mtime-nsecs': int({ summary: 'fraction of mtime in nanoseconds' })
+}
+
+type Values = FlagValues<typeof importFlags>
+
+/**
+ * Converts the import flags to parameters of an add.
+ *
+ * @param given - names of the flags on the command line
+ * @throws ExitError for an unknown profile
+ */
+export function readImportFlags(flags: Values, given: ReadonlySet<string>): Partial<AddParams> {
+  const values = withProfile(flags, given)
+  const options: ImportOptions = {
+    maxFileLinks: values['max-file-links'],
+    maxDirectoryLinks: values['max-directory-links'],
+    maxHamtFanout: values['max-hamt-fanout'],
+    hamtThreshold: values['hamt-threshold'],
+    hamtSizeEstimation: values['hamt-size-estimation'] as ImportOptions['hamtSizeEstimation'],
+    inline: values.inline,
+    inlineLimit: values['inline-limit'],
+    emptyDirs: values['empty-dirs'],
+    preserveMode: values['preserve-mode'],
+    preserveMtime: values['preserve-mtime'],
+    fileMode: values.mode,
+    mtime: values.mtime,
+    mtimeNsecs: values['mtime-nsecs']
+  }
+  const { chunker, hash, nocopy: noCopy } = values
+  const cidVersion = hash === DEFAULT_HASH ? values['cid-version'] : 1
+  // The Go release ignores --raw-leaves=false with CIDv1. Its command lines must keep their CIDs.
+  const isOverridden = given.has('profile') && given.has('raw-leaves')
+  const isImplied = (cidVersion > 0 || values.profile === 'unixfs-v1-2025') && !isOverridden && !storesMetadata(options)
+  return { ...options, chunker, hash, noCopy, cidVersion, rawLeaves: values['raw-leaves'] || noCopy || isImplied }
+}
+
+function withProfile(values: Values, given: ReadonlySet<string>): Values {
+  const name = IMPORT_PROFILE_NAMES.find((each) => each === values.profile)
+  if (name === undefined) {
+    throw new ExitError(`error : unknown --profile "${values.profile}": use ${IMPORT_PROFILE_NAMES.join(' or ')}`)
+  }
+  const { cidVersion, chunker, maxFileLinks, hamtSizeEstimation } = IMPORT_PROFILES[name]
+  const preset = {
+    'cid-version': cidVersion,
+    chunker,
+    'max-file-links': maxFileLinks,
+    'hamt-size-estimation': hamtSizeEstimation
+  }
+  return { ...values, ...Object.fromEntries(Object.entries(preset).filter(([flag]) => !given.has(flag))) }
+}

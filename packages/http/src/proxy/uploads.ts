@@ -1,0 +1,42 @@
+import type { IncomingMessage } from 'node:http'
+import { ClusterError } from '@ipfs-cluster/api'
+import { parseMultipart } from '@ipfs-cluster/multipart'
+import type { Part } from '@ipfs-cluster/multipart'
+import { bodyBatches } from '../rest/add/body-batches.ts'
+import { readBoundary } from '../rest/add/entries.ts'
+import { textLines } from '../rest/text-lines.ts'
+import { MAX_ARGUMENT_BYTES, MAX_ARGUMENTS } from './defaults.ts'
+import { hasBody } from './proxied-node.ts'
+
+/** Parts of a multipart request. @throws ClusterError `ERR_BAD_REQUEST` */
+export function partsOf(request: IncomingMessage): AsyncIterable<Part> {
+  return parseMultipart(bodyBatches(request), readBoundary(request.headers['content-type']), {
+    failure: (message) => new ClusterError('ERR_BAD_REQUEST', message)
+  })
+}
+
+export async function* chunksOf({ body }: Part): AsyncGenerator<Uint8Array, void, undefined> {
+  for await (const pieces of body) yield* pieces
+}
+
+/**
+ * Reads arguments from a multipart body, one on each line. `ipfs pin add < list` sends all but the first this way.
+ *
+ * @throws ClusterError `ERR_BAD_REQUEST` if there are too many
+ */
+export async function bodyArguments(request: IncomingMessage): Promise<string[]> {
+  if (!hasBody(request) || !/^multipart\/form-data\s*;/i.test(request.headers['content-type'] ?? '')) return []
+  const args: string[] = []
+  let size = 0
+  for await (const part of partsOf(request)) {
+    for await (const { text } of textLines(chunksOf(part), MAX_ARGUMENT_BYTES)) {
+      size += text?.length ?? 0
+      if (text === undefined || size > MAX_ARGUMENT_BYTES || args.length === MAX_ARGUMENTS) {
+        const limits = `${MAX_ARGUMENTS} arguments or ${MAX_ARGUMENT_BYTES} bytes`
+        throw new ClusterError('ERR_BAD_REQUEST', `the request has more than ${limits}: split the list`)
+      }
+      args.push(text.replace(/\r$/, ''))
+    }
+  }
+  return args
+}

@@ -1,0 +1,68 @@
+import type { BlockReader, ReadOptions } from '../dag/blocks.ts'
+import { KuboError } from '../errors.ts'
+import type { DirectoryEntry } from './directory.ts'
+import { listDirectory } from './directory.ts'
+import type { UnixfsNode } from './node.ts'
+import { parseNode } from './node.ts'
+
+/** Entries whose root blocks are read ahead: of one directory, and of all levels together. */
+const AHEAD_PER_DIRECTORY = 16
+const MAX_AHEAD = 32
+/** Declared size of the entries of a directory that are read ahead, in bytes. Large files read ahead by themselves. */
+const AHEAD_BYTES = 2 << 20
+
+interface OpenDirectory {
+  path: string
+  entries: AsyncIterator<DirectoryEntry>
+  ahead: (DirectoryEntry & { bytes: Promise<Uint8Array> })[]
+}
+
+/**
+ * Yields all nodes below a directory in depth-first order, and nothing for another node.
+ *
+ * @param name - path of the root
+ * @throws KuboError if a name is not valid for a file
+ */
+export async function* walkTree(
+  blocks: BlockReader,
+  root: UnixfsNode,
+  name: string,
+  options: ReadOptions
+): AsyncGenerator<{ path: string; node: UnixfsNode }> {
+  // Not recursive, as directories can be nested deeper than the call stack.
+  const stack: OpenDirectory[] = []
+  const enter = (path: string, node: UnixfsNode): void => {
+    if (node.type === 'directory') stack.push({ path, entries: listDirectory(blocks, node, options), ahead: [] })
+  }
+  enter(name, root)
+  for (let directory = stack.at(-1); directory !== undefined; directory = stack.at(-1)) {
+    while (directory.ahead.length === 0 || canReadAhead(directory, stack)) {
+      const next = await directory.entries.next()
+      if (next.done === true) break
+      const bytes = blocks.get(next.value.cid, options)
+      // Errors are handled when the entry is due.
+      bytes.catch(() => {})
+      directory.ahead.push({ ...next.value, bytes })
+    }
+    const entry = directory.ahead.shift()
+    if (entry === undefined) {
+      stack.pop()
+      continue
+    }
+    if (entry.name === '' || entry.name === '..' || entry.name.includes('/')) {
+      throw new KuboError(`invalid file name in a directory: ${JSON.stringify(entry.name)}`)
+    }
+    const path = `${directory.path}/${entry.name}`
+    const node = parseNode(entry.cid, await entry.bytes)
+    yield { path, node }
+    enter(path, node)
+  }
+}
+
+function canReadAhead({ ahead }: OpenDirectory, stack: readonly OpenDirectory[]): boolean {
+  return (
+    ahead.length < AHEAD_PER_DIRECTORY &&
+    ahead.reduce((sum, { size }) => sum + size, 0) < AHEAD_BYTES &&
+    stack.reduce((sum, directory) => sum + directory.ahead.length, 0) < MAX_AHEAD
+  )
+}

@@ -1,0 +1,70 @@
+import { ClusterError } from '@ipfs-cluster/api'
+import { murmur3128 } from '@multiformats/murmur3'
+import { withoutData } from './nodes.ts'
+import type { BuiltNode, NamedNode, NodeBuilder } from './nodes.ts'
+
+/** Multicodec of the hash function, murmur3-x64-64. */
+const HASH_CODE = 0x22
+
+/** Length of a hash. Each level of a HAMT consumes some bits to select a slot. */
+const HASH_BITS = 64
+
+interface HashedNode {
+  hash: bigint
+  node: NamedNode
+}
+
+/**
+ * Builds a large folder as a [HAMT](https://specs.ipfs.tech/unixfs/#dag-pb-hamtdirectory), a tree in which children are
+ * placed by the hashes of their names. Its shape does not depend on the order of the children.
+ *
+ * @param fanout - slots of a node, a power of two
+ * @returns the root, which is not yielded
+ * @throws ClusterError `ERR_BAD_REQUEST` if two names have the same hash
+ */
+export function* hamtBlocks(
+  nodes: NodeBuilder,
+  children: readonly NamedNode[],
+  fanout: number
+): Generator<BuiltNode, BuiltNode, undefined> {
+  const hashed = children.map((node): HashedNode => ({ hash: hashOf(node.name), node }))
+  return yield* shardBlocks(nodes, hashed, fanout, 0)
+}
+
+function* shardBlocks(
+  nodes: NodeBuilder,
+  children: readonly HashedNode[],
+  fanout: number,
+  depth: number
+): Generator<BuiltNode, BuiltNode, undefined> {
+  const shift = BigInt(HASH_BITS - (depth + 1) * Math.log2(fanout))
+  if (shift < 0n) throw new ClusterError('ERR_BAD_REQUEST', 'sharded directory too deep')
+  const links: NamedNode[] = []
+  const bits = new Uint8Array(fanout / 8)
+  for (const [slot, bucket] of Map.groupBy(children, ({ hash }) => Number((hash >> shift) % BigInt(fanout)))) {
+    const prefix = slot
+      .toString(16)
+      .toUpperCase()
+      .padStart((fanout - 1).toString(16).length, '0')
+    const [only] = bucket
+    if (bucket.length === 1 && only !== undefined) links.push({ ...only.node, name: prefix + only.node.name })
+    else {
+      const child = yield* shardBlocks(nodes, bucket, fanout, depth + 1)
+      yield child
+      links.push({ ...withoutData(child), name: prefix })
+    }
+    // The field is a big-endian number: slot 0 is the lowest bit of the last byte.
+    const index = bits.length - 1 - (slot >> 3)
+    bits[index] = (bits[index] ?? 0) | (1 << (slot & 7))
+  }
+  links.sort((a, b) => (a.name < b.name ? -1 : 1))
+  return nodes.shard(links, withoutLeadingZeros(bits), fanout, HASH_CODE)
+}
+
+function hashOf(name: string): bigint {
+  return Buffer.from(murmur3128.encode(Buffer.from(name)) as Uint8Array).readBigUInt64BE()
+}
+
+function withoutLeadingZeros(bytes: Uint8Array): Uint8Array {
+  return bytes.subarray(bytes.findIndex((byte) => byte !== 0))
+}

@@ -1,0 +1,41 @@
+/** Size of chunks in bytes, and average size of `rabin` chunks, unless an add sets another. */
+export const DEFAULT_CHUNK_SIZE = 256 * 1024
+
+/** Maximum size of a chunk: IPFS nodes exchange blocks of up to 2 MiB, which include the UnixFS framing. */
+export const MAX_CHUNK_SIZE = 2 * 1024 * 1024 - 256
+
+/** Chunks whose pieces are smaller than this on average are copied into one piece, since each piece has a cost. */
+export const MIN_PART_BYTES = 8 * 1024
+
+/** Pieces smaller than this are copied into a shared buffer on arrival. */
+export const TINY_BYTES = 1024
+
+/** Size of a shared buffer for tiny pieces. */
+export const TINY_BUFFER_BYTES = 16 * 1024
+
+/** Leaves up to this size are copied into one piece. */
+export const SMALL_LEAF_BYTES = 16 * 1024
+
+/** Number of subtrees of each depth in a node of the trickle layout. */
+export const TRICKLE_REPEAT = 4
+
+/** Bytes of content between two progress outputs. */
+export const PROGRESS_INTERVAL = 256 * 1024
+
+/** Maximum length of the target of a symlink. */
+export const MAX_SYMLINK_BYTES = 64 * 1024
+
+/** Milliseconds of building nodes before the event loop gets a turn. */
+export const MAX_BLOCKING_TIME = 10
+
+/** Maximum size of a block that IPFS nodes exchange, in bytes. */
+export const MAX_BLOCK_BYTES = 2 * 1024 * 1024
+
+/** Maximum bytes in an identity CID. Kubo rejects longer ones. */
+export const MAX_INLINE_BYTES = 128
+
+/** Maximum length of the header of a CAR, which lists its roots. */
+export const MAX_CAR_HEADER_BYTES = 1024 * 1024
+
+/** Maximum length of a section of a CAR, a CID and its block. Same limit as in Kubo. */
+export const MAX_CAR_SECTION_BYTES = 8 * 1024 * 1024

@@ -1,0 +1,30 @@
+import type { PeerId } from '@ipfs-cluster/api'
+import type { CID } from 'multiformats/cid'
+import type { Block } from './block.ts'
+import type { FileMetadata } from './metadata.ts'
+
+/** A file, folder or symlink to be added, or a DAG that is stored already. Parent folders need no entry. */
+export interface AddEntry extends FileMetadata {
+  /** Path below the root of the add, separated by `/`; empty for a single file without a name. */
+  path: string
+  kind: 'file' | 'directory' | 'symlink' | 'dag'
+  /**
+   * Content of a file, or target of a symlink. It is read once, as fast as the destinations accept blocks. Pieces that
+   * are there at once should be yielded together: each item of the iteration takes some steps.
+   */
+  content?: AsyncIterable<Uint8Array | readonly Uint8Array[]>
+  /** Path or URL from which a file can be read again; required with `noCopy`. */
+  source?: string
+  /** All blocks of a DAG, the root last. */
+  blocks?: AsyncIterable<Block>
+}
+
+/** Receives the blocks of an import, children before their parents. */
+export interface BlockTarget {
+  /** Cluster peers that store the blocks, for the outputs. */
+  readonly allocations: readonly PeerId[]
+  /** Stores a block. @returns a promise that is awaited before the next call, if the target is busy */
+  put(block: Block): Promise<void> | undefined
+  /** Marks the last block as a root. */
+  markRoot(cid: CID): void
+}

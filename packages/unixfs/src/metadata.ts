@@ -1,0 +1,48 @@
+import { UnixFS } from 'ipfs-unixfs'
+import { varint } from 'multiformats'
+
+/** Optional [UnixFS metadata](https://specs.ipfs.tech/unixfs/#metadata) of a file, directory or symlink. */
+export interface FileMetadata {
+  /** Permissions as a Go `fs.FileMode`, which Kubo's clients send: setuid, setgid and sticky are bits 23, 22 and 20. */
+  mode?: number | undefined
+  /** Modification time since the Unix epoch. */
+  mtime?: { secs: bigint; nsecs?: number } | undefined
+}
+
+/** Protobuf tag of the UnixFS field `mode`. */
+const MODE_TAG = 0x38
+
+/** Length of the UnixFS field `Type`, in bytes. */
+const TYPE_BYTES = 2
+
+/** Parses the field name of a multipart body part like Kubo, such as `file?mode=0644&mtime=1600000000`. */
+export function metadataOfField(name: string): FileMetadata {
+  const [, query] = name.split('?', 2)
+  if (query === undefined) return {}
+  const params = new URLSearchParams(query)
+  const mode = params.get('mode') ?? ''
+  const secs = params.get('mtime') ?? '0'
+  const nsecs = Number(params.get('mtime-nsecs'))
+  const hasFraction = Number.isInteger(nsecs) && nsecs > 0 && nsecs < 1e9
+  return {
+    ...(/^[0-7]+$/.test(mode) && { mode: Number.parseInt(mode, 8) }),
+    ...(/^-?\d{1,18}$/.test(secs) && { mtime: { secs: BigInt(secs), ...(hasFraction && { nsecs }) } })
+  }
+}
+
+/**
+ * Encodes metadata as the last fields of a UnixFS message; empty if there is none. `ipfs-unixfs` cannot encode the mode:
+ * it omits 0644 and 0755, which Kubo stores.
+ */
+export function encodeMetadata({ mode = 0, mtime }: FileMetadata, kind: 'file' | 'directory' | 'symlink'): number[] {
+  const permissions = ((mode & 0xc0_0000) >> 12) | ((mode & 0x10_0000) >> 11) | (mode & 0o777)
+  const hasMode = kind === 'directory' ? mode !== 0 : kind === 'file' && permissions !== 0
+  return [
+    ...(hasMode ? [MODE_TAG, ...varintOf(permissions)] : []),
+    ...(mtime === undefined ? [] : new UnixFS({ type: 'directory', mtime }).marshal().subarray(TYPE_BYTES))
+  ]
+}
+
+export function varintOf(value: number): Uint8Array {
+  return varint.encodeTo(value, new Uint8Array(varint.encodingLength(value)))
+}
