@@ -58,6 +58,10 @@ export const ERRORS = {
     status: 500,
     next: 'Correct the place that the message names in service.json, identity.json or the environment.'
   },
+  ERR_CONSENSUS_FAULT: {
+    status: 503,
+    next: 'Send the request to another peer, and repair this one as the message describes.'
+  },
   ERR_EXPIRED: { status: 500, next: 'Give a time in the future, or none.' },
   ERR_FILE_ACCESS: {
     status: 500,
@@ -78,7 +82,7 @@ export const ERRORS = {
   },
   ERR_DATASTORE_FULL: {
     status: 507,
-    next: 'Make room on the disk; the peer goes on by itself. Nothing that was acknowledged is lost.'
+    next: 'Free disk space. A running peer then continues; repeat any other command. No acknowledged change is lost.'
   },
   ERR_DATASTORE_LOCKED: {
     status: 503,

@@ -323,6 +323,8 @@ export class RaftConsensus implements Consensus, ImportTarget {
 
   /** @returns false if the condition was not met */
   async #change(change: Change, options: AbortOptions): Promise<boolean> {
+    // A diverged peer can lead a cluster of its own, whose changes are discarded when it rejoins the others.
+    this.#checkFault()
     let id: string | undefined
     await this.#onLeader(options, {
       here: () => this.#group.add(change, options),
@@ -360,6 +362,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
       } catch (err) {
         signal?.throwIfAborted()
         if (err instanceof UnconfirmedChangeError) throw err
+        this.#checkFault()
         // Changes are idempotent, and an election is soon over.
         const isWaiting = isLeaderLost(err) && performance.now() < end
         if (attempt >= commitRetries && !isWaiting) throw err
@@ -385,9 +388,15 @@ export class RaftConsensus implements Consensus, ImportTarget {
       if (!timeout.aborted) throw err
     }
     const { leader } = this
-    if (leader === undefined)
-      throw new ClusterError('ERR_NO_LEADER', `timed out waiting for leader: ${this.#running.reason}`)
-    return leader
+    if (leader !== undefined) return leader
+    this.#checkFault()
+    throw new ClusterError('ERR_NO_LEADER', `timed out waiting for leader: ${this.#running.reason}`)
+  }
+
+  /** @throws ClusterError `ERR_CONSENSUS_FAULT` if this peer has halted, or has the log of another cluster */
+  #checkFault(): void {
+    const { fault } = this
+    if (fault !== undefined) throw new ClusterError('ERR_CONSENSUS_FAULT', fault)
   }
 
   #registerGauges(metrics: Metrics): void {

@@ -134,7 +134,7 @@ export class RaftServer {
 
   /** Why there is no leader, and what to do about it. */
   get reason(): string {
-    return this.fault ?? this.#outageDetector.reason
+    return this.#outageDetector.reason
   }
 
   /** Why the state of this server must not be served: it has halted, or is not in the cluster that counts on it. */

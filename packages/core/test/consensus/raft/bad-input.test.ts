@@ -134,9 +134,7 @@ it('a peer whose identity is in use twice withdraws, and may not vote before it 
   const [a, b] = await cluster.three()
   const leader = cluster.leader() ?? a
   await leader.raft.withdraw()
-  await expect(leader.raft.logPin(pin(1))).rejects.toThrow(
-    /^timed out waiting for leader: the identity of this peer is in use/
-  )
+  await expect(leader.raft.logPin(pin(1))).rejects.toThrow(/^the identity of this peer is in use/)
   expect(leader.raft.outage).toBeDefined()
   await (leader === a ? b : a).raft.logPin(pin(2))
   const again = await cluster.restart(leader)

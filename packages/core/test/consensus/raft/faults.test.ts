@@ -45,6 +45,19 @@ describe('the log of another cluster', () => {
     expect([await old.names(), await wiped[0].names()]).toEqual(['pin 1', 'pin 2'])
   })
 
+  it('makes a member that has founded a cluster alone refuse writes', async () => {
+    const [a, b, c] = await cluster.three()
+    await stopAll()
+    const alone = await cluster.wipe({ ...a, init: { ...a.init, initPeerset: [] } })
+    await alone.raft.ready()
+    await Promise.all([cluster.restart(b), cluster.restart(c)])
+    await until('it reports the fault', () => alone.raft.fault !== undefined)
+    const refusal = { code: 'ERR_CONSENSUS_FAULT', message: expect.stringContaining('is in another cluster') }
+    await expect(alone.raft.logPin(pin(1))).rejects.toMatchObject(refusal)
+    await expect(alone.raft.logUnpin(pin(1))).rejects.toMatchObject(refusal)
+    expect(await alone.names()).toBe('')
+  })
+
   it('is recognized by the imported pins, in any order', async () => {
     const servers = await cluster.three()
     await stopAll()
@@ -163,6 +176,10 @@ it('a peer halts if it cannot apply an entry, and does not skip it', async () =>
   }
   disk.reject(new Error('no space left'))
   await until('it halts', () => a.raft.fault !== undefined)
+  await expect(a.raft.logPin(pin(9))).rejects.toMatchObject({
+    code: 'ERR_CONSENSUS_FAULT',
+    message: expect.stringMatching(/^could not update the state: no space left/)
+  })
   await cluster.stop('a')
   expect(a.told).toEqual([expect.stringMatching(/^halted: could not update the state: no space left/)])
 })
