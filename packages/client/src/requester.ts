@@ -216,7 +216,11 @@ function errorOf(status: number, text: string): ApiError {
     const { code, message } = parseJSON(text) as { code?: unknown; message?: unknown }
     return new ApiError(typeof code === 'number' ? code : status, typeof message === 'string' ? message : text)
   } catch {
-    return new ApiError(status, text)
+    const title = /<title>([^<]{1,200})<\/title>/i.exec(text)?.[1]?.trim()
+    if (title === undefined) return new ApiError(status, text)
+    return new ApiError(status, `${title} (an HTML page, not a response of a peer)`, {
+      advice: 'Check the address, and the log and limits of the reverse proxy in front of the peer.'
+    })
   }
 }
 

@@ -169,6 +169,16 @@ describe('ClusterClient', () => {
     await expect(client.version()).rejects.toMatchObject({ status: 200, message: expect.stringContaining('version') })
   })
 
+  it('reports the title of the error page of a proxy', async () => {
+    const page = '<html>\r\n<head><title>502 Bad Gateway</title></head>\r\n<body><hr>nginx</body>\r\n</html>\r\n'
+    await using server = await serve((_, response) => response.writeHead(502).end(page))
+    await expect(open(server.host).id()).rejects.toMatchObject({
+      status: 502,
+      message: '502 Bad Gateway (an HTML page, not a response of a peer)',
+      next: expect.stringContaining('reverse proxy')
+    })
+  })
+
   it('limits the size of a response', async () => {
     await using server = await serve(({ url }, response) => {
       if (url === '/id') response.end(`"${'x'.repeat(1000)}"`)
