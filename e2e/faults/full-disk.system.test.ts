@@ -75,7 +75,7 @@ needs('root').describe('a peer on a disk that gets full', () => {
 
     const started = await peer.service(['daemon'])
     expect(started.code).toBe(1)
-    expect(started.stderr).toMatch(/no space left on device.*\n {2}Make room on the disk/i)
+    expect(started.stderr).toMatch(/no space left on device.*\n {2}Free disk space/i)
 
     disk.free()
     await peer.start()
@@ -95,7 +95,7 @@ needs('root').describe('a peer on a disk that gets full', () => {
     disk.fill(IMPORT_ROOM)
     const refused = await peer.service(['state', 'import', '-f', file])
     expect(refused.code).toBe(1)
-    expect(refused.stderr).toMatch(/no space left on device[^]*\n {2}Make room on the disk/i)
+    expect(refused.stderr).toMatch(/no space left on device[^]*\n {2}Free disk space/i)
     disk.free()
     expect(cidsOf((await peer.service(['state', 'export'])).stdout)).toEqual(new Set(before))
 

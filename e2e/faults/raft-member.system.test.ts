@@ -54,9 +54,13 @@ needs('root').it('a Raft peer exits when its disk is full, and keeps its pins', 
       cids.push(cid)
     }
   }
-  await expect(pinUntilFull()).rejects.toThrow()
+  await expect(pinUntilFull()).rejects.not.toThrow('leader')
   expect(await peer.daemon.exited).toBe(1)
   expect(peer.daemon.stderr).toMatch(/error running the consensus: could not write the log: .*Free disk space/)
+  disk.fill()
+  const exported = await peer.service(['state', 'export'])
+  expect(exported).toMatchObject({ code: 0 })
+  for (const cid of cids) expect(exported.stdout).toContain(cid)
   disk.free()
   await peer.start()
   await untilPinsetsMatch([peer], cids, 60_000)

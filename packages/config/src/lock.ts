@@ -1,5 +1,6 @@
 import type { Stats } from 'node:fs'
 import { mkdtemp, readFile, rm, stat, symlink } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ClassicLevel } from 'classic-level'
 import { ClusterError } from '@ipfs-cluster/api'
@@ -25,7 +26,7 @@ export interface FolderLock extends AsyncDisposable {
  * belongs to the process, and closing any descriptor of the file releases it.
  *
  * @throws ClusterError `ERR_FOLDER_LOCKED`, with Go's message and, if known, the process that holds the lock;
- *   `ERR_FILE_ACCESS` if the user cannot write there; `ERR_DATASTORE_FULL` if the disk is full
+ *   `ERR_FILE_ACCESS` if the user cannot write there; `ERR_DATASTORE_FULL` if there is no space for the lock
  */
 export async function lockFolder(folder: PeerFolder, program: string): Promise<FolderLock> {
   const store = await openStore(folder, program)
@@ -38,18 +39,29 @@ export async function lockFolder(folder: PeerFolder, program: string): Promise<F
 }
 
 async function openStore(folder: PeerFolder, program: string): Promise<ClassicLevel> {
-  let place: string | undefined
   try {
     await makeFolder(folder.path)
-    place = await mkdtemp(join(folder.path, '.lock-'))
-    await symlink(folder.lock, join(place, 'LOCK'))
+    return await openStoreIn(folder.path, folder.lock).catch((err: unknown) => {
+      if (codeOf(rootOf(err)) !== 'ERR_DATASTORE_FULL') throw err
+      // The lock file is empty, so a full disk need not prevent an export of the pinset.
+      return openStoreIn(tmpdir(), folder.lock).catch((again: unknown) => {
+        throw isLocked(again) ? again : err
+      })
+    })
+  } catch (err) {
+    throw await refused(folder, program, err)
+  }
+}
+
+async function openStoreIn(parent: string, lock: string): Promise<ClassicLevel> {
+  const place = await mkdtemp(join(parent, '.lock-'))
+  try {
+    await symlink(lock, join(place, 'LOCK'))
     const store = new ClassicLevel(place, { cacheSize: 0, writeBufferSize: BUFFER })
     await store.open()
     return store
-  } catch (err) {
-    throw await refused(folder, program, err)
   } finally {
-    if (place !== undefined) await rm(place, { recursive: true, force: true })
+    await rm(place, { recursive: true, force: true })
   }
 }
 
@@ -60,7 +72,8 @@ async function refused({ lock }: PeerFolder, program: string, cause: unknown): P
   if (!isLocked(cause)) {
     const root = rootOf(cause)
     const reason = `cannot acquire lock: Lock Create of ${lock} failed: ${fileFailure('open', lock, root)}`
-    return new ClusterError(codeOf(root), `${reason}. ${advice}`, { cause })
+    const code = codeOf(root)
+    return new ClusterError(code, code === 'ERR_DATASTORE_FULL' ? reason : `${reason}. ${advice}`, { cause })
   }
   const holder = await lockHolder(lock)
   const who = holder === undefined ? '' : `\n  It is held by ${holder}.`

@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { IpfsNodeConfig, LimitsConfig, PeerFolder } from '@ipfs-cluster/config'
 import type { BlockReply, BlockRequest } from '@ipfs-cluster/ipfs-node'
-import { abortable, backoff, messageOf } from '@ipfs-cluster/utils'
+import { abortable, backoff, isDiskFullMessage, messageOf } from '@ipfs-cluster/utils'
 import type { AbortOptions, ComponentLogger, Logger, Startable } from '@ipfs-cluster/utils'
 import { describeHolder, portHolder } from './port-holder.ts'
 
@@ -92,7 +92,8 @@ export class IpfsNodeProcess implements Startable {
   /**
    * Resolves once the node is ready. The peer must not start before: another node may listen on the same address.
    *
-   * @throws ClusterError `ERR_IPFS_NODE_START` with the last log line of the node
+   * @throws ClusterError `ERR_IPFS_NODE_START` with the last log line of the node; `ERR_DATASTORE_FULL` if that reports
+   *   a full disk
    */
   async start(options: AbortOptions = {}): Promise<void> {
     this.#supervision = this.#supervise()
@@ -127,7 +128,8 @@ export class IpfsNodeProcess implements Startable {
       failures = performance.now() - startedAt > HEALTHY_TIME ? 1 : failures + 1
       const restartDelay = backoff(failures, this.#init.restartDelay ?? DEFAULT_RESTART_DELAY, Math.random())
       if (!this.#hasBeenReady && performance.now() + restartDelay > startDeadline) {
-        this.#ready.reject(new ClusterError('ERR_IPFS_NODE_START', `it ended (${reason}): ${this.#lastLine}`))
+        const code = isDiskFullMessage(this.#lastLine) ? 'ERR_DATASTORE_FULL' : 'ERR_IPFS_NODE_START'
+        this.#ready.reject(new ClusterError(code, `it ended (${reason}): ${this.#lastLine}`))
         return
       }
       this.#log.error(`the embedded IPFS node ended (${reason}); restarting it in ${restartDelay} ms`)

@@ -49,8 +49,8 @@ export const PEER_CHECKS = {
     severity: 'critical',
     ok: 'the peers have room for further pins',
     isFailing: ({ diskFree = Infinity }) => diskFree < MIN_FREE_DISK,
-    text: (names) => `${names} will soon be unable to store pins`,
-    advice: (names) => `free space on the disk that has the peer folder of ${names}`
+    text: (names) => `less than 1 GiB of disk space is free for the pinset of ${names}`,
+    advice: (names) => `free disk space for the datastore of ${names}, and under Raft for its data_folder`
   },
   capacity: {
     needsNode: true,
