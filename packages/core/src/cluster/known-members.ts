@@ -21,6 +21,8 @@ export interface KnownMembersComponents {
   log: Logger
   metrics: Pick<ClusterMetrics, 'latest'>
   marks: Pick<PeerMarks, 'hasLeft'>
+  /** Absent: all peers are trusted. */
+  isTrusted?(peer: PeerId): boolean
   /** Has to be open from start to stop. */
   datastore: Pick<Datastore, 'get' | 'put'>
   /** Unix milliseconds. */
@@ -37,9 +39,8 @@ export interface KnownMembersInit {
 
 const KEY = `${OWN_PREFIX}/members`
 
-/** Maximum number of members. Those that have been offline for longest are dropped. */
+/** Maximum number of members. Untrusted ones are dropped first, then those that have been offline for longest. */
 const MAX_MEMBERS = 1000
-const MAX_NAME_LENGTH = 256
 const FORGET_AFTER = 30 * 24 * 60 * 60 * 1000
 
 /**
@@ -109,7 +110,7 @@ export class KnownMembers implements Startable {
     this.#online = online
     for (const { peer: id, value, receivedAt } of pings) {
       const before = this.#known.get(id)?.peername ?? ''
-      const peername = parsePing(value).peername.slice(0, MAX_NAME_LENGTH) || before
+      const peername = parsePing(value).peername || before
       this.#known.set(id, { id, peername, lastSeen: Number(receivedAt / 1_000_000n) })
       hasChanged ||= peername !== before
     }
@@ -120,7 +121,8 @@ export class KnownMembers implements Startable {
   #forget(): boolean {
     const before = this.#known.size
     for (const member of this.#known.values()) if (this.#isForgotten(member)) this.#known.delete(member.id)
-    const oldest = [...this.#known.values()].sort((a, b) => a.lastSeen - b.lastSeen)
+    const trust = ({ id }: GoneMember): number => Number(this.#components.isTrusted?.(id) ?? true)
+    const oldest = [...this.#known.values()].sort((a, b) => trust(a) - trust(b) || a.lastSeen - b.lastSeen)
     for (const { id } of oldest.slice(0, Math.max(0, oldest.length - MAX_MEMBERS))) this.#known.delete(id)
     return this.#known.size < before
   }

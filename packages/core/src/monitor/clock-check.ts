@@ -1,4 +1,5 @@
 import type { Metric, PeerId } from '@ipfs-cluster/api'
+import { TTL_TOLERANCE } from './defaults.ts'
 
 /** Times and durations are in Unix nanoseconds, as in metrics. */
 const SECOND = 1_000_000_000n
@@ -7,10 +8,9 @@ const MINUTE = 60n * SECOND
 /** Maximum transit time of a message: after that its connection would have been closed. */
 const MAX_TRANSIT_TIME = MINUTE
 
-/** Tolerance for peers with a longer ping interval than ours. */
-const TTL_TOLERANCE = 10n * MINUTE
+const TOLERANCE = BigInt(TTL_TOLERANCE) * 1_000_000n
 
-/** Maximum number of suspects; further ones are not reported. */
+/** Maximum number of suspects; further ones are not reported. Half of it is reserved for trusted peers. */
 const MAX_PEERS = 256
 
 interface Suspicion {
@@ -28,10 +28,12 @@ interface Suspicion {
  */
 export class ClockCheck {
   readonly #ttl: bigint
+  readonly #isTrusted: (peer: PeerId) => boolean
   readonly #suspects = new Map<PeerId, Suspicion>()
 
   /** @param ttl - milliseconds for which our own pings are valid */
-  constructor(ttl: number) {
+  constructor(ttl: number, isTrusted: (peer: PeerId) => boolean = () => true) {
+    this.#isTrusted = isTrusted
     this.#ttl = BigInt(Math.round(ttl)) * 1_000_000n
   }
 
@@ -43,7 +45,7 @@ export class ClockCheck {
   check({ peer, expire }: Metric, now: bigint): string | undefined {
     const late = now - expire
     const early = expire - now - this.#ttl
-    if (late < 0n && early <= TTL_TOLERANCE) {
+    if (late < 0n && early <= TOLERANCE) {
       this.#suspects.delete(peer)
       return undefined
     }
@@ -54,19 +56,19 @@ export class ClockCheck {
     suspicion.warning =
       late >= 0n
         ? `the clock of ${peer} is ${minutes(late + this.#ttl)} behind ours: its metrics have expired when they arrive, so it does not count as a member; set both clocks`
-        : `the clock of ${peer} is ${minutes(early)} ahead of ours: it will count as a member that long after it is gone; set both clocks`
+        : `the clock of ${peer} is ${minutes(early)} ahead of ours: it can count as a member after it is down; set both clocks`
     return suspicion.warning
   }
 
   /** The warnings about peers whose clocks are still wrong, as far as they have sent a ping lately. */
   warnings(now: bigint): ReadonlyMap<PeerId, string> {
-    const current = [...this.#suspects].filter(([, { seenAt }]) => now - seenAt <= TTL_TOLERANCE)
+    const current = [...this.#suspects].filter(([, { seenAt }]) => now - seenAt <= TOLERANCE)
     return new Map(current.flatMap(([peer, { warning }]) => (warning === undefined ? [] : [[peer, warning]])))
   }
 
   #suspect(peer: PeerId, now: bigint): Suspicion | undefined {
     const known = this.#suspects.get(peer)
-    if (known !== undefined || this.#suspects.size >= MAX_PEERS) return known
+    if (known !== undefined || this.#suspects.size >= MAX_PEERS / (this.#isTrusted(peer) ? 1 : 2)) return known
     const suspicion = { since: now, seenAt: now }
     this.#suspects.set(peer, suspicion)
     return suspicion

@@ -11,7 +11,13 @@ export function pingTtl(interval = DEFAULT_PING_INTERVAL): number {
   return 2 * interval
 }
 
-/** Number of alerts after which the list is cleared, as in the Go release. */
+/** Milliseconds by which the metrics of another peer may live longer than ours, because it has other settings. */
+export const TTL_TOLERANCE = 10 * 60_000
+
+/** The same for a trusted peer, whose pins would be reallocated if it seemed to be down between two metrics. */
+export const MAX_TRUSTED_TTL = 24 * 60 * 60_000
+
+/** Number of alerts after which the list is cleared, as in the Go release. Those about untrusted peers go first. */
 export const MAX_ALERTS = 1000
 
 /** Milliseconds from a new peer to the republication of our metrics, which serves all peers that join meanwhile. */

@@ -59,6 +59,8 @@ export interface MonitorComponents {
   /** The value of this peer's ping. */
   ping(options: AbortOptions): Promise<string>
   informers: readonly Informer[]
+  /** Trusted peers have higher limits, and reserved capacity. Absent: all peers are trusted. */
+  isTrusted?(peer: PeerId): boolean
   /** Peers whose metrics count; absent: all. */
   peerset?(): readonly PeerId[]
 }

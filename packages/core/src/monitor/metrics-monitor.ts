@@ -1,6 +1,6 @@
 import { Time } from '@ipfs-cluster/api'
 import type { Alert, Metric, PeerId } from '@ipfs-cluster/api'
-import { EventBus, limitedLogger, messageOf, RepeatingTask, startAll, stopAll } from '@ipfs-cluster/utils'
+import { EventBus, limitedLogger, messageOf, peerWarnings, RepeatingTask, startAll, stopAll } from '@ipfs-cluster/utils'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/utils'
 import type { Reading } from '../informer/interface.ts'
 import type { PubsubMessage, Topic } from '../network/index.ts'
@@ -12,10 +12,12 @@ import {
   MAX_ALERT_LINES,
   MAX_ALERTS,
   MAX_REPUBLISH_INTERVAL,
+  MAX_TRUSTED_TTL,
   PUBLISH_DELAY,
   REPUBLISH_DELAY,
   REPUBLISH_INTERVAL_PER_MEMBER,
   SPREAD_PER_MEMBER,
+  TTL_TOLERANCE,
   pingTtl
 } from './defaults.ts'
 import { FailureDetector } from './failure-detector.ts'
@@ -35,7 +37,9 @@ export class MetricsMonitor implements Monitor {
   readonly #alertLog: Logger
   readonly #events: EventBus<MonitorEvents>
   readonly #topic: Topic | undefined
-  readonly #store = new MetricStore()
+  readonly #warnOnce: ReturnType<typeof peerWarnings>
+  readonly #warnOfAlert: ReturnType<typeof peerWarnings>
+  readonly #store = new MetricStore((peer) => this.#isTrusted(peer))
   readonly #failures = new FailureDetector()
   readonly #clocks: ClockCheck
   readonly #informers: readonly RepeatingTask[]
@@ -57,7 +61,9 @@ export class MetricsMonitor implements Monitor {
     this.#log = components.logger.forComponent('monitor')
     this.#alertLog = limitedLogger(this.#log, MAX_ALERT_LINES, () => performance.now())
     this.#events = new EventBus((err) => this.#log.error(messageOf(err)))
-    this.#clocks = new ClockCheck(this.#pingTtl)
+    this.#warnOnce = peerWarnings(this.#log)
+    this.#warnOfAlert = peerWarnings(this.#log)
+    this.#clocks = new ClockCheck(this.#pingTtl, (peer) => this.#isTrusted(peer))
     this.#topic = components.pubsub?.topic(METRICS_TOPIC, { forwardDelay: FORWARD_DELAY * this.#pingInterval })
     const ping = { name: PING, ttl: this.#pingTtl, read: (options?: AbortOptions) => this.#ping(options) }
     const publisher = {
@@ -144,8 +150,7 @@ export class MetricsMonitor implements Monitor {
 
   #metric(peer: PeerId, { name, value, weight = 0n, partitionable = false }: Reading, ttl: number): Metric {
     const receivedAt = now()
-    const expire = receivedAt + BigInt(Math.round(ttl * 1e6))
-    return { name, peer, value, expire, valid: true, weight, partitionable, receivedAt }
+    return { name, peer, value, expire: after(ttl, receivedAt), valid: true, weight, partitionable, receivedAt }
   }
 
   /** Stores the metric before publishing it, so that a peer without connections knows itself. */
@@ -170,7 +175,7 @@ export class MetricsMonitor implements Monitor {
 
   #addMetric(metric: Metric): void {
     if (!this.#store.add(metric, now())) {
-      this.#log.debug(`no room for metric ${metric.name} of ${metric.peer}`)
+      this.#warnOnce(metric.peer, `ignoring metrics of ${metric.peer}: it exceeds its quota, or the store is full`)
     } else if (isUsable(metric, now())) {
       this.#failures.reset(metric.name, metric.peer)
     }
@@ -182,16 +187,39 @@ export class MetricsMonitor implements Monitor {
       const metric = decodeMetric(data)
       if (from === this.#components.peerId) return
       if (metric.peer !== from) throw new Error(`it is about ${metric.peer}`)
-      this.#addMetric({ ...metric, receivedAt: now() })
+      this.#addMetric({ ...metric, expire: this.#cappedExpiry(metric), receivedAt: now() })
       if (metric.name === PING) this.#checkClock(metric)
     } catch (err) {
       this.#log.debug(`ignored an invalid metric from ${from}: ${messageOf(err)}`)
     }
   }
 
+  /**
+   * The sender chooses the expiry, so one message could make it a member forever. An untrusted peer normally has our
+   * configuration: a lifetime far beyond ours is hostile or caused by clock skew, and is replaced by that of our ping.
+   */
+  #cappedExpiry({ peer, expire }: Metric): bigint {
+    const isTrusted = this.#isTrusted(peer)
+    const longest = Math.max(this.#pingTtl, ...this.#components.informers.map(({ ttl }) => ttl))
+    const limit = after(longest + (isTrusted ? MAX_TRUSTED_TTL : TTL_TOLERANCE))
+    if (expire <= limit) return expire
+    this.#warnOnce(peer, `shortening the lifetime of the metrics of ${peer}: check its clock and its metric_ttl`)
+    return isTrusted ? limit : after(this.#pingTtl)
+  }
+
   #checkClock(ping: Metric): void {
     const warning = this.#clocks.check(ping, now())
-    if (warning !== undefined) this.#log.warn(warning)
+    if (warning !== undefined) this.#warnAbout(ping.peer, warning, this.#log)
+  }
+
+  /** Untrusted peers can cause any number of alerts, so each is logged once. */
+  #warnAbout(peer: PeerId, message: string, log: Logger): void {
+    if (this.#isTrusted(peer)) log.warn(message)
+    else this.#warnOfAlert(peer, message)
+  }
+
+  #isTrusted(peer: PeerId): boolean {
+    return peer === this.#components.peerId || (this.#components.isTrusted?.(peer) ?? true)
   }
 
   /** Republishes our metrics for a new peer, which would otherwise have to wait for the next regular ones. */
@@ -228,7 +256,7 @@ export class MetricsMonitor implements Monitor {
       if (this.#init.followerMode === true || peerset?.includes(metric.peer) === false) continue
       // All metrics of a peer that is offline expire: the line about its ping is enough.
       if (metric.name === PING || online.has(metric.peer)) {
-        this.#alertLog.warn(`metric alert for ${metric.name}: Peer: ${metric.peer}.`)
+        this.#warnAbout(metric.peer, `metric alert for ${metric.name}: Peer: ${metric.peer}.`, this.#alertLog)
       }
       this.#addAlert(metric)
     }
@@ -236,7 +264,10 @@ export class MetricsMonitor implements Monitor {
 
   #addAlert(metric: Metric): void {
     const alert = { ...metric, triggeredAt: Time.fromDate(new Date()) }
-    if (this.#alerts.length > MAX_ALERTS) this.#alerts = []
+    if (this.#alerts.length > MAX_ALERTS) {
+      const trusted = this.#alerts.filter(({ peer }) => this.#isTrusted(peer))
+      this.#alerts = trusted.length > MAX_ALERTS ? [] : trusted
+    }
     this.#alerts.push(alert)
     this.#events.emit('alert', alert)
   }
@@ -245,4 +276,9 @@ export class MetricsMonitor implements Monitor {
 /** Wall clock in nanoseconds, which other peers share; {@link performance} stops while the machine sleeps. */
 function now(): bigint {
   return BigInt(Date.now()) * 1_000_000n
+}
+
+/** Unix nanoseconds, some milliseconds later. */
+function after(milliseconds: number, start = now()): bigint {
+  return start + BigInt(Math.round(milliseconds * 1e6))
 }

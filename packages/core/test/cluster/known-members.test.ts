@@ -25,6 +25,7 @@ class Cluster {
         log: { ...nullLogger.forComponent('cluster'), warn },
         metrics: { latest: () => [...this.names].map(([peer, name]) => this.#ping(peer, name)) },
         marks: { hasLeft: (peer) => this.left.has(peer) },
+        isTrusted: (peer) => peer === PEER,
         datastore,
         now: () => this.time
       },
@@ -51,6 +52,19 @@ const isStored = (datastore: Datastore, text: string) => async (): Promise<boole
   new TextDecoder().decode(await datastore.get('/ts/members')).includes(text)
 
 describe('KnownMembers', () => {
+  it('keeps a trusted member that is down when many untrusted ones appear', async () => {
+    const [cluster, datastore] = [new Cluster(), await store()]
+    cluster.names.set(PEER, 'node1')
+    const members = await cluster.start(datastore)
+    await until('it is stored', isStored(datastore, 'node1'))
+    cluster.names.clear()
+    cluster.time += 1000
+    for (let n = 0; n < 1500; n++) cluster.names.set(`follower ${n}`, 'follower')
+    await until('they are stored', isStored(datastore, 'follower'))
+    await members.stop()
+    expect(members.gone().map(({ id }) => id)).toEqual([PEER])
+  })
+
   it('notices a new member within the lifetime of its ping, whatever the interval', async () => {
     const [cluster, datastore] = [new Cluster(), await store()]
     cluster.names.set(PEER, 'node1')

@@ -52,6 +52,12 @@ describe('ClockCheck', () => {
     const told = Array.from({ length: 300 }, (_, n) => check.check({ ...ping(NOW - HOUR), peer: `peer ${n}` }, NOW))
     expect(told.filter((line) => line !== undefined)).toHaveLength(256)
   })
+
+  it('reports a trusted peer after any number of untrusted suspects', () => {
+    const check = new ClockCheck(30_000, (peer) => peer === 'peer 299')
+    const told = Array.from({ length: 300 }, (_, n) => check.check({ ...ping(NOW - HOUR), peer: `peer ${n}` }, NOW))
+    expect(told.at(-1)).toContain('behind ours')
+  })
 })
 
 function ping(expire: bigint): Metric {

@@ -40,16 +40,32 @@ describe('MetricStore', () => {
     expect(store.history('ping', PEERS[1])).toEqual([])
   })
 
-  it('holds no more series than it may, and lets new peers in when old ones are gone', () => {
-    const store = new MetricStore()
+  it('gives each sender a quota, which its expired metrics do not use up', () => {
+    const store = new MetricStore(() => false)
     let kept = 0
-    while (kept < 100_000 && store.add(metricOf({ name: `n${kept}` }), 0n)) kept++
-    expect(kept).toBeGreaterThan(5000)
-    expect(kept).toBeLessThan(100_000)
+    while (kept < 1000 && store.add(metricOf({ name: `n${kept}` }), 0n)) kept++
+    expect(kept).toBe(32)
     expect(store.add(metricOf({ name: 'n0', value: 'known' }), 0n)).toBe(true)
+    expect(store.add(metricOf({ peer: PEERS[1] }), 0n)).toBe(true)
     expect(store.add(metricOf({ name: 'new' }), 50n)).toBe(false)
     expect(store.add(metricOf({ name: 'new', expire: 10_000_000_000n }), 2_000_000_000n)).toBe(true)
-    expect(store.names()).toEqual(['new'])
+    expect(store.names()).toEqual(['ping', 'new'])
+  })
+
+  it.each<[string, (n: number) => Partial<Metric>]>([
+    ['identities', (n) => ({ peer: `p${n}` })],
+    ['series', (n) => ({ peer: `p${n >> 5}`, name: `n${n % 32}` })],
+    ['names', (n) => ({ peer: `p${n}`, name: `n${n}` })],
+    ['text', (n) => ({ peer: `p${n}`, value: 'x'.repeat(60_000) })]
+  ])('keeps space and expired metrics for trusted peers if others fill it with %s', (_, hostile) => {
+    const store = new MetricStore((peer) => PEERS.includes(peer))
+    const [now, expire] = [2_000_000_000n, 10n ** 18n]
+    store.add(metricOf({ peer: PEERS[1], value: 'expired' }), 0n)
+    let kept = 0
+    while (kept < 100_000 && store.add(metricOf({ ...hostile(kept), expire }), now)) kept++
+    expect(kept).toBeLessThanOrEqual(20_000)
+    expect(store.add(metricOf({ name: 'freespace', value: 'x'.repeat(60_000), expire }), now)).toBe(true)
+    expect(values(store.history('ping', PEERS[1]))).toEqual(['expired'])
   })
 
   it('holds no more text than it may: histories go before the newest', () => {

@@ -298,9 +298,8 @@ describe('alerts', () => {
   })
 
   it('are never more than a list may hold', async () => {
-    const { metrics, pubsub } = await start()
-    for (let i = 0; i < 1500; i++) pubsub.tell({ name: `n${i}` })
-    await pass(60)
+    const { metrics } = await start()
+    for (let i = 0; i < 1500; i++) metrics.raiseAlert(OTHER, `n${i}`, '')
     expect(metrics.alerts()).toHaveLength(1500 - 1001)
     expect(metrics.alerts()[0]?.name).toBe('n1499')
   })
@@ -310,3 +309,25 @@ describe('alerts', () => {
 function member(n: number): Uint8Array {
   return Uint8Array.of(0x00, 0x24, 0x08, 0x01, 0x12, 0x20, ...Buffer.alloc(32, n))
 }
+
+describe('the lifetime of a metric', () => {
+  const YEAR = 365n * 86_400n
+  it.each([
+    ['is kept for an untrusted peer with longer intervals', false, 600n, 600n],
+    ['is that of our ping if an untrusted peer exceeds the limit', false, YEAR, 30n],
+    ['is capped at a day beyond ours for a trusted peer', true, YEAR, 86_430n]
+  ])('%s', async (_, isTrusted, sent, kept) => {
+    const { metrics, pubsub, lines } = await start({}, { isTrusted: () => isTrusted })
+    for (const name of ['freespace', 'pinqueue']) pubsub.tell({ name, expire: now() + sent * SECOND })
+    expect(metrics.latest('freespace')).toMatchObject([{ expire: now() + kept * SECOND }])
+    expect(lines.filter((line) => line.includes('shortening'))).toHaveLength(sent === kept ? 0 : 1)
+  })
+})
+
+it('keeps the alerts about trusted peers when untrusted ones cause many', async () => {
+  const { metrics } = await start({}, { isTrusted: (peer) => peer === OTHER })
+  metrics.raiseAlert(OTHER, 'ping', '')
+  for (let n = 0; n < 3000; n++) metrics.raiseAlert(`follower ${n}`, 'ping', '')
+  expect(metrics.alerts().at(-1)?.peer).toBe(OTHER)
+  expect(metrics.alerts().length).toBeLessThanOrEqual(1001)
+})
