@@ -45,6 +45,19 @@ export interface PinsOverview {
   retained: number
   /** Number of pins by number of replicas, without the uncertain ones and those that are everywhere. */
   byCopies: Record<string, number>
+  untrusted: UntrustedReplicas
+}
+
+/** Replicas that untrusted peers, such as followers, claim to hold. Pins for every peer have none. */
+export interface UntrustedReplicas {
+  replicas: number
+  /** Pins that only untrusted peers hold, or may hold. */
+  only: number
+  /**
+   * True if the claims count as replicas in the other figures, because `cluster.pin_only_on_untrusted_peers` is set.
+   * Otherwise a pin that needs them for its minimum is uncertain.
+   */
+  counted: boolean
 }
 
 /**

@@ -14,6 +14,7 @@ function pins(counts: Partial<PinsOverview>): PinsOverview {
     uncertain: 0,
     retained: 0,
     byCopies: {},
+    untrusted: { replicas: 0, only: 0, counted: false },
     ...counts
   }
 }

@@ -426,6 +426,7 @@ export class FakeCluster implements Cluster {
       pins: {
         total,
         allocatedEverywhere: total,
+        untrusted: { replicas: 0, only: 0, counted: false },
         everywhere: total,
         complete: 0,
         reduced: 0,

@@ -36,6 +36,8 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
       type: 'gauge',
       help: 'Pins that may be below their minimum of replicas, because the holdings of some peers are unknown.'
     },
+    ipfscluster_pins_untrusted_only: { type: 'gauge', help: 'Pins that only untrusted peers hold, or may hold.' },
+    ipfscluster_replicas_untrusted: { type: 'gauge', help: 'Replicas that untrusted peers claim to hold.' },
     ipfscluster_erasure_items: {
       type: 'gauge',
       labels: ['state'],

@@ -1,10 +1,16 @@
-import type { PinsOverview } from '../overview.ts'
+import type { PinsOverview, UntrustedReplicas } from '../overview.ts'
 import type { Safety } from '../safety.ts'
-import { absentable, field, integer, list, optional, record, struct } from './codec.ts'
+import { absentable, boolean, field, integer, list, optional, record, struct } from './codec.ts'
 import type { JsonCodec } from './codec.ts'
 import { document } from './document.ts'
 import { codedOverviewCodec } from './erasure.ts'
 import { peerId } from './kinds/address.ts'
+
+const untrustedCodec: JsonCodec<UntrustedReplicas> = struct<UntrustedReplicas>({
+  replicas: field('replicas', integer),
+  only: field('only', integer),
+  counted: field('counted', boolean)
+})
 
 export const pinsOverviewCodec: JsonCodec<PinsOverview> = struct<PinsOverview>({
   total: field('total', integer),
@@ -16,7 +22,8 @@ export const pinsOverviewCodec: JsonCodec<PinsOverview> = struct<PinsOverview>({
   unavailable: field('unavailable', integer),
   uncertain: field('uncertain', integer),
   retained: field('retained', integer),
-  byCopies: field('by_copies', record(integer))
+  byCopies: field('by_copies', record(integer)),
+  untrusted: field('untrusted', untrustedCodec)
 })
 
 const safetyCodec: JsonCodec<Safety> = struct<Safety>({

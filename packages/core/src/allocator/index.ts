@@ -23,6 +23,8 @@ export type { Placement, PlacementInput } from './place.ts'
 export { placePin } from './place.ts'
 export type { MeasuredPeer } from './rank.ts'
 export { rankPeers } from './rank.ts'
+export type { StorageTrust } from './storage-trust.ts'
+export { storageTrust, withChosenPeers } from './storage-trust.ts'
 
 /** Creates the default allocator. */
 export function metricsAllocator(init: AllocatorInit = {}): (components: AllocatorComponents) => MetricsAllocator {

@@ -12,10 +12,11 @@ import type {
   ReplacementInfo,
   StatusFilter
 } from '@ipfs-cluster/api'
-import { messageOf, plainLine } from '@ipfs-cluster/utils'
+import { messageOf, peerWarnings, plainLine } from '@ipfs-cluster/utils'
 import type { AbortOptions, EventSource, Logger, Startable } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import type { AddEntry, AddOptions } from '../adder/interface.ts'
+import { storageTrust } from '../allocator/index.ts'
 import type { ChangeOptions, Consensus } from '../consensus/interface.ts'
 import { DEFAULT_PING_INTERVAL, pingTtl } from '../monitor/index.ts'
 import type { ListedPin, ListPinsOptions, ReleaseCheck } from '../pintracker/index.ts'
@@ -51,6 +52,7 @@ import { skipFullPeers } from './skip-full-peers.ts'
 import { erasureComponents, shardsComponents } from './shards-components.ts'
 import { Statuses } from './statuses.ts'
 import { TrustWatch } from './trust-watch.ts'
+import { limitUntrusted } from './untrusted-member.ts'
 
 /** Milliseconds to leave the cluster, within the time limit of a graceful shutdown. */
 const LEAVE_TIMEOUT = 20_000
@@ -68,6 +70,8 @@ export class ClusterPeer implements Cluster, Startable {
   readonly holdings: HoldingsWatch
   /** For the pin tracker of this peer. */
   readonly checkRelease: ReleaseCheck
+  /** This peer or another member. Calls to untrusted members are limited. */
+  readonly member: (peer: PeerId) => Member
   readonly content: Content
   readonly erasure: Erasure
   readonly repair: Repair
@@ -87,16 +91,23 @@ export class ClusterPeer implements Cluster, Startable {
   /** @throws ClusterError `ERR_MISSING_COMPONENT` */
   constructor(components: PeerComponents, init: ClusterInit) {
     checkComponents(components)
-    const { peerId, events, consensus, ipfs, metrics, network, known } = components
+    const { peerId, events, consensus, ipfs, metrics, known } = components
     const { followerMode = false, peerWatchInterval: interval = DEFAULT_PEER_WATCH_INTERVAL } = init
     const { blockWriter = ipfs, marks = new PeerMarks({ ...components, isTrusted: () => true }) } = components
     const log = components.logger.forComponent('cluster')
-    const member = (peer: PeerId): Member => (peer === peerId ? this.local : network.member(peer))
+    const warnOnce = peerWarnings(log)
+    const onCutOff = (peer: PeerId, reason: string): void =>
+      warnOnce(peer, `cut off a call to the untrusted peer ${peer}: ${reason}`)
+    const remote = limitUntrusted(components.network, consensus, onCutOff)
+    const member = (peer: PeerId): Member => (peer === peerId ? this.local : remote(peer))
+    const isTrustedToStore = storageTrust((peer) => peer === peerId || consensus.isTrusted(peer), init)
+    this.member = member
     const nameOf = (peer: PeerId): string => plainLine(peernameOf(metrics, peer, known?.gone())) || peer
     const peers = {
       state: consensus.state,
       livePeers: () => livePeers(metrics, peerId),
       isTrusted: (peer: PeerId) => consensus.isTrusted(peer),
+      isTrustedToStore,
       member
     }
     const holdings = new HoldingsWatch(
@@ -104,12 +115,30 @@ export class ClusterPeer implements Cluster, Startable {
       {
         interval: init.monitorPingInterval ?? DEFAULT_PING_INTERVAL,
         settleTime: pingTtl(init.monitorPingInterval),
-        isFollower: followerMode
+        isFollower: followerMode,
+        countsUntrusted: init.pinOnlyOnUntrustedPeers ?? false
       }
     )
-    const confirmations = new Confirmations({ ...peers, ipfs, nameOf })
+    const confirmations = new Confirmations({
+      ...peers,
+      ipfs,
+      nameOf,
+      // The replica of a follower is never the last trusted one.
+      ...(followerMode && { isTrustedToStore: () => true })
+    })
     const allocator = skipFullPeers(components.allocator, () => holdings.fullPeers(), nameOf)
-    const common = { ...components, log, blockWriter, marks, member, holdings, confirmations, allocator }
+    const common = {
+      ...components,
+      log,
+      blockWriter,
+      marks,
+      member,
+      holdings,
+      confirmations,
+      allocator,
+      isTrustedToStore,
+      onCutOff
+    }
     const { releaseAfter = DEFAULT_RELEASE_AFTER, rebuildShards = true } = init.repair ?? {}
     this.holdings = holdings
     this.checkRelease = releaseCheck(confirmations, followerMode ? releaseAfter : undefined)

@@ -5,6 +5,7 @@ import { mapAhead, messageOf, withDeadline } from '@ipfs-cluster/utils'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import { removalOf, replacedItemsOf } from '../adder/sharding/part-marks.ts'
+import type { StorageTrust } from '../allocator/index.ts'
 import type { ReleaseCheck } from '../pintracker/index.ts'
 import { isPinnedEverywhere } from '../state/index.ts'
 import { MEMBER_TIMEOUT } from './defaults.ts'
@@ -26,6 +27,7 @@ export interface ConfirmationsComponents extends MetaPinSources {
   /** Peers that are online, this one first. */
   livePeers(): readonly PeerId[]
   isTrusted(peer: PeerId): boolean
+  isTrustedToStore: StorageTrust
   member(peer: PeerId): Pick<Member, 'status'>
   /** Name of a peer for messages. */
   nameOf(peer: PeerId): string
@@ -47,8 +49,8 @@ export class Confirmations {
   }
 
   /**
-   * Checks that a pin has its minimum of replicas: one on a trusted peer if it is for every peer, and every shard if it is
-   * a sharded item.
+   * Checks that a pin has its minimum of replicas, at least one of them on a trusted peer. A pin for every peer needs only
+   * that one, and a sharded item needs every shard.
    *
    * @returns undefined if that is confirmed
    */
@@ -66,7 +68,12 @@ export class Confirmations {
     const answers = await Promise.all(asked.map((peer) => this.#ask(peer, pin.cid, options)))
     const obstacles = answers.filter((answer) => answer !== undefined)
     const confirmed = asked.length - obstacles.length
-    if (confirmed >= needed) return undefined
+    if (confirmed >= needed) {
+      const isTrusted = asked.some(
+        (peer, i) => answers[i] === undefined && this.#components.isTrustedToStore(peer, pin)
+      )
+      return isTrusted ? undefined : summarize('only untrusted peers claim to have it', [...down, ...obstacles])
+    }
     const count =
       asked.length === 0 ? `${needed} needed, ${peers.length - down.length} up` : `${confirmed} of ${needed}`
     return summarize(count, [...down, ...obstacles])

@@ -28,20 +28,33 @@ export async function collectConnectGraph(
     graph.clusterTrustLinks[peer] = components.isTrusted(peer)
     graph.clusterLinks[peer] = []
   }
-  await Promise.all(components.members.map((peer) => addMember(graph, peer, components.member(peer), options)))
+  // An untrusted member can name the IPFS node of another, so the trusted ones overwrite its links.
+  const members = components.members.toSorted(
+    (a, b) => Number(components.isTrusted(a)) - Number(components.isTrusted(b))
+  )
+  const links = await Promise.all(members.map((peer) => addMember(graph, peer, components.member(peer), options)))
+  Object.assign(graph.ipfsLinks, ...links)
   return graph
 }
 
-async function addMember(graph: ConnectGraph, peer: PeerId, member: Member, options: AbortOptions): Promise<void> {
+/** @returns the links of its IPFS node */
+async function addMember(
+  graph: ConnectGraph,
+  peer: PeerId,
+  member: Member,
+  options: AbortOptions
+): Promise<ConnectGraph['ipfsLinks']> {
+  const links: ConnectGraph['ipfsLinks'] = {}
   try {
     const own = await addClusterLinks(graph, peer, member, options)
-    if (own === undefined || own.ipfs.error !== '' || own.ipfs.id === '') return
+    if (own === undefined || own.ipfs.error !== '' || own.ipfs.id === '') return links
     graph.clusterToIpfs[peer] = own.ipfs.id
-    graph.ipfsLinks[own.ipfs.id] = []
-    graph.ipfsLinks[own.ipfs.id] = await member.swarmPeers(options)
+    links[own.ipfs.id] = []
+    links[own.ipfs.id] = await member.swarmPeers(options)
   } catch {
     options.signal?.throwIfAborted()
   }
+  return links
 }
 
 /** @returns the ID of the member; undefined if it did not respond */

@@ -1,12 +1,13 @@
 import type { PeerId } from '@ipfs-cluster/api'
 import { EXTENSION_PROTOCOL, persistentNetwork, rpcClient } from '@ipfs-cluster/gorpc'
-import type { RpcClient, RpcNetwork } from '@ipfs-cluster/gorpc'
+import type { RpcClient, RpcClientInit, RpcNetwork } from '@ipfs-cluster/gorpc'
 import type { ComponentLogger, Metrics, Tracer } from '@ipfs-cluster/utils'
 import type { PrivateKey } from '@libp2p/interface'
 import type { Network, NetworkInit, Topic } from '../network/index.ts'
 import { network } from '../network/index.ts'
 import { marksTopic } from '../repair/index.ts'
 import { measuredClient } from '../rpc/measured-calls.ts'
+import { MAX_UNTRUSTED_REPLY } from './defaults.ts'
 import type { ClusterNetwork } from './member.ts'
 import type { Extensions } from './remote-member.ts'
 import { RemoteMember } from './remote-member.ts'
@@ -50,10 +51,18 @@ export function openConnections(
     connectionId: (peer) => net.connectionId(peer)
   })
   const components = { peerId, network: rpcNetwork, tracer }
-  const rpc = measuredClient(rpcClient()(components), metrics)
+  const client = (limits: RpcClientInit): RpcClient => measuredClient(rpcClient(limits)(components), metrics)
+  const rpc = client({})
   const extensions: Extensions = {
-    rpc: measuredClient(rpcClient({ protocol: EXTENSION_PROTOCOL })(components), metrics),
+    rpc: client({ protocol: EXTENSION_PROTOCOL }),
     offeredBy: async (peer, options) => (await net.protocolsOf(peer, options)).includes(EXTENSION_PROTOCOL)
+  }
+  const limited = {
+    rpc: client({ maxReplyBytes: MAX_UNTRUSTED_REPLY.single }),
+    extensions: {
+      ...extensions,
+      rpc: client({ protocol: EXTENSION_PROTOCOL, maxReplyBytes: MAX_UNTRUSTED_REPLY.batch })
+    }
   }
   const suspects = new Set<PeerId>()
   return {
@@ -63,7 +72,10 @@ export function openConnections(
     rpc,
     extensions,
     members: {
-      member: (peer) => new RemoteMember(rpc, peer, extensions, suspects),
+      member: (peer, isTrusted = true) =>
+        isTrusted
+          ? new RemoteMember(rpc, peer, extensions, suspects)
+          : new RemoteMember(limited.rpc, peer, limited.extensions, suspects),
       addresses: () => net.addresses(),
       addressesOf: (peers) => net.addressesOf(peers),
       bandwidthByProtocol: () => net.bandwidthByProtocol()

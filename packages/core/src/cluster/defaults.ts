@@ -17,6 +17,12 @@ export interface ClusterInit extends RepairInit {
    * @default -1
    */
   replicationFactorMax?: PinOptions['replicationFactorMax']
+  /**
+   * Rely on untrusted peers for storage: their claims count as replicas, and release those of trusted peers.
+   *
+   * @default false
+   */
+  pinOnlyOnUntrustedPeers?: boolean | undefined
   /** Name of the cluster, shown in overviews. */
   clusterName?: string
   /**
@@ -67,6 +73,34 @@ export const DEFAULT_PEER_WATCH_INTERVAL = 5000
 /** Timeout for the ID of a member, and for its status of one CID. */
 export const MEMBER_TIMEOUT = 15_000
 
+/** Limits for calls to members that this peer does not trust. */
+export interface UntrustedLimits {
+  /** Timeout of a call that responds at once, and base of the time for a listing. */
+  readonly timeout: number
+  /** Timeout of a call that reads or writes content; in an upload, of each block. */
+  readonly taskTimeout: number
+  /** Further time of a listing for each pin in the pinset. Go peers list several times as fast. */
+  readonly timePerPin: number
+  /** Replies of a listing beyond those that the pinset explains. */
+  readonly extraItems: number
+}
+
+export const UNTRUSTED_LIMITS: UntrustedLimits = {
+  timeout: 3000,
+  taskTimeout: 60_000,
+  timePerPin: 0.2,
+  extraItems: 1000
+}
+
+/** Largest reply of an untrusted member in bytes: to a method of the Go release, and to one that batches its replies. */
+export const MAX_UNTRUSTED_REPLY = { single: 256 * 1024, batch: 1024 * 1024 } as const
+
+/** Untrusted peers that receive the blocks of an add beside a trusted one. The others fetch them over IPFS. */
+export const MAX_UNTRUSTED_SINKS = 8
+
+/** Statuses of untrusted members that one recovery of all pins reports. */
+export const MAX_UNTRUSTED_RECOVERED = 10_000
+
 /** Timeout for the data that a member contributes to an overview. Short, since a user is waiting. */
 export const OVERVIEW_TIMEOUT = 2000
 
@@ -91,7 +125,7 @@ export const MAX_PARALLEL_SWARM_DIALS = 8
 /** Addresses that are tried per IPFS node. A node with many network interfaces has about twenty. */
 export const MAX_SWARM_ADDRESSES = 32
 
-/** Times until a member is checked again for whether it trusts this peer. That only changes with a restart. */
+/** Times until a member is checked again for whether it trusts this peer. That rarely changes. */
 export const TRUST_RECHECK_INTERVALS = { refused: 60_000, trusted: 10 * 60_000 } as const
 
 /** Members whose trust is checked in parallel. */

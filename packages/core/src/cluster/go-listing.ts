@@ -84,7 +84,7 @@ class GoStatusDecoder {
     const fields = this.#tryReadSettled(bytes)
     if (fields === undefined) {
       const info = decodeMsgpack(pinInfoMsgpack, bytes)
-      return detailedPin(pinKey(info.cid), info)
+      return detailedPin(pinKey(info.cid), { ...info, peer: this.#peer })
     }
     const { key, status, timestamp, source } = fields
     if (this.#source === undefined || Buffer.compare(this.#source, source) !== 0) {
@@ -156,7 +156,7 @@ class EncodedStatus implements DetailedStatus {
   /** If it is malformed, the error becomes the status of this pin, since the listing has already begun. */
   #decode(): PinInfo {
     try {
-      return decodeMsgpack(pinInfoMsgpack, this.#bytes)
+      return { ...decodeMsgpack(pinInfoMsgpack, this.#bytes), peer: this.settled.source.peerId }
     } catch (err) {
       const unknown = unpinnedInfo(pinKeyToCid(this.#key), this.settled.source, Time.ZERO)
       return { ...unknown, status: 'cluster_error', error: messageOf(err) }

@@ -96,7 +96,11 @@ export class IpfsSwarm implements Startable {
   async connect(options: AbortOptions = {}): Promise<void> {
     this.#hasBegun = true
     this.#links = this.#updateLinks()
-    const due = [...this.#links.values()].filter(({ dueAt }) => dueAt <= this.#now()).slice(0, MAX_PARALLEL_SWARM_DIALS)
+    const isUntrusted = ({ peer }: Link): number => Number(!this.#components.isTrusted(peer))
+    const due = [...this.#links.values()]
+      .filter(({ dueAt }) => dueAt <= this.#now())
+      .sort((a, b) => isUntrusted(a) - isUntrusted(b))
+      .slice(0, MAX_PARALLEL_SWARM_DIALS)
     // The other node may have dialed meanwhile, which ends the problem.
     const failing = this.#failing()
     if (due.length + failing.length === 0) return

@@ -30,14 +30,16 @@ export class KeyCursor<T extends { readonly key: string }> {
   /**
    * Waits for the next item or the end of the list.
    *
+   * @param keepsLate - false: discards items that arrive out of order
    * @throws the error of the list, which ends it, and ClusterError `ERR_BAD_ENCODING` if the list is not sorted
    */
-  async fill(): Promise<void> {
+  async fill(keepsLate = true): Promise<void> {
     while (this.item === undefined && !this.#isDone) {
       try {
         const next = await this.#batches.next()
+        if (!keepsLate) this.late.length = 0
         if (next.done === true) this.#isDone = true
-        else this.#begin(next.value)
+        else if (!this.isDone) this.#begin(next.value)
       } catch (err) {
         this.#isDone = true
         throw err
@@ -53,6 +55,7 @@ export class KeyCursor<T extends { readonly key: string }> {
 
   /** Does not wait for a list that hangs: that ends when its next batch arrives. */
   close(): void {
+    this.#isDone = true
     void Promise.resolve(this.#batches.return?.()).catch(() => {})
   }
 

@@ -1,6 +1,6 @@
 import type { PeerId, StatusFilter, TrackerStatus } from '@ipfs-cluster/api'
 import { ClusterError, compareText } from '@ipfs-cluster/api'
-import { isPinKey, msgpack } from '../codec/index.ts'
+import { isPinKey, msgpack, pinKeyToCid } from '../codec/index.ts'
 import type { PeerPin, StatusSource } from '../pintracker/index.ts'
 import { detailedPin, infoOf, secondsOf, settledStatuses } from '../pintracker/index.ts'
 
@@ -87,7 +87,7 @@ export async function* decodeListing(
       source = { ...source, ...header }
       settled = settledStatuses(source)
     }
-    yield decodePins(pins, settled)
+    yield decodePins(peer, pins, settled)
   }
 }
 
@@ -144,8 +144,8 @@ function tryEncodePin(pin: PeerPin): Uint8Array[] {
   }
 }
 
-function decodePins({ pins, ...columns }: Pins, settled: ReturnType<typeof settledStatuses>): PeerPin[] {
-  const rows = decodeRows(pins, settled)
+function decodePins(peer: PeerId, { pins, ...columns }: Pins, settled: ReturnType<typeof settledStatuses>): PeerPin[] {
+  const rows = decodeRows(peer, pins, settled)
   if (columns.keys === '') return rows
   const settledPins = decodeColumns(columns, settled)
   if (rows.length === 0) return settledPins
@@ -168,6 +168,7 @@ function decodeColumns(
 }
 
 function decodeRows(
+  peer: PeerId,
   { buffer, byteOffset, byteLength }: Uint8Array,
   settled: ReturnType<typeof settledStatuses>
 ): PeerPin[] {
@@ -182,11 +183,13 @@ function decodeRows(
     const key = bytes.toString('latin1', at + HEADER, keyEnd)
     const value = bytes.subarray(keyEnd, end)
     const isPin = isKeyOfPin(key)
-    const pin: PeerPin =
-      status === DETAILED
-        ? detailedPin(key, msgpack.decodeMsgpack(msgpack.pinInfoMsgpack, value))
-        : { key, value, peers: settled(statusAt(status)) }
-    if (isPin) pins.push(pin)
+    if (status === DETAILED) {
+      const info = msgpack.decodeMsgpack(msgpack.pinInfoMsgpack, value)
+      if (isPin) pins.push(detailedPin(key, { ...info, cid: pinKeyToCid(key), peer }))
+    } else {
+      const peers = settled(statusAt(status))
+      if (isPin) pins.push({ key, value, peers })
+    }
     at = end
   }
   return pins

@@ -42,7 +42,8 @@ export interface LocalMemberComponents {
   hasUnconnectedMembers?: (() => boolean) | undefined
   capacity?: Pick<Capacity, 'fullReason'> | undefined
   shards: Pick<LocalShards, 'check' | 'repair' | 'damaged'>
-  network: ClusterNetwork
+  network: Omit<ClusterNetwork, 'member'>
+  member: (peer: PeerId) => Pick<Member, 'id'>
   diskUsage?: () => Promise<DiskUsage>
   hasOpenApi?: boolean | undefined
   trust: Pick<TrustWatch, 'distrusted' | 'refusing' | 'complete'>
@@ -234,9 +235,9 @@ export class LocalMember implements Member, LocalPeer {
 
   /** @returns undefined if the peer does not trust this one */
   async #idOf(peer: PeerId, options: AbortOptions): Promise<Id | undefined> {
-    const { peerId, network, trust } = this.#components
+    const { peerId, member, trust } = this.#components
     try {
-      return peer === peerId ? await this.id(options) : trust.complete(await network.member(peer).id(options))
+      return peer === peerId ? await this.id(options) : trust.complete(await member(peer).id(options))
     } catch (err) {
       return isRefusal(err) ? undefined : unreachableId(peer, err)
     }

@@ -80,6 +80,17 @@ function withReport(peer: ReportedPeer, report: PeerReport): ReportedPeer {
   return { ...peer, ...facts, ...repoStat, ipfsAgent, problems: knownProblems(problems) }
 }
 
+/** Caps the heights of untrusted members, since the highest one decides which members lack changes. */
+export function withTrustedHeights(
+  replies: readonly MemberReply[],
+  isTrusted: (peer: PeerId) => boolean
+): MemberReply[] {
+  const highest = Math.max(0, ...replies.map(({ peer }) => (isTrusted(peer.id) ? (peer.height ?? 0) : 0)))
+  return replies.map((reply) =>
+    (reply.peer.height ?? 0) > highest ? { ...reply, peer: { ...reply.peer, height: highest } } : reply
+  )
+}
+
 /** Adds the problem `consensus` to running members that the leader reports as stalled. Go peers report none themselves. */
 export function withStalled(replies: readonly MemberReply[]): MemberReply[] {
   const stalled = new Set(replies.flatMap((reply) => reply.stalled ?? []))

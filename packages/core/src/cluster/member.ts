@@ -52,8 +52,12 @@ export interface Member extends ShardHolder, Pick<HoldingsSource, 'holdings'> {
 
 /** Access to the other peers. */
 export interface ClusterNetwork {
-  /** Another member. Does not check whether it can be reached. */
-  member(peer: PeerId): Member
+  /**
+   * Another member. Does not check whether it can be reached.
+   *
+   * @param isTrusted - false: its replies must be small. Absent: true
+   */
+  member(peer: PeerId, isTrusted?: boolean): Member
   /** Addresses of this peer, each ending in `/p2p/<id>`. */
   addresses(): Multiaddr[]
   /** Known addresses of other peers, each ending in `/p2p/<id>`. */

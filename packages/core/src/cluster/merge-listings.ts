@@ -1,12 +1,15 @@
 import type { PeerId } from '@ipfs-cluster/api'
 import { compareText } from '@ipfs-cluster/api'
-import { pinKeyToCid, PinLine } from '../codec/index.ts'
-import type { EncodedPin, ListedPin, PeerPin, PeerStatus } from '../pintracker/index.ts'
+import type { WaitBudget } from '@ipfs-cluster/utils'
+import { pinKeyToCid, PinLine, splitPinLines } from '../codec/index.ts'
+import type { EncodedPin, ListedPin, PeerPin, PeerStatus, SettledStatus } from '../pintracker/index.ts'
 import { secondsOf } from '../pintracker/index.ts'
 import type { StoredPin } from '../state/interface.ts'
 import { KeyCursor } from './key-cursor.ts'
+import { claimedStatus, clip, clipAddresses } from './member-claims.ts'
 import { completePins, UnsentPin } from './unsent-pins.ts'
 import type { MergedPin, UnsentPinsInit } from './unsent-pins.ts'
+import { timeoutError } from './untrusted-member.ts'
 
 /** Maximum number of pins in a batch. */
 const BATCH_SIZE = 256
@@ -26,6 +29,17 @@ export interface MergeListingsInit extends UnsentPinsInit {
   expected?(after: string | undefined): AsyncIterable<readonly StoredPin[]>
   /** True if a pin is allocated to that peer. */
   isExpectedOn(pin: StoredPin, peer: PeerId): boolean
+  /** Absent: all members are trusted. */
+  untrusted?: UntrustedListings | undefined
+}
+
+/** Members that only add their status to the pins of this peer, and delay the listing for a limited time. */
+export interface UntrustedListings {
+  peers: ReadonlySet<PeerId>
+  /** Time to wait for them after the trusted members have sent their next batch. */
+  budget: WaitBudget
+  /** Milliseconds that each pin of a trusted member adds to the budget. */
+  timePerPin: number
 }
 
 /**
@@ -36,7 +50,8 @@ export async function* mergeListings(init: MergeListingsInit): AsyncGenerator<re
   const merger = new Merger(init)
   try {
     for (let batch = await merger.next(); batch !== undefined; batch = await merger.next()) {
-      if (batch.length > 0) yield await completePins(batch, init)
+      const known = await withoutInvented(batch, init)
+      if (known.length > 0) yield await completePins(known, init)
     }
     const late = merger.late()
     if (late.length > 0) yield await completePins(late, init)
@@ -45,8 +60,25 @@ export async function* mergeListings(init: MergeListingsInit): AsyncGenerator<re
   }
 }
 
+/** Drops the claims of untrusted members about pins that neither a trusted member nor the pinset of this peer has. */
+async function withoutInvented(batch: readonly MergedPin[], init: MergeListingsInit): Promise<readonly MergedPin[]> {
+  const { untrusted } = init
+  if (untrusted === undefined) return batch
+  const isTrusted = (status: PeerStatus | UnsentPin): boolean => !untrusted.peers.has(peerOf(status))
+  const keys = batch.filter(({ value, peers }) => value === undefined && !peers.every(isTrusted)).map(({ key }) => key)
+  if (keys.length === 0) return batch
+  const own = new Map<string, PinLine>()
+  for await (const { bytes } of init.ownPins(keys)) for (const line of splitPinLines(bytes)) own.set(line.key(), line)
+  return batch.flatMap((pin) => {
+    const value = pin.value ?? own.get(pin.key)
+    const peers = value === undefined ? pin.peers.filter(isTrusted) : pin.peers
+    return peers.length === 0 ? [] : { key: pin.key, value, peers }
+  })
+}
+
 interface MemberListing {
   readonly peer: PeerId
+  readonly isTrusted: boolean
   readonly cursor: KeyCursor<PeerPin>
   failure?: unknown
 }
@@ -55,6 +87,8 @@ class Merger {
   readonly #init: MergeListingsInit
   /** Sorted by peer ID. */
   readonly #members: readonly MemberListing[]
+  /** The settled statuses of untrusted members, with bounded fields. */
+  readonly #claims = new WeakMap<SettledStatus, SettledStatus>()
   #failed: MemberListing[] = []
   #expected: KeyCursor<StoredPin> | undefined
   #lastKey: string | undefined
@@ -62,13 +96,17 @@ class Merger {
   constructor(init: MergeListingsInit) {
     this.#init = init
     this.#members = [...init.listings]
-      .map(([peer, listing]) => ({ peer, cursor: new KeyCursor(listing) }))
+      .map(([peer, listing]) => ({
+        peer,
+        isTrusted: init.untrusted?.peers.has(peer) !== true,
+        cursor: new KeyCursor(listing)
+      }))
       .sort((a, b) => compareText(a.peer, b.peer))
   }
 
   /** The next pins, as far as they are known without waiting for a member; undefined at the end. */
   async next(): Promise<readonly MergedPin[] | undefined> {
-    await Promise.all(this.#members.map((member) => this.#fill(member)))
+    await this.#fillAll()
     if (this.#failed.length > 0) this.#expected ??= new KeyCursor(this.#init.expected?.(this.#lastKey) ?? nothing())
     await this.#expected?.fill()
     const batch: MergedPin[] = []
@@ -85,7 +123,7 @@ class Merger {
   /** Pins that arrived after the pins around them had been returned. */
   late(): MergedPin[] {
     const pins = new Map<string, MergedPin['peers']>()
-    for (const { cursor } of this.#members) {
+    for (const { cursor } of this.#members.filter(({ isTrusted }) => isTrusted)) {
       for (const pin of cursor.late) pins.set(pin.key, [...(pins.get(pin.key) ?? []), statusBeside(pin, undefined)])
     }
     return [...pins].map(([key, peers]) => ({ key, value: undefined, peers }))
@@ -96,14 +134,21 @@ class Merger {
     this.#expected?.close()
   }
 
-  async #fill(member: MemberListing): Promise<void> {
-    try {
-      await member.cursor.fill()
-    } catch (err) {
-      if (!this.#init.onFailure(member.peer, err)) return
-      member.failure = err
-      this.#failed = this.#members.filter(({ failure }) => failure !== undefined)
+  async #fillAll(): Promise<void> {
+    const empty = this.#members.filter(({ cursor }) => cursor.item === undefined && !cursor.isDone)
+    const errors = new Map<MemberListing, unknown>()
+    const fills = empty.map((member) => {
+      const fill = member.cursor.fill(member.isTrusted).catch((err: unknown) => void errors.set(member, err))
+      return [member, fill] as const
+    })
+    await Promise.all(fills.flatMap(([{ isTrusted }, fill]) => (isTrusted ? fill : [])))
+    const untrusted = new Map(fills.filter(([{ isTrusted }]) => !isTrusted))
+    for (const member of (await this.#init.untrusted?.budget.wait(untrusted)) ?? []) {
+      member.cursor.close()
+      errors.set(member, timeoutError())
     }
+    for (const [member, err] of errors) if (this.#init.onFailure(member.peer, err)) member.failure = err
+    if (errors.size > 0) this.#failed = this.#members.filter(({ failure }) => failure !== undefined)
   }
 
   /** @returns undefined at the end, and while the next batch of a listing is needed */
@@ -121,21 +166,37 @@ class Merger {
   #take(key: string): MergedPin {
     const value = this.#valueOf(key)
     const peers: MergedPin['peers'][number][] = []
-    for (const { cursor } of this.#members) {
+    let isConfirmed = false
+    for (const { cursor, isTrusted } of this.#members) {
       const pin = cursor.item
       if (pin?.key !== key) continue
-      peers.push(statusBeside(pin, value))
+      peers.push(isTrusted ? statusBeside(pin, value) : this.#claimOf(pin))
+      isConfirmed ||= isTrusted
       cursor.advance()
     }
+    if (isConfirmed) this.#init.untrusted?.budget.add(this.#init.untrusted.timePerPin)
     return this.#failed.length === 0 ? { key, value, peers } : this.#withFailures({ key, value, peers })
   }
 
-  /** The encoded pin of this peer, which lists lines, or else of the first member that sent it. */
+  /** The status on an untrusted member, whatever its version of the pin is. */
+  #claimOf({ peers: [status] }: PeerPin): PeerStatus {
+    const settled = 'source' in status ? status : status.settled
+    if (settled === undefined) return status.info === undefined ? status : { info: claimedStatus(status.info) }
+    let claim = this.#claims.get(settled)
+    if (claim === undefined) {
+      const { source } = settled
+      const bounded = { peername: clip(source.peername), ipfsPeerAddresses: clipAddresses(source.ipfsPeerAddresses) }
+      this.#claims.set(settled, (claim = { source: { ...source, ...bounded }, status: settled.status }))
+    }
+    return claim
+  }
+
+  /** The encoded pin of this peer, which lists lines, or else of the first trusted member that sent it. */
   #valueOf(key: string): EncodedPin | undefined {
     let value: EncodedPin | undefined
-    for (const { cursor } of this.#members) {
+    for (const { cursor, isTrusted } of this.#members) {
       const pin = cursor.item
-      if (pin?.key !== key || pin.value === undefined) continue
+      if (!isTrusted || pin?.key !== key || pin.value === undefined) continue
       if (pin.value instanceof PinLine) return pin.value
       value ??= pin.value
     }
@@ -150,8 +211,13 @@ class Merger {
     const expected = this.#expected?.item?.key === key ? this.#expected.item : undefined
     if (expected !== undefined) this.#expected?.advance()
     const cid = pinKeyToCid(key)
+    const isKnown =
+      expected !== undefined || peers.some((each) => this.#init.untrusted?.peers.has(peerOf(each)) !== true)
     const failures = this.#failed
-      .filter(({ peer }) => peers.length > 0 || (expected !== undefined && this.#init.isExpectedOn(expected, peer)))
+      .filter(
+        ({ peer }) =>
+          (isKnown && peers.length > 0) || (expected !== undefined && this.#init.isExpectedOn(expected, peer))
+      )
       .map(({ peer, failure }) => ({ info: this.#init.failure(cid, peer, failure) }))
     const all = [...peers, ...failures].sort((a, b) => compareText(peerOf(a), peerOf(b)))
     return { key, value: value ?? expected?.value, peers: all }

@@ -1,6 +1,7 @@
 import type { Alert, Metric, Multiaddr, PeerId } from '@ipfs-cluster/api'
 import { plainLine } from '@ipfs-cluster/utils'
 import type { PeerMarks } from '../repair/index.ts'
+import { clip } from './member-claims.ts'
 
 /** Metrics of all members, this peer included. */
 export interface ClusterMetrics {
@@ -35,8 +36,8 @@ export function parsePing(text: string): PingValue {
     const value = JSON.parse(text) as Record<string, unknown> | null
     const { peer_name: peername, ipfs_id: ipfsId, ipfs_addresses: addresses } = value ?? {}
     return {
-      peername: typeof peername === 'string' ? peername : '',
-      ipfsId: typeof ipfsId === 'string' ? ipfsId : '',
+      peername: typeof peername === 'string' ? clip(peername) : '',
+      ipfsId: typeof ipfsId === 'string' ? clip(ipfsId) : '',
       ipfsAddresses: Array.isArray(addresses) ? addresses.filter((each) => typeof each === 'string') : []
     }
   } catch {

@@ -9,7 +9,15 @@ import type { ClusterRepair, PeerMarks } from '../repair/index.ts'
 import { MAX_GONE_PEERS, OVERVIEW_TIMEOUT } from './defaults.ts'
 import type { GoneMember } from './known-members.ts'
 import type { Member } from './member.ts'
-import { emptyReport, ownReply, presumedReply, queryMember, withDistrust, withStalled } from './member-replies.ts'
+import {
+  emptyReport,
+  ownReply,
+  presumedReply,
+  queryMember,
+  withDistrust,
+  withStalled,
+  withTrustedHeights
+} from './member-replies.ts'
 import type { MemberReply, ReportedPeer } from './member-replies.ts'
 import type { ClusterMetrics } from './metrics.ts'
 import { livePeers, pingOf } from './metrics.ts'
@@ -18,7 +26,7 @@ import type { SafetyComponents } from './safety.ts'
 
 export interface OverviewComponents {
   peerId: PeerId
-  consensus: Pick<Consensus, 'peers' | 'quorum' | 'state' | 'progress'>
+  consensus: Pick<Consensus, 'peers' | 'quorum' | 'state' | 'progress' | 'isTrusted'>
   metrics: ClusterMetrics
   marks: Pick<PeerMarks, 'get'>
   member: (peer: PeerId) => Pick<Member, 'id' | 'report'>
@@ -62,7 +70,8 @@ export async function readState(
     consensus.state.pinsPerPeer(options),
     isLocal ? knownReplies(components, members, options) : queryMembers(components, members, options)
   ])
-  const online = withDistrust(withStalled(replies), { peerId, isFollower })
+  const isTrusted = (peer: PeerId): boolean => peer === peerId || consensus.isTrusted(peer)
+  const online = withDistrust(withStalled(withTrustedHeights(replies, isTrusted)), { peerId, isFollower })
   const peers = [...online, ...gonePeers(gone, members, allocated)]
     .map((peer) => ({
       ...peer,

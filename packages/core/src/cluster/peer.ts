@@ -202,6 +202,7 @@ export function createPeer(init: PeerInit): Peer {
     peerId,
     ...(connections && { pubsub: connections.network.pubsub }),
     ...(peerset && { peerset }),
+    isTrusted: (peer) => consensus.isTrusted(peer),
     ping: (options) => readPing(peername, ipfsIdentity, pingTimeout, options),
     informers: [
       ...informersOf(init.informers, { ipfs, tracker }),
@@ -225,7 +226,7 @@ export function createPeer(init: PeerInit): Peer {
   })
   const peerWatchInterval = init.cluster.peerWatchInterval ?? DEFAULT_PEER_WATCH_INTERVAL
   const known = new KnownMembers(
-    { log: logger.forComponent('cluster'), metrics, marks, datastore },
+    { log: logger.forComponent('cluster'), metrics, marks, datastore, isTrusted },
     { interval: peerWatchInterval, pingTtl: pingTtl(init.cluster.monitorPingInterval) }
   )
   const blockWriter: ProvisionalPins = new ProvisionalPins({
@@ -259,7 +260,11 @@ export function createPeer(init: PeerInit): Peer {
       network: members,
       ...(traces && { traces })
     },
-    { ...(init.connections && { clusterName: init.connections.clusterName }), ...init.cluster }
+    {
+      ...(init.connections && { clusterName: init.connections.clusterName }),
+      pinOnlyOnUntrustedPeers: init.balanced?.pinOnlyOnUntrustedPeers,
+      ...init.cluster
+    }
   )
   if (registry !== undefined) registerGauges(registry, { cluster, tracker, isIpfsUp: () => ipfsIdentity.isUp })
   const ipfsSwarm: IpfsSwarm = new IpfsSwarm(
@@ -269,7 +274,7 @@ export function createPeer(init: PeerInit): Peer {
       metrics,
       ipfs,
       isTrusted,
-      member: (peer) => members.member(peer),
+      member: (peer) => cluster.member(peer),
       connectedAddresses: (peer) => connections?.network.connectedAddresses(peer) ?? []
     },
     {

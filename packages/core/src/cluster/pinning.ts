@@ -13,7 +13,8 @@ import { BurstLog } from '@ipfs-cluster/utils'
 import type { AbortOptions, Logger } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import type { ItemPart, PinAddedOptions, PinPartOptions } from '../adder/interface.ts'
-import type { AllocationExplanation, Allocator, PeerVerdict } from '../allocator/index.ts'
+import { withChosenPeers } from '../allocator/index.ts'
+import type { AllocationExplanation, Allocator, PeerVerdict, StorageTrust } from '../allocator/index.ts'
 import { encodePin } from '../codec/index.ts'
 import type { ChangeOptions, Consensus, PutOptions, UnpinOptions } from '../consensus/interface.ts'
 import type { IpfsConnector } from '../ipfs/interface.ts'
@@ -36,6 +37,7 @@ export interface PinningComponents {
   consensus: Pick<Consensus, 'state' | 'logPin' | 'swapPin' | 'logUnpin'>
   ipfs: Pick<IpfsConnector, 'resolve' | 'getBlock'>
   allocator: Allocator
+  isTrustedToStore: StorageTrust
   parts: ItemParts
   /** Resolves when these pins are pinned on their peers. */
   untilPinned(pins: AsyncIterable<Pin>, options: AbortOptions): Promise<void>
@@ -282,7 +284,7 @@ export class Pinning {
     const allocations = await this.#allocations(pin, existing, options)
     const where = isPinnedEverywhere(pin) ? 'everywhere' : `on ${allocations.join(', ')}`
     this.#changeLog.debug('put into the pinset', `pinning ${cidToText(pin.cid)} ${where}`)
-    return { ...pin, allocations }
+    return withChosenPeers({ ...pin, allocations }, this.#components.isTrustedToStore)
   }
 
   /**

@@ -55,6 +55,8 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
   gauge('pins_unavailable', async () => (await safety()).unavailable)
   gauge('pins_under_replicated', async () => (await safety()).underReplicated)
   gauge('pins_uncertain', async () => (await safety()).pins.uncertain)
+  gauge('pins_untrusted_only', async () => (await safety()).pins.untrusted.only)
+  gauge('replicas_untrusted', async () => (await safety()).pins.untrusted.replicas)
   gauge('pins_retained', () => tracker.operationTotals().retained)
   gauge('pins_replacing', () => cluster.replacements().length)
   gauges('erasure_items', async () => {

@@ -66,9 +66,10 @@ async function* listOneByOne(
   async function* each(): AsyncGenerator<string, void, undefined> {
     yield* keys
   }
-  const pins = mapAhead(each(), STATUS_CONCURRENCY, async (key) =>
-    detailedPin(key, await rpc.call(peer, SERVICES.PinTracker.Status, pinKeyToCid(key), options))
-  )
+  const pins = mapAhead(each(), STATUS_CONCURRENCY, async (key) => {
+    const cid = pinKeyToCid(key)
+    return detailedPin(key, { ...(await rpc.call(peer, SERVICES.PinTracker.Status, cid, options)), cid, peer })
+  })
   for await (const pin of pins) {
     const { status } = infoOf(pin)
     if (status !== 'unpinned' && matchesFilter(status, filter)) yield [pin]

@@ -1,6 +1,6 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { Id, IpfsRepoStat, PeerId, PinInfo, RepoGc, StatusFilter } from '@ipfs-cluster/api'
-import type { RpcClient, UnaryMethod } from '@ipfs-cluster/gorpc'
+import type { RpcClient, StreamingMethod, UnaryMethod } from '@ipfs-cluster/gorpc'
 import { DeadPeerDetection, endIfDead, withDeadline, withTimeout } from '@ipfs-cluster/utils'
 import type { AbortOptions, DeadPeerDetectionInit } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
@@ -28,7 +28,7 @@ export interface Extensions {
 /**
  * Another member, called over RPC. As in the Go release, its ID and the status of one CID have a timeout of 15 seconds,
  * and requests for all of its pins have none. But all of these end soon if the member hangs, see
- * {@link DeadPeerDetection}.
+ * {@link DeadPeerDetection}. Replies are attributed to the peer of the connection, whichever peer they name.
  */
 export class RemoteMember implements Member {
   readonly #rpc: RpcClient
@@ -48,7 +48,7 @@ export class RemoteMember implements Member {
   }
 
   async id(options?: AbortOptions): Promise<Id> {
-    return this.#callWithTimeout(Cluster.ID, {}, options)
+    return { ...(await this.#callWithTimeout(Cluster.ID, {}, options)), id: this.#peer }
   }
 
   peers(options?: AbortOptions): AsyncIterable<Id> {
@@ -56,13 +56,11 @@ export class RemoteMember implements Member {
   }
 
   async status(cid: CID, options?: AbortOptions): Promise<PinInfo> {
-    return this.#callWithTimeout(PinTracker.Status, cid, options)
+    return this.#statusOf(cid, await this.#callWithTimeout(PinTracker.Status, cid, options))
   }
 
   statusAll(filter: StatusFilter, options?: AbortOptions): AsyncIterable<PinInfo> {
-    return endIfDead(this.#detection(options), (limited) =>
-      this.#rpc.stream(this.#peer, PinTracker.StatusAll, [filter], limited)
-    )
+    return this.#statuses(PinTracker.StatusAll, [filter], options)
   }
 
   async *list(
@@ -77,13 +75,11 @@ export class RemoteMember implements Member {
   }
 
   async recover(cid: CID, options?: AbortOptions): Promise<PinInfo> {
-    return this.#callWithTimeout(PinTracker.Recover, cid, options)
+    return this.#statusOf(cid, await this.#callWithTimeout(PinTracker.Recover, cid, options))
   }
 
   recoverAll(options?: AbortOptions): AsyncIterable<PinInfo> {
-    return endIfDead(this.#detection(options), (limited) =>
-      this.#rpc.stream(this.#peer, Cluster.RecoverAllLocal, [], limited)
-    )
+    return this.#statuses(Cluster.RecoverAllLocal, [], options)
   }
 
   async holdings(options: AbortOptions = {}): Promise<PeerHoldings | undefined> {
@@ -96,7 +92,7 @@ export class RemoteMember implements Member {
   }
 
   async repoGc(options?: AbortOptions): Promise<RepoGc> {
-    return this.#rpc.call(this.#peer, Cluster.RepoGCLocal, {}, options)
+    return { ...(await this.#rpc.call(this.#peer, Cluster.RepoGCLocal, {}, options)), peer: this.#peer }
   }
 
   async repoStat(options?: AbortOptions): Promise<IpfsRepoStat> {
@@ -138,9 +134,22 @@ export class RemoteMember implements Member {
       areAllSent = true
     }
     // There are no replies: the end of the stream is the end of the call.
-    for await (const _ of this.#rpc.stream(this.#peer, IPFSConnector.BlockStream, messages(), options));
+    for await (const _ of this.#rpc.stream(this.#peer, IPFSConnector.BlockStream, messages(), options)) {
+      throw new ClusterError('ERR_BAD_ENCODING', `${this.#peer} sent a reply to a stream of blocks`)
+    }
     if (areAllSent) return
     throw new ClusterError('ERR_BLOCK_PUT', `${this.#peer} did not receive all blocks`)
+  }
+
+  /** @throws ClusterError `ERR_BAD_ENCODING` if the status is that of another CID */
+  #statusOf(cid: CID, info: PinInfo): PinInfo {
+    if (!info.cid.equals(cid)) throw new ClusterError('ERR_BAD_ENCODING', 'it sent the status of another CID')
+    return { ...info, peer: this.#peer }
+  }
+
+  async *#statuses<A>(method: StreamingMethod<A, PinInfo>, args: A[], options?: AbortOptions): AsyncIterable<PinInfo> {
+    const infos = endIfDead(this.#detection(options), (limited) => this.#rpc.stream(this.#peer, method, args, limited))
+    for await (const info of infos) yield { ...info, peer: this.#peer }
   }
 
   async #callExtension<A, R>(method: UnaryMethod<A, R>, argument: A, options: AbortOptions): Promise<R> {

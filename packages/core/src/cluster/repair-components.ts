@@ -13,7 +13,7 @@ import { labelOf } from './metrics.ts'
 
 export interface RepairSources extends Pick<
   RepairComponents,
-  'logger' | 'peerId' | 'allocator' | 'marks' | 'holdings' | 'canRebuild' | 'requestScan'
+  'logger' | 'peerId' | 'allocator' | 'isTrustedToStore' | 'marks' | 'holdings' | 'canRebuild' | 'requestScan'
 > {
   consensus: PeerComponents['consensus']
   metrics: PeerComponents['metrics']

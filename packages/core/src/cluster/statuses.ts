@@ -10,7 +10,7 @@ import {
 } from '@ipfs-cluster/api'
 import type { GlobalPinInfo, PeerId, Pin, PinInfo, StatusFilter, TrackerStatus } from '@ipfs-cluster/api'
 import { isRefusal } from '@ipfs-cluster/gorpc'
-import { isTimeout, messageOf, withDeadline } from '@ipfs-cluster/utils'
+import { isTimeout, messageOf, WaitBudget, withDeadline } from '@ipfs-cluster/utils'
 import type { AbortOptions, Logger } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import { pinKeyToCid } from '../codec/index.ts'
@@ -29,10 +29,11 @@ import { isCodedItem, isPinnedEverywhere } from '../state/index.ts'
 import type { PinState } from '../state/interface.ts'
 import type { CodedStatus } from './coded-statuses.ts'
 import { codedStatusOf, concernsCodedItems, withCodedItems } from './coded-statuses.ts'
-import { MEMBER_TIMEOUT } from './defaults.ts'
+import { MAX_UNTRUSTED_RECOVERED, MEMBER_TIMEOUT, UNTRUSTED_LIMITS } from './defaults.ts'
 import { addPinInfo, decodeListedPin, emptyGlobalPinInfo, globalPinInfoOf } from './global-pin-info.ts'
 import type { Member } from './member.ts'
 import { mergeListings } from './merge-listings.ts'
+import type { UntrustedListings } from './merge-listings.ts'
 import type { ClusterMetrics } from './metrics.ts'
 import { pingOf } from './metrics.ts'
 
@@ -41,9 +42,11 @@ export interface StatusesComponents {
   peerId: PeerId
   state: PinState
   metrics: ClusterMetrics
-  consensus: Pick<Consensus, 'peers'>
+  consensus: Pick<Consensus, 'peers' | 'isTrusted'>
   erasure: Pick<Erasure, 'conditions' | 'conditionOf'>
   member(peer: PeerId): Member
+  /** Logs once that a call to an untrusted member was cut off. */
+  onCutOff(peer: PeerId, reason: string): void
 }
 
 type Query = (member: Member, options: AbortOptions) => Promise<PinInfo>
@@ -176,6 +179,7 @@ export class Statuses {
     // The status of all pins on a failed peer differs in the CID only.
     const failures = new Map<PeerId, PinInfo>()
     yield* mergeListings({
+      untrusted: await this.#untrustedListings(members),
       listings: new Map(members.map((peer) => [peer, this.#components.member(peer).list(filter, options)])),
       onFailure: (peer, err) => {
         options.signal?.throwIfAborted()
@@ -193,6 +197,17 @@ export class Statuses {
         expected: (after) => state.listStored({ ...options, ...(after !== undefined && { after }) })
       })
     })
+  }
+
+  async #untrustedListings(members: readonly PeerId[]): Promise<UntrustedListings | undefined> {
+    const peers = new Set(members.filter((peer) => !this.#isTrusted(peer)))
+    if (peers.size === 0) return undefined
+    const { timeout, timePerPin } = UNTRUSTED_LIMITS
+    return { peers, timePerPin, budget: new WaitBudget(timeout + timePerPin * (await this.#components.state.count())) }
+  }
+
+  #isTrusted(peer: PeerId): boolean {
+    return peer === this.#components.peerId || this.#components.consensus.isTrusted(peer)
   }
 
   #tryDecode(pin: ListedPin): GlobalPinInfo | undefined {
@@ -277,7 +292,8 @@ export class Statuses {
     const infos = peers.map(async (peer): Promise<PinInfo[]> => {
       try {
         const member = this.#components.member(peer)
-        return [await withDeadline(MEMBER_TIMEOUT, options.signal, (signal) => query(member, { signal }))]
+        const info = await withDeadline(MEMBER_TIMEOUT, options.signal, (signal) => query(member, { signal }))
+        return [this.#isTrusted(peer) ? info : withPin(info, pin)]
       } catch (err) {
         options.signal?.throwIfAborted()
         if (!isRefusal(err)) return [this.#failure(pin, peer, err)]
@@ -295,9 +311,16 @@ export class Statuses {
   ): AsyncIterable<GlobalPinInfo> {
     const found = new Map<CidKey, GlobalPinInfo>()
     const failed = new Map<PeerId, unknown>()
+    let claims = 0
     const collectOne = async (peer: PeerId): Promise<void> => {
       try {
-        for await (const info of query(this.#components.member(peer))) addTo(found, info)
+        for await (const info of query(this.#components.member(peer))) {
+          if (this.#isTrusted(peer)) addTo(found, info)
+          else if (claims < MAX_UNTRUSTED_RECOVERED) {
+            const pin = await this.#components.state.get(info.cid, options)
+            if (pin !== undefined && claims++ < MAX_UNTRUSTED_RECOVERED) addTo(found, withPin(info, pin))
+          }
+        }
       } catch (err) {
         options.signal?.throwIfAborted()
         if (!isRefusal(err)) failed.set(peer, err)
@@ -305,7 +328,10 @@ export class Statuses {
     }
     await Promise.all(members.map(collectOne))
     for (const [peer, err] of failed) {
-      for (const { cid } of found.values()) addTo(found, this.#failure(emptyPin(cid), peer, err))
+      const failure = this.#failure(emptyPin(UNDEFINED_CID), peer, err)
+      for (const global of found.values()) {
+        if (this.#isTrusted(peer) || claims++ < MAX_UNTRUSTED_RECOVERED) addPinInfo(global, failure)
+      }
     }
     yield* found.values()
   }
@@ -322,7 +348,9 @@ export class Statuses {
   }
 
   #logFailure(peer: PeerId, err: unknown): void {
-    this.#components.log.error(`${peer} could not list its pins: ${plainReason(messageOf(err))}`)
+    const reason = `could not list its pins: ${plainReason(messageOf(err))}`
+    if (this.#isTrusted(peer)) this.#components.log.error(`${peer} ${reason}`)
+    else this.#components.onCutOff(peer, reason)
   }
 
   #failure(pin: Pin, peer: PeerId, err: unknown): PinInfo {
@@ -363,6 +391,11 @@ function bitsOf(...statuses: TrackerStatus[]): StatusFilter {
 }
 
 const UNPIN_STATUSES: readonly TrackerStatus[] = ['unpin_queued', 'unpinning', 'unpin_error']
+
+/** The claim of an untrusted member, with the fields of the pin as this peer has it. */
+function withPin(info: PinInfo, { name, allocations, origins, timestamp, metadata }: Pin): PinInfo {
+  return { ...info, name, allocations, origins, created: timestamp, metadata }
+}
 
 function addTo(found: Map<CidKey, GlobalPinInfo>, info: PinInfo): void {
   const key = keyOfCid(info.cid)

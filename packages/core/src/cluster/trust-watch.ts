@@ -90,6 +90,7 @@ export class TrustWatch implements Startable {
     const others = (await consensus.peers(options)).filter((peer) => peer !== peerId)
     this.#forgetOthers(new Set(others))
     const due = others.filter((peer) => (this.#dueAt.get(peer) ?? -Infinity) <= this.#now())
+    due.sort((a, b) => Number(consensus.isTrusted(b)) - Number(consensus.isTrusted(a)))
     await Promise.all(due.slice(0, MAX_PARALLEL_TRUST_CHECKS).map((peer) => this.#checkOne(peer, options)))
     this.#report(others)
   }

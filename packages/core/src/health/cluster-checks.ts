@@ -54,6 +54,21 @@ const copies: Check = {
   }
 }
 
+const untrusted: Check = {
+  name: 'untrusted',
+  ok: 'no pin depends on untrusted peers alone, unless that is configured',
+  find({
+    pins: {
+      untrusted: { only, counted: isConfigured }
+    }
+  }) {
+    if (only === 0 || isConfigured) return undefined
+    const advice =
+      'list them with "ipfs-cluster-ctl pin ls --copies uncertain", set cluster.pin_only_on_trusted_peers, and pin them again'
+    return { state: 'warning', text: `${counted(only, 'pin')} ${has(only)} no replica on a trusted peer`, advice }
+  }
+}
+
 const shards: Check = {
   name: 'shards',
   ok: 'every erasure-coded item has its full redundancy',
@@ -167,7 +182,7 @@ const versions: Check = {
 }
 
 /** Checks of the cluster as a whole that a peer can make without asking others. */
-export const clusterChecks: readonly Check[] = [majority, copies, shards, members, repair]
+export const clusterChecks: readonly Check[] = [majority, copies, untrusted, shards, members, repair]
 
 /** Checks that compare the peers with each other. */
 export const comparisons: readonly Check[] = [trust, height, clock, versions]

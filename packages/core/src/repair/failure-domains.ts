@@ -18,3 +18,8 @@ export function failureDomainsOf(metrics: TagSource): (peer: PeerId) => readonly
     .map((name) => ({ name, values: new Map(metrics.latest(name).map(({ peer, value }) => [peer, value])) }))
   return (peer) => tags.map(({ name, values }) => `${name}=${values.get(peer) ?? ''}`)
 }
+
+/** Peers with any valid metric. An allocator may choose them, even without a ping. */
+export function peersWithMetrics(metrics: TagSource): PeerId[] {
+  return [...new Set(metrics.names().flatMap((name) => metrics.latest(name).map(({ peer }) => peer)))]
+}

@@ -1,7 +1,7 @@
 import type { BlockingPinInfo, Id, IpfsRepoStat, PeerId, Pin, PinInfo } from '@ipfs-cluster/api'
 import type { AbortOptions, ComponentLogger } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
-import type { Allocator } from '../allocator/index.ts'
+import type { Allocator, StorageTrust } from '../allocator/index.ts'
 import type { Consensus } from '../consensus/interface.ts'
 import type { ClusterHoldings } from '../replicas/index.ts'
 import type { ShardNeighbours } from '../shards/index.ts'
@@ -70,6 +70,7 @@ export interface RepairComponents extends TagSource {
   peerId: PeerId
   consensus: Pick<Consensus, 'state' | 'peers' | 'isTrusted' | 'logPin' | 'leader'>
   allocator: Allocator
+  isTrustedToStore: StorageTrust
   marks: PeerMarks
   holdings: Pick<ClusterHoldings, 'fullPeers' | 'lastMissing' | 'nodeDownFor' | 'refresh' | 'retainersOf'>
   /** Name and ID of a peer, for log lines. */

@@ -5,7 +5,7 @@ import { pinKey } from '../codec/index.ts'
 import { MAX_SHARDS, placeShards } from '../erasure/index.ts'
 import type { ShardSite } from '../erasure/index.ts'
 import { FAILURE_TTL } from './defaults.ts'
-import { failureDomainsOf } from './failure-domains.ts'
+import { failureDomainsOf, peersWithMetrics } from './failure-domains.ts'
 import type { RepairComponents } from './interface.ts'
 import type { PeerStates } from './peer-states.ts'
 
@@ -28,9 +28,14 @@ export class PeerFinder {
     // Peers that retain the content need not fetch it, and may have its only replicas.
     const retainers = this.#components.holdings.retainersOf(pinKey(pin.cid))
     if (pin.type !== 'shard-pin') {
-      return this.#allocate(retainers.length === 0 ? pin : { ...pin, userAllocations: retainers }, wanted, options)
+      return this.#allocateReplicas(
+        retainers.length === 0 ? pin : { ...pin, userAllocations: retainers },
+        wanted,
+        staying,
+        options
+      )
     }
-    const able = await this.#allocate(pin, MAX_SHARDS, options)
+    const able = await this.#allocateTrusted(pin, MAX_SHARDS, options)
     const retaining = able.filter((peer) => retainers.includes(peer))
     if (able.length === 0 || retaining.length >= wanted) return retaining.slice(0, wanted)
     const neighbours = await this.#components.neighbours(pin, options)
@@ -43,7 +48,7 @@ export class PeerFinder {
 
   /** Peers that can store shards, best first. */
   async sites(pin: Pin, options: AbortOptions): Promise<ShardSite[]> {
-    const able = await this.#allocate({ ...pin, allocations: [] }, MAX_SHARDS, options)
+    const able = await this.#allocateTrusted({ ...pin, allocations: [] }, MAX_SHARDS, options)
     return able.filter((peer) => !this.hasFailed(peer)).map(this.#sites())
   }
 
@@ -90,13 +95,41 @@ export class PeerFinder {
     return [best, candidates, able].find(({ length }) => length > 0) ?? []
   }
 
-  async #allocate(pin: Pin, wanted: number, options: AbortOptions): Promise<PeerId[]> {
+  /** Includes a trusted peer unless one stays. If there is none, untrusted ones only restore the minimum of replicas. */
+  async #allocateReplicas(
+    pin: Pin,
+    wanted: number,
+    staying: readonly PeerId[],
+    options: AbortOptions
+  ): Promise<PeerId[]> {
+    const isTrusted = (peer: PeerId): boolean => this.#components.isTrustedToStore(peer, pin)
+    const ranked = await this.#allocate(pin, wanted, options)
+    if (ranked.length === 0 || [...staying, ...ranked].some(isTrusted)) return ranked
+    const trusted = await this.#allocateTrusted(pin, 1, options)
+    if (trusted.length > 0) return [...trusted, ...ranked].slice(0, wanted)
+    return pin.allocations?.some(isTrusted) === true
+      ? ranked.slice(0, Math.max(0, pin.replicationFactorMin - staying.length))
+      : ranked
+  }
+
+  async #allocateTrusted(pin: Pin, wanted: number, options: AbortOptions): Promise<PeerId[]> {
+    const isTrusted = (peer: PeerId): boolean => this.#components.isTrustedToStore(peer, pin)
+    const untrusted = peersWithMetrics(this.#components).filter((peer) => !isTrusted(peer))
+    return (await this.#allocate(pin, wanted, options, untrusted)).filter(isTrusted)
+  }
+
+  async #allocate(
+    pin: Pin,
+    wanted: number,
+    options: AbortOptions,
+    excluded: readonly PeerId[] = []
+  ): Promise<PeerId[]> {
     const { allocator, marks, states } = this.#components
     const refusing = this.#components.refusing()
     const marked = marks.list().map(({ peer }) => peer)
     // A peer that refuses calls would never report the content, so the pin would wait forever. The metrics of an
     // offline peer may not have expired yet.
-    const exclude = [...new Set([...(pin.allocations ?? []), ...marked, ...refusing, ...states.offline()])]
+    const exclude = [...new Set([...(pin.allocations ?? []), ...marked, ...refusing, ...states.offline(), ...excluded])]
     if (!states.hasOthers(exclude)) return []
     const request = { ...pin, allocations: [], replicationFactorMin: 1, replicationFactorMax: wanted }
     try {

@@ -3,7 +3,10 @@ import { SETTLE_TIME } from './defaults.ts'
 import type { MarkKind } from './mark.ts'
 import type { PeerState } from './plan.ts'
 
-/** Maximum number of offline peers. Pins may name any number of others, which count as away. */
+/**
+ * Maximum number of offline peers, half of which is reserved for trusted ones. Pins may name any number of others, which
+ * count as away.
+ */
 const MAX_PEERS = 10_000
 
 /** Times until an offline peer counts as gone, in milliseconds. */
@@ -28,6 +31,7 @@ interface OfflinePeer {
 export class PeerStates {
   readonly #init: PeerStatesInit
   readonly #kindOf: (peer: PeerId) => MarkKind
+  readonly #isTrusted: (peer: PeerId) => boolean
   #online = new Set<PeerId>()
   readonly #offline = new Map<PeerId, OfflinePeer>()
   /** Times at which peers came back online. */
@@ -35,7 +39,12 @@ export class PeerStates {
   #hasStarted = false
   #hasSeenOthers = false
 
-  constructor(init: PeerStatesInit, kindOf: (peer: PeerId) => MarkKind) {
+  constructor(
+    init: PeerStatesInit,
+    kindOf: (peer: PeerId) => MarkKind,
+    isTrusted: (peer: PeerId) => boolean = () => true
+  ) {
+    this.#isTrusted = isTrusted
     this.#init = init
     this.#kindOf = kindOf
   }
@@ -124,7 +133,7 @@ export class PeerStates {
 
   #addOffline(peer: PeerId, now: number, wasOnline: boolean): OfflinePeer {
     const entry = { since: now, wasOnline }
-    if (this.#offline.size < MAX_PEERS) this.#offline.set(peer, entry)
+    if (this.#offline.size < MAX_PEERS / (this.#isTrusted(peer) ? 1 : 2)) this.#offline.set(peer, entry)
     return entry
   }
 

@@ -26,6 +26,8 @@ const NONE: PinPlan = { action: 'none' }
 /** Conditions of a plan besides the pin. */
 export interface PlanRules {
   stateOf(peer: PeerId): PeerState
+  /** True if the claim of a peer counts as a replica. Absent: that of every peer. */
+  isTrusted?(peer: PeerId): boolean
   /** Replace lost copies. Those of leaving peers are always replaced. */
   repairs: boolean
   /** Remove surplus peers even if none of them is gone or leaving. */
@@ -36,7 +38,7 @@ export interface PlanRules {
 
 /**
  * Plans the next step for a pin. A pin with too few copies gets its maximum, like a new pin; each leaving peer is
- * replaced by one other. Peers are removed only in a later step, once there are enough other copies.
+ * replaced by one other, and so is the last trusted one. Peers are removed only in a later step, once there are enough other copies.
  */
 export function planPin(pin: Copies, rules: PlanRules): PinPlan {
   const { replicationFactorMin: min, replicationFactorMax: max } = pin
@@ -49,6 +51,11 @@ export function planPin(pin: Copies, rules: PlanRules): PinPlan {
   const copies = leaving > 0 ? (rules.copies ?? copiesToKeep(pin, staying + leaving)) : 0
   if (staying < copies) return { action: 'allocate', needed: copies - staying, wanted: copies - staying }
   if (rules.repairs && staying < min) return { action: 'allocate', needed: min - staying, wanted: max - staying }
+  const trusted = states.filter((_, i) => rules.isTrusted?.(allocations[i] ?? '') ?? true)
+  const isLastTrustedLost = !trusted.includes('online') && !trusted.includes('away')
+  if (isLastTrustedLost && (trusted.includes('leaving') || (rules.repairs && trusted.length > 0))) {
+    return { action: 'allocate', needed: 1, wanted: 1 }
+  }
   if (leaving > 0) return { action: 'trim' }
   const hasSurplus = allocations.length > max && (rules.trims || (rules.repairs && count('gone') > 0))
   return hasSurplus ? { action: 'trim' } : NONE
@@ -67,12 +74,15 @@ export interface Holder {
   readonly isPinned: boolean
   /** True if the peer is known not to have the content. */
   readonly lacksContent?: boolean
+  /** True if its claim to have the content does not count as a replica. */
+  readonly isUntrusted?: boolean
 }
 
 /**
  * Removes the peers that are not needed any more, and returns the others: leaving peers once `copies` others have the
  * content, or at once if they lack it themselves; and while there are more than the maximum, first gone peers, then those without the content, then those
- * allocated last. At least the minimum of copies on other peers remains after each removal.
+ * allocated last. At least the minimum of copies on other peers remains after each removal. A trusted peer is removed only once
+ * another trusted one has the content.
  *
  * @param copies - see {@link copiesToKeep}
  */
@@ -82,14 +92,17 @@ export function trim(pin: Copies, holders: readonly Holder[], copies: number): P
   const pinnedWithout = (peer: PeerId): number =>
     kept.filter((each) => each.isPinned && each.state !== 'leaving' && each.peer !== peer).length
   const staying = (): number => kept.filter(({ state }) => state !== 'leaving').length
-  for (const { peer, state, lacksContent = false } of [...holders]
+  for (const { peer, state, lacksContent = false, isUntrusted = false } of [...holders]
     .reverse()
     .sort((a, b) => removalOrder(a) - removalOrder(b))) {
     const isRemovable =
       state === 'leaving'
         ? (lacksContent ? staying() : pinnedWithout(peer)) >= copies
         : staying() > max && pinnedWithout(peer) >= min
-    if (isRemovable) kept = kept.filter((each) => each.peer !== peer)
+    const isTrustedReplica = (each: Holder): boolean =>
+      each.peer !== peer && each.isPinned && each.state !== 'leaving' && each.isUntrusted !== true
+    const isLastTrusted = !isUntrusted && !lacksContent && !kept.some(isTrustedReplica)
+    if (isRemovable && !isLastTrusted) kept = kept.filter((each) => each.peer !== peer)
   }
   return kept.map(({ peer }) => peer)
 }

@@ -149,7 +149,7 @@ export class Reallocator {
       const isDown = state === 'away' || holdings.nodeDownFor(peer) > 0
       return isDown && marks.kindOf(peer) !== 'maintenance' ? 'gone' : state
     }
-    const plan = planPin(pin, { stateOf, repairs: true, trims: false })
+    const plan = planPin(pin, { stateOf, isTrusted: this.#trustFor(pin), repairs: true, trims: false })
     if (plan.action === 'none') return []
     if (!isDryRun) await this.#waitForRoom(options)
     const staying = [...(pin.allocations ?? []).filter((peer) => stateOf(peer) !== 'gone'), ...avoid]
@@ -177,7 +177,7 @@ export class Reallocator {
       copies.allocations?.includes(peer) === true && holdings.lastMissing(peer).size > 0
     if (holdings.fullPeers().some(isOverloaded)) return false
     const rules = { stateOf: (peer: PeerId) => states.get(peer, now), repairs: this.#repairs, trims: true }
-    return planPin(copies, rules).action === 'none'
+    return planPin(copies, { ...rules, isTrusted: this.#trustFor() }).action === 'none'
   }
 
   /**
@@ -283,11 +283,16 @@ export class Reallocator {
     const repairs = isCodedShard(pin) ? this.#rebuildsShards : this.#repairs
     const rules: PlanRules = {
       stateOf: (peer) => this.#stateOf(pin, peer),
+      isTrusted: this.#trustFor(pin),
       repairs,
       trims: waiting !== undefined || (repairs && this.#isAbandoned(pin)),
       ...(waiting !== undefined && waiting.copies > 0 && { copies: waiting.copies })
     }
     return planPin(pin, rules)
+  }
+
+  #trustFor(pin?: Pin): (peer: PeerId) => boolean {
+    return (peer) => this.#components.isTrustedToStore(peer, pin)
   }
 
   /** True if nobody is expected to remove the surplus allocations of a pin. */
@@ -377,7 +382,7 @@ export class Reallocator {
         const state = this.#stateOf(pin, peer)
         const lacksContent = state === 'leaving' && (await this.#lacksContent(peer, pin.cid, options))
         // Assumes that all peers have the content, until they are queried.
-        return { peer, state, isPinned: state === 'online', lacksContent }
+        return { peer, state, isPinned: state === 'online', lacksContent, isUntrusted: !this.#trustFor(pin)(peer) }
       })
     )
     for (const [i, holder] of [...holders.entries()].reverse()) {

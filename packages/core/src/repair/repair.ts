@@ -103,7 +103,8 @@ export class Repair implements ClusterRepair {
     } = init.repair ?? {}
     this.#states = new PeerStates(
       { after: after ?? 0, shardsAfter, unseenAfter: UNSEEN_PINGS * ping, lostAfter: LOST_PINGS * ping },
-      (peer) => marks.kindOf(peer)
+      (peer) => marks.kindOf(peer),
+      (peer) => components.isTrustedToStore(peer)
     )
     const withStates = { ...components, states: this.#states }
     const finder = new PeerFinder(withStates)
@@ -444,7 +445,8 @@ export class Repair implements ClusterRepair {
           loads.set(peer, {
             used: Number(repoSize),
             capacity: Number(storageMax),
-            group: domainsOf(peer).join('\n')
+            // Replicas must not move from trusted peers to untrusted ones.
+            group: [this.#components.isTrustedToStore(peer), ...domainsOf(peer)].join('\n')
           })
         } catch (err) {
           options.signal?.throwIfAborted()

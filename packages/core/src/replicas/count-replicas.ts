@@ -47,7 +47,9 @@ export async function countReplicas(
   const allocations = await state.allocationCounts(options)
   const { classes, uncounted } = await classify(state, allocations, holders, options)
   const after = holders.without(without)
-  const tally = new Tally(after.peers.values().reduce((sum, each) => sum + doubtOf(each), 0))
+  const reliable = after.reliable()
+  const untrusted = { replicas: 0, only: 0, counted: holders.untrusted?.areCounted ?? false }
+  const tally = new Tally(reliable.values().reduce((sum, each) => sum + doubtOf(each), 0))
   // A lost peer with unknown holdings may retain any pin.
   const affectsAll = after === holders || without.some((peer) => holders.peers.get(peer)?.node === 'unknown')
   let alreadyUnavailable = 0
@@ -55,20 +57,25 @@ export async function countReplicas(
     const now = holders.replicasOf(placement, key)
     const left = after === holders ? now : after.replicasOf(placement, key)
     if (possibleOf(now) === 0) alreadyUnavailable += count
+    untrusted.replicas += count * left.claimed.length
+    const possible = [...left.held, ...left.presumed, ...left.unknown]
+    if (possible.length > 0 && possible.every((peer) => holders.untrusted?.peers.has(peer))) untrusted.only += count
     const isAffected = affectsAll || possibleOf(left) < possibleOf(now)
     tally.add({ replicas: left, count, isEverywhere: isPinnedEverywhere(placement), isAffected })
   }
   if (uncounted > 0) tally.addUncounted(uncounted, await uncountedLosses(state, allocations, after, options))
   const unmerged = Math.max(
     0,
-    ...holders.peers.values().map((each) => (isBehind && each.node === 'up' ? -each.lag : 0))
+    ...holders
+      .reliable()
+      .values()
+      .map((each) => (isBehind && each.node === 'up' ? -each.lag : 0))
   )
   tally.addUncounted(unmerged, unmerged)
   const { pins, possiblyUnavailable } = tally.end()
   const allocatedEverywhere = allocations.sets.values().find(({ peers }) => peers === undefined)?.count ?? 0
   let retained = 0
-  for (const each of after.peers.values())
-    if (each.node === 'up') retained += each.retained.size + each.unlistedRetained
+  for (const each of reliable.values()) if (each.node === 'up') retained += each.retained.size + each.unlistedRetained
   // A lost peer may have the only replica of a pin that it has not listed, or that this peer has not merged yet.
   let unaccounted = 0
   for (const peer of new Set(without)) {
@@ -78,7 +85,7 @@ export async function countReplicas(
     else if (lost?.node === 'unknown') unaccounted += alreadyUnavailable
   }
   return {
-    pins: { ...pins, retained, allocatedEverywhere },
+    pins: { ...pins, retained, allocatedEverywhere, untrusted },
     alreadyUnavailable,
     possiblyUnavailable: possiblyUnavailable + unaccounted
   }
@@ -133,7 +140,7 @@ async function uncountedLosses(
   holders: Holders,
   options: AbortOptions
 ): Promise<number> {
-  const up = new Set([...holders.peers].flatMap(([peer, { node }]) => (node === 'up' ? peer : [])))
+  const up = new Set([...holders.reliable()].flatMap(([peer, { node }]) => (node === 'up' ? peer : [])))
   const shortIds = new Set(up.values().map(shortIdOfPeer))
   let losses = 0
   for (const [peer, count] of await state.pinsPerPeer(options)) if (!up.has(peer)) losses += count
@@ -196,7 +203,7 @@ class Tally {
     this.#possiblyUnavailable += uncertain
   }
 
-  end(): { pins: Omit<PinsOverview, 'retained' | 'allocatedEverywhere'>; possiblyUnavailable: number } {
+  end(): { pins: Omit<PinsOverview, 'retained' | 'allocatedEverywhere' | 'untrusted'>; possiblyUnavailable: number } {
     const sorted = this.#presumed.toSorted((a, b) => marginOf(a) - marginOf(b))
     for (const alike of Map.groupBy(sorted, ({ replicas }) => copyStateOf(replicas, true)).values()) {
       let doubt = this.#doubt

@@ -1,4 +1,5 @@
-import type { CopyState, PeerId } from '@ipfs-cluster/api'
+import type { CopyState, PeerId, Pin } from '@ipfs-cluster/api'
+import type { StorageTrust } from '../allocator/index.ts'
 import { isPinnedEverywhere } from '../state/index.ts'
 import type { Placement } from '../state/index.ts'
 
@@ -24,7 +25,10 @@ export interface Replicas {
   readonly held: readonly PeerId[]
   /** They hold most of their pins, but cannot list all that they lack. */
   readonly presumed: readonly PeerId[]
+  /** Their holdings are unknown, or they claim to hold it and are not trusted. */
   readonly unknown: readonly PeerId[]
+  /** The untrusted peers that claim to hold it. They are also in one of the lists above. */
+  readonly claimed: readonly PeerId[]
   /** Number of peers that should hold it. */
   readonly wanted: number
   /** Minimum number of replicas, at least 1. */
@@ -42,17 +46,28 @@ export interface HoldersInit {
    * @default none
    */
   readonly lost?: ReadonlySet<PeerId>
+  /** Absent: all peers are trusted. */
+  readonly untrusted?: UntrustedHolders | undefined
+}
+
+export interface UntrustedHolders {
+  readonly peers: ReadonlySet<PeerId>
+  /** True if the operator relies on untrusted peers, so that all of their claims count. */
+  readonly areCounted: boolean
+  readonly isTrustedToStore: StorageTrust
 }
 
 /** A snapshot of what the IPFS nodes of the cluster hold. Pure, and immutable. */
 export class Holders {
   readonly peers: ReadonlyMap<PeerId, HolderState>
+  readonly untrusted: UntrustedHolders | undefined
   readonly #everywhere: readonly PeerId[]
   readonly #lost: ReadonlySet<PeerId>
   /** Peers that hold some pins that are not allocated to them, or may. */
   readonly #retaining: readonly PeerId[]
 
-  constructor({ peers, everywhere, lost = new Set() }: HoldersInit) {
+  constructor({ peers, everywhere, lost = new Set(), untrusted }: HoldersInit) {
+    this.untrusted = untrusted
     this.peers = lost.size === 0 ? peers : new Map([...peers].filter(([peer]) => !lost.has(peer)))
     this.#everywhere = everywhere
     this.#lost = lost
@@ -64,7 +79,13 @@ export class Holders {
   /** The snapshot after the loss of further peers. */
   without(peers: readonly PeerId[]): Holders {
     if (peers.length === 0) return this
-    return new Holders({ peers: this.peers, everywhere: this.#everywhere, lost: this.#lost.union(new Set(peers)) })
+    const lost = this.#lost.union(new Set(peers))
+    return new Holders({ peers: this.peers, everywhere: this.#everywhere, lost, untrusted: this.untrusted })
+  }
+
+  /** The peers whose reports count as evidence. */
+  reliable(): ReadonlyMap<PeerId, HolderState> {
+    return new Map([...this.peers].filter(([peer]) => this.untrusted?.isTrustedToStore(peer) !== false))
   }
 
   /** Keys of all pins that some peer reports: for any other, {@link replicasOf} does not depend on the key. */
@@ -78,14 +99,19 @@ export class Holders {
   }
 
   /** @param key - undefined for a pin that is none of the {@link exceptions} */
-  replicasOf(pin: Placement, key?: string): Replicas {
+  replicasOf(pin: Placement & Partial<Pick<Pin, 'metadata'>>, key?: string): Replicas {
     const allocated = isPinnedEverywhere(pin) ? this.#everywhere : [...new Set(pin.allocations)]
     const others = key === undefined ? [] : this.#retaining.filter((peer) => !allocated.includes(peer))
     const found: Record<Presence, PeerId[]> = { held: [], presumed: [], unknown: [], missing: [] }
-    for (const peer of allocated) found[presenceOn(this.peers.get(peer), key ?? '', true)].push(peer)
-    for (const peer of others) found[presenceOn(this.peers.get(peer), key ?? '', false)].push(peer)
+    const claimed: PeerId[] = []
+    for (const [i, peer] of [...allocated, ...others].entries()) {
+      const presence = presenceOn(this.peers.get(peer), key ?? '', i < allocated.length)
+      const isClaim = (presence === 'held' || presence === 'presumed') && this.untrusted?.peers.has(peer) === true
+      if (isClaim) claimed.push(peer)
+      found[isClaim && this.untrusted?.isTrustedToStore(peer, pin) === false ? 'unknown' : presence].push(peer)
+    }
     const { held, presumed, unknown } = found
-    return { held, presumed, unknown, wanted: allocated.length, min: Math.max(1, pin.replicationFactorMin) }
+    return { held, presumed, unknown, claimed, wanted: allocated.length, min: Math.max(1, pin.replicationFactorMin) }
   }
 }
 

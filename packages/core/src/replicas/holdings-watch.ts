@@ -4,6 +4,7 @@ import { OWN_PREFIX } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { abortable, messageOf, RepeatingTask, withDeadline } from '@ipfs-cluster/utils'
 import type { AbortOptions, EventSource, Logger, Startable } from '@ipfs-cluster/utils'
+import type { StorageTrust } from '../allocator/index.ts'
 import { isPinKey, pinKey } from '../codec/index.ts'
 import { MAX_LISTED_HOLDINGS } from '../pintracker/index.ts'
 import type { PinState } from '../state/index.ts'
@@ -28,6 +29,7 @@ export interface HoldingsWatchComponents {
   /** Peers that are online, this one included. */
   livePeers(): readonly PeerId[]
   isTrusted(peer: PeerId): boolean
+  isTrustedToStore: StorageTrust
   member(peer: PeerId): HoldingsSource
   /** Absent: what peers lacked when they went down is forgotten at a restart. */
   datastore?: Pick<Datastore, 'entries' | 'put' | 'delete'> | undefined
@@ -40,6 +42,12 @@ export interface HoldingsWatchInit {
   /** From the start until all peers that are online have sent their metrics. Until then, the others are unknown. */
   settleTime: number
   isFollower: boolean
+  /**
+   * True if the operator relies on untrusted peers for storage.
+   *
+   * @default false
+   */
+  countsUntrusted?: boolean
 }
 
 /** A peer that is polled. */
@@ -110,7 +118,8 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
 
   latest(): Holders {
     const peers = this.#candidates()
-    if (this.#snapshot?.peers !== peers.join()) this.#snapshot = { holders: this.#holders(peers), peers: peers.join() }
+    const key = peers.map((peer) => `${peer} ${this.#components.isTrusted(peer)}`).join()
+    if (this.#snapshot?.peers !== key) this.#snapshot = { holders: this.#holders(peers), peers: key }
     return this.#snapshot.holders
   }
 
@@ -128,7 +137,7 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
 
   retainersOf(key: string): PeerId[] {
     return [...this.#watched].flatMap(([peer, { state }]) =>
-      state.node === 'up' && state.retained.has(key) ? peer : []
+      state.node === 'up' && state.retained.has(key) && this.#components.isTrustedToStore(peer) ? peer : []
     )
   }
 
@@ -261,7 +270,10 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
       return { ...state, unverified: state.unverified.union(new Set(changed)), unlisted }
     }
     const live = new Set(this.#components.livePeers())
+    const untrusted = new Set(candidates.filter((peer) => peer !== peerId && !this.#components.isTrusted(peer)))
+    const { countsUntrusted: areCounted = false } = this.#init
     return new Holders({
+      untrusted: { peers: untrusted, areCounted, isTrustedToStore: this.#components.isTrustedToStore },
       peers: new Map(candidates.map((peer) => [peer, stateOn(peer)])),
       everywhere: candidates.filter((peer) => peer === peerId || (live.has(peer) && this.#components.isTrusted(peer)))
     })

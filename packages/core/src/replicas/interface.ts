@@ -29,7 +29,7 @@ export interface ClusterHoldings {
   refresh(options?: AbortOptions): Promise<Holders>
   /** Peers that cannot store further content, as of the last poll. */
   fullPeers(): readonly PeerId[]
-  /** Peers that hold a pin although it is allocated to others, as of the last poll. */
+  /** Trusted peers that hold a pin although it is allocated to others, as of the last poll. */
   retainersOf(key: string): PeerId[]
   /** Polls these peers as well, even if they are not trusted: erasure-coded shards are allocated to them. */
   addShardHolders(peers: Iterable<PeerId>): void

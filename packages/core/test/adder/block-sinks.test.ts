@@ -68,3 +68,16 @@ describe('BlockSinks', () => {
     expect([a.failed.aborted, b.failed.aborted, sinks.failed.aborted]).toEqual([true, true, true])
   })
 })
+
+describe('optional sinks', () => {
+  it('share one timeout, after which those that stall are dropped', async () => {
+    const [required, quick, stalled] = [new FakeSink(), new FakeSink(), new FakeSink()]
+    const sinks = new BlockSinks([required], [], { sinks: [quick, stalled], timeout: 10 })
+    stalled.wait = new Promise(() => {})
+    await sinks.put(block)
+    await sinks.put(block)
+    await sinks.close()
+    expect([required, quick, stalled].map(({ blocks }) => blocks.length)).toEqual([2, 2, 1])
+    expect([stalled.failed.aborted, sinks.partialFailure]).toEqual([true, undefined])
+  })
+})

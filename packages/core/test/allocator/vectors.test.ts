@@ -98,7 +98,10 @@ async function run(test: Case): Promise<readonly PeerId[]> {
   const components = { consensus, ipfs: { resolve: never, getBlock: never }, log }
   const parts = new ItemParts({ ...components, peerId: 'a' })
   const marks = { list: () => [] }
-  const pinning = new Pinning({ ...components, allocator, parts, marks, untilPinned: done }, init)
+  const pinning = new Pinning(
+    { ...components, allocator, parts, marks, untilPinned: done, isTrustedToStore: () => true },
+    init
+  )
   return (await pinning.put(requested, { exclude: test.blacklist ?? [] })).allocations ?? []
 }
 

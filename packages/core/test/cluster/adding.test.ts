@@ -15,6 +15,7 @@ let received: Map<PeerId, Block[]>
 let broken: Set<PeerId>
 /** Peers of the Go release. */
 let old: Set<PeerId>
+let untrusted: Set<PeerId>
 
 /** A cluster whose allocator takes the first peers that are not excluded. */
 function cluster(
@@ -29,13 +30,16 @@ function cluster(
       names: () => ['ping']
     } as unknown as AddingComponents['metrics'],
     pinning: {
-      allocate: async (_options, _cid, { exclude = [] } = {}) => {
-        const left = peers.filter((peer) => !exclude.includes(peer)).slice(0, copies)
-        if (left.length < min) throw new ClusterError('ERR_NOT_ENOUGH_PEERS', 'not enough peers')
+      allocate: async ({ replicationFactorMax }, _cid, { exclude = [] } = {}) => {
+        const isSingle = replicationFactorMax === 1
+        const left = peers.filter((peer) => !exclude.includes(peer)).slice(0, isSingle ? 1 : copies)
+        if (left.length < (isSingle ? 1 : min)) throw new ClusterError('ERR_NOT_ENOUGH_PEERS', 'not enough peers')
         return left
       }
     },
     canRebuild: (peer) => !old.has(peer),
+    isTrustedToStore: (peer) => !untrusted.has(peer),
+    onCutOff: () => {},
     member: (peer) => ({
       ...NO_NETWORK.member(peer),
       putBlocks: async (blocks) => {
@@ -57,6 +61,7 @@ beforeEach(() => {
   received = new Map()
   broken = new Set()
   old = new Set()
+  untrusted = new Set()
 })
 
 describe('openSink', () => {
@@ -153,7 +158,7 @@ describe('planAdd', () => {
     const latest = (name: string): object[] =>
       name === 'tag:group' ? PEERS.map((peer) => ({ peer, value: values[peer] ?? 'default' })) : []
     const metrics = { names: () => ['freespace', 'tag:group'], latest } as unknown as AddingComponents['metrics']
-    return (await planAdd({ pinning, metrics }, params({ redundancy }), {}))?.text
+    return (await planAdd({ pinning, metrics, isTrustedToStore: () => true }, params({ redundancy }), {}))?.text
   }
 
   it('selects a code by the number of peers and their tags', async () => {
@@ -166,7 +171,9 @@ describe('planAdd', () => {
     const { metrics } = cluster('a', { copies: 5 })
     const { pinning } = cluster('a', { copies: 2 })
     const named = { ...metrics, names: () => [] }
-    await expect(planAdd({ pinning, metrics: named }, params({ redundancy: 'standard' }), {})).rejects.toMatchObject({
+    await expect(
+      planAdd({ pinning, metrics: named, isTrustedToStore: () => true }, params({ redundancy: 'standard' }), {})
+    ).rejects.toMatchObject({
       code: 'ERR_NOT_ENOUGH_PEERS'
     })
   })
@@ -200,5 +207,46 @@ describe('openGroup', () => {
       ['b', [3]],
       ['c', [2]]
     ])
+  })
+})
+
+describe('with untrusted peers that rank first', () => {
+  const allocationsOf = async (change: Partial<AddParams>, copies = 2): Promise<readonly PeerId[]> =>
+    (await openSink(cluster('e', { copies }), params(change), {})).allocations
+
+  beforeEach(() => {
+    untrusted = new Set(['a', 'b', 'c'])
+  })
+
+  it.each<[string, Partial<AddParams>, PeerId[]]>([
+    ['one replica goes to a trusted peer', {}, ['d', 'a']],
+    ['a peer that the user names is kept', { userAllocations: ['b'] }, ['d', 'b']],
+    ['the user can name untrusted peers only', { userAllocations: ['a', 'b'] }, ['a', 'b']],
+    ['all replicas of a shard go to trusted peers', { shard: true }, ['d', 'e']]
+  ])('%s', async (_, change, expected) => {
+    expect(await allocationsOf(change)).toEqual(expected)
+  })
+
+  it('gives a shard one trusted replica if there are too few trusted peers for all', async () => {
+    expect(await allocationsOf({ shard: true }, 3)).toEqual(['d', 'a', 'b'])
+  })
+
+  it('refuses an add that no trusted peer can store', async () => {
+    untrusted = new Set(PEERS)
+    await expect(allocationsOf({})).rejects.toThrow('Untrusted peers (5) cannot store the only replicas')
+  })
+
+  it('places erasure-coded shards on trusted peers', async () => {
+    untrusted = new Set(['a', 'b'])
+    const group = { code: { data: 2, parity: 1 }, group: 0 }
+    const sinks = await openGroup(cluster('e', { copies: 5, min: 3 }), params(), group)
+    expect(new Set(sinks.flatMap(({ allocations }) => allocations))).toEqual(new Set(['c', 'd', 'e']))
+  })
+
+  it('fails if only an untrusted peer has accepted the blocks', async () => {
+    broken.add('d')
+    const sink = await openSink(cluster('e', { copies: 2 }), params(), {})
+    await sink.put({ cid: testCid(1), data: new Uint8Array(1) })
+    await expect(sink.close()).rejects.toThrow('no space left')
   })
 })

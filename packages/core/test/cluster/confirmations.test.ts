@@ -3,6 +3,7 @@ import type { PeerId, Pin, PinInfo } from '@ipfs-cluster/api'
 import { beforeEach, describe, expect, it } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
 import { asRemoved, removalMark, withReplacedItems } from '../../src/adder/sharding/part-marks.ts'
+import { storageTrust, withChosenPeers } from '../../src/allocator/index.ts'
 import { Confirmations, releaseCheck } from '../../src/cluster/confirmations.ts'
 import { cborBlock } from '../../src/ipfs/block.ts'
 import { until } from '../../../utils/test/helpers/until.ts'
@@ -31,6 +32,7 @@ beforeEach(() => {
     ipfs,
     livePeers: () => live,
     isTrusted: (peer) => peer !== 'follower',
+    isTrustedToStore: storageTrust((peer) => peer !== 'follower'),
     nameOf: (peer) => peer.toUpperCase(),
     member: (peer) => ({
       status: async (cid) => {
@@ -74,6 +76,19 @@ describe('an allocated pin', () => {
       reason: '0 of 1 (A: pinned; B: stream reset)',
       isRefused: false
     })
+  })
+
+  it('is not confirmed by untrusted peers alone', async () => {
+    expect(await reasonOf(allocated(2, ['a', 'follower']))).toBeUndefined()
+    answers.a = { status: 'pinning' }
+    expect(await reasonOf(allocated(1, ['a', 'follower']))).toBe('only untrusted peers claim to have it (A: pinning)')
+  })
+
+  it('is confirmed by an untrusted peer only if the user has chosen that one', async () => {
+    const chosen = (userAllocations: PeerId[]): Pin =>
+      withChosenPeers({ ...allocated(1, ['follower']), userAllocations }, (peer) => peer !== 'follower')
+    expect(await reasonOf(chosen(['follower']))).toBeUndefined()
+    expect(await reasonOf(chosen(['offline']))).toBe('only untrusted peers claim to have it')
   })
 
   it('counts a peer once, and needs at least one replica', async () => {
@@ -137,7 +152,13 @@ describe('a sharded item', () => {
   })
 
   it('is not confirmed without a replica of its cluster DAG on a trusted peer', async () => {
-    for (const shard of shards) putShard(shard, 'follower')
+    for (const shard of shards) {
+      state.put({
+        ...allocated(1, ['follower'], shard),
+        type: 'shard-pin',
+        metadata: { 'untrusted-allocations': 'follower' }
+      })
+    }
     live = ['follower']
     expect(await reasonOf(item)).toBe('no trusted peer has it')
   })

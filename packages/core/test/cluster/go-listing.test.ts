@@ -192,8 +192,9 @@ describe('the listing of a Go peer', () => {
     expect(vectors.length).toBeGreaterThan(0)
     for (const { hex = '' } of vectors) {
       const info = msgpack.decodeMsgpack(msgpack.pinInfoMsgpack, fromHex(hex))
-      const pins = (await collect(fromGoPeer([fromHex(hex)], info.peer === '' ? OTHER_PEER : info.peer))).flat()
-      expect(infoText(statusOf(pins[0]).info)).toBe(infoText(info))
+      const peer = info.peer === '' ? OTHER_PEER : info.peer
+      const pins = (await collect(fromGoPeer([fromHex(hex)], peer))).flat()
+      expect(infoText(statusOf(pins[0]).info)).toBe(infoText({ ...info, peer }))
     }
   })
 })

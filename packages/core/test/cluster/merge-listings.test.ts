@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { Time } from '@ipfs-cluster/api'
 import type { GlobalPinInfo, PeerId, PinInfo, TrackerStatus } from '@ipfs-cluster/api'
+import { WaitBudget } from '@ipfs-cluster/utils'
 import fc from 'fast-check'
 import type { CID } from 'multiformats/cid'
 import { decodeListedPin } from '../../src/cluster/global-pin-info.ts'
@@ -246,5 +247,44 @@ describe('the merged listings of several members', () => {
       break
     await new Promise((resolve) => setImmediate(resolve))
     expect(closed.sort()).toEqual([PEER, OTHER_PEER].sort())
+  })
+})
+
+describe('the listing of an untrusted member', () => {
+  const [first, second, third] = [1, 2, 3].sort(byKey) as [number, number, number]
+  const untrusted = (timeout: number): Partial<MergeListingsInit> => ({
+    untrusted: { peers: new Set([OTHER_PEER, THIRD_PEER]), budget: new WaitBudget(timeout), timePerPin: 0 },
+    async *ownPins(keys) {
+      yield* linesOfPins([stored(first), stored(second)].filter(({ key }) => keys.includes(key)))
+    }
+  })
+
+  it('adds only its status, and only to pins of this peer', async () => {
+    const forged = [settled(first, 'pinned', 'forged'), brief(second, 'pinned', 'later'), active(third)]
+    const pins = await merged(
+      { [PEER]: listing(PEER, [active(first)]), [OTHER_PEER]: listing(OTHER_PEER, forged, [active(first)]) },
+      untrusted(600_000)
+    )
+    expect(summary(pins)).toEqual([
+      [first, ['0:pinning', '1:pinned']],
+      [second, ['1:pinned']]
+    ])
+    expect(pins.map((pin) => decodeListedPin(pin).name)).toEqual(['a pin', 'a pin'])
+  })
+
+  it('fails when the time is spent, without affecting members that respond', async () => {
+    async function* stalling(): Listing {
+      yield [settled(first)(OTHER_PEER)]
+      await new Promise(() => {})
+    }
+    const both = (peer: PeerId): Listing => listing(peer, [settled(first)], [settled(second)])
+    const pins = await merged(
+      { [PEER]: both(PEER), [OTHER_PEER]: stalling(), [THIRD_PEER]: both(THIRD_PEER) },
+      untrusted(10)
+    )
+    expect(summary(pins)).toEqual([
+      [first, ['0:pinned', '1:pinned', '2:pinned']],
+      [second, ['0:pinned', '1:cluster_error', '2:pinned']]
+    ])
   })
 })

@@ -27,7 +27,7 @@ function componentsOf(replies: Record<PeerId, Replies>, allocated: Record<PeerId
   }
   return {
     peerId: PEER,
-    consensus: { peers: async () => members, state },
+    consensus: { peers: async () => members, state, isTrusted: () => true },
     metrics: { latest: () => members.map(pingFrom), names: () => [], alerts: () => [] },
     marks: {
       get: (peer) => (peer === PEER_A ? { peer, kind: 'drain', at: 1, until: 0, toMinimum: false } : undefined)
@@ -80,6 +80,7 @@ describe('an overview', () => {
       uncertain: 0,
       retained: 0,
       allocatedEverywhere: 4,
+      untrusted: { replicas: 0, only: 0, counted: false },
       byCopies: { '1': 1, '2': 3 }
     })
     expect(peers).toMatchObject([

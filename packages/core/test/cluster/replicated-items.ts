@@ -61,6 +61,7 @@ export class ItemPeer {
         ipfs: this.ipfs,
         allocator: { allocate: async () => [] },
         parts: this.#parts,
+        isTrustedToStore: () => true,
         untilPinned: async () => {},
         log
       },

@@ -46,7 +46,16 @@ function cluster(): AddingComponents {
   )
   const member: AddingComponents['member'] = (peer) => ({ ...NO_NETWORK.member(peer), putBlocks: async () => {} })
   const log = nullLogger.forComponent('cluster')
-  return { peerId: 'a', pinning, metrics, member, canRebuild: () => true, log }
+  return {
+    peerId: 'a',
+    pinning,
+    metrics,
+    member,
+    canRebuild: () => true,
+    log,
+    isTrustedToStore: () => true,
+    onCutOff: () => {}
+  }
 }
 
 /** Allocates the shards of some groups. */

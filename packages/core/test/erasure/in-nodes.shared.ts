@@ -54,6 +54,8 @@ async function addCoded(holders: ReadonlyMap<PeerId, Holder>): Promise<Manifest>
     metrics: { latest: () => [], names: () => [] } as unknown as AddingComponents['metrics'],
     pinning: { allocate: async () => [...holders.keys()] },
     canRebuild: () => true,
+    isTrustedToStore: () => true,
+    onCutOff: () => {},
     member: (peer) => ({
       ...NO_NETWORK.member(peer),
       putBlocks: async (blocks, options) => ipfsOf(peer).putBlocks(blocks, options)

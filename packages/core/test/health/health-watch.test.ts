@@ -6,7 +6,14 @@ import { HealthWatch } from '../../src/health/index.ts'
 import type { ClusterState } from '../../src/health/index.ts'
 
 const none = { everywhere: 0, reduced: 0, underReplicated: 0, unavailable: 0, uncertain: 0 }
-const pins = { ...none, total: 3, complete: 3, retained: 0, allocatedEverywhere: 0 }
+const pins = {
+  ...none,
+  total: 3,
+  complete: 3,
+  retained: 0,
+  allocatedEverywhere: 0,
+  untrusted: { replicas: 0, only: 0, counted: false }
+}
 const healthy: ClusterState = {
   peer: 'a',
   cluster: '',

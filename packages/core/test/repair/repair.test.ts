@@ -638,3 +638,55 @@ describe('rebalancing', () => {
     expect(await cluster.isSettled(cids, 1)).toBe(true)
   })
 })
+
+describe('with untrusted peers that rank first', () => {
+  async function start(trusted: readonly string[]): Promise<void> {
+    cluster.tags = Object.fromEntries(PEERS.map((peer) => [peer, '']))
+    for (const peer of PEERS) if (!trusted.includes(peer)) cluster.untrusted.add(peer)
+    await cluster.start(trusted)
+  }
+
+  it('moves the last trusted replica of a drained peer to another trusted peer', async () => {
+    cluster = new Simulation()
+    const [cid] = cluster.pin(1, [D, A], TWO_REPLICAS)
+    await start([D, E])
+    await cluster.of(E).drain(D)
+    await until('it has moved', async () => !(await cluster.allocations(cid!)).includes(D))
+    expect(await cluster.allocations(cid!)).toEqual([A, E])
+  })
+
+  it('does not drain the only trusted peer', async () => {
+    cluster = new Simulation()
+    const [cid] = cluster.pin(1, [E, A], { replicationFactorMin: 1, replicationFactorMax: 2 })
+    await start([E])
+    await cluster.of(E).drain(E, { toMinimum: true })
+    await until('the repair has failed', () => cluster.of(E).progress().failed + cluster.of(E).progress().waiting > 0)
+    await cluster.scanAll()
+    expect(await cluster.allocations(cid!)).toEqual([E, A])
+  })
+
+  it('replaces a lost trusted replica although untrusted peers claim the minimum', async () => {
+    cluster = new Simulation()
+    const [cid] = cluster.pin(1, [D, A], { replicationFactorMin: 1, replicationFactorMax: 2 })
+    await start([D, E])
+    await cluster.kill(D)
+    await until('it is replaced', async () => (await cluster.allocations(cid!)).join() === [A, E].join())
+  })
+
+  it('rebuilds shards on trusted peers only', async () => {
+    cluster = new Simulation({ repair: { rebuildShardsAfter: 0 } })
+    const [cid] = cluster.shards(C, D, E)
+    await start([C, D, E])
+    await cluster.kill(C)
+    await until('it is rebuilt', async () => !(await cluster.allocations(cid!)).includes(C))
+    expect([D, E]).toEqual(expect.arrayContaining(await cluster.allocations(cid!)))
+  })
+
+  it('does not rebalance onto them', async () => {
+    cluster = new Simulation()
+    cluster.pin(20, [D], ONE_REPLICA)
+    await start([D, E])
+    const { moves } = await cluster.of(D).planRebalance()
+    expect(new Set(moves.map(({ to }) => to))).toEqual(new Set([E]))
+  })
+})

@@ -50,6 +50,8 @@ export class Simulation {
   isFast = true
   /** Peers that do not trust the others, and so refuse queries. */
   readonly refusing = new Set<string>()
+  /** Peers that the others do not trust. They have to be among the {@link tags}. */
+  readonly untrusted = new Set<string>()
   /** Peers whose disk is full, so that they fetch no more content. */
   readonly full = new Set<string>()
   /** If true, full peers report that, and the allocator skips them. Otherwise, only their pins fail. */
@@ -250,6 +252,7 @@ export class Simulation {
   componentsOf(peerId: string): ConstructorParameters<typeof Repair>[0] {
     return {
       peerId,
+      isTrustedToStore: (peer) => !this.untrusted.has(peer),
       logger: this.#logger,
       marks: {
         list: () => this.#marks.list(),
@@ -262,7 +265,7 @@ export class Simulation {
       consensus: {
         state: this.state,
         peers: async () => [...this.online],
-        isTrusted: () => true,
+        isTrusted: (peer) => !this.untrusted.has(peer),
         logPin: async (pin, { replaces } = {}) => {
           if (replaces !== undefined && !isDeepStrictEqual(await this.state.get(pin.cid), replaces)) return
           this.writes++

@@ -155,6 +155,7 @@ describe('if all differences are listed', () => {
         expect(await countReplicas(pinsetOf(model), reportsOf(model), { without })).toEqual({
           pins: {
             total: truth.length,
+            untrusted: { replicas: 0, only: 0, counted: false },
             allocatedEverywhere: model.pins.filter(({ allocations }) => allocations.length === 0).length,
             everywhere: count('everywhere'),
             complete: count('complete'),

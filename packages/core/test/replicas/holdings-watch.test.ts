@@ -56,6 +56,7 @@ async function start(init: Partial<HoldingsWatchInit> = {}): Promise<void> {
       datastore,
       livePeers: () => live,
       isTrusted: (peer) => peer !== C,
+      isTrustedToStore: (peer) => peer !== C,
       member: (peer) => ({ ...healthy, ...sources[peer] })
     },
     { interval: 3_600_000, settleTime: 0, isFollower: false, ...init }

@@ -23,7 +23,7 @@ const KINDS = {
   codedShard: { type: 'shard-pin', metadata: codedShardMetadata(1) }
 } as const satisfies Record<string, Partial<Pin>>
 
-type Counts = Omit<PinsOverview, 'total' | 'retained' | 'allocatedEverywhere'>
+type Counts = Omit<PinsOverview, 'total' | 'retained' | 'allocatedEverywhere' | 'untrusted'>
 
 const UP: HolderState = {
   node: 'up',
@@ -119,7 +119,13 @@ class IndexedPins {
 
   /** Computed from the index. */
   async counted(alive: readonly string[]): Promise<Counts> {
-    const { total, retained, allocatedEverywhere, ...counts } = (await countReplicas(this.state, holdersOf(alive))).pins
+    const {
+      total,
+      retained,
+      allocatedEverywhere,
+      untrusted: _,
+      ...counts
+    } = (await countReplicas(this.state, holdersOf(alive))).pins
     expect({ total, retained, allocatedEverywhere }).toEqual({
       total: this.pins.size,
       retained: 0,

@@ -18,7 +18,14 @@ export function pinsText(pins: PinsOverview): string {
     [pins.uncertain, 'unknown']
   ])
   const retained = `${pins.retained} retained until their new peers confirm them: see "peers release --help"`
-  return wrap(`${countOf(pins.total)}${counts}`) + (pins.retained === 0 ? '' : wrap(retained))
+  return wrap(`${countOf(pins.total)}${counts}`) + (pins.retained === 0 ? '' : wrap(retained)) + untrustedText(pins)
+}
+
+function untrustedText({ untrusted: { replicas, only, counted } }: PinsOverview): string {
+  if (replicas + only === 0) return ''
+  const claims = `${replicas === 1 ? '1 replica' : `${replicas} replicas`} on untrusted peers`
+  const use = counted ? 'counted because pin_only_on_untrusted_peers is set' : 'not counted'
+  return wrap(`${claims}, ${use}${only === 0 ? '' : `; ${countOf(only)} without a trusted replica`}`)
 }
 
 /** Number of erasure-coded items by their state; empty if there are none. */

@@ -66,6 +66,7 @@ describe('GET /overview', () => {
       pins: {
         total: 0,
         allocated_everywhere: 0,
+        untrusted: { replicas: 0, only: 0, counted: false },
         everywhere: 0,
         complete: 0,
         reduced: 0,

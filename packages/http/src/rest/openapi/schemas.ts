@@ -374,7 +374,12 @@ export const SCHEMAS: Readonly<Record<string, Schema>> = {
     unavailable: integer,
     uncertain: integer,
     retained: integer,
-    by_copies: { ...map(integer), description: 'Pins by number of replicas that IPFS nodes hold' }
+    by_copies: { ...map(integer), description: 'Pins by number of replicas that IPFS nodes hold' },
+    untrusted: object({
+      replicas: { ...integer, description: 'Replicas that untrusted peers claim to hold' },
+      only: { ...integer, description: 'Pins without a replica on a trusted peer' },
+      counted: { type: 'boolean', description: 'True if the other figures count these claims as replicas' }
+    })
   }),
   PeerOverview: object(
     {

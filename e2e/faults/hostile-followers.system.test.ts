@@ -1,0 +1,42 @@
+import { join } from 'node:path'
+import { expect, it } from '@jest/globals'
+import { needs } from '../../scripts/jest/needs.ts'
+import { rawCid } from '../harness/cids.ts'
+import { TestCluster } from '../harness/cluster.ts'
+import { addRandomFile } from '../harness/copies.ts'
+import { OUR_BINS } from '../harness/peer.ts'
+import { ipfsPins, pin } from '../harness/pins.ts'
+import { failingChecks } from '../harness/public-network.ts'
+import { until } from '../harness/until.ts'
+import { attackWithFollowers } from './hostile-followers.shared.ts'
+
+needs('linux').it('followers that lie, stall and drop blocks neither lose content nor forge statuses', async () => {
+  expect((await attackWithFollowers(4, 0)).warnings).toBeGreaterThan(0)
+})
+
+it('a trusted peer releases its replica to a follower only if the user has chosen that one', async () => {
+  await using cluster = new TestCluster()
+  const writer = await cluster.make(OUR_BINS, { env: { CLUSTER_TAGS_TAGS: 'group:writers' } })
+  const follower = await cluster.make(OUR_BINS, { env: { CLUSTER_FOLLOWERMODE: 'true' } })
+  for (const { env } of cluster.peers) env['CLUSTER_CRDT_TRUSTEDPEERS'] = writer.id
+  await cluster.joinAll([writer, follower])
+  const [ranked, chosen] = [rawCid('ranked').toString(), rawCid('chosen').toString()]
+  const one = { 'replication-min': '1', 'replication-max': '1' }
+  for (const cid of [ranked, chosen]) await pin(writer, cid)
+  await until(async () => (await ipfsPins(writer.ipfsRpc)).length === 2)
+
+  // Only the follower can get new allocations now.
+  expect(await writer.ctl('peers', 'cordon', writer.id)).toMatchObject({ code: 0 })
+  await pin(writer, ranked, one)
+  await pin(writer, chosen, { ...one, 'user-allocations': follower.id })
+  await until(async () => !(await ipfsPins(writer.ipfsRpc)).includes(chosen))
+  await until(async () => (await writer.ctl('status', '--why', ranked)).stdout.includes('only untrusted peers'))
+  expect(await ipfsPins(writer.ipfsRpc)).toEqual([ranked])
+  await until(
+    async () => (await failingChecks(writer))['untrusted']?.includes('1 pin has no replica on a trusted') === true
+  )
+  expect((await writer.ctl('safety')).stdout).toContain('2 replicas on untrusted peers, not counted')
+
+  const add = addRandomFile(writer, join(writer.folder, 'file'), ['--rmin', '1', '--rmax', '1'])
+  await expect(add).rejects.toThrow()
+})

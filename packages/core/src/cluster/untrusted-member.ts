@@ -1,0 +1,240 @@
+import { ClusterError } from '@ipfs-cluster/api'
+import type { Id, IpfsRepoStat, PeerId, PinInfo, RepoGc, StatusFilter } from '@ipfs-cluster/api'
+import { isTimeout, messageOf, withDeadline } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { CID } from 'multiformats/cid'
+import type { Consensus } from '../consensus/interface.ts'
+import type { Block } from '../ipfs/interface.ts'
+import type { ListPinsOptions, PeerPin } from '../pintracker/index.ts'
+import type { PeerHoldings } from '../replicas/index.ts'
+import type { DamagedShard, ShardReading } from '../shards/index.ts'
+import { MEMBER_TIMEOUT, UNTRUSTED_LIMITS } from './defaults.ts'
+import type { UntrustedLimits } from './defaults.ts'
+import type { ClusterNetwork, Member } from './member.ts'
+import { claimedId, claimedReport, claimedStatus, clip, clipError, MAX_LISTED_PEERS } from './member-claims.ts'
+import type { PeerReport } from './peer-report.ts'
+
+export interface UntrustedMemberComponents {
+  /** Calls the peer, and limits the size of each reply. */
+  member: Member
+  /** Number of pins in the pinset of this peer, which bounds the listings of an honest member. */
+  pinCount(): Promise<number>
+  /** Called with the reason when a call is cut off. */
+  onCutOff(reason: string): void
+}
+
+/**
+ * A member that this peer does not trust, such as a follower of a public cluster. Every call has a deadline and a limit of
+ * replies, and the member can only describe itself (docs/security.md#requests-to-other-peers).
+ */
+export class UntrustedMember implements Member {
+  readonly #components: UntrustedMemberComponents
+  readonly #member: Member
+  readonly #limits: UntrustedLimits
+
+  constructor(components: UntrustedMemberComponents, limits: UntrustedLimits = UNTRUSTED_LIMITS) {
+    this.#components = components
+    this.#member = components.member
+    this.#limits = limits
+  }
+
+  async id(options?: AbortOptions): Promise<Id> {
+    return claimedId(await this.#call((each) => this.#member.id(each), options))
+  }
+
+  async *peers(options?: AbortOptions): AsyncIterable<Id> {
+    // The member waits for those of its own that are down.
+    const allowance = { items: MAX_LISTED_PEERS, time: Math.min(2 * MEMBER_TIMEOUT, this.#limits.taskTimeout) }
+    for await (const id of this.#stream((each) => this.#member.peers(each), allowance, options)) yield claimedId(id)
+  }
+
+  async status(cid: CID, options?: AbortOptions): Promise<PinInfo> {
+    return claimedStatus(await this.#call((each) => this.#member.status(cid, each), options))
+  }
+
+  async *statusAll(filter: StatusFilter, options?: AbortOptions): AsyncIterable<PinInfo> {
+    const infos = this.#stream((each) => this.#member.statusAll(filter, each), await this.#forPinset(), options)
+    for await (const info of infos) yield claimedStatus(info)
+  }
+
+  async *list(filter: StatusFilter, options?: ListPinsOptions): AsyncIterable<readonly PeerPin[]> {
+    const list = (each: AbortOptions): AsyncIterable<readonly PeerPin[]> =>
+      this.#member.list(filter, { ...options, ...each })
+    yield* this.#stream(list, await this.#forPinset(), options)
+  }
+
+  async recover(cid: CID, options?: AbortOptions): Promise<PinInfo> {
+    return claimedStatus(await this.#call((each) => this.#member.recover(cid, each), options))
+  }
+
+  async *recoverAll(options?: AbortOptions): AsyncIterable<PinInfo> {
+    const infos = this.#stream((each) => this.#member.recoverAll(each), await this.#forPinset(), options)
+    for await (const info of infos) yield claimedStatus(info)
+  }
+
+  /** Polled in the background, and may wait for the IPFS node of the member. */
+  holdings(options?: AbortOptions): Promise<PeerHoldings | undefined> {
+    return this.#task((each) => this.#member.holdings(each), options)
+  }
+
+  release(cid: CID | undefined, options?: AbortOptions): Promise<number> {
+    return this.#call((each) => this.#member.release(cid, each), options)
+  }
+
+  async repoGc(options?: AbortOptions): Promise<RepoGc> {
+    const { peername, error, keys, ...result } = await this.#task((each) => this.#member.repoGc(each), options)
+    const some = keys.slice(0, this.#limits.extraItems).map((key) => ({ ...key, error: clip(key.error) }))
+    return { ...result, peername: clip(peername), error: clipError(error), keys: some }
+  }
+
+  repoStat(options?: AbortOptions): Promise<IpfsRepoStat> {
+    return this.#call((each) => this.#member.repoStat(each), options)
+  }
+
+  async report(options?: AbortOptions): Promise<PeerReport> {
+    return claimedReport(await this.#call((each) => this.#member.report(each), options))
+  }
+
+  async swarmPeers(options?: AbortOptions): Promise<PeerId[]> {
+    return (await this.#call((each) => this.#member.swarmPeers(each), options)).slice(0, MAX_LISTED_PEERS)
+  }
+
+  getBlock(cid: CID, options?: AbortOptions): Promise<Uint8Array> {
+    return this.#task((each) => this.#member.getBlock(cid, each), options)
+  }
+
+  checkShard(shard: CID, options?: AbortOptions): Promise<ShardReading> {
+    return this.#task((each) => this.#member.checkShard(shard, each), options)
+  }
+
+  repairShard(shard: CID, options?: AbortOptions): Promise<number> {
+    return this.#task((each) => this.#member.repairShard(shard, each), options)
+  }
+
+  async damagedShards(options?: AbortOptions): Promise<readonly DamagedShard[]> {
+    return (await this.#call((each) => this.#member.damagedShards(each), options)).slice(0, this.#limits.extraItems)
+  }
+
+  /** The deadline applies to each block, and to the end of the call. The wait for the next block does not count. */
+  async putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, { signal }: AbortOptions = {}): Promise<void> {
+    const { taskTimeout } = this.#limits
+    using deadline = new Deadline(signal)
+    async function* timed(): AsyncGenerator<Block, void, undefined> {
+      deadline.pause()
+      for await (const block of blocks) {
+        deadline.resume(taskTimeout)
+        yield block
+        deadline.pause()
+      }
+      deadline.resume(taskTimeout)
+    }
+    deadline.resume(taskTimeout)
+    await this.#member.putBlocks(timed(), { signal: deadline.signal }).catch((err: unknown) => this.#fail(err, signal))
+  }
+
+  /** Calls a method that responds at once. */
+  #call<T>(call: (options: AbortOptions) => Promise<T>, options?: AbortOptions): Promise<T> {
+    return this.#task(call, options, this.#limits.timeout)
+  }
+
+  /** Calls a method that may read or write much content. */
+  #task<T>(
+    call: (options: AbortOptions) => Promise<T>,
+    { signal }: AbortOptions = {},
+    timeout = this.#limits.taskTimeout
+  ): Promise<T> {
+    return withDeadline(timeout, signal, (each) => call({ signal: each })).catch((err: unknown) =>
+      this.#fail(err, signal)
+    )
+  }
+
+  async #forPinset(): Promise<Allowance> {
+    const { timeout, timePerPin, extraItems } = this.#limits
+    const pins = await this.#components.pinCount()
+    // A listing without a filter can report a pin twice: as an operation, and as a member of the pinset.
+    return { items: 2 * pins + extraItems, time: timeout + pins * timePerPin }
+  }
+
+  /** The time counts only while the caller waits, and for the whole stream: sending slowly does not extend it. */
+  async *#stream<T extends object>(
+    open: (options: AbortOptions) => AsyncIterable<T>,
+    allowance: Allowance,
+    { signal }: AbortOptions = {}
+  ): AsyncGenerator<T, void, undefined> {
+    using deadline = new Deadline(signal)
+    let { items, time } = allowance
+    try {
+      deadline.resume(time)
+      for await (const item of open({ signal: deadline.signal })) {
+        time -= deadline.pause()
+        items -= Array.isArray(item) ? Math.max(1, item.length) : 1
+        if (items < 0) throw new ClusterError('ERR_BAD_ENCODING', `it sent more than ${allowance.items} replies`)
+        if (time < 0) throw timeoutError()
+        yield item
+        deadline.resume(time)
+      }
+    } catch (err) {
+      this.#fail(err, signal)
+    }
+  }
+
+  #fail(err: unknown, signal: AbortSignal | undefined): never {
+    signal?.throwIfAborted()
+    const isMalformed = err instanceof ClusterError && err.code === 'ERR_BAD_ENCODING'
+    if (isTimeout(err) || isMalformed) this.#components.onCutOff(messageOf(err))
+    throw err instanceof ClusterError ? new ClusterError(err.code, clipError(err.message)) : err
+  }
+}
+
+/** Number of replies of a stream, and milliseconds to wait for all of them. */
+interface Allowance {
+  readonly items: number
+  readonly time: number
+}
+
+/** A timeout that only runs while the member is awaited. */
+class Deadline implements Disposable {
+  readonly signal: AbortSignal
+  readonly #end = new AbortController()
+  #timer: NodeJS.Timeout | undefined
+  #resumedAt = 0
+
+  constructor(signal: AbortSignal | undefined) {
+    this.signal = signal === undefined ? this.#end.signal : AbortSignal.any([signal, this.#end.signal])
+  }
+
+  resume(milliseconds: number): void {
+    this.#resumedAt = performance.now()
+    this.#timer = setTimeout(() => this.#end.abort(timeoutError()), milliseconds).unref()
+  }
+
+  /** @returns milliseconds since it was resumed */
+  pause(): number {
+    clearTimeout(this.#timer)
+    return performance.now() - this.#resumedAt
+  }
+
+  [Symbol.dispose](): void {
+    this.pause()
+  }
+}
+
+export function timeoutError(): DOMException {
+  return new DOMException('it did not respond in time', 'TimeoutError')
+}
+
+/** Returns the members that this peer calls, with limits for those that it does not trust at the time. */
+export function limitUntrusted(
+  network: Pick<ClusterNetwork, 'member'>,
+  consensus: Pick<Consensus, 'isTrusted' | 'state'>,
+  onCutOff: (peer: PeerId, reason: string) => void
+): (peer: PeerId) => Member {
+  return (peer) => {
+    if (consensus.isTrusted(peer)) return network.member(peer)
+    return new UntrustedMember({
+      member: network.member(peer, false),
+      pinCount: () => consensus.state.count(),
+      onCutOff: (reason) => onCutOff(peer, reason)
+    })
+  }
+}
