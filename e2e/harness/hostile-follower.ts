@@ -57,12 +57,12 @@ export class HostileFollower implements AsyncDisposable {
   static async join(victim: Peer, behavior: Behavior): Promise<HostileFollower> {
     const { privateKey } = await createIdentity()
     const secret = Buffer.from(victim.env.CLUSTER_SECRET ?? '', 'hex')
-    const init = { secret, listenMultiaddress: ['/ip4/127.0.0.1/tcp/0'], mdnsInterval: 0 }
+    // Neither listens nor subscribes: a hundred followers in one process cannot afford a mesh of their own.
+    const init = { secret, listenMultiaddress: [], mdnsInterval: 0 }
     const net = network(init)({ privateKey, logger: nullLogger })
     const follower = new HostileFollower(net, victim, behavior)
     await startAll(follower.#parts)
     const topic = net.pubsub.topic(METRICS_TOPIC)
-    topic.subscribe(() => {})
     await until(async () => {
       await net.connect(victim.swarmAddress).catch(() => {})
       return topic.subscribers().includes(victim.id)

@@ -180,7 +180,7 @@ export const clusterSection = section({
     pin_only_on_untrusted_peers: option(bool, {
       default: false,
       absent: 'zero',
-      doc: 'Allocate pins only to peers that are not trusted.'
+      doc: 'Allocate pins only to peers that are not trusted, and count their claims as replicas.'
     }),
     disable_repinning: option(bool, {
       default: true,

@@ -23,7 +23,7 @@ export interface AddingComponents {
   isTrustedToStore: StorageTrust
   log: Logger
   /** Logs once that a call to an untrusted member was cut off. */
-  onCutOff(peer: PeerId, reason: string): void
+  onCutOff: (peer: PeerId, reason: string) => void
   member(peer: PeerId): Member
   /** True if a peer can rebuild lost shards. Go peers cannot. */
   canRebuild(peer: PeerId): boolean
