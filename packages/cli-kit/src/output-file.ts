@@ -36,7 +36,8 @@ export function temporaryPath(path: string): string {
   return `${path}.${Math.random().toString(36).slice(2, 10)}.tmp`
 }
 
-async function openReplacement(target: string, mode: number): Promise<OutputFile> {
+/** Like {@link openOutputFile}, but replaces a link instead of following it. */
+export async function openReplacement(target: string, mode = DEFAULT_MODE): Promise<OutputFile> {
   const temporary = temporaryPath(target)
   const handle = await open(temporary, 'wx', mode)
   return {

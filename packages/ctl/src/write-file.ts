@@ -1,18 +1,28 @@
 import { open } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
 import { ExitError } from '@ipfs-cluster/cli-kit'
-import { openOutputFile } from '@ipfs-cluster/cli-kit/output-file'
+import { openOutputFile, openReplacement } from '@ipfs-cluster/cli-kit/output-file'
 import { explainSystemError } from './system-error.ts'
 
+export interface WriteOptions {
+  /** @default the permissions of the existing file */
+  mode?: number | undefined
+  /**
+   * Replaces a symbolic link at the path instead of following it.
+   *
+   * @default false
+   */
+  replacesLink?: boolean
+}
+
 /**
- * Writes a file atomically: after an error an existing file is unchanged, and no incomplete one is left. Links are followed.
- * A device or pipe, such as `/dev/null`, is written to directly.
+ * Writes a file atomically: after an error an existing file is unchanged, and no incomplete one is left. A device or pipe,
+ * such as `/dev/null`, is written to directly.
  *
- * @param mode - by default that of the existing file
  * @throws ExitError if writing fails
  */
-export async function writeAtomically(path: string, content: AsyncIterable<Uint8Array>, mode?: number): Promise<void> {
-  await using file = await openOutputFile(path, mode).catch(failToOpen(path))
+export async function writeAtomically(path: string, content: AsyncIterable<Uint8Array>, { mode, replacesLink = false }: WriteOptions = {}): Promise<void> {
+  await using file = await (replacesLink ? openReplacement : openOutputFile)(path, mode).catch(failToOpen(path))
   await writeAll(file.handle, path, content)
   await file.commit().catch(failToWrite(path))
 }

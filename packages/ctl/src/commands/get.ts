@@ -3,10 +3,9 @@ import type { ClusterClient } from '@ipfs-cluster/client'
 import { CtlCommand } from '../command.ts'
 import { EXIT } from '../exit-status.ts'
 import { readArchive } from '../get/archive.ts'
-import { prepareTarget, unpackFolder, writeLink } from '../get/unpack.ts'
+import { prepareTarget, saveFile, saveLink, unpackFolder } from '../get/unpack.ts'
 import { readContentPath } from '../parse.ts'
 import { TransferLine } from '../transfer-line.ts'
-import { writeAtomically } from '../write-file.ts'
 
 const STDOUT = '-'
 
@@ -18,7 +17,11 @@ current folder, with the last name of the path or the CID as its name, or at --o
 "--output -" writes a file to standard output.
 
 Incomplete files and folders are removed. A file replaces an existing one; a folder must not
-exist, or be empty. Symbolic links are created as they are stored, and never followed.
+exist, or be empty. Setuid, setgid and sticky bits are dropped. Symbolic links are created as
+they are stored, and can point anywhere. They are not followed, unless --output names one.
+
+The peer verifies each block against its CID. This command does not verify the content again,
+so use a peer and a connection that you trust. It does not limit the size of the content.
 
 Lost shards of erasure-coded content are rebuilt on the way. "ecget" is an alias.
 `
@@ -68,20 +71,20 @@ Lost shards of erasure-coded content are rebuilt on the way. "ecget" is an alias
       const first = await entries.next()
       if (first.done === true) throw new ExitError('error : the peer sent an empty archive')
       const { header, body } = first.value
-      const { type, mode, linkname = '' } = header
-      if (type !== 'directory' && type !== 'symlink') return await this.#write(output, name, body, mode)
+      const { type = 'file', mode, linkname = '' } = header
+      if (type === 'file') return await this.#write(output, name, body, mode)
+      if (type !== 'directory' && type !== 'symlink') throw new ExitError(`error : ${name} is not a file, folder or symbolic link`)
       if (output === STDOUT)
         throw new ExitError(`error : ${name} is not a file: add --archive to write it to standard output`)
-      const target = await prepareTarget(output, name, type === 'directory')
-      if (type === 'symlink') await writeLink(target, linkname)
-      else await unpackFolder(target, { [Symbol.asyncIterator]: () => entries })
+      if (type === 'symlink') await saveLink(output, name, linkname)
+      else await unpackFolder(await prepareTarget(output, name, true), { [Symbol.asyncIterator]: () => entries })
     } finally {
       line.clear()
     }
   }
 
   async #write(output: string, name: string, content: AsyncIterable<Uint8Array>, mode?: number): Promise<void> {
-    if (output !== STDOUT) return writeAtomically(await prepareTarget(output, name, false), content, mode)
+    if (output !== STDOUT) return saveFile(output, name, content, mode)
     for await (const bytes of content) this.context.stdout.writeBytes?.(bytes)
   }
 }

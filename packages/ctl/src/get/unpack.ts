@@ -1,10 +1,10 @@
-import { mkdir, readdir, realpath, rename, rm, stat, symlink } from 'node:fs/promises'
+import { lstat, mkdir, readdir, realpath, rename, rm, stat, symlink } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import { temporaryPath } from '@ipfs-cluster/cli-kit/output-file'
 import type { ParsedTarEntry } from 'modern-tar'
 import { explainSystemError } from '../system-error.ts'
-import { writeNew } from '../write-file.ts'
+import { writeAtomically, writeNew } from '../write-file.ts'
 
 /** Permission bits to restore: all but setuid, setgid and the sticky bit. */
 const PERMISSIONS = 0o777
@@ -19,7 +19,7 @@ const OWNER_ALL = 0o700
  * @throws ExitError if a folder exists and is not empty, or the parent folder cannot be created
  */
 export async function prepareTarget(output: string, name: string, isFolder: boolean): Promise<string> {
-  const target = await findTarget(resolve(output === '' ? name : output), name, isFolder)
+  const target = await findTarget(output, name, isFolder)
   const parent = dirname(target)
   await mkdir(parent, { recursive: true }).catch((error: unknown) => {
     throw ExitError.during('creating folder', explainSystemError(error, 'mkdir', parent))
@@ -27,12 +27,29 @@ export async function prepareTarget(output: string, name: string, isFolder: bool
   return target
 }
 
-async function findTarget(target: string, name: string, isFolder: boolean): Promise<string> {
-  const existing = await stat(target).catch(() => undefined)
+async function findTarget(output: string, name: string, isFolder: boolean): Promise<string> {
+  const target = resolve(output === '' ? name : output)
+  const existing = await (output === '' || isFolder ? lstat : stat)(target).catch(() => undefined)
   if (existing === undefined) return target
   if (!isFolder) return existing.isDirectory() ? join(target, name) : target
   if (existing.isDirectory() && (await readdir(target)).length === 0) return target
   throw new ExitError(`error : ${target} exists: remove it, or give another path with --output`)
+}
+
+/**
+ * Writes a single file, with the same rules as a file in a folder. An earlier `get` may have left a symbolic link at its
+ * path, which is followed only if `output` names it.
+ *
+ * @param output - path that the user gave; empty: the name in the current folder
+ * @throws ExitError if writing fails
+ */
+export async function saveFile(output: string, name: string, content: AsyncIterable<Uint8Array>, mode?: number): Promise<void> {
+  const target = await prepareTarget(output, name, false)
+  const existing = await lstat(target).catch(() => undefined)
+  await writeAtomically(target, content, {
+    mode: mode === undefined ? undefined : mode & PERMISSIONS,
+    replacesLink: !isNamedBy(output, target) && existing?.isSymbolicLink() === true
+  })
 }
 
 /**
@@ -56,8 +73,24 @@ export async function unpackFolder(target: string, entries: AsyncIterable<Parsed
   }
 }
 
-/** Creates a symbolic link. @throws ExitError if it exists or cannot be created */
-export async function writeLink(path: string, leadsTo: string): Promise<void> {
+/**
+ * Creates a single symbolic link, but not at the path `output`: the next `get` with that option would write through it.
+ *
+ * @throws ExitError if `output` is not a folder, or the link exists or cannot be created
+ */
+export async function saveLink(output: string, name: string, leadsTo: string): Promise<void> {
+  const target = await prepareTarget(output, name, false)
+  if (isNamedBy(output, target)) {
+    throw new ExitError(`error : ${name} is a symbolic link: omit --output, or give an existing folder`)
+  }
+  await writeLink(target, leadsTo)
+}
+
+function isNamedBy(output: string, target: string): boolean {
+  return output !== '' && target === resolve(output)
+}
+
+async function writeLink(path: string, leadsTo: string): Promise<void> {
   await symlink(leadsTo, path).catch((error: unknown) => {
     throw ExitError.during('creating link', explainSystemError(error, 'symlink', path))
   })

@@ -70,6 +70,33 @@ describe('get', () => {
     expect(readdirSync(folder).sort()).toEqual(['f', 'new'])
   })
 
+  it('drops the setuid, setgid and sticky bits of a single file', async () => {
+    await get([{ name: 'run', content: '#!', mode: 0o7755 }], ['-o', join(folder, 'run')])
+    expect(lstatSync(join(folder, 'run')).mode & 0o7777).toBe(0o755 & ~process.umask())
+  })
+
+  it('replaces a symbolic link of an earlier get, and follows one that --output names', async () => {
+    const [own, notes] = [join(folder, 'own'), join(folder, 'notes')]
+    const path = `${CID}/notes`
+    writeFileSync(own, 'mine')
+    await get([{ name: 'notes', type: 'symlink', linkname: own }], ['-o', folder], { path })
+    expect(readlinkSync(notes)).toBe(own)
+    expect(await get([{ name: 'notes', content: 'foreign' }], ['-o', folder], { path })).toMatchObject({ status: 0 })
+    expect([readFileSync(own, 'utf8'), readFileSync(notes, 'utf8')]).toEqual(['mine', 'foreign'])
+    symlinkSync(own, join(folder, 'named'))
+    await get([{ name: 'notes', content: 'wanted' }], ['-o', join(folder, 'named')], { path })
+    expect(readFileSync(own, 'utf8')).toBe('wanted')
+  })
+
+  it.each<Entry>([
+    { name: 'f', type: 'symlink', linkname: '../elsewhere' },
+    { name: 'f', type: 'link', linkname: '../elsewhere' },
+    { name: 'f', type: 'character-device' }
+  ])('creates no $type at the path of --output', async (entry) => {
+    expect(await get([entry], ['-o', join(folder, 'f')])).toMatchObject({ status: 1 })
+    expect(readdirSync(folder)).toEqual([])
+  })
+
   it('saves a folder with its content', async () => {
     const target = join(folder, 'd')
     const entries = [
