@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { abortable, backoff, withDeadline } from '@ipfs-cluster/utils'
+import { assertDigestLimit, decodeBlock } from '@ipfs-cluster/core/ipfs'
+import { abortable, backoff, timeSliced, withDeadline } from '@ipfs-cluster/utils'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import type { Helia } from 'helia'
-import { createUnsafe } from 'multiformats/block'
 import { equals } from 'multiformats/bytes'
 import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
@@ -30,6 +30,7 @@ export class Blocks {
 
   /** @throws Error if the bytes do not match the CID */
   async put(cid: CID, data: Uint8Array, lease: Lease, options: AbortOptions): Promise<void> {
+    assertDigestLimit(cid)
     if (isInline(cid)) return
     await this.#verify(cid, data)
     await this.#index.claim(cid, lease)
@@ -40,6 +41,7 @@ export class Blocks {
 
   /** @returns the stored bytes without verifying them, or undefined if the block is missing */
   async getLocal(cid: CID): Promise<Uint8Array | undefined> {
+    assertDigestLimit(cid)
     if (isInline(cid)) return cid.multihash.digest
     const { blocks } = this.#index
     return (await blocks.has(cid)) ? concat(blocks.get(cid)) : undefined
@@ -62,6 +64,7 @@ export class Blocks {
    * @returns its links, or undefined if the lease has visited it before
    */
   async pin(cid: CID, lease: Lease, options: AbortOptions): Promise<CID[] | undefined> {
+    assertDigestLimit(cid)
     if (isInline(cid)) return this.#links(cid, cid.multihash.digest)
     const { isFirst, isCounted } = await this.#index.claim(cid, lease)
     if (!isFirst) return undefined
@@ -122,8 +125,8 @@ export class Blocks {
 
   async #links(cid: CID, bytes: Uint8Array): Promise<CID[]> {
     if (cid.code === raw.code) return []
-    const block = createUnsafe({ cid, bytes, codec: await this.#helia.getCodec(cid.code) })
-    return Array.from(block.links(), ([, link]) => link)
+    const codec = await this.#helia.getCodec(cid.code)
+    return timeSliced(() => decodeBlock(codec, bytes).links)
   }
 }
 

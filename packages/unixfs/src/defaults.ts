@@ -31,8 +31,8 @@ export const MAX_BLOCKING_TIME = 10
 /** Maximum size of a block that IPFS nodes exchange, in bytes. */
 export const MAX_BLOCK_BYTES = 2 * 1024 * 1024
 
-/** Maximum bytes in an identity CID. Kubo rejects longer ones. */
-export const MAX_INLINE_BYTES = 128
+/** Maximum bytes in the digest of a CID, and so in an inline (identity) block. Kubo rejects longer ones. */
+export const MAX_DIGEST_BYTES = 128
 
 /** Maximum length of the header of a CAR, which lists its roots. */
 export const MAX_CAR_HEADER_BYTES = 1024 * 1024

@@ -1,6 +1,6 @@
 import { ClusterError, DEFAULT_IMPORT_OPTIONS, storesMetadata } from '@ipfs-cluster/api'
 import { parseChunker } from './chunkers/parse.ts'
-import { MAX_INLINE_BYTES } from './defaults.ts'
+import { MAX_DIGEST_BYTES } from './defaults.ts'
 import { hasherOf } from './hashers.ts'
 import type { AddParams, ImportOptions } from '@ipfs-cluster/api'
 import type { Chunker } from './chunkers/chunker.ts'
@@ -22,8 +22,8 @@ const HAMT_FANOUTS = [8, 16, 32, 64, 128, 256, 512, 1024]
 const IDENTITY: Hasher = {
   code: 0,
   digest: (data) => {
-    if (data.length <= MAX_INLINE_BYTES) return data
-    throw badOption(`digest too large: identity digest got ${data.length} bytes, maximum ${MAX_INLINE_BYTES}`)
+    if (data.length <= MAX_DIGEST_BYTES) return data
+    throw badOption(`digest too large: identity digest got ${data.length} bytes, maximum ${MAX_DIGEST_BYTES}`)
   },
   digestOf: (parts) => IDENTITY.digest(Buffer.concat(parts))
 }
@@ -75,8 +75,8 @@ function checkLimits(params: AddParams): void {
   }
   if (!HAMT_FANOUTS.includes(params.maxHamtFanout))
     throw badOption(`max-hamt-fanout must be one of ${HAMT_FANOUTS.join(', ')}`)
-  if (params.inline && params.inlineLimit > MAX_INLINE_BYTES) {
-    throw badOption(`inline-limit ${params.inlineLimit} exceeds maximum allowed size of ${MAX_INLINE_BYTES} bytes`)
+  if (params.inline && params.inlineLimit > MAX_DIGEST_BYTES) {
+    throw badOption(`inline-limit ${params.inlineLimit} exceeds maximum allowed size of ${MAX_DIGEST_BYTES} bytes`)
   }
 }
 

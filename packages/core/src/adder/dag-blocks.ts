@@ -1,9 +1,9 @@
+import { decodeBlock } from '@ipfs-cluster/unixfs'
 import * as dagCbor from '@ipld/dag-cbor'
 import * as dagPb from '@ipld/dag-pb'
 import { cidToText, ClusterError } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/utils'
+import { messageOf, timeSliced } from '@ipfs-cluster/utils'
 import type { AbortOptions } from '@ipfs-cluster/utils'
-import { createUnsafe } from 'multiformats/block'
 import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { blockKey } from '../ipfs/block.ts'
@@ -46,7 +46,7 @@ export async function* dagBlocks(
       current = parent
     } else {
       block = next.value
-      const links = linksOf(block)
+      const links = await timeSliced(() => linksOf(next.value))
       const key = blockKey(block.cid)
       if (links.length > 0) {
         if (seen.has(key)) continue
@@ -57,7 +57,8 @@ export async function* dagBlocks(
       }
     }
     if (block === undefined) continue
-    if (isFolder(block)) folders.set(blockKey(block.cid), block.cid)
+    const complete = block
+    if (await timeSliced(() => isFolder(complete))) folders.set(blockKey(block.cid), block.cid)
     else yield block
   }
   yield* readAhead([...folders.values()], readBlock, options)
@@ -85,11 +86,8 @@ async function* readAhead(
 function linksOf({ cid, data }: Block): CID[] {
   try {
     if (cid.code === raw.code) return []
-    if (cid.code === dagPb.code) return dagPb.decode(data).Links.map(({ Hash }) => Hash)
-    if (cid.code === dagCbor.code) {
-      const block = createUnsafe({ bytes: data, cid, codec: dagCbor })
-      return Array.from(block.links(), ([, link]) => link)
-    }
+    if (cid.code === dagPb.code) return decodeBlock(dagPb, data).links
+    if (cid.code === dagCbor.code) return decodeBlock(dagCbor, data).links
   } catch (cause) {
     throw new ClusterError('ERR_BAD_ENCODING', `unreadable node ${cidToText(cid)}: ${messageOf(cause)}`, { cause })
   }

@@ -1,5 +1,6 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
+import { decodeBlock } from '@ipfs-cluster/unixfs'
 import { messageOf, withTimeout } from '@ipfs-cluster/utils'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import * as dagCbor from '@ipld/dag-cbor'
@@ -85,7 +86,7 @@ export async function linksOf({ ipfs }: MetaPinSources, cid: CID, options: Abort
     throw new ClusterError('ERR_IPFS', `error reading clusterDAG block from ipfs: ${messageOf(cause)}`, { cause })
   })
   try {
-    const node = dagCbor.decode<Record<string, unknown>>(block)
+    const node = decodeBlock(dagCbor, block).value as Record<string, unknown>
     return Object.values(node).filter((value) => value instanceof CID)
   } catch (cause) {
     throw new ClusterError('ERR_BAD_PIN', `error parsing clusterDAG block: ${messageOf(cause)}`, { cause })

@@ -1,4 +1,5 @@
 import { ClusterError } from '@ipfs-cluster/api'
+import { decodeBlock } from '@ipfs-cluster/unixfs'
 import { messageOf } from '@ipfs-cluster/utils'
 import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
@@ -16,7 +17,7 @@ export function decodeMap(data: Uint8Array): Record<string, unknown> {
   if (data.length > MAX_BLOCK_BYTES) throw badNode(`it has ${data.length} bytes`)
   let node: unknown
   try {
-    node = dagCbor.decode(data)
+    node = decodeBlock(dagCbor, data).value
   } catch (cause) {
     throw badNode(messageOf(cause), { cause })
   }

@@ -1,6 +1,7 @@
 import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import type { ErrorCode } from '@ipfs-cluster/api'
-import { messageOf, withDeadline } from '@ipfs-cluster/utils'
+import { assertDigestLimit } from '@ipfs-cluster/unixfs'
+import { messageOf, timeSliced, withDeadline } from '@ipfs-cluster/utils'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import { DEFAULT_CONTENT_TIMEOUT } from './defaults.ts'
@@ -36,7 +37,7 @@ export async function getVerified(
   options: AbortOptions
 ): Promise<Uint8Array> {
   const data = await ipfs.getBlock(cid, options)
-  verifyBlock({ cid, data })
+  await timeSliced(() => verifyBlock({ cid, data }))
   return data
 }
 
@@ -44,13 +45,15 @@ export async function getVerified(
  * Reads a block with a timeout. Does not call `read` if the CID contains the block itself.
  *
  * @param read - must check the hash of the block
- * @throws ClusterError `ERR_CONTENT_UNAVAILABLE` if `read` fails or takes too long
+ * @throws ClusterError `ERR_CONTENT_UNAVAILABLE` if `read` fails or takes too long, `ERR_BAD_CID` if the digest is too large
  */
 export async function readContent(
   cid: CID,
   { signal, timeout = DEFAULT_CONTENT_TIMEOUT }: GetContentOptions,
   read: (signal: AbortSignal) => Promise<Uint8Array>
 ): Promise<Uint8Array> {
+  signal?.throwIfAborted()
+  assertDigestLimit(cid)
   if (cid.multihash.code === IDENTITY) return cid.multihash.digest
   try {
     return await withDeadline(timeout, signal, read)

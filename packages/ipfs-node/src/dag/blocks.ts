@@ -1,7 +1,8 @@
 import type { BlockBroker } from '@helia/interface'
+import { assertDigestLimit } from '@ipfs-cluster/unixfs'
 import type { AbortOptions } from '@libp2p/interface'
 import type { CID } from 'multiformats/cid'
-import { BlockNotFoundError } from '../errors.ts'
+import { BlockNotFoundError, KuboError, messageOf } from '../errors.ts'
 import type { BlockStore } from '../store/block-store.ts'
 import { assertDigestSize } from './hashes.ts'
 import { IDENTITY } from './multicodec.ts'
@@ -104,6 +105,7 @@ export class Blocks implements DagBlocks {
   }
 
   async head(cid: CID, bytes: number): Promise<{ head: Uint8Array; size: number } | undefined> {
+    checkDigest(cid)
     const { code, digest } = cid.multihash
     if (code === IDENTITY) return { head: digest.subarray(0, bytes), size: digest.length }
     return this.store.head(cid.multihash.bytes, bytes)
@@ -127,6 +129,11 @@ export class Blocks implements DagBlocks {
   }
 }
 
-function checkDigest({ multihash }: CID): void {
-  assertDigestSize(multihash.code, multihash.digest.length)
+function checkDigest(cid: CID): void {
+  assertDigestSize(cid.multihash.code, cid.multihash.digest.length)
+  try {
+    assertDigestLimit(cid)
+  } catch (cause) {
+    throw new KuboError(messageOf(cause), { cause })
+  }
 }

@@ -1,8 +1,9 @@
+import { decodeBlock } from '@ipfs-cluster/unixfs'
 import * as dagCbor from '@ipld/dag-cbor'
 import * as dagJson from '@ipld/dag-json'
 import * as dagPb from '@ipld/dag-pb'
 import { varint } from 'multiformats'
-import { CID } from 'multiformats/cid'
+import type { CID } from 'multiformats/cid'
 import * as json from 'multiformats/codecs/json'
 import * as raw from 'multiformats/codecs/raw'
 import { KuboError, messageOf } from '../errors.ts'
@@ -63,13 +64,14 @@ export interface BlockLink {
 }
 
 /**
- * Links of a block, in their order.
+ * Links of a block, in their order. Those of dag-pb are decoded during the iteration, others by this call.
  *
- * @throws KuboError if the codec is unknown, or the block is malformed
+ * @throws KuboError if the codec is unknown, the block is malformed, or the digest of a link is too large
  */
-export function* linksOf(cid: CID, bytes: Uint8Array): Generator<BlockLink, void, undefined> {
-  if (cid.code === dagPb.code) yield* pbLinks(cid, bytes)
-  else if (canLink(cid.code)) yield* valueLinks(decode(cid, bytes))
+export function linksOf(cid: CID, bytes: Uint8Array): IterableIterator<BlockLink, void> {
+  if (cid.code === dagPb.code) return pbLinks(cid, bytes)
+  const links = canLink(cid.code) ? decodeChecked(cid, bytes).links : []
+  return links.map((link) => ({ name: '', cid: link, size: 0 })).values()
 }
 
 /** Protobuf tags of `PBNode.Data` and `PBLink.Name`, see https://ipld.io/specs/codecs/dag-pb/spec/#serial-format */
@@ -90,6 +92,13 @@ function* pbLinks(cid: CID, bytes: Uint8Array): Generator<BlockLink, void, undef
     for (const { Name, Hash, Tsize } of Links) yield { name: Name ?? '', cid: Hash, size: Tsize ?? 0 }
     at = end
   }
+}
+
+/** Number of links of a dag-pb block, which are not decoded. @throws KuboError if the block is truncated */
+export function pbLinkCount(cid: CID, bytes: Uint8Array): number {
+  let count = 0
+  for (let at = 0; at < bytes.length; at = fieldEnd(cid, bytes, at)) if (bytes[at] !== PB_DATA) count++
+  return count
 }
 
 /** Data of a dag-pb block; its links are not decoded. @throws KuboError if the block is malformed */
@@ -139,11 +148,15 @@ function fieldEnd(cid: CID, bytes: Uint8Array, at: number): number {
   }
 }
 
-/** @throws KuboError if the codec is unknown, or the block is malformed */
+/** @throws KuboError if the codec is unknown, the block is malformed, or the digest of a link is too large */
 export function decode(cid: CID, bytes: Uint8Array): unknown {
+  return decodeChecked(cid, bytes).value
+}
+
+function decodeChecked(cid: CID, bytes: Uint8Array): ReturnType<typeof decodeBlock> {
   const codec = codecByCode(cid.code)
   try {
-    return codec.decode(bytes)
+    return decodeBlock(codec, bytes)
   } catch (err) {
     throw undecodable(cid, err)
   }
@@ -176,17 +189,4 @@ export function isPbLeaf(head: Uint8Array, size: number): boolean {
     if (byte < 0x80) return i + 1 + length === size
   }
   return false
-}
-
-function* valueLinks(value: unknown): Generator<BlockLink, void, undefined> {
-  const found: CID[] = []
-  collect(value, found)
-  for (const cid of found) yield { name: '', cid, size: 0 }
-}
-
-function collect(value: unknown, into: CID[]): void {
-  if (value === null || typeof value !== 'object' || value instanceof Uint8Array) return
-  const cid = CID.asCID(value)
-  if (cid !== null) into.push(cid)
-  else for (const child of Object.values(value)) collect(child, into)
 }

@@ -1,4 +1,5 @@
 import { parseCid as parseCidText, splitIpfsPath } from '@ipfs-cluster/api'
+import { timeSliced } from '@ipfs-cluster/utils'
 import { murmur3128 } from '@multiformats/murmur3'
 import { UnixFS } from 'ipfs-unixfs'
 import { CID } from 'multiformats/cid'
@@ -96,7 +97,7 @@ async function follow(blocks: BlockReader, cid: CID, segments: string[], options
   const bytes = await (blocks.getCached?.(cid, options) ?? blocks.get(cid, options))
   if (cid.code === DAG_PB)
     return { cid: await followPb(blocks, cid, bytes, name, options), remainder: segments.slice(1) }
-  let value = decode(cid, bytes)
+  let value = await timeSliced(() => decode(cid, bytes))
   for (let i = 0; i < segments.length; i++) {
     value = valueAt(value, cid, segments.slice(i, i + 1))
     const link = CID.asCID(value)
@@ -112,7 +113,8 @@ async function followPb(
   name: string,
   options: ReadOptions
 ): Promise<CID> {
-  const found = isShard(cid, bytes) ? await findInShard(blocks, cid, bytes, name, options) : pbLink(cid, bytes, name)
+  const found = await timeSliced(async () =>
+ isShard(cid, bytes) ? findInShard(blocks, cid, bytes, name, options) : pbLink(cid, bytes, name))
   if (found === undefined) throw new NoLinkError(name, cid)
   return found
 }
@@ -133,7 +135,8 @@ async function findInShard(
   let cid = root
   let bytes = rootBytes
   for (let used = 0; ;) {
-    const fanout = fanoutOf(unixfsOf(cid, bytes) ?? {})
+    const [shard, block] = [cid, bytes]
+    const fanout = await timeSliced(() => fanoutOf(unixfsOf(shard, block) ?? {}))
     const bits = Math.log2(fanout)
     used += bits
     if (used > 64) return undefined
@@ -142,8 +145,8 @@ async function findInShard(
       .toString(16)
       .toUpperCase()
       .padStart((fanout - 1).toString(16).length, '0')
-    const next = pbLink(cid, bytes, prefix)
-    if (next === undefined) return pbLink(cid, bytes, prefix + name)
+    const next = await timeSliced(() => pbLink(shard, block, prefix))
+    if (next === undefined) return timeSliced(() => pbLink(shard, block, prefix + name))
     cid = next
     bytes = await blocks.get(cid, options)
   }

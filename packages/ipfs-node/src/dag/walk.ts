@@ -1,4 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { timeSliced, yieldIfDue } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import type { BlockLease, DagBlocks, ReadOptions } from './blocks.ts'
 import { CidList, CidStack } from './cid-stack.ts'
@@ -10,8 +11,6 @@ import { DAG_PB, IDENTITY } from './multicodec.ts'
 const CONCURRENCY = 32
 /** Blocks after which a walk yields to the event loop: if all are in memory, nothing else makes it wait. */
 const BLOCKS_PER_TURN = 256
-/** Links of a block after which a walk yields: a block can have 200,000, which take 400 ms to decode. */
-const LINKS_PER_TURN = 512
 
 export interface WalkOptions extends ReadOptions {
   /**
@@ -99,11 +98,9 @@ async function visitBlock(
   options.lease?.protect(cid.multihash.bytes)
   const bytes = await readLinking(blocks, cid, options)
   const links = new CidList()
-  let decoded = 0
-  for (const link of bytes === undefined ? [] : linksOf(cid, bytes)) {
+  for (const link of bytes === undefined ? [] : await timeSliced(() => linksOf(cid, bytes))) {
     if (isWanted(link.cid)) links.add(link.cid)
-    if (++decoded % LINKS_PER_TURN > 0) continue
-    await nextTurn()
+    await yieldIfDue()
     options.signal?.throwIfAborted()
   }
   options.onBlock?.(cid)

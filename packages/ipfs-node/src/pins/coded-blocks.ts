@@ -1,3 +1,4 @@
+import { timeSliced } from '@ipfs-cluster/utils'
 import { CID } from 'multiformats/cid'
 import type { BlockReader } from '../dag/blocks.ts'
 import { decode } from '../dag/codecs.ts'
@@ -22,6 +23,8 @@ interface ShardNode {
 
 /** Maximum number of blocks of a group: 16,384 with data, and 1,024 in each parity shard. */
 const MAX_BLOCKS = 300_000
+/** Maximum number of data and parity shards of a group. */
+const MAX_SHARDS = 256
 
 /**
  * Index of the blocks of erasure-coded groups whose index shard is pinned here. Most of these blocks are on other nodes. Its
@@ -73,14 +76,15 @@ async function readIndex(blocks: BlockReader, cid: CID): Promise<{ inner: CID[];
   const index = cid.code === DAG_CBOR ? await readShard(blocks, cid) : undefined
   if (index === undefined) return undefined
   const count = index.code.data + index.code.parity
-  if (index.index !== count || count < 2) return undefined
+  if (index.index !== count || count < 2 || count > MAX_SHARDS) return undefined
   const shards = index.blocks.slice(-count).map(({ multihash }) => CID.createV1(DAG_CBOR, multihash))
   return { inner: index.blocks.slice(0, -count), shards }
 }
 
 async function readShard(blocks: BlockReader, cid: CID): Promise<ShardNode | undefined> {
   try {
-    const node = decode(cid, await blocks.get(cid, { offline: true }))
+    const bytes = await blocks.get(cid, { offline: true })
+    const node = await timeSliced(() => decode(cid, bytes))
     return isShardNode(node) ? node : undefined
   } catch {
     return undefined

@@ -1,3 +1,4 @@
+import { timeSliced } from '@ipfs-cluster/utils'
 import { isBlock } from '../dag/hashes.ts'
 import { GC_GRACE_PERIOD } from '../defaults.ts'
 import { codeOf } from '../errors.ts'
@@ -263,7 +264,8 @@ export class BlockStore {
       // Copy the bytes, as their owner may reuse the memory once the block is written.
       if (found === undefined || found instanceof Uint8Array) return found?.slice()
       const bytes = await this.#readAt(found)
-      if (bytes !== undefined && isBlock(multihash, bytes)) return bytes
+      // The author of a block chooses its hash function, and some take 200 ms.
+      if (bytes !== undefined && (await timeSliced(() => isBlock(multihash, bytes)))) return bytes
       // Look it up again: compaction may have moved the block before it was read.
       if (isSameLocation(found, failed)) return found
       failed = found

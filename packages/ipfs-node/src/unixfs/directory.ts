@@ -1,3 +1,4 @@
+import { yieldIfDue } from '@ipfs-cluster/utils'
 import type { BlockReader, ReadOptions } from '../dag/blocks.ts'
 import type { BlockLink } from '../dag/codecs.ts'
 import { FingerprintSet } from '../dag/fingerprint-set.ts'
@@ -22,8 +23,16 @@ export async function* listDirectory(
   directory: Directory,
   options: ReadOptions = {}
 ): AsyncGenerator<DirectoryEntry> {
-  if (directory.fanout === undefined) yield* directory.links
+  if (directory.fanout === undefined) yield* listLinks(directory)
   else yield* listShard(blocks, { shard: directory, depth: 1, seen: new FingerprintSet() }, options)
+}
+
+/** Links of a node, decoded without blocking the event loop. */
+export async function* listLinks({ links }: UnixfsNode): AsyncGenerator<BlockLink> {
+  for (const link of links) {
+    await yieldIfDue()
+    yield link
+  }
 }
 
 async function* listShard(
@@ -32,14 +41,14 @@ async function* listShard(
   options: ReadOptions
 ): AsyncGenerator<DirectoryEntry> {
   const malformed = (why: string): KuboError => new KuboError(`malformed directory: ${shard.cid.toString()} ${why}`)
-  const { fanout, links } = shard
+  const { fanout } = shard
   if (fanout === undefined) throw malformed('is not a shard')
   if (depth > MAX_DEPTH) throw malformed(`is more than ${MAX_DEPTH} levels deep`)
   // Shards have disjoint names. Repeated ones could multiply the number of entries with each level.
   if (!seen.add(shard.cid.bytes)) throw malformed('appears twice')
   const prefix = (fanout - 1).toString(16).length
   let count = 0
-  for (const link of links) {
+  for await (const link of listLinks(shard)) {
     if (++count > fanout) throw malformed(`has more than ${fanout} links`)
     if (link.name.length > prefix) {
       yield { ...link, name: link.name.slice(prefix) }

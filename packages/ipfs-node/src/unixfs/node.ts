@@ -1,18 +1,12 @@
+import { timeSliced } from '@ipfs-cluster/utils'
 import { UnixFS } from 'ipfs-unixfs'
 import type { CID } from 'multiformats/cid'
 import type { BlockReader, ReadOptions } from '../dag/blocks.ts'
-import { linksOf, pbData } from '../dag/codecs.ts'
+import { linksOf, pbData, pbLinkCount } from '../dag/codecs.ts'
 import type { BlockLink } from '../dag/codecs.ts'
 import { DAG_PB, RAW } from '../dag/multicodec.ts'
 import { fanoutOf } from '../dag/path.ts'
 import { KuboError } from '../errors.ts'
-
-/** Child node of a file. */
-export interface FilePart {
-  cid: CID
-  /** Bytes of the file below this node. */
-  size: number
-}
 
 /** Decoded [UnixFS](https://specs.ipfs.tech/unixfs/) node. */
 export type UnixfsNode = {
@@ -24,21 +18,22 @@ export type UnixfsNode = {
   /** Size of the block, in bytes. */
   blockSize: number
 } & (
-  | { type: 'file'; size: number; data: Uint8Array; parts: FilePart[] }
+  | { type: 'file'; size: number; data: Uint8Array; /** Bytes of the file below each link. */ partSizes: number[] }
   | { type: 'directory'; /** Absent unless the directory is sharded. */ fanout?: number }
   | { type: 'symlink'; target: string }
 )
 
 /** Reads a UnixFS node. @throws KuboError if the block is not UnixFS */
 export async function unixfsNode(blocks: BlockReader, cid: CID, options: ReadOptions = {}): Promise<UnixfsNode> {
-  return parseNode(cid, await blocks.get(cid, options))
+  const bytes = await blocks.get(cid, options)
+  return timeSliced(() => parseNode(cid, bytes))
 }
 
 /** Decodes a UnixFS node. @throws KuboError if the block is not UnixFS */
 export function parseNode(cid: CID, bytes: Uint8Array): UnixfsNode {
   const blockSize = bytes.length
   if (cid.code === RAW) {
-    return { cid, type: 'file', size: blockSize, data: bytes, parts: [], links: [], blockSize }
+    return { cid, type: 'file', size: blockSize, data: bytes, partSizes: [], links: [], blockSize }
   }
   if (cid.code !== DAG_PB) throw new KuboError('operation not supported: the CID is not of a UnixFS file or directory')
   const unixfs = unmarshal(cid, pbData(cid, bytes))
@@ -52,20 +47,17 @@ export function parseNode(cid: CID, bytes: Uint8Array): UnixfsNode {
     case 'symlink':
       return { ...common, type: 'symlink', target: Buffer.from(unixfs.data ?? []).toString() }
     default:
-      return { ...common, type: 'file', ...fileContent(unixfs, [...links]) }
+      return { ...common, type: 'file', ...fileContent(unixfs, pbLinkCount(cid, bytes)) }
   }
 }
 
-function fileContent(
-  unixfs: UnixFS,
-  links: readonly BlockLink[]
-): { size: number; data: Uint8Array; parts: FilePart[] } {
-  if (links.length !== unixfs.blockSizes.length) throw new KuboError('inconsistent block sizes and links in a file')
-  const parts = links.map(({ cid }, i) => ({ cid, size: Number(unixfs.blockSizes[i]) }))
+function fileContent(unixfs: UnixFS, linkCount: number): { size: number; data: Uint8Array; partSizes: number[] } {
+  if (linkCount !== unixfs.blockSizes.length) throw new KuboError('inconsistent block sizes and links in a file')
+  const partSizes = unixfs.blockSizes.map(Number)
   const data = unixfs.data ?? new Uint8Array(0)
-  const size = parts.reduce((sum, part) => sum + part.size, data.length)
+  const size = partSizes.reduce((sum, part) => sum + part, data.length)
   if (!Number.isSafeInteger(size)) throw new KuboError('a file of more than 2^53 bytes')
-  return { data, parts, size }
+  return { data, partSizes, size }
 }
 
 function unmarshal(cid: CID, data: Uint8Array | undefined): UnixFS {

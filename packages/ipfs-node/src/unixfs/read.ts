@@ -1,3 +1,4 @@
+import { timeSliced, yieldIfDue } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import type { BlockReader, ReadOptions } from '../dag/blocks.ts'
 import { KuboError } from '../errors.ts'
@@ -60,7 +61,7 @@ export async function* readFile(
   for (;;) {
     const data = file.data.subarray(Math.max(0, from - start), Math.max(0, to - start))
     if (data.length > 0) yield data
-    for (const piece of piecesIn(file, start, from, to).reverse()) pieces.push(piece)
+    for (const piece of (await piecesIn(file, start, from, to)).reverse()) pieces.push(piece)
     if (pieces.length > MAX_PIECES) throw new KuboError(`the file has blocks with more than ${MAX_PIECES} links`)
     for (const piece of pieces.slice(-READ_AHEAD).reverse()) {
       ahead.add(piece)
@@ -76,7 +77,8 @@ export async function* readFile(
     const piece = pieces.pop()
     if (piece === undefined) return
     ahead.delete(piece)
-    file = parsePiece(piece, await (piece.bytes ?? blocks.get(piece.cid, options)))
+    const bytes = await (piece.bytes ?? blocks.get(piece.cid, options))
+    file = await timeSliced(() => parsePiece(piece, bytes))
     start = piece.start
   }
 }
@@ -88,10 +90,13 @@ export async function readStart(blocks: BlockReader, file: UnixfsNode, options: 
 }
 
 /** Children of a node that overlap the range. */
-function piecesIn({ data, parts }: FileNode, fileStart: number, from: number, to: number): Piece[] {
+async function piecesIn({ data, links, partSizes }: FileNode, fileStart: number, from: number, to: number): Promise<Piece[]> {
   const pieces: Piece[] = []
   let start = fileStart + data.length
-  for (const { cid, size } of parts) {
+  let index = 0
+  for (const { cid } of links) {
+    await yieldIfDue()
+    const size = partSizes[index++] ?? 0
     const end = start + size
     if (size > 0 && end > from && start < to) pieces.push({ cid, start, end })
     start = end

@@ -1,3 +1,4 @@
+import { timeSliced } from '@ipfs-cluster/utils'
 import type { BlockReader, ReadOptions } from '../dag/blocks.ts'
 import { KuboError } from '../errors.ts'
 import type { DirectoryEntry } from './directory.ts'
@@ -53,7 +54,8 @@ export async function* walkTree(
       throw new KuboError(`invalid file name in a directory: ${JSON.stringify(entry.name)}`)
     }
     const path = `${directory.path}/${entry.name}`
-    const node = parseNode(entry.cid, await entry.bytes)
+    const bytes = await entry.bytes
+    const node = await timeSliced(() => parseNode(entry.cid, bytes))
     yield { path, node }
     enter(path, node)
   }

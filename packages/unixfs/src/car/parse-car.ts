@@ -1,9 +1,10 @@
 import { ClusterError } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/utils'
+import { messageOf, yieldIfDue } from '@ipfs-cluster/utils'
 import { decodeOptions } from '@ipld/dag-cbor'
 import { decode } from 'cborg'
 import { CID } from 'multiformats/cid'
 import { MAX_CAR_HEADER_BYTES, MAX_CAR_SECTION_BYTES } from '../defaults.ts'
+import { assertDigestLimit } from '../links.ts'
 import { ByteReader } from './byte-reader.ts'
 import type { Block } from '../block.ts'
 
@@ -37,6 +38,7 @@ export async function parseCar(source: AsyncIterable<Uint8Array | readonly Uint8
   }
   if (header.version !== 1) throw badCar(`invalid car version: ${String(header.version)}`)
   if (!isRootList(header.roots)) throw badCar('invalid header: the roots are no list of CIDs')
+  for (const root of header.roots) checkDigest(root)
   return { roots: header.roots, blocks: readBlocks(reader) }
 }
 
@@ -78,7 +80,10 @@ async function* readBlocks(reader: ByteReader): AsyncGenerator<Block, void, unde
       const size = await reader.readVarint()
       if (size === 0) return await skipPadding(reader)
       if (size > MAX_CAR_SECTION_BYTES) throw badCar(`invalid section data, length of read beyond allowable maximum`)
-      yield splitSection(await reader.read(size))
+      const block = splitSection(await reader.read(size))
+      checkDigest(block.cid)
+      await yieldIfDue()
+      yield block
     }
   } finally {
     await reader.close()
@@ -99,6 +104,14 @@ function splitSection(section: Uint8Array): Block {
     return { cid, data }
   } catch (cause) {
     throw badCar(`malformed CAR: a section begins with no CID: ${messageOf(cause)}`, cause)
+  }
+}
+
+function checkDigest(cid: CID): void {
+  try {
+    assertDigestLimit(cid)
+  } catch (cause) {
+    throw badCar(messageOf(cause), cause)
   }
 }
 

@@ -1,3 +1,4 @@
+import { timeSliced } from '@ipfs-cluster/utils'
 import { CID } from 'multiformats/cid'
 import type { BlockLease } from '../../dag/blocks.ts'
 import { readCar, writeCar } from '../../dag/car.ts'
@@ -48,8 +49,9 @@ export const dagGet: Command = {
   async run({ node: { blocks }, args: [path = ''], options, read, reply }) {
     const codec = codecByName(options.string('output-codec') ?? 'dag-json')
     const { cid, remainder } = await resolve(blocks, path, read)
-    const value = valueAt(decode(cid, await blocks.get(cid, read)), cid, remainder)
-    const encoded = codec.encode(value)
+    const bytes = await blocks.get(cid, read)
+    const value = await timeSliced(() => valueAt(decode(cid, bytes), cid, remainder))
+    const encoded = await timeSliced(() => codec.encode(value))
     await reply.stream(
       (async function* () {
         yield encoded

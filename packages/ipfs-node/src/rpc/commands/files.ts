@@ -5,7 +5,7 @@ import { DAG_PB, RAW } from '../../dag/multicodec.ts'
 import { parsePath, resolve, resolveBlock } from '../../dag/path.ts'
 import { KuboError } from '../../errors.ts'
 import type { DirectoryEntry } from '../../unixfs/directory.ts'
-import { listDirectory } from '../../unixfs/directory.ts'
+import { listDirectory, listLinks } from '../../unixfs/directory.ts'
 import type { UnixfsNode } from '../../unixfs/node.ts'
 import { unixfsNode } from '../../unixfs/node.ts'
 import { readFile } from '../../unixfs/read.ts'
@@ -62,7 +62,7 @@ export const get: Command<ReadContext> = {
     }
     const blocks = blocksOf(path)
     const root = await unixfsNode(blocks, await resolveBlock(blocks, path, read), read)
-    const length = sizeOf(root)
+    const length = await sizeOf(root)
     const name = path.replace(/\/+$/, '').split('/').at(-1) ?? ''
     const archive = options.bool('archive') === true || !compress
     const content = archive ? writeTar(blocks, root, name, read) : readFile(blocks, root, read)
@@ -118,7 +118,7 @@ export const filesStat: Command = {
     const { cid } = await resolve(blocks, parsePath(path), read)
     const node = await unixfsNode(blocks, cid, read)
     let [links, linkedSize] = [0, 0]
-    for (const { size } of node.links) {
+    for await (const { size } of listLinks(node)) {
       links++
       linkedSize += size
     }
@@ -149,11 +149,11 @@ interface LsLink {
 }
 
 /** Approximate size of the response in bytes, for the progress bars of clients. */
-function sizeOf(node: UnixfsNode): number {
+async function sizeOf(node: UnixfsNode): Promise<number> {
   if (node.type === 'file') return node.size
   if (node.type === 'symlink') return Buffer.byteLength(node.target)
   let size = node.blockSize
-  for (const link of node.links) size += link.size
+  for await (const link of listLinks(node)) size += link.size
   return size
 }
 
@@ -185,7 +185,7 @@ async function* lsLinks(context: RpcContext, path: string): AsyncGenerator<LsLin
     read
   } = context
   const root = await unixfsNode(blocks, await resolveBlock(blocks, path, read), read)
-  const entries = root.type === 'directory' ? listDirectory(blocks, root, read) : root.links
+  const entries = root.type === 'directory' ? listDirectory(blocks, root, read) : listLinks(root)
   for await (const entry of entries) yield lsLink(context, entry)
 }
 

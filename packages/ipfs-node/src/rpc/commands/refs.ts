@@ -1,3 +1,4 @@
+import { timeSliced, yieldIfDue } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import { linksOf } from '../../dag/codecs.ts'
 import type { BlockLink } from '../../dag/codecs.ts'
@@ -73,6 +74,7 @@ class RefLister {
     const { node, read } = this.#context
     const stack = [await this.#linksOf(root)]
     for (let top = stack.at(-1); top !== undefined; top = stack.at(-1)) {
+      await yieldIfDue()
       const next = top.links.next()
       if (next.done === true) {
         stack.pop()
@@ -89,7 +91,8 @@ class RefLister {
 
   async #linksOf(from: CID): Promise<{ from: CID; links: Iterator<BlockLink> }> {
     const { node, read } = this.#context
-    return { from, links: linksOf(from, await node.blocks.get(from, read)) }
+    const bytes = await node.blocks.get(from, read)
+    return { from, links: await timeSliced(() => linksOf(from, bytes)) }
   }
 
   #describe(from: CID, { cid, name }: BlockLink): string {
