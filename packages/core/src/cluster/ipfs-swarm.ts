@@ -96,12 +96,19 @@ export class IpfsSwarm implements Startable {
   async connect(options: AbortOptions = {}): Promise<void> {
     this.#hasBegun = true
     this.#links = this.#updateLinks()
-    const due = [...this.#links.values()].filter(({ dueAt }) => dueAt <= this.#now()).slice(0, MAX_PARALLEL_SWARM_DIALS)
+    const { ipfs, isTrusted } = this.#components
+    // Trusted peers first, as any number of followers can be due.
+    const due = [...this.#links.values()]
+      .filter(({ dueAt }) => dueAt <= this.#now())
+      .sort((a, b) => Number(isTrusted(b.peer)) - Number(isTrusted(a.peer)))
+      .slice(0, MAX_PARALLEL_SWARM_DIALS)
     // The other node may have dialed meanwhile, which ends the problem.
     const failing = this.#failing()
     if (due.length + failing.length === 0) return
-    const { ipfs } = this.#components
-    await ipfs.addMembers?.(due.map(({ ipfsId }) => ipfsId).filter(isPeerId), options)
+    for (const trusted of [true, false]) {
+      const nodes = due.filter(({ peer }) => isTrusted(peer) === trusted).map(({ ipfsId }) => ipfsId)
+      await ipfs.addMembers?.(nodes.filter(isPeerId), { ...options, isTrusted: trusted })
+    }
     const connected = new Set(await ipfs.swarmPeers({ ...options, isDirect: true }))
     for (const link of [...due, ...failing]) if (connected.has(link.ipfsId)) this.#onConnected(link)
     await Promise.all(due.filter(({ ipfsId }) => !connected.has(ipfsId)).map((link) => this.#dial(link, options)))
@@ -143,7 +150,7 @@ export class IpfsSwarm implements Startable {
     try {
       const { ipfs: node } = await member(link.peer).id({ signal: withTimeout(MEMBER_TIMEOUT, signal) })
       // A Go peer counts as online before its first ping, and a private node dials only members.
-      if (link.ipfsId === '' && isPeerId(node.id)) await ipfs.addMembers?.([node.id], { signal })
+      if (link.ipfsId === '' && isPeerId(node.id)) await ipfs.addMembers?.([node.id], { signal, isTrusted: isTrusted(link.peer) })
       addresses = nodeAddresses(node.addresses ?? [], connectedAddresses(link.peer))
       await ipfs.swarmConnect(addresses, { signal: withTimeout(MEMBER_TIMEOUT, signal) })
       if (await this.#isRelayedOnly(node.id, { signal }))

@@ -111,8 +111,12 @@ export interface IpfsConnector extends Startable {
   resolve(path: string, options?: AbortOptions): Promise<CID>
   /** @param options - `isDirect` leaves out nodes that are connected only through a relay, which carries no blocks */
   swarmPeers(options?: AbortOptions & { isDirect?: boolean }): Promise<PeerId[]>
-  /** Names IPFS nodes of the cluster, which the node may then admit and prefer for a while. */
-  addMembers?(nodes: readonly PeerId[], options?: AbortOptions): Promise<void>
+  /**
+   * Names IPFS nodes of the cluster, which the node may then admit and prefer for a while.
+   *
+   * @param options - `isTrusted` marks them as nodes of trusted peers, which have priority over those of followers
+   */
+  addMembers?(nodes: readonly PeerId[], options?: AbortOptions & { isTrusted?: boolean }): Promise<void>
   /** Empty for a node that does not diagnose its network. */
   networkProblems?(options?: AbortOptions): Promise<IpfsNetworkProblems>
   /** Connects the node to other nodes. Fails only if no address can be reached. */

@@ -269,9 +269,10 @@ export class IpfsHttp implements IpfsConnector {
     return connectedPeers(this.#rpc, options)
   }
 
-  async addMembers(nodes: readonly PeerId[], options: AbortOptions = {}): Promise<void> {
+  async addMembers(nodes: readonly PeerId[], { isTrusted = false, ...options }: AbortOptions & { isTrusted?: boolean } = {}): Promise<void> {
     if (nodes.length === 0 || !(await this.#isEmbedded(options))) return
-    await this.#rpc.bytes(`cluster/members?${nodes.map((id) => `arg=${encodeURIComponent(id)}`).join('&')}`, options)
+    const args = nodes.map((id) => `arg=${encodeURIComponent(id)}`).join('&')
+    await this.#rpc.bytes(`cluster/members?${args}&trusted=${isTrusted}`, options)
   }
 
   async networkProblems(options: AbortOptions = {}): Promise<IpfsNetworkProblems> {

@@ -21,6 +21,7 @@ class TestSwarm {
   /** Members whose ping does not name their node. */
   readonly unpublished = new Set<PeerId>()
   readonly admitted: PeerId[] = []
+  readonly trusted: PeerId[] = []
   isDown = false
   isFirewalled = false
   now = 0
@@ -32,7 +33,10 @@ class TestSwarm {
         latest: () => [...this.nodes].map(([peer, ipfsId]) => ping(peer, this.unpublished.has(peer) ? '' : ipfsId))
       },
       ipfs: {
-        addMembers: async (nodes) => void this.admitted.push(...nodes),
+        addMembers: async (nodes, { isTrusted = false } = {}) => {
+ this.admitted.push(...nodes)
+ if (isTrusted) this.trusted.push(...nodes)
+},
         swarmPeers: async ({ isDirect = false } = {}) => {
           if (this.isDown) throw new ClusterError('ERR_IPFS_UNAVAILABLE', 'down')
           return [...this.connected].filter((id) => !isDirect || !this.relayed.has(id))
@@ -97,6 +101,14 @@ describe('IpfsSwarm', () => {
     test.unpublished.add('b')
     expect(await test.after(0)).toEqual([addressOf(node)])
     expect(test.admitted).toEqual([node])
+  })
+
+  it('gives priority only to the nodes of trusted peers', async () => {
+    const test = new TestSwarm()
+    const nodes = ['12D3KooWK99VoVxNE7XzyBwXEzW7xhK7Gpv85r9F3V3fyKSUKPH5', '12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA'] as const
+    test.nodes.set('follower', nodes[0]).set('b', nodes[1])
+    await test.after(0)
+    expect([test.admitted, test.trusted]).toEqual([nodes.toReversed(), [nodes[1]]])
   })
 
   it('reports a trusted member after two failed dials, until either side connects', async () => {

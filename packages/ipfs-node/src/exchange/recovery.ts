@@ -1,5 +1,7 @@
+import { withDeadline } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import { matches } from '../dag/hashes.ts'
+import type { LimitLog } from '../network/limit-log.ts'
 import type { CodedBlocks, CodedPlace } from '../pins/coded-blocks.ts'
 import { keyOf } from '../store/block-store.ts'
 import type { BlockStore } from '../store/block-store.ts'
@@ -21,10 +23,12 @@ export interface RecoveryComponents {
   fetch: FetchFirst
   /** If absent, only blocks that other embedded nodes have can be recovered. */
   rebuild?: RebuildBlock | undefined
+  log?: LimitLog
 }
 
-/** Blocks that are recovered concurrently. */
+/** Blocks that are recovered concurrently, and how many of those slots are reserved for this node and trusted ones. */
 const CONCURRENCY = 64
+const RESERVED = 16
 /** Size of the recovered blocks that are cached, in bytes. */
 const MAX_CACHED_BYTES = 32 << 20
 /** Milliseconds without recovered blocks after which the cache is cleared. */
@@ -69,29 +73,50 @@ export class Recovery {
     }
   }
 
-  /** Fetches or rebuilds a block. Never rejects. @returns undefined if that is not possible now */
-  async get(cid: CID, place: CodedPlace): Promise<Uint8Array | undefined> {
+  /**
+   * Fetches or rebuilds a block. Never rejects.
+   *
+   * @param untrusted - peer ID of the node that wants the block, unless it is trusted
+   * @returns undefined if that is not possible now
+   */
+  async get(cid: CID, place: CodedPlace, untrusted?: string): Promise<Uint8Array | undefined> {
     const key = keyOf(cid.multihash.bytes)
     const cached = this.#cache.get(key)
     if (cached !== undefined) return cached
-    while (!this.#running.has(key) && this.#running.size >= CONCURRENCY) await Promise.race(this.#running.values())
+    const limit = untrusted === undefined ? CONCURRENCY : CONCURRENCY - RESERVED
+    while (!this.#running.has(key) && this.#running.size >= limit) {
+      if (untrusted !== undefined) {
+        this.#components.log?.('recovery slots', `${limit} erasure-coded blocks are being recovered: node ${untrusted} has to wait`)
+      }
+      await Promise.race(this.#running.values())
+    }
     const running = this.#running.get(key) ?? this.#recover(cid, place).finally(() => this.#running.delete(key))
     this.#running.set(key, running)
     return running
   }
 
   async #recover(cid: CID, place: CodedPlace): Promise<Uint8Array | undefined> {
-    const { fetch } = this.#components
-    const signal = AbortSignal.timeout(TIMEOUT)
+    const ended = new AbortController()
     try {
-      const fetched = await fetch(cid, signal)
-      if (fetched !== undefined) this.#lostShards.delete(place)
-      const bytes = fetched ?? (await this.#rebuild(cid, place, signal))
+      const bytes = await withDeadline(TIMEOUT, ended.signal, (signal) => this.#fetchOrRebuild(cid, place, signal).finally(() => ended.abort()))
       if (bytes !== undefined) this.#addToCache(keyOf(cid.multihash.bytes), bytes)
       return bytes
     } catch {
       return undefined
     }
+  }
+
+  /** Rebuilds a block that no node has, or whose sources are slow. */
+  async #fetchOrRebuild(cid: CID, place: CodedPlace, signal: AbortSignal): Promise<Uint8Array | undefined> {
+    const slow = Promise.withResolvers<void>()
+    const fetching = this.#components.fetch(cid, signal, slow.resolve).then((bytes) => {
+      if (bytes !== undefined) this.#lostShards.delete(place)
+      return bytes
+    })
+    const fetched = await Promise.race([fetching, slow.promise.then(() => undefined)])
+    if (fetched !== undefined) return fetched
+    const rebuilding = this.#rebuild(cid, place, signal).catch(() => undefined)
+    return (await Promise.race([fetching, rebuilding])) ?? (await rebuilding) ?? fetching
   }
 
   async #rebuild(cid: CID, place: CodedPlace, signal: AbortSignal): Promise<Uint8Array | undefined> {

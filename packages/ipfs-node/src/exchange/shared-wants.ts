@@ -4,8 +4,12 @@ import { keyOf } from '../store/block-store.ts'
 /** Requests a block from other nodes until it arrives or the signal aborts. */
 export type Fetch = (cid: CID, signal: AbortSignal) => Promise<Uint8Array>
 
-/** Faster way to fetch a block. Resolves with undefined if no peer has it now. */
-export type FetchFirst = (cid: CID, signal: AbortSignal) => Promise<Uint8Array | undefined>
+/**
+ * Faster way to fetch a block. Resolves with undefined if no peer has it now.
+ *
+ * @param onSlow - called if the block should also be fetched in another way, while this request continues
+ */
+export type FetchFirst = (cid: CID, signal: AbortSignal, onSlow: () => void) => Promise<Uint8Array | undefined>
 
 /** Milliseconds after which a request is repeated, in case a message was lost. */
 const RETRY_INTERVAL = 15_000
@@ -68,15 +72,23 @@ export class SharedWants {
     this.#wants.set(key, want)
     // All callers may have given up when it fails.
     result.promise.catch(() => {})
-    this.#request(cid, want.stop.signal).then(result.resolve, result.reject)
+    this.#request(cid, want).then(result.resolve, result.reject)
     return want
   }
 
-  async #request(cid: CID, stop: AbortSignal): Promise<Uint8Array> {
+  async #request(cid: CID, { result, stop: { signal: stop } }: Want): Promise<Uint8Array> {
+    let isFirstRunning = false
     for (;;) {
-      if (this.#fetchFirst !== undefined) {
-        const bytes = await this.#fetchFirst(cid, stop)
-        if (bytes !== undefined) return bytes
+      if (this.#fetchFirst !== undefined && !isFirstRunning) {
+        isFirstRunning = true
+        const fallback = Promise.withResolvers<void>()
+        const onEnd = (bytes: Uint8Array | undefined): void => {
+          isFirstRunning = false
+          if (bytes === undefined) fallback.resolve()
+          else result.resolve(bytes)
+        }
+        this.#fetchFirst(cid, stop, fallback.resolve).then(onEnd, result.reject)
+        await fallback.promise
       }
       const timeout = AbortSignal.timeout(RETRY_INTERVAL)
       try {

@@ -2,7 +2,7 @@ import { someSent } from '@ipfs-cluster/utils/streams'
 import type { Stream } from '@libp2p/interface'
 import type { Uint8ArrayList } from 'uint8arraylist'
 import { FrameReader } from './frame-reader.ts'
-import type { StreamMemory } from './stream-memory.ts'
+import type { MemoryAccount } from './stream-memory.ts'
 
 export interface ReadMessagesInit {
   /** Maximum size of a message in bytes. */
@@ -12,7 +12,7 @@ export interface ReadMessagesInit {
   /** Called with the error of an invalid message before the stream is reset. */
   onInvalid?: (err: Error) => void
   /** Accounts for incomplete messages. */
-  memory?: StreamMemory
+  memory?: MemoryAccount | undefined
 }
 
 /**

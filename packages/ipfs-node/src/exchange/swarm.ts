@@ -8,10 +8,13 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 import type { CID } from 'multiformats/cid'
 import { KuboError, messageOf, StartError } from '../errors.ts'
 import { Bootstrapper } from '../network/bootstrapper.ts'
+import { enforceQuotas } from '../network/connection-quotas.ts'
 import { CHECK_INTERVAL, PUBLIC_BOOTSTRAP, WATERMARKS } from '../network/defaults.ts'
 import { dialReason } from '../network/dial-reason.ts'
 import type { HostAddresses } from '../network/host.ts'
 import { loopbackOptions, privateOptions, startHost } from '../network/host.ts'
+import { limitLog } from '../network/limit-log.ts'
+import type { LimitLog } from '../network/limit-log.ts'
 import { Members } from '../network/members.ts'
 import type { PublicNetwork } from '../network/public-network.ts'
 import type { CodedBlocks } from '../pins/coded-blocks.ts'
@@ -23,6 +26,7 @@ import { BitswapExchange } from './bitswap/index.ts'
 import { DirectExchange } from './direct/index.ts'
 import type { RebuildBlock } from './recovery.ts'
 import { Recovery } from './recovery.ts'
+import { Reputation } from './reputation.ts'
 import type { FetchFirst } from './shared-wants.ts'
 
 export interface SwarmInit extends HostAddresses {
@@ -45,9 +49,15 @@ export interface SwarmComponents {
   log: (message: string) => void
 }
 
+/** What the node has learned about other nodes. */
+interface Neighbors {
+  members: Members
+  reputation: Reputation
+  logLimit: LimitLog
+}
+
 interface Host {
   libp2p: Libp2p
-  members: Members
   publicNetwork?: PublicNetwork
 }
 
@@ -68,19 +78,22 @@ export class Swarm {
   readonly #libp2p: Libp2p
   readonly #services: readonly Startable[]
 
-  private constructor(host: Host, init: SwarmInit, { store, coded, rebuildBlock, log }: SwarmComponents) {
-    const { libp2p, members, publicNetwork } = host
+  private constructor(host: Host & Neighbors, init: SwarmInit, { store, coded, rebuildBlock, log }: SwarmComponents) {
+    const { libp2p, members, reputation, logLimit, publicNetwork } = host
     this.#libp2p = libp2p
     this.#members = members
     this.publicNetwork = publicNetwork
-    const direct = new DirectExchange({ libp2p, store })
-    const fetchFirst: FetchFirst = (cid, signal) => direct.fetch(cid, signal)
-    const recovery = new Recovery({ coded, fetch: fetchFirst, rebuild: rebuildBlock })
+    libp2p.addEventListener('connection:open', ({ detail }) => enforceQuotas(detail, libp2p.getConnections(), { members, log: logLimit }))
+    const direct = new DirectExchange({ libp2p, store, reputation, log: logLimit })
+    const fetchFirst: FetchFirst = (cid, signal, onSlow) => direct.fetch(cid, signal, onSlow)
+    const recovery = new Recovery({ coded, fetch: fetchFirst, rebuild: rebuildBlock, log: logLimit })
     const providers = publicNetwork?.search
     const isMember = (id: string): boolean => init.swarmKey !== undefined || members.has(id)
     this.exchange = new BitswapExchange({
       libp2p,
       store: recovery.over(store),
+      reputation,
+      log: logLimit,
       recovery,
       fetchFirst,
       providers,
@@ -102,7 +115,10 @@ export class Swarm {
   /** @throws StartError if it cannot listen */
   static async start(given: SwarmInit, components: SwarmComponents): Promise<Swarm> {
     const init = { ...given, bootstrap: bootstrapPeers(given, components.log) }
-    const swarm = new Swarm(await openHost(init, components), init, components)
+    const members = new Members(init.profile === 'online' ? [] : admittedPeers(init, components.log))
+    const logLimit = limitLog(components.log)
+    const neighbors = { members, logLimit, reputation: new Reputation({ members, log: logLimit }) }
+    const swarm = new Swarm({ ...(await openHost(init, components, neighbors)), ...neighbors }, init, components)
     await startAll(swarm.#services)
     return swarm
   }
@@ -112,9 +128,9 @@ export class Swarm {
     await this.#libp2p.stop()
   }
 
-  /** Admits a node of the cluster for a while, and keeps its connection. */
-  addMember(id: string): void {
-    this.#members.add(id)
+  /** Admits a node of the cluster for a while, and keeps its connection. @param isTrusted - gives it priority */
+  addMember(id: string, isTrusted: boolean): void {
+    this.#members.add(id, isTrusted)
     this.exchange.introduce(id)
   }
 
@@ -225,14 +241,21 @@ function requireMultiaddr(flag: string, address: string): void {
   }
 }
 
-async function openHost(init: SwarmInit, { identity: { privateKey }, database, log }: SwarmComponents): Promise<Host> {
+async function openHost(init: SwarmInit, { identity: { privateKey }, database, log }: SwarmComponents, { members, reputation }: Neighbors): Promise<Host> {
   for (const address of init.listen) requireMultiaddr('--swarm', address)
   for (const address of init.announce) requireMultiaddr('--announce', address)
   if (init.profile === 'online') {
     const { PublicNetwork } = await import('../network/public-network.ts')
-    const publicNetwork = await PublicNetwork.open({ privateKey, database, log }, init)
-    return { libp2p: publicNetwork.libp2p, members: new Members(), publicNetwork }
+    const publicNetwork = await PublicNetwork.open({ privateKey, database, reputation, log }, init)
+    return { libp2p: publicNetwork.libp2p, publicNetwork }
   }
+  const options =
+    init.profile === 'private' ? privateOptions(init, members, init.swarmKey) : loopbackOptions(init, init.swarmKey)
+  return { libp2p: await startHost({ privateKey, log }, options) }
+}
+
+/** Bootstrap peers, which count as members outside of the public network. */
+function admittedPeers(init: SwarmInit, log: SwarmComponents['log']): Set<string> {
   const admitted = new Set(init.bootstrap.map((address) => parseAddress(address).id))
   if (init.profile === 'private' && init.swarmKey === undefined && admitted.size > 0) {
     log(
@@ -240,10 +263,7 @@ async function openHost(init: SwarmInit, { identity: { privateKey }, database, l
         'Remove those that you do not trust from ipfs_node.bootstrap, and from Bootstrap in the config of the node'
     )
   }
-  const members = new Members(admitted)
-  const options =
-    init.profile === 'private' ? privateOptions(init, members, init.swarmKey) : loopbackOptions(init, init.swarmKey)
-  return { libp2p: await startHost({ privateKey, log }, options), members }
+  return admitted
 }
 
 /** Expands `auto`, and leaves out invalid addresses. */

@@ -1,3 +1,4 @@
+import { withDeadline } from '@ipfs-cluster/utils'
 import type { AbortOptions } from '@libp2p/interface'
 import { KuboError } from '../errors.ts'
 import { resolveDnslink } from './dnslink.ts'
@@ -11,6 +12,8 @@ export interface NamesComponents {
 
 /** Maximum number of names that refer to other names. */
 const MAX_DEPTH = 32
+/** Milliseconds to resolve a path, like Kubo's `dht-timeout`. */
+const TIMEOUT = 60_000
 
 /** Resolves `/ipns/` paths, of domains with a DNSLink and of IPNS names. */
 export class Names {
@@ -26,6 +29,14 @@ export class Names {
    * @throws KuboError
    */
   async resolve(path: string, options: AbortOptions = {}): Promise<string> {
+    return withDeadline(TIMEOUT, options.signal, (signal) => this.#resolve(path, { signal })).catch((cause: unknown) => {
+      options.signal?.throwIfAborted()
+      const isTimeout = cause instanceof DOMException && cause.name === 'TimeoutError'
+      throw isTimeout ? new KuboError(`could not resolve name: no response within ${TIMEOUT / 1000} s`, { cause }) : cause
+    })
+  }
+
+  async #resolve(path: string, options: AbortOptions): Promise<string> {
     let current = path
     for (let depth = 0; depth < MAX_DEPTH; depth++) {
       const [, name, rest = ''] = /^\/ipns\/([^/]+)(\/.*)?$/.exec(current) ?? []

@@ -11,6 +11,11 @@ export const PUBLIC_BOOTSTRAP = [
 /** Connection limits as in Kubo. libp2p alone would stay at its maximum, and refuse inbound connections there. */
 export const WATERMARKS = { highWater: 96, lowWater: 32, gracePeriod: 20_000 } as const
 export const MAX_CONNECTIONS = 1024
+/** Inbound connections of all strangers, of all untrusted members, and of all trusted members; and of one node. */
+export const MAX_INBOUND_CONNECTIONS = [256, 512, Infinity] as const
+export const MAX_CONNECTIONS_PER_PEER = 8
+/** Inbound connections in their handshake. libp2p accepts five per second from one IP address, for ten seconds each. */
+export const MAX_HANDSHAKES = 512
 
 /** Milliseconds to dial one address, and all addresses of a node. libp2p tries them one after the other. */
 export const DIAL_TIMEOUT = { address: 5000, total: 30_000 } as const
@@ -51,8 +56,13 @@ export const SEARCH_TIMEOUT = 30_000
 export const MAX_PROVIDERS = 20
 /** Characters of one response of a delegated router. */
 export const MAX_ROUTER_RESPONSE = 2 << 20
-/** HTTP gateways that are asked before a search because they sent an earlier block, and concurrent requests to gateways. */
+/** HTTP gateways that are asked before a search because they sent an earlier block, and concurrent requests to them. */
 export const MAX_GATEWAYS = 4
 export const MAX_GATEWAY_REQUESTS = 16
+/** Concurrent requests to all other gateways, and to one of them. */
+export const MAX_UNPROVEN_REQUESTS = 32
+export const MAX_REQUESTS_PER_UNPROVEN = 2
+/** Milliseconds after which the next gateway is asked, too, or providers are searched. */
+export const GATEWAY_HEDGE_DELAY = 500
 /** Milliseconds for a gateway to send a block. */
 export const GATEWAY_TIMEOUT = 20_000

@@ -20,7 +20,7 @@ import { createLibp2p } from 'libp2p'
 import type { Libp2pOptions } from 'libp2p'
 import { AGENT_VERSION } from '../defaults.ts'
 import { messageOf, StartError } from '../errors.ts'
-import { DIAL_TIMEOUT, MAX_CONNECTIONS } from './defaults.ts'
+import { DIAL_TIMEOUT, MAX_CONNECTIONS, MAX_HANDSHAKES } from './defaults.ts'
 import type { Members } from './members.ts'
 
 /** The options of libp2p in which the profiles differ. */
@@ -79,6 +79,7 @@ export async function startHost({ privateKey, log }: HostComponents, options: Pr
       streamMuxers: [guardYamux(yamux())],
       connectionManager: {
         maxConnections: MAX_CONNECTIONS,
+        maxIncomingPendingConnections: MAX_HANDSHAKES,
         addressDialTimeout: DIAL_TIMEOUT.address,
         dialTimeout: DIAL_TIMEOUT.total
       },

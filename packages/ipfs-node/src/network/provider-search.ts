@@ -12,7 +12,7 @@ import type { Router } from './routers.ts'
 export interface ProviderSearchComponents {
   libp2p: Pick<Libp2p, 'peerId' | 'dial' | 'getConnections'> & { peerStore: Pick<Libp2p['peerStore'], 'merge'> }
   routers: readonly Router[]
-  gateways: Pick<Gateways, 'fetch' | 'fetchFromProven'>
+  gateways: Pick<Gateways, 'fetch' | 'askProven'>
 }
 
 /** Progress of one search. */
@@ -54,8 +54,7 @@ export class ProviderSearch {
     this.#wanted.set(key, wanted)
     wanted.isSearching = true
     try {
-      const bytes = await this.#components.gateways.fetchFromProven(cid, signal)
-      if (bytes !== undefined) return onBlock(bytes)
+      if (await this.#components.gateways.askProven(cid, signal, onBlock)) return
       const run = (limited: AbortSignal): Promise<void> => this.#run(cid, wanted, limited, onBlock)
       await this.#queue.add(() => withDeadline(SEARCH_TIMEOUT, signal, run), { signal })
     } finally {

@@ -19,6 +19,7 @@ import { ipnsValidator } from 'ipns/validator'
 import type { ServiceFactoryMap } from 'libp2p'
 import { ProviderRecords } from '../announce/provider-records.ts'
 import { messageOf } from '../errors.ts'
+import type { Reputation } from '../exchange/reputation.ts'
 import type { Database } from '../store/database.ts'
 import { BACKUP_PEERS_KEY } from '../store/rows.ts'
 import {
@@ -48,6 +49,7 @@ export interface PublicNetworkInit extends HostAddresses {
 export interface PublicNetworkComponents {
   privateKey: PrivateKey
   database: Database
+  reputation: Reputation
   log(message: string): void
 }
 
@@ -75,7 +77,7 @@ export class PublicNetwork implements Startable {
     this.#components = components
     this.#isAnnounceSet = init.announce.length > 0
     const routers = [dhtRouter(libp2p), ...init.routers.map((url) => delegatedRouter(url))]
-    this.search = new ProviderSearch({ libp2p, routers, gateways: new Gateways(libp2p.logger) })
+    this.search = new ProviderSearch({ libp2p, routers, gateways: new Gateways({ logger: libp2p.logger, reputation: components.reputation }) })
     this.records = new ProviderRecords({ libp2p, dht: libp2p.services.dht, addresses: () => this.#publicAddresses() })
     this.#task = new RepeatingTask({
       interval: CHECK_INTERVAL,

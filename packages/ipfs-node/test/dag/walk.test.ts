@@ -61,9 +61,11 @@ describe('a walk of stored blocks', () => {
   it('skips leaves that are contained in their CIDs', async () => {
     const inline = Array.from({ length: LEAVES }, (_, i) => CID.createV1(RAW, digest(Buffer.from(`${i}`), IDENTITY)))
     const linking = CID.createV1(dagCbor.code, digest(dagCbor.encode([inline[0]]), IDENTITY))
-    const root = CID.createV1(dagCbor.code, digest(dagCbor.encode([...inline, linking]), IDENTITY))
+    const bytes = dagCbor.encode([...inline, linking])
+    const root = CID.createV1(dagCbor.code, digest(bytes, SHA2_256))
+    const store: Partial<BlockStore> = { recent: new RecentBlocks(1000), get: async () => bytes }
     const visited: CID[] = []
-    await walk(new Blocks({ store: {} as BlockStore }), root, { onBlock: (cid) => visited.push(cid) })
+    await walk(new Blocks({ store: store as BlockStore }), root, { onBlock: (cid) => visited.push(cid) })
     expect(visited.map(String)).toEqual([root, linking].map(String))
   })
 })

@@ -1,10 +1,14 @@
 import { describe, expect, it } from '@jest/globals'
+import type { Stream } from '@libp2p/interface'
 import type { CID } from 'multiformats/cid'
 import type { Message } from '../../src/exchange/bitswap/message.ts'
+import { Recovery } from '../../src/exchange/recovery.ts'
 import { form, startNode, until } from '../helpers.ts'
 import type { TestNode } from '../helpers.ts'
 import { BitswapClient } from './bitswap/bitswap-client.ts'
 import { CodedGroup } from './coded-group.ts'
+import { connect as connectHost, rawBlock, testHost } from './direct/support.ts'
+import { Neighbors } from './neighbors.ts'
 
 /** Starts a node with the index shard of a group, and records the CIDs of the blocks that it has rebuilt. */
 async function indexNode(group: CodedGroup): Promise<{ node: TestNode; rebuilt: string[] }> {
@@ -74,6 +78,34 @@ describe('a node with the index shard of an erasure-coded group', () => {
     expect(rebuilt).toEqual([])
     expect(await node.client.block.get(cid as never)).toEqual(new Uint8Array(bytes))
     expect(rebuilt).toHaveLength(1)
+  })
+
+  it('rebuilds a block while a silent stranger has not responded', async () => {
+    const group = new CodedGroup()
+    const { node } = await indexNode(group)
+    const streams: Stream[] = []
+    await connectHost(node, await testHost((stream) => void streams.push(stream)))
+    const [{ cid, bytes }] = group.shards[0]!
+    expect(await node.client.block.get(cid as never)).toEqual(new Uint8Array(bytes))
+    await until(async () => streams.length > 0)
+    expect(streams.map(({ status }) => status)).toEqual(['open'])
+  })
+
+  it('reserves slots for recovering the blocks of trusted nodes', async () => {
+    const { log, logged } = new Neighbors()
+    const wanted = rawBlock('wanted')
+    const blocked = Promise.withResolvers<undefined>()
+    const recovery = new Recovery({
+      coded: { find: async () => undefined },
+      fetch: async (cid) => (cid.equals(wanted.cid) ? wanted.bytes : blocked.promise),
+      log
+    })
+    const place = { indexShard: wanted.cid, shard: 0 }
+    const others = Array.from({ length: 100 }, (_, i) => recovery.get(rawBlock(`${i}`).cid, place, `stranger${i}`))
+    expect(await recovery.get(wanted.cid, place)).toBe(wanted.bytes)
+    expect(logged).toHaveLength(1)
+    blocked.resolve(undefined)
+    await Promise.all(others)
   })
 
   it('does not recover blocks of other groups, or after the index shard was unpinned', async () => {

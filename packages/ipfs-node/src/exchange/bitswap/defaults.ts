@@ -11,6 +11,9 @@ export const MAX_UNREAD = 64 << 20
 /** Maximum size of all unsent messages to all peers, in bytes. */
 export const MAX_UNSENT = 64 << 20
 
+/** Bytes that a smaller message counts as in the budget of its sender, since each one takes time. */
+export const MIN_MESSAGE_COST = 128
+
 /** Size of a response in bytes, beyond which no further blocks are added. */
 export const TARGET_MESSAGE_SIZE = 256 << 10
 /** Wants of a peer that are queued, and wants that are kept in case the block is stored later. */
@@ -32,5 +35,3 @@ export const INLINE_SIZE = 1024
 export const SEND_TIMEOUT = 60_000
 /** Milliseconds without messages after which a stream is closed. Other implementations reset it after five seconds. */
 export const IDLE_CLOSE = 2_000
-/** Milliseconds without any block from a peer after which another one is asked for the blocks that it should send. */
-export const STALL_TIMEOUT = 2_000

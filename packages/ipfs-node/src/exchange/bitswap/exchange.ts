@@ -3,8 +3,12 @@ import type { BlockBroker } from '@helia/interface'
 import type { AbortOptions, Connection, Libp2p, PeerId, Stream } from '@libp2p/interface'
 import { CID } from 'multiformats/cid'
 import { digest } from '../../dag/hashes.ts'
+import type { LimitLog } from '../../network/limit-log.ts'
+import { Rank } from '../../network/members.ts'
 import type { ProviderSearch } from '../../network/provider-search.ts'
 import { keyOf } from '../../store/block-store.ts'
+import type { Recovery, ServedStore } from '../recovery.ts'
+import type { Reputation } from '../reputation.ts'
 import { SharedWants } from '../shared-wants.ts'
 import type { FetchFirst } from '../shared-wants.ts'
 import { StreamMemory } from '../stream-memory.ts'
@@ -15,8 +19,9 @@ import {
   MAX_STREAMS_PER_CONNECTION,
   MAX_UNREAD,
   MAX_UNSENT,
-  RECOVERY_DELAY,
-  SEND_TIMEOUT
+  MAX_WANTS,
+  MIN_MESSAGE_COST,
+  RECOVERY_DELAY
 } from './defaults.ts'
 import { decodeMessage, ResponseBuilder } from './message.ts'
 import type { Payload, WantKind } from './message.ts'
@@ -30,8 +35,13 @@ import { WantSender } from './want-sender.ts'
 /** The empty block, which every node has since its CID contains it. */
 const EMPTY_BLOCK = CID.parse('bafkqaaa')
 
-export interface BitswapComponents extends ResponderComponents {
+export interface BitswapComponents {
   libp2p: Libp2p
+  store: ServedStore
+  reputation: Reputation
+  log: LimitLog
+  /** Recovers missing blocks of erasure-coded items. */
+  recovery?: Recovery
   /** Content routing. If absent, only connected peers are asked for blocks. */
   providers?: Pick<ProviderSearch, 'search'> | undefined
   /** True for a peer that should ask this node for blocks, see {@link BitswapExchange.introduce}. */
@@ -53,8 +63,8 @@ export class BitswapExchange implements BlockBroker {
   readonly #components: BitswapComponents
   readonly #sharedWants: SharedWants
   readonly #wantManager: WantManager
-  readonly #unread = new StreamMemory(MAX_UNREAD)
-  readonly #unsent = new StreamMemory(MAX_UNSENT)
+  readonly #unread: StreamMemory
+  readonly #unsent: StreamMemory
   readonly #peers = new Map<string, Peer>()
   readonly #onDisconnect = ({ detail }: CustomEvent<Connection>): void => this.#remove(detail.remotePeer)
   #topology: string | undefined
@@ -63,7 +73,10 @@ export class BitswapExchange implements BlockBroker {
 
   constructor(components: BitswapComponents) {
     this.#components = components
-    this.#wantManager = new WantManager((cid) => this.#searchProviders(cid))
+    const { reputation, log } = components
+    this.#unread = new StreamMemory(MAX_UNREAD, { members: reputation, log })
+    this.#unsent = new StreamMemory(MAX_UNSENT, { members: reputation, log })
+    this.#wantManager = new WantManager(reputation, (cid) => this.#searchProviders(cid))
     this.#sharedWants = new SharedWants((cid, signal) => this.#request(cid, signal), components.fetchFirst)
   }
 
@@ -137,12 +150,25 @@ export class BitswapExchange implements BlockBroker {
   #peerOf(id: PeerId): Peer {
     const known = this.#peers.get(id.toString())
     if (known !== undefined) return known
-    const newSender = (): MessageSender => new MessageSender(() => this.#open(id), this.#unsent)
-    const peer = new Peer(this.#components, newSender)
+    const newSender = (): MessageSender => new MessageSender((signal) => this.#open(id, signal), this.#unsent.of(id.toString()))
+    const peer = new Peer(id.toString(), this.#responderComponents(id.toString()), newSender)
     this.#peers.set(id.toString(), peer)
     this.#wantManager.onConnect(peer)
     if (this.#components.isMember?.(id.toString()) === true) peer.introduce()
     return peer
+  }
+
+  #responderComponents(id: string): ResponderComponents {
+    const { store, recovery, reputation, log } = this.#components
+    return {
+      store,
+      recovery: recovery && {
+        find: (cid) => recovery.find(cid),
+        isLost: (place) => recovery.isLost(place),
+        get: (cid, place) => recovery.get(cid, place, reputation.rankOf(id) === Rank.TRUSTED ? undefined : id)
+      },
+      onOverflow: () => log('wantlist', `node ${id} wants more than ${MAX_WANTS} blocks at once: dropping some of its wants`)
+    }
   }
 
   #remove(id: PeerId): void {
@@ -161,10 +187,10 @@ export class BitswapExchange implements BlockBroker {
   }
 
   /** Opens a stream on an existing connection: peers are not dialed to respond to them. */
-  async #open(id: PeerId): Promise<Stream> {
+  async #open(id: PeerId, signal: AbortSignal): Promise<Stream> {
     const connection = this.#connectionTo(id)
     if (connection === undefined) throw new Error('the peer is not connected')
-    return connection.newStream(BITSWAP_PROTOCOL, { signal: AbortSignal.timeout(SEND_TIMEOUT) })
+    return connection.newStream(BITSWAP_PROTOCOL, { signal })
   }
 
   /** Reads messages. Responses are sent on a stream of our own. */
@@ -176,16 +202,19 @@ export class BitswapExchange implements BlockBroker {
     })
     readMessages(stream, {
       maxSize: MAX_MESSAGE_SIZE,
-      memory: this.#unread,
+      memory: this.#unread.of(peer.id),
       onMessage: (message) => this.#onMessage(peer, message)
     })
   }
 
   #onMessage(peer: Peer, bytes: Uint8Array): void {
+    const cost = Math.max(bytes.length, MIN_MESSAGE_COST)
+    if (!this.#components.reputation.spend(peer.id, cost)) throw new Error('the byte budget is used up')
     const { wants, isFull, presences, blocks } = decodeMessage(bytes)
+    // Hashing takes time, so blocks that cannot be wanted are ignored.
+    const hashes = blocks.length === 0 ? undefined : this.#wantManager.wantedHashes()
     for (const block of blocks) {
-      // Hashing takes time, so unsolicited blocks are ignored.
-      if (!this.#wantManager.isEmpty) this.#wantManager.onBlock(peer, keyOfBlock(block), block.bytes)
+      if (hashes?.has(block.hash) === true) this.#wantManager.onBlock(peer, keyOfBlock(block), block.bytes)
     }
     for (const { cid, have } of presences) this.#wantManager.onPresence(peer, keyOf(cid.multihash.bytes), have)
     if (wants.length > 0 || isFull) peer.responder.update(wants, isFull)
@@ -203,14 +232,16 @@ export class BitswapExchange implements BlockBroker {
 
 /** Connected peer that supports Bitswap. */
 class Peer implements WantPeer {
+  readonly id: string
   readonly responder: Responder
   readonly #wantSender: WantSender
   readonly #senders: readonly MessageSender[]
   readonly #newSender: () => MessageSender
 
-  constructor(components: ResponderComponents, newSender: () => MessageSender) {
+  constructor(id: string, components: ResponderComponents, newSender: () => MessageSender) {
     // Two streams, so that our wants are not queued behind blocks.
     const [forResponses, forWants] = [newSender(), newSender()]
+    this.id = id
     this.#newSender = newSender
     this.#senders = [forResponses, forWants]
     this.responder = new Responder(components, forResponses)

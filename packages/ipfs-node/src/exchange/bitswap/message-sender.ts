@@ -1,13 +1,14 @@
+import { withDeadline } from '@ipfs-cluster/utils'
 import type { Stream } from '@libp2p/interface'
 import type { Uint8ArrayList } from 'uint8arraylist'
-import type { StreamMemory } from '../stream-memory.ts'
+import type { MemoryAccount } from '../stream-memory.ts'
 import { sendAll } from '../stream.ts'
 import { IDLE_CLOSE, SEND_TIMEOUT } from './defaults.ts'
 
 /** Sends messages to one peer, one at a time, on a stream that is opened when needed. */
 export class MessageSender {
-  readonly #open: () => Promise<Stream>
-  readonly #memory: StreamMemory
+  readonly #open: (signal: AbortSignal) => Promise<Stream>
+  readonly #memory: MemoryAccount
   #stream: Stream | undefined
   #timer: NodeJS.Timeout | undefined
 
@@ -15,7 +16,7 @@ export class MessageSender {
    * @param open - opens a stream to the peer
    * @param memory - accounts for unsent messages
    */
-  constructor(open: () => Promise<Stream>, memory: StreamMemory) {
+  constructor(open: (signal: AbortSignal) => Promise<Stream>, memory: MemoryAccount) {
     this.#open = open
     this.#memory = memory
   }
@@ -23,7 +24,7 @@ export class MessageSender {
   /** Resolves once the message has left this process; the next call must wait for that. @throws Error if the stream fails */
   async send(message: Uint8ArrayList): Promise<void> {
     clearTimeout(this.#timer)
-    const stream = this.#stream?.status === 'open' ? this.#stream : await this.#connect()
+    const stream = this.#stream?.status === 'open' ? this.#stream : await this.#connect(message.byteLength)
     this.#timer = setTimeout(() => stream.abort(new Error('the peer reads too slowly')), SEND_TIMEOUT)
     this.#memory.hold(stream, message.byteLength)
     try {
@@ -43,10 +44,13 @@ export class MessageSender {
     stream?.close().catch((err: unknown) => stream.abort(err as Error))
   }
 
-  async #connect(): Promise<Stream> {
-    const stream = await this.#open()
-    // Peers respond on streams of their own. Discards anything that is sent here, which would be buffered otherwise.
-    stream.addEventListener('message', () => {})
+  /** @param bytes - size of the message that waits for the stream, which the peer may never accept */
+  async #connect(bytes: number): Promise<Stream> {
+    const opening = new AbortController()
+    this.#memory.hold(opening, bytes)
+    const stream = await withDeadline(SEND_TIMEOUT, opening.signal, this.#open).finally(() => this.#memory.release(opening))
+    // Peers respond on streams of their own, which have a byte budget.
+    stream.addEventListener('message', () => stream.abort(new Error('unexpected data')))
     this.#stream = stream
     return stream
   }

@@ -5,6 +5,9 @@ import { ShardMarks } from '../shard-marks.ts'
 import { MAX_RECOVERY_DELAY, MAX_RECOVERED, RECOVERY_DELAY, RECOVERY_RETRY_DELAY } from './defaults.ts'
 import type { WantKind } from './message.ts'
 
+/** Recovery on behalf of one peer. */
+export type PeerRecovery = Pick<Recovery, 'find' | 'isLost' | 'get'>
+
 /** Response to a want: `have`, `pending` if the block will be sent once recovered, or `dont-have`. */
 export type Offer = 'have' | 'pending' | 'dont-have'
 
@@ -13,7 +16,7 @@ export type Offer = 'have' | 'pending' | 'dont-have'
  * only offered if the shard is lost, or if the peer did not receive one of them in time.
  */
 export class RecoveryOffers {
-  readonly #recovery: Recovery
+  readonly #recovery: PeerRecovery
   readonly #respondAgain: (key: string) => boolean
   /** Shards that the peer cannot get from others. */
   readonly #unreachable = new ShardMarks()
@@ -25,7 +28,7 @@ export class RecoveryOffers {
   #timer: NodeJS.Timeout | undefined
 
   /** @param respondAgain - responds to a want again. Returns false if the peer does not want the block any more */
-  constructor(recovery: Recovery, respondAgain: (key: string) => boolean) {
+  constructor(recovery: PeerRecovery, respondAgain: (key: string) => boolean) {
     this.#recovery = recovery
     this.#respondAgain = respondAgain
   }

@@ -1,18 +1,22 @@
+import { yieldIfDue } from '@ipfs-cluster/utils'
 import { CID } from 'multiformats/cid'
 import { decode as decodeDigest } from 'multiformats/hashes/digest'
 import { MAX_BLOCK_SIZE } from '../../defaults.ts'
 import { keyOf } from '../../store/block-store.ts'
-import type { Recovery, ServedStore } from '../recovery.ts'
+import type { ServedStore } from '../recovery.ts'
 import { INLINE_SIZE, MAX_WANTS, TARGET_MESSAGE_SIZE } from './defaults.ts'
 import { ResponseBuilder } from './message.ts'
 import type { WantEntry } from './message.ts'
 import type { MessageSender } from './message-sender.ts'
 import { RecoveryOffers } from './recovery-offers.ts'
+import type { PeerRecovery } from './recovery-offers.ts'
 
 export interface ResponderComponents {
   store: ServedStore
   /** Recovers missing blocks of erasure-coded items. */
-  recovery?: Recovery
+  recovery?: PeerRecovery | undefined
+  /** Called for each want that is dropped because the peer has too many. */
+  onOverflow?: () => void
 }
 
 /** Want of a peer. The key in its map has the multihash: as a CID it would take four times the memory. */
@@ -29,6 +33,7 @@ interface QueuedWant {
  */
 export class Responder {
   readonly #store: ServedStore
+  readonly #onOverflow: ResponderComponents['onOverflow']
   readonly #offers: RecoveryOffers | undefined
   readonly #sender: Pick<MessageSender, 'send'>
   readonly #queue = new Map<string, QueuedWant>()
@@ -36,8 +41,9 @@ export class Responder {
   readonly #unmet = new Map<string, QueuedWant>()
   #isResponding = false
 
-  constructor({ store, recovery }: ResponderComponents, sender: Pick<MessageSender, 'send'>) {
+  constructor({ store, recovery, onOverflow }: ResponderComponents, sender: Pick<MessageSender, 'send'>) {
     this.#store = store
+    this.#onOverflow = onOverflow
     this.#offers = recovery && new RecoveryOffers(recovery, (key) => this.onBlockStored(key))
     this.#sender = sender
   }
@@ -60,7 +66,7 @@ export class Responder {
         // Kubo may repeat an old want-have while it waits for the block, which it would not request again.
         const wanted = known?.kind === 'block' ? 'block' : kind
         this.#queue.set(key, { version: cid.version, codec: cid.code, kind: wanted, sendDontHave })
-      }
+      } else this.#onOverflow?.()
     }
     this.#wake()
   }
@@ -105,6 +111,7 @@ export class Responder {
       if (response.length >= TARGET_MESSAGE_SIZE) break
       this.#queue.delete(key)
       await this.#respond(key, want, response)
+      await yieldIfDue()
     }
     return response
   }
@@ -142,6 +149,7 @@ export class Responder {
   #limitUnmet(): void {
     const [oldest] = this.#unmet.keys()
     if (oldest === undefined || this.#unmet.size <= MAX_WANTS) return
+    this.#onOverflow?.()
     this.#unmet.delete(oldest)
     this.#offers?.cancel(oldest)
   }

@@ -1,10 +1,13 @@
 import type { CID } from 'multiformats/cid'
 import { keyOf } from '../../store/block-store.ts'
-import { STALL_TIMEOUT } from './defaults.ts'
+import { HEDGE_DELAY, STALL_TIMEOUT } from '../hedging.ts'
+import type { Reputation } from '../reputation.ts'
 import type { WantKind } from './message.ts'
 
 /** A connected peer that may have blocks. */
 export interface WantPeer {
+  /** Peer ID of the connection. */
+  readonly id: string
   sendWant(cid: CID, kind: WantKind): void
 }
 
@@ -18,8 +21,10 @@ interface Want {
   readonly asked: Set<WantPeer>
   /** Peers that have the block, and were not asked to send it. */
   readonly providers: Set<WantPeer>
-  /** Peer that was asked to send the block. */
-  sender: WantPeer | undefined
+  /** Peers that were last asked to send the block. */
+  readonly senders: Set<WantPeer>
+  /** Number of times that senders were chosen among the providers. */
+  attempts: number
   /** True if all connected peers were asked. */
   isBroadcast: boolean
   timer?: NodeJS.Timeout
@@ -28,17 +33,21 @@ interface Want {
 /**
  * Chooses the peers to ask for blocks. The sender of the last block probably has the next one, too, so it is asked alone
  * at first. If it does not have it, or stalls, all peers are asked whether they have it, and one of those is asked to
- * send it.
+ * send it: a trusted or proven one if possible. Anyone can claim to have a block, so others get little time.
  */
 export class WantManager {
+  readonly #reputation: Reputation
   readonly #findMorePeers: FindMorePeers
   readonly #peers = new Set<WantPeer>()
   readonly #wants = new Map<string, Want>()
   readonly #lastBlockAt = new WeakMap<WantPeer, number>()
   #lastSender: WantPeer | undefined
+  /** Overdue want that tests whether another peer is faster than its sender, which may be slow on purpose. */
+  #probe: { want: Want; senders: WantPeer[] } | undefined
 
   /** @param findMorePeers - called for blocks that all connected peers are asked for */
-  constructor(findMorePeers: FindMorePeers = () => {}) {
+  constructor(reputation: Reputation, findMorePeers: FindMorePeers = () => {}) {
+    this.#reputation = reputation
     this.#findMorePeers = findMorePeers
   }
 
@@ -55,7 +64,8 @@ export class WantManager {
       result,
       asked: new Set(),
       providers: new Set(),
-      sender: undefined,
+      senders: new Set(),
+      attempts: 0,
       isBroadcast: false
     }
     const onAbort = (): void => {
@@ -82,55 +92,91 @@ export class WantManager {
     if (this.#lastSender === peer) this.#lastSender = undefined
     for (const want of this.#wants.values()) {
       want.asked.delete(peer)
-      want.providers.delete(peer)
-      if (want.sender === peer) this.#askNext(want)
+      this.#drop(want, peer)
     }
   }
 
   onPresence(peer: WantPeer, key: string, have: boolean): void {
     const want = this.#wants.get(key)
     if (want?.asked.has(peer) !== true) return
-    if (!have) {
-      want.providers.delete(peer)
-      if (want.sender === peer) this.#askNext(want)
-    } else if (want.sender === undefined) this.#askBlock(want, peer)
-    else if (want.sender !== peer) want.providers.add(peer)
+    if (!have) return this.#drop(want, peer)
+    if (want.senders.has(peer)) return
+    want.providers.add(peer)
+    const isBetter = this.#isPreferred(peer) && ![...want.senders].some((sender) => this.#isPreferred(sender))
+    if (want.senders.size === 0 || isBetter) this.#askNext(want)
   }
 
-  /** True if no block is wanted. */
-  get isEmpty(): boolean {
-    return this.#wants.size === 0
+  /** Multihash codes of the wanted blocks. */
+  wantedHashes(): Set<number> {
+    const codes = new Set<number>()
+    for (const { cid } of this.#wants.values()) codes.add(cid.multihash.code)
+    return codes
   }
 
   /** Call with a received block and the key of its multihash, computed from the bytes. */
   onBlock(peer: WantPeer, key: string, bytes: Uint8Array): void {
     const want = this.#wants.get(key)
     if (want === undefined) return
+    this.#reputation.onDelivered(peer.id, bytes.length)
     this.#lastBlockAt.set(peer, performance.now())
-    if (this.#peers.has(peer)) this.#lastSender = peer
+    if (this.#peers.has(peer) && this.#isPreferred(peer)) this.#lastSender = peer
+    const overtaken = this.#probe?.want === want ? this.#probe.senders.filter((sender) => sender !== peer) : []
     want.asked.delete(peer)
     this.#end(want)
     want.result.resolve(bytes)
+    for (const sender of overtaken) {
+      this.#reputation.demote(sender.id)
+      if (!this.#isPreferred(sender)) for (const other of this.#wants.values()) this.#drop(other, sender)
+    }
+  }
+
+  #isPreferred({ id }: WantPeer): boolean {
+    return this.#reputation.isPreferred(id)
   }
 
   #end(want: Want): void {
     clearTimeout(want.timer)
+    if (this.#probe?.want === want) this.#probe = undefined
     this.#wants.delete(keyOf(want.cid.multihash.bytes))
     for (const peer of want.asked) peer.sendWant(want.cid, 'cancel')
   }
 
+  /** Stops counting on a peer for a block. */
+  #drop(want: Want, peer: WantPeer): void {
+    want.providers.delete(peer)
+    if (want.senders.delete(peer) && want.senders.size === 0) this.#askNext(want)
+  }
+
+  /** Former senders keep the want, and may still send the block. */
   #askNext(want: Want): void {
-    want.sender = undefined
-    const [provider] = want.providers
-    const next = provider ?? (want.asked.size === 0 ? this.#preferredPeer() : undefined)
-    if (next !== undefined) this.#askBlock(want, next)
+    clearTimeout(want.timer)
+    want.senders.clear()
+    const next = want.asked.size === 0 ? this.#likelySenders() : this.#bestProviders(want)
+    for (const peer of next) {
+      want.providers.delete(peer)
+      want.asked.add(peer)
+      want.senders.add(peer)
+      peer.sendWant(want.cid, 'block')
+    }
+    if (next.length > 0) this.#watch(want, false)
     else if (!want.isBroadcast) this.#askAll(want)
   }
 
   /** Sender of the last block, or the only peer. */
-  #preferredPeer(): WantPeer | undefined {
-    const [only] = this.#peers
-    return this.#lastSender ?? (this.#peers.size === 1 ? only : undefined)
+  #likelySenders(): WantPeer[] {
+    if (this.#lastSender !== undefined && this.#isPreferred(this.#lastSender)) return [this.#lastSender]
+    return this.#peers.size === 1 ? [...this.#peers] : []
+  }
+
+  /** The number of providers grows with each attempt, so that many false ones cause only a short delay. */
+  #bestProviders(want: Want): WantPeer[] {
+    const reputation = this.#reputation
+    const order = ({ id }: WantPeer): number => (reputation.isPreferred(id) ? 0 : reputation.isDemoted(id) ? 2 : 1)
+    const sorted = [...want.providers].sort((a, b) => order(a) - order(b) || reputation.rankOf(b.id) - reputation.rankOf(a.id))
+    if (sorted.length === 0) return []
+    if (want.attempts++ === 0) return sorted.slice(0, 1)
+    let budget = 2 ** (want.attempts - 2)
+    return sorted.filter(({ id }) => (budget -= reputation.hedgeCost(id)) >= 0)
   }
 
   #askAll(want: Want): void {
@@ -145,23 +191,19 @@ export class WantManager {
     peer.sendWant(want.cid, 'have')
   }
 
-  #askBlock(want: Want, peer: WantPeer): void {
-    want.providers.delete(peer)
-    want.asked.add(peer)
-    want.sender = peer
-    peer.sendWant(want.cid, 'block')
-    this.#watch(want, peer)
-  }
-
-  /** Asks another peer if the sender stalls. It does not as long as it sends other blocks. */
-  #watch(want: Want, sender: WantPeer): void {
-    clearTimeout(want.timer)
-    want.timer = setTimeout(() => {
-      if (want.sender !== sender) return
-      const isActive = performance.now() - (this.#lastBlockAt.get(sender) ?? 0) < STALL_TIMEOUT
-      if (isActive) this.#watch(want, sender)
-      else this.#askNext(want)
-    }, STALL_TIMEOUT)
-    want.timer.unref()
+  /** Asks other peers if the senders stall. A sender does not as long as it sends other blocks. */
+  #watch(want: Want, isOverdue: boolean): void {
+    const isPatient = [...want.senders].some(({ id }) => this.#reputation.isProven(id)) || this.#peers.size === 1
+    const onTimeout = (): void => {
+      const senders = [...want.senders]
+      const isActive = (peer: WantPeer): boolean =>
+        performance.now() - (this.#lastBlockAt.get(peer) ?? -Infinity) < STALL_TIMEOUT
+      if (senders.some(isActive)) {
+        if (!isOverdue || this.#probe !== undefined) return this.#watch(want, true)
+        this.#probe = { want, senders }
+      } else if (isPatient) for (const { id } of senders) this.#reputation.demote(id)
+      this.#askNext(want)
+    }
+    want.timer = setTimeout(onTimeout, isPatient ? STALL_TIMEOUT : HEDGE_DELAY).unref()
   }
 }

@@ -2,8 +2,9 @@ import type { Stream } from '@libp2p/interface'
 import type { CID } from 'multiformats/cid'
 import { Uint8ArrayList } from 'uint8arraylist'
 import { matches } from '../../dag/hashes.ts'
-import { CLIENT_WANTS, IDLE_CLOSE, MAX_RESPONSE_SIZE, MAX_UNSENT, STEP_TIMEOUT } from './defaults.ts'
+import { CLIENT_WANTS, IDLE_CLOSE, MAX_RESPONSE_FIELDS, MAX_RESPONSE_SIZE, MAX_UNSENT, STEP_TIMEOUT } from './defaults.ts'
 import { decodeResponse, encodeWants, Status } from './messages.ts'
+import type { MemoryAccount } from '../stream-memory.ts'
 import { readMessages, sendAndWait } from '../stream.ts'
 
 /** The peer sent a malformed message, a response without a request, or the wrong block. */
@@ -11,9 +12,14 @@ export class ProtocolError extends Error {
   override readonly name = 'ProtocolError'
 }
 
-/** The peer disconnected, is busy, or did not respond in time. */
+/** The peer disconnected, or did not respond in time. */
 export class PeerUnavailableError extends Error {
   override readonly name = 'PeerUnavailableError'
+}
+
+/** The peer serves too many other clients. */
+export class PeerBusyError extends Error {
+  override readonly name = 'PeerBusyError'
 }
 
 interface Want {
@@ -28,12 +34,20 @@ export interface BlockClientInit {
    * @default 30_000
    */
   stepTimeout?: number
+  /** Called once for each failure of a stream with pending wants, and for each {@link ProtocolError}. */
+  onFailure?: (err: Error) => void
+  /** Accounts for an incomplete response. */
+  memory?: MemoryAccount
 }
 
 /** Requests blocks from one peer, on a stream that is opened when needed. */
 export class BlockClient {
   readonly #open: () => Promise<Stream>
-  readonly #stepTimeout: number
+  readonly #init: BlockClientInit
+  /** Times of the latest responses, on the clock `performance.now()`. */
+  readonly #responseTimes: number[] = []
+  /** Time of the last response, or of the first want after an idle period. */
+  #progressAt = 0
   #stream: Stream | undefined
   #isSending = false
   #unsent: Want[] = []
@@ -44,12 +58,26 @@ export class BlockClient {
   /** @param open - opens a stream to the peer */
   constructor(open: () => Promise<Stream>, init: BlockClientInit = {}) {
     this.#open = open
-    this.#stepTimeout = init.stepTimeout ?? STEP_TIMEOUT
+    this.#init = init
   }
 
   /** Number of wants without a response. */
   get pending(): number {
     return this.#unsent.length + this.#sent.length
+  }
+
+  /** Milliseconds for which it has waited for the next response; 0 while it is idle. */
+  get silence(): number {
+    return this.#isWaiting ? performance.now() - this.#progressAt : 0
+  }
+
+  get #isWaiting(): boolean {
+    return this.pending > 0 || this.#isSending
+  }
+
+  /** True if at least `count` responses have arrived since a time on the clock `performance.now()`. */
+  hasResponded(count: number, since: number): boolean {
+    return (this.#responseTimes.at(-count) ?? -Infinity) >= since
   }
 
   /**
@@ -58,6 +86,7 @@ export class BlockClient {
    * @returns verified bytes, or undefined if the peer does not have the block
    * @throws ProtocolError
    * @throws PeerUnavailableError
+   * @throws PeerBusyError
    */
   async request(cid: CID, signal: AbortSignal): Promise<Uint8Array | undefined> {
     signal.throwIfAborted()
@@ -67,6 +96,7 @@ export class BlockClient {
       this.#unsent = this.#unsent.filter((other) => other !== want)
     }
     signal.addEventListener('abort', onAbort, { once: true })
+    if (!this.#isWaiting) this.#progressAt = performance.now()
     this.#unsent.push(want)
     void this.#sendWants()
     try {
@@ -78,7 +108,7 @@ export class BlockClient {
 
   /** Closes the stream and rejects all pending requests. */
   close(): void {
-    this.#fail(new PeerUnavailableError('the connection was lost'))
+    this.#reset(new PeerUnavailableError('the connection was lost'))
   }
 
   /** Sends wants while fewer than {@link CLIENT_WANTS} are pending. */
@@ -92,8 +122,8 @@ export class BlockClient {
         const stream = this.#stream ?? (await this.#connect())
         const wants = this.#unsent.splice(0, CLIENT_WANTS - this.#sent.length)
         if (wants.length === 0) break
-        this.#sent.push(...wants)
-        this.#restartTimer()
+        // Further wants must not extend the deadline for the next response.
+        if (this.#sent.push(...wants) === wants.length) this.#restartTimer()
         await sendAndWait(stream, new Uint8ArrayList(encodeWants(wants.map(({ cid }) => cid))), MAX_UNSENT)
       }
     } catch (err) {
@@ -104,10 +134,17 @@ export class BlockClient {
   }
 
   async #connect(): Promise<Stream> {
-    const stream = await this.#open()
+    const stream = await this.#open().catch((cause: unknown) => {
+      // With pending wants, the caller reports the failure.
+      if (this.pending === 0) this.#init.onFailure?.(new PeerUnavailableError('cannot open a stream', { cause }))
+      throw cause
+    })
     this.#stream = stream
+    // All wants may have been aborted meanwhile.
+    this.#restartTimer()
     const onInvalid = (err: Error): void => this.#fail(new ProtocolError(err.message, { cause: err }), stream)
-    readMessages(stream, { maxSize: MAX_RESPONSE_SIZE, onMessage: (message) => this.#onResponse(message), onInvalid })
+    const onMessage = (message: Uint8Array): void => this.#onResponse(message)
+    readMessages(stream, { maxSize: MAX_RESPONSE_SIZE, onMessage, onInvalid, memory: this.#init.memory })
     for (const event of ['remoteCloseWrite', 'close'] as const) {
       stream.addEventListener(event, () => this.#fail(new PeerUnavailableError('the peer closed the stream'), stream))
     }
@@ -118,11 +155,15 @@ export class BlockClient {
     const want = this.#sent[0]
     if (want === undefined) throw new Error('response without a request')
     const { status, block } = decodeResponse(message)
+    const padding = message.length - (status === Status.BLOCK ? block.length : 0)
+    if (padding > MAX_RESPONSE_FIELDS) throw new Error(`a response has ${padding} bytes besides the block`)
     if (status === Status.NOT_FOUND) want.result.resolve(undefined)
-    else if (status !== Status.BLOCK) return this.#fail(new PeerUnavailableError('the peer is busy'))
+    else if (status !== Status.BLOCK) return this.#fail(new PeerBusyError('the peer is busy'))
     else if (matches(want.cid, block)) want.result.resolve(block)
     else throw new Error('the block does not match the requested CID')
     this.#sent.shift()
+    this.#progressAt = performance.now()
+    if (this.#responseTimes.push(this.#progressAt) > 2 * CLIENT_WANTS) this.#responseTimes.shift()
     this.#restartTimer()
     if (this.#unsent.length > 0) void this.#sendWants()
   }
@@ -135,7 +176,7 @@ export class BlockClient {
       if (isIdle) this.#closeStream()
       else this.#fail(new PeerUnavailableError('the peer did not respond in time'))
     }
-    this.#timer = setTimeout(onTimeout, isIdle ? IDLE_CLOSE : this.#stepTimeout)
+    this.#timer = setTimeout(onTimeout, isIdle ? IDLE_CLOSE : (this.#init.stepTimeout ?? STEP_TIMEOUT))
     this.#timer.unref()
   }
 
@@ -148,6 +189,11 @@ export class BlockClient {
   /** @param from - the stream that failed; nothing happens if it is not the current one */
   #fail(reason: Error, from?: Stream): void {
     if (from !== undefined && from !== this.#stream) return
+    if (this.pending > 0 || reason instanceof ProtocolError) this.#init.onFailure?.(reason)
+    this.#reset(reason)
+  }
+
+  #reset(reason: Error): void {
     clearTimeout(this.#timer)
     const stream = this.#stream
     this.#stream = undefined

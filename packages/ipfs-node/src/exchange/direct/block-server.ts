@@ -1,23 +1,22 @@
+import { yieldIfDue } from '@ipfs-cluster/utils'
 import type { Stream } from '@libp2p/interface'
 import type { CID } from 'multiformats/cid'
 import { Uint8ArrayList } from 'uint8arraylist'
 import { MAX_BLOCK_SIZE } from '../../defaults.ts'
+import type { LimitLog } from '../../network/limit-log.ts'
+import type { Members } from '../../network/members.ts'
 import type { BlockStore } from '../../store/block-store.ts'
-import {
-  MAX_PENDING_WANTS,
-  MAX_REQUEST_SIZE,
-  MAX_SERVED,
-  MAX_UNSENT,
-  READ_AHEAD_BLOCKS,
-  READ_AHEAD_BYTES,
-  SERVER_IDLE_CLOSE,
-  STEP_TIMEOUT,
-  TARGET_WRITE_SIZE
-} from './defaults.ts'
+import { MAX_PENDING_WANTS, MAX_REQUEST_SIZE, MAX_SERVED, MAX_STREAMS_PER_PEER, MAX_UNSENT, READ_AHEAD_BLOCKS, READ_AHEAD_BYTES, SERVER_IDLE_CLOSE, STEP_TIMEOUT, TARGET_WRITE_SIZE } from './defaults.ts'
 import { decodeWants, encodeBlockHeader, encodeStatus, Status } from './messages.ts'
 import { readMessages, sendAndWait } from '../stream.ts'
 
 export type ServedStore = Pick<BlockStore, 'get' | 'size' | 'locate'>
+
+export interface BlockServerComponents {
+  store: ServedStore
+  members: Pick<Members, 'rankOf'>
+  log: LimitLog
+}
 
 export interface BlockServerInit {
   /**
@@ -28,29 +27,66 @@ export interface BlockServerInit {
   maxServed?: number
 }
 
-/** Serves blocks to peers. */
+/** Serves blocks to peers. When all slots are in use, a client takes that of a lower rank, or an idle one of its own rank. */
 export class BlockServer {
-  readonly #store: ServedStore
+  readonly #components: BlockServerComponents
   readonly #maxServed: number
-  #served = 0
+  /** Oldest first. */
+  readonly #slots = new Set<Slot>()
 
-  constructor(store: ServedStore, init: BlockServerInit = {}) {
-    this.#store = store
+  constructor(components: BlockServerComponents, init: BlockServerInit = {}) {
+    this.#components = components
     this.#maxServed = init.maxServed ?? MAX_SERVED
   }
 
-  /** Serves a stream until the client closes it, or it fails. Never rejects. */
-  async serve(stream: Stream): Promise<void> {
-    this.#served++
+  /**
+   * Serves a stream until the client closes it, or it fails. Never rejects.
+   *
+   * @param id - peer ID of the connection
+   */
+  async serve(stream: Stream, id: string): Promise<void> {
+    const isAdmitted = this.#makeRoom(id)
+    const slot = { id, stream, session: new Session(stream, this.#components.store, !isAdmitted) }
+    if (isAdmitted) this.#slots.add(slot)
     try {
-      await new Session(stream, this.#store, this.#served > this.#maxServed).run()
-      await stream.close()
+      await slot.session.run()
+      await stream.close({ signal: AbortSignal.timeout(STEP_TIMEOUT) })
     } catch (err) {
       stream.abort(err instanceof Error ? err : new Error(String(err)))
     } finally {
-      this.#served--
+      this.#slots.delete(slot)
     }
   }
+
+  /** @returns false if the client gets no slot */
+  #makeRoom(id: string): boolean {
+    const { members, log } = this.#components
+    const slots = [...this.#slots]
+    if (slots.filter((slot) => slot.id === id).length >= MAX_STREAMS_PER_PEER) {
+      log('block streams', `node ${id} requests blocks on more than ${MAX_STREAMS_PER_PEER} streams: refusing further ones`)
+      return false
+    }
+    if (slots.length < this.#maxServed) return true
+    const rank = members.rankOf(id)
+    const idle = slots.find((slot) => slot.session.isIdle && members.rankOf(slot.id) <= rank)
+    const [lowest] = slots
+      .filter((slot) => members.rankOf(slot.id) < rank)
+      .sort((a, b) => members.rankOf(a.id) - members.rankOf(b.id))
+    const evicted = idle ?? lowest
+    if (idle === undefined) {
+      log('block slots', `all ${this.#maxServed} slots for serving blocks are in use: refused node ${evicted?.id ?? id}`)
+    }
+    if (evicted === undefined) return false
+    this.#slots.delete(evicted)
+    evicted.stream.abort(new Error('another client needs the slot'))
+    return true
+  }
+}
+
+interface Slot {
+  id: string
+  stream: Stream
+  session: Session
 }
 
 /** A block that is read ahead. */
@@ -70,6 +106,7 @@ class Session {
   #readAheadBytes = 0
   #unsent = new Uint8ArrayList()
   #hasEnded = false
+  #isWaiting = false
   #wake = (): void => {}
 
   constructor(stream: Stream, store: ServedStore, isBusy: boolean) {
@@ -85,10 +122,17 @@ class Session {
     }
   }
 
+  /** True while it waits for wants, with nothing to send. */
+  get isIdle(): boolean {
+    return this.#isWaiting && this.#stream.writeBufferLength === 0
+  }
+
   async run(): Promise<void> {
     while (this.#stream.status === 'open') {
-      await this.#respond()
       if (this.#wants.length === 0 && (this.#hasEnded || !(await this.#moreWants()))) return
+      // A stream without a slot must not pile up responses.
+      if (this.#isBusy) return this.#respond()
+      await this.#respond()
     }
   }
 
@@ -106,6 +150,7 @@ class Session {
     try {
       for (let next = this.#nextRead(); next !== undefined; next = this.#nextRead()) {
         this.#append(await next.block)
+        await yieldIfDue()
         this.#readAheadBytes -= next.size
         if (this.#unsent.byteLength < TARGET_WRITE_SIZE) continue
         await this.#send()
@@ -159,7 +204,9 @@ class Session {
     this.#wake = resolve
     const timer = setTimeout(resolve, SERVER_IDLE_CLOSE)
     timer.unref()
+    this.#isWaiting = true
     if (!this.#hasEnded && this.#wants.length === 0) await promise
+    this.#isWaiting = false
     clearTimeout(timer)
     return this.#wants.length > 0
   }

@@ -10,8 +10,9 @@ export const CLIENT_WANTS = 64
 
 /** Maximum size of a request, in bytes: all pending wants fit. */
 export const MAX_REQUEST_SIZE = 64 * 1024
-/** Maximum size of a response, in bytes: a block and its fields. */
-export const MAX_RESPONSE_SIZE = MAX_BLOCK_SIZE + 64
+/** Maximum size of the fields of a response besides a verified block, and of a whole response, in bytes. */
+export const MAX_RESPONSE_FIELDS = 64
+export const MAX_RESPONSE_SIZE = MAX_BLOCK_SIZE + MAX_RESPONSE_FIELDS
 /** Maximum size of a digest in a requested CID, in bytes. No supported hash function has a longer one. */
 export const MAX_DIGEST_SIZE = 64
 
@@ -25,7 +26,10 @@ export const READ_AHEAD_BLOCKS = 32
 
 /** Maximum number of streams served at once, each with up to 4 MiB of blocks in memory. */
 export const MAX_SERVED = 32
-export const MAX_STREAMS_PER_CONNECTION = 4
+/** Maximum number of streams served for one node, on all of its connections. */
+export const MAX_STREAMS_PER_PEER = 4
+/** Maximum size of all incomplete responses from all peers, in bytes. */
+export const MAX_UNREAD = 64 << 20
 
 /** Milliseconds to wait for the next response, and for a client to read what it is sent. */
 export const STEP_TIMEOUT = 30_000
@@ -34,7 +38,7 @@ export const IDLE_CLOSE = 5_000
 /** Milliseconds without wants after which the server closes a stream. */
 export const SERVER_IDLE_CLOSE = 60_000
 
-/** Milliseconds without requests to a peer that disconnected or was busy. */
-export const FAILURE_BACKOFF = 5_000
-/** Milliseconds without requests to a peer that violated the protocol. */
-export const VIOLATION_BACKOFF = 10 * 60_000
+/** Milliseconds without requests to a peer that was busy. */
+export const BUSY_BACKOFF = 5_000
+/** Milliseconds after which the next unproven source gets a share of the requests. */
+export const TRIAL_INTERVAL = 2_000

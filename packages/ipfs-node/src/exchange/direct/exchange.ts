@@ -1,50 +1,66 @@
 import type { Libp2p, PeerId, Stream } from '@libp2p/interface'
 import type { CID } from 'multiformats/cid'
 import { isKnownHash } from '../../dag/hashes.ts'
-import { BlockClient, ProtocolError } from './block-client.ts'
+import type { LimitLog } from '../../network/limit-log.ts'
+import { HEDGE_DELAY } from '../hedging.ts'
+import type { Reputation } from '../reputation.ts'
+import { StreamMemory } from '../stream-memory.ts'
+import { BlockRequest } from './block-request.ts'
 import { BlockServer } from './block-server.ts'
 import type { ServedStore } from './block-server.ts'
 import {
   BLOCKS_PROTOCOL,
-  FAILURE_BACKOFF,
   MAX_DIGEST_SIZE,
-  MAX_STREAMS_PER_CONNECTION,
+  MAX_STREAMS_PER_PEER,
+  MAX_UNREAD,
   STEP_TIMEOUT,
-  VIOLATION_BACKOFF
+  TRIAL_INTERVAL
 } from './defaults.ts'
+import { Source } from './source.ts'
 
 export interface DirectComponents {
   libp2p: Pick<Libp2p, 'handle' | 'unhandle' | 'register' | 'unregister' | 'dialProtocol'>
   store: ServedStore
+  reputation: Reputation
+  log: LimitLog
 }
 
-/** Connected peer that supports the protocol. */
-interface Peer {
-  id: string
-  client: BlockClient
-  /** True if it lacked the last block requested from it. Such peers are asked last. */
-  missedLast: boolean
-  /** End of the backoff, in terms of `performance.now()`. */
-  backoffUntil: number
+export interface DirectInit {
+  /**
+   * Milliseconds after which a further source is asked for a block.
+   *
+   * @default 100
+   */
+  hedgeDelay?: number
 }
 
 /** Fetches blocks from connected embedded nodes, and serves them. */
 export class DirectExchange {
   readonly #libp2p: DirectComponents['libp2p']
+  readonly #reputation: Reputation
+  readonly #hedgeDelay: number
   readonly #server: BlockServer
-  readonly #peers = new Map<string, Peer>()
-  /** Ends of the backoffs of peers that violated the protocol, which a new connection must not reset. */
-  readonly #violations = new Map<string, number>()
+  readonly #unread: StreamMemory
+  /** The one whose last trial is the longest ago comes first. */
+  readonly #sources = new Map<string, Source>()
+  /** Unproven source that is asked like a preferred one, so that it can prove itself. */
+  #trial: { source: Source; endsAt: number } | undefined
   #topology: string | undefined
 
-  constructor({ libp2p, store }: DirectComponents) {
+  constructor({ libp2p, store, reputation, log }: DirectComponents, init: DirectInit = {}) {
     this.#libp2p = libp2p
-    this.#server = new BlockServer(store)
+    this.#reputation = reputation
+    this.#hedgeDelay = init.hedgeDelay ?? HEDGE_DELAY
+    this.#server = new BlockServer({ store, members: reputation, log })
+    this.#unread = new StreamMemory(MAX_UNREAD, { members: reputation, log })
   }
 
   async start(): Promise<void> {
-    const limits = { maxInboundStreams: MAX_STREAMS_PER_CONNECTION, maxOutboundStreams: MAX_STREAMS_PER_CONNECTION }
-    await this.#libp2p.handle(BLOCKS_PROTOCOL, (stream) => void this.#server.serve(stream), limits)
+    await this.#libp2p.handle(
+      BLOCKS_PROTOCOL,
+      (stream, { remotePeer }) => void this.#server.serve(stream, remotePeer.toString()),
+      { maxInboundStreams: MAX_STREAMS_PER_PEER, maxOutboundStreams: MAX_STREAMS_PER_PEER }
+    )
     this.#topology = await this.#libp2p.register(BLOCKS_PROTOCOL, {
       onConnect: (peer) => this.#add(peer),
       onDisconnect: (peer) => this.#remove(peer)
@@ -54,66 +70,62 @@ export class DirectExchange {
   async stop(): Promise<void> {
     if (this.#topology !== undefined) this.#libp2p.unregister(this.#topology)
     await this.#libp2p.unhandle(BLOCKS_PROTOCOL)
-    for (const { client } of this.#peers.values()) client.close()
-    this.#peers.clear()
+    for (const source of this.#sources.values()) source.close()
+    this.#sources.clear()
   }
 
   /**
-   * Requests a block from connected peers, one after the other, starting with the least busy one.
+   * Requests a block from connected nodes, starting with the least busy of those that are trusted or have delivered before.
    *
-   * @returns verified bytes, or undefined if no peer has the block now
+   * @param onSlow - called if the block should also be fetched in another way, while this request continues
+   * @returns verified bytes, or undefined if no node has the block now
    */
-  async fetch(cid: CID, signal: AbortSignal): Promise<Uint8Array | undefined> {
+  async fetch(cid: CID, signal: AbortSignal, onSlow: () => void = () => {}): Promise<Uint8Array | undefined> {
     if (!isKnownHash(cid) || cid.multihash.digest.length > MAX_DIGEST_SIZE) return undefined
-    const asked = new Set<Peer>()
-    for (let peer = this.#choose(asked); peer !== undefined; peer = this.#choose(asked)) {
-      asked.add(peer)
-      try {
-        const bytes = await peer.client.request(cid, signal)
-        peer.missedLast = bytes === undefined
-        if (bytes !== undefined) return bytes
-      } catch (err) {
-        signal.throwIfAborted()
-        if (err instanceof ProtocolError) this.#onViolation(peer)
-        else peer.backoffUntil = Math.max(peer.backoffUntil, performance.now() + FAILURE_BACKOFF)
-      }
-    }
-    return undefined
+    const sources = this.#sortedSources()
+    return new BlockRequest({ cid, sources, reputation: this.#reputation, hedgeDelay: this.#hedgeDelay, onSlow }).run(signal)
   }
 
-  #onViolation(peer: Peer): void {
-    const now = performance.now()
-    for (const [id, until] of this.#violations) if (until <= now) this.#violations.delete(id)
-    peer.backoffUntil = now + VIOLATION_BACKOFF
-    this.#violations.set(peer.id, peer.backoffUntil)
+  #sortedSources(): Source[] {
+    const available = [...this.#sources.values()].filter(({ isAvailable }) => isAvailable)
+    const trial = this.#chooseTrial(available)
+    const keyed = available.map((source) => {
+      const { isStalled, missedLast } = source
+      const isFirstClass = source.isPreferred || (source === trial && !isStalled && !missedLast)
+      const tier = isFirstClass ? 0 : isStalled ? 2 : 1
+      const rank = this.#reputation.rankOf(source.id)
+      // Among unproven sources the rank decides. Among the others it would leave all the work to trusted nodes.
+      const load = isFirstClass ? source.client.pending : 0
+      return { source, tier, missed: Number(missedLast), load, rank }
+    })
+    keyed.sort((a, b) => a.tier - b.tier || a.missed - b.missed || a.load - b.load || b.rank - a.rank)
+    return keyed.map(({ source }) => source)
   }
 
-  #choose(asked: ReadonlySet<Peer>): Peer | undefined {
+  /** A failed trial delays some blocks until they are hedged, so only a successful one is followed by the next at once. */
+  #chooseTrial(available: readonly Source[]): Source | undefined {
     const now = performance.now()
-    let best: Peer | undefined
-    for (const peer of this.#peers.values()) {
-      if (asked.has(peer) || peer.backoffUntil > now) continue
-      if (best === undefined || isBetter(peer, best)) best = peer
-    }
-    return best
+    if (this.#trial !== undefined && now < this.#trial.endsAt && !this.#trial.source.isPreferred) return this.#trial.source
+    const candidates = available.filter(
+      (source) => !source.isPreferred && !source.isUnlikely && !this.#reputation.isDemoted(source.id)
+    )
+    const [source] = candidates.sort((a, b) => this.#reputation.rankOf(b.id) - this.#reputation.rankOf(a.id))
+    this.#trial = source && { source, endsAt: now + TRIAL_INTERVAL }
+    if (source !== undefined && this.#sources.delete(source.id)) this.#sources.set(source.id, source)
+    return source
   }
 
   #add(peer: PeerId): void {
+    const id = peer.toString()
     // libp2p reports a peer again for each further connection, and when its addresses change.
-    if (this.#peers.has(peer.toString())) return
+    if (this.#sources.has(id)) return
     const open = (): Promise<Stream> =>
       this.#libp2p.dialProtocol(peer, BLOCKS_PROTOCOL, { signal: AbortSignal.timeout(STEP_TIMEOUT) })
-    const id = peer.toString()
-    const backoffUntil = this.#violations.get(id) ?? 0
-    this.#peers.set(id, { id, client: new BlockClient(open), missedLast: false, backoffUntil })
+    this.#sources.set(id, new Source(id, { open, reputation: this.#reputation, memory: this.#unread.of(id) }))
   }
 
   #remove(peer: PeerId): void {
-    this.#peers.get(peer.toString())?.client.close()
-    this.#peers.delete(peer.toString())
+    this.#sources.get(peer.toString())?.close()
+    this.#sources.delete(peer.toString())
   }
-}
-
-function isBetter(one: Peer, other: Peer): boolean {
-  return one.missedLast === other.missedLast ? one.client.pending < other.client.pending : other.missedLast
 }

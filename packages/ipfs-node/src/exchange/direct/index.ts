@@ -5,7 +5,7 @@
  * that no embedded node has.
  *
  * @example
- * const direct = new DirectExchange({ libp2p, store })
+ * const direct = new DirectExchange({ libp2p, store, reputation, log })
  * await direct.start()
  * const bytes = await direct.fetch(cid, signal) // undefined if no peer has the block: try Bitswap
  *
@@ -27,8 +27,9 @@
  *   has are not sent, an interrupted pin resumes, and wants are distributed among all peers that have the DAG.
  * - A client has at most 256 wants without a response, which limits the memory of both sides. If it does not read, the
  *   server pauses.
- * - The bytes of a response must match the CID of its want. After a violation, the client ignores the server for ten
- *   minutes.
+ * - The block of a response must match the CID of its want, and other fields must not exceed 64 bytes. After a violation,
+ *   the client ignores the server for ten minutes.
+ * - A busy server closes the stream after its responses.
  * - The next response must arrive within 30 seconds. Without wants, the client closes the stream after 5 seconds, and the
  *   server after a minute.
  *

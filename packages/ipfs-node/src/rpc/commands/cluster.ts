@@ -2,11 +2,15 @@ import { peerIdFromString } from '@libp2p/peer-id'
 import { KuboError } from '../../errors.ts'
 import type { Command } from '../context.ts'
 
-/** `cluster/members`, which Kubo does not have: names IPFS nodes of the cluster. They count as members for 30 minutes. */
+/**
+ * `cluster/members`, which Kubo does not have: names IPFS nodes of the cluster. They count as members for 30 minutes. With
+ * `trusted`, they are asked for blocks first, and are served first when capacity is scarce.
+ */
 export const clusterMembers: Command = {
   args: { name: 'peerid', min: 1 },
-  async run({ node, args, reply }) {
-    for (const id of args.map(canonicalId)) node.swarm?.addMember(id)
+  options: { trusted: 'bool' },
+  async run({ node, args, options, reply }) {
+    for (const id of args.map(canonicalId)) node.swarm?.addMember(id, options.bool('trusted') === true)
     await reply.end()
   }
 }

@@ -1,8 +1,10 @@
 import { describe, expect, it } from '@jest/globals'
 import type { Stream } from '@libp2p/interface'
 import { BLOCKS_PROTOCOL } from '../../../src/exchange/direct/index.ts'
+import { keyOf } from '../../../src/store/block-store.ts'
 import { collect, joined, lines, pseudoRandom, startNode } from '../../helpers.ts'
-import { connect, dagOf, ServingHost, testHost } from './support.ts'
+import { Neighbors } from '../neighbors.ts'
+import { connect, dagOf, exchangeWith, rawBlock, ServingHost, testHost } from './support.ts'
 
 const LOOPBACK = { profile: 'loopback' } as const
 
@@ -28,16 +30,19 @@ describe('the blocks protocol', () => {
   })
 
   it('distributes wants among all peers that have the DAG', async () => {
-    const { root, blocks } = await dagOf(pseudoRandom(8_000_000))
-    const node = await startNode(LOOPBACK)
+    const blocks = Array.from({ length: 33 }, (_, i) => rawBlock(`${i}`))
     const hosts = [new ServingHost(), new ServingHost()]
-    for (const host of hosts) {
-      for (const [key, bytes] of blocks) host.blocks.set(key, bytes)
-      await connect(node, await host.start())
+    for (const host of hosts) for (const { cid, bytes } of blocks) host.blocks.set(keyOf(cid.multihash.bytes), bytes)
+    const started = await Promise.all(hosts.map((host) => host.start()))
+    // Without hedging, which a busy machine would trigger.
+    const exchange = await exchangeWith(started, new Neighbors(), { hedgeDelay: 240_000 })
+    const { signal } = new AbortController()
+    for (const level of [blocks.slice(0, 1), blocks.slice(1)]) {
+      const fetched = await Promise.all(level.map(({ cid }) => exchange.fetch(cid, signal)))
+      expect(fetched.map(String)).toEqual(level.map(({ bytes }) => String(bytes)))
     }
-    await node.client.pin.add(root)
-    expect(hosts.flatMap(({ served }) => served)).toHaveLength(blocks.size)
-    for (const { served } of hosts) expect(served.length).toBeGreaterThan(blocks.size / 4)
+    expect(hosts.flatMap(({ served }) => served)).toHaveLength(blocks.length)
+    for (const { served } of hosts) expect(served.length).toBeGreaterThan(blocks.length / 4)
   })
 
   it('asks another peer for blocks that the first one lacks', async () => {

@@ -1,7 +1,7 @@
 import { guardYamux } from '@ipfs-cluster/utils/streams'
 import { noise } from '@libp2p/noise'
 import { identify } from '@libp2p/identify'
-import type { Libp2p, Stream } from '@libp2p/interface'
+import type { Libp2p, Stream, StreamHandler } from '@libp2p/interface'
 import { tcp } from '@libp2p/tcp'
 import { yamux } from '@libp2p/yamux'
 import { multiaddr } from '@multiformats/multiaddr'
@@ -9,15 +9,17 @@ import { createLibp2p } from 'libp2p'
 import { CID } from 'multiformats/cid'
 import { digest } from '../../../src/dag/hashes.ts'
 import { linksOf } from '../../../src/dag/codecs.ts'
-import { BLOCKS_PROTOCOL } from '../../../src/exchange/direct/index.ts'
+import { BLOCKS_PROTOCOL, DirectExchange } from '../../../src/exchange/direct/index.ts'
+import type { DirectInit } from '../../../src/exchange/direct/exchange.ts'
 import { BlockServer } from '../../../src/exchange/direct/block-server.ts'
 import type { ServedStore } from '../../../src/exchange/direct/block-server.ts'
 import { keyOf } from '../../../src/store/block-store.ts'
-import { after, startNode } from '../../helpers.ts'
+import { after, startNode, until } from '../../helpers.ts'
 import type { TestNode } from '../../helpers.ts'
+import { Neighbors } from '../neighbors.ts'
 
 /** Starts a host without Bitswap, whose streams of the protocol are handled by the test. */
-export async function testHost(onStream?: (stream: Stream) => void): Promise<Libp2p> {
+export async function testHost(onStream?: StreamHandler): Promise<Libp2p> {
   const host = await createLibp2p({
     addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
     transports: [tcp()],
@@ -35,6 +37,7 @@ export class ServingHost {
   readonly blocks = new Map<string, Uint8Array>()
   /** Keys of the served blocks, in their order. */
   readonly served: string[] = []
+  readonly neighbors = new Neighbors()
   readonly store: ServedStore = {
     locate: () => undefined,
     size: async (multihash) => this.blocks.get(keyOf(multihash))?.length,
@@ -45,8 +48,9 @@ export class ServingHost {
   }
 
   async start(maxServed?: number): Promise<Libp2p> {
-    const server = new BlockServer(this.store, { maxServed })
-    return testHost((stream) => void server.serve(stream))
+    const { members, log } = this.neighbors
+    const server = new BlockServer({ members, log, store: this.store }, { maxServed })
+    return testHost((stream, { remotePeer }) => void server.serve(stream, remotePeer.toString()))
   }
 }
 
@@ -60,6 +64,25 @@ export async function connect(node: TestNode, host: Libp2p): Promise<void> {
     }
     if (Protocols?.includes(BLOCKS_PROTOCOL) === true) return
   }
+}
+
+/** Starts an exchange, connects it to hosts in their order, and waits until it knows them. */
+export async function exchangeWith(
+  hosts: readonly Libp2p[],
+  { reputation, log }: Neighbors,
+  init: DirectInit = {}
+): Promise<DirectExchange> {
+  const libp2p = await testHost()
+  const exchange = new DirectExchange({ libp2p, store: new ServingHost().store, reputation, log }, init)
+  await exchange.start()
+  after(() => exchange.stop())
+  const known = new Set<string>()
+  await libp2p.register(BLOCKS_PROTOCOL, { onConnect: (id) => void known.add(id.toString()) })
+  for (const host of hosts) {
+    await libp2p.dial(host.getMultiaddrs())
+    await until(async () => known.has(host.peerId.toString()))
+  }
+  return exchange
 }
 
 /** Opens a stream of the protocol to a node. */

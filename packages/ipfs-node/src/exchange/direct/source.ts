@@ -1,0 +1,96 @@
+import type { Stream } from '@libp2p/interface'
+import type { CID } from 'multiformats/cid'
+import { Rank } from '../../network/members.ts'
+import { HEDGE_DELAY, STALL_TIMEOUT } from '../hedging.ts'
+import type { Reputation } from '../reputation.ts'
+import type { MemoryAccount } from '../stream-memory.ts'
+import { BlockClient, PeerBusyError, ProtocolError } from './block-client.ts'
+import { BUSY_BACKOFF } from './defaults.ts'
+
+export interface SourceComponents {
+  /** Opens a stream to the node. */
+  open: () => Promise<Stream>
+  reputation: Reputation
+  memory: MemoryAccount
+}
+
+/** A connected node that supports the protocol, and what to expect from it. */
+export class Source {
+  readonly id: string
+  readonly client: BlockClient
+  /** True if it lacked the last block requested from it. */
+  missedLast = false
+  readonly #reputation: Reputation
+  #busyUntil = -Infinity
+  #probe: object | undefined
+
+  constructor(id: string, { open, reputation, memory }: SourceComponents) {
+    this.id = id
+    this.#reputation = reputation
+    const onFailure = (err: Error): void => {
+      if (err instanceof PeerBusyError) this.#busyUntil = performance.now() + BUSY_BACKOFF
+      else reputation.onFailure(id, err.message, err instanceof ProtocolError)
+    }
+    this.client = new BlockClient(open, { onFailure, memory })
+  }
+
+  get isAvailable(): boolean {
+    return performance.now() >= this.#busyUntil && !this.#reputation.isInBackoff(this.id)
+  }
+
+  get isPreferred(): boolean {
+    return this.#reputation.isPreferred(this.id)
+  }
+
+  get isStalled(): boolean {
+    return this.client.silence > HEDGE_DELAY
+  }
+
+  /** True if it is worth waiting for its response before a block is fetched in another way. */
+  get isExpected(): boolean {
+    return this.isPreferred || (this.#reputation.rankOf(this.id) === Rank.TRUSTED && this.client.silence < STALL_TIMEOUT)
+  }
+
+  /** True if it is not even worth a short wait. */
+  get isUnlikely(): boolean {
+    return !this.isExpected && (this.missedLast || this.isStalled)
+  }
+
+  /** True if it is idle, or would respond to one more want in half of the time that has passed since `since`. */
+  hasCapacity(since: number): boolean {
+    const { pending } = this.client
+    return pending === 0 ? !this.isStalled : this.client.hasResponded(2 * pending, since)
+  }
+
+  /**
+   * Lets one overdue request at a time try another way. That detects a source that is slow on purpose, without fetching all
+   * blocks twice over a slow link.
+   *
+   * @returns false if another request does so already
+   */
+  beginProbe(request: object): boolean {
+    return (this.#probe ??= request) === request
+  }
+
+  endProbe(request: object): void {
+    if (this.#probe === request) this.#probe = undefined
+  }
+
+  /** Call when the node has disconnected. Running requests skip it, as they would dial it again. */
+  close(): void {
+    this.#busyUntil = Infinity
+    this.client.close()
+  }
+
+  /** Never rejects. @returns verified bytes, or undefined if the node lacks the block or fails */
+  async request(cid: CID, signal: AbortSignal): Promise<Uint8Array | undefined> {
+    try {
+      const bytes = await this.client.request(cid, signal)
+      this.missedLast = bytes === undefined
+      return bytes
+    } catch {
+      // The client reports failures to `onFailure`, also those after the signal has aborted.
+      return undefined
+    }
+  }
+}
