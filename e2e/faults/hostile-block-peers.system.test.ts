@@ -1,20 +1,40 @@
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, it } from '@jest/globals'
-import type { Stream } from '@libp2p/interface'
+import type { Libp2p, Stream } from '@libp2p/interface'
 import { Uint8ArrayList } from 'uint8arraylist'
-import { MAX_PENDING_WANTS } from '../../packages/ipfs-node/src/exchange/direct/defaults.ts'
-import { encodeBlockHeader, encodeWants } from '../../packages/ipfs-node/src/exchange/direct/messages.ts'
+import { ResponseBuilder } from '../../packages/ipfs-node/src/exchange/bitswap/message.ts'
 import {
-  PeerUnavailableError,
+  BLOCKS_PROTOCOL,
+  CLIENT_WANTS,
+  MAX_PENDING_WANTS,
+  MAX_STREAMS_PER_PEER
+} from '../../packages/ipfs-node/src/exchange/direct/defaults.ts'
+import {
+  decodeWants,
+  encodeBlockHeader,
+  encodeStatus,
+  encodeWants,
+  Status
+} from '../../packages/ipfs-node/src/exchange/direct/messages.ts'
+import {
   BlockClient,
+  PeerBusyError,
+  PeerUnavailableError,
   ProtocolError
 } from '../../packages/ipfs-node/src/exchange/direct/block-client.ts'
-import { collect, startNode } from '../../packages/ipfs-node/test/helpers.ts'
+import { BYTE_BUDGET } from '../../packages/ipfs-node/src/exchange/reputation.ts'
+import { readMessages, sendAll } from '../../packages/ipfs-node/src/exchange/stream.ts'
+import { keyOf } from '../../packages/ipfs-node/src/store/block-store.ts'
+import { BitswapClient } from '../../packages/ipfs-node/test/exchange/bitswap/bitswap-client.ts'
+import { Neighbors } from '../../packages/ipfs-node/test/exchange/neighbors.ts'
+import { collect, startNode, until } from '../../packages/ipfs-node/test/helpers.ts'
 import type { TestNode } from '../../packages/ipfs-node/test/helpers.ts'
 import {
   connect,
   dial,
+  exchangeWith,
   rawBlock,
   ServingHost,
   testHost
@@ -41,6 +61,10 @@ const RESPONSES: [string, (stream: Stream) => void][] = [
       stream.send(respondWith(wanted.bytes).subarray(0, 9))
       void stream.close()
     }
+  ],
+  [
+    'a padded status',
+    (stream) => stream.send(Buffer.concat([Uint8Array.of(104, 0x08, 2, 0x1a, 100), Buffer.alloc(100)]))
   ],
   ['a reset', (stream) => stream.abort(new Error('by the test'))]
 ]
@@ -112,6 +136,160 @@ describe('a hostile server', () => {
     )
     for (const { reason } of all as PromiseRejectedResult[]) expect(reason).toBeInstanceOf(ProtocolError)
     expect(link.pending).toBe(0)
+  })
+})
+
+/** Ways to delay a client without violating the protocol. */
+const DELAYS: [string, (stream: Stream) => void][] = [
+  ['are silent', () => {}],
+  ['trickle an endless response', (stream) => void trickle(stream, encodeBlockHeader(2 << 20), Uint8Array.of(0))],
+  [
+    'slowly deny each block',
+    (stream) => {
+      let done = Promise.resolve()
+      const deny = async (): Promise<void> => {
+        await sleep(90)
+        if (stream.status === 'open') stream.send(encodeStatus(Status.NOT_FOUND))
+      }
+      const onMessage = (message: Uint8Array): void => {
+        for (let left = decodeWants(message).length; left > 0; left--) done = done.then(deny).catch(() => {})
+      }
+      readMessages(stream, { maxSize: 1 << 16, onMessage })
+    }
+  ]
+]
+
+async function trickle(stream: Stream, first: Uint8Array, rest: Uint8Array): Promise<void> {
+  for (let bytes = first; stream.status === 'open' && stream.writeStatus === 'writable'; bytes = rest) {
+    stream.send(bytes)
+    await sleep(20)
+  }
+}
+
+describe('hostile sources', () => {
+  const blocks = Array.from({ length: 64 }, (_, i) => rawBlock(`block ${i}`))
+
+  function servingHost(): ServingHost {
+    const host = new ServingHost()
+    for (const { cid, bytes } of blocks) host.blocks.set(keyOf(cid.multihash.bytes), bytes)
+    return host
+  }
+
+  it.each(DELAYS)('that %s are overtaken before any of them times out', async (_how, respond) => {
+    const hostile: Libp2p[] = []
+    for (let i = 0; i < 12; i++) hostile.push(await testHost(respond))
+    const neighbors = new Neighbors()
+    // Half of them belong to followers, and so outrank the honest source.
+    for (const { peerId } of hostile.slice(6)) neighbors.members.add(peerId.toString())
+    const honest = await servingHost().start()
+    const exchange = await exchangeWith([...hostile, honest], neighbors)
+    for (const { cid, bytes } of blocks) expect(String(await exchange.fetch(cid, never))).toBe(String(bytes))
+    expect(neighbors.logged).toEqual([])
+    expect(neighbors.reputation.isProven(honest.peerId.toString())).toBe(true)
+  })
+
+  it('are not asked before a trusted node', async () => {
+    const streams: Stream[] = []
+    const [stranger, trusted] = [await testHost((stream) => void streams.push(stream)), await servingHost().start()]
+    const neighbors = new Neighbors()
+    neighbors.members.add(trusted.peerId.toString(), true)
+    const exchange = await exchangeWith([stranger, trusted], neighbors, { hedgeDelay: 240_000 })
+    expect(await exchange.fetch(blocks[0]!.cid, never)).toBeDefined()
+    expect(streams).toEqual([])
+  })
+
+  it('that turn silent after they have delivered let the block be fetched in another way, and are demoted', async () => {
+    const turncoat = servingHost()
+    const host = await turncoat.start()
+    const neighbors = new Neighbors()
+    const exchange = await exchangeWith([host], neighbors)
+    await exchange.fetch(blocks[0]!.cid, never)
+    turncoat.store.get = () => new Promise(() => {})
+    const arrived = new AbortController()
+    await expect(exchange.fetch(blocks[1]!.cid, arrived.signal, () => arrived.abort())).rejects.toThrow('aborted')
+    expect(neighbors.reputation.isPreferred(host.peerId.toString())).toBe(false)
+  })
+
+  it('cannot extend their deadline by accepting further wants', async () => {
+    const [silent, requester] = [await testHost(() => {}), await testHost()]
+    const failures: Error[] = []
+    const open = (): Promise<Stream> => requester.dialProtocol(silent.getMultiaddrs(), BLOCKS_PROTOCOL)
+    const client = new BlockClient(open, { stepTimeout: 100, onFailure: (err) => failures.push(err) })
+    await requester.dial(silent.getMultiaddrs())
+    let sent = 0
+    for (; failures.length === 0; await sleep(50)) client.request(rawBlock(`${sent++}`).cid, never).catch(() => {})
+    expect(sent).toBeLessThan(CLIENT_WANTS)
+  })
+
+  it('that send unwanted blocks by Bitswap without end are cut off', async () => {
+    const logged: string[] = []
+    const node = await startNode({ profile: 'loopback', log: (line) => logged.push(line) })
+    await using client = await BitswapClient.connect(node.node.swarmMultiaddrs[0] ?? '')
+    const stream = await client.open()
+    let sent = 0
+    const sendForever = async (): Promise<void> => {
+      for (; sent < 2 * BYTE_BUDGET.bytes; sent += 1 << 20) {
+        const message = new ResponseBuilder()
+        message.addBlock(wanted.cid, new Uint8Array(1 << 20))
+        await sendAll(stream, message.finish())
+      }
+    }
+    await expect(sendForever()).rejects.toThrow()
+    expect(logged.filter((line) => line.includes('unwanted data'))).toHaveLength(1)
+    await expectHealthy(node, 0)
+  })
+})
+
+describe('the slots of the block server', () => {
+  /** Starts a server with a block that it never finishes reading, and one that it serves. */
+  async function startServer(maxServed: number): Promise<{
+    serving: ServingHost
+    open: (from: Libp2p) => Promise<Stream>
+    occupy: (from: Libp2p) => Promise<Stream>
+  }> {
+    const serving = new ServingHost()
+    const stuck = rawBlock('stuck')
+    for (const { cid, bytes } of [wanted, stuck]) serving.blocks.set(keyOf(cid.multihash.bytes), bytes)
+    let reading = 0
+    serving.store.get = async (multihash) => {
+      if (keyOf(multihash) !== keyOf(stuck.cid.multihash.bytes)) return wanted.bytes
+      reading++
+      return new Promise(() => {})
+    }
+    const host = await serving.start(maxServed)
+    const open = (from: Libp2p): Promise<Stream> => from.dialProtocol(host.getMultiaddrs(), BLOCKS_PROTOCOL)
+    const occupy = async (from: Libp2p): Promise<Stream> => {
+      const [stream, before] = [await open(from), reading]
+      stream.send(encodeWants([stuck.cid]))
+      await until(async () => reading > before)
+      return stream
+    }
+    return { serving, open, occupy }
+  }
+
+  it('go to trusted nodes before followers, and to followers before strangers', async () => {
+    const { serving, open, occupy } = await startServer(1)
+    const [stranger, follower, trusted] = [await testHost(), await testHost(), await testHost()]
+    serving.neighbors.members.add(follower.peerId.toString())
+    serving.neighbors.members.add(trusted.peerId.toString(), true)
+    const request = (from: Libp2p): Promise<unknown> => new BlockClient(() => open(from)).request(wanted.cid, never)
+    const evicted = await occupy(stranger)
+    await occupy(follower)
+    await until(async () => evicted.status !== 'open')
+    for (const from of [stranger, follower]) await expect(request(from)).rejects.toThrow(PeerBusyError)
+    expect(await request(trusted)).toBeDefined()
+    // The stream of the trusted node is idle now, and still not given up.
+    await expect(request(stranger)).rejects.toThrow(PeerBusyError)
+    expect(serving.neighbors.logged).toEqual([expect.stringContaining('slots for serving blocks')])
+  })
+
+  it('are limited for one node, and not kept by idle streams', async () => {
+    const { open, occupy } = await startServer(MAX_STREAMS_PER_PEER + 1)
+    const [greedy, idle, other] = [await testHost(), await testHost(), await testHost()]
+    const request = (from: Libp2p): Promise<unknown> => new BlockClient(() => open(from)).request(wanted.cid, never)
+    for (let i = 0; i < MAX_STREAMS_PER_PEER; i++) await occupy(greedy)
+    await expect(request(greedy)).rejects.toThrow(PeerBusyError)
+    for (const from of [idle, other]) expect(await request(from)).toBeDefined()
   })
 })
 

@@ -21,7 +21,11 @@ export interface WriteOptions {
  *
  * @throws ExitError if writing fails
  */
-export async function writeAtomically(path: string, content: AsyncIterable<Uint8Array>, { mode, replacesLink = false }: WriteOptions = {}): Promise<void> {
+export async function writeAtomically(
+  path: string,
+  content: AsyncIterable<Uint8Array>,
+  { mode, replacesLink = false }: WriteOptions = {}
+): Promise<void> {
   await using file = await (replacesLink ? openReplacement : openOutputFile)(path, mode).catch(failToOpen(path))
   await writeAll(file.handle, path, content)
   await file.commit().catch(failToWrite(path))

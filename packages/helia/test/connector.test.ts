@@ -247,6 +247,14 @@ describe('garbage collection', () => {
     expect(stored(node, x, y, z)).toEqual([true, true, true])
   })
 
+  it('refuses to pin an inline block of more than 128 bytes', async () => {
+    const node = await start()
+    const inline = CID.createV1(dagCbor.code, identity.digest(dagCbor.encode('x'.repeat(127))))
+    const root = cborBlock([inline])
+    node.offer(root)
+    for (const cid of [inline, root.cid]) await expect(node.ipfs.pin(emptyPin(cid))).rejects.toThrow('digest too large')
+  })
+
   it.each(['missing', 'corrupt'])('deletes nothing if a block with links is %s', async (damage) => {
     const node = await start()
     await node.ipfs.putBlocks([x, y, z, a, { ...parentOf(a), pin: true }])

@@ -18,7 +18,10 @@ export function assertDigestLimit(cid: CID): void {
   const { length } = cid.multihash.digest
   if (length <= MAX_DIGEST_BYTES) return
   const hash = hashName(cid) ?? 'unknown'
-  throw new ClusterError('ERR_BAD_CID', `digest too large: ${hash} digest got ${length} bytes, maximum ${MAX_DIGEST_BYTES}`)
+  throw new ClusterError(
+    'ERR_BAD_CID',
+    `digest too large: ${hash} digest got ${length} bytes, maximum ${MAX_DIGEST_BYTES}`
+  )
 }
 
 /**

@@ -8,7 +8,7 @@ it('timeSliced runs one long step in each turn of the event loop, however many w
     timer = setImmediate(count)
   })
   const step = (): number => {
-    for (const start = performance.now(); performance.now() - start < 11; );
+    for (const start = performance.now(); performance.now() - start < 11;);
     return turn
   }
   const turns = await Promise.all(Array.from({ length: 5 }, () => timeSliced(step)))

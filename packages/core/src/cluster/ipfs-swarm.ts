@@ -150,7 +150,8 @@ export class IpfsSwarm implements Startable {
     try {
       const { ipfs: node } = await member(link.peer).id({ signal: withTimeout(MEMBER_TIMEOUT, signal) })
       // A Go peer counts as online before its first ping, and a private node dials only members.
-      if (link.ipfsId === '' && isPeerId(node.id)) await ipfs.addMembers?.([node.id], { signal, isTrusted: isTrusted(link.peer) })
+      if (link.ipfsId === '' && isPeerId(node.id))
+        await ipfs.addMembers?.([node.id], { signal, isTrusted: isTrusted(link.peer) })
       addresses = nodeAddresses(node.addresses ?? [], connectedAddresses(link.peer))
       await ipfs.swarmConnect(addresses, { signal: withTimeout(MEMBER_TIMEOUT, signal) })
       if (await this.#isRelayedOnly(node.id, { signal }))

@@ -269,7 +269,10 @@ export class IpfsHttp implements IpfsConnector {
     return connectedPeers(this.#rpc, options)
   }
 
-  async addMembers(nodes: readonly PeerId[], { isTrusted = false, ...options }: AbortOptions & { isTrusted?: boolean } = {}): Promise<void> {
+  async addMembers(
+    nodes: readonly PeerId[],
+    { isTrusted = false, ...options }: AbortOptions & { isTrusted?: boolean } = {}
+  ): Promise<void> {
     if (nodes.length === 0 || !(await this.#isEmbedded(options))) return
     const args = nodes.map((id) => `arg=${encodeURIComponent(id)}`).join('&')
     await this.#rpc.bytes(`cluster/members?${args}&trusted=${isTrusted}`, options)

@@ -34,9 +34,9 @@ class TestSwarm {
       },
       ipfs: {
         addMembers: async (nodes, { isTrusted = false } = {}) => {
- this.admitted.push(...nodes)
- if (isTrusted) this.trusted.push(...nodes)
-},
+          this.admitted.push(...nodes)
+          if (isTrusted) this.trusted.push(...nodes)
+        },
         swarmPeers: async ({ isDirect = false } = {}) => {
           if (this.isDown) throw new ClusterError('ERR_IPFS_UNAVAILABLE', 'down')
           return [...this.connected].filter((id) => !isDirect || !this.relayed.has(id))
@@ -105,7 +105,10 @@ describe('IpfsSwarm', () => {
 
   it('gives priority only to the nodes of trusted peers', async () => {
     const test = new TestSwarm()
-    const nodes = ['12D3KooWK99VoVxNE7XzyBwXEzW7xhK7Gpv85r9F3V3fyKSUKPH5', '12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA'] as const
+    const nodes = [
+      '12D3KooWK99VoVxNE7XzyBwXEzW7xhK7Gpv85r9F3V3fyKSUKPH5',
+      '12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA'
+    ] as const
     test.nodes.set('follower', nodes[0]).set('b', nodes[1])
     await test.after(0)
     expect([test.admitted, test.trusted]).toEqual([nodes.toReversed(), [nodes[1]]])

@@ -73,7 +73,8 @@ Lost shards of erasure-coded content are rebuilt on the way. "ecget" is an alias
       const { header, body } = first.value
       const { type = 'file', mode, linkname = '' } = header
       if (type === 'file') return await this.#write(output, name, body, mode)
-      if (type !== 'directory' && type !== 'symlink') throw new ExitError(`error : ${name} is not a file, folder or symbolic link`)
+      if (type !== 'directory' && type !== 'symlink')
+        throw new ExitError(`error : ${name} is not a file, folder or symbolic link`)
       if (output === STDOUT)
         throw new ExitError(`error : ${name} is not a file: add --archive to write it to standard output`)
       if (type === 'symlink') await saveLink(output, name, linkname)

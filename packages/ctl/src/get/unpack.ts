@@ -43,7 +43,12 @@ async function findTarget(output: string, name: string, isFolder: boolean): Prom
  * @param output - path that the user gave; empty: the name in the current folder
  * @throws ExitError if writing fails
  */
-export async function saveFile(output: string, name: string, content: AsyncIterable<Uint8Array>, mode?: number): Promise<void> {
+export async function saveFile(
+  output: string,
+  name: string,
+  content: AsyncIterable<Uint8Array>,
+  mode?: number
+): Promise<void> {
   const target = await prepareTarget(output, name, false)
   const existing = await lstat(target).catch(() => undefined)
   await writeAtomically(target, content, {

@@ -114,7 +114,8 @@ async function followPb(
   options: ReadOptions
 ): Promise<CID> {
   const found = await timeSliced(async () =>
- isShard(cid, bytes) ? findInShard(blocks, cid, bytes, name, options) : pbLink(cid, bytes, name))
+    isShard(cid, bytes) ? findInShard(blocks, cid, bytes, name, options) : pbLink(cid, bytes, name)
+  )
   if (found === undefined) throw new NoLinkError(name, cid)
   return found
 }

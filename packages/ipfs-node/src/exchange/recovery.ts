@@ -86,7 +86,10 @@ export class Recovery {
     const limit = untrusted === undefined ? CONCURRENCY : CONCURRENCY - RESERVED
     while (!this.#running.has(key) && this.#running.size >= limit) {
       if (untrusted !== undefined) {
-        this.#components.log?.('recovery slots', `${limit} erasure-coded blocks are being recovered: node ${untrusted} has to wait`)
+        this.#components.log?.(
+          'recovery slots',
+          `${limit} erasure-coded blocks are being recovered: node ${untrusted} has to wait`
+        )
       }
       await Promise.race(this.#running.values())
     }
@@ -98,7 +101,9 @@ export class Recovery {
   async #recover(cid: CID, place: CodedPlace): Promise<Uint8Array | undefined> {
     const ended = new AbortController()
     try {
-      const bytes = await withDeadline(TIMEOUT, ended.signal, (signal) => this.#fetchOrRebuild(cid, place, signal).finally(() => ended.abort()))
+      const bytes = await withDeadline(TIMEOUT, ended.signal, (signal) =>
+        this.#fetchOrRebuild(cid, place, signal).finally(() => ended.abort())
+      )
       if (bytes !== undefined) this.#addToCache(keyOf(cid.multihash.bytes), bytes)
       return bytes
     } catch {

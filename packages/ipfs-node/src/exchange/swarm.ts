@@ -83,7 +83,9 @@ export class Swarm {
     this.#libp2p = libp2p
     this.#members = members
     this.publicNetwork = publicNetwork
-    libp2p.addEventListener('connection:open', ({ detail }) => enforceQuotas(detail, libp2p.getConnections(), { members, log: logLimit }))
+    libp2p.addEventListener('connection:open', ({ detail }) =>
+      enforceQuotas(detail, libp2p.getConnections(), { members, log: logLimit })
+    )
     const direct = new DirectExchange({ libp2p, store, reputation, log: logLimit })
     const fetchFirst: FetchFirst = (cid, signal, onSlow) => direct.fetch(cid, signal, onSlow)
     const recovery = new Recovery({ coded, fetch: fetchFirst, rebuild: rebuildBlock, log: logLimit })
@@ -241,7 +243,11 @@ function requireMultiaddr(flag: string, address: string): void {
   }
 }
 
-async function openHost(init: SwarmInit, { identity: { privateKey }, database, log }: SwarmComponents, { members, reputation }: Neighbors): Promise<Host> {
+async function openHost(
+  init: SwarmInit,
+  { identity: { privateKey }, database, log }: SwarmComponents,
+  { members, reputation }: Neighbors
+): Promise<Host> {
   for (const address of init.listen) requireMultiaddr('--swarm', address)
   for (const address of init.announce) requireMultiaddr('--announce', address)
   if (init.profile === 'online') {

@@ -29,11 +29,15 @@ export class Names {
    * @throws KuboError
    */
   async resolve(path: string, options: AbortOptions = {}): Promise<string> {
-    return withDeadline(TIMEOUT, options.signal, (signal) => this.#resolve(path, { signal })).catch((cause: unknown) => {
-      options.signal?.throwIfAborted()
-      const isTimeout = cause instanceof DOMException && cause.name === 'TimeoutError'
-      throw isTimeout ? new KuboError(`could not resolve name: no response within ${TIMEOUT / 1000} s`, { cause }) : cause
-    })
+    return withDeadline(TIMEOUT, options.signal, (signal) => this.#resolve(path, { signal })).catch(
+      (cause: unknown) => {
+        options.signal?.throwIfAborted()
+        const isTimeout = cause instanceof DOMException && cause.name === 'TimeoutError'
+        throw isTimeout
+          ? new KuboError(`could not resolve name: no response within ${TIMEOUT / 1000} s`, { cause })
+          : cause
+      }
+    )
   }
 
   async #resolve(path: string, options: AbortOptions): Promise<string> {

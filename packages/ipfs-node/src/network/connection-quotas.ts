@@ -26,7 +26,10 @@ export function enforceQuotas(
     log('connections of a node', `node ${id} has more than ${MAX_CONNECTIONS_PER_PEER} connections: closing the oldest`)
     ofPeer[0]?.abort(new Error('too many connections'))
   } else if (ofRank.length > MAX_INBOUND_CONNECTIONS[rank]) {
-    log('connections', `untrusted nodes have more than ${MAX_INBOUND_CONNECTIONS[rank]} connections: closing the oldest`)
+    log(
+      'connections',
+      `untrusted nodes have more than ${MAX_INBOUND_CONNECTIONS[rank]} connections: closing the oldest`
+    )
     ofRank[0]?.abort(new Error('too many connections'))
   }
 }

@@ -7,7 +7,14 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 import type { CID } from 'multiformats/cid'
 import { isBlock } from '../dag/hashes.ts'
 import type { Reputation } from '../exchange/reputation.ts'
-import { GATEWAY_HEDGE_DELAY, GATEWAY_TIMEOUT, MAX_GATEWAY_REQUESTS, MAX_GATEWAYS, MAX_REQUESTS_PER_UNPROVEN, MAX_UNPROVEN_REQUESTS } from './defaults.ts'
+import {
+  GATEWAY_HEDGE_DELAY,
+  GATEWAY_TIMEOUT,
+  MAX_GATEWAY_REQUESTS,
+  MAX_GATEWAYS,
+  MAX_REQUESTS_PER_UNPROVEN,
+  MAX_UNPROVEN_REQUESTS
+} from './defaults.ts'
 
 /** Characters of the addresses of a gateway that are kept as its key. */
 const MAX_KEY_LENGTH = 256
@@ -101,7 +108,9 @@ export class Gateways {
       }
     }
     try {
-      const bytes = await queue.add(() => withDeadline(this.#init.timeout ?? GATEWAY_TIMEOUT, signal, request), { signal })
+      const bytes = await queue.add(() => withDeadline(this.#init.timeout ?? GATEWAY_TIMEOUT, signal, request), {
+        signal
+      })
       if (!isBlock(cid.multihash.bytes, bytes)) {
         this.#onFailure(key, 'the block does not match the requested CID', true)
         throw new Error('the gateway sent a wrong block')

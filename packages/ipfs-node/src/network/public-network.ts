@@ -77,7 +77,11 @@ export class PublicNetwork implements Startable {
     this.#components = components
     this.#isAnnounceSet = init.announce.length > 0
     const routers = [dhtRouter(libp2p), ...init.routers.map((url) => delegatedRouter(url))]
-    this.search = new ProviderSearch({ libp2p, routers, gateways: new Gateways({ logger: libp2p.logger, reputation: components.reputation }) })
+    this.search = new ProviderSearch({
+      libp2p,
+      routers,
+      gateways: new Gateways({ logger: libp2p.logger, reputation: components.reputation })
+    })
     this.records = new ProviderRecords({ libp2p, dht: libp2p.services.dht, addresses: () => this.#publicAddresses() })
     this.#task = new RepeatingTask({
       interval: CHECK_INTERVAL,

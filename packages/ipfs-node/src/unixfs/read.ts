@@ -90,7 +90,12 @@ export async function readStart(blocks: BlockReader, file: UnixfsNode, options: 
 }
 
 /** Children of a node that overlap the range. */
-async function piecesIn({ data, links, partSizes }: FileNode, fileStart: number, from: number, to: number): Promise<Piece[]> {
+async function piecesIn(
+  { data, links, partSizes }: FileNode,
+  fileStart: number,
+  from: number,
+  to: number
+): Promise<Piece[]> {
   const pieces: Piece[] = []
   let start = fileStart + data.length
   let index = 0

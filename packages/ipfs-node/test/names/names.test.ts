@@ -1,9 +1,10 @@
 import { createSocket } from 'node:dgram'
 import type { Socket } from 'node:dgram'
 import { once } from 'node:events'
+import { abortable } from '@ipfs-cluster/utils'
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
-import { describe, expect, it } from '@jest/globals'
+import { describe, expect, it, jest } from '@jest/globals'
 import { createIPNSRecord, marshalIPNSRecord } from 'ipns'
 import { base36 } from 'multiformats/bases/base36'
 import { txtResolver } from '../../src/names/dnslink.ts'
@@ -155,3 +156,16 @@ function answerTo(query: Buffer, records: Readonly<Record<string, string>>): Buf
   const record = Buffer.from([0xc0, 0x0c, 0, 16, 0, 1, 0, 0, 0, 60, 0, data.length])
   return Buffer.concat([header, question, record, data])
 }
+
+it('the resolution of a name fails after a minute without a response', async () => {
+  jest.useFakeTimers()
+  try {
+    const silent = (_name: string, options: { signal?: AbortSignal | undefined }): Promise<never> =>
+      abortable(new Promise<never>(() => {}), options)
+    const resolving = new Names({ resolveTxt: silent, readRecord: silent }).resolve('/ipns/example.org')
+    jest.advanceTimersByTime(60_000)
+    await expect(resolving).rejects.toThrow('no response within 60 s')
+  } finally {
+    jest.useRealTimers()
+  }
+})

@@ -24,8 +24,8 @@ function accept(ids: readonly string[], neighbors: Neighbors): number[] {
 describe('inbound connections', () => {
   it('of strangers replace only each other', () => {
     const neighbors = new Neighbors()
-    const strangers = Array.from({ length: MAX_INBOUND_CONNECTIONS[Rank.STRANGER] + 2 }, (_, i) => `${i}`)
-    expect(accept(['trusted', 'follower', ...strangers], neighbors)).toEqual([2, 3])
+    const unknown = Array.from({ length: MAX_INBOUND_CONNECTIONS[Rank.STRANGER] + 2 }, (_, i) => `${i}`)
+    expect(accept(['trusted', 'follower', ...unknown], neighbors)).toEqual([2, 3])
     expect(neighbors.logged).toHaveLength(1)
   })
 

@@ -32,7 +32,7 @@ const trickling: Behavior = (body) => new Promise(setImmediate).then(() => body.
 /** Replaces `fetch`. Gateways without a behavior are silent. */
 function setUp(behaviors: Record<string, Behavior>, init: GatewaysInit): { gateways: Gateways; signal: AbortSignal } {
   jest.spyOn(globalThis, 'fetch').mockImplementation(async (url, { signal } = {}) => {
-    const [name = ''] = new URL(url as string).hostname.split('.')
+    const [name = ''] = new URL(url instanceof Request ? url.url : url).hostname.split('.')
     const body = new ReadableStream<Uint8Array>({
       start: (controller) => signal?.addEventListener('abort', () => controller.error(signal.reason)),
       pull: async (controller) => void (await (behaviors[name] ?? silent)(controller))

@@ -150,7 +150,8 @@ export class BitswapExchange implements BlockBroker {
   #peerOf(id: PeerId): Peer {
     const known = this.#peers.get(id.toString())
     if (known !== undefined) return known
-    const newSender = (): MessageSender => new MessageSender((signal) => this.#open(id, signal), this.#unsent.of(id.toString()))
+    const newSender = (): MessageSender =>
+      new MessageSender((signal) => this.#open(id, signal), this.#unsent.of(id.toString()))
     const peer = new Peer(id.toString(), this.#responderComponents(id.toString()), newSender)
     this.#peers.set(id.toString(), peer)
     this.#wantManager.onConnect(peer)
@@ -167,7 +168,8 @@ export class BitswapExchange implements BlockBroker {
         isLost: (place) => recovery.isLost(place),
         get: (cid, place) => recovery.get(cid, place, reputation.rankOf(id) === Rank.TRUSTED ? undefined : id)
       },
-      onOverflow: () => log('wantlist', `node ${id} wants more than ${MAX_WANTS} blocks at once: dropping some of its wants`)
+      onOverflow: () =>
+        log('wantlist', `node ${id} wants more than ${MAX_WANTS} blocks at once: dropping some of its wants`)
     }
   }
 

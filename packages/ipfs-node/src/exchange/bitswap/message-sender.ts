@@ -48,7 +48,9 @@ export class MessageSender {
   async #connect(bytes: number): Promise<Stream> {
     const opening = new AbortController()
     this.#memory.hold(opening, bytes)
-    const stream = await withDeadline(SEND_TIMEOUT, opening.signal, this.#open).finally(() => this.#memory.release(opening))
+    const stream = await withDeadline(SEND_TIMEOUT, opening.signal, this.#open).finally(() =>
+      this.#memory.release(opening)
+    )
     // Peers respond on streams of their own, which have a byte budget.
     stream.addEventListener('message', () => stream.abort(new Error('unexpected data')))
     this.#stream = stream

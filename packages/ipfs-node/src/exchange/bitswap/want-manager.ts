@@ -172,7 +172,9 @@ export class WantManager {
   #bestProviders(want: Want): WantPeer[] {
     const reputation = this.#reputation
     const order = ({ id }: WantPeer): number => (reputation.isPreferred(id) ? 0 : reputation.isDemoted(id) ? 2 : 1)
-    const sorted = [...want.providers].sort((a, b) => order(a) - order(b) || reputation.rankOf(b.id) - reputation.rankOf(a.id))
+    const sorted = [...want.providers].sort(
+      (a, b) => order(a) - order(b) || reputation.rankOf(b.id) - reputation.rankOf(a.id)
+    )
     if (sorted.length === 0) return []
     if (want.attempts++ === 0) return sorted.slice(0, 1)
     let budget = 2 ** (want.attempts - 2)
@@ -193,7 +195,7 @@ export class WantManager {
 
   /** Asks other peers if the senders stall. A sender does not as long as it sends other blocks. */
   #watch(want: Want, isOverdue: boolean): void {
-    const isPatient = [...want.senders].some(({ id }) => this.#reputation.isProven(id)) || this.#peers.size === 1
+    const mayTakeLong = [...want.senders].some(({ id }) => this.#reputation.isProven(id)) || this.#peers.size === 1
     const onTimeout = (): void => {
       const senders = [...want.senders]
       const isActive = (peer: WantPeer): boolean =>
@@ -201,9 +203,9 @@ export class WantManager {
       if (senders.some(isActive)) {
         if (!isOverdue || this.#probe !== undefined) return this.#watch(want, true)
         this.#probe = { want, senders }
-      } else if (isPatient) for (const { id } of senders) this.#reputation.demote(id)
+      } else if (mayTakeLong) for (const { id } of senders) this.#reputation.demote(id)
       this.#askNext(want)
     }
-    want.timer = setTimeout(onTimeout, isPatient ? STALL_TIMEOUT : HEDGE_DELAY).unref()
+    want.timer = setTimeout(onTimeout, mayTakeLong ? STALL_TIMEOUT : HEDGE_DELAY).unref()
   }
 }

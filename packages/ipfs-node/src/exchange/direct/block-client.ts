@@ -2,7 +2,14 @@ import type { Stream } from '@libp2p/interface'
 import type { CID } from 'multiformats/cid'
 import { Uint8ArrayList } from 'uint8arraylist'
 import { matches } from '../../dag/hashes.ts'
-import { CLIENT_WANTS, IDLE_CLOSE, MAX_RESPONSE_FIELDS, MAX_RESPONSE_SIZE, MAX_UNSENT, STEP_TIMEOUT } from './defaults.ts'
+import {
+  CLIENT_WANTS,
+  IDLE_CLOSE,
+  MAX_RESPONSE_FIELDS,
+  MAX_RESPONSE_SIZE,
+  MAX_UNSENT,
+  STEP_TIMEOUT
+} from './defaults.ts'
 import { decodeResponse, encodeWants, Status } from './messages.ts'
 import type { MemoryAccount } from '../stream-memory.ts'
 import { readMessages, sendAndWait } from '../stream.ts'
@@ -67,7 +74,7 @@ export class BlockClient {
   }
 
   /** Milliseconds for which it has waited for the next response; 0 while it is idle. */
-  get silence(): number {
+  get stalledFor(): number {
     return this.#isWaiting ? performance.now() - this.#progressAt : 0
   }
 

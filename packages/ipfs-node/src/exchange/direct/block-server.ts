@@ -6,7 +6,18 @@ import { MAX_BLOCK_SIZE } from '../../defaults.ts'
 import type { LimitLog } from '../../network/limit-log.ts'
 import type { Members } from '../../network/members.ts'
 import type { BlockStore } from '../../store/block-store.ts'
-import { MAX_PENDING_WANTS, MAX_REQUEST_SIZE, MAX_SERVED, MAX_STREAMS_PER_PEER, MAX_UNSENT, READ_AHEAD_BLOCKS, READ_AHEAD_BYTES, SERVER_IDLE_CLOSE, STEP_TIMEOUT, TARGET_WRITE_SIZE } from './defaults.ts'
+import {
+  MAX_PENDING_WANTS,
+  MAX_REQUEST_SIZE,
+  MAX_SERVED,
+  MAX_STREAMS_PER_PEER,
+  MAX_UNSENT,
+  READ_AHEAD_BLOCKS,
+  READ_AHEAD_BYTES,
+  SERVER_IDLE_CLOSE,
+  STEP_TIMEOUT,
+  TARGET_WRITE_SIZE
+} from './defaults.ts'
 import { decodeWants, encodeBlockHeader, encodeStatus, Status } from './messages.ts'
 import { readMessages, sendAndWait } from '../stream.ts'
 
@@ -63,7 +74,10 @@ export class BlockServer {
     const { members, log } = this.#components
     const slots = [...this.#slots]
     if (slots.filter((slot) => slot.id === id).length >= MAX_STREAMS_PER_PEER) {
-      log('block streams', `node ${id} requests blocks on more than ${MAX_STREAMS_PER_PEER} streams: refusing further ones`)
+      log(
+        'block streams',
+        `node ${id} requests blocks on more than ${MAX_STREAMS_PER_PEER} streams: refusing further ones`
+      )
       return false
     }
     if (slots.length < this.#maxServed) return true
@@ -74,7 +88,10 @@ export class BlockServer {
       .sort((a, b) => members.rankOf(a.id) - members.rankOf(b.id))
     const evicted = idle ?? lowest
     if (idle === undefined) {
-      log('block slots', `all ${this.#maxServed} slots for serving blocks are in use: refused node ${evicted?.id ?? id}`)
+      log(
+        'block slots',
+        `all ${this.#maxServed} slots for serving blocks are in use: refused node ${evicted?.id ?? id}`
+      )
     }
     if (evicted === undefined) return false
     this.#slots.delete(evicted)

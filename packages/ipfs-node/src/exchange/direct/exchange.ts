@@ -83,7 +83,9 @@ export class DirectExchange {
   async fetch(cid: CID, signal: AbortSignal, onSlow: () => void = () => {}): Promise<Uint8Array | undefined> {
     if (!isKnownHash(cid) || cid.multihash.digest.length > MAX_DIGEST_SIZE) return undefined
     const sources = this.#sortedSources()
-    return new BlockRequest({ cid, sources, reputation: this.#reputation, hedgeDelay: this.#hedgeDelay, onSlow }).run(signal)
+    return new BlockRequest({ cid, sources, reputation: this.#reputation, hedgeDelay: this.#hedgeDelay, onSlow }).run(
+      signal
+    )
   }
 
   #sortedSources(): Source[] {
@@ -105,7 +107,8 @@ export class DirectExchange {
   /** A failed trial delays some blocks until they are hedged, so only a successful one is followed by the next at once. */
   #chooseTrial(available: readonly Source[]): Source | undefined {
     const now = performance.now()
-    if (this.#trial !== undefined && now < this.#trial.endsAt && !this.#trial.source.isPreferred) return this.#trial.source
+    if (this.#trial !== undefined && now < this.#trial.endsAt && !this.#trial.source.isPreferred)
+      return this.#trial.source
     const candidates = available.filter(
       (source) => !source.isPreferred && !source.isUnlikely && !this.#reputation.isDemoted(source.id)
     )

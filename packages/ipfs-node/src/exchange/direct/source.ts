@@ -43,12 +43,14 @@ export class Source {
   }
 
   get isStalled(): boolean {
-    return this.client.silence > HEDGE_DELAY
+    return this.client.stalledFor > HEDGE_DELAY
   }
 
   /** True if it is worth waiting for its response before a block is fetched in another way. */
   get isExpected(): boolean {
-    return this.isPreferred || (this.#reputation.rankOf(this.id) === Rank.TRUSTED && this.client.silence < STALL_TIMEOUT)
+    return (
+      this.isPreferred || (this.#reputation.rankOf(this.id) === Rank.TRUSTED && this.client.stalledFor < STALL_TIMEOUT)
+    )
   }
 
   /** True if it is not even worth a short wait. */

@@ -3,6 +3,7 @@ import { CID } from 'multiformats/cid'
 import type { BlockLease } from '../../dag/blocks.ts'
 import { readCar, writeCar } from '../../dag/car.ts'
 import { codecByName, decode } from '../../dag/codecs.ts'
+import { encodeDagJson } from '../../dag/encode-json.ts'
 import { assertMatches, digest, hashCode } from '../../dag/hashes.ts'
 import { parsePath, resolve, resolveBlock, valueAt } from '../../dag/path.ts'
 import { walkDepthFirst } from '../../dag/walk.ts'
@@ -51,7 +52,7 @@ export const dagGet: Command = {
     const { cid, remainder } = await resolve(blocks, path, read)
     const bytes = await blocks.get(cid, read)
     const value = await timeSliced(() => valueAt(decode(cid, bytes), cid, remainder))
-    const encoded = await timeSliced(() => codec.encode(value))
+    const encoded = await (codec.name === 'dag-json' ? encodeDagJson(value) : timeSliced(() => codec.encode(value)))
     await reply.stream(
       (async function* () {
         yield encoded

@@ -27,7 +27,10 @@ class RecordingPeer implements WantPeer {
 }
 
 /** A want manager with connected peers, which records the blocks that it needs more peers for. */
-function connectPeers(count: number, { areProven = true } = {}): { manager: WantManager; peers: RecordingPeer[]; notFound: CID[] } {
+function connectPeers(
+  count: number,
+  { areProven = true } = {}
+): { manager: WantManager; peers: RecordingPeer[]; notFound: CID[] } {
   const notFound: CID[] = []
   const { reputation } = new Neighbors()
   const manager = new WantManager(reputation, (cid) => notFound.push(cid))
@@ -92,18 +95,21 @@ describe('WantManager', () => {
     expect(takeSent([...peers, trusted])).toEqual([['have', 'block'], ['have'], ['have', 'block']])
   })
 
-  it.each(['stay silent', 'then deny it'])('reaches an unproven source behind 100 peers that claim a block and %s', (how) => {
-    const { manager, peers } = connectPeers(101, { areProven: false })
-    void manager.request(one.cid, never)
-    for (const peer of peers) manager.onPresence(peer, keyOfCid(one.cid), true)
-    for (let hedge = 0; hedge < 3; hedge++) {
-      jest.advanceTimersByTime(HEDGE_DELAY - 1)
-      const asked = peers.filter(({ sent }) => sent.includes('block'))
-      if (how === 'stay silent') jest.advanceTimersByTime(1)
-      else for (const peer of asked) manager.onPresence(peer, keyOfCid(one.cid), false)
+  it.each(['stay silent', 'then deny it'])(
+    'reaches an unproven source behind 100 peers that claim a block and %s',
+    (how) => {
+      const { manager, peers } = connectPeers(101, { areProven: false })
+      void manager.request(one.cid, never)
+      for (const peer of peers) manager.onPresence(peer, keyOfCid(one.cid), true)
+      for (let hedge = 0; hedge < 3; hedge++) {
+        jest.advanceTimersByTime(HEDGE_DELAY - 1)
+        const asked = peers.filter(({ sent }) => sent.includes('block'))
+        if (how === 'stay silent') jest.advanceTimersByTime(1)
+        else for (const peer of asked) manager.onPresence(peer, keyOfCid(one.cid), false)
+      }
+      expect(peers.at(-1)?.sent).toEqual(['have', 'block'])
     }
-    expect(peers.at(-1)?.sent).toEqual(['have', 'block'])
-  })
+  )
 
   it('leaves a sender that trickles blocks once another peer has overtaken it', () => {
     const { manager, peers } = connectPeers(2)
