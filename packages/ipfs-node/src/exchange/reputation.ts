@@ -21,6 +21,7 @@ class NodeRecord {
   demotions = 0
   demotedUntil = -Infinity
   failures = 0
+  lastFailure = ''
   backoffUntil = -Infinity
   spentBytes = 0
   budgetEndsAt = -Infinity
@@ -69,6 +70,11 @@ export class Reputation {
     return performance.now() < this.#read(id).backoffUntil
   }
 
+  /** Reason of the last failure of a node; empty if there was none. */
+  lastFailure(id: string): string {
+    return this.#read(id).lastFailure
+  }
+
   /** Call when a node has sent a verified block that was still wanted. @param size - in bytes */
   onDelivered(id: string, size: number): void {
     const record = this.#change(id)
@@ -92,6 +98,7 @@ export class Reputation {
     const record = this.#change(id)
     const options = this.rankOf(id) === Rank.TRUSTED ? TRUSTED_BACKOFF : FAILURE_BACKOFF
     const delay = isViolation ? FAILURE_BACKOFF.max : backoff(++record.failures, options, 0)
+    record.lastFailure = reason
     record.backoffUntil = Math.max(record.backoffUntil, performance.now() + delay)
     this.demote(id)
     this.#log(

@@ -81,7 +81,7 @@ export class Gateways {
   async fetch(gateway: PeerInfo, cid: CID, signal: AbortSignal): Promise<Uint8Array> {
     // HTTP does not authenticate the peer ID of a provider record, so only the addresses identify a gateway.
     const key = gateway.multiaddrs.filter(isHttp).join(' ').slice(0, MAX_KEY_LENGTH)
-    if (this.#reputation.isInBackoff(key)) throw new Error('the gateway has failed recently')
+    if (this.#reputation.isInBackoff(key)) throw new Error(`${this.#reputation.lastFailure(key)} (skipped for now)`)
     if (this.#proven.has(key)) return this.#fetch(this.#provenRequests, { key, gateway, cid }, signal)
     if (this.#trying.filter((other) => other === key).length >= MAX_REQUESTS_PER_UNPROVEN) {
       throw new Error('the gateway has not responded to earlier requests')
@@ -112,7 +112,7 @@ export class Gateways {
         signal
       })
       if (!isBlock(cid.multihash.bytes, bytes)) {
-        this.#onFailure(key, 'the block does not match the requested CID', true)
+        this.#onFailure(key, 'the gateway sent a wrong block', true)
         throw new Error('the gateway sent a wrong block')
       }
       this.#reputation.onDelivered(key, bytes.length)

@@ -55,7 +55,7 @@ describe('HTTP gateways', () => {
   ])('are not asked again after they were %s', async (_how, hostile, timeout) => {
     const { gateways, signal } = setUp({ hostile }, { timeout })
     await expect(gateways.fetch(gateway('hostile'), cid, signal)).rejects.toThrow(Error)
-    await expect(gateways.fetch(gateway('hostile'), cid, signal)).rejects.toThrow('has failed recently')
+    await expect(gateways.fetch(gateway('hostile'), cid, signal)).rejects.toThrow('skipped for now')
   })
 
   it('are cut off after the maximum size of a block', async () => {
