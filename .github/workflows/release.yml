@@ -48,7 +48,8 @@ jobs:
     permissions:
       contents: write # the draft
       packages: write # the image
-      id-token: write # npm trusts this workflow, and says where a package comes from
+      id-token: write # trusted publishing on npm, and signing of attestations
+      attestations: write # provenance of the archives
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
@@ -64,3 +65,10 @@ jobs:
       - run: npm run release
         env:
           GH_TOKEN: ${{ github.token }}
+      # Attests the files that this job has built and attached to the draft.
+      - uses: actions/attest-build-provenance@v3
+        with:
+          subject-path: |
+            dist/release/*.tar.gz
+            dist/release/*.cdx.json
+            dist/release/SHA256SUMS
