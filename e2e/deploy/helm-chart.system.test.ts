@@ -1,6 +1,10 @@
-import { execFileSync, spawnSync } from 'node:child_process'
+import { execFile, execFileSync, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { expect, it } from '@jest/globals'
 import { parse, parseAllDocuments } from 'yaml'
 import { needs } from '../../scripts/jest/needs.ts'
@@ -14,6 +18,9 @@ const CHART = join(import.meta.dirname, '../../deploy/helm/ipfs-cluster')
 /** Also what a Helm without a cluster would not know by itself. */
 const RELEASE = ['films', CHART, '--namespace', 'media', '--kube-version', '1.37']
 
+const API_SECRET = 'films-ipfs-cluster-api'
+const PROXY = ['ipfsProxy=true', 'networkPolicy.proxyFrom[0].podSelector.matchLabels.app=web']
+
 /** Values of installations that the chart is for. */
 const INSTALLATIONS: Readonly<Record<string, readonly string[]>> = {
   default: [],
@@ -21,7 +28,8 @@ const INSTALLATIONS: Readonly<Record<string, readonly string[]>> = {
   metrics: ['metrics.enabled=true'],
   raft: ['consensus=raft', 'raft.firstPod=1'],
   'a single peer': ['replicas=1', 'topologySpreadConstraints=null'],
-  'existing secrets': ['existingSecret=mine', 'api.existingSecret=users', 'pinningService=true', 'ipfsProxy=true'],
+  'existing secrets': ['existingSecret=mine', 'api.existingSecret=users', 'pinningService=true', ...PROXY],
+  'no password': ['api.auth=false', 'networkPolicy.peersFrom[0].ipBlock.cidr=10.0.0.0/8'],
   'the outside': [
     'ingress.enabled=true',
     'ingress.host=films.example.org',
@@ -39,7 +47,11 @@ interface Manifest {
   readonly kind: string
   readonly metadata: { readonly name: string }
   readonly data?: Readonly<Record<string, string>>
-  readonly spec: { readonly replicas: number; readonly template: { readonly spec: { containers: Container[] } } }
+  readonly spec: {
+    readonly replicas: number
+    readonly ingress?: object[]
+    readonly template: { readonly spec: { containers: Container[] } }
+  }
 }
 
 function render(values: readonly string[]): string {
@@ -49,6 +61,30 @@ function render(values: readonly string[]): string {
 
 function manifests(values: readonly string[]): Manifest[] {
   return parseAllDocuments(render(values)).map((document) => document.toJS() as Manifest)
+}
+
+function secretValue(all: readonly Manifest[], name: string, key: string): string {
+  const found = all.find(({ kind, metadata }) => kind === 'Secret' && metadata.name === name)
+  return Buffer.from(found?.data?.[key] ?? '', 'base64').toString()
+}
+
+/** Renders the chart against a fake Kubernetes API in which every Secret exists and has the given data. */
+async function renderWithSecrets(data: object): Promise<Manifest[]> {
+  const resource = { name: 'secrets', kind: 'Secret', namespaced: true, verbs: ['get'] }
+  const documents: Record<string, object> = {
+    '/version': { major: '1', minor: '37', gitVersion: 'v1.37.0' },
+    '/api': { kind: 'APIVersions', versions: ['v1'] },
+    '/apis': { kind: 'APIGroupList', groups: [] },
+    '/api/v1': { kind: 'APIResourceList', groupVersion: 'v1', resources: [resource] }
+  }
+  await using server = createServer(({ url = '' }, response) => {
+    const document = documents[url.replace(/\?.*/, '')] ?? { apiVersion: 'v1', kind: 'Secret', data }
+    response.writeHead(200, { 'Content-Type': 'application/json' }).end(JSON.stringify(document))
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const api = `--kube-apiserver=http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  const { stdout } = await promisify(execFile)('helm', ['template', ...RELEASE, '--dry-run=server', api])
+  return parseAllDocuments(stdout).map((document) => document.toJS() as Manifest)
 }
 
 /** Variables of the containers of a pod, as `NAME=value`. */
@@ -108,14 +144,62 @@ needs('helm').describe('the Helm chart', () => {
   })
 
   it('has no secret in it, and makes one that no other installation has', () => {
-    const secretOf = (all: readonly Manifest[]): string => {
-      const { data = {} } = all.find(({ kind }) => kind === 'Secret') ?? {}
-      return Buffer.from(data['cluster-secret'] ?? '', 'base64').toString()
-    }
+    const secretOf = (all: readonly Manifest[]): string => secretValue(all, 'films-ipfs-cluster', 'cluster-secret')
     const [one, other] = [secretOf(manifests([])), secretOf(manifests([]))]
     expect(one).toMatch(/^[0-9a-f]{64}$/)
     expect(one).not.toBe(other)
-    expect(manifests(['existingSecret=mine']).map(({ kind }) => kind)).not.toContain('Secret')
+    expect(manifests(['existingSecret=mine', 'api.existingSecret=users']).map(({ kind }) => kind)).not.toContain(
+      'Secret'
+    )
+  })
+
+  it('generates an API password for each installation', () => {
+    const [one, other] = [manifests([]), manifests([])].map((all) => secretValue(all, API_SECRET, 'credentials'))
+    expect(one).toMatch(/^admin:\w{32}$/)
+    expect(one).not.toBe(other)
+  })
+
+  it('keeps the API password and the cluster secret of an earlier install', async () => {
+    const data = { credentials: btoa('admin:kept'), 'cluster-secret': btoa('kept') }
+    const all = await renderWithSecrets(data)
+    expect(secretValue(all, API_SECRET, 'credentials')).toBe('admin:kept')
+    expect(secretValue(all, 'films-ipfs-cluster', 'cluster-secret')).toBe('kept')
+  })
+
+  it('lets `env` replace the credentials', () => {
+    const name = 'CLUSTER_RESTAPI_BASICAUTHCREDENTIALS'
+    const all = variables([`env[0].name=${name}`, 'env[0].value=a:b'])
+    expect(all.filter((each) => each.startsWith(name))).toEqual([`${name}=a:b`])
+  })
+
+  it.each([
+    [['api.auth=false', 'ingress.enabled=true', 'ingress.host=example.org'], 'REST API without a password'],
+    [['api.auth=false', 'service.type=LoadBalancer'], 'REST API without a password'],
+    [['api.auth=false', 'service.type=NodePort'], 'REST API without a password'],
+    [['api.auth=false', 'api.existingSecret=users'], 'has no effect'],
+    [['ipfsProxy=true', 'api.existingSecret=users'], 'networkPolicy.proxyFrom'],
+    [[...PROXY, 'networkPolicy.enabled=false'], 'networkPolicy.proxyFrom'],
+    [[...PROXY, 'service.type=LoadBalancer'], 'would expose the IPFS proxy'],
+    [[...PROXY, 'service.type=NodePort'], 'would expose the IPFS proxy']
+  ])('refuses to expose an open API with %j', (values, message) => {
+    expect(() => render(values)).toThrow(message)
+  })
+
+  it('allows connections only to the ports in use, and to open ones only from their clients', () => {
+    const rules = (values: string[]): unknown =>
+      manifests(values).find(({ kind }) => kind === 'NetworkPolicy')?.spec.ingress
+    const release = { 'app.kubernetes.io/name': 'ipfs-cluster', 'app.kubernetes.io/instance': 'films' }
+    const always = [
+      { ports: [{ port: 9096 }], from: [{ podSelector: { matchLabels: release } }] },
+      { ports: [{ port: 4001 }, { port: 4001, protocol: 'UDP' }] }
+    ]
+    expect(rules([])).toEqual([...always, { ports: [{ port: 9094 }] }])
+    expect(rules([...PROXY, 'api.auth=false', 'pinningService=true', 'metrics.enabled=true'])).toEqual([
+      ...always,
+      { ports: [{ port: 9094 }, { port: 9097 }], from: [{ podSelector: {} }] },
+      { ports: [{ port: 9095 }], from: [{ podSelector: { matchLabels: { app: 'web' } } }] },
+      { ports: [{ port: 8888 }], from: [{ namespaceSelector: {} }] }
+    ])
   })
 })
 
@@ -158,10 +242,7 @@ async function makePods(all: readonly Manifest[], machines: Machines, folder: st
   const names = places.map(
     ({ name, machine: { host } }) => `${host} ${service}\n${host} ${name}.${service}.cluster.local\n`
   )
-  const secret = (name: string, key: string): string => {
-    const found = all.find(({ kind, metadata }) => kind === 'Secret' && metadata.name === name)
-    return Buffer.from(found?.data?.[key] ?? '', 'base64').toString()
-  }
+  const secret = (name: string, key: string): string => secretValue(all, name, key)
   const hosts = `127.0.0.1 localhost\n${names.join('')}`
   return places.map((place) => new Pod({ ...place, container, secret, hosts, folder }))
 }
@@ -180,6 +261,8 @@ needs('helm', 'namespaces').describe('the pods of the Helm chart', () => {
       const peersSeen = async (): Promise<number> =>
         ((await first?.ctl('peers', 'ls'))?.stdout.match(/Sees 2 other peers/g) ?? []).length
       await until(async () => (await peersSeen()) === pods.length)
+
+      expect((await first?.ctl('--basic-auth', 'admin:wrong', 'id'))?.stdout).toContain('Code: 401')
 
       const added = await first?.ctl('add', '--wait', join(CHART, 'Chart.yaml'))
       expect(added).toMatchObject({ code: 0 })

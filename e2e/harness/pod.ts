@@ -92,7 +92,7 @@ export class Pod {
   }
 
   async ctl(...args: string[]): Promise<Outcome> {
-    return await this.#run('ipfs-cluster-ctl', ...args)
+    return await this.#run('ipfs-cluster-ctl', '--force-http', ...args)
   }
 
   get log(): string {

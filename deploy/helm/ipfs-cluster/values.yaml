@@ -40,15 +40,33 @@ imagePullSecrets: []
 existingSecret: ''
 
 api:
-  # -- Secret with the key `credentials`, such as `alice:password,bob:other`. When empty, whoever reaches the Service may
-  # change the pinset.
+  # -- Require a password for the REST API and the Pinning Service API. Without one, anyone who can reach the Service can
+  # change the pinset, so the chart refuses an Ingress, a LoadBalancer and a NodePort.
+  auth: true
+  # -- Secret with the key `credentials`, such as `alice:password,bob:other`. When empty, the first install generates a
+  # password for the user `admin`, and upgrades keep it.
   existingSecret: ''
 
 # -- Serve the pinning service API on port 9097.
 pinningService: false
 
-# -- Serve the IPFS proxy on port 9095.
+# -- Serve the IPFS proxy on port 9095. It has no password and gives full control of the pinset and the IPFS node, so it
+# requires `networkPolicy.proxyFrom` and a Service of the type ClusterIP.
 ipfsProxy: false
+
+# Each list has entries in the format of `from` in a NetworkPolicy, such as `podSelector: { matchLabels: { app: web } }`.
+networkPolicy:
+  # -- Restrict incoming connections. This has no effect unless your network plugin enforces NetworkPolicies.
+  enabled: true
+  # -- Clients of the REST API and the Pinning Service API. When empty: anyone if `api.auth` is true, otherwise the pods of
+  # this namespace.
+  apiFrom: []
+  # -- Clients of the IPFS proxy.
+  proxyFrom: []
+  # -- Clients of the metrics. When empty: the pods of all namespaces.
+  metricsFrom: []
+  # -- Cluster peers outside this release, such as followers.
+  peersFrom: []
 
 metrics:
   # -- Serve metrics for Prometheus on port 8888 of each pod.
@@ -96,7 +114,7 @@ service:
   annotations: {}
 
 ingress:
-  # -- Make the REST API reachable from outside. Set `api.existingSecret` first.
+  # -- Make the REST API reachable from outside. Requires `api.auth`.
   enabled: false
   className: ''
   annotations: {}

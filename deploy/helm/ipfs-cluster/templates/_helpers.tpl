@@ -27,6 +27,31 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{ .Values.existingSecret | default (include "ipfs-cluster.fullname" .) }}
 {{- end -}}
 
+{{- define "ipfs-cluster.apiSecretName" -}}
+{{ .Values.api.existingSecret | default (printf "%s-api" (include "ipfs-cluster.fullname" .)) }}
+{{- end -}}
+
+{{/* Fails for values that would expose an API without authentication. */}}
+{{- define "ipfs-cluster.validate" -}}
+{{- $type := .Values.service.type -}}
+{{- if not .Values.api.auth -}}
+{{- if .Values.api.existingSecret -}}
+{{- fail "api.existingSecret has no effect while api.auth is false: remove one of them" -}}
+{{- else if .Values.ingress.enabled -}}
+{{- fail "ingress.enabled would expose the REST API without a password: set api.auth=true" -}}
+{{- else if ne $type "ClusterIP" -}}
+{{- fail (printf "service.type=%s would expose the REST API without a password: set api.auth=true" $type) -}}
+{{- end -}}
+{{- end -}}
+{{- if .Values.ipfsProxy -}}
+{{- if ne $type "ClusterIP" -}}
+{{- fail (printf "service.type=%s would expose the IPFS proxy, which has no password: use ClusterIP, and ingress.enabled for the REST API" $type) -}}
+{{- else if not (and .Values.networkPolicy.enabled .Values.networkPolicy.proxyFrom) -}}
+{{- fail "ipfsProxy would give every pod control of the pinset and the IPFS node, because the proxy has no password: keep networkPolicy.enabled and list its clients in networkPolicy.proxyFrom" -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
 {{- define "ipfs-cluster.volumeClaim" -}}
 accessModes: [ReadWriteOnce]
 {{- with .storageClass }}
@@ -52,13 +77,32 @@ resources:
 {{- printf "%dB" (int64 $bytes) -}}
 {{- end -}}
 
-{{/* Variables for repair and limits, except those that `env` sets: server-side apply rejects duplicate names. */}}
+{{/* Variables that `env` can override. Those that it sets are omitted: server-side apply rejects duplicate names. */}}
 {{- define "ipfs-cluster.defaultEnv" -}}
 {{- $env := dict "CLUSTER_DISABLEREPINNING" (not .Values.repair.enabled) "CLUSTER_REPAIR_AFTER" .Values.repair.after -}}
 {{- $_ := set $env "CLUSTER_LIMITS_STORAGE" (include "ipfs-cluster.storageLimit" .) -}}
+{{- /* Also set while off, since the first start saves the variables in service.json. */ -}}
+{{- $_ := set $env "CLUSTER_IPFSPROXY_LISTENMULTIADDRESS" (printf "/ip4/%s/tcp/9095" (ternary "0.0.0.0" "127.0.0.1" .Values.ipfsProxy)) -}}
+{{- $_ := set $env "CLUSTER_PINSVCAPI_HTTPLISTENMULTIADDRESS" (printf "/ip4/%s/tcp/9097" (ternary "0.0.0.0" "127.0.0.1" .Values.pinningService)) -}}
+{{- $credentials := list -}}
+{{- if .Values.api.auth -}}
+{{- $credentials = list "CLUSTER_RESTAPI_BASICAUTHCREDENTIALS" "CLUSTER_PINSVCAPI_BASICAUTHCREDENTIALS" -}}
+{{- if not .Values.api.existingSecret -}}
+{{- /* For ipfs-cluster-ctl in the pod, which accepts a single user. */ -}}
+{{- $credentials = append $credentials "CLUSTER_CREDENTIALS" -}}
+{{- end -}}
+{{- end -}}
 {{- range .Values.env -}}
 {{- $_ := unset $env .name -}}
+{{- $credentials = without $credentials .name -}}
 {{- end -}}
+{{- range $credentials }}
+- name: {{ . }}
+  valueFrom:
+    secretKeyRef:
+      name: {{ include "ipfs-cluster.apiSecretName" $ | quote }}
+      key: credentials
+{{- end }}
 {{- range $name, $value := $env }}
 - name: {{ $name }}
   value: {{ $value | quote }}

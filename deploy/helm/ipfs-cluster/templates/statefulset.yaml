@@ -1,3 +1,4 @@
+{{- include "ipfs-cluster.validate" . }}
 {{- $peers := include "ipfs-cluster.peers" . }}
 {{- $security := include "ipfs-cluster.securityContext" . }}
 apiVersion: apps/v1
@@ -68,28 +69,6 @@ spec:
               value: 0s
             - name: CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS
               value: /ip4/0.0.0.0/tcp/9094
-            {{- with .Values.api.existingSecret }}
-            - name: CLUSTER_RESTAPI_BASICAUTHCREDENTIALS
-              valueFrom:
-                secretKeyRef:
-                  name: {{ . | quote }}
-                  key: credentials
-            {{- end }}
-            {{- if .Values.ipfsProxy }}
-            - name: CLUSTER_IPFSPROXY_LISTENMULTIADDRESS
-              value: /ip4/0.0.0.0/tcp/9095
-            {{- end }}
-            {{- if .Values.pinningService }}
-            - name: CLUSTER_PINSVCAPI_HTTPLISTENMULTIADDRESS
-              value: /ip4/0.0.0.0/tcp/9097
-            {{- with .Values.api.existingSecret }}
-            - name: CLUSTER_PINSVCAPI_BASICAUTHCREDENTIALS
-              valueFrom:
-                secretKeyRef:
-                  name: {{ . | quote }}
-                  key: credentials
-            {{- end }}
-            {{- end }}
             {{- if .Values.metrics.enabled }}
             - name: CLUSTER_METRICS_ENABLESTATS
               value: 'true'
