@@ -85,6 +85,16 @@ export function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '::1' || /^(::ffff:)?127(\.\d{1,3}){3}$/.test(host)
 }
 
+/**
+ * True if only this machine can connect to a listen address: a loopback address or a Unix socket.
+ *
+ * @throws ClusterError `ERR_BAD_MULTIADDR`
+ */
+export function isLocalAddress(address: Multiaddr): boolean {
+  const [first] = parseMultiaddr(address)
+  return first?.protocol === 'unix' || isLoopback(first?.value ?? '')
+}
+
 function takePart(text: string, words: string[]): MultiaddrPart {
   const protocol = words.shift() ?? ''
   const check = Object.hasOwn(PROTOCOLS, protocol) ? PROTOCOLS[protocol] : undefined

@@ -29,6 +29,7 @@ export { isGroup } from './program.ts'
 export { referencePage } from './reference.ts'
 export { runProgram } from './run.ts'
 export { formatTable } from './table.ts'
+export { sanitize, writeControl } from './terminal.ts'
 export type { Shell } from './completion.ts'
 export type {
   ArgMap,

@@ -6,10 +6,12 @@ export interface TextSink {
   write(text: string): unknown
   /** Writes binary data. */
   writeBytes?(bytes: Uint8Array): unknown
+  /** Bypasses the sanitizing of a terminal. Absent if `write` does not sanitize. */
+  writeControl?(sequence: string): unknown
   once?(event: 'drain', listener: () => void): unknown
   readonly isTTY?: boolean
   /** Width of the terminal in characters. */
-  readonly columns?: number
+  readonly columns?: number | undefined
 }
 
 /** Environment and standard streams of a program. */

@@ -1,4 +1,5 @@
 import type { TextSink } from './io.ts'
+import { writeControl } from './terminal.ts'
 
 /** Milliseconds between two updates of the line. */
 const INTERVAL = 100
@@ -21,12 +22,13 @@ export class LiveLine {
     if (this.#sink === undefined || now < this.#next) return
     this.#next = now + INTERVAL
     this.#isShown = true
-    this.#sink.write(CLEAR + text())
+    writeControl(this.#sink, CLEAR)
+    this.#sink.write(text())
   }
 
   /** Removes the line. Must be called before any other output. */
   clear(): void {
-    if (this.#isShown) this.#sink?.write(CLEAR)
+    if (this.#isShown && this.#sink !== undefined) writeControl(this.#sink, CLEAR)
     this.#isShown = false
   }
 }

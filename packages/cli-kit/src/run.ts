@@ -2,6 +2,7 @@ import { ExitError, HelpRequest, UsageError } from './errors.ts'
 import { bool } from './flags.ts'
 import { parseGo } from './parse.ts'
 import { idOf, isGroup } from './program.ts'
+import { sanitizeForTerminal } from './terminal.ts'
 import type { Io } from './io.ts'
 import type { FlagMap } from './flags.ts'
 import type * as OclifConfig from './oclif/config.ts'
@@ -17,7 +18,8 @@ interface Place<G extends FlagMap, Node = CommandNode<G>> {
 }
 
 /**
- * Runs a program: parses the global options, and runs the command, with oclif unless the command is direct.
+ * Runs a program: parses the global options, and runs the command, with oclif unless the command is direct. All
+ * output to a terminal is sanitized.
  *
  * @param argv - command line without the name of the program
  * @returns the exit status
@@ -26,8 +28,16 @@ interface Place<G extends FlagMap, Node = CommandNode<G>> {
 export async function runProgram<G extends FlagMap>(
   program: Program<G>,
   argv: readonly string[],
-  io: Io
+  rawIo: Io
 ): Promise<number> {
+  const io: Io = {
+    env: rawIo.env,
+    get stdin() {
+      return rawIo.stdin
+    },
+    stdout: sanitizeForTerminal(rawIo.stdout),
+    stderr: sanitizeForTerminal(rawIo.stderr)
+  }
   const run = new Run(program, io)
   try {
     return await run.start(argv)

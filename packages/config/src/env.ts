@@ -53,10 +53,16 @@ function readVariable(name: string, text: string, path: readonly string[], optio
     return go.fromEnv(text)
   } catch (err) {
     const shown = option.hidden === true ? '...' : text
+    // The reason quotes a part of the value.
+    const details = option.hidden === true ? messageOf(err).replace(/".*"/s, '"..."') : messageOf(err)
     const message =
       `envconfig.Process: assigning ${name} to ${goName(path.at(-1) ?? '')}: ` +
-      `converting '${shown}' to type ${go.name}. details: ${messageOf(err)}`
-    throw new ConfigError(message, { path: [name], found: `'${shown}'`, allowed }, { cause: err })
+      `converting '${shown}' to type ${go.name}. details: ${details}`
+    const advice =
+      option.hidden === true
+        ? `${allowed}, as USER:PASSWORD,USER:PASSWORD; set a password with ":" or "," in service.json`
+        : allowed
+    throw new ConfigError(message, { path: [name], found: `'${shown}'`, allowed: advice })
   }
 }
 

@@ -1,4 +1,6 @@
+import { unescape } from 'node:querystring'
 import { getGlobalDispatcher, interceptors, request } from 'undici'
+import { redactUrl, redactUrlIn } from '@ipfs-cluster/api'
 import { messageOf, plainLine, withTimeout } from '@ipfs-cluster/utils'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import { ConfigError, withFile } from './errors.ts'
@@ -20,22 +22,23 @@ const WEB_PAGE = /^\s*</
  */
 export async function fetchSource(url: string, { signal }: AbortOptions = {}): Promise<string> {
   const { status, body } = await get(url, withTimeout(TIMEOUT, signal))
+  const shown = redactUrl(url)
   const isPage = WEB_PAGE.test(body)
   if (status >= 300) {
-    const reason = isPage ? '' : `: ${plainLine(body)}`
-    throw new ConfigError(`unsuccessful request (${status})${reason}`, { path: ['source'], found: url })
+    const reason = isPage ? '' : `: ${plainLine(redactUrlIn(body, url))}`
+    throw new ConfigError(`unsuccessful request (${status})${reason}`, { path: ['source'], found: shown })
   }
   if (isPage) {
     throw new ConfigError('the response is a web page, not JSON', {
       path: ['source'],
-      found: url,
+      found: shown,
       allowed: 'the URL of the configuration itself'
     })
   }
-  if (withFile(url, () => sourceOf(body)) !== undefined) {
+  if (withFile(shown, () => sourceOf(body)) !== undefined) {
     throw new ConfigError('a sourced configuration cannot point to another source', {
       path: ['source'],
-      found: url,
+      found: shown,
       allowed: 'the URL of a whole configuration'
     })
   }
@@ -45,7 +48,11 @@ export async function fetchSource(url: string, { signal }: AbortOptions = {}): P
 async function get(url: string, signal: AbortSignal): Promise<{ status: number; body: string }> {
   try {
     const redirect = interceptors.redirect({ maxRedirections: MAX_REDIRECTS, throwOnMaxRedirect: true })
-    const { statusCode, body } = await request(url, { signal, dispatcher: getGlobalDispatcher().compose(redirect) })
+    const { statusCode, body } = await request(url, {
+      signal,
+      headers: credentialsOf(url),
+      dispatcher: getGlobalDispatcher().compose(redirect)
+    })
     const chunks: Buffer[] = []
     let size = 0
     for await (const chunk of body as AsyncIterable<Buffer>) {
@@ -56,9 +63,16 @@ async function get(url: string, signal: AbortSignal): Promise<{ status: number; 
     return { status: statusCode, body: Buffer.concat(chunks).toString() }
   } catch (err) {
     throw new ConfigError(
-      `could not fetch configuration from source: ${url}`,
-      { path: ['source'], found: `${url} (${messageOf(err)})` },
+      `could not fetch configuration from source: ${redactUrl(url)}`,
+      { path: ['source'], found: `${redactUrl(url)} (${redactUrlIn(messageOf(err), url)})` },
       { cause: err }
     )
   }
+}
+
+/** The user and password of a URL as a header, as the Go release sends them. Redirects to other origins drop it. */
+function credentialsOf(url: string): Record<string, string> {
+  const { username, password } = new URL(url)
+  if (username === '' && password === '') return {}
+  return { authorization: `Basic ${Buffer.from(unescape(`${username}:${password}`)).toString('base64')}` }
 }

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { generateKeyPair, privateKeyFromProtobuf, privateKeyToProtobuf } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
-import { parseJSON, parsePeerId, stringify } from '@ipfs-cluster/api'
+import { parsePeerId, stringify } from '@ipfs-cluster/api'
 import type { JsonObject, JsonValue, PeerId } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/utils'
 import type { PrivateKey } from '@libp2p/interface'
@@ -10,6 +10,7 @@ import type { Environment } from './env.ts'
 import { ConfigError } from './errors.ts'
 import { fileFailure, makeFolder, writeFileAtomic } from './files.ts'
 import { isObject, jsonKind } from './go-type.ts'
+import { parseSecretJSON } from './redact.ts'
 
 /** Peer ID and private key of a peer. */
 export interface Identity {
@@ -36,7 +37,7 @@ export function formatIdentity({ id, privateKey }: Identity): string {
 export function parseIdentity(text: string): Identity {
   let json: JsonValue
   try {
-    json = parseJSON(text)
+    json = parseSecretJSON(text)
   } catch (err) {
     throw new ConfigError(
       messageOf(err),

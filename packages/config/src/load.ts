@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises'
+import { redactUrl } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/utils'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import { applyEnvironment, clusterSectionOf, parseServiceConfig, sourceOf } from './service-config.ts'
@@ -18,9 +19,9 @@ export interface PeerConfig {
   readonly config: ServiceConfig
   readonly identity: Identity
   readonly folder: PeerFolder
-  /** Text of the configuration, and its file or URL. */
+  /** Text of the configuration, and its file or redacted URL. */
   readonly document: { readonly name: string; readonly text: string }
-  /** URL of a remote configuration; absent if it is in the file itself. */
+  /** Redacted URL of a remote configuration; absent if it is in the file itself. */
   readonly source?: string
   /** Warnings about valid but suspicious content, one line each. */
   readonly notices: readonly string[]
@@ -41,9 +42,9 @@ export async function loadPeerConfig(
   const document =
     source === undefined
       ? { name: folder.service, text }
-      : { name: source, text: await fetchConfiguration(source, options) }
+      : { name: redactUrl(source), text: await fetchConfiguration(source, options) }
   const parsed = parseServiceConfig(document.text, document.name)
-  if (source !== undefined) withFile(source, () => requireOwnPaths(parsed, folder))
+  if (source !== undefined) withFile(document.name, () => requireOwnPaths(parsed, folder))
   const config = applyEnvironment(parsed, env)
   const { identity, notices } = await readIdentity(folder, text)
   return {
@@ -57,7 +58,7 @@ export async function loadPeerConfig(
       ...environmentNotices(config, env),
       ...(config.cluster.secret === undefined ? [NO_SECRET] : [])
     ],
-    ...(source === undefined ? {} : { source })
+    ...(source === undefined ? {} : { source: document.name })
   }
 }
 

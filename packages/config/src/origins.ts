@@ -4,6 +4,7 @@ import { keysOf } from './json-keys.ts'
 import { COMPONENTS } from './layout.ts'
 import type { ServiceConfig } from './layout.ts'
 import { camel, eachOption, envName } from './option.ts'
+import { redactUrls } from './redact.ts'
 import { valueOf } from './service-config.ts'
 
 /** A setting of a peer. */
@@ -23,10 +24,15 @@ export interface Setting {
 export interface ConfigOrigin {
   readonly document: { readonly name: string; readonly text: string }
   readonly env: Environment
+  /** Leaves the credentials and queries in URLs. @default false */
+  readonly withSecrets?: boolean
 }
 
 /** All settings of a peer with their origins, in the order of the file. */
-export function* settingsOf(config: ServiceConfig, { document, env }: ConfigOrigin): Generator<Setting> {
+export function* settingsOf(
+  config: ServiceConfig,
+  { document, env, withSecrets = false }: ConfigOrigin
+): Generator<Setting> {
   const lines = new Map([...keysOf(document.text)].map(({ path, line }) => [path.join('.').toLowerCase(), line]))
   for (const component of COMPONENTS) {
     const values = valueOf(config, component)
@@ -36,9 +42,10 @@ export function* settingsOf(config: ServiceConfig, { document, env }: ConfigOrig
       const key = [...component.path, ...path].join('.')
       const variable = envName(component.section.env, path)
       const line = lines.get(key)
+      const json = option.kind.write(memberAt(values, path))
       yield {
         key,
-        value: stringify(option.kind.write(memberAt(values, path))),
+        value: stringify(withSecrets ? json : redactUrls(json)),
         isSecret: option.hidden === true,
         origin:
           env[variable] !== undefined

@@ -1,4 +1,4 @@
-import { parseJSON, stringify } from '@ipfs-cluster/api'
+import { stringify } from '@ipfs-cluster/api'
 import type { JsonObject, JsonValue } from '@ipfs-cluster/api'
 import { plainLine } from '@ipfs-cluster/utils'
 import { overrideFromEnv } from './env.ts'
@@ -10,6 +10,7 @@ import { COMPONENTS } from './layout.ts'
 import type { Component, ServiceConfig } from './layout.ts'
 import { camel } from './option.ts'
 import type { Section } from './option.ts'
+import { parseSecretJSON } from './redact.ts'
 import { checkSection, defaultsOf, keyIn, readSection } from './read.ts'
 import { displaySection, writeSection } from './write.ts'
 
@@ -171,7 +172,7 @@ export function valueOf(config: ServiceConfig, { path: [group, key] }: Component
 export function parseDocument(text: string): JsonObject {
   let document: JsonValue
   try {
-    document = parseJSON(text)
+    document = parseSecretJSON(text)
   } catch (err) {
     throw notJson(err)
   }

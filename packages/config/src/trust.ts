@@ -1,4 +1,4 @@
-import { stringify } from '@ipfs-cluster/api'
+import { stringify, redactUrl } from '@ipfs-cluster/api'
 import type { JsonObject, PeerId } from '@ipfs-cluster/api'
 import { ConfigError } from './errors.ts'
 import { isObject } from './go-type.ts'
@@ -20,7 +20,7 @@ export function trustMore(text: string, peers: readonly PeerId[] | '*', file: st
   if (source !== undefined) {
     throw new ConfigError('the configuration is not in this file', {
       path: ['source'],
-      found: source,
+      found: redactUrl(source),
       allowed: 'a configuration of its own; change trusted_peers at that address'
     })
   }

@@ -70,7 +70,7 @@ describe('identity.json', () => {
 
   it.each([
     ['', 'JSON'],
-    ['xyz', 'xyz'],
+    ['xyz', 'Unexpected token in JSON at line 1'],
     ['{}', 'error decoding cluster ID: failed to parse peer ID'],
     ['{"id": 5}', 'json: cannot unmarshal number into Go struct field identityJSON.id of type string']
   ])('is rejected when it contains %j', async (text, message) => {

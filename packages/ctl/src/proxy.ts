@@ -1,4 +1,4 @@
-import { isLoopback } from '@ipfs-cluster/api'
+import { isLoopback, redactUrl } from '@ipfs-cluster/api'
 import { authority, portOrDefault } from '@ipfs-cluster/client'
 import type { Endpoint } from '@ipfs-cluster/client'
 import type { ProxyServer } from '@ipfs-cluster/client/socket'
@@ -56,7 +56,7 @@ async function isInCidrBlock(host: string, block: string): Promise<boolean> {
 function parseProxy(text: string): ProxyServer {
   const url = URL.parse(text.includes('://') ? text : `http://${text}`)
   if (url?.protocol !== 'http:' || url.hostname === '') {
-    throw new ExitError(`error creating API client: cannot use the proxy ${hideUser(text)}: give http://<host>:<port>`)
+    throw new ExitError(`error creating API client: cannot use the proxy ${redactUrl(text)}: give http://<host>:<port>`)
   }
   const host = url.hostname.replace(/^\[|\]$/g, '')
   const isName = !/^[\d.]+$/.test(host) && !host.includes(':')
@@ -69,8 +69,4 @@ function parseProxy(text: string): ProxyServer {
 /** Description of a proxy for the log, without credentials. */
 export function describeProxy({ endpoint }: ProxyServer): string {
   return `through the proxy ${authority(endpoint)}`
-}
-
-function hideUser(text: string): string {
-  return text.replace(/\/\/[^@/]*@/, '//')
 }

@@ -44,6 +44,10 @@ const IMPLIED_HTTPS = 'SSL automatically enabled with basic auth credentials. Se
 export function readSettings({ globals }: CommandContext<Globals>): Settings {
   const secret = parseSecret(globals.secret)
   const auth = parseCredentials(globals['basic-auth'])
+  // The error for a malformed address would quote the password.
+  if (/(^|,)[^/,]*(:\/\/.*)?@/.test(globals.host)) {
+    throw new ExitError('error parsing host multiaddress: --host does not accept credentials; use --basic-auth')
+  }
   const impliesHttps = auth !== undefined && !globals.https && !globals['force-http']
   const tls = globals.https || impliesHttps
   return {

@@ -50,6 +50,10 @@ function parseTexts(text: string, path: string): Record<string, string> {
       throw new Error('it is not a JSON object')
     return Object.fromEntries(Object.entries(document).map(([key, value]) => [key, String(value)]))
   } catch (error) {
-    throw ExitError.during(`reading ${path}: correct or remove it`, error)
+    // A syntax error quotes the file, which may contain a password.
+    throw ExitError.during(
+      `reading ${path}: correct or remove it`,
+      error instanceof SyntaxError ? 'invalid JSON' : error
+    )
   }
 }

@@ -1,4 +1,5 @@
 import { join } from 'node:path'
+import { redactUrl } from '@ipfs-cluster/api'
 import { GO_ENGINES } from '@ipfs-cluster/daemon'
 import { doing } from './command.ts'
 import { exists } from './files.ts'
@@ -18,7 +19,7 @@ export async function correctSource({ folder, source, gateway, io }: InitializeI
   if (settings.source === '' || withScheme(settings.source) === withScheme(url)) return false
   if (await hasRun(folder)) {
     io.stderr.write(
-      `${url} is not used: this follower continues with ${settings.source}. To follow another cluster choose another ` +
+      `${redactUrl(url)} is not used: this follower continues with ${redactUrl(settings.source)}. To follow another cluster choose another ` +
         `name; if the configuration has moved, change "source" in ${folder.service}\n`
     )
     return false

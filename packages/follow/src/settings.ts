@@ -1,11 +1,12 @@
 import { readFile } from 'node:fs/promises'
-import { parseJSON, stringify } from '@ipfs-cluster/api'
+import { stringify } from '@ipfs-cluster/api'
 import type { JsonObject, JsonValue, Multiaddr } from '@ipfs-cluster/api'
 import {
   ConfigError,
   defaultServiceConfig,
   fileFailure,
   formatServiceConfig,
+  parseSecretJSON,
   parseServiceConfig,
   writeFileAtomic
 } from '@ipfs-cluster/config'
@@ -65,7 +66,7 @@ async function readDocument(service: string): Promise<JsonObject> {
 
 function parseDocument(text: string, service: string): JsonValue {
   try {
-    return parseJSON(text)
+    return parseSecretJSON(text)
   } catch (err) {
     throw notSettings(`${service}: ${messageOf(err)}`, err)
   }

@@ -1,3 +1,4 @@
+import { redactUrl } from '@ipfs-cluster/api'
 import { authority, endpointOf, multiaddrOf } from '../endpoint.ts'
 import type { Endpoint } from '../endpoint.ts'
 import { ApiError, TransportError } from '../errors.ts'
@@ -89,7 +90,7 @@ function targetOf(response: TransportResponse, url: URL): URL | undefined {
   if (location === undefined) return undefined
   const target = URL.canParse(location, url.href) ? new URL(location, url) : undefined
   if (target?.protocol === 'http:' || target?.protocol === 'https:') return target
-  throw new RedirectError(`redirected to ${JSON.stringify(location)}, which is no HTTP URL`)
+  throw new RedirectError(`redirected to ${JSON.stringify(redactUrl(location))}, which is no HTTP URL`)
 }
 
 function mayCarryCredentials(from: URL, to: URL): boolean {

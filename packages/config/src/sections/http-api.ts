@@ -3,6 +3,7 @@ import { identityFromJson } from '../identity.ts'
 import { addresses, bool, duration, int, list, map, mapOfLists, path, text } from '../kinds.ts'
 import { option, section } from '../option.ts'
 import type { ConfigOf } from '../option.ts'
+import { allowedHosts } from './allowed-hosts.ts'
 import { notBelow0 } from './checks.ts'
 
 /** Settings of an HTTP API, common to `restapi` and `pinsvcapi`. */
@@ -27,7 +28,7 @@ function httpApi(key: string, listen: string, doc: string) {
       ssl_cert_file: option(path, {
         default: '',
         written: 'filled',
-        doc: 'TLS certificate file. With a certificate and a key, the API is served over HTTPS.'
+        doc: 'TLS certificate file. With a certificate and a key, the API is served over HTTPS. Both files are reloaded when they change.'
       }),
       ssl_key_file: option(path, { default: '', written: 'filled', doc: 'Private key file of the certificate.' }),
       read_timeout: option(duration, {
@@ -110,12 +111,7 @@ function httpApi(key: string, listen: string, doc: string) {
         ...timeout('cors_max_age is'),
         doc: 'How long browsers may cache these CORS rules.'
       }),
-      allowed_hosts: option(list, {
-        default: [],
-        absent: 'zero',
-        written: 'filled',
-        doc: 'Further host names, besides `localhost`, that browsers may use for an API on the loopback interface. Needed behind a reverse proxy on the same machine.'
-      })
+      allowed_hosts: allowedHosts
     },
     checks: [
       {

@@ -46,9 +46,9 @@ export const ipfsNodeSection = section({
       default: ['https://delegated-ipfs.dev', 'https://cid.contact'],
       absent: 'zero',
       check: (value) =>
-        value.every((each) => /^https?:\/\/[^,]+$/.test(each) && URL.canParse(each))
+        value.every((each) => /^https?:\/\/(?![^/]*@)[^,]+$/.test(each) && URL.canParse(each))
           ? undefined
-          : 'each of ipfs_node.routers must be an HTTP URL',
+          : 'each of ipfs_node.routers must be an HTTP URL without a password',
       doc: 'Delegated routers that the profile `online` asks for providers, besides the DHT. They learn the CIDs that it fetches; `[]` disables them.'
     }),
     announce_strategy: option(choice(['pinned', 'roots', 'none'], 'ipfs_node.announce_strategy is invalid'), {

@@ -1,6 +1,7 @@
 import { address, addresses, bool, duration, int, list, path, text } from '../kinds.ts'
 import { option, section } from '../option.ts'
 import type { ConfigOf } from '../option.ts'
+import { allowedHosts } from './allowed-hosts.ts'
 import { notBelow0 } from './checks.ts'
 
 export type IpfsProxyConfig = ConfigOf<typeof ipfsproxySection>
@@ -72,6 +73,7 @@ export const ipfsproxySection = section({
       written: 'changed',
       ...notBelow0('ipfsproxy.extract_headers_ttl is invalid'),
       doc: 'How long these headers are cached. 0: forever.'
-    })
+    }),
+    allowed_hosts: allowedHosts
   }
 })

@@ -1,6 +1,7 @@
 import { address, bool, duration, float, text } from '../kinds.ts'
 import { option, section } from '../option.ts'
 import type { ConfigOf } from '../option.ts'
+import { allowedHosts } from './allowed-hosts.ts'
 
 export type MetricsConfig = ConfigOf<typeof metricsSection>
 export type TracingConfig = ConfigOf<typeof tracingSection>
@@ -18,7 +19,8 @@ export const metricsSection = section({
       failure: (reason) => `loadMetricsOptions: PrometheusEndpoint multiaddr: ${reason}`,
       doc: 'Listen address. There is no authentication.'
     }),
-    reporting_interval: option(duration, { default: 30_000, doc: 'Not used: metrics are as of the scrape.' })
+    reporting_interval: option(duration, { default: 30_000, doc: 'Not used: metrics are as of the scrape.' }),
+    allowed_hosts: allowedHosts
   },
   checks: [
     {

@@ -1,4 +1,5 @@
 import { basename } from 'node:path/posix'
+import { redactUrl, redactUrlIn } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import { endpointOf } from '@ipfs-cluster/client'
 import type { AddEntry } from '@ipfs-cluster/client'
@@ -12,11 +13,17 @@ export function isWebUrl(path: string): boolean {
 /** Returns the entry of a URL, named after the last step of its path. The content is fetched lazily. */
 export async function* webEntries(text: string): AsyncGenerator<AddEntry, void, void> {
   const url = parseUrl(text)
-  yield { type: 'file', name: basename(unescapePath(url.pathname)), content: fetchContent(url), source: url.href }
+  yield {
+    type: 'file',
+    name: basename(unescapePath(url.pathname)),
+    content: fetchRedacted(url),
+    source: redactUrl(url.href)
+  }
 }
 
 function parseUrl(text: string): URL {
-  if (!URL.canParse(text)) throw new ExitError(`error : error parsing path: parse ${JSON.stringify(text)}: invalid URL`)
+  if (!URL.canParse(text))
+    throw new ExitError(`error : error parsing path: parse ${JSON.stringify(redactUrl(text))}: invalid URL`)
   return new URL(text)
 }
 
@@ -26,6 +33,16 @@ function unescapePath(path: string): string {
     return decodeURIComponent(path)
   } catch {
     return path
+  }
+}
+
+/** Errors of the transport quote the query, which in a presigned URL is a secret. */
+async function* fetchRedacted(url: URL): AsyncGenerator<Uint8Array, void, void> {
+  try {
+    yield* fetchContent(url)
+  } catch (error) {
+    if (error instanceof Error) error.message = redactUrlIn(error.message, url.href)
+    throw error
   }
 }
 

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Overview } from '@ipfs-cluster/api'
-import { bool, ExitError } from '@ipfs-cluster/cli-kit'
+import { bool, ExitError, writeControl } from '@ipfs-cluster/cli-kit'
 import { ApiError } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { CtlCommand } from '../command.ts'
@@ -25,7 +25,7 @@ copies, and the next steps if something is wrong.
     return this.ask(async (client, output) => {
       for (;;) {
         const overview = await fetchOverview(client)
-        if (flags.watch && stdout.isTTY === true) stdout.write(CLEAR)
+        if (flags.watch && stdout.isTTY === true) writeControl(stdout, CLEAR)
         output.print(overviewPrinter(Date.now()), overview)
         if (!flags.watch) return
         await sleep(POLL_INTERVAL)

@@ -2,7 +2,6 @@ import type { Io, TextSink } from '@ipfs-cluster/cli-kit'
 import { TERMINAL_WIDTH } from './columns.ts'
 import { jsonForm, textForm } from './form.ts'
 import type { Encoding, Form } from './form.ts'
-import { sanitizeForTerminal } from './sanitize.ts'
 import { paintFor } from './paint.ts'
 import type { Printer } from './printer.ts'
 import { Reasons } from './reasons.ts'
@@ -68,7 +67,7 @@ export class Output {
 
 /** Opens the output in the selected format. */
 export async function openOutput(io: Io, encoding: Encoding): Promise<Output> {
-  const sink = sanitizeForTerminal(io.stdout)
+  const sink = io.stdout
   if (encoding === 'json') return new Output(sink, jsonForm, { encoding })
   if (encoding === 'text') return new Output(sink, textForm(paintFor(io)), { encoding })
   const { TableForm } = await import('./table-form.ts')

@@ -1,4 +1,5 @@
-import { sanitize, oneLine } from './sanitize.ts'
+import { sanitize } from '@ipfs-cluster/cli-kit'
+import { oneLine } from './sanitize.ts'
 
 /** Largest number of different reasons to print. */
 const MAX_REASONS = 5

@@ -1,7 +1,7 @@
+import { sanitize } from '@ipfs-cluster/cli-kit'
 import Table from 'cli-table3'
 import { textWidth } from './columns.ts'
 import type { Form } from './form.ts'
-import { sanitize } from './sanitize.ts'
 import type { Printer, Table as Columns } from './printer.ts'
 
 /** Rows that are aligned together. Columns of later batches can only get wider. */

@@ -1,9 +1,10 @@
 import { cidToText, parseIpfsPath } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
+import { sanitize } from '@ipfs-cluster/cli-kit'
 import type { TextSink } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
-import { sanitize, oneLine } from '../output/sanitize.ts'
+import { oneLine } from '../output/sanitize.ts'
 
 /** Milliseconds to wait for the existing pin, as it is only needed for a hint. */
 const REQUEST_TIMEOUT = 1000

@@ -1,7 +1,7 @@
 import { envDetector, detectResources, resourceFromAttributes } from '@opentelemetry/resources'
 import { ParentBasedSampler, TraceIdRatioBasedSampler, TracerProvider } from '@opentelemetry/sdk-trace'
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-http'
-import { parseMultiaddr, VERSION } from '@ipfs-cluster/api'
+import { parseMultiaddr, redactUrl, VERSION } from '@ipfs-cluster/api'
 import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
 import type { TracingConfig } from '@ipfs-cluster/config'
 import type { Logger, Startable, Tracer } from '@ipfs-cluster/utils'
@@ -36,7 +36,7 @@ export function openTracer(init: TracerInit): { readonly tracer: Tracer; readonl
   if (!isSetInEnv && otlpEndpoint === '') warnOfAgent(init.jaegerAgentEndpoint, log)
   // The URL in a variable may have a password.
   log.info(
-    `sending traces to ${isSetInEnv ? 'the collector in OTEL_EXPORTER_OTLP_ENDPOINT' : otlpEndpoint || DEFAULT_ENDPOINT}`
+    `sending traces to ${isSetInEnv ? 'the collector in OTEL_EXPORTER_OTLP_ENDPOINT' : redactUrl(otlpEndpoint || DEFAULT_ENDPOINT)}`
   )
   const ratio = numberIn(env['OTEL_TRACES_SAMPLER_ARG']) ?? init.samplingProb
   const delay = numberIn(env['OTEL_BSP_SCHEDULE_DELAY']) ?? DEFAULT_DELAY

@@ -1,4 +1,4 @@
-import { stringify } from '@ipfs-cluster/api'
+import { redactUrl, stringify } from '@ipfs-cluster/api'
 import { messageOf, plainLine, toError } from '@ipfs-cluster/utils'
 import { bool } from '@ipfs-cluster/cli-kit'
 import { ConfigError, loadIdentity, overrideIdentity } from '@ipfs-cluster/config'
@@ -61,7 +61,7 @@ how much of the pinset is pinned.
     const { ipfsNode } = settings
     const isOwn = ipfsNode?.enabled === true && env['CLUSTER_IPFSHTTP_NODEMULTIADDRESS'] === undefined
     const config = followerConfig(template, { folder, env, ...(isOwn && { ipfsNode }) })
-    return { config, isAvailable, source: settings.source }
+    return { config, isAvailable, source: redactUrl(settings.source) }
   }
 
   /** Falls back to the defaults if the source does not respond and there is no copy, e.g. on an offline machine. */
@@ -74,7 +74,8 @@ how much of the pinset is pinned.
       if (!isUnreachable(err)) throw err
       // Unlike an offline machine, a certificate problem is not obvious and does not go away.
       const reason = messageOf(toError(err).cause)
-      if (/certificate|SSL/.test(reason)) this.context.stderr.write(`warning: ${source}: ${plainLine(reason)}\n`)
+      if (/certificate|SSL/.test(reason))
+        this.context.stderr.write(`warning: ${redactUrl(source)}: ${plainLine(reason)}\n`)
       return { template: baseConfig(), isAvailable: false }
     }
   }

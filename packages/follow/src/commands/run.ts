@@ -1,3 +1,4 @@
+import { redactUrl } from '@ipfs-cluster/api'
 import { resolve } from 'node:path'
 import { bool, ExitError, string } from '@ipfs-cluster/cli-kit'
 import { ConfigError, loadIdentity, overrideIdentity } from '@ipfs-cluster/config'
@@ -163,7 +164,7 @@ runs. If a configured port is in use, it chooses a free one and keeps it.
     const progress = new ProgressLog({ log, client: followerClient(folder, env), ipfs })
     const onReady = (): void => progress.start()
     try {
-      return await runDaemon({ ...loaded, folder, source, logger, stop, io: this.context, onReady })
+      return await runDaemon({ ...loaded, folder, source: redactUrl(source), logger, stop, io: this.context, onReady })
     } finally {
       await progress.stop()
       await ipfs.stop?.()

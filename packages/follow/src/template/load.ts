@@ -1,4 +1,5 @@
 import { readFile, stat } from 'node:fs/promises'
+import { redactUrl } from '@ipfs-cluster/api'
 import { fetchConfiguration, requireOwnPaths, resetForeignPaths, withFile, writeFileAtomic } from '@ipfs-cluster/config'
 import type { ServiceConfig } from '@ipfs-cluster/config'
 import type { AbortOptions } from '@ipfs-cluster/utils'
@@ -24,7 +25,7 @@ export async function loadTemplate(folder: FollowerFolder, url: string, options:
   if (url === '') return { config: readTemplate(await readFile(folder.service, 'utf8'), folder.service) }
   try {
     const text = await fetchConfiguration(url, options)
-    return { config: readPublished(text, url, folder), text }
+    return { config: readPublished(text, redactUrl(url), folder), text }
   } catch (reason) {
     options.signal?.throwIfAborted()
     const copy = await readCopy(folder, reason)

@@ -1,4 +1,4 @@
-import { tryParseCid } from '@ipfs-cluster/api'
+import { redactUrl, tryParseCid } from '@ipfs-cluster/api'
 
 /** Default address of Kubo's gateway. */
 export const DEFAULT_GATEWAY = '127.0.0.1:8080'
@@ -26,13 +26,14 @@ export function readSource(given: string, gateway: string): Source {
   if (/^https?:\/\//.test(given)) return { url: given }
   const path = ipfsPath(given)
   const base = withScheme(gateway).replace(/\/+$/, '')
+  const shown = redactUrl(given)
   if (path === undefined) {
     return {
       url: `${base}/ipns/${given}`,
-      notice: notice(`${given} will be assumed to be an DNSLink-powered address: /ipns/${given}.`, gateway)
+      notice: notice(`${shown} will be assumed to be an DNSLink-powered address: /ipns/${shown}.`, gateway)
     }
   }
-  return { url: base + path, notice: notice(`${given} will be read from IPFS: ${path}.`, gateway) }
+  return { url: base + path, notice: notice(`${shown} will be read from IPFS: ${redactUrl(path)}.`, gateway) }
 }
 
 /** Adds the scheme to a source in service.json, which the Go release omits for gateways. */
@@ -59,7 +60,7 @@ function ipfsPath(given: string): string | undefined {
 function notice(assumption: string, gateway: string): string {
   return [
     assumption,
-    `It will be resolved using the local IPFS daemon's gateway (${gateway}).`,
+    `It will be resolved using the local IPFS daemon's gateway (${redactUrl(gateway)}).`,
     'If this is not the case, specify the full url starting with http:// or https://.',
     '(You can override the gateway URL by setting IPFS_GATEWAY)',
     '\n'

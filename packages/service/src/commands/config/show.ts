@@ -38,7 +38,7 @@ not behave as its file says.
   }
 
   #settings({ config, document }: PeerConfig, withSecrets: boolean): Pick<Setting, 'key' | 'value' | 'origin'>[] {
-    const settings = [...settingsOf(config, { document, env: this.context.env })]
+    const settings = [...settingsOf(config, { document, env: this.context.env, withSecrets })]
     return settings.map(({ key, value, isSecret, origin }) => ({
       key,
       value: isSecret && !withSecrets ? HIDDEN : value,

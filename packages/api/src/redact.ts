@@ -1,0 +1,41 @@
+const REDACTED = 'REDACTED'
+
+/**
+ * Hides the parts of a URL that may be secret: user and password, the values of the query, and the fragment. The URL may
+ * lack a scheme, or be malformed. A secret in the path cannot be recognized.
+ *
+ * @example
+ * redactUrl('https://user:password@example.org/a?token=b') // https://REDACTED@example.org/a?token=REDACTED
+ */
+export function redactUrl(url: string): string {
+  const [scheme = ''] = /^[a-z][a-z\d+.-]*:\/\//i.exec(url) ?? []
+  const rest = url.slice(scheme.length)
+  // A URL is often malformed because its password has a `/`, `?` or `#`.
+  const user = URL.canParse(`http://${rest}`) ? /^[^/?#]*@/ : /^.*@/s
+  const [, base = '', query, fragment] =
+    /^([^?#]*)(?:\?([^#]*))?(#.*)?$/s.exec(rest.replace(user, `${REDACTED}@`)) ?? []
+  const pairs = query?.split('&').map((pair) => pair.slice(0, pair.search(/=[^=]/) + 1) + REDACTED)
+  return (
+    scheme + base + (pairs === undefined ? '' : `?${pairs.join('&')}`) + (fragment === undefined ? '' : `#${REDACTED}`)
+  )
+}
+
+/** Hides the secrets of a URL in a text that may repeat them, such as an error or the response to a request for it. */
+export function redactUrlIn(text: string, url: string): string {
+  const { username = '', password = '', search = '' } = URL.parse(url) ?? {}
+  // Short values are no secrets, and would match unrelated text.
+  const values = [
+    username,
+    password,
+    ...search
+      .slice(1)
+      .split('&')
+      .map((pair) => pair.replace(/^[^=]*=(?!=|$)/, '')),
+    ...new URLSearchParams(search).values()
+  ]
+  const secrets = values.filter((value) => value.length >= 6)
+  return secrets.reduce(
+    (rest, secret) => rest.replaceAll(secret, REDACTED),
+    text.replaceAll(url, () => redactUrl(url))
+  )
+}

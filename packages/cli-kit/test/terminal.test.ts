@@ -1,0 +1,47 @@
+import { Readable } from 'node:stream'
+import { expect, it } from '@jest/globals'
+import { ExitError, GoCommand, LiveLine, runProgram } from '../src/index.ts'
+import type { Program } from '../src/index.ts'
+
+const EVIL = 'a\u001b]52;c;ZXZpbA==\u0007\u009b2J\r\u001b[K'
+const CLEAN = 'a\uFFFD]52;c;ZXZpbA==\uFFFD\uFFFD2J\uFFFD\uFFFD[K'
+
+class Echo extends GoCommand {
+  async run(): Promise<void> {
+    const { stdout, stderr } = this.context
+    stdout.write(EVIL)
+    // Byte by byte, which splits the C1 control character.
+    for (const byte of Buffer.from(EVIL)) stdout.writeBytes?.(Uint8Array.of(byte))
+    new LiveLine(stderr).show(() => EVIL)
+    throw new ExitError(EVIL)
+  }
+}
+
+const program: Program = {
+  bin: 'echo',
+  version: '1',
+  summary: '',
+  description: '',
+  globals: {},
+  commands: [{ name: 'echo', isDirect: true, load: async () => Echo }],
+  exits: { usage: 1, noCommand: 0, unknownCommand: 'message' }
+}
+
+async function output(isTTY: boolean): Promise<string> {
+  const chunks: Uint8Array[] = []
+  const sink = {
+    isTTY,
+    write: (text: string) => chunks.push(Buffer.from(text)),
+    writeBytes: (bytes: Uint8Array) => chunks.push(bytes)
+  }
+  await runProgram(program, ['echo'], { env: {}, stdin: Readable.from([]), stdout: sink, stderr: sink })
+  return Buffer.concat(chunks).toString()
+}
+
+it('sanitizes text, bytes, progress and errors on a terminal, but not the control sequences of the program', async () => {
+  expect(await output(true)).toBe(`${CLEAN}${CLEAN}\r\u001b[K${CLEAN}${CLEAN}\n`)
+})
+
+it('passes every byte to a pipe', async () => {
+  expect(await output(false)).toBe(`${EVIL}${EVIL}${EVIL}\n`)
+})

@@ -1,0 +1,37 @@
+import { parseJSON, redactUrl } from '@ipfs-cluster/api'
+import type { JsonValue } from '@ipfs-cluster/api'
+import { messageOf } from '@ipfs-cluster/utils'
+import { isList, isObject } from './go-type.ts'
+
+/** V8's message that quotes the document, with up to {@link CONTEXT} characters on each side of the error. */
+const QUOTING = /^(?:Unexpected token '(.*?)', )?(\.{3})?"(.*)"(?:\.{3})? is not valid JSON$/s
+const CONTEXT = 10
+
+/** Hides the secrets of all HTTP URLs in a value. */
+export function redactUrls(json: JsonValue): JsonValue {
+  if (typeof json === 'string') return /^https?:\/\//i.test(json) ? redactUrl(json) : json
+  if (isList(json)) return json.map(redactUrls)
+  if (!isObject(json)) return json
+  return Object.fromEntries(Object.entries(json).map(([key, value]) => [key, redactUrls(value ?? null)]))
+}
+
+/**
+ * Parses a JSON document that contains secrets.
+ *
+ * @throws SyntaxError that has the position of the error, but no text of the document
+ */
+export function parseSecretJSON(text: string): JsonValue {
+  let message: string
+  try {
+    return parseJSON(text)
+  } catch (err) {
+    message = messageOf(err)
+  }
+  const match = QUOTING.exec(message)
+  if (match === null) throw new SyntaxError(message)
+  const [, token = '', isCut, excerpt = ''] = match
+  const start = text.indexOf(excerpt)
+  const position = start + (isCut === undefined ? excerpt.indexOf(token) : CONTEXT)
+  const place = start < 0 ? '' : ` at line ${text.slice(0, position).split('\n').length}`
+  throw new SyntaxError(`Unexpected token in JSON${place}`)
+}
