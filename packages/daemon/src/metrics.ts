@@ -15,12 +15,13 @@ interface PeerMetrics {
 /** Loads the metrics on demand, since most peers run without them. */
 export async function loadMetrics({
   enableStats,
-  prometheusEndpoint
+  prometheusEndpoint,
+  allowedHosts
 }: ServiceConfig['observations']['metrics']): Promise<PeerMetrics | undefined> {
   if (!enableStats) return undefined
   const { MetricsEndpoint, ProcessMetrics, PrometheusMetrics } = await import('@ipfs-cluster/metrics')
   const registry = new PrometheusMetrics()
-  const endpoint = new MetricsEndpoint(registry, prometheusEndpoint)
+  const endpoint = new MetricsEndpoint(registry, prometheusEndpoint, allowedHosts)
   return {
     registry,
     parts: [{ start: () => startEndpoint(endpoint), stop: () => endpoint.stop() }, new ProcessMetrics(registry)]

@@ -22,6 +22,7 @@ import { ipfsNodeProcess } from './ipfs-node.ts'
 import { IdleCollector } from './idle-collector.ts'
 import type { LineLog } from './log/line-log.ts'
 import { loadMetrics } from './metrics.ts'
+import { warnOfOpenNodeRpc } from './open-node-rpc.ts'
 import type { StopSignals } from './stop-signals.ts'
 
 /** Milliseconds after which the shutdown fails. */
@@ -57,6 +58,7 @@ export async function runDaemon(init: DaemonInit): Promise<number> {
     throw startFailure(err)
   }
   logContainerApiHint(init.config, init.io.env, log)
+  warnOfOpenNodeRpc(init.config, log)
   const cause = await Promise.race([init.stop.received(), removed, halted])
   const status = await stopParts(parts, init.io)
   if (cause instanceof ExitError) throw cause

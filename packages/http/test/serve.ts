@@ -1,4 +1,5 @@
 import { nullLogger } from '@ipfs-cluster/utils'
+import type { ComponentLogger } from '@ipfs-cluster/utils'
 import { restApi } from '../src/index.ts'
 import type { HttpApi, RestApiInit } from '../src/index.ts'
 import { FakeCluster } from './fake-cluster.ts'
@@ -15,9 +16,9 @@ export interface Served extends AsyncDisposable {
   send(request: RawRequest): Promise<RawResponse>
 }
 
-export async function serve(init: Partial<RestApiInit> = {}): Promise<Served> {
+export async function serve(init: Partial<RestApiInit> = {}, logger: ComponentLogger = nullLogger): Promise<Served> {
   const cluster = new FakeCluster()
-  const api = restApi({ httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/0'], ...init })({ cluster, logger: nullLogger })
+  const api = restApi({ httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/0'], ...init })({ cluster, logger })
   await api.start()
   const target = targetOf(api.addresses[0]!)
   return { api, cluster, target, send: (request) => send(target, request), [Symbol.asyncDispose]: () => api.stop() }

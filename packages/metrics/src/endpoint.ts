@@ -2,6 +2,7 @@ import { createServer } from 'node:http'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
+import { checkBrowserHost } from '@ipfs-cluster/utils'
 import type { Startable } from '@ipfs-cluster/utils'
 import { bindOptions, httpAddress } from '@ipfs-cluster/utils/multiaddr'
 import type { PrometheusMetrics } from './prometheus-metrics.ts'
@@ -17,11 +18,16 @@ const REASONS: Readonly<Record<string, string>> = {
 export class MetricsEndpoint implements Startable {
   readonly #metrics: PrometheusMetrics
   readonly #address: Multiaddr
+  readonly #allowedHosts: readonly string[]
   readonly #server: Server
   #scrape: Promise<string> | undefined
 
-  /** @param address - `/ip4`, `/ip6` or `/dns4` with `/tcp/<port>` */
-  constructor(metrics: PrometheusMetrics, address: Multiaddr) {
+  /**
+   * @param address - `/ip4`, `/ip6` or `/dns4` with `/tcp/<port>`
+   * @param allowedHosts - host names that browsers may use, besides `localhost` and IP addresses
+   */
+  constructor(metrics: PrometheusMetrics, address: Multiaddr, allowedHosts: readonly string[] = []) {
+    this.#allowedHosts = allowedHosts
     this.#metrics = metrics
     this.#address = address
     this.#server = createServer((request, response) => void this.#serve(request, response))
@@ -64,7 +70,12 @@ export class MetricsEndpoint implements Startable {
   }
 
   /** Scrapes at the same time share their result. */
-  async #serve({ url = '' }: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #serve({ url = '', headers }: IncomingMessage, response: ServerResponse): Promise<void> {
+    const refusal = checkBrowserHost({ headers }, 'observations.metrics', this.#allowedHosts)
+    if (refusal !== undefined) {
+      response.writeHead(403, { 'Content-Type': 'text/plain; charset=utf-8' }).end(`${refusal}\n`)
+      return
+    }
     if (url.split('?')[0] !== '/metrics') {
       response.writeHead(404).end('404 page not found\n')
       return

@@ -1,3 +1,4 @@
+import { get } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { MetricsEndpoint, ProcessMetrics, PrometheusMetrics } from '../src/index.ts'
@@ -22,6 +23,17 @@ describe('the endpoint for metrics', () => {
     expect(response.headers.get('content-type')).toBe('text/plain; version=0.0.4; charset=utf-8')
     expect(await response.text()).toContain('# TYPE process_cpu_seconds_total counter\nprocess_cpu_seconds_total ')
     expect((await fetch(url('/metrics'), { method: 'POST' })).status).toBe(200)
+  })
+
+  it.each([
+    ['Mozilla/5.0', 403],
+    ['Prometheus/3.0', 200]
+  ])('responds to %s at an unknown host name with %i', async (agent, status) => {
+    const headers = { Host: 'evil.example', 'User-Agent': agent }
+    const got = await new Promise((resolve) =>
+      get(url('/metrics'), { headers }, (response) => resolve(response.resume().statusCode))
+    )
+    expect(got).toBe(status)
   })
 
   it('serves nothing else', async () => {

@@ -2,7 +2,7 @@ import { createWriteStream } from 'node:fs'
 import type { WriteStream } from 'node:fs'
 import { once } from 'node:events'
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { messageOf } from '@ipfs-cluster/utils'
+import { BurstLog, messageOf } from '@ipfs-cluster/utils'
 import type { Logger } from '@ipfs-cluster/utils'
 import { readBasic } from './auth.ts'
 
@@ -16,10 +16,12 @@ const MAX_WAITING = 1024 * 1024
 
 /**
  * Writes a line for each request in the Common Log Format, to a file or to the log of the peer. As in the Go release it
- * is on by default; `--loglevel info,restapilog:warn` turns it off.
+ * is on by default; `--loglevel info,restapilog:warn` turns it off. Anyone can cause refused requests, so the log
+ * of the peer gets only a few of them per minute, and their number. A file gets all.
  */
 export class AccessLog {
   readonly #logger: Logger
+  readonly #refusals: BurstLog
   readonly #file: WriteStream | undefined
 
   #second = 0
@@ -28,6 +30,7 @@ export class AccessLog {
   /** @param path - empty or undefined: log to the logger */
   constructor(path: string | undefined, logger: Logger) {
     this.#logger = logger
+    this.#refusals = new BurstLog({ log: logger })
     if (path === undefined || path === '') return
     this.#file = createWriteStream(path, { flags: 'a' })
     this.#file.on('error', (err) => logger.error(`cannot write the access log ${path}: ${messageOf(err)}`))
@@ -39,8 +42,11 @@ export class AccessLog {
     const user = headers.authorization === undefined ? '-' : readBasic(headers.authorization)?.user || '-'
     const client = `${socket.remoteAddress ?? '-'} - ${escape(user)}`
     const line = `${client} [${this.#clock()}] "${method} ${escape(redactTarget(target))} HTTP/${httpVersion}" ${response.statusCode} ${size}`
-    if (this.#file === undefined) this.#logger.info(line)
-    else if (this.#file.writableLength < MAX_WAITING) this.#file.write(`${line}\n`)
+    if (this.#file !== undefined) {
+      if (this.#file.writableLength < MAX_WAITING) this.#file.write(`${line}\n`)
+    } else if (isRefused(request, response)) this.#refusals.info('refused requests', line)
+    else if (method === 'OPTIONS') this.#refusals.info('preflight requests', line)
+    else this.#logger.info(line)
   }
 
   /** Current time, formatted once a second. */
@@ -55,15 +61,26 @@ export class AccessLog {
   }
 
   async close(): Promise<void> {
+    this.#refusals.flush()
     if (this.#file === undefined || this.#file.destroyed) return
     this.#file.end()
     await once(this.#file, 'close')
   }
 }
 
-/** Hides the credentials in a request target: `ipfs --api-auth` sends them in the query as well as in a header. */
+/** True for the responses that a client can get without credentials. */
+function isRefused({ headers }: IncomingMessage, { statusCode }: ServerResponse): boolean {
+  return [401, 403, 429].includes(statusCode) || (statusCode === 400 && headers.host === undefined)
+}
+
+/**
+ * Hides the credentials in a request target. `ipfs --api-auth` sends them in the query as well as in a header, OAuth
+ * clients may send `access_token`, and a target in absolute form may have a password.
+ */
 export function redactTarget(target: string): string {
-  return target.replace(/([?&]api-auth=)[^&]*/g, '$1REDACTED')
+  return target
+    .replace(/([?&](?:api-auth|access_token|token)=)[^&]*/gi, '$1REDACTED')
+    .replace(/^(\w+:\/\/)[^/?]*@/, '$1REDACTED@')
 }
 
 function escape(text: string): string {

@@ -41,6 +41,7 @@ export interface ApiDefinition<C> {
 export class ApiHandler<C> implements RequestHandler<C> {
   readonly name: string
   readonly router: Router<C>
+  readonly openAdvice: string | undefined
   readonly #api: ApiDefinition<C>
   readonly #logger: Logger
   readonly #auth: Auth
@@ -52,7 +53,8 @@ export class ApiHandler<C> implements RequestHandler<C> {
     this.name = api.name
     this.#api = api
     this.#logger = logger
-    this.#auth = new Auth(init.basicAuthCredentials ?? null)
+    this.#auth = new Auth(init.basicAuthCredentials ?? null, logger)
+    this.openAdvice = this.#auth.isOpen ? `Set ${api.name}.basic_auth_credentials` : undefined
     this.#cors = new Cors(init)
     this.#guard = new BrowserGuard({
       section: api.name,
@@ -66,7 +68,7 @@ export class ApiHandler<C> implements RequestHandler<C> {
       errorBody: api.errorBody,
       corsHeaders: (request) => this.#cors.headersFor(request),
       stateHeaders: (request) => api.stateHeaders?.(request) ?? [],
-      onStreamError: (message) => this.#logger.error(`response cut short: ${message}`)
+      onStreamError: (message, level) => this.#logger[level](`response cut short: ${message}`)
     }
   }
 
@@ -75,7 +77,7 @@ export class ApiHandler<C> implements RequestHandler<C> {
   }
 
   async handle(exchange: RoutedExchange<C>): Promise<number> {
-    const reply = this.#refuse(exchange) ?? (await this.#callRoute(exchange))
+    const reply = (await this.#refuse(exchange)) ?? (await this.#callRoute(exchange))
     const headers = exchange.route?.headers
     return writeReply(
       this.#defaults,
@@ -89,12 +91,13 @@ export class ApiHandler<C> implements RequestHandler<C> {
   }
 
   /** Reply to a request that does not get to its route. */
-  #refuse({ request: { raw }, redirect, route }: RoutedExchange<C>): Reply | undefined {
+  async #refuse({ request, redirect, route }: RoutedExchange<C>): Promise<Reply | undefined> {
+    const { raw } = request
     const hostless = missingHost(raw)
     if (hostless !== undefined) return hostless
-    const refusal = this.#auth.check(raw, route?.isOpen === true)
+    const refusal = await this.#auth.check(request, route?.isOpen === true)
     if (refusal !== undefined) {
-      return { ...failure(this.#api.errorBody, 401, refusal.message, refusal.headers), withoutCors: true }
+      return { ...failure(this.#api.errorBody, refusal.status, refusal.message, refusal.headers), withoutCors: true }
     }
     const preflight = this.#cors.preflight(raw)
     if (preflight !== undefined) return preflight
@@ -108,7 +111,7 @@ export class ApiHandler<C> implements RequestHandler<C> {
     try {
       return await route.handle(this.#api.context, request)
     } catch (err) {
-      const status = statusOf(err)
+      const status = statusOf(err, route)
       if (!request.signal.aborted) this.#logger[levelOf(err)](`sending error response: ${status}: ${messageOf(err)}`)
       return failure(this.#api.errorBody, status, messageOf(err))
     }

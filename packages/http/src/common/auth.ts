@@ -1,11 +1,15 @@
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
+import type { Logger } from '@ipfs-cluster/utils'
 import type { HeaderList } from './reply.ts'
 import { REALM } from './defaults.ts'
 import { signToken, verifyToken } from './jwt.ts'
+import { LoginThrottle, TOO_MANY_LOGINS } from './login-throttle.ts'
+import type { HttpRequest } from './request.ts'
 
 /** Refusal of a request without valid credentials. */
 export interface Refusal {
+  readonly status: number
   readonly message: string
   readonly headers: HeaderList
 }
@@ -14,11 +18,17 @@ const BEARER = `Bearer realm="${REALM}"`
 const BASIC = `Basic realm="${REALM}"`
 
 const NO_AUTH: Refusal = {
+  status: 401,
   message: 'unauthorized: no auth provided',
   headers: ['Www-Authenticate', BEARER, 'Www-Authenticate', BASIC]
 }
-const WRONG_PASSWORD: Refusal = { message: 'unauthorized: access denied', headers: ['Www-Authenticate', BASIC] }
+const WRONG_PASSWORD: Refusal = {
+  status: 401,
+  message: 'unauthorized: access denied',
+  headers: ['Www-Authenticate', BASIC]
+}
 const WRONG_TOKEN: Refusal = {
+  status: 401,
   message: 'unauthorized: invalid token',
   headers: ['Www-Authenticate', `${BEARER}, error="invalid_token"`]
 }
@@ -26,17 +36,21 @@ const WRONG_TOKEN: Refusal = {
 /** Challenge for pages with a login of their own: at `Basic`, browsers would open their password box. */
 const PAGE_CHALLENGE: HeaderList = ['Www-Authenticate', BEARER]
 
-/** User of a request, or its refusal. */
-type AuthResult = { readonly user: string } | { readonly refusal: Refusal }
+/** User of a request with the expiry of its credentials in seconds since the Unix epoch, or its refusal. */
+type AuthResult =
+  | { readonly user: string; readonly expiry: number }
+  | { readonly refusal: Refusal; readonly isGuess: boolean }
 
 /**
  * Basic and Bearer authentication against the configured users (docs/spec/rest.md#7-authentication-cors-tls-libp2p).
  */
 export class Auth {
   readonly #passwords: ReadonlyMap<string, string> | undefined
+  readonly #throttle: LoginThrottle
 
   /** @param credentials - passwords by user name; null: no authentication */
-  constructor(credentials: Readonly<Record<string, string>> | null) {
+  constructor(credentials: Readonly<Record<string, string>> | null, log: Logger) {
+    this.#throttle = new LoginThrottle({ log })
     this.#passwords = credentials === null ? undefined : new Map(Object.entries(credentials))
   }
 
@@ -49,25 +63,33 @@ export class Auth {
    * @param isOpen - true if the route needs no credentials
    * @returns undefined if the request may pass
    */
-  check(request: IncomingMessage, isOpen: boolean): Refusal | undefined {
-    if (this.#passwords === undefined || request.method === 'OPTIONS' || isOpen) return undefined
-    const result = this.#authenticate(request, this.#passwords)
-    if (!('refusal' in result)) return undefined
-    const isPage = request.headers['x-requested-with'] !== undefined
+  async check({ raw, signal }: HttpRequest, isOpen: boolean): Promise<Refusal | undefined> {
+    if (this.#passwords === undefined || raw.method === 'OPTIONS' || isOpen) return undefined
+    // No await without a turn: concurrent guesses must see each other's failures.
+    if (this.#throttle.mustWait(raw) && !(await this.#throttle.turn(raw, signal))) return TOO_MANY_LOGINS
+    const result = this.#authenticate(raw, this.#passwords)
+    if (!('refusal' in result)) {
+      this.#throttle.succeed(raw)
+      return undefined
+    }
+    if (result.isGuess && this.#throttle.fail(raw)) return TOO_MANY_LOGINS
+    const isPage = raw.headers['x-requested-with'] !== undefined
     return isPage ? { ...result.refusal, headers: PAGE_CHALLENGE } : result.refusal
   }
 
   /**
-   * Token for the user of a request; undefined without valid credentials or without authentication.
+   * Issues a token for the user of a request. It expires no later than the token of that request.
    *
-   * @param lifetime - milliseconds until the token expires; undefined: never
+   * @param lifetime - milliseconds until the token expires
+   * @returns undefined without valid credentials or without authentication
    */
-  tokenFor(request: IncomingMessage, lifetime?: number): string | undefined {
+  tokenFor(request: IncomingMessage, lifetime: number = Infinity): string | undefined {
     if (this.#passwords === undefined) return undefined
     const result = this.#authenticate(request, this.#passwords)
     if (!('user' in result)) return undefined
     const password = this.#passwords.get(result.user)
-    return password === undefined ? undefined : signToken(result.user, password, lifetime)
+    const expiry = Math.min(result.expiry, Math.ceil((Date.now() + lifetime) / 1000))
+    return password === undefined ? undefined : signToken(result.user, password, expiry)
   }
 
   #authenticate(request: IncomingMessage, passwords: ReadonlyMap<string, string>): AuthResult {
@@ -75,12 +97,13 @@ export class Auth {
     const basic = readBasic(header)
     if (basic !== undefined) {
       const isValid = basic.user !== '' && basic.password !== '' && equals(passwords.get(basic.user), basic.password)
-      return isValid ? { user: basic.user } : { refusal: WRONG_PASSWORD }
+      return isValid ? { user: basic.user, expiry: Infinity } : { refusal: WRONG_PASSWORD, isGuess: true }
     }
     const [, token] = /^bearer (.*)$/i.exec(header) ?? []
-    if (token === undefined) return { refusal: NO_AUTH }
-    const user = verifyToken(token, (name) => passwords.get(name))
-    return user === undefined ? { refusal: WRONG_TOKEN } : { user }
+    if (token === undefined) return { refusal: NO_AUTH, isGuess: false }
+    const verified = verifyToken(token, (name) => passwords.get(name))
+    // An expired token always gets 401, which makes its client log in again.
+    return verified?.isTimely === true ? verified : { refusal: WRONG_TOKEN, isGuess: verified === undefined }
   }
 }
 

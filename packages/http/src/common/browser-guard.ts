@@ -1,6 +1,5 @@
-import { isLoopback } from '@ipfs-cluster/api'
 import type { IncomingMessage } from 'node:http'
-import { isIP } from 'node:net'
+import { checkBrowserHost } from '@ipfs-cluster/utils'
 import type { Auth } from './auth.ts'
 import type { Cors } from './cors.ts'
 import type { RouteDoc } from './route.ts'
@@ -10,7 +9,7 @@ export interface BrowserGuardInit {
   readonly section: string
   readonly cors: Pick<Cors, 'allowsChange' | 'lists'>
   readonly auth: Pick<Auth, 'isOpen'>
-  /** Host names that browsers may use on the loopback interface. */
+  /** Host names that browsers may use while there is no authentication. */
   readonly allowedHosts: readonly string[]
 }
 
@@ -24,16 +23,14 @@ const SAFE_METHODS: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD', 'O
  *   allow. These are the rules of `http.CrossOriginProtection` in Go's standard library.
  * - Reads are subject to CORS alone, except on routes that the Go release does not have: these need an origin that is
  *   listed by name.
- * - On the loopback interface without authentication the `Host` header must name this machine, which rules out DNS
+ * - Without authentication the `Host` header must be `localhost`, an address or an allowed name, which rules out DNS
  *   rebinding.
  */
 export class BrowserGuard {
   readonly #init: BrowserGuardInit
-  readonly #hosts: ReadonlySet<string>
 
   constructor(init: BrowserGuardInit) {
     this.#init = init
-    this.#hosts = new Set(init.allowedHosts.map((host) => host.toLowerCase()))
   }
 
   /**
@@ -41,16 +38,11 @@ export class BrowserGuard {
    * @param route - undefined if there is none, so that nothing can be read or changed
    * @returns reason of the refusal and what would allow the request; undefined if it may pass
    */
-  check(request: IncomingMessage, route: Pick<RouteDoc, 'isExtension'> | undefined): string | undefined {
-    return this.#checkHost(request) ?? (route && this.#checkOrigin(request, route.isExtension === true))
-  }
-
-  #checkHost(request: IncomingMessage): string | undefined {
-    const { section, auth } = this.#init
-    if (!auth.isOpen || !isBrowser(request) || !isLoopback(request.socket.localAddress ?? '')) return undefined
-    const name = hostNameOf(request)
-    if (isLocalName(name) || this.#hosts.has(name)) return undefined
-    return `refused a browser request for the host ${name}: add the name to ${section}.allowed_hosts to allow it`
+  check(request: IncomingMessage, route: Pick<RouteDoc, 'isExtension' | 'name'> | undefined): string | undefined {
+    const { section, auth, allowedHosts } = this.#init
+    // Uptime monitors often call themselves Mozilla, and the liveness probe reveals nothing.
+    const host = auth.isOpen && route?.name !== 'health' ? checkBrowserHost(request, section, allowedHosts) : undefined
+    return host ?? (route && this.#checkOrigin(request, route.isExtension === true))
   }
 
   #checkOrigin(request: IncomingMessage, isExtension: boolean): string | undefined {
@@ -70,11 +62,6 @@ export class BrowserGuard {
   }
 }
 
-function isBrowser({ headers }: IncomingMessage): boolean {
-  const { origin, 'user-agent': agent = '' } = headers
-  return origin !== undefined || headers['sec-fetch-site'] !== undefined || agent.startsWith('Mozilla')
-}
-
 /** Compares origins in browsers that send no `Sec-Fetch-Site`, which they do only to HTTPS and local hosts. */
 function isCrossOrigin({ headers }: IncomingMessage): boolean {
   const site = headers['sec-fetch-site']
@@ -86,14 +73,4 @@ function isCrossOrigin({ headers }: IncomingMessage): boolean {
   const { protocol, host: originHost } = new URL(origin)
   const requested = `${protocol}//${host}`
   return !URL.canParse(requested) || new URL(requested).host !== originHost
-}
-
-/** Host name without the port, in lower case. */
-function hostNameOf({ headers: { host = '' } }: IncomingMessage): string {
-  return host.replace(/:\d*$/, '').toLowerCase()
-}
-
-/** True for names and addresses that DNS rebinding cannot use. */
-function isLocalName(name: string): boolean {
-  return /^(.+\.)?localhost\.?$/.test(name) || isIP(name.replace(/^\[|\]$/g, '')) !== 0
 }

@@ -25,7 +25,10 @@ export function tokenRoute(auth: Auth): Route<unknown> {
     path: '/token',
     summary: 'Issues a token to use instead of user and password',
     query: {
-      lifetime: durationParameter('for', 'Time until the token expires, such as `12h`; by default it does not')
+      lifetime: durationParameter(
+        'for',
+        'Time until the token expires, such as `12h`; by default it does not. It never outlives the token of this request'
+      )
     },
     responses: [{ status: 200, doc: 'The token', type: 'Token' }],
     errors: { 400: 'The duration is malformed', 401: 'No users are configured, or the credentials are wrong' },

@@ -1,12 +1,13 @@
 import type { ServerResponse } from 'node:http'
 import type { Reply } from './reply.ts'
 import type { HttpRequest } from './request.ts'
-import type { Route } from './route.ts'
+import type { Route, RouteDoc } from './route.ts'
 
 /** A request and its response. */
 export interface Exchange {
   readonly request: HttpRequest
   readonly response: ServerResponse
+  readonly route?: Pick<RouteDoc, 'isExtension'> | undefined
 }
 
 /** An exchange whose route was looked up. */

@@ -1,10 +1,10 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, isLocalAddress } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
 import { AddressListener, messageOf } from '@ipfs-cluster/utils'
-import type { Logger, Tracer } from '@ipfs-cluster/utils'
-import { AccessLog } from './access-log.ts'
+import type { Logger, RepeatingTask, Tracer } from '@ipfs-cluster/utils'
+import { AccessLog, redactTarget } from './access-log.ts'
 import { ABORT_GRACE, DEFAULT_READ_HEADER_TIMEOUT, DEFAULT_STOP_GRACE } from './defaults.ts'
 import type { RoutedExchange } from './exchange.ts'
 import { InFlight } from './in-flight.ts'
@@ -12,14 +12,14 @@ import type { HttpApi, HttpApiInit, HttpServerComponents, Libp2pHost } from './i
 import { Libp2pListener } from './libp2p-listener.ts'
 import { SocketListener } from './listener.ts'
 import type { ConnectionListener } from './listener.ts'
-import { createNodeServer } from './node-server.ts'
+import { createNodeServer, replaceCertificate } from './node-server.ts'
 import { ownHost } from './own-host.ts'
 import { normalizeTarget, queryOf } from './paths.ts'
 import { PipelineQueue } from './pipelining.ts'
 import { RequestMetrics } from './request-metrics.ts'
 import type { Router } from './router.ts'
 import type { StreamSocket } from './stream-socket.ts'
-import { acceptTls, readTlsFiles } from './tls.ts'
+import { acceptTls, readTlsFiles, tlsReloader } from './tls.ts'
 import type { TlsFiles } from './tls.ts'
 import { traceRequest } from './trace-request.ts'
 
@@ -28,6 +28,8 @@ export interface RequestHandler<C> {
   /** Section of `service.json`, which is also the name in the log. */
   readonly name: string
   readonly router: Router<C>
+  /** How to turn on authentication, for the log; undefined if it is on. */
+  readonly openAdvice?: string | undefined
   /** Handling of paths that end in a slash. @default `redirect` to the path without it */
   readonly trailingSlash?: 'redirect' | 'keep'
   /** Log line for an address that the server listens at. */
@@ -54,6 +56,7 @@ export class HttpServer<C> implements HttpApi {
   #libp2p: Libp2pListener | undefined
   #servers: readonly Server[] = []
   #accessLog: AccessLog | undefined
+  #tlsReloader: RepeatingTask | undefined
   #closing = new AbortController()
 
   constructor(
@@ -93,12 +96,15 @@ export class HttpServer<C> implements HttpApi {
       throw err
     }
     this.#logAddresses()
+    this.#warnIfOpen()
+    if (tls !== undefined) this.#reloadTls(server, tls)
   }
 
   async stop(): Promise<void> {
     const servers = this.#servers
     if (servers.length === 0) return
     this.#servers = []
+    await this.#tlsReloader?.stop()
     await this.#addressListener?.stop()
     const listeners = this.#libp2p === undefined ? this.#listeners : [...this.#listeners, this.#libp2p]
     const closed = Promise.all(listeners.map((listener) => listener.close()))
@@ -148,6 +154,24 @@ export class HttpServer<C> implements HttpApi {
     for (const address of this.libp2pAddresses) this.#logger.info(`        ${address}`)
   }
 
+  #warnIfOpen(): void {
+    const { httpListenMultiaddress, libp2pListenMultiaddress = [] } = this.#init
+    const { openAdvice } = this.#handler
+    const exposed = [...httpListenMultiaddress, ...libp2pListenMultiaddress].filter((each) => !isLocalAddress(each))
+    if (openAdvice === undefined || exposed.length === 0) return
+    this.#logger.warn(
+      `listening at ${exposed.join(', ')} without authentication: anyone who can connect can change the pinset. ` +
+        `${openAdvice}, or restrict access to the port`
+    )
+  }
+
+  #reloadTls(server: Server, current: TlsFiles): void {
+    const { sslCertFile: certFile = '', sslKeyFile: keyFile = '' } = this.#init
+    const onChange = (files: TlsFiles): void => replaceCertificate(server, files)
+    this.#tlsReloader = tlsReloader({ certFile, keyFile, current, onChange, log: this.#logger })
+    this.#tlsReloader.start()
+  }
+
   async #readTls(): Promise<TlsFiles | undefined> {
     const { sslCertFile: cert = '', sslKeyFile: key = '' } = this.#init
     if (cert === '' && key === '') return undefined
@@ -175,7 +199,7 @@ export class HttpServer<C> implements HttpApi {
       // Health probes come every few seconds and change nothing.
       if (exchange.route?.isOpen !== true) this.#accessLog?.write(raw, target, response, size)
     } catch (err) {
-      this.#logger.error(`cannot respond to ${method} ${target}: ${messageOf(err)}`)
+      this.#logger.error(`cannot respond to ${method} ${redactTarget(target)}: ${messageOf(err)}`)
       response.destroy()
     }
   }

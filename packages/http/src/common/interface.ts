@@ -23,7 +23,7 @@ export interface HttpApiInit {
   id?: string
   /** Private key of that host: the protobuf of libp2p in base64. */
   privateKey?: string
-  /** File with the TLS certificate in PEM; needs `sslKeyFile`. @default plain HTTP */
+  /** File with the TLS certificate in PEM; needs `sslKeyFile`. Both are reloaded when they change. @default plain HTTP */
   sslCertFile?: string
   /** File with the private key of the certificate in PEM. */
   sslKeyFile?: string
@@ -56,8 +56,10 @@ export interface HttpApiInit {
   /** Milliseconds for which a browser may cache a preflight response. @default 0 */
   corsMaxAge?: number
   /**
-   * Host names, besides `localhost` and IP addresses, that browsers may use on the loopback interface while there is no
-   * authentication. A reverse proxy on the same machine needs its name here if it passes on the `Host` header.
+   * Host names, besides `localhost` and IP addresses, that browsers may use while there is no authentication; `*`
+   * allows all. A reverse proxy needs its name here if it passes on the `Host` header.
+   *
+   * @default none
    */
   allowedHosts?: readonly string[]
   /** Milliseconds that responses in flight get to end when the server stops. @default 5000 */

@@ -10,29 +10,38 @@ const HASHES: ReadonlyMap<unknown, string> = new Map([
 const HEADER = encode('{"alg":"HS256","typ":"JWT"}')
 
 /**
- * Issues a token. Without a lifetime it has no claim but the user name, as in the Go release: it is always the same and
+ * Issues a token. Without an expiry it has no claim but the user name, as in the Go release: it is always the same and
  * does not expire.
  *
- * @param lifetime - milliseconds until it expires
+ * @param expiry - seconds since the Unix epoch
  */
-export function signToken(issuer: string, password: string, lifetime?: number): string {
-  const expiry = lifetime === undefined ? {} : { exp: Math.ceil((Date.now() + lifetime) / 1000) }
-  const content = `${HEADER}.${encode(JSON.stringify({ iss: issuer, ...expiry }))}`
+export function signToken(issuer: string, password: string, expiry: number = Infinity): string {
+  const claims = expiry === Infinity ? { iss: issuer } : { iss: issuer, exp: expiry }
+  const content = `${HEADER}.${encode(JSON.stringify(claims))}`
   return `${content}.${createHmac('sha256', password).update(content).digest('base64url')}`
 }
 
+/** Claims of a token with a valid signature. */
+interface VerifiedToken {
+  readonly user: string
+  /** Seconds since the Unix epoch; `Infinity` if the token does not expire. */
+  readonly expiry: number
+  /** False if the token has expired, or is not valid yet. */
+  readonly isTimely: boolean
+}
+
 /**
- * Verifies a token.
+ * Verifies the signature of a token.
  *
  * @param passwordOf - returns the password of the user that the token names
  * @param now - seconds since the Unix epoch
- * @returns the user name; undefined if the token is not valid
+ * @returns undefined if the token is malformed or its signature is wrong
  */
 export function verifyToken(
   token: string,
   passwordOf: (user: string) => string | undefined,
   now: number = Date.now() / 1000
-): string | undefined {
+): VerifiedToken | undefined {
   const [head, body, signature, more] = token.split('.')
   if (head === undefined || body === undefined || signature === undefined || more !== undefined) return undefined
   const hash = HASHES.get(decode(head)?.['alg'])
@@ -45,13 +54,9 @@ export function verifyToken(
   const expected = createHmac(hash, password).update(`${head}.${body}`).digest()
   const given = Buffer.from(signature, 'base64url')
   if (given.length !== expected.length || !timingSafeEqual(given, expected)) return undefined
-  return isTimely(claims, now) ? issuer : undefined
-}
-
-function isTimely(claims: Record<string, unknown>, now: number): boolean {
   const { exp = Infinity, nbf = 0, iat = 0 } = claims
-  if (typeof exp !== 'number' || typeof nbf !== 'number' || typeof iat !== 'number') return false
-  return now < exp && now >= nbf && now >= iat
+  if (typeof exp !== 'number' || typeof nbf !== 'number' || typeof iat !== 'number') return undefined
+  return { user: issuer, expiry: exp, isTimely: now < exp && now >= nbf && now >= iat }
 }
 
 function encode(text: string): string {

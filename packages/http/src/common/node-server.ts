@@ -1,6 +1,6 @@
 import { createServer } from 'node:http'
 import type { RequestListener, Server, ServerOptions } from 'node:http'
-import { createServer as createTlsServer } from 'node:https'
+import { createServer as createTlsServer, Server as TlsServer } from 'node:https'
 import type { Socket } from 'node:net'
 import { respondToClientError } from './client-error.ts'
 import {
@@ -13,6 +13,8 @@ import {
 import type { HttpApiInit } from './interface.ts'
 import type { TlsFiles } from './tls.ts'
 
+const MIN_TLS_VERSION = 'TLSv1.2'
+
 /**
  * A server of node:http that does not listen: its event `connection` takes connections from any number of listeners, and
  * libp2p streams.
@@ -22,11 +24,16 @@ export function createNodeServer(init: HttpApiInit, tls: TlsFiles | undefined, o
   const server =
     tls === undefined
       ? createServer(options, onRequest)
-      : createTlsServer({ ...options, ...tls, minVersion: 'TLSv1.2' }, onRequest)
+      : createTlsServer({ ...options, ...tls, minVersion: MIN_TLS_VERSION }, onRequest)
   server.on('clientError', (error, socket) => respondToClientError(error, socket as Socket))
   // Starts the timer of node:http that closes connections whose header block does not arrive in time.
   server.emit('listening')
   return server
+}
+
+/** Makes a TLS server use another certificate for new connections. */
+export function replaceCertificate(server: Server, tls: TlsFiles): void {
+  if (server instanceof TlsServer) server.setSecureContext({ ...tls, minVersion: MIN_TLS_VERSION })
 }
 
 function serverOptions(init: HttpApiInit): ServerOptions {

@@ -2,6 +2,8 @@ import type { QueryParams } from '@ipfs-cluster/api'
 import type { HttpRequest } from './request.ts'
 import type { HeaderList, Reply } from './reply.ts'
 
+const NDJSON = 'application/x-ndjson'
+
 export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
 
 /** Type of a parameter; `openapi/document.ts` has the schema of each. */
@@ -42,7 +44,7 @@ export interface ResponseDoc {
   readonly type?: string
   /** `lines`: a document on each line, and the trailer `X-Stream-Error`. @default document */
   readonly form?: 'document' | 'list' | 'map' | 'lines'
-  /** @default `application/json` */
+  /** @default `application/json`; for lines of a route that the Go release lacks, `application/x-ndjson` */
   readonly contentType?: string
   /** Response headers for clients, with their meaning. */
   readonly headers?: Readonly<Record<string, string>>
@@ -120,15 +122,21 @@ export function route<C>(): <
     const query: QueryGroups = definition.query ?? {}
     const paramEntries = Object.entries(params)
     const queryEntries = Object.entries(query)
+    // The Go release labels lines as JSON, which validators and generated clients cannot parse.
+    const isExtension = definition.isExtension === true
     return {
       ...definition,
+      responses: definition.responses.map((doc) =>
+        isExtension && doc.form === 'lines' ? { contentType: NDJSON, ...doc } : doc
+      ),
       pathParameters: paramEntries.map(([name, parameter]) => ({ ...parameter, name })),
       queryParameters: queryEntries.flatMap(([, group]) => group.parameters),
-      handle(context, request) {
+      async handle(context, request) {
         const values: Record<string, unknown> = {}
         for (const [name, parameter] of paramEntries) values[name] = parameter.read(request.params[name] ?? '')
         for (const [name, group] of queryEntries) values[name] = group.read(request.query)
-        return definition.handle(context, values as Parameters<typeof definition.handle>[1], request)
+        const reply = await definition.handle(context, values as Parameters<typeof definition.handle>[1], request)
+        return isExtension && reply.kind === 'lines' ? { contentType: NDJSON, ownContentType: true, ...reply } : reply
       }
     }
   }

@@ -1,14 +1,19 @@
+import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import type { Socket } from 'node:net'
 import { createSecureContext } from 'node:tls'
 import { ClusterError } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/utils'
+import { messageOf, RepeatingTask } from '@ipfs-cluster/utils'
+import type { Logger } from '@ipfs-cluster/utils'
 
 /** TLS certificate and private key in PEM. */
 export interface TlsFiles {
   readonly cert: Buffer
   readonly key: Buffer
 }
+
+/** Milliseconds between two reads of the files. */
+const RELOAD_INTERVAL = 1000
 
 /** First byte of a TLS handshake record. */
 const HANDSHAKE = 0x16
@@ -22,12 +27,65 @@ const NOT_TLS = 'HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to 
  */
 export async function readTlsFiles(certFile: string, keyFile: string): Promise<TlsFiles> {
   try {
-    const [cert, key] = await Promise.all([readFile(certFile), readFile(keyFile)])
-    createSecureContext({ cert, key })
-    return { cert, key }
+    return checked(await readPair(certFile, keyFile))
   } catch (cause) {
     throw new ClusterError('ERR_TLS_FILES', `error loading TLS certificate/key: ${messageOf(cause)}`, { cause })
   }
+}
+
+export interface TlsReloaderInit {
+  readonly certFile: string
+  readonly keyFile: string
+  /** Content that is being served. */
+  readonly current: TlsFiles
+  readonly log: Logger
+  /** Milliseconds between two reads of the files. @default 1000 */
+  readonly interval?: number
+  /** Receives a new pair that is valid. */
+  onChange(files: TlsFiles): void
+}
+
+/**
+ * Creates a task that reloads a certificate and its key when their content changes. It polls, because file system events
+ * miss swapped symbolic links, as in Kubernetes volumes, and network file systems. An invalid pair is logged once.
+ */
+export function tlsReloader(init: TlsReloaderInit): RepeatingTask {
+  const { certFile, keyFile, log, interval = RELOAD_INTERVAL } = init
+  let { current } = init
+  let previous = current
+  return new RepeatingTask({
+    interval,
+    delay: interval,
+    run: async () => {
+      const files = await readPair(certFile, keyFile)
+      // Two equal reads, since a chain that is half written may be valid.
+      const isSettled = isSame(files, previous)
+      previous = files
+      if (!isSettled || isSame(files, current)) return
+      init.onChange(checked(files))
+      current = files
+      log.info(`reloaded the TLS certificate ${certFile}; it expires on ${new X509Certificate(files.cert).validTo}`)
+    },
+    onError: (err) =>
+      log.warn(
+        `cannot reload the TLS certificate: ${messageOf(err)}. Serving the previous one until ${certFile} and ${keyFile} are a valid pair`
+      )
+  })
+}
+
+async function readPair(certFile: string, keyFile: string): Promise<TlsFiles> {
+  return { cert: await readFile(certFile), key: await readFile(keyFile) }
+}
+
+function checked(files: TlsFiles): TlsFiles {
+  createSecureContext(files)
+  // OpenSSL accepts a key of another algorithm than that of the certificate, and then fails every handshake.
+  if (new X509Certificate(files.cert).checkPrivateKey(createPrivateKey(files.key))) return files
+  throw new Error('the private key does not match the certificate')
+}
+
+function isSame(a: TlsFiles, b: TlsFiles): boolean {
+  return a.cert.equals(b.cert) && a.key.equals(b.key)
 }
 
 /**

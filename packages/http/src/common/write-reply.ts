@@ -4,7 +4,7 @@ import { FRAMED_STREAM_TYPE } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/utils'
 import { LINGER_TIMEOUT } from './defaults.ts'
 import type { Exchange } from './exchange.ts'
-import { failure, ItemsLeftOutError, messagesOf } from './failure.ts'
+import { failure, ItemsLeftOutError, levelOf, messagesOf, statusOf } from './failure.ts'
 import type { ErrorBody } from './failure.ts'
 import { StreamWriter } from './stream-writer.ts'
 import type { BytesReply, DocumentReply, LinesReply, Reply } from './reply.ts'
@@ -28,8 +28,8 @@ export interface ReplyDefaults {
   corsHeaders(request: IncomingMessage): readonly string[]
   /** Headers about the state of the peer. */
   stateHeaders?(request: IncomingMessage): readonly string[]
-  /** Called with each error of a stream whose status was sent already. */
-  onStreamError(message: string): void
+  /** Called with each error of a stream, and the level to log it at. */
+  onStreamError(message: string, level: 'debug' | 'error'): void
 }
 
 /**
@@ -106,8 +106,8 @@ async function writeStream(defaults: ReplyDefaults, exchange: Exchange, reply: S
   } catch (err) {
     if (isDisconnected(response)) return writer.bytes
     errors = messagesOf(err)
-    for (const message of errors) defaults.onStreamError(message)
-    if (!response.headersSent) return writeFailure(defaults, exchange, reply, errors[0] ?? messageOf(err))
+    for (const message of errors) defaults.onStreamError(message, response.headersSent ? 'error' : levelOf(err))
+    if (!response.headersSent) return writeFailure(defaults, exchange, reply, err)
     if (mustReset(reply, ending, err)) reset(request.raw, response)
   }
   if (isDisconnected(response)) return writer.bytes
@@ -154,12 +154,14 @@ async function writeFailure(
   defaults: ReplyDefaults,
   exchange: Exchange,
   reply: StreamReply,
-  message: string
+  err: unknown
 ): Promise<number> {
-  const { request, response } = exchange
-  const error = failure(defaults.errorBody, 500, message)
+  const { request, response, route } = exchange
+  const isExtension = route?.isExtension === true
+  const [message = messageOf(err)] = messagesOf(err)
+  const error = failure(defaults.errorBody, isExtension ? statusOf(err, route) : 500, message)
   // The headers of bytes describe the content, and would let caches keep the error.
-  const head = headOf(defaults, exchange, reply.kind === 'lines' ? reply : error)
+  const head = headOf(defaults, exchange, reply.kind === 'lines' && !isExtension ? reply : error)
   response.writeHead(error.status, [...head, ...trailerHeader(request.raw)]).write(error.body)
   await end(request.raw, response)
   return Buffer.byteLength(error.body)

@@ -8,9 +8,17 @@ import type { NodeHeaders } from './node-headers.ts'
  */
 export async function isCrossOrigin(request: IncomingMessage, node: Pick<NodeHeaders, 'allows'>): Promise<boolean> {
   const { origin, referer, 'user-agent': agent = '' } = request.headers
-  if (origin === undefined && referer === undefined) return agent.startsWith('Mozilla')
+  if (origin === undefined && referer === undefined) return agent.startsWith('Mozilla') || isDisguisedPage(request)
   if (origin !== undefined && !(await node.allows(request, origin))) return true
   return referer !== undefined && !(await node.allows(request, originOf(referer)))
+}
+
+/**
+ * In Firefox a page can replace `User-Agent` and omit `Referer`, and a GET for its own host name, as in DNS rebinding, has
+ * no `Origin`. It cannot remove `Accept-Language`. Node's `fetch` sends that too, but with `Sec-Fetch-Mode`.
+ */
+function isDisguisedPage({ method, headers }: IncomingMessage): boolean {
+  return method === 'GET' && headers['accept-language'] !== undefined && headers['sec-fetch-mode'] === undefined
 }
 
 function originOf(url: string): string {

@@ -5,7 +5,7 @@ import type { ProxiedCluster } from './route.ts'
 /** The `ipfsproxy` section of `service.json`. */
 export interface IpfsProxyInit extends Pick<
   HttpApiInit,
-  'readTimeout' | 'readHeaderTimeout' | 'writeTimeout' | 'idleTimeout' | 'maxHeaderBytes' | 'stopGrace'
+  'readTimeout' | 'readHeaderTimeout' | 'writeTimeout' | 'idleTimeout' | 'maxHeaderBytes' | 'stopGrace' | 'allowedHosts'
 > {
   /**
    * Addresses to listen at: `/ip4/...`, `/ip6/...` and `/dns4/...` with `/tcp/<port>`, or `/unix/<path>`. Port 0 takes any

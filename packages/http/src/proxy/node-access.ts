@@ -1,9 +1,16 @@
+import type { Logger } from '@ipfs-cluster/utils'
 import { failure } from '../common/failure.ts'
+import { LoginThrottle, TOO_MANY_LOGINS } from '../common/login-throttle.ts'
 import type { Reply } from '../common/reply.ts'
 import type { HttpRequest } from '../common/request.ts'
 import { proxyErrorBody } from './failure.ts'
 import { credentialsOf } from './proxied-node.ts'
 import type { ProxiedNode } from './proxied-node.ts'
+
+const THROTTLED = failure(proxyErrorBody, TOO_MANY_LOGINS.status, TOO_MANY_LOGINS.message, TOO_MANY_LOGINS.headers)
+
+/** Kubo allows this command with any valid credentials. */
+const ANY_USER = '/api/v0/version'
 
 /**
  * Applies the access rules of the node (Kubo's `API.Authorizations`) to commands that the cluster serves. Results are
@@ -11,11 +18,36 @@ import type { ProxiedNode } from './proxied-node.ts'
  */
 export class NodeAccess {
   readonly #node: ProxiedNode
+  readonly #throttle: LoginThrottle
   #requiresAuth: boolean
 
-  constructor(node: ProxiedNode, requiresAuth: boolean) {
+  constructor(node: ProxiedNode, requiresAuth: boolean, log: Logger) {
+    this.#throttle = new LoginThrottle({ log })
     this.#node = node
     this.#requiresAuth = requiresAuth
+  }
+
+  /**
+   * Throttles the guessing of credentials, for relayed commands too.
+   *
+   * @returns the response for a request that is refused; otherwise undefined, and its status must go to {@link record}
+   */
+  async throttle({ raw, signal }: HttpRequest): Promise<Reply | undefined> {
+    if (!this.#throttle.mustWait(raw)) return undefined
+    if (!(await this.#throttle.turn(raw, signal))) return THROTTLED
+    // If the node is down, the request itself reports that.
+    const response = await this.#node.probe(ANY_USER, credentialsOf(raw)).catch(() => undefined)
+    if (response === undefined || !isDenial(response.status)) return undefined
+    this.#throttle.fail(raw)
+    return THROTTLED
+  }
+
+  /** Counts the outcome of a request with credentials. */
+  record({ raw, url }: HttpRequest, status: number): void {
+    if (raw.headers.authorization === undefined) return
+    if (isDenial(status)) this.#throttle.fail(raw)
+    // Kubo serves other paths without checking credentials.
+    else if (status === 200 && url.startsWith('/api/v0/')) this.#throttle.succeed(raw)
   }
 
   /** @returns the response for a request that is denied; otherwise undefined */
@@ -29,7 +61,7 @@ export class NodeAccess {
     }
     const { status, headers, text } = response
     if (status < 300) return undefined
-    if (status !== 401 && status !== 403) return this.#unverified(`status ${status}`)
+    if (!isDenial(status)) return this.#unverified(`status ${status}`)
     this.#requiresAuth = true
     const challenge = [headers['www-authenticate'] ?? []].flat().flatMap((value) => ['WWW-Authenticate', value])
     return { kind: 'document', status, contentType: 'text/plain; charset=utf-8', headers: challenge, body: text }
@@ -41,4 +73,8 @@ export class NodeAccess {
     const message = `cannot verify credentials with the IPFS node: ${reason}; retry when the node is up`
     return failure(proxyErrorBody, 502, message)
   }
+}
+
+function isDenial(status: number): boolean {
+  return status === 401 || status === 403
 }

@@ -2,7 +2,7 @@ import type { IncomingMessage } from 'node:http'
 import { ClusterError, quote } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
 import { answerContent } from '@ipfs-cluster/ipfs-node/content'
-import { messageOf } from '@ipfs-cluster/utils'
+import { checkBrowserHost, limitedLogger, messageOf } from '@ipfs-cluster/utils'
 import type { ComponentLogger, Logger } from '@ipfs-cluster/utils'
 import { redactTarget } from '../common/access-log.ts'
 import type { Exchange, RoutedExchange } from '../common/exchange.ts'
@@ -40,12 +40,17 @@ const METHODS: readonly Method[] = ['POST', 'PUT', 'GET']
 /** Longest delay of a timer in Node, in milliseconds. */
 const MAX_TIMER = 2 ** 31 - 1
 
+const REFUSALS_PER_MINUTE = 2
+
 /** Sends commands about pins to the cluster and all others to the IPFS node. */
 export class ProxyHandler implements RequestHandler<ProxyContext> {
   readonly name = 'ipfsproxy'
   readonly trailingSlash = 'keep'
   readonly router = new Router(ipfsProxyRoutes.flatMap((route) => METHODS.map((method) => ({ ...route, method }))))
+  readonly openAdvice: string | undefined
+  readonly #allowedHosts: readonly string[] | undefined
   readonly #logger: Logger
+  readonly #refusalLog: Logger
   readonly #nodeAddress: Multiaddr
   readonly #node: ProxiedNode
   readonly #headers: NodeHeaders
@@ -56,6 +61,10 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
   /** @throws ClusterError `ERR_BAD_MULTIADDR` for the address of the node */
   constructor(init: IpfsProxyInit, cluster: ProxiedCluster, logger: ComponentLogger) {
     this.#logger = logger.forComponent(this.name)
+    this.#refusalLog = limitedLogger(this.#logger, REFUSALS_PER_MINUTE, () => performance.now())
+    const requiresAuth = init.nodeRequiresAuth ?? false
+    this.openAdvice = requiresAuth ? undefined : 'Set API.Authorizations in Kubo and ipfshttp.auth_secret'
+    this.#allowedHosts = requiresAuth ? ['*'] : init.allowedHosts
     this.#nodeAddress = init.nodeMultiaddress ?? DEFAULT_NODE_MULTIADDRESS
     this.#node = new ProxiedNode(this.#nodeAddress, init.nodeHttps ?? false)
     this.#headers = new NodeHeaders(this.#node, {
@@ -63,7 +72,7 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
       path: init.extractHeadersPath ?? DEFAULT_EXTRACT_HEADERS_PATH,
       ttl: init.extractHeadersTtl ?? DEFAULT_EXTRACT_HEADERS_TTL
     })
-    this.#access = new NodeAccess(this.#node, init.nodeRequiresAuth ?? false)
+    this.#access = new NodeAccess(this.#node, requiresAuth, this.#logger)
     this.#context = { cluster, node: this.#node, logger: this.#logger, onUnknownOption: this.#warnOfOption.bind(this) }
   }
 
@@ -72,8 +81,13 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
   }
 
   async handle(exchange: RoutedExchange<ProxyContext>): Promise<number> {
-    const size = await this.#serve(exchange)
-    await discardBody(exchange.request.raw)
+    const { request, response, redirect } = exchange
+    const { raw } = request
+    const refusal = missingHost(raw) ?? this.#checkHost(raw) ?? redirect ?? (await this.#access.throttle(request))
+    const size = await (refusal === undefined ? this.#serve(exchange) : writeReply(this.#defaults(), exchange, refusal))
+    // Without a response, the status is only the default of node:http.
+    if (refusal === undefined && response.headersSent) this.#access.record(request, response.statusCode)
+    await discardBody(raw)
     return size
   }
 
@@ -81,10 +95,13 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
     await this.#node.close()
   }
 
+  #checkHost(request: IncomingMessage): Reply | undefined {
+    const reason = checkBrowserHost(request, this.name, this.#allowedHosts)
+    return reason === undefined ? undefined : failure(proxyErrorBody, 403, reason)
+  }
+
   async #serve(exchange: RoutedExchange<ProxyContext>): Promise<number> {
-    const { request, target, redirect, route } = exchange
-    const refusal = missingHost(request.raw) ?? redirect
-    if (refusal !== undefined) return writeReply(this.#defaults(), exchange, refusal)
+    const { request, target, route } = exchange
     if (route === undefined || storesWithoutPin(route, request)) {
       const blocksOf = await this.#incompleteContent(request, target)
       return blocksOf === undefined ? this.#relay(exchange, target) : this.#readContent(exchange, blocksOf)
@@ -119,7 +136,9 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
     const denied = await this.#access.check(request)
     if (denied !== undefined) return denied
     if (!(await isCrossOrigin(raw, this.#headers))) return undefined
-    this.#logger.warn(`refused a request for ${redactTarget(url)} from a page of ${raw.headers.origin ?? 'no origin'}`)
+    this.#refusalLog.warn(
+      `refused a request for ${redactTarget(url)} from a page of ${raw.headers.origin ?? 'no origin'}`
+    )
     return FORBIDDEN
   }
 
@@ -175,7 +194,7 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
       headers: ['Server', SERVER],
       errorBody: proxyErrorBody,
       corsHeaders: () => headers,
-      onStreamError: (message) => this.#logger.error(`response cut short: ${message}`)
+      onStreamError: (message, level) => this.#logger[level](`response cut short: ${message}`)
     }
   }
 }

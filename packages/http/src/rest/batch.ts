@@ -42,7 +42,10 @@ async function changeLine(cluster: BatchCluster, line: TextLine, signal: AbortSi
     return encodeBatchResultLine({ line: line.number, ...(await change(cluster, line, { signal })) })
   } catch (err) {
     signal.throwIfAborted()
-    return encodeBatchResultLine({ line: line.number, error: { code: statusOf(err), message: messageOf(err) } })
+    return encodeBatchResultLine({
+      line: line.number,
+      error: { code: statusOf(err, { isExtension: true }), message: messageOf(err) }
+    })
   }
 }
 

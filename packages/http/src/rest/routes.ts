@@ -1,6 +1,7 @@
 import type { Cluster } from '@ipfs-cluster/core/cluster'
 import { Auth } from '../common/auth.ts'
 import { healthRoute, tokenRoute } from '../common/common-routes.ts'
+import { nullLogger } from '@ipfs-cluster/utils'
 import type { PeerLog } from '@ipfs-cluster/utils'
 import type { Route } from '../common/route.ts'
 import type { EventFeed } from './events/index.ts'
@@ -51,5 +52,8 @@ export function restRoutes(feed: EventFeed, { log, settings }: RestRoutesInit = 
     eventRoute(feed),
     ...logRoutes(log)
   ]
-  return [...routes, openApiRoute([...routes, tokenRoute(new Auth(null)), healthRoute])]
+  return [
+    ...routes,
+    openApiRoute([...routes, tokenRoute(new Auth(null, nullLogger.forComponent('restapi'))), healthRoute])
+  ]
 }

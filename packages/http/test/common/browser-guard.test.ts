@@ -1,7 +1,11 @@
 import { describe, expect, it } from '@jest/globals'
+import type { IncomingMessage } from 'node:http'
+import { BrowserGuard } from '../../src/common/browser-guard.ts'
+import { Cors } from '../../src/common/cors.ts'
 import type { HttpApiInit } from '../../src/index.ts'
 import { EventFeed, restRoutes } from '../../src/rest/index.ts'
 import { FakeCluster } from '../fake-cluster.ts'
+import { serveProxy } from '../proxy/serve-proxy.ts'
 import { serve } from '../serve.ts'
 import type { Served } from '../serve.ts'
 
@@ -136,7 +140,7 @@ describe('a route that the Go release does not have', () => {
   })
 })
 
-describe('a browser on the loopback interface', () => {
+describe('a browser', () => {
   it.each<[host: string, status: number]>([
     ['evil.example:9094', 403],
     ['localhost.evil.example', 403],
@@ -145,6 +149,7 @@ describe('a browser on the loopback interface', () => {
     ['peer1.localhost', 200],
     ['127.0.0.1:9094', 200],
     ['[::1]:9094', 200],
+    ['cluster.example.:443', 200],
     ['cluster.example', 200]
   ])('that requests the host %s gets %i', async (Host, status) => {
     await using served = await serve({ allowedHosts: ['Cluster.example'] })
@@ -152,6 +157,32 @@ describe('a browser on the loopback interface', () => {
     expect(await statusOf(served, 'GET', '/id', { Host, 'User-Agent': AGENT })).toBe(status)
     expect(await statusOf(served, 'POST', `/pins/${CID}`, page)).toBe(status)
     expect(await statusOf(served, 'GET', '/id', { Host, 'User-Agent': 'curl/8.5.0' })).toBe(200)
+  })
+
+  it('is refused behind the published port of a container too', () => {
+    const cors = new Cors({ httpListenMultiaddress: [] })
+    const guard = new BrowserGuard({ section: 'restapi', cors, auth: { isOpen: true }, allowedHosts: [] })
+    const request = { socket: { localAddress: '172.17.0.2' }, headers: { host: 'evil.example', 'user-agent': AGENT } }
+    expect(guard.check(request as IncomingMessage, undefined)).toContain('restapi.allowed_hosts')
+  })
+
+  it('is not confused with PowerShell or an uptime monitor', async () => {
+    await using served = await serve()
+    const Host = 'cluster.example'
+    expect(
+      await statusOf(served, 'GET', '/id', { Host, 'User-Agent': 'Mozilla/5.0 (Windows NT 10.0) PowerShell/7.4.1' })
+    ).toBe(200)
+    expect(await statusOf(served, 'GET', '/health', asBrowser({ Host }))).toBe(204)
+  })
+
+  it('needs an allowed host name for the IPFS proxy, and cannot pose as a program', async () => {
+    await using served = await serveProxy({ allowedHosts: ['cluster.example'] })
+    served.node.on('id', (_request, response) => response.end())
+    const relayed = async (Host: string): Promise<number> =>
+      (await served.send('id', { headers: asBrowser({ Host }) })).status
+    expect([await relayed('evil.example'), await relayed('cluster.example')]).toEqual([403, 200])
+    const headers = { Host: 'evil.example', 'User-Agent': 'curl', 'Accept-Language': 'en' }
+    expect((await served.send(`pin/add?arg=${CID}`, { method: 'GET', headers })).status).toBe(403)
   })
 
   it('may use any host name with authentication', async () => {

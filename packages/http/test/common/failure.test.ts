@@ -6,6 +6,7 @@ import type { HttpApi } from '../../src/index.ts'
 import { FakeCluster } from '../fake-cluster.ts'
 import { FakeNode } from '../proxy/fake-node.ts'
 import { send, targetOf } from '../raw-client.ts'
+import { serve } from '../serve.ts'
 
 const CID = 'bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy'
 const LISTEN = ['/ip4/127.0.0.1/tcp/0']
@@ -50,5 +51,30 @@ describe('the errors in the log', () => {
     const api = ipfsProxy({ listenMultiaddress: LISTEN, nodeMultiaddress: node.multiaddr })({ cluster, logger })
     expect(await failToPin(api, '/api/v0/pin/add?arg=')).toEqual([500, 500, 500])
     expect(errors).toEqual(['sending error response: it broke'])
+  })
+})
+
+describe("a client's mistake", () => {
+  it.each([
+    ['ERR_EXPIRED', 400],
+    ['ERR_FOLLOWER_MODE', 403],
+    ['ERR_NOT_ENOUGH_PEERS', 409],
+    ['ERR_DATASTORE', 500]
+  ] as const)('%s is %i on our routes, and 500 on those of the Go release', async (code, status) => {
+    await using served = await serve()
+    for (const call of ['pin', 'changePin']) served.cluster.failures.set(call, new ClusterError(code, 'no'))
+    const path = `/pins/${CID}`
+    expect((await served.send({ method: 'PATCH', path, body: '{"name":"a"}' })).status).toBe(status)
+    expect((await served.send({ method: 'POST', path })).status).toBe(500)
+  })
+
+  it('has its status if it ends a stream before the first line', async () => {
+    await using served = await serve()
+    served.cluster.erasure.check = async function* () {
+      yield await Promise.reject(new ClusterError('ERR_NOT_CODED', 'no'))
+    }
+    const { status, headers } = await served.send({ method: 'POST', path: `/erasure/${CID}/check` })
+    expect(status).toBe(404)
+    expect(headers).toContainEqual(['Content-Type', 'application/json'])
   })
 })

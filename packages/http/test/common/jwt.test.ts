@@ -7,18 +7,18 @@ describe('a token', () => {
       ['user', 'secret'],
       ['other', 'else']
     ])
-    const verify = (token: string): string | undefined => verifyToken(token, (name) => passwords.get(name))
+    const verify = (token: string): string | undefined => verifyToken(token, (name) => passwords.get(name))?.user
     expect(verify(signToken('user', 'secret'))).toBe('user')
     expect(verify(signToken('other', 'secret'))).toBeUndefined()
     expect(verify(signToken('nobody', 'secret'))).toBeUndefined()
   })
 
   it('is valid until it expires, if it has a lifetime', () => {
-    const token = signToken('user', 'secret', 3_600_000)
-    const after = (seconds: number): string | undefined =>
-      verifyToken(token, () => 'secret', Date.now() / 1000 + seconds)
-    expect(after(3_590)).toBe('user')
-    expect(after(3_610)).toBeUndefined()
+    const token = signToken('user', 'secret', Date.now() / 1000 + 3_600)
+    const after = (seconds: number): boolean | undefined =>
+      verifyToken(token, () => 'secret', Date.now() / 1000 + seconds)?.isTimely
+    expect(after(3_590)).toBe(true)
+    expect(after(3_610)).toBe(false)
   })
 
   it('is never valid for a user without a password, as anyone could sign it', () => {

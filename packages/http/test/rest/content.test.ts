@@ -142,8 +142,8 @@ describe('GET /content', () => {
       [`${root}/page.html/x`, 404, 'no link named "x"'],
       [`${root}?format=zip`, 400, 'unknown format'],
       [`${root}/page.html?format=list`, 400, 'is a file'],
-      [UNKNOWN, 504, `block ${UNKNOWN} is not available`],
-      [CBOR, 504, `block ${CBOR} is not available`],
+      [UNKNOWN, 404, `block ${UNKNOWN} is not available`],
+      [CBOR, 404, `block ${CBOR} is not available`],
       ['bafyqaaa', 400, 'not of a UnixFS']
     ] as const) {
       const response = await get(path)
@@ -151,6 +151,16 @@ describe('GET /content', () => {
       expect((JSON.parse(response.body) as { message: string }).message).toContain(message)
       expect(header(response, 'X-Content-Type-Options')).toBe('nosniff')
     }
+  })
+
+  it('returns 504 if no peer sends pinned content, and 404 for other content', async () => {
+    await using other = await serve()
+    other.cluster.source = new IpfsContent({ getBlock: () => Promise.reject(new DOMException('', 'TimeoutError')) })
+    const statuses = async (): Promise<number[]> =>
+      Promise.all(['content', 'ecget'].map(async (name) => (await other.send({ path: `/${name}/${UNKNOWN}` })).status))
+    expect(await statuses()).toEqual([404, 404])
+    await other.send({ method: 'POST', path: `/pins/${UNKNOWN}` })
+    expect(await statuses()).toEqual([504, 504])
   })
 
   it('reports a late error in a closing record if the client accepts one, or resets the connection', async () => {

@@ -20,6 +20,12 @@ const STREAM_ERROR =
   'Sent as a trailer: the reason if lines are missing; empty if the stream is complete. Where trailers are dropped, ' +
   `send \`Accept: ${FRAMED_STREAM_TYPE}\` to get frames and a closing record instead`
 
+/** Errors that any change can have on a route that the Go release lacks. */
+const CHANGE_ERRORS = {
+  400: 'The request is invalid, or this peer does not support it',
+  409: 'The state of the cluster does not allow the request; for example, it has too few peers'
+}
+
 const TYPES: Readonly<Record<ParameterType, Schema>> = {
   string: { type: 'string' },
   integer: { type: 'integer', format: 'int64' },
@@ -64,9 +70,13 @@ function pathOf({ path }: RouteDoc): string {
 function operation(route: DescribedRoute): JsonObject {
   const { name, summary, body, responses, errors, isOpen = false } = route
   const allErrors = {
+    ...(route.isExtension === true && route.method !== 'GET' && CHANGE_ERRORS),
     ...errors,
-    ...(!isOpen && { 401: errors[401] ?? 'The credentials are missing or wrong' }),
-    403: errors[403] ?? 'The request comes from a web page of another origin that is not allowed'
+    ...(!isOpen && {
+      401: errors[401] ?? 'The credentials are missing or wrong',
+      429: 'Too many logins have failed'
+    }),
+    403: errors[403] ?? 'The request comes from a web page that is not allowed, or this peer is read-only'
   }
   return {
     operationId: name,
@@ -108,7 +118,9 @@ function queryParameter(each: Parameter): JsonObject {
 
 function requestBody({ contentType, doc, type, optional = false }: BodyDoc): JsonObject {
   const schema = type === undefined ? { type: 'object' } : reference(type)
-  return { description: doc, required: !optional, content: { [contentType]: { schema } } }
+  // A single line is a JSON document, which tools without support for lines can send.
+  const single = contentType === 'application/x-ndjson' && { [JSON_TYPE]: { schema } }
+  return { description: doc, required: !optional, content: { [contentType]: { schema }, ...single } }
 }
 
 /** OpenAPI has one response for each status, which may have several forms. */

@@ -217,7 +217,7 @@ export const SCHEMAS: Readonly<Record<string, Schema>> = {
   ),
   GlobalRepoGC: object({ peer_map: map(ref('RepoGC')) }),
   RepoGC: object(
-    { peer: peerId, peername: text, keys: orNull(list(object({ key: cid }, { error: text }))) },
+    { peer: peerId, peername: text, keys: orNull(list(object({ key: orNull(cid) }, { error: text }))) },
     { error: text }
   ),
   ConnectGraph: object({

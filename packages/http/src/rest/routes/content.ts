@@ -1,10 +1,11 @@
 import { ClusterError, quote, splitIpfsPath } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/cluster'
 import type { ContentPath } from '@ipfs-cluster/ipfs-node/unixfs'
-import type { HeaderList } from '../../common/reply.ts'
+import type { HeaderList, Reply } from '../../common/reply.ts'
 import type { PathParameter, QueryGroup, Route } from '../../common/route.ts'
 import { contentReply } from '../content.ts'
 import type { ContentForm } from '../content.ts'
+import type { HttpRequest } from '../../common/request.ts'
 import { cidParameter } from '../parameters.ts'
 import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
 
@@ -55,6 +56,12 @@ function readFormat(text: string): ContentForm['format'] {
 /** Stored pages may come from anyone, and must not act as pages of this API. */
 const HEADERS: HeaderList = ['Content-Security-Policy', 'sandbox', 'X-Content-Type-Options', 'nosniff']
 
+const NOT_FOUND = 'No peer sent the content, and it is not pinned or the IPFS node reports that it does not exist'
+const TIMED_OUT = 'The content is pinned, but no peer sent it in time'
+
+/** Kubo's errors for a block that it neither has nor searches for. */
+const NO_SUCH_BLOCK = /block was not found locally|could not find/
+
 /** Content of the cluster, whichever peers have it. */
 export const contentRoute: Route<Cluster> = clusterRoute({
   name: 'content',
@@ -93,16 +100,16 @@ export const contentRoute: Route<Cluster> = clusterRoute({
   ],
   errors: {
     400: `${BAD_ARGUMENT}; or it is neither a file nor a folder`,
-    404: 'The folder has no such entry',
+    404: `${NOT_FOUND}; or the folder has no such entry`,
     416: 'The range is beyond the end of the file',
     500: FAILED,
-    504: 'No peer sent the content in time'
+    504: TIMED_OUT
   },
   handle: async (cluster, { path, form }, request) => {
     const { signal } = request
     const root = 'name' in path ? await cluster.resolve(`/ipns/${path.name}`, { signal }) : path.root
     const resolved: ContentPath = { namespace: 'ipfs', root, segments: path.segments }
-    const reply = await contentReply(cluster.content.open(root, { signal }), resolved, form, request)
+    const reply = await clusterContent(cluster, resolved, form, request)
     if (!('name' in path)) return reply
     // A name may point to other content later.
     return {
@@ -127,12 +134,30 @@ export const ecgetRoute: Route<Cluster> = clusterRoute({
   ],
   errors: {
     400: `${BAD_ARGUMENT}; or it is neither a file nor a folder`,
+    404: NOT_FOUND,
     500: FAILED,
-    504: 'No peer sent the content in time'
+    504: TIMED_OUT
   },
   handle: (cluster, { cid }, request) => {
     const path: ContentPath = { namespace: 'ipfs', root: cid, segments: [] }
     const form: ContentForm = { format: 'tar', filename: '', isDownload: false }
-    return contentReply(cluster.content.open(cid, { signal: request.signal }), path, form, request)
+    return clusterContent(cluster, path, form, request)
   }
 })
+
+/** Content that the cluster never pinned is the client's mistake, and no gateway timeout. */
+async function clusterContent(
+  cluster: Cluster,
+  path: ContentPath,
+  form: ContentForm,
+  request: HttpRequest
+): Promise<Reply> {
+  const { signal } = request
+  try {
+    return await contentReply(cluster.content.open(path.root, { signal }), path, form, request)
+  } catch (cause) {
+    if (!(cause instanceof ClusterError) || cause.code !== 'ERR_CONTENT_UNAVAILABLE') throw cause
+    if (!NO_SUCH_BLOCK.test(cause.message) && (await cluster.state.has(path.root, { signal }))) throw cause
+    throw new ClusterError('ERR_NO_FILE', cause.message, { cause })
+  }
+}

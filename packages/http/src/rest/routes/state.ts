@@ -31,7 +31,6 @@ export const stateRoutes: readonly Route<Cluster>[] = [
         status: 200,
         type: 'Pin',
         form: 'lines',
-        contentType: 'application/x-ndjson',
         doc: 'A pin on each line. A failure resets the connection, so that a part is not taken for the whole. Damaged pins are left out, and named in the trailer'
       },
       { status: 204, doc: 'The pinset is empty' }
@@ -39,8 +38,6 @@ export const stateRoutes: readonly Route<Cluster>[] = [
     errors: { 500: FAILED },
     handle: ({ state }, _values, { signal }) => ({
       ...lines(pinLines(state.listLines({ signal }))),
-      ownContentType: true,
-      contentType: 'application/x-ndjson',
       headers: ['Content-Disposition', 'attachment; filename="pinset.json"'],
       resetOnError: true
     })
