@@ -85,6 +85,7 @@ const PREREQUISITES = {
   prlimit: { ...debian('util-linux', 'prlimit'), isPossible: isLinux },
   prometheus: debian('prometheus', 'prometheus', 'promtool'),
   python: debian('python3'),
+  schemathesis: programs(['schemathesis'], pypi('schemathesis', '4.32.5')),
   strace: { ...debian('strace'), isPossible: isLinux },
   systemd: { ...debian('systemd', 'systemd-analyze', 'systemd-notify'), isPossible: isLinux },
   tar: debian('tar')

@@ -1,0 +1,74 @@
+import { randomInt } from 'node:crypto'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, it } from '@jest/globals'
+import { EventFeed, restRoutes } from '../../packages/http/src/rest/index.ts'
+import { FakeCluster } from '../../packages/http/test/fake-cluster.ts'
+import { needs } from '../../scripts/jest/needs.ts'
+import { pathOf } from '../../scripts/lib/testing/prerequisites.ts'
+import { TestCluster } from '../harness/cluster.ts'
+import { temporaryFolder } from '../harness/folder.ts'
+import { OUR_BINS } from '../harness/peer.ts'
+import { runProgram } from '../harness/process.ts'
+import { seeds } from '../harness/seeds.ts'
+
+/** Requests per operation. */
+const EXAMPLES = 40
+
+const HOOKS = join(import.meta.dirname, 'openapi-hooks.py')
+const CHECKS = 'not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance'
+
+/** Operations that keep the statuses of the Go release, which responds to some mistakes with 500. */
+const GO_OPERATIONS = restRoutes(new EventFeed(new FakeCluster()))
+  .filter(({ isExtension }) => isExtension !== true)
+  .map(({ name }) => name)
+
+/** Most generated CIDs and peer IDs are malformed, so some runs use real ones. */
+const RUNS = seeds({ first: randomInt(1_000_000), count: 1 }).flatMap((seed) =>
+  ['generated', 'existing', 'unknown'].map((ids) => ({ seed, ids }))
+)
+
+const UNKNOWN_CID = 'bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy'
+const UNKNOWN_PEER = '12D3KooWGbDyNsNKHX2oMkWd2P9cQ4sNCMWWPXb6LoVMKAD8WfUU'
+
+function configuration(parameters: Readonly<Record<string, string>>): string {
+  return [
+    '[parameters]',
+    // A log that is followed has no end.
+    ...Object.entries({ ...parameters, 'query.follow': 'false' }).map(([name, value]) => `"${name}" = "${value}"`),
+    '[[operations]]',
+    `include-operation-id = ${JSON.stringify(GO_OPERATIONS)}`,
+    'checks.not_a_server_error.enabled = false'
+  ].join('\n')
+}
+
+needs('schemathesis').describe('the REST API under Schemathesis', () => {
+  it.each(RUNS)('matches its OpenAPI document with $ids IDs (seed $seed)', async ({ seed, ids }) => {
+    using folder = temporaryFolder()
+    await using cluster = new TestCluster()
+    const peer = await cluster.add(OUR_BINS, { ipfsPort: undefined, env: { CLUSTER_IPFSNODE_PROFILE: 'offline' } })
+    const cid = (await peer.ctl('add', '-Q', '--wait', HOOKS)).stdout.trim()
+    const [someCid, somePeer] = ids === 'existing' ? [cid, peer.id] : [UNKNOWN_CID, UNKNOWN_PEER]
+    const parameters = { 'path.cid': someCid, 'path.path': someCid, 'path.peer': somePeer, 'query.peer': somePeer }
+    const config = join(folder.path, 'schemathesis.toml')
+    writeFileSync(config, configuration(ids === 'generated' ? {} : parameters))
+    // Events have no end. Unpinning would leave later operations without the pin.
+    const excluded = ['events', ...(ids === 'existing' ? ['unpin', 'unpinPath'] : [])]
+
+    const { code, stdout, stderr } = await runProgram(
+      pathOf('schemathesis'),
+      [
+        ...['--config-file', config, '--no-color', 'run', `${peer.rest}/openapi.json`, '--url', peer.rest],
+        ...['--checks', CHECKS, '--phases', 'fuzzing', '--max-examples', String(EXAMPLES), '--seed', String(seed)],
+        ...['--request-timeout', '30', '--generation-database', 'none', '--no-shrink', '--continue-on-failure'],
+        ...['--suppress-health-check', 'all', ...excluded.flatMap((name) => ['--exclude-operation-id', name])]
+      ],
+      { cwd: folder.path, env: { SCHEMATHESIS_HOOKS: HOOKS, PYTHONDONTWRITEBYTECODE: '1' }, prefix: ['timeout', '200'] }
+    )
+
+    expect(code === 0 ? '' : stdout + stderr).toBe('')
+    expect(Number(/Tested: (\d+)/.exec(stdout)?.[1])).toBeGreaterThan(50)
+    expect(peer.running).toBe(true)
+    expect(peer.daemon.stderr).not.toMatch(/TypeError|RangeError|Cannot read|is not a function/)
+  })
+})
