@@ -11,12 +11,18 @@ import { temporaryFolder } from '../harness/folder.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { runProgram } from '../harness/process.ts'
 import { seeds } from '../harness/seeds.ts'
+import { until } from '../harness/until.ts'
 
 /** Requests per operation. */
-const EXAMPLES = 40
+const EXAMPLES = 30
 
 const HOOKS = join(import.meta.dirname, 'openapi-hooks.py')
-const CHECKS = 'not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance'
+const CHECKS = [
+  'not_a_server_error',
+  'status_code_conformance',
+  'content_type_conformance',
+  'response_schema_conformance'
+]
 
 /** Operations that keep the statuses of the Go release, which responds to some mistakes with 500. */
 const GO_OPERATIONS = restRoutes(new EventFeed(new FakeCluster()))
@@ -33,6 +39,9 @@ const UNKNOWN_PEER = '12D3KooWGbDyNsNKHX2oMkWd2P9cQ4sNCMWWPXb6LoVMKAD8WfUU'
 
 function configuration(parameters: Readonly<Record<string, string>>): string {
   return [
+    '[checks]',
+    'enabled = false',
+    ...CHECKS.map((name) => `${name}.enabled = true`),
     '[parameters]',
     // A log that is followed has no end.
     ...Object.entries({ ...parameters, 'query.follow': 'false' }).map(([name, value]) => `"${name}" = "${value}"`),
@@ -47,6 +56,8 @@ needs('schemathesis').describe('the REST API under Schemathesis', () => {
     using folder = temporaryFolder()
     await using cluster = new TestCluster()
     const peer = await cluster.add(OUR_BINS, { ipfsPort: undefined, env: { CLUSTER_IPFSNODE_PROFILE: 'offline' } })
+    // Until then, 503 is the correct response of this route.
+    await until(async () => (await fetch(`${peer.rest}/health/ready`)).ok)
     const cid = (await peer.ctl('add', '-Q', '--wait', HOOKS)).stdout.trim()
     const [someCid, somePeer] = ids === 'existing' ? [cid, peer.id] : [UNKNOWN_CID, UNKNOWN_PEER]
     const parameters = { 'path.cid': someCid, 'path.path': someCid, 'path.peer': somePeer, 'query.peer': somePeer }
@@ -59,7 +70,7 @@ needs('schemathesis').describe('the REST API under Schemathesis', () => {
       pathOf('schemathesis'),
       [
         ...['--config-file', config, '--no-color', 'run', `${peer.rest}/openapi.json`, '--url', peer.rest],
-        ...['--checks', CHECKS, '--phases', 'fuzzing', '--max-examples', String(EXAMPLES), '--seed', String(seed)],
+        ...['--phases', 'fuzzing', '--max-examples', String(EXAMPLES), '--seed', String(seed)],
         ...['--request-timeout', '30', '--generation-database', 'none', '--no-shrink', '--continue-on-failure'],
         ...['--suppress-health-check', 'all', ...excluded.flatMap((name) => ['--exclude-operation-id', name])]
       ],

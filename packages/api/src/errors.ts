@@ -217,6 +217,7 @@ export const ERRORS = {
     next: 'Set ssl_cert_file and ssl_key_file, both or none, to a certificate and its key in PEM that the peer may read.'
   },
   ERR_UNAUTHORIZED: { status: 401, next: 'Give the credentials of the API: `--basic-auth user:password`.' },
+  ERR_UNKNOWN_PEER: { status: 404, next: 'List the peers with `ipfs-cluster-ctl peers ls`.' },
   ERR_UNREACHABLE: {
     status: 0,
     next: 'Check that the daemon runs, and that host and port are those of its REST API. A new daemon answers after some seconds.'

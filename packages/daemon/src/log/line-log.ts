@@ -66,10 +66,11 @@ export class LineLog implements ComponentLogger, PeerLog {
   }
 
   #check(component: string, name: unknown): Level {
-    const level = levelNamed(String(name))
+    const text = typeof name === 'string' ? name : typeof name
+    const level = levelNamed(text)
     if (component !== ALL && !this.#components.has(component))
       throw unknown('component', component, [ALL, ...Object.keys(this.levels())])
-    if (level === undefined) throw unknown('log level', String(name), LEVELS)
+    if (level === undefined) throw unknown('log level', text, LEVELS)
     return level
   }
 

@@ -99,7 +99,8 @@ describe('the levels of a running peer', () => {
   it.each([
     [{ raft: 'debug', nothing: 'info' }, 'unknown component "nothing": there are all, crdt, raft'],
     [{ raft: 'debug', crdt: 'loud' }, 'unknown log level "loud": there are debug, info, warn, error'],
-    [{ crdt: null }, 'unknown log level "null"']
+    [{ crdt: null }, 'unknown log level "null"'],
+    [{ crdt: { toString: 1 } }, 'unknown log level']
   ])('stay as they are if one is unknown: %j', (levels, message) => {
     const { log } = open()
     for (const name of ['raft', 'crdt']) log.forComponent(name)

@@ -21,7 +21,10 @@ export async function readText(request: IncomingMessage, max: number = MAX_TEXT)
   for await (const chunk of bodyOf(request)) {
     chunks.push(chunk)
     size += chunk.length
-    if (size > max) throw new ClusterError('ERR_BAD_REQUEST', `the request body has more than ${max} bytes`)
+    if (size > max) break
   }
-  return Buffer.concat(chunks).toString()
+  if (size <= max) return Buffer.concat(chunks).toString()
+  // The rest would block the next request on the connection.
+  request.resume()
+  throw new ClusterError('ERR_BAD_REQUEST', `the request body has more than ${max} bytes`)
 }

@@ -22,6 +22,22 @@ export async function knownPeers(cluster: Cluster, options?: AbortOptions): Prom
   return [...present, ...gone]
 }
 
+/**
+ * Awaits a request about a peer.
+ *
+ * @throws ClusterError `ERR_UNKNOWN_PEER` if it fails and the peer is not known; otherwise the error of the request
+ */
+export async function aboutPeer<T>(cluster: Cluster, peer: PeerId | undefined, request: Promise<T>): Promise<T> {
+  try {
+    return await request
+  } catch (cause) {
+    const present = cluster.metrics.latest('ping').map((ping) => ping.peer)
+    const known = [cluster.peerId, ...present, ...cluster.members.gone().map(({ id }) => id)]
+    if (peer === undefined || known.includes(peer)) throw cause
+    throw new ClusterError('ERR_UNKNOWN_PEER', `${peer} is not a peer of this cluster`, { cause })
+  }
+}
+
 export function markInfo({ peer, kind, at, until, toMinimum }: PeerMark): PeerMarkInfo {
   const end = until === 0 ? Time.ZERO : Time.fromDate(new Date(until))
   return { peer, kind, at: Time.fromDate(new Date(at)), until: end, toMinimum }

@@ -68,6 +68,24 @@ describe("a client's mistake", () => {
     expect((await served.send({ method: 'POST', path })).status).toBe(500)
   })
 
+  it('is 404 for a peer that is not known', async () => {
+    await using served = await serve()
+    served.cluster.members.retained = () => Promise.reject(new ClusterError('ERR_PEER_UNREACHABLE', 'no'))
+    const statusFor = async (peer: string): Promise<number> =>
+      (await served.send({ path: `/retained?peer=${peer}` })).status
+    expect(await statusFor('12D3KooWC8TqHYDAgLBrVp9Fq3zXRccGQW5ubVdmPkozoewTiNEx')).toBe(404)
+    expect(await statusFor(served.cluster.peerId)).toBe(500)
+  })
+
+  it('does not block the connection if it is a body that is too large', async () => {
+    await using served = await serve()
+    const first = `PATCH /pins/${CID} HTTP/1.1\r\nHost: a\r\nContent-Length: 1000000\r\n\r\n${'x'.repeat(1e6)}`
+    const { status, body } = await served.send({
+      raw: `${first}GET /health HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n`
+    })
+    expect([status, body]).toEqual([400, expect.stringContaining('HTTP/1.1 204')])
+  })
+
   it('has its status if it ends a stream before the first line', async () => {
     await using served = await serve()
     served.cluster.erasure.check = async function* () {

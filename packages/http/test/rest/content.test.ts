@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { ClusterError } from '@ipfs-cluster/api'
 import { IpfsContent, ipfsHttp } from '@ipfs-cluster/core/ipfs'
 import type { IpfsConnector } from '@ipfs-cluster/core/ipfs'
 import { ipfsNode } from '@ipfs-cluster/ipfs-node'
@@ -161,6 +162,15 @@ describe('GET /content', () => {
     expect(await statuses()).toEqual([404, 404])
     await other.send({ method: 'POST', path: `/pins/${UNKNOWN}` })
     expect(await statuses()).toEqual([504, 504])
+  })
+
+  it.each([
+    ['ERR_IPFS', 404],
+    ['ERR_IPFS_UNAVAILABLE', 500]
+  ] as const)('returns for a name whose resolution fails with %s the status %i', async (code, status) => {
+    await using other = await serve()
+    other.cluster.resolve = () => Promise.reject(new ClusterError(code, 'no'))
+    expect((await other.send({ path: '/content/ipns/example.org' })).status).toBe(status)
   })
 
   it('reports a late error in a closing record if the client accepts one, or resets the connection', async () => {

@@ -1,5 +1,6 @@
 import { ClusterError, quote, splitIpfsPath } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/cluster'
+import type { CID } from 'multiformats/cid'
 import type { ContentPath } from '@ipfs-cluster/ipfs-node/unixfs'
 import type { HeaderList, Reply } from '../../common/reply.ts'
 import type { PathParameter, QueryGroup, Route } from '../../common/route.ts'
@@ -100,14 +101,14 @@ export const contentRoute: Route<Cluster> = clusterRoute({
   ],
   errors: {
     400: `${BAD_ARGUMENT}; or it is neither a file nor a folder`,
-    404: `${NOT_FOUND}; or the folder has no such entry`,
+    404: `${NOT_FOUND}; or the folder has no such entry, or the name cannot be resolved`,
     416: 'The range is beyond the end of the file',
     500: FAILED,
     504: TIMED_OUT
   },
   handle: async (cluster, { path, form }, request) => {
     const { signal } = request
-    const root = 'name' in path ? await cluster.resolve(`/ipns/${path.name}`, { signal }) : path.root
+    const root = 'name' in path ? await resolveName(cluster, path.name, signal) : path.root
     const resolved: ContentPath = { namespace: 'ipfs', root, segments: path.segments }
     const reply = await clusterContent(cluster, resolved, form, request)
     if (!('name' in path)) return reply
@@ -144,6 +145,16 @@ export const ecgetRoute: Route<Cluster> = clusterRoute({
     return clusterContent(cluster, path, form, request)
   }
 })
+
+async function resolveName(cluster: Cluster, name: string, signal: AbortSignal): Promise<CID> {
+  try {
+    return await cluster.resolve(`/ipns/${name}`, { signal })
+  } catch (cause) {
+    // The node has responded, so the name is at fault. A node that is down or slow has other codes.
+    if (!(cause instanceof ClusterError) || cause.code !== 'ERR_IPFS') throw cause
+    throw new ClusterError('ERR_NO_FILE', `cannot resolve /ipns/${name}: ${cause.message}`, { cause })
+  }
+}
 
 /** Content that the cluster never pinned is the client's mistake, and no gateway timeout. */
 async function clusterContent(

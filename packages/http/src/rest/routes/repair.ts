@@ -17,11 +17,13 @@ import { durationParameter } from '../../common/duration-parameter.ts'
 import { flag, optional } from '../../common/route.ts'
 import type { Route } from '../../common/route.ts'
 import { cidParameter, peerParameter } from '../parameters.ts'
-import { knownPeers, markInfo, planInfo, readPlan } from '../repair.ts'
+import { aboutPeer, knownPeers, markInfo, planInfo, readPlan } from '../repair.ts'
 import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
 
 /** Largest plan in bytes. */
 const MAX_PLAN = 4 * 1024 * 1024
+
+const UNKNOWN_PEER = 'The peer is not known'
 
 const BUSY = 'Another rebalance is in progress'
 
@@ -143,9 +145,11 @@ export const repairRoutes: readonly Route<Cluster>[] = [
       'Lists content that peers keep until others have confirmed their replicas; at most 10,000 pins of each peer',
     query: { peer: retainingPeer },
     responses: [{ status: 200, doc: 'The retained pins', type: 'RetainedPin', form: 'list' }],
-    errors: { 400: BAD_ARGUMENT, 500: FAILED },
-    handle: async ({ members }, { peer }, { signal }) =>
-      document(stringify((await members.retained({ peer, signal })).map(retainedPinToJSON)))
+    errors: { 400: BAD_ARGUMENT, 404: UNKNOWN_PEER, 500: FAILED },
+    handle: async (cluster, { peer }, { signal }) => {
+      const retained = await aboutPeer(cluster, peer, cluster.members.retained({ peer, signal }))
+      return document(stringify(retained.map(retainedPinToJSON)))
+    }
   }),
   clusterRoute({
     name: 'peerRelease',
@@ -156,9 +160,11 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     params: { peer: peerParameter },
     query: { cid: releasedCid },
     responses: [{ status: 200, doc: 'The number of pins', type: 'Released' }],
-    errors: { 400: BAD_ARGUMENT, 500: FAILED },
-    handle: async ({ members }, { peer, cid }, { signal }) =>
-      document(stringify(releasedToJSON({ released: await members.release(peer, cid, { signal }) })))
+    errors: { 400: BAD_ARGUMENT, 404: UNKNOWN_PEER, 500: FAILED },
+    handle: async (cluster, { peer, cid }, { signal }) => {
+      const released = await aboutPeer(cluster, peer, cluster.members.release(peer, cid, { signal }))
+      return document(stringify(releasedToJSON({ released })))
+    }
   }),
   clusterRoute({
     name: 'rebalancePlan',
