@@ -42,7 +42,7 @@ describe('three daemons and clients of the API', () => {
     await until(async () => heard.length > 0 || (await pinned(client(0), rawCid('first'))))
     const results = await Array.fromAsync(client(0).pinBatch(batch()))
     expect(results.map(({ line }) => line)).toEqual(Array.from({ length: PINS + 1 }, (_, i) => i + 1))
-    expect(results.filter(({ error }) => error !== undefined)).toMatchObject([{ line: 11, error: { code: 500 } }])
+    expect(results.filter(({ error }) => error !== undefined)).toMatchObject([{ line: 11, error: { code: 400 } }])
     const told = (): Set<string> =>
       new Set(heard.flatMap((event) => (event.type === 'pin:put' ? [String(event.pin.cid)] : [])))
     await until(async () => cids.every((cid) => told().has(String(cid))))

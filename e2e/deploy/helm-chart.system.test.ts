@@ -1,6 +1,6 @@
 import { execFile, execFileSync, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
@@ -68,7 +68,7 @@ function secretValue(all: readonly Manifest[], name: string, key: string): strin
   return Buffer.from(found?.data?.[key] ?? '', 'base64').toString()
 }
 
-/** Renders the chart against a fake Kubernetes API in which every Secret exists and has the given data. */
+/** Renders the Secrets of the chart against a fake Kubernetes API in which every Secret exists and has the given data. */
 async function renderWithSecrets(data: object): Promise<Manifest[]> {
   const resource = { name: 'secrets', kind: 'Secret', namespaced: true, verbs: ['get'] }
   const documents: Record<string, object> = {
@@ -83,7 +83,11 @@ async function renderWithSecrets(data: object): Promise<Manifest[]> {
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const api = `--kube-apiserver=http://127.0.0.1:${(server.address() as AddressInfo).port}`
-  const { stdout } = await promisify(execFile)('helm', ['template', ...RELEASE, '--dry-run=server', api])
+  // The fake API knows no other kinds.
+  using chart = temporaryFolder()
+  cpSync(CHART, chart.path, { recursive: true, filter: (path) => !/templates\/(?!.*secret).*\.yaml$/.test(path) })
+  const flags = ['--dry-run=server', '--is-upgrade', '--disable-openapi-validation', api]
+  const { stdout } = await promisify(execFile)('helm', ['template', 'films', chart.path, ...flags])
   return parseAllDocuments(stdout).map((document) => document.toJS() as Manifest)
 }
 

@@ -66,7 +66,7 @@ export class LineLog implements ComponentLogger, PeerLog {
   }
 
   #check(component: string, name: unknown): Level {
-    const text = typeof name === 'string' ? name : typeof name
+    const text = typeof name === 'object' && name !== null ? 'object' : String(name)
     const level = levelNamed(text)
     if (component !== ALL && !this.#components.has(component))
       throw unknown('component', component, [ALL, ...Object.keys(this.levels())])

@@ -3,6 +3,7 @@ import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals
 import { memoryLogger } from '../../../utils/test/helpers/memory-logger.ts'
 import { LoginThrottle } from '../../src/common/login-throttle.ts'
 import type { LoginThrottleInit } from '../../src/common/login-throttle.ts'
+import { StreamSocket } from '../../src/common/stream-socket.ts'
 
 const NEVER = new AbortController().signal
 
@@ -46,6 +47,18 @@ describe('the login throttle', () => {
     const { throttle } = open()
     throttle.fail(login(one))
     expect(throttle.mustWait(login(other))).toBe(isSame)
+  })
+
+  it('counts all libp2p identities as one source', () => {
+    const { throttle, lines } = open()
+    const over = (peer: string): IncomingMessage => {
+      const request = login(peer)
+      Object.setPrototypeOf(request.socket, StreamSocket.prototype)
+      return request
+    }
+    throttle.fail(over('one'))
+    expect(throttle.mustWait(over('other'))).toBe(true)
+    expect(lines).toEqual([expect.stringContaining('from libp2p')])
   })
 
   it('throttles all new sources while it tracks the maximum', () => {
