@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { ClusterError } from '@ipfs-cluster/api'
 import { IpfsContent, ipfsHttp } from '@ipfs-cluster/core/ipfs'
 import type { IpfsConnector } from '@ipfs-cluster/core/ipfs'
 import { ipfsNode } from '@ipfs-cluster/ipfs-node'
@@ -142,8 +143,8 @@ describe('GET /content', () => {
       [`${root}/page.html/x`, 404, 'no link named "x"'],
       [`${root}?format=zip`, 400, 'unknown format'],
       [`${root}/page.html?format=list`, 400, 'is a file'],
-      [UNKNOWN, 504, `block ${UNKNOWN} is not available`],
-      [CBOR, 504, `block ${CBOR} is not available`],
+      [UNKNOWN, 404, `block ${UNKNOWN} is not available`],
+      [CBOR, 404, `block ${CBOR} is not available`],
       ['bafyqaaa', 400, 'not of a UnixFS']
     ] as const) {
       const response = await get(path)
@@ -151,6 +152,25 @@ describe('GET /content', () => {
       expect((JSON.parse(response.body) as { message: string }).message).toContain(message)
       expect(header(response, 'X-Content-Type-Options')).toBe('nosniff')
     }
+  })
+
+  it('returns 504 if no peer sends pinned content, and 404 for other content', async () => {
+    await using other = await serve()
+    other.cluster.source = new IpfsContent({ getBlock: () => Promise.reject(new DOMException('', 'TimeoutError')) })
+    const statuses = async (): Promise<number[]> =>
+      Promise.all(['content', 'ecget'].map(async (name) => (await other.send({ path: `/${name}/${UNKNOWN}` })).status))
+    expect(await statuses()).toEqual([404, 404])
+    await other.send({ method: 'POST', path: `/pins/${UNKNOWN}` })
+    expect(await statuses()).toEqual([504, 504])
+  })
+
+  it.each([
+    ['ERR_IPFS', 404],
+    ['ERR_IPFS_UNAVAILABLE', 500]
+  ] as const)('returns for a name whose resolution fails with %s the status %i', async (code, status) => {
+    await using other = await serve()
+    other.cluster.resolve = () => Promise.reject(new ClusterError(code, 'no'))
+    expect((await other.send({ path: '/content/ipns/example.org' })).status).toBe(status)
   })
 
   it('reports a late error in a closing record if the client accepts one, or resets the connection', async () => {
