@@ -41,9 +41,7 @@ import type {
   Version
 } from '@ipfs-cluster/api'
 import {
-  addParamsToQuery,
   cidToText,
-  defaultAddParams,
   defaultPinOptions,
   encodeQuery,
   formatGoDuration,
@@ -187,10 +185,10 @@ export class ClusterClient {
     params: Partial<AddParams> = {},
     { onProgress, ...options }: AddOptions = {}
   ): AsyncGenerator<AddedOutput, void, void> {
-    const { createBoundary, encodeEntries, encodeWithBlobs, Upload } = await import('./add/index.ts')
+    const { addPath, createBoundary, encodeEntries, encodeWithBlobs, Upload } = await import('./add/index.ts')
     const upload = new Upload(onProgress)
     const boundary = createBoundary()
-    const path = `/add?${addParamsToQuery({ ...defaultAddParams(), ...params })}`
+    const path = addPath(params)
     const body = {
       type: `multipart/form-data; boundary=${boundary}`,
       bytes: encodeEntries(upload.counted(entries), boundary),

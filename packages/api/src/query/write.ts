@@ -1,6 +1,4 @@
-import type { AddParams } from '../add.ts'
 import { cidToText } from '../cid-text.ts'
-import { importOptionsToParams } from '../import-options.ts'
 import { defaultPinOptions } from '../pin-defaults.ts'
 import type { PinOptions } from '../pin.ts'
 import { encodeQuery } from './query.ts'
@@ -53,39 +51,4 @@ export function pinOptionsToParams(options: PinOptions): Map<string, string> {
   if (options.pinUpdate !== null) params.set('pin-update', cidToText(options.pinUpdate))
   if (options.origins !== null && options.origins.length > 0) params.set('origins', options.origins.join(','))
   return params
-}
-
-/** Encodes the parameters of an add as a URL query without `?`, sorted by name and escaped as in the Go release. */
-export function addParamsToQuery(params: AddParams): string {
-  const query = pinOptionsToParams(params)
-  const flags: [string, boolean][] = [
-    ['shard', params.shard],
-    ['local', params.local],
-    ['recursive', params.recursive],
-    ['raw-leaves', params.rawLeaves],
-    ['hidden', params.hidden],
-    ['wrap-with-directory', params.wrap],
-    ['progress', params.progress],
-    ['stream-channels', params.streamChannels],
-    ['nocopy', params.noCopy],
-    ['no-pin', params.noPin]
-  ]
-  for (const [name, value] of flags) query.set(name, String(value))
-  query
-    .set('layout', params.layout)
-    .set('chunker', params.chunker)
-    .set('cid-version', String(params.cidVersion))
-    .set('hash', params.hash)
-    .set('format', params.format)
-  // Go peers do not know these parameters.
-  for (const [name, value] of importOptionsToParams(params)) query.set(name, value)
-  const { redundancy } = params
-  if (typeof redundancy === 'object') {
-    query.set('erasure', 'true')
-    query.set('data-shards', String(redundancy.data))
-    query.set('parity-shards', String(redundancy.parity))
-  } else if (redundancy !== 'none') {
-    query.set('redundancy', redundancy)
-  }
-  return encodeQuery(query)
 }
