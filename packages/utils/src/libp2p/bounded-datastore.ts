@@ -4,37 +4,52 @@ import type { AbortOptions } from '@libp2p/interface'
 /** Records of each kind that libp2p keeps: peers, and their DHT entries. More than a large cluster has. */
 export const MAX_RECORDS = 10_000
 
+/** Bytes of the records of each kind. Their size is chosen by other peers. */
+const MAX_RECORD_BYTES = 16 * 1024 * 1024
+
 type Key = Parameters<MemoryDatastore['put']>[0]
+
+/** Records of one kind, in the order in which they were written. */
+interface Kind {
+  readonly records: Map<string, { key: Key; size: number }>
+  bytes: number
+}
 
 /**
  * Datastore of libp2p in memory: its peer store and DHT records, which any peer may add to. Only the newest entries of
  * each kind are kept.
  */
 export class BoundedDatastore extends MemoryDatastore {
-  /** Keys in the order in which they were written, by their first segment. */
-  readonly #kinds = new Map<string, Map<string, Key>>()
+  /** By the first segment of the keys. */
+  readonly #kinds = new Map<string, Kind>()
 
   override put(key: Key, value: Uint8Array, options?: AbortOptions): Key {
     const kind = this.#kindOf(key)
-    const name = key.toString()
-    kind.delete(name)
-    kind.set(name, key)
-    for (const oldest of kind.values()) {
-      if (kind.size <= MAX_RECORDS) break
-      this.delete(oldest)
+    this.#forget(key)
+    kind.records.set(key.toString(), { key, size: value.length })
+    kind.bytes += value.length
+    for (const oldest of kind.records.values()) {
+      if (oldest.key === key || (kind.records.size <= MAX_RECORDS && kind.bytes <= MAX_RECORD_BYTES)) break
+      this.delete(oldest.key)
     }
     void super.put(key, value, options)
     return key
   }
 
   override delete(key: Key, options?: AbortOptions): void {
-    this.#kindOf(key).delete(key.toString())
+    this.#forget(key)
     void super.delete(key, options)
   }
 
-  #kindOf(key: Key): Map<string, Key> {
+  #forget(key: Key): void {
+    const kind = this.#kindOf(key)
+    kind.bytes -= kind.records.get(key.toString())?.size ?? 0
+    kind.records.delete(key.toString())
+  }
+
+  #kindOf(key: Key): Kind {
     const [, name = ''] = key.toString().split('/')
-    const kind = this.#kinds.get(name) ?? new Map<string, Key>()
+    const kind = this.#kinds.get(name) ?? { records: new Map(), bytes: 0 }
     this.#kinds.set(name, kind)
     return kind
   }

@@ -8,11 +8,13 @@ const MAX_HEADER = 5
  * until the next one is read: copy what you keep.
  *
  * @param maxSize - largest accepted message in bytes; buffers little more than one message
+ * @param onBuffered - called after each chunk with the bytes of the incomplete message
  * @throws ClusterError `ERR_BAD_ENCODING` if a message is larger, or the stream ends within one
  */
 export async function* readFrames(
   source: AsyncIterable<Uint8Array>,
-  maxSize: number
+  maxSize: number,
+  onBuffered?: (bytes: number) => void
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const held = new PartialMessage()
   for await (const chunk of source) {
@@ -23,6 +25,7 @@ export async function* readFrames(
       rest = rest.subarray(next.end)
     }
     held.keep(rest)
+    onBuffered?.(held.size)
   }
   if (held.size > 0) throw malformed('the stream ended within a message')
 }

@@ -6,7 +6,7 @@ import type { ByteStream } from './byte-stream.ts'
 import { ChunkQueue } from './chunk-queue.ts'
 
 /** Unread bytes at which back-pressure starts, and below which it ends. */
-const PAUSE_ABOVE = 1024 * 1024
+export const PAUSE_ABOVE = 1024 * 1024
 const RESUME_BELOW = PAUSE_ABOVE / 2
 
 /**
