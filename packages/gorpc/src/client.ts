@@ -10,7 +10,7 @@ import { DEFAULT_MAX_REPLY_BYTES, RPC_PROTOCOL } from './defaults.ts'
 import type { RpcContext, ServedService, StreamingHandler, UnaryHandler } from './handlers.ts'
 import { Endpoints } from './handlers.ts'
 import type { ResponseHeader } from './header.ts'
-import { ErrorType, requestHeaderMsgpack, responseHeaderMsgpack } from './header.ts'
+import { ErrorType, MAX_RESPONSE_HEADER_BYTES, requestHeaderMsgpack, responseHeaderMsgpack } from './header.ts'
 import type { RpcClient, RpcNetwork } from './interface.ts'
 import type { MethodName, StreamingMethod, UnaryMethod } from './service.ts'
 import type { RawValue } from './value-reader.ts'
@@ -156,11 +156,11 @@ export class StreamRpcClient implements RpcClient {
     let part: R[] = []
     try {
       for (;;) {
-        let header = values.nextBuffered(this.#maxReplyBytes)
+        let header = values.nextBuffered(MAX_RESPONSE_HEADER_BYTES)
         if (header === undefined) {
           if (part.length > 0) yield part
           part = []
-          header = await values.next(this.#maxReplyBytes)
+          header = await values.next(MAX_RESPONSE_HEADER_BYTES)
         }
         if (header === undefined) return
         headers.check(header)
@@ -180,7 +180,7 @@ export class StreamRpcClient implements RpcClient {
 
   /** @returns undefined at the end of the response */
   async #responseHeader(values: ValueReader): Promise<ResponseHeader | undefined> {
-    const value = await values.next(this.#maxReplyBytes)
+    const value = await values.next(MAX_RESPONSE_HEADER_BYTES)
     return value === undefined ? undefined : decodeValue(responseHeaderMsgpack, value)
   }
 

@@ -11,7 +11,7 @@ export interface RpcServerInit {
   /** @default RPC_PROTOCOL */
   protocol?: string
   /**
-   * Concurrent calls; further ones are reset.
+   * Concurrent calls; further ones are reset. Untrusted peers get at most `maxUntrustedCalls` of them.
    *
    * @default 4096
    */
@@ -28,6 +28,12 @@ export interface RpcServerInit {
    * @default 64
    */
   maxCallsPerUntrustedPeer?: number
+  /**
+   * Concurrent calls of all untrusted peers together. Beyond, the peer with the most calls loses its oldest.
+   *
+   * @default 256
+   */
+  maxUntrustedCalls?: number
   /**
    * Largest argument in bytes. Blocks may have 2 MiB.
    *
@@ -71,6 +77,7 @@ export const SERVER_DEFAULTS: Required<RpcServerInit> = {
   maxCalls: 4096,
   maxCallsPerPeer: 1024,
   maxCallsPerUntrustedPeer: 64,
+  maxUntrustedCalls: 256,
   maxArgumentBytes: 16 * 1024 * 1024,
   maxOpenArgumentBytes: 64 * 1024,
   requestTimeout: 30_000,

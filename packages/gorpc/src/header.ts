@@ -45,3 +45,6 @@ export const responseHeaderMsgpack: msgpack.MsgpackCodec<ResponseHeader> = struc
 
 /** Maximum size of an encoded {@link RequestHeader}: ample for all existing ones. */
 export const MAX_REQUEST_HEADER_BYTES = 4096
+
+/** Maximum size of an encoded {@link ResponseHeader}, whose error may name many peers. */
+export const MAX_RESPONSE_HEADER_BYTES = 256 * 1024

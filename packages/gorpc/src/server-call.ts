@@ -102,12 +102,19 @@ export class ServerCall {
 
   #endpoint(): Endpoint {
     const { endpoints } = this.#components
-    const { service, method } = this.#id
+    const { service } = this.#id
     if (!endpoints.hasService(service)) throw new Refusal(ErrorType.SERVER, `rpc: can't find service ${service}`)
     const endpoint = endpoints.find(this.#id)
     if (endpoint === undefined) throw noMethod(this.#id)
-    if (this.#components.isAllowed(endpoint.method, this.#caller)) return endpoint
-    throw new Refusal(ErrorType.AUTHORIZATION, `client does not have permissions to call ${service}.${method}`)
+    this.#authorize(endpoint.method)
+    return endpoint
+  }
+
+  /** Repeated for each argument and batch of replies: the caller may be revoked during the call. */
+  #authorize(method: RpcMethod): void {
+    if (this.#components.isAllowed(method, this.#caller)) return
+    const name = `${method.service}.${method.method}`
+    throw new Refusal(ErrorType.AUTHORIZATION, `client does not have permissions to call ${name}`)
   }
 
   async #runUnary(method: RpcMethod, handler: UnaryHandler<unknown, unknown>): Promise<void> {
@@ -139,7 +146,7 @@ export class ServerCall {
           (args) => handler(args, context),
           (replies) => encoder.replies(replies),
           batches,
-          (chunks) => this.#writeAll(chunks)
+          (chunks) => this.#writeAll(method, chunks)
         )
       )
     } finally {
@@ -170,13 +177,14 @@ export class ServerCall {
   }
 
   /** @returns undefined at the end of the stream */
-  async #argument({ policy, argument }: RpcMethod): Promise<{ value: unknown } | undefined> {
+  async #argument(method: RpcMethod): Promise<{ value: unknown } | undefined> {
     const { maxArgumentBytes, maxOpenArgumentBytes } = this.#components.settings
     try {
-      const raw = await this.#values.next(policy === 'open' ? maxOpenArgumentBytes : maxArgumentBytes)
-      return raw === undefined ? undefined : { value: decodeValue(argument, raw) }
+      const raw = await this.#values.next(method.policy === 'open' ? maxOpenArgumentBytes : maxArgumentBytes)
+      this.#authorize(method)
+      return raw === undefined ? undefined : { value: decodeValue(method.argument, raw) }
     } catch (err) {
-      throw new Refusal(ErrorType.SERVER, messageOf(err))
+      throw err instanceof Refusal ? err : new Refusal(ErrorType.SERVER, messageOf(err))
     }
   }
 
@@ -195,8 +203,11 @@ export class ServerCall {
     return message
   }
 
-  async #writeAll(chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    for await (const chunk of chunks) await this.#write(chunk)
+  async #writeAll(method: RpcMethod, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    for await (const chunk of chunks) {
+      this.#authorize(method)
+      await this.#write(chunk)
+    }
   }
 
   /** Writes a response, and ignores a caller that has disconnected. */

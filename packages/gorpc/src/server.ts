@@ -1,6 +1,6 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/utils'
-import type { ComponentLogger, Startable, Tracer } from '@ipfs-cluster/utils'
+import { limitedLogger, messageOf, Quota } from '@ipfs-cluster/utils'
+import type { ComponentLogger, Logger, Startable, Tracer } from '@ipfs-cluster/utils'
 import type { ByteStream } from '@ipfs-cluster/utils/streams'
 import type { RpcServerInit } from './defaults.ts'
 import { SERVER_DEFAULTS } from './defaults.ts'
@@ -29,6 +29,8 @@ export class RpcServer implements Startable {
   readonly #call: ServerCallComponents
   readonly #running = new Map<ServerCall, Promise<void>>()
   readonly #callsOf = new Map<PeerId, number>()
+  readonly #untrusted: Quota
+  readonly #warnings: Logger
   #removeHandler: (() => Promise<void>) | undefined
 
   constructor(components: RpcServerComponents, init: RpcServerInit) {
@@ -41,6 +43,14 @@ export class RpcServer implements Startable {
       tracer: components.tracer,
       isAllowed: (method, caller) => this.#isAllowed(method, caller)
     }
+    this.#warnings = limitedLogger(this.#call.log, 1, () => performance.now())
+    this.#untrusted = new Quota({
+      name: 'concurrent calls',
+      perPeer: this.#settings.maxCallsPerUntrustedPeer,
+      total: this.#settings.maxUntrustedCalls,
+      isTrusted: (peer) => components.isTrusted(peer),
+      log: this.#call.log
+    })
   }
 
   async start(): Promise<void> {
@@ -68,20 +78,22 @@ export class RpcServer implements Startable {
   }
 
   #accept(stream: ByteStream, peer: PeerId): void {
-    const { maxCalls, maxCallsPerPeer, maxCallsPerUntrustedPeer } = this.#settings
+    const { maxCalls, maxCallsPerPeer } = this.#settings
     const ofPeer = this.#callsOf.get(peer) ?? 0
-    const limit = this.#components.isTrusted(peer) ? maxCallsPerPeer : maxCallsPerUntrustedPeer
-    if (this.#running.size >= maxCalls || ofPeer >= limit) {
-      this.#call.log.debug(`too many concurrent calls, reset one of ${peer}`)
+    if (this.#running.size >= maxCalls || ofPeer >= maxCallsPerPeer) {
+      this.#warnings.warn(`too many concurrent calls: reset one of ${peer}`)
       stream.abort(new Error('too many concurrent calls'))
       return
     }
+    const lease = this.#untrusted.lease(peer, (reason) => stream.abort(reason))
+    if (!lease.resize(1)) return
     const call = new ServerCall(this.#call, stream, peer)
     this.#callsOf.set(peer, ofPeer + 1)
-    this.#running.set(call, this.#run(call, peer))
+    this.#running.set(call, this.#run(call, peer, lease))
   }
 
-  async #run(call: ServerCall, peer: PeerId): Promise<void> {
+  async #run(call: ServerCall, peer: PeerId, lease: Disposable): Promise<void> {
+    using _lease = lease
     try {
       await call.run()
     } catch (err) {

@@ -145,6 +145,7 @@ describe('a hostile caller', () => {
       if (!stream.broken.aborted) left--
       await new Promise((resolve) => setImmediate(resolve))
     }
+    expect(peers.lines.splice(0)).toEqual(['too many concurrent calls: reset one of hostile'])
   })
 
   it('has fewer concurrent calls if it is not trusted', async () => {
@@ -153,6 +154,18 @@ describe('a hostile caller', () => {
     const streams = [await peers.open('stranger'), await peers.open('stranger')]
     expect(streams.map(({ broken }) => broken.aborted)).toEqual([false, true])
     await expectAlive()
+    expect(peers.lines.splice(0)).toEqual([expect.stringContaining('too many concurrent calls: limiting stranger')])
+  })
+
+  it('cannot take the slots of trusted peers with many identities', async () => {
+    await startPeers({ maxCalls: 12, maxUntrustedCalls: 8 })
+    peers.isTrusted = false
+    const streams: MemoryStream[] = []
+    for (let i = 0; i < 100; i++) streams.push(await peers.open(`stranger ${i}`))
+    expect(streams.filter(({ broken }) => !broken.aborted)).toHaveLength(8)
+    peers.isTrusted = true
+    await expectAlive()
+    expect(peers.lines.splice(0)).toEqual([expect.stringContaining('at 8 for all untrusted peers')])
   })
 })
 
