@@ -33,8 +33,9 @@ it.each(UNTRUSTED_ATTACKS)(
 
 it('does not subscribe to changes of an untrusted peer', async () => {
   await hostile.connection()
-  await until('the target requests its heads', () => hostile.openedProtocols.includes(DELTAS_PROTOCOL))
+  await until('the target has identified it', () => hostile.openedProtocols.length > 0)
   await both.expectServed()
+  expect(hostile.openedProtocols).not.toContain(DELTAS_PROTOCOL)
   expect(hostile.subscribers.push([new Uint8Array(1)])).toEqual([])
 })
 

@@ -150,3 +150,6 @@ export const MAX_HEIGHT = 2 ** 52
 
 /** Log lines a minute about invalid messages of other peers, who may send any number of them. */
 export const MAX_WARNINGS_PER_MINUTE = 20
+
+/** Bytes of missing blocks that an untrusted peer has to send per {@link RANGE_STALL_TIMEOUT}, or its range is hedged. */
+export const MIN_UNTRUSTED_PROGRESS = 32 * 1024

@@ -1,5 +1,5 @@
 import { ClusterError } from '@ipfs-cluster/api'
-import { toError } from '@ipfs-cluster/utils'
+import { toError, withTimeout } from '@ipfs-cluster/utils'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import { frame, readFrames } from '@ipfs-cluster/utils/streams'
 import type { ByteStream } from '@ipfs-cluster/utils/streams'
@@ -15,7 +15,9 @@ import { StallTimer } from './stall-timer.ts'
 /** Requests the heads of another peer. Returns at most {@link MAX_CIDS}, since the peer need not be trusted. */
 export async function requestHeads(stream: ByteStream, options: AbortOptions = {}): Promise<CID[]> {
   const heads: CID[] = []
-  for await (const answer of send(stream, { kind: 'heads' }, options)) {
+  // The deadline is for the whole response, which empty messages could prolong forever.
+  const signal = withTimeout(STALL_TIMEOUT, options.signal)
+  for await (const answer of send(stream, { kind: 'heads' }, { signal })) {
     heads.push(...answer.heads.filter(isDeltaBlockCid))
     if (heads.length >= MAX_CIDS) break
   }

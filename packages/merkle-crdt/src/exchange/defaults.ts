@@ -13,8 +13,14 @@ export const TARGET_RESPONSE_SIZE = 64 * 1024
 /** Inbound streams per peer, which needs two or three. */
 export const MAX_STREAMS_PER_PEER = 5
 
-/** Concurrent requests of all peers together. Beyond, peers are told to ask another one. */
+/** Concurrent requests of all trusted peers together. Beyond, peers are told to ask another one. */
 export const MAX_REQUESTS = 16
+
+/** The same for untrusted peers, which have slots of their own. */
+export const UNTRUSTED_REQUESTS = { perPeer: 2, total: 16 }
+
+/** Milliseconds between checks whether a connected peer has become trusted or was revoked. */
+export const TRUST_CHECK_INTERVAL = 2000
 
 /** Peers to which new blocks are pushed. Further ones learn of them by broadcast. */
 export const MAX_SUBSCRIBERS = 256

@@ -10,7 +10,13 @@ import type { DeltaBlock } from '../blocks/delta-block.ts'
 import type { DeltaListener, RangeRequest, ReceivedBlock } from '../sync/interface.ts'
 import { Bitswap } from './bitswap/bitswap.ts'
 import { requestHeads, requestRange, subscribe } from './client.ts'
-import { DELTAS_PROTOCOL, MAX_STREAMS_PER_PEER, RESUBSCRIBE_DELAY, STALL_TIMEOUT } from './defaults.ts'
+import {
+  DELTAS_PROTOCOL,
+  MAX_STREAMS_PER_PEER,
+  RESUBSCRIBE_DELAY,
+  STALL_TIMEOUT,
+  TRUST_CHECK_INTERVAL
+} from './defaults.ts'
 import type { DeltaExchange, DeltaExchangeComponents, DeltaExchangeInit } from './interface.ts'
 import { ProtocolPeers } from './protocol-peers.ts'
 import { DeltaServer } from './server.ts'
@@ -25,9 +31,10 @@ export class PeerDeltaExchange implements DeltaExchange {
   readonly #peers: ProtocolPeers | undefined
   readonly #subscribers = new Subscribers()
   readonly #listeners = new Set<DeltaListener>()
-  /** Connected peers whose heads were requested, with the signal that ends the subscription to their blocks. */
+  /** Connected, trusted peers whose heads were requested, with the signal that ends the subscription to their blocks. */
   readonly #subscriptions = new Map<PeerId, AbortController>()
   #abort: AbortController | undefined
+  #trustChecks: NodeJS.Timeout | undefined
 
   constructor(components: DeltaExchangeComponents, init: DeltaExchangeInit = {}) {
     const { network, dag, logger } = components
@@ -38,12 +45,13 @@ export class PeerDeltaExchange implements DeltaExchange {
       has: (cid, options) => dag().blocks.has(cid, options)
     }
     const usesOtherProtocol = (peer: PeerId): boolean => this.#peers?.has(peer) === true
-    this.#bitswap = new Bitswap({ network, logger, blocks, usesOtherProtocol })
+    const isTrusted = (peer: PeerId): boolean => this.isTrusted(peer)
+    this.#bitswap = new Bitswap({ network, logger, blocks, usesOtherProtocol, isTrusted })
     if (init.useDeltasProtocol === false) return
     const server = new DeltaServer({
       blocks,
       heads: () => dag().heads,
-      isTrusted: (peer) => dag().isTrusted(peer),
+      isTrusted,
       subscribers: this.#subscribers,
       log: this.#log
     })
@@ -61,6 +69,7 @@ export class PeerDeltaExchange implements DeltaExchange {
   async start(): Promise<void> {
     if (this.#abort !== undefined) return
     this.#abort = new AbortController()
+    this.#trustChecks = setInterval(() => this.#subscribeToAll(), TRUST_CHECK_INTERVAL).unref()
     await this.#bitswap.start()
     await this.#peers?.start()
   }
@@ -68,12 +77,17 @@ export class PeerDeltaExchange implements DeltaExchange {
   async stop(): Promise<void> {
     this.#abort?.abort()
     this.#abort = undefined
+    clearInterval(this.#trustChecks)
     await this.#peers?.stop()
     await this.#bitswap.stop()
   }
 
   getBlock(id: BlockId, options: { signal: AbortSignal }): Promise<ReceivedBlock> {
     return this.#bitswap.want(id, options)
+  }
+
+  isTrusted(peer: PeerId): boolean {
+    return this.#components.dag().isTrusted(peer)
   }
 
   rangeProviders(): readonly PeerId[] {
@@ -99,7 +113,7 @@ export class PeerDeltaExchange implements DeltaExchange {
 
   subscribe(listener: DeltaListener): () => void {
     this.#listeners.add(listener)
-    for (const peer of this.rangeProviders()) this.#subscribeTo(peer)
+    this.#subscribeToAll()
     return () => this.#listeners.delete(listener)
   }
 
@@ -109,14 +123,19 @@ export class PeerDeltaExchange implements DeltaExchange {
     return stream
   }
 
-  /** Requests the heads of a peer, once per connection. */
+  #subscribeToAll(): void {
+    for (const peer of this.rangeProviders()) this.#subscribeTo(peer)
+  }
+
+  /** Requests the heads of a peer once per connection, and again when it has become trusted. */
   #subscribeTo(peer: PeerId): void {
+    if (!this.isTrusted(peer)) return this.#unsubscribeFrom(peer)
     if (this.#listeners.size === 0 || this.#subscriptions.has(peer) || this.#abort === undefined) return
     const end = new AbortController()
     const signal = AbortSignal.any([this.#abort.signal, end.signal])
     this.#subscriptions.set(peer, end)
     // The subscription first, so that the heads cover all blocks before it.
-    if (this.#components.dag().isTrusted(peer)) void this.#receivePushed(peer, signal)
+    void this.#receivePushed(peer, signal)
     void this.#requestHeads(peer, signal)
   }
 

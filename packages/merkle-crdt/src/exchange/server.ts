@@ -1,5 +1,5 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import { messageOf, toError } from '@ipfs-cluster/utils'
+import { limitedLogger, messageOf, Quota, toError } from '@ipfs-cluster/utils'
 import type { Logger } from '@ipfs-cluster/utils'
 import { frame, readFrames } from '@ipfs-cluster/utils/streams'
 import type { ByteStream } from '@ipfs-cluster/utils/streams'
@@ -7,7 +7,7 @@ import type { CID } from 'multiformats/cid'
 import type { BlockReader } from '../blocks/blockstore.ts'
 import { MAX_CIDS } from '../defaults.ts'
 import type { RangeRequest } from '../sync/interface.ts'
-import { MAX_REQUEST_SIZE, MAX_REQUESTS, STALL_TIMEOUT, TARGET_RESPONSE_SIZE } from './defaults.ts'
+import { MAX_REQUEST_SIZE, MAX_REQUESTS, STALL_TIMEOUT, TARGET_RESPONSE_SIZE, UNTRUSTED_REQUESTS } from './defaults.ts'
 import { decodeRequest, encodeResponse, EndStatus } from './messages.ts'
 import type { Request, Response } from './messages.ts'
 import { RangeWalk } from './range-walk.ts'
@@ -19,7 +19,7 @@ export interface DeltaServerInit {
   blocks: BlockReader
   /** Current heads of this peer. */
   heads(): readonly CID[]
-  /** True if the peer may subscribe to new blocks. */
+  /** True if the peer may subscribe to new blocks, and use the slots that are reserved for trusted peers. */
   isTrusted(peer: PeerId): boolean
   subscribers: Subscribers
   log: Logger
@@ -28,10 +28,17 @@ export interface DeltaServerInit {
 /** Serves requests of other peers, one per stream. */
 export class DeltaServer {
   readonly #init: DeltaServerInit
+  readonly #untrusted: Quota
+  readonly #warnings: Logger
+  /** Running requests of trusted peers. */
   #requests = 0
 
   constructor(init: DeltaServerInit) {
+    const { log } = init
     this.#init = init
+    this.#warnings = limitedLogger(log, 1, () => performance.now())
+    const isTrusted = (peer: PeerId): boolean => init.isTrusted(peer)
+    this.#untrusted = new Quota({ name: 'requests for changes', ...UNTRUSTED_REQUESTS, isTrusted, log })
   }
 
   /** Resolves when the request is answered or has failed; never rejects. */
@@ -39,7 +46,7 @@ export class DeltaServer {
     try {
       const request = await withStallTimeout(stream, readRequest(stream))
       if (request.kind === 'subscribe' && this.#maySubscribe(peer)) await this.#pushTo(stream, peer)
-      else await this.#serveRequest(request, stream)
+      else await this.#serveRequest(request, stream, peer)
       await stream.close()
     } catch (err) {
       this.#init.log.debug(`a request of ${peer} failed: ${messageOf(err)}`)
@@ -53,26 +60,33 @@ export class DeltaServer {
 
   async #pushTo(stream: ByteStream, peer: PeerId): Promise<void> {
     for await (const blocks of this.#init.subscribers.subscribe(peer, stream.broken)) {
+      if (!this.#init.isTrusted(peer)) return
       await withStallTimeout(stream, stream.write(frame(encodeResponse({ blocks }))))
     }
   }
 
-  async #serveRequest(request: Request, stream: ByteStream): Promise<void> {
+  async #serveRequest(request: Request, stream: ByteStream, peer: PeerId): Promise<void> {
     const timer = new StallTimer(stream, STALL_TIMEOUT)
-    this.#requests++
+    const slots = this.#init.isTrusted(peer) ? 1 : 0
+    let hasSlot = false
+    // A peer that gets no slot is told so; one that loses its slot may not be reading.
+    using lease = this.#untrusted.lease(peer, (reason) => void (hasSlot && stream.abort(reason)))
+    this.#requests += slots
+    hasSlot = lease.resize(1) && (slots === 0 || this.#requests <= MAX_REQUESTS)
+    if (!hasSlot && slots > 0) this.#warnings.warn(`too many requests for changes: ${peer} has to ask another peer`)
     try {
-      for await (const answer of this.#respond(request, stream.broken)) {
+      for await (const answer of hasSlot ? this.#respond(request, stream.broken) : [{ end: EndStatus.BUSY }]) {
         await stream.write(frame(encodeResponse(answer)))
         timer.refresh()
       }
     } finally {
-      this.#requests--
+      this.#requests -= slots
       timer.stop()
     }
   }
 
   async *#respond(request: Request, signal: AbortSignal): AsyncGenerator<Partial<Response>> {
-    if (this.#requests > MAX_REQUESTS || request.kind === 'subscribe') yield { end: EndStatus.BUSY }
+    if (request.kind === 'subscribe') yield { end: EndStatus.BUSY }
     else if (request.kind === 'heads') yield { heads: this.#init.heads().slice(0, MAX_CIDS), end: EndStatus.DONE }
     else if (request.kind === 'range') yield* this.#respondWithRange(request, signal)
     else yield { end: EndStatus.UNKNOWN_REQUEST }

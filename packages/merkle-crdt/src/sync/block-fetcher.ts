@@ -12,6 +12,7 @@ import {
   MAX_CIDS,
   MAX_FETCHES,
   MAX_FETCHES_PER_PEER,
+  MIN_UNTRUSTED_PROGRESS,
   RANGE_STALL_TIMEOUT
 } from '../defaults.ts'
 import type { Replica } from '../set/replica.ts'
@@ -19,6 +20,7 @@ import { Arrivals } from './arrivals.ts'
 import type { Arrival } from './arrivals.ts'
 import type { DeltaSource } from './interface.ts'
 import { ProviderSelector } from './provider-selector.ts'
+import { StallWatch } from './stall-watch.ts'
 import { WantedBlocks } from './wanted-blocks.ts'
 import type { WantedBlock, WantKind } from './wanted-blocks.ts'
 
@@ -51,7 +53,7 @@ interface RangeFetch {
   readonly abort: AbortController
   /** False until its first blocks are chosen. */
   isRequested: boolean
-  /** True while the peer sends nothing. */
+  /** True while the peer sends nothing, or too little that is missing. */
   isStalled: boolean
   /** True if some of its blocks are also fetched one by one, since the peer has stalled. */
   isShared: boolean
@@ -274,10 +276,18 @@ export class BlockFetcher {
     }
   }
 
+  #isTrusted(peer: PeerId): boolean {
+    return this.#init.source?.isTrusted?.(peer) ?? true
+  }
+
   #startRange(): void {
     const { source } = this.#init
     if (this.#range !== undefined || this.#arrivals.isFull || !this.#wanted.isWaiting('link')) return
-    const peer = this.#providers.choose(source?.rangeProviders?.() ?? [], this.#lastSender, performance.now())
+    const all = source?.rangeProviders?.() ?? []
+    const choose = (isEligible: (peer: PeerId) => boolean): PeerId | undefined =>
+      this.#providers.choose(all.filter(isEligible), this.#lastSender, performance.now())
+    // An untrusted peer has to provide a block first: any number of them may be silent.
+    const peer = choose((each) => this.#isTrusted(each)) ?? choose((each) => each === this.#lastSender)
     if (peer === undefined) return
     this.#range = { peer, abort: new AbortController(), isRequested: false, isStalled: false, isShared: false }
     void this.#fetchRange(this.#range)
@@ -302,11 +312,18 @@ export class BlockFetcher {
     const request = { wanted: wanted.map(cidOfBlockId), known: this.#complete.slice(0, MAX_CIDS).map(cidOfBlockId) }
     let received = 0
     let hasFailed = false
+    const watch = new StallWatch(stallTimeout, () => this.#onStall(range))
+    let progress = 0
     try {
-      const batches = source?.getRange?.(peer, request, abort) ?? nothing()
-      for await (const blocks of watchStalls(batches, stallTimeout, () => this.#onStall(range))) {
-        range.isStalled = false
-        received += await this.#addRange(blocks)
+      for await (const blocks of watch.over(source?.getRange?.(peer, request, abort) ?? nothing())) {
+        const missing = await this.#addRange(blocks)
+        received += missing.length
+        progress += missing.reduce((sum, { bytes }) => sum + bytes.length, 0)
+        if (progress >= (this.#isTrusted(peer) ? 1 : MIN_UNTRUSTED_PROGRESS)) {
+          progress = 0
+          range.isStalled = false
+          watch.reset()
+        }
         // The peer would go on with blocks that this replica has.
         if (!this.#wanted.isRangeExpected && !(range.isShared && this.#isFetchingLinks)) break
         await this.#arrivals.room(abort)
@@ -315,7 +332,7 @@ export class BlockFetcher {
       hasFailed = !abort.signal.aborted
       if (!this.#isStopped) log.debug(`stopped fetching from ${peer}: ${messageOf(err)}`)
     }
-    if (hasFailed) this.#providers.onFailure(peer, performance.now())
+    if (hasFailed || (range.isStalled && !this.#isTrusted(peer))) this.#providers.onFailure(peer, performance.now())
     else this.#providers.onRange(peer, received, performance.now())
   }
 
@@ -330,14 +347,14 @@ export class BlockFetcher {
   /**
    * Buffers blocks of a range.
    *
-   * @returns number of blocks that were missing
+   * @returns the blocks that were missing
    */
-  async #addRange(blocks: readonly DeltaBlock[]): Promise<number> {
+  async #addRange(blocks: readonly DeltaBlock[]): Promise<DeltaBlock[]> {
     // Blocks that are being merged may look missing in the store, and be gone from the buffer afterwards.
     const buffered = new Set(blocks.filter(({ id }) => this.#arrivals.has(id)))
     const { replica } = this.#init
     const merged = await replica.filterMerged([...new Set(blocks.flatMap(({ id, links }) => [id, ...links]))])
-    let received = 0
+    const received: DeltaBlock[] = []
     for (const block of blocks) {
       const { id, links } = block
       if (merged.has(id)) {
@@ -353,30 +370,11 @@ export class BlockFetcher {
       for (const link of links) if (!merged.has(link) && !this.#isComing(link)) this.#wanted.expect({ id: link, from })
       if (!isNew) continue
       this.#receiveUnrequested({ block, from })
-      received++
+      received.push(block)
     }
-    if (received > 0) this.#init.onChange()
+    if (received.length > 0) this.#init.onChange()
     return received
   }
 }
 
 async function* nothing(): AsyncGenerator<never> {}
-
-/** Calls `onStall` when the next item takes longer than the timeout, in milliseconds. */
-async function* watchStalls<T>(
-  items: AsyncIterable<T>,
-  timeout: number,
-  onStall: () => void
-): AsyncGenerator<T, void, undefined> {
-  const iterator = items[Symbol.asyncIterator]()
-  try {
-    for (;;) {
-      const timer = setTimeout(onStall, timeout).unref()
-      const next = await iterator.next().finally(() => clearTimeout(timer))
-      if (next.done === true) return
-      yield next.value
-    }
-  } finally {
-    await iterator.return?.()
-  }
-}

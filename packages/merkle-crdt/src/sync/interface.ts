@@ -19,7 +19,7 @@ export interface RangeRequest {
 
 /** Receives what other replicas send without a request. */
 export interface DeltaListener {
-  /** Heads of a peer that is connected, trusted or not. */
+  /** Heads of a connected peer that was trusted when they were requested. */
   onHeads(heads: readonly CID[], from: PeerId): void
   /** New blocks of a trusted peer, the lowest first. */
   onBlocks(blocks: readonly DeltaBlock[], from: PeerId): void
@@ -33,6 +33,8 @@ export interface DeltaSource {
    * @throws ClusterError `ERR_BAD_ENCODING` if the block is not a delta block
    */
   getBlock(id: BlockId, options: { signal: AbortSignal }): Promise<ReceivedBlock>
+  /** True for peers that are asked for ranges before they have provided a block. Absent: all peers are. */
+  isTrusted?(peer: PeerId): boolean
   /** Connected peers that support {@link getRange}. Absent: blocks are fetched one by one. */
   rangeProviders?(): readonly PeerId[]
   /**

@@ -245,16 +245,19 @@ describe('deltaExchange', () => {
     expect(from).toBe(a.libp2p.peerId.toString())
   })
 
-  it('ignores the heads of an untrusted peer', async () => {
+  it('ignores the heads of an untrusted peer, until it is trusted', async () => {
     const untrusted = await peer()
     await put(untrusted, 3)
-    const wary = await peer({ trustedPeers: [PEER_B] })
-    const heard: string[] = []
-    wary.exchange.subscribe({ onHeads: (_, from) => heard.push(from), onBlocks: () => {} })
+    const trustedPeers = [PEER_B]
+    const wary = await peer({ trustedPeers })
+    await put(wary, 1, 'own')
     await connect(wary, untrusted)
-    await until(() => heard.includes(untrusted.libp2p.peerId.toString()))
+    // The sync in the other direction takes longer than a request for the heads.
+    await until(() => untrusted.set.size === 4)
     await wary.set.settled()
-    expect(wary.set.size).toBe(0)
+    expect(wary.set.size).toBe(1)
+    trustedPeers.push(untrusted.libp2p.peerId.toString())
+    await until(() => wary.set.size === 4)
   })
 
   it('pushes new blocks to trusted peers at once, without a broadcast', async () => {

@@ -1,4 +1,5 @@
 import { once } from 'node:events'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { nullLogger } from '@ipfs-cluster/utils'
 import { afterEach, describe, expect, it } from '@jest/globals'
 import type { DeltaBlock } from '../../src/blocks/delta-block.ts'
@@ -25,6 +26,7 @@ interface Peers {
   /** The peer that sends a single block. */
   senderOf?: (id: BlockId) => string | Promise<string>
   stallTimeout?: number
+  isTrusted?: (peer: string) => boolean
 }
 
 /** Merges what a fetcher gets, as a replica does, and records the requests. */
@@ -41,7 +43,10 @@ class Merger {
   largest = 0
   #wakeUp = Promise.withResolvers<void>()
 
-  constructor(blocks: readonly DeltaBlock[], { providers, getRange, senderOf, stallTimeout = 60_000 }: Peers = {}) {
+  constructor(
+    blocks: readonly DeltaBlock[],
+    { providers, getRange, senderOf, isTrusted, stallTimeout = 60_000 }: Peers = {}
+  ) {
     const byId = new Map(blocks.map((block) => [block.id, block]))
     const { merged, missing, wants, asks } = this
     const source: DeltaSource = {
@@ -53,6 +58,7 @@ class Merger {
         signal.throwIfAborted()
         return { block: block!, from: (await senderOf?.(id)) ?? 'other' }
       },
+      ...(isTrusted && { isTrusted }),
       rangeProviders: () => providers?.() ?? [],
       getRange: (peer, request, options) => {
         asks.push(peer)
@@ -306,5 +312,54 @@ describe('BlockFetcher', () => {
     merger.fetcher.addPushed([lost!], 'maker')
     await merger.run()
     expect([merger.merged.size, merger.fetcher.unavailable.size]).toEqual([2, 0])
+  })
+})
+
+describe('ranges of untrusted peers', () => {
+  const blocks = ladder(200, 1)
+  const head = blocks.at(-1)!
+  const followers = Array.from({ length: 100 }, (_, i) => `follower ${i}`)
+  const isTrusted = (peer: string): boolean => peer === 'trusted'
+
+  it('are not requested while a trusted peer has them', async () => {
+    const merger = new Merger(blocks, {
+      providers: () => [...followers, 'trusted'],
+      senderOf: () => 'follower 0',
+      isTrusted
+    })
+    await merger.sync(head)
+    expect(merger.merged.size).toBe(blocks.length)
+    expect(new Set(merger.asks)).toEqual(new Set(['trusted']))
+  })
+
+  const responders: Record<string, (request: RangeRequest, signal: AbortSignal) => AsyncGenerator<DeltaBlock[]>> = {
+    async *silent(_, signal) {
+      yield await sleep(600_000, [], { signal })
+    },
+    async *slow(request, signal) {
+      for await (const batch of sendRange(blocks, request)) yield await sleep(20, batch, { signal })
+    },
+    async *endless(_, signal) {
+      for (;;) yield await sleep(1, [head], { signal })
+    },
+    async *lying() {
+      yield [blockUpon([], 'not requested')]
+    }
+  }
+
+  it.each(Object.entries(responders))('do not delay the sync if the peer is %s', async (_, respond) => {
+    let hasSent = false
+    const merger: Merger = new Merger(blocks, {
+      providers: () => followers,
+      getRange: (_peer, request, { signal }) => respond(request, signal),
+      // One follower provides the head, and the other blocks come from a peer without ranges.
+      senderOf: () => (hasSent ? 'trusted' : ((hasSent = true), 'follower 7')),
+      isTrusted,
+      stallTimeout: 100
+    })
+    await merger.sync(head)
+    expect(merger.merged.size).toBe(blocks.length)
+    expect(merger.asks).toEqual(['follower 7'])
+    expect(merger.wants.length).toBeGreaterThan(blocks.length / 2)
   })
 })

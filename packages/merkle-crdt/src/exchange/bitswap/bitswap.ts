@@ -1,5 +1,5 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import { abortable, messageOf, toError } from '@ipfs-cluster/utils'
+import { abortable, messageOf, Quota, toError } from '@ipfs-cluster/utils'
 import type { ComponentLogger, Logger, Startable } from '@ipfs-cluster/utils'
 import { readFrames } from '@ipfs-cluster/utils/streams'
 import type { ByteStream } from '@ipfs-cluster/utils/streams'
@@ -10,7 +10,7 @@ import { decodeBlock, hashBlock } from '../../blocks/delta-block.ts'
 import type { ReceivedBlock } from '../../sync/interface.ts'
 import { ProtocolPeers } from '../protocol-peers.ts'
 import type { ProtocolNetwork } from '../protocol-peers.ts'
-import { BITSWAP_PROTOCOLS, MAX_MESSAGE_SIZE, REMINDER_INTERVAL, TICK_INTERVAL } from './defaults.ts'
+import { BITSWAP_PROTOCOLS, MAX_MESSAGE_SIZE, REMINDER_INTERVAL, TICK_INTERVAL, UNTRUSTED_BYTES } from './defaults.ts'
 import { decodeMessage } from './message.ts'
 import type { Dialect, ReceivedMessage } from './message.ts'
 import { PeerQueue } from './peer-queue.ts'
@@ -26,6 +26,8 @@ export interface BitswapComponents {
   logger: ComponentLogger
   /** True for peers that fetch blocks by another protocol, and so get no reminders. Absent: all peers get them. */
   usesOtherProtocol?: (peer: PeerId) => boolean
+  /** True for peers that are asked first, and have no quota. Absent: all peers. */
+  isTrusted?: (peer: PeerId) => boolean
 }
 
 /** Callers that wait for the same block. */
@@ -46,7 +48,8 @@ export class Bitswap implements Startable {
   readonly #log: Logger
   readonly #peers: ProtocolPeers
   readonly #queues = new Map<PeerId, PeerQueue>()
-  readonly #wants = new Wants()
+  readonly #wants: Wants
+  readonly #buffered: Quota
   readonly #pending = new Map<BlockId, PendingWant>()
   /** Peers that have sent a want on their current connection. */
   readonly #requesters = new Set<PeerId>()
@@ -54,10 +57,12 @@ export class Bitswap implements Startable {
   #ticks: NodeJS.Timeout | undefined
   #reminders: NodeJS.Timeout | undefined
 
-  constructor({ network, blocks, logger, usesOtherProtocol = () => false }: BitswapComponents) {
+  constructor({ network, blocks, logger, usesOtherProtocol = () => false, isTrusted = () => true }: BitswapComponents) {
     this.#usesOtherProtocol = usesOtherProtocol
     this.#blocks = blocks
     this.#log = logger.forComponent('bitswap')
+    this.#wants = new Wants(isTrusted)
+    this.#buffered = new Quota({ name: 'bytes of Bitswap messages', ...UNTRUSTED_BYTES, isTrusted, log: this.#log })
     this.#peers = new ProtocolPeers({
       network,
       protocols: BITSWAP_PROTOCOLS,
@@ -163,8 +168,10 @@ export class Bitswap implements Startable {
 
   /** Reads the messages of a peer. Each stream carries one direction: responses use a stream of our own. */
   async #serve(stream: ByteStream, peer: PeerId): Promise<void> {
+    using lease = this.#buffered.lease(peer, (reason) => stream.abort(reason))
     try {
-      for await (const message of readFrames(stream, MAX_MESSAGE_SIZE)) this.#receive(decodeMessage(message), peer)
+      const messages = readFrames(stream, MAX_MESSAGE_SIZE, (bytes) => lease.resize(bytes))
+      for await (const message of messages) this.#receive(decodeMessage(message), peer)
       await stream.close()
     } catch (err) {
       this.#log.debug(`the stream of ${peer} broke: ${messageOf(err)}`)

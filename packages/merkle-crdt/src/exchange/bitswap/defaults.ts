@@ -44,3 +44,6 @@ export const TICK_INTERVAL = 100
 
 /** Milliseconds between reminders to a peer that has not sent a want on its current connection. */
 export const REMINDER_INTERVAL = 10_000
+
+/** Bytes of incomplete messages from untrusted peers. */
+export const UNTRUSTED_BYTES = { perPeer: MAX_MESSAGE_SIZE + 1024, total: 4 * MAX_MESSAGE_SIZE }

@@ -11,8 +11,8 @@ export interface OutgoingWant {
   readonly entry: WantEntry
 }
 
-/** State of a peer regarding a want: requested, or its reply. */
-type PeerState = 'asked' | 'has' | 'has not'
+/** State of a peer regarding a want: asked for its presence, asked for the block, or its reply. */
+type PeerState = 'asked' | 'tried' | 'has' | 'has not'
 
 interface Want {
   readonly cid: CID
@@ -26,12 +26,17 @@ interface Want {
 /**
  * Chooses the peers to request blocks from. The provider of the previous block probably has the next one, so it is
  * asked alone at first. If it does not have the block or is slow, all others are asked for its presence, and one that
- * has it for the block. Pure: times are parameters in milliseconds, messages to send are return values.
+ * has it for the block, a trusted one if possible. Pure: times are parameters in milliseconds, messages to send are return values.
  */
 export class Wants {
   readonly #wants = new Map<BlockId, Want>()
   readonly #peers = new Set<PeerId>()
+  readonly #isTrusted: (peer: PeerId) => boolean
   #lastProvider: PeerId | undefined
+
+  constructor(isTrusted: (peer: PeerId) => boolean = () => true) {
+    this.#isTrusted = isTrusted
+  }
 
   get size(): number {
     return this.#wants.size
@@ -47,7 +52,10 @@ export class Wants {
     const want: Want = { cid, peers: new Map(), sender: undefined, askedAllAt: undefined }
     this.#wants.set(id, want)
     const provider = this.#lastProvider
-    return provider === undefined ? this.#askAll(want, now) : [this.#askBlock(want, provider, now)]
+    if (provider === undefined) return this.#askAll(want, now)
+    // An untrusted provider could send each block just before the hedge, and so slow down the whole sync.
+    const trusted = this.#isTrusted(provider) ? [] : [...this.#peers].filter(this.#isTrusted)
+    return [this.#askBlock(want, provider, now), ...trusted.map((peer) => this.#askPresence(want, peer))]
   }
 
   /**
@@ -69,7 +77,10 @@ export class Wants {
     this.#peers.add(peer)
     const asks: OutgoingWant[] = []
     for (const want of this.#wants.values()) {
-      if (want.sender?.peer === peer) asks.push(this.#askBlock(want, peer, now))
+      // An untrusted peer gains neither time nor another turn by reconnecting.
+      const isTried = want.peers.get(peer) === 'tried' && !this.#isTrusted(peer)
+      if (isTried) asks.push(ask(peer, want, 'block'))
+      else if (want.sender?.peer === peer) asks.push(this.#askBlock(want, peer, now))
       else if (want.askedAllAt !== undefined) asks.push(this.#askPresence(want, peer))
     }
     return asks
@@ -88,10 +99,15 @@ export class Wants {
   onPresence(peer: PeerId, id: BlockId, isThere: boolean, now: number): OutgoingWant[] {
     const want = this.#wants.get(id)
     if (want?.peers.has(peer) !== true) return []
+    // Otherwise a peer could claim the block again and again, and always be next.
+    if (want.peers.get(peer) === 'tried' && (isThere || want.sender?.peer !== peer) && !this.#isTrusted(peer)) return []
     want.peers.set(peer, isThere ? 'has' : 'has not')
     if (!isThere) return want.sender?.peer === peer ? this.#askNext(want, now) : []
-    const isSenderQuick = want.sender !== undefined && now - want.sender.since < HEDGE_DELAY
-    return isSenderQuick || want.sender?.peer === peer ? [] : [this.#askBlock(want, peer, now)]
+    const { sender } = want
+    if (sender === undefined) return [this.#askBlock(want, peer, now)]
+    const isPreferred = this.#isTrusted(peer) && !this.#isTrusted(sender.peer)
+    const isNext = isPreferred || now - sender.since >= HEDGE_DELAY
+    return isNext && sender.peer !== peer ? [this.#askBlock(want, peer, now)] : []
   }
 
   /** Call it periodically while there are wants. */
@@ -104,8 +120,8 @@ export class Wants {
     if (askedAllAt === undefined) {
       return sender === undefined || now - sender.since >= HEDGE_DELAY ? this.#askAll(want, now) : []
     }
-    if (sender !== undefined && now - sender.since >= BLOCK_TIMEOUT) {
-      want.peers.set(sender.peer, 'asked')
+    if (sender !== undefined && now - sender.since >= (this.#isTrusted(sender.peer) ? BLOCK_TIMEOUT : HEDGE_DELAY)) {
+      want.peers.set(sender.peer, 'tried')
       return this.#askNext(want, now)
     }
     if (sender !== undefined || now - askedAllAt < REBROADCAST_DELAY) return []
@@ -116,7 +132,9 @@ export class Wants {
   /** The sender failed: asks another peer that has the block or, if none is known, all peers. */
   #askNext(want: Want, now: number): OutgoingWant[] {
     want.sender = undefined
-    for (const [peer, standing] of want.peers) if (standing === 'has') return [this.#askBlock(want, peer, now)]
+    const holders = [...want.peers].filter(([, standing]) => standing === 'has').map(([peer]) => peer)
+    const next = holders.find(this.#isTrusted) ?? holders[0]
+    if (next !== undefined) return [this.#askBlock(want, next, now)]
     return want.askedAllAt === undefined ? this.#askAll(want, now) : []
   }
 
@@ -134,7 +152,7 @@ export class Wants {
   }
 
   #askBlock(want: Want, peer: PeerId, now: number): OutgoingWant {
-    want.peers.set(peer, 'asked')
+    want.peers.set(peer, 'tried')
     want.sender = { peer, since: now }
     return ask(peer, want, 'block')
   }

@@ -109,3 +109,30 @@ describe('wants', () => {
     )
   })
 })
+
+describe('wants among untrusted peers', () => {
+  let wants: Wants
+
+  beforeEach(() => {
+    wants = new Wants((peer) => peer === 'trusted')
+    for (const peer of ['liar', 'honest', 'trusted']) wants.onConnect(peer, 0)
+    wants.add(one, 0)
+    wants.onPresence('liar', id, true, 1)
+  })
+
+  it('asks a trusted peer that has the block at once', () => {
+    expect(shown(wants.onPresence('trusted', id, true, 2))).toEqual(['trusted block'])
+  })
+
+  it('gives a peer that claims the block and stays silent one short turn', () => {
+    wants.onPresence('honest', id, true, 2)
+    expect(shown(wants.tick(1 + HEDGE_DELAY))).toEqual(['honest block'])
+    wants.onPresence('liar', id, false, 3 * HEDGE_DELAY)
+    expect(shown(wants.onPresence('liar', id, true, 3 * HEDGE_DELAY))).toEqual([])
+  })
+
+  it('does not depend on the untrusted provider of the last block', () => {
+    wants.remove(id, 'liar')
+    expect(shown(wants.add(two, 10))).toEqual(['liar block', 'trusted have'])
+  })
+})
