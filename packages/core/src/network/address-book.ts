@@ -9,6 +9,8 @@ export interface AddressBookInit {
   now(): number
   /** A number from 0 to below 1. */
   random(): number
+  /** True for peers that are dropped last, and dialled first. Absent: no peer. */
+  isTrusted?(peer: PeerId): boolean
 }
 
 interface Entry {
@@ -24,6 +26,9 @@ interface Entry {
 
 /** Maximum number of peers; the least recently seen one is dropped first. */
 const MAX_PEERS = 10_000
+
+/** Characters of the discovered addresses of one peer, which chooses them itself: about 60 addresses. */
+const MAX_DISCOVERED_LENGTH = 2048
 
 /** Priority of a peer that could not be dialled, so that others come first (docs/spec/wire.md#16-peerstore-file). */
 export const UNREACHED_PRIORITY = 9999
@@ -53,7 +58,9 @@ export class AddressBook {
   }
 
   /** Replaces the discovered addresses of a peer. */
-  setDiscovered(peer: PeerId, addresses: readonly Multiaddr[]): void {
+  setDiscovered(peer: PeerId, all: readonly Multiaddr[]): void {
+    let length = 0
+    const addresses = all.filter((address) => (length += address.length) <= MAX_DISCOVERED_LENGTH)
     if (addresses.length === 0) return
     const entry = this.#touch(peer)
     const known = new Set(entry.discovered)
@@ -86,13 +93,13 @@ export class AddressBook {
     return [...new Set([...entry.configured, ...(isFresh ? entry.discovered : [])])].sort()
   }
 
-  /** All peers with an address, by priority and in random order among equals. */
+  /** All peers with an address, the trusted ones first, then by priority, and in random order among equals. */
   byPriority(): KnownPeer[] {
     const ranked = this.#all().map((known) => {
       const priority = this.#entries.get(known.peer)?.priority ?? 0
-      return { known, priority, lot: this.#init.random() }
+      return { known, rank: this.#isTrusted(known.peer) ? 0 : 1, priority, lot: this.#init.random() }
     })
-    ranked.sort((a, b) => a.priority - b.priority || a.lot - b.lot)
+    ranked.sort((a, b) => a.rank - b.rank || a.priority - b.priority || a.lot - b.lot)
     return ranked.map(({ known }) => known)
   }
 
@@ -100,6 +107,10 @@ export class AddressBook {
   shuffled(): KnownPeer[] {
     const drawn = this.#all().map((known) => ({ known, lot: this.#init.random() }))
     return drawn.sort((a, b) => a.lot - b.lot).map(({ known }) => known)
+  }
+
+  #isTrusted(peer: PeerId): boolean {
+    return this.#init.isTrusted?.(peer) === true
   }
 
   #all(): KnownPeer[] {
@@ -123,10 +134,14 @@ export class AddressBook {
   }
 
   #dropOldest(): void {
+    let oldest: PeerId | undefined
     for (const [peer, { configured, isKept }] of this.#entries) {
       if (configured.size > 0 || isKept) continue
-      this.#entries.delete(peer)
-      return
+      oldest ??= peer
+      if (this.#isTrusted(peer)) continue
+      oldest = peer
+      break
     }
+    if (oldest !== undefined) this.#entries.delete(oldest)
   }
 }

@@ -16,6 +16,8 @@ export interface BootstrapperInit {
   hasPriorityPeers: boolean
   /** Peers that this one joins the cluster through. The join logs its failures, so they are not logged here as well. */
   joinsThrough?: ReadonlySet<PeerId>
+  /** True for peers that are dialled even with enough connections, which may all be hostile. Absent: no peer. */
+  isRequired?(peer: PeerId): boolean
   connectionCount(): number
   isConnected(peer: PeerId): boolean
   dial(known: KnownPeer, options: { signal: AbortSignal }): Promise<void>
@@ -45,7 +47,12 @@ export class Bootstrapper implements Startable {
     let rounds = 0
     const usual = async (signal: AbortSignal): Promise<void> => {
       const peers = rounds++ === 0 ? book.byPriority() : book.shuffled()
-      await this.#dialUntil({ count: lowWater, force: false }, peers, signal)
+      const required = peers.filter(({ peer }) => init.isRequired?.(peer) === true)
+      const others = peers.filter(({ peer }) => init.isRequired?.(peer) !== true)
+      await Promise.all([
+        this.#dialUntil({ count: required.length, force: true }, required, signal),
+        this.#dialUntil({ count: lowWater, force: false }, others, signal)
+      ])
     }
     const priority = (signal: AbortSignal): Promise<void> =>
       this.#dialUntil({ count: 1, force: true }, book.byPriority(), signal)

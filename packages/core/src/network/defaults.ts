@@ -92,3 +92,24 @@ export const DUPLICATE_TIMEOUT = 5000
 
 /** Rate of reports about one duplicate identity. */
 export const DUPLICATE_REPORTS = { perSecond: 1 / 600, burst: 1 }
+
+/** Inbound connections of one untrusted peer. Those of all together are limited to 1.5 times `high_water`. */
+export const UNTRUSTED_CONNECTIONS_PER_PEER = 8
+
+/** Inbound streams of untrusted peers. An idle follower has three. */
+export const UNTRUSTED_STREAMS = { perPeer: 160, total: 3072 }
+
+/** Unread and unsent bytes in the streams of untrusted peers. */
+export const UNTRUSTED_BUFFERS = { perPeer: 24 * 1024 * 1024, total: 32 * 1024 * 1024 }
+
+/** Inbound DHT streams per peer. */
+export const MAX_DHT_STREAMS = 8
+
+/**
+ * Bytes that a peer may send on one DHT stream, by its direction. The library accepts messages of 4 MiB, and stores
+ * records of that size; cluster peers only look up addresses.
+ */
+export const MAX_DHT_BYTES = { inbound: 16 * 1024, outbound: 256 * 1024 }
+
+/** Milliseconds that the input of all untrusted peers may take in one turn of the event loop. */
+export const UNTRUSTED_TIME_SLICE = 5

@@ -90,9 +90,9 @@ export class Dialer {
     }
   }
 
-  /** Finds the addresses of a peer through the DHT. */
+  /** Finds the addresses of a peer through the DHT. Any peer may have made them up, so they are not remembered. */
   async #findAddresses(peer: PeerId, { signal }: AbortOptions): Promise<Multiaddr[]> {
-    const { libp2p, book } = this.#init
+    const { libp2p } = this.#init
     if (libp2p.getPeers().length === 0) {
       throw new ClusterError('ERR_PEER_UNREACHABLE', 'failed to find any peer in table')
     }
@@ -100,9 +100,7 @@ export class Dialer {
       const id = peerIdFromString(peer)
       const options = { useCache: false, signal: withTimeout(LOOKUP_TIMEOUT, signal) }
       const { multiaddrs } = await libp2p.peerRouting.findPeer(id, options)
-      const addresses = multiaddrs.map((each) => each.toString().replace(`/p2p/${peer}`, ''))
-      book.setDiscovered(peer, addresses)
-      return addresses
+      return multiaddrs.map((each) => each.toString().replace(`/p2p/${peer}`, ''))
     } catch (cause) {
       signal?.throwIfAborted()
       throw new ClusterError('ERR_PEER_UNREACHABLE', 'routing: not found', { cause })

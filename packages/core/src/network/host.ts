@@ -24,6 +24,7 @@ import {
   DEFAULT_WATERMARKS,
   DHT_PROTOCOL,
   INBOUND_PER_SECOND_AND_HOST,
+  MAX_DHT_STREAMS,
   MAX_PENDING_INBOUND,
   MAX_STREAMS
 } from './defaults.ts'
@@ -41,6 +42,7 @@ import { gossipOptions } from './pubsub/gossip-options.ts'
 import { reconnectingGossipsub } from './pubsub/gossip-streams.ts'
 import type { HostServices } from './services.ts'
 import { signingKey } from './signing-key.ts'
+import { limitUntrusted } from './untrusted-limits.ts'
 import { webSocketTransport } from './web-socket.ts'
 
 /** Components of a host. */
@@ -51,6 +53,7 @@ export interface HostComponents {
   log: Logger
   bandwidth: BandwidthCounter
   metrics?: Metrics | undefined
+  isTrusted: (peer: PeerId) => boolean
   /** True if this peer is subscribed to the pubsub topic. */
   isSubscribed: (topic: string) => boolean
   /** Called when the pubsub stream to a peer was replaced. */
@@ -72,8 +75,8 @@ export async function createHost(
   listen: readonly Multiaddr[],
   components: HostComponents
 ): Promise<Libp2p<HostServices>> {
-  const { privateKey, protector = noSecret, bandwidth, metrics } = components
-  return createLibp2p<HostServices>({
+  const { privateKey, protector = noSecret, bandwidth, metrics, isTrusted, log } = components
+  const libp2p = await createLibp2p<HostServices>({
     privateKey: signingKey(privateKey),
     start: false,
     datastore: new BoundedDatastore(),
@@ -94,6 +97,9 @@ export async function createHost(
     connectionMonitor: { enabled: false },
     services: services(init, components)
   })
+  const highWater = init.connectionManager?.highWater ?? DEFAULT_WATERMARKS.highWater
+  limitUntrusted(libp2p, { highWater, isTrusted, log })
+  return libp2p
 }
 
 function addressOptions(init: NetworkInit): Libp2pOptions['addresses'] {
@@ -140,7 +146,7 @@ function connectionLimit(init: NonNullable<NetworkInit['resourceManager']>): num
 }
 
 function services(init: NetworkInit, components: HostComponents): ServiceFactoryMap<HostServices> {
-  const { isSubscribed, onPubsubReopened, protector = noSecret, log } = components
+  const { isSubscribed, isTrusted, onPubsubReopened, protector = noSecret, log } = components
   const { connectionGater, portMapping = true, announceMultiaddress = [] } = init
   const nat = { protector, connectionGater, log, portMapping, hasAnnounceAddresses: announceMultiaddress.length > 0 }
   const reservations = { maxReservations: MAX_RESERVATIONS, ...(init.secret !== undefined && MEMBER_RELAY_LIMITS) }
@@ -157,10 +163,11 @@ function services(init: NetworkInit, components: HostComponents): ServiceFactory
     dht: kadDHT({
       protocol: DHT_PROTOCOL,
       clientMode: false,
+      maxInboundStreams: MAX_DHT_STREAMS,
       allowQueryWithZeroPeers: true,
       peerInfoMapper: passthroughMapper
     }),
-    pubsub: reconnectingGossipsub(gossipOptions(init, isSubscribed), onPubsubReopened),
+    pubsub: reconnectingGossipsub(gossipOptions(init, isSubscribed), { onReopened: onPubsubReopened, isTrusted, log }),
     ...(init.enableRelayHop === true && { relay: circuitRelayServer({ reservations }) })
   }
 }

@@ -92,6 +92,11 @@ export interface ProtocolHostInit {
 export interface NetworkComponents {
   privateKey: PrivateKey
   logger: ComponentLogger
+  /**
+   * True for peers that are exempt from the limits for untrusted ones, and are dialled first. Consulted at each use.
+   * Absent: all peers are.
+   */
+  isTrusted?: (peer: PeerId) => boolean
   /** Receives the metrics of libp2p. */
   metrics?: Metrics | undefined
 }

@@ -55,7 +55,8 @@ export class Libp2pNetwork implements Network {
   readonly #init: NetworkInit
   readonly #log: Logger
   readonly #events: EventBus<NetworkEvents>
-  readonly #book = new AddressBook({ ttl: ADDRESS_TTL, now, random: Math.random })
+  readonly #isTrusted = (peer: PeerId): boolean => this.#components.isTrusted?.(peer) ?? true
+  readonly #book = new AddressBook({ ttl: ADDRESS_TTL, now, random: Math.random, isTrusted: this.#isTrusted })
   readonly #bandwidth = new BandwidthCounter(now)
   readonly #protected = new Set<PeerId>()
   /** Protocols of connected peers, cached from identify: `peerStore.get()` decodes the record on every call. */
@@ -75,7 +76,7 @@ export class Libp2pNetwork implements Network {
       now,
       supportedProtocols: (peer) => this.#supportedProtocols(peer)
     })
-    this.pubsub = new GossipPubsub(components.logger.forComponent('pubsub'), now)
+    this.pubsub = new GossipPubsub(components.logger.forComponent('pubsub'), now, this.#isTrusted)
     const { peerstorePath: path } = init
     if (path !== undefined) {
       const connected = (): PeerId[] => this.connectedPeers()
@@ -220,6 +221,7 @@ export class Libp2pNetwork implements Network {
       log: this.#log,
       bandwidth: this.#bandwidth,
       metrics: this.#components.metrics,
+      isTrusted: this.#isTrusted,
       isSubscribed: (topic) => this.pubsub.isSubscribed(topic),
       onPubsubReopened: (peer) => this.pubsub.onReopened(peer)
     })
@@ -249,13 +251,19 @@ export class Libp2pNetwork implements Network {
     })
     libp2p.addEventListener('peer:update', ({ detail: { peer } }) => {
       const addresses = peer.addresses.map(({ multiaddr }) => multiaddr.toString())
-      if (peer.id.toString() !== this.peerId) this.#book.setDiscovered(peer.id.toString(), addresses)
+      const id = peer.id.toString()
+      // What other peers report about a disconnected one must not replace the addresses at which it was reached.
+      const isHearsay = libp2p.getConnections(peer.id).length === 0 && this.#book.addressesOf(id).length > 0
+      if (id !== this.peerId && !isHearsay) this.#book.setDiscovered(id, addresses)
     })
   }
 
   #tasks(libp2p: Libp2p<HostServices>, dialer: Dialer): Startable[] {
     const marks = { ...DEFAULT_WATERMARKS, ...this.#init.connectionManager }
-    const isProtected = (peer: PeerId): boolean => this.#protected.has(peer)
+    // Where every peer is trusted, even one that cannot exist, trust singles out none.
+    const isRequired = (peer: PeerId): boolean => this.#isTrusted(peer) && !this.#isTrusted('')
+    const isProtected = (peer: PeerId): boolean =>
+      isRequired(peer) || (this.#protected.has(peer) && this.#isTrusted(peer))
     const trimmer = new Trimmer({ marks, log: this.#log, isProtected })
     trimmer.watch(libp2p)
     const duplicates = new DuplicateIdentityCheck({
@@ -284,6 +292,7 @@ export class Libp2pNetwork implements Network {
         lowWater: marks.lowWater,
         hasPriorityPeers: (this.#init.peerAddresses ?? []).length > 0,
         joinsThrough,
+        isRequired,
         connectionCount: () => libp2p.getConnections().length,
         isConnected: (peer) => libp2p.getConnections(peerIdFromString(peer)).length > 0,
         dial: async (known, options) => void (await dialer.dial(preferDirect(known), options)),

@@ -10,6 +10,9 @@ import { formatPeerstore, parsePeerstore, splitPeer } from './peerstore-file.ts'
 /** World-readable, as in the Go release. */
 const FILE_MODE = 0o644
 
+/** Peers in the file. Any peer with the secret can add identities to the address book. */
+const MAX_SAVED_PEERS = 1000
+
 /** Options of a {@link Peerstore}. */
 export interface PeerstoreInit {
   book: AddressBook
@@ -92,7 +95,7 @@ export class Peerstore implements Startable {
     const { revision } = book
     if (revision === this.#saved) return
     try {
-      await writeFileAtomic(path, formatPeerstore(book.byPriority()), FILE_MODE)
+      await writeFileAtomic(path, formatPeerstore(book.byPriority().slice(0, MAX_SAVED_PEERS)), FILE_MODE)
       this.#saved = revision
       this.#hasFailed = false
     } catch (err) {

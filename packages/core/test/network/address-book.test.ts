@@ -23,6 +23,25 @@ describe('AddressBook', () => {
     expect(book.byPriority()).toEqual([{ peer: 'y', addresses: [B] }])
   })
 
+  it('keeps a trusted peer, and lists it first, however many others there are', () => {
+    const book = new AddressBook({ ttl: 100, now: () => 0, random: Math.random, isTrusted: (peer) => peer === 'x' })
+    book.setDiscovered('x', [A])
+    book.setPriority('x', 9999)
+    for (let i = 0; i < 11_000; i++) book.setDiscovered(`follower ${i}`, [B])
+    expect(book.byPriority()).toHaveLength(10_000)
+    expect(book.byPriority()[0]?.peer).toBe('x')
+  })
+
+  it('limits the addresses that a peer announces', () => {
+    const book = bookAt({ time: 0 })
+    book.setDiscovered(
+      'x',
+      Array.from({ length: 1000 }, (_, port) => `/ip4/10.0.0.1/tcp/${port}`)
+    )
+    expect(book.addressesOf('x').length).toBeLessThan(120)
+    expect(book.addressesOf('x')).toContain(A)
+  })
+
   it('keeps discovered addresses of a protected peer', () => {
     const clock = { time: 0 }
     const book = bookAt(clock)

@@ -45,6 +45,16 @@ describe('Bootstrapper', () => {
     await until('it has reached all others', () => connected.size === 10)
   })
 
+  it('dials a required peer although it has enough connections', async () => {
+    const { connected } = start({
+      dial: async () => {},
+      connectionCount: () => 100,
+      isRequired: (peer) => peer === 'peer7'
+    })
+    await until('it has reached that peer', () => connected.size > 0)
+    expect([...connected]).toEqual(['peer7'])
+  })
+
   it('retries offline peers soon, and logs them once', async () => {
     const dials = new Map<string, number>()
     const { connected, lines } = start({

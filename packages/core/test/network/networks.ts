@@ -1,7 +1,7 @@
 import { startAll, stopAll } from '@ipfs-cluster/utils'
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import type { PrivateKey } from '@libp2p/interface'
-import type { NetworkInit } from '../../src/network/index.ts'
+import type { NetworkComponents, NetworkInit } from '../../src/network/index.ts'
 import { Libp2pNetwork } from '../../src/network/network.ts'
 import { memoryLogger } from '../../../utils/test/helpers/memory-logger.ts'
 
@@ -20,13 +20,17 @@ export class TestNetworks {
   readonly #running: Libp2pNetwork[] = []
 
   /** Starts a network of the cluster on a free port, with a new identity by default. */
-  async start(init: NetworkInit = {}, identity?: PrivateKey): Promise<TestNetwork> {
+  async start(
+    init: NetworkInit = {},
+    identity?: PrivateKey,
+    trust: Pick<NetworkComponents, 'isTrusted'> = {}
+  ): Promise<TestNetwork> {
     const { logger, lines } = memoryLogger()
     const pubsub = { heartbeatInterval: 200 }
     // Handshakes are slow on a busy machine.
     const dialPeerTimeout = 20_000
     const defaults = { secret: SECRET, listenMultiaddress: ['/ip4/127.0.0.1/tcp/0'], pubsub, dialPeerTimeout }
-    const components = { privateKey: identity ?? (await generateKeyPair('Ed25519')), logger }
+    const components = { privateKey: identity ?? (await generateKeyPair('Ed25519')), logger, ...trust }
     const net = new Libp2pNetwork(components, { ...defaults, ...init })
     this.#running.push(net)
     await startAll([net])

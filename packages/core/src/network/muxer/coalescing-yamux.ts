@@ -1,6 +1,7 @@
 import { STREAM_OPTIONS } from '@ipfs-cluster/utils/streams'
 import type {
   AbortOptions,
+  Connection,
   CreateStreamOptions,
   Stream,
   StreamMuxer,
@@ -39,6 +40,22 @@ export function coalescingYamux(
   })
 }
 
+/** Access to the muxer of a connection. */
+export interface MuxerControl {
+  /** The decrypted bytes below the muxer. Pausing it applies back-pressure to the whole connection. */
+  readonly connection: CoalescingConnection
+  /** Calls the observer with each present and future stream. */
+  observeStreams(observer: (stream: MuxedStream) => void): void
+}
+
+/** By their streams: libp2p hides the muxer of a connection, but shares that array between the two. */
+const muxers = new WeakMap<readonly Stream[], MuxerControl>()
+
+/** @returns undefined unless the connection uses {@link coalescingYamux} */
+export function muxerOf({ streams }: Pick<Connection, 'streams'>): MuxerControl | undefined {
+  return muxers.get(streams)
+}
+
 /** Wraps the streams of a yamux muxer. */
 class CoalescingMuxer extends TypedEventEmitter<StreamMuxerEvents> implements StreamMuxer {
   readonly streams: MuxedStream[] = []
@@ -47,6 +64,7 @@ class CoalescingMuxer extends TypedEventEmitter<StreamMuxerEvents> implements St
   readonly #connection: CoalescingConnection
   /** Requests for the protocols that the other side has confirmed on this connection. */
   readonly #confirmed = new Map<string, Uint8Array>()
+  #observer: ((stream: MuxedStream) => void) | undefined
   #isAccepting = false
 
   constructor(muxer: StreamMuxer, connection: CoalescingConnection) {
@@ -54,6 +72,13 @@ class CoalescingMuxer extends TypedEventEmitter<StreamMuxerEvents> implements St
     this.protocol = muxer.protocol
     this.#muxer = muxer
     this.#connection = connection
+    muxers.set(this.streams, {
+      connection,
+      observeStreams: (observer) => {
+        this.#observer = observer
+        for (const stream of this.streams.slice()) observer(stream)
+      }
+    })
   }
 
   get status(): StreamMuxerStatus {
@@ -66,7 +91,8 @@ class CoalescingMuxer extends TypedEventEmitter<StreamMuxerEvents> implements St
     this.#isAccepting = true
     // Not before: yamux keeps the streams that arrive while nobody listens.
     this.#muxer.addEventListener('stream', ({ detail }) => {
-      this.safeDispatchEvent('stream', { detail: this.#track(new MuxedStream(detail)) })
+      const stream = this.#track(new MuxedStream(detail))
+      if (stream.status !== 'aborted') this.safeDispatchEvent('stream', { detail: stream })
     })
   }
 
@@ -107,6 +133,7 @@ class CoalescingMuxer extends TypedEventEmitter<StreamMuxerEvents> implements St
       this.streams.splice(this.streams.indexOf(stream), 1)
       this.#connection.forgetStream(Number(stream.id))
     })
+    this.#observer?.(stream)
     return stream
   }
 }

@@ -1,7 +1,8 @@
-import { followLowerStream, libp2pByteStream } from '@ipfs-cluster/utils/streams'
+import { followLowerStream, libp2pByteStream, PAUSE_ABOVE } from '@ipfs-cluster/utils/streams'
 import type { AbortOptions, Stream } from '@libp2p/interface'
 import { AbstractStream } from '@libp2p/utils'
 import type { SendResult } from '@libp2p/utils'
+import { DHT_PROTOCOL, MAX_DHT_BYTES } from '../defaults.ts'
 
 type Bytes = Parameters<Stream['send']>[0]
 
@@ -15,6 +16,9 @@ export interface ByteCounters {
 export class MuxedStream extends AbstractStream {
   readonly #stream: Stream
   #counters: ByteCounters | undefined
+  #received = 0
+  /** Called after bytes were received or sent, which may have changed {@link buffered}. */
+  onTraffic: (() => void) | undefined
 
   constructor(stream: Stream, protocol = '') {
     const { id, log, direction, inactivityTimeout, maxReadBufferLength } = stream
@@ -25,6 +29,13 @@ export class MuxedStream extends AbstractStream {
     // It may have ended while yamux kept it for the first listener.
     if (stream.remoteWriteStatus === 'closed') queueMicrotask(() => this.#onRemoteEnd())
     followLowerStream(this, stream)
+    for (const event of ['drain', 'idle'] as const) this.addEventListener(event, () => this.onTraffic?.())
+  }
+
+  /** Unread and unsent bytes. The reader of a paused stream has a full buffer of its own. */
+  get buffered(): number {
+    const own = this.readBufferLength + this.writeBufferLength + (this.readStatus === 'paused' ? PAUSE_ABOVE : 0)
+    return own + this.#stream.readBufferLength + this.#stream.writeBufferLength
   }
 
   /** Starts counting, once the protocol is negotiated. */
@@ -32,6 +43,7 @@ export class MuxedStream extends AbstractStream {
     // Data that arrived together with the negotiation is buffered already.
     counters.in.add(this.readBufferLength)
     this.#counters = counters
+    this.#checkReceived()
   }
 
   /** The iterator of libp2p waits forever if the other side ended the stream before the first read. */
@@ -41,7 +53,16 @@ export class MuxedStream extends AbstractStream {
 
   override onData(data: Bytes): void {
     this.#counters?.in.add(data.byteLength)
+    this.#received += data.byteLength
     super.onData(data)
+    this.#checkReceived()
+    this.onTraffic?.()
+  }
+
+  override send(data: Bytes): boolean {
+    const canSendMore = super.send(data)
+    this.onTraffic?.()
+    return canSendMore
   }
 
   override sendData(data: Exclude<Bytes, Uint8Array>): SendResult {
@@ -74,6 +95,11 @@ export class MuxedStream extends AbstractStream {
 
   override sendResume(): void {
     if (this.#stream.readStatus === 'paused') this.#stream.resume()
+  }
+
+  #checkReceived(): void {
+    if (this.protocol !== DHT_PROTOCOL || this.#received <= MAX_DHT_BYTES[this.direction]) return
+    this.abort(new Error('too many bytes on a DHT stream'))
   }
 
   /** Passes the end on after the last message, which has yet to come if the stream is paused. */

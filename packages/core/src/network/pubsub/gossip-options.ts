@@ -7,6 +7,8 @@ import { messageId } from '../message-id.ts'
 export interface ValidatingGossipSub extends GossipSub {
   reportMessageValidationResult(msgId: string, propagationSource: string, acceptance: TopicValidatorResult): void
   getMeshPeers(topic: string): string[]
+  /** Peers that get each message, whether they are in the mesh or not. */
+  readonly direct: Set<string>
 }
 
 /** Maximum size of an encoded message: Go peers reset the stream of a peer that exceeds it. */
@@ -14,6 +16,9 @@ export const MAX_MESSAGE_BYTES = 1024 * 1024
 
 /** Unsent bytes at which a peer that does not read is dropped. */
 const MAX_UNSENT = 8 * 1024 * 1024
+
+/** Bytes of the subscriptions of one neighbour, each counted with 1 KiB more. A cluster peer has a handful. */
+const MAX_TOPIC_BYTES = 64 * 1024
 
 /** Maximum number of items of one kind in a message between neighbours; Go announces up to 10,000 messages at once. */
 const MAX_ITEMS = 10_000
@@ -74,6 +79,7 @@ export function gossipOptions(
     mcacheGossip: historyGossip,
     maxInboundDataLength: MAX_MESSAGE_BYTES,
     maxOutboundBufferSize: MAX_UNSENT,
+    maxTopicBytesPerPeer: MAX_TOPIC_BYTES,
     decodeRpcLimits: RPC_LIMITS,
     dataTransform: {
       // Gossipsub would keep the messages of other topics for a minute, and forward them to some peers.

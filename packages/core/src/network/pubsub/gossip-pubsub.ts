@@ -1,6 +1,6 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
-import { EventBus, messageOf } from '@ipfs-cluster/utils'
+import { EventBus, limitedLogger, messageOf } from '@ipfs-cluster/utils'
 import type { AbortOptions, Logger } from '@ipfs-cluster/utils'
 import { TopicValidatorResult } from '@libp2p/gossipsub'
 import type { GossipSubEvents, Message } from '@libp2p/gossipsub'
@@ -20,6 +20,17 @@ const MESSAGE_OVERHEAD = 1024
  */
 const NEIGHBOUR_RATE = { perSecond: 2 * 1024 * 1024, burst: 32 * 1024 * 1024 }
 
+/**
+ * Limits for the messages that untrusted peers sign, in the same unit: for each of them, for all together, and for all
+ * together beyond a follower's usual traffic. So those that send much cannot use up the share of those that do not.
+ */
+const UNTRUSTED_RATES = {
+  usual: { perSecond: 512, burst: 16 * 1024 },
+  perPeer: { perSecond: 16 * 1024, burst: 1024 * 1024 },
+  total: { perSecond: 512 * 1024, burst: 8 * 1024 * 1024 },
+  totalUnusual: { perSecond: 64 * 1024, burst: 2 * 1024 * 1024 }
+}
+
 /** A topic may have several subscriptions. */
 interface Subscription {
   handler: (message: PubsubMessage) => void
@@ -29,7 +40,12 @@ interface Subscription {
 /** Pubsub on gossipsub. Messages of topics without a local subscription are not forwarded, as in the Go release. */
 export class GossipPubsub implements Pubsub {
   readonly #log: Logger
+  readonly #warnings: Logger
+  readonly #isTrusted: (peer: PeerId) => boolean
   readonly #flow: RateLimiter<PeerId>
+  readonly #untrusted: Record<keyof typeof UNTRUSTED_RATES, RateLimiter<PeerId>>
+  /** Frames that were charged for. A cached message keeps its whole frame in memory, with any padding. */
+  readonly #charged = new WeakSet<ArrayBufferLike>()
   readonly #subscriptions = new Map<string, Set<Subscription>>()
   readonly #subscribers = new EventBus<Record<string, PeerId>>()
   /** By topic, for those whose messages are not forwarded at once. */
@@ -37,8 +53,16 @@ export class GossipPubsub implements Pubsub {
   #gossip: ValidatingGossipSub | undefined
   #isEnding = false
 
-  constructor(log: Logger, now: () => number) {
+  constructor(log: Logger, now: () => number, isTrusted: (peer: PeerId) => boolean) {
     this.#log = log
+    this.#warnings = limitedLogger(log, 1, now)
+    this.#isTrusted = isTrusted
+    this.#untrusted = {
+      usual: new RateLimiter(UNTRUSTED_RATES.usual, now),
+      perPeer: new RateLimiter(UNTRUSTED_RATES.perPeer, now),
+      total: new RateLimiter(UNTRUSTED_RATES.total, now),
+      totalUnusual: new RateLimiter(UNTRUSTED_RATES.totalUnusual, now)
+    }
     this.#flow = new RateLimiter(NEIGHBOUR_RATE, now)
   }
 
@@ -105,7 +129,24 @@ export class GossipPubsub implements Pubsub {
     if (data.length > MAX_MESSAGE_BYTES - MESSAGE_OVERHEAD) {
       throw new ClusterError('ERR_BAD_REQUEST', `a message of ${data.length} bytes is too large for other peers`)
     }
-    await this.#gossip.publish(name, data)
+    const gossip = this.#gossip
+    const outside = this.#trustedOutsideMesh(gossip, name)
+    // Only for this message: gossipsub refuses direct peers a place in the mesh, on which Go peers rely.
+    for (const peer of outside) gossip.direct.add(peer)
+    try {
+      await gossip.publish(name, data)
+    } finally {
+      for (const peer of outside) gossip.direct.delete(peer)
+    }
+  }
+
+  /** Trusted subscribers that would depend on untrusted ones, which may have filled the mesh and forward nothing. */
+  #trustedOutsideMesh(gossip: ValidatingGossipSub, name: string): PeerId[] {
+    const mesh = gossip.getMeshPeers(name)
+    if (mesh.every(this.#isTrusted)) return []
+    return this.topic(name)
+      .subscribers()
+      .filter((peer) => this.#isTrusted(peer) && !mesh.includes(peer))
   }
 
   #subscribe(name: string, subscription: Subscription): () => void {
@@ -139,9 +180,24 @@ export class GossipPubsub implements Pubsub {
       this.#log.debug(`refused a message of ${from}, which is not trusted`)
       return TopicValidatorResult.Reject
     }
-    if (this.#flow.tryConsume(neighbour, message.data.length + MESSAGE_OVERHEAD)) return TopicValidatorResult.Accept
-    this.#log.debug(`ignored a message from ${neighbour}, which exceeds its rate limit`)
+    // Separate limits, because a message that is ignored once is ignored from all neighbours.
+    const isTrusted = this.#isTrusted(from)
+    const isWithinLimit = isTrusted
+      ? this.#flow.tryConsume(neighbour, message.data.length + MESSAGE_OVERHEAD)
+      : this.#chargeUntrusted(from, message.data)
+    if (isWithinLimit) return TopicValidatorResult.Accept
+    this.#warnings.warn(`too many pubsub messages: ignoring some of ${isTrusted ? neighbour : from}`)
     return TopicValidatorResult.Ignore
+  }
+
+  #chargeUntrusted(from: PeerId, { buffer }: Uint8Array): boolean {
+    const { usual, perPeer, total, totalUnusual } = this.#untrusted
+    const cost = MESSAGE_OVERHEAD + (this.#charged.has(buffer) ? 0 : buffer.byteLength)
+    const isAllowed = usual.tryConsume(from, cost)
+      ? total.tryConsume('', cost)
+      : perPeer.tryConsume(from, cost) && totalUnusual.tryConsume('', cost)
+    if (isAllowed) this.#charged.add(buffer)
+    return isAllowed
   }
 
   /** Sends a message to the neighbours in the mesh that have not sent it to this peer. */

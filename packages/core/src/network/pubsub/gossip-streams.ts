@@ -1,7 +1,8 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import { backoff, toError } from '@ipfs-cluster/utils'
+import { backoff, Quota, toError } from '@ipfs-cluster/utils'
+import type { Logger } from '@ipfs-cluster/utils'
 import { ProtobufWriter } from '@ipfs-cluster/utils/protobuf'
-import { frame } from '@ipfs-cluster/utils/streams'
+import { frame, libp2pByteStream, readFrames } from '@ipfs-cluster/utils/streams'
 import { gossipsub } from '@libp2p/gossipsub'
 import type { GossipSubComponents, GossipsubOpts } from '@libp2p/gossipsub'
 import type {
@@ -14,6 +15,7 @@ import type {
   Topology,
   TypedEventTarget
 } from '@libp2p/interface'
+import { MAX_MESSAGE_BYTES } from './gossip-options.ts'
 import type { ValidatingGossipSub } from './gossip-options.ts'
 
 /** Components of libp2p that gossipsub and its streams use. */
@@ -21,6 +23,17 @@ export type GossipStreamsComponents = GossipSubComponents & { events: TypedEvent
 
 /** Milliseconds before an outbound stream is opened again. A peer may reset each one. */
 const REOPEN_BACKOFF = { initial: 100, max: 60_000 }
+
+/** Bytes of incomplete messages from untrusted peers. */
+const UNTRUSTED_BYTES = { perPeer: 2 * MAX_MESSAGE_BYTES, total: 8 * MAX_MESSAGE_BYTES }
+
+/** Options of {@link reconnectingGossipsub}. */
+export interface GossipStreamsInit {
+  /** Called when a lost outbound stream is replaced: the peer may have missed messages. */
+  onReopened: (peer: PeerId) => void
+  isTrusted: (peer: PeerId) => boolean
+  log: Logger
+}
 
 /** The outbound stream to a connected peer. */
 interface Outbound {
@@ -34,14 +47,12 @@ interface Outbound {
  * Gossipsub that survives the loss of one of several connections to a peer. The library keeps one stream per peer and
  * direction: it never replaces a lost outbound stream, and forgets the peer when an inbound stream breaks that it has
  * replaced already (docs/upstream/gossipsub-streams.md).
- *
- * @param onReopened - called when a lost outbound stream is replaced: the peer may have missed messages
  */
 export function reconnectingGossipsub(
   options: Partial<GossipsubOpts>,
-  onReopened: (peer: PeerId) => void
+  init: GossipStreamsInit
 ): (components: GossipStreamsComponents) => ValidatingGossipSub {
-  return (components) => new GossipStreams(components, options, onReopened).gossip
+  return (components) => new GossipStreams(components, options, init).gossip
 }
 
 /** Stands between gossipsub and libp2p's registrar, through which gossipsub gets all connections and streams. */
@@ -52,13 +63,15 @@ class GossipStreams {
   readonly #outbound = new Map<PeerId, Outbound>()
   /** Connections to peers of this implementation, according to identify. */
   readonly #ours = new WeakSet<Connection>()
+  readonly #buffered: Quota
   #topology: Topology | undefined
 
   constructor(
     components: GossipStreamsComponents,
     options: Partial<GossipsubOpts>,
-    onReopened: (peer: PeerId) => void
+    { onReopened, ...init }: GossipStreamsInit
   ) {
+    this.#buffered = new Quota({ name: 'bytes of pubsub messages', ...UNTRUSTED_BYTES, ...init })
     this.#components = components
     this.#onReopened = onReopened
     const { registrar, events } = components
@@ -93,7 +106,7 @@ class GossipStreams {
 
   #accept(stream: Stream, connection: Connection, handler: StreamHandler): void {
     if (connection.status !== 'open') return
-    void handler(withoutErrors(stream), this.#intercept(connection))
+    void handler(withoutErrors(stream, connection.remotePeer.toString(), this.#buffered), this.#intercept(connection))
     // A Go peer forgets our subscriptions whenever it replaces its outbound stream.
     if (!this.#ours.has(connection)) this.#sendState(connection.remotePeer.toString())
   }
@@ -178,13 +191,17 @@ class GossipStreams {
 }
 
 /** The members of an inbound stream that gossipsub uses. If the stream breaks, it only falls silent. */
-function withoutErrors(stream: Stream): Stream {
+function withoutErrors(stream: Stream, peer: PeerId, quota: Quota): Stream {
   async function* read(): AsyncGenerator<unknown> {
     let hasEnded = false
     try {
-      yield* stream
+      using lease = quota.lease(peer, (reason) => stream.abort(reason))
+      const messages = readFrames(libp2pByteStream(stream), MAX_MESSAGE_BYTES, (bytes) => lease.resize(bytes))
+      // Copied, so that a message that gossipsub caches keeps no others in memory.
+      for await (const message of messages) yield frame(message)
       hasEnded = true
-    } catch {
+    } catch (err) {
+      stream.abort(toError(err))
       // An end within a message would be an error too. The pending reader is garbage collected.
       await new Promise(() => {})
     } finally {

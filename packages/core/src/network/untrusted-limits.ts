@@ -1,0 +1,64 @@
+import type { PeerId } from '@ipfs-cluster/api'
+import { Quota } from '@ipfs-cluster/utils'
+import type { Logger } from '@ipfs-cluster/utils'
+import type { Connection, Libp2p } from '@libp2p/interface'
+import {
+  UNTRUSTED_BUFFERS,
+  UNTRUSTED_CONNECTIONS_PER_PEER,
+  UNTRUSTED_STREAMS,
+  UNTRUSTED_TIME_SLICE
+} from './defaults.ts'
+import { InputScheduler } from './input-scheduler.ts'
+import { muxerOf } from './muxer/coalescing-yamux.ts'
+import type { MuxedStream } from './muxer/muxed-stream.ts'
+
+/** Options of {@link limitUntrusted}. */
+export interface UntrustedLimitsInit {
+  /** Connections above which some are trimmed. The host accepts at least twice as many. */
+  highWater: number
+  isTrusted: (peer: PeerId) => boolean
+  log: Logger
+}
+
+/**
+ * Limits the inbound connections, inbound streams, buffered bytes and CPU time of untrusted peers, on all protocols.
+ * libp2p has limits per connection only, which any number of identities multiply.
+ */
+export function limitUntrusted(libp2p: Libp2p, { highWater, ...init }: UntrustedLimitsInit): void {
+  const total = Math.ceil(1.5 * highWater)
+  const connections = new Quota({ name: 'connections', perPeer: UNTRUSTED_CONNECTIONS_PER_PEER, total, ...init })
+  const streams = new Quota({ name: 'streams', ...UNTRUSTED_STREAMS, ...init })
+  const buffers = new Quota({ name: 'buffered bytes', ...UNTRUSTED_BUFFERS, ...init })
+  const scheduler = new InputScheduler(UNTRUSTED_TIME_SLICE)
+
+  const limitStream = (stream: MuxedStream, peer: PeerId): void => {
+    // Not within a call of the stream, which may be the one to abort.
+    const abort = (reason: Error): void => queueMicrotask(() => stream.abort(reason))
+    const slot = streams.lease(peer, (reason) => stream.abort(reason))
+    const bytes = buffers.lease(peer, abort)
+    stream.addEventListener('close', () => {
+      slot[Symbol.dispose]()
+      bytes[Symbol.dispose]()
+    })
+    if (stream.direction === 'inbound') slot.resize(1)
+    stream.onTraffic = () => void bytes.resize(isOwnCall(stream) ? 0 : stream.buffered)
+  }
+  const limitConnection = (connection: Connection): void => {
+    const peer = connection.remotePeer.toString()
+    const muxer = muxerOf(connection)
+    muxer?.observeStreams((stream) => limitStream(stream, peer))
+    muxer?.connection.addEventListener('message', () => {
+      if (!init.isTrusted(peer)) scheduler.onInput(muxer.connection)
+    })
+    if (connection.direction === 'outbound' || connection.status !== 'open') return
+    const slot = connections.lease(peer, (reason) => connection.abort(reason))
+    connection.addEventListener('close', () => slot[Symbol.dispose]())
+    slot.resize(1)
+  }
+  libp2p.addEventListener('connection:open', ({ detail }) => limitConnection(detail))
+}
+
+/** The caller limits these: a listing of many honest followers fills one buffer for each. */
+function isOwnCall({ direction, protocol }: MuxedStream): boolean {
+  return direction === 'outbound' && protocol.includes('/rpc')
+}
