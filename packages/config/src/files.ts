@@ -7,14 +7,21 @@ import { ClusterError } from '@ipfs-cluster/api'
  * Replaces a file atomically: writes and syncs a temporary file, then renames it. After a crash, the file has either
  * the old or the new content.
  *
+ * @param owner - owner of the file if root writes it; absent: root
  * @throws ClusterError `ERR_FILE_ACCESS` if the user has no permission
  */
-export async function writeFileAtomic(path: string, text: string, mode: number): Promise<void> {
+export async function writeFileAtomic(
+  path: string,
+  text: string,
+  mode: number,
+  owner?: { uid: number; gid: number }
+): Promise<void> {
   const temporary = `${path}.${randomBytes(4).toString('hex')}.tmp`
   try {
     const file = await open(temporary, 'wx', mode)
     try {
       await file.writeFile(text)
+      if (owner !== undefined && process.getuid?.() === 0) await file.chown(owner.uid, owner.gid)
       // The umask may have reduced the mode.
       await file.chmod(mode)
       await file.sync()

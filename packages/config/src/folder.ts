@@ -10,6 +10,8 @@ export interface PeerFolder {
   readonly service: string
   readonly identity: string
   readonly peerstore: string
+  /** Peers that are never trusted, one ID per line. */
+  readonly revoked: string
   readonly lock: string
 }
 
@@ -27,6 +29,7 @@ export function peerFolder(folder: string): PeerFolder {
     service: join(path, 'service.json'),
     identity: join(path, 'identity.json'),
     peerstore: join(path, 'peerstore'),
+    revoked: join(path, 'revoked_peers'),
     lock: join(path, 'cluster.lock')
   }
 }

@@ -45,7 +45,7 @@ export {
   formatSource,
   parseServiceConfig
 } from './service-config.ts'
-export { trustMore } from './trust.ts'
+export { loadRevokedPeers, saveRevokedPeers, trustLess, trustMore } from './trust.ts'
 export type { OptionDoc } from './describe.ts'
 export type { Environment } from './env.ts'
 export type { PeerFolder } from './folder.ts'

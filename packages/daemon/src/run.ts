@@ -23,6 +23,7 @@ import { IdleCollector } from './idle-collector.ts'
 import type { LineLog } from './log/line-log.ts'
 import { loadMetrics } from './metrics.ts'
 import type { StopSignals } from './stop-signals.ts'
+import { TrustReloader } from './trust-reloader.ts'
 
 /** Milliseconds after which the shutdown fails. */
 const STOP_TIMEOUT = 30_000
@@ -102,6 +103,7 @@ async function makeParts(init: DaemonInit): Promise<Parts> {
     peer.cluster.events.on('halted', ({ reason }) => resolve(failure('running the consensus', new Error(reason))))
   )
   const parts: Startable[] = [...(metrics?.parts ?? []), new IdleCollector(), ...tracing]
+  parts.push(new TrustReloader({ ...init, env: io.env, log, setTrust: (trust) => peer.setTrust(trust) }))
   if (config.ipfsNode?.enabled === true) {
     const { cluster } = peer
     parts.push(

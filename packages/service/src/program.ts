@@ -86,6 +86,7 @@ export const program: Program<Globals> = {
       ]
     },
     { name: 'trust', load: async () => (await import('./commands/trust.ts')).Trust },
+    { name: 'untrust', load: async () => (await import('./commands/untrust.ts')).Untrust },
     { name: 'doctor', load: async () => (await import('./commands/doctor.ts')).Doctor },
     { name: 'version', load: async () => (await import('./commands/version.ts')).Version }
   ],

@@ -1,4 +1,7 @@
+import { once } from 'node:events'
 import { chmod, mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
@@ -32,7 +35,7 @@ describe('trust', () => {
   it('adds peers, and changes nothing else in the file', async () => {
     const before = await readFile(file, 'utf8')
     const run = await trust([OTHER, THIRD, FRIEND])
-    expect(run).toMatchObject({ status: 0, stdout: '', stderr: expect.stringContaining('restart the peer') })
+    expect(run).toMatchObject({ status: 0, stdout: '', stderr: expect.stringContaining('applies this at once') })
     expect(await trustedPeers()).toEqual([FRIEND, OTHER, THIRD])
     const after = await readFile(file, 'utf8')
     const indent = ' '.repeat(8)
@@ -78,5 +81,59 @@ describe('trust', () => {
     await writeFile(file, '{"source": "http://127.0.0.1:1/service.json"}')
     expect((await trust([OTHER])).status).toBe(1)
     expect(await readFile(file, 'utf8')).toContain('"source"')
+  })
+})
+
+describe('untrust', () => {
+  const untrust = (words: string[], env: Record<string, string> = {}): ReturnType<typeof runHere> =>
+    runHere(['-c', folder, 'untrust', ...words], { HOME: root, ...env })
+  const revoked = (): Promise<string> => readFile(join(folder, 'revoked_peers'), 'utf8')
+
+  it('revokes a listed peer, and trust undoes that', async () => {
+    const before = await readFile(file, 'utf8')
+    expect(await untrust([FRIEND, OTHER])).toMatchObject({ status: 0, stdout: '' })
+    expect(await trustedPeers()).toEqual([])
+    expect(await revoked()).toBe(`${FRIEND}\n${OTHER}\n`)
+    expect((await trust([FRIEND])).status).toBe(0)
+    expect(await readFile(file, 'utf8')).toBe(before)
+    expect(await revoked()).toBe(`${OTHER}\n`)
+  })
+
+  it('leaves "*" in service.json, and is not undone by trusting all', async () => {
+    await trust(['all'])
+    const before = await readFile(file, 'utf8')
+    expect((await untrust([OTHER])).stderr).toContain('replace the cluster secret')
+    expect((await trust(['all'])).stderr).toContain(`still revoked, until you name them: ${OTHER}`)
+    expect(await readFile(file, 'utf8')).toBe(before)
+    expect(await revoked()).toBe(`${OTHER}\n`)
+  })
+
+  it('works with Raft', async () => {
+    await runHere(['-c', folder, 'init', '-f', '--consensus', 'raft'], { HOME: root })
+    expect(await untrust([OTHER])).toMatchObject({ status: 0, stderr: expect.stringContaining('peers rm') })
+    expect((await trust([OTHER])).status).toBe(0)
+    expect(await revoked()).toBe('')
+  })
+
+  it('works with a remote configuration', async () => {
+    const text = await readFile(file, 'utf8')
+    await using server = createServer((_, response) => response.end(text))
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    await writeFile(file, `{"source": "http://127.0.0.1:${(server.address() as AddressInfo).port}/service.json"}`)
+    expect((await untrust([FRIEND])).status).toBe(0)
+    expect(await revoked()).toBe(`${FRIEND}\n`)
+    expect((await trust([FRIEND])).status).toBe(0)
+    expect(await revoked()).toBe('')
+  })
+
+  it('refuses no peer, an invalid ID, and the ID of this peer', async () => {
+    const { id } = JSON.parse(await readFile(join(folder, 'identity.json'), 'utf8')) as { id: string }
+    for (const words of [[], ['all'], [OTHER, id]]) expect((await untrust(words)).status).toBe(1)
+    await expect(revoked()).rejects.toThrow('ENOENT')
+  })
+
+  it('names a malformed line instead of dropping it', async () => {
+    await writeFile(join(folder, 'revoked_peers'), `# stolen\n${THIRD}\nnode4\n`)
+    expect(await untrust([OTHER])).toMatchObject({ status: 1, stderr: expect.stringContaining('line 3 of') })
   })
 })

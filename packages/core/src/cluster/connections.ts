@@ -22,6 +22,8 @@ export interface ConnectionsComponents {
   logger: ComponentLogger
   metrics?: Metrics | undefined
   peerId: PeerId
+  /** True for peers that are exempt from the limits for untrusted ones. */
+  isTrusted: (peer: PeerId) => boolean
   /** Absent: calls do not tell other peers which trace they belong to. */
   tracer?: Tracer | undefined
 }
@@ -41,9 +43,9 @@ export interface Connections {
 /** Creates the connections. `network` has to be started. */
 export function openConnections(
   init: ConnectionsInit,
-  { logger, metrics, peerId, tracer }: ConnectionsComponents
+  { logger, metrics, peerId, tracer, isTrusted }: ConnectionsComponents
 ): Connections {
-  const net = network(init)({ privateKey: init.privateKey, logger, metrics })
+  const net = network(init)({ privateKey: init.privateKey, logger, metrics, isTrusted })
   const rpcNetwork = persistentNetwork({
     network: net,
     supports: (peer, protocol) => net.supports(peer, protocol),

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Id, Multiaddr, PeerId } from '@ipfs-cluster/api'
 import type { RpcClient } from '@ipfs-cluster/gorpc'
-import { messageOf } from '@ipfs-cluster/utils'
+import { messageOf, withTimeout } from '@ipfs-cluster/utils'
 import type { AbortOptions, Logger } from '@ipfs-cluster/utils'
 import type { Network } from '../network/index.ts'
 import { SERVICES } from '../rpc/services.ts'
@@ -20,6 +20,15 @@ export interface JoinComponents {
 
 /** Milliseconds between two checks whether this peer has become a member. */
 const CHECK_INTERVAL = 50
+
+/** Milliseconds for a peer to add this one. Raft replicates its log first, which continues if the call is repeated. */
+const ADD_TIMEOUT = 120_000
+
+/** Milliseconds for a peer to send its ID. */
+const ID_TIMEOUT = 30_000
+
+/** Addresses of members that are dialled; the others are found later. */
+const MAX_DIALLED = 400
 
 /** Makes an attempt to become a member every 5 seconds. */
 const CHECKS_PER_ATTEMPT = 100
@@ -57,9 +66,9 @@ export async function joinCluster(
   try {
     const peer = await network.connect(address, options)
     if (peer === peerId) return
-    await rpc.call(peer, SERVICES.Cluster.PeerAdd, peerId, options)
+    await rpc.call(peer, SERVICES.Cluster.PeerAdd, peerId, { signal: withTimeout(ADD_TIMEOUT, options.signal) })
     onJoined(peer)
-    const id = await rpc.call(peer, SERVICES.Cluster.ID, {}, options)
+    const id = await rpc.call(peer, SERVICES.Cluster.ID, {}, { signal: withTimeout(ID_TIMEOUT, options.signal) })
     log.info(`joined the cluster of ${id.peername} (${peer})`)
     await connectToMembers(components, id, options)
   } catch (err) {
@@ -76,7 +85,7 @@ async function connectToMembers(
 ): Promise<void> {
   const addresses = (id.clusterPeersAddresses ?? []).filter((address) => !address.endsWith(`/p2p/${peerId}`))
   await Promise.all(
-    addresses.map(async (address) => {
+    addresses.slice(0, MAX_DIALLED).map(async (address) => {
       try {
         await network.connect(address, options)
       } catch (err) {

@@ -11,6 +11,7 @@ import type { Allocator, AllocatorComponents, AllocatorInit } from '../allocator
 import { metricsAllocator } from '../allocator/index.ts'
 import type { CrdtInit } from '../consensus/crdt/index.ts'
 import { EVERYBODY } from '../consensus/crdt/index.ts'
+import type { Trust } from '../consensus/interface.ts'
 import type { RaftInit } from '../consensus/raft/index.ts'
 import type { Informer, PluginInformerComponents } from '../informer/index.ts'
 import type { IpfsConnector, IpfsHttpComponents, IpfsHttpInit } from '../ipfs/index.ts'
@@ -99,6 +100,8 @@ export interface Peer {
   readonly cluster: Cluster
   /** The libp2p host, if everybody who knows the cluster secret may use the REST API over libp2p. */
   readonly apiHost?: Pick<Network, 'addresses' | 'handle'>
+  /** Replaces the trusted and revoked peers, before the start or while the peer runs. */
+  setTrust(trust: Trust): void
   /** Starts all parts, without waiting until the peer is READY. If one fails, the others are stopped again. */
   start(options?: AbortOptions): Promise<void>
   /**
@@ -119,8 +122,9 @@ export function createPeer(init: PeerInit): Peer {
   const { peerId, logger = nullLogger, metrics: registry, tracer, parts = {} } = init
   const { peername, followerMode = false } = init.cluster
   const events = new EventBus<ClusterEvents>()
+  const isTrusted = (peer: PeerId): boolean => consensus.isTrusted(peer)
   const connections =
-    init.connections && openConnections(init.connections, { logger, metrics: registry, peerId, tracer })
+    init.connections && openConnections(init.connections, { logger, metrics: registry, peerId, tracer, isTrusted })
   for (const peer of configuredPeers(init)) connections?.network.protect(peer)
   const makeConsensus = parts.consensus ?? defaultConsensus(init)
   const {
@@ -211,7 +215,6 @@ export function createPeer(init: PeerInit): Peer {
   // Metrics measured before the IPFS node was available are invalid, and the next pin needs valid ones.
   events.on('ready', () => metrics.measureNow())
   metrics.on('alert', (alert) => events.emit('alert', alert))
-  const isTrusted = (peer: PeerId): boolean => consensus.isTrusted(peer)
   const allocator = new StartupAllocator(
     (parts.allocator ?? metricsAllocator(init.balanced))({ logger, metrics, isTrusted }),
     () => knowsOthers(init)
@@ -323,6 +326,7 @@ export function createPeer(init: PeerInit): Peer {
     cluster,
     // With CRDT, followers know the secret as well, and must not use the API.
     ...(init.raft !== undefined && connections && { apiHost: connections.network }),
+    setTrust: (trust) => consensus.setTrust?.(trust),
     start,
     stop: () => stopAll(all)
   }

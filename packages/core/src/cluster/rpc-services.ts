@@ -1,5 +1,5 @@
-import { VERSION } from '@ipfs-cluster/api'
-import type { PinInfo, StatusFilter } from '@ipfs-cluster/api'
+import { ClusterError, VERSION } from '@ipfs-cluster/api'
+import type { Id, PeerId, PinInfo, StatusFilter } from '@ipfs-cluster/api'
 import { serve } from '@ipfs-cluster/gorpc'
 import type { RpcContext, ServedService } from '@ipfs-cluster/gorpc'
 import type { AbortOptions } from '@ipfs-cluster/utils'
@@ -18,9 +18,11 @@ import type { Member } from './member.ts'
 export interface RpcServicesComponents {
   local: Member
   members: Pick<ClusterMembers, 'add' | 'remove'>
-  consensus: Pick<Consensus, 'addPeer' | 'removePeer' | 'logPin' | 'logUnpin'>
+  consensus: Pick<Consensus, 'addPeer' | 'removePeer' | 'logPin' | 'logUnpin' | 'isTrusted'>
   recoverLocal: (cid: CID, options: AbortOptions) => Promise<PinInfo>
 }
+
+const ONLY_ITSELF = 'an untrusted peer can add only itself. Send the request to a member'
 
 /** Filter of callers that send none. */
 const ALL_STATUSES: StatusFilter = 0
@@ -67,13 +69,21 @@ export function extensionServices(
   ]
 }
 
-function clusterService({ local, members, recoverLocal }: RpcServicesComponents): ServedService {
+function clusterService({ local, members, consensus, recoverLocal }: RpcServicesComponents): ServedService {
   return serve(SERVICES.Cluster, {
     ID: (_, { signal }) => local.id({ signal }),
     async *IDStream(_, { signal }) {
       yield await local.id({ signal })
     },
-    PeerAdd: (peer, { signal }) => members.add(peer, { signal }),
+    PeerAdd: async (peer, { caller, signal }) => {
+      if (!consensus.isTrusted(caller)) {
+        // Open for joining only: absent members would cost Raft its quorum.
+        if (peer !== caller) throw new ClusterError('ERR_NOT_TRUSTED', ONLY_ITSELF)
+        await consensus.addPeer(peer, { signal })
+      }
+      // Followers are not called back: any number of them could send large replies, and fill the log.
+      return consensus.isTrusted(caller) ? members.add(peer, { signal }) : bareId(peer)
+    },
     PeerRemove: (peer, { signal }) => emptyReply(members.remove(peer, { signal })),
     Peers: (_, { signal }) => local.peers({ signal }),
     RecoverAllLocal: (_, { signal }) => local.recoverAll({ signal }),
@@ -81,6 +91,12 @@ function clusterService({ local, members, recoverLocal }: RpcServicesComponents)
     RepoGCLocal: (_, { signal }) => local.repoGc({ signal }),
     Version: () => ({ version: VERSION })
   })
+}
+
+function bareId(id: PeerId): Id {
+  const lists = { addresses: null, clusterPeers: null, clusterPeersAddresses: null }
+  const texts = { version: '', commit: '', rpcProtocolVersion: '', error: '', peername: '' }
+  return { id, ...lists, ...texts, ipfs: { id: '', addresses: null, error: '' } }
 }
 
 function trackerService(local: Member): ServedService {

@@ -47,8 +47,11 @@ export interface Consensus extends Startable {
   /** Members of the cluster, this peer included, in a stable order. */
   peers(options?: AbortOptions): Promise<PeerId[]>
 
-  /** True if that peer may change our pinset and call our trusted RPC methods. */
+  /** True if that peer may change our pinset and call our trusted RPC methods. May change at any time: do not cache it. */
   isTrusted(peer: PeerId): boolean
+
+  /** Replaces the trusted and revoked peers, at any time. Absent where trust cannot be changed. */
+  setTrust?(trust: Trust): void
 
   /** Synchronization with the other peers; absent where a peer is never behind. */
   readonly progress?: SyncProgress
@@ -95,6 +98,14 @@ export interface Consensus extends Startable {
 
   /** Deletes the consensus data of this peer from disk. Call only while stopped or stopping. */
   clean(): Promise<void>
+}
+
+/** The peers that an operator trusts. A peer always trusts itself. */
+export interface Trust {
+  /** Peers that may change the pinset; `*` stands for all with the secret. Raft trusts its members instead. */
+  readonly trusted: readonly PeerId[]
+  /** Peers that are not trusted, even if they are listed or members. */
+  readonly revoked: readonly PeerId[]
 }
 
 /** A period without a leader. */

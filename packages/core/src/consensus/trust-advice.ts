@@ -10,5 +10,5 @@ const MAX_NAMED = 10
  */
 export function trustAdvice(peer: string, others: readonly PeerId[]): string {
   const ids = others.slice(0, MAX_NAMED).join(' ')
-  return `on ${peer} run "ipfs-cluster-service trust ${ids}", or add that to trusted_peers in its service.json, and start it again`
+  return `on ${peer} run "ipfs-cluster-service trust ${ids}", or, for the Go release, add that to trusted_peers and restart it`
 }

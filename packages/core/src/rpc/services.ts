@@ -17,6 +17,9 @@ const { pinPathMsgpack, repoGcMsgpack, versionMsgpack } = msgpack
 /** Bit mask of statuses; 0 selects all. */
 const statusFilter = int
 
+/** An ID lists the members with their addresses: enough for several thousand. */
+const ID_REPLY = { maxReplyBytes: 4 * 1024 * 1024 }
+
 /**
  * All methods of the Go release v1.1.6 with their policies (docs/spec/wire.md#25-methods-and-policy). Closed methods
  * are never called remotely; they are declared so that a peer that tries gets the right error.
@@ -27,11 +30,11 @@ export const SERVICES = {
     BandwidthByProtocol: unary(empty, bandwidthsMsgpack, 'closed'),
     BlockAllocate: unary(pinMsgpack, peerIdsMsgpack, 'closed'),
     ConnectGraph: unary(empty, connectGraphMsgpack, 'closed'),
-    ID: unary(empty, idMsgpack, 'open'),
+    ID: unary(empty, idMsgpack, 'open', ID_REPLY),
     IDStream: streaming(empty, idMsgpack, 'open'),
     IPFSID: unary(peerId, ipfsIdMsgpack, 'closed'),
     Join: unary(multiaddr, empty, 'closed'),
-    PeerAdd: unary(peerId, idMsgpack, 'open'),
+    PeerAdd: unary(peerId, idMsgpack, 'open', ID_REPLY),
     PeerRemove: unary(peerId, empty, 'trusted'),
     Peers: streaming(empty, idMsgpack, 'trusted'),
     PeersWithFilter: streaming(peerIdsMsgpack, idMsgpack, 'closed'),
@@ -53,7 +56,7 @@ export const SERVICES = {
     StatusLocal: unary(cid, pinInfoMsgpack, 'closed'),
     Unpin: unary(pinMsgpack, pinMsgpack, 'closed'),
     UnpinPath: unary(pinPathMsgpack, pinMsgpack, 'closed'),
-    Version: unary(empty, versionMsgpack, 'open')
+    Version: unary(empty, versionMsgpack, 'open', { maxReplyBytes: 1024 })
   }),
   PinTracker: defineService('PinTracker', {
     PinQueueSize: unary(empty, int64, 'closed'),

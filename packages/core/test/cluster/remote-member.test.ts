@@ -316,3 +316,10 @@ describe('RPC calls', () => {
     }
   })
 })
+
+it('lets an untrusted peer add only itself, and does not call it back', async () => {
+  Object.assign(peer.consensus, { isTrusted: () => false })
+  const { PeerAdd } = SERVICES.Cluster
+  await expect(client.call(PEER, PeerAdd, PEER)).rejects.toMatchObject({ code: 'ERR_NOT_TRUSTED' })
+  expect(await client.call(PEER, PeerAdd, OTHER_PEER)).toMatchObject({ id: OTHER_PEER, error: '' })
+})

@@ -152,7 +152,7 @@ describe('nextSteps', () => {
       'a peer that does not trust others',
       state([node1, peer('node3'), peer('node4', { distrusts: [node1.id, '12D3KooWnode3'] })]),
       [
-        `on node4 run "ipfs-cluster-service trust ${node1.id} 12D3KooWnode3", or add that to trusted_peers in its service.json, and start it again: node4 does not take the pins of node1 and node3`
+        `on node4 run "ipfs-cluster-service trust ${node1.id} 12D3KooWnode3", or, for the Go release, add that to trusted_peers and restart it: node4 does not take the pins of node1 and node3`
       ]
     ],
     [

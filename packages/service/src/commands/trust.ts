@@ -1,11 +1,11 @@
-import { readFile, realpath, stat } from 'node:fs/promises'
 import { parsePeerId } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import { arg, ExitError } from '@ipfs-cluster/cli-kit'
-import { loadPeerConfig, settingsOf, trustMore, writeFileAtomic } from '@ipfs-cluster/config'
+import { loadPeerConfig, loadRevokedPeers, saveRevokedPeers, settingsOf, trustMore } from '@ipfs-cluster/config'
 import type { PeerConfig } from '@ipfs-cluster/config'
 import { during } from '@ipfs-cluster/daemon'
 import { ServiceCommand } from '../command.ts'
+import { editConfig } from '../edit-config.ts'
 
 /** The argument that stands for every peer. */
 const ALL = 'all'
@@ -17,7 +17,8 @@ export class Trust extends ServiceCommand {
   static override description = `
 Adds peers to consensus.crdt.trusted_peers in service.json; with "all", every peer
 that has the secret of the cluster is trusted. The rest of the file stays as it
-is. Restart a running peer for the change to take effect.
+is. Named peers are also removed from revoked_peers, which undoes "untrust".
+A running peer applies the change without a restart.
 
 A peer accepts changes only from peers that it trusts, and reports its status only
 to them. A peer created with "init --peers" trusts those peers. Trust is not
@@ -30,18 +31,19 @@ mutual: use "doctor" to see which peers trust each other.
     const { service } = this.folder
     // Do not edit a file that the daemon would refuse.
     const loaded = await during('loading configurations', () => loadPeerConfig(this.folder, this.context.env))
-    // Replace the target if the file is a symbolic link.
-    const path = await realpath(service)
-    const text = await during('changing trusted_peers', async () =>
-      trustMore(await readFile(path, 'utf8'), peers, service)
-    )
-    if (text === undefined) {
-      this.#print(`${loaded.document.name} trusts ${peers === '*' ? 'all' : 'them'} already; nothing was changed`)
-    } else {
-      const { mode } = await stat(path)
-      await during('saving the configuration', () => writeFileAtomic(path, text, mode & 0o777))
-      this.#print(`${service} was changed; restart the peer if it is running`)
-    }
+    const revoked = await during('reading the revoked peers', () => loadRevokedPeers(this.folder))
+    const kept = revoked.filter((peer) => peers === '*' || !peers.includes(peer))
+    const isRestoring = kept.length < revoked.length
+    const hasOwnList = loaded.source === undefined && loaded.config.consensus.crdt !== undefined
+    // Without a list of its own, ending a revocation is all that can be done; otherwise `trustMore` explains why.
+    const isListed =
+      (hasOwnList || !isRestoring) &&
+      (await during('changing trusted_peers', () => editConfig(service, (text) => trustMore(text, peers, service))))
+    if (isRestoring) await during('saving the revoked peers', () => saveRevokedPeers(this.folder, kept))
+    const changed = [...(isListed ? [service] : []), ...(isRestoring ? [this.folder.revoked] : [])]
+    if (changed.length > 0) this.#print(`changed ${changed.join(' and ')}; a running peer applies this at once`)
+    else this.#print(`${loaded.document.name} trusts ${peers === '*' ? 'all' : 'them'} already; nothing was changed`)
+    if (peers === '*' && kept.length > 0) this.#print(`still revoked, until you name them: ${kept.join(' ')}`)
     this.#warnOfOverride(loaded)
   }
 

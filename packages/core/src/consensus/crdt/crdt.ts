@@ -16,7 +16,7 @@ import type { CID } from 'multiformats/cid'
 import { decodePin, encodePin, isPinKey, keyToText, peerIdToBytes, pinKey, pinKeyToCid } from '../../codec/index.ts'
 import { datastorePinState, isExpired, pageCompaction, PinIndex } from '../../state/index.ts'
 import type { ImportTarget, PinState, StoredPin } from '../../state/index.ts'
-import type { ChangeOptions, Consensus, PutOptions, SwapOptions, UnpinOptions } from '../interface.ts'
+import type { ChangeOptions, Consensus, PutOptions, SwapOptions, Trust, UnpinOptions } from '../interface.ts'
 import { Batcher } from './batcher.ts'
 import { ContestedKeys } from './contested-keys.ts'
 import { DEFAULT_MAX_QUEUE_SIZE, DEFAULT_PEERSET_METRIC, EVERYBODY, MAX_WARNINGS_PER_MINUTE } from './defaults.ts'
@@ -45,7 +45,8 @@ export class CrdtConsensus implements Consensus, ImportTarget {
   readonly #log: Logger
   /** Rate-limited, for invalid entries of other peers, which may send any number of them. */
   readonly #limitedLog: Logger
-  readonly #trusted: ReadonlySet<PeerId>
+  #trusted: ReadonlySet<PeerId>
+  #revoked: ReadonlySet<PeerId> = new Set()
   readonly #contested: ContestedKeys
   /** Prefix of the journal in the datastore. */
   readonly #journalPrefix: string
@@ -67,7 +68,7 @@ export class CrdtConsensus implements Consensus, ImportTarget {
     this.#init = init
     this.#log = components.logger.forComponent('crdt')
     this.#limitedLog = limitedLogger(this.#log, MAX_WARNINGS_PER_MINUTE, () => performance.now())
-    this.#trusted = new Set([components.peerId, ...(init.trustedPeers ?? [])])
+    this.#trusted = new Set(init.trustedPeers)
     const { own, current } = new CrdtKeys(init.datastoreNamespace ?? DEFAULT_NAMESPACE)
     this.#contested = new ContestedKeys(`${own}/contested/`)
     this.#journalPrefix = `${own}/journal/`
@@ -238,7 +239,13 @@ export class CrdtConsensus implements Consensus, ImportTarget {
   }
 
   isTrusted(peer: PeerId): boolean {
-    return this.#trusted.has(EVERYBODY) || this.#trusted.has(peer)
+    if (peer === this.#components.peerId) return true
+    return !this.#revoked.has(peer) && (this.#trusted.has(EVERYBODY) || this.#trusted.has(peer))
+  }
+
+  setTrust({ trusted, revoked }: Trust): void {
+    this.#trusted = new Set(trusted)
+    this.#revoked = new Set(revoked)
   }
 
   /** Does nothing: every peer that sends metrics is a member. */

@@ -5,11 +5,12 @@ import { abortable, GroupCommit, messageOf, withTimeout } from '@ipfs-cluster/ut
 import type { AbortOptions, Logger, Metrics } from '@ipfs-cluster/utils'
 import { encodePin, pinKey } from '../../codec/index.ts'
 import type { ImportTarget, PinState, StoredPin } from '../../state/index.ts'
-import type { Consensus, Outage, PutOptions, SyncProgress, UnpinOptions } from '../interface.ts'
+import type { Consensus, Outage, PutOptions, SyncProgress, Trust, UnpinOptions } from '../interface.ts'
+import { Admission } from './admission.ts'
 import type { Condition } from './condition.ts'
 import { decide } from './condition.ts'
 import { RemovalDetector } from './removal-detector.ts'
-import type { Request } from './core/types.ts'
+import type { Configuration, Request } from './core/types.ts'
 import { RecentChanges } from './forwarded-change.ts'
 import type { ChangeResult, ForwardedChange } from './forwarded-change.ts'
 import { Forwarder, UnconfirmedChangeError } from './forwarder.ts'
@@ -31,7 +32,7 @@ const CATCH_UP_TIMEOUT = 5000
 /** Errors of a call to a leader that has disconnected or stepped down. */
 const LEADER_LOST: ReadonlySet<string> = new Set(['ERR_NO_LEADER', 'ERR_PEER_UNREACHABLE', 'ERR_STREAM'])
 
-const NO_SERVERS = { voters: [], learners: [] }
+const NO_SERVERS: Configuration = { voters: [], learners: [] }
 
 /** A pending change. */
 interface Change {
@@ -57,6 +58,8 @@ export class RaftConsensus implements Consensus, ImportTarget {
   readonly #removalDetector: RemovalDetector | undefined
   readonly #forwarder: Forwarder | undefined
   readonly #recentChanges = new RecentChanges()
+  readonly #admission: Admission
+  #revoked: ReadonlySet<PeerId> = new Set()
   #server: RaftServer | undefined
   /** True if this peer was a member before; otherwise it waits to be added. */
   #wasMember = false
@@ -64,12 +67,20 @@ export class RaftConsensus implements Consensus, ImportTarget {
   #nextChange = Promise.withResolvers<void>()
 
   constructor(components: RaftComponents, init: RaftInit) {
-    const { logger, peerId, network, ping } = components
+    const { logger, peerId, network, ping, askMembers: ask } = components
     this.#components = components
     this.#init = init
     this.#log = logger.forComponent('raft')
     this.#disk = new RaftDisk(components, init)
     this.state = this.#disk.state.pins
+    this.#admission = new Admission({
+      peerId,
+      ask,
+      server: () => this.#running,
+      bootstrapPeers: init.bootstrapPeers ?? [],
+      timeout: this.#heartbeatTimeout + this.#electionTimeout,
+      log: this.#log
+    })
     this.#transport =
       network &&
       new RaftTransport({
@@ -78,9 +89,14 @@ export class RaftConsensus implements Consensus, ImportTarget {
         log: this.#log,
         timeout: init.networkTimeout ?? 10_000,
         ...(ping && { ping }),
+        gate: {
+          isRevoked: (peer) => this.#revoked.has(peer),
+          isAdmitted: (peer) => this.#server !== undefined && !this.#revoked.has(peer) && this.#admission.has(peer),
+          admit: (peer, request) => this.#admission.admit(peer, request),
+          refuse: (peer, request) => this.#running.refuseRequest(peer, request)
+        },
         handleRequest: (from, request, snapshot) => this.#running.handleRequest(from, request, snapshot)
       })
-    const { askMembers: ask } = components
     const settleTime = 2 * (this.#heartbeatTimeout + this.#electionTimeout)
     const isInNewerCluster = (peer: PeerId): boolean => this.#server?.newerClusters.has(peer) === true
     this.#removalDetector = ask && new RemovalDetector({ peerId, ask, isInNewerCluster, settleTime })
@@ -241,12 +257,22 @@ export class RaftConsensus implements Consensus, ImportTarget {
     return this.members()
   }
 
-  /** Trusts every peer with the secret: the pinset follows from the log, which only the leader writes. */
-  isTrusted(): boolean {
-    return true
+  /** Trusts the members, unless they are revoked. */
+  isTrusted(peer: PeerId): boolean {
+    if (peer === this.#components.peerId) return true
+    const { voters, learners } = this.#server?.core.configuration ?? NO_SERVERS
+    return !this.#revoked.has(peer) && (voters.includes(peer) || learners.includes(peer))
+  }
+
+  setTrust({ revoked }: Pick<Trust, 'revoked'>): void {
+    this.#revoked = new Set(revoked)
   }
 
   async addPeer(peer: PeerId, options: AbortOptions = {}): Promise<void> {
+    if (this.#revoked.has(peer)) {
+      const next = `To allow it, run "ipfs-cluster-service trust ${peer}" on each member`
+      throw new ClusterError('ERR_NOT_SUPPORTED', `${peer} was not added: it is revoked. ${next}`)
+    }
     await this.#onLeader(options, {
       here: async (server) => {
         if (server.core.configuration.voters.includes(peer)) return
@@ -477,6 +503,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
 
   #onChange(): void {
     if (this.#server?.core.isCaughtUp === true && this.#hasVote(this.#server)) this.#wasMember = true
+    if (this.#server?.isUpToDate === true) this.#admission.reset()
     if (this.#server !== undefined) this.#forwarder?.onChange(this.#server)
     this.#nextChange.resolve()
     this.#nextChange = Promise.withResolvers()

@@ -1,8 +1,12 @@
 import type { PeerId } from '@ipfs-cluster/api'
+import { withTimeout } from '@ipfs-cluster/utils'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 
 /** Maximum number of peers to ask, so that no response can cause an unlimited number of further requests. */
 const MAX_ASKED = 64
+
+/** Milliseconds for a peer to respond, so that a silent one cannot block the check. */
+const ASK_TIMEOUT = 15_000
 
 /** Members of the cluster as another peer knows them. */
 export type AskMembers = (peer: PeerId, options: AbortOptions) => Promise<readonly PeerId[]>
@@ -49,8 +53,9 @@ export class RemovalDetector {
     const answers = new Map<PeerId, readonly PeerId[]>()
     const askThem = async (peers: Iterable<PeerId>): Promise<void> => {
       const others = [...new Set(peers)].filter((peer) => peer !== peerId && !answers.has(peer))
+      const signal = withTimeout(ASK_TIMEOUT, options.signal)
       await Promise.all(
-        others.slice(0, MAX_ASKED).map(async (peer) => answers.set(peer, await ask(peer, options).catch(() => [])))
+        others.slice(0, MAX_ASKED).map(async (peer) => answers.set(peer, await ask(peer, { signal }).catch(() => [])))
       )
     }
     await askThem(members)

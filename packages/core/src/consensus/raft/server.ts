@@ -227,19 +227,23 @@ export class RaftServer {
 
   /** Handles a request of another server. */
   async handleRequest(from: PeerId, request: Request, snapshot?: IncomingSnapshot): Promise<Response> {
-    if (this.#isStopped) throw new ClusterError('ERR_NOT_RUNNING', 'this peer takes no part now')
+    const { id, answer } = this.#expectReply()
     this.#outageDetector.onContact(from)
-    const id = this.#requests++
-    const answer = Promise.withResolvers<Response>()
-    this.#replies.set(id, answer)
     if (snapshot !== undefined) this.#incoming.set(id, snapshot)
     const reply = this.#step({ type: 'request', from, id, request }).find((effect) => effect.type === 'reply')
     // A heartbeat confirms no entries. If it waited for a slow disk, the leader would lose its lease.
     if (reply !== undefined && request.type === 'append' && isHeartbeat(request)) return reply.response
-    const response = await answer.promise
+    const response = await answer
     // A joining peer has not caught up before it has restored the snapshot.
     if (snapshot !== undefined) await this.#applying
     return response
+  }
+
+  /** Refuses a request of a server that is not a member. */
+  async refuseRequest(from: PeerId, request: Request): Promise<Response> {
+    const { id, answer } = this.#expectReply()
+    this.#step({ type: 'foreignRequest', from, id, request })
+    return answer
   }
 
   /** Resolves when all pending writes are done and applied. */
@@ -251,6 +255,14 @@ export class RaftServer {
     while (this.#writing !== undefined) await this.#writing
     await this.#applying
     await this.#snapshotting
+  }
+
+  #expectReply(): { id: RequestId; answer: Promise<Response> } {
+    if (this.#isStopped) throw new ClusterError('ERR_NOT_RUNNING', 'this peer takes no part now')
+    const id = this.#requests++
+    const answer = Promise.withResolvers<Response>()
+    this.#replies.set(id, answer)
+    return { id, answer: answer.promise }
   }
 
   async #join(server: PeerId, timeout: number): Promise<void> {

@@ -1,6 +1,6 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
-import { messageOf, withDeadline } from '@ipfs-cluster/utils'
+import { messageOf, Quota, withDeadline } from '@ipfs-cluster/utils'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/utils'
 import type { ByteStream } from '@ipfs-cluster/utils/streams'
 import { msgpack } from '../../codec/index.ts'
@@ -12,6 +12,12 @@ export const RAFT_PROTOCOL = '/raft/1.0.0/rpc'
 
 /** Largest message in bytes: a Go peer sends 64 entries, each of which may be as large as a pin. */
 const MAX_MESSAGE = 64 * 1024 * 1024
+/** The same for a peer that is not known to be a member. A leader is known after its first heartbeat. */
+const MAX_FOREIGN_MESSAGE = 256 * 1024
+/** Streams of such peers. A leader needs three. */
+const FOREIGN_STREAMS = { perPeer: 8, total: 32 }
+/** Largest response in bytes; it has a few numbers, or an error. */
+const MAX_RESPONSE = 64 * 1024
 /** Concurrent requests per stream. */
 const MAX_PENDING_REQUESTS = 16
 /** Bytes of a snapshot that extend the timeout by its regular value. */
@@ -29,6 +35,18 @@ export interface IncomingSnapshot {
   readonly state: AsyncIterable<Uint8Array>
 }
 
+/** Decides which peers take part. Consulted for each message. */
+export interface RaftGate {
+  /** True if nothing is sent to the peer or accepted from it. */
+  isRevoked: (peer: PeerId) => boolean
+  /** True if the requests of the peer count. */
+  isAdmitted: (peer: PeerId) => boolean
+  /** Checks a request of any other peer. Resolves to true if it counts as well. */
+  admit: (peer: PeerId, request: Request) => Promise<boolean>
+  /** Responds to a request that does not count. */
+  refuse: (peer: PeerId, request: Request) => Promise<Response>
+}
+
 export interface RaftTransportInit {
   peerId: PeerId
   network: RaftNetwork
@@ -37,6 +55,8 @@ export interface RaftTransportInit {
   log: Logger
   /** Resolves when a peer responds to calls; it gets no entries before that. */
   ping?: (peer: PeerId, options: AbortOptions) => Promise<void>
+  /** Decides which peers take part. Absent: all do. */
+  gate?: RaftGate
   /** Handles a request. Called in the order in which the requests of a peer arrive. */
   handleRequest: (from: PeerId, request: Request, snapshot?: IncomingSnapshot) => Promise<Response>
 }
@@ -45,10 +65,13 @@ export interface RaftTransportInit {
 export class RaftTransport implements Startable {
   readonly #init: RaftTransportInit
   readonly #links = new Map<string, Link>()
+  readonly #streams: Quota
   #unhandle: (() => Promise<void>) | undefined
 
   constructor(init: RaftTransportInit) {
     this.#init = init
+    const isTrusted = (peer: PeerId): boolean => this.#isAdmitted(peer)
+    this.#streams = new Quota({ name: 'Raft streams', ...FOREIGN_STREAMS, isTrusted, log: init.log })
   }
 
   async start(): Promise<void> {
@@ -63,19 +86,25 @@ export class RaftTransport implements Startable {
   }
 
   /** @throws Error if no response arrives in time */
-  request(to: PeerId, request: Request): Promise<Response> {
+  async request(to: PeerId, request: Request): Promise<Response> {
+    this.#checkRevoked(to)
     // Separate streams, so that votes and heartbeats do not wait for entries being written.
     const kind = request.type === 'append' && request.previous.index + request.entries.length > 0 ? 'log' : 'signals'
     const key = `${to} ${kind}`
     let link = this.#links.get(key)
     if (link === undefined) {
-      link = new Link(() => (kind === 'log' ? this.#openLog(to) : this.#open(to)), this.#init.timeout)
+      link = new Link(
+        () => (kind === 'log' ? this.#openLog(to) : this.#open(to)),
+        this.#init.timeout,
+        () => this.#links.delete(key)
+      )
       this.#links.set(key, link)
     }
     return link.request(request.type, encodeRequest(this.#init.peerId, request))
   }
 
   async sendSnapshot(to: PeerId, request: Request, { size, read }: SnapshotFile): Promise<Response> {
+    this.#checkRevoked(to)
     const { peerId, timeout } = this.#init
     const snapshotTimeout = timeout * (1 + size / SNAPSHOT_SCALE)
     return withDeadline(snapshotTimeout, undefined, async (signal) => {
@@ -91,6 +120,14 @@ export class RaftTransport implements Startable {
     })
   }
 
+  #isAdmitted(peer: PeerId): boolean {
+    return this.#init.gate?.isAdmitted(peer) ?? true
+  }
+
+  #checkRevoked(peer: PeerId): void {
+    if (this.#init.gate?.isRevoked(peer) === true) throw new ClusterError('ERR_NOT_TRUSTED', `${peer} is revoked`)
+  }
+
   async #openLog(to: PeerId): Promise<ByteStream> {
     const signal = AbortSignal.timeout(this.#init.timeout)
     await this.#init.ping?.(to, { signal })
@@ -102,6 +139,8 @@ export class RaftTransport implements Startable {
   }
 
   async #serve(stream: ByteStream, from: PeerId): Promise<void> {
+    using lease = this.#streams.lease(from, (reason) => stream.abort(reason))
+    if (!lease.resize(1)) return
     try {
       await this.#handleRequests(stream, from)
       await stream.close()
@@ -112,8 +151,8 @@ export class RaftTransport implements Startable {
   }
 
   async #handleRequests(stream: ByteStream, from: PeerId): Promise<void> {
-    const { peerId, handleRequest } = this.#init
-    const input = new Input(stream)
+    const { peerId, gate, handleRequest } = this.#init
+    const input = new Input(stream, () => (this.#isAdmitted(from) ? MAX_MESSAGE : MAX_FOREIGN_MESSAGE))
     const answers: Promise<void>[] = []
     let written = Promise.resolve()
     for (;;) {
@@ -123,7 +162,9 @@ export class RaftTransport implements Startable {
       if (body === undefined) throw new ClusterError('ERR_STREAM', 'the stream ended within a request')
       const { request, size } = decodeRequest(type[0] ?? -1, body)
       const snapshot = request.type === 'snapshot' ? { size, state: input.take(size) } : undefined
-      const response = handleRequest(from, request, snapshot)
+      this.#checkRevoked(from)
+      const isForeign = gate !== undefined && !gate.isAdmitted(from) && !(await gate.admit(from, request))
+      const response = isForeign ? gate.refuse(from, request) : handleRequest(from, request, snapshot)
       const before = written
       written = (async () => {
         const bytes = await response.then(
@@ -153,12 +194,14 @@ interface PendingRequest {
 class Link {
   readonly #open: () => Promise<ByteStream>
   readonly #timeout: number
+  readonly #onFailure: () => void
   readonly #waiting: PendingRequest[] = []
   #stream: Promise<ByteStream> | undefined
   #written: Promise<void> = Promise.resolve()
   #timer: NodeJS.Timeout | undefined
 
-  constructor(open: () => Promise<ByteStream>, timeout: number) {
+  constructor(open: () => Promise<ByteStream>, timeout: number, onFailure: () => void) {
+    this.#onFailure = onFailure
     this.#open = open
     this.#timeout = timeout
   }
@@ -197,10 +240,11 @@ class Link {
     }
   }
 
-  /** Fails all requests on this stream; the next one opens another stream. */
+  /** Fails all requests on this stream; the next one needs another link. */
   #fail(stream: Promise<ByteStream> | undefined, err: unknown): void {
     if (stream === undefined || this.#stream !== stream) return
     this.#stream = undefined
+    this.#onFailure()
     const reason = err instanceof Error ? err : new Error(messageOf(err))
     stream.then((opened) => opened.abort(reason)).catch(() => {})
     for (const { answer } of this.#waiting.splice(0)) answer.reject(reason)
@@ -226,7 +270,7 @@ async function* responsesIn(
   stream: ByteStream,
   typeOf: () => Request['type'] | undefined
 ): AsyncGenerator<Response, void, undefined> {
-  const input = new Input(stream)
+  const input = new Input(stream, () => MAX_RESPONSE)
   for (let error = await input.value(); error !== undefined; error = await input.value()) {
     const body = await input.value()
     const type = typeOf()
@@ -240,16 +284,18 @@ async function* responsesIn(
 /** Reads msgpack values from a stream, with raw bytes in between. */
 class Input {
   readonly #pieces: AsyncIterator<Uint8Array, void, undefined>
-  readonly #framer = new msgpack.MsgpackFramer({ maxBytes: MAX_MESSAGE })
+  readonly #framer = new msgpack.MsgpackFramer()
+  readonly #maxBytes: () => number
 
-  constructor(stream: ByteStream) {
+  constructor(stream: ByteStream, maxBytes: () => number) {
+    this.#maxBytes = maxBytes
     this.#pieces = stream[Symbol.asyncIterator]()
   }
 
   /** @returns undefined if the stream has ended between two values */
   async value(): Promise<Uint8Array | undefined> {
     for (;;) {
-      const value = this.#framer.next()
+      const value = this.#framer.next(this.#maxBytes())
       if (value !== undefined) return value
       const piece = await this.#pieces.next()
       if (piece.done !== true) this.#framer.push(piece.value)

@@ -183,6 +183,11 @@ export class RaftCore {
     return this.#isCommitCurrent && index <= this.#commit && !membersOf(configuration).includes(this.id)
   }
 
+  /** True if a server is in the last committed configuration or a later one. */
+  mayBeMember(server: ServerId): boolean {
+    return this.#log.configurationsFrom(this.#commit).some((each) => membersOf(each).includes(server))
+  }
+
   /** Replication to another server; undefined unless this one leads and sends it the log. */
   progressOf(server: ServerId): Readonly<Pick<Follower, 'match' | 'matchedAt' | 'isReceivingSnapshot'>> | undefined {
     return this.#followers.get(server)
@@ -212,7 +217,8 @@ export class RaftCore {
       case 'tick':
         return this.#tick()
       case 'request':
-        return this.#onRequest(event.from, event.id, event.request)
+      case 'foreignRequest':
+        return this.#onRequest(event)
       case 'response':
         return this.#onResponse(event.from, event.request, event.response)
       case 'failure':
@@ -543,9 +549,10 @@ export class RaftCore {
 
   // Following
 
-  #onRequest(from: ServerId, id: RequestId, request: Request): void {
+  #onRequest({ type, from, id, request }: Extract<RaftEvent, { type: 'request' | 'foreignRequest' }>): void {
     const isSuperseded = 'term' in request && request.term < this.term - NEW_CLUSTER_TERMS / 2
     if (isSuperseded || this.#isOtherCluster(request)) return this.#ignore({ from, id, isSuperseded }, request)
+    if (type === 'foreignRequest') return this.#onForeignRequest(from, id, request)
     switch (request.type) {
       case 'preVote':
         return this.#onPreVote(from, id, request)
@@ -559,6 +566,13 @@ export class RaftCore {
       case 'snapshot':
         return this.#onLeaderRequest(from, id, request)
     }
+  }
+
+  /** The refusal makes a leader go back in its log, until that shows whether it has diverged from this one. */
+  #onForeignRequest(from: ServerId, id: RequestId, request: Request): void {
+    const positions = request.type === 'append' || request.type === 'snapshot' ? positionsIn(request) : []
+    if (positions.some((each) => this.#isDiverged(each))) this.#effect({ type: 'diverged', from, isSuperseded: false })
+    this.#reply(id, false)
   }
 
   #onLeaderRequest(from: ServerId, id: RequestId, request: AppendEntries | InstallSnapshot): void {
@@ -657,7 +671,10 @@ export class RaftCore {
 
   #onResponse(from: ServerId, request: Request, response: Response): void {
     if (request.type === 'vote' || request.type === 'preVote') return this.#onVoteResponse(from, request, response)
-    if (response.term > this.term) return this.#follow(response.term, undefined)
+    if (response.term > this.term) {
+      // Any peer with the secret can ask to join, and must not be able to depose the leader.
+      return this.mayBeMember(from) ? this.#follow(response.term, undefined) : this.#onFailure(from, request)
+    }
     const follower = this.#followers.get(from)
     if (request.type === 'timeoutNow' || follower === undefined || request.term !== this.term) return
     follower.contactAt = this.#now

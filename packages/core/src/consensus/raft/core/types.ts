@@ -108,6 +108,8 @@ export type RaftEvent =
   /** The {@link RaftCore.deadline} has passed. */
   | { readonly type: 'tick' }
   | { readonly type: 'request'; readonly from: ServerId; readonly id: RequestId; readonly request: Request }
+  /** A request of a server that is not known to be a member. It changes nothing, but may show a diverged log. */
+  | { readonly type: 'foreignRequest'; readonly from: ServerId; readonly id: RequestId; readonly request: Request }
   | { readonly type: 'response'; readonly from: ServerId; readonly request: Request; readonly response: Response }
   /** A request could not be sent, or got no response. */
   | { readonly type: 'failure'; readonly to: ServerId; readonly request: Request }
