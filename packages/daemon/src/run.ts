@@ -24,6 +24,7 @@ import type { LineLog } from './log/line-log.ts'
 import { loadMetrics } from './metrics.ts'
 import { warnOfOpenNodeRpc } from './open-node-rpc.ts'
 import type { StopSignals } from './stop-signals.ts'
+import { TrustReloader } from './trust-reloader.ts'
 
 /** Milliseconds after which the shutdown fails. */
 const STOP_TIMEOUT = 30_000
@@ -104,6 +105,7 @@ async function makeParts(init: DaemonInit): Promise<Parts> {
     peer.cluster.events.on('halted', ({ reason }) => resolve(failure('running the consensus', new Error(reason))))
   )
   const parts: Startable[] = [...(metrics?.parts ?? []), new IdleCollector(), ...tracing]
+  parts.push(new TrustReloader({ ...init, env: io.env, log, setTrust: (trust) => peer.setTrust(trust) }))
   if (config.ipfsNode?.enabled === true) {
     const { cluster } = peer
     parts.push(
