@@ -96,11 +96,11 @@ export const DUPLICATE_REPORTS = { perSecond: 1 / 600, burst: 1 }
 /** Inbound connections of one untrusted peer. Those of all together are limited to 1.5 times `high_water`. */
 export const UNTRUSTED_CONNECTIONS_PER_PEER = 8
 
-/** Inbound streams of untrusted peers. An idle follower has three. */
-export const UNTRUSTED_STREAMS = { perPeer: 160, total: 3072 }
+/** Inbound streams of untrusted peers; `total` is at least 3 times `high_water`, since an idle follower has up to three. */
+export const UNTRUSTED_STREAMS = { perPeer: 160, total: 1200 }
 
 /** Unread and unsent bytes in the streams of untrusted peers. */
-export const UNTRUSTED_BUFFERS = { perPeer: 24 * 1024 * 1024, total: 32 * 1024 * 1024 }
+export const UNTRUSTED_BUFFERS = { perPeer: 16 * 1024 * 1024, total: 24 * 1024 * 1024 }
 
 /** Inbound DHT streams per peer. */
 export const MAX_DHT_STREAMS = 8

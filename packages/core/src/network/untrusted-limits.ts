@@ -27,7 +27,8 @@ export interface UntrustedLimitsInit {
 export function limitUntrusted(libp2p: Libp2p, { highWater, ...init }: UntrustedLimitsInit): void {
   const total = Math.ceil(1.5 * highWater)
   const connections = new Quota({ name: 'connections', perPeer: UNTRUSTED_CONNECTIONS_PER_PEER, total, ...init })
-  const streams = new Quota({ name: 'streams', ...UNTRUSTED_STREAMS, ...init })
+  const maxStreams = Math.max(UNTRUSTED_STREAMS.total, 3 * highWater)
+  const streams = new Quota({ name: 'streams', ...UNTRUSTED_STREAMS, total: maxStreams, ...init })
   const buffers = new Quota({ name: 'buffered bytes', ...UNTRUSTED_BUFFERS, ...init })
   const scheduler = new InputScheduler(UNTRUSTED_TIME_SLICE)
 

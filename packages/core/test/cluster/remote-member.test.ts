@@ -320,6 +320,6 @@ describe('RPC calls', () => {
 it('lets an untrusted peer add only itself, and does not call it back', async () => {
   Object.assign(peer.consensus, { isTrusted: () => false })
   const { PeerAdd } = SERVICES.Cluster
-  await expect(client.call(PEER, PeerAdd, PEER)).rejects.toMatchObject({ code: 'ERR_NOT_TRUSTED' })
+  await expect(client.call(PEER, PeerAdd, PEER)).rejects.toThrow('can add only itself')
   expect(await client.call(PEER, PeerAdd, OTHER_PEER)).toMatchObject({ id: OTHER_PEER, error: '' })
 })

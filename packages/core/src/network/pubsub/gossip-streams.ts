@@ -25,7 +25,7 @@ export type GossipStreamsComponents = GossipSubComponents & { events: TypedEvent
 const REOPEN_BACKOFF = { initial: 100, max: 60_000 }
 
 /** Bytes of incomplete messages from untrusted peers. */
-const UNTRUSTED_BYTES = { perPeer: 2 * MAX_MESSAGE_BYTES, total: 8 * MAX_MESSAGE_BYTES }
+const UNTRUSTED_BYTES = { perPeer: 2 * MAX_MESSAGE_BYTES, total: 4 * MAX_MESSAGE_BYTES }
 
 /** Options of {@link reconnectingGossipsub}. */
 export interface GossipStreamsInit {

@@ -46,4 +46,4 @@ export const TICK_INTERVAL = 100
 export const REMINDER_INTERVAL = 10_000
 
 /** Bytes of incomplete messages from untrusted peers. */
-export const UNTRUSTED_BYTES = { perPeer: MAX_MESSAGE_SIZE + 1024, total: 4 * MAX_MESSAGE_SIZE }
+export const UNTRUSTED_BYTES = { perPeer: MAX_MESSAGE_SIZE + 1024, total: 2 * MAX_MESSAGE_SIZE }
