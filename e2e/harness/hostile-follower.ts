@@ -11,6 +11,7 @@ import type { defineService, RpcHandlers, RpcService, ServedService } from '@ipf
 import { DELTAS_PROTOCOL } from '@ipfs-cluster/merkle-crdt'
 import { nullLogger, startAll, stopAll } from '@ipfs-cluster/utils'
 import type { AbortOptions, Startable } from '@ipfs-cluster/utils'
+import { varint } from 'multiformats'
 import type { CID } from 'multiformats/cid'
 import { rawCid } from './cids.ts'
 import type { Peer } from './peer.ts'
@@ -22,6 +23,18 @@ export type Behavior = (typeof BEHAVIORS)[number]
 
 const DECADE = 10n * 365n * 86_400n * 1_000_000_000n
 const PETABYTES = 9_000_000_000_000_000n
+
+/** Beginnings of messages, by protocol. */
+const INCOMPLETE_MESSAGES: readonly (readonly [string, Uint8Array])[] = [
+  ['/ipfs/bitswap/1.2.0', incompleteFrame(2 << 20)],
+  ['/ipfs/lan/kad/1.0.0', incompleteFrame(1 << 20)],
+  [DELTAS_PROTOCOL, incompleteFrame(60_000)],
+  ...Array.from({ length: 5 }, () => [RPC_PROTOCOL, Uint8Array.of(0x82)] as const)
+]
+
+function incompleteFrame(size: number): Uint8Array {
+  return Buffer.concat([varint.encodeTo(size, new Uint8Array(varint.encodingLength(size))), Buffer.alloc(size - 1)])
+}
 
 /** A host that has the secret of a cluster and is not trusted, like any follower of a public cluster. */
 export class HostileFollower implements AsyncDisposable {
@@ -79,12 +92,13 @@ export class HostileFollower implements AsyncDisposable {
     await this.#publish({ name: 'pinqueue', value: '0' })
   }
 
-  /** Publishes metrics with new names, and opens streams that it leaves idle. */
+  /** Publishes metrics with new names, and sends messages that never end. */
   async fillLimits(): Promise<void> {
     for (let n = 0; n < 10; n++) await this.#publish({ name: `${this.id} ${this.#names++}`, value: 'x'.repeat(1000) })
-    for (const protocol of [DELTAS_PROTOCOL, RPC_PROTOCOL]) {
-      const stream = await this.#network.open(this.#victim.id, protocol).catch(() => undefined)
-      await stream?.write(Uint8Array.of(0x82)).catch(() => {})
+    for (const [protocol, bytes] of INCOMPLETE_MESSAGES) {
+      const options = { signal: AbortSignal.timeout(5000) }
+      const stream = await this.#network.open(this.#victim.id, protocol, options).catch(() => undefined)
+      await stream?.write(bytes, options).catch(() => {})
     }
   }
 

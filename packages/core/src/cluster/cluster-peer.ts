@@ -31,7 +31,13 @@ import { Confirmations, releaseCheck } from './confirmations.ts'
 import { Content } from './content.ts'
 import { untilPinned } from './converting.ts'
 import type { ClusterInit } from './defaults.ts'
-import { DEFAULT_PEER_WATCH_INTERVAL, DEFAULT_RELEASE_AFTER, DEFAULT_REPLICATION_FACTOR } from './defaults.ts'
+import {
+  DEFAULT_PEER_WATCH_INTERVAL,
+  DEFAULT_RELEASE_AFTER,
+  DEFAULT_REPLICATION_FACTOR,
+  RELIED_ON_LIMITS,
+  UNTRUSTED_LIMITS
+} from './defaults.ts'
 import type { ClusterEvents } from './events.ts'
 import { explainStatuses } from './explain.ts'
 import { FormCollector } from './form-collector.ts'
@@ -98,7 +104,8 @@ export class ClusterPeer implements Cluster, Startable {
     const warnOnce = peerWarnings(log)
     const onCutOff = (peer: PeerId, reason: string): void =>
       warnOnce(peer, `cut off a call to the untrusted peer ${peer}: ${reason}`)
-    const remote = limitUntrusted(components.network, consensus, onCutOff)
+    const limits = init.pinOnlyOnUntrustedPeers === true ? RELIED_ON_LIMITS : UNTRUSTED_LIMITS
+    const remote = limitUntrusted({ ...components, onCutOff }, limits)
     const member = (peer: PeerId): Member => (peer === peerId ? this.local : remote(peer))
     const isTrustedToStore = storageTrust((peer) => peer === peerId || consensus.isTrusted(peer), init)
     this.member = member
@@ -217,7 +224,7 @@ export class ClusterPeer implements Cluster, Startable {
       },
       { scrubInterval: init.repair?.scrubInterval }
     )
-    this.#statuses = new Statuses({ ...common, state: this.state, erasure: this.erasure }, { followerMode })
+    this.#statuses = new Statuses({ ...common, state: this.state, erasure: this.erasure }, { followerMode, limits })
     const isOurs = (cid: CID): boolean => this.repair.isResponsibleFor(cid)
     this.#maintenance = new MaintenanceLoop(
       {

@@ -92,6 +92,15 @@ export const UNTRUSTED_LIMITS: UntrustedLimits = {
   extraItems: 1000
 }
 
+/** If the operator relies on untrusted peers, their listings are worth waiting for even on slow disks. */
+export const RELIED_ON_LIMITS: UntrustedLimits = { ...UNTRUSTED_LIMITS, timePerPin: 2 }
+
+/** Pause of the listings of an untrusted member that is cut off repeatedly. */
+export const UNTRUSTED_BACKOFF = { initial: 10_000, max: 5 * 60_000 } as const
+
+/** Members whose pauses are remembered; more than the metric store admits. */
+export const MAX_BACKOFFS = 10_000
+
 /** Largest reply of an untrusted member in bytes: to a method of the Go release, and to one that batches its replies. */
 export const MAX_UNTRUSTED_REPLY = { single: 256 * 1024, batch: 1024 * 1024 } as const
 

@@ -29,7 +29,8 @@ import { isCodedItem, isPinnedEverywhere } from '../state/index.ts'
 import type { PinState } from '../state/interface.ts'
 import type { CodedStatus } from './coded-statuses.ts'
 import { codedStatusOf, concernsCodedItems, withCodedItems } from './coded-statuses.ts'
-import { MAX_UNTRUSTED_RECOVERED, MEMBER_TIMEOUT, UNTRUSTED_LIMITS } from './defaults.ts'
+import { MAX_UNTRUSTED_RECOVERED, MEMBER_TIMEOUT } from './defaults.ts'
+import type { UntrustedLimits } from './defaults.ts'
 import { addPinInfo, decodeListedPin, emptyGlobalPinInfo, globalPinInfoOf } from './global-pin-info.ts'
 import type { Member } from './member.ts'
 import { mergeListings } from './merge-listings.ts'
@@ -56,8 +57,10 @@ type StreamQuery = (member: Member) => AsyncIterable<PinInfo>
 export class Statuses {
   readonly #components: StatusesComponents
   readonly #followerMode: boolean
+  readonly #limits: UntrustedLimits
 
-  constructor(components: StatusesComponents, init: { followerMode: boolean }) {
+  constructor(components: StatusesComponents, init: { followerMode: boolean; limits: UntrustedLimits }) {
+    this.#limits = init.limits
     this.#components = components
     this.#followerMode = init.followerMode
   }
@@ -202,7 +205,7 @@ export class Statuses {
   async #untrustedListings(members: readonly PeerId[]): Promise<UntrustedListings | undefined> {
     const peers = new Set(members.filter((peer) => !this.#isTrusted(peer)))
     if (peers.size === 0) return undefined
-    const { timeout, timePerPin } = UNTRUSTED_LIMITS
+    const { timeout, timePerPin } = this.#limits
     return { peers, timePerPin, budget: new WaitBudget(timeout + timePerPin * (await this.#components.state.count())) }
   }
 

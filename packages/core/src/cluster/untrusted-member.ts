@@ -1,6 +1,6 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { Id, IpfsRepoStat, PeerId, PinInfo, RepoGc, StatusFilter } from '@ipfs-cluster/api'
-import { isTimeout, messageOf, withDeadline } from '@ipfs-cluster/utils'
+import { backoff, isTimeout, messageOf, withDeadline } from '@ipfs-cluster/utils'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import type { Consensus } from '../consensus/interface.ts'
@@ -8,7 +8,7 @@ import type { Block } from '../ipfs/interface.ts'
 import type { ListPinsOptions, PeerPin } from '../pintracker/index.ts'
 import type { PeerHoldings } from '../replicas/index.ts'
 import type { DamagedShard, ShardReading } from '../shards/index.ts'
-import { MEMBER_TIMEOUT, UNTRUSTED_LIMITS } from './defaults.ts'
+import { MAX_BACKOFFS, MEMBER_TIMEOUT, UNTRUSTED_BACKOFF } from './defaults.ts'
 import type { UntrustedLimits } from './defaults.ts'
 import type { ClusterNetwork, Member } from './member.ts'
 import { claimedId, claimedReport, claimedStatus, clip, clipError, MAX_LISTED_PEERS } from './member-claims.ts'
@@ -21,6 +21,27 @@ export interface UntrustedMemberComponents {
   pinCount(): Promise<number>
   /** Called with the reason when a call is cut off. */
   onCutOff(reason: string): void
+  /** Shared by all calls to the member. */
+  backoff: StreamBackoff
+}
+
+/** Pauses the streams of a member that is cut off repeatedly, since each costs the full time or byte budget. */
+export class StreamBackoff {
+  #failures = 0
+  #until = 0
+
+  get isPaused(): boolean {
+    return performance.now() < this.#until
+  }
+
+  /** The first failure causes no pause: the member may have restarted, or this peer may have been busy. */
+  onFailure(): void {
+    if (this.#failures++ > 0) this.#until = performance.now() + backoff(this.#failures - 1, UNTRUSTED_BACKOFF, 0)
+  }
+
+  onSuccess(): void {
+    this.#failures = 0
+  }
 }
 
 /**
@@ -32,7 +53,7 @@ export class UntrustedMember implements Member {
   readonly #member: Member
   readonly #limits: UntrustedLimits
 
-  constructor(components: UntrustedMemberComponents, limits: UntrustedLimits = UNTRUSTED_LIMITS) {
+  constructor(components: UntrustedMemberComponents, limits: UntrustedLimits) {
     this.#components = components
     this.#member = components.member
     this.#limits = limits
@@ -161,6 +182,9 @@ export class UntrustedMember implements Member {
     allowance: Allowance,
     { signal }: AbortOptions = {}
   ): AsyncGenerator<T, void, undefined> {
+    const { backoff: streams } = this.#components
+    if (streams.isPaused)
+      throw new ClusterError('ERR_PEER_UNREACHABLE', 'skipped: its recent replies were too slow or too large')
     using deadline = new Deadline(signal)
     let { items, time } = allowance
     try {
@@ -173,17 +197,22 @@ export class UntrustedMember implements Member {
         yield item
         deadline.resume(time)
       }
+      streams.onSuccess()
     } catch (err) {
+      if (signal?.aborted !== true && isCutOff(err)) streams.onFailure()
       this.#fail(err, signal)
     }
   }
 
   #fail(err: unknown, signal: AbortSignal | undefined): never {
     signal?.throwIfAborted()
-    const isMalformed = err instanceof ClusterError && err.code === 'ERR_BAD_ENCODING'
-    if (isTimeout(err) || isMalformed) this.#components.onCutOff(messageOf(err))
+    if (isCutOff(err)) this.#components.onCutOff(messageOf(err))
     throw err instanceof ClusterError ? new ClusterError(err.code, clipError(err.message)) : err
   }
+}
+
+function isCutOff(err: unknown): boolean {
+  return isTimeout(err) || (err instanceof ClusterError && err.code === 'ERR_BAD_ENCODING')
 }
 
 /** Number of replies of a stream, and milliseconds to wait for all of them. */
@@ -223,18 +252,29 @@ export function timeoutError(): DOMException {
   return new DOMException('it did not respond in time', 'TimeoutError')
 }
 
+export interface LimitUntrustedComponents {
+  network: Pick<ClusterNetwork, 'member'>
+  consensus: Pick<Consensus, 'isTrusted' | 'state'>
+  onCutOff: (peer: PeerId, reason: string) => void
+}
+
 /** Returns the members that this peer calls, with limits for those that it does not trust at the time. */
 export function limitUntrusted(
-  network: Pick<ClusterNetwork, 'member'>,
-  consensus: Pick<Consensus, 'isTrusted' | 'state'>,
-  onCutOff: (peer: PeerId, reason: string) => void
+  { network, consensus, onCutOff }: LimitUntrustedComponents,
+  limits: UntrustedLimits
 ): (peer: PeerId) => Member {
+  const backoffs = new Map<PeerId, StreamBackoff>()
   return (peer) => {
     if (consensus.isTrusted(peer)) return network.member(peer)
-    return new UntrustedMember({
+    const streams = backoffs.get(peer) ?? new StreamBackoff()
+    if (backoffs.size >= MAX_BACKOFFS) backoffs.clear()
+    backoffs.set(peer, streams)
+    const components = {
       member: network.member(peer, false),
       pinCount: () => consensus.state.count(),
-      onCutOff: (reason) => onCutOff(peer, reason)
-    })
+      onCutOff: (reason: string) => onCutOff(peer, reason),
+      backoff: streams
+    }
+    return new UntrustedMember(components, limits)
   }
 }

@@ -10,7 +10,7 @@ import { EXTENSIONS } from '../../src/cluster/extensions.ts'
 import { encodeListing } from '../../src/cluster/listing-messages.ts'
 import type { Member } from '../../src/cluster/member.ts'
 import { RemoteMember } from '../../src/cluster/remote-member.ts'
-import { UntrustedMember } from '../../src/cluster/untrusted-member.ts'
+import { StreamBackoff, UntrustedMember } from '../../src/cluster/untrusted-member.ts'
 import { msgpack, pinKey } from '../../src/codec/index.ts'
 import { detailedPin, infoOf } from '../../src/pintracker/index.ts'
 import { pinInfo } from '../../src/pintracker/status.ts'
@@ -80,7 +80,7 @@ async function responding(response: Response, { timeout = 600_000, isGo = false 
   const extensions = { rpc: client(EXTENSION_PROTOCOL, MAX_UNTRUSTED_REPLY.batch), offeredBy: async () => !isGo }
   const member = new RemoteMember(client(RPC_PROTOCOL, MAX_UNTRUSTED_REPLY.single), FOLLOWER, extensions)
   return new UntrustedMember(
-    { member, pinCount: async () => 10, onCutOff: (reason) => cutOff.push(reason) },
+    { member, pinCount: async () => 10, onCutOff: (reason) => cutOff.push(reason), backoff: new StreamBackoff() },
     { timeout, taskTimeout: timeout, timePerPin: 0, extraItems: 100 }
   )
 }
@@ -136,6 +136,14 @@ describe.each(Object.entries(REQUESTS))('%s', (_, [call, isStream]) => {
 it('gives a slow stream no more time for each reply', async () => {
   const member = await responding(emptyReplies(5), { timeout: 20 })
   await expect(collect(member.statusAll(0))).rejects.toMatchObject({ name: 'TimeoutError' })
+})
+
+it('skips the streams of a member that was cut off twice in a row', async () => {
+  const member = await responding(emptyReplies())
+  for (const message of ['it sent more than', 'it sent more than', 'skipped']) {
+    await expect(collect(member.statusAll(0))).rejects.toThrow(message)
+  }
+  await expect(member.repoStat()).resolves.toBeDefined()
 })
 
 describe('a member that lies', () => {
