@@ -89,10 +89,10 @@ const reply =
   <T>(codec: msgpack.MsgpackCodec<T>, value: T): Response =>
   () => [SUCCESS, encodeMsgpack(codec, value)]
 
-/** Successful replies without content, which every struct accepts. */
+/** More replies than any limit, without content, which every struct accepts. */
 function emptyReplies(pause?: number): Response {
   return async function* () {
-    for (;;) {
+    for (let n = 0; n < 10_000; n++) {
       yield* [SUCCESS, Uint8Array.of(0x80)]
       if (pause !== undefined) await sleep(pause)
     }
