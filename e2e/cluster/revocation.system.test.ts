@@ -1,6 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { createIdentity } from '@ipfs-cluster/config'
 import { rawCid } from '../harness/cids.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { OUR_BINS } from '../harness/peer.ts'
@@ -109,3 +110,13 @@ function setSecret(peer: Peer): void {
   writeFileSync(file, readFileSync(file, 'utf8').replace(/(?<="secret": ")\w+/, '5a'.repeat(32)))
   delete peer.env['CLUSTER_SECRET']
 }
+
+it('keeps all revocations of commands that run at the same time', async () => {
+  await using cluster = new TestCluster()
+  const peer = await cluster.make()
+  const ids = await Promise.all(Array.from({ length: 8 }, async () => (await createIdentity()).id))
+  const runs = await Promise.all(ids.map((id) => peer.service(['untrust', id])))
+  expect(runs.map(({ code }) => code)).toEqual(ids.map(() => 0))
+  const revoked = readFileSync(join(peer.folder, 'peer', 'revoked_peers'), 'utf8')
+  expect(ids.filter((id) => !revoked.includes(id))).toEqual([])
+})

@@ -4,6 +4,7 @@ import { needs } from '../../scripts/jest/needs.ts'
 import { rawCid } from '../harness/cids.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { addRandomFile } from '../harness/copies.ts'
+import { HostileFollower } from '../harness/hostile-follower.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { ipfsPins, pin } from '../harness/pins.ts'
 import { failingChecks } from '../harness/public-network.ts'
@@ -12,6 +13,21 @@ import { attackWithFollowers } from './hostile-followers.shared.ts'
 
 needs('linux').it('followers that lie, stall and drop blocks neither lose content nor forge statuses', async () => {
   expect((await attackWithFollowers(4, 0)).warnings).toBeGreaterThan(0)
+})
+
+it('a block that is stored through the IPFS proxy gets a trusted replica', async () => {
+  await using cluster = new TestCluster()
+  const env = { CLUSTER_REPLICATIONFACTORMIN: '1', CLUSTER_REPLICATIONFACTORMAX: '1' }
+  const peer = await cluster.make(OUR_BINS, { ipfsPort: undefined, env })
+  peer.env['CLUSTER_CRDT_TRUSTEDPEERS'] = peer.id
+  await cluster.joinAll([peer])
+  await using follower = await HostileFollower.join(peer, 'lying')
+  await until(async () => (await (await fetch(`${peer.rest}/monitor/metrics/tag:group`)).text()).includes(follower.id))
+  const body = new FormData()
+  body.append('file', new Blob(['{"a":1}']))
+  const response = await fetch(`${peer.ipfsProxy}/dag/put?pin=true`, { method: 'POST', body })
+  const { Cid } = (await response.json()) as { Cid: { '/': string } }
+  await until(async () => (await ipfsPins(peer.ipfsRpc)).includes(Cid['/']))
 })
 
 it('a trusted peer releases its replica to a follower only if the user has chosen that one', async () => {

@@ -23,6 +23,17 @@ it('a Raft member with the log of another cluster is reported by all members unt
     const response = await fetch(`${member.rest}/health/ready`)
     return (await response.text()).includes('is in another cluster') && response.status === 503
   })
+  const other = cluster.at(1).id
+  for (const command of [
+    ['peers', 'drain', other],
+    ['peers', 'cordon', other],
+    ['safety', '--without', other]
+  ]) {
+    expect(await member.ctl(...command)).toMatchObject({
+      code: 2,
+      stdout: expect.stringContaining('is in another cluster')
+    })
+  }
   for (const peer of peers) {
     await until(async () => {
       const { consensus = '', majority = '' } = await failingChecks(peer)

@@ -1,5 +1,30 @@
 import { readFile, realpath, stat } from 'node:fs/promises'
-import { writeFileAtomic } from '@ipfs-cluster/config'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { ClusterError } from '@ipfs-cluster/api'
+import { lockFolder, writeFileAtomic } from '@ipfs-cluster/config'
+import type { FolderLock, PeerFolder } from '@ipfs-cluster/config'
+import { PROGRAM } from './globals.ts'
+
+/** Milliseconds to wait for other commands that change the trust of a peer, and between two attempts. */
+const LOCK_TIMEOUT = 30_000
+const LOCK_RETRY = 50
+
+/**
+ * Serializes the commands that change the trust of a peer, so that none overwrites the change of another. The daemon
+ * does not hold this lock.
+ *
+ * @throws ClusterError like `lockFolder`
+ */
+export async function lockTrust(folder: PeerFolder): Promise<FolderLock> {
+  for (const end = performance.now() + LOCK_TIMEOUT; ; await sleep(LOCK_RETRY)) {
+    try {
+      return await lockFolder({ ...folder, lock: join(folder.path, 'trust.lock') }, PROGRAM)
+    } catch (err) {
+      if (!(err instanceof ClusterError) || err.code !== 'ERR_FOLDER_LOCKED' || performance.now() > end) throw err
+    }
+  }
+}
 
 /**
  * Changes a configuration file, or the target of its symbolic link. Keeps mode and owner, so that the daemon can still

@@ -1,3 +1,4 @@
+import { multiaddr } from '@multiformats/multiaddr'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { multiaddrFromBytes, multiaddrToBytes } from '../src/multiaddr/index.ts'
@@ -41,4 +42,13 @@ describe('multiaddresses in binary', () => {
       })
     )
   })
+})
+
+it('rejects a long peer ID before it is converted to or from base58', () => {
+  const id = Uint8Array.from({ length: 1003 }, (_, i) => [0, 0xe8, 0x07][i] ?? 1)
+  const bytes = Uint8Array.of(0xa5, 0x03, 0xeb, 0x07, ...id)
+  expect(() => multiaddrFromBytes(bytes)).toThrow('the value of /p2p is too long')
+  expect(() => multiaddrToBytes(`/p2p/1${'2'.repeat(1000)}`)).toThrow('too long')
+  // As libp2p decodes addresses.
+  expect(() => multiaddr(bytes)).toThrow('too long')
 })

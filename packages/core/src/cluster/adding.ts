@@ -203,7 +203,7 @@ async function allocate(
 }
 
 /** Small content is stored in copies instead of an erasure code. They are spread over failure domains like shards. */
-async function allocateCopies(
+export async function allocateCopies(
   components: AddingComponents,
   params: AddParams,
   options: SinkOptions

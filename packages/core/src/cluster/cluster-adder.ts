@@ -1,12 +1,15 @@
-import type { AddedOutput, AddParams, Pin, Redundancy } from '@ipfs-cluster/api'
+import { defaultAddParams, pinWithOptions } from '@ipfs-cluster/api'
+import type { AddedOutput, AddParams, Pin, PinOptions, Redundancy } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import type { AddEntry, Adder, AddOptions } from '../adder/interface.ts'
+import type { ChangeOptions } from '../consensus/interface.ts'
 import type { RedundancyPlan } from '../erasure/index.ts'
 import type { IpfsConnector } from '../ipfs/interface.ts'
+import { peersWithMetrics } from '../repair/index.ts'
 import type { ShardFinder } from '../shards/index.ts'
 import type { AddingComponents } from './adding.ts'
-import { openGroup, openSink, planAdd, relocate } from './adding.ts'
+import { allocateCopies, openGroup, openSink, planAdd, relocate } from './adding.ts'
 import type { PeerComponents } from './components.ts'
 import { convert, openReader } from './converting.ts'
 import type { ClusterContent } from './interface.ts'
@@ -66,6 +69,12 @@ export class ClusterAdder {
     await blockWriter.putBlocks([{ cid, data, pin: true }], options)
   }
 
+  /** Pins content that is in the IPFS node of this peer, with the allocations of an add. */
+  async pinStored(cid: CID, pinOptions: PinOptions, options: ChangeOptions): Promise<Pin> {
+    const allocations = await allocateCopies(this.#components, { ...defaultAddParams(), ...pinOptions }, options)
+    return this.#components.pinning.put({ ...pinWithOptions(cid, pinOptions), allocations: [...allocations] }, options)
+  }
+
   async *add(
     entries: AsyncIterable<AddEntry>,
     params: AddParams,
@@ -79,12 +88,13 @@ export class ClusterAdder {
   }
 
   async *convert(root: CID, redundancy: Redundancy, options: AbortOptions = {}): AsyncIterable<AddedOutput> {
-    const { pinning, ipfs, finder, content } = this.#components
+    const { pinning, ipfs, finder, content, metrics, isTrustedToStore } = this.#components
     pinning.checkWritable()
     const components = {
       pinning,
       ipfs,
       adder: this.#adder,
+      untrusted: (pin: Pin) => peersWithMetrics(metrics).filter((peer) => !isTrustedToStore(peer, pin)),
       plan: (params: AddParams, each: AbortOptions) => this.#plan(params, each),
       reader: (pin: Pin, each: AbortOptions) => openReader(pin, { finder, content: content.open(root, each) }, each)
     }

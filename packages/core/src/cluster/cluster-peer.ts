@@ -302,11 +302,18 @@ export class ClusterPeer implements Cluster, Startable {
     return this.#readiness.waitingFor
   }
 
-  async pin(cid: CID, pinOptions: PinOptions, { supersedes, ...options }: PinCidOptions = {}): Promise<Pin> {
+  async pin(
+    cid: CID,
+    pinOptions: PinOptions,
+    { supersedes, isAdded = false, ...options }: PinCidOptions = {}
+  ): Promise<Pin> {
     const old = supersedes === undefined || supersedes.equals(cid) ? undefined : await this.pinGet(supersedes, options)
     if (old !== undefined) this.#replacements.checkLimit()
     await this.#replacements.cancel(cid)
-    const pin = await this.#pinning.pin(cid, pinOptions, options)
+    const isNewContent = isAdded && !(await this.state.has(cid, options))
+    const pin = await (isNewContent
+      ? this.#adder.pinStored(cid, pinOptions, options)
+      : this.#pinning.pin(cid, pinOptions, options))
     if (old !== undefined) await this.#replacements.add(old, cid)
     return pin
   }

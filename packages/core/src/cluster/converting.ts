@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { cidToText, ClusterError, defaultAddParams } from '@ipfs-cluster/api'
-import type { AddedOutput, AddParams, GlobalPinInfo, Pin, Redundancy } from '@ipfs-cluster/api'
+import type { AddedOutput, AddParams, GlobalPinInfo, PeerId, Pin, Redundancy } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import { dagBlocks } from '../adder/dag-blocks.ts'
@@ -20,6 +20,8 @@ export interface ConvertingComponents {
   adder: Pick<Adder, 'add'>
   /** Selects the erasure code for the requested redundancy, see `planAdd`. */
   plan(params: AddParams, options: AbortOptions): Promise<RedundancyPlan | undefined>
+  /** Peers whose replicas of a pin add nothing to its redundancy. */
+  untrusted: (pin: Pin) => PeerId[]
   /** Opens an item for reading. */
   reader(pin: Pin, options: AbortOptions): Promise<ReadBlock>
 }
@@ -85,7 +87,7 @@ export async function untilPinned(
  * tolerance needs.
  */
 async function findReasonToKeep(
-  { pinning, ipfs }: ConvertingComponents,
+  { pinning, ipfs, untrusted }: ConvertingComponents,
   pin: Pin,
   plan: RedundancyPlan | undefined,
   readBlock: ReadBlock,
@@ -105,7 +107,7 @@ async function findReasonToKeep(
   const copies = min < 0 ? min : Math.max(min, code.parity + 1)
   if (copies !== min) {
     const factors = { replicationFactorMin: copies, replicationFactorMax: Math.max(copies, max) }
-    await pinning.change(pin.cid, factors, options)
+    await pinning.change(pin.cid, factors, { ...options, exclude: untrusted(pin) })
   }
   return whyCopies(code, size, copies)
 }

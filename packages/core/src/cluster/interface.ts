@@ -237,6 +237,13 @@ export interface PinCidOptions extends ChangeOptions {
    * @default none
    */
   supersedes?: CID | undefined
+  /**
+   * Set if the content was just stored in the IPFS node of this peer, and has no other source. A new pin then gets a
+   * trusted replica, as in an add.
+   *
+   * @default false
+   */
+  isAdded?: boolean
 }
 
 export interface ChangePinOptions extends ChangeOptions {

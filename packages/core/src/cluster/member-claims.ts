@@ -8,7 +8,8 @@ import type { PeerReport } from './peer-report.ts'
 /** Characters of a name, a version or an address. */
 const MAX_NAME = 256
 const MAX_ERROR = 1024
-const MAX_ADDRESSES = 32
+/** Characters of all addresses of a peer or node. */
+const MAX_ADDRESSES = 4096
 /** Peers in a list. */
 export const MAX_LISTED_PEERS = 2000
 
@@ -21,8 +22,10 @@ export function clipError(text: string): string {
   return clip(text, MAX_ERROR)
 }
 
-export function clipAddresses(addresses: readonly string[], count: number = MAX_ADDRESSES): string[] {
-  return addresses.filter(({ length }) => length <= 2 * MAX_NAME).slice(0, count)
+/** The first addresses, up to a total number of characters. */
+export function clipAddresses(addresses: readonly string[], characters: number = MAX_ADDRESSES): string[] {
+  let left = characters
+  return addresses.filter(({ length }) => (left -= length + 1) >= 0)
 }
 
 /** The status of a pin without the fields of the pin, which the caller takes from its own pinset. */
@@ -54,13 +57,15 @@ export function claimedId(id: Id): Id {
     error: clipError(id.error),
     addresses: addresses && clipAddresses(addresses),
     clusterPeers: clusterPeers && peers(clusterPeers),
-    clusterPeersAddresses: clusterPeersAddresses && clipAddresses(clusterPeersAddresses, MAX_LISTED_PEERS),
+    clusterPeersAddresses: clusterPeersAddresses && clipAddresses(clusterPeersAddresses, 16 * MAX_ADDRESSES),
     ipfs: { ...ipfs, addresses: ipfs.addresses && clipAddresses(ipfs.addresses), error: clipError(ipfs.error) },
     ...(distrusts && { distrusts: peers(distrusts) }),
     ...(refusedBy && { refusedBy: peers(refusedBy) })
   }
 }
 
-export function claimedReport({ stalled: _others, ipfsAgent, ...own }: PeerReport): PeerReport {
+/** @param maxPins - upper bound of its counts, which are added to those of other members */
+export function claimedReport({ stalled: _others, ipfsAgent, ...own }: PeerReport, maxPins: number): PeerReport {
+  for (const key of ['underWay', 'failed', 'retained'] as const) own[key] &&= Math.max(0, Math.min(own[key], maxPins))
   return { ...own, ipfsAgent: ipfsAgent && clip(ipfsAgent) }
 }

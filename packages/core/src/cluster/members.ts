@@ -16,6 +16,7 @@ import { messageOf, withTimeout } from '@ipfs-cluster/utils'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import { pinKeyToCid } from '../codec/index.ts'
+import { checkFault } from '../consensus/check-fault.ts'
 import type { Consensus } from '../consensus/interface.ts'
 import { HealthWatch } from '../health/index.ts'
 import type { ClusterState } from '../health/index.ts'
@@ -32,7 +33,10 @@ import type { SafetyOptions } from './safety.ts'
 
 export interface MembersComponents extends Omit<OverviewComponents, 'gone' | 'isSettled'> {
   log: Logger
-  consensus: Pick<Consensus, 'state' | 'peers' | 'addPeer' | 'removePeer' | 'isTrusted' | 'quorum' | 'progress'>
+  consensus: Pick<
+    Consensus,
+    'state' | 'peers' | 'addPeer' | 'removePeer' | 'isTrusted' | 'quorum' | 'progress' | 'fault'
+  >
   /** Absent: former members are not remembered. */
   known?: Pick<KnownMembers, 'gone'> | undefined
   member: (peer: PeerId) => Member
@@ -96,6 +100,7 @@ export class Members implements ClusterMembers, Startable {
   }
 
   async safety(options?: SafetyOptions): Promise<Safety> {
+    if (options?.isCached !== true) checkFault(this.#components.consensus)
     return assessSafety({ ...this.#components, state: this.#components.consensus.state }, options)
   }
 

@@ -1,5 +1,7 @@
+import { isPeerId } from '@ipfs-cluster/api'
 import type { Alert, Metric, Multiaddr, PeerId } from '@ipfs-cluster/api'
 import { plainLine } from '@ipfs-cluster/utils'
+import { multiaddrToBytes } from '@ipfs-cluster/utils/multiaddr'
 import type { PeerMarks } from '../repair/index.ts'
 import { clip } from './member-claims.ts'
 
@@ -19,6 +21,9 @@ export interface PingValue {
   ipfsAddresses: Multiaddr[]
 }
 
+/** Several times as many as a node with many interfaces and relays has. */
+const MAX_PING_ADDRESSES = 128
+
 const UNKNOWN: PingValue = { peername: '', ipfsId: '', ipfsAddresses: [] }
 
 /** Encodes a ping, without empty fields (docs/spec/wire.md#5-metrics). */
@@ -30,25 +35,42 @@ export function formatPing({ peername, ipfsId, ipfsAddresses }: PingValue): stri
   })
 }
 
-/** Decodes a ping. Malformed fields are empty, since other peers may send anything. */
+/**
+ * Decodes a ping. Malformed fields are empty, since other peers may send anything, and clients reject a status with
+ * an invalid ID or address.
+ */
 export function parsePing(text: string): PingValue {
   try {
     const value = JSON.parse(text) as Record<string, unknown> | null
     const { peer_name: peername, ipfs_id: ipfsId, ipfs_addresses: addresses } = value ?? {}
     return {
       peername: typeof peername === 'string' ? clip(peername) : '',
-      ipfsId: typeof ipfsId === 'string' ? clip(ipfsId) : '',
-      ipfsAddresses: Array.isArray(addresses) ? addresses.filter((each) => typeof each === 'string') : []
+      ipfsId: typeof ipfsId === 'string' && isPeerId(ipfsId) ? ipfsId : '',
+      ipfsAddresses: Array.isArray(addresses) ? addresses.slice(0, MAX_PING_ADDRESSES).filter(isMultiaddr) : []
     }
   } catch {
     return UNKNOWN
   }
 }
 
+function isMultiaddr(value: unknown): value is Multiaddr {
+  try {
+    return typeof value === 'string' && multiaddrToBytes(value).length > 0
+  } catch {
+    return false
+  }
+}
+
+/** Decoded pings: every status of a pin needs those of all members. */
+const decoded = new WeakMap<Metric, PingValue>()
+
 /** The latest ping of a peer; its fields are empty if there is none. */
 export function pingOf(metrics: ClusterMetrics, peer: PeerId): PingValue {
   const metric = metrics.latest('ping').find((each) => each.peer === peer)
-  return metric === undefined ? UNKNOWN : parsePing(metric.value)
+  if (metric === undefined) return UNKNOWN
+  const ping = decoded.get(metric) ?? parsePing(metric.value)
+  decoded.set(metric, ping)
+  return ping
 }
 
 /** Peers that are online according to their pings, this one first. */

@@ -126,7 +126,11 @@ export class Pinning {
   }
 
   /** Changes some options of a pin. Concurrent changes by this and other peers are kept. */
-  async change(cid: CID, changes: PinChanges, { create = false, ...options }: ChangePinOptions = {}): Promise<Pin> {
+  async change(
+    cid: CID,
+    changes: PinChanges,
+    { create = false, ...options }: ChangePinOptions & Pick<PinRequestOptions, 'exclude'> = {}
+  ): Promise<Pin> {
     this.checkWritable()
     const { consensus } = this.#components
     for (;;) {

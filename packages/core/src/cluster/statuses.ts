@@ -33,6 +33,7 @@ import { MAX_UNTRUSTED_RECOVERED, MEMBER_TIMEOUT } from './defaults.ts'
 import type { UntrustedLimits } from './defaults.ts'
 import { addPinInfo, decodeListedPin, emptyGlobalPinInfo, globalPinInfoOf } from './global-pin-info.ts'
 import type { Member } from './member.ts'
+import { clipAddresses } from './member-claims.ts'
 import { mergeListings } from './merge-listings.ts'
 import type { UntrustedListings } from './merge-listings.ts'
 import type { ClusterMetrics } from './metrics.ts'
@@ -379,7 +380,8 @@ export class Statuses {
   /** Status of a pin on a peer that was not queried. Its name and IPFS node are those of its latest ping. */
   #assumed(pin: Pin, peer: PeerId, status: TrackerStatus, timestamp: Time): PinInfo {
     const { peername, ipfsId, ipfsAddresses } = pingOf(this.#components.metrics, peer)
-    const source = { peerId: peer, peername, ipfsPeerId: ipfsId, ipfsPeerAddresses: ipfsAddresses }
+    const ipfsPeerAddresses = this.#isTrusted(peer) ? ipfsAddresses : clipAddresses(ipfsAddresses)
+    const source = { peerId: peer, peername, ipfsPeerId: ipfsId, ipfsPeerAddresses }
     return { ...pinInfo(pin, source, status), timestamp }
   }
 }

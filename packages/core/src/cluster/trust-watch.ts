@@ -18,7 +18,7 @@ export interface TrustWatchInit {
 export interface TrustWatchComponents {
   log: Logger
   peerId: PeerId
-  consensus: Pick<Consensus, 'peers' | 'isTrusted'>
+  consensus: Pick<Consensus, 'peers' | 'isTrusted' | 'isRevoked'>
   member(peer: PeerId): Pick<Member, 'status'>
   /** Name and ID of a peer for log lines. */
   label: (peer: PeerId) => string
@@ -72,10 +72,12 @@ export class TrustWatch implements Startable {
     return [...this.#refusing]
   }
 
-  /** Members that this peer does not trust; undefined for a follower. */
+  /** Members that this peer neither trusts nor has revoked; undefined for a follower. */
   distrusted(members: readonly PeerId[]): PeerId[] | undefined {
     const { consensus } = this.#components
-    return this.#init.followerMode ? undefined : members.filter((peer) => !consensus.isTrusted(peer))
+    return this.#init.followerMode
+      ? undefined
+      : members.filter((peer) => !consensus.isTrusted(peer) && consensus.isRevoked?.(peer) !== true)
   }
 
   /** Adds this peer to the `distrusts` of a Go peer that refuses its calls. Go peers do not report whom they trust. */

@@ -113,7 +113,10 @@ export class UntrustedMember implements Member {
   }
 
   async report(options?: AbortOptions): Promise<PeerReport> {
-    return claimedReport(await this.#call((each) => this.#member.report(each), options))
+    return claimedReport(
+      await this.#call((each) => this.#member.report(each), options),
+      (await this.#forPinset()).items
+    )
   }
 
   async swarmPeers(options?: AbortOptions): Promise<PeerId[]> {

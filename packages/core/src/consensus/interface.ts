@@ -50,6 +50,9 @@ export interface Consensus extends Startable {
   /** True if that peer may change our pinset and call our trusted RPC methods. May change at any time: do not cache it. */
   isTrusted(peer: PeerId): boolean
 
+  /** True if an operator has revoked that peer, so that distrusting it is no mistake. Absent: none is. */
+  isRevoked?(peer: PeerId): boolean
+
   /** Replaces the trusted and revoked peers, at any time. Absent where trust cannot be changed. */
   setTrust?(trust: Trust): void
 

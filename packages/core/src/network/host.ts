@@ -5,6 +5,7 @@ import { messageOf } from '@ipfs-cluster/utils'
 import type { Logger } from '@ipfs-cluster/utils'
 import { lazyTls } from '@ipfs-cluster/utils/encryption'
 import { BoundedDatastore, ownAddresses, staleConnections } from '@ipfs-cluster/utils/libp2p'
+import { limitMultiaddrValues } from '@ipfs-cluster/utils/multiaddr'
 import { circuitRelayServer, circuitRelayTransport } from '@libp2p/circuit-relay-v2'
 import { identify, identifyPush } from '@libp2p/identify'
 import type { ConnectionProtector, Libp2p, Metrics, PeerStore, PrivateKey } from '@libp2p/interface'
@@ -76,6 +77,7 @@ export async function createHost(
   components: HostComponents
 ): Promise<Libp2p<HostServices>> {
   const { privateKey, protector = noSecret, bandwidth, metrics, isTrusted, log } = components
+  limitMultiaddrValues()
   const libp2p = await createLibp2p<HostServices>({
     privateKey: signingKey(privateKey),
     start: false,

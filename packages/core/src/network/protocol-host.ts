@@ -5,6 +5,7 @@ import { lazyTls } from '@ipfs-cluster/utils/encryption'
 import { BoundedDatastore } from '@ipfs-cluster/utils/libp2p'
 import { guardYamux, libp2pByteStream, STREAM_OPTIONS } from '@ipfs-cluster/utils/streams'
 import type { ByteStream } from '@ipfs-cluster/utils/streams'
+import { limitMultiaddrValues } from '@ipfs-cluster/utils/multiaddr'
 import { identify } from '@libp2p/identify'
 import type { Identify } from '@libp2p/identify'
 import type { Connection, Libp2p, PrivateKey, Stream } from '@libp2p/interface'
@@ -79,6 +80,7 @@ export class Libp2pProtocolHost implements ProtocolHost {
 
 /** @param listen - addresses on which it will listen by means of its service `listening` */
 async function createHost(listen: readonly Multiaddr[], privateKey: PrivateKey): Promise<Libp2p<ProtocolServices>> {
+  limitMultiaddrValues()
   return createLibp2p<ProtocolServices>({
     privateKey,
     start: false,

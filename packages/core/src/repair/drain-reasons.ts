@@ -5,7 +5,9 @@ import type { AbortOptions } from '@ipfs-cluster/utils'
 import type { RepairComponents } from './interface.ts'
 import type { PeerStates } from './peer-states.ts'
 
-type Components = Pick<RepairComponents, 'label' | 'marks' | 'statusOn'> & { states: Pick<PeerStates, 'isOnline'> }
+type Components = Pick<RepairComponents, 'label' | 'marks' | 'statusOn' | 'isTrustedToStore'> & {
+  states: Pick<PeerStates, 'isOnline'>
+}
 
 /** Explains why a pin is still allocated to a drained peer. Asks the peers that it is being moved to. */
 export async function whyBlocking(
@@ -14,8 +16,11 @@ export async function whyBlocking(
   drained: PeerId,
   options: AbortOptions
 ): Promise<string> {
-  const { marks, states, label } = components
+  const { marks, states, label, isTrustedToStore } = components
   const others = (pin.allocations ?? []).filter((peer) => peer !== drained && marks.kindOf(peer) !== 'drain')
+  if (others.length > 0 && isTrustedToStore(drained, pin) && !others.some((peer) => isTrustedToStore(peer, pin))) {
+    return 'this is its last trusted replica, and no other trusted peer has been allocated to it'
+  }
   const obstacles = await Promise.all(others.map((peer) => obstacleOn(components, peer, pin, options)))
   const reasons = others.flatMap((peer, i) => (obstacles[i] === undefined ? [] : `${label(peer)}: ${obstacles[i]}`))
   if (reasons.length === 0) {

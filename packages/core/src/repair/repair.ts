@@ -4,6 +4,7 @@ import { messageOf, RepeatingTask, startAll, stopAll } from '@ipfs-cluster/utils
 import type { AbortOptions, Logger } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import { pinKey, pinKeyToCid } from '../codec/index.ts'
+import { checkFault } from '../consensus/check-fault.ts'
 import { trustAdvice } from '../consensus/trust-advice.ts'
 import { DEFAULT_PING_INTERVAL, pingTtl } from '../monitor/index.ts'
 import { isPinnedEverywhere } from '../state/index.ts'
@@ -193,12 +194,12 @@ export class Repair implements ClusterRepair {
     peer: PeerId,
     { until = 0, ...options }: AbortOptions & { until?: number } = {}
   ): Promise<PeerMark> {
-    peerIdToBytes(peer)
+    this.#checkMark(peer)
     return this.#components.marks.set({ peer, kind: 'maintenance', until, toMinimum: false }, options)
   }
 
   async cordon(peer: PeerId, options: AbortOptions = {}): Promise<PeerMark> {
-    peerIdToBytes(peer)
+    this.#checkMark(peer)
     return this.#components.marks.set({ peer, kind: 'cordon', until: 0, toMinimum: false }, options)
   }
 
@@ -206,10 +207,16 @@ export class Repair implements ClusterRepair {
     peer: PeerId,
     { toMinimum = false, ...options }: AbortOptions & { toMinimum?: boolean } = {}
   ): Promise<PeerMark> {
-    peerIdToBytes(peer)
+    this.#checkMark(peer)
     const { total, left } = await this.drainProgress(peer, options)
     const pins = Math.max(total, left)
     return this.#components.marks.set({ peer, kind: 'drain', until: 0, toMinimum, pins }, options)
+  }
+
+  /** Other peers obey a mark even if this one is no longer in their cluster. */
+  #checkMark(peer: PeerId): void {
+    peerIdToBytes(peer)
+    checkFault(this.#components.consensus)
   }
 
   async clearMark(peer: PeerId, options: AbortOptions = {}): Promise<void> {
@@ -218,6 +225,7 @@ export class Repair implements ClusterRepair {
   }
 
   async drainProgress(peer: PeerId, options: AbortOptions = {}): Promise<DrainProgress> {
+    checkFault(this.#components.consensus)
     const mark = this.#components.marks.get(peer)
     const counts = { peer, total: mark?.pins ?? 0, left: 0, moving: 0, everywhere: 0 }
     const otherHolders = new Set<PeerId>()

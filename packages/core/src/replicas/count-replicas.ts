@@ -79,7 +79,7 @@ export async function countReplicas(
   // A lost peer may have the only replica of a pin that it has not listed, or that this peer has not merged yet.
   let unaccounted = 0
   for (const peer of new Set(without)) {
-    const lost = holders.peers.get(peer)
+    const lost = holders.reliable().get(peer)
     if (lost?.node === 'up') unaccounted += lost.unlistedRetained + Math.max(0, -lost.lag)
     // It may retain pins that seem to be unavailable.
     else if (lost?.node === 'unknown') unaccounted += alreadyUnavailable

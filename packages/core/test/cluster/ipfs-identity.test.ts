@@ -35,10 +35,14 @@ describe('a ping', () => {
     expect(parsePing('{"peer_name":"a"}')).toEqual({ peername: 'a', ipfsId: '', ipfsAddresses: [] })
   })
 
-  it.each(['', 'null', '[]', '5', '{"peer_name":5,"ipfs_id":{},"ipfs_addresses":"x"}'])(
-    'tolerates malformed values: %j',
-    (text) => {
-      expect(parsePing(text)).toEqual({ peername: '', ipfsId: '', ipfsAddresses: [] })
-    }
-  )
+  it.each([
+    '',
+    'null',
+    '[]',
+    '5',
+    '{"peer_name":5,"ipfs_id":{},"ipfs_addresses":"x"}',
+    '{"ipfs_id":"x","ipfs_addresses":["garbage","/ip4/x"]}'
+  ])('tolerates malformed values: %j', (text) => {
+    expect(parsePing(text)).toEqual({ peername: '', ipfsId: '', ipfsAddresses: [] })
+  })
 })

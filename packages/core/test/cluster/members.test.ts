@@ -116,7 +116,7 @@ async function startThree(): Promise<void> {
   const ping: Metric = {
     name: 'ping',
     peer: THIRD_PEER,
-    value: '{"peer_name":"peer2","ipfs_id":"QmThird"}',
+    value: `{"peer_name":"peer2","ipfs_id":"${THIRD_PEER}"}`,
     expire: 0n,
     valid: true,
     weight: 0n,
@@ -153,7 +153,7 @@ describe('a cluster with three members', () => {
     })
     expect(global.peerMap[THIRD_PEER]).toMatchObject({
       peername: 'peer2',
-      ipfsPeerId: 'QmThird',
+      ipfsPeerId: THIRD_PEER,
       error: 'failed to dial'
     })
   })

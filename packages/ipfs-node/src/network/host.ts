@@ -1,6 +1,7 @@
 import { lazyTls, privateStream } from '@ipfs-cluster/utils/encryption'
 import { BoundedDatastore, ownAddresses, staleConnections } from '@ipfs-cluster/utils/libp2p'
 import { guardYamux } from '@ipfs-cluster/utils/streams'
+import { limitMultiaddrValues } from '@ipfs-cluster/utils/multiaddr'
 import { identify, identifyPush } from '@libp2p/identify'
 import type {
   ConnectionGater,
@@ -69,6 +70,7 @@ export async function startHost({ privateKey, log }: HostComponents, options: Pr
     stop() {}
   })
   try {
+    limitMultiaddrValues()
     return await createLibp2p({
       ...options,
       privateKey,

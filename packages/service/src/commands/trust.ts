@@ -5,7 +5,7 @@ import { loadPeerConfig, loadRevokedPeers, saveRevokedPeers, settingsOf, trustMo
 import type { PeerConfig } from '@ipfs-cluster/config'
 import { during } from '@ipfs-cluster/daemon'
 import { ServiceCommand } from '../command.ts'
-import { editConfig } from '../edit-config.ts'
+import { editConfig, lockTrust } from '../edit-config.ts'
 
 /** The argument that stands for every peer. */
 const ALL = 'all'
@@ -31,6 +31,7 @@ mutual: use "doctor" to see which peers trust each other.
     const { service } = this.folder
     // Do not edit a file that the daemon would refuse.
     const loaded = await during('loading configurations', () => loadPeerConfig(this.folder, this.context.env))
+    await using _lock = await during('waiting for other changes of trust', () => lockTrust(this.folder))
     const revoked = await during('reading the revoked peers', () => loadRevokedPeers(this.folder))
     const kept = revoked.filter((peer) => peers === '*' || !peers.includes(peer))
     const isRestoring = kept.length < revoked.length

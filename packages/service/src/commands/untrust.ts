@@ -6,7 +6,7 @@ import type { PeerConfig } from '@ipfs-cluster/config'
 import { during } from '@ipfs-cluster/daemon'
 import { messageOf } from '@ipfs-cluster/utils'
 import { ServiceCommand } from '../command.ts'
-import { editConfig } from '../edit-config.ts'
+import { editConfig, lockTrust } from '../edit-config.ts'
 
 export class Untrust extends ServiceCommand {
   static override summary = 'Revokes the trust of this peer in other peers'
@@ -33,6 +33,7 @@ Raft, it can return with a new identity until you replace the secret.
     if (peers.includes(loaded.identity.id)) {
       throw new ExitError(`error : ${loaded.identity.id} is this peer. Run "untrust" on the other peers instead`)
     }
+    await using _lock = await during('waiting for other changes of trust', () => lockTrust(this.folder))
     const before = await during('reading the revoked peers', () => loadRevokedPeers(this.folder))
     if (peers.every((peer) => before.includes(peer))) {
       this.#print(`${this.folder.revoked} lists them already`)

@@ -2,7 +2,9 @@ import { multiaddr } from '@multiformats/multiaddr'
 import type { Multiaddr as ParsedMultiaddr } from '@multiformats/multiaddr'
 import { BoundedCache, ClusterError, goQuote, isHostName } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
+import { limitMultiaddrValues } from './value-limit.ts'
 
+export { limitMultiaddrValues }
 export { bindOptions, httpAddress, tcpAddress } from './tcp-address.ts'
 export type { TcpAddress } from './tcp-address.ts'
 
@@ -46,6 +48,7 @@ export function multiaddrFromBytes(bytes: Uint8Array): Multiaddr {
 
 /** Validates host names, which the library does not: addresses come from other peers, and end up in logs and files. */
 function parse(address: Multiaddr | Uint8Array): ParsedMultiaddr {
+  limitMultiaddrValues()
   const parsed = multiaddr(address)
   for (const { name, value = '' } of parsed.getComponents()) {
     if (HOST_PROTOCOLS.has(name) && !isHostName(value)) throw new Error(`${goQuote(value)} is no host name`)

@@ -1,6 +1,7 @@
 import { withWebSocketErrors } from '@ipfs-cluster/utils/libp2p'
 import { guardYamux, libp2pByteStream, STREAM_OPTIONS } from '@ipfs-cluster/utils/streams'
 import type { ByteStream } from '@ipfs-cluster/utils/streams'
+import { limitMultiaddrValues } from '@ipfs-cluster/utils/multiaddr'
 import type { Connection, Libp2p } from '@libp2p/interface'
 import { noise } from '@libp2p/noise'
 import { tcp } from '@libp2p/tcp'
@@ -43,6 +44,7 @@ export class PeerDialer {
 
   static async start(init: PeerDialerInit): Promise<PeerDialer> {
     const protector = new RecordingProtector(init.secret)
+    limitMultiaddrValues()
     const libp2p = await createLibp2p({
       addresses: { listen: [] },
       transports: [tcp(), withWebSocketErrors(webSockets())],

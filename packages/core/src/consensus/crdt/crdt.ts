@@ -243,6 +243,10 @@ export class CrdtConsensus implements Consensus, ImportTarget {
     return !this.#revoked.has(peer) && (this.#trusted.has(EVERYBODY) || this.#trusted.has(peer))
   }
 
+  isRevoked(peer: PeerId): boolean {
+    return this.#revoked.has(peer)
+  }
+
   setTrust({ trusted, revoked }: Trust): void {
     this.#trusted = new Set(trusted)
     this.#revoked = new Set(revoked)

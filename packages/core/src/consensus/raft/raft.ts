@@ -5,6 +5,7 @@ import { abortable, GroupCommit, messageOf, withTimeout } from '@ipfs-cluster/ut
 import type { AbortOptions, Logger, Metrics } from '@ipfs-cluster/utils'
 import { encodePin, pinKey } from '../../codec/index.ts'
 import type { ImportTarget, PinState, StoredPin } from '../../state/index.ts'
+import { checkFault } from '../check-fault.ts'
 import type { Consensus, Outage, PutOptions, SyncProgress, Trust, UnpinOptions } from '../interface.ts'
 import { Admission } from './admission.ts'
 import type { Condition } from './condition.ts'
@@ -264,6 +265,10 @@ export class RaftConsensus implements Consensus, ImportTarget {
     return !this.#revoked.has(peer) && (voters.includes(peer) || learners.includes(peer))
   }
 
+  isRevoked(peer: PeerId): boolean {
+    return this.#revoked.has(peer)
+  }
+
   setTrust({ revoked }: Pick<Trust, 'revoked'>): void {
     this.#revoked = new Set(revoked)
   }
@@ -350,7 +355,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
   /** @returns false if the condition was not met */
   async #change(change: Change, options: AbortOptions): Promise<boolean> {
     // A diverged peer can lead a cluster of its own, whose changes are discarded when it rejoins the others.
-    this.#checkFault()
+    checkFault(this)
     let id: string | undefined
     await this.#onLeader(options, {
       here: () => this.#group.add(change, options),
@@ -388,7 +393,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
       } catch (err) {
         signal?.throwIfAborted()
         if (err instanceof UnconfirmedChangeError) throw err
-        this.#checkFault()
+        checkFault(this)
         // Changes are idempotent, and an election is soon over.
         const isWaiting = isLeaderLost(err) && performance.now() < end
         if (attempt >= commitRetries && !isWaiting) throw err
@@ -415,14 +420,8 @@ export class RaftConsensus implements Consensus, ImportTarget {
     }
     const { leader } = this
     if (leader !== undefined) return leader
-    this.#checkFault()
+    checkFault(this)
     throw new ClusterError('ERR_NO_LEADER', `timed out waiting for leader: ${this.#running.reason}`)
-  }
-
-  /** @throws ClusterError `ERR_CONSENSUS_FAULT` if this peer has halted, or has the log of another cluster */
-  #checkFault(): void {
-    const { fault } = this
-    if (fault !== undefined) throw new ClusterError('ERR_CONSENSUS_FAULT', fault)
   }
 
   #registerGauges(metrics: Metrics): void {

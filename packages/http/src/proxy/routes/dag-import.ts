@@ -86,7 +86,7 @@ async function* pinRoots(
     let error = ''
     try {
       await cluster.pinProvisionally(cid, { signal })
-      await cluster.pin(cid, defaultPinOptions(), { signal })
+      await cluster.pin(cid, defaultPinOptions(), { signal, isAdded: true })
     } catch (err) {
       if (!(err instanceof ClusterError) || err.code !== 'ERR_IPFS') throw err
       error = plainReason(err.message)

@@ -71,7 +71,7 @@ async function* pinEach(
       if (cid.code === RAW) {
         await cluster.pinProvisionally(cid, { signal }).catch((err: unknown) => logger.debug(messageOf(err)))
       }
-      await cluster.pin(cid, defaultPinOptions(), { signal })
+      await cluster.pin(cid, defaultPinOptions(), { signal, isAdded: true })
     } catch (err) {
       signal.throwIfAborted()
       if (isFirst) throw err
