@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, peerIdFromBytes } from '@ipfs-cluster/api'
 import type { Id, Metric, PeerId } from '@ipfs-cluster/api'
 import { IpfsSwarm, nodeAddresses } from '../../src/cluster/ipfs-swarm.ts'
 import { formatPing } from '../../src/cluster/metrics.ts'
@@ -11,7 +11,7 @@ const MINUTE = 60_000
 /** The IPFS nodes of a cluster, with a simulated clock. */
 class TestSwarm {
   /** IPFS node of each member, including this one. */
-  readonly nodes = new Map<PeerId, PeerId>([[SELF, 'ipfs-self']])
+  readonly nodes = new Map<PeerId, PeerId>([[SELF, nodeId('self')]])
   readonly connected = new Set<PeerId>()
   /** Nodes that a dial reaches only through a relay. */
   readonly relayed = new Set<PeerId>()
@@ -121,18 +121,18 @@ describe('IpfsSwarm', () => {
       await test.after(milliseconds)
       return test.swarm.hasUnconnectedMembers
     }
-    test.nodes.set('follower', 'ipfs-follower')
+    test.nodes.set('follower', nodeId('follower'))
     expect([await reportedAfter(0), await reportedAfter(MINUTE)]).toEqual([false, false])
-    test.nodes.set('b', 'ipfs-b')
+    test.nodes.set('b', nodeId('b'))
     expect([await reportedAfter(0), await reportedAfter(MINUTE)]).toEqual([false, true])
-    test.connected.add('ipfs-b')
+    test.connected.add(nodeId('b'))
     expect(await reportedAfter(0)).toBe(false)
   })
 
   it('reports a member that is connected only through a relay, until the connection is direct', async () => {
     const test = new TestSwarm()
-    test.nodes.set('b', 'ipfs-b')
-    test.relayed.add('ipfs-b')
+    test.nodes.set('b', nodeId('b'))
+    test.relayed.add(nodeId('b'))
     await test.after(0)
     await test.after(MINUTE)
     expect(test.swarm.hasUnconnectedMembers).toBe(true)
@@ -144,18 +144,18 @@ describe('IpfsSwarm', () => {
   it('connects to each member once, including later ones', async () => {
     const test = new TestSwarm()
     expect(await test.after(0)).toEqual([])
-    test.nodes.set('b', 'ipfs-b')
-    expect(await test.after(1000)).toEqual([addressOf('ipfs-b')])
-    test.nodes.set('c', 'ipfs-c')
-    expect(await test.after(1000)).toEqual([addressOf('ipfs-c')])
+    test.nodes.set('b', nodeId('b'))
+    expect(await test.after(1000)).toEqual([addressOf(nodeId('b'))])
+    test.nodes.set('c', nodeId('c'))
+    expect(await test.after(1000)).toEqual([addressOf(nodeId('c'))])
     expect(await test.after(60 * MINUTE)).toEqual([])
     expect(test.queried).toEqual(['b', 'c'])
   })
 
   it('does not query a member whose IPFS node is connected already', async () => {
     const test = new TestSwarm()
-    test.nodes.set('b', 'ipfs-b')
-    test.connected.add('ipfs-b')
+    test.nodes.set('b', nodeId('b'))
+    test.connected.add(nodeId('b'))
     await test.after(0)
     expect(test.queried).toEqual([])
   })
@@ -164,10 +164,10 @@ describe('IpfsSwarm', () => {
     const test = new TestSwarm()
     test.nodes.set('b', '')
     expect(await test.after(0)).toEqual([])
-    test.nodes.set('b', 'ipfs-b')
-    expect(await test.after(1)).toEqual([addressOf('ipfs-b')])
-    test.nodes.set('b', 'ipfs-b2')
-    expect(await test.after(1)).toEqual([addressOf('ipfs-b2')])
+    test.nodes.set('b', nodeId('b'))
+    expect(await test.after(1)).toEqual([addressOf(nodeId('b'))])
+    test.nodes.set('b', nodeId('b2'))
+    expect(await test.after(1)).toEqual([addressOf(nodeId('b2'))])
   })
 
   it('connects to a member at once when it comes online, after the initial delay', async () => {
@@ -175,12 +175,12 @@ describe('IpfsSwarm', () => {
     test.swarm.memberReached()
     test.swarm.afterStart()
     try {
-      test.nodes.set('b', 'ipfs-b')
-      await until('the first node is connected', () => test.connected.has('ipfs-b'))
-      test.nodes.set('c', 'ipfs-c')
+      test.nodes.set('b', nodeId('b'))
+      await until('the first node is connected', () => test.connected.has(nodeId('b')))
+      test.nodes.set('c', nodeId('c'))
       await until('the second node is connected', () => {
         test.swarm.memberReached()
-        return test.connected.has('ipfs-c')
+        return test.connected.has(nodeId('c'))
       })
     } finally {
       await test.swarm.stop()
@@ -189,23 +189,23 @@ describe('IpfsSwarm', () => {
 
   it('connects again after the connection was lost', async () => {
     const test = new TestSwarm()
-    test.nodes.set('b', 'ipfs-b')
+    test.nodes.set('b', nodeId('b'))
     await test.after(0)
     await test.after(MINUTE)
     test.connected.clear()
-    expect(await test.after(MINUTE)).toEqual([addressOf('ipfs-b')])
+    expect(await test.after(MINUTE)).toEqual([addressOf(nodeId('b'))])
   })
 
   it('calls an offline member with backoff', async () => {
     const test = new TestSwarm()
-    test.nodes.set('b', 'ipfs-b')
+    test.nodes.set('b', nodeId('b'))
     test.unreachable.add('b')
     for (let second = 0; second < 3600; second++) await test.after(1000)
     const inFirstHour = test.queried.length
     expect(inFirstHour).toBeGreaterThan(8)
     expect(inFirstHour).toBeLessThan(25)
     test.unreachable.clear()
-    expect(await test.after(10 * MINUTE)).toEqual([addressOf('ipfs-b')])
+    expect(await test.after(10 * MINUTE)).toEqual([addressOf(nodeId('b'))])
   })
 
   it('limits parallel dials', async () => {
@@ -217,13 +217,17 @@ describe('IpfsSwarm', () => {
 
   it('tries again after the own IPFS node was down', async () => {
     const test = new TestSwarm()
-    test.nodes.set('b', 'ipfs-b')
+    test.nodes.set('b', nodeId('b'))
     test.isDown = true
     await expect(test.after(0)).rejects.toThrow('down')
     test.isDown = false
-    expect(await test.after(1)).toEqual([addressOf('ipfs-b')])
+    expect(await test.after(1)).toEqual([addressOf(nodeId('b'))])
   })
 })
+
+function nodeId(name: string): PeerId {
+  return peerIdFromBytes(Uint8Array.of(0x12, 32, ...Buffer.alloc(32, name)))
+}
 
 function addressOf(ipfsId: PeerId): string {
   return `/ip4/127.0.0.1/tcp/4001/p2p/${ipfsId}`

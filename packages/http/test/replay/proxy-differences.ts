@@ -13,6 +13,12 @@ const FORBIDDEN: Recorded = {
   body: '403 - Forbidden\n'
 }
 
+/** Headers of all responses that the cluster serves itself, as in the Go release. */
+const CLUSTER_HEADERS: Readonly<Record<string, string>> = {
+  Server: 'ipfs-cluster/ipfsproxy/1.1.6',
+  Vary: 'Origin, Access-Control-Request-Method, Access-Control-Request-Headers'
+}
+
 const NODE_CASES = /^(?:pass-|options|head$|delete-|pin-verify|cors-pass|referer-pass|swarm-|api-v1|\w+-put-plain)/
 
 /** True if the recorded response is that of the node. */
@@ -71,7 +77,7 @@ export const PROXY_DIFFERENCES: readonly Difference[] = [
       framing: 'content-length',
       headers: ['Trailer', 'Access-Control-Allow-Headers']
         .reduce(withoutHeader, response.headers)
-        .map(([name, value]) => [name, name === 'Server' ? 'ipfs-cluster/ipfsproxy/1.1.6' : value])
+        .map(([name, value]) => [name, CLUSTER_HEADERS[name] ?? value])
     })
   },
   {

@@ -29,14 +29,10 @@ export const pinRoutes: readonly Route<ProxyContext>[] = [
 
 async function add({ cluster }: ProxyContext, request: CommandRequest): Promise<Reply> {
   const { query, signal } = request
-  const type = query.get('type') || 'recursive'
-  if (type !== 'recursive' && type !== 'direct') {
-    throw new ClusterError('ERR_BAD_REQUEST', `invalid type ${JSON.stringify(type)}: use direct or recursive`)
-  }
   const options: PinOptions = {
     ...defaultPinOptions(),
     name: getStoredText(query, 'name'),
-    mode: type === 'direct' || query.bool('recursive') === false ? 'direct' : 'recursive'
+    mode: query.get('type') === 'direct' || query.bool('recursive') === false ? 'direct' : 'recursive'
   }
   return changeEach(cluster, request, (cid) => cluster.pin(cid, options, { signal }))
 }
