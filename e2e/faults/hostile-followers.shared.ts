@@ -41,13 +41,17 @@ export async function attackWithFollowers(count: number, duration: number): Prom
   for (const { env } of cluster.peers) env['CLUSTER_CRDT_TRUSTEDPEERS'] = `${victim.id},${late.id}`
   await cluster.join(victim)
   await using stack = new AsyncDisposableStack()
-  const stopped = new AbortController()
+  const followers: HostileFollower[] = []
   for (let n = 0; n < count; n++) {
-    const follower = stack.use(await HostileFollower.join(victim, BEHAVIORS[n % BEHAVIORS.length] ?? 'lying'))
-    void keepAttacking(follower, stopped.signal).catch(() => {})
+    followers.push(stack.use(await HostileFollower.join(victim, BEHAVIORS[n % BEHAVIORS.length] ?? 'lying')))
   }
-  stack.defer(() => stopped.abort())
+  for (const follower of followers) await follower.announce()
   await until(async () => (await lines(victim, '/monitor/metrics/freespace')).flat().length === count + 1)
+  const stopped = new AbortController()
+  stack.defer(() => stopped.abort())
+  // Those that send oversized messages are disconnected, so a third of them does not, and stays a member.
+  for (const [n, follower] of followers.entries())
+    void keepAttacking(follower, n % 3 > 0, stopped.signal).catch(() => {})
 
   const files = new Map<string, Buffer>()
   let slowestListing = 0
@@ -99,9 +103,9 @@ function embeddedPeer(cluster: TestCluster): Promise<Peer> {
   return cluster.make(OUR_BINS, { ipfsPort: undefined })
 }
 
-async function keepAttacking(follower: HostileFollower, signal: AbortSignal): Promise<never> {
+async function keepAttacking(follower: HostileFollower, isOversized: boolean, signal: AbortSignal): Promise<never> {
   for (;;) {
-    await follower.fillLimits()
+    await follower.fillLimits(isOversized)
     await sleep(ANNOUNCE_INTERVAL, undefined, { signal })
     await follower.announce()
   }

@@ -92,10 +92,14 @@ export class HostileFollower implements AsyncDisposable {
     await this.#publish({ name: 'pinqueue', value: '0' })
   }
 
-  /** Publishes metrics with new names, and sends messages that never end. */
-  async fillLimits(): Promise<void> {
+  /**
+   * Publishes metrics with new names, and sends messages that never end.
+   *
+   * @param isOversized - also sends megabytes that the peer has to discard
+   */
+  async fillLimits(isOversized: boolean): Promise<void> {
     for (let n = 0; n < 10; n++) await this.#publish({ name: `${this.id} ${this.#names++}`, value: 'x'.repeat(1000) })
-    for (const [protocol, bytes] of INCOMPLETE_MESSAGES) {
+    for (const [protocol, bytes] of INCOMPLETE_MESSAGES.filter(([, { length }]) => isOversized || length === 1)) {
       const options = { signal: AbortSignal.timeout(5000) }
       const stream = await this.#network.open(this.#victim.id, protocol, options).catch(() => undefined)
       await stream?.write(bytes, options).catch(() => {})

@@ -34,6 +34,7 @@ export class StreamRpcClient implements RpcClient {
   readonly #tracer: Tracer | undefined
   readonly #endpoints: Endpoints
   readonly #maxReplyBytes: number
+  readonly #maxStreamBytes: RpcClientInit['maxStreamBytes']
   readonly #protocol: string
 
   constructor({ peerId, network, services = [], tracer }: RpcClientComponents, init: RpcClientInit) {
@@ -41,6 +42,7 @@ export class StreamRpcClient implements RpcClient {
     this.#network = network
     this.#tracer = tracer
     this.#endpoints = new Endpoints(services)
+    this.#maxStreamBytes = init.maxStreamBytes
     this.#protocol = init.protocol ?? RPC_PROTOCOL
     this.#maxReplyBytes = init.maxReplyBytes ?? DEFAULT_MAX_REPLY_BYTES
   }
@@ -76,6 +78,7 @@ export class StreamRpcClient implements RpcClient {
       for await (const reply of handler(asyncItems(args), this.#context(options))) yield [reply]
       return
     }
+    const maxBytes = await this.#maxStreamBytes?.()
     const stream = await this.#network.open(peer, this.#protocol, options)
     const release = abortWith(stream, options)
     const sending = new AbortController()
@@ -85,7 +88,7 @@ export class StreamRpcClient implements RpcClient {
       (result) => (isSent = result)
     )
     try {
-      yield* this.#replies(new ValueReader(stream), method)
+      yield* this.#replies(new ValueReader(stream, maxBytes), method)
       isAnswered = true
     } finally {
       release()

@@ -96,6 +96,12 @@ export interface RpcClientInit {
    * @default 67_108_864
    */
   maxReplyBytes?: number
+  /**
+   * Returns the bytes that all replies of a streaming call may have together. Called for each call.
+   *
+   * @default no limit
+   */
+  maxStreamBytes?: () => Promise<number>
 }
 
 export const DEFAULT_MAX_REPLY_BYTES = 64 * 1024 * 1024

@@ -13,9 +13,12 @@ export interface RawValue {
 export class ValueReader {
   readonly #chunks: AsyncIterator<Uint8Array, void>
   readonly #framer = new msgpack.MsgpackFramer()
+  readonly #maxTotal: number
   #position = 0
 
-  constructor(stream: ByteStream) {
+  /** @param maxTotal - bytes of all values together */
+  constructor(stream: ByteStream, maxTotal = Infinity) {
+    this.#maxTotal = maxTotal
     this.#chunks = stream[Symbol.asyncIterator]()
   }
 
@@ -46,6 +49,8 @@ export class ValueReader {
     if (bytes === undefined) return undefined
     const position = this.#position
     this.#position += bytes.length
+    if (this.#position > this.#maxTotal)
+      throw new ClusterError('ERR_BAD_ENCODING', `it sent more than ${this.#maxTotal} bytes`)
     return { bytes, position }
   }
 

@@ -7,7 +7,7 @@ import type { Network, NetworkInit, Topic } from '../network/index.ts'
 import { network } from '../network/index.ts'
 import { marksTopic } from '../repair/index.ts'
 import { measuredClient } from '../rpc/measured-calls.ts'
-import { MAX_UNTRUSTED_REPLY } from './defaults.ts'
+import { MAX_UNTRUSTED_REPLY, MAX_UNTRUSTED_STREAM } from './defaults.ts'
 import type { ClusterNetwork } from './member.ts'
 import type { Extensions } from './remote-member.ts'
 import { RemoteMember } from './remote-member.ts'
@@ -25,6 +25,8 @@ export interface ConnectionsComponents {
   peerId: PeerId
   /** True for peers that are exempt from the limits for untrusted ones. */
   isTrusted: (peer: PeerId) => boolean
+  /** Number of pins in the pinset of this peer, which bounds the listings of untrusted ones. */
+  pinCount: () => Promise<number>
   /** Absent: calls do not tell other peers which trace they belong to. */
   tracer?: Tracer | undefined
 }
@@ -44,7 +46,7 @@ export interface Connections {
 /** Creates the connections. `network` has to be started. */
 export function openConnections(
   init: ConnectionsInit,
-  { logger, metrics, peerId, tracer, isTrusted }: ConnectionsComponents
+  { logger, metrics, peerId, tracer, isTrusted, pinCount }: ConnectionsComponents
 ): Connections {
   const net = network(init)({ privateKey: init.privateKey, logger, metrics, isTrusted })
   const rpcNetwork = persistentNetwork({
@@ -59,11 +61,13 @@ export function openConnections(
     rpc: client({ protocol: EXTENSION_PROTOCOL }),
     offeredBy: async (peer, options) => (await net.protocolsOf(peer, options)).includes(EXTENSION_PROTOCOL)
   }
+  const maxStreamBytes = async (): Promise<number> =>
+    MAX_UNTRUSTED_STREAM.base + MAX_UNTRUSTED_STREAM.perPin * (await pinCount())
   const limited = {
-    rpc: client({ maxReplyBytes: MAX_UNTRUSTED_REPLY.single }),
+    rpc: client({ maxReplyBytes: MAX_UNTRUSTED_REPLY.single, maxStreamBytes }),
     extensions: {
       ...extensions,
-      rpc: client({ protocol: EXTENSION_PROTOCOL, maxReplyBytes: MAX_UNTRUSTED_REPLY.batch })
+      rpc: client({ protocol: EXTENSION_PROTOCOL, maxReplyBytes: MAX_UNTRUSTED_REPLY.batch, maxStreamBytes })
     }
   }
   const suspects = new Set<PeerId>()

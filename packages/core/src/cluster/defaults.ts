@@ -86,7 +86,7 @@ export interface UntrustedLimits {
 }
 
 export const UNTRUSTED_LIMITS: UntrustedLimits = {
-  timeout: 3000,
+  timeout: 2500,
   taskTimeout: 60_000,
   timePerPin: 0.2,
   extraItems: 1000
@@ -103,6 +103,9 @@ export const MAX_BACKOFFS = 10_000
 
 /** Largest reply of an untrusted member in bytes: to a method of the Go release, and to one that batches its replies. */
 export const MAX_UNTRUSTED_REPLY = { single: 256 * 1024, batch: 1024 * 1024 } as const
+
+/** Bytes of all replies in a stream of an untrusted member. Go peers repeat the addresses of their node in each status. */
+export const MAX_UNTRUSTED_STREAM = { base: 256 * 1024, perPin: 8 * 1024 } as const
 
 /** Untrusted peers that receive the blocks of an add beside a trusted one. The others fetch them over IPFS. */
 export const MAX_UNTRUSTED_SINKS = 8

@@ -123,8 +123,10 @@ export function createPeer(init: PeerInit): Peer {
   const { peername, followerMode = false } = init.cluster
   const events = new EventBus<ClusterEvents>()
   const isTrusted = (peer: PeerId): boolean => consensus.isTrusted(peer)
+  const pinCount = (): Promise<number> => consensus.state.count()
   const connections =
-    init.connections && openConnections(init.connections, { logger, metrics: registry, peerId, tracer, isTrusted })
+    init.connections &&
+    openConnections(init.connections, { logger, metrics: registry, peerId, tracer, isTrusted, pinCount })
   for (const peer of configuredPeers(init)) connections?.network.protect(peer)
   const makeConsensus = parts.consensus ?? defaultConsensus(init)
   const {

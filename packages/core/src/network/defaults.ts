@@ -102,6 +102,9 @@ export const UNTRUSTED_STREAMS = { perPeer: 160, total: 1200 }
 /** Unread and unsent bytes in the streams of untrusted peers. */
 export const UNTRUSTED_BUFFERS = { perPeer: 16 * 1024 * 1024, total: 24 * 1024 * 1024 }
 
+/** An untrusted peer is refused for `time` if this one resets its streams too often, each after `wastedBytes`. */
+export const BAN = { wastedBytes: 16 * 1024, resets: { perSecond: 1 / 30, burst: 2 }, time: 2 * 60_000 } as const
+
 /** Inbound DHT streams per peer. */
 export const MAX_DHT_STREAMS = 8
 

@@ -76,7 +76,10 @@ async function responding(response: Response, { timeout = 600_000, isGo = false 
     })
   }
   const client = (protocol: string, maxReplyBytes: number): RpcClient =>
-    rpcClient({ protocol, maxReplyBytes })({ peerId: PEER, network: network.of(PEER) })
+    rpcClient({ protocol, maxReplyBytes, maxStreamBytes: async () => 500_000 })({
+      peerId: PEER,
+      network: network.of(PEER)
+    })
   const extensions = { rpc: client(EXTENSION_PROTOCOL, MAX_UNTRUSTED_REPLY.batch), offeredBy: async () => !isGo }
   const member = new RemoteMember(client(RPC_PROTOCOL, MAX_UNTRUSTED_REPLY.single), FOLLOWER, extensions)
   return new UntrustedMember(
@@ -136,6 +139,11 @@ describe.each(Object.entries(REQUESTS))('%s', (_, [call, isStream]) => {
 it('gives a slow stream no more time for each reply', async () => {
   const member = await responding(emptyReplies(5), { timeout: 20 })
   await expect(collect(member.statusAll(0))).rejects.toMatchObject({ name: 'TimeoutError' })
+})
+
+it('ends a stream of large replies at its byte budget', async () => {
+  const replies = Array.from({ length: 20 }, () => [SUCCESS, encodeMsgpack(pinInfoMsgpack, FORGED)]).flat()
+  await expect(collect((await responding(() => replies)).statusAll(0))).rejects.toThrow('more than 500000 bytes')
 })
 
 it('skips the streams of a member that was cut off twice in a row', async () => {

@@ -38,6 +38,11 @@ export class MuxedStream extends AbstractStream {
     return own + this.#stream.readBufferLength + this.#stream.writeBufferLength
   }
 
+  /** Bytes received so far. */
+  get received(): number {
+    return this.#received
+  }
+
   /** Starts counting, once the protocol is negotiated. */
   count(counters: ByteCounters): void {
     // Data that arrived together with the negotiation is buffered already.
