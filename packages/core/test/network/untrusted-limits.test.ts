@@ -42,6 +42,31 @@ describe('untrusted peers', () => {
     })
   })
 
+  it('are disconnected if their large requests are reset repeatedly, unlike a trusted one', async () => {
+    const { victim, friend, followers } = await scene(1)
+    await friend.net.connect(victim.address)
+    let resets = 0
+    await victim.net.handle(PROTOCOL, (stream) => {
+      const reject = async (): Promise<void> => {
+        let received = 0
+        for await (const { length } of stream) if ((received += length) >= 100_000) break
+        stream.abort(new Error('too large'))
+        resets++
+      }
+      reject().catch(() => {})
+    })
+    for (const { net } of [friend, followers[0]]) {
+      for (let i = 0; i < 3; i++) {
+        const before = resets
+        await (await net.open(victim.net.peerId, PROTOCOL)).write(new Uint8Array(100_000))
+        await until(() => resets > before)
+      }
+    }
+    await until(() => isLogged(victim, `disconnecting the untrusted peer ${followers[0].net.peerId}`))
+    await followers[0].net.connect(victim.address).catch(() => {})
+    await until(() => victim.net.connectedPeers().join() === friend.net.peerId)
+  })
+
   it('get a limited number of streams, unlike a trusted one', async () => {
     const { victim, friend, followers } = await scene(1)
     await friend.net.connect(victim.address)
