@@ -47,20 +47,69 @@ export async function attack(
   isAlive: () => Promise<void>
 ): Promise<void> {
   const blocks = new MapBlocks()
-  const peers = await Promise.all(Array.from({ length: ATTACKERS }, () => HostilePeer.create(target, blocks)))
+  const join = (): Promise<HostilePeer> => HostilePeer.create(target, blocks)
+  const attackers = await Promise.all(
+    Array.from({ length: ATTACKERS }, async () => new Attacker(await join(), join, verifyDelivery))
+  )
   const verifyAll = async (when: string): Promise<void> => {
     try {
-      await Promise.all(peers.map(verifyDelivery))
+      await Promise.all(attackers.map((attacker) => attacker.verifyDelivery()))
     } catch (cause) {
       throw new Error(`messages of the attack "${name}" do not reach the target ${when} the attack`, { cause })
     }
   }
   try {
     await verifyAll('before')
-    for (let at = 0; at < inputs.length; at += GROUP) await sendGroup(peers, inputs.slice(at, at + GROUP), isAlive)
+    for (let at = 0; at < inputs.length; at += GROUP) await sendGroup(attackers, inputs.slice(at, at + GROUP), isAlive)
     await verifyAll('after')
   } finally {
-    await Promise.all(peers.map((peer) => peer.stop()))
+    await Promise.all(attackers.map((attacker) => attacker.stop()))
+  }
+}
+
+/** Takes a new identity when the target may have banned it. Otherwise its remaining inputs would never arrive. */
+class Attacker {
+  readonly #join: () => Promise<HostilePeer>
+  readonly #verify: Attack['verifyDelivery']
+  #peer: HostilePeer
+
+  constructor(peer: HostilePeer, join: () => Promise<HostilePeer>, verify: Attack['verifyDelivery']) {
+    this.#peer = peer
+    this.#join = join
+    this.#verify = verify
+  }
+
+  async send(input: Input): Promise<void> {
+    if (this.#mayBeBanned()) await this.#rejoin()
+    await this.#evadingBan(input.send)
+  }
+
+  verifyDelivery(): Promise<void> {
+    return this.#evadingBan(this.#verify)
+  }
+
+  stop(): Promise<void> {
+    return this.#peer.stop()
+  }
+
+  /** A ban for the previous input can take effect during this step. */
+  async #evadingBan(step: (peer: HostilePeer) => Promise<unknown>): Promise<void> {
+    try {
+      await step(this.#peer)
+    } catch (error) {
+      if (!this.#mayBeBanned()) throw error
+      await this.#rejoin()
+      await step(this.#peer)
+    }
+  }
+
+  #mayBeBanned(): boolean {
+    return this.#peer.target.mayBan === true && this.#peer.wasDisconnected
+  }
+
+  async #rejoin(): Promise<void> {
+    await this.#peer.stop()
+    this.#peer = await this.#join()
   }
 }
 
@@ -70,15 +119,15 @@ export function sample<T>(arbitrary: fc.Arbitrary<T>, seed: number, count: numbe
 }
 
 async function sendGroup(
-  peers: readonly HostilePeer[],
+  attackers: readonly Attacker[],
   inputs: readonly Input[],
   isAlive: () => Promise<void>
 ): Promise<void> {
   const rest = inputs.values()
   try {
     await Promise.all(
-      peers.map(async (peer) => {
-        for (const { send } of rest) await send(peer)
+      attackers.map(async (attacker) => {
+        for (const input of rest) await attacker.send(input)
       })
     )
     await isAlive()

@@ -45,6 +45,8 @@ export class HostilePeer {
   response: Uint8Array | undefined
   /** Protocols of the streams that the target has opened. */
   readonly openedProtocols: string[] = []
+  /** True once a connection to the target has closed. */
+  wasDisconnected = false
   #left: ByteStream | undefined
   #mesh: ByteStream | undefined
 
@@ -54,6 +56,7 @@ export class HostilePeer {
     this.privateKey = privateKey
     this.host = host
     this.port = new Port(target)
+    host.addEventListener('peer:disconnect', () => (this.wasDisconnected = true))
   }
 
   /** @param blocks - shared by concurrent attackers, as the target may request a block from any of them */

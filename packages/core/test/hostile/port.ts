@@ -19,6 +19,8 @@ export interface Target {
   secret: Uint8Array
   /** Name of the cluster, which is part of the pubsub topic. */
   clusterName: string
+  /** True if the target does not trust the attackers, and so may ban them. */
+  mayBan?: boolean
 }
 
 /** What happens to a socket after the last byte. */

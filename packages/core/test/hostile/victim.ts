@@ -70,7 +70,7 @@ export class Victim {
     this.victim = victim
     this.honest = honest
     this.#isTrusting = isTrusting
-    this.target = { address, secret: SECRET, clusterName: CLUSTER_NAME }
+    this.target = { address, secret: SECRET, clusterName: CLUSTER_NAME, mayBan: !isTrusting }
     process.on('unhandledRejection', this.#keep)
   }
 
