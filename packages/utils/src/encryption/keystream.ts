@@ -1,13 +1,11 @@
 import { hsalsa, salsa20 } from '@noble/ciphers/salsa.js'
-import type { StreamCipher } from './salsa20-wasm.ts'
-import { salsa20Wasm } from './salsa20-wasm.ts'
 
 /** `expand 32-byte k` as 32-bit words: the constant of Salsa20. */
 const SIGMA = Uint32Array.of(0x61707865, 0x3320646e, 0x79622d32, 0x6b206574)
 const BLOCK = 64
 
-/** Maximum bytes per nonce: the cipher counts its blocks in 32 bits. */
-const MAX_BYTES = 2 ** 32 * BLOCK
+/** Maximum bytes per nonce: `@noble/ciphers` counts blocks in 32 bits, and refuses the last value. */
+const MAX_BYTES = (2 ** 32 - 1) * BLOCK
 
 /**
  * XSalsa20 over one direction of a connection in a private network. Uses a few bytes per connection, unlike the library
@@ -16,13 +14,15 @@ const MAX_BYTES = 2 ** 32 * BLOCK
 export class Keystream {
   readonly #key: Uint8Array
   readonly #nonce: Uint8Array
-  #position = 0
+  #position: number
 
   /**
    * @param key - 32 bytes
    * @param nonce - 24 bytes
+   * @param position - offset in the key stream at which to start, in bytes
    */
-  constructor(key: Uint8Array, nonce: Uint8Array) {
+  constructor(key: Uint8Array, nonce: Uint8Array, position: number = 0) {
+    this.#position = position
     const subkey = new Uint32Array(8)
     hsalsa(SIGMA, words(key), words(nonce.subarray(0, 16)), subkey)
     this.#key = new Uint8Array(subkey.buffer)
@@ -36,23 +36,14 @@ export class Keystream {
    */
   apply(bytes: Uint8Array): Uint8Array {
     if (this.#position + bytes.length > MAX_BYTES) throw new Error('the connection has reached its limit of 256 GiB')
-    cipher ??= salsa20Wasm() ?? salsa20Js
-    const result = cipher(this.#key, this.#nonce, this.#position, bytes)
+    // The library starts only at the beginning of a block.
+    const skip = this.#position % BLOCK
+    const padded = new Uint8Array(skip + bytes.length)
+    padded.set(bytes, skip)
+    salsa20(this.#key, this.#nonce, padded, padded, (this.#position - skip) / BLOCK)
     this.#position += bytes.length
-    return result
+    return padded.subarray(skip)
   }
-}
-
-/** Shared by all connections, because it keeps no state between calls. */
-let cipher: StreamCipher | undefined
-
-/** For engines without WebAssembly SIMD, and as the reference in tests. */
-export const salsa20Js: StreamCipher = (key, nonce, position, bytes) => {
-  const skip = position % BLOCK
-  const padded = new Uint8Array(skip + bytes.length)
-  padded.set(bytes, skip)
-  salsa20(key, nonce, padded, padded, (position - skip) / BLOCK)
-  return padded.subarray(skip)
 }
 
 /** Copies the bytes into 32-bit words. All supported platforms are little-endian, as the cipher is. */

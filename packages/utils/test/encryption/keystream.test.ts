@@ -1,9 +1,7 @@
-import { randomBytes } from 'node:crypto'
 import { expect, it } from '@jest/globals'
 import { xsalsa20 } from '@noble/ciphers/salsa.js'
 import fc from 'fast-check'
-import { Keystream, salsa20Js } from '../../src/encryption/keystream.ts'
-import { salsa20Wasm } from '../../src/encryption/salsa20-wasm.ts'
+import { Keystream } from '../../src/encryption/keystream.ts'
 
 const KEY = new Uint8Array(32).map((_, i) => i)
 const NONCE = new Uint8Array(24).map((_, i) => 100 + i)
@@ -18,18 +16,22 @@ it('does not depend on how the bytes are chunked', () => {
   )
 })
 
-it('is the same with WebAssembly and JavaScript', () => {
-  const lengths = fc.oneof(fc.nat(600), fc.integer({ min: 65_000, max: 66_000 }), fc.constant(200_000))
-  const positions = fc.oneof(fc.nat(300), fc.nat(2 ** 31), fc.constant(2 ** 38 - 300_000))
-  const wasm = salsa20Wasm()!
-  fc.assert(
-    fc.property(lengths, positions, (length, position) => {
-      const bytes = randomBytes(length)
-      const [a, b] = [wasm, salsa20Js].map((cipher) => cipher(KEY, NONCE.subarray(0, 8), position, bytes))
-      expect(Buffer.compare(a!, b!)).toBe(0)
-    }),
-    { numRuns: 50 }
-  )
+it('does not change its input', () => {
+  const bytes = new Uint8Array(128)
+  new Keystream(KEY, NONCE).apply(bytes)
+  expect(bytes).toEqual(new Uint8Array(128))
+})
+
+it.each([2 ** 31, 2 ** 32, 2 ** 37])('does not start again at byte %d', (position) => {
+  const across = new Keystream(KEY, NONCE, position - 10).apply(new Uint8Array(74)).subarray(10)
+  expect(across).toEqual(new Keystream(KEY, NONCE, position).apply(new Uint8Array(64)))
+  expect(across).not.toEqual(new Keystream(KEY, NONCE).apply(new Uint8Array(64)))
+})
+
+it('works up to the last block of the counter, and then reports the limit', () => {
+  const stream = new Keystream(KEY, NONCE, 2 ** 38 - 64 - 100)
+  expect(stream.apply(new Uint8Array(100))).toHaveLength(100)
+  expect(() => stream.apply(new Uint8Array(1))).toThrow('limit of 256 GiB')
 })
 
 it('does not share memory between connections', () => {
