@@ -12,8 +12,7 @@ import { invalidResponse, parseResponseCid } from './kubo-error.ts'
 import type { CallTimeout } from './call-timeout.ts'
 import type { CarStats } from './car.ts'
 import type { Block } from './interface.ts'
-import type { KuboRpc } from './kubo-rpc.ts'
-import type { Upload } from './upload.ts'
+import type { KuboRpc, Upload } from './kubo-rpc.ts'
 
 /**
  * `pin-roots` delays garbage collection until the import has ended, even if there are no roots. Nodes ignore options

@@ -1,23 +1,24 @@
+import type { Readable } from 'node:stream'
 import { authorizationOf, ClusterError } from '@ipfs-cluster/api'
 import { messageOf, traced } from '@ipfs-cluster/utils'
 import type { AbortOptions, Tracer } from '@ipfs-cluster/utils'
 import { Pool } from 'undici'
+import type { Dispatcher } from 'undici'
 import { CallTimeout } from './call-timeout.ts'
-import { CONNECT_TIMEOUT, ConnectionPool } from './connection-pool.ts'
 import { JsonObjects } from './json-objects.ts'
 import { invalidResponse, KuboError, responseError, unavailableError } from './kubo-error.ts'
 import { ResponseCollector } from './response-collector.ts'
 import type { CallTimeoutKind } from './call-timeout.ts'
 import type { Endpoint } from './endpoint.ts'
-import type { CollectedResponse, ResponseLimits } from './response-collector.ts'
-import { postUpload } from './upload.ts'
-import type { Upload } from './upload.ts'
+import type { CollectedResponse, ResponseLimits, Trailers } from './response-collector.ts'
 
 const API = '/api/v0/'
 
+/** Milliseconds for opening a connection. */
+const CONNECT_TIMEOUT = 10_000
+
 /** Trailer with the error of a command that failed after the response had begun. */
 const STREAM_ERROR = 'x-stream-error'
-const STREAM_ERROR_LINE = /\r\nx-stream-error:[ \t]*([^\r]*)/i
 
 /** Responses that are read as a whole are blocks, configurations and lists of connected peers. */
 const RESPONSE_LIMITS: ResponseLimits = { success: 32 << 20, error: 64 << 10 }
@@ -40,16 +41,14 @@ export interface CallOptions extends AbortOptions {
   timeout?: Partial<TimeoutOptions> | CallTimeout
 }
 
-export interface StreamOptions extends CallOptions {
-  upload?: Upload
+/** A request body that is created no faster than the node reads it, and only until the node has responded. */
+export interface Upload {
+  contentType: string
+  body: AsyncIterable<Uint8Array | readonly Uint8Array[]>
 }
 
-/** A response whose body is read as it arrives. */
-interface StreamedResponse {
-  readonly statusCode?: number | undefined
-  readonly body: AsyncIterable<Uint8Array>
-  /** Complete when the body has been read. */
-  readonly trailers: () => Readonly<Record<string, string | string[] | undefined>>
+export interface StreamOptions extends CallOptions {
+  upload?: Upload
 }
 
 export interface KuboRpcInit {
@@ -72,9 +71,6 @@ export interface KuboRpcInit {
 export class KuboRpc {
   readonly #endpoint: Endpoint
   readonly #timeout: TimeoutOptions
-  /** For calls with a short response. */
-  readonly #connections: ConnectionPool
-  /** For responses that are read as they arrive. */
   readonly #pool: Pool
   readonly #tracer: Tracer | undefined
   readonly #credentials: Readonly<Record<string, string>>
@@ -88,7 +84,6 @@ export class KuboRpc {
     this.#endpoint = endpoint
     this.#tracer = tracer
     this.#timeout = { kind: 'total', milliseconds: requestTimeout, setting: 'ipfs_request_timeout' }
-    this.#connections = new ConnectionPool(endpoint)
     this.#pool = new Pool(endpoint.origin, {
       // Each call has a CallTimeout instead.
       headersTimeout: 0,
@@ -137,14 +132,14 @@ export class KuboRpc {
   ): Promise<CollectedResponse> {
     const timeout = this.#timeoutOf(path, options)
     const collector = new ResponseCollector({ limits: RESPONSE_LIMITS, onData })
-    const cancel = this.#connections.post(API + path, this.#headers(), collector)
-    const onAbort = (): void => cancel(timeout.signal.reason as Error)
+    this.#pool.dispatch({ method: 'POST', path: API + path, headers: this.#headers() }, collector)
+    const onAbort = (): void => collector.cancel(timeout.signal.reason as Error)
     timeout.signal.addEventListener('abort', onAbort, { once: true })
     try {
       const response = await collector.response
       timeout.signal.throwIfAborted()
       if (response.isTruncated) throw invalidResponse(path, `more than ${RESPONSE_LIMITS.success} bytes`)
-      checkStreamError(path, response.status, STREAM_ERROR_LINE.exec(response.trailers)?.[1])
+      checkStreamError(path, response.status, response.trailers)
       return response
     } catch (err) {
       throw this.#toClusterError(path, err, timeout)
@@ -183,7 +178,7 @@ export class KuboRpc {
     try {
       const response = await this.#traced(path, () => this.#post(path, options, timeout))
       yield* this.#chunks(path, response, timeout)
-      checkStreamError(path, 200, response.trailers()[STREAM_ERROR])
+      checkStreamError(path, 200, response.trailers)
     } finally {
       if (timeout !== options.timeout) timeout.dispose()
     }
@@ -195,7 +190,6 @@ export class KuboRpc {
   }
 
   async close(): Promise<void> {
-    this.#connections.close()
     await this.#pool.destroy()
   }
 
@@ -203,7 +197,7 @@ export class KuboRpc {
     return timeout instanceof CallTimeout ? timeout : this.startTimeout(path, { signal, ...timeout })
   }
 
-  async *#chunks(path: string, { body }: StreamedResponse, timeout: CallTimeout): AsyncGenerator<Uint8Array> {
+  async *#chunks(path: string, { body }: Dispatcher.ResponseData, timeout: CallTimeout): AsyncGenerator<Uint8Array> {
     try {
       for await (const chunk of body) {
         timeout.pause()
@@ -215,9 +209,9 @@ export class KuboRpc {
     }
   }
 
-  async #post(path: string, options: StreamOptions, timeout: CallTimeout): Promise<StreamedResponse> {
+  async #post(path: string, options: StreamOptions, timeout: CallTimeout): Promise<Dispatcher.ResponseData> {
     const response = await this.#request(path, options, timeout)
-    const { statusCode = 0 } = response
+    const { statusCode } = response
     if (statusCode === 200) return response
     // An incomplete error message is better than none.
     const body = await readErrorBody(response.body).catch(() => Buffer.alloc(0))
@@ -225,16 +219,12 @@ export class KuboRpc {
     throw responseError(path, statusCode, body)
   }
 
-  async #request(path: string, { upload }: StreamOptions, timeout: CallTimeout): Promise<StreamedResponse> {
-    const { signal } = timeout
-    const headers = this.#headers()
+  async #request(path: string, { upload }: StreamOptions, timeout: CallTimeout): Promise<Dispatcher.ResponseData> {
+    const headers = { ...this.#headers(), 'content-type': upload?.contentType }
+    // undici documents async iterables as bodies, but its types lack them.
+    const body = (upload === undefined ? null : piecesOf(upload)) as Readable | null
     try {
-      if (upload === undefined) {
-        const response = await this.#pool.request({ method: 'POST', path: API + path, headers, signal })
-        return { statusCode: response.statusCode, body: response.body, trailers: () => response.trailers }
-      }
-      const response = await postUpload(this.#endpoint, API + path, upload, { headers, signal })
-      return { statusCode: response.statusCode, body: response, trailers: () => response.trailers }
+      return await this.#pool.request({ method: 'POST', path: API + path, headers, body, signal: timeout.signal })
     } catch (err) {
       throw this.#toClusterError(path, err, timeout)
     }
@@ -260,8 +250,13 @@ export class KuboRpc {
 }
 
 /** @throws ClusterError if the command failed after the response had begun */
-function checkStreamError(path: string, status: number, error: string | string[] | undefined): void {
+function checkStreamError(path: string, status: number, trailers: Trailers): void {
+  const error = trailers[STREAM_ERROR]
   if (error !== undefined && error !== '') throw new KuboError(path, status, String(error))
+}
+
+async function* piecesOf({ body }: Upload): AsyncGenerator<Uint8Array, void, undefined> {
+  for await (const item of body) yield* item instanceof Uint8Array ? [item] : item
 }
 
 async function readErrorBody(source: AsyncIterable<Uint8Array>): Promise<Buffer> {

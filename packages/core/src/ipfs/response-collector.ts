@@ -1,4 +1,7 @@
-import type { CallHandler } from './connection-pool.ts'
+import type { Dispatcher } from 'undici'
+
+/** Trailers by their names in lower case. */
+export type Trailers = Readonly<Record<string, string | string[] | undefined>>
 
 /** Largest response bodies in bytes. */
 export interface ResponseLimits {
@@ -13,8 +16,7 @@ export interface CollectedResponse {
   readonly status: number
   /** Empty if the status is 200 and there is an `onData`. */
   readonly body: Buffer
-  /** Lines with their line ends. */
-  readonly trailers: string
+  readonly trailers: Trailers
   /** True if the status is 200 and the body exceeded the limit. */
   readonly isTruncated: boolean
 }
@@ -25,11 +27,13 @@ export interface ResponseCollectorInit {
   onData?: ((chunk: Buffer) => void) | undefined
 }
 
-/** Collects a short response. */
-export class ResponseCollector implements CallHandler {
+/** Collects a short response. Unlike undici's `request`, it creates no stream, which matters for the calls of each pin. */
+export class ResponseCollector implements Dispatcher.DispatchHandler {
   readonly response: Promise<CollectedResponse>
   readonly #init: ResponseCollectorInit
   readonly #settle: PromiseWithResolvers<CollectedResponse>
+  #controller: Dispatcher.DispatchController | undefined
+  #cancelled: Error | undefined
   #status = 0
   readonly #chunks: Buffer[] = []
   #size = 0
@@ -40,11 +44,23 @@ export class ResponseCollector implements CallHandler {
     this.response = this.#settle.promise
   }
 
-  onStatus(status: number): void {
+  /** Ends the call, also while it waits for a connection. */
+  cancel(reason: Error): void {
+    this.#cancelled = reason
+    this.#settle.reject(reason)
+    this.#controller?.abort(reason)
+  }
+
+  onRequestStart(controller: Dispatcher.DispatchController): void {
+    this.#controller = controller
+    if (this.#cancelled !== undefined) controller.abort(this.#cancelled)
+  }
+
+  onResponseStart(_controller: unknown, status: number): void {
     this.#status = status
   }
 
-  onData(chunk: Buffer): void {
+  onResponseData(_controller: unknown, chunk: Buffer): void {
     const { limits, onData } = this.#init
     const isSuccess = this.#status === 200
     if (isSuccess && onData !== undefined) {
@@ -53,23 +69,23 @@ export class ResponseCollector implements CallHandler {
     }
     this.#size += chunk.length
     if (this.#size > (isSuccess ? limits.success : limits.error)) {
-      this.#finish('', isSuccess)
+      this.#finish({}, isSuccess)
       throw new Error('the rest of the response is not needed')
     }
     this.#chunks.push(chunk)
   }
 
-  onEnd(trailers: string): void {
+  onResponseEnd(_controller: unknown, trailers: Trailers): void {
     this.#finish(trailers, false)
   }
 
-  onError(error: Error): void {
+  onResponseError(_controller: unknown, error: Error): void {
     // An incomplete error message is better than none.
-    if (this.#status > 0 && this.#status !== 200) this.#finish('', false)
+    if (this.#status > 0 && this.#status !== 200) this.#finish({}, false)
     else this.#settle.reject(error)
   }
 
-  #finish(trailers: string, isTruncated: boolean): void {
+  #finish(trailers: Trailers, isTruncated: boolean): void {
     const [first = Buffer.alloc(0)] = this.#chunks
     const body = this.#chunks.length > 1 ? Buffer.concat(this.#chunks) : first
     this.#settle.resolve({ status: this.#status, body, trailers, isTruncated })

@@ -1,4 +1,4 @@
-import { describe, expect, it } from '@jest/globals'
+import { describe, expect, it, jest } from '@jest/globals'
 import { ResponseCollector } from '../../src/ipfs/response-collector.ts'
 import type { ResponseCollectorInit } from '../../src/ipfs/response-collector.ts'
 
@@ -6,31 +6,31 @@ const limits = { success: 8, error: 4 }
 
 function begin(status: number, init: Partial<ResponseCollectorInit> = {}): ResponseCollector {
   const collector = new ResponseCollector({ limits, ...init })
-  collector.onStatus(status)
+  collector.onResponseStart(undefined, status)
   return collector
 }
 
 describe('ResponseCollector', () => {
   it('returns a response that arrived in chunks', async () => {
     const collector = begin(200)
-    collector.onData(Buffer.from('abc'))
-    collector.onData(Buffer.from('de'))
-    collector.onEnd('x-stream-error: why\r\n')
+    collector.onResponseData(undefined, Buffer.from('abc'))
+    collector.onResponseData(undefined, Buffer.from('de'))
+    collector.onResponseEnd(undefined, { 'x-stream-error': 'why' })
     const response = await collector.response
-    expect(response).toMatchObject({ status: 200, trailers: 'x-stream-error: why\r\n', isTruncated: false })
+    expect(response).toMatchObject({ status: 200, trailers: { 'x-stream-error': 'why' }, isTruncated: false })
     expect(response.body.toString()).toBe('abcde')
   })
 
   it('ends the call if the body is too large', async () => {
     const collector = begin(200)
-    expect(() => collector.onData(Buffer.alloc(9))).toThrow('not needed')
+    expect(() => collector.onResponseData(undefined, Buffer.alloc(9))).toThrow('not needed')
     expect(await collector.response).toMatchObject({ status: 200, isTruncated: true })
   })
 
   it('truncates a long error message', async () => {
     const collector = begin(500)
-    collector.onData(Buffer.from('why'))
-    expect(() => collector.onData(Buffer.from(' not'))).toThrow('not needed')
+    collector.onResponseData(undefined, Buffer.from('why'))
+    expect(() => collector.onResponseData(undefined, Buffer.from(' not'))).toThrow('not needed')
     const response = await collector.response
     expect(response).toMatchObject({ status: 500, isTruncated: false })
     expect(response.body.toString()).toBe('why')
@@ -38,14 +38,14 @@ describe('ResponseCollector', () => {
 
   it('returns an incomplete error message', async () => {
     const collector = begin(500)
-    collector.onData(Buffer.from('wh'))
-    collector.onError(new Error('broken'))
+    collector.onResponseData(undefined, Buffer.from('wh'))
+    collector.onResponseError(undefined, new Error('broken'))
     expect((await collector.response).body.toString()).toBe('wh')
   })
 
   it('fails if the connection breaks', async () => {
     const collector = begin(200)
-    collector.onError(new Error('broken'))
+    collector.onResponseError(undefined, new Error('broken'))
     await expect(collector.response).rejects.toThrow('broken')
   })
 
@@ -56,15 +56,25 @@ describe('ResponseCollector', () => {
       if (seen.length === 2) throw new Error('invalid')
     }
     const collector = begin(200, { onData })
-    collector.onData(Buffer.from('a'))
-    expect(() => collector.onData(Buffer.from('b'))).toThrow('invalid')
+    collector.onResponseData(undefined, Buffer.from('a'))
+    expect(() => collector.onResponseData(undefined, Buffer.from('b'))).toThrow('invalid')
     expect(seen).toEqual(['a', 'b'])
+  })
+
+  it('does not send a call that was cancelled while it waited for a connection', async () => {
+    const collector = new ResponseCollector({ limits })
+    const reason = new Error('cancelled')
+    collector.cancel(reason)
+    await expect(collector.response).rejects.toBe(reason)
+    const abort = jest.fn()
+    collector.onRequestStart({ abort } as never)
+    expect(abort).toHaveBeenCalledWith(reason)
   })
 
   it('does not pass on an error message', async () => {
     const collector = begin(404, { onData: () => {} })
-    collector.onData(Buffer.from('no'))
-    collector.onEnd('')
+    collector.onResponseData(undefined, Buffer.from('no'))
+    collector.onResponseEnd(undefined, {})
     expect((await collector.response).body.toString()).toBe('no')
   })
 })
