@@ -20,7 +20,7 @@ import { findPins } from './find-pins.ts'
 import { IpfsMetrics } from './ipfs-metrics.ts'
 import { invalidResponse, KuboError, parseResponseCid, responseError, isNotPinnedResponse } from './kubo-error.ts'
 import { KuboRpc } from './kubo-rpc.ts'
-import { PinListParser } from './pin-list-parser.ts'
+import { parsePinList } from './pin-list-parser.ts'
 import { firstPinStatus, isPinnedAs } from './pin-status.ts'
 import { Pinner } from './pinner.ts'
 import type {
@@ -182,16 +182,12 @@ export class IpfsHttp implements IpfsConnector {
   ): AsyncGenerator<readonly IpfsPin[], void, undefined> {
     for (const type of types) {
       const path = `pin/ls?stream=true&type=${type}`
-      const parser = new PinListParser(path)
       let count = 0
-      for await (const chunk of this.#rpc.stream(path, { ...options, timeout: { kind: 'idle' } })) {
-        const pins = parser.push(chunk)
+      for await (const pins of parsePinList(path, this.#rpc.stream(path, { ...options, timeout: { kind: 'idle' } }))) {
         count += pins.length
         yield pins
       }
-      const last = parser.end()
-      if (type === 'recursive') this.#metrics?.pins.update(count + last.length)
-      yield last
+      if (type === 'recursive') this.#metrics?.pins.update(count)
     }
   }
 

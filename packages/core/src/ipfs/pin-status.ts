@@ -4,6 +4,9 @@ import { invalidResponse, parseResponseCid } from './kubo-error.ts'
 import { parseObjects } from './kubo-rpc.ts'
 import type { IpfsPin, IpfsPinStatus } from './interface.ts'
 
+/** CIDs with a SHA2-256 digest and a short codec, in their canonical form. Decoding them would at least double the time of a listing. */
+const CANONICAL_CID = /^(?:Qm[1-9A-HJ-NP-Za-km-z]{44}|ba[ef][a-z2-7][br]ei[a-h][a-z2-7]{50}[aeimquy4])$/
+
 /** An object in the response of `pin/ls`: a pin, or a member of the map returned by older nodes. */
 export type PinLsObject = Readonly<Record<string, string | { Type?: string } | undefined>>
 
@@ -15,7 +18,8 @@ export type PinLsObject = Readonly<Record<string, string | { Type?: string } | u
  */
 export function parsePin(path: string, object: PinLsObject): IpfsPin | undefined {
   if (typeof object.Cid === 'string') {
-    return { cid: cidToText(parseResponseCid(path, object.Cid)), status: toStatus(object.Type) }
+    const cid = CANONICAL_CID.test(object.Cid) ? object.Cid : cidToText(parseResponseCid(path, object.Cid))
+    return { cid, status: toStatus(object.Type) }
   }
   for (const [cid, value] of Object.entries(object)) {
     if (typeof value === 'object') return { cid: cidToText(parseResponseCid(path, cid)), status: toStatus(value.Type) }

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import { base58btc } from 'multiformats/bases/base58'
 import { create } from 'multiformats/hashes/digest'
-import { PinListParser } from '../../src/ipfs/pin-list-parser.ts'
+import { parsePinList } from '../../src/ipfs/pin-list-parser.ts'
 
 const cids = fc
   .tuple(fc.constantFrom(0, 0x55, 0x70, 0x0129), fc.uint8Array({ minLength: 32, maxLength: 32 }))
@@ -23,30 +23,29 @@ const lines = fc.tuple(cids, types, fc.nat(5), fc.string()).map(([cid, type, for
   return { line: `${forms[form] ?? forms[0]}\n`, pin: `${cid.toString()} ${type}` }
 })
 
-function parse(text: string, cuts: readonly number[]): string[] {
-  const parser = new PinListParser('pin/ls')
+async function parse(text: string, cuts: readonly number[]): Promise<string[]> {
   const bytes = Buffer.from(text)
   const ends = [...cuts.map((cut) => cut % (bytes.length + 1)), bytes.length].sort((a, b) => a - b)
-  const pins = ends.flatMap((end, i) => parser.push(bytes.subarray(ends[i - 1] ?? 0, end)))
-  return [...pins, ...parser.end()].map(({ cid, status }) => `${cid} ${status}`)
+  const chunks = ends.map((end, i) => bytes.subarray(ends[i - 1] ?? 0, end))
+  return (await Array.fromAsync(parsePinList('pin/ls', chunks))).flat().map(({ cid, status }) => `${cid} ${status}`)
 }
 
-describe('PinListParser', () => {
-  it('parses lines of any form, split anywhere', () => {
-    fc.assert(
-      fc.property(fc.array(lines), fc.array(fc.nat(2000)), (items, cuts) => {
-        expect(parse(items.map(({ line }) => line).join(''), cuts)).toEqual(items.map(({ pin }) => pin))
+describe('parsePinList', () => {
+  it('parses lines of any form, split anywhere', async () => {
+    await fc.assert(
+      fc.asyncProperty(fc.array(lines), fc.array(fc.nat(2000)), async (items, cuts) => {
+        expect(await parse(items.map(({ line }) => line).join(''), cuts)).toEqual(items.map(({ pin }) => pin))
       })
     )
   })
 
-  it('parses the map of older nodes, and indirect pins', () => {
+  it('parses the map of older nodes, and indirect pins', async () => {
     const [a, b] = ['bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy', 'bafkqabtimvwgy3yk']
-    expect(parse(`{"Keys":{"${a}":{"Type":"recursive"},"${b}":{"Type":"direct"}}}`, [20, 40])).toEqual([
+    expect(await parse(`{"Keys":{"${a}":{"Type":"recursive"},"${b}":{"Type":"direct"}}}`, [20, 40])).toEqual([
       `${a} recursive`,
       `${b} direct`
     ])
-    expect(parse(`{"Cid":"${b}","Type":"indirect through ${a}"}\n`, [])).toEqual([`${b} indirect`])
+    expect(await parse(`{"Cid":"${b}","Type":"indirect through ${a}"}\n`, [])).toEqual([`${b} indirect`])
   })
 
   it.each([
@@ -55,7 +54,7 @@ describe('PinListParser', () => {
     ['an incomplete line', '{"Cid":"bafkqabtimvwgy3yk","Ty'],
     ['text', 'no pins\n'],
     ['an endless line', '{"Cid":"'.padEnd(3 << 20, 'a')]
-  ])('rejects %s', (_, text) => {
-    expect(() => parse(text, [100])).toThrow(expect.objectContaining({ code: 'ERR_IPFS' }))
+  ])('rejects %s', async (_, text) => {
+    await expect(parse(text, [100])).rejects.toMatchObject({ code: 'ERR_IPFS' })
   })
 })
