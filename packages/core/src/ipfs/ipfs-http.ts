@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { ClusterError, cidToText, encodeQuery, parseIpfsPath, plainReason } from '@ipfs-cluster/api'
+import { ClusterError, cidToText, parseIpfsPath, plainReason } from '@ipfs-cluster/api'
 import type { IpfsId, IpfsRepoGc, IpfsRepoStat, Multiaddr, PeerId, Pin } from '@ipfs-cluster/api'
 import { abortable, backoff, messageOf, nullLogger } from '@ipfs-cluster/utils'
 import type { AbortOptions, Logger } from '@ipfs-cluster/utils'
@@ -39,6 +39,11 @@ interface IdResponse {
   ID?: string
   Addresses?: string[] | null
   AgentVersion?: unknown
+}
+
+interface RepoGcObject {
+  Key?: { '/'?: unknown } | null
+  Error?: unknown
 }
 
 interface NodeIdentity {
@@ -236,13 +241,18 @@ export class IpfsHttp implements IpfsConnector {
   }
 
   async *repoGc(options: AbortOptions = {}): AsyncGenerator<IpfsRepoGc, void, undefined> {
-    const { collectGarbage } = await import('./kubo-commands.ts')
+    const path = 'repo/gc?stream-errors=true'
     const timeout = { milliseconds: this.#settings.repogcTimeout, setting: 'repogc_timeout' }
     let hasFailed = false
     try {
-      for await (const removed of collectGarbage(this.#rpc, { ...options, timeout })) {
-        hasFailed ||= removed.error !== ''
-        yield removed
+      for await (const object of this.#rpc.objects<RepoGcObject>(path, { ...options, timeout })) {
+        const key = object.Key?.['/'] ?? null
+        const error = typeof object.Error === 'string' ? object.Error : ''
+        hasFailed ||= error !== ''
+        yield {
+          key: key === null ? null : parseResponseCid('repo/gc', typeof key === 'string' ? key : undefined),
+          error
+        }
       }
     } catch (err) {
       // Kubo ends with an error that only repeats that there were errors.
@@ -255,9 +265,8 @@ export class IpfsHttp implements IpfsConnector {
   async resolve(path: string, options: AbortOptions = {}): Promise<CID> {
     const parsed = parseIpfsPath(path)
     if (parsed.cid !== undefined) return parsed.cid
-    const call = `resolve?${encodeQuery([['arg', parsed.text]])}`
-    const { Path } = await this.#rpc.json<{ Path?: string }>(call, options)
-    return parseResponseCid(call, Path?.split('/')[2])
+    const { resolvePath } = await import('./kubo-commands.ts')
+    return resolvePath(this.#rpc, parsed.text, options)
   }
 
   async swarmPeers(options: AbortOptions & { isDirect?: boolean } = {}): Promise<PeerId[]> {

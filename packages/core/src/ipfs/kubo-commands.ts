@@ -1,37 +1,32 @@
 /**
- * Commands of `kubo-rpc-client`, for calls that are too rare for speed to matter. Import this file when it is needed:
- * starting a peer and pinning do not need the library.
- *
- * Requests are sent by `KuboRpc`. The HTTP client of the library uses the global `fetch`, which supports neither Unix
- * sockets nor a limit on the size of a response (docs/decisions/0026-kubo-rpc-client.md).
+ * The connector's infrequent calls. `kubo-rpc-client` sends them wherever its transport, the global `fetch`, can reach the
+ * node, and `KuboRpc` elsewhere (docs/decisions/0026-kubo-rpc-client.md). Import this file when it is needed: starting a
+ * peer and pinning do not need the library.
  */
-import { ClusterError } from '@ipfs-cluster/api'
-import type { IpfsRepoGc, Multiaddr, PeerId } from '@ipfs-cluster/api'
+import { ClusterError, cidToText, encodeQuery } from '@ipfs-cluster/api'
+import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/utils'
-import type { AbortOptions } from '@ipfs-cluster/utils'
 import { multiaddrToBytes } from '@ipfs-cluster/utils/multiaddr'
+import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
-import { createBlock, createConfig, createRepo, createSwarm } from 'kubo-rpc-client'
-import type { RepoGCOptions } from 'kubo-rpc-client'
+import { create } from 'kubo-rpc-client'
+import type { KuboRPCClient } from 'kubo-rpc-client'
 import type { CID } from 'multiformats/cid'
-import { invalidResponse, KuboError } from './kubo-error.ts'
+import { canFetch, FetchRefusedError, guardFetch } from './guarded-fetch.ts'
+import { invalidResponse, KuboError, parseResponseCid } from './kubo-error.ts'
+import { RESPONSE_LIMITS } from './kubo-rpc.ts'
 import type { CallOptions, KuboRpc } from './kubo-rpc.ts'
 
-type HttpClient = Parameters<typeof createRepo>[0]
-type HttpRequest = NonNullable<Parameters<HttpClient['fetch']>[1]>
-type HttpResponse = Awaited<ReturnType<HttpClient['fetch']>>
+/** Largest response of `block/rm`, in bytes. The library buffers a line of any length. */
+const MAX_REMOVED_BYTES = 1 << 20
 
-/** Reports errors in the list of removed blocks. The types of the library lack this option. */
-const STREAM_ERRORS: RepoGCOptions & { 'stream-errors': boolean } = { 'stream-errors': true }
-
-export async function* collectGarbage(rpc: KuboRpc, options: CallOptions): AsyncGenerator<IpfsRepoGc, void, undefined> {
-  try {
-    for await (const { cid, err } of createRepo(new RpcHttpClient(rpc, options)).gc(STREAM_ERRORS)) {
-      yield { key: cid ?? null, error: err?.message ?? '' }
-    }
-  } catch (err) {
-    throw toClusterError('repo/gc', err, options)
-  }
+interface Command<T> {
+  /** Part of the URL after `/api/v0/`. */
+  path: string
+  /** Largest response that the library may read, in bytes. @default the limit of `KuboRpc` */
+  maxBytes?: number
+  withClient(client: KuboRPCClient, options: { signal: AbortSignal }): Promise<T>
+  withRpc(path: string): Promise<T>
 }
 
 /**
@@ -39,84 +34,86 @@ export async function* collectGarbage(rpc: KuboRpc, options: CallOptions): Async
  *
  * @throws ClusterError `ERR_IPFS` if a block is pinned
  */
-export async function removeBlocks(rpc: KuboRpc, cids: readonly CID[], options: AbortOptions): Promise<void> {
-  try {
-    for await (const { error } of createBlock(new RpcHttpClient(rpc, options)).rm([...cids], { force: true })) {
-      if (error !== undefined && error.message !== '') throw new KuboError('block/rm', 200, error.message)
-    }
-  } catch (err) {
-    throw toClusterError('block/rm', err, options)
+export async function removeBlocks(rpc: KuboRpc, cids: readonly CID[], options: CallOptions): Promise<void> {
+  const check = (error: string = ''): void => {
+    if (error !== '') throw new KuboError('block/rm', 200, error)
   }
+  const checkObject = (object: { Hash?: string; Error?: string }): void => {
+    parseResponseCid('block/rm', object.Hash)
+    check(object.Error)
+  }
+  await run(rpc, options, {
+    path: `block/rm?stream-channels=true&force=true${cids.map((cid) => `&arg=${cidToText(cid)}`).join('')}`,
+    maxBytes: MAX_REMOVED_BYTES,
+    withClient: async (client, { signal }) => {
+      for await (const { error } of client.block.rm([...cids], { force: true, signal })) check(error?.message)
+    },
+    withRpc: (path) => rpc.forEachObject(path, checkObject, options)
+  })
 }
 
 export async function connectedPeers(
   rpc: KuboRpc,
-  { isDirect = false, ...options }: AbortOptions & { isDirect?: boolean }
+  { isDirect = false, ...options }: CallOptions & { isDirect?: boolean }
 ): Promise<PeerId[]> {
-  try {
-    const connections = await createSwarm(new RpcHttpClient(rpc, options)).peers()
-    const wanted = connections.filter(({ addr }) => !isDirect || !addr.toString().includes('/p2p-circuit'))
-    return wanted.map(({ peer }) => peer.toString())
-  } catch (err) {
-    throw toClusterError('swarm/peers', err, options)
-  }
+  const connections = await run<Record<'addr' | 'peer', { toString(): string }>[]>(rpc, options, {
+    path: 'swarm/peers',
+    withClient: (client, init) => client.swarm.peers(init),
+    withRpc: async (path) => {
+      const { Peers } = await rpc.json<{ Peers?: { Addr: string; Peer: string }[] | null }>(path, options)
+      return (Peers ?? []).map(({ Addr, Peer }) => ({ addr: multiaddr(Addr), peer: peerIdFromString(Peer) }))
+    }
+  })
+  const wanted = connections.filter(({ addr }) => !isDirect || !addr.toString().includes('/p2p-circuit'))
+  return wanted.map(({ peer }) => peer.toString())
 }
 
 /** @throws ClusterError `ERR_BAD_MULTIADDR` */
-export async function connectTo(rpc: KuboRpc, address: Multiaddr, options: AbortOptions): Promise<void> {
+export async function connectTo(rpc: KuboRpc, address: Multiaddr, options: CallOptions): Promise<void> {
   const parsed = multiaddr(multiaddrToBytes(address))
-  try {
-    await createSwarm(new RpcHttpClient(rpc, options)).connect(parsed)
-  } catch (err) {
-    throw toClusterError('swarm/connect', err, options)
-  }
+  await run<unknown>(rpc, options, {
+    path: `swarm/connect?${encodeQuery([['arg', parsed.toString()]])}`,
+    withClient: (client, init) => client.swarm.connect(parsed, init),
+    withRpc: (path) => rpc.json(path, options)
+  })
 }
 
-export async function nodeConfig(rpc: KuboRpc, options: AbortOptions): Promise<object> {
-  return createConfig(new RpcHttpClient(rpc, options)).getAll()
+export async function nodeConfig(rpc: KuboRpc, options: CallOptions): Promise<object> {
+  return run<object>(rpc, options, {
+    path: 'config/show',
+    withClient: (client, init) => client.config.getAll(init),
+    withRpc: (path) => rpc.json(path, options)
+  })
 }
 
-/** Sends the requests of a command by `KuboRpc`. Like the library's own client it always uses POST, as Kubo requires. */
-class RpcHttpClient implements HttpClient {
-  readonly opts = {}
-  readonly #rpc: KuboRpc
-  readonly #options: CallOptions
-
-  constructor(rpc: KuboRpc, options: CallOptions) {
-    this.#rpc = rpc
-    this.#options = options
-  }
-
-  readonly fetch = async (resource: string | Request, request: HttpRequest = {}): Promise<HttpResponse> => {
-    const command = typeof resource === 'string' ? resource : resource.url
-    const query = String(request.searchParams ?? '')
-    const path = query === '' ? command : `${command}?${query}`
-    return new RpcResponse(this.#rpc, path, this.#options, request)
-  }
-  readonly post = this.fetch
-  readonly get = this.fetch
-  readonly put = this.fetch
-  readonly delete = this.fetch
-  readonly options = this.fetch
+/** Resolves an IPFS or IPNS path to the CID at its end. */
+export async function resolvePath(rpc: KuboRpc, ipfsPath: string, options: CallOptions): Promise<CID> {
+  const path = `resolve?${encodeQuery([['arg', ipfsPath]])}`
+  const resolved = await run<unknown>(rpc, options, {
+    path,
+    withClient: (client, init) => client.resolve(ipfsPath, init),
+    withRpc: async () => (await rpc.json<{ Path?: unknown }>(path, options)).Path
+  })
+  return parseResponseCid(path, typeof resolved === 'string' ? resolved.split('/')[2] : undefined)
 }
 
-/** The response to a request that is sent when the body is read. Commands read it by the methods below. */
-class RpcResponse extends Response implements HttpResponse {
-  override readonly json: () => Promise<unknown>
-  readonly iterator: () => AsyncGenerator<Uint8Array, void, undefined>
-  readonly ndjson: () => AsyncGenerator<unknown, void, undefined>
-
-  constructor(rpc: KuboRpc, path: string, options: CallOptions, request: HttpRequest) {
-    super()
-    this.json = () => rpc.json(path, options)
-    this.iterator = () => rpc.stream(path, options)
-    this.ndjson = async function* () {
-      for await (const object of rpc.objects(path, options)) yield request.transform?.(object) ?? object
+async function run<T>(rpc: KuboRpc, options: CallOptions, command: Command<T>): Promise<T> {
+  const { path, maxBytes = RESPONSE_LIMITS.success } = command
+  if (canFetch(rpc.endpoint, rpc.requestTimeout)) {
+    try {
+      return await rpc.delegate(path, options, (headers, timeout) => {
+        // A client for each call, because the library copies the `headers` option of a call into the query.
+        const client = create({ url: rpc.endpoint.apiUrl, headers: { ...headers, 'accept-encoding': 'identity' } })
+        const limits = { ...RESPONSE_LIMITS, success: maxBytes }
+        return guardFetch(path, { timeout, limits }, () => command.withClient(client, { signal: timeout.signal }))
+      })
+    } catch (err) {
+      if (!(err instanceof ClusterError && err.cause instanceof FetchRefusedError)) throw err
     }
   }
-}
-
-/** Errors of the library itself are thrown by its parsers. */
-function toClusterError(command: string, error: unknown, { signal }: AbortOptions): unknown {
-  return error instanceof ClusterError || signal?.aborted === true ? error : invalidResponse(command, messageOf(error))
+  try {
+    return await command.withRpc(path)
+  } catch (err) {
+    throw err instanceof ClusterError || options.signal?.aborted === true ? err : invalidResponse(path, messageOf(err))
+  }
 }

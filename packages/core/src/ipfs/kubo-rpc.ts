@@ -21,7 +21,7 @@ const CONNECT_TIMEOUT = 10_000
 const STREAM_ERROR = 'x-stream-error'
 
 /** Responses that are read as a whole are blocks, configurations and lists of connected peers. */
-const RESPONSE_LIMITS: ResponseLimits = { success: 32 << 20, error: 64 << 10 }
+export const RESPONSE_LIMITS: ResponseLimits = { success: 32 << 20, error: 64 << 10 }
 
 export interface TimeoutOptions {
   /** @default 'total' */
@@ -69,9 +69,12 @@ export interface KuboRpcInit {
  * reason of the caller's signal if that aborts.
  */
 export class KuboRpc {
-  readonly #endpoint: Endpoint
-  readonly #timeout: TimeoutOptions
+  readonly endpoint: Endpoint
+  /** `ipfs_request_timeout` in milliseconds. */
+  readonly requestTimeout: number
   readonly #pool: Pool
+  /** Timeouts of the calls that another client is sending. */
+  readonly #delegated = new Set<CallTimeout>()
   readonly #tracer: Tracer | undefined
   readonly #credentials: Readonly<Record<string, string>>
 
@@ -81,9 +84,9 @@ export class KuboRpc {
       throw new ClusterError('ERR_IPFS_AUTH', 'invalid auth_secret: use bearer:TOKEN or basic:USER:PASSWORD')
     }
     this.#credentials = authorization === undefined ? {} : { authorization }
-    this.#endpoint = endpoint
+    this.endpoint = endpoint
     this.#tracer = tracer
-    this.#timeout = { kind: 'total', milliseconds: requestTimeout, setting: 'ipfs_request_timeout' }
+    this.requestTimeout = requestTimeout
     this.#pool = new Pool(endpoint.origin, {
       // Each call has a CallTimeout instead.
       headersTimeout: 0,
@@ -98,9 +101,9 @@ export class KuboRpc {
 
   /** Starts the timeout of a call that the caller wants to restart or abort. */
   startTimeout(path: string, { signal, ...options }: AbortOptions & Partial<TimeoutOptions>): CallTimeout {
-    const { kind, milliseconds, setting } = { ...this.#timeout, ...options }
+    const { kind = 'total', milliseconds = this.requestTimeout, setting = 'ipfs_request_timeout' } = options
     return new CallTimeout(kind, milliseconds, signal, () => {
-      const message = `Post "${this.#endpoint.apiUrl}/${path}": no answer within ${milliseconds / 1000}s (${setting})`
+      const message = `Post "${this.endpoint.apiUrl}/${path}": no answer within ${milliseconds / 1000}s (${setting})`
       return new ClusterError('ERR_IPFS_TIMEOUT', message)
     })
   }
@@ -189,7 +192,27 @@ export class KuboRpc {
     return (await this.response(path, options, () => {})).status
   }
 
+  /** Lets another HTTP client send a call, with the same credentials, timeout, tracing and errors as other calls. */
+  async delegate<T>(
+    path: string,
+    options: CallOptions,
+    send: (headers: Record<string, string>, timeout: CallTimeout) => Promise<T>
+  ): Promise<T> {
+    if (this.#pool.destroyed) throw closedError()
+    const timeout = this.#timeoutOf(path, options)
+    this.#delegated.add(timeout)
+    try {
+      return await this.#traced(path, () => send(this.#headers(), timeout))
+    } catch (err) {
+      throw this.#toClusterError(path, err, timeout)
+    } finally {
+      this.#delegated.delete(timeout)
+      if (timeout !== options.timeout) timeout.dispose()
+    }
+  }
+
   async close(): Promise<void> {
+    for (const timeout of this.#delegated) timeout.abort(closedError())
     await this.#pool.destroy()
   }
 
@@ -234,7 +257,7 @@ export class KuboRpc {
   #traced<T>(path: string, call: () => Promise<T>): Promise<T> {
     if (this.#tracer?.active === undefined) return call()
     const [command = ''] = path.split('?', 1)
-    const attributes = { 'http.request.method': 'POST', 'url.full': `${this.#endpoint.apiUrl}/${path}` }
+    const attributes = { 'http.request.method': 'POST', 'url.full': `${this.endpoint.apiUrl}/${path}` }
     return traced(this.#tracer, `POST ${API}${command}`, { kind: 'client', attributes }, call)
   }
 
@@ -245,12 +268,16 @@ export class KuboRpc {
 
   #toClusterError(path: string, error: unknown, timeout: CallTimeout): unknown {
     if (timeout.signal.aborted) return timeout.signal.reason
-    return error instanceof ClusterError ? error : unavailableError(path, this.#endpoint, error)
+    return error instanceof ClusterError ? error : unavailableError(path, this.endpoint, error)
   }
 }
 
+function closedError(): ClusterError {
+  return new ClusterError('ERR_IPFS_UNAVAILABLE', 'the IPFS connector has been stopped')
+}
+
 /** @throws ClusterError if the command failed after the response had begun */
-function checkStreamError(path: string, status: number, trailers: Trailers): void {
+export function checkStreamError(path: string, status: number, trailers: Trailers): void {
   const error = trailers[STREAM_ERROR]
   if (error !== undefined && error !== '') throw new KuboError(path, status, String(error))
 }
