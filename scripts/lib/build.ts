@@ -66,7 +66,7 @@ const ESBUILD: BuildOptions = {
   target: 'node22.19',
   conditions: [SOURCE_CONDITION],
   // Native addons are loaded from node_modules at run time, and oclif needs TypeScript only for uncompiled commands.
-  external: ['classic-level', 'typescript'],
+  external: ['@node-rs/crc32', 'classic-level', 'typescript'],
   // Bundled CommonJS modules still call require().
   banner: {
     js: "const require = process.getBuiltinModule('node:module').createRequire(import.meta.url);"

@@ -1,5 +1,5 @@
 import { ByteReader } from './byte-reader.ts'
-import { crc32c, findChecksum, mask, unmask, ZERO_CHECKSUM } from './crc32c.ts'
+import { crc32c, findChecksum, mask } from './crc32c.ts'
 import { unsnappy } from './snappy.ts'
 
 const FOOTER_SIZE = 48
@@ -36,7 +36,6 @@ export function checkTable(bytes: Uint8Array, size: number | undefined): string 
   try {
     const { meta, index } = readFooter(bytes)
     const handles = [index, meta].flatMap((handle) => handlesOf(readBlock(bytes, handle)))
-    if (areIntact(bytes, handles)) return undefined
     const damaged = handles.filter((handle) => !isIntact(bytes, handle))
     if (damaged.length === 0) return undefined
     return `${damaged.length} of ${handles.length} blocks do not match their checksums`
@@ -118,32 +117,6 @@ function isIntact(bytes: Uint8Array, { offset, size }: Handle): boolean {
   if (end + CHECKSUM_SIZE > bytes.length) return false
   const stored = new DataView(bytes.buffer, bytes.byteOffset + end, CHECKSUM_SIZE).getUint32(0, true)
   return mask(crc32c(bytes, offset, end)) === stored
-}
-
-/**
- * True if all blocks match their checksums, and follow each other without a gap. Computes one checksum of all, which takes
- * two thirds of the time of thousands. Damage of one block is detected as surely; that of several is overlooked in one of
- * 2^32 cases, like that of one.
- */
-function areIntact(bytes: Uint8Array, handles: readonly Handle[]): boolean {
-  let end = 0
-  for (const { offset, size } of handles) {
-    if (offset !== end) return false
-    end += size + TRAILER_SIZE
-  }
-  if (end > bytes.length) return false
-  changeChecksums(bytes, handles, (stored) => unmask(stored) ^ ZERO_CHECKSUM)
-  const checksum = crc32c(bytes, 0, end)
-  changeChecksums(bytes, handles, (changed) => mask(changed ^ ZERO_CHECKSUM))
-  return checksum === 0
-}
-
-function changeChecksums(bytes: Uint8Array, handles: readonly Handle[], change: (checksum: number) => number): void {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
-  for (const { offset, size } of handles) {
-    const at = offset + size + TRAILER_SIZE - CHECKSUM_SIZE
-    view.setUint32(at, change(view.getUint32(at, true)), true)
-  }
 }
 
 function readBlock(bytes: Uint8Array, handle: Handle): Uint8Array {

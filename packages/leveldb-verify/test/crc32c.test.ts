@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import { crc32c, mask, unmask, ZERO_CHECKSUM } from '../src/crc32c.ts'
+import { crc32c, findChecksum, mask } from '../src/crc32c.ts'
 
 /** Bit by bit, as the polynomial defines it. */
 function expected(bytes: Uint8Array): number {
@@ -28,15 +28,12 @@ it('is right for parts of any length', () => {
   )
 })
 
-it('is 0 for messages in a row that each end in their checksum and the bytes for 0', () => {
-  const end = Buffer.alloc(4)
+it('finds the end of a block by its checksum', () => {
   fc.assert(
-    fc.property(fc.array(fc.uint8Array()), (messages) => {
-      const row = messages.flatMap((message) => {
-        end.writeUInt32LE((unmask(mask(crc32c(message))) ^ ZERO_CHECKSUM) >>> 0)
-        return [...message, ...end]
-      })
-      expect(crc32c(Uint8Array.from(row))).toBe(0)
+    fc.property(fc.uint8Array({ minLength: 1, maxLength: 300 }), (block) => {
+      const bytes = Buffer.concat([Buffer.from('..'), block, Buffer.alloc(8)])
+      bytes.writeUInt32LE(mask(expected(block)), 2 + block.length)
+      expect(findChecksum(bytes, 2, 1000)).toBe(2 + block.length)
     })
   )
 })

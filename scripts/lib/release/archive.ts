@@ -20,7 +20,7 @@ import { packFolder } from '../tar.ts'
 import { documentsOf } from './documents.ts'
 import { currentPlatform, fetchPackage } from './platforms.ts'
 import type { Platform } from './platforms.ts'
-import { copyProgram, LICENSES, programFiles, quicAddon, withDependencies } from './program-files.ts'
+import { copyProgram, LICENSES, platformAddons, programFiles, withDependencies } from './program-files.ts'
 import type { ProgramName } from './program-files.ts'
 import { sbom } from './sbom.ts'
 import type { BundledPackage } from './sbom.ts'
@@ -70,7 +70,7 @@ export async function makeArchive(program: ProgramName, platform: Platform, rele
     }
     packFolder(folder, join(destination, `${name}.tar.gz`), time)
     const subject = { name: program, version, license: 'MIT OR Apache-2.0', time }
-    const addons = programFiles(program).hasNode ? [quicAddon(platform.nodeName)] : []
+    const addons = platformAddons(program, platform.nodeName)
     writeFileSync(
       join(destination, `${name}.cdx.json`),
       sbom(subject, [...packages.map(lockedPackage), ...addons, runtime])

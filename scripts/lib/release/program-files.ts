@@ -16,8 +16,8 @@ interface ProgramFiles {
 
 /** Files that the programs need, besides Node. */
 const FILES = {
-  'ipfs-cluster-service': { folder: 'service', packages: ['classic-level'], hasNode: true },
-  'ipfs-cluster-follow': { folder: 'follow', packages: ['classic-level'], hasNode: true },
+  'ipfs-cluster-service': { folder: 'service', packages: ['@node-rs/crc32', 'classic-level'], hasNode: true },
+  'ipfs-cluster-follow': { folder: 'follow', packages: ['@node-rs/crc32', 'classic-level'], hasNode: true },
   'ipfs-cluster-ctl': { folder: 'ctl', packages: [], hasNode: false }
 } satisfies Record<string, ProgramFiles>
 
@@ -34,11 +34,19 @@ const BUILD_FILE = /\.map$|\.made-from\.json$/
 /** Files of a package that are not needed at run time, except for licences. */
 const UNUSED = /^(deps|test|types)$|\.(cc|gyp|h|d\.ts)$|^(?!licen[cs]e).*\.md$/i
 
-/** The addon of `@chainsafe/libp2p-quic` for a platform, such as `linux-x64`. Each platform has its own package. */
-export function quicAddon(platform: string, libc: 'gnu' | 'musl' = 'gnu'): LockedPackage {
-  return lockedPackage(
-    `node_modules/@chainsafe/libp2p-quic-${platform}${platform.startsWith('linux') ? `-${libc}` : ''}`
-  )
+/**
+ * Native addons of a program that have a package for each platform.
+ *
+ * @param platform - name in Node, such as `linux-x64`
+ */
+export function platformAddons(program: ProgramName, platform: string, libc: 'gnu' | 'musl' = 'gnu'): LockedPackage[] {
+  const { packages, hasNode } = programFiles(program)
+  const names = [
+    ...packages.filter((name) => name === '@node-rs/crc32'),
+    ...(hasNode ? ['@chainsafe/libp2p-quic'] : [])
+  ]
+  const suffix = platform.startsWith('linux') ? `${platform}-${libc}` : platform
+  return names.map((name) => lockedPackage(`node_modules/${name}-${suffix}`))
 }
 
 /** Package folder of a program, and the packages that it loads at run time. */
@@ -68,9 +76,9 @@ export function copyProgram(
       filter: (path) => path === from || isUsed(relative(from, path), platform)
     })
   }
-  if (!programFiles(program).hasNode) return
-  const addon = quicAddon(platform, libc)
-  cpSync(fetchPackage(addon), join(folder, 'node_modules', addon.name), { recursive: true })
+  for (const addon of platformAddons(program, platform, libc)) {
+    cpSync(fetchPackage(addon), join(folder, 'node_modules', addon.name), { recursive: true })
+  }
 }
 
 /** Copies a program without the packages that it loads at run time. */
