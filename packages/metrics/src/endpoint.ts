@@ -5,8 +5,8 @@ import type { Multiaddr } from '@ipfs-cluster/api'
 import { checkBrowserHost } from '@ipfs-cluster/utils'
 import type { Startable } from '@ipfs-cluster/utils'
 import { bindOptions, httpAddress } from '@ipfs-cluster/utils/multiaddr'
+import { prometheusContentType } from 'prom-client'
 import type { PrometheusMetrics } from './prometheus-metrics.ts'
-import { CONTENT_TYPE } from './text-format.ts'
 
 const REASONS: Readonly<Record<string, string>> = {
   EADDRINUSE: 'address already in use',
@@ -82,6 +82,6 @@ export class MetricsEndpoint implements Startable {
     }
     this.#scrape ??= this.#metrics.text().finally(() => (this.#scrape = undefined))
     const text = await this.#scrape
-    response.writeHead(200, { 'Content-Type': CONTENT_TYPE }).end(text)
+    response.writeHead(200, { 'Content-Type': prometheusContentType }).end(text)
   }
 }

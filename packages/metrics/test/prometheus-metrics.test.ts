@@ -24,9 +24,9 @@ describe('the metrics of a peer', () => {
         'ipfscluster_repair_pins{state="failed"} 0',
         '# HELP ipfscluster_pin_duration_seconds Duration of pin requests to the IPFS node, by result: pinned or failed.',
         '# TYPE ipfscluster_pin_duration_seconds histogram',
-        ...['0.1', '1'].map((le) => `ipfscluster_pin_duration_seconds_bucket{result="pinned",le="${le}"} 0`),
+        ...['0.1', '1'].map((le) => `ipfscluster_pin_duration_seconds_bucket{le="${le}",result="pinned"} 0`),
         ...['10', '60', '600', '3600', '86400', '+Inf'].map(
-          (le) => `ipfscluster_pin_duration_seconds_bucket{result="pinned",le="${le}"} 1`
+          (le) => `ipfscluster_pin_duration_seconds_bucket{le="${le}",result="pinned"} 1`
         ),
         'ipfscluster_pin_duration_seconds_sum{result="pinned"} 5',
         'ipfscluster_pin_duration_seconds_count{result="pinned"} 1',
@@ -83,6 +83,21 @@ describe('the metrics of a peer', () => {
     })
     await metrics.text()
     expect(await samples(metrics, 'ipfscluster_')).toEqual(['ipfscluster_pins 2'])
+  })
+
+  it('ignore values that a counter or histogram cannot have', async () => {
+    const metrics = new PrometheusMetrics()
+    const counter = metrics.registerCounter('ipfscluster_pins_pin_add')
+    for (const value of [1, -1, Infinity, NaN]) counter.increment(value)
+    metrics.registerHistogramGroup('ipfscluster_pin_duration_seconds').observe({ pinned: NaN })
+    expect(await samples(metrics, 'ipfscluster_')).toEqual(['ipfscluster_pins_pin_add 1'])
+  })
+
+  it('do not add up the calculations of a counter', async () => {
+    const metrics = new PrometheusMetrics()
+    metrics.registerCounter('process_cpu_seconds_total', { calculate: () => 2 })
+    await metrics.text()
+    expect(await samples(metrics, 'process_')).toEqual(['process_cpu_seconds_total 2'])
   })
 
   it('are shared by all that register the same name', async () => {
