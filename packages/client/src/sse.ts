@@ -1,8 +1,9 @@
+import { createParser } from 'eventsource-parser'
 import { TransportError } from './errors.ts'
 
 /** A server-sent event. */
 export interface ServerSentEvent {
-  /** Last ID that the server sent, with this event or before it. */
+  /** ID of this event, or of the last one that had an ID. */
   readonly id: string
   readonly event: string
   readonly data: string
@@ -18,34 +19,23 @@ const MAX_EVENT = 16 * 1024 * 1024
  */
 export async function* parseEvents(body: AsyncIterable<Uint8Array>): AsyncGenerator<ServerSentEvent, void, void> {
   const decoder = new TextDecoder()
-  let pending = ''
-  let id = ''
-  for await (const chunk of body) {
-    pending += decoder.decode(chunk, { stream: true })
-    const blocks = pending.split('\n\n')
-    pending = blocks.pop() ?? ''
-    if (pending.length > MAX_EVENT) {
+  const events: ServerSentEvent[] = []
+  let lastId = ''
+  const parser = createParser({
+    maxBufferSize: MAX_EVENT,
+    onEvent: ({ id = lastId, event = 'message', data }) => {
+      lastId = id
+      events.push({ id, event, data })
+    },
+    onError: ({ type }) => {
+      if (type !== 'max-buffer-size-exceeded') return
       throw new TransportError('ERR_BAD_RESPONSE', `an event is longer than ${MAX_EVENT} characters`, {
         answered: true
       })
     }
-    for (const block of blocks) {
-      const fields = fieldsOf(block)
-      id = fields.get('id') ?? id
-      const data = fields.get('data')
-      if (data !== undefined) yield { id, event: fields.get('event') ?? 'message', data }
-    }
+  })
+  for await (const chunk of body) {
+    parser.feed(decoder.decode(chunk, { stream: true }))
+    yield* events.splice(0)
   }
-}
-
-/** Fields of an event. Several `data` lines are joined; lines that begin with a colon are comments. */
-function fieldsOf(block: string): ReadonlyMap<string, string> {
-  const fields = new Map<string, string>()
-  for (const line of block.split('\n')) {
-    const [, name = '', value = ''] = /^([^:]*)(?:: ?(.*))?$/s.exec(line) ?? []
-    if (name === '') continue
-    const before = fields.get(name)
-    fields.set(name, name === 'data' && before !== undefined ? `${before}\n${value}` : value)
-  }
-  return fields
 }

@@ -348,6 +348,14 @@ describe('events', () => {
     await expect(listening).rejects.toThrow('enough')
   })
 
+  it('have a limited length', async () => {
+    async function* endless(): AsyncGenerator<Uint8Array> {
+      yield Buffer.from('data: ')
+      for (let mebibytes = 0; mebibytes < 20; mebibytes++) yield Buffer.alloc(1 << 20, 'x')
+    }
+    await expect(all(parseEvents(endless()))).rejects.toMatchObject({ code: 'ERR_BAD_RESPONSE' })
+  })
+
   it('are the same for any chunking', async () => {
     const text = fc.string({ unit: fc.constantFrom('a', 'é', ':', ' ', '{') }).filter((each) => !each.startsWith(' '))
     const event = fc.record({ id: fc.nat(99).map(String), event: fc.constantFrom('x', 'y'), data: text })

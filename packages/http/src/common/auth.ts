@@ -3,7 +3,6 @@ import type { IncomingMessage } from 'node:http'
 import type { Logger } from '@ipfs-cluster/utils'
 import type { HeaderList } from './reply.ts'
 import { REALM } from './defaults.ts'
-import { signToken, verifyToken } from './jwt.ts'
 import { LoginThrottle, TOO_MANY_LOGINS } from './login-throttle.ts'
 import type { HttpRequest } from './request.ts'
 
@@ -65,9 +64,12 @@ export class Auth {
    */
   async check({ raw, signal }: HttpRequest, isOpen: boolean): Promise<Refusal | undefined> {
     if (this.#passwords === undefined || raw.method === 'OPTIONS' || isOpen) return undefined
-    // No await without a turn: concurrent guesses must see each other's failures.
-    if (this.#throttle.mustWait(raw) && !(await this.#throttle.turn(raw, signal))) return TOO_MANY_LOGINS
-    const result = this.#authenticate(raw, this.#passwords)
+    const isThrottled = this.#throttle.mustWait(raw)
+    if (isThrottled && !(await this.#throttle.turn(raw, signal))) return TOO_MANY_LOGINS
+    const result = await this.#authenticate(raw, this.#passwords)
+    // Concurrent guesses may have used up the allowance meanwhile. Then this result also waits for a turn.
+    if (!isThrottled && this.#throttle.mustWait(raw) && !(await this.#throttle.turn(raw, signal)))
+      return TOO_MANY_LOGINS
     if (!('refusal' in result)) {
       this.#throttle.succeed(raw)
       return undefined
@@ -83,16 +85,17 @@ export class Auth {
    * @param lifetime - milliseconds until the token expires
    * @returns undefined without valid credentials or without authentication
    */
-  tokenFor(request: IncomingMessage, lifetime: number = Infinity): string | undefined {
+  async tokenFor(request: IncomingMessage, lifetime: number = Infinity): Promise<string | undefined> {
     if (this.#passwords === undefined) return undefined
-    const result = this.#authenticate(request, this.#passwords)
+    const result = await this.#authenticate(request, this.#passwords)
     if (!('user' in result)) return undefined
     const password = this.#passwords.get(result.user)
     const expiry = Math.min(result.expiry, Math.ceil((Date.now() + lifetime) / 1000))
+    const { signToken } = await import('./jwt.ts')
     return password === undefined ? undefined : signToken(result.user, password, expiry)
   }
 
-  #authenticate(request: IncomingMessage, passwords: ReadonlyMap<string, string>): AuthResult {
+  async #authenticate(request: IncomingMessage, passwords: ReadonlyMap<string, string>): Promise<AuthResult> {
     const header = request.headers.authorization ?? ''
     const basic = readBasic(header)
     if (basic !== undefined) {
@@ -101,7 +104,8 @@ export class Auth {
     }
     const [, token] = /^bearer (.*)$/i.exec(header) ?? []
     if (token === undefined) return { refusal: NO_AUTH, isGuess: false }
-    const verified = verifyToken(token, (name) => passwords.get(name))
+    const { verifyToken } = await import('./jwt.ts')
+    const verified = await verifyToken(token, (name) => passwords.get(name))
     // An expired token always gets 401, which makes its client log in again.
     return verified?.isTimely === true ? verified : { refusal: WRONG_TOKEN, isGuess: verified === undefined }
   }

@@ -32,8 +32,8 @@ export function tokenRoute(auth: Auth): Route<unknown> {
     },
     responses: [{ status: 200, doc: 'The token', type: 'Token' }],
     errors: { 400: 'The duration is malformed', 401: 'No users are configured, or the credentials are wrong' },
-    handle: (_context, { lifetime }, { raw }) => {
-      const token = auth.tokenFor(raw, lifetime)
+    handle: async (_context, { lifetime }, { raw }) => {
+      const token = await auth.tokenFor(raw, lifetime)
       if (token === undefined) throw new ClusterError('ERR_UNAUTHORIZED', 'unauthorized')
       return document(`{"token":${quote(token)}}`)
     }

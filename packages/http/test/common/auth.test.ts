@@ -22,9 +22,9 @@ describe('a token that was requested with a token', () => {
   ])('does not outlive it: /token%s', async (query, seconds) => {
     await using served = await serve(USERS)
     const before = Math.floor(Date.now() / 1000)
-    const headers = { Authorization: `Bearer ${signToken('user', 'secret', before + 100)}` }
+    const headers = { Authorization: `Bearer ${await signToken('user', 'secret', before + 100)}` }
     const { body } = await served.send({ method: 'POST', path: `/token${query}`, headers })
-    const expiry = verifyToken((JSON.parse(body) as { token: string }).token, () => 'secret')?.expiry
+    const expiry = (await verifyToken((JSON.parse(body) as { token: string }).token, () => 'secret'))?.expiry
     expect(expiry).toBeGreaterThanOrEqual(before + seconds)
     expect(expiry).toBeLessThanOrEqual(Math.min(before + 100, Date.now() / 1000 + seconds + 1))
   })
@@ -55,7 +55,9 @@ describe.each([
 
     const statuses = []
     for (let i = 0; i < 24; i++)
-      statuses.push(await statusWith(i % 2 === 0 ? basic(`guess${i}`) : `Bearer ${signToken('user', `guess${i}`)}`))
+      statuses.push(
+        await statusWith(i % 2 === 0 ? basic(`guess${i}`) : `Bearer ${await signToken('user', `guess${i}`)}`)
+      )
 
     expect(statuses).toEqual(statuses.map((_, i) => (i < 20 ? 401 : 429)))
     expect(await statusWith(basic('secret'))).toBe(200)
@@ -70,7 +72,7 @@ it('responds to missing credentials and expired tokens with 401, however many th
   await using served = await serve(USERS, logger)
   for (let i = 0; i < 25; i++) {
     expect((await served.send({ path: '/id?access_token=hidden' })).status).toBe(401)
-    const headers = { Authorization: `Bearer ${signToken('user', 'secret', 1)}` }
+    const headers = { Authorization: `Bearer ${await signToken('user', 'secret', 1)}` }
     expect((await served.send({ path: '/id', headers })).status).toBe(401)
     await served.send({ method: 'OPTIONS', path: '/id' })
     await served.send({ raw: 'GET /id HTTP/1.1\r\n\r\n' })
