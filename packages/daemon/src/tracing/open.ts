@@ -4,9 +4,10 @@ import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-http'
 import { parseMultiaddr, redactUrl, VERSION } from '@ipfs-cluster/api'
 import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
 import type { TracingConfig } from '@ipfs-cluster/config'
+import { abortable, withDeadline } from '@ipfs-cluster/utils'
 import type { Logger, Startable, Tracer } from '@ipfs-cluster/utils'
 import { OtelTracer } from './otel-tracer.ts'
-import { SpanQueue } from './span-queue.ts'
+import { spanQueue } from './span-queue.ts'
 
 /** Value of `jaeger_agent_endpoint` in files that the Go release has written. */
 const DEFAULT_AGENT = '/ip4/0.0.0.0/udp/6831'
@@ -16,6 +17,9 @@ const DEFAULT_ENDPOINT = 'http://localhost:4318'
 
 /** Milliseconds for which spans are collected before they are sent. */
 const DEFAULT_DELAY = 1000
+
+/** Milliseconds that a collector gets for the last spans when the peer stops. */
+const STOP_TIMEOUT = 500
 
 /** Options of {@link openTracer}. */
 export interface TracerInit extends Omit<TracingConfig, 'enableTracing'> {
@@ -47,11 +51,15 @@ export function openTracer(init: TracerInit): { readonly tracer: Tracer; readonl
       'service.instance.id': init.peerId
     }).merge(detectResources({ detectors: [envDetector] })),
     sampler: new ParentBasedSampler({ root: new TraceIdRatioBasedSampler(ratio) }),
-    spanProcessors: [new SpanQueue({ exporter: new OTLPTraceExporter(collector), log }, { delay })]
+    spanProcessors: [spanQueue(new OTLPTraceExporter(collector), log, delay)]
   })
   return {
     tracer: new OtelTracer(provider.getTracer('ipfs-cluster', VERSION), { isPublic: init.publicEndpoint }),
-    part: { stop: () => provider.shutdown() }
+    // A failed export has been logged already.
+    part: {
+      stop: () =>
+        withDeadline(STOP_TIMEOUT, undefined, (signal) => abortable(provider.shutdown(), { signal })).catch(() => {})
+    }
   }
 }
 

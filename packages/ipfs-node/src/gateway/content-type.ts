@@ -1,45 +1,14 @@
+import mime from 'mime'
+
 const TEXT = '; charset=utf-8'
 
-/** Content types by file name extension. */
-const BY_EXTENSION: Record<string, string> = {
-  avif: 'image/avif',
-  bin: 'application/octet-stream',
-  bmp: 'image/bmp',
-  car: 'application/vnd.ipld.car',
-  css: `text/css${TEXT}`,
-  csv: `text/csv${TEXT}`,
-  gif: 'image/gif',
-  gz: 'application/gzip',
-  htm: `text/html${TEXT}`,
-  html: `text/html${TEXT}`,
-  ico: 'image/x-icon',
-  jpeg: 'image/jpeg',
-  jpg: 'image/jpeg',
-  js: `text/javascript${TEXT}`,
-  json: 'application/json',
-  md: `text/markdown${TEXT}`,
-  mjs: `text/javascript${TEXT}`,
-  mp3: 'audio/mpeg',
-  mp4: 'video/mp4',
-  ogg: 'audio/ogg',
-  otf: 'font/otf',
-  pdf: 'application/pdf',
-  png: 'image/png',
-  svg: 'image/svg+xml',
-  tar: 'application/x-tar',
-  tgz: 'application/gzip',
-  ttf: 'font/ttf',
-  txt: `text/plain${TEXT}`,
-  wasm: 'application/wasm',
-  wav: 'audio/wav',
-  webm: 'video/webm',
-  webmanifest: 'application/manifest+json',
-  webp: 'image/webp',
-  woff: 'font/woff',
-  woff2: 'font/woff2',
-  xml: `text/xml${TEXT}`,
-  zip: 'application/zip'
-}
+/** Content types by file name extension, where `mime` has none or a less common one. */
+const OVERRIDES: ReadonlyMap<string, string> = new Map([
+  ['car', 'application/vnd.ipld.car'],
+  ['ico', 'image/x-icon'],
+  ['tgz', 'application/gzip'],
+  ['xml', 'text/xml']
+])
 
 /** Signatures of file formats, in hexadecimal, with their content types. */
 const MAGIC: [string, string][] = [
@@ -54,8 +23,10 @@ const MAGIC: [string, string][] = [
 
 /** Content type of a file, from the extension of its name or, if that is unknown, its first bytes. */
 export function contentType(name: string, start: Uint8Array): string {
-  const extension = /\.([a-z0-9]+)$/i.exec(name)?.[1]?.toLowerCase()
-  return (extension === undefined ? undefined : BY_EXTENSION[extension]) ?? sniff(start)
+  const extension = /\.([a-z0-9]+)$/i.exec(name)?.[1]?.toLowerCase() ?? ''
+  const type = OVERRIDES.get(extension) ?? mime.getType(extension)
+  if (type === null) return sniff(start)
+  return type.startsWith('text/') ? type + TEXT : type
 }
 
 function sniff(start: Uint8Array): string {

@@ -1,3 +1,8 @@
+import { parse } from 'range-parser'
+
+/** Bit in the result code of `range-parser` for a malformed header. */
+const MALFORMED = 1
+
 export interface ByteRange {
   /** Position of the first byte. */
   first: number
@@ -13,13 +18,10 @@ export interface ByteRange {
  * @throws RangeError if the range is not satisfiable
  */
 export function parseRange(header: string | undefined, size: number): ByteRange | undefined {
-  const match = /^bytes=(\d*)-(\d*)$/.exec(header?.trim() ?? '')
-  if (match === null) return undefined
-  const [, from = '', to = ''] = match
-  if (from === '' && to === '') return undefined
-  const first = from === '' ? Math.max(0, size - Number(to)) : Number(from)
-  const last = from === '' || to === '' ? size - 1 : Math.min(Number(to), size - 1)
-  if (from !== '' && to !== '' && Number(to) < first) return undefined
-  if (first > last) throw new RangeError('requested range not satisfiable')
-  return { first, last }
+  if (header === undefined || header.includes(',')) return undefined
+  const { code, type, ranges } = parse(size, header)
+  if (type !== 'bytes' || (code & MALFORMED) !== 0) return undefined
+  const [range] = ranges
+  if (range === undefined) throw new RangeError('requested range not satisfiable')
+  return { first: range.start, last: range.end }
 }
