@@ -45,8 +45,6 @@ const NOTHING = 0x40
 
 export const get = (variable: number): Code => [0x20, variable]
 export const set = (variable: number): Code => [0x21, variable]
-/** Sets a variable and keeps the value on the stack. */
-export const tee = (variable: number): Code => [0x22, variable]
 export const i32 = (value: number): Code => [0x41, signed(value)]
 export const increase = (variable: number, by: number): Code => [get(variable), i32(by), 0x6a, set(variable)]
 /** A SIMD instruction by its opcode. */
