@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { ClusterError, cidToText, encodeQuery, parseIpfsPath, plainReason } from '@ipfs-cluster/api'
+import { ClusterError, cidToText, parseIpfsPath, plainReason } from '@ipfs-cluster/api'
 import type { IpfsId, IpfsRepoGc, IpfsRepoStat, Multiaddr, PeerId, Pin } from '@ipfs-cluster/api'
 import { abortable, backoff, messageOf, nullLogger } from '@ipfs-cluster/utils'
 import type { AbortOptions, Logger } from '@ipfs-cluster/utils'
@@ -20,7 +20,7 @@ import { findPins } from './find-pins.ts'
 import { IpfsMetrics } from './ipfs-metrics.ts'
 import { invalidResponse, KuboError, parseResponseCid, responseError, isNotPinnedResponse } from './kubo-error.ts'
 import { KuboRpc } from './kubo-rpc.ts'
-import { PinListParser } from './pin-list-parser.ts'
+import { parsePinList } from './pin-list-parser.ts'
 import { firstPinStatus, isPinnedAs } from './pin-status.ts'
 import { Pinner } from './pinner.ts'
 import type {
@@ -39,6 +39,11 @@ interface IdResponse {
   ID?: string
   Addresses?: string[] | null
   AgentVersion?: unknown
+}
+
+interface RepoGcObject {
+  Key?: { '/'?: unknown } | null
+  Error?: unknown
 }
 
 interface NodeIdentity {
@@ -182,16 +187,12 @@ export class IpfsHttp implements IpfsConnector {
   ): AsyncGenerator<readonly IpfsPin[], void, undefined> {
     for (const type of types) {
       const path = `pin/ls?stream=true&type=${type}`
-      const parser = new PinListParser(path)
       let count = 0
-      for await (const chunk of this.#rpc.stream(path, { ...options, timeout: { kind: 'idle' } })) {
-        const pins = parser.push(chunk)
+      for await (const pins of parsePinList(path, this.#rpc.stream(path, { ...options, timeout: { kind: 'idle' } }))) {
         count += pins.length
         yield pins
       }
-      const last = parser.end()
-      if (type === 'recursive') this.#metrics?.pins.update(count + last.length)
-      yield last
+      if (type === 'recursive') this.#metrics?.pins.update(count)
     }
   }
 
@@ -240,13 +241,18 @@ export class IpfsHttp implements IpfsConnector {
   }
 
   async *repoGc(options: AbortOptions = {}): AsyncGenerator<IpfsRepoGc, void, undefined> {
-    const { collectGarbage } = await import('./kubo-commands.ts')
+    const path = 'repo/gc?stream-errors=true'
     const timeout = { milliseconds: this.#settings.repogcTimeout, setting: 'repogc_timeout' }
     let hasFailed = false
     try {
-      for await (const removed of collectGarbage(this.#rpc, { ...options, timeout })) {
-        hasFailed ||= removed.error !== ''
-        yield removed
+      for await (const object of this.#rpc.objects<RepoGcObject>(path, { ...options, timeout })) {
+        const key = object.Key?.['/'] ?? null
+        const error = typeof object.Error === 'string' ? object.Error : ''
+        hasFailed ||= error !== ''
+        yield {
+          key: key === null ? null : parseResponseCid('repo/gc', typeof key === 'string' ? key : undefined),
+          error
+        }
       }
     } catch (err) {
       // Kubo ends with an error that only repeats that there were errors.
@@ -259,9 +265,8 @@ export class IpfsHttp implements IpfsConnector {
   async resolve(path: string, options: AbortOptions = {}): Promise<CID> {
     const parsed = parseIpfsPath(path)
     if (parsed.cid !== undefined) return parsed.cid
-    const call = `resolve?${encodeQuery([['arg', parsed.text]])}`
-    const { Path } = await this.#rpc.json<{ Path?: string }>(call, options)
-    return parseResponseCid(call, Path?.split('/')[2])
+    const { resolvePath } = await import('./kubo-commands.ts')
+    return resolvePath(this.#rpc, parsed.text, options)
   }
 
   async swarmPeers(options: AbortOptions & { isDirect?: boolean } = {}): Promise<PeerId[]> {
