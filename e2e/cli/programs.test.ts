@@ -75,6 +75,17 @@ it('ctl runs commands for a user without a home folder', async () => {
   expect(outcome).toMatchObject({ code: 0, stderr: '', stdout: expect.stringContaining('# Completion of') })
 })
 
+it('ctl does not take the placeholder of HOME for a home folder', async () => {
+  const outcome = await runWithoutHome(join(OUR_BINS, 'ipfs-cluster-ctl'), ['config', 'set', 'timeout', '5'])
+  expect(outcome).toMatchObject({ code: 1, stderr: expect.stringContaining('set HOME or XDG_CONFIG_HOME') })
+})
+
+it('follow runs commands for a user without a home folder', async () => {
+  const args = ['--config', '/nonexistent/followers', 'some-cluster', 'list']
+  const outcome = await runWithoutHome(join(OUR_BINS, 'ipfs-cluster-follow'), args)
+  expect(outcome).toMatchObject({ code: 1, stdout: expect.stringContaining('has not been initialized') })
+})
+
 it.each(['service', 'follow'])('%s prints its version where there is no Node', async (name) => {
   using folder = packageOnAlpine(`ipfs-cluster-${name}`)
   writeFileSync(join(folder.path, 'dist/bundle/VERSION.txt'), '1.2.3\n')

@@ -28,7 +28,8 @@ export async function parseCommandLines(script: string): Promise<void> {
 
 async function parseProgram<G extends FlagMap>({ globals, commands }: Program<G>, argv: string[]): Promise<void> {
   if (argv[0] === '--version') return
-  await parseCommand(commands, parseGo(argv, { flags: globals, args: {} }, { env: {}, interspersed: false }).argv)
+  const parsed = await parseGo(argv, { flags: globals, args: {} }, { env: {}, interspersed: false })
+  await parseCommand(commands, parsed.argv)
 }
 
 async function parseCommand<G extends FlagMap>(
@@ -39,5 +40,5 @@ async function parseCommand<G extends FlagMap>(
   const command = commands.find((each) => each.name === name)
   if (command === undefined) throw new Error(`unknown command: ${name}`)
   if (isGroup(command)) await parseCommand(command.commands, argv)
-  else parseGo(argv, await command.load(), { env: {}, interspersed: true })
+  else await parseGo(argv, await command.load(), { env: {}, interspersed: true })
 }

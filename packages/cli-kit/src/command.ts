@@ -1,12 +1,14 @@
+import { Command } from '@oclif/core/command'
+import type { Config } from '@oclif/core/config'
+import type { LoadOptions } from '@oclif/core/interfaces'
 import type { ArgMap, FlagMap } from './flags.ts'
-import type { ProgramConfig } from './oclif/config.ts'
+import { ProgramConfig } from './oclif/config.ts'
+import { parseGo } from './oclif/parse.ts'
 import type { Parsed } from './parse.ts'
-import type { Command, CommandClass, CommandContext } from './program.ts'
+import type { CommandContext } from './program.ts'
 
 /**
- * Base class of commands, one per file, in the shape of an oclif command: statics `summary`, `description`, `flags` and
- * `args`, a static `run` that oclif calls, and a method `run`. It does not extend oclif's own class, since loading that
- * takes longer than a whole run of a compiled program.
+ * Base class of commands: an oclif `Command` that accepts Go's flag syntax.
  *
  * @example
  * class PinRemove extends GoCommand {
@@ -15,56 +17,66 @@ import type { Command, CommandClass, CommandContext } from './program.ts'
  *   static override flags = { wait: bool({ char: 'w', summary: 'Wait until it is unpinned' }) }
  *
  *   async run(): Promise<void> {
- *     const { args, flags } = this.parse(PinRemove)
+ *     const { args, flags } = this.input(PinRemove)
  *   }
  * }
  */
-export abstract class GoCommand<G extends FlagMap = FlagMap> implements Command {
+export abstract class GoCommand<G extends FlagMap = FlagMap> extends Command {
   /** One line for the list of commands. */
-  static summary: string = ''
-  /** Text of the command's own help. */
-  static description: string | undefined = undefined
+  static override summary: string = ''
   /** Arguments in the usage line, such as `<CID|Path>`. @default derived from `args` */
-  static usage: string | undefined = undefined
-  static flags: FlagMap = {}
-  static args: ArgMap = {}
-  static hidden: boolean = false
+  static override usage: string | undefined = undefined
+  static override flags: FlagMap = {}
+  static override args: ArgMap = {}
+  static override hidden: boolean = false
   /** Accept surplus arguments. */
-  static readonly strict: boolean = false
+  static override strict: boolean = false
 
   readonly context: CommandContext<G>
-  readonly #parsed: Parsed
+  #input: Parsed | undefined
 
-  constructor(parsed: Parsed, context: CommandContext<G>) {
-    this.#parsed = parsed
-    this.context = context
+  constructor(argv: string[], config: ProgramConfig<G>) {
+    super(argv, config)
+    this.context = config.context
   }
 
   /**
-   * Runs the command for oclif.
+   * Runs the life cycle of the command. Unlike the inherited method, it does not reload the configuration from disk.
    *
-   * @throws UsageError, HelpRequest
+   * @throws TypeError unless it is called by `runProgram`
    */
-  static async run<G extends FlagMap>(
-    this: CommandClass<G>,
-    argv: readonly string[],
-    { bin, context }: ProgramConfig<G>
-  ): Promise<number | void> {
-    if (context === undefined) throw new TypeError(`run this command with the program ${bin}`)
-    const { parseWithOclif } = await import('./oclif/parse.ts')
-    const parsed = await parseWithOclif(argv, this, { env: context.env, interspersed: true })
-    return new this(parsed, context).run()
+  static override async run<T extends Command>(
+    this: new (argv: string[], config: Config) => T,
+    argv: string[] = [],
+    config?: LoadOptions
+  ): Promise<ReturnType<T['run']>> {
+    if (!(config instanceof ProgramConfig)) throw new TypeError('run this command with runProgram')
+    const command: Command = new this(argv, config)
+    return (await (command as GoCommand)._run<unknown>()) as never
   }
 
   /** Runs the command. Resolves with the exit status; undefined means 0. */
-  abstract run(): Promise<number | void>
+  abstract override run(): Promise<number | void>
+
+  /** @throws UsageError, HelpRequest */
+  protected override async init(): Promise<void> {
+    await super.init()
+    const declared = this.constructor as typeof GoCommand
+    this.#input = await parseGo(this.argv, declared, { env: this.context.env, interspersed: true })
+    this.parsed = true
+  }
+
+  /** Leaves the error to `runProgram`. The inherited method would set `process.exitCode`, even for `--help`. */
+  protected override async catch(err: Error): Promise<never> {
+    throw err
+  }
 
   /**
    * The parsed command line.
    *
    * @param _declared - class of the command, whose declarations give the types
    */
-  protected parse<F extends FlagMap, A extends ArgMap>(_declared: { flags: F; args: A }): Parsed<F, A> {
-    return this.#parsed as Parsed<F, A>
+  protected input<F extends FlagMap, A extends ArgMap>(_declared: { flags: F; args: A }): Parsed<F, A> {
+    return this.#input as Parsed<F, A>
   }
 }

@@ -36,8 +36,7 @@ export interface ValueFlagOptions<T> extends FlagOptions {
 export interface GoValue<T> {
   /** Value if neither the flag nor its environment variable is given. */
   readonly initial: T
-  /** @param previous - value of an earlier occurrence of the flag, to which lists append */
-  read(text: string, previous: T | undefined): T
+  read(text: string): T
   /** `initial` as text for the help; undefined if the help does not show it. */
   readonly shown: string | undefined
 }
@@ -84,9 +83,8 @@ export function string(options: ValueFlagOptions<string> = {}): GoFlag<string> {
 
 /** A list of strings, one per occurrence of the flag. Commas do not separate items. */
 export function strings(options: FlagOptions & { choices?: Choices } = {}): GoFlag<string[]> {
-  const read = (text: string, previous: string[] | undefined): string[] => [...(previous ?? []), text]
   const parse = async (input: unknown): Promise<never> => input as never
-  const go: GoValue<string[]> = { initial: [], shown: undefined, read }
+  const go: GoValue<string[]> = { initial: [], shown: undefined, read: (text) => [text] }
   return { ...options, name: '', type: 'option', input: [], multiple: true, multipleNonGreedy: true, parse, go }
 }
 
@@ -113,7 +111,7 @@ export function arg(options: { description?: string; required?: boolean; choices
 }
 
 function valueFlag<T>({ default: _, ...options }: ValueFlagOptions<T>, go: GoValue<T>): GoFlag<T> {
-  const parse = async (input: unknown): Promise<never> => go.read(String(input), undefined) as never
+  const parse = async (input: unknown): Promise<never> => go.read(String(input)) as never
   return { ...options, name: '', type: 'option', input: [], parse, defaultHelp: async () => go.shown, go }
 }
 

@@ -2,8 +2,7 @@
  * @packageDocumentation
  *
  * Runs programs whose commands are oclif classes with the command-line syntax of the Go release v1.1.6: Go's flags,
- * messages and exit statuses, and help at every level. Short commands run without loading oclif, so that a compiled
- * program starts in a few milliseconds.
+ * messages and exit statuses, and help at every level.
  *
  * @example
  * const program: Program = {
@@ -24,7 +23,7 @@ export { arg, bool, duration, int, string, strings, uint } from './flags.ts'
 export { exitProcess, processIo, writeOut } from './io.ts'
 export { LiveLine } from './live-line.ts'
 export { manPage } from './man.ts'
-export { parseGo } from './parse.ts'
+export { parseGo } from './oclif/parse.ts'
 export { isGroup } from './program.ts'
 export { referencePage } from './reference.ts'
 export { runProgram } from './run.ts'
@@ -45,4 +44,4 @@ export type {
 } from './flags.ts'
 export type { Io, TextSink } from './io.ts'
 export type { FlagDefaults, Parsed, ParseOptions } from './parse.ts'
-export type { Command, CommandClass, CommandContext, CommandNode, Group, Leaf, Program } from './program.ts'
+export type { CommandClass, CommandContext, CommandNode, Group, Leaf, Program } from './program.ts'

@@ -48,30 +48,6 @@ interface Named {
 }
 
 /**
- * Parses a command line by the rules of Go's flag package, without oclif. See {@link normalizeGo} for its syntax.
- *
- * @throws UsageError with Go's message
- * @throws HelpRequest for `--help` and `-h`
- */
-export function parseGo<F extends FlagMap, A extends ArgMap>(
-  argv: readonly string[],
-  declared: { flags: F; args: A },
-  options: ParseOptions
-): Parsed<F, A> {
-  const { flags, positional } = normalizeGo(argv, declared.flags, options)
-  const values = Object.entries(declared.flags).map(([key, flag]) => {
-    const texts = flags.get(key)
-    return [key, texts === undefined ? fallbackValue(key, flag, options) : readAll(flag, texts)]
-  })
-  return {
-    flags: Object.fromEntries(values) as FlagValues<F>,
-    args: Object.fromEntries(Object.keys(declared.args).map((name, i) => [name, positional[i]])) as ArgValues<A>,
-    argv: [...positional],
-    given: new Set(flags.keys())
-  }
-}
-
-/**
  * Normalizes Go's flag syntax: one or two dashes for every name, `-f v` or `-f=v`, no separate values for booleans, no
  * combined short flags, `--` ends the flags, the last occurrence counts.
  *
@@ -106,8 +82,8 @@ export function normalizeGo(
   }
   refuseTwoForms(flags, state.used)
   if (!('help' in flags)) {
-    const help = state.flags.get('help')
-    if (help !== undefined && readAll(HELP.flag, help) === true) throw new HelpRequest()
+    const [help] = state.flags.get('help') ?? []
+    if (help !== undefined && HELP.flag.go.read(help) === true) throw new HelpRequest()
     state.flags.delete('help')
   }
   return { flags: state.flags, positional }
@@ -178,7 +154,7 @@ function readFlag(state: State, word: string, next: string | undefined): boolean
 
 function addValue({ flags }: State, { key, flag }: Named, name: string, text: string): void {
   try {
-    flag.go.read(text, undefined)
+    flag.go.read(text)
   } catch (err) {
     if (!(err instanceof FlagValueError)) throw err
     throw new UsageError(
@@ -195,10 +171,6 @@ export function isList(flag: GoFlag): boolean {
   return flag.type === 'option' && flag.multiple === true
 }
 
-function readAll(flag: GoFlag, texts: readonly string[]): unknown {
-  return texts.reduce<unknown>((previous, text) => flag.go.read(text, previous), undefined)
-}
-
 function refuseTwoForms(flags: FlagMap, used: ReadonlySet<string>): void {
   for (const [key, flag] of Object.entries(flags)) {
     const [first, second] = flagNames(key, flag).filter((name) => used.has(name))
@@ -208,7 +180,7 @@ function refuseTwoForms(flags: FlagMap, used: ReadonlySet<string>): void {
 
 function readFrom(flag: GoFlag, text: string, source: string): unknown {
   try {
-    return flag.go.read(text, undefined)
+    return flag.go.read(text)
   } catch (err) {
     if (!(err instanceof FlagValueError)) throw err
     throw new UsageError(`could not parse ${text} as value of ${source}: ${err.message}`)

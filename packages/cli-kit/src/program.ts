@@ -1,6 +1,7 @@
+import type { Command, Config } from '@oclif/core'
 import type { ArgMap, FlagMap, FlagValues } from './flags.ts'
 import type { Io } from './io.ts'
-import type { FlagDefaults, Parsed } from './parse.ts'
+import type { FlagDefaults } from './parse.ts'
 
 /** Context of a command: its program and the standard streams. */
 export interface CommandContext<G extends FlagMap = FlagMap> extends Io {
@@ -13,12 +14,6 @@ export interface CommandContext<G extends FlagMap = FlagMap> extends Io {
   readonly globals: FlagValues<G>
 }
 
-/** A command, instantiated with its parsed command line. */
-export interface Command {
-  /** Runs the command. Resolves with the exit status; undefined means 0. */
-  run(): Promise<number | void>
-}
-
 /** A command class. */
 export interface CommandClass<G extends FlagMap = FlagMap> {
   readonly summary: string
@@ -27,7 +22,7 @@ export interface CommandClass<G extends FlagMap = FlagMap> {
   readonly flags: FlagMap
   readonly args: ArgMap
   readonly hidden: boolean
-  new (parsed: Parsed, context: CommandContext<G>): Command
+  new (argv: string[], config: Config & { readonly context: CommandContext<G> }): Pick<Command, 'run'>
 }
 
 /** Names of a command or group. */
@@ -41,13 +36,6 @@ interface Named {
 
 /** A command, which is loaded on demand. */
 export interface Leaf<G extends FlagMap = FlagMap> extends Named {
-  /**
-   * Run the command without oclif, with the same result: for short runs, which would take twice as long, and for
-   * daemons, whose start and memory would grow.
-   *
-   * @default false
-   */
-  readonly isDirect?: boolean
   load(): Promise<CommandClass<G>>
 }
 

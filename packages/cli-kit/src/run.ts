@@ -1,11 +1,11 @@
 import { ExitError, HelpRequest, UsageError } from './errors.ts'
 import { bool } from './flags.ts'
-import { parseGo } from './parse.ts'
+import { loadable, ProgramConfig } from './oclif/config.ts'
+import { parseGo } from './oclif/parse.ts'
 import { idOf, isGroup } from './program.ts'
 import { sanitizeForTerminal } from './terminal.ts'
 import type { Io } from './io.ts'
 import type { FlagMap } from './flags.ts'
-import type * as OclifConfig from './oclif/config.ts'
 import type { CommandContext, CommandNode, Group, Leaf, Program } from './program.ts'
 
 const UNKNOWN_TOPIC = 3
@@ -18,7 +18,7 @@ interface Place<G extends FlagMap, Node = CommandNode<G>> {
 }
 
 /**
- * Runs a program: parses the global options, and runs the command, with oclif unless the command is direct. All
+ * Runs a program: parses the global options, finds the command, and runs it with oclif. All
  * output to a terminal is sanitized.
  *
  * @param argv - command line without the name of the program
@@ -62,7 +62,7 @@ class Run<G extends FlagMap> {
     const defaults = await this.#program.defaults?.(this.#io)
     let parsed
     try {
-      parsed = parseGo(
+      parsed = await parseGo(
         argv,
         { flags: { ...globals, ...VERSION_FLAG }, args: {} },
         { env: this.#io.env, interspersed: false, defaults }
@@ -102,7 +102,7 @@ class Run<G extends FlagMap> {
   async #group(place: Place<G, Group<G>>, argv: string[], context: CommandContext<G>): Promise<number> {
     let parsed
     try {
-      parsed = parseGo(argv, { flags: {}, args: {} }, { env: {}, interspersed: false })
+      parsed = await parseGo(argv, { flags: {}, args: {} }, { env: {}, interspersed: false })
     } catch (err) {
       return this.#usage(err, 'Incorrect Usage. ', place)
     }
@@ -119,13 +119,8 @@ class Run<G extends FlagMap> {
     const { id, node } = place
     const Command = await node.load()
     try {
-      const oclif = node.isDirect === true ? undefined : await loadOclif()
-      if (oclif === undefined) {
-        const parsed = parseGo(argv, Command, { env: context.env, interspersed: true })
-        return (await new Command(parsed, context).run()) ?? 0
-      }
-      const config = new oclif.ProgramConfig(this.#program, context)
-      return (await config.runCommand<number | void>(id, argv, oclif.loadable(id, Command))) ?? 0
+      const config = new ProgramConfig(this.#program, context)
+      return (await config.runCommand<number | void>(id, argv, loadable(id, Command))) ?? 0
     } catch (err) {
       return this.#usage(err, 'Incorrect Usage: ', place)
     }
@@ -165,21 +160,6 @@ class Run<G extends FlagMap> {
   #commandsIn(place: Place<G> | undefined): readonly CommandNode<G>[] {
     if (place === undefined) return this.#program.commands
     return isGroup(place.node) ? place.node.commands : []
-  }
-}
-
-/**
- * Imports oclif. A dependency of it looks up the home folder, which fails without the variable HOME for a user without an
- * entry in `/etc/passwd`, as in many containers.
- *
- * @returns undefined if there is no home folder
- */
-async function loadOclif(): Promise<typeof OclifConfig | undefined> {
-  try {
-    return await import('./oclif/config.ts')
-  } catch (err) {
-    if (process.env['HOME'] === undefined) return undefined
-    throw err
   }
 }
 

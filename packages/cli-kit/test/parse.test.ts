@@ -14,7 +14,7 @@ const flags = {
 }
 const args = { cid: arg({ required: true }) }
 
-function parse(
+async function parse(
   argv: string[],
   env: Record<string, string> = {}
 ): ReturnType<typeof parseGo<typeof flags, typeof args>> {
@@ -22,7 +22,7 @@ function parse(
 }
 
 describe('the flag grammar of Go', () => {
-  it('accepts one or two dashes, and a space or an equals sign', () => {
+  it('accepts one or two dashes, and a space or an equals sign', async () => {
     for (const argv of [
       ['-rmin', '1'],
       ['--rmin', '1'],
@@ -30,12 +30,12 @@ describe('the flag grammar of Go', () => {
       ['--replication-min=1'],
       ['-replication-min', '1']
     ]) {
-      expect(parse(argv).flags['replication-min']).toBe(1)
+      expect((await parse(argv)).flags['replication-min']).toBe(1)
     }
   })
 
-  it('returns defaults, and the names of the given flags', () => {
-    const { flags: values, given, args: named } = parse(['--name', 'x'])
+  it('returns defaults, and the names of the given flags', async () => {
+    const { flags: values, given, args: named } = await parse(['--name', 'x'])
     expect(values).toEqual({
       replication: 0,
       'replication-min': 0,
@@ -50,40 +50,45 @@ describe('the flag grammar of Go', () => {
     expect(named.cid).toBeUndefined()
   })
 
-  it('accepts a value that looks like a flag', () => {
-    expect(parse(['--name', '--ns']).flags).toMatchObject({ name: '--ns', 'no-status': false })
-    expect(parse(['--rmin', '-1']).flags['replication-min']).toBe(-1)
-    expect(parse(['--name=']).flags.name).toBe('')
-    expect(parse(['--name=a=b']).flags.name).toBe('a=b')
+  it('accepts a value that looks like a flag', async () => {
+    expect((await parse(['--name', '--ns'])).flags).toMatchObject({ name: '--ns', 'no-status': false })
+    expect((await parse(['--rmin', '-1'])).flags['replication-min']).toBe(-1)
+    expect((await parse(['--name='])).flags.name).toBe('')
+    expect((await parse(['--name=a=b'])).flags.name).toBe('a=b')
   })
 
-  it('does not use the next argument as the value of a boolean', () => {
-    expect(parse(['--ns', 'Qm'])).toMatchObject({ flags: { 'no-status': true }, args: { cid: 'Qm' } })
-    expect(parse(['--ns=F', 'Qm']).flags['no-status']).toBe(false)
+  it('does not use the next argument as the value of a boolean', async () => {
+    expect(await parse(['--ns', 'Qm'])).toMatchObject({ flags: { 'no-status': true }, args: { cid: 'Qm' } })
+    expect((await parse(['--ns=F', 'Qm'])).flags['no-status']).toBe(false)
   })
 
-  it('uses the last occurrence, and collects lists without splitting them', () => {
-    expect(parse(['-n', 'a', '-n', 'b']).flags.name).toBe('b')
-    expect(parse(['--metadata', 'a=1,b=2', '--metadata=c']).flags.metadata).toEqual(['a=1,b=2', 'c'])
+  it('uses the last occurrence, and collects lists without splitting them', async () => {
+    expect((await parse(['-n', 'a', '-n', 'b'])).flags.name).toBe('b')
+    expect((await parse(['--metadata', 'a=1,b=2', '--metadata=c'])).flags.metadata).toEqual(['a=1,b=2', 'c'])
   })
 
-  it('accepts flags after arguments, up to --', () => {
-    expect(parse(['Qm', '--ns', '--name', 'late'])).toMatchObject({
+  it('accepts flags after arguments, up to --', async () => {
+    expect(await parse(['Qm', '--ns', '--name', 'late'])).toMatchObject({
       argv: ['Qm'],
       flags: { name: 'late', 'no-status': true }
     })
-    expect(parse(['--ns', 'Qm', '--name', 'late'])).toMatchObject({ argv: ['Qm'], flags: { name: 'late' } })
-    expect(parse(['--', '--ns', '-n']).argv).toEqual(['--ns', '-n'])
-    expect(parse(['a', '-', '--nope', 'b']).argv).toEqual(['a', '-', '--nope', 'b'])
+    expect(await parse(['--ns', 'Qm', '--name', 'late'])).toMatchObject({ argv: ['Qm'], flags: { name: 'late' } })
+    expect((await parse(['a', 'b', 'a'])).argv).toEqual(['a', 'b', 'a'])
+    expect((await parse(['--', '--ns', '-n'])).argv).toEqual(['--ns', '-n'])
+    expect((await parse(['a', '-', '--nope', 'b'])).argv).toEqual(['a', '-', '--nope', 'b'])
   })
 
-  it('does not parse flags after the first argument if they must come first', () => {
-    const parsed = parseGo(['-n', 'x', 'cmd', '--ns', '--', 'y'], { flags, args: {} }, { env: {}, interspersed: false })
+  it('does not parse flags after the first argument if they must come first', async () => {
+    const parsed = await parseGo(
+      ['-n', 'x', 'cmd', '--ns', '--', 'y'],
+      { flags, args: {} },
+      { env: {}, interspersed: false }
+    )
     expect(parsed.argv).toEqual(['cmd', '--ns', '--', 'y'])
     expect(parsed.flags['no-status']).toBe(false)
   })
 
-  it('parses numbers in the forms of Go literals', () => {
+  it('parses numbers in the forms of Go literals', async () => {
     for (const [text, value] of [
       ['0x5', 5],
       ['0b11', 3],
@@ -94,15 +99,15 @@ describe('the flag grammar of Go', () => {
       ['-0x1', -1],
       ['0', 0]
     ] as const) {
-      expect(parse([`--rmin=${text}`]).flags['replication-min']).toBe(value)
+      expect((await parse([`--rmin=${text}`])).flags['replication-min']).toBe(value)
     }
   })
 
-  it('parses durations as milliseconds, and uses the environment for absent flags', () => {
-    expect(parse(['--wt', '1m30s']).flags['wait-timeout']).toBe(90_000)
-    expect(parse([], { MODE: 'direct' }).flags.mode).toBe('direct')
-    expect(parse([], { MODE: '' }).flags.mode).toBe('')
-    expect(parse(['--mode', 'x'], { MODE: 'direct' }).flags.mode).toBe('x')
+  it('parses durations as milliseconds, and uses the environment for absent flags', async () => {
+    expect((await parse(['--wt', '1m30s'])).flags['wait-timeout']).toBe(90_000)
+    expect((await parse([], { MODE: 'direct' })).flags.mode).toBe('direct')
+    expect((await parse([], { MODE: '' })).flags.mode).toBe('')
+    expect((await parse(['--mode', 'x'], { MODE: 'direct' })).flags.mode).toBe('x')
   })
 
   it.each([
@@ -117,23 +122,24 @@ describe('the flag grammar of Go', () => {
     [['--wait-timeout', '5'], 'invalid value "5" for flag -wait-timeout: parse error'],
     [['--ns=maybe'], 'invalid boolean value "maybe" for -ns: parse error'],
     [['-r', '1', '--replication', '1'], 'Cannot use two forms of the same flag: r replication'],
+    [['--rmin', 'x', '--nope'], 'invalid value "x" for flag -rmin: parse error'],
     [['--=x'], 'bad flag syntax: --=x'],
     [['---x'], 'bad flag syntax: ---x']
-  ])('refuses %j', (argv, message) => {
-    expect(() => parse(argv)).toThrow(new UsageError(message))
+  ])('refuses %j', async (argv, message) => {
+    await expect(parse(argv)).rejects.toThrow(new UsageError(message))
   })
 
-  it('throws a HelpRequest for each form of the help flag, but not for values', () => {
-    for (const word of ['-h', '--h', '-help', '--help']) expect(() => parse(['Qm', word])).toThrow(HelpRequest)
-    expect(parse(['--name', '--help']).flags.name).toBe('--help')
-    expect(parse(['--', '-h']).argv).toEqual(['-h'])
+  it('throws a HelpRequest for each form of the help flag, but not for values', async () => {
+    for (const word of ['-h', '--h', '-help', '--help']) await expect(parse(['Qm', word])).rejects.toThrow(HelpRequest)
+    expect((await parse(['--name', '--help'])).flags.name).toBe('--help')
+    expect((await parse(['--', '-h'])).argv).toEqual(['-h'])
   })
 
-  it('returns any string unchanged', () => {
-    fc.assert(
-      fc.property(fc.string(), fc.array(fc.string()), (name, rest) => {
-        expect(parse(['--name', name, '--', ...rest])).toMatchObject({ flags: { name }, argv: rest })
-        expect(parse([`-n=${name}`]).flags.name).toBe(name)
+  it('returns any string unchanged', async () => {
+    await fc.assert(
+      fc.asyncProperty(fc.string(), fc.array(fc.string()), async (name, rest) => {
+        expect(await parse(['--name', name, '--', ...rest])).toMatchObject({ flags: { name }, argv: rest })
+        expect((await parse([`-n=${name}`])).flags.name).toBe(name)
       })
     )
   })

@@ -1,5 +1,6 @@
 import { PassThrough } from 'node:stream'
 import { describe, expect, it } from '@jest/globals'
+import { Command } from '@oclif/core'
 import { bool, ExitError, GoCommand, manPage, referencePage, runProgram, string } from '../src/index.ts'
 import type { CommandContext, Program } from '../src/index.ts'
 
@@ -18,7 +19,7 @@ class Show extends GoCommand<Globals> {
   }
 
   async run(): Promise<number> {
-    const { flags, argv } = this.parse(Show)
+    const { flags, argv } = this.input(Show)
     this.context.stdout.write(`${this.context.globals.host} ${flags.loud} ${argv.join(',')}\n`)
     return argv.length
   }
@@ -41,7 +42,7 @@ function program(service = false): Program<Globals> {
     description: '\nDoes things.\n',
     globals,
     commands: [
-      { name: 'show', isDirect: true, load: async () => Show },
+      { name: 'show', load: async () => Show },
       { name: 'fail', load: async () => Fail },
       {
         name: 'group',
@@ -89,6 +90,12 @@ describe('runProgram', () => {
     expect(await run(['set', 'in', 'a'])).toMatchObject({ status: 1, out: 'here false a\n' })
     expect((await run(['help', 'set'])).out).not.toMatch(/\bset\b|in,/)
     expect((await run([])).out).not.toContain('set')
+  })
+
+  it('runs commands as oclif commands, and leaves the exit code of the process alone', async () => {
+    expect(Show.prototype).toBeInstanceOf(Command)
+    await run(['fail'])
+    expect(process.exitCode).toBeUndefined()
   })
 
   it('prints its version', async () => {

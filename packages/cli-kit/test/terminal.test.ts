@@ -23,7 +23,7 @@ const program: Program = {
   summary: '',
   description: '',
   globals: {},
-  commands: [{ name: 'echo', isDirect: true, load: async () => Echo }],
+  commands: [{ name: 'echo', load: async () => Echo }],
   exits: { usage: 1, noCommand: 0, unknownCommand: 'message' }
 }
 

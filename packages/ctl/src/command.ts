@@ -10,13 +10,13 @@ import { openClient, readSettings } from './session.ts'
 /** A command that sends requests to a peer. */
 export abstract class CtlCommand extends GoCommand<Globals> {
   /**
-   * Like `parse`, but rejects surplus arguments, which the commands of the Go release ignore. Use it where an ignored peer
+   * Like `input`, but rejects surplus arguments, which the commands of the Go release ignore. Use it where an ignored peer
    * would seem safe to stop.
    *
    * @throws ExitError
    */
-  protected parseExactly<F extends FlagMap, A extends ArgMap>(declared: { flags: F; args: A }): Parsed<F, A> {
-    const parsed = this.parse(declared)
+  protected exactInput<F extends FlagMap, A extends ArgMap>(declared: { flags: F; args: A }): Parsed<F, A> {
+    const parsed = this.input(declared)
     const surplus = parsed.argv[Object.keys(declared.args).length]
     if (surplus === undefined) return parsed
     throw new ExitError(`error : unexpected argument ${JSON.stringify(surplus)}\nhint: --help shows the usage`)

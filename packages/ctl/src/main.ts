@@ -1,10 +1,10 @@
-/**
- * The entry of the program `ipfs-cluster-ctl`. Modules that every run loads import no module of Node: a run takes some
- * ten milliseconds, of which Bun needs half a millisecond for `node:process` or `node:path`, and one for `node:fs`.
- */
-import { runProgram, sanitize } from '@ipfs-cluster/cli-kit'
+/** The entry of the program `ipfs-cluster-ctl`. */
+import { importWithHome } from '@ipfs-cluster/cli-kit/home'
 import { openIo } from './io.ts'
-import { program } from './program.ts'
+
+// Static imports would load oclif too early for a user without a home directory.
+const { runProgram, sanitize } = await importWithHome(async () => import('@ipfs-cluster/cli-kit'))
+const { program } = await import('./program.ts')
 
 const io = openIo()
 

@@ -19,14 +19,14 @@ responds. The same holds for a name that resolves to several addresses.
 `,
   globals,
   commands: [
-    { name: 'id', isDirect: true, load: async () => (await import('./commands/id.ts')).IdCommand },
+    { name: 'id', load: async () => (await import('./commands/id.ts')).IdCommand },
     {
       name: 'peers',
       hiddenAliases: ['member'],
       summary: 'List, remove and drain the peers of the cluster',
       commands: [
-        { name: 'ls', isDirect: true, load: async () => (await import('./commands/peers/ls.ts')).PeersLsCommand },
-        { name: 'rm', isDirect: true, load: async () => (await import('./commands/peers/rm.ts')).PeersRmCommand },
+        { name: 'ls', load: async () => (await import('./commands/peers/ls.ts')).PeersLsCommand },
+        { name: 'rm', load: async () => (await import('./commands/peers/rm.ts')).PeersRmCommand },
         {
           name: 'cordon',
           isAddition: true,
@@ -65,7 +65,7 @@ responds. The same holds for a name that resolves to several addresses.
       load: async () => (await import('./commands/console.ts')).ConsoleCommand
     },
     { name: 'safety', isAddition: true, load: async () => (await import('./commands/safety.ts')).SafetyCommand },
-    { name: 'add', isDirect: true, load: async () => (await import('./commands/add.ts')).AddCommand },
+    { name: 'add', load: async () => (await import('./commands/add.ts')).AddCommand },
     {
       name: 'get',
       hiddenAliases: ['ecget'],
@@ -76,8 +76,8 @@ responds. The same holds for a name that resolves to several addresses.
       name: 'pin',
       summary: 'Pin, unpin and list items of the cluster',
       commands: [
-        { name: 'add', isDirect: true, load: async () => (await import('./commands/pin/add.ts')).PinAddCommand },
-        { name: 'rm', isDirect: true, load: async () => (await import('./commands/pin/rm.ts')).PinRmCommand },
+        { name: 'add', load: async () => (await import('./commands/pin/add.ts')).PinAddCommand },
+        { name: 'rm', load: async () => (await import('./commands/pin/rm.ts')).PinRmCommand },
         {
           name: 'set',
           isAddition: true,
@@ -85,27 +85,24 @@ responds. The same holds for a name that resolves to several addresses.
         },
         {
           name: 'update',
-          isDirect: true,
           load: async () => (await import('./commands/pin/update.ts')).PinUpdateCommand
         },
-        { name: 'ls', isDirect: true, load: async () => (await import('./commands/pin/ls.ts')).PinLsCommand }
+        { name: 'ls', load: async () => (await import('./commands/pin/ls.ts')).PinLsCommand }
       ]
     },
-    { name: 'status', isDirect: true, load: async () => (await import('./commands/status.ts')).StatusCommand },
+    { name: 'status', load: async () => (await import('./commands/status.ts')).StatusCommand },
     {
       name: 'recover',
-      isDirect: true,
       hiddenAliases: ['sync'],
       load: async () => (await import('./commands/recover.ts')).RecoverCommand
     },
-    { name: 'version', isDirect: true, load: async () => (await import('./commands/version.ts')).VersionCommand },
+    { name: 'version', load: async () => (await import('./commands/version.ts')).VersionCommand },
     {
       name: 'health',
       summary: 'Show the health of the cluster',
       commands: [
         {
           name: 'ready',
-          isDirect: true,
           isAddition: true,
           load: async () => (await import('./commands/health/ready.ts')).HealthReadyCommand
         },
@@ -116,22 +113,18 @@ responds. The same holds for a name that resolves to several addresses.
         },
         {
           name: 'graph',
-          isDirect: true,
           load: async () => (await import('./commands/health/graph.ts')).HealthGraphCommand
         },
         {
           name: 'metrics',
-          isDirect: true,
           load: async () => (await import('./commands/health/metrics.ts')).HealthMetricsCommand
         },
         {
           name: 'alerts',
-          isDirect: true,
           load: async () => (await import('./commands/health/alerts.ts')).HealthAlertsCommand
         },
         {
           name: 'bandwidth',
-          isDirect: true,
           load: async () => (await import('./commands/health/bandwidth.ts')).HealthBandwidthCommand
         }
       ]
@@ -236,7 +229,6 @@ responds. The same holds for a name that resolves to several addresses.
     },
     {
       name: 'peer-names',
-      isDirect: true,
       isAddition: true,
       load: async () => (await import('./commands/peer-names.ts')).PeerNamesCommand
     },

@@ -70,9 +70,13 @@ export function optionName(word: string): keyof Globals {
  *
  * @throws ExitError if no command would run with it
  */
-export function checkValue(context: CommandContext<Globals>, name: string, value: string): void {
+export async function checkValue(context: CommandContext<Globals>, name: string, value: string): Promise<void> {
   try {
-    const { flags } = parseGo([`--${name}=${value}`], { flags: globals, args: {} }, { env: {}, interspersed: false })
+    const { flags } = await parseGo(
+      [`--${name}=${value}`],
+      { flags: globals, args: {} },
+      { env: {}, interspersed: false }
+    )
     readSettings({ ...context, globals: flags })
   } catch (error) {
     if (error instanceof UsageError) throw new ExitError(`error : ${error.message}`, 1, { cause: error })

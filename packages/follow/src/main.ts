@@ -1,7 +1,10 @@
 /** The entry of the program `ipfs-cluster-follow`. */
 import process from 'node:process'
-import { exitProcess, processIo, sanitize } from '@ipfs-cluster/cli-kit'
-import { runFollow } from './run-follow.ts'
+import { importWithHome } from '@ipfs-cluster/cli-kit/home'
+
+// Static imports would load oclif too early for a user without a home directory.
+const { exitProcess, processIo, sanitize } = await importWithHome(async () => import('@ipfs-cluster/cli-kit'))
+const { runFollow } = await import('./run-follow.ts')
 
 const io = processIo()
 

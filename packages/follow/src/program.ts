@@ -45,7 +45,7 @@ export function followProgram(cluster: string = ANY_CLUSTER): Program<Globals> {
         commands: [
           { name: 'info', load: async () => (await import('./commands/info.ts')).Information },
           { name: 'init', load: async () => (await import('./commands/init.ts')).Init },
-          { name: 'run', isDirect: true, load: async () => (await import('./commands/run.ts')).Run },
+          { name: 'run', load: async () => (await import('./commands/run.ts')).Run },
           { name: 'list', load: async () => (await import('./commands/list.ts')).List },
           { name: 'leave', isAddition: true, load: async () => (await import('./commands/leave.ts')).Leave }
         ]

@@ -14,7 +14,7 @@ const DEFAULT_COMMAND = 'info'
  * @returns the exit status
  */
 export async function runFollow(argv: readonly string[], io: Io): Promise<number> {
-  const words = wordsOf(argv, io)
+  const words = await wordsOf(argv, io)
   const [cluster, ...rest] = words
   if (cluster === undefined) return runProgram({ ...followProgram(), before: listClusters }, argv, io)
   if (isHelp(cluster)) return runProgram(followProgram(), argv, io)
@@ -30,9 +30,9 @@ async function listClusters(context: CommandContext<Globals>): Promise<number> {
 }
 
 /** Arguments after the global options; empty if the options are invalid or request something else. */
-function wordsOf(argv: readonly string[], { env }: Io): string[] {
+async function wordsOf(argv: readonly string[], { env }: Io): Promise<string[]> {
   try {
-    return parseGo(argv, { flags: globals, args: {} }, { env, interspersed: false }).argv
+    return (await parseGo(argv, { flags: globals, args: {} }, { env, interspersed: false })).argv
   } catch {
     return []
   }

@@ -1,7 +1,12 @@
 /** The entry of the program `ipfs-cluster-service`. */
 import process from 'node:process'
-import { exitProcess, processIo, runProgram, sanitize } from '@ipfs-cluster/cli-kit'
-import { program } from './program.ts'
+import { importWithHome } from '@ipfs-cluster/cli-kit/home'
+
+// Static imports would load oclif too early for a user without a home directory.
+const { exitProcess, processIo, runProgram, sanitize } = await importWithHome(
+  async () => import('@ipfs-cluster/cli-kit')
+)
+const { program } = await import('./program.ts')
 
 const io = processIo()
 

@@ -38,7 +38,7 @@ export const program: Program<Globals> = {
   globals,
   commands: [
     { name: 'init', load: async () => (await import('./commands/init.ts')).Init },
-    { name: 'daemon', isDirect: true, load: async () => (await import('./commands/daemon.ts')).Daemon },
+    { name: 'daemon', load: async () => (await import('./commands/daemon.ts')).Daemon },
     {
       name: 'state',
       summary: "Manages the peer's persistent state (pinset)",
@@ -72,8 +72,8 @@ export const program: Program<Globals> = {
             }
           ]
         },
-        { name: 'export', isDirect: true, load: async () => (await import('./commands/state/export.ts')).StateExport },
-        { name: 'import', isDirect: true, load: async () => (await import('./commands/state/import.ts')).StateImport },
+        { name: 'export', load: async () => (await import('./commands/state/export.ts')).StateExport },
+        { name: 'import', load: async () => (await import('./commands/state/import.ts')).StateImport },
         { name: 'cleanup', load: async () => (await import('./commands/state/cleanup.ts')).StateCleanup }
       ]
     },

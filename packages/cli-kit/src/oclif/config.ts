@@ -10,8 +10,8 @@ import type { CommandClass, CommandContext, Program } from '../program.ts'
  * `/etc/passwd`, as in many containers, since it looks up the user's shell.
  */
 export class ProgramConfig<G extends FlagMap = FlagMap> extends Config {
-  /** Context of the command that is run; undefined in the configurations of oclif's tools. */
-  readonly context: CommandContext<G> | undefined
+  /** Context of the command that is run. */
+  readonly context: CommandContext<G>
 
   constructor(program: Program<G>, context: CommandContext<G>) {
     super({ root: '' })
@@ -42,7 +42,6 @@ export function loadable<G extends FlagMap>(id: string, command: CommandClass<G>
     args,
     aliases: [],
     hiddenAliases: [],
-    // oclif calls the static method `run`, and uses nothing else of its own class.
     load: async () => command as unknown as Command.Class
   }
 }

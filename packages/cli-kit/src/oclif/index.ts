@@ -1,7 +1,7 @@
 /**
  * @packageDocumentation
  *
- * Programs as packages of oclif. A separate entry, since loading oclif would slow down short runs.
+ * Programs as packages of oclif, for its tools such as `oclif manifest` and `oclif readme`.
  *
  * @example
  * // src/oclif.ts, which `oclif` in package.json names

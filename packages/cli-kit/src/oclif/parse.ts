@@ -7,9 +7,10 @@ import type { Parsed, ParseOptions } from '../parse.ts'
 /**
  * Parses a command line with oclif, after normalizing Go's flag syntax.
  *
- * @throws UsageError, HelpRequest
+ * @throws UsageError with Go's message
+ * @throws HelpRequest for `--help` and `-h`
  */
-export async function parseWithOclif<F extends FlagMap, A extends ArgMap>(
+export async function parseGo<F extends FlagMap, A extends ArgMap>(
   argv: readonly string[],
   declared: { flags: F; args: A },
   options: ParseOptions
@@ -17,16 +18,16 @@ export async function parseWithOclif<F extends FlagMap, A extends ArgMap>(
   const { flags, positional } = normalizeGo(argv, declared.flags, options)
   // The second equals sign belongs to the value: oclif refuses values that look like a flag.
   const words = [...flags].flatMap(([name, texts]) => texts.map((text) => `--${name}==${text}`))
-  const parsed = await parse([...words, '--', ...positional], {
+  // oclif gets only the declared arguments: it reorders repeated ones, and takes quadratic time for many.
+  const named = positional.slice(0, Object.keys(declared.args).length)
+  const parsed = await parse([...words, '--', ...named], {
     flags: mapValues(declared.flags, (flag, name) => oclifFlag(flag, () => fallbackValue(name, flag, options))),
     // Commands report missing arguments themselves, with the messages of the Go release.
-    args: mapValues(declared.args, (each) => ({ ...each, required: false })),
-    strict: false
+    args: mapValues(declared.args, (each) => ({ ...each, required: false }))
   })
   return {
     flags: parsed.flags as Parsed<F, A>['flags'],
     args: parsed.args as Parsed<F, A>['args'],
-    // oclif changes the order if an argument is repeated.
     argv: [...positional],
     given: new Set(flags.keys())
   }
@@ -41,7 +42,7 @@ function oclifFlag(flag: GoFlag, fallback: () => unknown): Flag<unknown> {
     input: [],
     multiple,
     multipleNonGreedy: true,
-    parse: async (word: string) => (multiple ? word.slice(1) : flag.go.read(word.slice(1), undefined)) ?? undefined,
+    parse: async (word: string) => (multiple ? word.slice(1) : flag.go.read(word.slice(1))) ?? undefined,
     default: async () => fallback()
   }
 }

@@ -96,7 +96,7 @@ parity shards; the command prints the tolerated losses first.
   static override args = { path: arg({ required: true, description: 'file, folder or URL' }) }
 
   async run(): Promise<number> {
-    const { argv: paths, flags, given } = this.parse(AddCommand)
+    const { argv: paths, flags, given } = this.input(AddCommand)
     return this.ask(async (client, output) => {
       if (paths.length === 0) throw new ExitError('error : need at least one path')
       const params = this.#params(flags, given, paths.length > 1)

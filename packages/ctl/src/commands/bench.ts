@@ -26,7 +26,7 @@ them again. Without it nothing is changed.
   static override flags = flags
 
   async run(): Promise<number> {
-    const { flags } = this.parse(BenchCommand)
+    const { flags } = this.input(BenchCommand)
     const { requests, clients, pins } = flags
     if (requests < 1 || clients < 1) throw new ExitError('error : --requests and --clients must be at least 1')
     if (pins < 0 || pins > MAX_PINS) throw new ExitError(`error : --pins must be from 0 to ${MAX_PINS}`)

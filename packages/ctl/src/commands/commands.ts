@@ -9,7 +9,7 @@ export class CommandsCommand extends GoCommand<Globals> {
   static override flags = { all: bool({ summary: 'include commands that the Go release does not have' }) }
 
   async run(): Promise<void> {
-    const { flags } = this.parse(CommandsCommand)
+    const { flags } = this.input(CommandsCommand)
     const { bin, commands, stdout } = this.context
     stdout.write(`${paths(commands, bin, flags.all).join('\n')}\n${bin} help\n`)
   }

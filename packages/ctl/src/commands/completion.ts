@@ -16,7 +16,7 @@ the peer:
   static override args = { shell: arg({ required: true, description: 'bash, zsh or fish', choices: SHELLS }) }
 
   async run(): Promise<void> {
-    const { args } = this.parse(CompletionCommand)
+    const { args } = this.input(CompletionCommand)
     const shell = SHELLS.find((known) => known === args.shell)
     if (shell === undefined) throw new ExitError(`error : give the shell: ${SHELLS.join(', ')}`)
     const { bin, commands, stdout } = this.context

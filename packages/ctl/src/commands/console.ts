@@ -18,7 +18,7 @@ the peer serves beside its REST API, http://127.0.0.1:9094/console/ by default.
   static override flags = { 'print-only': bool({ summary: 'only print the address' }) }
 
   async run(): Promise<number> {
-    const { flags } = this.parse(ConsoleCommand)
+    const { flags } = this.input(ConsoleCommand)
     const url = consoleUrl(readSettings(this.context).hosts)
     return this.ask(async (client, output) => {
       await requireExtended(client, 'show a web console')

@@ -1,5 +1,4 @@
-import type { CommandContext, Parsed } from '@ipfs-cluster/cli-kit'
-import type { Globals } from '../globals.ts'
+import type { ArgMap, FlagMap, Parsed } from '@ipfs-cluster/cli-kit'
 import { EcRepairCommand } from './ec/repair.ts'
 
 /** Alias of `ec repair --all`, from a fork with erasure coding. */
@@ -7,7 +6,8 @@ export class EcRecoveryCommand extends EcRepairCommand {
   static override hidden = true
   static override usage = ''
 
-  constructor(parsed: Parsed, context: CommandContext<Globals>) {
-    super({ ...parsed, flags: { ...parsed.flags, all: true } }, context)
+  protected override input<F extends FlagMap, A extends ArgMap>(declared: { flags: F; args: A }): Parsed<F, A> {
+    const parsed = super.input(declared)
+    return { ...parsed, flags: { ...parsed.flags, all: true } }
   }
 }

@@ -35,7 +35,7 @@ Lost shards of erasure-coded content are rebuilt on the way. "ecget" is an alias
   }
 
   async run(): Promise<number> {
-    const { argv, flags } = this.parse(GetCommand)
+    const { argv, flags } = this.input(GetCommand)
     const [text] = argv
     if (text === undefined || argv.length > 1) throw new ExitError('error : need one CID or path')
     const path = readContentPath(text)

@@ -6,7 +6,6 @@ export class IdCommand extends CtlCommand {
   static override description = 'Shows the ID, the addresses and the IPFS node of the contacted peer.'
 
   async run(): Promise<number> {
-    this.parse(IdCommand)
     return this.ask(async (client, output) => output.print(idPrinter, await client.id()))
   }
 }

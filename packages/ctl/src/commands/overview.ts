@@ -20,7 +20,7 @@ copies, and the next steps if something is wrong.
   static override flags = { watch: bool({ summary: 'refresh every two seconds' }) }
 
   async run(): Promise<number> {
-    const { flags } = this.parse(OverviewCommand)
+    const { flags } = this.input(OverviewCommand)
     const { stdout } = this.context
     return this.ask(async (client, output) => {
       for (;;) {

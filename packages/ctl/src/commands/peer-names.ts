@@ -7,7 +7,6 @@ export class PeerNamesCommand extends CtlCommand {
   static override hidden = true
 
   async run(): Promise<number> {
-    this.parse(PeerNamesCommand)
     return this.ask(async (client, output) => {
       const peers = await listPeers(client, { signal: AbortSignal.timeout(COMPLETION_TIMEOUT) })
       for (const peer of peers) output.raw(`${wordFor(peer)}\n`)

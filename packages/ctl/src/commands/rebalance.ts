@@ -19,7 +19,7 @@ an option, shows the progress.
   static override flags = flags
 
   async run(): Promise<number> {
-    const { flags } = this.parse(RebalanceCommand)
+    const { flags } = this.input(RebalanceCommand)
     if (Object.values(flags).filter((isGiven) => isGiven).length > 1) {
       throw new ExitError('error : give one of --plan, --apply and --stop')
     }

@@ -15,7 +15,7 @@ the items. With --local only on the contacted peer.
   static override args = { cid: arg({ description: 'CID of one item' }) }
 
   async run(): Promise<number> {
-    const { args, flags } = this.parse(RecoverCommand)
+    const { args, flags } = this.input(RecoverCommand)
     const { cid } = args
     return this.ask(async (client, output) => {
       if (cid !== undefined && cid !== '') {

@@ -24,7 +24,7 @@ separately, and does not count:
   }
 
   async run(): Promise<number> {
-    const { flags } = this.parseExactly(SafetyCommand)
+    const { flags } = this.exactInput(SafetyCommand)
     return this.ask(async (client, output) => {
       await requireExtended(client, 'count replicas')
       const without = await resolvePeers(

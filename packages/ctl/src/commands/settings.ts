@@ -21,7 +21,6 @@ or the default. Secrets are hidden. "config" has the defaults of this program in
 `
 
   async run(): Promise<number> {
-    this.parse(SettingsCommand)
     return this.ask(async (client, output) => {
       await requireExtended(client, 'show its settings')
       output.printAll(settingPrinter, await client.config())

@@ -34,7 +34,7 @@ ${[...STATUS_FILTER_WORDS]
   static override flags = flags
 
   async run(): Promise<number> {
-    const { argv, flags, given } = this.parse(StatusCommand)
+    const { argv, flags, given } = this.input(StatusCommand)
     const { local, why } = flags
     return this.ask(async (client, output) => {
       const cids = argv.map((word) => readCid(word, 'parsing cid'))

@@ -6,7 +6,6 @@ export class VersionCommand extends CtlCommand {
   static override description = 'Shows the version of the contacted peer. For the version of this program use -v.'
 
   async run(): Promise<number> {
-    this.parse(VersionCommand)
     return this.ask(async (client, output) => output.print(versionPrinter, await client.version()))
   }
 }

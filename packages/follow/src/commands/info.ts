@@ -37,7 +37,7 @@ how much of the pinset is pinned.
 `
 
   async run(): Promise<void> {
-    const { flags } = this.parse(Information)
+    const { flags } = this.input(Information)
     await this.requireInitialized()
     const { config, isAvailable, source } = await this.reading(() => this.#configure())
     const client = followerClient(this.folder, this.context.env)

@@ -28,7 +28,7 @@ An existing folder is not changed. To start over, delete it first.
 `
 
   async run(): Promise<void> {
-    const { flags, args } = this.parse(Init)
+    const { flags, args } = this.input(Init)
     if (args.source === undefined) throw new ExitError('configuration URL not provided')
     const { cluster, folder } = this
     await initialize({ cluster, folder, source: args.source, gateway: flags.gateway, io: this.context })

@@ -30,7 +30,7 @@ pinned; the peer of that cluster pins it again.
 `
 
   async run(): Promise<number> {
-    const { flags } = this.parse(Leave)
+    const { flags } = this.input(Leave)
     await this.requireInitialized()
     const { path } = this.folder
     if (!flags.yes) {

@@ -23,7 +23,7 @@ the status is "offline".
 `
 
   async run(): Promise<void> {
-    const { flags } = this.parse(List)
+    const { flags } = this.input(List)
     await this.requireInitialized()
     const print = flags.json ? printJson : formatItem
     const show = (item: Item): Promise<void> => writeOut(this.context.stdout, `${print(item)}\n`)

@@ -70,7 +70,7 @@ runs. If a configured port is in use, it chooses a free one and keeps it.
 `
 
   async run(): Promise<number> {
-    const { flags } = this.parse(Run)
+    const { flags } = this.input(Run)
     using stop = new StopSignals(this.context.stderr)
     if (flags['stop-with-stdin']) stop.stopAtEndOf(this.context.stdin)
     const isNew = flags.init !== '' && (await this.#initialize(flags.init, flags.gateway))

@@ -33,7 +33,7 @@ export class Daemon extends ServiceCommand {
   }
 
   async run(): Promise<number> {
-    const { flags } = this.parse(Daemon)
+    const { flags } = this.input(Daemon)
     using stop = new StopSignals(this.context.stderr)
     if (flags['stop-with-stdin']) stop.stopAtEndOf(this.context.stdin)
     const logger = this.openLog()

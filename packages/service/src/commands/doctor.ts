@@ -15,7 +15,7 @@ The exit status is 1 if a check fails.
 `
 
   async run(): Promise<number> {
-    const { flags } = this.parse(Doctor)
+    const { flags } = this.input(Doctor)
     if (flags.enc !== 'text' && flags.enc !== 'json') throw new ExitError('error reading --enc: it is "text" or "json"')
     // Loads libp2p, which the help of the program does not need.
     const { runChecks } = await import('../doctor/run-checks.ts')

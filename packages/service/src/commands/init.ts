@@ -76,7 +76,7 @@ identity.json first.
 `
 
   async run(): Promise<void> {
-    const { flags, args } = this.parse(Init)
+    const { flags, args } = this.input(Init)
     const kind = readKind(flags)
     const existed = { config: await mayExist(this.folder.service), identity: await mayExist(this.folder.identity) }
     // A peer may be running in an existing folder.

@@ -26,7 +26,7 @@ mutual: use "doctor" to see which peers trust each other.
 `
 
   async run(): Promise<void> {
-    const { argv } = this.parse(Trust)
+    const { argv } = this.input(Trust)
     const peers = await during('reading the peers to trust', () => readPeers(argv))
     const { service } = this.folder
     // Do not edit a file that the daemon would refuse.

@@ -27,7 +27,7 @@ Raft, it can return with a new identity until you replace the secret.
 `
 
   async run(): Promise<void> {
-    const { argv } = this.parse(Untrust)
+    const { argv } = this.input(Untrust)
     const peers = await during('reading the peers to revoke', () => readPeers(argv))
     const loaded = await during('loading configurations', () => loadPeerConfig(this.folder, this.context.env))
     if (peers.includes(loaded.identity.id)) {

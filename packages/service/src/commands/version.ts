@@ -5,7 +5,6 @@ export class Version extends GoCommand<Globals> {
   static override summary = 'Prints the ipfs-cluster version'
 
   async run(): Promise<void> {
-    this.parse(Version)
     this.context.stdout.write(`${this.context.version}\n`)
   }
 }

@@ -7,7 +7,7 @@ export class ConfigGetCommand extends GoCommand<Globals> {
   static override args = { option: arg({ required: true, description: 'name of the option' }) }
 
   async run(): Promise<void> {
-    const { args } = this.parse(ConfigGetCommand)
+    const { args } = this.input(ConfigGetCommand)
     const { optionName, savedDefaults } = await import('../../user-config.ts')
     const name = optionName(args.option ?? '')
     const { [name]: value } = await savedDefaults(this.context)

@@ -10,7 +10,7 @@ hidden unless --secrets is given.
   static override flags = { secrets: bool({ summary: 'show credentials' }) }
 
   async run(): Promise<void> {
-    const { flags } = this.parse(ConfigLsCommand)
+    const { flags } = this.input(ConfigLsCommand)
     const { savedDefaults, SECRETS } = await import('../../user-config.ts')
     for (const [name, value] of Object.entries(await savedDefaults(this.context))) {
       const shown = SECRETS.includes(name) && !flags.secrets ? '<hidden>' : value

@@ -14,12 +14,12 @@ that only you can read. The command line and the environment override it.
   }
 
   async run(): Promise<void> {
-    const { args } = this.parse(ConfigSetCommand)
+    const { args } = this.input(ConfigSetCommand)
     const { option, value } = args
     if (option === undefined || value === undefined) throw new ExitError('error : need an option and its value')
     const { changeDefaults, checkValue, optionName } = await import('../../user-config.ts')
     const name = optionName(option)
-    checkValue(this.context, name, value)
+    await checkValue(this.context, name, value)
     await changeDefaults(this.context, (config) => config.set(name, value))
   }
 }

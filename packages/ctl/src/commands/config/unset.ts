@@ -7,7 +7,7 @@ export class ConfigUnsetCommand extends GoCommand<Globals> {
   static override args = { option: arg({ required: true, description: 'name of the option' }) }
 
   async run(): Promise<void> {
-    const { args } = this.parse(ConfigUnsetCommand)
+    const { args } = this.input(ConfigUnsetCommand)
     const { changeDefaults, optionName } = await import('../../user-config.ts')
     const name = optionName(args.option ?? '')
     await changeDefaults(this.context, (config) => config.delete(name))

@@ -19,7 +19,7 @@ The exit status is 2 if there is damage, or a shard could not be checked.
   static override args = { cid: codedItemArg }
 
   async run(): Promise<number> {
-    const { args, flags } = this.parse(EcCheckCommand)
+    const { args, flags } = this.input(EcCheckCommand)
     const cid = chosenItem(args.cid, flags.all)
     const { stderr } = this.context
     return this.ask(async (client, output) => {

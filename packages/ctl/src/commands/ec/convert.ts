@@ -28,7 +28,7 @@ Small content is replicated to tolerate the same losses.
   static override args = { cid: arg({ required: true, description: 'CID of a pin' }) }
 
   async run(): Promise<number> {
-    const { args, flags } = this.parse(EcConvertCommand)
+    const { args, flags } = this.input(EcConvertCommand)
     const { stderr } = this.context
     return this.ask(async (client, output) => {
       const cid = readCid(args.cid ?? '', 'parsing cid')

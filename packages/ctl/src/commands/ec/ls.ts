@@ -22,7 +22,7 @@ With --at-risk the exit status is 2 if any item is listed, for use in scripts.
   static override flags = { 'at-risk': bool({ summary: 'leave out items that are whole' }) }
 
   async run(): Promise<number> {
-    const { flags } = this.parse(EcLsCommand)
+    const { flags } = this.input(EcLsCommand)
     const atRisk = flags['at-risk']
     return this.ask(async (client, output) => {
       await requireExtended(client, 'list erasure-coded items')

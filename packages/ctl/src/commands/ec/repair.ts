@@ -31,7 +31,7 @@ status is 2 if a shard cannot be rebuilt. "ecrecovery" is an alias of "ec repair
   static override args = { cid: codedItemArg }
 
   async run(): Promise<number> {
-    const { args, flags } = this.parse(EcRepairCommand)
+    const { args, flags } = this.input(EcRepairCommand)
     const cid = chosenItem(args.cid, flags.all)
     const dryRun = flags['dry-run']
     const { stderr } = this.context

@@ -15,7 +15,7 @@ domains may be lost at once. The exit status is 2 unless the item is whole.
   static override args = { cid: arg({ required: true, description: 'CID of an erasure-coded item' }) }
 
   async run(): Promise<number> {
-    const { args } = this.parse(EcStatusCommand)
+    const { args } = this.input(EcStatusCommand)
     return this.ask(async (client, output) => {
       const cid = readCid(args.cid ?? '', 'parsing cid')
       await requireExtended(client, 'show erasure-coded items')

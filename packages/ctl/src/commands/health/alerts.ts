@@ -10,7 +10,6 @@ peer is down. If the cluster is configured to do so, its pins are then allocated
 `
 
   async run(): Promise<number> {
-    this.parse(HealthAlertsCommand)
     return this.ask(async (client, output) => {
       const nameOf = output.isNarrow ? await peerNames(client) : byId
       output.printAll(alertPrinter(undefined, nameOf), await client.alerts())

@@ -6,7 +6,6 @@ export class HealthBandwidthCommand extends CtlCommand {
   static override description = 'Shows the total traffic and the rate of each libp2p protocol.'
 
   async run(): Promise<number> {
-    this.parse(HealthBandwidthCommand)
     return this.ask(async (client, output) => output.print(bandwidthPrinter, await client.bandwidth()))
   }
 }

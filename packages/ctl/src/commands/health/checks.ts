@@ -23,7 +23,7 @@ problems, and 3 if the peer cannot tell or cannot be reached.
   }
 
   async run(): Promise<number> {
-    const { flags } = this.parse(HealthChecksCommand)
+    const { flags } = this.input(HealthChecksCommand)
     const ignored = flags.ignore === '' ? [] : flags.ignore.split(',').map((name) => name.trim())
     let status: number = STATUSES.unknown
     await this.ask(async (client, output) => {

@@ -15,7 +15,7 @@ Prints the connections between the peers and their IPFS nodes as a Graphviz (dot
   }
 
   async run(): Promise<number> {
-    const { flags } = this.parse(HealthGraphCommand)
+    const { flags } = this.input(HealthGraphCommand)
     return this.ask(async (client, output) => {
       const text = graphText(await client.connectGraph(), { allIpfsPeers: flags['all-ipfs-peers'] })
       if (flags.file === '') output.raw(text)

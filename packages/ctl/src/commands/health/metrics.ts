@@ -13,7 +13,7 @@ the configured informers; ping, freespace, pinqueue and tag:<name> are common.
   static override args = { name: arg({ description: 'name of a metric' }) }
 
   async run(): Promise<number> {
-    const { args } = this.parse(HealthMetricsCommand)
+    const { args } = this.input(HealthMetricsCommand)
     const { name } = args
     return this.ask(async (client, output) => {
       if (name === undefined || name === '') return output.printAll(metricNamePrinter, await client.metricNames())

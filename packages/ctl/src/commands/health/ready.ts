@@ -12,7 +12,6 @@ is starting:
 `
 
   async run(): Promise<number> {
-    this.parse(HealthReadyCommand)
     return this.ask(async (client, output) => {
       await requireExtended(client, 'report whether it is ready')
       await client.healthReady()

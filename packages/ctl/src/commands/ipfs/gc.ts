@@ -11,7 +11,7 @@ Removes blocks that are not pinned from the IPFS nodes of all peers, and lists t
   static override flags = { local: localFlag }
 
   async run(): Promise<number> {
-    const { flags } = this.parse(IpfsGcCommand)
+    const { flags } = this.input(IpfsGcCommand)
     return this.ask(async (client, output) => output.print(repoGcPrinter, await client.repoGc(flags)))
   }
 }

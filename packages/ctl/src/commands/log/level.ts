@@ -18,7 +18,7 @@ peer stops. Levels are debug, info, warn and error; "all" stands for all compone
   }
 
   async run(): Promise<number> {
-    const { args } = this.parse(LogLevelCommand)
+    const { args } = this.input(LogLevelCommand)
     const { component = '', level = '' } = args
     return this.ask(async (client, output) => {
       await requireExtended(client, 'change its log levels')

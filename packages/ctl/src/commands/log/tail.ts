@@ -8,7 +8,7 @@ export class LogTailCommand extends CtlCommand {
   static override flags = { follow: bool({ char: 'f', summary: 'continue with new lines as they are written' }) }
 
   async run(): Promise<number> {
-    const { flags } = this.parse(LogTailCommand)
+    const { flags } = this.input(LogTailCommand)
     return this.ask(async (client, output) => {
       await requireExtended(client, 'show its log')
       await output.printLive(logLinePrinter, client.logs(flags))

@@ -13,7 +13,7 @@ The peer keeps its pins, and gets no new ones until "peers uncordon".
   static override args = { peer: peerArg }
 
   async run(): Promise<number> {
-    const { args } = this.parseExactly(PeersCordonCommand)
+    const { args } = this.exactInput(PeersCordonCommand)
     return this.ask(async (client, output) => {
       const mark = await client.peerCordon(await resolvePeer(client, args.peer))
       output.print(markPrinter(await namesFor(client, output)), mark)

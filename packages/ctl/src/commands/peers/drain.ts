@@ -30,7 +30,7 @@ that were moved stay where they are.
   static override args = { peer: peerArg }
 
   async run(): Promise<number> {
-    const { args, flags } = this.parseExactly(PeersDrainCommand)
+    const { args, flags } = this.exactInput(PeersDrainCommand)
     return this.ask(async (client, output) => {
       if (flags.stop && (flags.status || flags.wait))
         throw new ExitError('error : --stop cannot be combined with other options')

@@ -15,7 +15,7 @@ always includes these.
   static override flags = { all: bool({ char: 'a', summary: 'include peers that are down' }) }
 
   async run(): Promise<number> {
-    const { flags } = this.parse(PeersLsCommand)
+    const { flags } = this.input(PeersLsCommand)
     return this.ask(async (client, output) => {
       if (output.isTable) return output.printAll(memberPrinter(), await listMembers(client))
       await output.printEach(idPrinter, client.peers())

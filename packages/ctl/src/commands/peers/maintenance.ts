@@ -20,7 +20,7 @@ maintenance, cordoned or drained.
   static override args = { peer: optionalPeerArg }
 
   async run(): Promise<number> {
-    const { args, flags } = this.parseExactly(PeersMaintenanceCommand)
+    const { args, flags } = this.exactInput(PeersMaintenanceCommand)
     return this.ask(async (client, output) => {
       if (args.peer === undefined) {
         const marks = await client.peerMarks()

@@ -34,7 +34,7 @@ garbage collection then deletes.
   static override args = { peer: peerArg, cid: arg({ description: 'only this pin' }) }
 
   async run(): Promise<number> {
-    const { args, flags } = this.parseExactly(PeersReleaseCommand)
+    const { args, flags } = this.exactInput(PeersReleaseCommand)
     return this.ask(async (client, output) => {
       const cid = args.cid === undefined ? undefined : readCid(args.cid, 'parsing cid')
       const peer = await resolvePeer(client, args.peer)

@@ -15,7 +15,7 @@ With CRDT, the default consensus, there is no member list: move the pins of the 
   static override args = { peer: peerArg }
 
   async run(): Promise<number> {
-    const { args } = this.parse(PeersRmCommand)
+    const { args } = this.input(PeersRmCommand)
     return this.ask(async (client) => client.peerRemove(await resolvePeer(client, args.peer)))
   }
 }

@@ -11,7 +11,7 @@ Reverts "peers cordon". Also ends a maintenance or a drain.
   static override args = { peer: peerArg }
 
   async run(): Promise<number> {
-    const { args } = this.parseExactly(PeersUncordonCommand)
+    const { args } = this.exactInput(PeersUncordonCommand)
     return this.ask(async (client) => client.peerUnmark(await resolvePeer(client, args.peer)))
   }
 }

@@ -66,7 +66,7 @@ file with a CID on each line and --file. "pin add -" reads standard input.
   static override args = { path: arg({ required: true, description: 'CID or path, e.g. /ipns/example.org' }) }
 
   async run(): Promise<number> {
-    const { args, argv, flags, given } = this.parse(PinAddCommand)
+    const { args, argv, flags, given } = this.input(PinAddCommand)
     if (areMany(argv, flags.file)) return this.#pinAll(argv, flags, given)
     return this.ask(async (client, output) => {
       const options = await pinOptions(client, flags, given)

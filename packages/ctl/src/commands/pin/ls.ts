@@ -33,7 +33,7 @@ number of items.
   static override args = { cid: arg({ description: 'CID of one item' }) }
 
   async run(): Promise<number> {
-    const { args, flags, given } = this.parse(PinLsCommand)
+    const { args, flags, given } = this.input(PinLsCommand)
     return this.ask(async (client, output) => {
       const { cid } = args
       const printer = output.isNarrow ? namedPinPrinter(await peerNames(client)) : pinPrinter

@@ -27,7 +27,7 @@ cannot be removed, the command prints the reason, removes the others and exits w
   static override args = { path: arg({ required: true, description: 'CID or path, e.g. /ipns/example.org' }) }
 
   async run(): Promise<number> {
-    const { args, argv, flags, given } = this.parse(PinRmCommand)
+    const { args, argv, flags, given } = this.input(PinRmCommand)
     if (areMany(argv, flags.file)) {
       if (flags.wait) throw new ExitError('error : --wait needs a single item: use "status --filter unpinning" instead')
       return this.#removeAll(argv, flags.file)

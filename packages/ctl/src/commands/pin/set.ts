@@ -44,7 +44,7 @@ the others and exits with status 2.
   static override args = { cid: arg({ description: 'CID of a pin' }) }
 
   async run(): Promise<number> {
-    const { argv, flags, given } = this.parse(PinSetCommand)
+    const { argv, flags, given } = this.input(PinSetCommand)
     const changes = readChanges(flags, given)
     if (Object.keys(changes).length === 0) {
       throw new ExitError('error : nothing to change: give --rmin, --rmax, --name, --metadata or --expire-in')

@@ -28,7 +28,7 @@ replicas, also after a restart. Pin the existing CID again, or unpin the new one
   }
 
   async run(): Promise<number> {
-    const { args, flags, given } = this.parse(PinUpdateCommand)
+    const { args, flags, given } = this.input(PinUpdateCommand)
     return this.ask(async (client, output) => {
       // As in the Go release, only the second argument may be a path.
       const pinUpdate = readCid(args.from ?? '', 'parsing from Cid', parseCid)

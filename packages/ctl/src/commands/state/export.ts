@@ -18,7 +18,7 @@ can still be imported.
   static override flags = { file: string({ char: 'f', summary: 'write to this file' }) }
 
   async run(): Promise<number> {
-    const { flags } = this.parse(StateExportCommand)
+    const { flags } = this.input(StateExportCommand)
     return this.ask(async (client, output) => {
       let status = 0
       const pins = withoutUnreadable(client.stateExport(), ({ message }) => {

@@ -12,7 +12,6 @@ duplicate keys, are warnings; the exit status is 0.
 `
 
   async run(): Promise<void> {
-    this.parse(ConfigValidate)
     const { notices, document } = await during('loading configurations', () =>
       loadPeerConfig(this.folder, this.context.env)
     )

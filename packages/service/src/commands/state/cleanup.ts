@@ -18,7 +18,7 @@ still reach the IPFS node.
 `
 
   async run(): Promise<void> {
-    const { flags } = this.parse(StateCleanup)
+    const { flags } = this.input(StateCleanup)
     using prompt = new Prompt(this.context)
     await this.whileLocked(async () => {
       if (!(await this.isConfirmed(QUESTION, flags.force, prompt))) return

@@ -42,7 +42,7 @@ writes the same file.
   }
 
   async run(): Promise<void> {
-    const { flags } = this.parse(StateExport)
+    const { flags } = this.input(StateExport)
     let leftOut = 0
     await this.whileLocked(async () => {
       const loaded = await this.load()

@@ -48,7 +48,7 @@ moved to the peers that do.
 `
 
   async run(): Promise<void> {
-    const { args, flags } = this.parse(StateImport)
+    const { args, flags } = this.input(StateImport)
     using prompt = new Prompt(this.context)
     await this.whileLocked(async () => {
       if (!(await this.isConfirmed(QUESTION, flags.force, prompt))) return

@@ -14,7 +14,7 @@ many branches there are. A large DAG makes a large file.
 `
 
   async run(): Promise<void> {
-    const { flags } = this.parse(CrdtDot)
+    const { flags } = this.input(CrdtDot)
     await this.whileLocked(async () => {
       const loaded = await this.load()
       await using output = await during('creating output file', () => openOutput(flags.file, this.context.stdout))

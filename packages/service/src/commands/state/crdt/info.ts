@@ -8,7 +8,6 @@ dirty: changes below the heads may be missing.
 `
 
   async run(): Promise<void> {
-    this.parse(CrdtInfo)
     await this.whileLocked(async () => {
       await this.withCrdt('reading state', await this.load(), async ({ heads, maxHeight, isDirty }) => {
         const counts = `Number of heads: ${heads.length}. Current max-height: ${maxHeight}. Dirty: ${isDirty}`

@@ -8,7 +8,6 @@ next start.
 `
 
   async run(): Promise<void> {
-    this.parse(CrdtMarkClean)
     await this.whileLocked(async () => {
       await this.withCrdt('marking state', await this.load(), (consensus) => consensus.setDirty(false))
       this.context.stdout.write("Datastore marked 'clean'\n")

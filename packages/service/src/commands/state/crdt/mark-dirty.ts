@@ -8,7 +8,6 @@ and fetches missing ones from other peers.
 `
 
   async run(): Promise<void> {
-    this.parse(CrdtMarkDirty)
     await this.whileLocked(async () => {
       await this.withCrdt('marking state', await this.load(), (consensus) => consensus.setDirty(true))
       this.context.stdout.write("Datastore marked 'dirty'\n")

@@ -16,7 +16,7 @@ again.
 `
 
   async run(): Promise<void> {
-    const { flags } = this.parse(CrdtPrune)
+    const { flags } = this.input(CrdtPrune)
     const { stdout } = this.context
     await this.whileLocked(async () => {
       let count = 0

@@ -22,7 +22,7 @@ which moves their old state aside. Do the same with a lost peer that comes back.
 `
 
   async run(): Promise<void> {
-    const { flags } = this.parse(RaftForceNewCluster)
+    const { flags } = this.input(RaftForceNewCluster)
     using prompt = new Prompt(this.context)
     await this.whileLocked(async () => {
       if (!(await this.isConfirmed(QUESTION, flags.force, prompt))) return
