@@ -86,13 +86,6 @@ it('follow runs commands for a user without a home folder', async () => {
   expect(outcome).toMatchObject({ code: 1, stdout: expect.stringContaining('has not been initialized') })
 })
 
-it.each(['service', 'follow'])('%s prints its version where there is no Node', async (name) => {
-  using folder = packageOnAlpine(`ipfs-cluster-${name}`)
-  writeFileSync(join(folder.path, 'dist/bundle/VERSION.txt'), '1.2.3\n')
-  const outcome = await runProgram(join(folder.path, 'bin', `ipfs-cluster-${name}`), ['-v'], { env: { PATH: '/none' } })
-  expect(outcome).toEqual({ code: 0, stdout: `ipfs-cluster-${name} version 1.2.3\n`, stderr: '' })
-})
-
 /** Prints the help of each command by its ID, in the way of `oclif readme`. */
 const OCLIF_HELP = `
   const { Config, loadHelpClass } = require('@oclif/core')

@@ -1,4 +1,3 @@
-import { VERSION } from '@ipfs-cluster/api/version'
 import type { BuildOptions } from 'esbuild'
 import { build } from 'esbuild'
 import { spawnSync } from 'node:child_process'
@@ -73,7 +72,7 @@ const ESBUILD: BuildOptions = {
   },
   minifySyntax: true,
   minifyWhitespace: true,
-  plugins: [lazyBuiltins, ssdpVersion],
+  plugins: [ssdpVersion, lazyBuiltins],
   sourcemap: 'linked',
   metafile: true,
   logLevel: 'warning'
@@ -82,17 +81,9 @@ const ESBUILD: BuildOptions = {
 /** Builds programs that are missing or out of date, and links them into `node_modules/.bin`. */
 export async function buildPrograms(log: (text: string) => void): Promise<void> {
   const recipe = recipeHash(
-    [
-      'build.ts',
-      'compile-ctl.ts',
-      'console.ts',
-      'lazy-bases.ts',
-      'licenses.ts',
-      'no-paths.ts',
-      'lazy-builtins.ts',
-      'ssdp-version.ts',
-      'stale.ts'
-    ].map((name) => join(import.meta.dirname, name)),
+    ['build.ts', 'compile-ctl.ts', 'console.ts', 'licenses.ts', 'lazy-builtins.ts', 'ssdp-version.ts', 'stale.ts'].map(
+      (name) => join(import.meta.dirname, name)
+    ),
     JSON.stringify([ESBUILD, CONSOLE_OPTIONS])
   )
   await Promise.all([...BUNDLES.map(async (bundle) => buildBundle(bundle, recipe, log)), buildConsole(recipe, log)])
@@ -109,8 +100,6 @@ async function buildBundle(bundle: Bundle, recipe: string, log: (text: string) =
   removeStaleChunks(join(dirname(product), bundle.chunks), result.metafile?.outputs ?? {})
   const inputs = Object.keys(result.metafile?.inputs ?? {})
   writeFileSync(`${product}.LICENSES.txt`, licensesOf(packagesOf(inputs)))
-  // For the script that starts the program, which prints it without starting Node.
-  writeFileSync(join(dirname(product), 'VERSION.txt'), `${VERSION}\n`)
   writeRecord(product, recipe, inputs, start)
 }
 
@@ -143,22 +132,17 @@ function buildCtl(recipe: string, log: (text: string) => void): void {
   const start = Date.now()
   mkdirSync(dirname(product), { recursive: true })
   const temporary = `${product}.new`
-  const compiled = (['machine-code', 'bytecode'] as const).find((form) => {
-    try {
-      compileCtl({ outfile: temporary, form, metafile: join(root, CTL_METAFILE) })
-      return true
-    } catch (err) {
-      rmSync(temporary, { force: true })
-      log(`Using a slower form of ipfs-cluster-ctl than ${form}. ${String(err)}`)
-      return false
-    }
-  })
-  if (compiled === undefined) return
+  try {
+    compileCtl({ outfile: temporary, metafile: join(root, CTL_METAFILE) })
+  } catch (err) {
+    rmSync(temporary, { force: true })
+    log(`Using the slower Node bundle of ipfs-cluster-ctl. ${String(err)}`)
+    return
+  }
   // Atomic, and does not affect running processes.
   renameSync(temporary, product)
   const { inputs } = JSON.parse(readFileSync(join(root, CTL_METAFILE), 'utf8')) as { inputs: object }
-  // After a fallback the product stays stale, so that the next build tries again.
-  writeRecord(product, compiled === 'machine-code' ? recipe : '', Object.keys(inputs), start)
+  writeRecord(product, recipe, Object.keys(inputs), start)
 }
 
 /**

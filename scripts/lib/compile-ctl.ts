@@ -1,23 +1,16 @@
 /**
- * Compiles `ipfs-cluster-ctl` to one executable. Bun runs this script, since its command line loads no plugins.
+ * Compiles `ipfs-cluster-ctl` to one executable. Bun runs this script.
  *
  * @example
- * bun scripts/lib/compile-ctl.ts '{"outfile":"ipfs-cluster-ctl","form":"bytecode"}'
+ * bun scripts/lib/compile-ctl.ts '{"outfile":"ipfs-cluster-ctl"}'
  */
 import { writeFileSync } from 'node:fs'
-import { lazyBases } from './lazy-bases.ts'
-import { noPaths } from './no-paths.ts'
 import { root, SOURCE_CONDITION } from './project.ts'
 
 /** Options of the executable, as JSON on the command line. */
 export interface CtlExecutable {
   /** Path of the executable. */
   readonly outfile: string
-  /**
-   * Machine code takes a third less processor time, but Bun makes it only for its own platform, and only of sources without
-   * type errors (docs/decisions/0003-ctl-executable.md).
-   */
-  readonly form: 'machine-code' | 'bytecode'
   /** File for Bun's description of the inputs and chunks. */
   readonly metafile?: string
   /** Platform, in the words of Bun. @default this one */
@@ -31,34 +24,24 @@ interface BunBundler {
   build(options: object): Promise<{ readonly metafile: object }>
 }
 
-const { form, metafile, ...executable } = JSON.parse(process.argv[2] ?? '') as CtlExecutable
+const { metafile, ...executable } = JSON.parse(process.argv[2] ?? '') as CtlExecutable
 const { Bun } = globalThis as unknown as { Bun: BunBundler }
-
-const { compile, ...options } = {
-  // Checks of bounds cost nothing measurable. With `proof-checks` a long list would take 70 % longer.
-  'machine-code': { compile: { aot: true, aotHarden: 'bounds-checks' }, plugins: [noPaths] },
-  bytecode: {
-    // Most runs are too short for compiling code early to pay off.
-    compile: { jitPolicy: 100 },
-    bytecode: true,
-    // Commands load only the chunks that they need. Few large ones, since loading a chunk takes 0.1 ms.
-    splitting: true,
-    minChunkSize: 16_384,
-    plugins: [noPaths, lazyBases]
-  }
-}[form]
 
 process.chdir(root)
 const result = await Bun.build({
-  ...options,
   entrypoints: ['packages/ctl/src/main.ts'],
   compile: {
     ...executable,
-    ...compile,
     // It must not read configuration files of the current folder.
     autoloadDotenv: false,
     autoloadBunfig: false
   },
+  bytecode: true,
+  // Commands load only the chunks that they need.
+  splitting: true,
+  // oclif uses these to find plugins on disk, and ctl has none. Bun would replace them with paths of the checkout, so
+  // releases would not be reproducible.
+  define: { __dirname: '"/"', 'require.resolve': 'undefined' },
   minify: true,
   format: 'esm',
   conditions: [SOURCE_CONDITION],

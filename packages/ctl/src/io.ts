@@ -1,5 +1,5 @@
+import { isatty } from 'node:tty'
 import type { Io, TextSink } from '@ipfs-cluster/cli-kit'
-import { bunRuntime, isTerminal } from './bun.ts'
 import { EXIT } from './exit-status.ts'
 import { explainSystemError } from './system-error.ts'
 
@@ -9,22 +9,13 @@ const STDERR = 2
 /** Characters of output that are written at once. */
 const CHUNK_SIZE = 64 * 1024
 
-/**
- * Longest text that Bun may write to a pipe: up to this size a write is atomic (POSIX `PIPE_BUF`, in characters of at
- * most 4 bytes). Of a longer one Bun writes the beginning again when the pipe was full in the middle.
- */
-const MAX_BUN_TEXT = 1024
-
 /** Milliseconds to wait for a full pipe: doubled each time, since a fast reader empties its 64 KiB in less than 0.2. */
 const MIN_RETRY_DELAY = 0.05
 const MAX_RETRY_DELAY = 10
 
-/** Bun loads `Buffer` lazily, which takes 0.1 ms. */
-const encoder = new TextEncoder()
-
 /**
- * Writes text to a file descriptor by system calls. `process.stdout` takes longer to load than a whole run of this
- * program, and may lose data when the process exits. Writes block, which gives backpressure.
+ * Writes text to a file descriptor by system calls. Unlike `process.stdout`, it loses no data when the process exits.
+ * Writes block, which gives backpressure.
  */
 export class FdSink implements TextSink {
   readonly #fd: number
@@ -36,10 +27,10 @@ export class FdSink implements TextSink {
   }
 
   get isTTY(): boolean {
-    return isTerminal(this.#fd)
+    return isatty(this.#fd)
   }
 
-  /** Width of the terminal in characters. Loads `process.stdout`, so only tables use it. */
+  /** Width of the terminal in characters. */
   get columns(): number {
     return process.stdout.columns
   }
@@ -48,8 +39,6 @@ export class FdSink implements TextSink {
   write(text: string): void {
     this.#pending += text
     if (this.#pending.length >= CHUNK_SIZE) {
-      // The executable starts with a policy for short runs, which makes a long list take a third longer.
-      bunRuntime()?.unsafe.setJITPolicy(1)
       this.flush()
     } else if (!this.#scheduled) {
       this.#scheduled = true
@@ -60,25 +49,9 @@ export class FdSink implements TextSink {
     }
   }
 
-  /** Writes the remaining text, which in most runs is all of it. */
-  async end(): Promise<void> {
-    const bun = bunRuntime()
-    if (bun === undefined || this.#pending.length > MAX_BUN_TEXT) {
-      this.flush()
-      return
-    }
-    const text = this.#pending
-    this.#pending = ''
-    try {
-      if (text !== '') await bun.write(this.#fd === STDOUT ? bun.stdout : bun.stderr, text)
-    } catch (error) {
-      this.#fail(error)
-    }
-  }
-
   flush(): void {
     if (this.#pending === '') return
-    const bytes = encoder.encode(this.#pending)
+    const bytes = Buffer.from(this.#pending)
     this.#pending = ''
     this.#writeAll(bytes)
   }

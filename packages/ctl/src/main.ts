@@ -8,16 +8,16 @@ const { program } = await import('./program.ts')
 
 const io = openIo()
 
-async function end(status: number): Promise<void> {
-  await io.stdout.end()
-  await io.stderr.end()
+function end(status: number): never {
+  io.stdout.flush()
+  io.stderr.flush()
   // An open connection must not keep the program running.
   process.exit(status)
 }
 
 try {
-  await end(await runProgram(program, process.argv.slice(2), io))
+  end(await runProgram(program, process.argv.slice(2), io))
 } catch (error) {
   io.stderr.write(sanitize(`${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`))
-  await end(1)
+  end(1)
 }

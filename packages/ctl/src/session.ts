@@ -53,7 +53,7 @@ export function readSettings({ globals }: CommandContext<Globals>): Settings {
   return {
     encoding: parseEncoding(globals.encoding),
     hosts: globals.host.split(',').map((host) => parseHost(hostAddress(host), tls, secret)),
-    secret: secret === '' ? undefined : bytesOfHex(secret),
+    secret: secret === '' ? undefined : Buffer.from(secret, 'hex'),
     auth,
     impliesHttps,
     timeout: Math.max(0, globals.timeout) * 1000,
@@ -191,11 +191,6 @@ function parseSecret(hex: string): string {
   }
   if (hex.length % 2 === 1) throw new ExitError('error parsing secret: encoding/hex: odd length hex string')
   return hex
-}
-
-/** A function of its own: Bun loads `Buffer`, which takes 0.3 ms, when a function that mentions it first runs. */
-function bytesOfHex(hex: string): Uint8Array {
-  return Buffer.from(hex, 'hex')
 }
 
 function parseCredentials(text: string): BasicAuth | undefined {

@@ -1,6 +1,5 @@
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { FlagDefaults, Io } from '@ipfs-cluster/cli-kit'
-import { bunRuntime } from './bun.ts'
 
 /** File with the user's defaults of the global options; undefined for a user without a home. */
 export function defaultsFile({ env }: Pick<Io, 'env'>): string | undefined {
@@ -15,8 +14,7 @@ export function defaultsFile({ env }: Pick<Io, 'env'>): string | undefined {
  */
 export async function userDefaults(io: Pick<Io, 'env'>): Promise<FlagDefaults> {
   const source = defaultsFile(io)
-  // Bun knows the size without `node:fs`, which takes a millisecond to load.
-  if (source === undefined || bunRuntime()?.file(source).size === 0) return { texts: {}, source: '' }
+  if (source === undefined) return { texts: {}, source: '' }
   try {
     return { texts: await readDefaults(source), source }
   } catch (error) {

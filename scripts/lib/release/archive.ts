@@ -92,10 +92,10 @@ function addNode(program: ProgramName, folder: string, { node }: Platform): Bund
 function addCtl(folder: string, { nodeName, bun }: Platform): BundledPackage {
   const outfile = join(folder, 'ipfs-cluster-ctl')
   if (nodeName === currentPlatform().nodeName) {
-    compileCtl({ outfile, form: 'machine-code' })
+    compileCtl({ outfile })
   } else {
     const executablePath = join(fetchPackage(bun), 'bin/bun')
-    compileCtl({ outfile, form: 'bytecode', target: `bun-${nodeName}`, executablePath })
+    compileCtl({ outfile, target: `bun-${nodeName}`, executablePath })
   }
   return bun
 }

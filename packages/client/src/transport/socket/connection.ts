@@ -32,7 +32,6 @@ export class Inbox implements ByteSource {
       if (chunk !== undefined) return chunk
       if (this.#failure !== undefined) throw this.#failure.cause
       if (this.#ended) return undefined
-      // The first `new Promise` takes Bun 0.2 ms.
       const { promise, resolve } = Promise.withResolvers<void>()
       this.#wake = resolve
       this.#flow.resume()

@@ -1,5 +1,4 @@
 import { TransportError } from '../../errors.ts'
-import { concat } from './concat.ts'
 
 /** Returns the next bytes, or undefined at the end. */
 export interface ByteSource {
@@ -134,7 +133,7 @@ export class ResponseReader {
 }
 
 function decodeLine(parts: readonly Uint8Array[]): string {
-  const bytes = parts.length === 1 ? (parts[0] ?? new Uint8Array(0)) : concat(parts)
+  const bytes = parts.length === 1 ? (parts[0] ?? new Uint8Array(0)) : Buffer.concat(parts)
   const text = decoder.decode(bytes)
   return text.endsWith('\r') ? text.slice(0, -1) : text
 }

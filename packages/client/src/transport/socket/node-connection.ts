@@ -94,6 +94,7 @@ async function opened(
       socket.once('error', reject)
       socket.once('close', () => reject(new Error('connection closed')))
     })
+    signal?.throwIfAborted()
   } catch (error) {
     socket.destroy()
     throw error

@@ -1,4 +1,3 @@
-import { concat } from './concat.ts'
 import type { Connection } from './connection.ts'
 
 const encoder = new TextEncoder()
@@ -13,7 +12,7 @@ export async function sendChunked(connection: Connection, body: AsyncIterable<Ui
   for await (const chunk of body) {
     if (chunk.length === 0) continue
     const parts = [encoder.encode(`${chunk.length.toString(16)}\r\n`), chunk, LINE_END]
-    for (const bytes of chunk.length < LARGE ? [concat(parts)] : parts) {
+    for (const bytes of chunk.length < LARGE ? [Buffer.concat(parts)] : parts) {
       if (!(await connection.write(bytes))) return
     }
   }

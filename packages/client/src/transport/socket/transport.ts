@@ -2,7 +2,6 @@ import { authority, originOf } from '../../endpoint.ts'
 import type { Endpoint } from '../../endpoint.ts'
 import { requestFailed } from '../failure.ts'
 import type { Transport, TransportRequest, TransportResponse } from '../interface.ts'
-import { openConnection } from './connect.ts'
 import type { Connection } from './connection.ts'
 import { exchange } from './exchange.ts'
 import { openNodeConnection, secure } from './node-connection.ts'
@@ -51,8 +50,8 @@ export class SocketTransport implements Transport {
 
   async #open(signal: AbortSignal | undefined): Promise<Connection> {
     const proxy = this.#proxy
-    if (proxy === undefined) return openConnection(this.#endpoint, this.#trust, signal)
-    if (this.#endpoint.scheme === 'http') return openConnection(proxy.endpoint, this.#trust, signal)
+    if (proxy === undefined) return openNodeConnection(this.#endpoint, this.#trust, signal)
+    if (this.#endpoint.scheme === 'http') return openNodeConnection(proxy.endpoint, this.#trust, signal)
     const outer = await openNodeConnection(proxy.endpoint, this.#trust, signal)
     try {
       await openTunnel(outer, this.#endpoint, proxy)

@@ -6,7 +6,7 @@ import { SHARED_ENV } from '../../../../cli-kit/test-suites/environment.ts'
 
 const root = join(import.meta.dirname, '../../../../..')
 
-// The release form of ctl runs on Bun, where the transport has sockets of its own; Bun's test runner reads the suite as is.
+// The release form of ctl runs on Bun, whose test runner reads the suite as is.
 needs('bun').it('keeps the contract of transports on Bun', () => {
   const suite = join(import.meta.dirname, 'transport.test.ts')
   const { status, stderr } = spawnSync(pathOf('bun'), ['test', '--conditions=@ipfs-cluster/source', suite], {
