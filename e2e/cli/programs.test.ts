@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { copyFileSync, globSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { chmodSync, copyFileSync, globSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { needs } from '../../scripts/jest/needs.ts'
 import { temporaryFolder } from '../harness/folder.ts'
@@ -59,8 +59,8 @@ describe.each(PROGRAMS)('%s in node_modules/.bin', (name) => {
 })
 
 /** Runs a program as a user without an entry in `/etc/passwd` and without HOME, as in containers. */
-async function runWithoutHome(path: string, args: readonly string[]): Promise<Outcome> {
-  return runProgram(path, args, process.getuid?.() === 0 ? { uid: 54321 } : {})
+async function runWithoutHome(path: string, args: readonly string[], env = {}): Promise<Outcome> {
+  return runProgram(path, args, { env, ...(process.getuid?.() === 0 && { uid: 54321 }) })
 }
 
 it('service runs for a user without an entry in /etc/passwd', async () => {
@@ -78,6 +78,15 @@ it('ctl runs commands for a user without a home folder', async () => {
 it('ctl does not take the placeholder of HOME for a home folder', async () => {
   const outcome = await runWithoutHome(join(OUR_BINS, 'ipfs-cluster-ctl'), ['config', 'set', 'timeout', '5'])
   expect(outcome).toMatchObject({ code: 1, stderr: expect.stringContaining('set HOME or XDG_CONFIG_HOME') })
+})
+
+it.each(['executable', 'node'])('ctl as %s keeps defaults in XDG_CONFIG_HOME for such a user', async (form) => {
+  using folder = temporaryFolder()
+  chmodSync(folder.path, 0o777)
+  const launcher = join(import.meta.dirname, '../../packages/ctl/bin/ipfs-cluster-ctl')
+  const env = { XDG_CONFIG_HOME: folder.path, IPFS_CLUSTER_CTL_FORM: form }
+  expect(await runWithoutHome(launcher, ['config', 'set', 'timeout', '5'], env)).toMatchObject({ code: 0, stderr: '' })
+  expect(await runWithoutHome(launcher, ['config', 'ls'], env)).toEqual({ code: 0, stdout: 'timeout=5\n', stderr: '' })
 })
 
 it('follow runs commands for a user without a home folder', async () => {

@@ -1,17 +1,14 @@
-import { basename, dirname } from 'node:path'
-import type Conf from 'conf'
 import { ExitError, parseGo, UsageError } from '@ipfs-cluster/cli-kit'
 import type { CommandContext } from '@ipfs-cluster/cli-kit'
 import { globals } from './globals.ts'
 import type { Globals } from './globals.ts'
 import { readSettings } from './session.ts'
 import { explainSystemError } from './system-error.ts'
-import { defaultsFile, readDefaults } from './user-defaults.ts'
+import { defaultsFile, openDefaults, readDefaults } from './user-defaults.ts'
+import type { Defaults } from './user-defaults.ts'
 
 /** Options with credentials. */
 export const SECRETS: readonly string[] = ['basic-auth', 'secret']
-
-type Config = Conf<Record<string, string>>
 
 /**
  * The user's defaults by the first name of the option.
@@ -23,19 +20,15 @@ export async function savedDefaults(context: CommandContext<Globals>): Promise<R
 }
 
 /**
- * Changes the user's defaults. Only the user can read the file, since it may contain credentials.
+ * Changes the user's defaults.
  *
  * @throws ExitError if there is no place for the file, or it cannot be read or written
  */
 export async function changeDefaults(
   context: CommandContext<Globals>,
-  change: (config: Config) => void
+  change: (config: Defaults) => void
 ): Promise<void> {
-  const { default: Conf } = await import('conf')
-  await withFile(context, (path) => {
-    const place = { cwd: dirname(path), configName: basename(path, '.json') }
-    change(new Conf({ ...place, configFileMode: 0o600, accessPropertiesByDotNotation: false }))
-  })
+  await withFile(context, async (path) => change(await openDefaults(path)))
 }
 
 /** Explains errors of the system. */

@@ -1,5 +1,12 @@
+import { existsSync } from 'node:fs'
+import { basename, dirname } from 'node:path'
+import type Conf from 'conf'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { FlagDefaults, Io } from '@ipfs-cluster/cli-kit'
+import { importWithHome } from '@ipfs-cluster/cli-kit/home'
+
+/** The user's defaults by the first name of the option. */
+export type Defaults = Conf<Record<string, string>>
 
 /** File with the user's defaults of the global options; undefined for a user without a home. */
 export function defaultsFile({ env }: Pick<Io, 'env'>): string | undefined {
@@ -24,34 +31,44 @@ export async function userDefaults(io: Pick<Io, 'env'>): Promise<FlagDefaults> {
 }
 
 /**
- * Reads the file that `config set` writes with conf. Loading conf would take longer than most runs of this program.
+ * Reads the user's defaults. Loads conf only if the file exists, since that adds to the startup time.
  *
- * @returns texts by the first name of the option; none if there is no file
  * @throws ExitError if the file is not a JSON object; the error of the system if it cannot be read
  */
 export async function readDefaults(path: string): Promise<Record<string, string>> {
-  const { readFileSync } = await import('node:fs')
-  let text
-  try {
-    text = readFileSync(path, 'utf8')
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return {}
-    throw error
-  }
-  return text === '' ? {} : parseTexts(text, path)
+  if (!existsSync(path)) return {}
+  return Object.fromEntries(
+    [...(await openDefaults(path))].map(([key, value]: [string, unknown]) => [key, String(value)])
+  )
 }
 
-function parseTexts(text: string, path: string): Record<string, string> {
+/**
+ * Opens the file of the defaults. Only the user can read it, since it may contain credentials.
+ *
+ * @throws ExitError if the file is not a JSON object; the error of the system if it cannot be read
+ */
+export async function openDefaults(path: string): Promise<Defaults> {
+  const { default: Conf } = await importWithHome(async () => import('conf'))
   try {
-    const document: unknown = JSON.parse(text)
-    if (typeof document !== 'object' || document === null || Array.isArray(document))
-      throw new Error('it is not a JSON object')
-    return Object.fromEntries(Object.entries(document).map(([key, value]) => [key, String(value)]))
+    return new Conf({
+      cwd: dirname(path),
+      configName: basename(path, '.json'),
+      configFileMode: 0o600,
+      accessPropertiesByDotNotation: false,
+      deserialize: parseObject
+    })
   } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== undefined) throw error
     // A syntax error quotes the file, which may contain a password.
-    throw ExitError.during(
-      `reading ${path}: correct or remove it`,
-      error instanceof SyntaxError ? 'invalid JSON' : error
-    )
+    const reason = error instanceof SyntaxError ? 'invalid JSON' : error
+    throw ExitError.during(`reading ${path}: correct or remove it`, reason)
   }
+}
+
+/** conf would treat other JSON values as an empty file, and ctl would silently contact the default host. */
+function parseObject(text: string): Record<string, string> {
+  const document: unknown = JSON.parse(text || '{}')
+  if (typeof document !== 'object' || document === null || Array.isArray(document))
+    throw new Error('it is not a JSON object')
+  return document as Record<string, string>
 }

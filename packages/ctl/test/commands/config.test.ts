@@ -2,9 +2,6 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
-import Conf from 'conf'
-import fc from 'fast-check'
-import { readDefaults } from '../../src/user-defaults.ts'
 import { cannedPeer } from '../canned-peer.ts'
 import { run } from '../run.ts'
 
@@ -33,16 +30,12 @@ describe('defaults of the global options', () => {
     })
   })
 
-  it('are read as conf reads them', async () => {
-    const conf = new Conf<Record<string, string>>({ cwd: HOME, configName: 'written-by-conf' })
-    const texts = fc.dictionary(fc.constantFrom('host', 'secret', 'basic-auth'), fc.string({ unit: 'binary' }))
-    await fc.assert(
-      fc.asyncProperty(texts, async (written) => {
-        conf.store = written
-        expect(await readDefaults(conf.path)).toEqual({ ...conf.store })
-      })
-    )
-    expect(await readDefaults(join(HOME, 'missing.json'))).toEqual({})
+  it('are empty without a file, and in an empty file', async () => {
+    expect(await config('ls')).toEqual({ status: 0, stdout: '', stderr: '' })
+    expect(readdirSync(HOME)).toEqual([])
+    await config('set', 'timeout', '5')
+    writeFileSync(join(HOME, '.config/ipfs-cluster-ctl/config.json'), '')
+    expect(await config('ls')).toEqual({ status: 0, stdout: '', stderr: '' })
   })
 
   it('are readable by the user only, and listed without credentials', async () => {
