@@ -25,8 +25,6 @@ import { erasure } from './scenarios/erasure.ts'
 import { gets } from './scenarios/gets.ts'
 import { idle } from './scenarios/idle.ts'
 import { joining } from './scenarios/join.ts'
-import { pauses } from './scenarios/pauses.ts'
-import { pinParts } from './scenarios/pin-parts.ts'
 import { neighbours } from './scenarios/neighbours.ts'
 import { pins } from './scenarios/pins.ts'
 import { queue } from './scenarios/queue.ts'
@@ -42,8 +40,6 @@ const SCENARIOS: readonly Scenario[] = [
   idle,
   neighbours,
   pins,
-  pinParts,
-  pauses,
   calls,
   changes,
   churn,

@@ -20,9 +20,8 @@ export interface Row {
 
 export function rowsOf(scenario: string, runs: readonly Run[]): Row[] {
   return (runs[0]?.ours ?? []).map((figure) => {
-    const compared = figure.floorOf ?? figure.name
     const ours = runs.flatMap((run) => run.ours.find(({ name }) => name === figure.name) ?? [])
-    const theirs = runs.flatMap((run) => run.theirs.find(({ name }) => name === compared) ?? [])
+    const theirs = runs.flatMap((run) => run.theirs.find(({ name }) => name === figure.name) ?? [])
     const ratios = theirs.map(({ value }, i) => (ours[i]?.value ?? Number.NaN) / value)
     return { scenario, ours: withMedian(figure, ours), theirs: theirs[0] && withMedian(theirs[0], theirs), ratios }
   })

@@ -3,13 +3,11 @@ export interface Figure {
   name: string
   value: number
   unit: string
-  /** Set for a floor: the name of the figure that it is compared with. */
-  floorOf?: string
 }
 
 /** The same figure as one of a group. */
-export function withPrefix(prefix: string, { name, floorOf, ...figure }: Figure): Figure {
-  return { name: prefix + name, ...figure, ...(floorOf !== undefined && { floorOf: prefix + floorOf }) }
+export function withPrefix(prefix: string, figure: Figure): Figure {
+  return { ...figure, name: prefix + figure.name }
 }
 
 /** What is measured, and how much of it. */

@@ -1,5 +1,4 @@
 import { cidTexts } from '../lib/cids.ts'
-import { floorOf, Floors } from '../lib/floor.ts'
 import { cpuOf } from '../lib/process-cost.ts'
 import type { Figure, Scenario, ScenarioContext } from '../lib/scenario.ts'
 import { settled } from '../lib/settled.ts'
@@ -15,9 +14,8 @@ const WARM_ROUNDS = 3
 /** Paths by the name of their figure. */
 type Requests = Readonly<Record<string, (i: number) => string>>
 
-const STATUS: Requests = { 'GET /pins/{cid}': (i) => `/pins/${CIDS[i % CIDS.length] ?? ''}` }
 const REQUESTS: Requests = {
-  ...STATUS,
+  'GET /pins/{cid}': (i) => `/pins/${CIDS[i % CIDS.length] ?? ''}`,
   'GET /pins?cids= of three': () => `/pins?cids=${CIDS.slice(0, 3).join()}`,
   'GET /peers': () => '/peers',
   'GET /pins of ten': () => '/pins'
@@ -26,34 +24,23 @@ const REQUESTS: Requests = {
 /** Short requests that one peer can answer only with the others: what they cost all peers together. */
 export const calls: Scenario = {
   name: 'calls',
-  async run(context) {
-    const figures = await withPeers(3, context, measurePeers)
-    return context.hasBatches ? [...figures, ...(await measureFloor(context))] : figures
-  }
+  run: async (context) => withPeers(3, context, measurePeers)
 }
 
 async function measurePeers({ first, daemons, nodes }: MeasuredPeers, context: ScenarioContext): Promise<Figure[]> {
   await spreadPins(first, nodes, { label: 'calls', count: CIDS.length, clients: 1 })
-  return measure(first.rest, daemons, REQUESTS, context)
-}
-
-async function measureFloor(context: ScenarioContext): Promise<Figure[]> {
-  await using floors = new Floors()
-  const started = await floors.startNetwork(3)
-  for (const { ipfs } of started) ipfs.hold(CIDS)
-  return (await measure(`http://127.0.0.1:${started.at(-1)?.port}`, started, STATUS, context)).map(floorOf)
+  return measure(first.rest, daemons, context)
 }
 
 async function measure(
   origin: string,
   daemons: readonly { pid: number }[],
-  requests: Requests,
   { scale }: ScenarioContext
 ): Promise<Figure[]> {
   const count = scale === 'small' ? 20 : 200
   const measureAll = async (suffix: string): Promise<Figure[]> => {
     const figures: Figure[] = []
-    for (const [name, path] of Object.entries(requests)) {
+    for (const [name, path] of Object.entries(REQUESTS)) {
       const before = cpuOf(daemons)
       // On a connection that is kept, as programs do.
       for (let i = 0; i < count; i++) await (await fetch(origin + path(i))).arrayBuffer()

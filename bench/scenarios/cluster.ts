@@ -1,5 +1,3 @@
-import { floorOf } from '../lib/floor.ts'
-import { listFloor } from '../lib/list-floor.ts'
 import { readLines } from '../lib/load.ts'
 import { cpuOf } from '../lib/process-cost.ts'
 import type { Figure, Scenario, ScenarioContext } from '../lib/scenario.ts'
@@ -15,9 +13,7 @@ export const cluster: Scenario = {
     const figures: Figure[] = []
     for (const size of context.scale === 'large' ? [1, 3, 9] : [3])
       figures.push(...(await withPeers(size, context, measure)))
-    if (!context.hasBatches) return figures
-    const [value = 0] = await listFloor(countOf(context), 1)
-    return [...figures, floorOf({ name: 'GET /pins of 3 peers', value, unit: 'lines/s' })]
+    return figures
   }
 }
 

@@ -68,6 +68,6 @@ async function compare(
   }
   return [
     { name, value: median(ours), unit: 'ms' },
-    { name: `${name}, by ipfs get`, value: median(kubos), unit: 'ms', floorOf: name }
+    { name: `${name}, by ipfs get`, value: median(kubos), unit: 'ms' }
   ]
 }

@@ -1,5 +1,4 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { floorOf, Floors } from '../lib/floor.ts'
 import { Neighbours } from '../lib/neighbours.ts'
 import { cpuSeconds } from '../lib/process-cost.ts'
 import type { Figure, Scenario } from '../lib/scenario.ts'
@@ -37,15 +36,12 @@ export const neighbours: Scenario = {
         ? [early]
         : [early, await atRest(pids, `of one of ${peers} peers, after two minutes`, WARMING)]
     }
-    const figures = [
+    return [
       ...(await withPeers(peers, context, ({ daemons }) => amongPeers(daemons))),
       ...(await withPeers(1, context, async ({ first }) => {
         await using _ = await Neighbours.join(first, simulated)
         return [await atRest([first.daemon.pid], `with ${simulated} simulated neighbours`)]
       }))
     ]
-    if (!context.hasBatches) return figures
-    await using floors = new Floors()
-    return [...figures, ...(await amongPeers(await floors.startNetwork(peers))).map(floorOf)]
   }
 }

@@ -1,10 +1,7 @@
 import { request } from 'node:http'
-import { join } from 'node:path'
-import { temporaryFolder } from '../../e2e/harness/folder.ts'
 import type { MockIpfs } from '../../e2e/harness/mock-ipfs.ts'
 import type { Peer } from '../../e2e/harness/peer.ts'
 import { cidTexts } from '../lib/cids.ts'
-import { floorOf, Floors } from '../lib/floor.ts'
 import { sendAll } from '../lib/load.ts'
 import type { Load } from '../lib/load.ts'
 import { onePeer } from '../lib/one-peer.ts'
@@ -30,11 +27,7 @@ async function measure(peer: Peer, { scale, hasBatches }: ScenarioContext, { ipf
     ...(await lone(peer.restPort, peer.daemon.pid, Math.ceil(count / 10))),
     { name: 'memory of the peer', value: memory(peer.daemon.pid), unit: 'MiB' }
   ]
-  if (!hasBatches) return figures
-  figures.push(await batch(peer, count))
-  // A peer that is still pinning would take a core from the floor.
-  await peer.stop()
-  return [...figures, ...(await floor(count))]
+  return hasBatches ? [...figures, await batch(peer, count)] : figures
 }
 
 async function flood(port: number, pid: number, ipfs: MockIpfs, count: number): Promise<Figure[]> {
@@ -64,16 +57,6 @@ async function lone(port: number, pid: number, count: number): Promise<Figure[]>
     { name: 'pins/s, 1 client', value: perSecond, unit: '1/s' },
     { name: 'CPU of the peer for a pin, 1 client', value: ((cpuSeconds(pid) - before) * 1000) / count, unit: 'ms' }
   ]
-}
-
-/** The same requests to a program that only syncs a record, and calls the IPFS node. */
-async function floor(count: number): Promise<Figure[]> {
-  using folder = temporaryFolder()
-  await using floors = new Floors()
-  const { port, pid, ipfs } = await floors.start('pin-parts', [join(folder.path, 'records'), 'sync', 'ipfs'])
-  const many = await flood(port, pid, ipfs, count)
-  await settled({ pid })
-  return [...many, ...(await lone(port, pid, Math.ceil(count / 10)))].map(floorOf)
 }
 
 function pin(port: number, label: string, count: number, clients: number): Promise<Load> {

@@ -1,8 +1,6 @@
 import { join } from 'node:path'
 import type { Peer } from '../../e2e/harness/peer.ts'
-import { cidTexts } from '../lib/cids.ts'
 import { sizeOf } from '../lib/disk.ts'
-import { floorOf, Floors, timeFloor } from '../lib/floor.ts'
 import type { ImportedPeer } from '../lib/imported-peer.ts'
 import { importedPeer, timeService } from '../lib/imported-peer.ts'
 import { readLines } from '../lib/load.ts'
@@ -12,9 +10,6 @@ import { rested, settled } from '../lib/settled.ts'
 
 const SIZES = { small: [2000], full: [20_000, 200_000], large: [1000, 20_000, 200_000, 1_000_000] }
 const MIB = 1 << 20
-
-/** The floor of an import holds all entries in memory. */
-const MAX_FLOOR_PINS = 200_000
 
 /** A large pinset: imported, started with, listed, exported. All of it is pinned on the IPFS node of the peer. */
 export const state: Scenario = importedPeer({ name: 'state', sizes: SIZES, isHeld: true, measure })
@@ -40,25 +35,7 @@ async function measure(
   figures.push({ name: 'disk', value: sizeOf(join(folder, 'peer')) / MIB, unit: 'MiB' })
   const exported = await timeService(peer, ['state', 'export', '-f', join(folder, 'out.json')])
   figures.push({ name: 'export', value: count / exported, unit: '1/s' })
-  return hasPages && count <= MAX_FLOOR_PINS ? [...figures, ...(await measureFloors(folder, count))] : figures
-}
-
-async function measureFloors(folder: string, count: number): Promise<Figure[]> {
-  const datastore = join(folder, 'peer', 'leveldb')
-  const figures: Figure[] = []
-  for (const name of ['export', 'import']) {
-    const seconds = await timeFloor('store-floor', [name, datastore, join(folder, name)])
-    figures.push({ name, value: count / seconds, unit: '1/s' })
-  }
-  await using floors = new Floors()
-  const { port, ipfs } = await floors.start('pages-floor', [datastore])
-  ipfs.hold(cidTexts('state', count))
-  for (const path of ['/allocations', '/pins?local=true']) {
-    const { lines, last } = await readLines(port, path)
-    if (lines !== count) throw new Error(`the floor of ${path} has ${lines} lines`)
-    figures.push({ name: `GET ${path}`, value: count / (last / 1000), unit: 'lines/s' })
-  }
-  return figures.map(floorOf)
+  return figures
 }
 
 async function measureLists(peer: Peer, count: number, hasPages: boolean): Promise<Figure[]> {

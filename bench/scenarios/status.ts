@@ -10,8 +10,6 @@ import { startMockIpfs } from '../../e2e/harness/mock-ipfs.ts'
 import type { Peer } from '../../e2e/harness/peer.ts'
 import { cidTexts } from '../lib/cids.ts'
 import { exportLines } from '../lib/export-lines.ts'
-import { floorOf } from '../lib/floor.ts'
-import { listFloor } from '../lib/list-floor.ts'
 import { readLines } from '../lib/load.ts'
 import { cpuSeconds, peakMemory } from '../lib/process-cost.ts'
 import { withPrefix } from '../lib/scenario.ts'
@@ -20,9 +18,6 @@ import { settled } from '../lib/settled.ts'
 import { median } from '../lib/statistics.ts'
 
 const PINS = { small: [500], full: [1000, 20_000], large: [1000, 20_000, 200_000] }
-
-/** The floor holds a whole list in memory. */
-const MAX_FLOOR_PINS = 20_000
 
 /** Milliseconds for which a peer is watched that does nothing. */
 const REST = 5000
@@ -37,10 +32,6 @@ export const status: Scenario = {
     const figures: Figure[] = []
     for (const [size, count] of casesOf(context)) {
       const measured = await withPeers(size, count, context)
-      if (context.hasBatches && size === 3 && count <= MAX_FLOOR_PINS) {
-        const value = median((await listFloor(count, 1 + ROUNDS)).slice(1))
-        measured.push(floorOf({ name: 'GET /pins', value, unit: 'lines/s' }))
-      }
       figures.push(...measured.map((figure) => withPrefix(`${count} pins on ${size} peers: `, figure)))
     }
     return figures

@@ -29,14 +29,14 @@ it('scenarios of the bench give figures', async () => {
   }
 }, 300_000)
 
-it('the bench gives the median of several runs, and compares floors with the figure that they are for', async () => {
+it('the bench gives the median of several runs, and compares figures of the same name', async () => {
   using folder = temporaryFolder()
   const file = join(folder.path, 'results.json')
   const args = ['--runs', '2', '--against', `${OUR_BINS}/.`, '--json', file, 'ctl-start']
   expect((await runProgram(process.execPath, [...NODE_ARGS, ...args])).code).toBe(0)
   const { rows } = JSON.parse(readFileSync(file, 'utf8')) as Results
   for (const { ours, theirs, ratios } of rows) {
-    expect(theirs?.name).toBe(ours.name.replace(', floor', ''))
+    expect(theirs?.name).toBe(ours.name)
     expect(ratios).toHaveLength(2)
   }
 }, 300_000)
