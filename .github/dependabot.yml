@@ -1,7 +1,7 @@
 version: 2
 updates:
   - package-ecosystem: npm
-    directory: /
+    directories: [/, /scripts/lerna]
     schedule:
       interval: weekly
     # A compromised release is usually withdrawn within days.

@@ -29,7 +29,7 @@ const { version } = JSON.parse(readFileSync(join(root, 'lerna.json'), 'utf8')) a
 const notes = releaseNotes(version)
 const repository = process.env['GITHUB_REPOSITORY']
 if (!isDryRun) {
-  if (notes === undefined) fail(`CHANGELOG.md has no section for ${version}: run npx lerna version first`)
+  if (notes === undefined) fail(`CHANGELOG.md has no section for ${version}: run npm run lerna -- version first`)
   if (repository === undefined) fail('set GITHUB_REPOSITORY to OWNER/NAME of the repository on GitHub')
   if (!git('tag', '--points-at', 'HEAD').split('\n').includes(`v${version}`))
     fail(`this commit does not have the tag v${version}`)

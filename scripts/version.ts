@@ -1,21 +1,10 @@
-/**
- * Writes the new version into the source code. Run by `lerna version` before it commits.
- */
+/** Writes the new version into the Helm chart, which is no npm package. `lerna version` runs this before it commits. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { git } from './lib/git.ts'
 import { root } from './lib/project.ts'
 
-/** Text before the version, by file. */
-const PLACES = {
-  'packages/api/src/version.ts': "const RELEASE = '",
-  'packages/ipfs-node/src/defaults.ts': "const AGENT_VERSION = 'ipfs-cluster-node/"
-}
-
 const { version } = JSON.parse(readFileSync(join(root, 'lerna.json'), 'utf8')) as { version: string }
-for (const [path, before] of Object.entries(PLACES)) {
-  const [head, tail] = readFileSync(join(root, path), 'utf8').split(before)
-  if (head === undefined || tail === undefined) throw new Error(`${path} has no ${before}`)
-  writeFileSync(join(root, path), head + before + version + tail.slice(tail.indexOf("'")))
-  git('add', path)
-}
+const chart = join(root, 'deploy/helm/ipfs-cluster/Chart.yaml')
+writeFileSync(chart, readFileSync(chart, 'utf8').replaceAll(/^(version|appVersion): .*$/gm, `$1: ${version}`))
+git('add', chart)

@@ -1,9 +1,11 @@
+import manifest from '../package.json' with { type: 'json' }
+
 /** Version of Kubo whose RPC API is implemented. Clients use it to detect features. */
 export const KUBO_VERSION = '0.40.0'
 /** Version of Kubo's repo format that the RPC API reports. */
 export const REPO_VERSION = '18'
 /** Agent version, as reported by identify and the RPC API. */
-export const AGENT_VERSION = 'ipfs-cluster-node/0.1.0'
+export const AGENT_VERSION = `ipfs-cluster-node/${manifest.version}`
 
 /** Address of the RPC API. On loopback, as it gives full control of the node. */
 export const DEFAULT_API = '/ip4/127.0.0.1/tcp/5001'
