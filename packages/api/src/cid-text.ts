@@ -1,5 +1,5 @@
 import type { CID } from 'multiformats/cid'
-import { decodeBase32, encodeBase32 } from './encoding/base32.ts'
+import { encodeBase32 } from './encoding/base32.ts'
 import { decodeBase58, encodeBase58 } from './encoding/base58.ts'
 import { decodeMultibase } from './encoding/multibase.ts'
 import { ClusterError } from './errors.ts'
@@ -31,23 +31,6 @@ export function cidTextToBytes(text: string): Uint8Array {
   }
   if (bytes === undefined) throw badCid('selected encoding not supported')
   return bytes
-}
-
-/**
- * Fast path of `cidTextToBytes` for the forms that nearly all CIDs have: version 0, or version 1 in base32 with one-byte
- * codes.
- *
- * @returns undefined for any other text, which may still be a CID
- */
-export function commonCidTextToBytes(text: string): Uint8Array | undefined {
-  const isV0 = isCidV0Text(text)
-  if (!isV0 && !text.startsWith('b')) return undefined
-  try {
-    const bytes = isV0 ? decodeBase58(text) : decodeBase32(text, 1)
-    return (isV0 ? isCidV0(bytes) : isCommonCidV1(bytes)) ? bytes : undefined
-  } catch {
-    return undefined
-  }
 }
 
 /** True if the bytes are a CIDv1 whose codes and length take one byte each, as in nearly all CIDs. */

@@ -17,7 +17,7 @@ export const ERRORS = {
   },
   ERR_NO_ROUTE: {
     status: 404,
-    next: 'This peer does not offer it: it runs the Go release, or an older one of this program. Ask another peer with `--host`.'
+    next: 'This peer does not offer it: it may run the Go release. Select another peer with `--host`.'
   },
   ERR_BAD_PATH: { status: 400, next: 'Give a path such as `/ipfs/bafy.../folder/file` or `/ipns/name`.' },
   ERR_BAD_PIN: {

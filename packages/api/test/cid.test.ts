@@ -10,7 +10,6 @@ import {
   cidBytesToText,
   cidFromBytes,
   cidToText,
-  commonCidTextToBytes,
   isDefined,
   parseCid,
   tryParseCid,
@@ -47,38 +46,6 @@ describe('CIDs', () => {
         }
       })
     )
-  })
-
-  it('are the same from the fast path and the general parser', () => {
-    const anyText = fc.oneof(
-      cids.map(String),
-      cids.map((cid) => String(cid).slice(0, -1)),
-      cids.map((cid) => String(cid).toUpperCase()),
-      fc.uint8Array({ maxLength: 40 }).map((bytes) => cidBytesToText(bytes)),
-      fc.string()
-    )
-    fc.assert(
-      fc.property(anyText, (text) => {
-        const bytes = commonCidTextToBytes(text)
-        if (bytes !== undefined) expect(bytes).toEqual(parseCid(text).bytes)
-      })
-    )
-    const { bytes } = parseCid(TEXT)
-    expect(commonCidTextToBytes(TEXT)).toEqual(bytes)
-    const v0 = 'QmYwAPJzv5CZsnA625s3Xf2nemtYgPpHdWEz79ojWKPbdG'
-    expect(commonCidTextToBytes(v0)).toEqual(parseCid(v0).bytes)
-    for (const other of [
-      '',
-      'b',
-      `Qm${'z'.repeat(44)}`,
-      `Qm${'0'.repeat(44)}`,
-      TEXT.slice(0, -1),
-      `${TEXT}a`,
-      TEXT.toUpperCase(),
-      `b!${TEXT.slice(2)}`
-    ]) {
-      expect(commonCidTextToBytes(other)).toBeUndefined()
-    }
   })
 
   it('are parsed in other bases', () => {

@@ -23,8 +23,6 @@ export const EXTENSIONS = {
     Holdings: unary(msgpack.empty, holdingsMsgpack, 'trusted', { maxReplyBytes: MAX_HOLDINGS_REPLY }),
     /** The argument is one CID, or empty for all retained content. */
     Release: unary(msgpack.list(msgpack.cid), msgpack.int, 'trusted'),
-    /** What `Select` replaced. Older peers call it. */
-    List: streaming(msgpack.int, listingMessage, 'trusted'),
     Select: streaming(listingQuery, listingMessage, 'trusted')
   }),
   Shards: defineService('Shards', {

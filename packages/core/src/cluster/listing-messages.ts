@@ -24,7 +24,7 @@ export interface ListingMessage extends Pick<StatusSource, 'peername' | 'ipfsPee
   times: Uint8Array
   /** Status of each settled pin: a byte, the index in {@link STATUSES}. */
   statuses: Uint8Array
-  /** Pins with details. Older peers send all pins here. */
+  /** Pins with details: for each, a header, the key and a msgpack `PinInfo`. */
   pins: Uint8Array
 }
 
@@ -48,7 +48,7 @@ export const listingMessage: msgpack.MsgpackCodec<ListingMessage> = struct<Listi
 
 /** Statuses of settled pins, indexed by their byte. */
 const STATUSES: readonly TrackerStatus[] = ['pinned', 'unexpectedly_unpinned', 'remote', 'sharded']
-/** Byte of a pin that is sent as a msgpack `PinInfo`. Older peers send the stored form of a settled pin, with its status. */
+/** Status byte of a pin that is sent as a msgpack `PinInfo`. */
 const DETAILED = 0xff
 
 /** Length of the header of a pin: its status, then the lengths of key and value in four bytes each. */
@@ -145,7 +145,7 @@ function tryEncodePin(pin: PeerPin): Uint8Array[] {
 }
 
 function decodePins(peer: PeerId, { pins, ...columns }: Pins, settled: ReturnType<typeof settledStatuses>): PeerPin[] {
-  const rows = decodeRows(peer, pins, settled)
+  const rows = decodeRows(peer, pins)
   if (columns.keys === '') return rows
   const settledPins = decodeColumns(columns, settled)
   if (rows.length === 0) return settledPins
@@ -167,11 +167,7 @@ function decodeColumns(
   return pins
 }
 
-function decodeRows(
-  peer: PeerId,
-  { buffer, byteOffset, byteLength }: Uint8Array,
-  settled: ReturnType<typeof settledStatuses>
-): PeerPin[] {
+function decodeRows(peer: PeerId, { buffer, byteOffset, byteLength }: Uint8Array): PeerPin[] {
   const bytes = Buffer.from(buffer, byteOffset, byteLength)
   const pins: PeerPin[] = []
   for (let at = 0; at < bytes.length;) {
@@ -183,13 +179,9 @@ function decodeRows(
     const key = bytes.toString('latin1', at + HEADER, keyEnd)
     const value = bytes.subarray(keyEnd, end)
     const isPin = isKeyOfPin(key)
-    if (status === DETAILED) {
-      const info = msgpack.decodeMsgpack(msgpack.pinInfoMsgpack, value)
-      if (isPin) pins.push(detailedPin(key, { ...info, cid: pinKeyToCid(key), peer }))
-    } else {
-      const peers = settled(statusAt(status))
-      if (isPin) pins.push({ key, value, peers })
-    }
+    if (status !== DETAILED) throw malformed(`invalid status ${status}`)
+    const info = msgpack.decodeMsgpack(msgpack.pinInfoMsgpack, value)
+    if (isPin) pins.push(detailedPin(key, { ...info, cid: pinKeyToCid(key), peer }))
     at = end
   }
   return pins

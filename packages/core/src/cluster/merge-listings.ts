@@ -180,13 +180,12 @@ class Merger {
 
   /** The status on an untrusted member, whatever its version of the pin is. */
   #claimOf({ peers: [status] }: PeerPin): PeerStatus {
-    const settled = 'source' in status ? status : status.settled
-    if (settled === undefined) return status.info === undefined ? status : { info: claimedStatus(status.info) }
-    let claim = this.#claims.get(settled)
+    if (status.info !== undefined) return { info: claimedStatus(status.info) }
+    let claim = this.#claims.get(status)
     if (claim === undefined) {
-      const { source } = settled
+      const { source } = status
       const bounded = { peername: clip(source.peername), ipfsPeerAddresses: clipAddresses(source.ipfsPeerAddresses) }
-      this.#claims.set(settled, (claim = { source: { ...source, ...bounded }, status: settled.status }))
+      this.#claims.set(status, (claim = { source: { ...source, ...bounded }, status: status.status }))
     }
     return claim
   }
@@ -226,18 +225,13 @@ class Merger {
 
 /** Status of a pin on the peer that listed it, for a {@link ListedPin} with this value. */
 function statusBeside(pin: PeerPin, value: EncodedPin | undefined): PeerStatus | UnsentPin {
-  const isSettledAt = (time: number | undefined): boolean => value !== undefined && time === secondsOf(value)
   if (pin.value !== undefined) {
     const status = pin.peers[0]
     return value !== undefined && isSame(pin.value, value) ? status : { ...status, value: pin.value }
   }
-  if ('pinnedAt' in pin) {
-    const settled = pin.peers[0]
-    return isSettledAt(pin.pinnedAt) ? settled : new UnsentPin(settled, pin.pinnedAt)
-  }
-  const status = pin.peers[0]
-  const { settled, settledAt } = status
-  return settled !== undefined && isSettledAt(settledAt) ? settled : status
+  if (!('pinnedAt' in pin)) return pin.peers[0]
+  const settled = pin.peers[0]
+  return value !== undefined && pin.pinnedAt === secondsOf(value) ? settled : new UnsentPin(settled, pin.pinnedAt)
 }
 
 /** Pins in different encodings are compared by their times, which are all that a status shows of another version. */

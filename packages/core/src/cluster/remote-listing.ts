@@ -1,15 +1,14 @@
-import { ClusterError, compareText, matchesFilter, TrackerStatusBits } from '@ipfs-cluster/api'
+import { compareText, matchesFilter, TrackerStatusBits } from '@ipfs-cluster/api'
 import type { PeerId, StatusFilter } from '@ipfs-cluster/api'
 import type { RpcClient } from '@ipfs-cluster/gorpc'
 import { mapAhead } from '@ipfs-cluster/utils'
 import type { AbortOptions } from '@ipfs-cluster/utils'
-import { pinKeyToCid } from '../codec/index.ts'
+import { pinKey, pinKeyToCid } from '../codec/index.ts'
 import type { ListPinsOptions, PeerPin } from '../pintracker/index.ts'
 import { detailedPin, infoOf } from '../pintracker/index.ts'
 import { listsPinset } from '../pintracker/status.ts'
 import { SERVICES } from '../rpc/services.ts'
 import { EXTENSIONS } from './extensions.ts'
-import { decodeGoListing, STATUS_ALL } from './go-listing.ts'
 import { decodeListing } from './listing-messages.ts'
 
 type Batches = AsyncIterable<readonly PeerPin[]>
@@ -34,26 +33,24 @@ export async function* listRemote(
   { keys, withPins = false, signal }: ListPinsOptions
 ): AsyncGenerator<readonly PeerPin[], void, undefined> {
   if (keys?.length === 0) return
-  const { peer, rpc, extensions } = components
+  const { peer, extensions } = components
   const options = signal === undefined ? {} : { signal }
   if (extensions !== undefined) {
-    try {
-      const query = { filter, keys: keys ?? [], withPins }
-      yield* decodeListing(peer, extensions.stream(peer, EXTENSIONS.PinTracker.Select, [query], options))
-      return
-    } catch (err) {
-      // Older peers do not know that method. They say so before any pin.
-      if (!(err instanceof ClusterError) || err.code !== 'ERR_RPC_SERVER') throw err
-    }
+    const query = { filter, keys: keys ?? [], withPins }
+    yield* decodeListing(peer, extensions.stream(peer, EXTENSIONS.PinTracker.Select, [query], options))
+  } else if (keys !== undefined) yield* listOneByOne(components, filter, keys, options)
+  else yield* listSorted((each) => listAll(components, each, options), filter)
+}
+
+/** Lists the pins of a Go peer. They are attributed to the peer of the connection, whichever peer they name. */
+async function* listAll(
+  { peer, rpc }: RemoteListingComponents,
+  filter: StatusFilter,
+  options: AbortOptions
+): AsyncGenerator<readonly PeerPin[], void, undefined> {
+  for await (const infos of rpc.streamBatches(peer, SERVICES.PinTracker.StatusAll, [filter], options)) {
+    yield infos.map((info) => detailedPin(pinKey(info.cid), { ...info, peer }))
   }
-  if (keys !== undefined) yield* listOneByOne(components, filter, keys, options)
-  else if (extensions === undefined)
-    yield* listSorted((each) => decodeGoListing(peer, rpc.streamBatches(peer, STATUS_ALL, [each], options)), filter)
-  else
-    yield* listSorted(
-      (each) => decodeListing(peer, extensions.stream(peer, EXTENSIONS.PinTracker.List, [each], options)),
-      filter
-    )
 }
 
 /** Requests the status of each pin by itself. */
@@ -77,8 +74,8 @@ async function* listOneByOne(
 }
 
 /**
- * Go peers, and older ones of this implementation, list operations in no order. A few are sorted here. A peer with many
- * is asked for its pinset, which is sorted, but from a Go peer lacks unpins of CIDs that are not in it any more.
+ * Go peers list operations in no order. A few are sorted here. A peer with many is asked for its pinset, which is sorted,
+ * but lacks unpins of CIDs that are not in it any more.
  *
  * @param list - lists the pins that match a filter
  */

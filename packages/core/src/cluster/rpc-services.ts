@@ -52,9 +52,6 @@ export function extensionServices(
     serve(EXTENSIONS.PinTracker, {
       Holdings: (_, { signal }) => local.holdings({ signal }),
       Release: ([cid], { signal }) => local.release(cid, { signal }),
-      async *List(filters, { signal }) {
-        yield* encodeListing(local.list((await first(filters)) ?? ALL_STATUSES, { signal }), true)
-      },
       async *Select(queries, { signal }) {
         const { filter = ALL_STATUSES, keys = [], withPins = false } = (await first(queries)) ?? {}
         const selected = keys.length === 0 ? {} : { keys }

@@ -1,6 +1,5 @@
 import { ClusterError, parseJSON, pinFromJSON } from '@ipfs-cluster/api'
 import type { Pin, PinType } from '@ipfs-cluster/api'
-import { retainShape } from '@ipfs-cluster/utils'
 import { keyOfCidText } from './pin-key.ts'
 
 const NUMBER = '[^,]+'
@@ -90,8 +89,6 @@ export class PinLine {
     return pinFromJSON(parseJSON(Buffer.from(this.text, 'latin1').toString()))
   }
 }
-
-retainShape(new PinLine([]))
 
 /**
  * Splits lines of pins. The result does not refer to the bytes.

@@ -83,7 +83,7 @@ function writeOptions(writer: ProtobufWriter, pin: PinFields): void {
 }
 
 /** Unix seconds; 0 for the zero time. */
-export function storedSeconds(time: Time): number {
+function storedSeconds(time: Time): number {
   return time.isZero ? 0 : time.seconds
 }
 

@@ -18,7 +18,7 @@ export function encodeMetric(metric: Metric): Uint8Array {
 }
 
 /**
- * Decodes a metric, also of old peers. Trailing bytes are ignored, as in the Go release.
+ * Decodes a metric, also of old Go peers. Trailing bytes are ignored, as in the Go release.
  *
  * @throws ClusterError `ERR_BAD_ENCODING` if it is malformed, or too long for any real peer
  */

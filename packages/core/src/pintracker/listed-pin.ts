@@ -70,10 +70,6 @@ export interface SettledStatus {
 /** Status with details of its own, usually those of an operation. */
 export interface DetailedStatus {
   readonly info: PinInfo
-  /** Set if the details say no more than that, provided that the pin has the time {@link settledAt}. */
-  readonly settled?: SettledStatus
-  /** Unix seconds. */
-  readonly settledAt?: number
 }
 
 /** Returns the settled statuses of a peer, always the same object for the same status. */

@@ -4,7 +4,6 @@ import type { AbortOptions } from '@ipfs-cluster/utils'
 import { pinKeyToCid } from '../codec/index.ts'
 import { isOutOfSpace } from '../ipfs/index.ts'
 import { MAX_LISTED_HOLDINGS } from '../pintracker/index.ts'
-import type { PeerPin } from '../pintracker/index.ts'
 import type { PinState } from '../state/index.ts'
 import { MAX_DIRECT_CHECKS } from './defaults.ts'
 import type { HoldingsSource, PeerHoldings } from './interface.ts'
@@ -39,7 +38,7 @@ export async function listGoHoldings(
   let isFull = false
   for await (const pins of source.list(0, options)) {
     for (const pin of pins) {
-      const { status, error = '' } = statusOf(pin)
+      const { status, error } = pin.peers[0].info ?? { status: pin.peers[0].status, error: '' }
       if (status.startsWith('unpin')) continue
       pinsetSize++
       if (SETTLED.has(status)) continue
@@ -61,10 +60,4 @@ export async function listGoHoldings(
     else if ((await source.status(cid, options)).status !== 'pinned') missing.push(key)
   }
   return { node: 'up', isFull, pinsetSize, missing, unverified, retained: [], unlisted, unlistedRetained: 0 }
-}
-
-/** Avoids decoding the details of settled pins. */
-function statusOf({ peers: [status] }: PeerPin): { readonly status: string; readonly error?: string } {
-  if ('source' in status) return status
-  return status.settled ?? status.info
 }

@@ -9,8 +9,6 @@ import type { StoredPin } from './interface.ts'
 import { jsonDocuments } from './json-documents.ts'
 import type { JsonDocument } from './json-documents.ts'
 import { modernPin } from './older-pin.ts'
-import { readPinLine } from './pin-line.ts'
-import type { ParsedPin } from './pin-line.ts'
 import { isPinnedEverywhere } from './pinned-everywhere.ts'
 
 /** Changes applied to imported pins. */
@@ -54,14 +52,14 @@ export async function importState(
   options: ImportOptions = {}
 ): Promise<number> {
   const overrides = overridesOf(options)
-  const prepare = ({ key, fields }: ParsedPin): ParsedPin => {
+  const prepare = ({ key, fields }: ImportedPin): ImportedPin => {
     Object.assign(fields, overrides)
     if (!isPinnedEverywhere(fields)) options.onAllocations?.(fields.allocations)
     return { key, fields }
   }
   let count = 0
   async function* pins(): AsyncGenerator<readonly StoredPin[]> {
-    for await (const documents of jsonDocuments(text, readDocument)) {
+    for await (const documents of jsonDocuments(text, parseJSON)) {
       count += documents.length
       options.onProgress?.(count)
       yield storedPins(documents, prepare)
@@ -71,15 +69,17 @@ export async function importState(
   return count
 }
 
-type Document = { readonly read: ParsedPin } | { readonly json: JsonValue }
-
-function readDocument(text: string): Document {
-  const read = readPinLine(text)
-  return read === undefined ? { json: parseJSON(text) } : { read }
+/** A parsed pin with its key in the pinset. */
+interface ImportedPin {
+  readonly key: string
+  readonly fields: PinFields
 }
 
 /** Encodes all pins into one buffer, which takes half of the time of one buffer each. */
-function storedPins(documents: readonly JsonDocument<Document>[], prepare: (pin: ParsedPin) => ParsedPin): StoredPin[] {
+function storedPins(
+  documents: readonly JsonDocument<JsonValue>[],
+  prepare: (pin: ImportedPin) => ImportedPin
+): StoredPin[] {
   const writer = new ProtobufWriter()
   const places = documents.map((document) => {
     const start = writer.length
@@ -93,11 +93,11 @@ function storedPins(documents: readonly JsonDocument<Document>[], prepare: (pin:
 /** @returns the key of the pin */
 function writeDocument(
   writer: ProtobufWriter,
-  { value, line }: JsonDocument<Document>,
-  prepare: (pin: ParsedPin) => ParsedPin
+  { value, line }: JsonDocument<JsonValue>,
+  prepare: (pin: ImportedPin) => ImportedPin
 ): string {
   try {
-    const { key, fields } = prepare('read' in value ? value.read : pinOf(value.json))
+    const { key, fields } = prepare(pinOf(value))
     writePin(writer, fields)
     return key
   } catch (cause) {
@@ -105,7 +105,7 @@ function writeDocument(
   }
 }
 
-function pinOf(json: JsonValue): ParsedPin {
+function pinOf(json: JsonValue): ImportedPin {
   const pin = pinFromJSON(modernPin(json))
   if (!isDefined(pin.cid)) throw new ClusterError('ERR_BAD_EXPORT_FILE', 'it has no cid')
   return { key: pinKey(pin.cid), fields: pinFields(pin) }

@@ -11,7 +11,7 @@ import { pinInfo } from '../../src/pintracker/status.ts'
 import { collect, IPFS_ID, PEER, testCid, testPin } from '../pintracker/fakes.ts'
 
 const SOURCE = { peerId: PEER, peername: 'näme', ipfsPeerId: IPFS_ID, ipfsPeerAddresses: ['/ip4/127.0.0.1/tcp/4001'] }
-const { reply } = EXTENSIONS.PinTracker.List
+const { reply } = EXTENSIONS.PinTracker.Select
 
 type Message = ReturnType<typeof reply.zero>
 

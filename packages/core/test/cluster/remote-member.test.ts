@@ -168,13 +168,6 @@ describe('the extension protocol', () => {
     await extensions.start()
   }
 
-  /** Replaces the server by one without the latest methods. */
-  async function serveOlder(): Promise<void> {
-    await extensions.stop()
-    const services = extensionServices(peer.cluster.local)
-    await serveExtensions(services.map((service) => service.filter(({ method }) => method.method !== 'Select')))
-  }
-
   beforeEach(async () => {
     network = new MemoryNetwork()
     await serveExtensions(extensionServices(peer.cluster.local))
@@ -223,7 +216,7 @@ describe('the extension protocol', () => {
   const statusesOf = async (each: RemoteMember, keys: readonly string[], filter = 0): Promise<[string, string][]> =>
     (await collect(each.list(filter, { keys, withPins: true }))).flat().map((pin) => [pin.key, infoOf(pin).status])
 
-  it('lists some pins, as a Go peer and an older one do', async () => {
+  it('lists some pins, as a Go peer does', async () => {
     const [one = '', two = '', five = ''] = keysOf(1, 2, 5)
     const expected = [
       [one, 'pinned'],
@@ -237,12 +230,9 @@ describe('the extension protocol', () => {
     expect(await statusesOf(extended, [])).toEqual([])
     isOffered = false
     expect(await statusesOf(extended, keys)).toEqual(expected)
-    isOffered = true
-    await serveOlder()
-    expect(await statusesOf(extended, keys)).toEqual(expected)
   })
 
-  it('lists operations sorted by key, also those of a Go peer and of an older one', async () => {
+  it('lists operations sorted by key, also those of a Go peer', async () => {
     for (let n = 0; n < 300; n++)
       peer.tracker.track(peer.consensus.state.put(testPin(testCid(Math.imul(n, 0x9e3779b1) >>> 0))))
     const filter = TrackerStatusBits.pin_queued | TrackerStatusBits.pinning
@@ -251,9 +241,6 @@ describe('the extension protocol', () => {
     expect(expected).toHaveLength(301)
     expect(expected).toEqual([...expected].sort())
     isOffered = false
-    expect(await keys()).toEqual(expected)
-    isOffered = true
-    await serveOlder()
     expect(await keys()).toEqual(expected)
   })
 

@@ -95,13 +95,6 @@ export class MsgpackReader {
     return this.#buffer.subarray(start, this.#offset)
   }
 
-  /** Consumes and returns the remaining bytes, as a view. */
-  rest(): Uint8Array {
-    const rest = this.#buffer.subarray(this.#offset)
-    this.#offset = this.#buffer.length
-    return rest
-  }
-
   /** Consumes an extension, if it is next. */
   tryExtension(): { type: number; data: Uint8Array } | undefined {
     if (this.peek() !== Kind.EXT) return undefined

@@ -163,7 +163,7 @@ export class PeerDeltaExchange implements DeltaExchange {
           for (const listener of this.#listeners) listener.onBlocks(blocks, peer)
         }
       } catch (err) {
-        // An older peer, or one with too many subscribers: its new heads come by broadcast.
+        // A peer with too many subscribers: its new heads come by broadcast.
         this.#log.debug(`could not subscribe to the blocks of ${peer}: ${messageOf(err)}`)
       }
       await delay(RESUBSCRIBE_DELAY, undefined, { signal, ref: false }).catch(() => {})

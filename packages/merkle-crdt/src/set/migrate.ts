@@ -12,7 +12,7 @@ const VERSION = 1
 const BATCH_SIZE = 500
 
 /**
- * Migrates a store of an older release to the current layout. Version 0 chose wrong values for keys whose tombstones
+ * Migrates a store of an older Go release to the current layout. Version 0 chose wrong values for keys whose tombstones
  * arrived in a certain order, so their values are chosen again.
  *
  * @throws ClusterError `ERR_DATASTORE_VERSION` if the store was written by a newer release

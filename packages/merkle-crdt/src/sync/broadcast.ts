@@ -15,7 +15,7 @@ export function encodeBroadcast(heads: readonly CID[]): Uint8Array {
 }
 
 /**
- * Decodes such a message. Old peers send the bare bytes of one CID. Heads beyond {@link MAX_WAITING_HEADS} are ignored;
+ * Decodes such a message. Old Go peers send the bare bytes of one CID. Heads beyond {@link MAX_WAITING_HEADS} are ignored;
  * they are rebroadcast.
  *
  * @throws ClusterError if it is neither, or names something other than a delta block

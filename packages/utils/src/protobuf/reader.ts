@@ -1,5 +1,4 @@
 import { ClusterError } from '@ipfs-cluster/api'
-import { retainShape } from '../retain-shape.ts'
 
 /** Wire type of a field. */
 export const WireType = { VARINT: 0, FIXED64: 1, BYTES: 2, FIXED32: 5 } as const
@@ -163,8 +162,6 @@ export class ProtobufReader {
     throw malformed('a number is longer than ten bytes')
   }
 }
-
-retainShape(new ProtobufReader(Buffer.alloc(0)))
 
 function malformed(reason: string): ClusterError {
   return new ClusterError('ERR_BAD_ENCODING', `malformed protobuf: ${reason}`)

@@ -1,5 +1,4 @@
 import { BytesBuilder } from '../bytes-builder.ts'
-import { retainShape } from '../retain-shape.ts'
 import { WireType } from './reader.ts'
 
 /**
@@ -83,5 +82,3 @@ export class ProtobufWriter {
     this.#out.varint(field * 8 + wireType)
   }
 }
-
-retainShape(new ProtobufWriter())
