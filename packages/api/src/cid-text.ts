@@ -6,7 +6,7 @@ import { ClusterError } from './errors.ts'
 
 // Kept apart from the CID class, which takes longer to load: parsing a peer ID or building a request needs only this.
 
-/** The text of a CID: base58btc for version 0, base32 for version 1. Faster than `cid.toString()`. */
+/** The text of a CID: base58btc for version 0, base32 for version 1. Unlike `cid.toString()`, it caches nothing. */
 export function cidToText(cid: CID): string {
   return cidBytesToText(cid.bytes)
 }
@@ -31,13 +31,6 @@ export function cidTextToBytes(text: string): Uint8Array {
   }
   if (bytes === undefined) throw badCid('selected encoding not supported')
   return bytes
-}
-
-/** True if the bytes are a CIDv1 whose codes and length take one byte each, as in nearly all CIDs. */
-export function isCommonCidV1(bytes: Uint8Array): boolean {
-  const isShort = (bytes[1] ?? 0x80) < 0x80 && (bytes[2] ?? 0x80) < 0x80
-  const size = bytes[3] ?? 0x80
-  return bytes[0] === 1 && isShort && size < 0x80 && bytes.length === 4 + size
 }
 
 /** True if the bytes are a CIDv0: a bare SHA-256 multihash. */

@@ -1,7 +1,6 @@
 import { base256emoji } from 'multiformats/bases/base256emoji'
 import { CID } from 'multiformats/cid'
-import * as Digest from 'multiformats/hashes/digest'
-import { badCid, cidTextToBytes, isCidV0, isCommonCidV1 } from './cid-text.ts'
+import { badCid, cidTextToBytes, isCidV0 } from './cid-text.ts'
 
 /**
  * Placeholder for a CID that a document lacks: `null` in JSON, nil in msgpack, absent in protobuf. Test for it with
@@ -21,10 +20,8 @@ export function isDefined(cid: CID): boolean {
  */
 export function cidFromBytes(bytes: Uint8Array): CID {
   const copy = new Uint8Array(bytes)
-  const common = commonCid(copy)
-  if (common !== undefined) return common
   if (copy.length === 0) throw badCid('varints malformed, could not reach the end')
-  if (copy[0] !== 1) throw badCid(`expected 1 as the cid version number, got: ${copy[0]}`)
+  if (copy[0] !== 1 && !isCidV0(copy)) throw badCid(`expected 1 as the cid version number, got: ${copy[0]}`)
   try {
     return CID.decode(copy)
   } catch (cause) {
@@ -65,15 +62,4 @@ function cidOfText(bytes: Uint8Array): CID {
   } catch (cause) {
     throw badCid(cause instanceof Error ? cause.message : 'malformed', cause)
   }
-}
-
-/** Builds CIDv0 and CIDv1 with one-byte codes, which are nearly all CIDs, without the general parser. */
-function commonCid(bytes: Uint8Array): CID | undefined {
-  if (isCidV0(bytes)) return new CID(0, 0x70, digestOf(bytes, 0), bytes)
-  return isCommonCidV1(bytes) ? new CID(1, bytes[1] ?? 0, digestOf(bytes, 2), bytes) : undefined
-}
-
-function digestOf(bytes: Uint8Array, start: number): Digest.Digest<number, number> {
-  const multihash = bytes.subarray(start)
-  return new Digest.Digest(multihash[0] ?? 0, multihash[1] ?? 0, multihash.subarray(2), multihash)
 }

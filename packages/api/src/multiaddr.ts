@@ -61,8 +61,8 @@ export interface MultiaddrPart {
 }
 
 /**
- * Parses a multiaddress. `@multiformats/multiaddr` would add its binary form to what a browser or a command-line client
- * has to load.
+ * Parses a multiaddress by the rules of Go. `@multiformats/multiaddr` rejects Go's form of a socket path,
+ * `/unix/run/api.sock`, and accepts any text as a peer ID or a host name.
  *
  * @throws ClusterError `ERR_BAD_MULTIADDR`, with the message of the Go release
  */

@@ -18,9 +18,7 @@ const SHA2_256 = 0x12
 const MAX_BYTES = 129
 
 const bytesByText = new BoundedCache<PeerId, Uint8Array>(CACHE_SIZE)
-
-/** Texts by a hash of the bytes, one slot per hash, so the size is fixed without eviction. Made on first use. */
-let textSlots: ({ bytes: Uint8Array; text: PeerId } | undefined)[] | undefined
+const textByBytes = new BoundedCache<string, PeerId>(CACHE_SIZE)
 
 /**
  * The multihash of a peer ID in any of its text forms: `12D3KooW...`, `Qm...`, or a CIDv1 such as `bafz...`. The result
@@ -42,13 +40,11 @@ export function peerIdToBytes(peer: PeerId): Uint8Array {
  * @throws ClusterError `ERR_BAD_PEER_ID` if the bytes are not a peer ID
  */
 export function peerIdFromBytes(bytes: Uint8Array): PeerId {
-  const slot = slotOf(bytes)
-  textSlots ??= new Array<undefined>(CACHE_SIZE).fill(undefined)
-  const known = textSlots[slot]
-  if (known !== undefined && sameBytes(known.bytes, bytes)) return known.text
   checkMultihash(bytes)
-  const text = encodeBase58(bytes)
-  textSlots[slot] = { bytes: new Uint8Array(bytes), text }
+  // Spreading a typed array takes several times as long, and listings convert the peers of each pin.
+  const key = Reflect.apply(String.fromCharCode, undefined, bytes) as string
+  let text = textByBytes.get(key)
+  if (text === undefined) textByBytes.set(key, (text = encodeBase58(bytes)))
   return text
 }
 
@@ -112,9 +108,7 @@ function multihashOfCid(text: string): Uint8Array {
  * multihash, and thereby text in place of bytes.
  */
 function checkMultihash(bytes: Uint8Array): void {
-  // To destructure a typed array takes Bun 0.2 ms at first, a hundredth of a run of `ipfs-cluster-ctl id`.
-  const code = bytes[0]
-  const size = bytes[1]
+  const [code, size] = bytes
   if (size === undefined) throw new ClusterError('ERR_BAD_PEER_ID', 'multihash too short. must be >= 2 bytes')
   if (bytes.length > MAX_BYTES || size !== bytes.length - 2) {
     throw new ClusterError('ERR_BAD_PEER_ID', 'multihash length inconsistent')
@@ -122,18 +116,4 @@ function checkMultihash(bytes: Uint8Array): void {
   if (code !== IDENTITY && code !== SHA2_256) {
     throw new ClusterError('ERR_BAD_PEER_ID', `hash function ${code} makes no peer ID`)
   }
-}
-
-/** FNV-1a over the tail, which is the random part of a key. */
-function slotOf(bytes: Uint8Array): number {
-  let hash = 0x811c9dc5
-  for (let i = Math.max(0, bytes.length - 6); i < bytes.length; i++)
-    hash = Math.imul(hash ^ (bytes[i] ?? 0), 0x01000193)
-  return (hash >>> 0) % CACHE_SIZE
-}
-
-function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
-  if (a.length !== b.length) return false
-  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false
-  return true
 }

@@ -62,8 +62,8 @@ describe('CIDs', () => {
     ['abc', 'invalid cid: selected encoding not supported'],
     ['QmTooShort', 'invalid cid: selected encoding not supported'],
     ['bafybeia5743r46dnk7y22e5xn66nmov7o3ci7pbn6igjxrxjwlk524o74', 'invalid cid: '],
-    ['bafybeigdyrzt5sfp7udm7hu76uh7y26nf3efuylqabf3oclgtqy55fbzdj', 'invalid cid: its last character cannot be right'],
-    ['bafybeigdyrzt5sfp7udm7hu76uh7y26nf3efuylqabf3oclgtqy55fbzd', 'invalid cid: a character is missing, or there is'],
+    ['bafybeigdyrzt5sfp7udm7hu76uh7y26nf3efuylqabf3oclgtqy55fbzdj', 'invalid cid: Unexpected end of data'],
+    ['bafybeigdyrzt5sfp7udm7hu76uh7y26nf3efuylqabf3oclgtqy55fbzd', 'invalid cid: Unexpected end of data'],
     ['🚀x', 'invalid cid: a character is not in the base256emoji alphabet'],
     ['bcaca', 'invalid cid: invalid cid: expected 1 as the cid version number, got: 16'],
     ['QmRzGhPn44cg7gV8sPKCw9afWknxERQtv5uAgQ7413hXp0', 'invalid cid: ']

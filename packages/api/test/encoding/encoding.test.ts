@@ -13,12 +13,12 @@ describe('base32', () => {
         expect(encodeBase32(data)).toBe(base32.encode(data).slice(1))
         expect(encodeBase32Upper(data)).toBe(base32upper.encode(data).slice(1))
         expect(decodeBase32(encodeBase32(data))).toEqual(data)
-        expect(decodeBase32(`b${encodeBase32Upper(data)}`, 1)).toEqual(data)
+        expect(decodeBase32(encodeBase32Upper(data))).toEqual(data)
       })
     )
   })
 
-  it.each(['a', 'aaa', 'aaaaaa', 'ab', 'a1', 'a=', 'é', '\u0161a'])('refuses %j', (text) => {
+  it.each(['a', 'aaa', 'aaaaaa', 'ab', 'a1', 'a=', 'aa======', 'é', '\u0161a'])('refuses %j', (text) => {
     expect(() => decodeBase32(text)).toThrow(SyntaxError)
   })
 })
@@ -34,7 +34,7 @@ describe('base58', () => {
     )
   })
 
-  it.each(['0', 'I', 'l', 'O', 'é', 'a b'])('refuses %j', (text) => {
+  it.each(['0', 'I', 'l', 'O', 'é', 'a b', 'a\u0161'])('refuses %j', (text) => {
     expect(() => decodeBase58(text)).toThrow(SyntaxError)
   })
 

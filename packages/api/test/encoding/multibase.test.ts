@@ -37,9 +37,12 @@ describe('multibase', () => {
     expect(decodeMultibase(text)).toBeUndefined()
   })
 
-  it.each(['f0', 'fzz', 'f=0', 'v1', 'k-', 'Z0', '02', 'c1', 'mAB', 'mA', 'u+A', 'b1', 'zO'])('refuses %j', (text) => {
-    expect(() => decodeMultibase(text)).toThrow(SyntaxError)
-  })
+  it.each(['f0', 'fzz', 'f=0', 'v1', 'k-', 'Z0', '02', 'c1', 'mAB', 'mA', 'u+A', 'b1', 'zO', 'k\u0161', 'ca=aa'])(
+    'refuses %j',
+    (text) => {
+      expect(() => decodeMultibase(text)).toThrow(SyntaxError)
+    }
+  )
 
   it('refuses a text so long that decoding would take seconds', () => {
     expect(() => decodeMultibase('k'.repeat(1_000_000))).toThrow(SyntaxError)
