@@ -1,8 +1,10 @@
 import { ClusterError } from '@ipfs-cluster/api'
-import { ProtobufReader, ProtobufWriter } from '@ipfs-cluster/utils/protobuf'
 import { CID } from 'multiformats/cid'
+import { MaxLengthError } from 'protons-runtime'
+import * as proto from '../../proto/deltas.js'
 import { MAX_CIDS } from '../defaults.ts'
 import type { RangeRequest } from '../sync/interface.ts'
+import { TARGET_RESPONSE_SIZE } from './defaults.ts'
 
 /** A request of the protocol that the README describes; `unknown` stands for one of a newer version. */
 export type Request =
@@ -33,71 +35,49 @@ export interface Response {
   readonly end?: number
 }
 
-const RequestField = { HEADS: 1, RANGE: 2, SUBSCRIBE: 3 } as const
-const RangeField = { WANTED: 1, KNOWN: 2 } as const
-const AnswerField = { HEADS: 1, BLOCKS: 2, END: 3 } as const
+/** A responder ends a message at its target size, and each block has at least one byte. */
+const MAX_BLOCKS = TARGET_RESPONSE_SIZE
 
 export function encodeRequest(request: Exclude<Request, { kind: 'unknown' }>): Uint8Array {
-  const writer = new ProtobufWriter()
-  if (request.kind === 'heads') return writer.message(RequestField.HEADS, () => {}).finish()
-  if (request.kind === 'subscribe') return writer.message(RequestField.SUBSCRIBE, () => {}).finish()
-  return writer
-    .message(RequestField.RANGE, () => {
-      for (const { bytes } of request.wanted) writer.alwaysBytes(RangeField.WANTED, bytes)
-      for (const { bytes } of request.known) writer.alwaysBytes(RangeField.KNOWN, bytes)
-    })
-    .finish()
+  if (request.kind !== 'range') return proto.Request.encode({ [request.kind]: {} })
+  return proto.Request.encode({ range: { wanted: request.wanted.map(bytesOf), known: request.known.map(bytesOf) } })
 }
 
 /** @throws ClusterError `ERR_BAD_ENCODING`, or the error of `CID.decode()` */
 export function decodeRequest(bytes: Uint8Array): Request {
-  let request: Request = { kind: 'unknown' }
-  const reader = new ProtobufReader(bytes)
-  while (reader.next()) {
-    if (reader.field === RequestField.HEADS || reader.field === RequestField.SUBSCRIBE) {
-      request = { kind: reader.field === RequestField.HEADS ? 'heads' : 'subscribe' }
-      reader.skip()
-    } else if (reader.field === RequestField.RANGE) {
-      reader.message(() => (request = readRange(reader)))
-    } else reader.skip()
-  }
-  return request
-}
-
-function readRange(reader: ProtobufReader): Request {
-  const wanted: CID[] = []
-  const known: CID[] = []
-  while (reader.next()) {
-    if (reader.field === RangeField.WANTED) wanted.push(readCid(reader, wanted))
-    else if (reader.field === RangeField.KNOWN) known.push(readCid(reader, known))
-    else reader.skip()
-  }
-  return { kind: 'range', wanted, known }
+  const limits = { range: { wanted: MAX_CIDS, known: MAX_CIDS } }
+  const { heads, range, subscribe } = decoded(() => proto.Request.decode(bytes, { limits }))
+  if (range !== undefined) return { kind: 'range', wanted: range.wanted.map(copyCid), known: range.known.map(copyCid) }
+  if (heads !== undefined) return { kind: 'heads' }
+  return { kind: subscribe === undefined ? 'unknown' : 'subscribe' }
 }
 
 export function encodeResponse({ heads = [], blocks = [], end = 0 }: Partial<Response>): Uint8Array {
-  const writer = new ProtobufWriter()
-  for (const { bytes } of heads) writer.alwaysBytes(AnswerField.HEADS, bytes)
-  for (const bytes of blocks) writer.alwaysBytes(AnswerField.BLOCKS, bytes)
-  return writer.uint64(AnswerField.END, end).finish()
+  return proto.Response.encode({ heads: heads.map(bytesOf), blocks: [...blocks], end })
 }
 
 /** @throws ClusterError `ERR_BAD_ENCODING`, or the error of `CID.decode()` */
 export function decodeResponse(bytes: Uint8Array): Response {
-  const heads: CID[] = []
-  const blocks: Uint8Array[] = []
-  let end = 0
-  const reader = new ProtobufReader(bytes)
-  while (reader.next()) {
-    if (reader.field === AnswerField.HEADS) heads.push(readCid(reader, heads))
-    else if (reader.field === AnswerField.BLOCKS) blocks.push(reader.bytes())
-    else if (reader.field === AnswerField.END) end = reader.uint32()
-    else reader.skip()
-  }
-  return { heads, blocks, ...(end !== 0 && { end }) }
+  const limits = { heads: MAX_CIDS, blocks: MAX_BLOCKS }
+  const { heads, blocks, end } = decoded(() => proto.Response.decode(bytes, { limits }))
+  return { heads: heads.map(copyCid), blocks, ...(end !== 0 && { end }) }
 }
 
-function readCid(reader: ProtobufReader, before: readonly CID[]): CID {
-  if (before.length >= MAX_CIDS) throw new ClusterError('ERR_BAD_ENCODING', `a message with more than ${MAX_CIDS} CIDs`)
-  return CID.decode(new Uint8Array(reader.bytes()))
+function decoded<T>(decode: () => T): T {
+  try {
+    return decode()
+  } catch (cause) {
+    const reason =
+      cause instanceof MaxLengthError ? `more than ${MAX_CIDS} CIDs or ${MAX_BLOCKS} blocks` : 'invalid protobuf'
+    throw new ClusterError('ERR_BAD_ENCODING', `a message with ${reason}`, { cause })
+  }
+}
+
+function bytesOf({ bytes }: CID): Uint8Array {
+  return bytes
+}
+
+/** Copied, so that a remembered CID does not keep the message in memory. */
+function copyCid(bytes: Uint8Array): CID {
+  return CID.decode(new Uint8Array(bytes))
 }
