@@ -1,3 +1,5 @@
+import { messageOf } from './errors.ts'
+
 /** Source of typed events. `Events` maps event names to payloads. */
 export interface EventSource<Events extends object> {
   /** @returns a function that unsubscribes */
@@ -17,8 +19,8 @@ export class EventBus<Events extends object> implements EventSource<Events> {
   readonly #listeners = new Map<keyof Events, Set<(event: never) => void>>()
   readonly #onError: (error: unknown) => void
 
-  /** @param onError - receives errors of listeners; ignored by default */
-  constructor(onError: (error: unknown) => void = () => {}) {
+  /** @param onError - receives errors of listeners; by default, they are emitted as process warnings */
+  constructor(onError: (error: unknown) => void = (error) => process.emitWarning(messageOf(error))) {
     this.#onError = onError
   }
 

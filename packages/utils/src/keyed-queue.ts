@@ -2,12 +2,12 @@
 export class KeyedQueue<K> {
   readonly #last = new Map<K, Promise<unknown>>()
 
-  async run(key: K, task: () => Promise<void>): Promise<void> {
+  async run<T>(key: K, task: () => Promise<T>): Promise<T> {
     const before = this.#last.get(key)
     const running = before === undefined ? task() : before.then(task, task)
     this.#last.set(key, running)
     try {
-      await running
+      return await running
     } finally {
       if (this.#last.get(key) === running) this.#last.delete(key)
     }

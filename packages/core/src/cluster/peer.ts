@@ -121,7 +121,9 @@ export interface Peer {
 export function createPeer(init: PeerInit): Peer {
   const { peerId, logger = nullLogger, metrics: registry, tracer, parts = {} } = init
   const { peername, followerMode = false } = init.cluster
-  const events = new EventBus<ClusterEvents>()
+  const events = new EventBus<ClusterEvents>((err) =>
+    logger.forComponent('cluster').error(`an event listener failed: ${messageOf(err)}`)
+  )
   const isTrusted = (peer: PeerId): boolean => consensus.isTrusted(peer)
   const pinCount = (): Promise<number> => consensus.state.count()
   const connections =

@@ -162,3 +162,14 @@ describe('createPeer', () => {
     await peer.cluster.pin(testCid(1), defaultPinOptions())
   })
 })
+
+it('logs the error of an event listener, and calls the other listeners', async () => {
+  let isCalled = false
+  peer.cluster.events.on('pin:put', () => {
+    throw new Error('broken listener')
+  })
+  peer.cluster.events.on('pin:put', () => (isCalled = true))
+  await peer.cluster.pin(testCid(1), defaultPinOptions())
+  await until('the second listener is called', () => isCalled)
+  expect(lines).toContain('an event listener failed: broken listener')
+})

@@ -4,12 +4,12 @@ import type { Cluster } from '@ipfs-cluster/core/cluster'
 import { pinKey, pinKeyToCid } from '@ipfs-cluster/core/codec'
 import { creationTime, ITEM_TYPES, typeBitsOf } from '@ipfs-cluster/core/state'
 import type { CreationPlace } from '@ipfs-cluster/core/state'
+import { KeyedQueue } from '@ipfs-cluster/utils'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import { compareNewest, pageOf } from '../common/pinset/creation-order.ts'
 import { pinPredicate } from '../common/pinset/pin-predicate.ts'
 import type { ListQuery } from './parameters.ts'
-import { KeyedMutex } from './keyed-mutex.ts'
 import { LivePeers } from './live-peers.ts'
 import type { PinRequest } from './pin-request.ts'
 import type { PinResults, PinStatus } from './pin-status.ts'
@@ -33,7 +33,7 @@ type ServedCluster = Pick<Cluster, 'state' | 'pin' | 'unpin' | 'status' | 'listS
 export class PinningService {
   readonly #cluster: ServedCluster
   /** Serializes requests that replace or remove the same pin. */
-  readonly #removals = new KeyedMutex()
+  readonly #removals = new KeyedQueue<string>()
 
   constructor(cluster: ServedCluster) {
     this.#cluster = cluster
@@ -63,12 +63,12 @@ export class PinningService {
    * @throws ClusterError `ERR_NOT_PINNED`
    */
   replace(cid: CID, request: PinRequest, options: AbortOptions = {}): Promise<PinStatus> {
-    return this.#removals.runExclusive(pinKey(cid), () => this.#replace(cid, request, options))
+    return this.#removals.run(pinKey(cid), () => this.#replace(cid, request, options))
   }
 
   /** @throws ClusterError `ERR_NOT_PINNED` */
   remove(cid: CID, options: AbortOptions = {}): Promise<void> {
-    return this.#removals.runExclusive(pinKey(cid), async () => {
+    return this.#removals.run(pinKey(cid), async () => {
       await this.#cluster.unpin(cid, options)
     })
   }

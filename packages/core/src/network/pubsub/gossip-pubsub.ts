@@ -47,7 +47,7 @@ export class GossipPubsub implements Pubsub {
   /** Frames that were charged for. A cached message keeps its whole frame in memory, with any padding. */
   readonly #charged = new WeakSet<ArrayBufferLike>()
   readonly #subscriptions = new Map<string, Set<Subscription>>()
-  readonly #subscribers = new EventBus<Record<string, PeerId>>()
+  readonly #subscribers = new EventBus<Record<string, PeerId>>((err) => this.#log.error(messageOf(err)))
   /** By topic, for those whose messages are not forwarded at once. */
   readonly #forwarders = new Map<string, DelayedForwarder>()
   #gossip: ValidatingGossipSub | undefined
