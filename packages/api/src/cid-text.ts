@@ -1,12 +1,12 @@
 import type { CID } from 'multiformats/cid'
-import { decodeBase32, encodeBase32 } from './encoding/base32.ts'
+import { encodeBase32 } from './encoding/base32.ts'
 import { decodeBase58, encodeBase58 } from './encoding/base58.ts'
 import { decodeMultibase } from './encoding/multibase.ts'
 import { ClusterError } from './errors.ts'
 
 // Kept apart from the CID class, which takes longer to load: parsing a peer ID or building a request needs only this.
 
-/** The text of a CID: base58btc for version 0, base32 for version 1. Faster than `cid.toString()`. */
+/** The text of a CID: base58btc for version 0, base32 for version 1. Unlike `cid.toString()`, it caches nothing. */
 export function cidToText(cid: CID): string {
   return cidBytesToText(cid.bytes)
 }
@@ -31,30 +31,6 @@ export function cidTextToBytes(text: string): Uint8Array {
   }
   if (bytes === undefined) throw badCid('selected encoding not supported')
   return bytes
-}
-
-/**
- * Fast path of `cidTextToBytes` for the forms that nearly all CIDs have: version 0, or version 1 in base32 with one-byte
- * codes.
- *
- * @returns undefined for any other text, which may still be a CID
- */
-export function commonCidTextToBytes(text: string): Uint8Array | undefined {
-  const isV0 = isCidV0Text(text)
-  if (!isV0 && !text.startsWith('b')) return undefined
-  try {
-    const bytes = isV0 ? decodeBase58(text) : decodeBase32(text, 1)
-    return (isV0 ? isCidV0(bytes) : isCommonCidV1(bytes)) ? bytes : undefined
-  } catch {
-    return undefined
-  }
-}
-
-/** True if the bytes are a CIDv1 whose codes and length take one byte each, as in nearly all CIDs. */
-export function isCommonCidV1(bytes: Uint8Array): boolean {
-  const isShort = (bytes[1] ?? 0x80) < 0x80 && (bytes[2] ?? 0x80) < 0x80
-  const size = bytes[3] ?? 0x80
-  return bytes[0] === 1 && isShort && size < 0x80 && bytes.length === 4 + size
 }
 
 /** True if the bytes are a CIDv0: a bare SHA-256 multihash. */

@@ -10,7 +10,6 @@ import {
   cidBytesToText,
   cidFromBytes,
   cidToText,
-  commonCidTextToBytes,
   isDefined,
   parseCid,
   tryParseCid,
@@ -49,38 +48,6 @@ describe('CIDs', () => {
     )
   })
 
-  it('are the same from the fast path and the general parser', () => {
-    const anyText = fc.oneof(
-      cids.map(String),
-      cids.map((cid) => String(cid).slice(0, -1)),
-      cids.map((cid) => String(cid).toUpperCase()),
-      fc.uint8Array({ maxLength: 40 }).map((bytes) => cidBytesToText(bytes)),
-      fc.string()
-    )
-    fc.assert(
-      fc.property(anyText, (text) => {
-        const bytes = commonCidTextToBytes(text)
-        if (bytes !== undefined) expect(bytes).toEqual(parseCid(text).bytes)
-      })
-    )
-    const { bytes } = parseCid(TEXT)
-    expect(commonCidTextToBytes(TEXT)).toEqual(bytes)
-    const v0 = 'QmYwAPJzv5CZsnA625s3Xf2nemtYgPpHdWEz79ojWKPbdG'
-    expect(commonCidTextToBytes(v0)).toEqual(parseCid(v0).bytes)
-    for (const other of [
-      '',
-      'b',
-      `Qm${'z'.repeat(44)}`,
-      `Qm${'0'.repeat(44)}`,
-      TEXT.slice(0, -1),
-      `${TEXT}a`,
-      TEXT.toUpperCase(),
-      `b!${TEXT.slice(2)}`
-    ]) {
-      expect(commonCidTextToBytes(other)).toBeUndefined()
-    }
-  })
-
   it('are parsed in other bases', () => {
     const cid = CID.parse(TEXT)
     for (const base of [base16, base36, base58btc, base64url]) {
@@ -95,8 +62,8 @@ describe('CIDs', () => {
     ['abc', 'invalid cid: selected encoding not supported'],
     ['QmTooShort', 'invalid cid: selected encoding not supported'],
     ['bafybeia5743r46dnk7y22e5xn66nmov7o3ci7pbn6igjxrxjwlk524o74', 'invalid cid: '],
-    ['bafybeigdyrzt5sfp7udm7hu76uh7y26nf3efuylqabf3oclgtqy55fbzdj', 'invalid cid: its last character cannot be right'],
-    ['bafybeigdyrzt5sfp7udm7hu76uh7y26nf3efuylqabf3oclgtqy55fbzd', 'invalid cid: a character is missing, or there is'],
+    ['bafybeigdyrzt5sfp7udm7hu76uh7y26nf3efuylqabf3oclgtqy55fbzdj', 'invalid cid: Unexpected end of data'],
+    ['bafybeigdyrzt5sfp7udm7hu76uh7y26nf3efuylqabf3oclgtqy55fbzd', 'invalid cid: Unexpected end of data'],
     ['🚀x', 'invalid cid: a character is not in the base256emoji alphabet'],
     ['bcaca', 'invalid cid: invalid cid: expected 1 as the cid version number, got: 16'],
     ['QmRzGhPn44cg7gV8sPKCw9afWknxERQtv5uAgQ7413hXp0', 'invalid cid: ']
