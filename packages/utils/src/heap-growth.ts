@@ -13,6 +13,9 @@ const GROWTH_WHILE_RECEIVING = 200
 /** Bytes of received content between two collections of young objects. */
 const COLLECT_INTERVAL = 8 * 1024 * 1024
 
+/** The same for input from other peers, which decryption and framing copy about four times. */
+const INPUT_COLLECT_INTERVAL = COLLECT_INTERVAL / 4
+
 /** Access of {@link HeapGrowth} to V8. */
 export interface HeapGrowthComponents {
   readonly setGrowth: (percent: number) => void
@@ -29,6 +32,7 @@ export class HeapGrowth {
   #isLimited = false
   #streams = 0
   #received = 0
+  #input = 0
 
   constructor(components: HeapGrowthComponents = ofThisProcess) {
     this.#components = components
@@ -59,8 +63,18 @@ export class HeapGrowth {
     }
   }
 
+  /**
+   * Counts bytes from another peer. Input that is discarded creates few objects, so V8 alone would let hundreds of MiB of
+   * its buffers accumulate before a collection. Does nothing unless the growth is limited.
+   */
+  onInput(bytes: number): void {
+    this.#input += bytes
+    if (this.#isLimited && this.#input >= INPUT_COLLECT_INTERVAL) this.#collect()
+  }
+
   #collect(): void {
     this.#received = 0
+    this.#input = 0
     this.#components.collectYoung()
   }
 

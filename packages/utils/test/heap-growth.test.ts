@@ -53,6 +53,15 @@ describe('HeapGrowth', () => {
     expect(collections()).toBe(2)
   })
 
+  it('collects young objects every 2 MiB of input from peers, once it is limited', () => {
+    const { growth, collections } = watched()
+    growth.onInput(2 * MIB)
+    expect(collections()).toBe(0)
+    growth.limit()
+    for (let i = 0; i < 5; i++) growth.onInput(MIB)
+    expect(collections()).toBe(3)
+  })
+
   it('leaves the settings of a process alone that does not limit it', async () => {
     const { growth, limits } = watched()
     await Array.fromAsync(growth.receiving(content(1)))

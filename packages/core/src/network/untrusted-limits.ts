@@ -1,5 +1,5 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import { peerWarnings, Quota } from '@ipfs-cluster/utils'
+import { heapGrowth, peerWarnings, Quota } from '@ipfs-cluster/utils'
 import type { Logger } from '@ipfs-cluster/utils'
 import type { Connection, Libp2p } from '@libp2p/interface'
 import {
@@ -54,8 +54,10 @@ export function limitUntrusted(libp2p: Libp2p, { highWater, ...init }: Untrusted
     if (bans.has(peer)) return connection.abort(new Error(BANNED))
     const muxer = muxerOf(connection)
     muxer?.observeStreams((stream) => limitStream(stream, connection, peer))
-    muxer?.connection.addEventListener('message', () => {
-      if (!init.isTrusted(peer)) scheduler.onInput(muxer.connection)
+    muxer?.connection.addEventListener('message', ({ data }) => {
+      if (init.isTrusted(peer)) return
+      scheduler.onInput(muxer.connection)
+      heapGrowth.onInput(data.byteLength)
     })
     if (connection.direction === 'outbound' || connection.status !== 'open') return
     const slot = connections.lease(peer, (reason) => connection.abort(reason))
