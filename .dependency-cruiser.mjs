@@ -11,8 +11,11 @@ const CORE_LAYERS = [
   ['replicas'],
   ['shards'],
   ['repair'],
-  ['health'],
-  ['cluster']
+  ['health', 'events'],
+  ['members'],
+  ['status', 'pinning'],
+  ['adding'],
+  ['peer']
 ]
 
 /** What each package may import of the others. */

@@ -13,7 +13,7 @@ import { carOf } from '../../packages/core/test/adder/car/cars.ts'
 import { file, noise, runAdd, toAsync } from '../../packages/core/test/adder/support.ts'
 import { until } from '../../packages/utils/test/helpers/until.ts'
 import { PEER, testCid } from '../../packages/core/test/pintracker/fakes.ts'
-import { CodedPeer, FORGOTTEN, HOLDERS } from '../../packages/core/test/cluster/coded-peer.ts'
+import { CodedPeer, FORGOTTEN, HOLDERS } from '../../packages/core/test/peer/coded-peer.ts'
 
 const MIB = 1024 * 1024
 const PARTS = ['shard-pin', 'clusterdag-pin'] as const

@@ -3,13 +3,13 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { defaultPinOptions } from '@ipfs-cluster/api'
 import { createIdentity, defaultServiceConfig } from '@ipfs-cluster/config'
-import type { Peer } from '../../packages/core/src/cluster/index.ts'
-import { createPeer, peerInitFromConfig } from '../../packages/core/src/cluster/index.ts'
+import type { Peer } from '../../packages/core/src/peer/index.ts'
+import { createPeer, peerInitFromConfig } from '../../packages/core/src/peer/index.ts'
 import { removeFolder, temporaryFolder } from '../../packages/utils/test/helpers/temp-folder.ts'
 import { until } from '../../packages/utils/test/helpers/until.ts'
 import { testCid } from '../../packages/core/test/pintracker/fakes.ts'
 import { memoryLogger } from '../../packages/utils/test/helpers/memory-logger.ts'
-import { FakeIpfsNode } from '../../packages/core/test/cluster/fakes.ts'
+import { FakeIpfsNode } from '../../packages/core/test/peer/fakes.ts'
 
 const SECRET = new Uint8Array(32).fill(7)
 

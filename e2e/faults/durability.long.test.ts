@@ -4,7 +4,7 @@
  */
 import { afterEach, expect, it, jest } from '@jest/globals'
 import { messageOf, TaskLimiter } from '@ipfs-cluster/utils'
-import { Confirmations } from '../../packages/core/src/cluster/confirmations.ts'
+import { Confirmations } from '../../packages/core/src/pinning/confirmations.ts'
 import { seeds } from '../harness/seeds.ts'
 import { ContentLost, runHistory } from './durability-run.shared.ts'
 import { historyOf } from './durability-steps.shared.ts'

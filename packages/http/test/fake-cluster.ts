@@ -28,7 +28,7 @@ import type {
   RetainedPinInfo,
   TrackerStatus
 } from '@ipfs-cluster/api'
-import { listedPinOf } from '@ipfs-cluster/core/cluster'
+import { listedPinOf } from '@ipfs-cluster/core/peer'
 import type {
   AddEntry,
   ChangeOptions,
@@ -39,7 +39,7 @@ import type {
   ListedPin,
   PinCidOptions,
   PinExplanation
-} from '@ipfs-cluster/core/cluster'
+} from '@ipfs-cluster/core/peer'
 import { decodePin, encodePin, pinKey, pinKeyToCid } from '@ipfs-cluster/core/codec'
 import { IpfsContent } from '@ipfs-cluster/core/ipfs'
 import type { ContentSource } from '@ipfs-cluster/core/ipfs'

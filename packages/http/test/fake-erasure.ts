@@ -1,6 +1,6 @@
 import type { CodedItemInfo, CodedStatusInfo, ShardCheckInfo, ShardRepairInfo } from '@ipfs-cluster/api'
 import { cidToText, ClusterError } from '@ipfs-cluster/api'
-import type { ClusterErasure } from '@ipfs-cluster/core/cluster'
+import type { ClusterErasure } from '@ipfs-cluster/core/peer'
 import { Holders } from '@ipfs-cluster/core/replicas'
 import type { CID } from 'multiformats/cid'
 

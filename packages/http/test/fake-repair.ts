@@ -6,7 +6,7 @@ import type {
   RebalancePlan,
   RebalanceProgress,
   RepairProgress
-} from '@ipfs-cluster/core/cluster'
+} from '@ipfs-cluster/core/peer'
 
 /** Stores marks and plans without acting on them. */
 export class FakeRepair implements ClusterRepair {

@@ -10,7 +10,7 @@
  * await api.start()
  * console.log(api.addresses)
  */
-import type { Cluster } from '@ipfs-cluster/core/cluster'
+import type { Cluster } from '@ipfs-cluster/core/peer'
 import { ApiHandler } from '../common/api-handler.ts'
 import { HttpServer } from '../common/http-server.ts'
 import type { HttpApi, HttpApiInit, HttpServerComponents } from '../common/interface.ts'

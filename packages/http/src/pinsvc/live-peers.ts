@@ -1,5 +1,5 @@
 import type { Metric, Multiaddr, PeerId, Pin } from '@ipfs-cluster/api'
-import { parsePing } from '@ipfs-cluster/core/cluster'
+import { parsePing } from '@ipfs-cluster/core/peer'
 
 /** Peers with a valid `ping` metric. */
 export class LivePeers {

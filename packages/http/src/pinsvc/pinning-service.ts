@@ -1,6 +1,6 @@
 import { ClusterError, defaultPinOptions } from '@ipfs-cluster/api'
 import type { Pin, PinOptions } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/cluster'
+import type { Cluster } from '@ipfs-cluster/core/peer'
 import { pinKey, pinKeyToCid } from '@ipfs-cluster/core/codec'
 import { creationTime, ITEM_TYPES, typeBitsOf } from '@ipfs-cluster/core/state'
 import type { CreationPlace } from '@ipfs-cluster/core/state'

@@ -1,6 +1,6 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import { decodeListedPin } from '@ipfs-cluster/core/cluster'
-import type { Cluster } from '@ipfs-cluster/core/cluster'
+import { decodeListedPin } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core/peer'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import type { LivePeers } from './live-peers.ts'
 import { pinsvcStatusOf, UNSETTLED } from './pinsvc-status.ts'

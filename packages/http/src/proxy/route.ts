@@ -1,5 +1,5 @@
 import { cidToText, ClusterError, parseIpfsPath } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/cluster'
+import type { Cluster } from '@ipfs-cluster/core/peer'
 import { cidEncoder, parseTimeout } from '@ipfs-cluster/ipfs-node/content'
 import { messageOf } from '@ipfs-cluster/utils'
 import type { Logger } from '@ipfs-cluster/utils'

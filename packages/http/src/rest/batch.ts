@@ -7,7 +7,7 @@ import {
   pinFromJSON
 } from '@ipfs-cluster/api'
 import type { BatchResult, JsonObject, JsonValue, Pin, PinChanges } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/cluster'
+import type { Cluster } from '@ipfs-cluster/core/peer'
 import { mapAhead, messageOf } from '@ipfs-cluster/utils'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'

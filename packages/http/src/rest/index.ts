@@ -9,7 +9,7 @@
  * console.log(api.addresses)
  */
 import type { IncomingMessage } from 'node:http'
-import type { Cluster } from '@ipfs-cluster/core/cluster'
+import type { Cluster } from '@ipfs-cluster/core/peer'
 import type { PeerLog } from '@ipfs-cluster/utils'
 import { ApiHandler } from '../common/api-handler.ts'
 import { restErrorBody } from '../common/failure.ts'

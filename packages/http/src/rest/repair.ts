@@ -1,7 +1,7 @@
 import { ClusterError, isDefined, parseJSON, rebalancePlanFromJSON, Time } from '@ipfs-cluster/api'
 import type { KnownPeerInfo, PeerId, PeerMarkInfo, RebalancePlanInfo } from '@ipfs-cluster/api'
-import { parsePing } from '@ipfs-cluster/core/cluster'
-import type { Cluster, PeerMark, RebalancePlan } from '@ipfs-cluster/core/cluster'
+import { parsePing } from '@ipfs-cluster/core/peer'
+import type { Cluster, PeerMark, RebalancePlan } from '@ipfs-cluster/core/peer'
 import type { AbortOptions } from '@ipfs-cluster/utils'
 import { parseArgument } from '../common/parse-argument.ts'
 

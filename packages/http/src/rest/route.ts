@@ -1,4 +1,4 @@
-import type { Cluster } from '@ipfs-cluster/core/cluster'
+import type { Cluster } from '@ipfs-cluster/core/peer'
 import { route } from '../common/route.ts'
 
 /** Defines a route of the REST API, whose handler works on the cluster. */

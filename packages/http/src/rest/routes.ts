@@ -1,4 +1,4 @@
-import type { Cluster } from '@ipfs-cluster/core/cluster'
+import type { Cluster } from '@ipfs-cluster/core/peer'
 import { Auth } from '../common/auth.ts'
 import { healthRoute, tokenRoute } from '../common/common-routes.ts'
 import { nullLogger } from '@ipfs-cluster/utils'

@@ -24,3 +24,12 @@ export const MAX_WARNINGS_PER_MINUTE = 20
 
 /** Milliseconds between log lines of a replica that waits for its first pinset. */
 export const FIRST_SYNC_REMINDER = 60_000
+
+/** Share of one processor that the periodic checksum check of the datastore may use. */
+export const CHECK_SHARE = 0.1
+
+/**
+ * Minimum time between two rebuilds of the datastore of a running peer. Each keeps a copy of the damaged folder, so a
+ * failing disk would fill itself with them.
+ */
+export const MIN_REBUILD_INTERVAL = 60 * 60_000

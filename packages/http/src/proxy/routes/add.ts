@@ -1,6 +1,6 @@
 import { addParamsFromQuery, ClusterError, getStoredText, quote } from '@ipfs-cluster/api'
 import type { AddedOutput, AddParams } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/cluster'
+import type { Cluster } from '@ipfs-cluster/core/peer'
 import { messageOf } from '@ipfs-cluster/utils'
 import { parseArgument } from '../../common/parse-argument.ts'
 import type { Route } from '../../common/route.ts'

@@ -1,6 +1,6 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { AddedOutput, AddParams } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/cluster'
+import type { Cluster } from '@ipfs-cluster/core/peer'
 import { parseMultipart } from '@ipfs-cluster/multipart'
 import { heapGrowth, messageOf } from '@ipfs-cluster/utils'
 import type { Reply, HeaderList } from '../../common/reply.ts'

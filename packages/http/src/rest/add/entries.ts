@@ -1,7 +1,7 @@
 import { posix } from 'node:path'
 import { MIMEType } from 'node:util'
 import { ClusterError } from '@ipfs-cluster/api'
-import type { AddEntry } from '@ipfs-cluster/core/cluster'
+import type { AddEntry } from '@ipfs-cluster/core/peer'
 import type { Part } from '@ipfs-cluster/multipart'
 import { metadataOfField } from '@ipfs-cluster/unixfs'
 import { decodeEscapes } from '../../common/escapes.ts'

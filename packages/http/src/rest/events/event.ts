@@ -1,6 +1,6 @@
 import { alertToJSON, cidToText, encodePinLine, stringify } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
-import type { ClusterEvents } from '@ipfs-cluster/core/cluster'
+import type { ClusterEvents } from '@ipfs-cluster/core/peer'
 import type { CodedItemChange, ErasureEvents } from '@ipfs-cluster/core/shards'
 
 /** Events by type. */

@@ -1,4 +1,4 @@
-import type { Cluster } from '@ipfs-cluster/core/cluster'
+import type { Cluster } from '@ipfs-cluster/core/peer'
 import { listByCopies } from '@ipfs-cluster/core/replicas'
 import type { CreationPlace, ListOptions, StoredPin } from '@ipfs-cluster/core/state'
 import { compareNewest, compareOldest, TopK } from '../../common/pinset/creation-order.ts'

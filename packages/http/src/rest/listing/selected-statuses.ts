@@ -1,6 +1,6 @@
 import type { GlobalPinInfo } from '@ipfs-cluster/api'
-import { listedPinOf } from '@ipfs-cluster/core/cluster'
-import type { ListedPin } from '@ipfs-cluster/core/cluster'
+import { listedPinOf } from '@ipfs-cluster/core/peer'
+import type { ListedPin } from '@ipfs-cluster/core/peer'
 import { pinKeyToCid } from '@ipfs-cluster/core/codec'
 import type { StoredPin } from '@ipfs-cluster/core/state'
 import type { CID } from 'multiformats/cid'

@@ -8,8 +8,8 @@ import {
   UNDEFINED_CID
 } from '@ipfs-cluster/api'
 import type { PeerId, PinInfoShort } from '@ipfs-cluster/api'
-import { decodeListedPin, settledInfo } from '@ipfs-cluster/core/cluster'
-import type { ListedPin, SettledStatus } from '@ipfs-cluster/core/cluster'
+import { decodeListedPin, settledInfo } from '@ipfs-cluster/core/peer'
+import type { ListedPin, SettledStatus } from '@ipfs-cluster/core/peer'
 import { PinLine } from '@ipfs-cluster/core/codec'
 import type { LineBuffer } from '@ipfs-cluster/core/codec'
 import type { PeerStatus } from '@ipfs-cluster/core/pintracker'

@@ -1,6 +1,6 @@
 import { ClusterError, encodeAddedOutputLine, REDUNDANCIES } from '@ipfs-cluster/api'
 import type { Redundancy } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/cluster'
+import type { Cluster } from '@ipfs-cluster/core/peer'
 import { empty, lines } from '../../common/reply.ts'
 import type { QueryGroup, Route } from '../../common/route.ts'
 import { addReply } from '../add/add-reply.ts'

@@ -1,5 +1,5 @@
 import { encodePinLine } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/cluster'
+import type { Cluster } from '@ipfs-cluster/core/peer'
 import { line, lines } from '../../common/reply.ts'
 import type { Route } from '../../common/route.ts'
 import { PAGE_HEADERS, pageLines } from '../listing/page-lines.ts'

@@ -1,6 +1,6 @@
 import { settingToJSON, stringify } from '@ipfs-cluster/api'
 import type { SettingInfo } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/cluster'
+import type { Cluster } from '@ipfs-cluster/core/peer'
 import { document } from '../../common/reply.ts'
 import type { Route } from '../../common/route.ts'
 import { clusterRoute } from '../route.ts'

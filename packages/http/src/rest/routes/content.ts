@@ -1,5 +1,5 @@
 import { ClusterError, quote, splitIpfsPath } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/cluster'
+import type { Cluster } from '@ipfs-cluster/core/peer'
 import type { CID } from 'multiformats/cid'
 import type { ContentPath } from '@ipfs-cluster/ipfs-node/unixfs'
 import type { HeaderList, Reply } from '../../common/reply.ts'

@@ -6,7 +6,7 @@ import {
   stringify
 } from '@ipfs-cluster/api'
 import type { CodedItemInfo } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/cluster'
+import type { Cluster } from '@ipfs-cluster/core/peer'
 import { document, lines } from '../../common/reply.ts'
 import { flag } from '../../common/route.ts'
 import type { ResponseDoc, Route, RouteDoc } from '../../common/route.ts'

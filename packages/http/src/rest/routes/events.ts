@@ -1,5 +1,5 @@
 import { ClusterError, getText } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/cluster'
+import type { Cluster } from '@ipfs-cluster/core/peer'
 import type { HttpRequest } from '../../common/request.ts'
 import type { Reply } from '../../common/reply.ts'
 import type { QueryGroup, Route } from '../../common/route.ts'

@@ -6,7 +6,7 @@ import {
   metricToJSON,
   stringify
 } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/cluster'
+import type { Cluster } from '@ipfs-cluster/core/peer'
 import { document, empty } from '../../common/reply.ts'
 import { failure, restErrorBody } from '../../common/failure.ts'
 import type { Route } from '../../common/route.ts'

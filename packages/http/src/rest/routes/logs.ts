@@ -1,5 +1,5 @@
 import { encodeLogLine, stringify } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/cluster'
+import type { Cluster } from '@ipfs-cluster/core/peer'
 import type { PeerLog } from '@ipfs-cluster/utils'
 import { readText } from '../../common/body.ts'
 import { document, lines } from '../../common/reply.ts'

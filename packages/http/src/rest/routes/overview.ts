@@ -1,6 +1,6 @@
 import { getText, healthCheckToJSON, overviewToJSON, parsePeerId, safetyToJSON, stringify } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/cluster'
+import type { Cluster } from '@ipfs-cluster/core/peer'
 import { parseArgument } from '../../common/parse-argument.ts'
 import { document } from '../../common/reply.ts'
 import type { QueryGroup, Route } from '../../common/route.ts'

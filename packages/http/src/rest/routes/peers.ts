@@ -1,6 +1,6 @@
 import { ClusterError, encodeIdLine, idToJSON, parsePeerId, stringify, versionToJSON } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/cluster'
+import type { Cluster } from '@ipfs-cluster/core/peer'
 import type { IncomingMessage } from 'node:http'
 import { document, empty, lines } from '../../common/reply.ts'
 import type { Route } from '../../common/route.ts'

@@ -8,8 +8,8 @@ import {
   stringify
 } from '@ipfs-cluster/api'
 import type { GlobalPinInfo, Pin } from '@ipfs-cluster/api'
-import { globalPinInfoOf } from '@ipfs-cluster/core/cluster'
-import type { ChangeOptions, Cluster, ListedPin } from '@ipfs-cluster/core/cluster'
+import { globalPinInfoOf } from '@ipfs-cluster/core/peer'
+import type { ChangeOptions, Cluster, ListedPin } from '@ipfs-cluster/core/peer'
 import type { CID } from 'multiformats/cid'
 import { document, line, lines } from '../../common/reply.ts'
 import type { Reply, LinesReply } from '../../common/reply.ts'

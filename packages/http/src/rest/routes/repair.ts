@@ -9,7 +9,7 @@ import {
   retainedPinToJSON,
   stringify
 } from '@ipfs-cluster/api'
-import type { Cluster, PeerMark } from '@ipfs-cluster/core/cluster'
+import type { Cluster, PeerMark } from '@ipfs-cluster/core/peer'
 import { document, empty } from '../../common/reply.ts'
 import type { Reply } from '../../common/reply.ts'
 import { readText } from '../../common/body.ts'

@@ -1,6 +1,6 @@
 import { stringify, syncProgressToJSON, Time } from '@ipfs-cluster/api'
 import type { SyncProgressInfo } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/cluster'
+import type { Cluster } from '@ipfs-cluster/core/peer'
 import { document, lines } from '../../common/reply.ts'
 import type { Reply } from '../../common/reply.ts'
 import type { Route } from '../../common/route.ts'

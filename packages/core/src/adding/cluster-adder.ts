@@ -1,0 +1,106 @@
+import { defaultAddParams, pinWithOptions } from '@ipfs-cluster/api'
+import type { AddedOutput, AddParams, Pin, PinOptions, Redundancy } from '@ipfs-cluster/api'
+import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { CID } from 'multiformats/cid'
+import type { AddEntry, Adder, AdderComponents, AddOptions } from '../adder/interface.ts'
+import type { ChangeOptions } from '../consensus/interface.ts'
+import type { RedundancyPlan } from '../erasure/index.ts'
+import type { IpfsConnector } from '../ipfs/interface.ts'
+import { peersWithMetrics } from '../repair/index.ts'
+import type { ShardFinder } from '../shards/index.ts'
+import type { AddingComponents } from './adding.ts'
+import { allocateCopies, openGroup, openSink, planAdd, relocate } from './adding.ts'
+import { convert, openReader } from './converting.ts'
+import type { ClusterContent } from './interface.ts'
+import type { ItemParts } from '../pinning/sharded/item-parts.ts'
+import type { Pinning } from '../pinning/pinning.ts'
+
+/** First output of an add, which only reports its redundancy. */
+const NO_OUTPUT: AddedOutput = { name: '', cid: null, bytes: 0, size: 0, allocations: [] }
+
+export interface ClusterAdderComponents extends Omit<AddingComponents, 'pinning'> {
+  adder: (components: AdderComponents) => Adder
+  ipfs: Pick<IpfsConnector, 'getBlock' | 'pin' | 'pinStatus'>
+  /** Stores blocks in the IPFS node of this peer. */
+  blockWriter: Pick<IpfsConnector, 'putBlocks'>
+  pinning: Pinning
+  parts: ItemParts
+  finder: ShardFinder
+  content: Pick<ClusterContent, 'open'>
+}
+
+/** Adds content to the peers that it is allocated to, and pins it there. */
+export class ClusterAdder {
+  readonly #components: ClusterAdderComponents
+  readonly #adder: Adder
+
+  constructor(components: ClusterAdderComponents) {
+    const { pinning, parts, ipfs, blockWriter } = components
+    this.#components = components
+    this.#adder = components.adder({
+      openSink: (params, options) => openSink(components, params, options),
+      pin: (roots, pinOptions, allocations, options) => pinning.pinAdded(roots, pinOptions, allocations, options),
+      shards: {
+        openGroup: (params, options) => openGroup(components, params, options),
+        relocate: (params, options) => relocate(components, params, options),
+        putLocal: (blocks, options) => blockWriter.putBlocks(blocks, options),
+        pinLocal: async (pin, block, options) => {
+          await blockWriter.putBlocks([block], options)
+          try {
+            await ipfs.pin(pin, options)
+          } catch (err) {
+            // Kubo refuses a direct pin beside a recursive one, which a Go peer under Raft makes of a cluster DAG.
+            if ((await ipfs.pinStatus({ cid: pin.cid, maxDepth: -1 }, options)) !== 'recursive') throw err
+          }
+        },
+        pinPart: (pin, options) => pinning.pinPart(pin, options),
+        pinItems: (items, itemParts, options) => pinning.pinItems(items, itemParts, options),
+        unpinParts: (pins, anchors) => parts.rollBack(pins, anchors)
+      }
+    })
+  }
+
+  /** Stores the root again with a pin, which the block writer records as provisional. */
+  async pinProvisionally(cid: CID, options?: AbortOptions): Promise<void> {
+    const { pinning, ipfs, blockWriter } = this.#components
+    pinning.checkWritable()
+    const data = await ipfs.getBlock(cid, { ...options, isLocal: true })
+    await blockWriter.putBlocks([{ cid, data, pin: true }], options)
+  }
+
+  /** Pins content that is in the IPFS node of this peer, with the allocations of an add. */
+  async pinStored(cid: CID, pinOptions: PinOptions, options: ChangeOptions): Promise<Pin> {
+    const allocations = await allocateCopies(this.#components, { ...defaultAddParams(), ...pinOptions }, options)
+    return this.#components.pinning.put({ ...pinWithOptions(cid, pinOptions), allocations: [...allocations] }, options)
+  }
+
+  async *add(
+    entries: AsyncIterable<AddEntry>,
+    params: AddParams,
+    options: AddOptions = {}
+  ): AsyncIterable<AddedOutput> {
+    this.#components.pinning.checkWritable()
+    const redundancy = options.redundancy ?? (await this.#plan(params, options))
+    // The code may tolerate fewer losses than requested, if there are too few peers.
+    if (typeof params.redundancy === 'object') yield { ...NO_OUTPUT, redundancy: redundancy?.text }
+    yield* this.#adder.add(entries, params, { ...options, redundancy })
+  }
+
+  async *convert(root: CID, redundancy: Redundancy, options: AbortOptions = {}): AsyncIterable<AddedOutput> {
+    const { pinning, ipfs, finder, content, metrics, isTrustedToStore } = this.#components
+    pinning.checkWritable()
+    const components = {
+      pinning,
+      ipfs,
+      adder: this.#adder,
+      untrusted: (pin: Pin) => peersWithMetrics(metrics).filter((peer) => !isTrustedToStore(peer, pin)),
+      plan: (params: AddParams, each: AbortOptions) => this.#plan(params, each),
+      reader: (pin: Pin, each: AbortOptions) => openReader(pin, { finder, content: content.open(root, each) }, each)
+    }
+    yield* convert(components, root, redundancy, options)
+  }
+
+  #plan(params: AddParams, options: AbortOptions): Promise<RedundancyPlan | undefined> {
+    return planAdd(this.#components, params, options)
+  }
+}

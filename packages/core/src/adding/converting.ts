@@ -1,0 +1,171 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { cidToText, ClusterError, defaultAddParams } from '@ipfs-cluster/api'
+import type { AddedOutput, AddParams, GlobalPinInfo, PeerId, Pin, Redundancy } from '@ipfs-cluster/api'
+import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { CID } from 'multiformats/cid'
+import { dagBlocks } from '../adder/dag-blocks.ts'
+import type { ReadBlock } from '../adder/dag-blocks.ts'
+import type { Adder } from '../adder/interface.ts'
+import type { ErasureCode, RedundancyPlan } from '../erasure/index.ts'
+import { decodeManifest, whyCopies } from '../erasure/index.ts'
+import { blockKey } from '../ipfs/block.ts'
+import type { ContentSource, IpfsConnector } from '../ipfs/interface.ts'
+import type { ShardFinder } from '../shards/index.ts'
+import { CONVERSION_CHECK_INTERVAL, CONVERSION_TIMEOUT } from './defaults.ts'
+import type { Pinning } from '../pinning/pinning.ts'
+
+export interface ConvertingComponents {
+  pinning: Pick<Pinning, 'get' | 'change'>
+  ipfs: Pick<IpfsConnector, 'getBlock'>
+  adder: Pick<Adder, 'add'>
+  /** Selects the erasure code for the requested redundancy, see `planAdd`. */
+  plan(params: AddParams, options: AbortOptions): Promise<RedundancyPlan | undefined>
+  /** Peers whose replicas of a pin add nothing to its redundancy. */
+  untrusted: (pin: Pin) => PeerId[]
+  /** Opens an item for reading. */
+  reader(pin: Pin, options: AbortOptions): Promise<ReadBlock>
+}
+
+/**
+ * Converts a pinned item to another erasure code, or to copies. Its existing blocks are added again, so its CID stays
+ * the same, and the former shards or copies are kept until the new ones are complete.
+ *
+ * @yields the progress, and finally the item, whose `redundancy` describes the result
+ * @throws ClusterError `ERR_NOT_PINNED`, `ERR_PIN_CONFLICT` if the pin is not recursive, `ERR_NOT_ENOUGH_PEERS`
+ */
+export async function* convert(
+  components: ConvertingComponents,
+  root: CID,
+  redundancy: Redundancy,
+  options: AbortOptions
+): AsyncGenerator<AddedOutput, void, undefined> {
+  const { pinning, adder } = components
+  const pin = await pinning.get(root, options)
+  checkConvertible(pin)
+  const params = { ...addParamsOf(pin), redundancy }
+  const plan = await components.plan(params, options)
+  const readBlock = await components.reader(pin, options)
+  const unchanged = await findReasonToKeep(components, pin, plan, readBlock, options)
+  if (unchanged !== undefined) {
+    const { allocations } = await pinning.get(root, options)
+    yield { name: pin.name, cid: root, bytes: 0, size: 0, allocations: [...(allocations ?? [])], redundancy: unchanged }
+    return
+  }
+  const dag = { kind: 'dag', path: '', blocks: dagBlocks(root, readBlock, options) } as const
+  for await (const output of adder.add(only(dag), params, { ...options, redundancy: plan, isConversion: true })) {
+    yield { ...output, name: pin.name }
+  }
+}
+
+/**
+ * Waits until the parts of an item are pinned. A cluster DAG is allocated to every peer, but two copies are sufficient.
+ *
+ * @throws ClusterError `ERR_SHARDS_LOST` after a timeout
+ */
+export async function untilPinned(
+  status: (cid: CID, options: AbortOptions) => Promise<GlobalPinInfo>,
+  parts: AsyncIterable<Pin>,
+  options: AbortOptions
+): Promise<void> {
+  for await (const { cid, replicationFactorMin: copies } of parts) {
+    const since = performance.now()
+    for (;;) {
+      const peers = Object.values((await status(cid, options)).peerMap)
+      const pinned = peers.filter((peer) => peer.status === 'pinned').length
+      if (pinned >= (copies > 0 ? copies : Math.min(2, peers.length))) break
+      if (performance.now() - since > CONVERSION_TIMEOUT) {
+        const reasons = peers.flatMap(({ peername, error }) => (error === '' ? [] : [`${peername}: ${error}`]))
+        throw new ClusterError('ERR_SHARDS_LOST', `${cidToText(cid)} was not pinned in time: ${reasons.join('; ')}`)
+      }
+      await sleep(CONVERSION_CHECK_INTERVAL, undefined, options)
+    }
+  }
+}
+
+/**
+ * Reason why no conversion is needed; undefined if it is. Content that stays in copies gets as many as the requested
+ * tolerance needs.
+ */
+async function findReasonToKeep(
+  { pinning, ipfs, untrusted }: ConvertingComponents,
+  pin: Pin,
+  plan: RedundancyPlan | undefined,
+  readBlock: ReadBlock,
+  options: AbortOptions
+): Promise<string | undefined> {
+  if (pin.type === 'meta-pin') {
+    if (plan === undefined || pin.reference === null) return undefined
+    const code = decodeManifest(await ipfs.getBlock(pin.reference, options))?.code
+    const isSame = code?.data === plan.code.data && code.parity === plan.code.parity
+    return isSame ? `as before: ${plan.text}` : undefined
+  }
+  if (plan === undefined) return 'as before: stored in copies'
+  const { code } = plan
+  const size = await sizeOfFirstBlocks(pin.cid, code, readBlock, options)
+  if (whyCopies(code, size) === undefined) return undefined
+  const { replicationFactorMin: min, replicationFactorMax: max } = pin
+  const copies = min < 0 ? min : Math.max(min, code.parity + 1)
+  if (copies !== min) {
+    const factors = { replicationFactorMin: copies, replicationFactorMax: Math.max(copies, max) }
+    await pinning.change(pin.cid, factors, { ...options, exclude: untrusted(pin) })
+  }
+  return whyCopies(code, size, copies)
+}
+
+/** Size of the first blocks in bytes, as many as are needed to decide whether an erasure code saves space. */
+async function sizeOfFirstBlocks(
+  root: CID,
+  code: ErasureCode,
+  readBlock: ReadBlock,
+  options: AbortOptions
+): Promise<number> {
+  const seen = new Set<string>()
+  let size = 0
+  if (whyCopies(code, Infinity) !== undefined) return size
+  for await (const { cid, data } of dagBlocks(root, readBlock, options)) {
+    const key = blockKey(cid)
+    if (!seen.has(key)) size += data.length
+    seen.add(key)
+    if (whyCopies(code, size) === undefined) break
+  }
+  return size
+}
+
+/**
+ * Opens an item for reading. Copies are read from the IPFS nodes that have them, so that the node of this peer does not
+ * store them.
+ */
+export async function openReader(
+  { cid: root, type }: Pin,
+  { finder, content }: { finder: Pick<ShardFinder, 'locate' | 'read'>; content: ContentSource },
+  options: AbortOptions
+): Promise<ReadBlock> {
+  const { holders } = type === 'pin' ? await finder.locate(root, options) : { holders: [] }
+  if (holders.length === 0) return (cid, each) => content.getBlock(cid, each)
+  return async (cid, each) => {
+    try {
+      return await finder.read(holders, cid, each)
+    } catch {
+      each.signal?.throwIfAborted()
+      return content.getBlock(cid, each)
+    }
+  }
+}
+
+/** @throws ClusterError `ERR_PIN_CONFLICT` */
+function checkConvertible({ type, maxDepth }: Pin): void {
+  if (type === 'meta-pin' || (type === 'pin' && maxDepth !== 0)) return
+  const reason = type === 'pin' ? 'this pin is not recursive' : 'this is a shard of an item'
+  throw new ClusterError('ERR_PIN_CONFLICT', `only whole items can be converted: ${reason}`)
+}
+
+/** Parameters for adding the item again with the options of its pin. */
+function addParamsOf(pin: Pin): AddParams {
+  const { name, expireAt, metadata, origins, replicationFactorMin, replicationFactorMax } = pin
+  const kept = { name, expireAt, metadata, origins, replicationFactorMin, replicationFactorMax }
+  return { ...defaultAddParams(), ...kept, progress: true }
+}
+
+async function* only<T>(item: T): AsyncGenerator<T, void, undefined> {
+  yield item
+}

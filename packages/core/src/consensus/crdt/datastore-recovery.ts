@@ -1,0 +1,218 @@
+import { access, link, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { syncFolder } from '@ipfs-cluster/config'
+import {
+  findDamage,
+  isDamage,
+  isDatabaseFile,
+  isVolume,
+  levelDatastore,
+  rebuiltLocation,
+  salvage,
+  workLocation
+} from '@ipfs-cluster/datastore'
+import type { Datastore, FileDatastore } from '@ipfs-cluster/datastore'
+import { messageOf, RepeatingTask } from '@ipfs-cluster/utils'
+import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/utils'
+import type { CrdtConsensus } from './index.ts'
+import { CHECK_SHARE, MIN_REBUILD_INTERVAL } from './defaults.ts'
+
+/** What a {@link DatastoreRecovery} needs. */
+export interface DatastoreRecoveryInit {
+  /** Folder of the datastore. */
+  location: string
+  datastore: FileDatastore
+  replica: CrdtConsensus
+  /** Creates a consensus over another datastore, without hooks or network. */
+  replicaOn: (datastore: Datastore) => CrdtConsensus
+  /** Milliseconds between two checks of all files; 0: never. */
+  checkInterval: number
+  log: Logger
+}
+
+/**
+ * Rebuilds a damaged datastore from its intact entries, at the start and while the peer runs. The damaged folder is kept;
+ * missing changes are fetched from other peers. The new folder replaces the old one only when it is complete, so that a
+ * process killed during a rebuild starts it again.
+ */
+export class DatastoreRecovery {
+  readonly #init: DatastoreRecoveryInit
+  /** File that requests a rebuild at the next start: entries were malformed although the checksums match. */
+  readonly #request: string
+  readonly #check: RepeatingTask
+  #isRunning = false
+  #rebuilding: Promise<void> | undefined
+  #rebuiltAt = -Infinity
+
+  constructor(init: DatastoreRecoveryInit) {
+    const { location, checkInterval: interval, log } = init
+    this.#init = init
+    this.#request = workLocation(location, 'damaged')
+    this.#check = new RepeatingTask({
+      interval,
+      delay: interval,
+      run: async (signal) => {
+        const damage = await findDamage(location, { signal, share: CHECK_SHARE })
+        if (damage !== undefined) this.onDamage(damage)
+      },
+      onError: (err) => log.error(`could not check the files of the datastore: ${messageOf(err)}`)
+    })
+  }
+
+  /** The datastore, to be started in its place. */
+  readonly store: Startable = {
+    start: async (options) => {
+      const { datastore } = this.#init
+      await this.#moveIntoPlace()
+      const found = await readFile(this.#request, 'utf8').catch(() => undefined)
+      if (found !== undefined && (await isThere(this.#init.location))) await this.#rebuild(found, options)
+      try {
+        await datastore.open(options)
+      } catch (err) {
+        if (!isDamage(err)) throw err
+        await this.#rebuild(messageOf(err), options)
+        await datastore.open(options)
+      }
+    },
+    afterStart: () => {
+      this.#isRunning = true
+      if (this.#init.checkInterval > 0) this.#check.start()
+    },
+    beforeStop: async () => {
+      this.#isRunning = false
+      await this.#check.stop()
+      await this.#rebuilding
+    },
+    stop: () => this.#init.datastore.close()
+  }
+
+  /**
+   * Starts a rebuild of the datastore in use, unless one is running. Reads and writes wait while the files are replaced.
+   */
+  onDamage(reason: string): void {
+    if (!this.#isRunning || this.#rebuilding !== undefined) return
+    const { log } = this.#init
+    if (performance.now() - this.#rebuiltAt < MIN_REBUILD_INTERVAL) {
+      log.error(`the datastore is damaged again (${reason}): replace the disk, then restart the peer`)
+      return
+    }
+    this.#rebuiltAt = performance.now()
+    this.#rebuilding = this.#rebuildInUse(reason)
+      .catch((err: unknown) => log.error(`could not rebuild the datastore: ${messageOf(err)}`))
+      .finally(() => (this.#rebuilding = undefined))
+  }
+
+  /** Requests a rebuild at the next start if the error reports a damaged datastore. */
+  async requestRebuild(error: unknown): Promise<void> {
+    if (isDamage(error)) await writeFile(this.#request, messageOf(error)).catch(() => {})
+  }
+
+  /** Copies most entries while the damaged datastore is in use, and later writes while it is closed. */
+  async #rebuildInUse(reason: string): Promise<void> {
+    const { datastore, replica } = this.#init
+    await this.#begin(reason)
+    await this.#copyIntact()
+    await replica.replaceStore(() =>
+      datastore.replaceFiles(async () => {
+        await this.#copyIntact()
+        await this.#replace()
+      })
+    )
+  }
+
+  async #rebuild(reason: string, { signal }: AbortOptions = {}): Promise<void> {
+    signal?.throwIfAborted()
+    await this.#begin(reason)
+    await this.#copyIntact()
+    await this.#replace()
+  }
+
+  async #begin(reason: string): Promise<void> {
+    this.#init.log.error(`THE DATASTORE IS DAMAGED (${reason}). Rebuilding it from its intact entries`)
+    await rm(this.#next, { recursive: true, force: true })
+  }
+
+  /** Copies intact entries that the new datastore lacks. */
+  async #copyIntact(): Promise<void> {
+    const { location, replica, datastore, log } = this.#init
+    const next = levelDatastore({ location: this.#next })
+    await next.open()
+    try {
+      const adopter = this.#init.replicaOn(next)
+      const count = await salvage(
+        location,
+        (key, value) => replica.isIntactBlock(key, value),
+        (store) => adopter.importStore(store)
+      )
+      log.info(`took over ${count} intact changes of the damaged datastore: ${await adopter.state.count()} pins`)
+      // Of the old datastore, so that the loss is noticed.
+      next.highWaterMark.write(datastore.highWaterMark.read() ?? '')
+    } finally {
+      await next.close()
+    }
+  }
+
+  async #replace(): Promise<void> {
+    const { location, log } = this.#init
+    const aside = asideLocation(location)
+    if (isVolume(location)) await rename(this.#next, workLocation(location, 'complete'))
+    else await rename(location, aside)
+    await this.#moveIntoPlace(aside)
+    await rm(this.#request, { force: true })
+    log.error(`rebuilt the datastore; the damaged one is kept as ${aside}. Check the disk, then delete that folder`)
+  }
+
+  /** Folder of the new datastore until it is complete. */
+  get #next(): string {
+    return rebuiltLocation(this.#init.location)
+  }
+
+  /** Moves the new datastore into place. It is complete if the old one is gone, also after a kill between the two moves. */
+  async #moveIntoPlace(aside = asideLocation(this.#init.location)): Promise<void> {
+    const { location } = this.#init
+    if (!(await isThere(location)) && (await isThere(this.#next))) await rename(this.#next, location)
+    const complete = workLocation(location, 'complete')
+    if (!(await isThere(complete))) return
+    // A volume cannot be renamed, so its files are replaced. Links keep the source complete, to repeat this after a kill.
+    await moveFiles(location, aside)
+    for (const name of (await readdir(complete)).filter(isDatabaseFile))
+      await link(join(complete, name), join(location, name))
+    await rename(complete, this.#next)
+    await syncFolder(location)
+    await rm(this.#next, { recursive: true })
+  }
+}
+
+/** Starts the datastore of a Raft peer. A damaged one is replaced by an empty one, which is then filled from the log. */
+export function replacedIfDamaged(datastore: Datastore, location: string, log: Logger): Startable {
+  return {
+    start: async (options) => {
+      try {
+        await datastore.open(options)
+      } catch (err) {
+        if (!isDamage(err)) throw err
+        const aside = asideLocation(location)
+        await moveFiles(location, aside)
+        log.error(`${messageOf(err)}. Rebuilding the pinset from the Raft log. Check the disk, then delete ${aside}`)
+        await datastore.open(options)
+      }
+    },
+    stop: () => datastore.close()
+  }
+}
+
+function asideLocation(location: string): string {
+  return workLocation(location, `damaged-${new Date().toISOString().replaceAll(/[:.]/g, '-')}`)
+}
+
+async function moveFiles(from: string, to: string): Promise<void> {
+  await mkdir(to, { mode: 0o700 })
+  for (const name of (await readdir(from)).filter(isDatabaseFile)) await rename(join(from, name), join(to, name))
+}
+
+function isThere(path: string): Promise<boolean> {
+  return access(path).then(
+    () => true,
+    () => false
+  )
+}

@@ -1,0 +1,80 @@
+// Times are in milliseconds.
+
+/** Timeout for the ID of a member, and for its status of one CID. */
+export const MEMBER_TIMEOUT = 15_000
+
+/** Time for which a peer waits for its IPFS node when it reports its holdings. */
+export const NODE_TIMEOUT = 5000
+
+/** Limits for calls to members that this peer does not trust. */
+export interface UntrustedLimits {
+  /** Timeout of a call that responds at once, and base of the time for a listing. */
+  readonly timeout: number
+  /** Timeout of a call that reads or writes content; in an upload, of each block. */
+  readonly taskTimeout: number
+  /** Further time of a listing for each pin in the pinset. Go peers list several times as fast. */
+  readonly timePerPin: number
+  /** Replies of a listing beyond those that the pinset explains. */
+  readonly extraItems: number
+}
+
+export const UNTRUSTED_LIMITS: UntrustedLimits = {
+  timeout: 2500,
+  taskTimeout: 60_000,
+  timePerPin: 0.2,
+  extraItems: 1000
+}
+
+/** If the operator relies on untrusted peers, their listings are worth waiting for even on slow disks. */
+export const RELIED_ON_LIMITS: UntrustedLimits = { ...UNTRUSTED_LIMITS, timePerPin: 2 }
+
+/** Pause of the listings of an untrusted member that is cut off repeatedly. */
+export const UNTRUSTED_BACKOFF = { initial: 10_000, max: 5 * 60_000 } as const
+
+/** Members whose pauses are remembered; more than the metric store admits. */
+export const MAX_BACKOFFS = 10_000
+
+/** Largest reply of an untrusted member in bytes: to a method of the Go release, and to one that batches its replies. */
+export const MAX_UNTRUSTED_REPLY = { single: 256 * 1024, batch: 1024 * 1024 } as const
+
+/** Bytes of all replies in a stream of an untrusted member. Go peers repeat the addresses of their node in each status. */
+export const MAX_UNTRUSTED_STREAM = { base: 256 * 1024, perPin: 8 * 1024 } as const
+
+/** Statuses of untrusted members that one recovery of all pins reports. */
+export const MAX_UNTRUSTED_RECOVERED = 10_000
+
+/** Timeout for the data that a member contributes to an overview. Short, since a user is waiting. */
+export const OVERVIEW_TIMEOUT = 2000
+
+/**
+ * Maximum number of unknown peers in an overview. The pinset may name any number of them; those with the most pins are
+ * included.
+ */
+export const MAX_GONE_PEERS = 100
+
+/** Backoff between attempts to connect the IPFS node to that of a member. */
+export const SWARM_BACKOFF = { initial: 15_000, max: 10 * 60 * 1000 } as const
+
+/** Time until the connection of two IPFS nodes is checked again. */
+export const SWARM_RECHECK_INTERVAL = 60_000
+
+/** Failed dials in a row after which the IPFS node of a member counts as unconnected. The first may be too early. */
+export const SWARM_FAILURES = 2
+
+/** IPFS nodes that are dialed in parallel, to limit the burst in a cluster of hundreds. */
+export const MAX_PARALLEL_SWARM_DIALS = 8
+
+/** Addresses that are tried per IPFS node. A node with many network interfaces has about twenty. */
+export const MAX_SWARM_ADDRESSES = 32
+
+/** Times until a member is checked again for whether it trusts this peer. That rarely changes. */
+export const TRUST_RECHECK_INTERVALS = { refused: 60_000, trusted: 10 * 60_000 } as const
+
+/** Members whose trust is checked in parallel. */
+export const MAX_PARALLEL_TRUST_CHECKS = 16
+
+/** Maximum number of peers that the log reports as not trusting this one, and as not trusted by it. */
+export const MAX_TRUST_REPORTS = 20
+
+/** The RPC protocol in the ID of a peer. */
+export { RPC_PROTOCOL } from '@ipfs-cluster/gorpc'

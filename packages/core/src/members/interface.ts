@@ -1,0 +1,62 @@
+import type { Bandwidth, ConnectGraph, GlobalRepoGc, HealthCheck, Id, IpfsRepoStat, Overview, PeerId, RetainedPinInfo, Safety, Time } from '@ipfs-cluster/api'
+import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { CID } from 'multiformats/cid'
+import type { StatusCounts } from '../pintracker/interface.ts'
+import type { DiskUsage } from './disk-usage.ts'
+import type { GoneMember } from './known-members.ts'
+import type { Member } from './member.ts'
+import type { SafetyOptions } from '../health/safety.ts'
+
+/** One peer without the others. */
+export interface LocalPeer extends Pick<Member, 'id' | 'peers' | 'status' | 'list' | 'recoverAll' | 'repoGc'> {
+  /** Version of this program. */
+  version(): string
+  /** Number of pins by status. */
+  pinCounts(options?: AbortOptions): Promise<StatusCounts>
+  /** Time since which the oldest queued pin has been waiting; undefined if none is queued. */
+  queuedSince(): Time | undefined
+  /** True if the IPFS node cannot store further content. */
+  isFull(): boolean
+  /** Room that the datastore takes and has; undefined for one in memory. */
+  diskUsage(): Promise<DiskUsage | undefined>
+  /** Traffic with other peers by libp2p protocol. */
+  bandwidthByProtocol(): Record<string, Bandwidth>
+}
+
+/** The peers of a cluster. */
+export interface ClusterMembers {
+  /** Former members that are offline, latest first. Forgotten after 30 days, or once they have been drained. */
+  gone(): readonly GoneMember[]
+  /** @returns the ID of the new member */
+  add(peer: PeerId, options?: AbortOptions): Promise<Id>
+  /** Removes a member. With repinning enabled, its pins are reallocated before. */
+  remove(peer: PeerId, options?: AbortOptions): Promise<void>
+  /** State of the peers and of the copies of pins, with recommendations. Does not read the pinset. */
+  overview(options?: AbortOptions): Promise<Overview>
+  /** Results of all checks, the most urgent first. */
+  healthChecks(options?: AbortOptions): Promise<HealthCheck[]>
+  /**
+   * Number of pins by the replicas that exist, now or after the loss of further peers. Polls the peers for their holdings,
+   * and does not scan the pinset.
+   */
+  safety(options?: SafetyOptions): Promise<Safety>
+  /**
+   * Content that peers keep until others have confirmed their replicas; of each peer that responds at most 10,000 pins.
+   *
+   * @throws ClusterError `ERR_PEER_UNREACHABLE` if `peer` is given, and its holdings are unknown
+   */
+  retained(options?: AbortOptions & { peer?: PeerId | undefined }): Promise<RetainedPinInfo[]>
+  /**
+   * Makes a peer unpin retained content without a confirmation. That may delete the last replica.
+   *
+   * @param cid - undefined for all of its retained content
+   * @returns number of released pins
+   */
+  release(peer: PeerId, cid: CID | undefined, options?: AbortOptions): Promise<number>
+  /** Connections between the peers, and between their IPFS nodes. */
+  connectGraph(options?: AbortOptions): Promise<ConnectGraph>
+  /** Total size of the repositories of all IPFS nodes that respond. */
+  repoStat(options?: AbortOptions): Promise<IpfsRepoStat>
+  /** Collects garbage on all IPFS nodes. */
+  repoGc(options?: AbortOptions): Promise<GlobalRepoGc>
+}

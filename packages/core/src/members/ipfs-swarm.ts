@@ -1,0 +1,184 @@
+import { isPeerId, plainReason } from '@ipfs-cluster/api'
+import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
+import { backoff, messageOf, RepeatingTask, withTimeout } from '@ipfs-cluster/utils'
+import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/utils'
+import type { IpfsConnector } from '../ipfs/interface.ts'
+import { MAX_SWARM_ADDRESSES, MEMBER_TIMEOUT, SWARM_BACKOFF, SWARM_FAILURES, MAX_PARALLEL_SWARM_DIALS, SWARM_RECHECK_INTERVAL } from './defaults.ts'
+import type { Member } from './member.ts'
+import type { ClusterMetrics } from './metrics.ts'
+import { parsePing } from './metrics.ts'
+
+/** Times in milliseconds. */
+export interface IpfsSwarmInit {
+  /**
+   * From the start to the first connections; 0 disables them. Later, members are connected as soon as they are online.
+   */
+  delay: number
+  /** Between two checks for new members. */
+  interval: number
+}
+
+export interface IpfsSwarmComponents {
+  log: Logger
+  peerId: PeerId
+  metrics: Pick<ClusterMetrics, 'latest'>
+  ipfs: Pick<IpfsConnector, 'swarmPeers' | 'swarmConnect' | 'addMembers'>
+  isTrusted: (peer: PeerId) => boolean
+  /** Remote addresses of the direct connections to a cluster peer. */
+  connectedAddresses: (peer: PeerId) => readonly Multiaddr[]
+  member: (peer: PeerId) => Pick<Member, 'id'>
+  /** Milliseconds since some fixed time. */
+  now?: () => number
+}
+
+/** Connection to the IPFS node of a member. */
+interface Link {
+  peer: PeerId
+  /** Empty until the member has published it. */
+  ipfsId: PeerId
+  /** Time of the next check. */
+  dueAt: number
+  /** Dial attempts since the two nodes were last connected. */
+  attempts: number
+  /** Dials that have failed in a row. */
+  failures: number
+}
+
+/**
+ * Keeps the IPFS node of this peer connected to those of the other members, so that they find each other's blocks
+ * without a DHT. Nodes that are offline, or keep closing the connection, are dialed with backoff.
+ */
+export class IpfsSwarm implements Startable {
+  readonly #components: IpfsSwarmComponents
+  readonly #now: () => number
+  readonly #task: RepeatingTask | undefined
+  #hasBegun = false
+  /** By peer, for the members that are online. */
+  #links = new Map<PeerId, Link>()
+
+  constructor(components: IpfsSwarmComponents, { delay, interval }: IpfsSwarmInit) {
+    this.#components = components
+    this.#now = components.now ?? ((): number => performance.now())
+    if (delay === 0) return
+    this.#task = new RepeatingTask({
+      delay,
+      interval,
+      run: (signal) => this.connect({ signal }),
+      onError: (err) => components.log.debug(`connecting the IPFS nodes to one another: ${messageOf(err)}`)
+    })
+  }
+
+  afterStart(): void {
+    this.#task?.start()
+  }
+
+  async stop(): Promise<void> {
+    await this.#task?.stop()
+  }
+
+  /** Connects to the IPFS node of a member that has come online, unless the initial delay is not over. */
+  memberReached(): void {
+    if (this.#hasBegun) this.#task?.runNow()
+  }
+
+  /**
+   * Connects to the IPFS nodes of some members that are due. The others follow with the next call.
+   *
+   * @throws ClusterError `ERR_IPFS_UNAVAILABLE` if the own IPFS node does not respond
+   */
+  async connect(options: AbortOptions = {}): Promise<void> {
+    this.#hasBegun = true
+    this.#links = this.#updateLinks()
+    const { ipfs, isTrusted } = this.#components
+    // Trusted peers first, as any number of followers can be due.
+    const due = [...this.#links.values()]
+      .filter(({ dueAt }) => dueAt <= this.#now())
+      .sort((a, b) => Number(isTrusted(b.peer)) - Number(isTrusted(a.peer)))
+      .slice(0, MAX_PARALLEL_SWARM_DIALS)
+    // The other node may have dialed meanwhile, which ends the problem.
+    const failing = this.#failing()
+    if (due.length + failing.length === 0) return
+    for (const trusted of [true, false]) {
+      const nodes = due.filter(({ peer }) => isTrusted(peer) === trusted).map(({ ipfsId }) => ipfsId)
+      await ipfs.addMembers?.(nodes.filter(isPeerId), { ...options, isTrusted: trusted })
+    }
+    const connected = new Set(await ipfs.swarmPeers({ ...options, isDirect: true }))
+    for (const link of [...due, ...failing]) if (connected.has(link.ipfsId)) this.#onConnected(link)
+    await Promise.all(due.filter(({ ipfsId }) => !connected.has(ipfsId)).map((link) => this.#dial(link, options)))
+  }
+
+  /** True if the IPFS node cannot connect to that of a trusted peer. Followers are often behind NAT, so they do not count. */
+  get hasUnconnectedMembers(): boolean {
+    return this.#failing().length > 0
+  }
+
+  #failing(): Link[] {
+    return [...this.#links.values()].filter(
+      (link) => link.failures >= SWARM_FAILURES && this.#components.isTrusted(link.peer)
+    )
+  }
+
+  /** A member with a new IPFS node counts as a new member. */
+  #updateLinks(): Map<PeerId, Link> {
+    const links = new Map<PeerId, Link>()
+    for (const { peer, value } of this.#components.metrics.latest('ping')) {
+      const { ipfsId } = parsePing(value)
+      if (peer === this.#components.peerId) continue
+      const known = this.#links.get(peer)
+      links.set(peer, known?.ipfsId === ipfsId ? known : { peer, ipfsId, dueAt: -Infinity, attempts: 0, failures: 0 })
+    }
+    return links
+  }
+
+  #onConnected(link: Link): void {
+    link.attempts = link.failures = 0
+    link.dueAt = this.#now() + SWARM_RECHECK_INTERVAL
+  }
+
+  /** Uses the addresses from the ID of the member: its ping contains only those that all hosts can reach. */
+  async #dial(link: Link, { signal }: AbortOptions): Promise<void> {
+    const { log, ipfs, member, isTrusted, connectedAddresses } = this.#components
+    link.dueAt = this.#now() + backoff(++link.attempts, SWARM_BACKOFF, Math.random())
+    let addresses: Multiaddr[] | undefined
+    try {
+      const { ipfs: node } = await member(link.peer).id({ signal: withTimeout(MEMBER_TIMEOUT, signal) })
+      // A Go peer counts as online before its first ping, and a private node dials only members.
+      if (link.ipfsId === '' && isPeerId(node.id))
+        await ipfs.addMembers?.([node.id], { signal, isTrusted: isTrusted(link.peer) })
+      addresses = nodeAddresses(node.addresses ?? [], connectedAddresses(link.peer))
+      await ipfs.swarmConnect(addresses, { signal: withTimeout(MEMBER_TIMEOUT, signal) })
+      if (await this.#isRelayedOnly(node.id, { signal }))
+        throw new Error('only a relay connects them, which carries no blocks')
+      link.failures = 0
+      log.debug(`asked the IPFS node to connect to that of ${link.peer}`)
+    } catch (err) {
+      signal?.throwIfAborted()
+      const message = `the IPFS node could not connect to that of ${link.peer}: ${plainReason(messageOf(err))}`
+      const isNew = addresses !== undefined && ++link.failures === SWARM_FAILURES && isTrusted(link.peer)
+      if (isNew)
+        log.warn(`${message}. Tried: ${addresses?.map((each) => each.replace(/\/p2p\/[^/]+$/, '')).join(', ')}`)
+      else log.debug(message)
+    }
+  }
+
+  /** A dial also succeeds through a relay. If hole punching succeeds later, the next check finds the direct connection. */
+  async #isRelayedOnly(node: PeerId, options: AbortOptions): Promise<boolean> {
+    const { ipfs } = this.#components
+    if ((await ipfs.swarmPeers({ ...options, isDirect: true })).includes(node)) return false
+    return (await ipfs.swarmPeers(options)).includes(node)
+  }
+}
+
+/**
+ * Addresses to dial for the IPFS node of a member. Its TCP ports on the host of its cluster peer come first: a node in a
+ * container or behind forwarded ports does not know that host.
+ *
+ * @param listed - addresses that the node reports, each ending in `/p2p/<id>`
+ * @param connected - addresses at which its cluster peer is connected
+ */
+export function nodeAddresses(listed: readonly Multiaddr[], connected: readonly Multiaddr[]): Multiaddr[] {
+  const hosts = connected.flatMap((address) => /^\/ip[46]\/[^/]+/.exec(address)?.[0] ?? [])
+  const ports = listed.flatMap((address) => /^\/ip[46]\/[^/]+(\/tcp\/\d+\/p2p\/[^/]+)$/.exec(address)?.[1] ?? [])
+  const derived = hosts.flatMap((host) => ports.map((port) => host + port))
+  return [...new Set([...derived, ...listed])].slice(0, MAX_SWARM_ADDRESSES)
+}

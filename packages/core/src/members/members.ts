@@ -1,0 +1,176 @@
+import { ClusterError } from '@ipfs-cluster/api'
+import type {
+  ConnectGraph,
+  GlobalRepoGc,
+  HealthCheck,
+  Id,
+  IpfsRepoStat,
+  Overview,
+  PeerId,
+  RepoGc,
+  RetainedPinInfo,
+  Safety
+} from '@ipfs-cluster/api'
+import { isRefusal } from '@ipfs-cluster/gorpc'
+import { messageOf, withTimeout } from '@ipfs-cluster/utils'
+import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/utils'
+import type { CID } from 'multiformats/cid'
+import { pinKeyToCid } from '../codec/index.ts'
+import { checkFault } from '../consensus/check-fault.ts'
+import type { Consensus } from '../consensus/interface.ts'
+import { HealthWatch } from '../health/index.ts'
+import type { ClusterState } from '../health/index.ts'
+import { collectConnectGraph } from './connect-graph.ts'
+import { MEMBER_TIMEOUT } from './defaults.ts'
+import type { ClusterMembers } from './interface.ts'
+import type { GoneMember, KnownMembers } from './known-members.ts'
+import type { Member } from './member.ts'
+import { pingOf } from './metrics.ts'
+import type { OverviewComponents, OverviewInit, StateOptions } from './overview.ts'
+import { overviewOf, readState } from './overview.ts'
+import { assessSafety } from '../health/safety.ts'
+import type { SafetyOptions } from '../health/safety.ts'
+
+export interface MembersComponents extends Omit<OverviewComponents, 'gone' | 'isSettled'> {
+  log: Logger
+  consensus: Pick<
+    Consensus,
+    'state' | 'peers' | 'addPeer' | 'removePeer' | 'isTrusted' | 'quorum' | 'progress' | 'fault'
+  >
+  /** Absent: former members are not remembered. */
+  known?: Pick<KnownMembers, 'gone'> | undefined
+  member: (peer: PeerId) => Member
+  /** Reallocates the pins of a peer that is about to be removed. */
+  reallocateFrom(peer: PeerId, options: AbortOptions): Promise<void>
+}
+
+export interface MembersInit extends OverviewInit {
+  /** Milliseconds for which a ping is valid. */
+  pingTtl: number
+}
+
+export class Members implements ClusterMembers, Startable {
+  readonly #components: MembersComponents
+  readonly #init: OverviewInit
+  readonly #health: HealthWatch
+
+  constructor(components: MembersComponents, { pingTtl, ...init }: MembersInit) {
+    this.#components = components
+    this.#init = init
+    this.#health = new HealthWatch(
+      { log: components.log, localState: (options) => this.#readState({ ...options, isLocal: true }) },
+      { interval: pingTtl, settleTime: pingTtl }
+    )
+  }
+
+  afterStart(): void {
+    this.#health.afterStart()
+  }
+
+  async stop(): Promise<void> {
+    await this.#health.stop()
+  }
+
+  gone(): readonly GoneMember[] {
+    return this.#components.known?.gone() ?? []
+  }
+
+  async add(peer: PeerId, options?: AbortOptions): Promise<Id> {
+    const { log, peerId, consensus, member } = this.#components
+    await consensus.addPeer(peer, options)
+    log.info(`Peer added ${peer}`)
+    const id = await member(peer).id(options)
+    const clusterPeers = id.clusterPeers ?? []
+    return clusterPeers.includes(peerId) ? id : { ...id, clusterPeers: [...clusterPeers, peerId] }
+  }
+
+  async remove(peer: PeerId, options: AbortOptions = {}): Promise<void> {
+    const { log, consensus } = this.#components
+    await this.#components.reallocateFrom(peer, options)
+    await consensus.removePeer(peer, options)
+    log.info(`Peer removed ${peer}`)
+  }
+
+  async overview(options?: AbortOptions): Promise<Overview> {
+    return overviewOf(await this.#readState(options))
+  }
+
+  async healthChecks(options?: AbortOptions): Promise<HealthCheck[]> {
+    return this.#health.check(await this.#readState(options))
+  }
+
+  async safety(options?: SafetyOptions): Promise<Safety> {
+    if (options?.isCached !== true) checkFault(this.#components.consensus)
+    return assessSafety({ ...this.#components, state: this.#components.consensus.state }, options)
+  }
+
+  async retained({ peer: only, ...options }: AbortOptions & { peer?: PeerId | undefined } = {}): Promise<
+    RetainedPinInfo[]
+  > {
+    const { peers } = await this.#components.erasure.refresh(options)
+    if (only !== undefined && peers.get(only)?.node !== 'up') {
+      throw new ClusterError(
+        'ERR_PEER_UNREACHABLE',
+        `unknown what ${only} retains: the peer or its IPFS node has not reported it`
+      )
+    }
+    return [...peers]
+      .filter(([peer]) => only === undefined || peer === only)
+      .flatMap(([peer, state]) =>
+        state.node === 'up' ? Array.from(state.retained, (key) => ({ cid: pinKeyToCid(key), peer })) : []
+      )
+  }
+
+  async release(peer: PeerId, cid: CID | undefined, options?: AbortOptions): Promise<number> {
+    return this.#components.member(peer).release(cid, options)
+  }
+
+  async connectGraph(options: AbortOptions = {}): Promise<ConnectGraph> {
+    const { peerId, consensus, member } = this.#components
+    const members = await consensus.peers(options)
+    return collectConnectGraph({ peerId, members, member, isTrusted: (peer) => consensus.isTrusted(peer) }, options)
+  }
+
+  async repoStat(options: AbortOptions = {}): Promise<IpfsRepoStat> {
+    const members = await this.#components.consensus.peers(options)
+    const stats = await Promise.all(members.map((peer) => this.#repoStatOf(peer, options)))
+    return {
+      repoSize: stats.reduce((sum, stat) => sum + (stat?.repoSize ?? 0n), 0n),
+      storageMax: stats.reduce((sum, stat) => sum + (stat?.storageMax ?? 0n), 0n)
+    }
+  }
+
+  async repoGc(options: AbortOptions = {}): Promise<GlobalRepoGc> {
+    const members = await this.#components.consensus.peers(options)
+    const results = await Promise.all(members.map((peer) => this.#repoGcOf(peer, options)))
+    return {
+      peerMap: Object.fromEntries(results.filter((each) => each !== undefined).map((each) => [each.peer, each]))
+    }
+  }
+
+  #readState(options?: StateOptions): Promise<ClusterState> {
+    const health = { gone: this.gone(), isSettled: () => this.#health.isSettled }
+    return readState({ ...this.#components, ...health }, this.#init, options)
+  }
+
+  async #repoGcOf(peer: PeerId, options: AbortOptions): Promise<RepoGc | undefined> {
+    try {
+      return await this.#components.member(peer).repoGc(options)
+    } catch (err) {
+      options.signal?.throwIfAborted()
+      if (isRefusal(err)) return undefined
+      const { peername } = pingOf(this.#components.metrics, peer)
+      return { peer, peername, keys: [], error: messageOf(err) }
+    }
+  }
+
+  async #repoStatOf(peer: PeerId, options: AbortOptions): Promise<IpfsRepoStat | undefined> {
+    try {
+      return await this.#components.member(peer).repoStat({ signal: withTimeout(MEMBER_TIMEOUT, options.signal) })
+    } catch (err) {
+      options.signal?.throwIfAborted()
+      this.#components.log.error(`could not get the repository size of ${peer}: ${messageOf(err)}`)
+      return undefined
+    }
+  }
+}

@@ -1,0 +1,152 @@
+import { compareText, isPeerId, Time } from '@ipfs-cluster/api'
+import type { Overview, PeerId } from '@ipfs-cluster/api'
+import { withTimeout } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { Consensus } from '../consensus/interface.ts'
+import { nextSteps } from '../health/index.ts'
+import type { ClusterState } from '../health/index.ts'
+import type { ClusterRepair, PeerMarks } from '../repair/index.ts'
+import { MAX_GONE_PEERS, OVERVIEW_TIMEOUT } from './defaults.ts'
+import type { GoneMember } from './known-members.ts'
+import type { Member } from './member.ts'
+import {
+  emptyReport,
+  ownReply,
+  presumedReply,
+  queryMember,
+  withDistrust,
+  withStalled,
+  withTrustedHeights
+} from './member-replies.ts'
+import type { MemberReply, ReportedPeer } from './member-replies.ts'
+import type { ClusterMetrics } from './metrics.ts'
+import { livePeers, pingOf } from './metrics.ts'
+import { assessSafety } from '../health/safety.ts'
+import type { SafetyComponents } from '../health/safety.ts'
+
+export interface OverviewComponents {
+  peerId: PeerId
+  consensus: Pick<Consensus, 'peers' | 'quorum' | 'state' | 'progress' | 'isTrusted'>
+  metrics: ClusterMetrics
+  marks: Pick<PeerMarks, 'get'>
+  member: (peer: PeerId) => Pick<Member, 'id' | 'report'>
+  /** Former members. */
+  gone: readonly GoneMember[]
+  erasure: SafetyComponents['erasure']
+  holdings: SafetyComponents['holdings']
+  repair: Pick<ClusterRepair, 'progress'>
+  /** Peers whose clocks are wrong, each with a sentence about it. Absent: not known. */
+  clocks?: (() => ReadonlyMap<PeerId, string>) | undefined
+  /** False until this peer knows which others are online. */
+  isSettled: () => boolean
+}
+
+export interface OverviewInit {
+  clusterName: string
+  isRepinning: boolean
+  rebuildsShards: boolean
+  isFollower: boolean
+}
+
+export interface StateOptions extends AbortOptions {
+  /**
+   * Use only what this peer knows of the others.
+   *
+   * @default false
+   */
+  isLocal?: boolean
+}
+
+/** Queries all members in parallel, and counts the pins without scanning the pinset. */
+export async function readState(
+  components: OverviewComponents,
+  { clusterName, isRepinning, rebuildsShards, isFollower }: OverviewInit,
+  { isLocal = false, ...options }: StateOptions = {}
+): Promise<ClusterState> {
+  const { peerId, consensus, metrics, marks, gone } = components
+  const members = await consensus.peers(options)
+  const [{ pins, erasure }, allocated, replies] = await Promise.all([
+    assessSafety({ ...components, state: consensus.state }, { ...options, isCached: isLocal }),
+    consensus.state.pinsPerPeer(options),
+    isLocal ? knownReplies(components, members, options) : queryMembers(components, members, options)
+  ])
+  const isTrusted = (peer: PeerId): boolean => peer === peerId || consensus.isTrusted(peer)
+  const online = withDistrust(withStalled(withTrustedHeights(replies, isTrusted)), { peerId, isFollower })
+  const peers = [...online, ...gonePeers(gone, members, allocated)]
+    .map((peer) => ({
+      ...peer,
+      peername: peer.peername || pingOf(metrics, peer.id).peername,
+      allocated: allocated.get(peer.id) ?? 0,
+      mark: marks.get(peer.id)?.kind ?? ''
+    }))
+    .sort((a, b) => compareText(a.peername, b.peername) || compareText(a.id, b.id))
+  return {
+    peer: peerId,
+    cluster: clusterName,
+    repinning: isRepinning,
+    rebuildsShards,
+    quorum: consensus.quorum,
+    pins,
+    erasure,
+    peers,
+    repair: components.repair.progress(),
+    clocks: components.clocks?.() ?? new Map(),
+    isComplete: !isLocal,
+    isSettled: components.isSettled()
+  }
+}
+
+/** The part of a state that users see, with recommendations. */
+export function overviewOf(state: ClusterState): Overview {
+  const {
+    repair: _repair,
+    rebuildsShards: _rebuilds,
+    clocks: _clocks,
+    isComplete: _isComplete,
+    isSettled: _isSettled,
+    ...overview
+  } = state
+  return { ...overview, next: nextSteps(state) }
+}
+
+async function queryMembers(
+  { member }: OverviewComponents,
+  members: readonly PeerId[],
+  options: AbortOptions
+): Promise<MemberReply[]> {
+  const signal = withTimeout(OVERVIEW_TIMEOUT, options.signal)
+  const replies = await Promise.all(members.map(async (peer) => queryMember(peer, member(peer), { signal })))
+  options.signal?.throwIfAborted()
+  return replies
+}
+
+async function knownReplies(
+  { peerId, metrics, member }: OverviewComponents,
+  members: readonly PeerId[],
+  options: AbortOptions
+): Promise<MemberReply[]> {
+  const online = new Set(livePeers(metrics, peerId))
+  const own = await ownReply(peerId, member(peerId), options)
+  return members.map((peer) => (peer === peerId ? own : presumedReply(peer, online.has(peer))))
+}
+
+/** Former members, and unknown peers that pins are allocated to. */
+function gonePeers(
+  known: readonly GoneMember[],
+  members: readonly PeerId[],
+  allocated: ReadonlyMap<PeerId, number>
+): ReportedPeer[] {
+  const former = known
+    .filter(({ id }) => !members.includes(id))
+    .map(({ id, peername, lastSeen }): ReportedPeer => ({
+      ...emptyReport({ id, peername, state: 'gone' }),
+      lastSeen: Time.fromDate(new Date(lastSeen))
+    }))
+  const knownIds = new Set([...members, ...former.map(({ id }) => id)])
+  const unknown = [...allocated]
+    .filter(([id]) => !knownIds.has(id) && isPeerId(id))
+    .sort(([, a], [, b]) => b - a)
+    .slice(0, MAX_GONE_PEERS)
+    .map(([id]) => emptyReport({ id, peername: '', state: 'gone' }))
+  return [...former, ...unknown]
+}

@@ -1,0 +1,90 @@
+import type { PeerId } from '@ipfs-cluster/api'
+import { EXTENSION_PROTOCOL, persistentNetwork, rpcClient } from '@ipfs-cluster/gorpc'
+import type { RpcClient, RpcClientInit, RpcNetwork } from '@ipfs-cluster/gorpc'
+import type { ComponentLogger, Metrics, Tracer } from '@ipfs-cluster/utils'
+import type { PrivateKey } from '@libp2p/interface'
+import type { Network, NetworkInit, Topic } from '../../network/index.ts'
+import { network } from '../../network/index.ts'
+import { marksTopic } from '../../repair/index.ts'
+import { measuredClient } from '../../rpc/measured-calls.ts'
+import { MAX_UNTRUSTED_REPLY, MAX_UNTRUSTED_STREAM } from '../defaults.ts'
+import type { ClusterNetwork } from '../member.ts'
+import type { Extensions } from './remote-member.ts'
+import { RemoteMember } from './remote-member.ts'
+
+/** Settings for the connections to other peers. */
+export interface ConnectionsInit extends NetworkInit {
+  privateKey: PrivateKey
+  /** Part of the pubsub topics, `consensus.crdt.cluster_name`. */
+  clusterName: string
+}
+
+export interface ConnectionsComponents {
+  logger: ComponentLogger
+  metrics?: Metrics | undefined
+  peerId: PeerId
+  /** True for peers that are exempt from the limits for untrusted ones. */
+  isTrusted: (peer: PeerId) => boolean
+  /** Number of pins in the pinset of this peer, which bounds the listings of untrusted ones. */
+  pinCount: () => Promise<number>
+  /** Absent: calls do not tell other peers which trace they belong to. */
+  tracer?: Tracer | undefined
+}
+
+/** Connections to the other peers. */
+export interface Connections {
+  readonly network: Network
+  /** Topic for the marks of peers. */
+  readonly marksTopic: Topic
+  /** The network for RPC clients and servers. */
+  readonly rpcNetwork: RpcNetwork
+  readonly rpc: RpcClient
+  readonly extensions: Extensions
+  readonly members: ClusterNetwork
+}
+
+/** Creates the connections. `network` has to be started. */
+export function openConnections(
+  init: ConnectionsInit,
+  { logger, metrics, peerId, tracer, isTrusted, pinCount }: ConnectionsComponents
+): Connections {
+  const net = network(init)({ privateKey: init.privateKey, logger, metrics, isTrusted })
+  const rpcNetwork = persistentNetwork({
+    network: net,
+    supports: (peer, protocol) => net.supports(peer, protocol),
+    connectionId: (peer) => net.connectionId(peer)
+  })
+  const components = { peerId, network: rpcNetwork, tracer }
+  const client = (limits: RpcClientInit): RpcClient => measuredClient(rpcClient(limits)(components), metrics)
+  const rpc = client({})
+  const extensions: Extensions = {
+    rpc: client({ protocol: EXTENSION_PROTOCOL }),
+    offeredBy: async (peer, options) => (await net.protocolsOf(peer, options)).includes(EXTENSION_PROTOCOL)
+  }
+  const maxStreamBytes = async (): Promise<number> =>
+    MAX_UNTRUSTED_STREAM.base + MAX_UNTRUSTED_STREAM.perPin * (await pinCount())
+  const limited = {
+    rpc: client({ maxReplyBytes: MAX_UNTRUSTED_REPLY.single, maxStreamBytes }),
+    extensions: {
+      ...extensions,
+      rpc: client({ protocol: EXTENSION_PROTOCOL, maxReplyBytes: MAX_UNTRUSTED_REPLY.batch, maxStreamBytes })
+    }
+  }
+  const suspects = new Set<PeerId>()
+  return {
+    network: net,
+    marksTopic: net.pubsub.topic(marksTopic(init.clusterName)),
+    rpcNetwork,
+    rpc,
+    extensions,
+    members: {
+      member: (peer, isTrusted = true) =>
+        isTrusted
+          ? new RemoteMember(rpc, peer, extensions, suspects)
+          : new RemoteMember(limited.rpc, peer, limited.extensions, suspects),
+      addresses: () => net.addresses(),
+      addressesOf: (peers) => net.addressesOf(peers),
+      bandwidthByProtocol: () => net.bandwidthByProtocol()
+    }
+  }
+}

@@ -1,0 +1,33 @@
+import { defineService, streaming, unary } from '@ipfs-cluster/gorpc'
+import { msgpack } from '../../codec/index.ts'
+import { changeResultMsgpack, forwardedChangeMsgpack } from '../../consensus/raft/index.ts'
+import { holdingsMsgpack } from '../../replicas/index.ts'
+import { listingMessage, listingQuery } from './listing-messages.ts'
+import { peerReportMsgpack } from '../peer-report.ts'
+import { damagedShardMsgpack, shardReadingMsgpack } from './shard-messages.ts'
+
+/** IPFS nodes exchange blocks of up to 2 MiB. */
+const MAX_BLOCK_REPLY = 4 * 1024 * 1024
+
+/** Enough for `MAX_LISTED_HOLDINGS` keys of unusually long CIDs. */
+const MAX_HOLDINGS_REPLY = 4 * 1024 * 1024
+
+/** RPC methods that only peers of this implementation have. They have a protocol of their own. */
+export const EXTENSIONS = {
+  Cluster: defineService('Cluster', { Report: unary(msgpack.empty, peerReportMsgpack, 'trusted') }),
+  IPFSConnector: defineService('IPFSConnector', {
+    LocalBlock: unary(msgpack.cid, msgpack.bytes, 'trusted', { maxReplyBytes: MAX_BLOCK_REPLY })
+  }),
+  Consensus: defineService('Consensus', { Change: unary(forwardedChangeMsgpack, changeResultMsgpack, 'trusted') }),
+  PinTracker: defineService('PinTracker', {
+    Holdings: unary(msgpack.empty, holdingsMsgpack, 'trusted', { maxReplyBytes: MAX_HOLDINGS_REPLY }),
+    /** The argument is one CID, or empty for all retained content. */
+    Release: unary(msgpack.list(msgpack.cid), msgpack.int, 'trusted'),
+    Select: streaming(listingQuery, listingMessage, 'trusted')
+  }),
+  Shards: defineService('Shards', {
+    Check: unary(msgpack.cid, shardReadingMsgpack, 'trusted'),
+    Damaged: unary(msgpack.empty, msgpack.list(damagedShardMsgpack), 'trusted'),
+    Repair: unary(msgpack.cid, msgpack.int, 'trusted')
+  })
+} as const

@@ -1,0 +1,173 @@
+import { ClusterError } from '@ipfs-cluster/api'
+import type { Id, IpfsRepoStat, PeerId, PinInfo, RepoGc, StatusFilter } from '@ipfs-cluster/api'
+import type { RpcClient, StreamingMethod, UnaryMethod } from '@ipfs-cluster/gorpc'
+import { DeadPeerDetection, endIfDead, withDeadline, withTimeout } from '@ipfs-cluster/utils'
+import type { AbortOptions, DeadPeerDetectionInit } from '@ipfs-cluster/utils'
+import type { CID } from 'multiformats/cid'
+import type { msgpack } from '../../codec/index.ts'
+import type { ListPinsOptions, PeerPin } from '../../pintracker/index.ts'
+import type { Block } from '../../ipfs/interface.ts'
+import type { PeerHoldings } from '../../replicas/index.ts'
+import type { DamagedShard, ShardReading } from '../../shards/index.ts'
+import { SERVICES } from '../../rpc/services.ts'
+import { MEMBER_TIMEOUT } from '../defaults.ts'
+import { EXTENSIONS } from './extensions.ts'
+import type { Member } from '../member.ts'
+import type { PeerReport } from '../peer-report.ts'
+import { listRemote } from './remote-listing.ts'
+
+const { Cluster, PinTracker, IPFSConnector } = SERVICES
+
+/** RPC methods that Go peers do not have. */
+export interface Extensions {
+  readonly rpc: RpcClient
+  /** True if a peer supports them. */
+  offeredBy(peer: PeerId, options: AbortOptions): Promise<boolean>
+}
+
+/**
+ * Another member, called over RPC. As in the Go release, its ID and the status of one CID have a timeout of 15 seconds,
+ * and requests for all of its pins have none. But all of these end soon if the member hangs, see
+ * {@link DeadPeerDetection}. Replies are attributed to the peer of the connection, whichever peer they name.
+ */
+export class RemoteMember implements Member {
+  readonly #rpc: RpcClient
+  readonly #peer: PeerId
+  readonly #extensions: Extensions | undefined
+  readonly #suspects: Set<PeerId>
+
+  /**
+   * @param extensions - absent: only methods of the Go release are called
+   * @param suspects - members that did not respond lately, shared by all calls
+   */
+  constructor(rpc: RpcClient, peer: PeerId, extensions?: Extensions, suspects: Set<PeerId> = new Set()) {
+    this.#rpc = rpc
+    this.#peer = peer
+    this.#extensions = extensions
+    this.#suspects = suspects
+  }
+
+  async id(options?: AbortOptions): Promise<Id> {
+    return { ...(await this.#callWithTimeout(Cluster.ID, {}, options)), id: this.#peer }
+  }
+
+  peers(options?: AbortOptions): AsyncIterable<Id> {
+    return this.#rpc.stream(this.#peer, Cluster.Peers, [], options)
+  }
+
+  async status(cid: CID, options?: AbortOptions): Promise<PinInfo> {
+    return this.#statusOf(cid, await this.#callWithTimeout(PinTracker.Status, cid, options))
+  }
+
+  statusAll(filter: StatusFilter, options?: AbortOptions): AsyncIterable<PinInfo> {
+    return this.#statuses(PinTracker.StatusAll, [filter], options)
+  }
+
+  async *list(
+    filter: StatusFilter,
+    { keys, withPins, ...options }: ListPinsOptions = {}
+  ): AsyncGenerator<readonly PeerPin[], void, undefined> {
+    const extensions = (await this.#extensions?.offeredBy(this.#peer, options)) ? this.#extensions?.rpc : undefined
+    const components = { peer: this.#peer, rpc: this.#rpc, extensions }
+    yield* endIfDead(this.#detection(options), (limited) =>
+      listRemote(components, filter, { keys, withPins, ...limited })
+    )
+  }
+
+  async recover(cid: CID, options?: AbortOptions): Promise<PinInfo> {
+    return this.#statusOf(cid, await this.#callWithTimeout(PinTracker.Recover, cid, options))
+  }
+
+  recoverAll(options?: AbortOptions): AsyncIterable<PinInfo> {
+    return this.#statuses(Cluster.RecoverAllLocal, [], options)
+  }
+
+  async holdings(options: AbortOptions = {}): Promise<PeerHoldings | undefined> {
+    const extensions = (await this.#extensions?.offeredBy(this.#peer, options)) ? this.#extensions : undefined
+    return extensions?.rpc.call(this.#peer, EXTENSIONS.PinTracker.Holdings, {}, options)
+  }
+
+  async release(cid: CID | undefined, options: AbortOptions = {}): Promise<number> {
+    return this.#callExtension(EXTENSIONS.PinTracker.Release, cid === undefined ? [] : [cid], options)
+  }
+
+  async repoGc(options?: AbortOptions): Promise<RepoGc> {
+    return { ...(await this.#rpc.call(this.#peer, Cluster.RepoGCLocal, {}, options)), peer: this.#peer }
+  }
+
+  async repoStat(options?: AbortOptions): Promise<IpfsRepoStat> {
+    return this.#callWithTimeout(IPFSConnector.RepoStat, {}, options)
+  }
+
+  async report(options: AbortOptions = {}): Promise<PeerReport> {
+    const extensions = (await this.#extensions?.offeredBy(this.#peer, options)) ? this.#extensions : undefined
+    if (extensions === undefined) return { repoStat: await this.repoStat(options) }
+    return extensions.rpc.call(this.#peer, EXTENSIONS.Cluster.Report, {}, options)
+  }
+
+  async swarmPeers(options?: AbortOptions): Promise<PeerId[]> {
+    return (await this.#rpc.call(this.#peer, IPFSConnector.SwarmPeers, {}, options)) ?? []
+  }
+
+  async getBlock(cid: CID, options: AbortOptions = {}): Promise<Uint8Array> {
+    return this.#callExtension(EXTENSIONS.IPFSConnector.LocalBlock, cid, options)
+  }
+
+  async checkShard(shard: CID, options: AbortOptions = {}): Promise<ShardReading> {
+    return this.#callExtension(EXTENSIONS.Shards.Check, shard, options)
+  }
+
+  async repairShard(shard: CID, options: AbortOptions = {}): Promise<number> {
+    return this.#callExtension(EXTENSIONS.Shards.Repair, shard, options)
+  }
+
+  async damagedShards(options: AbortOptions = {}): Promise<readonly DamagedShard[]> {
+    const limited = { signal: withTimeout(MEMBER_TIMEOUT, options.signal) }
+    return this.#callExtension(EXTENSIONS.Shards.Damaged, {}, limited)
+  }
+
+  /** @throws ClusterError `ERR_BLOCK_PUT` if the peer ends the call before it has received all blocks */
+  async putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options?: AbortOptions): Promise<void> {
+    let areAllSent = false
+    async function* messages(): AsyncGenerator<msgpack.BlockMessage, void, undefined> {
+      for await (const { cid, data, pin = false } of blocks) yield { cid, data, cumulativeSize: 0, pin }
+      areAllSent = true
+    }
+    // There are no replies: the end of the stream is the end of the call.
+    for await (const _ of this.#rpc.stream(this.#peer, IPFSConnector.BlockStream, messages(), options)) {
+      throw new ClusterError('ERR_BAD_ENCODING', `${this.#peer} sent a reply to a stream of blocks`)
+    }
+    if (areAllSent) return
+    throw new ClusterError('ERR_BLOCK_PUT', `${this.#peer} did not receive all blocks`)
+  }
+
+  /** @throws ClusterError `ERR_BAD_ENCODING` if the status is that of another CID */
+  #statusOf(cid: CID, info: PinInfo): PinInfo {
+    if (!info.cid.equals(cid)) throw new ClusterError('ERR_BAD_ENCODING', 'it sent the status of another CID')
+    return { ...info, peer: this.#peer }
+  }
+
+  async *#statuses<A>(method: StreamingMethod<A, PinInfo>, args: A[], options?: AbortOptions): AsyncIterable<PinInfo> {
+    const infos = endIfDead(this.#detection(options), (limited) => this.#rpc.stream(this.#peer, method, args, limited))
+    for await (const info of infos) yield { ...info, peer: this.#peer }
+  }
+
+  async #callExtension<A, R>(method: UnaryMethod<A, R>, argument: A, options: AbortOptions): Promise<R> {
+    const extensions = (await this.#extensions?.offeredBy(this.#peer, options)) ? this.#extensions : undefined
+    if (extensions !== undefined) return extensions.rpc.call(this.#peer, method, argument, options)
+    throw new ClusterError('ERR_RPC_SERVER', `${this.#peer} is a Go peer, which does not support this call`)
+  }
+
+  async #callWithTimeout<A, R>(method: UnaryMethod<A, R>, argument: A, options: AbortOptions = {}): Promise<R> {
+    using detection = new DeadPeerDetection(this.#detection(options))
+    detection.resume()
+    return await withDeadline(MEMBER_TIMEOUT, detection.signal, (signal) =>
+      this.#rpc.call(this.#peer, method, argument, { signal })
+    )
+  }
+
+  #detection(options: AbortOptions = {}): DeadPeerDetectionInit {
+    const ping = (limited: AbortOptions): Promise<unknown> => this.#rpc.call(this.#peer, Cluster.Version, {}, limited)
+    return { ...options, peer: this.#peer, ping, suspects: this.#suspects }
+  }
+}

@@ -1,0 +1,22 @@
+import type { DamagedBlockInfo } from '@ipfs-cluster/api'
+import { msgpack } from '../../codec/index.ts'
+import type { DamagedShard, ShardReading } from '../../shards/index.ts'
+
+const { cid, field, int, list, struct, text } = msgpack
+
+const damagedBlock: msgpack.MsgpackCodec<DamagedBlockInfo> = struct<DamagedBlockInfo>({
+  cid: field('c', cid),
+  state: field('s', text)
+})
+
+export const shardReadingMsgpack: msgpack.MsgpackCodec<ShardReading> = struct<ShardReading>({
+  blocks: field('b', int),
+  size: field('s', int),
+  damaged: field('d', list(damagedBlock))
+})
+
+export const damagedShardMsgpack: msgpack.MsgpackCodec<DamagedShard> = struct<DamagedShard>({
+  shard: field('c', cid),
+  blocks: field('b', int),
+  size: field('s', int)
+})

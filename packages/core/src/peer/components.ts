@@ -1,0 +1,82 @@
+import { ClusterError } from '@ipfs-cluster/api'
+import type { PeerId } from '@ipfs-cluster/api'
+import type { Datastore } from '@ipfs-cluster/datastore'
+import type { ComponentLogger, EventBus } from '@ipfs-cluster/utils'
+import type { Adder, AdderComponents } from '../adder/interface.ts'
+import type { Allocator } from '../allocator/index.ts'
+import type { Consensus } from '../consensus/interface.ts'
+import type { Capacity } from '../ipfs/index.ts'
+import type { IpfsConnector } from '../ipfs/interface.ts'
+import type { PinTracker } from '../pintracker/index.ts'
+import type { PeerMarks } from '../repair/index.ts'
+import type { DiskUsage } from '../members/disk-usage.ts'
+import type { ClusterEvents } from '../events/index.ts'
+import type { KnownMembers } from '../members/known-members.ts'
+import type { ClusterNetwork } from '../members/member.ts'
+import type { ClusterMetrics } from '../members/metrics.ts'
+import type { PinTraces } from './pin-traces.ts'
+
+/** The components of a peer, created by their factories or custom. */
+export interface PeerComponents {
+  logger: ComponentLogger
+  peerId: PeerId
+  events: EventBus<ClusterEvents>
+  consensus: Consensus
+  ipfs: IpfsConnector
+  tracker: PinTracker
+  allocator: Allocator
+  /** A factory, since the adder uses the peer to pin the added content. */
+  adder(components: AdderComponents): Adder
+  metrics: ClusterMetrics
+  network: ClusterNetwork
+  /** Marks of peers. Absent: marks are neither stored nor sent to other peers. */
+  marks?: PeerMarks
+  /** Absent: former members are not remembered. */
+  known?: Pick<KnownMembers, 'gone' | 'isForgotten'>
+  /** Stores added blocks in the IPFS node. Absent: `ipfs` does, without protection from garbage collection. */
+  blockWriter?: Pick<IpfsConnector, 'putBlocks'>
+  /** True if the IPFS node cannot connect to that of a trusted peer. Absent: that is not checked. */
+  hasUnconnectedMembers?: () => boolean
+  /** Absent: the IPFS node never counts as full. */
+  capacity?: Pick<Capacity, 'fullReason'>
+  /** Room that the datastore takes and has. Absent: it is not known. */
+  diskUsage?: () => Promise<DiskUsage>
+  /** Peers whose clocks are wrong, each with a sentence about it. Absent: it is not known. */
+  clocks?: () => ReadonlyMap<PeerId, string>
+  /** Stores the progress of shard verification. Absent: verification begins anew after a restart. */
+  datastore?: Pick<Datastore, 'entries' | 'get' | 'put' | 'delete'>
+  /** Absent: changes of pins are not traced. */
+  traces?: Pick<PinTraces, 'ofChanges'>
+}
+
+type OptionalName =
+  | 'marks'
+  | 'hasUnconnectedMembers'
+  | 'capacity'
+  | 'known'
+  | 'blockWriter'
+  | 'datastore'
+  | 'diskUsage'
+  | 'clocks'
+  | 'traces'
+
+/** Names of the required components, for callers without type checks. */
+const REQUIRED = {
+  logger: true,
+  peerId: true,
+  events: true,
+  consensus: true,
+  ipfs: true,
+  tracker: true,
+  allocator: true,
+  adder: true,
+  metrics: true,
+  network: true
+} as const satisfies Record<Exclude<keyof PeerComponents, OptionalName>, true>
+
+/** @throws ClusterError `ERR_MISSING_COMPONENT` with the names of the missing components */
+export function checkComponents(components: Partial<PeerComponents>): asserts components is PeerComponents {
+  const missing = (Object.keys(REQUIRED) as (keyof PeerComponents)[]).filter((name) => components[name] === undefined)
+  if (missing.length === 0) return
+  throw new ClusterError('ERR_MISSING_COMPONENT', `the peer cannot be built without: ${missing.join(', ')}`)
+}

@@ -1,0 +1,155 @@
+import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
+import { levelDatastore } from '@ipfs-cluster/datastore'
+import type { Datastore, LevelDatastoreInit } from '@ipfs-cluster/datastore'
+import { serve } from '@ipfs-cluster/gorpc'
+import type { ServedService } from '@ipfs-cluster/gorpc'
+import { DEFAULT_REPAIR_INTERVAL, deltaExchange } from '@ipfs-cluster/merkle-crdt'
+import { messageOf } from '@ipfs-cluster/utils'
+import type { ComponentLogger, Metrics, Startable } from '@ipfs-cluster/utils'
+import type { CrdtComponents, CrdtConsensus, CrdtInit } from '../consensus/crdt/index.ts'
+import { crdt, crdtTopic } from '../consensus/crdt/index.ts'
+import type { Consensus, ConsensusHooks } from '../consensus/interface.ts'
+import type { RaftInit } from '../consensus/raft/index.ts'
+import { raft } from '../consensus/raft/index.ts'
+import { SERVICES } from '../rpc/services.ts'
+import type { Connections } from '../members/rpc/connections.ts'
+import { DatastoreRecovery, replacedIfDamaged } from '../consensus/crdt/datastore-recovery.ts'
+import { EXTENSIONS } from '../members/rpc/extensions.ts'
+
+/** Components for a consensus. */
+export interface ConsensusComponents {
+  peerId: PeerId
+  logger: ComponentLogger
+  metrics?: Metrics | undefined
+  hooks: ConsensusHooks
+  /** Absent: the peer has no connections. */
+  connections?: Connections
+  /** Peers with a live metric of a name. */
+  members: (metric: string) => readonly PeerId[]
+}
+
+/** A consensus with its datastore and helpers. */
+export interface ConsensusParts {
+  readonly consensus: Consensus
+  readonly datastore: Datastore
+  /** Opens and closes the datastore. */
+  readonly store: Startable
+  /** Started after the datastore, and before the consensus. */
+  readonly helpers: readonly Startable[]
+  /** Members whose metrics count. Absent: all peers that publish metrics. */
+  readonly peerset?: () => readonly PeerId[]
+  /** RPC services for peers of this implementation. */
+  readonly services?: readonly ServedService[]
+  /** Called if the peer could not be started. */
+  readonly onStartFailure?: (error: unknown) => Promise<void>
+}
+
+/** The CRDT consensus, with a datastore that is rebuilt if it is damaged. */
+export function crdtParts(init: {
+  datastore: LevelDatastoreInit
+  crdt: CrdtInit
+  clusterName: string
+}): (components: ConsensusComponents) => ConsensusParts {
+  return (components) => makeCrdtParts(init, components)
+}
+
+function makeCrdtParts(
+  init: Parameters<typeof crdtParts>[0],
+  { peerId, logger, metrics, hooks, connections, members }: ConsensusComponents
+): ConsensusParts {
+  const datastore = levelDatastore({
+    compactsLargeTables: true,
+    ...init.datastore,
+    metrics,
+    onDamage: (error) => recovery.onDamage(messageOf(error))
+  })
+  const makeReplica = crdt(init.crdt)
+  // The exchange serves the delta blocks of the consensus, which fetches those of other peers through it.
+  const deltas = connections && deltaExchange()({ network: connections.network, logger, dag: () => consensus.set })
+  const components: CrdtComponents = {
+    peerId,
+    datastore,
+    logger,
+    metrics,
+    hooks,
+    members: { members },
+    ...(connections && deltas && { deltas, broadcaster: connections.network.pubsub.topic(crdtTopic(init.clusterName)) })
+  }
+  const consensus: CrdtConsensus = makeReplica(components)
+  const recovery = new DatastoreRecovery({
+    location: init.datastore.location,
+    datastore,
+    replica: consensus,
+    log: logger.forComponent('cluster'),
+    replicaOn: (store) =>
+      makeReplica({ peerId, logger, datastore: store, hooks: { onPut: () => {}, onDelete: () => {} } }),
+    checkInterval: init.crdt.repairInterval ?? DEFAULT_REPAIR_INTERVAL
+  })
+  return {
+    consensus,
+    datastore,
+    store: recovery.store,
+    helpers: deltas === undefined ? [] : [deltas],
+    onStartFailure: (error) => recovery.requestRebuild(error)
+  }
+}
+
+/** The Raft consensus. */
+export function raftParts(init: {
+  datastore: LevelDatastoreInit
+  raft: RaftInit
+  /** Addresses of peers that add this one to the cluster. */
+  bootstrap?: readonly Multiaddr[]
+}): (components: ConsensusComponents) => ConsensusParts {
+  return (components) => makeRaftParts(init, components)
+}
+
+function makeRaftParts(
+  init: Parameters<typeof raftParts>[0],
+  { peerId, logger, metrics, hooks, connections }: ConsensusComponents
+): ConsensusParts {
+  const datastore = levelDatastore({ compactsLargeTables: true, ...init.datastore, metrics })
+  const { Consensus: calls, Cluster } = SERVICES
+  const consensus = raft(init.raft)({
+    peerId,
+    datastore,
+    logger,
+    metrics,
+    hooks,
+    ...(connections && {
+      network: connections.network,
+      askMembers: async (peer, options) => {
+        const address = init.bootstrap?.find((each) => each.endsWith(`/p2p/${peer}`))
+        if (address !== undefined) await connections.network.connect(address, options)
+        return (await connections.rpc.call(peer, SERVICES.Cluster.ID, {}, options)).clusterPeers ?? []
+      },
+      ping: async (peer, options) => void (await connections.rpc.call(peer, Cluster.Version, {}, options)),
+      leaderCalls: {
+        logPin: async (leader, pin, options) => void (await connections.rpc.call(leader, calls.LogPin, pin, options)),
+        logUnpin: async (leader, pin, options) =>
+          void (await connections.rpc.call(leader, calls.LogUnpin, pin, options)),
+        addPeer: async (leader, peer, options) =>
+          void (await connections.rpc.call(leader, calls.AddPeer, peer, options)),
+        removePeer: async (leader, peer, options) =>
+          void (await connections.rpc.call(leader, calls.RmPeer, peer, options)),
+        change: async (leader, change, options) => {
+          const { extensions } = connections
+          if (!(await extensions.offeredBy(leader, options))) return undefined
+          return extensions.rpc.call(leader, EXTENSIONS.Consensus.Change, change, options)
+        }
+      }
+    })
+  })
+  connections?.network.on('identity:duplicate', ({ peer }) => {
+    if (peer !== peerId) return
+    consensus.withdraw().catch((err: unknown) => logger.forComponent('raft').error(messageOf(err)))
+  })
+  return {
+    consensus,
+    datastore,
+    store: replacedIfDamaged(datastore, init.datastore.location, logger.forComponent('raft')),
+    helpers: [],
+    peerset: () => consensus.members(),
+    services: [serve(EXTENSIONS.Consensus, { Change: (change) => consensus.commitForwarded(change) })]
+  }
+}

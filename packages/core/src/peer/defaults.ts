@@ -1,0 +1,78 @@
+import type { PinOptions } from '@ipfs-cluster/api'
+import type { RepairInit } from '../repair/index.ts'
+
+/** Settings of a peer, as in the section `cluster` of service.json. Times are in milliseconds. */
+export interface ClusterInit extends RepairInit {
+  /** Human-readable name of the peer. */
+  peername: string
+  /**
+   * Minimum number of copies of pins that do not specify it; -1 for every peer.
+   *
+   * @default -1
+   */
+  replicationFactorMin?: PinOptions['replicationFactorMin']
+  /**
+   * Maximum number of copies of pins that do not specify it; -1 for every peer.
+   *
+   * @default -1
+   */
+  replicationFactorMax?: PinOptions['replicationFactorMax']
+  /**
+   * Rely on untrusted peers for storage: their claims count as replicas, and release those of trusted peers.
+   *
+   * @default false
+   */
+  pinOnlyOnUntrustedPeers?: boolean | undefined
+  /** Name of the cluster, shown in overviews. */
+  clusterName?: string
+  /**
+   * Follow a cluster: the peer does not change the pinset, and does not query other peers for their status.
+   *
+   * @default false
+   */
+  followerMode?: boolean
+  /**
+   * Time between two scans of the pinset for expired pins and missing copies.
+   *
+   * @default 300,000
+   */
+  stateSyncInterval?: number
+  /**
+   * Time between two retries of failed and missing pins.
+   *
+   * @default 720,000
+   */
+  pinRecoverInterval?: number
+  /**
+   * Time between two checks for changed members.
+   *
+   * @default 5000
+   */
+  peerWatchInterval?: number
+  /**
+   * True if anybody in the network can use an API of this peer that changes pins, which a health check reports.
+   *
+   * @default false
+   */
+  hasOpenApi?: boolean
+  /**
+   * Leave the cluster and delete the pinset of this peer when it stops.
+   *
+   * @default false
+   */
+  leaveOnShutdown?: boolean
+}
+
+export const DEFAULT_REPLICATION_FACTOR = -1
+export const DEFAULT_STATE_SYNC_INTERVAL = 5 * 60 * 1000
+export const DEFAULT_PIN_RECOVER_INTERVAL = 12 * 60 * 1000
+export const DEFAULT_PEER_WATCH_INTERVAL = 5000
+
+/** See `repair.releaseAfter`. */
+export const DEFAULT_RELEASE_AFTER = 10 * 60_000
+
+/** Orphaned parts of items that are collected in one scan of the pinset. */
+export const MAX_ORPHANED_PARTS = 1000
+
+/** Part of the pubsub topic of the CRDT, which separates clusters with the same secret. */
+export const DEFAULT_CLUSTER_NAME = 'ipfs-cluster'

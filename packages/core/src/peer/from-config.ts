@@ -1,0 +1,97 @@
+import { isLoopback, parseMultiaddr } from '@ipfs-cluster/api'
+import type { Multiaddr } from '@ipfs-cluster/api'
+import type { Identity, ServiceConfig } from '@ipfs-cluster/config'
+import { resolve } from 'node:path'
+import type { AllocatorInit } from '../allocator/index.ts'
+import { raftInitFromConfig } from '../consensus/raft/index.ts'
+import type { ConnectionsInit } from '../members/rpc/connections.ts'
+import { DEFAULT_CLUSTER_NAME } from './defaults.ts'
+import type { PeerInit } from './peer.ts'
+
+/** Inputs of a peer that are not part of service.json. */
+export interface PeerPlace {
+  identity: Identity
+  /** Folder of the LevelDB datastore. */
+  location: string
+  /** Peer folder, to which paths in the configuration are relative. */
+  folder: string
+  /** Addresses of peers to join. */
+  bootstrap?: readonly Multiaddr[]
+  /** Reason why the pinset has to be fetched from another peer; see `CrdtInit`. */
+  awaitPinset?: string | undefined
+}
+
+/** Milliseconds. 0 would disable the connections. */
+const NO_DELAY = 1
+
+/** Default name of the peerstore file. */
+const PEERSTORE = 'peerstore'
+
+/** Converts service.json to the settings of a peer. */
+export function peerInitFromConfig(config: ServiceConfig, place: PeerPlace): PeerInit {
+  const { trustedPeers = [], ...crdt } = config.consensus.crdt ?? {}
+  const { disk, numpin, pinqueue, tags } = config.informer
+  return {
+    peerId: place.identity.id,
+    cluster: { ...config.cluster, hasOpenApi: hasOpenApi(config) },
+    datastore: { location: place.location },
+    crdt: { ...crdt, trustedPeers: trustedPeers === '*' ? ['*'] : trustedPeers, awaitPinset: place.awaitPinset },
+    ...(config.consensus.raft && { raft: raftInitFromConfig(config.consensus.raft, place) }),
+    ipfsHttp: { ...config.ipfsConnector.ipfshttp, connectSwarmsDelay: connectSwarmsDelay(config) },
+    stateless: config.pinTracker.stateless,
+    limits: config.limits,
+    balanced: allocatorInitFromConfig(config),
+    monitor: config.monitor.pubsubmon,
+    informers: {
+      numpin,
+      pinqueue,
+      tags,
+      disk: disk && { ...disk, metricType: disk.metricType === 'reposize' ? 'reposize' : 'freespace' }
+    },
+    connections: connectionsFromConfig(config, place)
+  }
+}
+
+/** True if an API that changes pins needs no credentials, and can be reached from other machines. */
+function hasOpenApi({ api: { restapi, pinsvcapi } }: ServiceConfig): boolean {
+  return [restapi, pinsvcapi].some(
+    (api) =>
+      api !== undefined &&
+      api.basicAuthCredentials === null &&
+      api.httpListenMultiaddress.some((address) => !isLocal(address))
+  )
+}
+
+/** True for addresses that only this machine can reach. */
+function isLocal(address: Multiaddr): boolean {
+  const [host] = parseMultiaddr(address)
+  return host?.protocol === 'unix' || isLoopback(host?.value ?? '')
+}
+
+/**
+ * There is no delay for followers and embedded IPFS nodes: they can fetch content only from the IPFS nodes of the
+ * cluster.
+ */
+function connectSwarmsDelay({ cluster, ipfsNode, ipfsConnector }: ServiceConfig): number {
+  const { connectSwarmsDelay: delay } = ipfsConnector.ipfshttp
+  const dependsOnCluster = cluster.followerMode || ipfsNode?.enabled === true
+  return dependsOnCluster ? Math.min(delay, NO_DELAY) : delay
+}
+
+/** Combines the settings for allocation, which are in two sections. */
+export function allocatorInitFromConfig({ allocator, cluster }: ServiceConfig): AllocatorInit {
+  const { pinOnlyOnTrustedPeers, pinOnlyOnUntrustedPeers } = cluster
+  return { ...allocator.balanced, pinOnlyOnTrustedPeers, pinOnlyOnUntrustedPeers }
+}
+
+function connectionsFromConfig({ cluster, consensus, ipfsNode }: ServiceConfig, place: PeerPlace): ConnectionsInit {
+  return {
+    ...cluster,
+    privateKey: place.identity.privateKey,
+    clusterName: consensus.crdt?.clusterName ?? DEFAULT_CLUSTER_NAME,
+    peerstorePath: resolve(place.folder, cluster.peerstoreFile || PEERSTORE),
+    bootstrap: place.bootstrap ?? [],
+    // UPnP talks to the router, and the other profiles promise not to contact hosts outside the cluster.
+    portMapping: ipfsNode?.enabled !== true || ipfsNode.profile === 'online'
+  }
+}

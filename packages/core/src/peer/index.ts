@@ -1,0 +1,63 @@
+/**
+ * @packageDocumentation
+ *
+ * A peer of a cluster. `createPeer` creates one from settings; `cluster` connects components that were created before,
+ * such as custom ones.
+ *
+ * @example
+ * const peer = createPeer({ peerId, cluster: { peername: 'here' }, datastore: { location: '/var/lib/cluster/leveldb' } })
+ * await peer.start()
+ * await peer.cluster.ready()
+ * await peer.cluster.pin(cid, defaultPinOptions())
+ * await peer.stop()
+ */
+import { ClusterPeer } from './cluster-peer.ts'
+import type { PeerComponents } from './components.ts'
+import type { ClusterInit } from './defaults.ts'
+
+export { ClusterPeer } from './cluster-peer.ts'
+export type { PeerComponents } from './components.ts'
+export type { ConnectionsInit } from '../members/rpc/connections.ts'
+export type { ClusterInit } from './defaults.ts'
+export type { DiskUsage } from '../members/disk-usage.ts'
+export type { ClusterEvents } from '../events/index.ts'
+export { decodeListedPin, globalPinInfoOf, listedPinOf } from '../status/global-pin-info.ts'
+export type { Cluster } from './interface.ts'
+export type { PinExplanation } from '../status/interface.ts'
+export type { ClusterContent } from '../adding/interface.ts'
+export type { ChangePinOptions, PinCidOptions } from '../pinning/interface.ts'
+export type { ClusterMembers, LocalPeer } from '../members/interface.ts'
+export type { InformersInit } from '../informer/informers.ts'
+export type { GoneMember } from '../members/known-members.ts'
+export { peerInitFromConfig } from './from-config.ts'
+export type { ClusterNetwork, Member } from '../members/member.ts'
+export { NO_NETWORK } from '../members/member.ts'
+export type { ClusterMetrics, PingValue } from '../members/metrics.ts'
+export type { SafetyOptions } from '../health/safety.ts'
+export { parsePing } from '../members/metrics.ts'
+export type { ConfigOrigin } from './plugins.ts'
+export { loadPlugins } from './plugins.ts'
+export type { Peer, PeerInit, PeerParts } from './peer.ts'
+export { createPeer } from './peer.ts'
+export type {
+  ClusterRepair,
+  DrainProgress,
+  MarkKind,
+  Move,
+  PeerMark,
+  RebalancePlan,
+  RebalanceProgress,
+  RepairInit,
+  RepairProgress
+} from '../repair/index.ts'
+export type { ChangeOptions } from '../consensus/interface.ts'
+export type { ClusterErasure } from '../shards/index.ts'
+export type { AddEntry } from '../adder/interface.ts'
+export type { ListedPin, SettledStatus } from '../pintracker/index.ts'
+export { settledInfo } from '../pintracker/status.ts'
+export { VERSION } from '@ipfs-cluster/api'
+
+/** Creates a peer from its components. The caller starts and stops them. */
+export function cluster(init: ClusterInit): (components: PeerComponents) => ClusterPeer {
+  return (components) => new ClusterPeer(components, init)
+}

@@ -1,0 +1,123 @@
+import type { AddedOutput, AddParams, GlobalPinInfo, PeerId, Pin, PinChanges, PinInfo, PinOptions, Redundancy, ReplacementInfo, StatusFilter } from '@ipfs-cluster/api'
+import type { AbortOptions, EventSource } from '@ipfs-cluster/utils'
+import type { CID } from 'multiformats/cid'
+import type { AddEntry, AddOptions } from '../adder/interface.ts'
+import type { ChangeOptions, Consensus } from '../consensus/interface.ts'
+import type { ListPinsOptions } from '../pintracker/interface.ts'
+import type { ListedPin } from '../pintracker/listed-pin.ts'
+import type { ClusterRepair } from '../repair/interface.ts'
+import type { ClusterHoldings } from '../replicas/index.ts'
+import type { ClusterErasure } from '../shards/index.ts'
+import type { PinState } from '../state/interface.ts'
+import type { ClusterEvents } from '../events/index.ts'
+import type { ClusterMetrics } from '../members/metrics.ts'
+import type { LocalPeer, ClusterMembers } from '../members/interface.ts'
+import type { PinCidOptions, ChangePinOptions } from '../pinning/interface.ts'
+import type { ClusterContent } from '../adding/interface.ts'
+import type { PinExplanation } from '../status/interface.ts'
+
+/**
+ * A peer, as HTTP APIs and programs use it. Its methods are the use cases of IPFS Cluster for content, on all peers of
+ * the cluster; everything else is a part of its own.
+ */
+export interface Cluster {
+  readonly peerId: PeerId
+  readonly peername: string
+  readonly events: EventSource<ClusterEvents>
+  /** The pinset as this peer knows it. */
+  readonly state: PinState
+  /** This peer alone. */
+  readonly local: LocalPeer
+  readonly members: ClusterMembers
+  readonly metrics: ClusterMetrics
+  /** What the IPFS nodes of the peers hold. */
+  readonly holdings: Pick<ClusterHoldings, 'refresh'>
+  /** Content as stored by the peers of the cluster. */
+  readonly content: ClusterContent
+  /** Maintenance, draining and rebalancing of peers, and the repair of pins with too few copies. */
+  readonly repair: ClusterRepair
+  /** Status, check and repair of erasure-coded items. */
+  readonly erasure: ClusterErasure
+  /** Synchronization with the changes of other peers. */
+  readonly consensus: Pick<Consensus, 'outage' | 'progress' | 'announcedHeights' | 'giveUpUnavailable'>
+
+  /**
+   * Pins a CID. Resolves when the cluster has accepted the pin, not when IPFS nodes have the content.
+   *
+   * @throws ClusterError `ERR_NOT_ENOUGH_PEERS`, `ERR_PIN_CONFLICT`, `ERR_FOLLOWER_MODE`, as every method that changes
+   * pins
+   */
+  pin(cid: CID, pinOptions: PinOptions, options?: PinCidOptions): Promise<Pin>
+  /** Pins the CID that an IPFS path currently resolves to. */
+  pinPath(path: string, pinOptions: PinOptions, options?: PinCidOptions): Promise<Pin>
+  /**
+   * Protects a DAG on the IPFS node of this peer from garbage collection until the cluster has pinned it. If the cluster
+   * does not, the protection ends after 10 minutes.
+   *
+   * @throws ClusterError `ERR_FOLLOWER_MODE`; `ERR_IPFS` if the node lacks the root or cannot complete the DAG
+   */
+  pinProvisionally(cid: CID, options?: AbortOptions): Promise<void>
+  /**
+   * Changes some options of a pin. Its allocations stay the same unless the number of copies changes.
+   *
+   * @throws ClusterError `ERR_NOT_PINNED` without `create`
+   */
+  changePin(cid: CID, changes: PinChanges, options?: ChangePinOptions): Promise<Pin>
+  /**
+   * @returns the removed pin
+   * @throws ClusterError `ERR_NOT_PINNED`
+   */
+  unpin(cid: CID, options?: ChangeOptions): Promise<Pin>
+  unpinPath(path: string, options?: ChangeOptions): Promise<Pin>
+  /** Pins that this peer will remove once their successors have their replicas, see {@link PinCidOptions.supersedes}. */
+  replacements(): ReplacementInfo[]
+  /** @throws ClusterError `ERR_NOT_PINNED`, `ERR_PIN_UNREADABLE` */
+  pinGet(cid: CID, options?: AbortOptions): Promise<Pin>
+  /** The CID that an IPFS path currently resolves to. */
+  resolve(path: string, options?: AbortOptions): Promise<CID>
+
+  /**
+   * Status of a CID on all peers; `unpinned` if it is not in the pinset. An erasure-coded item is `pinned` while it can be
+   * read, with an `error` that begins with "degraded" if it has lost redundancy, and `pin_error` if it cannot be read.
+   */
+  status(cid: CID, options?: AbortOptions): Promise<GlobalPinInfo>
+  /** Explains the status of a CID. If it is not pinned, explains where a pin would be allocated. */
+  explain(cid: CID, options?: AbortOptions): Promise<PinExplanation>
+  /** Streams the status of all matching pins. */
+  statusAll(filter: StatusFilter, options?: AbortOptions): AsyncIterable<GlobalPinInfo>
+  /** Like {@link statusAll}, in batches and without decoding settled pins. */
+  listStatuses(filter: StatusFilter, options?: ListPinsOptions): AsyncIterable<readonly ListedPin[]>
+  /** Retries failed operations of a CID on all peers, and returns the new status. */
+  recover(cid: CID, options?: AbortOptions): Promise<GlobalPinInfo>
+  /**
+   * Retries failed operations of a CID on this peer, and of the shards if it is a sharded item.
+   *
+   * @throws ClusterError `ERR_NOT_PINNED` if there is neither a pin nor a failed unpin
+   */
+  recoverLocal(cid: CID, options?: AbortOptions): Promise<PinInfo>
+  /** Retries all failed operations on all peers, and yields those that were queued. */
+  recoverAll(options?: AbortOptions): AsyncIterable<GlobalPinInfo>
+
+  /**
+   * Adds content. Yields one output for each node of the DAG, the root last. Unless `params.noPin` is set, the root is
+   * pinned before the last output.
+   */
+  add(entries: AsyncIterable<AddEntry>, params: AddParams, options?: AddOptions): AsyncIterable<AddedOutput>
+  /**
+   * Converts a pinned item to an erasure code, or to copies with `none`. Its CID stays the same, and the former shards
+   * or copies are kept until the new ones are complete.
+   *
+   * @yields the progress, and finally the item, whose `redundancy` describes the result
+   * @throws ClusterError `ERR_NOT_PINNED`, `ERR_PIN_CONFLICT`, `ERR_NOT_ENOUGH_PEERS`
+   */
+  convert(root: CID, redundancy: Redundancy, options?: AbortOptions): AsyncIterable<AddedOutput>
+
+  /** Resolves when the peer is READY: its consensus and its IPFS node are available. */
+  ready(options?: AbortOptions): Promise<void>
+  /**
+   * Reason why this peer should not receive requests yet: it is not READY, or has not merged the changes made while it
+   * was offline. Undefined if it can serve. Does not depend on other peers being online.
+   */
+  waitingFor(): string | undefined
+}
+

@@ -1,0 +1,204 @@
+import { cidToText, Time } from '@ipfs-cluster/api'
+import type { PeerId, Pin } from '@ipfs-cluster/api'
+import { BurstLog, messageOf, paced, RepeatingTask, startAll, stopAll, TaskLimiter } from '@ipfs-cluster/utils'
+import type { AbortOptions, EventBus, Logger } from '@ipfs-cluster/utils'
+import type { CID } from 'multiformats/cid'
+import type { Consensus } from '../consensus/interface.ts'
+import type { PinTracker } from '../pintracker/index.ts'
+import { isPart, pendingOn } from '../adder/sharding/part-marks.ts'
+import { closestPeer } from '../repair/index.ts'
+import type { Repair } from '../repair/index.ts'
+import { isExpired } from '../state/index.ts'
+import type { ClusterInit } from './defaults.ts'
+import { DEFAULT_PIN_RECOVER_INTERVAL, DEFAULT_STATE_SYNC_INTERVAL, MAX_ORPHANED_PARTS } from './defaults.ts'
+import { MAX_PARALLEL_CHANGES } from '../pinning/defaults.ts'
+import type { ClusterEvents } from '../events/index.ts'
+import { Expiry } from '../pinning/expiry.ts'
+import type { FormCollector } from '../pinning/sharded/form-collector.ts'
+import type { ItemParts } from '../pinning/sharded/item-parts.ts'
+import type { Pinning } from '../pinning/pinning.ts'
+import { restingPins } from '../pinning/resting-pins.ts'
+
+export interface MaintenanceLoopComponents {
+  log: Logger
+  peerId: PeerId
+  consensus: Pick<Consensus, 'state' | 'peers' | 'isTrusted' | 'leader' | 'progress'>
+  tracker: Pick<PinTracker, 'recoverAll'>
+  pinning: Pick<Pinning, 'unpin' | 'put' | 'restoreParts'>
+  events: EventBus<ClusterEvents>
+  repair: Pick<Repair, 'start' | 'stop' | 'scan' | 'onPin' | 'isAtRest' | 'isResponsibleFor'>
+  parts: Pick<ItemParts, 'isActive' | 'sweep'>
+  forms: Pick<FormCollector, 'start' | 'stop' | 'consider'>
+  /** True if a peer has not been seen since that time, and is not expected back. */
+  isForgotten: (peer: PeerId, since: Time) => boolean
+}
+
+/**
+ * Runs the periodic tasks of a peer: removes expired pins, repairs pins with too few copies, and retries failed
+ * operations. One scan of the pinset serves the first two.
+ */
+export class MaintenanceLoop {
+  readonly #components: MaintenanceLoopComponents
+  readonly #pinLog: BurstLog
+  readonly #init: ClusterInit
+  readonly #tasks: RepeatingTask[]
+  /** Absent for a follower, which changes no pins. */
+  readonly #scanTask: RepeatingTask | undefined
+  readonly #expiry: Expiry
+  #unsubscribe: (() => void) | undefined
+  /** True if a scan was requested since the last one began. */
+  #isScanRequested = false
+
+  constructor(components: MaintenanceLoopComponents, init: ClusterInit) {
+    this.#components = components
+    this.#pinLog = new BurstLog({ log: components.log })
+    this.#init = init
+    const task = (interval: number, run: (signal: AbortSignal) => Promise<void>): RepeatingTask =>
+      new RepeatingTask({ interval, run, onError: (err) => components.log.error(messageOf(err)) })
+    this.#expiry = new Expiry({ expire: (cid) => this.#expire(cid), requestScan: () => this.requestScan() })
+    this.#tasks = [task(init.pinRecoverInterval ?? DEFAULT_PIN_RECOVER_INTERVAL, (signal) => this.#recover(signal))]
+    if (init.followerMode === true) return
+    this.#scanTask = task(init.stateSyncInterval ?? DEFAULT_STATE_SYNC_INTERVAL, (signal) => this.#scan(signal))
+    this.#tasks.push(this.#scanTask)
+  }
+
+  start(): void {
+    void startAll(this.#tasks)
+    if (this.#init.followerMode === true) return
+    this.#unsubscribe ??= this.#components.events.on('pin:put', ({ pin }) => {
+      if (!isPart(pin)) this.#expiry.add(pin)
+      this.#components.repair.onPin(pin)
+    })
+    this.#expiry.start()
+    this.#components.forms.start()
+    void this.#components.repair.start()
+  }
+
+  async stop(): Promise<void> {
+    this.#unsubscribe?.()
+    this.#unsubscribe = undefined
+    await stopAll([this.#components.repair, this.#components.forms, this.#expiry, ...this.#tasks])
+    this.#pinLog.flush()
+  }
+
+  /** Requests a scan of the pinset before the next scheduled one. */
+  requestScan(): void {
+    this.#isScanRequested = true
+    this.#scanTask?.runNow()
+  }
+
+  /** Reallocates the pins of a peer that is about to be removed, if they would have too few copies. */
+  async reallocateFrom(peer: PeerId, options: AbortOptions = {}): Promise<void> {
+    const { log, consensus, pinning } = this.#components
+    if (this.#init.disableRepinning ?? true) {
+      log.warn(`repinning is disabled. Will not re-allocate cids from ${peer}`)
+      return
+    }
+    log.info(`re-allocating all CIDs directly associated to ${peer}`)
+    const isAllocated = ({ allocations }: Pin): boolean => allocations?.includes(peer) === true
+    const reallocate = async (cid: CID): Promise<void> => {
+      try {
+        // The listing is a snapshot: the pin may have changed since.
+        const pin = await consensus.state.get(cid, options)
+        if (pin === undefined || !isAllocated(pin)) return
+        await pinning.put({ ...pin, allocations: [] }, { ...options, exclude: [peer], replaces: pin })
+        this.#pinLog.info('re-allocated', `repinned ${cidToText(cid)} out of ${peer}`)
+      } catch (err) {
+        if (options.signal?.aborted === true) return
+        this.#pinLog.warn('failed to be re-allocated', `repinning ${cidToText(cid)}: ${messageOf(err)}`)
+      }
+    }
+    await using limiter = new TaskLimiter(MAX_PARALLEL_CHANGES)
+    for await (const pin of consensus.state.list(options)) {
+      if (isAllocated(pin)) await limiter.add(() => reallocate(pin.cid), options)
+    }
+    await limiter.idle()
+    options.signal?.throwIfAborted()
+  }
+
+  async #recover(signal: AbortSignal): Promise<void> {
+    for await (const _info of this.#components.tracker.recoverAll({ signal, isAutomatic: true })) {
+      signal.throwIfAborted()
+    }
+  }
+
+  async #scan(signal: AbortSignal): Promise<void> {
+    do {
+      this.#isScanRequested = false
+      const orphans: Pin[] = []
+      await this.#components.repair.scan(this.#unexpiredPins(orphans, signal), { signal })
+      // The item of a part may be in a change that has not been merged yet.
+      if ((this.#components.consensus.progress?.missing ?? 0) === 0)
+        await this.#components.parts.sweep(orphans, { signal })
+      await this.#components.pinning.restoreParts({ signal })
+    } while (this.#isScanRequested)
+  }
+
+  /**
+   * Yields the pins that have not expired and may need a repair, and removes expired ones.
+   *
+   * @param orphans - receives parts of items whose add or removal was interrupted
+   */
+  async *#unexpiredPins(orphans: Pin[], signal: AbortSignal): AsyncGenerator<Pin, void, undefined> {
+    const { consensus, repair } = this.#components
+    const isOurs = await this.#isOurs({ signal })
+    const now = Time.now()
+    const skips = restingPins((copies) => repair.isAtRest(copies))
+    await using limiter = new TaskLimiter(MAX_PARALLEL_CHANGES)
+    for await (const pin of paced(consensus.state.list({ signal, skips }), { signal })) {
+      if (isPart(pin)) {
+        if (orphans.length < MAX_ORPHANED_PARTS && this.#isOrphan(pin)) orphans.push(pin)
+        if (pin.type === 'clusterdag-pin') await this.#components.forms.consider(pin, { signal })
+        yield pin
+      } else if (!isExpired(pin, now)) {
+        this.#expiry.add(pin)
+        yield pin
+      } else if (isOurs(pin.cid)) {
+        await limiter.add(() => this.#unpin(pin.cid, { signal }), { signal })
+      }
+    }
+  }
+
+  /** True if the peer that was adding or removing the item of this part has failed, and this peer has to clean up. */
+  #isOrphan(part: Pin): boolean {
+    const { peerId, parts, repair, isForgotten } = this.#components
+    const peer = pendingOn(part)
+    if (peer === peerId) return !parts.isActive(part.cid)
+    return peer !== undefined && repair.isResponsibleFor(part.cid) && isForgotten(peer, part.timestamp)
+  }
+
+  /** Distributes the removal of expired pins: of the peers that trust each other, one removes each pin. */
+  async #isOurs(options: AbortOptions = {}): Promise<(cid: CID) => boolean> {
+    const { peerId, consensus } = this.#components
+    const peers = await consensus.peers(options)
+    return closestPeer(
+      peerId,
+      peers.filter((peer) => peer !== peerId && consensus.isTrusted(peer)),
+      consensus.leader
+    )
+  }
+
+  async #expire(cid: CID): Promise<void> {
+    try {
+      if ((await this.#isOurs())(cid)) await this.#unpin(cid)
+    } catch (err) {
+      this.#components.log.error(`could not remove the expired pin of ${cidToText(cid)}: ${messageOf(err)}`)
+    }
+  }
+
+  /** Removes a pin if it is still expired: it may have been removed or extended meanwhile. */
+  async #unpin(cid: CID, options: AbortOptions = {}): Promise<void> {
+    const { consensus, pinning } = this.#components
+    const text = cidToText(cid)
+    try {
+      const pin = await consensus.state.get(cid, options)
+      const now = Time.now()
+      if (pin === undefined || !isExpired(pin, now)) return
+      this.#pinLog.info('expired', `Unpinning ${text}: pin expired at ${pin.expireAt.toString()}`)
+      await pinning.unpin(cid, { ...options, expiredBy: now })
+    } catch (err) {
+      if (options.signal?.aborted === true) return
+      this.#pinLog.warn('failed to be unpinned', `unpinning ${text}: ${messageOf(err)}`)
+    }
+  }
+}

@@ -1,0 +1,131 @@
+import { VERSION } from '@ipfs-cluster/api'
+import type { PeerId, Safety } from '@ipfs-cluster/api'
+import type { Metrics } from '@ipfs-cluster/utils'
+import type { CalculateMetric } from '@libp2p/interface'
+import type { PinTracker } from '../pintracker/index.ts'
+import type { ClusterPeer } from './cluster-peer.ts'
+import { parsePing, peernameOf } from '../members/metrics.ts'
+
+export interface GaugesComponents {
+  cluster: ClusterPeer
+  tracker: Pick<PinTracker, 'lastCounts' | 'operationTotals'>
+  isIpfsUp: () => boolean
+}
+
+/** Metrics that the disk informer publishes: the first is the default, only one of them exists. */
+const DISK_METRICS = ['freespace', 'reposize']
+
+/**
+ * Registers all metrics that are known without counting, and are therefore calculated only when they are read. None of
+ * them scans the pinset, or asks another peer or the IPFS node.
+ */
+export function registerGauges(metrics: Metrics, components: GaugesComponents): void {
+  const { cluster, tracker, isIpfsUp } = components
+  const { peerId, peername, consensus, repair } = cluster
+  const gauge = (name: string, calculate: CalculateMetric): void =>
+    metrics.registerMetric(`ipfscluster_${name}`, { calculate })
+  const gauges = (name: string, calculate: CalculateMetric<Record<string, number>>): void =>
+    metrics.registerMetricGroup(`ipfscluster_${name}`, { calculate })
+  const counters = (name: string, calculate: CalculateMetric<Record<string, number>>): void =>
+    metrics.registerCounterGroup(`ipfscluster_${name}`, { calculate })
+
+  const isRaft = consensus.quorum !== undefined
+  const build = [VERSION, process.versions.node, isRaft ? 'raft' : 'crdt', peerId, peername]
+  gauges('build_info', () => ({ [build.join(' ')]: 1 }))
+  gauge('ready', () => Number(cluster.waitingFor() === undefined))
+
+  gauge('pins', () => cluster.state.count())
+  for (const status of ['pin_queued', 'pinning', 'pin_error'] as const) {
+    gauge(`pins_${status}`, async () => (await tracker.lastCounts()).statuses[status] ?? 0)
+  }
+  gauges('pins_by_status', async () => {
+    const { statuses, comparedAt } = await tracker.lastCounts()
+    return comparedAt.isZero ? {} : statuses
+  })
+  gauge('pins_compared_timestamp_seconds', async () => {
+    const { comparedAt } = await tracker.lastCounts()
+    return comparedAt.isZero ? 0 : comparedAt.toMilliseconds() / 1000
+  })
+  let counting: Promise<Safety> | undefined
+  /** Counts once for all gauges of a scrape. */
+  const safety = (): Promise<Safety> =>
+    (counting ??= cluster.members.safety({ isCached: true }).finally(() => {
+      counting = undefined
+    }))
+  gauge('pins_unavailable', async () => (await safety()).unavailable)
+  gauge('pins_under_replicated', async () => (await safety()).underReplicated)
+  gauge('pins_uncertain', async () => (await safety()).pins.uncertain)
+  gauge('pins_untrusted_only', async () => (await safety()).pins.untrusted.only)
+  gauge('replicas_untrusted', async () => (await safety()).pins.untrusted.replicas)
+  gauge('pins_retained', () => tracker.operationTotals().retained)
+  gauge('pins_replacing', () => cluster.replacements().length)
+  gauges('erasure_items', async () => {
+    const { total = 0, ...atRisk } = (await safety()).erasure ?? {}
+    if (Object.keys(atRisk).length === 0) return {}
+    return { whole: Object.values<number>(atRisk).reduce((left, count) => left - count, total), ...atRisk }
+  })
+  gauge('pins_oldest_queued_timestamp_seconds', () => (cluster.local.queuedSince()?.toMilliseconds() ?? 0) / 1000)
+  gauges('repair_pins', () => {
+    const { waiting, failed } = repair.progress()
+    return { waiting, failed }
+  })
+  counters('repair_moves_total', () => {
+    const { placed, trimmed } = repair.progress()
+    return { placed, trimmed }
+  })
+
+  gauges('peers', () => membersByState(cluster))
+  gauges('peer_last_seen_timestamp_seconds', () => {
+    const present = cluster.metrics.latest('ping').map(({ peer, value, receivedAt }) => {
+      return { id: peer, peername: parsePing(value).peername, lastSeen: Number(receivedAt / 1_000_000n) }
+    })
+    const members = [...cluster.members.gone(), ...present]
+    return Object.fromEntries(members.map((member) => [`${member.id} ${member.peername}`, member.lastSeen / 1000]))
+  })
+  counters('network_bytes_total', () => {
+    const protocols = Object.entries(cluster.local.bandwidthByProtocol())
+    return Object.fromEntries(
+      protocols.flatMap(([protocol, { totalIn, totalOut }]) => [
+        [`in ${protocol}`, Number(totalIn)],
+        [`out ${protocol}`, Number(totalOut)]
+      ])
+    )
+  })
+
+  if (!isRaft) {
+    gauge('crdt_height', () => consensus.progress?.height ?? 0)
+    gauge('crdt_highest_height', () => consensus.progress?.highestHeight ?? 0)
+    gauges('crdt_peer_height', async () => {
+      const heights = [...((await consensus.announcedHeights?.()) ?? [])]
+      return Object.fromEntries(
+        heights.map(([peer, height]) => [
+          `${peer} ${peernameOf(cluster.metrics, peer, cluster.members.gone())}`,
+          height
+        ])
+      )
+    })
+    gauge('crdt_missing', () => consensus.progress?.missing ?? 0)
+  }
+
+  gauge('informer_disk', () => {
+    const readings = DISK_METRICS.flatMap((name) => cluster.metrics.latest(name))
+    return Number(readings.find(({ peer }) => peer === peerId)?.weight ?? 0)
+  })
+  gauge('ipfs_up', () => Number(isIpfsUp()))
+  gauge('ipfs_full', () => Number(cluster.local.isFull()))
+  gauge('datastore_size_bytes', async () => (await cluster.local.diskUsage())?.datastore ?? NaN)
+  gauge('datastore_free_bytes', async () => (await cluster.local.diskUsage())?.free ?? NaN)
+}
+
+/** Number of members by their mark, and of the others by whether they are present. */
+function membersByState({ metrics, members, repair }: ClusterPeer): Record<string, number> {
+  const marks = new Map<PeerId, string>(repair.marks().map(({ peer, kind }) => [peer, kind]))
+  const counts: Record<string, number> = { present: 0, away: 0 }
+  const count = (peer: PeerId, state: string): void => {
+    const shown = marks.get(peer) ?? state
+    counts[shown] = (counts[shown] ?? 0) + 1
+  }
+  for (const { peer } of metrics.latest('ping')) count(peer, 'present')
+  for (const { id } of members.gone()) count(id, 'away')
+  return counts
+}

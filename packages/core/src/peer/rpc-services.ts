@@ -1,0 +1,150 @@
+import { ClusterError, VERSION } from '@ipfs-cluster/api'
+import type { Id, PeerId, PinInfo, StatusFilter } from '@ipfs-cluster/api'
+import { serve } from '@ipfs-cluster/gorpc'
+import type { RpcContext, ServedService } from '@ipfs-cluster/gorpc'
+import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { CID } from 'multiformats/cid'
+import type { msgpack } from '../codec/index.ts'
+import type { Consensus } from '../consensus/interface.ts'
+import type { Block } from '../ipfs/interface.ts'
+import type { PeerHoldings } from '../replicas/index.ts'
+import { SERVICES } from '../rpc/services.ts'
+import { EXTENSIONS } from '../members/rpc/extensions.ts'
+import type { ClusterMembers } from '../members/interface.ts'
+import { encodeListing } from '../members/rpc/listing-messages.ts'
+import type { Member } from '../members/member.ts'
+
+/** The parts of a peer that other peers call. */
+export interface RpcServicesComponents {
+  local: Member
+  members: Pick<ClusterMembers, 'add' | 'remove'>
+  consensus: Pick<Consensus, 'addPeer' | 'removePeer' | 'logPin' | 'logUnpin' | 'isTrusted'>
+  recoverLocal: (cid: CID, options: AbortOptions) => Promise<PinInfo>
+}
+
+const ONLY_ITSELF = 'an untrusted peer can add only itself. Send the request to a member'
+
+/** Filter of callers that send none. */
+const ALL_STATUSES: StatusFilter = 0
+
+/**
+ * The services of the Go release, called by `RemoteMember` and by Go peers. Methods without a handler refuse all calls:
+ * other peers do not need them.
+ */
+export function rpcServices(components: RpcServicesComponents): ServedService[] {
+  const { local, consensus } = components
+  return [
+    clusterService(components),
+    trackerService(local),
+    ipfsService(local),
+    consensusService(consensus),
+    serve(SERVICES.PeerMonitor, {})
+  ]
+}
+
+/** The services for peers of this implementation only. */
+export function extensionServices(
+  local: { holdings(options: AbortOptions): Promise<PeerHoldings> } & Member
+): ServedService[] {
+  return [
+    serve(EXTENSIONS.Cluster, { Report: (_, { signal }) => local.report({ signal }) }),
+    serve(EXTENSIONS.IPFSConnector, { LocalBlock: (cid, { signal }) => local.getBlock(cid, { signal }) }),
+    serve(EXTENSIONS.PinTracker, {
+      Holdings: (_, { signal }) => local.holdings({ signal }),
+      Release: ([cid], { signal }) => local.release(cid, { signal }),
+      async *Select(queries, { signal }) {
+        const { filter = ALL_STATUSES, keys = [], withPins = false } = (await first(queries)) ?? {}
+        const selected = keys.length === 0 ? {} : { keys }
+        yield* encodeListing(local.list(filter, { ...selected, withoutPins: !withPins, signal }), withPins)
+      }
+    }),
+    serve(EXTENSIONS.Shards, {
+      Check: (shard, { signal }) => local.checkShard(shard, { signal }),
+      Damaged: async (_, { signal }) => [...(await local.damagedShards({ signal }))],
+      Repair: (shard, { signal }) => local.repairShard(shard, { signal })
+    })
+  ]
+}
+
+function clusterService({ local, members, consensus, recoverLocal }: RpcServicesComponents): ServedService {
+  return serve(SERVICES.Cluster, {
+    ID: (_, { signal }) => local.id({ signal }),
+    async *IDStream(_, { signal }) {
+      yield await local.id({ signal })
+    },
+    PeerAdd: async (peer, { caller, signal }) => {
+      if (!consensus.isTrusted(caller)) {
+        // Open for joining only: absent members would cost Raft its quorum.
+        if (peer !== caller) throw new ClusterError('ERR_NOT_TRUSTED', ONLY_ITSELF)
+        await consensus.addPeer(peer, { signal })
+      }
+      // Followers are not called back: any number of them could send large replies, and fill the log.
+      return consensus.isTrusted(caller) ? members.add(peer, { signal }) : bareId(peer)
+    },
+    PeerRemove: (peer, { signal }) => emptyReply(members.remove(peer, { signal })),
+    Peers: (_, { signal }) => local.peers({ signal }),
+    RecoverAllLocal: (_, { signal }) => local.recoverAll({ signal }),
+    RecoverLocal: (cid, { signal }) => recoverLocal(cid, { signal }),
+    RepoGCLocal: (_, { signal }) => local.repoGc({ signal }),
+    Version: () => ({ version: VERSION })
+  })
+}
+
+function bareId(id: PeerId): Id {
+  const lists = { addresses: null, clusterPeers: null, clusterPeersAddresses: null }
+  const texts = { version: '', commit: '', rpcProtocolVersion: '', error: '', peername: '' }
+  return { id, ...lists, ...texts, ipfs: { id: '', addresses: null, error: '' } }
+}
+
+function trackerService(local: Member): ServedService {
+  async function* statusAll(
+    filters: AsyncIterable<StatusFilter>,
+    { signal }: RpcContext
+  ): AsyncGenerator<PinInfo, void, undefined> {
+    yield* local.statusAll((await first(filters)) ?? ALL_STATUSES, { signal })
+  }
+  return serve(SERVICES.PinTracker, {
+    Recover: (cid, { signal }) => local.recover(cid, { signal }),
+    Status: (cid, { signal }) => local.status(cid, { signal }),
+    StatusAll: statusAll
+  })
+}
+
+function ipfsService(local: Member): ServedService {
+  async function* blockStream(
+    messages: AsyncIterable<msgpack.BlockMessage>,
+    { signal }: RpcContext
+  ): AsyncGenerator<Record<never, never>, void, undefined> {
+    await local.putBlocks(blocksOf(messages), { signal })
+    // There is no reply per block: the end of the stream confirms that all of them are stored.
+    yield* []
+  }
+  return serve(SERVICES.IPFSConnector, {
+    BlockStream: blockStream,
+    RepoStat: (_, { signal }) => local.repoStat({ signal }),
+    SwarmPeers: (_, { signal }) => local.swarmPeers({ signal })
+  })
+}
+
+function consensusService(consensus: RpcServicesComponents['consensus']): ServedService {
+  return serve(SERVICES.Consensus, {
+    AddPeer: (peer, { signal }) => emptyReply(consensus.addPeer(peer, { signal })),
+    LogPin: (pin, { signal }) => emptyReply(consensus.logPin(pin, { signal })),
+    LogUnpin: (pin, { signal }) => emptyReply(consensus.logUnpin(pin, { signal })),
+    RmPeer: (peer, { signal }) => emptyReply(consensus.removePeer(peer, { signal }))
+  })
+}
+
+async function* blocksOf(messages: AsyncIterable<msgpack.BlockMessage>): AsyncGenerator<Block, void, undefined> {
+  for await (const { cid, data, pin = false } of messages) yield { cid, data, pin }
+}
+
+async function first<T>(items: AsyncIterable<T>): Promise<T | undefined> {
+  for await (const item of items) return item
+  return undefined
+}
+
+async function emptyReply(done: Promise<void>): Promise<Record<never, never>> {
+  await done
+  return {}
+}

@@ -1,0 +1,21 @@
+// Times are in milliseconds.
+
+/** Timeout for reading a cluster DAG. Short, since it is pinned on every peer. */
+export const CLUSTER_DAG_TIMEOUT = 10_000
+
+/** Time until a provisional pin is removed if the cluster does not pin the content. */
+export const PROVISIONAL_PIN_TIMEOUT = 10 * 60_000
+
+/** Time between two checks of provisional pins. */
+export const PROVISIONAL_PIN_CHECK_INTERVAL = 60_000
+
+/** Pins that periodic tasks change in parallel: the consensus commits them together. */
+export const MAX_PARALLEL_CHANGES = 64
+
+/**
+ * Time until a committed change is visible in the state of this peer: with a leader, that is shortly after the commit.
+ */
+export const MAX_STATE_LAG = 3000
+
+/** Time between two checks for a committed change. */
+export const STATE_CHECK_INTERVAL = 20

@@ -1,0 +1,444 @@
+import {
+  cidToText,
+  ClusterError,
+  defaultPinOptions,
+  emptyPin,
+  MARK_WORDS,
+  pinWithOptions,
+  Time,
+  withPinChanges
+} from '@ipfs-cluster/api'
+import type { PeerId, Pin, PinChanges, PinOptions } from '@ipfs-cluster/api'
+import { BurstLog } from '@ipfs-cluster/utils'
+import type { AbortOptions, Logger } from '@ipfs-cluster/utils'
+import type { CID } from 'multiformats/cid'
+import type { ItemPart, PinAddedOptions, PinPartOptions } from '../adder/interface.ts'
+import { withChosenPeers } from '../allocator/index.ts'
+import type { AllocationExplanation, Allocator, PeerVerdict, StorageTrust } from '../allocator/index.ts'
+import { encodePin } from '../codec/index.ts'
+import type { ChangeOptions, Consensus, PutOptions, UnpinOptions } from '../consensus/interface.ts'
+import type { IpfsConnector } from '../ipfs/interface.ts'
+import type { PeerMarks } from '../repair/index.ts'
+import { isBefore, isCodedItem, isPinnedEverywhere, neverExpires, unreadablePin } from '../state/index.ts'
+import type { ChangePinOptions } from './interface.ts'
+import type { ItemParts } from './sharded/item-parts.ts'
+import type { ReplicationDefaults } from './pin-checks.ts'
+import {
+  checkChange,
+  checkCodedRepin,
+  checkExpiry,
+  checkPinType,
+  checkRepin,
+  withReplicationFactors
+} from './pin-checks.ts'
+import { RecentParts } from './sharded/recent-parts.ts'
+
+export interface PinningComponents {
+  consensus: Pick<Consensus, 'state' | 'logPin' | 'swapPin' | 'logUnpin'>
+  ipfs: Pick<IpfsConnector, 'resolve' | 'getBlock'>
+  allocator: Allocator
+  isTrustedToStore: StorageTrust
+  parts: ItemParts
+  /** Resolves when these pins are pinned on their peers. */
+  untilPinned(pins: AsyncIterable<Pin>, options: AbortOptions): Promise<void>
+  /** Absent: no peer is marked. */
+  marks?: Pick<PeerMarks, 'list'>
+  log: Logger
+}
+
+export interface PinningInit extends ReplicationDefaults {
+  followerMode: boolean
+}
+
+/** Options of a pin that the peer makes itself. */
+export interface PinRequestOptions extends PutOptions {
+  /** Peers that the pin must not be allocated to. */
+  exclude?: readonly PeerId[]
+}
+
+/** Changes the pinset: checks and allocates pins, and passes them to the consensus. */
+export class Pinning {
+  readonly #components: PinningComponents
+  readonly #parts: ItemParts
+  readonly #recentParts: RecentParts
+  readonly #init: PinningInit
+  readonly #changeLog: BurstLog
+
+  constructor(components: PinningComponents, init: PinningInit) {
+    this.#components = components
+    this.#parts = components.parts
+    this.#recentParts = new RecentParts({
+      consensus: components.consensus,
+      parts: components.parts,
+      pinPart: ({ pin, isAnchor }, options) => this.pinPart(pin, { ...options, isAnchor }),
+      log: components.log
+    })
+    this.#init = init
+    this.#changeLog = new BurstLog({ log: components.log })
+  }
+
+  /** @throws ClusterError `ERR_NOT_PINNED`, `ERR_PIN_UNREADABLE` */
+  async get(cid: CID, options?: AbortOptions): Promise<Pin> {
+    const { state } = this.#components.consensus
+    const pin = await state.get(cid, options)
+    if (pin !== undefined) return pin
+    if (await state.has(cid, options)) throw unreadablePin(cid)
+    throw new ClusterError('ERR_NOT_PINNED', 'pin is not part of the pinset')
+  }
+
+  async pin(cid: CID, pinOptions: PinOptions, options: ChangeOptions = {}): Promise<Pin> {
+    this.checkWritable()
+    const { pinUpdate } = pinOptions
+    if (pinUpdate !== null && !pinUpdate.equals(cid)) return this.#update(pinUpdate, cid, pinOptions, options)
+    const requested = pinWithOptions(cid, pinOptions)
+    const existing = await this.#components.consensus.state.get(cid, options)
+    if (existing !== undefined && isCodedItem(existing)) return this.#repinCoded(existing, requested, options)
+    return this.#put(requested, existing, options)
+  }
+
+  /** Pins an erasure-coded item again: it gets the requested name, metadata and expiry, and keeps its code. */
+  async #repinCoded(item: Pin, requested: Pin, options: ChangeOptions): Promise<Pin> {
+    checkCodedRepin(requested)
+    const { name, metadata, expireAt, origins } = requested
+    const pin = await this.#prepare(
+      { ...item, name, metadata, expireAt, origins, timestamp: Time.now() },
+      item,
+      options
+    )
+    // No request: a concurrent unpin removes the shards, so the item must not outlive it.
+    const isSwapped = await this.#components.consensus.swapPin(item, pin, options)
+    return isSwapped ? pin : this.pin(item.cid, requested, options)
+  }
+
+  /**
+   * Pins an item, whose type may be set already. Its allocations are kept if there are any, unless every peer holds the
+   * pin (docs/spec/wire.md#111-checks-before-allocation).
+   */
+  async put(requested: Pin, options: PinRequestOptions = {}): Promise<Pin> {
+    this.checkWritable()
+    return this.#put(requested, await this.#components.consensus.state.get(requested.cid, options), options)
+  }
+
+  async #put(requested: Pin, existing: Pin | undefined, options: PinRequestOptions): Promise<Pin> {
+    const pin = await this.#prepare({ ...requested, timestamp: Time.now() }, existing, options)
+    await this.#components.consensus.logPin(pin, existing === undefined ? options : { ...options, isRepin: true })
+    return pin
+  }
+
+  /** Changes some options of a pin. Concurrent changes by this and other peers are kept. */
+  async change(
+    cid: CID,
+    changes: PinChanges,
+    { create = false, ...options }: ChangePinOptions & Pick<PinRequestOptions, 'exclude'> = {}
+  ): Promise<Pin> {
+    this.checkWritable()
+    const { consensus } = this.#components
+    for (;;) {
+      const existing = create ? await consensus.state.get(cid, options) : await this.get(cid, options)
+      if (existing !== undefined) checkChange(existing, changes)
+      const requested = withPinChanges(existing ?? emptyPin(cid), changes)
+      const isReallocated = existing === undefined || requiresAllocation(existing, changes)
+      const prepared = await this.#prepare(
+        { ...requested, ...(isReallocated && { allocations: [] }) },
+        existing,
+        options
+      )
+      if (!create && existing !== undefined && isSamePin(existing, prepared)) return existing
+      // A concurrent unpin or expiry removes the shards of an item, so only a data pin can outlive it.
+      const isRequest =
+        prepared.type === 'pin' && (create || (existing !== undefined && isExtended(existing, prepared)))
+      if (await consensus.swapPin(existing, prepared, { ...options, isRequest })) return prepared
+    }
+  }
+
+  /** @returns the removed pin; of type `bad-type` if it could not be decoded */
+  async unpin(cid: CID, options: UnpinOptions = {}): Promise<Pin> {
+    this.checkWritable()
+    const { consensus } = this.#components
+    const pin = await this.get(cid, options).catch((err: unknown): Pin => {
+      if (err instanceof ClusterError && err.code === 'ERR_PIN_UNREADABLE')
+        return { ...emptyPin(cid), type: 'bad-type' }
+      throw err
+    })
+    checkUnpin(pin)
+    const unpin = async (): Promise<Pin | undefined> => {
+      await consensus.logUnpin(pin, options)
+      // Its expiry may have been extended meanwhile, and then it keeps its parts.
+      return options.expiredBy && consensus.state.get(cid, options)
+    }
+    if (pin.type === 'meta-pin') await this.#parts.remove(pin, unpin, options)
+    else await unpin()
+    this.#changeLog.debug('removed from the pinset', `removed ${cidToText(cid)} from the pinset`)
+    return pin
+  }
+
+  /** The shards and the cluster DAG of a sharded item; empty for any other CID. */
+  async *partsOf(cid: CID, options: AbortOptions = {}): AsyncIterable<CID> {
+    yield* this.#parts.of(await this.#components.consensus.state.get(cid, options), options)
+  }
+
+  /** Pins added content on the peers that have its blocks, see {@link pinItems}. */
+  async pinAdded(
+    roots: readonly CID[],
+    pinOptions: PinOptions,
+    allocations: readonly PeerId[],
+    options: PinAddedOptions = {}
+  ): Promise<void> {
+    const items = roots.map((root): Pin => {
+      const pin = pinWithOptions(root, { ...pinOptions, mode: 'recursive', pinUpdate: null })
+      return { ...pin, allocations: [...allocations] }
+    })
+    await this.#putItems(items, options)
+  }
+
+  /**
+   * Pins a part of a sharded item, before the item itself.
+   *
+   * @returns false if the CID was pinned already
+   */
+  async pinPart(pin: Pin, { isAnchor = false, ...options }: PinPartOptions = {}): Promise<boolean> {
+    const isNew = !(await this.#components.consensus.state.has(pin.cid, options))
+    await this.put(isAnchor ? this.#parts.asPending(pin) : pin, options)
+    return isNew
+  }
+
+  /** Pins sharded items after all of their parts. */
+  async pinItems(items: readonly Pin[], parts: readonly ItemPart[], options: PinAddedOptions): Promise<void> {
+    const anchors = parts.filter(({ isAnchor }) => isAnchor).map(({ pin }) => pin.cid)
+    await this.#parts.check(anchors, options)
+    // A conversion reports success only when the new shards are complete.
+    const replaced = options.isConversion === true ? items : []
+    for (const item of replaced) await this.#components.untilPinned(this.#parts.pinsOf(item, options), options)
+    await this.#putItems(items, options)
+    await this.#parts.complete(items, anchors)
+    // Only items without an erasure code share parts with other adds.
+    if (!items.some(isCodedItem)) this.#recentParts.add(items, parts)
+  }
+
+  /** Pins parts of new items again that another peer has removed, see {@link RecentParts}. */
+  async restoreParts(options: AbortOptions): Promise<void> {
+    await this.#recentParts.restore(options)
+  }
+
+  /** @throws ClusterError `ERR_BAD_PATH`, or the error of the IPFS node */
+  async resolve(path: string, options?: AbortOptions): Promise<CID> {
+    try {
+      return await this.#components.ipfs.resolve(path, options)
+    } catch (cause) {
+      if (!(cause instanceof ClusterError) || cause.code !== 'ERR_BAD_REQUEST') throw cause
+      throw new ClusterError('ERR_BAD_PATH', `error parsing path: ${cause.message}`, { cause })
+    }
+  }
+
+  /** Allocates content that is about to be added. Empty if every peer gets it. */
+  async allocate(pinOptions: PinOptions, cid: CID, options?: PinRequestOptions): Promise<PeerId[]> {
+    this.checkWritable()
+    return this.#allocations(
+      withReplicationFactors(pinWithOptions(cid, pinOptions), this.#init),
+      undefined,
+      options ?? {}
+    )
+  }
+
+  /**
+   * Explains the current allocation for a CID, with the options of its pin or those of a new one. Undefined if every
+   * peer gets it, or if the allocator does not support explanations.
+   */
+  async explain(cid: CID, options: AbortOptions = {}): Promise<AllocationExplanation | undefined> {
+    const { allocator, consensus } = this.#components
+    const existing = await consensus.state.get(cid, options)
+    const pin = withReplicationFactors(existing ?? pinWithOptions(cid, defaultPinOptions()), this.#init)
+    if (pin.type === 'meta-pin' || isPinnedEverywhere(pin)) return undefined
+    const explanation = await allocator.explain?.(
+      { pin, ...(existing !== undefined && { existing }), exclude: this.#markedPeers(existing) },
+      options
+    )
+    return explanation && { ...explanation, peers: explanation.peers.map((verdict) => this.#withMark(verdict)) }
+  }
+
+  /** Adds the mark of an excluded peer as the reason. */
+  #withMark(verdict: PeerVerdict): PeerVerdict {
+    const mark = this.#components.marks?.list().find(({ peer }) => peer === verdict.peer)
+    const cause = MARK_WORDS[mark?.kind ?? '']
+    return verdict.reason === 'excluded' && cause !== undefined ? { ...verdict, because: cause } : verdict
+  }
+
+  /** @throws ClusterError `ERR_FOLLOWER_MODE` */
+  checkWritable(): void {
+    if (!this.#init.followerMode) return
+    throw new ClusterError(
+      'ERR_FOLLOWER_MODE',
+      'this peer is configured to be in follower mode. Write operations are disabled'
+    )
+  }
+
+  /**
+   * Returns the pin as it will be stored, with replication factors and allocations. Checks are in the order of the Go
+   * release.
+   */
+  async #prepare(
+    requested: Pin,
+    existing: Pin | undefined,
+    { isNewContent = false, ...options }: PinRequestOptions & { isNewContent?: boolean }
+  ): Promise<Pin> {
+    const pin = withReplicationFactors(requested, this.#init)
+    checkExpiry(pin, Time.now())
+    if (existing !== undefined && !isNewContent) checkRepin(pin, existing)
+    checkPinType(pin)
+    const allocations = await this.#allocations(pin, existing, options)
+    const where = isPinnedEverywhere(pin) ? 'everywhere' : `on ${allocations.join(', ')}`
+    this.#changeLog.debug('put into the pinset', `pinning ${cidToText(pin.cid)} ${where}`)
+    return withChosenPeers({ ...pin, allocations }, this.#components.isTrustedToStore)
+  }
+
+  /**
+   * Pins added items, whatever pins the CIDs have. If one of them is invalid, none is pinned. The consensus gets them
+   * together, and commits them in one change.
+   */
+  async #putItems(items: readonly Pin[], { isConversion = false, ...options }: PinAddedOptions): Promise<void> {
+    const { consensus } = this.#components
+    if (isConversion) {
+      for (const item of items) await this.#convert(item, options)
+      return
+    }
+    const changes = await Promise.all(
+      items.map(async (item) => {
+        const existing = await consensus.state.get(item.cid, options)
+        const requested = { ...item, timestamp: Time.now() }
+        return { existing, pin: await this.#prepare(requested, existing, { ...options, isNewContent: true }) }
+      })
+    )
+    options.signal?.throwIfAborted()
+    await this.#retireForms(changes)
+    // Without the signal: an aborted caller could not know whether the item is pinned.
+    await Promise.all(changes.map(({ existing, pin }) => consensus.logPin(pin, { isRepin: existing !== undefined })))
+  }
+
+  /** Replaces the pin of a converted item. Options that changed during the conversion are kept. */
+  async #convert(item: Pin, options: AbortOptions): Promise<void> {
+    for (let isConverted = false; !isConverted;) {
+      const existing = await this.get(item.cid, options)
+      const { name, expireAt, metadata, origins } = existing
+      const requested = { ...item, name, expireAt, metadata, origins, timestamp: Time.now() }
+      const pin = await this.#prepare(requested, existing, { ...options, isNewContent: true })
+      options.signal?.throwIfAborted()
+      await this.#retireForms([{ existing, pin }])
+      isConverted = await this.#components.consensus.swapPin(existing, pin)
+    }
+  }
+
+  /** Marks the shards of items before their pins are replaced by others, so that no crash leaves the shards behind. */
+  async #retireForms(changes: readonly { existing: Pin | undefined; pin: Pin }[]): Promise<void> {
+    const replaced = changes.flatMap(({ existing, pin }) => {
+      const clusterDag = existing?.type === 'meta-pin' ? existing.reference : null
+      return clusterDag === null || clusterDag.equals(pin.reference) ? [] : { clusterDag, item: pin.cid }
+    })
+    for (const group of Map.groupBy(replaced, ({ clusterDag }) => cidToText(clusterDag)).values()) {
+      const items = group.map(({ item }) => item)
+      if (group[0] !== undefined) await this.#parts.markReplaced(group[0].clusterDag, items)
+    }
+  }
+
+  async #allocations(
+    pin: Pin,
+    existing: Pin | undefined,
+    { exclude = [], ...options }: PinRequestOptions
+  ): Promise<PeerId[]> {
+    if (pin.type === 'meta-pin') return []
+    if (isPinnedEverywhere(pin)) return []
+    const requested = pin.allocations ?? []
+    if (requested.length > 0) return requested
+    if (existing !== undefined && exclude.length === 0 && this.#isOnMaintainedPeer(pin, existing)) {
+      return [...(existing.allocations ?? [])]
+    }
+    const excluded = [...exclude, ...this.#markedPeers(existing)]
+    return this.#components.allocator.allocate(
+      { pin, ...(existing !== undefined && { existing }), ...(excluded.length > 0 && { exclude: excluded }) },
+      options
+    )
+  }
+
+  /**
+   * True if a pin keeps its allocations because one of its peers is under maintenance: that peer may have no metrics.
+   */
+  #isOnMaintainedPeer(pin: Pin, existing: Pin): boolean {
+    const allocations = existing.allocations ?? []
+    const kinds = (this.#components.marks?.list() ?? [])
+      .filter(({ peer }) => allocations.includes(peer))
+      .map(({ kind }) => kind)
+    const isComplete = allocations.length >= pin.replicationFactorMin && allocations.length <= pin.replicationFactorMax
+    return isComplete && kinds.includes('maintenance') && !kinds.includes('drain')
+  }
+
+  /** Peers that a pin must not be allocated to. Marked peers get no new pins, and drained ones keep none. */
+  #markedPeers(existing: Pin | undefined): PeerId[] {
+    const isAllocated = (peer: PeerId): boolean => existing?.allocations?.includes(peer) === true
+    const marks = this.#components.marks?.list() ?? []
+    return marks.filter(({ peer, kind }) => kind === 'drain' || !isAllocated(peer)).map(({ peer }) => peer)
+  }
+
+  /** Pins a CID with the options and allocations of another pin, except for name and expiry. */
+  async #update(from: CID, to: CID, pinOptions: PinOptions, options: ChangeOptions): Promise<Pin> {
+    const existing = await this.get(from, options)
+    const replaced = await this.#components.consensus.state.get(to, options)
+    if (existing.type !== 'pin' && !isCodedItem(existing)) {
+      throw new ClusterError('ERR_PIN_CONFLICT', 'this pin type cannot be updated')
+    }
+    const now = Time.now()
+    const { name, expireAt } = pinOptions
+    const isInFuture = !expireAt.isZero && expireAt.toUnixNanoseconds() > now.toUnixNanoseconds()
+    const pin: Pin = {
+      ...existing,
+      cid: to,
+      pinUpdate: from,
+      timestamp: now,
+      name: name === '' ? existing.name : name,
+      expireAt: isInFuture ? expireAt : existing.expireAt
+    }
+    const withoutCode: Pin = { ...pin, type: 'pin', reference: null, pinUpdate: null }
+    if (replaced !== undefined && isCodedItem(replaced)) {
+      return this.#repinCoded(replaced, { ...withoutCode, replicationFactorMin: 0, replicationFactorMax: 0 }, options)
+    }
+    // Content that is only named by its CID cannot be coded, so it gets the replicas that the item would have.
+    if (isCodedItem(existing)) return this.#put(withoutCode, replaced, options)
+    if (replaced !== undefined) checkRepin(pin, replaced)
+    await this.#components.consensus.logPin(pin, options)
+    return pin
+  }
+}
+
+/**
+ * True if changes require a new allocation. Otherwise a pin keeps its allocations, including peers that are offline.
+ */
+function requiresAllocation(pin: Pin, changes: PinChanges): boolean {
+  const { replicationFactorMin: min, replicationFactorMax: max } = { ...pin, ...changes }
+  const hasPreference = (changes.userAllocations ?? []).length > 0
+  return min !== pin.replicationFactorMin || max !== pin.replicationFactorMax || hasPreference
+}
+
+/** True if a pin expires later than before, or no longer at all. */
+function isExtended(before: Pin, after: Pin): boolean {
+  return !neverExpires(before) && (neverExpires(after) || isBefore(before.expireAt, after.expireAt))
+}
+
+/** True if two pins have the same stored form. */
+function isSamePin(a: Pin, b: Pin): boolean {
+  return Buffer.compare(encodePin(a), encodePin(b)) === 0
+}
+
+/** @throws ClusterError if the pin is part of a sharded item */
+function checkUnpin({ type }: Pin): void {
+  switch (type) {
+    case 'pin':
+    case 'meta-pin':
+    // An undecodable pin must be removable.
+    case 'bad-type':
+      return
+    case 'shard-pin':
+      throw new ClusterError('ERR_PIN_PART', 'cannot unpin a shard directly. Unpin content root CID instead')
+    case 'clusterdag-pin':
+      throw new ClusterError('ERR_PIN_PART', 'cannot unpin a Cluster DAG directly. Unpin content root CID instead')
+    case 'all':
+      throw new ClusterError('ERR_BAD_PIN', 'unrecognized pin type')
+  }
+}

@@ -1,0 +1,10 @@
+import type { GlobalPinInfo } from '@ipfs-cluster/api'
+import type { AllocationExplanation } from '../allocator/index.ts'
+
+/** Status and allocation of a CID, with the reasons for both. */
+export interface PinExplanation {
+  /** `detail` is set for every peer. */
+  readonly info: GlobalPinInfo
+  /** Current result of the allocator. Absent for pins on every peer, and if the allocator does not support it. */
+  readonly allocation?: AllocationExplanation
+}

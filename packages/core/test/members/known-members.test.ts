@@ -1,0 +1,137 @@
+import { describe, expect, it } from '@jest/globals'
+import { Time } from '@ipfs-cluster/api'
+import type { Metric, PeerId } from '@ipfs-cluster/api'
+import { memoryDatastore } from '@ipfs-cluster/datastore'
+import type { Datastore } from '@ipfs-cluster/datastore'
+import { nullLogger } from '@ipfs-cluster/utils'
+import { formatPing } from '../../src/members/metrics.ts'
+import { KnownMembers } from '../../src/members/known-members.ts'
+import { until } from '../../../utils/test/helpers/until.ts'
+import { OTHER_PEER, PEER } from '../pintracker/fakes.ts'
+
+const DAY = 24 * 60 * 60 * 1000
+
+/** Members as one peer sees them, with a simulated clock. */
+class Cluster {
+  time = Date.parse('2026-01-02T03:04:05Z')
+  readonly names = new Map<PeerId, string>()
+  readonly left = new Set<PeerId>()
+  readonly warnings: string[] = []
+
+  async start(datastore: Datastore, pingTtl = 0, interval = 1): Promise<KnownMembers> {
+    const warn = (line: string): void => void this.warnings.push(line)
+    const members = new KnownMembers(
+      {
+        log: { ...nullLogger.forComponent('cluster'), warn },
+        metrics: { latest: () => [...this.names].map(([peer, name]) => this.#ping(peer, name)) },
+        marks: { hasLeft: (peer) => this.left.has(peer) },
+        isTrusted: (peer) => peer === PEER,
+        datastore,
+        now: () => this.time
+      },
+      { interval, pingTtl }
+    )
+    await members.afterStart()
+    return members
+  }
+
+  #ping(peer: PeerId, peername: string): Metric {
+    const value = formatPing({ peername, ipfsId: '', ipfsAddresses: [] })
+    const receivedAt = BigInt(this.time) * 1_000_000n
+    return { name: 'ping', peer, value, expire: 0n, valid: true, weight: 0n, partitionable: false, receivedAt }
+  }
+}
+
+async function store(): Promise<Datastore> {
+  const datastore = memoryDatastore()
+  await datastore.open()
+  return datastore
+}
+
+const isStored = (datastore: Datastore, text: string) => async (): Promise<boolean> =>
+  new TextDecoder().decode(await datastore.get('/ts/members')).includes(text)
+
+describe('KnownMembers', () => {
+  it('keeps a trusted member that is down when many untrusted ones appear', async () => {
+    const [cluster, datastore] = [new Cluster(), await store()]
+    cluster.names.set(PEER, 'node1')
+    const members = await cluster.start(datastore)
+    await until('it is stored', isStored(datastore, 'node1'))
+    cluster.names.clear()
+    cluster.time += 1000
+    for (let n = 0; n < 1500; n++) cluster.names.set(`follower ${n}`, 'follower')
+    await until('they are stored', isStored(datastore, 'follower'))
+    await members.stop()
+    expect(members.gone().map(({ id }) => id)).toEqual([PEER])
+  })
+
+  it('notices a new member within the lifetime of its ping, whatever the interval', async () => {
+    const [cluster, datastore] = [new Cluster(), await store()]
+    cluster.names.set(PEER, 'node1')
+    const members = await cluster.start(datastore, 10, DAY)
+    await until('the first one is stored', isStored(datastore, 'node1'))
+    cluster.names.set(OTHER_PEER, 'node2')
+    await until('the second one is stored', isStored(datastore, 'node2'))
+    await members.stop()
+  })
+
+  it('lists offline members with their name and last ping, also after a restart', async () => {
+    const [cluster, datastore] = [new Cluster(), await store()]
+    cluster.names.set(PEER, 'node1').set(OTHER_PEER, 'node2')
+    const first = await cluster.start(datastore)
+    await until('both are stored', isStored(datastore, 'node2'))
+    expect(first.gone()).toEqual([])
+    const lastSeen = cluster.time
+    cluster.names.delete(OTHER_PEER)
+    expect(first.gone()).toEqual([{ id: OTHER_PEER, peername: 'node2', lastSeen }])
+    await first.stop()
+
+    cluster.time += DAY
+    const again = await cluster.start(datastore)
+    expect(again.gone()).toEqual([{ id: OTHER_PEER, peername: 'node2', lastSeen }])
+    cluster.names.set(OTHER_PEER, 'renamed')
+    expect(again.gone()).toEqual([])
+    await again.stop()
+  })
+
+  it('forgets members after 30 days, or once they were removed', async () => {
+    const [cluster, datastore] = [new Cluster(), await store()]
+    cluster.names.set(PEER, 'node1').set(OTHER_PEER, 'node2')
+    const members = await cluster.start(datastore)
+    await until('both are stored', isStored(datastore, 'node2'))
+    const since = Time.fromDate(new Date(cluster.time - 40 * DAY))
+    const forgotten = (): PeerId[] => [PEER, OTHER_PEER, 'never seen'].filter((id) => members.isForgotten(id, since))
+    expect(forgotten()).toEqual(['never seen'])
+    cluster.names.clear()
+    cluster.left.add(PEER)
+    expect(members.gone().map(({ id }) => id)).toEqual([OTHER_PEER])
+    expect(forgotten()).toEqual([PEER, 'never seen'])
+    cluster.time += 31 * DAY
+    expect(members.gone()).toEqual([])
+    await until('they are deleted from the datastore', isStored(datastore, '[]'))
+    await members.stop()
+  })
+
+  it('lists no members until all online ones can have sent a ping', async () => {
+    const [cluster, datastore] = [new Cluster(), await store()]
+    const stored = [{ id: OTHER_PEER, peername: 'node2', lastSeen: cluster.time }]
+    await datastore.put('/ts/members', new TextEncoder().encode(JSON.stringify(stored)))
+    const members = await cluster.start(datastore, 1000)
+    expect(members.gone()).toEqual([])
+    cluster.time += 1000
+    expect(members.gone()).toEqual(stored)
+    await members.stop()
+  })
+
+  it.each(['{', '{}', '[null]', '[{"id":"x","peername":"a","lastSeen":1}]', `[{"id":"${PEER}","lastSeen":1}]`])(
+    'starts without known members if the datastore contains %s',
+    async (text) => {
+      const [cluster, datastore] = [new Cluster(), await store()]
+      await datastore.put('/ts/members', new TextEncoder().encode(text))
+      const members = await cluster.start(datastore)
+      expect(members.gone()).toEqual([])
+      expect(cluster.warnings).toHaveLength(1)
+      await members.stop()
+    }
+  )
+})

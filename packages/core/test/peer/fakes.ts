@@ -1,0 +1,281 @@
+import { isDeepStrictEqual } from 'node:util'
+import { ClusterError } from '@ipfs-cluster/api'
+import type { IpfsId, IpfsRepoGc, IpfsRepoStat, PeerId, Pin } from '@ipfs-cluster/api'
+import { EventBus, startAll, stopAll } from '@ipfs-cluster/utils'
+import type { AbortOptions, Startable } from '@ipfs-cluster/utils'
+import { CID } from 'multiformats/cid'
+import { memoryLogger } from '../../../utils/test/helpers/memory-logger.ts'
+import type { Adder, AdderComponents } from '../../src/adder/interface.ts'
+import { metricsAllocator } from '../../src/allocator/index.ts'
+import type {
+  ClusterEvents,
+  ClusterInit,
+  ClusterMetrics,
+  ClusterNetwork,
+  ClusterPeer
+} from '../../src/peer/index.ts'
+import { cluster, NO_NETWORK } from '../../src/peer/index.ts'
+import type { PeerComponents } from '../../src/peer/components.ts'
+import { IpfsIdentity } from '../../src/members/ipfs-identity.ts'
+import { informersOf } from '../../src/informer/informers.ts'
+import { formatPing } from '../../src/members/metrics.ts'
+import type { Consensus, ConsensusHooks, PutOptions, UnpinOptions } from '../../src/consensus/interface.ts'
+import type { Block, IpfsConnector } from '../../src/ipfs/interface.ts'
+import type { PinTracker, PinTrackerInit } from '../../src/pintracker/index.ts'
+import { monitor } from '../../src/monitor/index.ts'
+import { pinTracker } from '../../src/pintracker/index.ts'
+import { isExpired } from '../../src/state/index.ts'
+import { FakeIpfs, FakeState, IPFS_ID, PEER } from '../pintracker/fakes.ts'
+
+/** A consensus without other peers, whose changes take effect at once. */
+export class FakeConsensus implements Consensus {
+  readonly state = new FakeState()
+  hooks: ConsensusHooks = { onPut: () => {}, onDelete: () => {} }
+  members: PeerId[] = [PEER]
+  /** Peer that runs the tasks for all peers. */
+  leader: PeerId | undefined
+  isReady: Promise<void> = Promise.resolve()
+  isClean = false
+  isRemovedFromCluster = false
+
+  ready(): Promise<void> {
+    return this.isReady
+  }
+
+  /** Normalizes the pin like its encoding does. */
+  async logPin(pin: Pin, { replaces }: PutOptions = {}): Promise<void> {
+    if (replaces !== undefined && !isDeepStrictEqual(await this.state.get(pin.cid), replaces)) return
+    const { metadata, origins, timestamp, expireAt } = pin
+    const stored: Pin = {
+      ...pin,
+      mode: pin.maxDepth === 0 ? 'direct' : 'recursive',
+      userAllocations: null,
+      metadata: metadata === null || Object.keys(metadata).length === 0 ? null : metadata,
+      origins: origins ?? [],
+      allocations: pin.allocations ?? [],
+      timestamp: timestamp.truncate(),
+      expireAt: expireAt.isZero ? expireAt : expireAt.truncate()
+    }
+    this.state.put(stored)
+    this.hooks.onPut(stored)
+  }
+
+  async swapPin(before: Pin | undefined, pin: Pin): Promise<boolean> {
+    if (!isDeepStrictEqual(this.state.now(pin.cid), before)) return false
+    await this.logPin(pin)
+    return true
+  }
+
+  async logUnpin({ cid }: Pin, { expiredBy }: UnpinOptions = {}): Promise<void> {
+    const pin = await this.state.get(cid)
+    if (expiredBy !== undefined && (pin === undefined || !isExpired(pin, expiredBy))) return
+    this.state.delete(cid)
+    this.hooks.onDelete(cid)
+  }
+
+  async peers(): Promise<PeerId[]> {
+    return this.members
+  }
+
+  isTrusted(): boolean {
+    return true
+  }
+
+  async isRemoved(): Promise<boolean> {
+    return this.isRemovedFromCluster
+  }
+
+  async addPeer(): Promise<void> {}
+
+  async removePeer(): Promise<void> {
+    throw new ClusterError('ERR_INTERNAL', 'crdt consensus component cannot remove peers')
+  }
+
+  async clean(): Promise<void> {
+    this.isClean = true
+  }
+}
+
+/** A {@link FakeConsensus} that reports its progress. Set `progress.missing` to simulate unmerged changes. */
+export class SyncingConsensus extends FakeConsensus {
+  progress = {
+    state: 'syncing' as const,
+    height: 0,
+    reached: 0,
+    highestHeight: 0,
+    merged: 0,
+    missing: 0,
+    unavailable: 0,
+    rate: 0
+  }
+}
+
+/** An IPFS node in memory. */
+export class FakeIpfsNode extends FakeIpfs implements IpfsConnector {
+  readonly blocks = new Map<string, Uint8Array>()
+  readonly paths = new Map<string, CID>()
+  addresses: string[] | null = ['/ip4/127.0.0.1/tcp/4001/p2p/' + IPFS_ID, '/ip4/10.1.2.3/tcp/4001/p2p/' + IPFS_ID]
+  readonly #up = Promise.withResolvers<void>()
+  #isUp = false
+
+  override async id(): Promise<IpfsId> {
+    this.#throwIfDown()
+    return { id: IPFS_ID, addresses: this.addresses, error: '' }
+  }
+
+  /** Makes the node ready. */
+  up(): void {
+    this.#isUp = true
+    this.#up.resolve()
+  }
+
+  override async ready({ signal }: AbortOptions = {}): Promise<void> {
+    signal?.throwIfAborted()
+    if (this.#isUp) return super.ready(signal && { signal })
+    await Promise.race([
+      this.#up.promise,
+      new Promise((_, reject) => signal?.addEventListener('abort', () => reject(signal.reason as Error)))
+    ])
+  }
+
+  async putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>): Promise<void> {
+    this.#throwIfDown()
+    for await (const { cid, data } of blocks) this.blocks.set(cid.toString(), data)
+  }
+
+  async getBlock(cid: CID): Promise<Uint8Array> {
+    const block = this.blocks.get(cid.toString())
+    if (block === undefined) throw new ClusterError('ERR_IPFS', 'block was not found locally')
+    return block
+  }
+
+  async removeBlocks(cids: readonly CID[]): Promise<void> {
+    for (const cid of cids) this.blocks.delete(cid.toString())
+  }
+
+  async repoStat(): Promise<IpfsRepoStat> {
+    this.#throwIfDown()
+    return { repoSize: 1000n, storageMax: 5000n }
+  }
+
+  async *repoGc(): AsyncIterable<IpfsRepoGc> {
+    this.#throwIfDown()
+    for (const cid of this.blocks.keys()) yield { key: CID.parse(cid), error: '' }
+    this.blocks.clear()
+  }
+
+  async resolve(path: string): Promise<CID> {
+    const cid = this.paths.get(path)
+    if (cid === undefined)
+      throw new ClusterError('ERR_BAD_REQUEST', `invalid path ${JSON.stringify(path)}: invalid cid`)
+    return cid
+  }
+
+  async swarmPeers(): Promise<PeerId[]> {
+    return ['QmNeighbour']
+  }
+
+  async swarmConnect(): Promise<void> {}
+
+  async configKey(): Promise<unknown> {
+    return undefined
+  }
+
+  #throwIfDown(): void {
+    if (this.down !== undefined) throw new ClusterError('ERR_IPFS_UNAVAILABLE', this.down)
+  }
+}
+
+/** Replacements for the default components. */
+export interface TestPeerOptions {
+  init?: Partial<ClusterInit>
+  tracker?: PinTrackerInit
+  network?: Partial<ClusterNetwork>
+  metrics?: ClusterMetrics
+  adder?: (components: AdderComponents) => Adder
+  known?: PeerComponents['known']
+  marks?: PeerComponents['marks']
+}
+
+/** A peer with a simulated consensus and IPFS node. Its other components are real. */
+export class TestPeer {
+  readonly consensus = new FakeConsensus()
+  readonly ipfs = new FakeIpfsNode()
+  readonly events = new EventBus<ClusterEvents>()
+  readonly lines: string[]
+  readonly cluster: ClusterPeer
+  readonly tracker: PinTracker
+  readonly #parts: Startable[]
+
+  constructor(options: TestPeerOptions = {}) {
+    const { logger, lines } = memoryLogger()
+    this.lines = lines
+    const { consensus, ipfs, events } = this
+    const identity = new IpfsIdentity(ipfs)
+    const peername = 'peer0'
+    const tracker = pinTracker(options.tracker)({
+      logger,
+      peerId: PEER,
+      peername,
+      state: consensus.state,
+      ipfs,
+      ipfsIdentity: () => identity.last,
+      checkRelease: (pin, given) => this.cluster.checkRelease(pin, given),
+      events
+    })
+    this.tracker = tracker
+    const local = monitor()({
+      logger,
+      peerId: PEER,
+      ping: async (signal) => {
+        await identity.refresh(signal).catch(() => {})
+        return formatPing({ peername, ipfsId: identity.last.id, ipfsAddresses: identity.last.addresses })
+      },
+      informers: informersOf({ disk: {}, tags: { tags: { group: 'default' } }, pinqueue: {} }, { ipfs, tracker })
+    })
+    const metrics = options.metrics ?? local
+    consensus.hooks = { onPut: (pin) => tracker.track(pin), onDelete: (cid) => tracker.untrack(cid) }
+    const adder =
+      options.adder ?? ((): Adder => ({ add: () => ({ [Symbol.asyncIterator]: () => [].values() as never }) }))
+    this.cluster = cluster({ peername, ...options.init })({
+      logger,
+      peerId: PEER,
+      events,
+      consensus,
+      ipfs,
+      tracker,
+      allocator: metricsAllocator()({ metrics }),
+      adder,
+      ...(options.known && { known: options.known }),
+      ...(options.marks && { marks: options.marks }),
+      metrics,
+      network: { ...NO_NETWORK, ...options.network }
+    })
+    this.#parts = [local, tracker, this.cluster]
+  }
+
+  /** Emits an event for each change of the pinset, as a real peer does. */
+  emitChanges(): this {
+    const { consensus, events, tracker } = this
+    consensus.hooks = {
+      onPut: (pin) => {
+        tracker.track(pin)
+        events.emit('pin:put', { pin })
+      },
+      onDelete: (cid) => {
+        tracker.untrack(cid)
+        events.emit('pin:delete', { cid })
+      }
+    }
+    return this
+  }
+
+  async start(): Promise<this> {
+    await startAll(this.#parts)
+    return this
+  }
+
+  async stop(): Promise<void> {
+    await stopAll(this.#parts)
+  }
+}

@@ -1,0 +1,139 @@
+import { cidToText, defaultAddParams } from '@ipfs-cluster/api'
+import type { PeerId, Pin } from '@ipfs-cluster/api'
+import { cidOfBlockId } from '@ipfs-cluster/merkle-crdt'
+import { nullLogger } from '@ipfs-cluster/utils'
+import type { CID } from 'multiformats/cid'
+import { encodeBroadcast } from '../../../merkle-crdt/src/sync/broadcast.ts'
+import { ItemPins } from '../../src/adder/sharding/item-pins.ts'
+import { isPart, pendingOn } from '../../src/adder/sharding/part-marks.ts'
+import { ItemParts } from '../../src/pinning/sharded/item-parts.ts'
+import { Pinning } from '../../src/pinning/pinning.ts'
+import type { CrdtConsensus } from '../../src/consensus/crdt/index.ts'
+import { cborBlock } from '../../src/ipfs/block.ts'
+import type { Block } from '../../src/ipfs/interface.ts'
+import type { TestBlocks, TestReplica } from '../consensus/crdt/helpers.ts'
+import { dump, testReplica, TestTopic } from '../consensus/crdt/helpers.ts'
+import { testCid } from '../pintracker/fakes.ts'
+import { FakeIpfsNode } from './fakes.ts'
+import { HOLDERS } from './coded-peer.ts'
+
+/** Shards of a group, the index shard first. */
+const SHARDS = 3
+
+/** CIDs of the shards of a group, which are the same in all items that have it. */
+export function shardsOf(group: number): CID[] {
+  return Array.from({ length: SHARDS }, (_, i) => testCid(group * 100 + i))
+}
+
+/** CID of the item that consists of these groups. */
+export function itemOf(groups: readonly number[]): CID {
+  return testCid(Number(`9${groups.join('')}`))
+}
+
+export function clusterDagOf(groups: readonly number[]): Block {
+  return cborBlock({ ...groups.flatMap(shardsOf) })
+}
+
+/**
+ * A peer that adds and unpins items of shards without content. It learns of the changes of others by {@link pull} only.
+ */
+export class ItemPeer {
+  readonly peerId: PeerId
+  readonly consensus: CrdtConsensus
+  readonly ipfs = new FakeIpfsNode()
+  readonly #replica: TestReplica
+  readonly #topic = new TestTopic()
+  readonly #pinning: Pinning
+  readonly #parts: ItemParts
+
+  constructor(peerId: PeerId, deltas: TestBlocks) {
+    this.peerId = peerId
+    this.#replica = testReplica({}, { peerId, deltas, broadcaster: this.#topic.broadcaster(peerId) })
+    const { consensus } = this.#replica
+    this.consensus = consensus
+    deltas.peers.push(consensus.set)
+    this.ipfs.up()
+    const log = nullLogger.forComponent('cluster')
+    this.#parts = new ItemParts({ peerId, consensus, ipfs: this.ipfs, log })
+    this.#pinning = new Pinning(
+      {
+        consensus,
+        ipfs: this.ipfs,
+        allocator: { allocate: async () => [] },
+        parts: this.#parts,
+        isTrustedToStore: () => true,
+        untilPinned: async () => {},
+        log
+      },
+      { followerMode: false, replicationFactorMin: 1, replicationFactorMax: 1 }
+    )
+  }
+
+  async start(): Promise<void> {
+    await this.#replica.start()
+  }
+
+  async stop(): Promise<void> {
+    await this.#replica.stop()
+  }
+
+  async add(groups: readonly number[]): Promise<void> {
+    const pinning = this.#pinning
+    const pins = new ItemPins(
+      {
+        putLocal: (blocks) => this.ipfs.putBlocks(blocks),
+        pinPart: (pin, options) => pinning.pinPart(pin, options),
+        pinItems: (items, parts, options) => pinning.pinItems(items, parts, options),
+        unpinParts: (created, anchors) => this.#parts.rollBack(created, anchors)
+      },
+      defaultAddParams()
+    )
+    const shard = { size: 1, copies: 1, allocations: HOLDERS.slice(0, 1), index: 0 }
+    try {
+      for (const group of groups) {
+        const [reference = null, ...others] = shardsOf(group)
+        await pins.pinShard({ ...shard, cid: reference!, reference: null }, { isAnchor: true })
+        for (const cid of others) await pins.pinShard({ ...shard, cid, reference }, {})
+      }
+      await pins.complete(clusterDagOf(groups), [itemOf(groups)], {})
+    } finally {
+      await pins.revert()
+    }
+  }
+
+  async unpin(groups: readonly number[]): Promise<void> {
+    await this.#pinning.unpin(itemOf(groups))
+  }
+
+  /** Merges the changes that another peer knows. */
+  async pull(other: ItemPeer): Promise<void> {
+    const heads = Object.keys(await dump(other.#replica.datastore, '/c/h/'))
+    const data = encodeBroadcast(heads.map((key) => cidOfBlockId(key.slice('/c/h/'.length))))
+    this.#topic.deliver({ from: other.peerId, data })
+    await this.consensus.set.settled()
+  }
+
+  /** Does with items what a walk over the pinset does. */
+  async walk(): Promise<void> {
+    const pins = await this.pins()
+    const left = pins.filter((pin) => pendingOn(pin) === this.peerId && !this.#parts.isActive(pin.cid))
+    await this.#parts.sweep(left, {})
+    await this.#pinning.restoreParts({})
+  }
+
+  pins(): Promise<Pin[]> {
+    return Array.fromAsync(this.consensus.state.list())
+  }
+
+  /** Parts of pinned items that are not pinned, and parts that no item needs. */
+  async faults(items: readonly (readonly number[])[]): Promise<string[]> {
+    const pins = new Map((await this.pins()).map((pin) => [cidToText(pin.cid), pin]))
+    const pinned = items.filter((groups) => pins.has(cidToText(itemOf(groups))))
+    const needed = pinned.flatMap((groups) => [...groups.flatMap(shardsOf), clusterDagOf(groups).cid]).map(cidToText)
+    const lost = needed.filter((part) => !pins.has(part)).map((part) => `lost: ${part}`)
+    const unused = Array.from(pins.values())
+      .filter((pin) => isPart(pin) && !needed.includes(cidToText(pin.cid)))
+      .map((pin) => `unused: ${cidToText(pin.cid)} ${JSON.stringify(pin.metadata)}`)
+    return [...lost, ...unused]
+  }
+}

@@ -1,0 +1,50 @@
+import { describe, expect, it } from '@jest/globals'
+import type { GlobalPinInfo, Id, PeerId, TrackerStatus } from '@ipfs-cluster/api'
+import { Time } from '@ipfs-cluster/api'
+import { explainStatuses } from '../../src/status/explain.ts'
+import { emptyGlobalPinInfo } from '../../src/status/global-pin-info.ts'
+import { testCid } from '../pintracker/fakes.ts'
+
+/** @param distrusts - by name, names of peers */
+function reasons(
+  statuses: Record<string, TrackerStatus>,
+  { distrusts = {}, allocations = [] }: { distrusts?: Record<string, PeerId[]>; allocations?: PeerId[] } = {}
+): Record<string, string | undefined> {
+  const info: GlobalPinInfo = { ...emptyGlobalPinInfo(testCid(1)), allocations }
+  for (const [peer, status] of Object.entries(statuses)) {
+    const common = { ipfsPeerId: '', ipfsPeerAddresses: [], timestamp: Time.ZERO, error: '' }
+    info.peerMap[peer] = { ...common, peername: peer, status, attemptCount: 0, priorityPin: false }
+  }
+  explainStatuses(
+    info,
+    Object.entries(distrusts).map(([id, peers]) => ({ id, distrusts: peers }) as unknown as Id)
+  )
+  return Object.fromEntries(Object.entries(info.peerMap).map(([peer, { detail }]) => [peer, detail?.reason]))
+}
+
+describe('the reason for "remote"', () => {
+  it('names the peers that have the pin', () => {
+    expect(reasons({ a: 'remote', b: 'pinned', c: 'pinned', d: 'pinning' })['a']).toBe('held by b, c')
+  })
+
+  it('names the allocated peers if none of them has the pin', () => {
+    expect(reasons({ a: 'remote', b: 'pinning' })['a']).toBe('allocated to b, none of which has it yet')
+    const lost = reasons({ a: 'remote', b: 'remote' }, { allocations: ['x', 'y'] })
+    expect(lost['a']).toBe('allocated to x, y, none of which is known to have it')
+  })
+})
+
+describe('the reason for "unpinned"', () => {
+  it('is short if no peer has the pin', () => {
+    expect(reasons({ a: 'unpinned', b: 'unpinned' })['a']).toBe('it is not in the pinset')
+  })
+
+  it('names the peers that have the pin, and those that this peer does not trust', () => {
+    const statuses = { a: 'unpinned', b: 'pinned', c: 'remote' } as const
+    const fact = 'not in the pinset of this peer, but in that of b, c'
+    expect(reasons(statuses)['a']).toBe(`${fact}: the change may not have arrived yet`)
+    expect(reasons(statuses, { distrusts: { a: ['c', 'd'] } })['a']).toMatch(
+      new RegExp(`^${fact}: it does not trust c\\. .* on a run "ipfs-cluster-service trust c"`)
+    )
+  })
+})
