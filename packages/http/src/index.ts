@@ -8,8 +8,8 @@
  * const api = restApi({ httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/9094'] })({ cluster, logger })
  * await api.start()
  */
-export type { HttpApi, HttpApiInit, HttpServerComponents, Libp2pHost } from './common/interface.ts'
-export type { BodyDoc, Method, Parameter, ParameterType, ResponseDoc, Route, RouteDoc } from './common/route.ts'
+export type { HttpApi, HttpApiInit, HttpServerComponents, Libp2pHost } from './server/interface.ts'
+export type { BodyDoc, Method, Parameter, ParameterType, ResponseDoc, Route, RouteDoc } from './routing/route.ts'
 export { ipfsProxy, ipfsProxyRoutes } from './proxy/index.ts'
 export type { IpfsProxyComponents, IpfsProxyInit } from './proxy/index.ts'
 export { pinsvcApi, pinsvcRoutes } from './pinsvc/index.ts'

@@ -1,6 +1,6 @@
 import { STATUS_CODES } from 'node:http'
 import { quote } from '@ipfs-cluster/api'
-import type { ErrorBody } from '../common/failure.ts'
+import type { ErrorBody } from '../reply/failure.ts'
 
 /** Error object of the Pinning Service API: `{"error":{"reason":"NOT_FOUND","details":"pin not found"}}`. */
 export const pinsvcErrorBody: ErrorBody = (status, message) =>

@@ -11,9 +11,9 @@
  * console.log(api.addresses)
  */
 import type { Cluster } from '@ipfs-cluster/core/peer'
-import { ApiHandler } from '../common/api-handler.ts'
-import { HttpServer } from '../common/http-server.ts'
-import type { HttpApi, HttpApiInit, HttpServerComponents } from '../common/interface.ts'
+import { ApiHandler } from '../server/api-handler.ts'
+import { HttpServer } from '../server/http-server.ts'
+import type { HttpApi, HttpApiInit, HttpServerComponents } from '../server/interface.ts'
 import { pinsvcErrorBody } from './failure.ts'
 import { PinningService } from './pinning-service.ts'
 import { pinsvcRoutes } from './routes.ts'

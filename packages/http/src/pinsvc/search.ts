@@ -1,9 +1,9 @@
 import { ITEM_TYPES } from '@ipfs-cluster/core/state'
 import type { CreationPlace, PinState } from '@ipfs-cluster/core/state'
 import type { AbortOptions } from '@ipfs-cluster/utils'
-import { compareNewest, TopK } from '../common/pinset/creation-order.ts'
-import type { PinFilter } from '../common/pinset/pin-predicate.ts'
-import { scan } from '../common/pinset/scan.ts'
+import { compareNewest, TopK } from '../pinset/creation-order.ts'
+import type { PinFilter } from '../pinset/pin-predicate.ts'
+import { scan } from '../pinset/scan.ts'
 import type { StatusPredicate } from './status-predicate.ts'
 
 /** Pins whose creation times are looked up in one call. */

@@ -1,6 +1,6 @@
 import { quote } from '@ipfs-cluster/api'
-import type { DocumentReply } from '../common/reply.ts'
-import type { ErrorBody } from '../common/failure.ts'
+import type { DocumentReply } from '../reply/reply.ts'
+import type { ErrorBody } from '../reply/failure.ts'
 
 /** Error object of Kubo: `{"Message":"...","Code":0,"Type":"error"}`. */
 export const proxyErrorBody: ErrorBody = (_status, message) => `{"Message":${quote(message)},"Code":0,"Type":"error"}\n`

@@ -2,7 +2,7 @@ import type { ContentSource } from '@ipfs-cluster/core/ipfs'
 import { contentPaths, parsePath } from '@ipfs-cluster/ipfs-node/content'
 import type { BlockReader } from '@ipfs-cluster/ipfs-node/content'
 import type { AbortOptions } from '@ipfs-cluster/utils'
-import { blockReader } from '../common/block-reader.ts'
+import { blockReader } from '../routing/block-reader.ts'
 import type { ProxiedCluster } from './route.ts'
 
 /** Returns a source of the blocks below a path of a request. */

@@ -9,8 +9,8 @@
  * await proxy.start()
  * console.log(proxy.addresses)
  */
-import { HttpServer } from '../common/http-server.ts'
-import type { HttpApi } from '../common/interface.ts'
+import { HttpServer } from '../server/http-server.ts'
+import type { HttpApi } from '../server/interface.ts'
 import { DEFAULT_IDLE_TIMEOUT } from './defaults.ts'
 import type { IpfsProxyComponents, IpfsProxyInit } from './interface.ts'
 import { ProxyHandler } from './proxy-handler.ts'

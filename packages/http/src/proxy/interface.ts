@@ -1,5 +1,5 @@
 import type { Multiaddr } from '@ipfs-cluster/api'
-import type { HttpApiInit, HttpServerComponents } from '../common/interface.ts'
+import type { HttpApiInit, HttpServerComponents } from '../server/interface.ts'
 import type { ProxiedCluster } from './route.ts'
 
 /** The `ipfsproxy` section of `service.json`. */

@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { BoundedCache } from '@ipfs-cluster/api'
-import type { HeaderList } from '../common/reply.ts'
+import type { HeaderList } from '../reply/reply.ts'
 import { HEADERS_RETRY, MAX_ORIGINS } from './defaults.ts'
 import { credentialsOf } from './proxied-node.ts'
 import type { Credentials, ProxiedNode } from './proxied-node.ts'

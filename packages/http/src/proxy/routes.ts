@@ -1,4 +1,4 @@
-import type { Route } from '../common/route.ts'
+import type { Route } from '../routing/route.ts'
 import type { ProxyContext } from './route.ts'
 import { addRoutes } from './routes/add.ts'
 import { dagImportRoutes } from './routes/dag-import.ts'

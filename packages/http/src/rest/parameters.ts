@@ -13,9 +13,9 @@ import {
 } from '@ipfs-cluster/api'
 import type { AddParams, PeerId, PinChanges, PinOptions, StatusFilter } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
-import { parseArgument } from '../common/parse-argument.ts'
-import { flag } from '../common/route.ts'
-import type { Parameter, PathParameter, QueryGroup } from '../common/route.ts'
+import { parseArgument } from '../routing/parse-argument.ts'
+import { flag } from '../routing/route.ts'
+import type { Parameter, PathParameter, QueryGroup } from '../routing/route.ts'
 import { importParameters } from './add/import-parameters.ts'
 
 export const cidParameter: PathParameter<CID> = {

@@ -3,7 +3,7 @@ import type { KnownPeerInfo, PeerId, PeerMarkInfo, RebalancePlanInfo } from '@ip
 import { parsePing } from '@ipfs-cluster/core/peer'
 import type { Cluster, PeerMark, RebalancePlan } from '@ipfs-cluster/core/peer'
 import type { AbortOptions } from '@ipfs-cluster/utils'
-import { parseArgument } from '../common/parse-argument.ts'
+import { parseArgument } from '../routing/parse-argument.ts'
 
 /** Peers that are up, followed by those that are down. Uses only data of this peer. */
 export async function knownPeers(cluster: Cluster, options?: AbortOptions): Promise<KnownPeerInfo[]> {

@@ -1,5 +1,5 @@
 import type { Cluster } from '@ipfs-cluster/core/peer'
-import { route } from '../common/route.ts'
+import { route } from '../routing/route.ts'
 
 /** Defines a route of the REST API, whose handler works on the cluster. */
 export const clusterRoute: ReturnType<typeof route<Cluster>> = route<Cluster>()

@@ -2,8 +2,8 @@ import { ClusterError } from '@ipfs-cluster/api'
 import { keyToText, LineBuffer, putStoredPin } from '@ipfs-cluster/core/codec'
 import type { PinLines, StoredPin } from '@ipfs-cluster/core/state'
 import { messageOf } from '@ipfs-cluster/utils'
-import { ItemsLeftOutError } from '../common/failure.ts'
-import type { LineBytes } from '../common/reply.ts'
+import { ItemsLeftOutError } from '../reply/failure.ts'
+import type { LineBytes } from '../reply/reply.ts'
 
 /** Damaged pins that get an error message each; the others are counted. */
 const MAX_DAMAGE_ERRORS = 10

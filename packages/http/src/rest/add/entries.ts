@@ -4,7 +4,7 @@ import { ClusterError } from '@ipfs-cluster/api'
 import type { AddEntry } from '@ipfs-cluster/core/peer'
 import type { Part } from '@ipfs-cluster/multipart'
 import { metadataOfField } from '@ipfs-cluster/unixfs'
-import { decodeEscapes } from '../../common/escapes.ts'
+import { decodeEscapes } from '../../routing/escapes.ts'
 
 /**
  * Multipart boundary of a content type.

@@ -1,5 +1,5 @@
 import { DEFAULT_IMPORT_OPTIONS as DEFAULTS, HAMT_SIZE_ESTIMATIONS, IMPORT_PROFILE_NAMES } from '@ipfs-cluster/api'
-import type { QueryGroup } from '../../common/route.ts'
+import type { QueryGroup } from '../../routing/route.ts'
 
 /** Import options of Kubo that the Go release does not have. */
 export const importParameters: QueryGroup<unknown>['parameters'] = [

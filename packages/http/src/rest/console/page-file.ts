@@ -2,9 +2,9 @@ import { createHash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import type { IncomingHttpHeaders } from 'node:http'
 import { join } from 'node:path'
-import { failure, restErrorBody } from '../../common/failure.ts'
-import { empty } from '../../common/reply.ts'
-import type { HeaderList, Reply } from '../../common/reply.ts'
+import { failure, restErrorBody } from '../../reply/failure.ts'
+import { empty } from '../../reply/reply.ts'
+import type { HeaderList, Reply } from '../../reply/reply.ts'
 
 /** Content types of the files that are served, by extension. */
 const TYPES: ReadonlyMap<string, string> = new Map([

@@ -1,6 +1,6 @@
-import { empty } from '../../common/reply.ts'
-import { route } from '../../common/route.ts'
-import type { Route, RouteDoc } from '../../common/route.ts'
+import { empty } from '../../reply/reply.ts'
+import { route } from '../../routing/route.ts'
+import type { Route, RouteDoc } from '../../routing/route.ts'
 import { pageFile } from './page-file.ts'
 
 const COMMON = {

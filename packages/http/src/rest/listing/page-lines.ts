@@ -1,5 +1,5 @@
-import { lines } from '../../common/reply.ts'
-import type { LineBytes, LinesReply } from '../../common/reply.ts'
+import { lines } from '../../reply/reply.ts'
+import type { LineBytes, LinesReply } from '../../reply/reply.ts'
 
 /** Header with the cursor of the next page. */
 export const NEXT_CURSOR = 'X-Next-Cursor'

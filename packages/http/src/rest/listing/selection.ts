@@ -1,8 +1,8 @@
 import { ClusterError, COPY_STATES, getInteger, getText } from '@ipfs-cluster/api'
 import type { CopyState, QueryParams } from '@ipfs-cluster/api'
-import { MATCHES } from '../../common/pinset/pin-predicate.ts'
-import type { PinFilter } from '../../common/pinset/pin-predicate.ts'
-import type { QueryGroup } from '../../common/route.ts'
+import { MATCHES } from '../../pinset/pin-predicate.ts'
+import type { PinFilter } from '../../pinset/pin-predicate.ts'
+import type { QueryGroup } from '../../routing/route.ts'
 import { ORDERS, parseCursor } from './cursor.ts'
 import type { Order, Place } from './cursor.ts'
 

@@ -13,7 +13,7 @@ import type { ListedPin, SettledStatus } from '@ipfs-cluster/core/peer'
 import { PinLine } from '@ipfs-cluster/core/codec'
 import type { LineBuffer } from '@ipfs-cluster/core/codec'
 import type { PeerStatus } from '@ipfs-cluster/core/pintracker'
-import type { LineBytes } from '../../common/reply.ts'
+import type { LineBytes } from '../../reply/reply.ts'
 import { linesOf } from '../stored-pins.ts'
 
 /** Quotes within strings are escaped, so this matches only the key. */

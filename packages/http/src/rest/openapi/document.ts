@@ -1,6 +1,6 @@
 import { FRAMED_STREAM_TYPE } from '@ipfs-cluster/api'
 import type { JsonObject, JsonValue } from '@ipfs-cluster/api'
-import type { ResponseDoc, BodyDoc, Parameter, ParameterType, RouteDoc } from '../../common/route.ts'
+import type { ResponseDoc, BodyDoc, Parameter, ParameterType, RouteDoc } from '../../routing/route.ts'
 import type { Schema } from './schemas.ts'
 
 /** Documentation of a route with its parameters. */

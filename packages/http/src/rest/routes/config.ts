@@ -1,8 +1,8 @@
 import { settingToJSON, stringify } from '@ipfs-cluster/api'
 import type { SettingInfo } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
-import { document } from '../../common/reply.ts'
-import type { Route } from '../../common/route.ts'
+import { document } from '../../reply/reply.ts'
+import type { Route } from '../../routing/route.ts'
 import { clusterRoute } from '../route.ts'
 
 /** Returns the settings of the peer, without the values of secrets. */

@@ -7,9 +7,9 @@ import {
   stringify
 } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
-import { document, empty } from '../../common/reply.ts'
-import { failure, restErrorBody } from '../../common/failure.ts'
-import type { Route } from '../../common/route.ts'
+import { document, empty } from '../../reply/reply.ts'
+import { failure, restErrorBody } from '../../reply/failure.ts'
+import type { Route } from '../../routing/route.ts'
 import { localFlag, metricNameParameter } from '../parameters.ts'
 import { clusterRoute, FAILED } from '../route.ts'
 

@@ -1,9 +1,9 @@
 import { getText, healthCheckToJSON, overviewToJSON, parsePeerId, safetyToJSON, stringify } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
-import { parseArgument } from '../../common/parse-argument.ts'
-import { document } from '../../common/reply.ts'
-import type { QueryGroup, Route } from '../../common/route.ts'
+import { parseArgument } from '../../routing/parse-argument.ts'
+import { document } from '../../reply/reply.ts'
+import type { QueryGroup, Route } from '../../routing/route.ts'
 import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
 
 const withoutPeers: QueryGroup<readonly PeerId[]> = {

@@ -1,9 +1,9 @@
 import { stringify, syncProgressToJSON, Time } from '@ipfs-cluster/api'
 import type { SyncProgressInfo } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
-import { document, lines } from '../../common/reply.ts'
-import type { Reply } from '../../common/reply.ts'
-import type { Route } from '../../common/route.ts'
+import { document, lines } from '../../reply/reply.ts'
+import type { Reply } from '../../reply/reply.ts'
+import type { Route } from '../../routing/route.ts'
 import { clusterRoute, FAILED } from '../route.ts'
 import { pinLines } from '../stored-pins.ts'
 

@@ -1,0 +1,76 @@
+import type { IncomingMessage } from 'node:http'
+import { checkBrowserHost } from '@ipfs-cluster/utils'
+import type { Auth } from './auth.ts'
+import type { Cors } from './cors.ts'
+import type { RouteDoc } from '../routing/route.ts'
+
+export interface BrowserGuardInit {
+  /** Section of `service.json` that refusals refer to. */
+  readonly section: string
+  readonly cors: Pick<Cors, 'allowsChange' | 'lists'>
+  readonly auth: Pick<Auth, 'isOpen'>
+  /** Host names that browsers may use while there is no authentication. */
+  readonly allowedHosts: readonly string[]
+}
+
+const SAFE_METHODS: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD', 'OPTIONS'])
+
+/**
+ * Stops web pages of other origins from using the API through the browser of someone who can reach it. Requests without
+ * browser headers always pass.
+ *
+ * - Changes must come from a page of the same origin, or of one that `cors_allowed_origins` and `cors_allowed_methods`
+ *   allow. These are the rules of `http.CrossOriginProtection` in Go's standard library.
+ * - Reads are subject to CORS alone, except on routes that the Go release does not have: these need an origin that is
+ *   listed by name.
+ * - Without authentication the `Host` header must be `localhost`, an address or an allowed name, which rules out DNS
+ *   rebinding.
+ */
+export class BrowserGuard {
+  readonly #init: BrowserGuardInit
+
+  constructor(init: BrowserGuardInit) {
+    this.#init = init
+  }
+
+  /**
+   * @param request - request that passed authentication
+   * @param route - undefined if there is none, so that nothing can be read or changed
+   * @returns reason of the refusal and what would allow the request; undefined if it may pass
+   */
+  check(request: IncomingMessage, route: Pick<RouteDoc, 'isExtension' | 'name'> | undefined): string | undefined {
+    const { section, auth, allowedHosts } = this.#init
+    // Uptime monitors often call themselves Mozilla, and the liveness probe reveals nothing.
+    const host = auth.isOpen && route?.name !== 'health' ? checkBrowserHost(request, section, allowedHosts) : undefined
+    return host ?? (route && this.#checkOrigin(request, route.isExtension === true))
+  }
+
+  #checkOrigin(request: IncomingMessage, isExtension: boolean): string | undefined {
+    const { section, auth, cors } = this.#init
+    const { method = '' } = request
+    const isChange = !SAFE_METHODS.has(method)
+    if ((!isChange && !isExtension) || !isCrossOrigin(request)) return undefined
+    // Browsers send passwords on their own, but never tokens.
+    if (!auth.isOpen && /^bearer /i.test(request.headers.authorization ?? '')) return undefined
+    // A link that the user follows: the page with the link cannot read the response.
+    if (!isChange && request.headers['sec-fetch-dest'] === 'document') return undefined
+    const { origin = '' } = request.headers
+    if ((!isChange || cors.allowsChange(method, origin)) && (!isExtension || cors.lists(origin))) return undefined
+    const methods = isChange ? `, and ${method} to ${section}.cors_allowed_methods,` : ''
+    const page = origin === '' ? 'another origin' : origin
+    return `refused a web page of ${page}: add its origin to ${section}.cors_allowed_origins${methods} to allow it`
+  }
+}
+
+/** Compares origins in browsers that send no `Sec-Fetch-Site`, which they do only to HTTPS and local hosts. */
+function isCrossOrigin({ headers }: IncomingMessage): boolean {
+  const site = headers['sec-fetch-site']
+  if (site !== undefined) return site !== 'same-origin' && site !== 'none'
+  const { origin, host = '' } = headers
+  if (origin === undefined) return false
+  if (!URL.canParse(origin)) return true
+  // A proxy in front may have terminated TLS, so the scheme only determines the default port.
+  const { protocol, host: originHost } = new URL(origin)
+  const requested = `${protocol}//${host}`
+  return !URL.canParse(requested) || new URL(requested).host !== originHost
+}

@@ -1,0 +1,203 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { finished } from 'node:stream/promises'
+import { FRAMED_STREAM_TYPE } from '@ipfs-cluster/api'
+import { messageOf } from '@ipfs-cluster/utils'
+import { LINGER_TIMEOUT } from '../server/defaults.ts'
+import type { Exchange } from '../routing/exchange.ts'
+import { failure, ItemsLeftOutError, levelOf, messagesOf, statusOf } from './failure.ts'
+import type { ErrorBody } from './failure.ts'
+import { StreamWriter } from './stream-writer.ts'
+import type { BytesReply, DocumentReply, LinesReply, Reply } from './reply.ts'
+
+const STREAM_ERROR = 'X-Stream-Error'
+const TRAILER_HEADER = ['Trailer', STREAM_ERROR]
+const JSON_TYPE = 'application/json'
+/** A framed stream that has failed is still a complete response, which caches must not keep. */
+const FRAMED_HEADERS = ['Cache-Control', 'no-store']
+
+type StreamReply = LinesReply | BytesReply
+
+/** Where a stream reports an error after its status. */
+type Ending = 'record' | 'trailer' | 'none'
+
+/** Parts that all responses of an API have in common. */
+export interface ReplyDefaults {
+  /** Configured headers, names and values in turn. */
+  readonly headers: readonly string[]
+  readonly errorBody: ErrorBody
+  corsHeaders(request: IncomingMessage): readonly string[]
+  /** Headers about the state of the peer. */
+  stateHeaders?(request: IncomingMessage): readonly string[]
+  /** Called with each error of a stream, and the level to log it at. */
+  onStreamError(message: string, level: 'debug' | 'error'): void
+}
+
+/**
+ * Writes a response. Resolves when all of it is handed to the socket, or the client has disconnected.
+ *
+ * @returns bytes of the body
+ */
+export async function writeReply(defaults: ReplyDefaults, exchange: Exchange, reply: Reply): Promise<number> {
+  const isStream = reply.kind === 'lines' || reply.kind === 'bytes'
+  if (isStream && exchange.request.raw.method === 'HEAD') return writeHead(defaults, exchange, reply)
+  switch (reply.kind) {
+    case 'document':
+      return writeDocument(defaults, exchange, reply)
+    case 'empty':
+      return writeHead(defaults, exchange, reply)
+    case 'lines':
+    case 'bytes':
+      return writeStream(defaults, exchange, reply)
+  }
+}
+
+function writeHead(defaults: ReplyDefaults, exchange: Exchange, reply: Reply): number {
+  exchange.response.writeHead(reply.status, headOf(defaults, exchange, reply))
+  exchange.response.end()
+  return 0
+}
+
+function headOf(defaults: ReplyDefaults, { request: { raw } }: Exchange, reply: Reply): string[] {
+  const own = reply.headers ?? []
+  const cors = reply.withoutCors === true ? [] : defaults.corsHeaders(raw)
+  if (reply.bare === true) return [...cors, ...own]
+  const configured = reply.ownContentType === true ? withoutContentType(defaults.headers) : defaults.headers
+  return [
+    ...cors,
+    ...configured,
+    'Content-Type',
+    reply.contentType ?? JSON_TYPE,
+    ...(reply.kind === 'bytes' && reply.length !== undefined ? ['Content-Length', String(reply.length)] : []),
+    ...(defaults.stateHeaders?.(raw) ?? []),
+    ...own
+  ]
+}
+
+function withoutContentType(headers: readonly string[]): string[] {
+  return headers.filter((_, i) => headers[i - (i % 2)]?.toLowerCase() !== 'content-type')
+}
+
+async function writeDocument(defaults: ReplyDefaults, exchange: Exchange, reply: DocumentReply): Promise<number> {
+  const { request, response } = exchange
+  const head = headOf(defaults, exchange, reply)
+  const size = Buffer.byteLength(reply.body)
+  head.push('Content-Length', String(size))
+  response.writeHead(reply.status, head)
+  if (mustLinger(request.raw, response)) {
+    response.write(reply.body)
+    await linger(request.raw)
+    response.end()
+  } else {
+    response.end(reply.body)
+  }
+  return size
+}
+
+async function writeStream(defaults: ReplyDefaults, exchange: Exchange, reply: StreamReply): Promise<number> {
+  const { request, response } = exchange
+  const ending = endingOf(request.raw, reply)
+  const onOpen = (): void => void response.writeHead(reply.status, streamHead(defaults, exchange, reply, ending))
+  const writer = new StreamWriter(response, onOpen, { isFramed: ending === 'record' })
+  const isList = reply.kind === 'lines' && reply.eager !== true
+  let errors: readonly string[] = []
+  try {
+    await writer.writeAll(reply.kind === 'lines' ? reply.lines : reply.bytes, request.signal)
+    if (!isList) writer.open()
+  } catch (err) {
+    if (isDisconnected(response)) return writer.bytes
+    errors = messagesOf(err)
+    for (const message of errors) defaults.onStreamError(message, response.headersSent ? 'error' : levelOf(err))
+    if (!response.headersSent) return writeFailure(defaults, exchange, reply, err)
+    if (mustReset(reply, ending, err)) reset(request.raw, response)
+  }
+  if (isDisconnected(response)) return writer.bytes
+  // A response without a body has no trailers (RFC 9110), and node:http refuses to announce them.
+  if (!response.headersSent) response.writeHead(204, headOf(defaults, exchange, reply))
+  else if (ending === 'record') writer.writeClosingRecord({ errors })
+  else addTrailers(response, isList && errors.length === 0 ? [''] : errors)
+  await end(request.raw, response)
+  return writer.bytes
+}
+
+function endingOf(request: IncomingMessage, reply: StreamReply): Ending {
+  // Clients notice if they get less than the announced length.
+  if (reply.kind === 'bytes' && reply.length !== undefined) return 'none'
+  if (request.headers.accept?.includes(FRAMED_STREAM_TYPE) === true) return 'record'
+  return reply.kind === 'lines' ? 'trailer' : 'none'
+}
+
+function streamHead(defaults: ReplyDefaults, exchange: Exchange, reply: StreamReply, ending: Ending): string[] {
+  if (ending === 'record') {
+    const framed = { ...reply, ownContentType: true, contentType: FRAMED_STREAM_TYPE }
+    return [...headOf(defaults, exchange, framed), ...FRAMED_HEADERS]
+  }
+  return [...headOf(defaults, exchange, reply), ...(ending === 'trailer' ? trailerHeader(exchange.request.raw) : [])]
+}
+
+function mustReset(reply: StreamReply, ending: Ending, err: unknown): boolean {
+  if (ending === 'record') return false
+  return reply.kind === 'bytes' || (reply.resetOnError === true && !(err instanceof ItemsLeftOutError))
+}
+
+/** In HTTP/1.0, which nginx uses by default, closing the connection is the regular end of a body. A TCP reset is not. */
+function reset({ httpVersionMinor, socket }: IncomingMessage, response: ServerResponse): void {
+  try {
+    if (httpVersionMinor === 0) socket.resetAndDestroy()
+  } catch {
+    // Only plain TCP sockets support it.
+  }
+  response.destroy()
+}
+
+/** Nothing was sent yet, so the failure gets a status. As in the Go release it is chunked, without the trailer. */
+async function writeFailure(
+  defaults: ReplyDefaults,
+  exchange: Exchange,
+  reply: StreamReply,
+  err: unknown
+): Promise<number> {
+  const { request, response, route } = exchange
+  const isExtension = route?.isExtension === true
+  const [message = messageOf(err)] = messagesOf(err)
+  const error = failure(defaults.errorBody, isExtension ? statusOf(err, route) : 500, message)
+  // The headers of bytes describe the content, and would let caches keep the error.
+  const head = headOf(defaults, exchange, reply.kind === 'lines' && !isExtension ? reply : error)
+  response.writeHead(error.status, [...head, ...trailerHeader(request.raw)]).write(error.body)
+  await end(request.raw, response)
+  return Buffer.byteLength(error.body)
+}
+
+/** HTTP/1.0 has no chunks, and so no trailers. */
+function trailerHeader({ httpVersionMinor }: IncomingMessage): readonly string[] {
+  return httpVersionMinor === 0 ? [] : TRAILER_HEADER
+}
+
+function addTrailers(response: ServerResponse, errors: readonly string[]): void {
+  response.addTrailers(errors.map((text): [string, string] => [STREAM_ERROR, toHeaderValue(text)]))
+}
+
+async function end(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  if (mustLinger(request, response)) await linger(request)
+  response.end()
+}
+
+/** UTF-8 in a header, as the Go release sends it; node:http writes one byte for each character. */
+function toHeaderValue(text: string): string {
+  return Buffer.from(text.replace(/[\u0000-\u001f\u007f]+/g, ' ').trim(), 'utf8').toString('latin1')
+}
+
+function isDisconnected(response: ServerResponse): boolean {
+  return response.destroyed || response.socket === null || response.socket.destroyed
+}
+
+/** True if the client may still be sending on a connection that is about to be closed. */
+function mustLinger(request: IncomingMessage, response: ServerResponse): boolean {
+  return !request.complete && !response.shouldKeepAlive && !request.destroyed
+}
+
+/** Reads and drops the rest of a request body, for {@link LINGER_TIMEOUT} at most. */
+export async function linger(request: IncomingMessage): Promise<void> {
+  const signal = AbortSignal.timeout(LINGER_TIMEOUT)
+  // Rejects if the client disconnects or the time is up, which is fine too.
+  await finished(request.resume(), { signal, cleanup: true }).catch(() => {})
+}

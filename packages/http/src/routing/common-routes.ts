@@ -1,0 +1,41 @@
+import { ClusterError, quote } from '@ipfs-cluster/api'
+import { document, empty } from '../reply/reply.ts'
+import type { Auth } from '../auth/auth.ts'
+import { route } from './route.ts'
+import type { Route } from './route.ts'
+import { durationParameter } from './duration-parameter.ts'
+
+/** Liveness probe for load balancers; needs no credentials. */
+export const healthRoute: Route<unknown> = route<unknown>()({
+  name: 'health',
+  method: 'GET',
+  path: '/health',
+  summary: 'Liveness probe; needs no credentials',
+  isOpen: true,
+  responses: [{ status: 204, doc: 'The peer serves requests' }],
+  errors: {},
+  handle: () => empty()
+})
+
+/** Issues a token for valid credentials. */
+export function tokenRoute(auth: Auth): Route<unknown> {
+  return route<unknown>()({
+    name: 'token',
+    method: 'POST',
+    path: '/token',
+    summary: 'Issues a token to use instead of user and password',
+    query: {
+      lifetime: durationParameter(
+        'for',
+        'Time until the token expires, such as `12h`; by default it does not. It never outlives the token of this request'
+      )
+    },
+    responses: [{ status: 200, doc: 'The token', type: 'Token' }],
+    errors: { 400: 'The duration is malformed', 401: 'No users are configured, or the credentials are wrong' },
+    handle: async (_context, { lifetime }, { raw }) => {
+      const token = await auth.tokenFor(raw, lifetime)
+      if (token === undefined) throw new ClusterError('ERR_UNAUTHORIZED', 'unauthorized')
+      return document(`{"token":${quote(token)}}`)
+    }
+  })
+}

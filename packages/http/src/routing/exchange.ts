@@ -1,0 +1,21 @@
+import type { ServerResponse } from 'node:http'
+import type { Reply } from '../reply/reply.ts'
+import type { HttpRequest } from './request.ts'
+import type { Route, RouteDoc } from './route.ts'
+
+/** A request and its response. */
+export interface Exchange {
+  readonly request: HttpRequest
+  readonly response: ServerResponse
+  readonly route?: Pick<RouteDoc, 'isExtension'> | undefined
+}
+
+/** An exchange whose route was looked up. */
+export interface RoutedExchange<C> extends Exchange {
+  /** Target of the request line as the client sent it. */
+  readonly target: string
+  /** Redirect to the normalized path, or the refusal of a malformed one. */
+  readonly redirect: Reply | undefined
+  /** undefined if no route has this path and method. */
+  readonly route: Route<C> | undefined
+}

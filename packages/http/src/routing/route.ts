@@ -1,0 +1,162 @@
+import type { QueryParams } from '@ipfs-cluster/api'
+import type { HttpRequest } from './request.ts'
+import type { HeaderList, Reply } from '../reply/reply.ts'
+
+const NDJSON = 'application/x-ndjson'
+
+export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
+
+/** Type of a parameter; `openapi/document.ts` has the schema of each. */
+export type ParameterType = 'string' | 'integer' | 'boolean' | 'cid' | 'peer-id' | 'multiaddr' | 'time' | 'duration'
+
+/** Documentation of a parameter. */
+export interface Parameter {
+  readonly name: string
+  readonly type: ParameterType
+  readonly doc: string
+  readonly default?: string | number | boolean
+  /** Allowed values. @default any */
+  readonly choices?: readonly string[]
+  /** True for several values separated by commas. */
+  readonly list?: boolean
+  /** Smallest and largest allowed number. */
+  readonly range?: readonly [minimum: number, maximum: number]
+}
+
+/** Placeholder in a path. */
+export interface PathParameter<T> extends Omit<Parameter, 'name'> {
+  /** @throws ClusterError for a malformed value */
+  read(text: string): T
+}
+
+/** Query parameters that are read as one value. */
+export interface QueryGroup<T> {
+  readonly parameters: readonly Parameter[]
+  /** @throws ClusterError for a malformed value */
+  read(query: QueryParams): T
+}
+
+/** Documentation of a successful response. */
+export interface ResponseDoc {
+  readonly status: number
+  readonly doc: string
+  /** Schema of the document, or of each line. @default no body */
+  readonly type?: string
+  /** `lines`: a document on each line, and the trailer `X-Stream-Error`. @default document */
+  readonly form?: 'document' | 'list' | 'map' | 'lines'
+  /** @default `application/json`; for lines of a route that the Go release lacks, `application/x-ndjson` */
+  readonly contentType?: string
+  /** Response headers for clients, with their meaning. */
+  readonly headers?: Readonly<Record<string, string>>
+}
+
+/** Documentation of a request body. */
+export interface BodyDoc {
+  readonly contentType: string
+  readonly doc: string
+  /** Schema of the document, or of each line. */
+  readonly type?: string
+  /** True if the request may have no body. */
+  readonly optional?: boolean
+}
+
+/** Documentation of a route, from which `openapi.json` is generated. */
+export interface RouteDoc {
+  /** Unique operation ID. */
+  readonly name: string
+  readonly method: Method
+  /** Path with placeholders, `/pins/{cid}`. `{path...}` at the end matches the rest of the path. */
+  readonly path: string
+  readonly summary: string
+  readonly body?: BodyDoc
+  readonly responses: readonly ResponseDoc[]
+  /** True if the route needs no credentials. */
+  readonly isOpen?: boolean
+  /** True for routes that the Go release does not have. Pages of other origins need to be listed by name to use them. */
+  readonly isExtension?: boolean
+  /** Also serves HEAD, without the body. Only for GET. */
+  readonly supportsHead?: boolean
+  /** Headers of all responses, including errors. */
+  readonly headers?: HeaderList
+  /** Causes of error responses by status. */
+  readonly errors: Readonly<Record<number, string>>
+}
+
+/** A route. `C` is the context that its handler works on. */
+export interface Route<C> extends RouteDoc {
+  readonly pathParameters: readonly Parameter[]
+  readonly queryParameters: readonly Parameter[]
+  handle(context: C, request: HttpRequest): Reply | Promise<Reply>
+}
+
+type PathParameters = Readonly<Record<string, PathParameter<unknown>>>
+type QueryGroups = Readonly<Record<string, QueryGroup<unknown>>>
+type PathValues<P> = { readonly [K in keyof P]: P[K] extends PathParameter<infer T> ? T : never }
+type QueryValues<Q> = { readonly [K in keyof Q]: Q[K] extends QueryGroup<infer T> ? T : never }
+
+/** Definition of a route. Its handler gets the values of `params` and `query`, which are read in this order. */
+export interface RouteDefinition<C, P extends PathParameters, Q extends QueryGroups> extends RouteDoc {
+  readonly params?: P
+  readonly query?: Q
+  handle(context: C, values: PathValues<P> & QueryValues<Q>, request: HttpRequest): Reply | Promise<Reply>
+}
+
+/**
+ * Makes a route from its definition. Malformed parameters are refused with status 400 before the handler is called.
+ *
+ * @example
+ * const version = route<Cluster>()({
+ *   name: 'version', method: 'GET', path: '/version', summary: 'Shows the version of the peer',
+ *   responses: [{ status: 200, doc: 'The version', type: 'Version' }], errors: {},
+ *   handle: (cluster) => document(`{"version":${quote(cluster.local.version())}}`)
+ * })
+ */
+export function route<C>(): <
+  const P extends PathParameters = Record<never, never>,
+  const Q extends QueryGroups = Record<never, never>
+>(
+  definition: RouteDefinition<C, P, Q>
+) => Route<C> {
+  return (definition) => {
+    const params: PathParameters = definition.params ?? {}
+    const query: QueryGroups = definition.query ?? {}
+    const paramEntries = Object.entries(params)
+    const queryEntries = Object.entries(query)
+    // The Go release labels lines as JSON, which validators and generated clients cannot parse.
+    const isExtension = definition.isExtension === true
+    return {
+      ...definition,
+      responses: definition.responses.map((doc) =>
+        isExtension && doc.form === 'lines' ? { contentType: NDJSON, ...doc } : doc
+      ),
+      pathParameters: paramEntries.map(([name, parameter]) => ({ ...parameter, name })),
+      queryParameters: queryEntries.flatMap(([, group]) => group.parameters),
+      async handle(context, request) {
+        const values: Record<string, unknown> = {}
+        for (const [name, parameter] of paramEntries) values[name] = parameter.read(request.params[name] ?? '')
+        for (const [name, group] of queryEntries) values[name] = group.read(request.query)
+        const reply = await definition.handle(context, values as Parameters<typeof definition.handle>[1], request)
+        return isExtension && reply.kind === 'lines' ? { contentType: NDJSON, ownContentType: true, ...reply } : reply
+      }
+    }
+  }
+}
+
+/** A boolean query parameter. As in the Go release, only the exact text `true` sets it. */
+export function flag(name: string, doc: string): QueryGroup<boolean> {
+  return {
+    parameters: [{ name, type: 'boolean', default: false, doc: `${doc}; only the text \`true\` counts` }],
+    read: (query) => query.get(name) === 'true'
+  }
+}
+
+/** A query parameter with the type and syntax of a path parameter. Its value is `undefined` if it is absent. */
+export function optional<T>(name: string, parameter: PathParameter<T>, doc: string): QueryGroup<T | undefined> {
+  return {
+    parameters: [{ name, type: parameter.type, doc }],
+    read: (query) => {
+      const text = query.get(name) ?? undefined
+      return text === undefined ? undefined : parameter.read(text)
+    }
+  }
+}

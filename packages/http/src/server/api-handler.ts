@@ -1,0 +1,131 @@
+import type { IncomingMessage } from 'node:http'
+import type { Multiaddr } from '@ipfs-cluster/api'
+import { messageOf } from '@ipfs-cluster/utils'
+import type { Logger } from '@ipfs-cluster/utils'
+import { Auth } from '../auth/auth.ts'
+import { BrowserGuard } from '../auth/browser-guard.ts'
+import { healthRoute, tokenRoute } from '../routing/common-routes.ts'
+import { Cors } from '../auth/cors.ts'
+import type { RoutedExchange } from '../routing/exchange.ts'
+import { failure, levelOf, statusOf } from '../reply/failure.ts'
+import type { ErrorBody } from '../reply/failure.ts'
+import { missingHost } from './host-header.ts'
+import type { RequestHandler } from './http-server.ts'
+import type { HttpApiInit } from './interface.ts'
+import type { Reply } from '../reply/reply.ts'
+import type { Route } from '../routing/route.ts'
+import { Router } from '../routing/router.ts'
+import { writeReply } from '../reply/write-reply.ts'
+import type { ReplyDefaults } from '../reply/write-reply.ts'
+
+/** Definition of an HTTP API. */
+export interface ApiDefinition<C> {
+  /** Section of `service.json`, which is also the name in the log. */
+  readonly name: string
+  readonly routes: readonly Route<C>[]
+  /** Passed to the handlers of the routes. */
+  readonly context: C
+  readonly errorBody: ErrorBody
+  /** HTML for browsers that request `/`. @default not found */
+  readonly welcomePage?: string
+  /** Headers about the state of the peer. */
+  stateHeaders?(request: IncomingMessage): readonly string[]
+  /** Called when the server has stopped. */
+  onStop?(): void
+}
+
+/**
+ * Handles the requests of an API in this order: authentication, CORS, cross-origin pages, form of the path, route
+ * (docs/spec/rest.md#1-request-pipeline).
+ */
+export class ApiHandler<C> implements RequestHandler<C> {
+  readonly name: string
+  readonly router: Router<C>
+  readonly openAdvice: string | undefined
+  readonly #api: ApiDefinition<C>
+  readonly #logger: Logger
+  readonly #auth: Auth
+  readonly #cors: Cors
+  readonly #guard: BrowserGuard
+  readonly #defaults: ReplyDefaults
+
+  constructor(init: HttpApiInit, api: ApiDefinition<C>, logger: Logger) {
+    this.name = api.name
+    this.#api = api
+    this.#logger = logger
+    this.#auth = new Auth(init.basicAuthCredentials ?? null, logger)
+    this.openAdvice = this.#auth.isOpen ? `Set ${api.name}.basic_auth_credentials` : undefined
+    this.#cors = new Cors(init)
+    this.#guard = new BrowserGuard({
+      section: api.name,
+      cors: this.#cors,
+      auth: this.#auth,
+      allowedHosts: init.allowedHosts ?? []
+    })
+    this.router = new Router([...api.routes, tokenRoute(this.#auth), healthRoute])
+    this.#defaults = {
+      headers: Object.entries(init.headers ?? {}).flatMap(([name, values]) => values.flatMap((value) => [name, value])),
+      errorBody: api.errorBody,
+      corsHeaders: (request) => this.#cors.headersFor(request),
+      stateHeaders: (request) => api.stateHeaders?.(request) ?? [],
+      onStreamError: (message, level) => this.#logger[level](`response cut short: ${message}`)
+    }
+  }
+
+  listenMessage(address: Multiaddr): string {
+    return `${this.name.toUpperCase()} (HTTP${this.#auth.isOpen ? '' : ' - authenticated'}): ${address}`
+  }
+
+  async handle(exchange: RoutedExchange<C>): Promise<number> {
+    const reply = (await this.#refuse(exchange)) ?? (await this.#callRoute(exchange))
+    const headers = exchange.route?.headers
+    return writeReply(
+      this.#defaults,
+      exchange,
+      headers === undefined ? reply : { ...reply, headers: [...(reply.headers ?? []), ...headers] }
+    )
+  }
+
+  onStop(): void {
+    this.#api.onStop?.()
+  }
+
+  /** Reply to a request that does not get to its route. */
+  async #refuse({ request, redirect, route }: RoutedExchange<C>): Promise<Reply | undefined> {
+    const { raw } = request
+    const hostless = missingHost(raw)
+    if (hostless !== undefined) return hostless
+    const refusal = await this.#auth.check(request, route?.isOpen === true)
+    if (refusal !== undefined) {
+      return { ...failure(this.#api.errorBody, refusal.status, refusal.message, refusal.headers), withoutCors: true }
+    }
+    const preflight = this.#cors.preflight(raw)
+    if (preflight !== undefined) return preflight
+    const crossOrigin = this.#guard.check(raw, route)
+    if (crossOrigin !== undefined) return failure(this.#api.errorBody, 403, crossOrigin)
+    return redirect
+  }
+
+  async #callRoute({ request, route }: RoutedExchange<C>): Promise<Reply> {
+    if (route === undefined) return this.#noRoute(request.raw, request.url)
+    try {
+      return await route.handle(this.#api.context, request)
+    } catch (err) {
+      const status = statusOf(err, route)
+      if (!request.signal.aborted) this.#logger[levelOf(err)](`sending error response: ${status}: ${messageOf(err)}`)
+      return failure(this.#api.errorBody, status, messageOf(err))
+    }
+  }
+
+  #noRoute({ method, headers: { accept = '' } }: IncomingMessage, url: string): Reply {
+    const { welcomePage, errorBody } = this.#api
+    // Only browsers ask for HTML by name.
+    if (welcomePage !== undefined && method === 'GET' && /^\/(\?|$)/.test(url) && accept.includes('text/html')) {
+      const contentType = 'text/html; charset=utf-8'
+      return { kind: 'document', status: 200, body: welcomePage, contentType, ownContentType: true }
+    }
+    const methods = this.router.methodsOf(url)
+    if (methods.length === 0) return failure(errorBody, 404, 'not found')
+    return failure(errorBody, 405, 'method not allowed', ['Allow', methods.join(', ')])
+  }
+}

@@ -1,0 +1,83 @@
+import { generateKeyPairSync } from 'node:crypto'
+import { once } from 'node:events'
+import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { connect } from 'node:tls'
+import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
+import { memoryLogger } from '../../../utils/test/helpers/memory-logger.ts'
+import { tlsReloader } from '../../src/server/tls.ts'
+import type { TlsFiles } from '../../src/server/tls.ts'
+import { serve, until } from '../serve.ts'
+
+const fixture = (name: string): Buffer => readFileSync(join(import.meta.dirname, '../fixtures/tls', name))
+const FIRST = { cert: fixture('cert.pem'), key: fixture('key.pem') }
+const RENEWED = { cert: fixture('renewed-cert.pem'), key: fixture('renewed-key.pem') }
+const RSA_KEY = Buffer.from(
+  generateKeyPairSync('rsa', { modulusLength: 1024 }).privateKey.export({ type: 'pkcs8', format: 'pem' })
+)
+
+describe('a TLS certificate', () => {
+  let folder: string
+  let certFile: string
+  let keyFile: string
+
+  /** Replaces the files as Kubernetes does in the volume of a Secret. */
+  function install({ cert, key }: TlsFiles): void {
+    const version = join(folder, crypto.randomUUID())
+    mkdirSync(version)
+    writeFileSync(join(version, 'cert'), cert)
+    writeFileSync(join(version, 'key'), key)
+    symlinkSync(version, join(folder, 'next'))
+    renameSync(join(folder, 'next'), join(folder, 'data'))
+  }
+
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), 'tls-'))
+    certFile = join(folder, 'data/cert')
+    keyFile = join(folder, 'data/key')
+    install(FIRST)
+  })
+  afterEach(() => rmSync(folder, { recursive: true }))
+
+  it('is served without a restart after it was renewed', async () => {
+    const { logger, lines } = memoryLogger()
+    await using served = await serve({ sslCertFile: certFile, sslKeyFile: keyFile }, logger)
+    install(RENEWED)
+    await until(() => lines.some((line) => line.startsWith('reloaded')))
+    const socket = connect({ ...served.target, rejectUnauthorized: false })
+    await once(socket, 'secureConnect')
+    expect(socket.getPeerCertificate().subject.CN).toBe('renewed')
+    socket.destroy()
+  })
+
+  it.each<[string, TlsFiles]>([
+    ['half written', { ...RENEWED, cert: RENEWED.cert.subarray(0, 200) }],
+    ['empty', { cert: Buffer.alloc(0), key: Buffer.alloc(0) }],
+    ['paired with a key of another algorithm', { ...RENEWED, key: RSA_KEY }],
+    ['paired with another key', { ...FIRST, key: RSA_KEY }]
+  ])('that is %s is logged once, and not used', async (_name, broken) => {
+    const { logger, lines } = memoryLogger()
+    const used: TlsFiles[] = []
+    const log = logger.forComponent('api')
+    const task = tlsReloader({
+      certFile,
+      keyFile,
+      current: FIRST,
+      log,
+      interval: 1,
+      onChange: (files) => used.push(files)
+    })
+    task.start()
+    await using _stop = { [Symbol.asyncDispose]: () => task.stop() }
+    install(broken)
+    await until(() => lines.length > 0)
+    // More reads, which must log nothing.
+    await delay(30)
+    install(RENEWED)
+    await until(() => used.length > 0)
+    expect(used).toEqual([RENEWED])
+    expect(lines).toEqual([expect.stringContaining('cannot reload'), expect.stringContaining('reloaded')])
+  })
+})
