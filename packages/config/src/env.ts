@@ -1,10 +1,10 @@
 import type { JsonValue } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/utils'
 import { ConfigError } from './errors.ts'
-import { eachOption, envName } from './option.ts'
-import type { Option, Options, Section, Values } from './option.ts'
-import { readSection } from './read.ts'
-import { writeSection } from './write.ts'
+import { eachOption, envName } from './schema/option.ts'
+import type { Option, Options, Section, Values } from './schema/option.ts'
+import { readSection } from './schema/read.ts'
+import { writeSection } from './schema/write.ts'
 
 /** Environment variables. A parameter, so that tests can pass their own. */
 export type Environment = Readonly<Record<string, string | undefined>>

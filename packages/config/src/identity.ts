@@ -9,7 +9,7 @@ import type { PrivateKey } from '@libp2p/interface'
 import type { Environment } from './env.ts'
 import { ConfigError } from './errors.ts'
 import { fileFailure, makeFolder, writeFileAtomic } from './files.ts'
-import { isObject, jsonKind } from './go-type.ts'
+import { isObject, jsonKind } from './schema/go-type.ts'
 import { parseSecretJSON } from './redact.ts'
 
 /** Peer ID and private key of a peer. */

@@ -13,7 +13,7 @@
  * const { config, identity } = await loadPeerConfig(folder, process.env)
  * console.log(identity.id, config.cluster.listenMultiaddress)
  */
-export { describeSection } from './describe.ts'
+export { describeSection } from './schema/describe.ts'
 export { ConfigError, withFile } from './errors.ts'
 export { fileFailure, makeFolder, syncFolder, writeFileAtomic } from './files.ts'
 export { defaultFolder, peerFolder } from './folder.ts'
@@ -46,7 +46,7 @@ export {
   parseServiceConfig
 } from './service-config.ts'
 export { loadRevokedPeers, saveRevokedPeers, trustLess, trustMore } from './trust.ts'
-export type { OptionDoc } from './describe.ts'
+export type { OptionDoc } from './schema/describe.ts'
 export type { Environment } from './env.ts'
 export type { PeerFolder } from './folder.ts'
 export type { Identity } from './identity.ts'
@@ -69,7 +69,7 @@ export type { PluginConfig } from './sections/plugin.ts'
 export type { PubsubmonConfig } from './sections/pubsubmon.ts'
 export type { RaftConfig } from './sections/raft.ts'
 export type { StatelessConfig } from './sections/stateless.ts'
-export { parseByteSize } from './byte-size.ts'
+export { parseByteSize } from './schema/byte-size.ts'
 export type { LimitsConfig } from './sections/limits.ts'
 export { IPFS_NODE_PROFILES } from './sections/ipfs-node.ts'
 export { parseSecretJSON } from './redact.ts'

@@ -1,4 +1,4 @@
-import type { Camel, ConfigOf, Section } from './option.ts'
+import type { Camel, ConfigOf, Section } from './schema/option.ts'
 import { badgerSection } from './sections/badger.ts'
 import { badger3Section } from './sections/badger3.ts'
 import { balancedSection } from './sections/balanced.ts'

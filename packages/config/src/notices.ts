@@ -1,13 +1,13 @@
 import { parseJSON } from '@ipfs-cluster/api'
 import type { JsonValue } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/utils'
-import { isObject } from './go-type.ts'
-import { keysOf } from './json-keys.ts'
-import type { JsonKey } from './json-keys.ts'
+import { isObject } from './schema/go-type.ts'
+import { keysOf } from './schema/json-keys.ts'
+import type { JsonKey } from './schema/json-keys.ts'
 import { COMPONENTS } from './layout.ts'
-import { eachOption, isGroup } from './option.ts'
-import type { Option, Options } from './option.ts'
-import { keyIn } from './read.ts'
+import { eachOption, isGroup } from './schema/option.ts'
+import type { Option, Options } from './schema/option.ts'
+import { keyIn } from './schema/read.ts'
 
 /** Top-level keys that are not components: the URL of a remote configuration, and one that was never used. */
 const OTHER_KEYS = ['source', 'state']

@@ -1,9 +1,9 @@
 import { stringify } from '@ipfs-cluster/api'
 import type { Environment } from './env.ts'
-import { keysOf } from './json-keys.ts'
+import { keysOf } from './schema/json-keys.ts'
 import { COMPONENTS } from './layout.ts'
 import type { ServiceConfig } from './layout.ts'
-import { camel, eachOption, envName } from './option.ts'
+import { camel, eachOption, envName } from './schema/option.ts'
 import { redactUrls } from './redact.ts'
 import { valueOf } from './service-config.ts'
 

@@ -1,7 +1,7 @@
 import { parseJSON, redactUrl } from '@ipfs-cluster/api'
 import type { JsonValue } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/utils'
-import { isList, isObject } from './go-type.ts'
+import { isList, isObject } from './schema/go-type.ts'
 
 /** V8's message that quotes the document, with up to {@link CONTEXT} characters on each side of the error. */
 const QUOTING = /^(?:Unexpected token '(.*?)', )?(\.{3})?"(.*)"(?:\.{3})? is not valid JSON$/s

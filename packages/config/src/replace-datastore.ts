@@ -1,8 +1,8 @@
 import { stringify } from '@ipfs-cluster/api'
-import { defaultsOf, keyIn } from './read.ts'
+import { defaultsOf, keyIn } from './schema/read.ts'
 import { leveldbSection } from './sections/leveldb.ts'
 import { parseDocument } from './service-config.ts'
-import { writeSection } from './write.ts'
+import { writeSection } from './schema/write.ts'
 
 /**
  * Replaces the datastore section of a service.json with LevelDB. Returns the new text.

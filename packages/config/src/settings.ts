@@ -1,10 +1,10 @@
 import { parseJSON } from '@ipfs-cluster/api'
 import type { JsonValue } from '@ipfs-cluster/api'
-import type { GoType } from './go-type.ts'
-import { bool, float, int, text } from './kinds.ts'
-import type { Kind } from './kinds.ts'
-import { option } from './option.ts'
-import type { Group, Option } from './option.ts'
+import type { GoType } from './schema/go-type.ts'
+import { bool, float, int, text } from './schema/kinds.ts'
+import type { Kind } from './schema/kinds.ts'
+import { option } from './schema/option.ts'
+import type { Group, Option } from './schema/option.ts'
 
 const goJson: GoType = { name: 'object', zero: null, accepts: () => true, fromEnv: parseJSON }
 

@@ -4,8 +4,8 @@ import type { JsonObject, PeerId } from '@ipfs-cluster/api'
 import { ConfigError } from './errors.ts'
 import { fileFailure, writeFileAtomic } from './files.ts'
 import type { PeerFolder } from './folder.ts'
-import { isObject } from './go-type.ts'
-import { keyIn } from './read.ts'
+import { isObject } from './schema/go-type.ts'
+import { keyIn } from './schema/read.ts'
 import { consensusOf, parseDocument, parseServiceConfig, sourceOf } from './service-config.ts'
 
 /** Path of the trusted peers in service.json. */

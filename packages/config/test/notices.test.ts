@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { describe, expect, it } from '@jest/globals'
 import { noticesOf, parseServiceConfig, settingsOf } from '@ipfs-cluster/config'
 import fc from 'fast-check'
-import { keysOf, lineOf } from '../src/json-keys.ts'
+import { keysOf, lineOf } from '../src/schema/json-keys.ts'
 
 function fixture(name: string): string {
   return readFileSync(new URL(`./fixtures/${name}.service.json`, import.meta.url), 'utf8')

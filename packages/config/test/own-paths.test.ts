@@ -1,9 +1,9 @@
 import { describe, expect, it } from '@jest/globals'
 import { requireOwnPaths, resetForeignPaths } from '../src/own-paths.ts'
 import { peerFolder } from '../src/folder.ts'
-import { path as pathKind } from '../src/kinds.ts'
+import { path as pathKind } from '../src/schema/kinds.ts'
 import { COMPONENTS } from '../src/layout.ts'
-import { eachOption } from '../src/option.ts'
+import { eachOption } from '../src/schema/option.ts'
 import { defaultServiceConfig, formatServiceConfig, parseServiceConfig } from '../src/service-config.ts'
 
 const FOLDER = peerFolder('/peer')

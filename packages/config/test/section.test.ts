@@ -2,10 +2,10 @@ import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { ConfigError } from '../src/errors.ts'
 import { overrideFromEnv, variablesOf } from '../src/env.ts'
-import { bool, duration, int, list, map, secret, text } from '../src/kinds.ts'
-import { camel, envName, group, option, section } from '../src/option.ts'
-import { defaultsOf, readSection } from '../src/read.ts'
-import { displaySection, writeSection } from '../src/write.ts'
+import { bool, duration, int, list, map, secret, text } from '../src/schema/kinds.ts'
+import { camel, envName, group, option, section } from '../src/schema/option.ts'
+import { defaultsOf, readSection } from '../src/schema/read.ts'
+import { displaySection, writeSection } from '../src/schema/write.ts'
 
 const sample = section({
   key: 'sample',

@@ -16,7 +16,7 @@ import {
   parseServiceConfig
 } from '@ipfs-cluster/config'
 import type { ServiceConfig } from '@ipfs-cluster/config'
-import { formatByteSize } from '../src/byte-size.ts'
+import { formatByteSize } from '../src/schema/byte-size.ts'
 
 const SECRET = '2588b80d5cb05374fa142aed6cbb047d1f4ef8ef15e37eba68c65b9d30df67ed'
 

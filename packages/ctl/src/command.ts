@@ -5,7 +5,7 @@ import type { Globals } from './globals.ts'
 import { reportFailure } from './output/failure.ts'
 import { openOutput } from './output/output.ts'
 import type { Output } from './output/output.ts'
-import { openClient, readSettings } from './session.ts'
+import { openClient, readSettings } from './connection/session.ts'
 
 /** A command that sends requests to a peer. */
 export abstract class CtlCommand extends GoCommand<Globals> {

@@ -1,7 +1,7 @@
 import type { Id, PeerId } from '@ipfs-cluster/api'
 import { ApiError } from '@ipfs-cluster/client'
 import type { AbortOptions, ClusterClient } from '@ipfs-cluster/client'
-import { oneLine } from './output/sanitize.ts'
+import { oneLine } from './output/text/sanitize.ts'
 import type { Output } from './output/output.ts'
 
 /** ID and name of a peer. */

@@ -237,7 +237,7 @@ responds. The same holds for a name that resolves to several addresses.
   defaults: userDefaults,
   exits: { usage: 1, noCommand: 0, unknownCommand: 'message' },
   async before(context) {
-    const { readSettings } = await import('./session.ts')
+    const { readSettings } = await import('./connection/session.ts')
     readSettings(context)
   }
 }

@@ -1,6 +1,6 @@
 import { lstat } from 'node:fs/promises'
 import type { LiveLine } from '@ipfs-cluster/cli-kit'
-import { humanSize } from './output/humanize.ts'
+import { humanSize } from './output/text/humanize.ts'
 import { isWebUrl } from './add/web.ts'
 
 const BAR_WIDTH = 30

@@ -1,4 +1,4 @@
-import type { AddedOutput } from '../add.ts'
+import type { AddedOutput } from '../content/add.ts'
 import { absentable, field, list, nullable, optional, struct, text, unsigned } from './codec.ts'
 import type { JsonCodec } from './codec.ts'
 import { document } from './document.ts'

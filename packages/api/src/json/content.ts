@@ -1,4 +1,4 @@
-import type { ContentEntry } from '../content.ts'
+import type { ContentEntry } from '../content/content.ts'
 import { field, struct, text, unsigned } from './codec.ts'
 import type { JsonCodec } from './codec.ts'
 import { document } from './document.ts'

@@ -8,7 +8,7 @@ import type {
   ShardHolderInfo,
   ShardPlaceInfo,
   ShardRepairInfo
-} from '../erasure.ts'
+} from '../pins/erasure.ts'
 import { absentable, field, integer, list, optional, struct, text } from './codec.ts'
 import type { JsonCodec, JsonFields } from './codec.ts'
 import { document } from './document.ts'

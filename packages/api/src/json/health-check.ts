@@ -1,4 +1,4 @@
-import type { HealthCheck } from '../health-check.ts'
+import type { HealthCheck } from '../peers/health-check.ts'
 import { field, list, optional, struct, text } from './codec.ts'
 import type { JsonCodec } from './codec.ts'
 import { document } from './document.ts'

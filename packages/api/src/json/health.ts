@@ -1,4 +1,4 @@
-import type { Bandwidth, ConnectGraph, GlobalRepoGc, IpfsRepoGc, IpfsRepoStat, RepoGc } from '../health.ts'
+import type { Bandwidth, ConnectGraph, GlobalRepoGc, IpfsRepoGc, IpfsRepoStat, RepoGc } from '../peers/health.ts'
 import { bigInteger, boolean, field, float, list, nullable, optional, record, struct, text } from './codec.ts'
 import type { JsonCodec } from './codec.ts'
 import { document } from './document.ts'

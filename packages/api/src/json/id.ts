@@ -1,4 +1,4 @@
-import type { Id, IpfsId } from '../id.ts'
+import type { Id, IpfsId } from '../peers/id.ts'
 import { absentable, field, list, nullable, optional, struct, text, readOnly } from './codec.ts'
 import type { JsonCodec } from './codec.ts'
 import { document } from './document.ts'

@@ -1,4 +1,4 @@
-import type { LogLine } from '../log-line.ts'
+import type { LogLine } from '../peers/log-line.ts'
 import { field, optional, struct, text } from './codec.ts'
 import type { JsonCodec } from './codec.ts'
 import { document } from './document.ts'

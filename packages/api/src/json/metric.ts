@@ -1,4 +1,4 @@
-import type { Alert, Metric } from '../metric.ts'
+import type { Alert, Metric } from '../peers/metric.ts'
 import { bigInteger, boolean, field, struct, text } from './codec.ts'
 import type { JsonCodec, JsonFields } from './codec.ts'
 import { document } from './document.ts'

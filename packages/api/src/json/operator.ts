@@ -15,7 +15,7 @@ import type {
   RepairProgressInfo,
   SettingInfo,
   SyncProgressInfo
-} from '../operator.ts'
+} from '../peers/operator.ts'
 import { absentable, boolean, field, float, integer, list, optional, record, struct, text } from './codec.ts'
 import type { JsonCodec } from './codec.ts'
 import { document } from './document.ts'

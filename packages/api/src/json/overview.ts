@@ -1,4 +1,4 @@
-import type { NextStep, Overview, PeerOverview } from '../overview.ts'
+import type { NextStep, Overview, PeerOverview } from '../peers/overview.ts'
 import { absentable, bigInteger, boolean, field, integer, list, optional, record, struct, text } from './codec.ts'
 import type { JsonCodec } from './codec.ts'
 import { document } from './document.ts'

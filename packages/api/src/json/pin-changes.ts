@@ -1,6 +1,6 @@
 import { ClusterError } from '../errors.ts'
-import { defaultPinOptions } from '../pin-defaults.ts'
-import type { PinChanges } from '../pin-changes.ts'
+import { defaultPinOptions } from '../pins/pin-defaults.ts'
+import type { PinChanges } from '../pins/pin-changes.ts'
 import { nullable, record, text } from './codec.ts'
 import { pinOptionsFields, pinOptionsFromJSON, pinOptionsToJSON } from './pin.ts'
 import type { JsonObject, JsonValue } from './value.ts'

@@ -1,4 +1,4 @@
-import type { PinCountsInfo } from '../operator.ts'
+import type { PinCountsInfo } from '../peers/operator.ts'
 import { field, integer, record, struct } from './codec.ts'
 import type { JsonCodec } from './codec.ts'
 import { document } from './document.ts'

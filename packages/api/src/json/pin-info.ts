@@ -1,4 +1,4 @@
-import type { GlobalPinInfo, PinDetail, PinInfo, PinInfoShort } from '../pin-info.ts'
+import type { GlobalPinInfo, PinDetail, PinInfo, PinInfoShort } from '../pins/pin-info.ts'
 import {
   absentable,
   boolean,

@@ -5,7 +5,7 @@ import { multiaddr, peerId } from './kinds/address.ts'
 import { cid } from './kinds/cid.ts'
 import { time } from './kinds/time.ts'
 import { pinMode, pinType } from './kinds/word.ts'
-import type { Pin, PinOptions } from '../pin.ts'
+import type { Pin, PinOptions } from '../pins/pin.ts'
 
 /** The members of pin options, which are also the first members of a pin. */
 export const pinOptionsFields: JsonFields<PinOptions> = {

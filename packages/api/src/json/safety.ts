@@ -1,5 +1,5 @@
-import type { PinsOverview, UntrustedReplicas } from '../overview.ts'
-import type { Safety } from '../safety.ts'
+import type { PinsOverview, UntrustedReplicas } from '../peers/overview.ts'
+import type { Safety } from '../pins/safety.ts'
 import { absentable, boolean, field, integer, list, optional, record, struct } from './codec.ts'
 import type { JsonCodec } from './codec.ts'
 import { document } from './document.ts'

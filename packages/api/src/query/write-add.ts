@@ -1,5 +1,5 @@
-import type { AddParams } from '../add.ts'
-import { importOptionsToParams } from '../import-options.ts'
+import type { AddParams } from '../content/add.ts'
+import { importOptionsToParams } from '../content/import-options.ts'
 import { encodeQuery } from './query.ts'
 import { pinOptionsToParams } from './write.ts'
 

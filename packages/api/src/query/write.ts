@@ -1,6 +1,6 @@
-import { cidToText } from '../cid-text.ts'
-import { defaultPinOptions } from '../pin-defaults.ts'
-import type { PinOptions } from '../pin.ts'
+import { cidToText } from '../identifiers/cid-text.ts'
+import { defaultPinOptions } from '../pins/pin-defaults.ts'
+import type { PinOptions } from '../pins/pin.ts'
 import { encodeQuery } from './query.ts'
 
 // Kept apart from the parsers, which load the CID class: clients only write queries.

@@ -1,5 +1,5 @@
-import { list } from '../kinds.ts'
-import { option } from '../option.ts'
+import { list } from '../schema/kinds.ts'
+import { option } from '../schema/option.ts'
 
 /** The option `allowed_hosts` of an HTTP listener. */
 export const allowedHosts = option(list, {

@@ -1,4 +1,4 @@
-import { section } from '../option.ts'
+import { section } from '../schema/option.ts'
 import { engineSettings } from '../settings.ts'
 import { badgerFolder, collection } from './badger-common.ts'
 

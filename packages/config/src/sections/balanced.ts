@@ -1,6 +1,6 @@
-import { list } from '../kinds.ts'
-import { option, section } from '../option.ts'
-import type { ConfigOf } from '../option.ts'
+import { list } from '../schema/kinds.ts'
+import { option, section } from '../schema/option.ts'
+import type { ConfigOf } from '../schema/option.ts'
 
 export type BalancedConfig = ConfigOf<typeof balancedSection>
 

@@ -1,6 +1,6 @@
-import { duration, int, text, trustedPeers } from '../kinds.ts'
-import { group, option, section } from '../option.ts'
-import type { ConfigOf } from '../option.ts'
+import { duration, int, text, trustedPeers } from '../schema/kinds.ts'
+import { group, option, section } from '../schema/option.ts'
+import type { ConfigOf } from '../schema/option.ts'
 import { above0, notBelow0 } from './checks.ts'
 
 export type CrdtConfig = ConfigOf<typeof crdtSection>

@@ -1,8 +1,8 @@
 import { messageOf } from '@ipfs-cluster/utils'
 import { identityFromJson } from '../identity.ts'
-import { addresses, bool, duration, int, list, map, mapOfLists, path, text } from '../kinds.ts'
-import { option, section } from '../option.ts'
-import type { ConfigOf } from '../option.ts'
+import { addresses, bool, duration, int, list, map, mapOfLists, path, text } from '../schema/kinds.ts'
+import { option, section } from '../schema/option.ts'
+import type { ConfigOf } from '../schema/option.ts'
 import { allowedHosts } from './allowed-hosts.ts'
 import { notBelow0 } from './checks.ts'
 

@@ -1,6 +1,6 @@
-import { choice, duration, int, map } from '../kinds.ts'
-import { option, section } from '../option.ts'
-import type { ConfigOf } from '../option.ts'
+import { choice, duration, int, map } from '../schema/kinds.ts'
+import { option, section } from '../schema/option.ts'
+import type { ConfigOf } from '../schema/option.ts'
 import { above0, notBelow0 } from './checks.ts'
 
 export type NumpinConfig = ConfigOf<typeof numpinSection>

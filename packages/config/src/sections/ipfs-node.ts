@@ -1,6 +1,6 @@
-import { address, addresses, addressList, bool, choice, int, list, path } from '../kinds.ts'
-import { option, section } from '../option.ts'
-import type { ConfigOf } from '../option.ts'
+import { address, addresses, addressList, bool, choice, int, list, path } from '../schema/kinds.ts'
+import { option, section } from '../schema/option.ts'
+import type { ConfigOf } from '../schema/option.ts'
 
 export type IpfsNodeConfig = ConfigOf<typeof ipfsNodeSection>
 

@@ -1,6 +1,6 @@
-import { address, addresses, bool, duration, int, list, path, text } from '../kinds.ts'
-import { option, section } from '../option.ts'
-import type { ConfigOf } from '../option.ts'
+import { address, addresses, bool, duration, int, list, path, text } from '../schema/kinds.ts'
+import { option, section } from '../schema/option.ts'
+import type { ConfigOf } from '../schema/option.ts'
 import { allowedHosts } from './allowed-hosts.ts'
 import { notBelow0 } from './checks.ts'
 

@@ -1,6 +1,6 @@
-import { path } from '../kinds.ts'
-import { option, section } from '../option.ts'
-import type { ConfigOf } from '../option.ts'
+import { path } from '../schema/kinds.ts'
+import { option, section } from '../schema/option.ts'
+import type { ConfigOf } from '../schema/option.ts'
 import { engineSettings } from '../settings.ts'
 
 export type LeveldbConfig = ConfigOf<typeof leveldbSection>

@@ -1,6 +1,6 @@
-import { byteSize } from '../kinds.ts'
-import { option, section } from '../option.ts'
-import type { ConfigOf } from '../option.ts'
+import { byteSize } from '../schema/kinds.ts'
+import { option, section } from '../schema/option.ts'
+import type { ConfigOf } from '../schema/option.ts'
 
 export type LimitsConfig = ConfigOf<typeof limitsSection>
 

@@ -1,6 +1,6 @@
-import { address, bool, duration, float, text } from '../kinds.ts'
-import { option, section } from '../option.ts'
-import type { ConfigOf } from '../option.ts'
+import { address, bool, duration, float, text } from '../schema/kinds.ts'
+import { option, section } from '../schema/option.ts'
+import type { ConfigOf } from '../schema/option.ts'
 import { allowedHosts } from './allowed-hosts.ts'
 
 export type MetricsConfig = ConfigOf<typeof metricsSection>

@@ -1,5 +1,5 @@
-import { path } from '../kinds.ts'
-import { option, section } from '../option.ts'
+import { path } from '../schema/kinds.ts'
+import { option, section } from '../schema/option.ts'
 import { engineSettings } from '../settings.ts'
 
 const LEVELS = 7

@@ -1,6 +1,6 @@
-import { text } from '../kinds.ts'
-import { option, section } from '../option.ts'
-import type { ConfigOf, Section } from '../option.ts'
+import { text } from '../schema/kinds.ts'
+import { option, section } from '../schema/option.ts'
+import type { ConfigOf, Section } from '../schema/option.ts'
 import { anything } from '../settings.ts'
 
 export type PluginConfig = ConfigOf<typeof allocatorPluginSection>

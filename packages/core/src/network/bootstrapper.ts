@@ -1,10 +1,10 @@
 import type { PeerId } from '@ipfs-cluster/api'
 import { backoff, messageOf, RepeatingTask, withTimeout } from '@ipfs-cluster/utils'
 import type { Logger, Startable } from '@ipfs-cluster/utils'
-import { UNREACHED_PRIORITY } from './address-book.ts'
-import type { AddressBook } from './address-book.ts'
+import { UNREACHED_PRIORITY } from './addresses/address-book.ts'
+import type { AddressBook } from './addresses/address-book.ts'
 import { BOOTSTRAP_TIMEOUT, PARALLEL_DIALS, PRIORITY_INTERVAL, REBOOTSTRAP_BACKOFF } from './defaults.ts'
-import type { KnownPeer } from './peerstore-file.ts'
+import type { KnownPeer } from './addresses/peerstore-file.ts'
 
 /** Options of a {@link Bootstrapper}. */
 export interface BootstrapperInit {

@@ -5,7 +5,7 @@ import type { Logger, Startable } from '@ipfs-cluster/utils'
 import { frame, libp2pByteStream, readFrames } from '@ipfs-cluster/utils/streams'
 import type { Connection, IdentifyResult, Libp2p, Stream } from '@libp2p/interface'
 import { DUPLICATE_CHECK_INTERVAL, DUPLICATE_REPORTS, DUPLICATE_TIMEOUT, MAX_WARNINGS_PER_MINUTE } from './defaults.ts'
-import { RateLimiter } from './rate-limiter.ts'
+import { RateLimiter } from './limits/rate-limiter.ts'
 import type { HostServices } from './services.ts'
 
 /**

@@ -16,9 +16,9 @@ import { tcp } from '@libp2p/tcp'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import type { Libp2pOptions, ServiceFactoryMap } from 'libp2p'
-import { announceFilter } from './announce-filter.ts'
-import { BandwidthMetrics } from './bandwidth-metrics.ts'
-import type { BandwidthCounter } from './bandwidth.ts'
+import { announceFilter } from './addresses/announce-filter.ts'
+import { BandwidthMetrics } from './bandwidth/bandwidth-metrics.ts'
+import type { BandwidthCounter } from './bandwidth/bandwidth.ts'
 import {
   DEFAULT_AGENT_VERSION,
   DEFAULT_DIAL_TIMEOUT,
@@ -30,7 +30,7 @@ import {
   MAX_STREAMS
 } from './defaults.ts'
 import type { NetworkInit } from './interface.ts'
-import { DedupingPeerStore } from './deduping-peer-store.ts'
+import { DedupingPeerStore } from './addresses/deduping-peer-store.ts'
 import { libp2pLogger } from './libp2p-logger.ts'
 import { listening } from './listening.ts'
 import { coalescingYamux } from './muxer/coalescing-yamux.ts'
@@ -43,7 +43,7 @@ import { gossipOptions } from './pubsub/gossip-options.ts'
 import { reconnectingGossipsub } from './pubsub/gossip-streams.ts'
 import type { HostServices } from './services.ts'
 import { signingKey } from './signing-key.ts'
-import { limitUntrusted } from './untrusted-limits.ts'
+import { limitUntrusted } from './limits/untrusted-limits.ts'
 import { webSocketTransport } from './web-socket.ts'
 
 /** Components of a host. */

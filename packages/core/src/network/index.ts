@@ -16,10 +16,10 @@ import { Libp2pNetwork } from './network.ts'
 
 export type { ByteStream } from '@ipfs-cluster/utils/streams'
 export type * from './interface.ts'
-export { resolveHost } from './address-discovery.ts'
+export { resolveHost } from './addresses/address-discovery.ts'
 export { messageId } from './message-id.ts'
-export { formatPeerstore, parsePeerstore, splitPeer } from './peerstore-file.ts'
-export type { KnownPeer } from './peerstore-file.ts'
+export { formatPeerstore, parsePeerstore, splitPeer } from './addresses/peerstore-file.ts'
+export type { KnownPeer } from './addresses/peerstore-file.ts'
 export type { Pubsub, PubsubMessage, Topic, TopicOptions } from './pubsub/interface.ts'
 
 /** Creates the network of a peer. */

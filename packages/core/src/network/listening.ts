@@ -4,7 +4,7 @@ import type { Multiaddr as AddressText } from '@ipfs-cluster/api'
 import { bindOptions, tcpAddress } from '@ipfs-cluster/utils/multiaddr'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { Multiaddr } from '@multiformats/multiaddr'
-import { listenFailure } from './listen-addresses.ts'
+import { listenFailure } from './addresses/listen-addresses.ts'
 
 /** Components of libp2p that this service uses. */
 export interface ListeningComponents {

@@ -23,7 +23,7 @@ import {
   MAX_PENDING_INBOUND
 } from './defaults.ts'
 import type { ProtocolHost, ProtocolHostInit } from './interface.ts'
-import { servableAddresses } from './listen-addresses.ts'
+import { servableAddresses } from './addresses/listen-addresses.ts'
 import { listening } from './listening.ts'
 import type { Listening } from './listening.ts'
 import { startHost } from './start-host.ts'

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { privateStream } from '@ipfs-cluster/utils/encryption'
 import type { AbortOptions, ConnectionProtector, MessageStream, MultiaddrConnection } from '@libp2p/interface'
 import { DEFAULT_DIAL_TIMEOUT, HANDSHAKE_TIMEOUT } from './defaults.ts'
-import { HalfOpenConnections } from './half-open-connections.ts'
+import { HalfOpenConnections } from './limits/half-open-connections.ts'
 
 /** Maximum number of remembered addresses. */
 const MAX_WRONG_SECRET_ADDRESSES = 256

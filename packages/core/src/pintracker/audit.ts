@@ -4,8 +4,8 @@ import type { IpfsConnector } from '../ipfs/interface.ts'
 import type { PinState } from '../state/interface.ts'
 import { AUDIT_SIZE } from './defaults.ts'
 import { findLacking } from './holdings.ts'
-import type { Operations } from './operations.ts'
-import type { PinsetListing } from './pinset-listing.ts'
+import type { Operations } from './queue/operations.ts'
+import type { PinsetListing } from './listing/pinset-listing.ts'
 
 export interface AuditComponents {
   state: Pick<PinState, 'listStored' | 'get'>

@@ -1,5 +1,5 @@
-import type { BurstDelayInit } from './burst-delay.ts'
-import type { OperationLimits } from './operation.ts'
+import type { BurstDelayInit } from './queue/burst-delay.ts'
+import type { OperationLimits } from './queue/operation.ts'
 
 /** Settings of the tracker: the section `pin_tracker.stateless` of service.json. */
 export interface PinTrackerInit {

@@ -1,7 +1,7 @@
 import type { PinDetail, TrackerStatus } from '@ipfs-cluster/api'
 import { Time } from '@ipfs-cluster/api'
-import type { Operation } from './operation.ts'
-import type { Outage } from './outage-breaker.ts'
+import type { Operation } from './queue/operation.ts'
+import type { Outage } from './queue/outage-breaker.ts'
 
 /** State around an operation that its explanation needs. */
 export interface OperationContext {

@@ -4,8 +4,8 @@ import type { IpfsConnector } from '../ipfs/interface.ts'
 import type { PinState } from '../state/interface.ts'
 import { bytesOfKey, cidOfKey } from './cid-key.ts'
 import { AUDIT_SIZE, MAX_LISTED_HOLDINGS } from './defaults.ts'
-import type { Operation } from './operation.ts'
-import type { Operations } from './operations.ts'
+import type { Operation } from './queue/operation.ts'
+import type { Operations } from './queue/operations.ts'
 
 /**
  * Differences between what the pinset allocates to a peer and what its IPFS node holds. The node holds every allocated pin

@@ -4,7 +4,7 @@ import type { AbortOptions, Startable } from '@ipfs-cluster/utils'
 import type { CID } from 'multiformats/cid'
 import type { PinChange } from '../state/index.ts'
 import type { Holdings } from './holdings.ts'
-import type { PeerPin } from './listed-pin.ts'
+import type { PeerPin } from './listing/listed-pin.ts'
 
 /** Number of items with each status on this peer. */
 export interface StatusCounts {

@@ -3,7 +3,7 @@ import { readPinPlacement } from '../codec/index.ts'
 import type { PinPlacement } from '../codec/index.ts'
 import { isPinnedEverywhere } from '../state/index.ts'
 import type { PinChange } from '../state/index.ts'
-import type { OperationKind } from './operation.ts'
+import type { OperationKind } from './queue/operation.ts'
 
 /** True if the pin is allocated to other peers only. */
 export function isRemotePin(pin: Pin, peer: PeerId): boolean {

@@ -3,8 +3,8 @@ import { Time, TrackerStatusBits } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import type { IpfsPinStatus } from '../ipfs/interface.ts'
 import { isPinnedAs } from '../ipfs/pin-status.ts'
-import type { Operation } from './operation.ts'
-import type { OperationView } from './operations.ts'
+import type { Operation } from './queue/operation.ts'
+import type { OperationView } from './queue/operations.ts'
 
 /** Statuses that depend on the IPFS node's pinset, which has to be listed for them. */
 export const IPFS_STATUSES: StatusFilter = TrackerStatusBits.pinned | TrackerStatusBits.unexpectedly_unpinned

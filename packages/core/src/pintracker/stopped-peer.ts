@@ -7,7 +7,7 @@ import type { PinState, StoredPin } from '../state/interface.ts'
 import { cidOfKey } from './cid-key.ts'
 import { CidSet } from './cid-set.ts'
 import { isAllocated, operationFor } from './placement.ts'
-import { decodeOperation, RETRY_PREFIX, unpinRecord } from './retry-store.ts'
+import { decodeOperation, RETRY_PREFIX, unpinRecord } from './queue/retry-store.ts'
 
 /** Components of a peer that is not running. */
 export interface StoppedPeerComponents {

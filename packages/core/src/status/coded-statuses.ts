@@ -1,7 +1,7 @@
 import { compareText, matchesFilter, TrackerStatusBits } from '@ipfs-cluster/api'
 import type { PinInfo, StatusFilter } from '@ipfs-cluster/api'
 import type { ListedPin } from '../pintracker/index.ts'
-import { mergeSorted } from '../pintracker/listed-pin.ts'
+import { mergeSorted } from '../pintracker/listing/listed-pin.ts'
 import type { AssessedItem } from '../shards/index.ts'
 
 /** Statuses that an erasure-coded item can have. */

@@ -2,8 +2,8 @@ import type { GlobalPinInfo, Pin, PinInfo, PinInfoShort } from '@ipfs-cluster/ap
 import { ClusterError, Time } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import { pinKey, pinKeyToCid } from '../codec/index.ts'
-import type { ListedPin, SettledStatus } from '../pintracker/listed-pin.ts'
-import { decodeAnyPin } from '../pintracker/encoded-pin.ts'
+import type { ListedPin, SettledStatus } from '../pintracker/listing/listed-pin.ts'
+import { decodeAnyPin } from '../pintracker/listing/encoded-pin.ts'
 import { settledInfo } from '../pintracker/status.ts'
 
 /** Status of a CID that no peer has reported yet. */

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from '@jest/globals'
-import { AddressBook } from '../../src/network/address-book.ts'
+import { AddressBook } from '../../src/network/addresses/address-book.ts'
 import type { BootstrapperInit } from '../../src/network/bootstrapper.ts'
 import { Bootstrapper } from '../../src/network/bootstrapper.ts'
 import { memoryLogger } from '../../../utils/test/helpers/memory-logger.ts'

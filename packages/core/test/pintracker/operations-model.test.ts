@@ -3,8 +3,8 @@ import type { TrackerStatus } from '@ipfs-cluster/api'
 import { Time } from '@ipfs-cluster/api'
 import fc from 'fast-check'
 import { MAX_OVERCOMMIT } from '../../src/pintracker/defaults.ts'
-import type { Operation, OperationEvent, OperationKind } from '../../src/pintracker/operation.ts'
-import { Operations } from '../../src/pintracker/operations.ts'
+import type { Operation, OperationEvent, OperationKind } from '../../src/pintracker/queue/operation.ts'
+import { Operations } from '../../src/pintracker/queue/operations.ts'
 
 const LIMITS = {
   maxPinQueueSize: 100,

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { encodePin, pinKey } from '../../src/codec/index.ts'
 import type { StoppedPeerComponents } from '../../src/pintracker/stopped-peer.ts'
 import { keepUnpins, recordUnpins } from '../../src/pintracker/stopped-peer.ts'
-import { unpinRecord } from '../../src/pintracker/retry-store.ts'
+import { unpinRecord } from '../../src/pintracker/queue/retry-store.ts'
 import type { StoredPin } from '../../src/state/index.ts'
 import { collect, FakeState, OTHER_PEER, PEER, testCid, testPin } from './fakes.ts'
 

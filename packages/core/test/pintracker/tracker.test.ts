@@ -20,8 +20,8 @@ import type {
   PinTrackerEvents,
   PinTrackerInit
 } from '../../src/pintracker/index.ts'
-import { infoOf } from '../../src/pintracker/listed-pin.ts'
-import { FULL_QUEUE } from '../../src/pintracker/operation.ts'
+import { infoOf } from '../../src/pintracker/listing/listed-pin.ts'
+import { FULL_QUEUE } from '../../src/pintracker/queue/operation.ts'
 import { StatelessTracker } from '../../src/pintracker/tracker.ts'
 import { until } from '../../../utils/test/helpers/until.ts'
 import { collect, FakeIpfs, FakeState, IPFS_ID, OTHER_PEER, PEER, testCid, testPin } from './fakes.ts'

@@ -1,4 +1,4 @@
-import { fixed } from '../output/humanize.ts'
+import { fixed } from '../output/text/humanize.ts'
 import type { Printer } from '../output/printer.ts'
 import type { Measurement } from './measure.ts'
 

@@ -14,7 +14,7 @@ import { collectEntries } from '../add/entries.ts'
 import { importFlags, readImportFlags } from '../add/import-flags.ts'
 import { AddReport } from '../add/report.ts'
 import { CtlCommand } from '../command.ts'
-import { requireExtended } from '../extended.ts'
+import { requireExtended } from '../connection/extended.ts'
 import {
   allocationsFlag,
   expireInFlag,
@@ -23,9 +23,9 @@ import {
   replicationMaxFlag,
   replicationMinFlag,
   waitTimeoutFlag
-} from '../flags.ts'
-import { parseRedundancy, readExpiry, readMetadata } from '../parse.ts'
-import { findPeers } from '../peer-argument.ts'
+} from '../arguments/flags.ts'
+import { parseRedundancy, readExpiry, readMetadata } from '../arguments/parse.ts'
+import { findPeers } from '../arguments/peer-argument.ts'
 import { totalSize, TransferLine } from '../transfer-line.ts'
 import { waitFor } from '../wait.ts'
 

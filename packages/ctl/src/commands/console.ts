@@ -2,9 +2,9 @@ import { spawn } from 'node:child_process'
 import { bool, ExitError } from '@ipfs-cluster/cli-kit'
 import { authority } from '@ipfs-cluster/client'
 import { CtlCommand } from '../command.ts'
-import { requireExtended } from '../extended.ts'
-import { readSettings } from '../session.ts'
-import type { Host } from '../session.ts'
+import { requireExtended } from '../connection/extended.ts'
+import { readSettings } from '../connection/session.ts'
+import type { Host } from '../connection/session.ts'
 
 /** Programs that open a URL in the browser of the user, by platform. */
 const OPENERS: Readonly<Partial<Record<NodeJS.Platform, string>>> = { darwin: 'open', win32: 'explorer' }

@@ -4,7 +4,7 @@ import { CtlCommand } from '../command.ts'
 import { EXIT } from '../exit-status.ts'
 import { readArchive } from '../get/archive.ts'
 import { prepareTarget, saveFile, saveLink, unpackFolder } from '../get/unpack.ts'
-import { readContentPath } from '../parse.ts'
+import { readContentPath } from '../arguments/parse.ts'
 import { TransferLine } from '../transfer-line.ts'
 
 const STDOUT = '-'

@@ -1,8 +1,8 @@
 import { arg } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../command.ts'
-import { localFlag } from '../flags.ts'
+import { localFlag } from '../arguments/flags.ts'
 import { statusPrinter } from '../output/status.ts'
-import { readCid } from '../parse.ts'
+import { readCid } from '../arguments/parse.ts'
 
 export class RecoverCommand extends CtlCommand {
   static override summary = 'Retry failed operations'

@@ -1,10 +1,10 @@
 import { strings } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../command.ts'
 import { EXIT } from '../exit-status.ts'
-import { requireExtended } from '../extended.ts'
-import { peers } from '../flags.ts'
+import { requireExtended } from '../connection/extended.ts'
+import { peers } from '../arguments/flags.ts'
 import { isUnsafe, safetyPrinter } from '../output/safety.ts'
-import { resolvePeers } from '../peer-argument.ts'
+import { resolvePeers } from '../arguments/peer-argument.ts'
 import { namesFor } from '../peer-names.ts'
 
 export class SafetyCommand extends CtlCommand {

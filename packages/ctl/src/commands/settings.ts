@@ -1,8 +1,8 @@
 import { settingToJSON } from '@ipfs-cluster/api'
 import type { SettingInfo } from '@ipfs-cluster/api'
 import { CtlCommand } from '../command.ts'
-import { requireExtended } from '../extended.ts'
-import { oneLine } from '../output/sanitize.ts'
+import { requireExtended } from '../connection/extended.ts'
+import { oneLine } from '../output/text/sanitize.ts'
 import type { Printer } from '../output/printer.ts'
 
 const HIDDEN = '(hidden)'

@@ -2,10 +2,10 @@ import { cidToText, parseStatusFilter, STATUS_FILTER_WORDS } from '@ipfs-cluster
 import type { GlobalPinInfo, StatusFilter } from '@ipfs-cluster/api'
 import { bool, ExitError, string } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../command.ts'
-import { localFlag, selectionFlags } from '../flags.ts'
+import { localFlag, selectionFlags } from '../arguments/flags.ts'
 import { countsPrinter, statusPrinter } from '../output/status.ts'
-import { readCid } from '../parse.ts'
-import { countStatuses, refuseSelection, selectItems, statusListing } from '../selection.ts'
+import { readCid } from '../arguments/parse.ts'
+import { countStatuses, refuseSelection, selectItems, statusListing } from '../arguments/selection.ts'
 
 const flags = {
   local: localFlag,

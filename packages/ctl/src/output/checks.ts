@@ -1,10 +1,10 @@
 import { healthCheckToJSON } from '@ipfs-cluster/api'
 import type { HealthCheck } from '@ipfs-cluster/api'
-import { padEnd, wrap } from './columns.ts'
-import { PLAIN } from './paint.ts'
-import type { Paint } from './paint.ts'
+import { padEnd, wrap } from './text/columns.ts'
+import { PLAIN } from './text/paint.ts'
+import type { Paint } from './text/paint.ts'
 import type { Printer } from './printer.ts'
-import { oneLine } from './sanitize.ts'
+import { oneLine } from './text/sanitize.ts'
 
 const TONES: Readonly<Record<string, keyof Paint>> = { ok: 'good', warning: 'busy', critical: 'bad' }
 

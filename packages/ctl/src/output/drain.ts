@@ -3,7 +3,7 @@ import type { DrainProgressInfo } from '@ipfs-cluster/api'
 import { wordFor } from '../peer-names.ts'
 import type { NameOf } from '../peer-names.ts'
 import type { Printer } from './printer.ts'
-import { oneLine } from './sanitize.ts'
+import { oneLine } from './text/sanitize.ts'
 
 /** Prints the progress of a drain, the reasons for delays, and the next step. */
 export function drainPrinter(nameOf: NameOf): Printer<DrainProgressInfo> {

@@ -8,11 +8,11 @@ import type {
   ShardHolderInfo,
   ShardRepairInfo
 } from '@ipfs-cluster/api'
-import { padEnd, padStart } from './columns.ts'
-import { oneLine } from './sanitize.ts'
-import { humanSize } from './humanize.ts'
-import { PLAIN } from './paint.ts'
-import type { Paint } from './paint.ts'
+import { padEnd, padStart } from './text/columns.ts'
+import { oneLine } from './text/sanitize.ts'
+import { humanSize } from './text/humanize.ts'
+import { PLAIN } from './text/paint.ts'
+import type { Paint } from './text/paint.ts'
 import type { Printer } from './printer.ts'
 
 const TONES: Readonly<Record<string, keyof Paint>> = {

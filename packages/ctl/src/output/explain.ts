@@ -1,8 +1,8 @@
 import { cidToText, compareText, explainedPinInfoToJSON, plainReason } from '@ipfs-cluster/api'
 import type { ExplainedPinInfo, PeerId, PinInfoShort, TrackerStatus } from '@ipfs-cluster/api'
-import { oneLine } from './sanitize.ts'
-import { PLAIN } from './paint.ts'
-import type { Paint } from './paint.ts'
+import { oneLine } from './text/sanitize.ts'
+import { PLAIN } from './text/paint.ts'
+import type { Paint } from './text/paint.ts'
 import type { Printer } from './printer.ts'
 import { statusPrinter } from './status.ts'
 

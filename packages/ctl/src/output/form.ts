@@ -1,7 +1,7 @@
 import { stringify } from '@ipfs-cluster/api'
 import type { JsonValue } from '@ipfs-cluster/api'
-import { PLAIN } from './paint.ts'
-import type { Paint } from './paint.ts'
+import { PLAIN } from './text/paint.ts'
+import type { Paint } from './text/paint.ts'
 import type { Printer } from './printer.ts'
 
 /** Output formats. */

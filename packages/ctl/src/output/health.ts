@@ -10,9 +10,9 @@ import {
 import type { Alert, Bandwidth, GlobalRepoGc, IpfsRepoGc, Metric, RepoGc } from '@ipfs-cluster/api'
 import { byId } from '../peer-names.ts'
 import type { NameOf } from '../peer-names.ts'
-import { padEnd, padStart } from './columns.ts'
-import { oneLine } from './sanitize.ts'
-import { fixed, humanSize, humanTime } from './humanize.ts'
+import { padEnd, padStart } from './text/columns.ts'
+import { oneLine } from './text/sanitize.ts'
+import { fixed, humanSize, humanTime } from './text/humanize.ts'
 import type { Printer } from './printer.ts'
 
 /**

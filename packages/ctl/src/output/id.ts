@@ -1,6 +1,6 @@
 import { compareText, idToJSON, versionToJSON } from '@ipfs-cluster/api'
 import type { Id, Version } from '@ipfs-cluster/api'
-import { oneLine } from './sanitize.ts'
+import { oneLine } from './text/sanitize.ts'
 import type { Printer } from './printer.ts'
 
 export const idPrinter: Printer<Id> = {

@@ -1,7 +1,7 @@
 import { logLineToJSON } from '@ipfs-cluster/api'
 import type { LogLine } from '@ipfs-cluster/api'
 import type { Printer } from './printer.ts'
-import { oneLine } from './sanitize.ts'
+import { oneLine } from './text/sanitize.ts'
 
 export const logLinePrinter: Printer<LogLine> = {
   text: ({ time, level, component, message }) =>

@@ -1,7 +1,7 @@
 import { idToJSON, knownPeerToJSON, MARK_WORDS, Time } from '@ipfs-cluster/api'
 import type { Id, KnownPeerInfo } from '@ipfs-cluster/api'
-import { oneLine } from './sanitize.ts'
-import { humanSize, humanTime } from './humanize.ts'
+import { oneLine } from './text/sanitize.ts'
+import { humanSize, humanTime } from './text/humanize.ts'
 import { connectionsOf, idPrinter } from './id.ts'
 import type { Printer } from './printer.ts'
 

@@ -1,8 +1,8 @@
 import type { Io, TextSink } from '@ipfs-cluster/cli-kit'
-import { TERMINAL_WIDTH } from './columns.ts'
+import { TERMINAL_WIDTH } from './text/columns.ts'
 import { jsonForm, textForm } from './form.ts'
 import type { Encoding, Form } from './form.ts'
-import { paintFor } from './paint.ts'
+import { paintFor } from './text/paint.ts'
 import type { Printer } from './printer.ts'
 import { Reasons } from './reasons.ts'
 

@@ -2,7 +2,7 @@ import { addedOutputToJSON, cidToText, compareText, pinToJSON } from '@ipfs-clus
 import type { AddedOutput, PeerId, Pin, Time } from '@ipfs-cluster/api'
 import { byId } from '../peer-names.ts'
 import type { NameOf } from '../peer-names.ts'
-import { oneLine } from './sanitize.ts'
+import { oneLine } from './text/sanitize.ts'
 import type { Printer, Table } from './printer.ts'
 
 /** Prints a pin on one line. */

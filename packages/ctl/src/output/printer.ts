@@ -1,5 +1,5 @@
 import type { JsonValue } from '@ipfs-cluster/api'
-import type { Paint } from './paint.ts'
+import type { Paint } from './text/paint.ts'
 
 /** Output formats of a value. */
 export interface Printer<T> {

@@ -1,5 +1,5 @@
 import { sanitize } from '@ipfs-cluster/cli-kit'
-import { oneLine } from './sanitize.ts'
+import { oneLine } from './text/sanitize.ts'
 
 /** Largest number of different reasons to print. */
 const MAX_REASONS = 5

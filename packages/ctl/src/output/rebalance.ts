@@ -1,7 +1,7 @@
 import { cidToText, rebalancePlanToJSON, rebalanceProgressToJSON } from '@ipfs-cluster/api'
 import type { RebalancePlanInfo, RebalanceProgressInfo } from '@ipfs-cluster/api'
 import type { NameOf } from '../peer-names.ts'
-import { humanSize } from './humanize.ts'
+import { humanSize } from './text/humanize.ts'
 import type { Printer } from './printer.ts'
 
 /** Prints the moves, the used space of the peers before and after them, and the next step. */

@@ -1,7 +1,7 @@
 import { safetyToJSON } from '@ipfs-cluster/api'
 import type { Safety } from '@ipfs-cluster/api'
 import type { NameOf } from '../peer-names.ts'
-import { wrap } from './columns.ts'
+import { wrap } from './text/columns.ts'
 import { codedItemsText, countOf, pinsText } from './copies.ts'
 import type { Printer } from './printer.ts'
 

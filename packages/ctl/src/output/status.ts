@@ -1,9 +1,9 @@
 import { cidToText, compareText, globalPinInfoToJSON, pinCountsToJSON, plainReason } from '@ipfs-cluster/api'
 import type { GlobalPinInfo, PinCountsInfo, PinInfoShort, TrackerStatus } from '@ipfs-cluster/api'
-import { padEnd } from './columns.ts'
-import { oneLine } from './sanitize.ts'
-import { PLAIN } from './paint.ts'
-import type { Paint } from './paint.ts'
+import { padEnd } from './text/columns.ts'
+import { oneLine } from './text/sanitize.ts'
+import { PLAIN } from './text/paint.ts'
+import type { Paint } from './text/paint.ts'
 import type { Printer } from './printer.ts'
 
 /** Prints the status of an item, with a line for each peer. */

@@ -1,6 +1,6 @@
 import { sanitize } from '@ipfs-cluster/cli-kit'
 import Table from 'cli-table3'
-import { textWidth } from './columns.ts'
+import { textWidth } from './text/columns.ts'
 import type { Form } from './form.ts'
 import type { Printer, Table as Columns } from './printer.ts'
 

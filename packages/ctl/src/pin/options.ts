@@ -1,5 +1,5 @@
 import type { PinOptions } from '@ipfs-cluster/api'
-import { readExpiry, readMetadata } from '../parse.ts'
+import { readExpiry, readMetadata } from '../arguments/parse.ts'
 
 /** Values of the flags for pin options. */
 export interface PinFlagValues {

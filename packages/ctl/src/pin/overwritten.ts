@@ -4,7 +4,7 @@ import { sanitize } from '@ipfs-cluster/cli-kit'
 import type { TextSink } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
-import { oneLine } from '../output/sanitize.ts'
+import { oneLine } from '../output/text/sanitize.ts'
 
 /** Milliseconds to wait for the existing pin, as it is only needed for a hint. */
 const REQUEST_TIMEOUT = 1000

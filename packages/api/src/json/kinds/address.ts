@@ -1,6 +1,6 @@
 import { goQuote } from '../../go-values.ts'
-import { parsePeerId } from '../../peer-id.ts'
-import type { Multiaddr, PeerId } from '../../peer.ts'
+import { parsePeerId } from '../../identifiers/peer-id.ts'
+import type { Multiaddr, PeerId } from '../../identifiers/peer.ts'
 import { identity, parsed } from '../codec.ts'
 import type { JsonCodec } from '../codec.ts'
 

@@ -1,6 +1,6 @@
 import type { CID } from 'multiformats/cid'
-import { cidToText } from '../../cid-text.ts'
-import { isDefined, parseCid, UNDEFINED_CID } from '../../cid.ts'
+import { cidToText } from '../../identifiers/cid-text.ts'
+import { isDefined, parseCid, UNDEFINED_CID } from '../../identifiers/cid.ts'
 import { parsed } from '../codec.ts'
 import type { JsonCodec } from '../codec.ts'
 

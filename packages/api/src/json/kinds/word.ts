@@ -1,6 +1,6 @@
-import type { PinMode, PinType } from '../../pin.ts'
-import type { TrackerStatus } from '../../status.ts'
-import { TrackerStatusBits } from '../../status.ts'
+import type { PinMode, PinType } from '../../pins/pin.ts'
+import type { TrackerStatus } from '../../pins/status.ts'
+import { TrackerStatusBits } from '../../pins/status.ts'
 import { identity, parsed } from '../codec.ts'
 import type { JsonCodec } from '../codec.ts'
 

@@ -3,7 +3,7 @@ import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
 import { messageOf, RepeatingTask } from '@ipfs-cluster/utils'
 import type { Logger, Startable } from '@ipfs-cluster/utils'
 import type { MulticastDNS } from 'multicast-dns'
-import type { KnownPeer } from '../peerstore-file.ts'
+import type { KnownPeer } from '../addresses/peerstore-file.ts'
 import type { AnyRecord } from './records.ts'
 import { answerRecords, peersInRecords, SERVICE } from './records.ts'
 

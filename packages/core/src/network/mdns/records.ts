@@ -1,8 +1,8 @@
 import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
 import { multiaddrValue, parseMultiaddr } from '@ipfs-cluster/api'
 import type { ResponseOutgoingPacket } from 'multicast-dns'
-import type { KnownPeer } from '../peerstore-file.ts'
-import { splitPeer } from '../peerstore-file.ts'
+import type { KnownPeer } from '../addresses/peerstore-file.ts'
+import { splitPeer } from '../addresses/peerstore-file.ts'
 
 /** Service name of cluster peers in a local network, of any cluster (docs/spec/wire.md#15-mdns). */
 export const SERVICE = '_ipfs-cluster-discovery._udp.local'

@@ -1,6 +1,6 @@
 import { getNetConfig, isNetworkAddress, isPrivate } from '@libp2p/utils'
 import type { Multiaddr } from '@multiformats/multiaddr'
-import { isRelayed } from '../listen-addresses.ts'
+import { isRelayed } from '../addresses/listen-addresses.ts'
 
 /** The IP address at the start of a multiaddress if it is a public one; undefined for a DNS name. */
 export function publicIp(address: Multiaddr | undefined): string | undefined {

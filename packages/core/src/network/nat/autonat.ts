@@ -8,7 +8,7 @@ import type { Connection, PeerId as Libp2pPeerId, Stream } from '@libp2p/interfa
 import { isPrivate } from '@libp2p/utils'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { Multiaddr } from '@multiformats/multiaddr'
-import { RateLimiter } from '../rate-limiter.ts'
+import { RateLimiter } from '../limits/rate-limiter.ts'
 import { publicIp } from './addresses.ts'
 import {
   AUTONAT_PROTOCOL,

@@ -7,7 +7,7 @@ import { start, stop } from '@libp2p/interface'
 import type { Connection } from '@libp2p/interface'
 import { isLoopback } from '@libp2p/utils'
 import type { Multiaddr } from '@multiformats/multiaddr'
-import { isRelayed } from '../listen-addresses.ts'
+import { isRelayed } from '../addresses/listen-addresses.ts'
 import { AutoNatServer, requestDialBack } from './autonat.ts'
 import type { Reachability } from './autonat.ts'
 import {

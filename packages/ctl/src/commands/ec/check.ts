@@ -1,7 +1,7 @@
 import { bool, LiveLine } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
-import { requireExtended } from '../../extended.ts'
-import { codedItemArg, chosenItem } from '../../ec-item.ts'
+import { requireExtended } from '../../connection/extended.ts'
+import { codedItemArg, chosenItem } from '../../arguments/ec-item.ts'
 import { EXIT } from '../../exit-status.ts'
 import { checkTotals, shardCheckPrinter } from '../../output/erasure.ts'
 

@@ -2,9 +2,9 @@ import { REDUNDANCIES } from '@ipfs-cluster/api'
 import type { AddedOutput } from '@ipfs-cluster/api'
 import { arg, LiveLine, string } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
-import { requireExtended } from '../../extended.ts'
+import { requireExtended } from '../../connection/extended.ts'
 import { addedPrinter } from '../../output/pin.ts'
-import { parseRedundancy, readCid } from '../../parse.ts'
+import { parseRedundancy, readCid } from '../../arguments/parse.ts'
 import { TransferLine } from '../../transfer-line.ts'
 
 const flags = {

@@ -1,7 +1,7 @@
 import { bool } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
 import { EXIT } from '../../exit-status.ts'
-import { requireExtended } from '../../extended.ts'
+import { requireExtended } from '../../connection/extended.ts'
 import { codedItemPrinter } from '../../output/erasure.ts'
 
 export class EcLsCommand extends CtlCommand {

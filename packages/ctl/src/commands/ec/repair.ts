@@ -3,9 +3,9 @@ import { bool, LiveLine } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
 import { CtlCommand } from '../../command.ts'
-import { chosenItem, codedItemArg } from '../../ec-item.ts'
+import { chosenItem, codedItemArg } from '../../arguments/ec-item.ts'
 import { EXIT } from '../../exit-status.ts'
-import { requireExtended } from '../../extended.ts'
+import { requireExtended } from '../../connection/extended.ts'
 import { repairTotals, shardRepairPrinter } from '../../output/erasure.ts'
 
 /** Milliseconds between two status requests. */

@@ -1,9 +1,9 @@
 import { arg } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
 import { EXIT } from '../../exit-status.ts'
-import { requireExtended } from '../../extended.ts'
+import { requireExtended } from '../../connection/extended.ts'
 import { codedStatusPrinter } from '../../output/erasure.ts'
-import { readCid } from '../../parse.ts'
+import { readCid } from '../../arguments/parse.ts'
 
 export class EcStatusCommand extends CtlCommand {
   static override summary = 'Show the shards of an item and the losses that it tolerates'

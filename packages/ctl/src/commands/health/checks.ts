@@ -1,7 +1,7 @@
 import type { HealthCheck } from '@ipfs-cluster/api'
 import { ExitError, string } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
-import { requireExtended } from '../../extended.ts'
+import { requireExtended } from '../../connection/extended.ts'
 import { checkPrinter, summaryOf } from '../../output/checks.ts'
 
 /** Exit statuses of monitoring plugins (https://www.monitoring-plugins.org/doc/guidelines.html), the worst last. */

@@ -1,5 +1,5 @@
 import { CtlCommand } from '../../command.ts'
-import { requireExtended } from '../../extended.ts'
+import { requireExtended } from '../../connection/extended.ts'
 
 export class HealthReadyCommand extends CtlCommand {
   static override summary = 'Check that the peer is ready'

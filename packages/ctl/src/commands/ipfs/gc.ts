@@ -1,5 +1,5 @@
 import { CtlCommand } from '../../command.ts'
-import { localFlag } from '../../flags.ts'
+import { localFlag } from '../../arguments/flags.ts'
 import { repoGcPrinter } from '../../output/health.ts'
 
 export class IpfsGcCommand extends CtlCommand {

@@ -1,6 +1,6 @@
 import { arg } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
-import { requireExtended } from '../../extended.ts'
+import { requireExtended } from '../../connection/extended.ts'
 import { logLevelPrinter } from '../../output/log.ts'
 
 export class LogLevelCommand extends CtlCommand {

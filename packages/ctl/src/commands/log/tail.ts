@@ -1,6 +1,6 @@
 import { bool } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
-import { requireExtended } from '../../extended.ts'
+import { requireExtended } from '../../connection/extended.ts'
 import { logLinePrinter } from '../../output/log.ts'
 
 export class LogTailCommand extends CtlCommand {

@@ -1,7 +1,7 @@
 import { CtlCommand } from '../../command.ts'
-import { peerArg } from '../../flags.ts'
+import { peerArg } from '../../arguments/flags.ts'
 import { markPrinter } from '../../output/operator.ts'
-import { resolvePeer } from '../../peer-argument.ts'
+import { resolvePeer } from '../../arguments/peer-argument.ts'
 import { namesFor } from '../../peer-names.ts'
 
 export class PeersCordonCommand extends CtlCommand {

@@ -1,10 +1,10 @@
 import type { DrainProgressInfo } from '@ipfs-cluster/api'
 import { bool, ExitError, LiveLine } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
-import { peerArg } from '../../flags.ts'
+import { peerArg } from '../../arguments/flags.ts'
 import { drainPrinter, drainText } from '../../output/drain.ts'
-import { oneLine } from '../../output/sanitize.ts'
-import { resolvePeer } from '../../peer-argument.ts'
+import { oneLine } from '../../output/text/sanitize.ts'
+import { resolvePeer } from '../../arguments/peer-argument.ts'
 import { namesFor } from '../../peer-names.ts'
 import { waitForDrain } from '../../wait.ts'
 

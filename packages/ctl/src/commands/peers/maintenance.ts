@@ -1,8 +1,8 @@
 import { bool, duration } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
-import { optionalPeerArg } from '../../flags.ts'
+import { optionalPeerArg } from '../../arguments/flags.ts'
 import { markPrinter } from '../../output/operator.ts'
-import { resolvePeer } from '../../peer-argument.ts'
+import { resolvePeer } from '../../arguments/peer-argument.ts'
 import { namesFor } from '../../peer-names.ts'
 
 export class PeersMaintenanceCommand extends CtlCommand {

@@ -2,11 +2,11 @@ import { cidToText, releasedToJSON, retainedPinToJSON } from '@ipfs-cluster/api'
 import type { RetainedPinInfo } from '@ipfs-cluster/api'
 import { arg, bool } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
-import { peerArg } from '../../flags.ts'
+import { peerArg } from '../../arguments/flags.ts'
 import { countOf } from '../../output/copies.ts'
 import type { Printer } from '../../output/printer.ts'
-import { readCid } from '../../parse.ts'
-import { resolvePeer } from '../../peer-argument.ts'
+import { readCid } from '../../arguments/parse.ts'
+import { resolvePeer } from '../../arguments/peer-argument.ts'
 
 const retainedPrinter: Printer<RetainedPinInfo> = {
   text: ({ cid }) => `${cidToText(cid)}\n`,

@@ -1,6 +1,6 @@
 import { CtlCommand } from '../../command.ts'
-import { peerArg } from '../../flags.ts'
-import { resolvePeer } from '../../peer-argument.ts'
+import { peerArg } from '../../arguments/flags.ts'
+import { resolvePeer } from '../../arguments/peer-argument.ts'
 
 export class PeersUncordonCommand extends CtlCommand {
   static override summary = 'Allocate pins to a peer again'

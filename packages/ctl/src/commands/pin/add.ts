@@ -6,7 +6,7 @@ import type { BatchChange, ClusterClient } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
 import { printPinResult } from '../../pin-result.ts'
 import { CtlCommand } from '../../command.ts'
-import { requireExtended } from '../../extended.ts'
+import { requireExtended } from '../../connection/extended.ts'
 import {
   pinResultFlags,
   allocationsFlag,
@@ -16,9 +16,9 @@ import {
   replicationFlag,
   replicationMaxFlag,
   replicationMinFlag
-} from '../../flags.ts'
-import { readPath } from '../../parse.ts'
-import { findPeers } from '../../peer-argument.ts'
+} from '../../arguments/flags.ts'
+import { readPath } from '../../arguments/parse.ts'
+import { findPeers } from '../../arguments/peer-argument.ts'
 import { areMany, givenOptions } from '../../pin/options.ts'
 import { OverwrittenReport, pinAt } from '../../pin/overwritten.ts'
 

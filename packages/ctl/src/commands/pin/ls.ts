@@ -1,11 +1,11 @@
 import type { PinType } from '@ipfs-cluster/api'
 import { arg, string } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
-import { selectionFlags } from '../../flags.ts'
+import { selectionFlags } from '../../arguments/flags.ts'
 import { namedPinPrinter, pinPrinter } from '../../output/pin.ts'
-import { readCid } from '../../parse.ts'
+import { readCid } from '../../arguments/parse.ts'
 import { peerNames } from '../../peer-names.ts'
-import { countItems, refuseSelection, selectItems } from '../../selection.ts'
+import { countItems, refuseSelection, selectItems } from '../../arguments/selection.ts'
 
 const TYPES: readonly PinType[] = ['pin', 'meta-pin', 'clusterdag-pin', 'shard-pin']
 

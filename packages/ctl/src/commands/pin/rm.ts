@@ -1,8 +1,8 @@
 import { arg, ExitError, string } from '@ipfs-cluster/cli-kit'
 import { printPinResult } from '../../pin-result.ts'
 import { CtlCommand } from '../../command.ts'
-import { pinResultFlags } from '../../flags.ts'
-import { readPath } from '../../parse.ts'
+import { pinResultFlags } from '../../arguments/flags.ts'
+import { readPath } from '../../arguments/parse.ts'
 import { areMany } from '../../pin/options.ts'
 
 const flags = {

@@ -2,9 +2,9 @@ import { parseCid } from '@ipfs-cluster/api'
 import { arg, bool } from '@ipfs-cluster/cli-kit'
 import { printPinResult } from '../../pin-result.ts'
 import { CtlCommand } from '../../command.ts'
-import { requireExtended } from '../../extended.ts'
-import { pinResultFlags, expireInFlag, nameFlag } from '../../flags.ts'
-import { readCid, readExpiry, readPath } from '../../parse.ts'
+import { requireExtended } from '../../connection/extended.ts'
+import { pinResultFlags, expireInFlag, nameFlag } from '../../arguments/flags.ts'
+import { readCid, readExpiry, readPath } from '../../arguments/parse.ts'
 
 export class PinUpdateCommand extends CtlCommand {
   static override summary = 'Pin a new item with the options of an existing pin'

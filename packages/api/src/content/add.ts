@@ -1,0 +1,69 @@
+import type { CID } from 'multiformats/cid'
+import type { ImportOptions } from './import-options.ts'
+import type { PeerId } from '../identifiers/peer.ts'
+import type { PinOptions } from '../pins/pin.ts'
+
+/** A file, folder or block that was added, or the progress of one (then `cid` is null). */
+export interface AddedOutput {
+  name: string
+  cid: CID | null
+  /** Bytes read so far; 0 is not sent. */
+  bytes: number
+  /** Cumulative size of the DAG in bytes; 0 is not sent. */
+  size: number
+  /** Peers that hold the blocks; empty is not sent. */
+  allocations: PeerId[]
+  /**
+   * Which failures of peers the content survives, and how, in words. Only in the last object of an add with
+   * `redundancy`, and for a chosen code also in an object without a CID before anything is stored.
+   */
+  redundancy?: string | undefined
+}
+
+/**
+ * Number of peers that may fail without loss of content: any two with `standard`, three with `strong`, four with `max`.
+ * With `none`, the replication factors give the number of copies.
+ */
+export const REDUNDANCIES = ['none', 'standard', 'strong', 'max'] as const
+export type Redundancy = (typeof REDUNDANCIES)[number]
+
+/** An erasure code: any `data` of the `data + parity` shards are enough to rebuild the others. */
+export interface ErasureCode {
+  readonly data: number
+  readonly parity: number
+}
+
+/** Code of each level, if there are enough peers for all of its shards. */
+export const REDUNDANCY_CODES = {
+  standard: { data: 4, parity: 2 },
+  strong: { data: 6, parity: 3 },
+  max: { data: 10, parity: 4 }
+} as const satisfies Record<Exclude<Redundancy, 'none'>, ErasureCode>
+
+/** Parameters of an add: how content becomes blocks, and where they go (docs/spec/rest.md#6-post-add). */
+export interface AddParams extends PinOptions, ImportOptions {
+  /** Stores blocks on the contacted peer only, which becomes an allocation. */
+  local: boolean
+  recursive: boolean
+  hidden: boolean
+  wrap: boolean
+  shard: boolean
+  /**
+   * Stores content erasure-coded, or small content as copies. Overrides the replication factors and `shard`. An
+   * explicit code is used even if there are too few peers for all the losses that it could tolerate.
+   */
+  redundancy: Redundancy | ErasureCode
+  /** Streams results as they come; if false, sends one list at the end. */
+  streamChannels: boolean
+  format: 'unixfs' | 'car'
+  noPin: boolean
+  layout: 'balanced' | 'trickle'
+  /** `size-N`, `rabin...` or `buzhash`. */
+  chunker: string
+  rawLeaves: boolean
+  progress: boolean
+  cidVersion: number
+  /** Name of a multihash function, e.g. `sha2-256`. */
+  hash: string
+  noCopy: boolean
+}

@@ -1,0 +1,37 @@
+import type { CID } from 'multiformats/cid'
+import type { Pin, PinOptions } from './pin.ts'
+import { Time } from '../time.ts'
+
+/** Options of a pin without options: recursive, replication factors of the peer's configuration, no expiry. */
+export function defaultPinOptions(): PinOptions {
+  return {
+    replicationFactorMin: 0,
+    replicationFactorMax: 0,
+    name: '',
+    mode: 'recursive',
+    shardSize: 0,
+    userAllocations: null,
+    expireAt: Time.ZERO,
+    metadata: null,
+    pinUpdate: null,
+    origins: null
+  }
+}
+
+/** A recursive data pin with default options and the current time. */
+export function emptyPin(cid: CID): Pin {
+  return pinWithOptions(cid, defaultPinOptions())
+}
+
+/** A data pin with these options and the current time; `maxDepth` follows from the mode. */
+export function pinWithOptions(cid: CID, options: PinOptions): Pin {
+  return {
+    ...options,
+    cid,
+    type: 'pin',
+    allocations: [],
+    maxDepth: options.mode === 'direct' ? 0 : -1,
+    reference: null,
+    timestamp: Time.now()
+  }
+}

@@ -1,0 +1,98 @@
+import type { TrackerStatus } from '@ipfs-cluster/api'
+import { Time } from '@ipfs-cluster/api'
+import type { StatusCounts } from '../interface.ts'
+import type { OperationCounts } from '../queue/operations.ts'
+import { STATUSES } from '../queue/operation.ts'
+
+/** Statuses that a settled item can have besides `pinned`. */
+const UNPINNED_STATUSES = ['remote', 'sharded', 'unexpectedly_unpinned', 'cluster_error'] as const
+
+/** Nanoseconds for which counts are current, whatever changes. */
+const FRESHNESS = 10_000_000_000n
+
+/** Counts of one listing. */
+export interface Tally {
+  add(status: TrackerStatus): void
+  /** The listing covered the whole pinset, so its counts replace the previous ones. */
+  done(): void
+  /** Call it in any case. */
+  end(): void
+}
+
+/**
+ * Number of settled items by status, taken from every listing that compares the whole pinset, so that counting needs no
+ * comparison of its own. The remaining items are pinned.
+ */
+export class SettledCounts {
+  #unpinned = new Map<TrackerStatus, number>()
+  readonly #tallies = new Set<Map<TrackerStatus, number>>()
+  #comparedAt = Time.ZERO
+  /** Number of changes that may not be pinned here, and the part of them that the counts include. */
+  #changes = 0
+  #knownChanges = 0
+
+  /** Records a change that may not be pinned here. */
+  onChange(): void {
+    this.#changes++
+  }
+
+  /** True if the pinset should be compared again: it has changed, and the last comparison is not recent. */
+  isOutdated(now: Time): boolean {
+    if (this.#comparedAt.isZero) return true
+    const age = now.toUnixNanoseconds() - this.#comparedAt.toUnixNanoseconds()
+    return this.#changes !== this.#knownChanges && age >= FRESHNESS
+  }
+
+  newTally(): Tally {
+    const startedAt = Time.now()
+    const changes = this.#changes
+    const counted = new Map<TrackerStatus, number>()
+    this.#tallies.add(counted)
+    return {
+      add: (status) => void counted.set(status, (counted.get(status) ?? 0) + 1),
+      done: () => {
+        this.#unpinned = counted
+        this.#comparedAt = startedAt
+        this.#knownChanges = changes
+      },
+      end: () => void this.#tallies.delete(counted)
+    }
+  }
+
+  /** An unexpectedly unpinned item is being pinned. */
+  onRepin(): void {
+    for (const counted of new Set([this.#unpinned, ...this.#tallies])) {
+      const lost = counted.get('unexpectedly_unpinned') ?? 0
+      counted.set('unexpectedly_unpinned', Math.max(0, lost - 1))
+    }
+  }
+
+  /**
+   * Adds the active operations.
+   *
+   * @param total - items of the pinset
+   * @param isAway - the IPFS node is unavailable, so the status of its pins is unknown
+   * @param isCatchingUp - missing pins are about to be requested, and count as queued
+   */
+  combine(total: number, operations: Readonly<OperationCounts>, isAway: boolean, isCatchingUp = false): StatusCounts {
+    const counts = new Map<TrackerStatus, number>()
+    const add = (status: TrackerStatus, number: number): void => {
+      if (number > 0) counts.set(status, (counts.get(status) ?? 0) + number)
+    }
+    for (const kind of ['pin', 'unpin'] as const) {
+      const { queued, running, error } = operations[kind]
+      add(isAway ? STATUSES[kind].error : STATUSES[kind].queued, queued)
+      add(STATUSES[kind].running, running)
+      add(STATUSES[kind].error, error)
+    }
+    const { queued, running, error } = operations.pin
+    let left = total - queued - running - error
+    for (const status of UNPINNED_STATUSES) {
+      const number = Math.min(Math.max(0, left), this.#unpinned.get(status) ?? 0)
+      add(isCatchingUp && status === 'unexpectedly_unpinned' ? 'pin_queued' : status, number)
+      left -= number
+    }
+    add(isAway || this.#comparedAt.isZero ? 'cluster_error' : 'pinned', left)
+    return { statuses: Object.fromEntries(counts), comparedAt: this.#comparedAt }
+  }
+}

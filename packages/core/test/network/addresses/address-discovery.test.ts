@@ -1,0 +1,48 @@
+import { afterEach, describe, expect, it } from '@jest/globals'
+import { AddressDiscovery, resolveHost } from '../../../src/network/addresses/address-discovery.ts'
+import { memoryLogger } from '../../../../utils/test/helpers/memory-logger.ts'
+import { until } from '../../../../utils/test/helpers/until.ts'
+import { TestNetworks } from '../networks.ts'
+
+const networks = new TestNetworks()
+afterEach(() => networks.stop())
+
+describe('addresses without a peer ID', () => {
+  it('lead to any peer there', async () => {
+    const a = await networks.start()
+    const [, , , , port] = a.address.split('/')
+    const b = await networks.start({ peerAddresses: [`/dns4/localhost/tcp/${port}`] })
+    await until('they are connected', () => a.net.connectedPeers().includes(b.net.peerId))
+    expect(b.lines).toContain(`found ${a.net.peerId} at /ip4/127.0.0.1/tcp/${port}`)
+    expect(b.net.libp2p.getConnections()).toHaveLength(1)
+  })
+
+  it('are retried until a peer is there, with one warning', async () => {
+    const { logger, lines } = memoryLogger()
+    const reached: string[] = []
+    let calls = 0
+    const discovery = new AddressDiscovery({
+      addresses: ['/ip4/10.0.0.1/tcp/9096'],
+      log: logger.forComponent('cluster'),
+      isReached: () => reached.length > 0,
+      dial: async () => {
+        if (++calls < 3) throw new Error('nothing listens there')
+        return 'peer0'
+      },
+      onReached: (peer) => reached.push(peer)
+    })
+    discovery.start()
+    await until('it is found', () => reached.length > 0)
+    await discovery.stop()
+    expect(lines).toEqual([
+      'looking for peers at /ip4/10.0.0.1/tcp/9096: nothing listens there. Trying again',
+      'found peer0 at /ip4/10.0.0.1/tcp/9096'
+    ])
+  })
+
+  it('stand for every address behind a name', async () => {
+    expect(await resolveHost('/dns4/localhost/tcp/9096')).toEqual(['/ip4/127.0.0.1/tcp/9096'])
+    expect(await resolveHost('/ip6/::1/tcp/9096')).toEqual(['/ip6/::1/tcp/9096'])
+    expect(await resolveHost('/dnsaddr/example.org')).toEqual(['/dnsaddr/example.org'])
+  })
+})

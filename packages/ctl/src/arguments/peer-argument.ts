@@ -1,0 +1,90 @@
+import { compareText, parsePeerId } from '@ipfs-cluster/api'
+import type { PeerId } from '@ipfs-cluster/api'
+import { ExitError } from '@ipfs-cluster/cli-kit'
+import type { ClusterClient } from '@ipfs-cluster/client'
+import { messageOf, readPeerId } from './parse.ts'
+import { listPeers, wordFor } from '../peer-names.ts'
+import type { NamedPeer } from '../peer-names.ts'
+
+/** Result of looking up peers, with a problem for each text that matches no single peer. */
+export interface FoundPeers {
+  readonly peers: readonly PeerId[]
+  readonly problems: readonly string[]
+}
+
+/**
+ * Looks up peers by ID, name, or the beginning of the ID. IDs need no request.
+ *
+ * @throws ExitError with the problem of each text that matches no peer, or several
+ */
+export async function resolvePeers(client: ClusterClient, texts: readonly string[]): Promise<PeerId[]> {
+  const { peers, problems } = await findPeers(client, texts)
+  if (problems.length === 0) return [...peers]
+  throw new ExitError([idErrorOf(texts), ...problems.map((problem) => `hint: ${problem}`)].join('\n'))
+}
+
+/** Looks up a single peer; see {@link resolvePeers}. */
+export async function resolvePeer(client: ClusterClient, text: string = ''): Promise<PeerId> {
+  const [peer = ''] = await resolvePeers(client, [text])
+  return peer
+}
+
+/** Like {@link resolvePeers}, but returns the problems. */
+export async function findPeers(client: ClusterClient, texts: readonly string[]): Promise<FoundPeers> {
+  const needsNames = texts.some((text) => text.trim() !== '' && idIn(text) === undefined)
+  const known = needsNames ? await peersFor(client, texts).catch((error: unknown) => messageOf(error)) : []
+  const found = texts.map((text) => idIn(text) ?? findPeer(text.trim(), known))
+  return {
+    peers: found.filter((each) => typeof each === 'string'),
+    problems: found.filter((each) => typeof each !== 'string').map(({ problem }) => problem)
+  }
+}
+
+/** The known peers. If a text is not found, asks for the names that are missing: those arrive with a peer's first ping. */
+async function peersFor(client: ClusterClient, texts: readonly string[]): Promise<NamedPeer[]> {
+  const known = await listPeers(client)
+  const isFound = (text: string): boolean => typeof (idIn(text) ?? findPeer(text.trim(), known)) === 'string'
+  if (texts.every(isFound) || known.every(({ peername }) => peername !== '')) return known
+  const asked = await Array.fromAsync<NamedPeer>(client.peers()).catch((): NamedPeer[] => [])
+  return known.map((peer) => (peer.peername === '' ? (asked.find(({ id }) => id === peer.id) ?? peer) : peer))
+}
+
+/** @param known - all peers, or the reason why they are not known */
+export function findPeer(text: string, known: readonly NamedPeer[] | string): PeerId | { problem: string } {
+  const quoted = JSON.stringify(text)
+  if (text === '') return { problem: 'a peer is missing: give its name or its ID' }
+  if (typeof known === 'string')
+    return { problem: `${quoted} is not a peer ID, and names cannot be looked up: ${known}` }
+  const named = known.filter(({ peername }) => peername === text)
+  const [found, ...others] = named.length > 0 ? named : known.filter(({ id }) => abbreviates(text, id))
+  if (found === undefined) {
+    return { problem: `${quoted} is not a peer. Known peers: ${known.map(wordFor).sort(compareText).join(', ')}` }
+  }
+  if (others.length === 0) return found.id
+  const ids = [found, ...others].map(({ id }) => id).join(', ')
+  return { problem: `${quoted} matches several peers. Give the ID of one: ${ids}` }
+}
+
+/** True if a text is the beginning of an ID, or an ID that a table has shortened. */
+function abbreviates(text: string, id: PeerId): boolean {
+  const [start = '', end = ''] = text.split('…')
+  return id.startsWith(start) && id.endsWith(end)
+}
+
+function idIn(text: string): PeerId | undefined {
+  try {
+    return parsePeerId(text.trim())
+  } catch {
+    return undefined
+  }
+}
+
+/** Error of the Go release for the first text that is not an ID. */
+function idErrorOf(texts: readonly string[]): string {
+  try {
+    texts.forEach(readPeerId)
+    return ''
+  } catch (error) {
+    return messageOf(error)
+  }
+}

@@ -1,0 +1,120 @@
+import { COPY_STATES, matchesFilter, Time } from '@ipfs-cluster/api'
+import type { CopyState, GlobalPinInfo, PinCountsInfo, StatusFilter, TrackerStatus } from '@ipfs-cluster/api'
+import { ExitError } from '@ipfs-cluster/cli-kit'
+import type { FlagValues } from '@ipfs-cluster/cli-kit'
+import type { ClusterClient, LocalOptions, Page, PageOptions } from '@ipfs-cluster/client'
+import { isExtended, requireExtended } from '../connection/extended.ts'
+import { selectionFlags } from './flags.ts'
+import { readMetadata } from './parse.ts'
+
+/** Items of a page. */
+const PAGE_SIZE = 1000
+
+const MATCHES = ['exact', 'iexact', 'partial', 'ipartial'] as const
+
+type SelectionValues = FlagValues<typeof selectionFlags>
+
+/** A list of items. */
+export interface Listing<T> {
+  /** Returns all items. */
+  readonly all: () => AsyncIterable<T>
+  /** Returns a page of the selected items. */
+  readonly page: (options: PageOptions) => Promise<Page<T>>
+}
+
+/**
+ * Returns the items that the flags select.
+ *
+ * @throws ExitError if the peer cannot search, and for invalid values
+ */
+export async function* selectItems<T>(
+  client: ClusterClient,
+  values: SelectionValues,
+  { all, page }: Listing<T>
+): AsyncGenerator<T, void, void> {
+  const { name, limit, newest } = values
+  const match = MATCHES.find((word) => word === values.match)
+  if (match === undefined) throw new ExitError(`error : --match must be one of ${MATCHES.join(', ')}`)
+  if (limit < 0) throw new ExitError('error : --limit must not be negative')
+  const metadata = readMetadata(values.meta)
+  const copies = readCopies(values.copies)
+  if (!isSelecting(values)) {
+    yield* all()
+    return
+  }
+  await requireExtended(client, 'search the pinset')
+  const selection = {
+    ...(name !== '' && { name, match }),
+    metadata,
+    ...(copies.length > 0 && { copies }),
+    ...(newest && { order: 'newest' as const })
+  }
+  let left = limit === 0 ? Infinity : limit
+  let cursor: string | undefined
+  do {
+    const { items, next } = await page({
+      ...selection,
+      limit: Math.min(PAGE_SIZE, left),
+      ...(cursor !== undefined && { cursor })
+    })
+    yield* items
+    left -= items.length
+    cursor = next
+  } while (cursor !== undefined && left > 0)
+}
+
+function isSelecting({ name, meta, copies, limit, newest }: SelectionValues): boolean {
+  return name !== '' || meta.length > 0 || copies !== '' || newest || limit !== 0
+}
+
+function readCopies(text: string): CopyState[] {
+  const words = text === '' ? [] : text.split(',')
+  const states = COPY_STATES.filter((state) => words.includes(state))
+  if (states.length === new Set(words).size) return states
+  throw new ExitError(`error : --copies must be some of ${COPY_STATES.join(', ')}`)
+}
+
+/** Statuses of the pinset, for {@link selectItems}. */
+export function statusListing(
+  client: ClusterClient,
+  filter: StatusFilter,
+  options: LocalOptions
+): Listing<GlobalPinInfo> {
+  return {
+    all: () => client.statusAll(filter, options),
+    page: (page) => client.statusPage(filter, { ...options, ...page })
+  }
+}
+
+/** Counts the selected items on the contacted peer by status. */
+export async function countStatuses(
+  client: ClusterClient,
+  filter: StatusFilter,
+  values: SelectionValues
+): Promise<PinCountsInfo> {
+  if (!isSelecting(values) && (await isExtended(client))) {
+    const counts = await client.pinCounts()
+    const wanted = Object.entries(counts.statuses).filter(([status]) => matchesFilter(status as TrackerStatus, filter))
+    return { ...counts, statuses: Object.fromEntries(wanted) }
+  }
+  const counts: PinCountsInfo = { peer: '', statuses: {}, comparedAt: Time.now() }
+  for await (const { peerMap } of selectItems(client, values, statusListing(client, filter, { local: true }))) {
+    for (const [peer, { status }] of Object.entries(peerMap)) {
+      counts.peer = peer
+      counts.statuses[status] = (counts.statuses[status] ?? 0) + 1
+    }
+  }
+  return counts
+}
+
+/** @throws ExitError if there are flags that select items, which would be ignored */
+export function refuseSelection(given: ReadonlySet<string>, other: string): void {
+  const flag = Object.keys(selectionFlags).find((name) => given.has(name))
+  if (flag !== undefined) throw new ExitError(`error : --${flag} cannot be combined with ${other}`)
+}
+
+export async function countItems(items: AsyncIterable<unknown>): Promise<number> {
+  let count = 0
+  for await (const _ of items) count++
+  return count
+}
