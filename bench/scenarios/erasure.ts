@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
-import { decodeManifest, ErasureEncoder, readIndex, readLists, rebuildBlocks } from '@ipfs-cluster/core/erasure'
-import type { ErasureCode, ItemBlock } from '@ipfs-cluster/core/erasure'
+import { decodeManifest, ErasureEncoder, readIndex, readLists, rebuildBlocks } from '@ipfs-cluster/erasure'
+import type { ErasureCode, ItemBlock } from '@ipfs-cluster/erasure'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { OUR_BINS } from '../../e2e/harness/peer.ts'

@@ -15,13 +15,16 @@ const PACKAGES = [
   'core',
   'datastore',
   'gorpc',
+  'raft',
+  'erasure',
+  'p2p',
   'http',
   'ipfs-node',
   'leveldb-verify',
   'merkle-crdt',
   'multipart',
-  'unixfs',
-  'utils'
+  'dag',
+  'runtime'
 ]
 
 const TSCONFIG = {

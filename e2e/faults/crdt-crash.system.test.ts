@@ -5,8 +5,8 @@ import type { Datastore } from '@ipfs-cluster/datastore'
 import { readBlock } from '@ipfs-cluster/merkle-crdt'
 import type { DeltaBlock } from '@ipfs-cluster/merkle-crdt'
 import { decodeVarint } from '../../packages/merkle-crdt/src/set/varint.ts'
-import { startChild } from '../../packages/utils/test/helpers/child.ts'
-import { removeFolder, temporaryFolder } from '../../packages/utils/test/helpers/temp-folder.ts'
+import { startChild } from '../../packages/runtime/test/helpers/child.ts'
+import { removeFolder, temporaryFolder } from '../../packages/runtime/test/helpers/temp-folder.ts'
 import { testReplica } from '../../packages/core/test/consensus/crdt/helpers.ts'
 
 let location: string

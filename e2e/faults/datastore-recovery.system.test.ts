@@ -5,10 +5,10 @@ import { defaultPinOptions } from '@ipfs-cluster/api'
 import { createIdentity, defaultServiceConfig } from '@ipfs-cluster/config'
 import type { Peer } from '../../packages/core/src/peer/index.ts'
 import { createPeer, peerInitFromConfig } from '../../packages/core/src/peer/index.ts'
-import { removeFolder, temporaryFolder } from '../../packages/utils/test/helpers/temp-folder.ts'
-import { until } from '../../packages/utils/test/helpers/until.ts'
+import { removeFolder, temporaryFolder } from '../../packages/runtime/test/helpers/temp-folder.ts'
+import { until } from '../../packages/runtime/test/helpers/until.ts'
 import { testCid } from '../../packages/core/test/pintracker/fakes.ts'
-import { memoryLogger } from '../../packages/utils/test/helpers/memory-logger.ts'
+import { memoryLogger } from '../../packages/runtime/test/helpers/memory-logger.ts'
 import { FakeIpfsNode } from '../../packages/core/test/peer/fakes.ts'
 
 const SECRET = new Uint8Array(32).fill(7)

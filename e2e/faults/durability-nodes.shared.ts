@@ -2,10 +2,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import type { IpfsId, IpfsRepoGc, IpfsRepoStat, PeerId, Pin } from '@ipfs-cluster/api'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { dagBlocks } from '../../packages/core/src/adder/dag-blocks.ts'
-import { blockKey } from '../../packages/core/src/ipfs/block.ts'
+import { blockKey } from '@ipfs-cluster/dag'
 import type { Block, IpfsConnector, IpfsPin, IpfsPinStatus } from '../../packages/core/src/ipfs/interface.ts'
 
 /** Milliseconds for which a node searches a block, and between two searches. */

@@ -2,8 +2,8 @@
 import { cidToText } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import { dagBlocks } from '../../packages/core/src/adder/dag-blocks.ts'
-import { parseShardNode } from '../../packages/core/src/erasure/shard-node.ts'
-import { blockKey } from '../../packages/core/src/ipfs/block.ts'
+import { parseShardNode } from '../../packages/erasure/src/shard-node.ts'
+import { blockKey } from '@ipfs-cluster/dag'
 import type { Block } from '../../packages/core/src/ipfs/interface.ts'
 import type { MemoryNode } from './durability-nodes.shared.ts'
 

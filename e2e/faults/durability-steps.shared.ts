@@ -1,6 +1,6 @@
 /** Random histories. The seed decides the steps; their interleaving with the work of the peers differs in each run. */
 import type { ErasureCode } from '@ipfs-cluster/api'
-import { seededRandom } from '../../packages/core/test/consensus/raft/core/simulated-network.ts'
+import { seededRandom } from '../../packages/raft/test/core/simulated-network.ts'
 import { PING_INTERVAL } from './durability-peers.shared.ts'
 
 /** Items that are stored before the first fault, and steps after that. */

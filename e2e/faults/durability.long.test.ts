@@ -3,7 +3,7 @@
  * tolerates. Each history runs on four or five peers from `createPeer`, whose IPFS nodes collect garbage.
  */
 import { afterEach, expect, it, jest } from '@jest/globals'
-import { messageOf, TaskLimiter } from '@ipfs-cluster/utils'
+import { messageOf, TaskLimiter } from '@ipfs-cluster/runtime'
 import { Confirmations } from '../../packages/core/src/pinning/confirmations.ts'
 import { seeds } from '../harness/seeds.ts'
 import { ContentLost, runHistory } from './durability-run.shared.ts'

@@ -1,7 +1,7 @@
 import { expect } from '@jest/globals'
 import { needs } from '../../scripts/jest/needs.ts'
-import { startChild } from '../../packages/utils/test/helpers/child.ts'
-import { removeFolder, temporaryFolder } from '../../packages/utils/test/helpers/temp-folder.ts'
+import { startChild } from '../../packages/runtime/test/helpers/child.ts'
+import { removeFolder, temporaryFolder } from '../../packages/runtime/test/helpers/temp-folder.ts'
 
 // `ulimit` counts in blocks, which are larger than the header.
 needs('prlimit').it('a segment is not created if the disk has room for a part of its header', async () => {

@@ -5,7 +5,7 @@ import { network } from '@ipfs-cluster/core/network'
 import type { Network } from '@ipfs-cluster/core/network'
 import { SERVICES } from '@ipfs-cluster/core/rpc'
 import { rpcClient } from '@ipfs-cluster/gorpc'
-import { startAll, stopAll } from '@ipfs-cluster/utils'
+import { startAll, stopAll } from '@ipfs-cluster/runtime'
 import type { Peer } from './peer.ts'
 import { until } from './until.ts'
 

@@ -1,6 +1,6 @@
 import { asVersion2, blockOf, carOf } from '../../packages/core/test/adder/car/cars.ts'
-import { cborBlock } from '../../packages/core/src/ipfs/block.ts'
-import { hasherOf } from '../../packages/unixfs/src/hashers.ts'
+import { cborBlock } from '@ipfs-cluster/dag'
+import { hasherOf } from '../../packages/dag/src/hashers.ts'
 import { CID } from 'multiformats/cid'
 import { create } from 'multiformats/hashes/digest'
 import type { Block } from '../../packages/core/src/ipfs/interface.ts'

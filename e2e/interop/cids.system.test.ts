@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll } from '@jest/globals'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
-import { removeFolder, temporaryFolder } from '../../packages/utils/test/helpers/temp-folder.ts'
+import { removeFolder, temporaryFolder } from '../../packages/runtime/test/helpers/temp-folder.ts'
 import { noise } from '../../packages/core/test/adder/support.ts'
 import { testSameCids } from '../../packages/core/test/adder/other-nodes.shared.ts'
 

@@ -5,8 +5,8 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { freePorts } from '../harness/ports.ts'
 import { pathOf } from '../../scripts/jest/needs.ts'
-import { removeFolder, temporaryFolder } from '../../packages/utils/test/helpers/temp-folder.ts'
-import { until } from '../../packages/utils/test/helpers/until.ts'
+import { removeFolder, temporaryFolder } from '../../packages/runtime/test/helpers/temp-folder.ts'
+import { until } from '../../packages/runtime/test/helpers/until.ts'
 
 /** A running peer of the Go release. Its IPFS node is not there. */
 export interface GoPeer {

@@ -1,11 +1,11 @@
-import { startAll, stopAll } from '@ipfs-cluster/utils'
+import { startAll, stopAll } from '@ipfs-cluster/runtime'
 import { afterAll, afterEach, beforeAll, expect, it } from '@jest/globals'
 import { needs } from '../../scripts/jest/needs.ts'
 import { monitor } from '../../packages/core/src/monitor/index.ts'
 import { startGoPeer } from './go-peer.ts'
 import type { GoPeer } from './go-peer.ts'
-import { memoryLogger } from '../../packages/utils/test/helpers/memory-logger.ts'
-import { until } from '../../packages/utils/test/helpers/until.ts'
+import { memoryLogger } from '../../packages/runtime/test/helpers/memory-logger.ts'
+import { until } from '../../packages/runtime/test/helpers/until.ts'
 import { SECRET, TestNetworks } from '../../packages/core/test/network/networks.ts'
 
 const networks = new TestNetworks()

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { constants } from 'node:fs'
 import { lstat, open, readdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { removeFolder, temporaryFolder } from '../../utils/test/helpers/temp-folder.ts'
+import { removeFolder, temporaryFolder } from '../../runtime/test/helpers/temp-folder.ts'
 import { openOutputFile } from '../src/output-file.ts'
 
 async function writeNew(path: string, mode?: number): Promise<void> {

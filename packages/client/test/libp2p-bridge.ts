@@ -1,5 +1,5 @@
 import { connect } from 'node:net'
-import { guardYamux } from '@ipfs-cluster/utils/streams'
+import { guardYamux } from '@ipfs-cluster/p2p'
 import type { Stream } from '@libp2p/interface'
 import { noise } from '@libp2p/noise'
 import { tcp } from '@libp2p/tcp'

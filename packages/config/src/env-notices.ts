@@ -1,5 +1,5 @@
 import { editDistance } from '@ipfs-cluster/api/edit-distance'
-import { plainLine } from '@ipfs-cluster/utils'
+import { plainLine } from '@ipfs-cluster/runtime'
 import { variablesOf } from './env.ts'
 import type { Environment } from './env.ts'
 import { COMPONENTS } from './layout.ts'

@@ -1,5 +1,5 @@
 import type { JsonValue } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
 import { ConfigError } from './errors.ts'
 import { eachOption, envName } from './schema/option.ts'
 import type { Option, Options, Section, Values } from './schema/option.ts'

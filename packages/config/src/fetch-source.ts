@@ -1,8 +1,8 @@
 import { unescape } from 'node:querystring'
 import { getGlobalDispatcher, interceptors, request } from 'undici'
 import { redactUrl, redactUrlIn } from '@ipfs-cluster/api'
-import { messageOf, plainLine, withTimeout } from '@ipfs-cluster/utils'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import { messageOf, plainLine, withTimeout } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { ConfigError, withFile } from './errors.ts'
 import { sourceOf } from './service-config.ts'
 

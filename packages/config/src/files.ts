@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { mkdir, open, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { ClusterError } from '@ipfs-cluster/api'
+import { syncFolder } from '@ipfs-cluster/runtime'
 
 /**
  * Replaces a file atomically: writes and syncs a temporary file, then renames it. After a crash, the file has either
@@ -34,16 +35,6 @@ export async function writeFileAtomic(
     throw accessError('open', path, err)
   }
   await syncFolder(dirname(path))
-}
-
-/** Syncs a folder, so that created and renamed files survive a power failure. */
-export async function syncFolder(path: string): Promise<void> {
-  const folder = await open(path, 'r')
-  try {
-    await folder.sync()
-  } finally {
-    await folder.close()
-  }
 }
 
 /**

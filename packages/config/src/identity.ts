@@ -4,7 +4,7 @@ import { generateKeyPair, privateKeyFromProtobuf, privateKeyToProtobuf } from '@
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { parsePeerId, stringify } from '@ipfs-cluster/api'
 import type { JsonObject, JsonValue, PeerId } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
 import type { PrivateKey } from '@libp2p/interface'
 import type { Environment } from './env.ts'
 import { ConfigError } from './errors.ts'

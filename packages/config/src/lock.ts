@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ClassicLevel } from 'classic-level'
 import { ClusterError } from '@ipfs-cluster/api'
-import { isDiskFullMessage, messageOf, processName } from '@ipfs-cluster/utils'
+import { isDiskFullMessage, messageOf, processName } from '@ipfs-cluster/runtime'
 import { fileFailure, isDenied, makeFolder } from './files.ts'
 import type { PeerFolder } from './folder.ts'
 

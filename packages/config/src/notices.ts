@@ -1,6 +1,6 @@
 import { parseJSON } from '@ipfs-cluster/api'
 import type { JsonValue } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
 import { isObject } from './schema/go-type.ts'
 import { keysOf } from './schema/json-keys.ts'
 import type { JsonKey } from './schema/json-keys.ts'

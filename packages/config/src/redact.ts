@@ -1,6 +1,6 @@
 import { parseJSON, redactUrl } from '@ipfs-cluster/api'
 import type { JsonValue } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
 import { isList, isObject } from './schema/go-type.ts'
 
 /** V8's message that quotes the document, with up to {@link CONTEXT} characters on each side of the error. */

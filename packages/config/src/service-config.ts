@@ -1,6 +1,6 @@
 import { stringify } from '@ipfs-cluster/api'
 import type { JsonObject, JsonValue } from '@ipfs-cluster/api'
-import { plainLine } from '@ipfs-cluster/utils'
+import { plainLine } from '@ipfs-cluster/runtime'
 import { overrideFromEnv } from './env.ts'
 import type { Environment } from './env.ts'
 import { ConfigError } from './errors.ts'

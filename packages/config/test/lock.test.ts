@@ -5,8 +5,8 @@ import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { lockFolder, peerFolder } from '@ipfs-cluster/config'
 import { needs } from '../../../scripts/jest/needs.ts'
 import { lockingProcess } from '../src/lock.ts'
-import { startChild } from '../../utils/test/helpers/child.ts'
-import { removeFolder, temporaryFolder } from '../../utils/test/helpers/temp-folder.ts'
+import { startChild } from '../../runtime/test/helpers/child.ts'
+import { removeFolder, temporaryFolder } from '../../runtime/test/helpers/temp-folder.ts'
 
 let path: string
 

@@ -1,6 +1,6 @@
 import { isLoopback, parseMultiaddr } from '@ipfs-cluster/api'
 import type { ServiceConfig } from '@ipfs-cluster/config'
-import type { Logger } from '@ipfs-cluster/utils'
+import type { Logger } from '@ipfs-cluster/runtime'
 
 /**
  * Logs how to open the REST API if the peer runs in a container: published ports do not lead to its default address,

@@ -1,7 +1,7 @@
 import process from 'node:process'
 import { getHeapStatistics } from 'node:v8'
-import { collectGarbage, RepeatingTask } from '@ipfs-cluster/utils'
-import type { Startable } from '@ipfs-cluster/utils'
+import { collectGarbage, RepeatingTask } from '@ipfs-cluster/runtime'
+import type { Startable } from '@ipfs-cluster/runtime'
 
 /** Milliseconds between two checks. */
 const INTERVAL = 2000

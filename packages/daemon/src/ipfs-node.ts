@@ -11,8 +11,8 @@ import { fileURLToPath } from 'node:url'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { IpfsNodeConfig, LimitsConfig, PeerFolder } from '@ipfs-cluster/config'
 import type { BlockReply, BlockRequest } from '@ipfs-cluster/ipfs-node'
-import { abortable, backoff, isDiskFullMessage, messageOf } from '@ipfs-cluster/utils'
-import type { AbortOptions, ComponentLogger, Logger, Startable } from '@ipfs-cluster/utils'
+import { abortable, backoff, isDiskFullMessage, messageOf } from '@ipfs-cluster/runtime'
+import type { AbortOptions, ComponentLogger, Logger, Startable } from '@ipfs-cluster/runtime'
 import { describeHolder, portHolder } from './port-holder.ts'
 
 export interface IpfsNodeProcessInit {

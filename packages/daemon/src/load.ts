@@ -1,4 +1,4 @@
-import { heapGrowth } from '@ipfs-cluster/utils'
+import { heapGrowth } from '@ipfs-cluster/runtime'
 import type { DaemonInit } from './run.ts'
 
 /**

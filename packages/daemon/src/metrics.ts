@@ -1,7 +1,7 @@
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { ServiceConfig } from '@ipfs-cluster/config'
-import { messageOf } from '@ipfs-cluster/utils'
-import type { Metrics, Startable } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
+import type { Metrics, Startable } from '@ipfs-cluster/runtime'
 import { adviceFor } from './failure.ts'
 
 /** The metrics of a peer. */

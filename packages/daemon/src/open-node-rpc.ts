@@ -1,6 +1,6 @@
 import { isLocalAddress } from '@ipfs-cluster/api'
 import type { ServiceConfig } from '@ipfs-cluster/config'
-import type { Logger } from '@ipfs-cluster/utils'
+import type { Logger } from '@ipfs-cluster/runtime'
 
 /** Logs a warning if other machines can reach the RPC API of the embedded node, which has no authentication. */
 export function warnOfOpenNodeRpc({ ipfsNode }: Pick<ServiceConfig, 'ipfsNode'>, log: Logger): void {

@@ -5,8 +5,8 @@ import type { PeerId } from '@ipfs-cluster/api'
 import { applyEnvironment, loadRevokedPeers, parseServiceConfig } from '@ipfs-cluster/config'
 import type { Environment, PeerConfig, ServiceConfig } from '@ipfs-cluster/config'
 import type { Trust } from '@ipfs-cluster/core/consensus'
-import { messageOf, RepeatingTask } from '@ipfs-cluster/utils'
-import type { Logger, Startable } from '@ipfs-cluster/utils'
+import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
+import type { Logger, Startable } from '@ipfs-cluster/runtime'
 import { during } from './failure.ts'
 
 /** Milliseconds between checks, for changes that cause no event: on network file systems, and behind symbolic links. */

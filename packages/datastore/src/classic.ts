@@ -1,6 +1,6 @@
 import { mkdir, statfs } from 'node:fs/promises'
 import { ClusterError } from '@ipfs-cluster/api'
-import type { AbortOptions, Histogram } from '@ipfs-cluster/utils'
+import type { AbortOptions, Histogram } from '@ipfs-cluster/runtime'
 import { ClassicLevel } from 'classic-level'
 import { findDamage } from './damage.ts'
 import {

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { checkFolder } from '@ipfs-cluster/leveldb-verify'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 
 /** Options of {@link findDamage}. */
 export interface FindDamageOptions extends AbortOptions {

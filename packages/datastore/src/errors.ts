@@ -1,5 +1,5 @@
 import { ClusterError } from '@ipfs-cluster/api'
-import { isDiskFullMessage } from '@ipfs-cluster/utils'
+import { isDiskFullMessage } from '@ipfs-cluster/runtime'
 
 /** Converts an error of a store to one that users can act on. Aborts are returned unchanged. */
 export function toDatastoreError(error: unknown, location: string): Error {

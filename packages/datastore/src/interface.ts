@@ -1,4 +1,4 @@
-import type { AbortOptions, Metrics, Startable } from '@ipfs-cluster/utils'
+import type { AbortOptions, Metrics, Startable } from '@ipfs-cluster/runtime'
 
 /** A key and its value. */
 export interface Entry {

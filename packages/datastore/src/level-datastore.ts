@@ -1,5 +1,5 @@
 import { ClusterError } from '@ipfs-cluster/api'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { isClosedBatch, toDatastoreError } from './errors.ts'
 import type { Datastore, DatastoreSnapshot, KeyRange, Write, WriteOptions } from './interface.ts'
 import type { DamageListener, Level, LevelBatch } from './level-reader.ts'

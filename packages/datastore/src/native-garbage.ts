@@ -1,4 +1,4 @@
-import { collectGarbage, countFullCollections } from '@ipfs-cluster/utils'
+import { collectGarbage, countFullCollections } from '@ipfs-cluster/runtime'
 import { MAX_NATIVE_GARBAGE } from './defaults.ts'
 
 /** Access of {@link NativeGarbage} to V8. */

@@ -2,7 +2,7 @@ import { readdir, readFile, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { findDamage, levelDatastore } from '../src/index.ts'
-import { removeFolder, temporaryFolder } from '../../utils/test/helpers/temp-folder.ts'
+import { removeFolder, temporaryFolder } from '../../runtime/test/helpers/temp-folder.ts'
 
 const MARK = 'HIGH-WATER-MARK'
 

@@ -4,13 +4,13 @@ import { copyFile, mkdir, readdir, stat, truncate, writeFile } from 'node:fs/pro
 import { join } from 'node:path'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore, KeyRange } from '@ipfs-cluster/datastore'
-import { countFullCollections } from '@ipfs-cluster/utils'
+import { countFullCollections } from '@ipfs-cluster/runtime'
 import { CHUNK_BYTES, CHUNK_ENTRIES, ENTRY_BYTES, FIRST_CHUNK_ENTRIES } from '../src/defaults.ts'
 import { NativeGarbage } from '../src/native-garbage.ts'
 import { describeDatastore } from '../test-suites/datastore.ts'
-import { startChild } from '../../utils/test/helpers/child.ts'
-import { removeFolder, temporaryFolder } from '../../utils/test/helpers/temp-folder.ts'
-import { until } from '../../utils/test/helpers/until.ts'
+import { startChild } from '../../runtime/test/helpers/child.ts'
+import { removeFolder, temporaryFolder } from '../../runtime/test/helpers/temp-folder.ts'
+import { until } from '../../runtime/test/helpers/until.ts'
 
 let folder = ''
 

@@ -1,6 +1,6 @@
 import type { Environment, ServiceConfig } from '@ipfs-cluster/config'
 import { FreePorts } from '@ipfs-cluster/daemon'
-import type { Logger } from '@ipfs-cluster/utils'
+import type { Logger } from '@ipfs-cluster/runtime'
 import type { FollowerFolder } from './folder.ts'
 import { writeSettings } from './settings.ts'
 

@@ -11,7 +11,7 @@ import {
   writeFileAtomic
 } from '@ipfs-cluster/config'
 import type { IpfsNodeConfig, PeerFolder, ServiceConfig } from '@ipfs-cluster/config'
-import { messageOf } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
 import { exists } from './files.ts'
 
 /** Content of a follower's service.json. */

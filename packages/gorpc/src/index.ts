@@ -23,7 +23,7 @@ import { PersistentNetwork } from './persistent/network.ts'
 import type { RpcServerComponents } from './server.ts'
 import { RpcServer } from './server.ts'
 
-export type { ByteStream } from '@ipfs-cluster/utils/streams'
+export type { ByteStream } from '@ipfs-cluster/p2p'
 export type { RpcClientComponents } from './client.ts'
 export type { RpcClientInit, RpcServerInit } from './defaults.ts'
 export { EXTENSION_PROTOCOL, RPC_PROTOCOL } from './defaults.ts'

@@ -1,6 +1,6 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import type { AbortOptions } from '@ipfs-cluster/utils'
-import type { ByteStream } from '@ipfs-cluster/utils/streams'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { ByteStream } from '@ipfs-cluster/p2p'
 import type { StreamingMethod, UnaryMethod } from './service.ts'
 
 /** Connections to other peers, as the RPC needs them. */

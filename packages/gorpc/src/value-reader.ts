@@ -1,5 +1,5 @@
 import { ClusterError } from '@ipfs-cluster/api'
-import type { ByteStream } from '@ipfs-cluster/utils/streams'
+import type { ByteStream } from '@ipfs-cluster/p2p'
 import * as msgpack from './msgpack/index.ts'
 
 /** An encoded value. */

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { ClusterError } from '@ipfs-cluster/api'
 import { serve } from '../src/index.ts'
-import { until } from '../../utils/test/helpers/until.ts'
-import { PEER } from '../../utils/test/helpers/peers.ts'
+import { until } from '../../runtime/test/helpers/until.ts'
+import { PEER } from '../../runtime/test/helpers/peers.ts'
 import { fromHex, Slow, TwoPeers } from './helpers.ts'
 
 const BIG = 'x'.repeat(8 * 1024)

@@ -1,10 +1,10 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
-import type { Tracer } from '@ipfs-cluster/utils'
-import { memoryLogger } from '../../utils/test/helpers/memory-logger.ts'
-import { MemoryNetwork } from '../../utils/test/helpers/memory-streams.ts'
-import type { MemoryStream } from '../../utils/test/helpers/memory-streams.ts'
-import { OTHER_PEER, PEER } from '../../utils/test/helpers/peers.ts'
+import type { Tracer } from '@ipfs-cluster/runtime'
+import { memoryLogger } from '../../runtime/test/helpers/memory-logger.ts'
+import { MemoryNetwork } from '../../p2p/test/helpers/memory-streams.ts'
+import type { MemoryStream } from '../../p2p/test/helpers/memory-streams.ts'
+import { OTHER_PEER, PEER } from '../../runtime/test/helpers/peers.ts'
 import {
   defineService,
   persistentNetwork,

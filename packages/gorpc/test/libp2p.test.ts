@@ -2,12 +2,12 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import type { Libp2p } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import * as msgpack from '../src/msgpack/index.ts'
-import { libp2pByteStream } from '@ipfs-cluster/utils/streams'
+import { libp2pByteStream } from '@ipfs-cluster/p2p'
 import type { RpcClient, RpcNetwork, RpcServer } from '../src/index.ts'
 import { defineService, rpcClient, rpcServer, serve, streaming, unary } from '../src/index.ts'
-import { memoryLogger } from '../../utils/test/helpers/memory-logger.ts'
-import { libp2pHost } from '../../utils/test/helpers/libp2p-hosts.ts'
-import { until } from '../../utils/test/helpers/until.ts'
+import { memoryLogger } from '../../runtime/test/helpers/memory-logger.ts'
+import { libp2pHost } from '../../p2p/test/helpers/libp2p-hosts.ts'
+import { until } from '../../runtime/test/helpers/until.ts'
 
 const Test = defineService('Test', {
   WhoAmI: unary(msgpack.empty, msgpack.text, 'open'),

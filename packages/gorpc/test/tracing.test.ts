@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
-import type { Span, SpanInit, Tracer } from '@ipfs-cluster/utils'
-import { PEER } from '../../utils/test/helpers/peers.ts'
+import type { Span, SpanInit, Tracer } from '@ipfs-cluster/runtime'
+import { PEER } from '../../runtime/test/helpers/peers.ts'
 import { serve } from '../src/index.ts'
 import { Slow, TwoPeers } from './helpers.ts'
 

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
-import { KeyedQueue } from '@ipfs-cluster/utils'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import { KeyedQueue } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { Blockstore } from 'interface-blockstore'
 import { Key } from 'interface-datastore'
 import type { Datastore } from 'interface-datastore'

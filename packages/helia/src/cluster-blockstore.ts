@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { BaseBlockstore } from 'blockstore-core/base'
 import type { Blockstore, Pair } from 'interface-blockstore'
 import type { Datastore } from 'interface-datastore'

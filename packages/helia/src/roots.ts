@@ -1,5 +1,5 @@
-import { KeyedQueue } from '@ipfs-cluster/utils'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import { KeyedQueue } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { Key } from 'interface-datastore'
 import type { Datastore } from 'interface-datastore'
 import { base32 } from 'multiformats/bases/base32'

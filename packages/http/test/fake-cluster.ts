@@ -68,7 +68,7 @@ import type {
   PinState,
   StoredPin
 } from '@ipfs-cluster/core/state'
-import { EventBus } from '@ipfs-cluster/utils'
+import { EventBus } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
 import { FakeErasure } from './fake-erasure.ts'
 import { FakeRepair } from './fake-repair.ts'

@@ -1,12 +1,12 @@
-import { nullLogger } from '@ipfs-cluster/utils'
-import type { ComponentLogger } from '@ipfs-cluster/utils'
+import { nullLogger } from '@ipfs-cluster/runtime'
+import type { ComponentLogger } from '@ipfs-cluster/runtime'
 import { restApi } from '../src/index.ts'
 import type { HttpApi, RestApiInit } from '../src/index.ts'
 import { FakeCluster } from './fake-cluster.ts'
 import { send, targetOf } from './raw-client.ts'
 import type { RawResponse, RawRequest, Target } from './raw-client.ts'
 
-export { until } from '../../utils/test/helpers/until.ts'
+export { until } from '../../runtime/test/helpers/until.ts'
 
 /** A REST API over a fake cluster. */
 export interface Served extends AsyncDisposable {

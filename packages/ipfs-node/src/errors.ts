@@ -38,7 +38,7 @@ export class StartError extends Error {
   override readonly name = 'StartError'
 }
 
-export { messageOf } from '@ipfs-cluster/utils'
+export { messageOf } from '@ipfs-cluster/runtime'
 
 /** The `code` of a system or library error, undefined for others. */
 export function codeOf(err: unknown): string | undefined {

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { mapAhead } from '@ipfs-cluster/utils'
+import { mapAhead } from '@ipfs-cluster/runtime'
 import { FileBuffer } from './file-buffer.ts'
 import { damageOf, isLogFile, listFolder } from './files.ts'
 import { readLog } from './log.ts'

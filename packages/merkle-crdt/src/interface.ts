@@ -1,6 +1,6 @@
 import type { PeerId } from '@ipfs-cluster/api'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import type { AbortOptions, ComponentLogger } from '@ipfs-cluster/utils'
+import type { AbortOptions, ComponentLogger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { LogTexts } from './log-texts.ts'
 import type { ReplicaInit } from './set/replica.ts'

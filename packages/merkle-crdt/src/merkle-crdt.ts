@@ -1,6 +1,6 @@
 import type { PeerId } from '@ipfs-cluster/api'
 import type { DatastoreReader } from '@ipfs-cluster/datastore'
-import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/utils'
+import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { blockIdOf } from './blocks/block-id.ts'
 import type { BlockId } from './blocks/block-id.ts'

@@ -3,7 +3,7 @@ import { memoryDatastore } from '@ipfs-cluster/datastore'
 import { MAX_CHANGES_PER_TURN } from '../src/defaults.ts'
 import type { Change, Element, SetIndex } from '../src/index.ts'
 import { encodeBroadcast } from '../src/sync/broadcast.ts'
-import { memoryLogger } from '../../utils/test/helpers/memory-logger.ts'
+import { memoryLogger } from '../../runtime/test/helpers/memory-logger.ts'
 import { dump, PEER_B, TestBlocks, testSet, TestTopic } from './replicas.ts'
 import type { TestSet } from './replicas.ts'
 

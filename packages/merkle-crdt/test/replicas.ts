@@ -1,6 +1,6 @@
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore, DatastoreReader } from '@ipfs-cluster/datastore'
-import { nullLogger } from '@ipfs-cluster/utils'
+import { nullLogger } from '@ipfs-cluster/runtime'
 import { readBlock } from '../src/blocks/delta-block.ts'
 import { cidOfBlockId, merkleCrdt } from '../src/index.ts'
 import type {

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { guardYamux } from '@ipfs-cluster/utils/streams'
+import { guardYamux } from '@ipfs-cluster/p2p'
 import { identify } from '@libp2p/identify'
 import type { Libp2p } from '@libp2p/interface'
 import { noise } from '@libp2p/noise'

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { constants, monitorEventLoopDelay, PerformanceObserver } from 'node:perf_hooks'
-import type { GarbageCollection, Startable } from '@ipfs-cluster/utils'
+import type { GarbageCollection, Startable } from '@ipfs-cluster/runtime'
 import type { CalculateMetric, Metrics } from '@libp2p/interface'
 import { EVENT_LOOP_RESOLUTION, EVENT_LOOP_WINDOW } from './defaults.ts'
 

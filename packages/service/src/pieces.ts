@@ -1,5 +1,5 @@
 import type { FileHandle } from 'node:fs/promises'
-import { inBatches, mapAhead } from '@ipfs-cluster/utils'
+import { inBatches, mapAhead } from '@ipfs-cluster/runtime'
 
 /** Part of a document: text, or its bytes, whose memory is freed as soon as they are written. */
 export type Piece = string | { readonly bytes: Buffer; release(): void }

@@ -5,7 +5,7 @@ import { expect, it } from '@jest/globals'
 import { needs } from '../../../scripts/jest/needs.ts'
 import { SlowSink } from '../../cli-kit/test-suites/slow-sink.ts'
 import { openOutput } from '../src/output.ts'
-import { removeFolder, temporaryFolder } from '../../utils/test/helpers/temp-folder.ts'
+import { removeFolder, temporaryFolder } from '../../runtime/test/helpers/temp-folder.ts'
 
 it('standard output waits for a slow reader before it requests the next piece', async () => {
   let made = 0

@@ -3,7 +3,12 @@ import type { AddParams } from '../content/add.ts'
 import { REDUNDANCIES, REDUNDANCY_CODES } from '../content/add.ts'
 import { chooseRedundancy } from '../pins/choose-redundancy.ts'
 import { ClusterError } from '../errors.ts'
-import { HAMT_SIZE_ESTIMATIONS, IMPORT_PROFILE_NAMES, IMPORT_PROFILES, storesMetadata } from '../content/import-options.ts'
+import {
+  HAMT_SIZE_ESTIMATIONS,
+  IMPORT_PROFILE_NAMES,
+  IMPORT_PROFILES,
+  storesMetadata
+} from '../content/import-options.ts'
 import type { ImportOptions } from '../content/import-options.ts'
 import { pinOptionsFromQuery } from './pin-options.ts'
 import { getBoolean, getInteger, getText } from './query.ts'

@@ -9,7 +9,9 @@ interface Identity {
   extra: { peer_id_hex: string }
 }
 
-const identities = JSON.parse(readFileSync(new URL('../fixtures/identities.json', import.meta.url), 'utf8')) as Identity[]
+const identities = JSON.parse(
+  readFileSync(new URL('../fixtures/identities.json', import.meta.url), 'utf8')
+) as Identity[]
 const known = identities.map(({ json_value, extra }) => [json_value.id, extra.peer_id_hex] as const)
 const RSA = [
   'QmUZ13osndQ5uL4tPWHXe3iBgBgq9gfewcBMSCAuMBsDJ6',

@@ -1,5 +1,16 @@
 import { hostname } from 'node:os'
-import { addresses, addressList, bool, duration, int, optionalDuration, path, secret, text, uint } from '../schema/kinds.ts'
+import {
+  addresses,
+  addressList,
+  bool,
+  duration,
+  int,
+  optionalDuration,
+  path,
+  secret,
+  text,
+  uint
+} from '../schema/kinds.ts'
 import { group, option, section } from '../schema/option.ts'
 import type { ConfigOf } from '../schema/option.ts'
 import { randomSecret } from '../secret.ts'

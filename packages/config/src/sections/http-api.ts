@@ -1,4 +1,4 @@
-import { messageOf } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
 import { identityFromJson } from '../identity.ts'
 import { addresses, bool, duration, int, list, map, mapOfLists, path, text } from '../schema/kinds.ts'
 import { option, section } from '../schema/option.ts'

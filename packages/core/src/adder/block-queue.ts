@@ -1,4 +1,4 @@
-import { sizeOf } from '../ipfs/block.ts'
+import { sizeOf } from '@ipfs-cluster/dag'
 import type { Block } from '../ipfs/interface.ts'
 
 /** Estimated memory of a queued block besides its data, so that the limit holds for tiny blocks as well. */

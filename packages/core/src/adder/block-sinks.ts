@@ -1,8 +1,8 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
-import { WaitBudget } from '@ipfs-cluster/utils'
-import type { AbortOptions } from '@ipfs-cluster/utils'
-import { sizeOf } from '../ipfs/block.ts'
+import { WaitBudget } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import { sizeOf } from '@ipfs-cluster/dag'
 import type { Block } from '../ipfs/interface.ts'
 import type { BlockSink } from './interface.ts'
 

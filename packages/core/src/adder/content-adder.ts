@@ -1,14 +1,14 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { AddedOutput, AddParams } from '@ipfs-cluster/api'
-import { withSignal } from '@ipfs-cluster/utils'
-import { importProfile, UnixfsSession } from '@ipfs-cluster/unixfs'
-import type { ImportProfile } from '@ipfs-cluster/unixfs'
+import { withSignal } from '@ipfs-cluster/runtime'
+import { importProfile, UnixfsSession } from '@ipfs-cluster/dag'
+import type { ImportProfile } from '@ipfs-cluster/dag'
 import { CarSession } from './car/car-session.ts'
 import { DeferredTarget } from './erasure/deferred-target.ts'
 import { ErasureTarget } from './erasure/erasure-target.ts'
 import { ReplicatedTarget } from './replicated-target.ts'
 import { ShardedTarget } from './sharding/sharded-target.ts'
-import { whyCopies } from '../erasure/index.ts'
+import { whyCopies } from '@ipfs-cluster/erasure'
 import type { AddEntry, Adder, AdderComponents, AddOptions, AddTarget, EntrySession } from './interface.ts'
 
 /** Adds files, folders and symlinks as UnixFS, and the blocks of CARs unchanged. */

@@ -1,12 +1,11 @@
-import { decodeBlock } from '@ipfs-cluster/unixfs'
+import { blockKey, decodeBlock } from '@ipfs-cluster/dag'
 import * as dagCbor from '@ipld/dag-cbor'
 import * as dagPb from '@ipld/dag-pb'
 import { cidToText, ClusterError } from '@ipfs-cluster/api'
-import { messageOf, timeSliced } from '@ipfs-cluster/utils'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import { messageOf, timeSliced } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
-import { blockKey } from '../ipfs/block.ts'
 import type { Block } from '../ipfs/interface.ts'
 
 /** Returns the verified bytes of a block. */

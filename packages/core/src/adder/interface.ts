@@ -1,8 +1,8 @@
 import type { AddedOutput, AddParams, PeerId, Pin, PinOptions } from '@ipfs-cluster/api'
-import type { AddEntry, UnixfsSessionInit } from '@ipfs-cluster/unixfs'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AddEntry, UnixfsSessionInit } from '@ipfs-cluster/dag'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import type { ErasureCode, RedundancyPlan } from '../erasure/index.ts'
+import type { ErasureCode, RedundancyPlan } from '@ipfs-cluster/erasure'
 import type { Block } from '../ipfs/interface.ts'
 
 export type { AddEntry }

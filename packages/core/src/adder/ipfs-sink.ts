@@ -1,10 +1,10 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
-import { abortable, messageOf } from '@ipfs-cluster/utils'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import { abortable, messageOf } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { BlockQueue } from './block-queue.ts'
 import { QUEUE_BYTES } from './defaults.ts'
-import { withPin } from '../ipfs/block.ts'
+import { withPin } from '@ipfs-cluster/dag'
 import type { Block, IpfsConnector } from '../ipfs/interface.ts'
 import type { BlockSink } from './interface.ts'
 

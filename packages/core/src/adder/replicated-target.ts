@@ -1,7 +1,7 @@
 import { cidToText } from '@ipfs-cluster/api'
 import { ROOTS_AT_ONCE } from './defaults.ts'
 import { pinOptionsOf } from './pin-options.ts'
-import { withPin } from '../ipfs/block.ts'
+import { withPin } from '@ipfs-cluster/dag'
 import type { AddedOutput, AddParams, PeerId } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import type { Block } from '../ipfs/interface.ts'

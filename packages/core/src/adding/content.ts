@@ -1,5 +1,5 @@
 import type { Pin } from '@ipfs-cluster/api'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { ContentSource } from '../ipfs/interface.ts'
 import type { ItemComponents, LostBlock, RebuildOptions, ShardFinder, ShardsComponents } from '../shards/index.ts'

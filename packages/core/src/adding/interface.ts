@@ -1,4 +1,4 @@
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { ContentSource } from '../ipfs/interface.ts'
 import type { LostBlock } from '../shards/index.ts'

@@ -1,5 +1,5 @@
 import type { Metric, PeerId, Pin } from '@ipfs-cluster/api'
-import type { AbortOptions, ComponentLogger } from '@ipfs-cluster/utils'
+import type { AbortOptions, ComponentLogger } from '@ipfs-cluster/runtime'
 import type { AllocationExplanation } from './explain.ts'
 
 export interface AllocationRequest {

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
-import type { AbortOptions, Startable } from '@ipfs-cluster/utils'
+import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
 import type { AllocationRequest, Allocator } from '../allocator/index.ts'
 
 /** Milliseconds after the start in which the metrics of other peers may not have arrived yet. */

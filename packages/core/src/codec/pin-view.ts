@@ -1,6 +1,6 @@
 import { cidFromBytes, Time } from '@ipfs-cluster/api'
 import type { PinType } from '@ipfs-cluster/api'
-import { ProtobufReader } from '@ipfs-cluster/utils/protobuf'
+import { ProtobufReader } from '@ipfs-cluster/p2p/protobuf'
 import type { CID } from 'multiformats/cid'
 import { OptionsField, PIN_TYPES, PinField } from './pin-fields.ts'
 

@@ -1,5 +1,5 @@
 import { cidBytesToText, compareText, peerIdFromBytes, quote } from '@ipfs-cluster/api'
-import { multiaddrFromBytes } from '@ipfs-cluster/utils/multiaddr'
+import { multiaddrFromBytes } from '@ipfs-cluster/p2p/multiaddr'
 import type { CID } from 'multiformats/cid'
 import type { LineBuffer } from './line-buffer.ts'
 import { cachedFragment, jsonFragment } from './line-buffer.ts'

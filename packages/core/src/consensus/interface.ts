@@ -1,7 +1,8 @@
 import type { PeerId, Pin, Time } from '@ipfs-cluster/api'
 import type { Write } from '@ipfs-cluster/datastore'
 import type { ChangeOptions, SyncProgress } from '@ipfs-cluster/merkle-crdt'
-import type { AbortOptions, Startable } from '@ipfs-cluster/utils'
+import type { Outage } from '@ipfs-cluster/raft'
+import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { PinChange } from '../state/index.ts'
 import type { PinState } from '../state/interface.ts'
@@ -109,14 +110,6 @@ export interface Trust {
   readonly trusted: readonly PeerId[]
   /** Peers that are not trusted, even if they are listed or members. */
   readonly revoked: readonly PeerId[]
-}
-
-/** A period without a leader. */
-export interface Outage {
-  /** Unix milliseconds at which the leader was lost, or this peer started. */
-  readonly since: number
-  /** Voting members that have not been heard from since. */
-  readonly missing: readonly PeerId[]
 }
 
 export interface PutOptions extends ChangeOptions {

@@ -1,5 +1,5 @@
 import type { PeerOverview, PinsOverview } from '@ipfs-cluster/api'
-import { plainLine } from '@ipfs-cluster/utils'
+import { plainLine } from '@ipfs-cluster/runtime'
 import { trustAdvice } from '../consensus/trust-advice.ts'
 import type { Check, ClusterState, Problem } from './interface.ts'
 import { counted, nameOf, namesOf } from './names.ts'

@@ -1,5 +1,5 @@
 import type { PeerId, Safety } from '@ipfs-cluster/api'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { Consensus } from '../consensus/interface.ts'
 import { countReplicas } from '../replicas/index.ts'
 import type { ClusterHoldings } from '../replicas/index.ts'

@@ -1,6 +1,6 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { IpfsRepoStat } from '@ipfs-cluster/api'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { DEFAULT_METRIC_TTL } from './defaults.ts'
 import { isInt64 } from './int64.ts'
 import type { Informer, Reading } from './interface.ts'

@@ -1,4 +1,4 @@
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 
 /** A measured value of a peer. */
 export interface Reading {

@@ -1,4 +1,4 @@
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { DEFAULT_NUMPIN_TTL } from './defaults.ts'
 import type { Informer } from './interface.ts'
 

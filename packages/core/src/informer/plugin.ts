@@ -1,5 +1,5 @@
-import { callPlugin, pluginError } from '@ipfs-cluster/utils'
-import type { AbortOptions, Logger, PluginInit } from '@ipfs-cluster/utils'
+import { callPlugin, pluginError } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Logger, PluginInit } from '@ipfs-cluster/runtime'
 import { checkReadings } from './check-readings.ts'
 import { LOG_EVERY, MIN_PLUGIN_TTL } from './defaults.ts'
 import type { DiskInformerComponents } from './disk.ts'

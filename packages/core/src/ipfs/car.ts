@@ -1,7 +1,7 @@
 import * as dagCbor from '@ipld/dag-cbor'
 import { varint } from 'multiformats'
 import type { CID } from 'multiformats/cid'
-import { partsOf, sizeOf } from './block.ts'
+import { partsOf, sizeOf } from '@ipfs-cluster/dag'
 import type { Block } from './interface.ts'
 
 /** Small blocks are sent together up to this many bytes. */

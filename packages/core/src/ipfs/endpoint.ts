@@ -1,7 +1,7 @@
 import { isIPv6 } from 'node:net'
 import { ClusterError, parseMultiaddr } from '@ipfs-cluster/api'
 import type { Multiaddr, MultiaddrPart } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
 
 /** Address of a node's RPC API. */
 export interface Endpoint {

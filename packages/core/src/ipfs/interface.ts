@@ -1,6 +1,6 @@
 import type { IpfsId, IpfsRepoGc, IpfsRepoStat, Multiaddr, PeerId, Pin } from '@ipfs-cluster/api'
-import type { AbortOptions, ComponentLogger, Metrics, Startable, Tracer } from '@ipfs-cluster/utils'
-import type { Block as DagBlock } from '@ipfs-cluster/unixfs'
+import type { AbortOptions, ComponentLogger, Metrics, Startable, Tracer } from '@ipfs-cluster/runtime'
+import type { Block } from '@ipfs-cluster/dag'
 import type { CID } from 'multiformats/cid'
 
 /** State of a CID in the pinset of an IPFS node. */
@@ -13,11 +13,7 @@ export interface IpfsPin {
   status: IpfsPinStatus
 }
 
-/** A block to store in an IPFS node. */
-export interface Block extends DagBlock {
-  /** If true, `putBlocks` pins this block recursively after it has stored all blocks. */
-  pin?: boolean
-}
+export type { Block }
 
 export interface GetContentOptions extends AbortOptions {
   /**

@@ -1,12 +1,11 @@
 import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import type { ErrorCode } from '@ipfs-cluster/api'
-import { assertDigestLimit } from '@ipfs-cluster/unixfs'
-import { messageOf, timeSliced, withDeadline } from '@ipfs-cluster/utils'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import { assertDigestLimit, verifyBlock } from '@ipfs-cluster/dag'
+import { messageOf, timeSliced, withDeadline } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { DEFAULT_CONTENT_TIMEOUT } from './defaults.ts'
 import type { ContentSource, GetContentOptions, IpfsConnector } from './interface.ts'
-import { verifyBlock } from './verify-block.ts'
 
 const IDENTITY = 0x00
 

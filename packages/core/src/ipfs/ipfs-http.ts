@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ClusterError, cidToText, parseIpfsPath, plainReason } from '@ipfs-cluster/api'
 import type { IpfsId, IpfsRepoGc, IpfsRepoStat, Multiaddr, PeerId, Pin } from '@ipfs-cluster/api'
-import { abortable, backoff, messageOf, nullLogger } from '@ipfs-cluster/utils'
-import type { AbortOptions, Logger } from '@ipfs-cluster/utils'
+import { abortable, backoff, messageOf, nullLogger } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { BlockWriter } from './block-writer.ts'
 import {

@@ -1,8 +1,8 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { IpfsRepoStat } from '@ipfs-cluster/api'
-import type { Metrics } from '@ipfs-cluster/utils'
+import type { Metrics } from '@ipfs-cluster/runtime'
 import type { Counter, CounterGroup, HistogramGroup, Metric } from '@libp2p/interface'
-import { sizeOf } from './block.ts'
+import { sizeOf } from '@ipfs-cluster/dag'
 import type { Block } from './interface.ts'
 import { isNodeAway } from './kubo-error.ts'
 

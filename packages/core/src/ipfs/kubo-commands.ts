@@ -5,8 +5,8 @@
  */
 import { ClusterError, cidToText, encodeQuery } from '@ipfs-cluster/api'
 import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/utils'
-import { multiaddrToBytes } from '@ipfs-cluster/utils/multiaddr'
+import { messageOf } from '@ipfs-cluster/runtime'
+import { multiaddrToBytes } from '@ipfs-cluster/p2p/multiaddr'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
 import { create } from 'kubo-rpc-client'

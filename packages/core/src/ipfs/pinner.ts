@@ -1,6 +1,6 @@
 import { cidToText, ClusterError } from '@ipfs-cluster/api'
-import { plainLine } from '@ipfs-cluster/utils'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import { plainLine } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { ALIVE_CHECK_INTERVAL } from './defaults.ts'
 import type { IpfsPinOptions } from './interface.ts'

@@ -1,5 +1,5 @@
 import type { ConnectGraph, Id, PeerId } from '@ipfs-cluster/api'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { Member } from './member.ts'
 
 export interface ConnectGraphComponents {

@@ -1,5 +1,17 @@
-import type { Bandwidth, ConnectGraph, GlobalRepoGc, HealthCheck, Id, IpfsRepoStat, Overview, PeerId, RetainedPinInfo, Safety, Time } from '@ipfs-cluster/api'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type {
+  Bandwidth,
+  ConnectGraph,
+  GlobalRepoGc,
+  HealthCheck,
+  Id,
+  IpfsRepoStat,
+  Overview,
+  PeerId,
+  RetainedPinInfo,
+  Safety,
+  Time
+} from '@ipfs-cluster/api'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { StatusCounts } from '../pintracker/interface.ts'
 import type { DiskUsage } from './disk-usage.ts'

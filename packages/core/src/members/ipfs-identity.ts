@@ -1,5 +1,5 @@
 import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { IpfsConnector } from '../ipfs/interface.ts'
 
 /** The last known identity of the IPFS node, also while the node is unavailable. */

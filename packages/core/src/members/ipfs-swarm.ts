@@ -1,9 +1,16 @@
 import { isPeerId, plainReason } from '@ipfs-cluster/api'
 import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
-import { backoff, messageOf, RepeatingTask, withTimeout } from '@ipfs-cluster/utils'
-import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/utils'
+import { backoff, messageOf, RepeatingTask, withTimeout } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { IpfsConnector } from '../ipfs/interface.ts'
-import { MAX_SWARM_ADDRESSES, MEMBER_TIMEOUT, SWARM_BACKOFF, SWARM_FAILURES, MAX_PARALLEL_SWARM_DIALS, SWARM_RECHECK_INTERVAL } from './defaults.ts'
+import {
+  MAX_SWARM_ADDRESSES,
+  MEMBER_TIMEOUT,
+  SWARM_BACKOFF,
+  SWARM_FAILURES,
+  MAX_PARALLEL_SWARM_DIALS,
+  SWARM_RECHECK_INTERVAL
+} from './defaults.ts'
 import type { Member } from './member.ts'
 import type { ClusterMetrics } from './metrics.ts'
 import { parsePing } from './metrics.ts'

@@ -12,8 +12,8 @@ import type {
   Time
 } from '@ipfs-cluster/api'
 import { isRefusal } from '@ipfs-cluster/gorpc'
-import { abortable, messageOf, withDeadline, withTimeout } from '@ipfs-cluster/utils'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import { abortable, messageOf, withDeadline, withTimeout } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Consensus } from '../consensus/interface.ts'
 import { PeerHealth } from '../health/index.ts'

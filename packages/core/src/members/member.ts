@@ -1,6 +1,6 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { Bandwidth, Id, IpfsRepoStat, Multiaddr, PeerId, PinInfo, RepoGc, StatusFilter } from '@ipfs-cluster/api'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Block } from '../ipfs/interface.ts'
 import type { ListPinsOptions, PeerPin } from '../pintracker/index.ts'

@@ -12,8 +12,8 @@ import type {
   Safety
 } from '@ipfs-cluster/api'
 import { isRefusal } from '@ipfs-cluster/gorpc'
-import { messageOf, withTimeout } from '@ipfs-cluster/utils'
-import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/utils'
+import { messageOf, withTimeout } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { pinKeyToCid } from '../codec/index.ts'
 import { checkFault } from '../consensus/check-fault.ts'

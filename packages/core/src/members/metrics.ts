@@ -1,7 +1,7 @@
 import { isPeerId } from '@ipfs-cluster/api'
 import type { Alert, Metric, Multiaddr, PeerId } from '@ipfs-cluster/api'
-import { plainLine } from '@ipfs-cluster/utils'
-import { multiaddrToBytes } from '@ipfs-cluster/utils/multiaddr'
+import { plainLine } from '@ipfs-cluster/runtime'
+import { multiaddrToBytes } from '@ipfs-cluster/p2p/multiaddr'
 import type { PeerMarks } from '../repair/index.ts'
 import { clip } from './member-claims.ts'
 

@@ -1,6 +1,6 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import { messageOf, RepeatingTask } from '@ipfs-cluster/utils'
-import type { EventBus, Logger, Startable } from '@ipfs-cluster/utils'
+import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
+import type { EventBus, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { Consensus } from '../consensus/interface.ts'
 import type { ClusterEvents } from '../events/index.ts'
 

@@ -1,5 +1,5 @@
 import type { Alert, Metric, PeerId } from '@ipfs-cluster/api'
-import type { AbortOptions, ComponentLogger, EventSource, Startable } from '@ipfs-cluster/utils'
+import type { AbortOptions, ComponentLogger, EventSource, Startable } from '@ipfs-cluster/runtime'
 import type { Informer } from '../informer/interface.ts'
 import type { Pubsub } from '../network/index.ts'
 

@@ -1,5 +1,5 @@
-import { messageOf, RepeatingTask } from '@ipfs-cluster/utils'
-import type { Logger } from '@ipfs-cluster/utils'
+import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
+import type { Logger } from '@ipfs-cluster/runtime'
 import type { Informer, Reading } from '../informer/interface.ts'
 
 /** Options of {@link metricPublisher}. */

@@ -1,7 +1,15 @@
 import { Time } from '@ipfs-cluster/api'
 import type { Alert, Metric, PeerId } from '@ipfs-cluster/api'
-import { EventBus, limitedLogger, messageOf, peerWarnings, RepeatingTask, startAll, stopAll } from '@ipfs-cluster/utils'
-import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/utils'
+import {
+  EventBus,
+  limitedLogger,
+  messageOf,
+  peerWarnings,
+  RepeatingTask,
+  startAll,
+  stopAll
+} from '@ipfs-cluster/runtime'
+import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { Reading } from '../informer/interface.ts'
 import type { PubsubMessage, Topic } from '../network/index.ts'
 import { ClockCheck } from './clock-check.ts'

@@ -1,6 +1,6 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import { backoff, messageOf, RepeatingTask, withTimeout } from '@ipfs-cluster/utils'
-import type { Logger, Startable } from '@ipfs-cluster/utils'
+import { backoff, messageOf, RepeatingTask, withTimeout } from '@ipfs-cluster/runtime'
+import type { Logger, Startable } from '@ipfs-cluster/runtime'
 import { UNREACHED_PRIORITY } from './addresses/address-book.ts'
 import type { AddressBook } from './addresses/address-book.ts'
 import { BOOTSTRAP_TIMEOUT, PARALLEL_DIALS, PRIORITY_INTERVAL, REBOOTSTRAP_BACKOFF } from './defaults.ts'

@@ -1,6 +1,6 @@
 import type { Multiaddr } from '@ipfs-cluster/api'
 import { VERSION } from '@ipfs-cluster/api'
-import type { Watermarks } from '@ipfs-cluster/utils/libp2p'
+import type { Watermarks } from '@ipfs-cluster/p2p/libp2p'
 
 /** Defaults of the Go release v1.1.6, in milliseconds. */
 export const DEFAULT_LISTEN: readonly Multiaddr[] = ['/ip4/0.0.0.0/tcp/9096']
@@ -16,9 +16,6 @@ export const DEFAULT_PUBSUB = {
 
 /** Agent version that other peers and their operators see. */
 export const DEFAULT_AGENT_VERSION = `github.com/ipfs-cluster/ipfs-cluster@${VERSION}`
-
-/** DHT of private networks, the only one that cluster peers have (docs/spec/wire.md#14-dht). */
-export const DHT_PROTOCOL = '/ipfs/lan/kad/1.0.0'
 
 /** Milliseconds for a DHT lookup of a peer's addresses. */
 export const LOOKUP_TIMEOUT = 10_000
@@ -65,9 +62,6 @@ export const INITIAL_SAVE_INTERVAL = 2000
 export const SAVE_INTERVAL = 60_000
 export const INITIAL_SAVES = 30
 
-/** Milliseconds between keep-alive pings on a connection. Two consecutive ones may be missed. */
-export const KEEP_ALIVE_INTERVAL = 15_000
-
 /** Milliseconds between checks of the number of connections, besides the one at each new connection. */
 export const TRIM_INTERVAL = 10_000
 
@@ -107,12 +101,6 @@ export const BAN = { wastedBytes: 16 * 1024, resets: { perSecond: 1 / 30, burst:
 
 /** Inbound DHT streams per peer. */
 export const MAX_DHT_STREAMS = 8
-
-/**
- * Bytes that a peer may send on one DHT stream, by its direction. The library accepts messages of 4 MiB, and stores
- * records of that size; cluster peers only look up addresses.
- */
-export const MAX_DHT_BYTES = { inbound: 16 * 1024, outbound: 256 * 1024 }
 
 /** Milliseconds that the input of all untrusted peers may take in one turn of the event loop. */
 export const UNTRUSTED_TIME_SLICE = 5

@@ -1,6 +1,6 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
 
 /** Details of a failed dial. */
 export interface FailedDial {

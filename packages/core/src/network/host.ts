@@ -1,11 +1,11 @@
 import { totalmem } from 'node:os'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/utils'
-import type { Logger } from '@ipfs-cluster/utils'
-import { lazyTls } from '@ipfs-cluster/utils/encryption'
-import { BoundedDatastore, ownAddresses, staleConnections } from '@ipfs-cluster/utils/libp2p'
-import { limitMultiaddrValues } from '@ipfs-cluster/utils/multiaddr'
+import { messageOf } from '@ipfs-cluster/runtime'
+import type { Logger } from '@ipfs-cluster/runtime'
+import { lazyTls } from '@ipfs-cluster/p2p/encryption'
+import { BoundedDatastore, ownAddresses, staleConnections } from '@ipfs-cluster/p2p/libp2p'
+import { limitMultiaddrValues } from '@ipfs-cluster/p2p/multiaddr'
 import { circuitRelayServer, circuitRelayTransport } from '@libp2p/circuit-relay-v2'
 import { identify, identifyPush } from '@libp2p/identify'
 import type { ConnectionProtector, Libp2p, Metrics, PeerStore, PrivateKey } from '@libp2p/interface'
@@ -23,17 +23,16 @@ import {
   DEFAULT_AGENT_VERSION,
   DEFAULT_DIAL_TIMEOUT,
   DEFAULT_WATERMARKS,
-  DHT_PROTOCOL,
   INBOUND_PER_SECOND_AND_HOST,
   MAX_DHT_STREAMS,
   MAX_PENDING_INBOUND,
   MAX_STREAMS
 } from './defaults.ts'
+import { coalescingYamux, DHT_PROTOCOL } from '@ipfs-cluster/p2p/muxer'
 import type { NetworkInit } from './interface.ts'
 import { DedupingPeerStore } from './addresses/deduping-peer-store.ts'
 import { libp2pLogger } from './libp2p-logger.ts'
 import { listening } from './listening.ts'
-import { coalescingYamux } from './muxer/coalescing-yamux.ts'
 import { withoutUnusableRelays } from './nat/addresses.ts'
 import { MAX_RESERVATIONS, MEMBER_RELAY_LIMITS } from './nat/defaults.ts'
 import type { NatComponents } from './nat/interface.ts'

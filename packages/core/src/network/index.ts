@@ -14,7 +14,7 @@
 import type { Network, NetworkComponents, NetworkInit, ProtocolHost, ProtocolHostInit } from './interface.ts'
 import { Libp2pNetwork } from './network.ts'
 
-export type { ByteStream } from '@ipfs-cluster/utils/streams'
+export type { ByteStream } from '@ipfs-cluster/p2p'
 export type * from './interface.ts'
 export { resolveHost } from './addresses/address-discovery.ts'
 export { messageId } from './message-id.ts'

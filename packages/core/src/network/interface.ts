@@ -1,6 +1,6 @@
 import type { Bandwidth, Multiaddr, PeerId } from '@ipfs-cluster/api'
-import type { AbortOptions, ComponentLogger, EventSource, Logger, Metrics, Startable } from '@ipfs-cluster/utils'
-import type { ByteStream } from '@ipfs-cluster/utils/streams'
+import type { AbortOptions, ComponentLogger, EventSource, Logger, Metrics, Startable } from '@ipfs-cluster/runtime'
+import type { ByteStream } from '@ipfs-cluster/p2p'
 import type { ConnectionGater, Libp2p, PrivateKey } from '@libp2p/interface'
 import type { Pubsub } from './pubsub/interface.ts'
 

@@ -1,7 +1,7 @@
 import { createServer } from 'node:net'
 import type { ListenOptions } from 'node:net'
 import type { Multiaddr as AddressText } from '@ipfs-cluster/api'
-import { bindOptions, tcpAddress } from '@ipfs-cluster/utils/multiaddr'
+import { bindOptions, tcpAddress } from '@ipfs-cluster/p2p/multiaddr'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { listenFailure } from './addresses/listen-addresses.ts'

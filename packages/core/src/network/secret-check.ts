@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { privateStream } from '@ipfs-cluster/utils/encryption'
+import { privateStream } from '@ipfs-cluster/p2p/encryption'
 import type { AbortOptions, ConnectionProtector, MessageStream, MultiaddrConnection } from '@libp2p/interface'
 import { DEFAULT_DIAL_TIMEOUT, HANDSHAKE_TIMEOUT } from './defaults.ts'
 import { HalfOpenConnections } from './limits/half-open-connections.ts'

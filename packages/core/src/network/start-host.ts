@@ -1,6 +1,6 @@
 import type { Multiaddr } from '@ipfs-cluster/api'
-import { AddressListener } from '@ipfs-cluster/utils'
-import type { Logger } from '@ipfs-cluster/utils'
+import { AddressListener } from '@ipfs-cluster/runtime'
+import type { Logger } from '@ipfs-cluster/runtime'
 import type { Libp2p } from '@libp2p/interface'
 import type { Listening } from './listening.ts'
 

@@ -1,6 +1,6 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import { limitedLogger } from '@ipfs-cluster/utils'
-import type { Logger } from '@ipfs-cluster/utils'
+import { limitedLogger } from '@ipfs-cluster/runtime'
+import type { Logger } from '@ipfs-cluster/runtime'
 import { MAX_WARNINGS_PER_MINUTE, VERSION_CHECK_DELAY } from './defaults.ts'
 
 /** Prefix of the protocols that only IPFS Cluster has. */

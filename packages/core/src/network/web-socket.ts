@@ -1,6 +1,6 @@
 import { parseMultiaddr } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
-import { lazyTransport, withWebSocketErrors } from '@ipfs-cluster/utils/libp2p'
+import { lazyTransport, withWebSocketErrors } from '@ipfs-cluster/p2p/libp2p'
 import type { Transport } from '@libp2p/interface'
 import type { WebSocketsComponents } from '@libp2p/websockets'
 import { multiaddr } from '@multiformats/multiaddr'

@@ -12,8 +12,8 @@ import type {
   ReplacementInfo,
   StatusFilter
 } from '@ipfs-cluster/api'
-import { messageOf, peerWarnings, plainLine } from '@ipfs-cluster/utils'
-import type { AbortOptions, EventSource, Logger, Startable } from '@ipfs-cluster/utils'
+import { messageOf, peerWarnings, plainLine } from '@ipfs-cluster/runtime'
+import type { AbortOptions, EventSource, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { AddEntry, AddOptions } from '../adder/interface.ts'
 import { storageTrust } from '../allocator/index.ts'

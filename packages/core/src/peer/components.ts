@@ -1,7 +1,7 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import type { ComponentLogger, EventBus } from '@ipfs-cluster/utils'
+import type { ComponentLogger, EventBus } from '@ipfs-cluster/runtime'
 import type { Adder, AdderComponents } from '../adder/interface.ts'
 import type { Allocator } from '../allocator/index.ts'
 import type { Consensus } from '../consensus/interface.ts'

@@ -1,5 +1,17 @@
-import type { AddedOutput, AddParams, GlobalPinInfo, PeerId, Pin, PinChanges, PinInfo, PinOptions, Redundancy, ReplacementInfo, StatusFilter } from '@ipfs-cluster/api'
-import type { AbortOptions, EventSource } from '@ipfs-cluster/utils'
+import type {
+  AddedOutput,
+  AddParams,
+  GlobalPinInfo,
+  PeerId,
+  Pin,
+  PinChanges,
+  PinInfo,
+  PinOptions,
+  Redundancy,
+  ReplacementInfo,
+  StatusFilter
+} from '@ipfs-cluster/api'
+import type { AbortOptions, EventSource } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { AddEntry, AddOptions } from '../adder/interface.ts'
 import type { ChangeOptions, Consensus } from '../consensus/interface.ts'
@@ -120,4 +132,3 @@ export interface Cluster {
    */
   waitingFor(): string | undefined
 }
-

@@ -1,6 +1,6 @@
 import { VERSION } from '@ipfs-cluster/api'
 import type { PeerId, Safety } from '@ipfs-cluster/api'
-import type { Metrics } from '@ipfs-cluster/utils'
+import type { Metrics } from '@ipfs-cluster/runtime'
 import type { CalculateMetric } from '@libp2p/interface'
 import type { PinTracker } from '../pintracker/index.ts'
 import type { ClusterPeer } from './cluster-peer.ts'

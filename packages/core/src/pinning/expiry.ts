@@ -1,5 +1,5 @@
 import type { Pin } from '@ipfs-cluster/api'
-import { TaskLimiter } from '@ipfs-cluster/utils'
+import { TaskLimiter } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { CidKey } from '../pintracker/cid-key.ts'
 import { cidOfKey, keyOfCid } from '../pintracker/cid-key.ts'

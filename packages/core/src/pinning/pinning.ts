@@ -9,8 +9,8 @@ import {
   withPinChanges
 } from '@ipfs-cluster/api'
 import type { PeerId, Pin, PinChanges, PinOptions } from '@ipfs-cluster/api'
-import { BurstLog } from '@ipfs-cluster/utils'
-import type { AbortOptions, Logger } from '@ipfs-cluster/utils'
+import { BurstLog } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { ItemPart, PinAddedOptions, PinPartOptions } from '../adder/interface.ts'
 import { withChosenPeers } from '../allocator/index.ts'

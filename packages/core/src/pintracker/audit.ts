@@ -1,5 +1,5 @@
 import { ClusterError, TrackerStatusBits } from '@ipfs-cluster/api'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { IpfsConnector } from '../ipfs/interface.ts'
 import type { PinState } from '../state/interface.ts'
 import { AUDIT_SIZE } from './defaults.ts'

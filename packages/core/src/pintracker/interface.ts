@@ -1,6 +1,6 @@
 import type { Pin, PinDetail, PinInfo, StatusFilter, Time, TrackerStatus } from '@ipfs-cluster/api'
 import type { Write } from '@ipfs-cluster/datastore'
-import type { AbortOptions, Startable } from '@ipfs-cluster/utils'
+import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { PinChange } from '../state/index.ts'
 import type { Holdings } from './holdings.ts'

@@ -1,6 +1,6 @@
 import { cidBytesToText, ClusterError } from '@ipfs-cluster/api'
-import { isTimeout, messageOf } from '@ipfs-cluster/utils'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import { isTimeout, messageOf } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { IpfsPinStatus } from '../ipfs/interface.ts'
 import { isPinnedAs } from '../ipfs/pin-status.ts'
 import type { CidKey } from './cid-key.ts'

@@ -1,5 +1,5 @@
-import { DeadPeerDetection, endIfDead } from '@ipfs-cluster/utils'
-import type { AbortOptions, DeadPeerDetectionInit } from '@ipfs-cluster/utils'
+import { DeadPeerDetection, endIfDead } from '@ipfs-cluster/runtime'
+import type { AbortOptions, DeadPeerDetectionInit } from '@ipfs-cluster/runtime'
 import type { IpfsConnector, IpfsPin } from '../ipfs/interface.ts'
 
 /** Calls that list pins of the IPFS node, and one that it answers at once. */

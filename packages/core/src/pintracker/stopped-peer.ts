@@ -1,7 +1,7 @@
 import { cidBytesToText, decodeBase32, peerIdToBytes } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { isPinKey } from '../codec/index.ts'
 import type { PinState, StoredPin } from '../state/interface.ts'
 import { cidOfKey } from './cid-key.ts'

@@ -1,7 +1,7 @@
 import { plainReason } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/utils'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { RepairComponents } from './interface.ts'
 import type { PeerStates } from './peer-states.ts'
 

@@ -1,7 +1,7 @@
 import { peerIdFromBytes } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import { nullLogger } from '@ipfs-cluster/utils'
+import { nullLogger } from '@ipfs-cluster/runtime'
 import { MAX_LOST, MAX_IMPORTED_PEERS, LOST_MARK_TTL } from './defaults.ts'
 import { PeerMarks } from './peer-marks.ts'
 

@@ -1,5 +1,5 @@
 import type { BlockingPinInfo, Id, IpfsRepoStat, PeerId, Pin, PinInfo } from '@ipfs-cluster/api'
-import type { AbortOptions, ComponentLogger } from '@ipfs-cluster/utils'
+import type { AbortOptions, ComponentLogger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Allocator, StorageTrust } from '../allocator/index.ts'
 import type { Consensus } from '../consensus/interface.ts'

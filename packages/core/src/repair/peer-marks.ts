@@ -2,8 +2,8 @@ import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import { OWN_PREFIX } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import { EventBus, limitedLogger, messageOf } from '@ipfs-cluster/utils'
-import type { AbortOptions, ComponentLogger, EventSource, Logger, Startable } from '@ipfs-cluster/utils'
+import { EventBus, limitedLogger, messageOf } from '@ipfs-cluster/runtime'
+import type { AbortOptions, ComponentLogger, EventSource, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { PubsubMessage, Topic } from '../network/index.ts'
 import {
   CLEARED_MARK_TTL,

@@ -1,6 +1,6 @@
 import { Time } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { Consensus } from '../consensus/interface.ts'
 
 /**

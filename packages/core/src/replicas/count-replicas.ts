@@ -1,5 +1,5 @@
 import type { CopyState, PeerId, PinsOverview } from '@ipfs-cluster/api'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { decodePin } from '../codec/index.ts'
 import { isPinnedEverywhere, isReplicated, setOfPin, shortIdOfPeer } from '../state/index.ts'
 import type { AllocationCounts, PinState, Placement } from '../state/index.ts'

@@ -1,6 +1,6 @@
 import { ClusterError } from '@ipfs-cluster/api'
-import { isTimeout } from '@ipfs-cluster/utils'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import { isTimeout } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { pinKeyToCid } from '../codec/index.ts'
 import { isOutOfSpace } from '../ipfs/index.ts'
 import { MAX_LISTED_HOLDINGS } from '../pintracker/index.ts'

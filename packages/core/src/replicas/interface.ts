@@ -1,5 +1,5 @@
 import type { IpfsRepoStat, PeerId, PinInfo, StatusFilter } from '@ipfs-cluster/api'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Holdings, PeerPin } from '../pintracker/index.ts'
 import type { Holders } from './holders.ts'

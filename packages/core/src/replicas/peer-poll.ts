@@ -1,6 +1,6 @@
 import { isRefusal } from '@ipfs-cluster/gorpc'
-import { abortable, messageOf, withDeadline } from '@ipfs-cluster/utils'
-import type { Logger } from '@ipfs-cluster/utils'
+import { abortable, messageOf, withDeadline } from '@ipfs-cluster/runtime'
+import type { Logger } from '@ipfs-cluster/runtime'
 import type { PinState } from '../state/index.ts'
 import { FAST_LISTING, FULL_TIME, LISTING_PAUSE_FACTOR, POLL_TIMEOUT } from './defaults.ts'
 import { goRepoSize, listGoHoldings } from './go-holdings.ts'

@@ -1,5 +1,5 @@
 import type { MethodName, RpcClient, ServedService, StreamingHandler, UnaryHandler } from '@ipfs-cluster/gorpc'
-import type { Metrics } from '@ipfs-cluster/utils'
+import type { Metrics } from '@ipfs-cluster/runtime'
 import type { HistogramGroup } from '@libp2p/interface'
 
 /** Measures the calls of a client. @param metrics - absent: returns the client as it is */

@@ -1,7 +1,7 @@
 import type { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
 import { readCar } from '../adder/index.ts'
-import { blockKey } from '../ipfs/block.ts'
+import { blockKey } from '@ipfs-cluster/dag'
 import type { Block } from '../ipfs/interface.ts'
 import { RecentReads } from './recent-reads.ts'
 

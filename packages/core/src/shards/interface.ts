@@ -7,7 +7,7 @@ import type {
   ShardCheckInfo,
   ShardRepairInfo
 } from '@ipfs-cluster/api'
-import type { AbortOptions, ComponentLogger } from '@ipfs-cluster/utils'
+import type { AbortOptions, ComponentLogger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { IpfsConnector } from '../ipfs/interface.ts'
 import type { ClusterHoldings, Holders } from '../replicas/index.ts'

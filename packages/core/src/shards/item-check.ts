@@ -1,6 +1,6 @@
 import type { PeerId, ShardCheckInfo, ShardPlaceInfo } from '@ipfs-cluster/api'
-import { mapAhead, messageOf } from '@ipfs-cluster/utils'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import { mapAhead, messageOf } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CodedItem } from './coded-items.ts'
 import { placedShards } from './coded-items.ts'
 import type { ErasureComponents } from './interface.ts'

@@ -1,5 +1,5 @@
-import { abortable } from '@ipfs-cluster/utils'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import { abortable } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { ContentSource, GetContentOptions } from '../ipfs/interface.ts'
 import { getVerified, readContent } from '../ipfs/ipfs-content.ts'

@@ -1,6 +1,6 @@
 import type { CodedShardInfo, CodedStatusInfo, PeerId, ShardHolderInfo } from '@ipfs-cluster/api'
-import { mapAhead, messageOf } from '@ipfs-cluster/utils'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import { mapAhead, messageOf } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Holders } from '../replicas/index.ts'
 import type { CodedItem, PinnedShard, PlacedShard } from './coded-items.ts'

@@ -1,7 +1,7 @@
 import type { Pin } from '@ipfs-cluster/api'
-import type { AbortOptions } from '@ipfs-cluster/utils'
-import type { Manifest } from '../erasure/index.ts'
-import { decodeManifest } from '../erasure/index.ts'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { Manifest } from '@ipfs-cluster/erasure'
+import { decodeManifest } from '@ipfs-cluster/erasure'
 import { IpfsContent } from '../ipfs/index.ts'
 import type { IpfsConnector } from '../ipfs/interface.ts'
 

@@ -1,7 +1,7 @@
-import { abortable } from '@ipfs-cluster/utils'
-import type { AbortOptions } from '@ipfs-cluster/utils'
-import type { RepairPlan } from '../erasure/index.ts'
-import { compareUrgency } from '../erasure/index.ts'
+import { abortable } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { RepairPlan } from '@ipfs-cluster/erasure'
+import { compareUrgency } from '@ipfs-cluster/erasure'
 
 interface WaitingRepair extends PromiseWithResolvers<void> {
   readonly plan: RepairPlan

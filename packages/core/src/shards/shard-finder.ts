@@ -1,11 +1,11 @@
 import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import type { ErrorCode, PeerId, Pin } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/utils'
-import type { AbortOptions, Logger } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import type { ErasureCode, GetBlock, GroupIndex, ShardState } from '../erasure/index.ts'
-import { readIndex } from '../erasure/index.ts'
-import { verifyBlock } from '../ipfs/verify-block.ts'
+import type { ErasureCode, GetBlock, GroupIndex, ShardState } from '@ipfs-cluster/erasure'
+import { readIndex } from '@ipfs-cluster/erasure'
+import { verifyBlock } from '@ipfs-cluster/dag'
 import type { AskOptions, ShardsComponents } from './interface.ts'
 
 /** The peers of a shard. */

@@ -1,6 +1,6 @@
 import type { CodedItemInfo, PeerId } from '@ipfs-cluster/api'
-import type { ErasureCode } from '../erasure/index.ts'
-import { survivableLosses } from '../erasure/index.ts'
+import type { ErasureCode } from '@ipfs-cluster/erasure'
+import { survivableLosses } from '@ipfs-cluster/erasure'
 import type { Holders } from '../replicas/index.ts'
 import type { Placement } from '../state/index.ts'
 

@@ -1,10 +1,10 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/utils'
-import type { AbortOptions, Logger } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import type { BlockRange, ReadBlock, RepairPlan, ShardBlock, ShardList } from '../erasure/index.ts'
-import { planRepair, readLists, rebuildBlocks } from '../erasure/index.ts'
+import type { BlockRange, ReadBlock, RepairPlan, ShardBlock, ShardList } from '@ipfs-cluster/erasure'
+import { planRepair, readLists, rebuildBlocks } from '@ipfs-cluster/erasure'
 import type { FoundGroup, ShardFinder, ShardLocation } from './shard-finder.ts'
 
 const LOST: ShardLocation = { state: 'lost', holders: [], away: [] }

@@ -1,7 +1,7 @@
 import { peerIdToBytes } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import type { DatastoreReader, Write } from '@ipfs-cluster/datastore'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { PinPlacement } from '../codec/index.ts'
 import type { AllocationCounts, AllocationSet } from './interface.ts'
 import { isPinnedEverywhere } from './pinned-everywhere.ts'

@@ -1,5 +1,5 @@
 import type { PeerId, Pin } from '@ipfs-cluster/api'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { PinLine } from '../codec/index.ts'
 

@@ -1,5 +1,5 @@
 import { ClusterError } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
 
 /** A JSON object in a text with many of them. */
 export interface JsonDocument<T> {

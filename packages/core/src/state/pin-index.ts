@@ -1,7 +1,7 @@
 import { peerIdFromBytes, PinTypeBits } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import type { DatastoreReader, KeyRange, Write } from '@ipfs-cluster/datastore'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { decodePin, readPinPlacement } from '../codec/index.ts'
 import type { PinPlacement } from '../codec/index.ts'
 import { AllocationSets, setOf } from './allocation-sets.ts'

@@ -1,5 +1,5 @@
 import { PinTypeBits } from '@ipfs-cluster/api'
-import { ProtobufReader } from '@ipfs-cluster/utils/protobuf'
+import { ProtobufReader } from '@ipfs-cluster/p2p/protobuf'
 import { PIN_TYPES, PinField } from '../codec/pin-fields.ts'
 
 /**

@@ -1,6 +1,6 @@
 import type { PeerId } from '@ipfs-cluster/api'
 import { compareText } from '@ipfs-cluster/api'
-import type { WaitBudget } from '@ipfs-cluster/utils'
+import type { WaitBudget } from '@ipfs-cluster/runtime'
 import { pinKeyToCid, PinLine, splitPinLines } from '../codec/index.ts'
 import type { EncodedPin, ListedPin, PeerPin, PeerStatus, SettledStatus } from '../pintracker/index.ts'
 import { secondsOf } from '../pintracker/index.ts'

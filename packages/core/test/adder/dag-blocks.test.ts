@@ -2,7 +2,7 @@ import * as dagCbor from '@ipld/dag-cbor'
 import { describe, expect, it } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
 import { dagBlocks } from '../../src/adder/dag-blocks.ts'
-import { blockKey, cborBlock, rawBlock } from '../../src/ipfs/block.ts'
+import { blockKey, cborBlock, rawBlock } from '@ipfs-cluster/dag'
 import type { Block } from '../../src/ipfs/interface.ts'
 import { blockOf } from './car/cars.ts'
 

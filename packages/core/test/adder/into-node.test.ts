@@ -5,7 +5,7 @@ import type { IpfsConnector } from '@ipfs-cluster/core/ipfs'
 import { ipfsNode } from '@ipfs-cluster/ipfs-node'
 import type { IpfsNode } from '@ipfs-cluster/ipfs-node'
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
-import { removeFolder, temporaryFolder } from '../../../utils/test/helpers/temp-folder.ts'
+import { removeFolder, temporaryFolder } from '../../../runtime/test/helpers/temp-folder.ts'
 import { file, NO_SHARDS, noise, PEER, toAsync } from './support.ts'
 
 let repo: string

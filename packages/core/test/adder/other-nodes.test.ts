@@ -1,6 +1,6 @@
 import { ipfsNode } from '@ipfs-cluster/ipfs-node'
 import { afterAll, describe } from '@jest/globals'
-import { removeFolder, temporaryFolder } from '../../../utils/test/helpers/temp-folder.ts'
+import { removeFolder, temporaryFolder } from '../../../runtime/test/helpers/temp-folder.ts'
 import { noise } from './support.ts'
 import { testSameCids } from './other-nodes.shared.ts'
 

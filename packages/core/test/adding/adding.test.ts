@@ -5,7 +5,7 @@ import { openGroup, openSink, planAdd } from '../../src/adding/adding.ts'
 import type { AddingComponents } from '../../src/adding/adding.ts'
 import { NO_NETWORK } from '../../src/members/member.ts'
 import type { Block } from '../../src/ipfs/interface.ts'
-import { memoryLogger } from '../../../utils/test/helpers/memory-logger.ts'
+import { memoryLogger } from '../../../runtime/test/helpers/memory-logger.ts'
 import { testCid } from '../pintracker/fakes.ts'
 
 const PEERS = ['a', 'b', 'c', 'd', 'e']

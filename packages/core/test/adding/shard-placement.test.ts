@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from '@jest/globals'
 import { defaultAddParams } from '@ipfs-cluster/api'
 import type { AddParams, Metric, PeerId } from '@ipfs-cluster/api'
-import { nullLogger } from '@ipfs-cluster/utils'
+import { nullLogger } from '@ipfs-cluster/runtime'
 import { metricsAllocator } from '../../src/allocator/index.ts'
 import { openGroup, openSink, planAdd, relocate } from '../../src/adding/adding.ts'
 import type { AddingComponents } from '../../src/adding/adding.ts'
@@ -9,7 +9,7 @@ import { NO_NETWORK } from '../../src/members/member.ts'
 import { Pinning } from '../../src/pinning/pinning.ts'
 import type { PinningComponents } from '../../src/pinning/pinning.ts'
 import type { MarkKind, PeerMark } from '../../src/repair/index.ts'
-import { range } from '../erasure/shards.ts'
+import { range } from '../../../erasure/test/shards.ts'
 
 const CODE = { data: 4, parity: 2 }
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { pinWithOptions } from '@ipfs-cluster/api'
 import type { Metric, PeerId, Pin } from '@ipfs-cluster/api'
-import { nullLogger } from '@ipfs-cluster/utils'
+import { nullLogger } from '@ipfs-cluster/runtime'
 import { readFile } from 'node:fs/promises'
 import { metricsAllocator } from '../../src/allocator/index.ts'
 import { ItemParts } from '../../src/pinning/sharded/item-parts.ts'

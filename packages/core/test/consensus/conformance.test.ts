@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { nullLogger } from '@ipfs-cluster/utils'
+import { nullLogger } from '@ipfs-cluster/runtime'
 import { crdt } from '../../src/consensus/crdt/index.ts'
 import { raft } from '../../src/consensus/raft/index.ts'
 import { PEER } from '../pintracker/fakes.ts'

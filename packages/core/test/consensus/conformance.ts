@@ -2,10 +2,10 @@ import { Time } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import { startAll, stopAll } from '@ipfs-cluster/utils'
+import { startAll, stopAll } from '@ipfs-cluster/runtime'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import type { Consensus, ConsensusHooks } from '../../src/consensus/interface.ts'
-import { removeFolder, temporaryFolder } from '../../../utils/test/helpers/temp-folder.ts'
+import { removeFolder, temporaryFolder } from '../../../runtime/test/helpers/temp-folder.ts'
 import { collect, testCid, testPin } from '../pintracker/fakes.ts'
 
 /** Dependencies of the consensus under test. */

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { removeFolder, temporaryFolder } from '../../../utils/test/helpers/temp-folder.ts'
+import { removeFolder, temporaryFolder } from '../../../runtime/test/helpers/temp-folder.ts'
 
 /** An IPFS node in a folder of its own, which goes with it. */
 export interface TestNode {

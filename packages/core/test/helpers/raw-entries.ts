@@ -1,6 +1,6 @@
 import type { Datastore } from '@ipfs-cluster/datastore'
 import type { Element } from '@ipfs-cluster/merkle-crdt'
-import { nullLogger } from '@ipfs-cluster/utils'
+import { nullLogger } from '@ipfs-cluster/runtime'
 import { applyChanges } from '../../../merkle-crdt/src/set/changes.ts'
 import { Replica } from '../../../merkle-crdt/src/set/replica.ts'
 

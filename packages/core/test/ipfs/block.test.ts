@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
-import { collectYoungGarbage } from '@ipfs-cluster/utils'
-import { blockOfParts, rawBlock, withPin } from '../../src/ipfs/block.ts'
+import { collectYoungGarbage } from '@ipfs-cluster/runtime'
+import { blockOfParts, rawBlock, withPin } from '@ipfs-cluster/dag'
 
 const MIB = 1024 * 1024
 const { cid } = rawBlock(new Uint8Array(0))

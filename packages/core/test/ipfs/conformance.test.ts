@@ -1,6 +1,6 @@
 import { ipfsNode } from '@ipfs-cluster/ipfs-node'
 import { ipfsConnectorSuite } from '../../test-suites/ipfs-connector.ts'
-import { removeFolder, temporaryFolder } from '../../../utils/test/helpers/temp-folder.ts'
+import { removeFolder, temporaryFolder } from '../../../runtime/test/helpers/temp-folder.ts'
 import { FakeKubo } from './fake-kubo.ts'
 import { setupOf } from './conformance.shared.ts'
 

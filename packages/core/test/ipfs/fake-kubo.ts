@@ -1,4 +1,4 @@
-import { hasherOf, HASH_CODES } from '@ipfs-cluster/unixfs'
+import { hasherOf, HASH_CODES } from '@ipfs-cluster/dag'
 import { createServer } from 'node:http'
 import { once } from 'node:events'
 import { parseMultipart } from '@ipfs-cluster/multipart'

@@ -3,10 +3,10 @@ import { Time } from '@ipfs-cluster/api'
 import type { Metric, PeerId } from '@ipfs-cluster/api'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import { nullLogger } from '@ipfs-cluster/utils'
+import { nullLogger } from '@ipfs-cluster/runtime'
 import { formatPing } from '../../src/members/metrics.ts'
 import { KnownMembers } from '../../src/members/known-members.ts'
-import { until } from '../../../utils/test/helpers/until.ts'
+import { until } from '../../../runtime/test/helpers/until.ts'
 import { OTHER_PEER, PEER } from '../pintracker/fakes.ts'
 
 const DAY = 24 * 60 * 60 * 1000

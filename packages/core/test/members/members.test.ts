@@ -10,7 +10,7 @@ import type { PeerPin } from '../../src/pintracker/index.ts'
 import { pinInfo } from '../../src/pintracker/status.ts'
 import { collect, OTHER_PEER, PEER, testCid, testPin } from '../pintracker/fakes.ts'
 import { TestPeer } from '../peer/fakes.ts'
-import { until } from '../../../utils/test/helpers/until.ts'
+import { until } from '../../../runtime/test/helpers/until.ts'
 
 const THIRD_PEER = '12D3KooWG5GFPyrHAH2MziL7Ud8sD6vLJkg2qyV8nbT4BSQuZsi9'
 

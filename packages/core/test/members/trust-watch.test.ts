@@ -3,7 +3,7 @@ import type { Id, PeerId, PinInfo } from '@ipfs-cluster/api'
 import { ClusterError } from '@ipfs-cluster/api'
 import { TrustWatch } from '../../src/members/trust-watch.ts'
 import { OTHER_PEER, PEER } from '../pintracker/fakes.ts'
-import { memoryLogger } from '../../../utils/test/helpers/memory-logger.ts'
+import { memoryLogger } from '../../../runtime/test/helpers/memory-logger.ts'
 
 const THIRD_PEER = '12D3KooWG5GFPyrHAH2MziL7Ud8sD6vLJkg2qyV8nbT4BSQuZsi9'
 const REFUSED = new ClusterError('ERR_NOT_TRUSTED', 'client does not have permissions to call PinTracker.Status')

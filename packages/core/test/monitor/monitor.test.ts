@@ -1,13 +1,13 @@
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { peerIdFromBytes } from '@ipfs-cluster/api'
 import type { Metric } from '@ipfs-cluster/api'
-import { startAll, stopAll } from '@ipfs-cluster/utils'
+import { startAll, stopAll } from '@ipfs-cluster/runtime'
 import type { Informer } from '../../src/informer/index.ts'
 import { PUBLISH_DELAY, SPREAD_PER_MEMBER } from '../../src/monitor/defaults.ts'
 import type { Monitor, MonitorComponents, MonitorInit } from '../../src/monitor/index.ts'
 import { decodeMetric, encodeMetric, monitor } from '../../src/monitor/index.ts'
 import type { Pubsub, PubsubMessage } from '../../src/network/index.ts'
-import { memoryLogger } from '../../../utils/test/helpers/memory-logger.ts'
+import { memoryLogger } from '../../../runtime/test/helpers/memory-logger.ts'
 import { metricOf, PEERS } from './metrics.ts'
 
 const [SELF, OTHER] = PEERS

@@ -1,9 +1,9 @@
-import { startAll, stopAll } from '@ipfs-cluster/utils'
+import { startAll, stopAll } from '@ipfs-cluster/runtime'
 import { afterEach, expect, it } from '@jest/globals'
 import type { Monitor } from '../../src/monitor/index.ts'
 import { monitor } from '../../src/monitor/index.ts'
-import { memoryLogger } from '../../../utils/test/helpers/memory-logger.ts'
-import { until } from '../../../utils/test/helpers/until.ts'
+import { memoryLogger } from '../../../runtime/test/helpers/memory-logger.ts'
+import { until } from '../../../runtime/test/helpers/until.ts'
 import type { TestNetwork } from '../network/networks.ts'
 import { TestNetworks } from '../network/networks.ts'
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { ProtobufReader } from '@ipfs-cluster/utils/protobuf'
+import { ProtobufReader } from '@ipfs-cluster/p2p/protobuf'
 import { messageId } from '../../src/network/index.ts'
 import { readVectors, toHex } from '../codec/vectors.ts'
 

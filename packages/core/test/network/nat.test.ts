@@ -1,5 +1,5 @@
-import { ProtobufWriter } from '@ipfs-cluster/utils/protobuf'
-import { frame } from '@ipfs-cluster/utils/streams'
+import { ProtobufWriter } from '@ipfs-cluster/p2p/protobuf'
+import { frame } from '@ipfs-cluster/p2p'
 import { describe, expect, it } from '@jest/globals'
 import type { Connection, Stream } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
@@ -9,7 +9,7 @@ import { withoutUnusableRelays } from '../../src/network/nat/addresses.ts'
 import { AutoNatServer, requestDialBack } from '../../src/network/nat/autonat.ts'
 import type { Reachability } from '../../src/network/nat/autonat.ts'
 import { ExternalAddress } from '../../src/network/nat/external-address.ts'
-import { OTHER_PEER, PEER } from '../../../utils/test/helpers/peers.ts'
+import { OTHER_PEER, PEER } from '../../../runtime/test/helpers/peers.ts'
 
 const id = peerIdFromString(PEER)
 const OWN = ['/ip4/192.168.1.2/tcp/9096']

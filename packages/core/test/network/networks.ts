@@ -1,9 +1,9 @@
-import { startAll, stopAll } from '@ipfs-cluster/utils'
+import { startAll, stopAll } from '@ipfs-cluster/runtime'
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import type { PrivateKey } from '@libp2p/interface'
 import type { NetworkComponents, NetworkInit } from '../../src/network/index.ts'
 import { Libp2pNetwork } from '../../src/network/network.ts'
-import { memoryLogger } from '../../../utils/test/helpers/memory-logger.ts'
+import { memoryLogger } from '../../../runtime/test/helpers/memory-logger.ts'
 
 export const SECRET = new Uint8Array(32).fill(7)
 

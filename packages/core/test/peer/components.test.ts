@@ -1,4 +1,4 @@
-import { nullLogger } from '@ipfs-cluster/utils'
+import { nullLogger } from '@ipfs-cluster/runtime'
 import { expect, it } from '@jest/globals'
 import type { PeerComponents } from '../../src/peer/index.ts'
 import { cluster } from '../../src/peer/index.ts'

@@ -6,8 +6,8 @@ import type { IpfsNode } from '@ipfs-cluster/ipfs-node'
 import type { CID } from 'multiformats/cid'
 import type { AddEntry, Peer } from '../../src/peer/index.ts'
 import { createPeer } from '../../src/peer/index.ts'
-import { removeFolder, temporaryFolder } from '../../../utils/test/helpers/temp-folder.ts'
-import { until } from '../../../utils/test/helpers/until.ts'
+import { removeFolder, temporaryFolder } from '../../../runtime/test/helpers/temp-folder.ts'
+import { until } from '../../../runtime/test/helpers/until.ts'
 import { collect, PEER } from '../pintracker/fakes.ts'
 
 const ABSENT = parseCid('QmP63DkAFEnDYNjDYBpyNDfttu1fvUw99x1brscPzpqmmq')

@@ -1,19 +1,13 @@
 import { isDeepStrictEqual } from 'node:util'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { IpfsId, IpfsRepoGc, IpfsRepoStat, PeerId, Pin } from '@ipfs-cluster/api'
-import { EventBus, startAll, stopAll } from '@ipfs-cluster/utils'
-import type { AbortOptions, Startable } from '@ipfs-cluster/utils'
+import { EventBus, startAll, stopAll } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
-import { memoryLogger } from '../../../utils/test/helpers/memory-logger.ts'
+import { memoryLogger } from '../../../runtime/test/helpers/memory-logger.ts'
 import type { Adder, AdderComponents } from '../../src/adder/interface.ts'
 import { metricsAllocator } from '../../src/allocator/index.ts'
-import type {
-  ClusterEvents,
-  ClusterInit,
-  ClusterMetrics,
-  ClusterNetwork,
-  ClusterPeer
-} from '../../src/peer/index.ts'
+import type { ClusterEvents, ClusterInit, ClusterMetrics, ClusterNetwork, ClusterPeer } from '../../src/peer/index.ts'
 import { cluster, NO_NETWORK } from '../../src/peer/index.ts'
 import type { PeerComponents } from '../../src/peer/components.ts'
 import { IpfsIdentity } from '../../src/members/ipfs-identity.ts'

@@ -3,7 +3,7 @@ import { cidToText, defaultPinOptions, Time } from '@ipfs-cluster/api'
 import { MAX_PARALLEL_CHANGES } from '../../src/pinning/defaults.ts'
 import { OTHER_PEER, testCid, testPin } from '../pintracker/fakes.ts'
 import { TestPeer } from './fakes.ts'
-import { until } from '../../../utils/test/helpers/until.ts'
+import { until } from '../../../runtime/test/helpers/until.ts'
 
 let peer: TestPeer
 

@@ -5,10 +5,10 @@ import type { AddedOutput, AddParams } from '@ipfs-cluster/api'
 import { createIdentity, defaultServiceConfig } from '@ipfs-cluster/config'
 import type { AddEntry, Peer, PeerInit } from '../../src/peer/index.ts'
 import { createPeer, peerInitFromConfig } from '../../src/peer/index.ts'
-import { removeFolder, temporaryFolder } from '../../../utils/test/helpers/temp-folder.ts'
-import { until } from '../../../utils/test/helpers/until.ts'
+import { removeFolder, temporaryFolder } from '../../../runtime/test/helpers/temp-folder.ts'
+import { until } from '../../../runtime/test/helpers/until.ts'
 import { collect, testCid } from '../pintracker/fakes.ts'
-import { memoryLogger } from '../../../utils/test/helpers/memory-logger.ts'
+import { memoryLogger } from '../../../runtime/test/helpers/memory-logger.ts'
 import { FakeIpfsNode } from './fakes.ts'
 
 const identity = await createIdentity()

@@ -6,8 +6,8 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createPeer, loadPlugins, peerInitFromConfig } from '../../src/peer/index.ts'
 import type { Peer } from '../../src/peer/index.ts'
-import { removeFolder, temporaryFolder } from '../../../utils/test/helpers/temp-folder.ts'
-import { until } from '../../../utils/test/helpers/until.ts'
+import { removeFolder, temporaryFolder } from '../../../runtime/test/helpers/temp-folder.ts'
+import { until } from '../../../runtime/test/helpers/until.ts'
 import { testCid } from '../pintracker/fakes.ts'
 
 const docs = await readFile(new URL('../../../../docs/plugins.md', import.meta.url), 'utf8')

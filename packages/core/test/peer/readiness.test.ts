@@ -1,9 +1,9 @@
-import { EventBus } from '@ipfs-cluster/utils'
+import { EventBus } from '@ipfs-cluster/runtime'
 import { beforeEach, describe, expect, it } from '@jest/globals'
 import { Readiness } from '../../src/peer/readiness.ts'
-import type { Outage } from '../../src/consensus/interface.ts'
-import { memoryLogger } from '../../../utils/test/helpers/memory-logger.ts'
-import { until } from '../../../utils/test/helpers/until.ts'
+import type { Outage } from '../../../raft/src/outage.ts'
+import { memoryLogger } from '../../../runtime/test/helpers/memory-logger.ts'
+import { until } from '../../../runtime/test/helpers/until.ts'
 import { IPFS_ID, OTHER_PEER, PEER } from '../pintracker/fakes.ts'
 
 /** Stages of the start, completed by the test. */

@@ -1,13 +1,13 @@
 import type { Pin } from '@ipfs-cluster/api'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import { EventBus } from '@ipfs-cluster/utils'
+import { EventBus } from '@ipfs-cluster/runtime'
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { ProvisionalPins } from '../../src/pinning/provisional-pins.ts'
 import type { ClusterEvents } from '../../src/peer/index.ts'
 import type { Block, IpfsPinStatus } from '../../src/ipfs/interface.ts'
-import { memoryLogger } from '../../../utils/test/helpers/memory-logger.ts'
-import { until } from '../../../utils/test/helpers/until.ts'
+import { memoryLogger } from '../../../runtime/test/helpers/memory-logger.ts'
+import { until } from '../../../runtime/test/helpers/until.ts'
 import { FakeState, OTHER_PEER, PEER, testCid, testPin } from '../pintracker/fakes.ts'
 
 /** An IPFS node that records its pins. */

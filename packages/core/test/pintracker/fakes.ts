@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ClusterError, PinTypeBits, Time } from '@ipfs-cluster/api'
 import type { IpfsId, Pin, PinOptions } from '@ipfs-cluster/api'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { create } from 'multiformats/hashes/digest'
@@ -19,7 +19,7 @@ import type {
   StoredPin
 } from '../../src/state/interface.ts'
 
-export { OTHER_PEER, PEER } from '../../../utils/test/helpers/peers.ts'
+export { OTHER_PEER, PEER } from '../../../runtime/test/helpers/peers.ts'
 export const IPFS_ID = '12D3KooWG3ySxUXCtRdZEN8H7uEmHXydFJMhZJHnf1neJr5Fm5Rg'
 
 /** A raw CIDv1 with a digest derived from the number. Larger numbers have larger keys. */

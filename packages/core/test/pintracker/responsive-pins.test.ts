@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
-import { abortable } from '@ipfs-cluster/utils'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import { abortable } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { ResponsivePins } from '../../src/pintracker/responsive-pins.ts'
 import type { PinLister } from '../../src/pintracker/responsive-pins.ts'
 

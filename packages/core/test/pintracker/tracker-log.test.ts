@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { cidToText } from '@ipfs-cluster/api'
-import type { ComponentLogger } from '@ipfs-cluster/utils'
+import type { ComponentLogger } from '@ipfs-cluster/runtime'
 import { KuboError } from '../../src/ipfs/index.ts'
 import { StatelessTracker } from '../../src/pintracker/tracker.ts'
-import { until } from '../../../utils/test/helpers/until.ts'
+import { until } from '../../../runtime/test/helpers/until.ts'
 import { collect, FakeIpfs, FakeState, IPFS_ID, OTHER_PEER, PEER, testCid, testPin } from './fakes.ts'
 
 let lines: string[]

@@ -3,7 +3,7 @@ import { ClusterError, Time, TrackerStatusBits } from '@ipfs-cluster/api'
 import type { Pin, PinInfo, TrackerStatus } from '@ipfs-cluster/api'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import { abortable, EventBus, FifoSet, nullLogger } from '@ipfs-cluster/utils'
+import { abortable, EventBus, FifoSet, nullLogger } from '@ipfs-cluster/runtime'
 import { encodePin, pinKey } from '../../src/codec/index.ts'
 import { KuboError } from '../../src/ipfs/index.ts'
 import {
@@ -23,7 +23,7 @@ import type {
 import { infoOf } from '../../src/pintracker/listing/listed-pin.ts'
 import { FULL_QUEUE } from '../../src/pintracker/queue/operation.ts'
 import { StatelessTracker } from '../../src/pintracker/tracker.ts'
-import { until } from '../../../utils/test/helpers/until.ts'
+import { until } from '../../../runtime/test/helpers/until.ts'
 import { collect, FakeIpfs, FakeState, IPFS_ID, OTHER_PEER, PEER, testCid, testPin } from './fakes.ts'
 
 const DOWN = 'Post "http://127.0.0.1:5001/api/v0/pin/ls": dial tcp 127.0.0.1:5001: connect: connection refused'

@@ -2,7 +2,7 @@ import { afterEach, describe, expect, it } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
 import { pinKey } from '../../src/codec/index.ts'
 import { PEERS, Simulation } from './simulation.ts'
-import { until } from '../../../utils/test/helpers/until.ts'
+import { until } from '../../../runtime/test/helpers/until.ts'
 
 const [A, B, C, D, E] = PEERS
 

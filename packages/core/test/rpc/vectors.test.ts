@@ -5,7 +5,7 @@ import { responseHeaderMsgpack, serviceIdMsgpack } from '../../../gorpc/src/head
 import type { ResponseHeader } from '../../../gorpc/src/header.ts'
 import { msgpack } from '../../src/codec/index.ts'
 import { readVector } from '../helpers/vectors.ts'
-import { MemoryStream } from '../../../utils/test/helpers/memory-streams.ts'
+import { MemoryStream } from '../../../p2p/test/helpers/memory-streams.ts'
 import type { EdgeVector, FrameVector } from './helpers.ts'
 import { clientOn, fromHex, readAll, slowService, toHex, TwoPeers } from '../../../gorpc/test/helpers.ts'
 import { ALL_METHODS, methodOf, valuesOf } from './helpers.ts'

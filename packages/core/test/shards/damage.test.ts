@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { file, noise, runAdd } from '../adder/support.ts'
-import { choices, range } from '../erasure/shards.ts'
+import { choices, range } from '../../../erasure/test/shards.ts'
 import { wrongBlocks } from './reading.ts'
 import type { CodedClusterInit } from './support.ts'
 import { CodedCluster, HOLDERS, SPARE } from './support.ts'

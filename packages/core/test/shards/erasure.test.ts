@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import type { CodedOverview, PeerId, Pin, PinInfo, TrackerStatus } from '@ipfs-cluster/api'
-import { EventBus } from '@ipfs-cluster/utils'
+import { EventBus } from '@ipfs-cluster/runtime'
 import { Erasure, LocalShards, ShardFinder } from '../../src/shards/index.ts'
 import type { CodedCounts, ErasureEvents, ReallocateOptions } from '../../src/shards/index.ts'
-import { until } from '../../../utils/test/helpers/until.ts'
+import { until } from '../../../runtime/test/helpers/until.ts'
 import { testCid, testPin } from '../pintracker/fakes.ts'
 import { CodedCluster, ROOT, SPARE } from './support.ts'
 

@@ -4,7 +4,7 @@ import * as raw from 'multiformats/codecs/raw'
 import { decode as decodeDigest } from 'multiformats/hashes/digest'
 import type { Block } from '../../src/ipfs/interface.ts'
 import { LostBlocks, ShardFinder } from '../../src/shards/index.ts'
-import { choices } from '../erasure/shards.ts'
+import { choices } from '../../../erasure/test/shards.ts'
 import { testCid } from '../pintracker/fakes.ts'
 import { CodedCluster, HOLDERS } from './support.ts'
 

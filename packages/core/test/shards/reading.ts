@@ -1,4 +1,4 @@
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Block, IpfsConnector } from '../../src/ipfs/interface.ts'
 import type { ShardsComponents } from '../../src/shards/index.ts'

@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
-import { planRepair } from '@ipfs-cluster/core/erasure'
-import type { RepairPlan } from '@ipfs-cluster/core/erasure'
+import { planRepair } from '@ipfs-cluster/erasure'
+import type { RepairPlan } from '@ipfs-cluster/erasure'
 import { RepairQueue } from '../../src/shards/repair-queue.ts'
 
 function planOf(lost: number): RepairPlan {

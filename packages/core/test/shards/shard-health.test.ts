@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import type { HolderState } from '../../src/replicas/index.ts'
 import { assessItem, shardHealth, toleratedLosses } from '../../src/shards/shard-health.ts'
 import type { AssessedItem, KeyedShard } from '../../src/shards/shard-health.ts'
-import { choices } from '../erasure/shards.ts'
+import { choices } from '../../../erasure/test/shards.ts'
 import { DOWN, holdersOf, nodeUp, UNKNOWN } from '../replicas/support.ts'
 
 const CODE = { data: 4, parity: 2 }

@@ -3,7 +3,7 @@ import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { LocalShards, ShardFinder } from '../../src/shards/index.ts'
 import { ShardScrub } from '../../src/shards/shard-scrub.ts'
-import { memoryLogger } from '../../../utils/test/helpers/memory-logger.ts'
+import { memoryLogger } from '../../../runtime/test/helpers/memory-logger.ts'
 import { CodedCluster } from './support.ts'
 
 let cluster: CodedCluster

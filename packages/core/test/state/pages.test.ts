@@ -6,7 +6,7 @@ import { datastorePinState, linesOfPins, PageLoader, PinIndex } from '@ipfs-clus
 import type { ListOptions, PinLines, PinState } from '@ipfs-cluster/core/state'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore, Write } from '@ipfs-cluster/datastore'
-import { nullLogger } from '@ipfs-cluster/utils'
+import { nullLogger } from '@ipfs-cluster/runtime'
 import fc from 'fast-check'
 import { someCid } from '../../../merkle-crdt/test/support.ts'
 import { compactPages } from '../../src/state/pages/compaction.ts'

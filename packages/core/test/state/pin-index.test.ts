@@ -6,7 +6,7 @@ import { codedShardMetadata, creationTime, datastorePinState, ITEM_TYPES, PinInd
 import type { CreationListOptions, PinState } from '@ipfs-cluster/core/state'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import { nullLogger } from '@ipfs-cluster/utils'
+import { nullLogger } from '@ipfs-cluster/runtime'
 import fc from 'fast-check'
 import { someCid } from '../../../merkle-crdt/test/support.ts'
 import { countReplicas, Holders, listByCopies } from '../../src/replicas/index.ts'

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { Time } from '@ipfs-cluster/api'
 import type { GlobalPinInfo, PeerId, PinInfo, TrackerStatus } from '@ipfs-cluster/api'
-import { WaitBudget } from '@ipfs-cluster/utils'
+import { WaitBudget } from '@ipfs-cluster/runtime'
 import fc from 'fast-check'
 import type { CID } from 'multiformats/cid'
 import { decodeListedPin } from '../../src/status/global-pin-info.ts'

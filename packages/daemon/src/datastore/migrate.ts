@@ -1,10 +1,10 @@
 import { rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { syncFolder } from '@ipfs-cluster/config'
+import { syncFolder } from '@ipfs-cluster/runtime'
 import { DHT_PREFIX, levelDatastore } from '@ipfs-cluster/datastore'
 import type { Write } from '@ipfs-cluster/datastore'
 import type { Change } from '@ipfs-cluster/go-datastores'
-import type { AbortOptions, Logger } from '@ipfs-cluster/utils'
+import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { GoDatastore } from './find.ts'
 
 /** Milliseconds between two log lines about the progress. */

@@ -1,7 +1,7 @@
 import { ClusterError, encodeLogLine } from '@ipfs-cluster/api'
 import type { LogLine } from '@ipfs-cluster/api'
 import type { TextSink } from '@ipfs-cluster/cli-kit'
-import type { ComponentLogger, Logger, PeerLog, Tracer } from '@ipfs-cluster/utils'
+import type { ComponentLogger, Logger, PeerLog, Tracer } from '@ipfs-cluster/runtime'
 import { ALL, levelNamed, LEVELS } from './levels.ts'
 import type { Level, LogLevels } from './levels.ts'
 import { RecentLines } from './recent-lines.ts'

@@ -2,8 +2,8 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import { ROOT_CONTEXT, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api'
 import type { Context, Link, Span as ApiSpan, Tracer as ApiTracer } from '@opentelemetry/api'
 import { parseTraceParent } from '@opentelemetry/core'
-import { messageOf } from '@ipfs-cluster/utils'
-import type { Span, SpanAttributes, SpanInit, Tracer } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
+import type { Span, SpanAttributes, SpanInit, Tracer } from '@ipfs-cluster/runtime'
 
 const KINDS = { internal: SpanKind.INTERNAL, client: SpanKind.CLIENT, server: SpanKind.SERVER } as const
 

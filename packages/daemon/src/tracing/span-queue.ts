@@ -1,8 +1,8 @@
 import { ExportResultCode } from '@opentelemetry/core'
 import { BatchSpanProcessor } from '@opentelemetry/sdk-trace'
 import type { SpanExporter, SpanProcessor } from '@opentelemetry/sdk-trace'
-import { messageOf } from '@ipfs-cluster/utils'
-import type { Logger } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
+import type { Logger } from '@ipfs-cluster/runtime'
 
 /**
  * Creates a queue that sends spans to a collector in batches, and drops them if the collector is down or slow. Logs when

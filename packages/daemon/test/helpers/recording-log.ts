@@ -1,4 +1,4 @@
-import type { ComponentLogger, Logger } from '@ipfs-cluster/utils'
+import type { ComponentLogger, Logger } from '@ipfs-cluster/runtime'
 
 /** A log that records its messages, with a method to wait for one. */
 export class RecordingLog implements ComponentLogger {

@@ -1,6 +1,6 @@
 import { setImmediate as endOfTurn } from 'node:timers/promises'
 import { describe, expect, it } from '@jest/globals'
-import type { Tracer } from '@ipfs-cluster/utils'
+import type { Tracer } from '@ipfs-cluster/runtime'
 import { LineLog, openLog, readLogLevels } from '../../src/index.ts'
 
 const LINE = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z\t(\w+)\t(\w+)\t-\t(.*)$/

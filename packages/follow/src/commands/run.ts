@@ -1,10 +1,9 @@
 import { redactUrl } from '@ipfs-cluster/api'
 import { resolve } from 'node:path'
 import { bool, ExitError, string } from '@ipfs-cluster/cli-kit'
-import { ConfigError, loadIdentity, overrideIdentity } from '@ipfs-cluster/config'
+import { applyEnvironment, ConfigError, loadIdentity, overrideIdentity } from '@ipfs-cluster/config'
 import type { Identity } from '@ipfs-cluster/config'
 import { ipfsHttp } from '@ipfs-cluster/core/ipfs'
-import { applyEnvironment } from '@ipfs-cluster/config'
 import {
   describeProfile,
   during,
@@ -15,7 +14,7 @@ import {
   StopSignals
 } from '@ipfs-cluster/daemon'
 import type { LineLog } from '@ipfs-cluster/daemon'
-import { withTimeout } from '@ipfs-cluster/utils'
+import { withTimeout } from '@ipfs-cluster/runtime'
 import { clearSocket } from '../api-socket.ts'
 import { followerClient } from '../api.ts'
 import { FollowCommand } from '../command.ts'

@@ -2,8 +2,8 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
 import { ipfsHttp } from '@ipfs-cluster/core/ipfs'
-import { withTimeout } from '@ipfs-cluster/utils'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import { withTimeout } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 
 /** Milliseconds between two attempts. */
 const PAUSE = 1000

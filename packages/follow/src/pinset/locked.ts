@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import { TransportError } from '@ipfs-cluster/client'
 import { lockHolder } from '@ipfs-cluster/config'
-import { messageOf } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
 import { PROGRAM } from '../globals.ts'
 
 /** File that LevelDB locks while a database is open. */

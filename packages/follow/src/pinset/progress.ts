@@ -1,8 +1,8 @@
 import type { PinCountsInfo } from '@ipfs-cluster/api'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import type { IpfsConnector } from '@ipfs-cluster/core/ipfs'
-import { messageOf, RepeatingTask } from '@ipfs-cluster/utils'
-import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/utils'
+import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
 
 /** Number of pinned items, of all items that the follower has to pin. */
 export interface Progress {

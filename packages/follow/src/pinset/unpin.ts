@@ -1,6 +1,6 @@
 import type { Pin } from '@ipfs-cluster/api'
 import type { IpfsConnector } from '@ipfs-cluster/core/ipfs'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 
 /** Concurrent unpins. */
 const CONCURRENCY = 8

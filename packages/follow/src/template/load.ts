@@ -2,7 +2,7 @@ import { readFile, stat } from 'node:fs/promises'
 import { redactUrl } from '@ipfs-cluster/api'
 import { fetchConfiguration, requireOwnPaths, resetForeignPaths, withFile, writeFileAtomic } from '@ipfs-cluster/config'
 import type { ServiceConfig } from '@ipfs-cluster/config'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { FollowerFolder } from '../folder.ts'
 import { readTemplate } from './follower-config.ts'
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { Time } from '@ipfs-cluster/api'
-import { nullLogger } from '@ipfs-cluster/utils'
+import { nullLogger } from '@ipfs-cluster/runtime'
 import { formatProgress, progressOf, ProgressLog } from '../../src/pinset/progress.ts'
 
 describe('the progress of a follower', () => {

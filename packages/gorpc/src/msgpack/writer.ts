@@ -1,4 +1,4 @@
-import { BytesBuilder } from '@ipfs-cluster/utils'
+import { BytesBuilder } from '@ipfs-cluster/runtime'
 
 /**
  * Encodes msgpack in the old format that the Go release uses by default: no separate type for bytes, no 8-bit text

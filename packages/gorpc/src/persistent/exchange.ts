@@ -1,6 +1,6 @@
-import type { AbortOptions } from '@ipfs-cluster/utils'
-import { ChunkQueue } from '@ipfs-cluster/utils/streams'
-import type { ByteStream } from '@ipfs-cluster/utils/streams'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import { ChunkQueue } from '@ipfs-cluster/p2p'
+import type { ByteStream } from '@ipfs-cluster/p2p'
 
 /** What an {@link Exchange} needs of the stream that carries it. */
 export interface Carrier {

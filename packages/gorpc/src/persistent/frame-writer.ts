@@ -1,6 +1,6 @@
-import type { AbortOptions } from '@ipfs-cluster/utils'
-import { frame, frameHeader } from '@ipfs-cluster/utils/streams'
-import type { ByteStream } from '@ipfs-cluster/utils/streams'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import { frame, frameHeader } from '@ipfs-cluster/p2p'
+import type { ByteStream } from '@ipfs-cluster/p2p'
 
 /** Size above which a frame is not copied to be written together with its length. */
 const MAX_COPIED = 4096

@@ -1,6 +1,6 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import type { AbortOptions } from '@ipfs-cluster/utils'
-import type { ByteStream } from '@ipfs-cluster/utils/streams'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { ByteStream } from '@ipfs-cluster/p2p'
 import { RPC_PROTOCOL } from '../defaults.ts'
 import type { RpcNetwork } from '../interface.ts'
 import { PERSISTENT_PREFIX } from './defaults.ts'

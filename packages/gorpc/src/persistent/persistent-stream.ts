@@ -1,6 +1,6 @@
 import { ClusterError } from '@ipfs-cluster/api'
-import { toError } from '@ipfs-cluster/utils'
-import type { ByteStream } from '@ipfs-cluster/utils/streams'
+import { toError } from '@ipfs-cluster/runtime'
+import type { ByteStream } from '@ipfs-cluster/p2p'
 import type { Carrier } from './exchange.ts'
 import { END, Exchange } from './exchange.ts'
 import { FrameSplitter } from './frame-splitter.ts'

@@ -1,5 +1,5 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import type { ByteStream } from '@ipfs-cluster/utils/streams'
+import type { ByteStream } from '@ipfs-cluster/p2p'
 import { MAX_SERVED_PER_PEER, SERVED_IDLE_TIMEOUT } from './defaults.ts'
 import { PersistentStream } from './persistent-stream.ts'
 

@@ -1,4 +1,4 @@
-import type { ByteStream } from '@ipfs-cluster/utils/streams'
+import type { ByteStream } from '@ipfs-cluster/p2p'
 import { IDLE_TIMEOUT, MAX_POOLED } from './defaults.ts'
 import { PersistentStream } from './persistent-stream.ts'
 

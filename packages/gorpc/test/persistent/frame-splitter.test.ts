@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { frame } from '@ipfs-cluster/utils/streams'
+import { frame } from '@ipfs-cluster/p2p'
 import fc from 'fast-check'
 import { FrameSplitter } from '../../src/persistent/frame-splitter.ts'
 

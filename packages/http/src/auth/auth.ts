@@ -1,6 +1,6 @@
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
-import type { Logger } from '@ipfs-cluster/utils'
+import type { Logger } from '@ipfs-cluster/runtime'
 import type { HeaderList } from '../reply/reply.ts'
 import { REALM } from '../server/defaults.ts'
 import { LoginThrottle, TOO_MANY_LOGINS } from './login-throttle.ts'

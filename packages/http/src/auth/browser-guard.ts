@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http'
-import { checkBrowserHost } from '@ipfs-cluster/utils'
+import { checkBrowserHost } from '@ipfs-cluster/runtime'
 import type { Auth } from './auth.ts'
 import type { Cors } from './cors.ts'
 import type { RouteDoc } from '../routing/route.ts'

@@ -2,8 +2,8 @@ import { hash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { isIPv4, isIPv6 } from 'node:net'
 import { BoundedCache } from '@ipfs-cluster/api'
-import { limitedLogger } from '@ipfs-cluster/utils'
-import type { Logger } from '@ipfs-cluster/utils'
+import { limitedLogger } from '@ipfs-cluster/runtime'
+import type { Logger } from '@ipfs-cluster/runtime'
 import { StreamSocket } from '../server/stream-socket.ts'
 
 /** Response to a failed login beyond the allowance, and to a login that finds the queue full. */

@@ -1,6 +1,6 @@
 import { ClusterError, parseCid, parseJSON, parseMultiaddr } from '@ipfs-cluster/api'
 import type { JsonValue, Multiaddr } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 
 /** `Pin` object of the specification. Members that the request leaves out are undefined. */

@@ -1,6 +1,6 @@
 import { ITEM_TYPES } from '@ipfs-cluster/core/state'
 import type { CreationPlace, PinState } from '@ipfs-cluster/core/state'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { compareNewest, TopK } from '../pinset/creation-order.ts'
 import type { PinFilter } from '../pinset/pin-predicate.ts'
 import { scan } from '../pinset/scan.ts'

@@ -1,7 +1,7 @@
 import type { PeerId } from '@ipfs-cluster/api'
 import { decodeListedPin } from '@ipfs-cluster/core/peer'
 import type { Cluster } from '@ipfs-cluster/core/peer'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { LivePeers } from './live-peers.ts'
 import { pinsvcStatusOf, UNSETTLED } from './pinsvc-status.ts'
 import type { PinsvcStatus } from './pinsvc-status.ts'

@@ -1,7 +1,7 @@
 import type { ContentSource } from '@ipfs-cluster/core/ipfs'
 import { contentPaths, parsePath } from '@ipfs-cluster/ipfs-node/content'
 import type { BlockReader } from '@ipfs-cluster/ipfs-node/content'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { blockReader } from '../routing/block-reader.ts'
 import type { ProxiedCluster } from './route.ts'
 

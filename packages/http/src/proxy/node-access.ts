@@ -1,4 +1,4 @@
-import type { Logger } from '@ipfs-cluster/utils'
+import type { Logger } from '@ipfs-cluster/runtime'
 import { failure } from '../reply/failure.ts'
 import { LoginThrottle, TOO_MANY_LOGINS } from '../auth/login-throttle.ts'
 import type { Reply } from '../reply/reply.ts'

@@ -1,7 +1,7 @@
 import { ClusterError, quote } from '@ipfs-cluster/api'
 import type { ErrorCode } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/utils'
-import type { Logger } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
+import type { Logger } from '@ipfs-cluster/runtime'
 import type { DocumentReply, HeaderList } from './reply.ts'
 import type { RouteDoc } from '../routing/route.ts'
 

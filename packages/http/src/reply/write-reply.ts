@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { finished } from 'node:stream/promises'
 import { FRAMED_STREAM_TYPE } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
 import { LINGER_TIMEOUT } from '../server/defaults.ts'
 import type { Exchange } from '../routing/exchange.ts'
 import { failure, ItemsLeftOutError, levelOf, messagesOf, statusOf } from './failure.ts'

@@ -14,7 +14,7 @@ import {
   writeTar
 } from '@ipfs-cluster/ipfs-node/unixfs'
 import type { BlockReader, ContentPath, UnixfsNode } from '@ipfs-cluster/ipfs-node/unixfs'
-import { heapGrowth } from '@ipfs-cluster/utils'
+import { heapGrowth } from '@ipfs-cluster/runtime'
 import type { Reply, BytesReply, HeaderList } from '../reply/reply.ts'
 import { empty, lines } from '../reply/reply.ts'
 import { blockReader } from '../routing/block-reader.ts'

@@ -10,7 +10,7 @@
  */
 import type { IncomingMessage } from 'node:http'
 import type { Cluster } from '@ipfs-cluster/core/peer'
-import type { PeerLog } from '@ipfs-cluster/utils'
+import type { PeerLog } from '@ipfs-cluster/runtime'
 import { ApiHandler } from '../server/api-handler.ts'
 import { restErrorBody } from '../reply/failure.ts'
 import { HttpServer } from '../server/http-server.ts'

@@ -2,7 +2,7 @@ import { ClusterError, isDefined, parseJSON, rebalancePlanFromJSON, Time } from 
 import type { KnownPeerInfo, PeerId, PeerMarkInfo, RebalancePlanInfo } from '@ipfs-cluster/api'
 import { parsePing } from '@ipfs-cluster/core/peer'
 import type { Cluster, PeerMark, RebalancePlan } from '@ipfs-cluster/core/peer'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { parseArgument } from '../routing/parse-argument.ts'
 
 /** Peers that are up, followed by those that are down. Uses only data of this peer. */

@@ -1,7 +1,7 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import { keyToText, LineBuffer, putStoredPin } from '@ipfs-cluster/core/codec'
 import type { PinLines, StoredPin } from '@ipfs-cluster/core/state'
-import { messageOf } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
 import { ItemsLeftOutError } from '../reply/failure.ts'
 import type { LineBytes } from '../reply/reply.ts'
 

@@ -1,5 +1,5 @@
 import { ClusterError } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
 
 /**
  * Runs a parser on an argument of a request.

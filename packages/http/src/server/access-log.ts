@@ -2,8 +2,8 @@ import { createWriteStream } from 'node:fs'
 import type { WriteStream } from 'node:fs'
 import { once } from 'node:events'
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { BurstLog, messageOf } from '@ipfs-cluster/utils'
-import type { Logger } from '@ipfs-cluster/utils'
+import { BurstLog, messageOf } from '@ipfs-cluster/runtime'
+import type { Logger } from '@ipfs-cluster/runtime'
 import { readBasic } from '../auth/auth.ts'
 
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec']

@@ -1,6 +1,6 @@
 import type { Multiaddr } from '@ipfs-cluster/api'
 import type { Network } from '@ipfs-cluster/core/network'
-import type { ComponentLogger, Metrics, Startable, Tracer } from '@ipfs-cluster/utils'
+import type { ComponentLogger, Metrics, Startable, Tracer } from '@ipfs-cluster/runtime'
 
 /** A libp2p host that other peers connect to. */
 export type Libp2pHost = Pick<Network, 'addresses' | 'handle'>

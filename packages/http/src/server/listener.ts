@@ -3,7 +3,7 @@ import { createServer } from 'node:net'
 import type { ListenOptions, Server, Socket } from 'node:net'
 import { ClusterError, parseMultiaddr } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
-import { bindOptions, httpAddress } from '@ipfs-cluster/utils/multiaddr'
+import { bindOptions, httpAddress } from '@ipfs-cluster/p2p/multiaddr'
 
 /** Address to listen at. */
 interface ListenTarget {

@@ -1,7 +1,7 @@
 import { identityFromJson } from '@ipfs-cluster/config'
 import { protocolHost } from '@ipfs-cluster/core/network'
 import type { ProtocolHost } from '@ipfs-cluster/core/network'
-import type { Logger } from '@ipfs-cluster/utils'
+import type { Logger } from '@ipfs-cluster/runtime'
 import type { HttpApiInit } from './interface.ts'
 
 /**

@@ -1,4 +1,4 @@
-import type { CounterGroup, HistogramGroup, Metrics } from '@ipfs-cluster/utils'
+import type { CounterGroup, HistogramGroup, Metrics } from '@ipfs-cluster/runtime'
 
 /** Counts the requests of an API. */
 export class RequestMetrics {

@@ -1,7 +1,7 @@
 import { Duplex } from 'node:stream'
 import type { PeerId } from '@ipfs-cluster/api'
 import type { ByteStream } from '@ipfs-cluster/core/network'
-import { toError } from '@ipfs-cluster/utils'
+import { toError } from '@ipfs-cluster/runtime'
 
 /** libp2p stream with the parts of a socket that node:http uses. */
 export class StreamSocket extends Duplex {

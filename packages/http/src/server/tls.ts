@@ -3,8 +3,8 @@ import { readFile } from 'node:fs/promises'
 import type { Socket } from 'node:net'
 import { createSecureContext } from 'node:tls'
 import { ClusterError } from '@ipfs-cluster/api'
-import { messageOf, RepeatingTask } from '@ipfs-cluster/utils'
-import type { Logger } from '@ipfs-cluster/utils'
+import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
+import type { Logger } from '@ipfs-cluster/runtime'
 
 /** TLS certificate and private key in PEM. */
 export interface TlsFiles {

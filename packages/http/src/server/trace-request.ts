@@ -1,4 +1,4 @@
-import type { Tracer } from '@ipfs-cluster/utils'
+import type { Tracer } from '@ipfs-cluster/runtime'
 import type { RoutedExchange } from '../routing/exchange.ts'
 
 /**

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { cidToText, emptyPin, Time } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
-import { nullLogger } from '@ipfs-cluster/utils'
+import { nullLogger } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { pinsvcApi } from '../../src/index.ts'

@@ -1,4 +1,4 @@
-import { nullLogger } from '@ipfs-cluster/utils'
+import { nullLogger } from '@ipfs-cluster/runtime'
 import { ipfsProxy } from '../../src/index.ts'
 import type { IpfsProxyInit } from '../../src/index.ts'
 import { FakeCluster } from '../fake-cluster.ts'

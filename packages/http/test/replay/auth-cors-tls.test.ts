@@ -1,6 +1,6 @@
 import { afterAll, describe, expect, it } from '@jest/globals'
 import { ClusterError } from '@ipfs-cluster/api'
-import { nullLogger } from '@ipfs-cluster/utils'
+import { nullLogger } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
 import { ipfsProxy, pinsvcApi, restApi } from '../../src/index.ts'
 import type { HttpApi } from '../../src/index.ts'

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from '@jest/globals'
 import { ClusterError } from '@ipfs-cluster/api'
-import type { ComponentLogger } from '@ipfs-cluster/utils'
+import type { ComponentLogger } from '@ipfs-cluster/runtime'
 import { ipfsProxy, restApi } from '../../src/index.ts'
 import type { HttpApi } from '../../src/index.ts'
 import { FakeCluster } from '../fake-cluster.ts'

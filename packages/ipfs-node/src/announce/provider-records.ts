@@ -1,4 +1,4 @@
-import { withDeadline } from '@ipfs-cluster/utils'
+import { withDeadline } from '@ipfs-cluster/runtime'
 import type { Libp2p, PeerId } from '@libp2p/interface'
 import type { SingleKadDHT } from '@libp2p/kad-dht'
 import type { Multiaddr } from '@multiformats/multiaddr'

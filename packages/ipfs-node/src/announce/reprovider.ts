@@ -1,6 +1,6 @@
 import { randomInt } from 'node:crypto'
-import { collectGarbage, RepeatingTask, startAll, stopAll } from '@ipfs-cluster/utils'
-import type { Startable } from '@ipfs-cluster/utils'
+import { collectGarbage, RepeatingTask, startAll, stopAll } from '@ipfs-cluster/runtime'
+import type { Startable } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
 import type { Blocks } from '../dag/blocks.ts'
 import { canLink } from '../dag/codecs.ts'

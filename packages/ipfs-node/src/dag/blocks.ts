@@ -1,5 +1,5 @@
 import type { BlockBroker } from '@helia/interface'
-import { assertDigestLimit } from '@ipfs-cluster/unixfs'
+import { assertDigestLimit } from '@ipfs-cluster/dag'
 import type { AbortOptions } from '@libp2p/interface'
 import type { CID } from 'multiformats/cid'
 import { BlockNotFoundError, KuboError, messageOf } from '../errors.ts'

@@ -1,5 +1,5 @@
-import { parseCar } from '@ipfs-cluster/unixfs'
-import type { Car } from '@ipfs-cluster/unixfs'
+import { parseCar } from '@ipfs-cluster/dag'
+import type { Car } from '@ipfs-cluster/dag'
 import * as dagCbor from '@ipld/dag-cbor'
 import { varint } from 'multiformats'
 import type { CID } from 'multiformats/cid'

@@ -1,4 +1,4 @@
-import { decodeBlock } from '@ipfs-cluster/unixfs'
+import { decodeBlock } from '@ipfs-cluster/dag'
 import * as dagCbor from '@ipld/dag-cbor'
 import * as dagJson from '@ipld/dag-json'
 import * as dagPb from '@ipld/dag-pb'

@@ -1,4 +1,4 @@
-import { yieldIfDue } from '@ipfs-cluster/utils'
+import { yieldIfDue } from '@ipfs-cluster/runtime'
 import * as dagJson from '@ipld/dag-json'
 import { CID } from 'multiformats/cid'
 

@@ -1,4 +1,4 @@
-import { HASH_CODES, hasherOf } from '@ipfs-cluster/unixfs'
+import { HASH_CODES, hasherOf } from '@ipfs-cluster/dag'
 import { CID } from 'multiformats/cid'
 import type { Link } from 'multiformats'
 import { create as createDigest, decode as decodeDigest } from 'multiformats/hashes/digest'

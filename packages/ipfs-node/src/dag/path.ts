@@ -1,5 +1,5 @@
 import { parseCid as parseCidText, splitIpfsPath } from '@ipfs-cluster/api'
-import { timeSliced } from '@ipfs-cluster/utils'
+import { timeSliced } from '@ipfs-cluster/runtime'
 import { murmur3128 } from '@multiformats/murmur3'
 import { UnixFS } from 'ipfs-unixfs'
 import { CID } from 'multiformats/cid'

@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { timeSliced, yieldIfDue } from '@ipfs-cluster/utils'
+import { timeSliced, yieldIfDue } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { BlockLease, DagBlocks, ReadOptions } from './blocks.ts'
 import { CidList, CidStack } from './cid-stack.ts'

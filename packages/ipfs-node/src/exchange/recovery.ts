@@ -1,4 +1,4 @@
-import { withDeadline } from '@ipfs-cluster/utils'
+import { withDeadline } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { matches } from '../dag/hashes.ts'
 import type { LimitLog } from '../network/limit-log.ts'

@@ -1,5 +1,5 @@
-import { backoff } from '@ipfs-cluster/utils'
-import type { BackoffOptions } from '@ipfs-cluster/utils'
+import { backoff } from '@ipfs-cluster/runtime'
+import type { BackoffOptions } from '@ipfs-cluster/runtime'
 import type { LimitLog } from '../network/limit-log.ts'
 import { Rank } from '../network/members.ts'
 import type { Members } from '../network/members.ts'

@@ -1,4 +1,4 @@
-import { someSent } from '@ipfs-cluster/utils/streams'
+import { someSent } from '@ipfs-cluster/p2p'
 import type { Stream } from '@libp2p/interface'
 import type { Uint8ArrayList } from 'uint8arraylist'
 import { FrameReader } from './frame-reader.ts'

@@ -1,8 +1,8 @@
 import { createServer } from 'node:http'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { bindOptions, httpAddress } from '@ipfs-cluster/utils/multiaddr'
-import type { TcpAddress } from '@ipfs-cluster/utils/multiaddr'
+import { bindOptions, httpAddress } from '@ipfs-cluster/p2p/multiaddr'
+import type { TcpAddress } from '@ipfs-cluster/p2p/multiaddr'
 import { codeOf, messageOf, StartError } from '../errors.ts'
 
 /** Milliseconds that a stopping server waits for running requests. */

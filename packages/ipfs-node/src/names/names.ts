@@ -1,4 +1,4 @@
-import { withDeadline } from '@ipfs-cluster/utils'
+import { withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@libp2p/interface'
 import { KuboError } from '../errors.ts'
 import { resolveDnslink } from './dnslink.ts'

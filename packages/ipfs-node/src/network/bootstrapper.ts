@@ -1,5 +1,5 @@
-import { backoff, RepeatingTask } from '@ipfs-cluster/utils'
-import type { Startable } from '@ipfs-cluster/utils'
+import { backoff, RepeatingTask } from '@ipfs-cluster/runtime'
+import type { Startable } from '@ipfs-cluster/runtime'
 import { messageOf } from '../errors.ts'
 import { BOOTSTRAP_BACKOFF, CHECK_INTERVAL } from './defaults.ts'
 

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Routing } from '@helia/interface'
-import { withDeadline } from '@ipfs-cluster/utils'
+import { withDeadline } from '@ipfs-cluster/runtime'
 import type { ComponentLogger, PeerInfo } from '@libp2p/interface'
 import { Queue } from '@libp2p/utils'
 import type { Multiaddr } from '@multiformats/multiaddr'

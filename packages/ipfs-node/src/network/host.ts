@@ -1,7 +1,7 @@
-import { lazyTls, privateStream } from '@ipfs-cluster/utils/encryption'
-import { BoundedDatastore, ownAddresses, staleConnections } from '@ipfs-cluster/utils/libp2p'
-import { guardYamux } from '@ipfs-cluster/utils/streams'
-import { limitMultiaddrValues } from '@ipfs-cluster/utils/multiaddr'
+import { lazyTls, privateStream } from '@ipfs-cluster/p2p/encryption'
+import { BoundedDatastore, ownAddresses, staleConnections } from '@ipfs-cluster/p2p/libp2p'
+import { guardYamux } from '@ipfs-cluster/p2p'
+import { limitMultiaddrValues } from '@ipfs-cluster/p2p/multiaddr'
 import { identify, identifyPush } from '@libp2p/identify'
 import type {
   ConnectionGater,

@@ -1,4 +1,4 @@
-import { plainLine } from '@ipfs-cluster/utils'
+import { plainLine } from '@ipfs-cluster/runtime'
 
 /** Milliseconds for which further events of a kind are counted instead of logged. */
 const QUIET_PERIOD = 10 * 60_000

@@ -1,4 +1,4 @@
-import { withDeadline } from '@ipfs-cluster/utils'
+import { withDeadline } from '@ipfs-cluster/runtime'
 import type { Libp2p, PeerId, PeerInfo } from '@libp2p/interface'
 import { Queue } from '@libp2p/utils'
 import type { CID } from 'multiformats/cid'

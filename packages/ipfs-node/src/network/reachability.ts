@@ -1,5 +1,5 @@
 import { randomInt } from 'node:crypto'
-import { isRelayed, RelayReservation } from '@ipfs-cluster/utils/libp2p'
+import { isRelayed, RelayReservation } from '@ipfs-cluster/p2p/libp2p'
 import { RELAY_V2_HOP_CODEC } from '@libp2p/circuit-relay-v2'
 import type { Connection, IdentifyResult, Libp2pEvents, TypedEventTarget } from '@libp2p/interface'
 import type { AddressManager, ConnectionManager, TransportManager } from '@libp2p/interface-internal'

@@ -1,4 +1,4 @@
-import { timeSliced } from '@ipfs-cluster/utils'
+import { timeSliced } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
 import type { BlockReader } from '../dag/blocks.ts'
 import { decode } from '../dag/codecs.ts'

@@ -1,5 +1,5 @@
-import { messageOf, RepeatingTask } from '@ipfs-cluster/utils'
-import type { Startable } from '@ipfs-cluster/utils'
+import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
+import type { Startable } from '@ipfs-cluster/runtime'
 import type { BlockStore } from '../store/block-store.ts'
 import type { CollectOptions, GarbageCollector } from './garbage-collector.ts'
 

@@ -1,8 +1,8 @@
 import { posix } from 'node:path'
 import { parseMultipart } from '@ipfs-cluster/multipart'
 import type { Part } from '@ipfs-cluster/multipart'
-import { metadataOfField } from '@ipfs-cluster/unixfs'
-import type { FileMetadata } from '@ipfs-cluster/unixfs'
+import { metadataOfField } from '@ipfs-cluster/dag'
+import type { FileMetadata } from '@ipfs-cluster/dag'
 import { KuboError } from '../errors.ts'
 
 /** Metadata of a file, from the headers of its part. */

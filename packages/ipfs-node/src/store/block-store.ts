@@ -1,4 +1,4 @@
-import { timeSliced } from '@ipfs-cluster/utils'
+import { timeSliced } from '@ipfs-cluster/runtime'
 import { isBlock } from '../dag/hashes.ts'
 import { GC_GRACE_PERIOD } from '../defaults.ts'
 import { codeOf } from '../errors.ts'

@@ -1,4 +1,4 @@
-import { yieldIfDue } from '@ipfs-cluster/utils'
+import { yieldIfDue } from '@ipfs-cluster/runtime'
 import type { BlockReader, ReadOptions } from '../dag/blocks.ts'
 import type { BlockLink } from '../dag/codecs.ts'
 import { FingerprintSet } from '../dag/fingerprint-set.ts'

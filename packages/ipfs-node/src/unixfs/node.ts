@@ -1,4 +1,4 @@
-import { timeSliced } from '@ipfs-cluster/utils'
+import { timeSliced } from '@ipfs-cluster/runtime'
 import { UnixFS } from 'ipfs-unixfs'
 import type { CID } from 'multiformats/cid'
 import type { BlockReader, ReadOptions } from '../dag/blocks.ts'

@@ -1,4 +1,4 @@
-import { timeSliced, yieldIfDue } from '@ipfs-cluster/utils'
+import { timeSliced, yieldIfDue } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { BlockReader, ReadOptions } from '../dag/blocks.ts'
 import { KuboError } from '../errors.ts'

@@ -1,4 +1,4 @@
-import { timeSliced } from '@ipfs-cluster/utils'
+import { timeSliced } from '@ipfs-cluster/runtime'
 import type { BlockReader, ReadOptions } from '../dag/blocks.ts'
 import { KuboError } from '../errors.ts'
 import type { DirectoryEntry } from './directory.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it, jest } from '@jest/globals'
-import { isRelayed } from '@ipfs-cluster/utils/libp2p'
+import { isRelayed } from '@ipfs-cluster/p2p/libp2p'
 import { circuitRelayServer, circuitRelayTransport } from '@libp2p/circuit-relay-v2'
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import type { Libp2p } from '@libp2p/interface'

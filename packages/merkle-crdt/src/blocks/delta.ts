@@ -1,5 +1,5 @@
 import { posix } from 'node:path'
-import { ProtobufReader, ProtobufWriter } from '@ipfs-cluster/utils/protobuf'
+import { ProtobufReader, ProtobufWriter } from '@ipfs-cluster/p2p/protobuf'
 import { MAX_HEIGHT } from '../defaults.ts'
 import type { BlockId } from './block-id.ts'
 

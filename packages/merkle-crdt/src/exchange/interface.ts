@@ -1,5 +1,5 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import type { ComponentLogger, Startable } from '@ipfs-cluster/utils'
+import type { ComponentLogger, Startable } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { BlockReader } from '../blocks/blockstore.ts'
 import type { DeltaSource } from '../sync/interface.ts'

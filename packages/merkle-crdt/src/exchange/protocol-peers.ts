@@ -1,9 +1,9 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
-import { toError } from '@ipfs-cluster/utils'
-import type { AbortOptions, Startable } from '@ipfs-cluster/utils'
-import { libp2pByteStream } from '@ipfs-cluster/utils/streams'
-import type { ByteStream } from '@ipfs-cluster/utils/streams'
+import { toError } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
+import { libp2pByteStream } from '@ipfs-cluster/p2p'
+import type { ByteStream } from '@ipfs-cluster/p2p'
 import type { Connection, Libp2p, PeerId as Libp2pPeerId, Stream } from '@libp2p/interface'
 
 /** Parts of the libp2p host that {@link ProtocolPeers} uses. */

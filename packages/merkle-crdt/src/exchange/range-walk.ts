@@ -1,5 +1,5 @@
 import type { CID } from 'multiformats/cid'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { blockIdOf, cidOfBlockId } from '../blocks/block-id.ts'
 import type { BlockId } from '../blocks/block-id.ts'
 import type { BlockReader } from '../blocks/blockstore.ts'

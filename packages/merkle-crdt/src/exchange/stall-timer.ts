@@ -1,5 +1,5 @@
 import { ClusterError } from '@ipfs-cluster/api'
-import type { ByteStream } from '@ipfs-cluster/utils/streams'
+import type { ByteStream } from '@ipfs-cluster/p2p'
 
 /** Aborts a stalled stream, so that no peer can keep a request open forever. */
 export class StallTimer {

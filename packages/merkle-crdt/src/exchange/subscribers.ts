@@ -1,5 +1,5 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import { abortable } from '@ipfs-cluster/utils'
+import { abortable } from '@ipfs-cluster/runtime'
 import { MAX_PUSHED, MAX_PUSHED_BYTES, MAX_SUBSCRIBERS, TARGET_RESPONSE_SIZE } from './defaults.ts'
 
 /** Blocks that wait to be sent to one subscriber. */

@@ -1,5 +1,5 @@
 import type { DatastoreReader } from '@ipfs-cluster/datastore'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { readIntactBlock } from '../blocks/delta-block.ts'
 import { MAX_MERGED_BLOCKS } from '../defaults.ts'
 import { applyForeignBlocks } from './apply.ts'

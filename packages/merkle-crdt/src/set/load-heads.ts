@@ -1,5 +1,5 @@
 import type { DatastoreReader } from '@ipfs-cluster/datastore'
-import type { Logger } from '@ipfs-cluster/utils'
+import type { Logger } from '@ipfs-cluster/runtime'
 import { cidOfBlockId } from '../blocks/block-id.ts'
 import type { BlockId } from '../blocks/block-id.ts'
 import { readIntactBlock } from '../blocks/delta-block.ts'

@@ -1,5 +1,5 @@
 import type { HighWaterMark } from '@ipfs-cluster/datastore'
-import type { Logger } from '@ipfs-cluster/utils'
+import type { Logger } from '@ipfs-cluster/runtime'
 import type { BlockId } from '../blocks/block-id.ts'
 import type { LogTexts } from '../log-texts.ts'
 import type { Replica } from './replica.ts'

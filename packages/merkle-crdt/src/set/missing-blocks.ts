@@ -1,5 +1,5 @@
 import type { Datastore } from '@ipfs-cluster/datastore'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { BlockId } from '../blocks/block-id.ts'
 import { readBlock } from '../blocks/delta-block.ts'
 import type { DeltaBlock } from '../blocks/delta-block.ts'

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import type { Datastore, Write } from '@ipfs-cluster/datastore'
-import type { AbortOptions, Logger } from '@ipfs-cluster/utils'
+import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { BlockId } from '../blocks/block-id.ts'
 import { DatastoreBlocks } from '../blocks/blockstore.ts'
 import type { BlockReader } from '../blocks/blockstore.ts'

@@ -1,5 +1,5 @@
 import type { Datastore } from '@ipfs-cluster/datastore'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { decodeDelta, encodeDelta } from '../blocks/delta.ts'
 import type { Element } from '../blocks/delta.ts'
 import type { CrdtKeys } from './keys.ts'

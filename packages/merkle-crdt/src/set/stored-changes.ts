@@ -1,6 +1,6 @@
 import type { CID } from 'multiformats/cid'
 import type { DatastoreReader } from '@ipfs-cluster/datastore'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { cidOfBlockId } from '../blocks/block-id.ts'
 import { readIntactBlock } from '../blocks/delta-block.ts'
 import type { CrdtKeys } from './keys.ts'

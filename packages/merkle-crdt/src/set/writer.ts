@@ -1,6 +1,6 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { Write } from '@ipfs-cluster/datastore'
-import { GroupCommit } from '@ipfs-cluster/utils'
+import { GroupCommit } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { MAX_COALESCE_TIME, MAX_GROUP_SIZE, MAX_WAITING_CHANGES } from '../defaults.ts'
 import type { ChangeOptions } from '../interface.ts'

@@ -1,5 +1,5 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { getIfIntact } from '../blocks/blockstore.ts'
 import type { BlockReader } from '../blocks/blockstore.ts'

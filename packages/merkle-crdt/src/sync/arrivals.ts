@@ -1,6 +1,6 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import { abortable } from '@ipfs-cluster/utils'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import { abortable } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { BlockId } from '../blocks/block-id.ts'
 import type { DeltaBlock } from '../blocks/delta-block.ts'
 import {

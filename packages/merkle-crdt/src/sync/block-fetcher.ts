@@ -1,6 +1,6 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import { messageOf, withDeadline } from '@ipfs-cluster/utils'
-import type { Logger } from '@ipfs-cluster/utils'
+import { messageOf, withDeadline } from '@ipfs-cluster/runtime'
+import type { Logger } from '@ipfs-cluster/runtime'
 import { cidOfBlockId } from '../blocks/block-id.ts'
 import type { BlockId } from '../blocks/block-id.ts'
 import { getIfIntact } from '../blocks/blockstore.ts'

@@ -1,6 +1,6 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import { backoff, limitedLogger, messageOf } from '@ipfs-cluster/utils'
-import type { Logger } from '@ipfs-cluster/utils'
+import { backoff, limitedLogger, messageOf } from '@ipfs-cluster/runtime'
+import type { Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { blockIdOf } from '../blocks/block-id.ts'
 import type { DeltaBlock } from '../blocks/delta-block.ts'

@@ -1,6 +1,6 @@
 import type { CID } from 'multiformats/cid'
-import { messageOf } from '@ipfs-cluster/utils'
-import type { Logger } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
+import type { Logger } from '@ipfs-cluster/runtime'
 import { blockIdOf } from '../blocks/block-id.ts'
 import type { BlockId } from '../blocks/block-id.ts'
 import {

@@ -1,5 +1,5 @@
-import { abortable } from '@ipfs-cluster/utils'
-import type { AbortOptions, Logger } from '@ipfs-cluster/utils'
+import { abortable } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { DeltaBlock } from '../blocks/delta-block.ts'
 import { FIRST_HEADS_TIMEOUT, MIN_LOGGED_CHANGES, PROGRESS_INTERVAL } from '../defaults.ts'
 import type { LogTexts } from '../log-texts.ts'

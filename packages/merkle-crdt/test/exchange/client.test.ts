@@ -1,11 +1,11 @@
-import { frame } from '@ipfs-cluster/utils/streams'
+import { frame } from '@ipfs-cluster/p2p'
 import { describe, expect, it } from '@jest/globals'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { requestHeads } from '../../src/exchange/client.ts'
 import { MAX_CIDS } from '../../src/defaults.ts'
 import { encodeResponse, EndStatus } from '../../src/exchange/messages.ts'
-import { MemoryStream } from '../../../utils/test/helpers/memory-streams.ts'
+import { MemoryStream } from '../../../p2p/test/helpers/memory-streams.ts'
 import { someCid } from '../support.ts'
 
 describe('requestHeads', () => {

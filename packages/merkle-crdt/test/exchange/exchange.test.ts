@@ -1,8 +1,8 @@
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import { nullLogger } from '@ipfs-cluster/utils'
-import { frame, libp2pByteStream, readFrames } from '@ipfs-cluster/utils/streams'
-import type { ByteStream } from '@ipfs-cluster/utils/streams'
+import { nullLogger } from '@ipfs-cluster/runtime'
+import { frame, libp2pByteStream, readFrames } from '@ipfs-cluster/p2p'
+import type { ByteStream } from '@ipfs-cluster/p2p'
 import { afterEach, describe, expect, it } from '@jest/globals'
 import type { Libp2p } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'
@@ -16,8 +16,8 @@ import { encodeBroadcast } from '../../src/sync/broadcast.ts'
 import { dump, PEER_B, testSet, TestTopic } from '../replicas.ts'
 import type { TestSet } from '../replicas.ts'
 import { chainOf, identifyingHost, someCid } from '../support.ts'
-import { TcpLink } from '../../../utils/test/helpers/tcp-link.ts'
-import { until } from '../../../utils/test/helpers/until.ts'
+import { TcpLink } from '../../../p2p/test/helpers/tcp-link.ts'
+import { until } from '../../../runtime/test/helpers/until.ts'
 
 /** A replica with its own libp2p host. */
 interface TestPeer extends TestSet {

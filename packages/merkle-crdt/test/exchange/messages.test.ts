@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import { ProtobufWriter } from '@ipfs-cluster/utils/protobuf'
+import { ProtobufWriter } from '@ipfs-cluster/p2p/protobuf'
 import { MAX_CIDS } from '../../src/defaults.ts'
 import { decodeRequest, decodeResponse, encodeRequest, encodeResponse } from '../../src/exchange/messages.ts'
 import { someCid } from '../support.ts'

@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
-import { nullLogger } from '@ipfs-cluster/utils'
-import { frame } from '@ipfs-cluster/utils/streams'
+import { nullLogger } from '@ipfs-cluster/runtime'
+import { frame } from '@ipfs-cluster/p2p'
 import { MAX_REQUESTS, STALL_TIMEOUT, UNTRUSTED_REQUESTS } from '../../src/exchange/defaults.ts'
 import { Subscribers } from '../../src/exchange/subscribers.ts'
 import { decodeResponse, encodeRequest, EndStatus } from '../../src/exchange/messages.ts'
 import { DeltaServer } from '../../src/exchange/server.ts'
-import { MemoryStream } from '../../../utils/test/helpers/memory-streams.ts'
+import { MemoryStream } from '../../../p2p/test/helpers/memory-streams.ts'
 import { MapBlocks, someCid } from '../support.ts'
 
 beforeEach(() => void jest.useFakeTimers({ doNotFake: ['nextTick', 'queueMicrotask', 'setImmediate'] }))

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
-import { nullLogger } from '@ipfs-cluster/utils'
+import { nullLogger } from '@ipfs-cluster/runtime'
 import { HeadBroadcaster } from '../../src/sync/head-broadcaster.ts'
 import { decodeBroadcast } from '../../src/sync/broadcast.ts'
 import { Heads } from '../../src/set/heads.ts'

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { ProgressMeter } from '../../src/sync/progress.ts'
 import { Heads } from '../../src/set/heads.ts'
-import { memoryLogger } from '../../../utils/test/helpers/memory-logger.ts'
+import { memoryLogger } from '../../../runtime/test/helpers/memory-logger.ts'
 import { chainOf } from '../support.ts'
 
 const chain = chainOf(1000)

@@ -18,7 +18,7 @@ import {
 } from '@ipfs-cluster/config'
 import type { ServiceConfig, ServiceConfigInit } from '@ipfs-cluster/config'
 import { describeProfile, during, failure } from '@ipfs-cluster/daemon'
-import type { ComponentLogger } from '@ipfs-cluster/utils'
+import type { ComponentLogger } from '@ipfs-cluster/runtime'
 import { ServiceCommand } from '../command.ts'
 import { randomizePorts } from '../init/random-ports.ts'
 import { peersOf, readPeerAddress } from '../peer-address.ts'

@@ -4,7 +4,7 @@ import { arg, ExitError } from '@ipfs-cluster/cli-kit'
 import { loadPeerConfig, loadRevokedPeers, saveRevokedPeers, trustLess } from '@ipfs-cluster/config'
 import type { PeerConfig } from '@ipfs-cluster/config'
 import { during } from '@ipfs-cluster/daemon'
-import { messageOf } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
 import { ServiceCommand } from '../command.ts'
 import { editConfig, lockTrust } from '../edit-config.ts'
 

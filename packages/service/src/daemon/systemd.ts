@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process'
 import type { ExecFileException } from 'node:child_process'
-import type { Logger } from '@ipfs-cluster/utils'
+import type { Logger } from '@ipfs-cluster/runtime'
 
 /** Milliseconds after which the notification is given up. */
 const TIMEOUT = 10_000

@@ -1,7 +1,7 @@
 import { stat, statfs } from 'node:fs/promises'
 import { MIN_FREE_DISK, PEER_CHECKS } from '@ipfs-cluster/core/health'
 import { adviceFor, findDatastore } from '@ipfs-cluster/daemon'
-import { messageOf } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
 import { fail, ok, warn } from './finding.ts'
 import type { Finding, CheckContext } from './finding.ts'
 

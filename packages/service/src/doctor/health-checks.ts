@@ -1,7 +1,7 @@
 import { healthCheckFromJSON, parseJSON, parseMultiaddr } from '@ipfs-cluster/api'
 import type { HealthCheck } from '@ipfs-cluster/api'
 import type { ServiceConfig } from '@ipfs-cluster/config'
-import { plainLine } from '@ipfs-cluster/utils'
+import { plainLine } from '@ipfs-cluster/runtime'
 import { fail, warn } from './finding.ts'
 import type { Finding, CheckContext } from './finding.ts'
 import { hostFromHere } from './ports.ts'

@@ -1,6 +1,6 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import { ipfsHttp } from '@ipfs-cluster/core/ipfs'
-import { messageOf, nullLogger, startAll, stopAll, withTimeout } from '@ipfs-cluster/utils'
+import { messageOf, nullLogger, startAll, stopAll, withTimeout } from '@ipfs-cluster/runtime'
 import { fail, ok } from './finding.ts'
 import type { Finding, CheckContext } from './finding.ts'
 

@@ -1,7 +1,7 @@
 import type { Id, PeerId } from '@ipfs-cluster/api'
 import type { PeerConfig } from '@ipfs-cluster/config'
 import { trustAdvice } from '@ipfs-cluster/core/consensus'
-import { plainLine } from '@ipfs-cluster/utils'
+import { plainLine } from '@ipfs-cluster/runtime'
 import { ok, warn } from './finding.ts'
 import type { Finding } from './finding.ts'
 

@@ -6,8 +6,8 @@ import type { RaftConsensus } from '@ipfs-cluster/core/consensus/raft'
 import { lockRaftFolder, prepareDatastore } from '@ipfs-cluster/daemon'
 import { isDamage, levelDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import { messageOf } from '@ipfs-cluster/utils'
-import type { ComponentLogger } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
+import type { ComponentLogger } from '@ipfs-cluster/runtime'
 import { storedAddresses } from '../known-addresses.ts'
 
 /** The stored state of a peer that is not running. */

@@ -2,7 +2,7 @@ import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
-import type { Logger } from '@ipfs-cluster/utils'
+import type { Logger } from '@ipfs-cluster/runtime'
 import { notifySystemd } from '../../src/daemon/systemd.ts'
 
 let folder: string

@@ -1,4 +1,4 @@
-import { messageOf } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
 import { TransportError } from '../../errors.ts'
 import type { PeerTarget } from './target.ts'
 

@@ -1,4 +1,4 @@
-import { privateStream } from '@ipfs-cluster/utils/encryption'
+import { privateStream } from '@ipfs-cluster/p2p/encryption'
 import type { AbortOptions, ConnectionProtector, MessageStream, MultiaddrConnection } from '@libp2p/interface'
 
 /** Milliseconds for the exchange of nonces, unless the caller has a limit of its own. */

@@ -1,4 +1,4 @@
-import type { ByteStream } from '@ipfs-cluster/utils/streams'
+import type { ByteStream } from '@ipfs-cluster/p2p'
 import { TransportError } from '../../errors.ts'
 import type { Connection } from '../socket/connection.ts'
 

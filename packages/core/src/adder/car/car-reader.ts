@@ -1,7 +1,6 @@
 import { ClusterError } from '@ipfs-cluster/api'
-import { parseCar } from '@ipfs-cluster/unixfs'
-import type { Car } from '@ipfs-cluster/unixfs'
-import { verifyBlock } from '../../ipfs/verify-block.ts'
+import { parseCar, verifyBlock } from '@ipfs-cluster/dag'
+import type { Car } from '@ipfs-cluster/dag'
 
 /**
  * Reads a CAR with at least one root, and verifies its blocks against their CIDs.

@@ -1,8 +1,8 @@
-import { whyCopies } from '../../erasure/index.ts'
-import { blockKey, sizeOf } from '../../ipfs/block.ts'
+import { whyCopies } from '@ipfs-cluster/erasure'
+import { blockKey, sizeOf } from '@ipfs-cluster/dag'
 import type { AddedOutput, PeerId } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
-import type { ErasureCode } from '../../erasure/index.ts'
+import type { ErasureCode } from '@ipfs-cluster/erasure'
 import type { Block } from '../../ipfs/interface.ts'
 import type { AddTarget, PinAddedOptions } from '../interface.ts'
 

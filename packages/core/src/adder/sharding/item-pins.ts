@@ -1,6 +1,6 @@
 import { cidToText, defaultPinOptions, pinWithOptions } from '@ipfs-cluster/api'
 import type { AddedOutput, AddParams, PeerId, Pin, PinOptions } from '@ipfs-cluster/api'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { pinOptionsOf } from '../pin-options.ts'
 import { codedShardMetadata } from '../../state/index.ts'

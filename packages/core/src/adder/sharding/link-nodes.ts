@@ -1,5 +1,5 @@
 import type { CID } from 'multiformats/cid'
-import { cborBlock } from '../../ipfs/block.ts'
+import { cborBlock } from '@ipfs-cluster/dag'
 import type { Block } from '../../ipfs/interface.ts'
 
 /**

@@ -10,8 +10,8 @@ import type {
   StoredChange,
   SyncProgress
 } from '@ipfs-cluster/merkle-crdt'
-import { limitedLogger, messageOf } from '@ipfs-cluster/utils'
-import type { AbortOptions, Logger, RepeatingTask } from '@ipfs-cluster/utils'
+import { limitedLogger, messageOf } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Logger, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { decodePin, encodePin, isPinKey, keyToText, peerIdToBytes, pinKey, pinKeyToCid } from '../../codec/index.ts'
 import { datastorePinState, isExpired, pageCompaction, PinIndex } from '../../state/index.ts'

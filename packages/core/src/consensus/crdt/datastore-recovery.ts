@@ -1,6 +1,6 @@
 import { access, link, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { syncFolder } from '@ipfs-cluster/config'
+import { messageOf, RepeatingTask, syncFolder } from '@ipfs-cluster/runtime'
 import {
   findDamage,
   isDamage,
@@ -12,8 +12,7 @@ import {
   workLocation
 } from '@ipfs-cluster/datastore'
 import type { Datastore, FileDatastore } from '@ipfs-cluster/datastore'
-import { messageOf, RepeatingTask } from '@ipfs-cluster/utils'
-import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/utils'
+import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { CrdtConsensus } from './index.ts'
 import { CHECK_SHARE, MIN_REBUILD_INTERVAL } from './defaults.ts'
 

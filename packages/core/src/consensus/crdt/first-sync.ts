@@ -1,8 +1,8 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import { blockIdOf } from '@ipfs-cluster/merkle-crdt'
 import type { BlockId, MerkleCrdt } from '@ipfs-cluster/merkle-crdt'
-import { abortable, messageOf, RepeatingTask } from '@ipfs-cluster/utils'
-import type { AbortOptions, Logger } from '@ipfs-cluster/utils'
+import { abortable, messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { FIRST_SYNC_REMINDER } from './defaults.ts'
 

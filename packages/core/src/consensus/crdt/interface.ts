@@ -1,7 +1,7 @@
 import type { PeerId } from '@ipfs-cluster/api'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import type { Broadcaster, DeltaSource } from '@ipfs-cluster/merkle-crdt'
-import type { AbortOptions, ComponentLogger, Metrics } from '@ipfs-cluster/utils'
+import type { AbortOptions, ComponentLogger, Metrics } from '@ipfs-cluster/runtime'
 import type { ConsensusHooks } from '../interface.ts'
 import type { BatchingOptions } from './batcher.ts'
 

@@ -1,7 +1,7 @@
 import { Time } from '@ipfs-cluster/api'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import type { MerkleCrdt } from '@ipfs-cluster/merkle-crdt'
-import { ProtobufReader, ProtobufWriter } from '@ipfs-cluster/utils/protobuf'
+import { ProtobufReader, ProtobufWriter } from '@ipfs-cluster/p2p/protobuf'
 import { setChange } from './local-changes.ts'
 import type { DeferrableChange } from './local-changes.ts'
 

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto'
 import type { Pin } from '@ipfs-cluster/api'
 import { beats } from '@ipfs-cluster/merkle-crdt'
 import type { Winner } from '@ipfs-cluster/merkle-crdt'
-import { ProtobufReader, ProtobufWriter } from '@ipfs-cluster/utils/protobuf'
+import { ProtobufReader, ProtobufWriter } from '@ipfs-cluster/p2p/protobuf'
 import { decodePin, encodePin } from '../../codec/index.ts'
 
 /**

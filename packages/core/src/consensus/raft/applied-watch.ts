@@ -1,6 +1,6 @@
 import { pinKey } from '../../codec/index.ts'
-import type { Entry } from './core/types.ts'
-import { EntryType } from './core/types.ts'
+import type { Entry } from '@ipfs-cluster/raft'
+import { EntryType } from '@ipfs-cluster/raft'
 import type { LogOp } from './log-op.ts'
 import { decodeLogOp } from './log-op.ts'
 

@@ -1,18 +1,18 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
-import { abortable, withDeadline } from '@ipfs-cluster/utils'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import { abortable, withDeadline } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { pinKey } from '../../codec/index.ts'
 import { decide } from './condition.ts'
 import type { ForwardedChange } from './forwarded-change.ts'
 import type { LeaderCalls } from './interface.ts'
 import type { RaftState } from './raft-state.ts'
-import type { RaftServer } from './server.ts'
+import type { RaftServer } from '@ipfs-cluster/raft'
 
 /** Times are in milliseconds. */
 export interface ForwarderInit {
   calls: LeaderCalls
-  state: () => Pick<RaftState, 'applied' | 'value'>
+  state: () => Pick<RaftState, 'applied' | 'appliedWatch' | 'value'>
   server: () => RaftServer
   /** Resolves when a condition on the server or the state holds. */
   until: (isSo: () => boolean, signal: AbortSignal | undefined) => Promise<void>
@@ -84,7 +84,7 @@ export class Forwarder {
       if (decision !== 'make') return decision === 'done'
     }
     if (server().leader !== leader) throw new ClusterError('ERR_NO_LEADER', `${leader} is no longer the leader`)
-    using command = server().appliedWatch.expect(op)
+    using command = state().appliedWatch.expect(op)
     await this.#call((each) => calls[op.type === 'pin' ? 'logPin' : 'logUnpin'](leader, op.pin, each), false, options)
     await this.#untilApplied(() => command.isApplied, options)
     return true

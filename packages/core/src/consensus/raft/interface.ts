@@ -1,10 +1,9 @@
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import type { AbortOptions, ComponentLogger, Metrics } from '@ipfs-cluster/utils'
+import type { AbortOptions, ComponentLogger, Metrics } from '@ipfs-cluster/runtime'
 import type { ConsensusHooks } from '../interface.ts'
 import type { ChangeResult, ForwardedChange } from './forwarded-change.ts'
-import type { AskMembers } from './removal-detector.ts'
-import type { RaftNetwork } from './transport.ts'
+import type { AskMembers, RaftNetwork } from '@ipfs-cluster/raft'
 
 /** Options of the Raft consensus, named as in `service.json`. Times are in milliseconds. */
 export interface RaftInit {

@@ -1,5 +1,5 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import { membersWithout } from './removal-detector.ts'
+import { membersWithout } from '@ipfs-cluster/raft'
 
 /** State of a peer that is configured to join a cluster. */
 export interface JoinedInit {

@@ -3,23 +3,28 @@ import { copyFile, rename, rm, rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
-import { syncFolder } from '@ipfs-cluster/config'
-import { messageOf } from '@ipfs-cluster/utils'
-import type { Logger } from '@ipfs-cluster/utils'
+import { messageOf, syncFolder } from '@ipfs-cluster/runtime'
+import type { Logger } from '@ipfs-cluster/runtime'
 import type { StoredPin } from '../../state/index.ts'
-import { NEW_CLUSTER_TERMS } from './core/core.ts'
-import type { RaftLog } from './core/log.ts'
-import type { SnapshotMark } from './core/types.ts'
-import { EntryType } from './core/types.ts'
-import { DAMAGED_DATABASE, DATABASE, moveToBackup, namesIn, removeData, SNAPSHOTS } from './data-folder.ts'
+import {
+  DAMAGED_DATABASE,
+  DATABASE,
+  EMPTY_LOG,
+  EntryType,
+  moveToBackup,
+  namesIn,
+  NEW_CLUSTER_TERMS,
+  RaftLogStore,
+  readRecords,
+  removeData,
+  SnapshotFiles,
+  SNAPSHOTS
+} from '@ipfs-cluster/raft'
+import type { RaftLog, SnapshotFile, SnapshotMark } from '@ipfs-cluster/raft'
 import { ImportId } from './import-id.ts'
 import type { RaftComponents, RaftInit } from './interface.ts'
-import { readRecords } from './log-records.ts'
-import { EMPTY_LOG, RaftLogStore } from './raft-log-store.ts'
 import { RaftState } from './raft-state.ts'
-import { SnapshotFiles } from './snapshot-files.ts'
-import type { SnapshotFile } from './snapshot-files.ts'
-import { encodeStatePins } from './state-file.ts'
+import { encodeStatePins, verifyStatePins } from './state-file.ts'
 
 const NO_DATA = new Uint8Array(0)
 
@@ -48,7 +53,7 @@ export class RaftDisk {
     this.#log = components.logger.forComponent('raft')
     this.store = new RaftLogStore(init.dataFolder)
     this.state = new RaftState(components)
-    this.snapshots = new SnapshotFiles(init.dataFolder, this.#log)
+    this.snapshots = new SnapshotFiles(init.dataFolder, this.#log, verifyStatePins)
   }
 
   /**
@@ -106,7 +111,7 @@ export class RaftDisk {
       }
     }
     try {
-      await new SnapshotFiles(draft, this.#log).write(mark, pieces())
+      await new SnapshotFiles(draft, this.#log, verifyStatePins).write(mark, pieces())
       await this.clean()
       await rename(join(draft, SNAPSHOTS), join(dataFolder, SNAPSHOTS))
       await syncFolder(dataFolder)

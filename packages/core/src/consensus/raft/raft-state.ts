@@ -1,15 +1,15 @@
 import { OWN_PREFIX } from '@ipfs-cluster/datastore'
 import type { Datastore, Write } from '@ipfs-cluster/datastore'
-import { messageOf } from '@ipfs-cluster/utils'
-import type { ComponentLogger, Logger, RepeatingTask } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
+import type { ComponentLogger, Logger, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { PinChange, PinState } from '../../state/index.ts'
 import { datastorePinState, INDEX_VERSION, IndexGrowth, pageCompaction, PinIndex } from '../../state/index.ts'
 import { decodePin, encodePin, pinKey, pinKeyToCid } from '../../codec/index.ts'
 import type { ConsensusHooks } from '../interface.ts'
-import type { Entry, Position, SnapshotMark } from './core/types.ts'
+import { AppliedWatch } from './applied-watch.ts'
+import type { Entry, Position, SnapshotFile, SnapshotFiles, SnapshotMark, StateMachine } from '@ipfs-cluster/raft'
 import type { LogOp } from './log-op.ts'
 import { decodeLogOp } from './log-op.ts'
-import type { SnapshotFile, SnapshotFiles } from './snapshot-files.ts'
 import { decodeStatePins, encodeStatePins } from './state-file.ts'
 
 const PREFIX = `${OWN_PREFIX}/raft/`
@@ -44,8 +44,9 @@ export interface RaftStateComponents {
  * The pinset that results from snapshot and log. It is a cache: after a crash, missing entries are applied again, and
  * it is rebuilt if it is lost or belongs to another log.
  */
-export class RaftState {
+export class RaftState implements StateMachine {
   readonly pins: PinState
+  readonly appliedWatch: AppliedWatch = new AppliedWatch()
   /** Runs while the peer does. */
   readonly compaction: RepeatingTask
   readonly #datastore: Datastore
@@ -106,6 +107,7 @@ export class RaftState {
     // After a failed write, later entries would hide that some are missing.
     if ((fresh[0]?.index ?? next) !== next) throw new Error(`entry ${next} of the log has not been applied`)
     for (let i = 0; i < fresh.length; i += BATCH_SIZE) await this.#applyBatch(fresh.slice(i, i + BATCH_SIZE))
+    this.appliedWatch.onApplied(entries)
   }
 
   /** Replaces the state by that of a snapshot. Can be repeated after a crash. */
@@ -121,6 +123,7 @@ export class RaftState {
     await this.#write([], this.#applied.pins, mark)
     this.#isRestoring = false
     await this.#datastore.deleteRange({ prefix: NEXT })
+    this.appliedWatch.onRestored()
   }
 
   /** Writes a snapshot of the current state. */

@@ -1,5 +1,5 @@
 import type { StoredPin } from '../../state/index.ts'
-import { msgpack } from '../../codec/index.ts'
+import { msgpack, pinKeyToCid } from '../../codec/index.ts'
 
 const { decodeMsgpack, field, MsgpackFramer, MsgpackWriter, struct, text, view } = msgpack
 
@@ -38,4 +38,9 @@ export async function* decodeStatePins(bytes: AsyncIterable<Uint8Array>): AsyncG
     if (pins.length > 0) yield pins
   }
   if (framer.pending > 0) throw new Error('the snapshot ends within a pin')
+}
+
+/** @throws ClusterError `ERR_BAD_ENCODING` if the state does not consist of pins */
+export async function verifyStatePins(state: AsyncIterable<Uint8Array>): Promise<void> {
+  for await (const pins of decodeStatePins(state)) for (const { key } of pins) pinKeyToCid(key)
 }

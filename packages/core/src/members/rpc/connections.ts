@@ -1,7 +1,7 @@
 import type { PeerId } from '@ipfs-cluster/api'
 import { EXTENSION_PROTOCOL, persistentNetwork, rpcClient } from '@ipfs-cluster/gorpc'
 import type { RpcClient, RpcClientInit, RpcNetwork } from '@ipfs-cluster/gorpc'
-import type { ComponentLogger, Metrics, Tracer } from '@ipfs-cluster/utils'
+import type { ComponentLogger, Metrics, Tracer } from '@ipfs-cluster/runtime'
 import type { PrivateKey } from '@libp2p/interface'
 import type { Network, NetworkInit, Topic } from '../../network/index.ts'
 import { network } from '../../network/index.ts'

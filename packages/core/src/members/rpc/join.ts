@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Id, Multiaddr, PeerId } from '@ipfs-cluster/api'
 import type { RpcClient } from '@ipfs-cluster/gorpc'
-import { messageOf, withTimeout } from '@ipfs-cluster/utils'
-import type { AbortOptions, Logger } from '@ipfs-cluster/utils'
+import { messageOf, withTimeout } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { Network } from '../../network/index.ts'
 import { SERVICES } from '../../rpc/services.ts'
 

@@ -1,8 +1,8 @@
 import { lookup } from 'node:dns/promises'
 import { parseMultiaddr } from '@ipfs-cluster/api'
 import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
-import { backoff, messageOf, RepeatingTask, withTimeout } from '@ipfs-cluster/utils'
-import type { Logger, Startable } from '@ipfs-cluster/utils'
+import { backoff, messageOf, RepeatingTask, withTimeout } from '@ipfs-cluster/runtime'
+import type { Logger, Startable } from '@ipfs-cluster/runtime'
 import { BOOTSTRAP_TIMEOUT, REBOOTSTRAP_BACKOFF } from '../defaults.ts'
 
 /** Options of an {@link AddressDiscovery}. */

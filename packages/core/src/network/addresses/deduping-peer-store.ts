@@ -1,4 +1,4 @@
-import { MAX_RECORDS } from '@ipfs-cluster/utils/libp2p'
+import { MAX_RECORDS } from '@ipfs-cluster/p2p/libp2p'
 import type { AbortOptions, Peer, PeerData, PeerId, PeerInfo, PeerQuery, PeerStore } from '@libp2p/interface'
 
 /** Milliseconds after which a protocol is recorded again, so that libp2p does not expire the peer. */

@@ -1,8 +1,8 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/utils'
-import type { Logger } from '@ipfs-cluster/utils'
-import { tcpAddress } from '@ipfs-cluster/utils/multiaddr'
+import { messageOf } from '@ipfs-cluster/runtime'
+import type { Logger } from '@ipfs-cluster/runtime'
+import { tcpAddress } from '@ipfs-cluster/p2p/multiaddr'
 
 const SUPPORTED = 'use /tcp/PORT or /tcp/PORT/ws'
 

@@ -1,6 +1,6 @@
 import type { HistogramOptions, MetricOptions, Metrics, Stream, SummaryOptions } from '@libp2p/interface'
 import type { BandwidthCounter } from './bandwidth.ts'
-import { MuxedStream } from '../muxer/muxed-stream.ts'
+import { MuxedStream } from '@ipfs-cluster/p2p/muxer'
 
 const nothing = (): void => {}
 const stopNothing = (): (() => void) => nothing

@@ -1,6 +1,6 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import { heapGrowth, peerWarnings, Quota } from '@ipfs-cluster/utils'
-import type { Logger } from '@ipfs-cluster/utils'
+import { heapGrowth, peerWarnings, Quota } from '@ipfs-cluster/runtime'
+import type { Logger } from '@ipfs-cluster/runtime'
 import type { Connection, Libp2p } from '@libp2p/interface'
 import {
   BAN,
@@ -10,8 +10,8 @@ import {
   UNTRUSTED_TIME_SLICE
 } from '../defaults.ts'
 import { InputScheduler } from './input-scheduler.ts'
-import { muxerOf } from '../muxer/coalescing-yamux.ts'
-import type { MuxedStream } from '../muxer/muxed-stream.ts'
+import { muxerOf } from '@ipfs-cluster/p2p/muxer'
+import type { MuxedStream } from '@ipfs-cluster/p2p/muxer'
 import { RateLimiter } from './rate-limiter.ts'
 
 /** Options of {@link limitUntrusted}. */

@@ -1,4 +1,4 @@
-import { guardYamux } from '@ipfs-cluster/utils/streams'
+import { guardYamux } from '@ipfs-cluster/p2p'
 import type { ConnectionGater, ConnectionProtector } from '@libp2p/interface'
 import { noise } from '@libp2p/noise'
 import { tcp } from '@libp2p/tcp'

@@ -1,4 +1,4 @@
-import type { Logger } from '@ipfs-cluster/utils'
+import type { Logger } from '@ipfs-cluster/runtime'
 import type { DCUtRServiceComponents } from '@libp2p/dcutr'
 import type { Connection } from '@libp2p/interface'
 import type { UPnPNATComponents } from '@libp2p/upnp-nat'

@@ -1,4 +1,4 @@
-import { messageOf } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
 import type { Connection, IdentifyResult, Startable, Stream } from '@libp2p/interface'
 import { publicIp } from './addresses.ts'
 import { AUTONAT_PROTOCOL } from './defaults.ts'

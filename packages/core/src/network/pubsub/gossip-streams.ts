@@ -1,8 +1,8 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import { backoff, Quota, toError } from '@ipfs-cluster/utils'
-import type { Logger } from '@ipfs-cluster/utils'
-import { ProtobufWriter } from '@ipfs-cluster/utils/protobuf'
-import { frame, libp2pByteStream, readFrames } from '@ipfs-cluster/utils/streams'
+import { backoff, Quota, toError } from '@ipfs-cluster/runtime'
+import type { Logger } from '@ipfs-cluster/runtime'
+import { ProtobufWriter } from '@ipfs-cluster/p2p/protobuf'
+import { frame, libp2pByteStream, readFrames } from '@ipfs-cluster/p2p'
 import { gossipsub } from '@libp2p/gossipsub'
 import type { GossipSubComponents, GossipsubOpts } from '@libp2p/gossipsub'
 import type {

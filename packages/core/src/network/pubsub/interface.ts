@@ -1,5 +1,5 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 
 /** A published message. */
 export interface PubsubMessage {

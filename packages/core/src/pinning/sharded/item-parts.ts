@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { cidToText, ClusterError, emptyPin, PinTypeBits } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
-import { messageOf, TaskLimiter } from '@ipfs-cluster/utils'
-import type { AbortOptions, Logger } from '@ipfs-cluster/utils'
+import { messageOf, TaskLimiter } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import {
   addingPeer,

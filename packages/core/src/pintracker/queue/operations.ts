@@ -1,6 +1,7 @@
 import { Time } from '@ipfs-cluster/api'
 import type { TrackerStatus } from '@ipfs-cluster/api'
-import { backoff, FifoSet, PriorityQueue } from '@ipfs-cluster/utils'
+import { backoff, FifoSet } from '@ipfs-cluster/runtime'
+import { PriorityQueue } from './priority-queue.ts'
 import { BurstDelay } from './burst-delay.ts'
 import type { CidKey } from '../cid-key.ts'
 import {

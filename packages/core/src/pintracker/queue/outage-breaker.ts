@@ -1,5 +1,5 @@
 import type { Time } from '@ipfs-cluster/api'
-import { backoff } from '@ipfs-cluster/utils'
+import { backoff } from '@ipfs-cluster/runtime'
 import { OUTAGE_BACKOFF } from '../defaults.ts'
 import type { StepContext } from './operation.ts'
 

@@ -1,5 +1,5 @@
 import type { DatastoreReader } from '@ipfs-cluster/datastore'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { END } from './page.ts'
 import type { PinPages } from './pin-pages.ts'
 

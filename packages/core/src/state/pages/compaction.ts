@@ -1,6 +1,6 @@
 import type { Datastore } from '@ipfs-cluster/datastore'
-import { messageOf, paced, RepeatingTask } from '@ipfs-cluster/utils'
-import type { Logger } from '@ipfs-cluster/utils'
+import { messageOf, paced, RepeatingTask } from '@ipfs-cluster/runtime'
+import type { Logger } from '@ipfs-cluster/runtime'
 import { END } from './page.ts'
 import { readPages } from './page-reader.ts'
 import type { PinKeys } from './page-reader.ts'

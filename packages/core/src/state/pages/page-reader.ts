@@ -1,5 +1,5 @@
 import type { DatastoreReader } from '@ipfs-cluster/datastore'
-import type { AbortOptions } from '@ipfs-cluster/utils'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { isPinKey } from '../../codec/index.ts'
 import type { LineOptions, NamePredicate, UnreadablePin } from '../interface.ts'
 import { ChangeCursor } from './change-cursor.ts'

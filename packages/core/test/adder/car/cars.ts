@@ -2,7 +2,7 @@ import { CarWriter } from '@ipld/car'
 import * as Digest from 'multiformats/hashes/digest'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
-import { hasherOf } from '@ipfs-cluster/unixfs'
+import { hasherOf } from '@ipfs-cluster/dag'
 import type { Block } from '../../../src/ipfs/interface.ts'
 
 /** A block with any hash function and codec. */

@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import { linkNodes } from '../../../src/adder/sharding/link-nodes.ts'
-import { rawAlias } from '../../../src/ipfs/block.ts'
+import { rawAlias } from '@ipfs-cluster/dag'
 import { blockOf } from '../car/cars.ts'
 
 const cids = Array.from({ length: 25 }, (_, i) => blockOf(String(i)).cid)

@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import { memoryLogger } from '../../../../utils/test/helpers/memory-logger.ts'
+import { memoryLogger } from '../../../../runtime/test/helpers/memory-logger.ts'
 import { someCid } from '../../../../merkle-crdt/test/support.ts'
-import { until } from '../../../../utils/test/helpers/until.ts'
+import { until } from '../../../../runtime/test/helpers/until.ts'
 import { dump, pinOf, TestBlocks, testReplica } from './helpers.ts'
 import type { TestReplica } from './helpers.ts'
 

@@ -1,10 +1,10 @@
 import { expect, it } from '@jest/globals'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
-import { nullLogger } from '@ipfs-cluster/utils'
+import { nullLogger } from '@ipfs-cluster/runtime'
 import { encodeBroadcast } from '../../../../merkle-crdt/src/sync/broadcast.ts'
-import { memoryLogger } from '../../../../utils/test/helpers/memory-logger.ts'
-import { until } from '../../../../utils/test/helpers/until.ts'
+import { memoryLogger } from '../../../../runtime/test/helpers/memory-logger.ts'
+import { until } from '../../../../runtime/test/helpers/until.ts'
 import { FirstSync } from '../../../src/consensus/crdt/first-sync.ts'
 import { PEER_A, PEER_B, pinOf, TestBlocks, testReplica, TestTopic } from './helpers.ts'
 

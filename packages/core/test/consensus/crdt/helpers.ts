@@ -5,7 +5,7 @@ import { crdt } from '@ipfs-cluster/core/consensus/crdt'
 import type { CrdtComponents, CrdtConsensus, CrdtInit } from '@ipfs-cluster/core/consensus/crdt'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import { nullLogger } from '@ipfs-cluster/utils'
+import { nullLogger } from '@ipfs-cluster/runtime'
 import { PEER_A } from '../../../../merkle-crdt/test/replicas.ts'
 
 export { dump, PEER_A, PEER_B, TestBlocks, TestTopic, withoutRevoked } from '../../../../merkle-crdt/test/replicas.ts'

@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { encodePin, pinKey } from '@ipfs-cluster/core/codec'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
-import { memoryLogger } from '../../../../utils/test/helpers/memory-logger.ts'
+import { memoryLogger } from '../../../../runtime/test/helpers/memory-logger.ts'
 import { addRawEntries } from '../../helpers/raw-entries.ts'
 import { testCid } from '../../pintracker/fakes.ts'
 import { dump, PEER_A, PEER_B, pinOf, TestBlocks, testReplica, TestTopic } from './helpers.ts'

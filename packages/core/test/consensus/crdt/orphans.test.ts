@@ -3,7 +3,7 @@ import { pinKey } from '@ipfs-cluster/core/codec'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { someCid } from '../../../../merkle-crdt/test/support.ts'
-import { memoryLogger } from '../../../../utils/test/helpers/memory-logger.ts'
+import { memoryLogger } from '../../../../runtime/test/helpers/memory-logger.ts'
 import { dump, pinOf, testReplica } from './helpers.ts'
 import type { TestReplica } from './helpers.ts'
 

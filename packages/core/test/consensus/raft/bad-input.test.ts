@@ -1,10 +1,10 @@
 import { readdir, rm, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterEach, expect, it, jest } from '@jest/globals'
-import type { Entry, Request, SnapshotMark } from '../../../src/consensus/raft/core/types.ts'
-import { SnapshotFiles } from '../../../src/consensus/raft/snapshot-files.ts'
-import { encodeStatePins } from '../../../src/consensus/raft/state-file.ts'
-import { until } from '../../../../utils/test/helpers/until.ts'
+import type { Entry, Request, SnapshotMark } from '../../../../raft/src/core/types.ts'
+import { SnapshotFiles } from '../../../../raft/src/storage/snapshot-files.ts'
+import { encodeStatePins, verifyStatePins } from '../../../src/consensus/raft/state-file.ts'
+import { until } from '../../../../runtime/test/helpers/until.ts'
 import { Cluster, pin } from './raft-cluster.ts'
 import type { Server } from './raft-cluster.ts'
 
@@ -87,7 +87,7 @@ it('a snapshot without valid pins is refused, and the state stays', async () => 
   const alone = await cluster.add('a')
   await alone.raft.ready()
   await alone.raft.logPin(pin(1))
-  const files = new SnapshotFiles(join(alone.folder, 'raft'), { error: () => {} } as never)
+  const files = new SnapshotFiles(join(alone.folder, 'raft'), { error: () => {} } as never, verifyStatePins)
   const mark: SnapshotMark = {
     last: { index: 9, term: 9 },
     configuration: { voters: ['a'], learners: [] },

@@ -1,10 +1,10 @@
 import { Readable } from 'node:stream'
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import { encodePin, pinKey } from '../../../src/codec/index.ts'
-import { BoltFile } from '../../../src/consensus/raft/bolt/write.ts'
+import { BoltFile } from '../../../../raft/src/bolt/write.ts'
 import { encodeLogOp } from '../../../src/consensus/raft/log-op.ts'
 import { encodeStatePins } from '../../../src/consensus/raft/state-file.ts'
-import { until } from '../../../../utils/test/helpers/until.ts'
+import { until } from '../../../../runtime/test/helpers/until.ts'
 import { testCid } from '../../pintracker/fakes.ts'
 import { Cluster, pin } from './raft-cluster.ts'
 

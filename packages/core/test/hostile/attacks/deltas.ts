@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream'
 import { DELTAS_PROTOCOL } from '@ipfs-cluster/merkle-crdt'
-import { readFrames } from '@ipfs-cluster/utils/streams'
+import { readFrames } from '@ipfs-cluster/p2p'
 import { decodeResponse, encodeRequest, EndStatus } from '../../../../merkle-crdt/src/exchange/messages.ts'
 import type { Attack } from '../attack.ts'
 import { field, framed, HUGE_NUMBERS, invalidCids, missingCid, numberField, preview, repeat } from '../bytes.ts'

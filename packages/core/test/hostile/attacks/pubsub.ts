@@ -6,7 +6,7 @@ import { peerIdToBytes } from '../../../src/codec/index.ts'
 import { encodeMsgpack, metricMsgpack } from '../../../src/codec/msgpack/index.ts'
 import { crdtTopic } from '../../../src/consensus/crdt/topic.ts'
 import { METRICS_TOPIC } from '../../../src/monitor/metric-message.ts'
-import { until } from '../../../../utils/test/helpers/until.ts'
+import { until } from '../../../../runtime/test/helpers/until.ts'
 import type { Attack, Input } from '../attack.ts'
 import { sample } from '../attack.ts'
 import {

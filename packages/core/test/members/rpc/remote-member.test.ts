@@ -8,9 +8,9 @@ import { extensionServices, rpcServices } from '../../../src/peer/rpc-services.t
 import { pinKey } from '../../../src/codec/index.ts'
 import { infoOf } from '../../../src/pintracker/listing/listed-pin.ts'
 import { SERVICES } from '../../../src/rpc/services.ts'
-import { MemoryNetwork } from '../../../../utils/test/helpers/memory-streams.ts'
+import { MemoryNetwork } from '../../../../p2p/test/helpers/memory-streams.ts'
 import { collect, IPFS_ID, OTHER_PEER, PEER, testCid, testPin } from '../../pintracker/fakes.ts'
-import { memoryLogger } from '../../../../utils/test/helpers/memory-logger.ts'
+import { memoryLogger } from '../../../../runtime/test/helpers/memory-logger.ts'
 import { TestPeer } from '../../peer/fakes.ts'
 
 let peer: TestPeer

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { cidToText } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import { file, noise } from '../../adder/support.ts'
-import { until } from '../../../../utils/test/helpers/until.ts'
+import { until } from '../../../../runtime/test/helpers/until.ts'
 import { CodedPeer } from '../../peer/coded-peer.ts'
 
 const PARTS = ['shard-pin', 'clusterdag-pin'] as const

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, it, jest } from '@jest/globals'
 import { Time } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import { file, noise } from '../../adder/support.ts'
-import { until } from '../../../../utils/test/helpers/until.ts'
+import { until } from '../../../../runtime/test/helpers/until.ts'
 import { CodedPeer } from '../../peer/coded-peer.ts'
 
 /** Three shards, of which only the last one differs between seeds. */

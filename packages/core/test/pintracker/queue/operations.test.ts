@@ -1,6 +1,6 @@
 import { describe, expect, it, jest } from '@jest/globals'
 import { Time } from '@ipfs-cluster/api'
-import { backoff } from '@ipfs-cluster/utils'
+import { backoff } from '@ipfs-cluster/runtime'
 import {
   MAX_INTERRUPTIONS,
   MAX_OVERCOMMIT,

@@ -1,9 +1,9 @@
 import { expect, it } from '@jest/globals'
 import type { Pin } from '@ipfs-cluster/api'
-import { nullLogger } from '@ipfs-cluster/utils'
+import { nullLogger } from '@ipfs-cluster/runtime'
 import { IpfsPinset } from '../../../src/pintracker/ipfs-pinset.ts'
 import { Requeue } from '../../../src/pintracker/queue/requeue.ts'
-import { until } from '../../../../utils/test/helpers/until.ts'
+import { until } from '../../../../runtime/test/helpers/until.ts'
 import { FakeIpfs, FakeState, testCid, testPin } from '../fakes.ts'
 
 class Scene {

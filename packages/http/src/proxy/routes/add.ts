@@ -1,7 +1,7 @@
 import { addParamsFromQuery, ClusterError, getStoredText, quote } from '@ipfs-cluster/api'
 import type { AddedOutput, AddParams } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
-import { messageOf } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
 import { parseArgument } from '../../routing/parse-argument.ts'
 import type { Route } from '../../routing/route.ts'
 import { addReply } from '../../rest/add/add-reply.ts'

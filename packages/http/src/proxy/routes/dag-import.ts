@@ -2,7 +2,7 @@ import { cidToText, ClusterError, defaultPinOptions, parseCid, plainReason } fro
 import { readCar } from '@ipfs-cluster/ipfs-node/content'
 import { createBoundary, encodeMultipart } from '@ipfs-cluster/multipart'
 import type { Part, PartToEncode } from '@ipfs-cluster/multipart'
-import { messageOf } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
 import type { Route } from '../../routing/route.ts'
 import { MAX_ARGUMENT_BYTES, MAX_ARGUMENTS } from '../defaults.ts'
 import { credentialsOf, parseObjects } from '../proxied-node.ts'

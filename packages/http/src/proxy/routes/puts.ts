@@ -1,5 +1,5 @@
 import { ClusterError, defaultPinOptions, encodeQuery, parseCid } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
 import { code as RAW } from 'multiformats/codecs/raw'
 import type { Reply } from '../../reply/reply.ts'
 import type { HttpRequest } from '../../routing/request.ts'

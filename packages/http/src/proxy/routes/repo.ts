@@ -1,6 +1,6 @@
 import { cidToText, quote } from '@ipfs-cluster/api'
 import type { GlobalRepoGc } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
 import { document } from '../../reply/reply.ts'
 import type { LinesReply } from '../../reply/reply.ts'
 import type { Route } from '../../routing/route.ts'

@@ -3,7 +3,7 @@ import { MIMEType } from 'node:util'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { AddEntry } from '@ipfs-cluster/core/peer'
 import type { Part } from '@ipfs-cluster/multipart'
-import { metadataOfField } from '@ipfs-cluster/unixfs'
+import { metadataOfField } from '@ipfs-cluster/dag'
 import { decodeEscapes } from '../../routing/escapes.ts'
 
 /**

@@ -1,6 +1,6 @@
 import { encodeLogLine, stringify } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
-import type { PeerLog } from '@ipfs-cluster/utils'
+import type { PeerLog } from '@ipfs-cluster/runtime'
 import { readText } from '../../routing/body.ts'
 import { document, lines } from '../../reply/reply.ts'
 import { flag } from '../../routing/route.ts'

@@ -1,4 +1,4 @@
-import { withDeadline } from '@ipfs-cluster/utils'
+import { withDeadline } from '@ipfs-cluster/runtime'
 import type { Stream } from '@libp2p/interface'
 import type { Uint8ArrayList } from 'uint8arraylist'
 import type { MemoryAccount } from '../stream-memory.ts'

@@ -1,4 +1,4 @@
-import * as proto from '@ipfs-cluster/utils/bitswap'
+import * as proto from '@ipfs-cluster/p2p/bitswap'
 import { varint } from 'multiformats'
 import { CID } from 'multiformats/cid'
 import { Uint8ArrayList } from 'uint8arraylist'

@@ -1,4 +1,4 @@
-import { yieldIfDue } from '@ipfs-cluster/utils'
+import { yieldIfDue } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
 import { decode as decodeDigest } from 'multiformats/hashes/digest'
 import { MAX_BLOCK_SIZE } from '../../defaults.ts'

@@ -1,4 +1,4 @@
-import { yieldIfDue } from '@ipfs-cluster/utils'
+import { yieldIfDue } from '@ipfs-cluster/runtime'
 import type { Stream } from '@libp2p/interface'
 import type { CID } from 'multiformats/cid'
 import { Uint8ArrayList } from 'uint8arraylist'

@@ -1,4 +1,4 @@
-import { timeSliced } from '@ipfs-cluster/utils'
+import { timeSliced } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
 import type { BlockLease } from '../../dag/blocks.ts'
 import { readCar, writeCar } from '../../dag/car.ts'

@@ -1,4 +1,4 @@
-import { timeSliced, yieldIfDue } from '@ipfs-cluster/utils'
+import { timeSliced, yieldIfDue } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { linksOf } from '../../dag/codecs.ts'
 import type { BlockLink } from '../../dag/codecs.ts'

@@ -1,5 +1,5 @@
 import { quic } from '@chainsafe/libp2p-quic'
-import { guardYamux } from '@ipfs-cluster/utils/streams'
+import { guardYamux } from '@ipfs-cluster/p2p'
 import { noise } from '@libp2p/noise'
 import { identify } from '@libp2p/identify'
 import type { Connection, Libp2p, Stream } from '@libp2p/interface'

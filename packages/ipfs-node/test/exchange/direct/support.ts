@@ -1,4 +1,4 @@
-import { guardYamux } from '@ipfs-cluster/utils/streams'
+import { guardYamux } from '@ipfs-cluster/p2p'
 import { noise } from '@libp2p/noise'
 import { identify } from '@libp2p/identify'
 import type { Libp2p, Stream, StreamHandler } from '@libp2p/interface'

@@ -1,6 +1,6 @@
 import { ClusterError } from '@ipfs-cluster/api'
-import { decodeBitswap, Message, PresenceType, WANT_PRIORITY, WantType } from '@ipfs-cluster/utils/bitswap'
-import type { Entry } from '@ipfs-cluster/utils/bitswap'
+import { decodeBitswap, Message, PresenceType, WANT_PRIORITY, WantType } from '@ipfs-cluster/p2p/bitswap'
+import type { Entry } from '@ipfs-cluster/p2p/bitswap'
 import { CID } from 'multiformats/cid'
 import { MAX_CID_SIZE, MAX_WANTS } from './defaults.ts'
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import { ProtobufWriter } from '@ipfs-cluster/utils/protobuf'
+import { ProtobufWriter } from '@ipfs-cluster/p2p/protobuf'
 import { MAX_WANTS } from '../../../src/exchange/bitswap/defaults.ts'
 import { decodeMessage, encodeMessage } from '../../../src/exchange/bitswap/message.ts'
 import type { BitswapMessage } from '../../../src/exchange/bitswap/message.ts'

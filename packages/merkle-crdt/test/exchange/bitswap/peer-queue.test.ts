@@ -1,5 +1,5 @@
-import { nullLogger } from '@ipfs-cluster/utils'
-import { readFrames } from '@ipfs-cluster/utils/streams'
+import { nullLogger } from '@ipfs-cluster/runtime'
+import { readFrames } from '@ipfs-cluster/p2p'
 import { afterEach, describe, expect, it } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
 import type { BlockReader } from '../../../src/index.ts'
@@ -7,8 +7,8 @@ import { MAX_UNMET_WANTS, MAX_WANTS, TARGET_MESSAGE_SIZE } from '../../../src/ex
 import { decodeMessage } from '../../../src/exchange/bitswap/message.ts'
 import type { ReceivedMessage, WantEntry, WantKind } from '../../../src/exchange/bitswap/message.ts'
 import { PeerQueue } from '../../../src/exchange/bitswap/peer-queue.ts'
-import { MemoryStream } from '../../../../utils/test/helpers/memory-streams.ts'
-import { until } from '../../../../utils/test/helpers/until.ts'
+import { MemoryStream } from '../../../../p2p/test/helpers/memory-streams.ts'
+import { until } from '../../../../runtime/test/helpers/until.ts'
 import { blockUpon, MapBlocks, someCid } from '../../support.ts'
 
 const dialect = { presences: true, prefixes: true }

@@ -4,7 +4,7 @@ import type { FolderLock } from '@ipfs-cluster/config'
 import { keyToText } from '@ipfs-cluster/core/codec'
 import { exportState } from '@ipfs-cluster/core/state'
 import { during } from '@ipfs-cluster/daemon'
-import { messageOf } from '@ipfs-cluster/utils'
+import { messageOf } from '@ipfs-cluster/runtime'
 import { openOutput } from '../../output.ts'
 import { StateCommand } from '../../state/state-command.ts'
 

@@ -1,0 +1,216 @@
+import { cidToText, ClusterError } from '@ipfs-cluster/api'
+import type { AddedOutput } from '@ipfs-cluster/api'
+import { withSignal } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import { MAX_BLOCKING_TIME, MAX_SYMLINK_BYTES, PROGRESS_INTERVAL } from './defaults.ts'
+import { outputName, splitEntryPath } from './entry-path.ts'
+import { Folder, foldersBottomUp } from './folder.ts'
+import { encodeMetadata } from './metadata.ts'
+import { piecesOf } from './pieces.ts'
+import { directoryBlocks } from './unixfs/directory.ts'
+import { FileBuilder } from './unixfs/file-builder.ts'
+import { NodeBuilder, withoutData } from './unixfs/nodes.ts'
+import { lengthOf, sizeOf } from './block.ts'
+import type { Block } from './block.ts'
+import type { EntryPath } from './entry-path.ts'
+import type { AddEntry, BlockTarget } from './interface.ts'
+import type { FileMetadata } from './metadata.ts'
+import type { ImportProfile } from './profile.ts'
+import type { DagNode } from './unixfs/nodes.ts'
+
+export interface UnixfsSessionInit {
+  target: BlockTarget
+  /** Wraps all entries in a folder without a name. */
+  wrap: boolean
+  /** Yields progress outputs. */
+  progress: boolean
+  signal: AbortSignal
+  profile: ImportProfile
+}
+
+/** Builds the UnixFS DAGs of one add and passes their blocks to its target. */
+export class UnixfsSession {
+  readonly isFull = false
+  readonly #init: UnixfsSessionInit
+  readonly #nodes: NodeBuilder
+  /** The current root, if it is a folder. */
+  #open: { name: string; folder: Folder } | undefined
+  readonly #roots: CID[] = []
+
+  constructor(init: UnixfsSessionInit) {
+    this.#init = init
+    this.#nodes = new NodeBuilder(init.profile)
+    if (init.wrap) this.#open = { name: '', folder: new Folder() }
+  }
+
+  get roots(): readonly CID[] {
+    return this.#roots
+  }
+
+  /** Adds an entry. One outside of the open folder completes that folder first. */
+  async *add(entry: AddEntry): AsyncGenerator<AddedOutput, void, undefined> {
+    const path = splitEntryPath(entry.path, this.#init.wrap)
+    const isInFolder = this.#init.wrap || path.below.length > 0 || entry.kind === 'directory'
+    if (this.#open !== undefined && (!isInFolder || this.#open.name !== path.root)) yield* this.finish()
+    if (isInFolder) this.#open ??= { name: path.root, folder: new Folder() }
+    if (entry.kind === 'directory') {
+      this.#addFolder(path, entry)
+      return
+    }
+    const name = outputName('', path.below)
+    const node = yield* this.#build(entry, name)
+    this.#place(path, node)
+    yield this.#output(outputName(path.root, path.below), node)
+  }
+
+  /** Completes the open folder, if any. */
+  async *finish(): AsyncGenerator<AddedOutput, void, undefined> {
+    if (this.#open === undefined) return
+    const { name, folder } = this.#open
+    this.#open = undefined
+    this.#addRoot(yield* this.#folder(folder, name))
+  }
+
+  #addFolder({ below }: EntryPath, { mode, mtime }: AddEntry): void {
+    if (this.#open !== undefined) this.#open.folder.folder(below).metadata = { mode, mtime }
+  }
+
+  /** As in Kubo, fixed values win over the preserve options. */
+  #metadata(own: FileMetadata, kind: 'file' | 'directory' | 'symlink'): number[] {
+    const { preserveMode, preserveMtime, metadata } = this.#init.profile
+    return encodeMetadata(
+      {
+        mode: (preserveMode && metadata.mode === 0 ? own : metadata).mode,
+        mtime: (preserveMtime && metadata.mtime === undefined ? own : metadata).mtime
+      },
+      kind
+    )
+  }
+
+  #addRoot({ cid }: DagNode): void {
+    this.#roots.push(cid)
+    this.#init.target.markRoot(cid)
+  }
+
+  #place(path: EntryPath, node: DagNode): void {
+    // In a folder, an entry without a name is named by its CID.
+    const below = path.below.length > 0 ? path.below : [cidToText(node.cid)]
+    if (this.#open === undefined) this.#addRoot(node)
+    else this.#open.folder.put(below, node)
+  }
+
+  async *#build(entry: AddEntry, name: string): AsyncGenerator<AddedOutput, DagNode, undefined> {
+    if (entry.kind === 'file') return yield* this.#file(entry, name)
+    return entry.kind === 'dag' ? yield* this.#dag(entry, name) : this.#symlink(entry)
+  }
+
+  /** Passes on the blocks of an existing DAG. */
+  async *#dag({ blocks }: AddEntry, name: string): AsyncGenerator<AddedOutput, DagNode, undefined> {
+    const progress = new Progress(this.#init.progress, name)
+    let root: Block | undefined
+    for await (const block of blocks === undefined ? [] : withSignal(blocks, this.#init.signal)) {
+      root = block
+      await this.#init.target.put(block)
+      yield* progress.advance(sizeOf(block))
+    }
+    if (root === undefined) throw new ClusterError('ERR_BAD_REQUEST', 'there is nothing to add')
+    yield* progress.end()
+    return { cid: root.cid, size: progress.bytes, fileSize: progress.bytes }
+  }
+
+  async *#file(entry: AddEntry, name: string): AsyncGenerator<AddedOutput, DagNode, undefined> {
+    if (this.#init.profile.noCopy && (entry.source ?? '') === '') {
+      throw new ClusterError('ERR_ADD_OPTION', "missing file path or URL, can't create filestore reference")
+    }
+    const file = new FileBuilder(this.#nodes, this.#init.profile, this.#metadata(entry, 'file'))
+    const progress = new Progress(this.#init.progress, name)
+    for await (const item of this.#read(entry)) {
+      const pieces = piecesOf(item)
+      await this.#store(file.push(pieces))
+      yield* progress.advance(lengthOf(pieces))
+    }
+    yield* progress.end()
+    return this.#store(file.finish())
+  }
+
+  async #symlink(entry: AddEntry): Promise<DagNode> {
+    const target: Uint8Array[] = []
+    for await (const item of this.#read(entry)) {
+      target.push(...piecesOf(item))
+      if (lengthOf(target) > MAX_SYMLINK_BYTES) {
+        throw new ClusterError('ERR_BAD_REQUEST', `the target of ${entry.path} is too long`)
+      }
+    }
+    const node = this.#nodes.withMetadata(this.#nodes.symlink(Buffer.concat(target)), this.#metadata(entry, 'symlink'))
+    await this.#init.target.put(node)
+    return withoutData(node)
+  }
+
+  async *#folder(root: Folder, path: string): AsyncGenerator<AddedOutput, DagNode, undefined> {
+    const { profile } = this.#init
+    const folders = foldersBottomUp(root, path, profile.emptyDirs)
+    let next = folders.next()
+    while (next.done !== true) {
+      const metadata = this.#metadata(next.value.metadata, 'directory')
+      const node = await this.#store(directoryBlocks(this.#nodes, next.value.children, profile, metadata))
+      yield this.#output(next.value.path, node)
+      next = folders.next(node)
+    }
+    return next.value
+  }
+
+  /**
+   * Stores blocks as they are built, no faster than the target accepts them. Yields to the event loop regularly: the
+   * nodes of a folder with 100,000 files take seconds to build.
+   */
+  async #store<T>(blocks: Generator<Block, T, undefined>): Promise<T> {
+    let since = performance.now()
+    for (;;) {
+      const next = blocks.next()
+      if (next.done === true) return next.value
+      const wait = this.#init.target.put(next.value)
+      if (wait !== undefined) await wait
+      if (performance.now() - since < MAX_BLOCKING_TIME) continue
+      await new Promise(setImmediate)
+      since = performance.now()
+    }
+  }
+
+  /** Reads the content of an entry. An abort takes effect at once, even while no bytes arrive. */
+  #read({ content }: AddEntry): NonNullable<AddEntry['content']> | [] {
+    return content === undefined ? [] : withSignal(content, this.#init.signal)
+  }
+
+  #output(name: string, { cid, size }: DagNode): AddedOutput {
+    return { name, cid, bytes: 0, size, allocations: [...this.#init.target.allocations] }
+  }
+}
+
+/** Counts the bytes of an entry, and yields progress outputs if they are requested. */
+class Progress {
+  readonly #isRequested: boolean
+  readonly #name: string
+  #reported = 0
+  bytes = 0
+
+  constructor(isRequested: boolean, name: string) {
+    this.#isRequested = isRequested
+    this.#name = name
+  }
+
+  *advance(bytes: number): Generator<AddedOutput, void, undefined> {
+    this.bytes += bytes
+    while (this.#isRequested && this.bytes - this.#reported >= PROGRESS_INTERVAL) {
+      this.#reported += PROGRESS_INTERVAL
+      yield this.#output(this.#reported)
+    }
+  }
+
+  *end(): Generator<AddedOutput, void, undefined> {
+    if (this.#isRequested) yield this.#output(this.bytes)
+  }
+
+  #output(bytes: number): AddedOutput {
+    return { name: this.#name, cid: null, bytes, size: 0, allocations: [] }
+  }
+}

@@ -1,0 +1,17 @@
+import type { Block } from '@ipfs-cluster/dag'
+
+export type { ErasureCode } from '@ipfs-cluster/api'
+
+/** A block of a shard. */
+export interface ShardBlock {
+  /** Index of the shard in its group: data shards, then parity shards, then the index shard. */
+  readonly shard: number
+  /** The last block of a shard is its node, which has `pin` set. */
+  readonly block: Block
+}
+
+/** A block of a shard of an item. */
+export interface ItemBlock extends ShardBlock {
+  /** Index of the group. The blocks of a group precede those of the next one. */
+  readonly group: number
+}

@@ -1,0 +1,16 @@
+/**
+ * @packageDocumentation
+ *
+ * Streams of bytes between peers, with back-pressure in both directions, and length-prefixed messages on them.
+ *
+ * @example
+ * const stream = libp2pByteStream(await connection.newStream('/example/1.0.0'))
+ * await stream.write(frame(message))
+ * for await (const answer of readFrames(stream, 1024 * 1024)) console.log(answer.length)
+ */
+export type { ByteStream } from './streams/byte-stream.ts'
+export { ChunkQueue } from './streams/chunk-queue.ts'
+export { frame, frameHeader, readFrames } from './streams/frames.ts'
+export { guardYamux } from './streams/guard-yamux.ts'
+export { libp2pByteStream, PAUSE_ABOVE, someSent, STREAM_OPTIONS } from './streams/libp2p-byte-stream.ts'
+export { followLowerStream } from './streams/lower-stream.ts'

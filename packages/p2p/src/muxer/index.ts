@@ -1,0 +1,8 @@
+/**
+ * @packageDocumentation
+ *
+ * A yamux muxer for many short calls (docs/decisions/0014-calls-in-one-piece.md).
+ */
+export { DHT_PROTOCOL } from './defaults.ts'
+export { coalescingYamux, muxerOf } from './coalescing-yamux.ts'
+export { MuxedStream } from './muxed-stream.ts'

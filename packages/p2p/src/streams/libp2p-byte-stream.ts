@@ -1,0 +1,157 @@
+import type { Stream, StreamCloseEvent, StreamMessageEvent } from '@libp2p/interface'
+import { ClusterError } from '@ipfs-cluster/api'
+import { messageOf, toError } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { ByteStream } from './byte-stream.ts'
+import { ChunkQueue } from './chunk-queue.ts'
+
+/** Unread bytes at which back-pressure starts, and below which it ends. */
+export const PAUSE_ABOVE = 1024 * 1024
+const RESUME_BELOW = PAUSE_ABOVE / 2
+
+/**
+ * Options that a muxer must have for {@link libp2pByteStream}. While a stream is paused, the other side can still send a
+ * full yamux window, up to 16 MiB; libp2p resets the stream if that does not fit into its read buffer.
+ */
+export const STREAM_OPTIONS = { maxReadBufferLength: 16 * 1024 * 1024 }
+
+/** Unsent bytes at which a writer waits; libp2p accepts any amount. */
+const MAX_UNSENT = 1024 * 1024
+
+/**
+ * Milliseconds for pending data to arrive and the other side to close its direction after {@link ByteStream.close}, as
+ * in the Go release.
+ */
+const CLOSE_GRACE = 5 * 60_000
+
+/**
+ * Wraps a libp2p stream, whose muxer needs the {@link STREAM_OPTIONS}. Call it in the same turn in which the stream was
+ * created: it listens from the start, whereas the iterator of a libp2p stream misses an end that precedes the first read.
+ */
+export function libp2pByteStream(stream: Stream): ByteStream {
+  return new Libp2pByteStream(stream)
+}
+
+class Libp2pByteStream implements ByteStream {
+  readonly #stream: Stream
+  readonly #incoming = new ChunkQueue(() => this.#resume())
+  /** True if the other side has closed its direction; libp2p also ends the input when the connection is lost. */
+  #hasRemoteEnded: boolean
+  #isClosing = false
+
+  constructor(stream: Stream) {
+    this.#stream = stream
+    this.#hasRemoteEnded = stream.status === 'open' && stream.remoteWriteStatus === 'closed'
+    stream.addEventListener('message', (event) => this.#onMessage(event))
+    stream.addEventListener('remoteCloseWrite', () => (this.#hasRemoteEnded = true))
+    stream.addEventListener('end', () => this.#endIfRead())
+    stream.addEventListener('close', (event) => this.#onClose(event))
+    if (stream.status !== 'open') this.#incoming.fail(connectionLost())
+    else this.#endIfRead()
+  }
+
+  get broken(): AbortSignal {
+    return this.#incoming.broken
+  }
+
+  [Symbol.asyncIterator](): AsyncIterator<Uint8Array, void, undefined> {
+    return this.#incoming.read()
+  }
+
+  async write(bytes: Uint8Array, options: AbortOptions = {}): Promise<void> {
+    for (let start = 0; start < bytes.length; start += MAX_UNSENT) {
+      this.broken.throwIfAborted()
+      this.#send(bytes.subarray(start, start + MAX_UNSENT))
+      while (this.#stream.writeBufferLength > MAX_UNSENT) {
+        await someSent(this.#stream, options)
+        this.broken.throwIfAborted()
+      }
+    }
+  }
+
+  async closeWrite(options: AbortOptions = {}): Promise<void> {
+    this.broken.throwIfAborted()
+    await this.#stream.close(options)
+  }
+
+  async close(): Promise<void> {
+    if (this.#isClosing || this.broken.aborted) return
+    this.#isClosing = true
+    this.#incoming.end()
+    this.#incoming.clear()
+    if (this.#stream.status !== 'open') return
+    const timeout = setTimeout(() => this.abort(new Error('the other side did not close its stream')), CLOSE_GRACE)
+    timeout.unref()
+    this.#stream.addEventListener('close', () => clearTimeout(timeout))
+    try {
+      await this.#stream.closeRead()
+      await this.#stream.close()
+    } catch (err) {
+      this.abort(toError(err))
+    }
+  }
+
+  abort(reason: Error): void {
+    this.#incoming.fail(reason)
+    this.#stream.abort(reason)
+    this.#incoming.clear()
+  }
+
+  #send(bytes: Uint8Array): void {
+    try {
+      this.#stream.send(bytes)
+    } catch (err) {
+      throw brokenBy(err)
+    }
+  }
+
+  #onMessage({ data }: StreamMessageEvent): void {
+    this.#incoming.push(data.subarray())
+    // libp2p reports the end once, and before this message if a whole call arrives with its protocol negotiation.
+    this.#endIfRead()
+    if (this.#incoming.size > PAUSE_ABOVE && this.#stream.readStatus === 'readable') this.#stream.pause()
+  }
+
+  #endIfRead(): void {
+    if (this.#hasRemoteEnded && this.#stream.readBufferLength === 0) this.#incoming.end()
+  }
+
+  #onClose({ error }: StreamCloseEvent): void {
+    if (error !== undefined) this.#incoming.fail(brokenBy(error))
+    else if (!this.#hasRemoteEnded && !this.#isClosing) this.#incoming.fail(connectionLost())
+  }
+
+  #resume(): void {
+    const { readStatus } = this.#stream
+    if (readStatus === 'paused' && (this.#isClosing || this.#incoming.size < RESUME_BELOW)) this.#stream.resume()
+  }
+}
+
+const SENT_EVENTS = ['drain', 'idle', 'close'] as const
+
+/**
+ * Resolves when the send buffer of a libp2p stream has shrunk, or the stream has closed. Wait for it while
+ * `writeBufferLength` is too large: `onDrain` of libp2p ignores a full yamux window.
+ */
+export async function someSent(stream: Stream, { signal }: AbortOptions = {}): Promise<void> {
+  const { promise, resolve, reject } = Promise.withResolvers<void>()
+  const onSent = (): void => resolve()
+  const onAbort = (): void => reject(toError(signal?.reason))
+  for (const event of SENT_EVENTS) stream.addEventListener(event, onSent)
+  signal?.addEventListener('abort', onAbort)
+  try {
+    signal?.throwIfAborted()
+    await promise
+  } finally {
+    for (const event of SENT_EVENTS) stream.removeEventListener(event, onSent)
+    signal?.removeEventListener('abort', onAbort)
+  }
+}
+
+function brokenBy(cause: unknown): ClusterError {
+  return new ClusterError('ERR_STREAM', messageOf(cause), { cause })
+}
+
+function connectionLost(): ClusterError {
+  return new ClusterError('ERR_STREAM', 'the connection was lost')
+}

@@ -1,0 +1,99 @@
+import type { PeerId } from '@ipfs-cluster/api'
+import { abortable, withDeadline } from '@ipfs-cluster/runtime'
+import type { Logger } from '@ipfs-cluster/runtime'
+import type { Request } from './core/types.ts'
+import type { AskMembers } from './removal-detector.ts'
+import type { RaftServer } from './server.ts'
+
+/** Maximum number of admitted peers that are cached, and of refused ones that are logged. */
+const MAX_PEERS = 64
+
+export interface AdmissionInit {
+  peerId: PeerId
+  server: () => Pick<RaftServer, 'core' | 'outage'>
+  /** Absent: no other peer can confirm a member. */
+  ask: AskMembers | undefined
+  bootstrapPeers: readonly PeerId[]
+  /** Milliseconds to wait for other peers' members, and for which their responses are reused. */
+  timeout: number
+  log: Logger
+}
+
+/** Members according to other peers. */
+interface Poll {
+  readonly startedAt: number
+  /** One for each peer; empty if it does not respond. */
+  readonly responses: readonly Promise<readonly PeerId[]>[]
+}
+
+/**
+ * Decides whose Raft requests count: those of members. A new or lagging server may not know its leader as a member, so
+ * it admits others on evidence, while it has no leader (docs/decisions/0023-raft-members.md).
+ */
+export class Admission {
+  readonly #init: AdmissionInit
+  /** Peers that were admitted on evidence since this server was last caught up. */
+  readonly #admitted = new Set<PeerId>()
+  readonly #logged = new Set<PeerId>()
+  #poll: Poll | undefined
+
+  constructor(init: AdmissionInit) {
+    this.#init = init
+  }
+
+  /** True if the peer needs no further evidence. */
+  has(peer: PeerId): boolean {
+    return this.#init.server().core.mayBeMember(peer) || this.#admitted.has(peer)
+  }
+
+  /** Looks for evidence that an unknown sender is a member, and logs a refusal once. */
+  async admit(peer: PeerId, request: Request): Promise<boolean> {
+    if (this.#init.server().core.leader === undefined && (await this.#hasEvidence(peer, request))) {
+      if (this.#admitted.size < MAX_PEERS) this.#admitted.add(peer)
+      return true
+    }
+    if (!this.#logged.has(peer) && this.#logged.size < MAX_PEERS) {
+      this.#logged.add(peer)
+      this.#init.log.warn(
+        `ignoring Raft requests of ${peer}, which is not a member. If it is one and this peer does not catch up, ` +
+          'restart this peer with --bootstrap and the address of a current member'
+      )
+    }
+    return false
+  }
+
+  /** Call it when the log is current, and so names all members. */
+  reset(): void {
+    this.#admitted.clear()
+    this.#poll = undefined
+  }
+
+  async #hasEvidence(peer: PeerId, { cluster }: Request): Promise<boolean> {
+    const { core, outage } = this.#init.server()
+    // All members that this server knows may have been replaced. Only servers that had the log know the cluster ID.
+    if (outage !== undefined && cluster !== undefined && cluster === core.ballot.cluster) return true
+    const { responses } = this.#currentPoll()
+    const confirmations = responses.map(async (members) => {
+      if (!(await members).includes(peer)) throw new Error('not a member there')
+      return true
+    })
+    if (await Promise.any(confirmations).catch(() => false)) return true
+    // A server without a log has nothing to lose, and the peer that was to add it may be down.
+    return core.last.index === 0 && (await Promise.all(responses)).every(({ length }) => length === 0)
+  }
+
+  /** Shared by all senders, so that their number does not multiply the calls. */
+  #currentPoll(): Poll {
+    const { peerId, server, ask, bootstrapPeers, timeout } = this.#init
+    const startedAt = performance.now()
+    if (this.#poll !== undefined && startedAt - this.#poll.startedAt < timeout) return this.#poll
+    const peers = new Set([...server().core.configuration.voters, ...bootstrapPeers])
+    peers.delete(peerId)
+    const askOne = async (peer: PeerId): Promise<readonly PeerId[]> =>
+      ask === undefined
+        ? []
+        : withDeadline(timeout, undefined, (signal) => abortable(ask(peer, { signal }), { signal }))
+    this.#poll = { startedAt, responses: [...peers].map((peer) => askOne(peer).catch(() => [])) }
+    return this.#poll
+  }
+}

@@ -1,0 +1,188 @@
+import { createReadStream } from 'node:fs'
+import { mkdir, open, readFile, rename, rm, stat } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { ClusterError } from '@ipfs-cluster/api'
+import { messageOf, syncFolder } from '@ipfs-cluster/runtime'
+import type { Logger } from '@ipfs-cluster/runtime'
+import type { SnapshotMark } from '../core/types.ts'
+import { Crc64 } from './crc64.ts'
+import { namesIn, SNAPSHOTS } from './data-folder.ts'
+import { configurationOf } from './log-codec.ts'
+import { encodePeers } from '../messages.ts'
+
+/** Snapshots that are kept, as by Go peers. */
+const KEPT = 5
+const UNFINISHED = '.tmp'
+
+/** Format of Go peers. */
+interface Meta {
+  Version: number
+  ID: string
+  Index: number
+  Term: number
+  Peers: string
+  Configuration: { Servers: { Suffrage: number; ID: string; Address: string }[] }
+  ConfigurationIndex: number
+  Size: number
+  CRC: string
+}
+
+/** A snapshot on disk. */
+export interface SnapshotFile {
+  readonly mark: SnapshotMark
+  /** Size of the state in bytes. */
+  readonly size: number
+  /** Reads the state. */
+  readonly read: () => AsyncIterable<Uint8Array>
+}
+
+/** Rejects if the bytes are not a valid state. Called for snapshots from other servers. */
+export type VerifyState = (state: AsyncIterable<Uint8Array>) => Promise<void>
+
+/** Snapshots in the layout of Go peers: a folder for each, with its state and a description. */
+export class SnapshotFiles {
+  readonly #folder: string
+  readonly #log: Logger
+  readonly #verify: VerifyState
+
+  /** @param folder - directory with the Raft data of a peer */
+  constructor(folder: string, log: Logger, verify: VerifyState) {
+    this.#verify = verify
+    this.#folder = join(folder, SNAPSHOTS)
+    this.#log = log
+  }
+
+  /** The newest intact snapshot. */
+  async newest(): Promise<SnapshotFile | undefined> {
+    for (const name of await this.#names()) {
+      try {
+        return await this.#open(name)
+      } catch (err) {
+        this.#log.error(`ignored the snapshot ${join(this.#folder, name)}: ${messageOf(err)}`)
+      }
+    }
+    return undefined
+  }
+
+  /**
+   * Writes a snapshot atomically.
+   *
+   * @param size - expected number of bytes; absent: any
+   * @throws ClusterError `ERR_BAD_ENCODING` if the number differs
+   */
+  async write(mark: SnapshotMark, state: AsyncIterable<Uint8Array>, size?: number): Promise<SnapshotFile> {
+    const { index, term } = mark.last
+    const name = `${term}-${index}-${Date.now()}`
+    const draft = join(this.#folder, name + UNFINISHED)
+    await rm(draft, { recursive: true, force: true })
+    await mkdir(dirname(this.#folder), { recursive: true, mode: 0o700 })
+    await mkdir(draft, { recursive: true, mode: 0o755 })
+    try {
+      const path = join(draft, 'state.bin')
+      const written = await writeState(path, state, size)
+      // Validates a snapshot from another peer, because it will replace the whole state.
+      if (size !== undefined) await this.#verify(createReadStream(path))
+      await writeWhole(join(draft, 'meta.json'), `${JSON.stringify(metaOf(name, mark, written))}\n`)
+      await syncFolder(draft)
+      await rename(draft, join(this.#folder, name))
+      // Synced, because the log before the snapshot is deleted next. All of these folders may be new.
+      const parent = dirname(this.#folder)
+      for (const folder of [this.#folder, parent, dirname(parent)]) await syncFolder(folder)
+    } catch (err) {
+      await rm(draft, { recursive: true, force: true })
+      throw err
+    }
+    for (const old of (await this.#names()).slice(KEPT)) {
+      await rm(join(this.#folder, old), { recursive: true, force: true })
+    }
+    return this.#open(name)
+  }
+
+  /** True if there is no snapshot, not even a damaged one. */
+  async isEmpty(): Promise<boolean> {
+    return (await this.#names()).length === 0
+  }
+
+  /** Deletes the snapshots that were being written when a process ended. */
+  async removeUnfinished(): Promise<void> {
+    for (const name of await namesIn(this.#folder)) {
+      if (name.endsWith(UNFINISHED)) await rm(join(this.#folder, name), { recursive: true, force: true })
+    }
+  }
+
+  /** Names of the snapshots, newest first. */
+  async #names(): Promise<string[]> {
+    const names = await namesIn(this.#folder)
+    const placeOf = (name: string): number[] => name.split('-').map(Number)
+    return names
+      .filter((name) => /^\d+-\d+-\d+$/.test(name))
+      .sort((a, b) => {
+        const [one, other] = [placeOf(a), placeOf(b)]
+        const differing = one.findIndex((number, i) => number !== other[i])
+        return (other[differing] ?? 0) - (one[differing] ?? 0)
+      })
+  }
+
+  async #open(name: string): Promise<SnapshotFile> {
+    const path = join(this.#folder, name, 'state.bin')
+    const meta = JSON.parse(await readFile(join(this.#folder, name, 'meta.json'), 'utf8')) as Meta
+    const read = (): AsyncIterable<Uint8Array> => createReadStream(path)
+    const { size } = await stat(path)
+    const crc = new Crc64()
+    for await (const piece of read()) crc.update(piece)
+    if (size !== meta.Size || crc.digest().toString('base64') !== meta.CRC) {
+      throw new ClusterError('ERR_DATASTORE_CORRUPT', 'its state does not match its checksum')
+    }
+    const servers = meta.Configuration.Servers.map(({ ID, Suffrage }) => ({ id: ID, suffrage: Suffrage }))
+    const mark: SnapshotMark = {
+      last: { index: meta.Index, term: meta.Term },
+      configuration: configurationOf(servers),
+      configurationIndex: meta.ConfigurationIndex
+    }
+    return { mark, size, read }
+  }
+}
+
+async function writeState(
+  path: string,
+  state: AsyncIterable<Uint8Array>,
+  expected: number | undefined
+): Promise<{ size: number; crc: string }> {
+  await using file = await open(path, 'w', 0o644)
+  const crc = new Crc64()
+  let size = 0
+  for await (const piece of state) {
+    size += piece.length
+    if (expected !== undefined && size > expected) break
+    crc.update(piece)
+    // Appends. Unlike `write`, it fails if a full disk takes only a part.
+    await file.writeFile(piece)
+  }
+  if (expected !== undefined && size !== expected) {
+    throw new ClusterError('ERR_BAD_ENCODING', `a snapshot of ${expected} bytes came with ${size} or more`)
+  }
+  await file.sync()
+  return { size, crc: crc.digest().toString('base64') }
+}
+
+async function writeWhole(path: string, text: string): Promise<void> {
+  await using file = await open(path, 'w', 0o644)
+  await file.writeFile(text)
+  await file.sync()
+}
+
+function metaOf(id: string, mark: SnapshotMark, { size, crc }: { size: number; crc: string }): Meta {
+  const { last, configuration, configurationIndex } = mark
+  const server = (suffrage: number) => (each: string) => ({ Suffrage: suffrage, ID: each, Address: each })
+  return {
+    Version: 1,
+    ID: id,
+    Index: last.index,
+    Term: last.term,
+    Peers: Buffer.from(encodePeers(configuration.voters)).toString('base64'),
+    Configuration: { Servers: [...configuration.voters.map(server(0)), ...configuration.learners.map(server(1))] },
+    ConfigurationIndex: configurationIndex,
+    Size: size,
+    CRC: crc
+  }
+}

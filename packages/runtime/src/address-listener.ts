@@ -1,0 +1,87 @@
+import { messageOf } from './errors.ts'
+import type { Logger } from './logging/logger.ts'
+import { RepeatingTask } from './concurrency/repeating-task.ts'
+import type { Startable } from './startable.ts'
+
+const RETRY_INTERVAL = 10_000
+
+/** Error codes for an address that no network interface has. */
+const MISSING: ReadonlySet<unknown> = new Set(['EADDRNOTAVAIL', 'EAFNOSUPPORT'])
+
+export interface AddressListenerInit {
+  addresses: readonly string[]
+  /** Listens on one address. Throws the system error, or an error with it as its cause. */
+  listen(address: string): Promise<void>
+  log: Logger
+  /**
+   * Milliseconds between attempts for addresses without an interface.
+   *
+   * @default 10_000
+   */
+  retryInterval?: number
+}
+
+/**
+ * Listens on several addresses. One without a network interface, for example that of a VPN that is not up yet, is
+ * skipped as long as there are others, and retried until its interface appears.
+ */
+export class AddressListener implements Startable {
+  readonly #init: AddressListenerInit
+  readonly #missing = new Set<string>()
+  readonly #retry: RepeatingTask
+
+  constructor(init: AddressListenerInit) {
+    const { log, retryInterval: interval = RETRY_INTERVAL } = init
+    this.#init = init
+    this.#retry = new RepeatingTask({
+      interval,
+      delay: interval,
+      run: () => this.#retryMissing(),
+      onError: (err) => log.error(`${messageOf(err)}; it is tried again at the next start`)
+    })
+  }
+
+  /** @throws the error of `listen` for an address with an interface, or if no address has one */
+  async start(): Promise<void> {
+    const { addresses, log } = this.#init
+    const warnings: string[] = []
+    for (const address of addresses) {
+      try {
+        await this.#init.listen(address)
+      } catch (err) {
+        if (!isMissing(err) || warnings.length === addresses.length - 1) throw err
+        this.#missing.add(address)
+        warnings.push(`${messageOf(err)}; it is left out until an interface has it`)
+      }
+    }
+    for (const warning of warnings) log.warn(warning)
+    if (this.#missing.size > 0) this.#retry.start()
+  }
+
+  async stop(): Promise<void> {
+    await this.#retry.stop()
+    this.#missing.clear()
+  }
+
+  async #retryMissing(): Promise<void> {
+    for (const address of this.#missing) {
+      try {
+        await this.#init.listen(address)
+        this.#init.log.info(`listening on ${address} as well`)
+      } catch (err) {
+        if (isMissing(err)) continue
+        this.#missing.delete(address)
+        throw err
+      }
+      this.#missing.delete(address)
+    }
+    // Not awaited, because stop() waits for this run.
+    if (this.#missing.size === 0) void this.#retry.stop()
+  }
+}
+
+function isMissing(error: unknown): boolean {
+  if (typeof error !== 'object' || error === null) return false
+  const { code, cause } = error as { code?: unknown; cause?: unknown }
+  return MISSING.has(code) || isMissing(cause)
+}

@@ -1,0 +1,76 @@
+import { messageOf } from '../errors.ts'
+import type { Startable } from '../startable.ts'
+
+/** Options of a {@link RepeatingTask}. */
+export interface RepeatingTaskInit {
+  /** Milliseconds from the end of one run to the start of the next. */
+  interval: number
+  /**
+   * Milliseconds to the first run.
+   *
+   * @default 0
+   */
+  delay?: number
+  /** The signal aborts when the task is stopped. */
+  run(signal: AbortSignal): Promise<void>
+  /**
+   * Receives errors of `run`, except after a stop. The task continues. An error that only repeats the last one is left
+   * out, so that a lasting fault is logged once.
+   */
+  onError(error: unknown): void
+}
+
+/** Runs a function periodically, without overlap. Its timer does not keep the process alive. */
+export class RepeatingTask implements Startable {
+  readonly #init: RepeatingTaskInit
+  #abort: AbortController | undefined
+  #timer: NodeJS.Timeout | undefined
+  #running: Promise<void> | undefined
+  /** Message of the last run's error; undefined if it succeeded. */
+  #lastError: string | undefined
+
+  constructor(init: RepeatingTaskInit) {
+    this.#init = init
+  }
+
+  start(): void {
+    if (this.#abort !== undefined) return
+    this.#abort = new AbortController()
+    this.#schedule(this.#init.delay ?? 0, this.#abort.signal)
+  }
+
+  /** Starts the next run at once, unless one is active. */
+  runNow(): void {
+    if (this.#abort === undefined || this.#timer === undefined) return
+    clearTimeout(this.#timer)
+    this.#schedule(0, this.#abort.signal)
+  }
+
+  /** Resolves when the active run, if any, has ended. */
+  async stop(): Promise<void> {
+    clearTimeout(this.#timer)
+    this.#abort?.abort()
+    this.#abort = undefined
+    await this.#running
+  }
+
+  #schedule(delay: number, signal: AbortSignal): void {
+    this.#timer = setTimeout(() => {
+      this.#timer = undefined
+      this.#running = this.#run(signal)
+    }, delay)
+    this.#timer.unref()
+  }
+
+  async #run(signal: AbortSignal): Promise<void> {
+    try {
+      await this.#init.run(signal)
+      this.#lastError = undefined
+    } catch (err) {
+      const message = messageOf(err)
+      if (!signal.aborted && message !== this.#lastError) this.#init.onError(err)
+      this.#lastError = message
+    }
+    if (!signal.aborted) this.#schedule(this.#init.interval, signal)
+  }
+}

@@ -1,0 +1,70 @@
+import { describe, expect, it } from '@jest/globals'
+import { HeapGrowth } from '../../src/memory/heap-growth.ts'
+
+const MIB = 1024 * 1024
+
+interface Watched {
+  growth: HeapGrowth
+  /** Percent, as set. */
+  limits: number[]
+  collections: () => number
+}
+
+function watched(): Watched {
+  const limits: number[] = []
+  let collections = 0
+  const growth = new HeapGrowth({ setGrowth: (percent) => limits.push(percent), collectYoung: () => collections++ })
+  return { growth, limits, collections: () => collections }
+}
+
+async function* content(mebibytes: number): AsyncGenerator<Uint8Array[]> {
+  const half = new Uint8Array(MIB / 2)
+  for (let i = 0; i < mebibytes; i++) yield [half, half]
+}
+
+describe('HeapGrowth', () => {
+  it('is loosened until the last of several streams has ended', async () => {
+    const { growth, limits } = watched()
+    growth.limit()
+    const first = growth.receiving(content(1))
+    const second = growth.receiving(content(1))
+    await first.next()
+    await second.next()
+    await first.return()
+    expect(limits).toEqual([50, 200, 200, 200])
+    await second.next()
+    expect(limits.at(-1)).toBe(50)
+  })
+
+  it('is limited again after a stream that fails', async () => {
+    const { growth, limits } = watched()
+    growth.limit()
+    const source = (async function* (): AsyncGenerator<Uint8Array[]> {
+      yield []
+      throw new Error('broken')
+    })()
+    await expect(Array.fromAsync(growth.receiving(source))).rejects.toThrow('broken')
+    expect(limits.at(-1)).toBe(50)
+  })
+
+  it('collects young objects every 8 MiB, whichever stream they came from', async () => {
+    const { growth, collections } = watched()
+    for (let i = 0; i < 4; i++) await Array.fromAsync(growth.receiving(content(4)))
+    expect(collections()).toBe(2)
+  })
+
+  it('collects young objects every 2 MiB of input from peers, once it is limited', () => {
+    const { growth, collections } = watched()
+    growth.onInput(2 * MIB)
+    expect(collections()).toBe(0)
+    growth.limit()
+    for (let i = 0; i < 5; i++) growth.onInput(MIB)
+    expect(collections()).toBe(3)
+  })
+
+  it('leaves the settings of a process alone that does not limit it', async () => {
+    const { growth, limits } = watched()
+    await Array.fromAsync(growth.receiving(content(1)))
+    expect(limits).toEqual([])
+  })
+})
