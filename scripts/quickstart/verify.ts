@@ -1,3 +1,4 @@
+import { createTarDecoder } from 'modern-tar'
 import { contentOf } from './content.ts'
 import type { Source, SourceFile } from './content.ts'
 import { formatBytes, withStatusLine } from './progress.ts'
@@ -24,60 +25,41 @@ export async function verify(
     if (!answer.ok || answer.body === null) {
       throw new Error(`the gateway responded with ${answer.status} for ${source.name}: ${await answer.text()}`)
     }
-    const theirs = new Reader(answer.body)
-    if (source.isFolder) return compareArchive(source, theirs, onVerified)
-    for (const file of source.files) await compare(file, theirs, onVerified)
-    if (!(await theirs.atEnd())) throw new Error(`the gateway returned more bytes than ${source.name} has`)
+    if (source.isFolder) return compareArchive(source, answer.body, onVerified)
+    for (const file of source.files) await compare(file, answer.body, onVerified)
   }
   await withStatusLine(read(), () => `reading back: ${formatBytes(verified)} of ${formatBytes(source.size)}`)
 }
 
-async function compare(file: SourceFile, theirs: Reader, onVerified: OnVerified): Promise<void> {
+async function compare(file: SourceFile, body: AsyncIterable<Uint8Array>, onVerified: OnVerified): Promise<void> {
+  const theirs = new Reader(body)
   for await (const chunk of contentOf(file)) {
     const back = await theirs.take(chunk.length)
     if (!chunk.equals(back)) throw new Error(`the gateway returned other content for ${file.name}`)
     onVerified(chunk.length)
   }
+  if (!(await theirs.atEnd())) throw new Error(`the gateway returned more bytes than ${file.name} has`)
 }
 
-/** Block size of tar archives (POSIX pax). */
-const BLOCK = 512
-
-async function compareArchive(source: Source, theirs: Reader, onVerified: OnVerified): Promise<void> {
-  /** Files by their path below the root folder, whose name in the archive is its CID. */
+async function compareArchive(
+  source: Source,
+  archive: ReadableStream<Uint8Array>,
+  onVerified: OnVerified
+): Promise<void> {
+  /** Files by their path below the root directory, whose name in the archive is its CID. */
   const missing = new Map(source.files.map((file) => [file.name.slice(source.name.length), file]))
-  let extended = new Map<string, string>()
-  for (;;) {
-    const header = await theirs.take(BLOCK)
-    const field = (start: number, end: number): string => header.toString('utf8', start, end).replace(/\0.*$/s, '')
-    const name = extended.get('path') ?? field(0, 100)
-    if (name === '') break
-    const size = Number(extended.get('size') ?? Number.parseInt(field(124, 136), 8))
-    const type = field(156, 157)
-    extended = type === 'x' ? recordsIn(await theirs.take(size)) : new Map<string, string>()
-    if (type === '0') {
-      const path = name.slice(name.indexOf('/'))
-      const file = missing.get(path)
-      if (file?.size !== size) throw new Error(`the gateway returned another size for ${source.name}${path}`)
-      await compare(file, theirs, onVerified)
-      missing.delete(path)
+  for await (const { header, body } of archive.pipeThrough(createTarDecoder({ strict: true }))) {
+    if (header.type !== 'file') {
+      await body.cancel()
+      continue
     }
-    await theirs.take((BLOCK - (size % BLOCK)) % BLOCK)
+    const path = header.name.slice(header.name.indexOf('/'))
+    const file = missing.get(path)
+    if (file === undefined) throw new Error(`the gateway returned an unexpected file: ${source.name}${path}`)
+    await compare(file, body, onVerified)
+    missing.delete(path)
   }
   for (const file of missing.values()) throw new Error(`the gateway did not return ${file.name}`)
-}
-
-/** Parses a pax extended header: records `LENGTH KEY=VALUE\n`, whose length includes the whole record. */
-function recordsIn(bytes: Buffer): Map<string, string> {
-  const records = new Map<string, string>()
-  for (let rest = bytes; rest.length > 0;) {
-    const length = Number.parseInt(rest.toString('latin1', 0, 20), 10)
-    const record = rest.toString('utf8', rest.indexOf(' ') + 1, length - 1)
-    const equals = record.indexOf('=')
-    records.set(record.slice(0, equals), record.slice(equals + 1))
-    rest = rest.subarray(length)
-  }
-  return records
 }
 
 /** Reads exact numbers of bytes from a stream. */
