@@ -1,6 +1,5 @@
 /** Checks every example without running it, including those that are marked as `not run`. */
 import { describe, expect, it } from '@jest/globals'
-import protobuf from 'protobufjs'
 import { parse as parseYaml } from 'yaml'
 import { runProgram } from '../harness/process.ts'
 import { parseCommandLines } from './command-lines.ts'
@@ -12,8 +11,7 @@ import { typeErrors } from './scripts.ts'
 const PARSERS: Record<Exclude<Language, 'ts' | 'js'>, (code: string) => unknown> = {
   sh: parseShell,
   json: JSON.parse,
-  yaml: parseYaml,
-  proto: (code) => protobuf.parse(code).root.resolveAll()
+  yaml: parseYaml
 }
 
 async function parseShell(script: string): Promise<void> {

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import MarkdownIt from 'markdown-it'
 import { root } from '../../scripts/lib/project.ts'
 
-const LANGUAGES = ['ts', 'js', 'sh', 'json', 'yaml', 'proto'] as const
+const LANGUAGES = ['ts', 'js', 'sh', 'json', 'yaml'] as const
 
 /** Language of an example. Each one has a check in `check.test.ts`. */
 export type Language = (typeof LANGUAGES)[number]
