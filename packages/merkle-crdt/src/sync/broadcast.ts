@@ -16,11 +16,11 @@ export function encodeBroadcast(heads: readonly CID[]): Uint8Array {
  * Decodes such a message. Old Go peers send the bare bytes of one CID. Heads beyond {@link MAX_WAITING_HEADS} are ignored;
  * they are rebroadcast.
  *
- * @throws Error if it is neither, or names something other than a delta block
+ * @throws ClusterError if it is neither, or names something other than a delta block
  */
 export function decodeBroadcast(message: Uint8Array): CID[] {
   const heads = message[0] === CID_V1 ? [] : readHeads(message)
-  return heads.length > 0 ? heads : [readCid(message)]
+  return (heads.length > 0 ? heads : [message]).map(readCid)
 }
 
 /** An identity CID contains its block and may be as large as a message, so only hashes are accepted. */
@@ -30,10 +30,14 @@ function readCid(bytes: Uint8Array): CID {
   return cid
 }
 
-function readHeads(message: Uint8Array): CID[] {
-  const heads: CID[] = []
-  for (const { value } of Broadcast.stream(message, { limits: { heads: MAX_WAITING_HEADS } })) {
-    if (heads.push(readCid(value)) === MAX_WAITING_HEADS) break
+function readHeads(message: Uint8Array): Uint8Array[] {
+  const heads: Uint8Array[] = []
+  try {
+    for (const { value } of Broadcast.stream(message, { limits: { heads: MAX_WAITING_HEADS } })) {
+      if (heads.push(value) === MAX_WAITING_HEADS) break
+    }
+  } catch (cause) {
+    throw new ClusterError('ERR_BAD_ENCODING', 'a broadcast with invalid protobuf', { cause })
   }
   return heads
 }
