@@ -1,7 +1,7 @@
 // The directions of imports (docs/architecture.md). A folder of core may import what stands above it, be it types alone;
 // what it needs of others is a narrow interface of its own.
 const CORE_LAYERS = [
-  ['codec'],
+  ['codec', 'admission'],
   ['state', 'network'],
   ['ipfs'],
   ['rpc', 'informer'],

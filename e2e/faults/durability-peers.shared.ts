@@ -4,7 +4,7 @@ import type { PeerId } from '@ipfs-cluster/api'
 import { createIdentity, defaultServiceConfig } from '@ipfs-cluster/config'
 import type { Identity } from '@ipfs-cluster/config'
 import type { ComponentLogger } from '@ipfs-cluster/runtime'
-import { crdtParts } from '../../packages/core/src/peer/consensus-parts.ts'
+import { network as createNetwork } from '../../packages/core/src/network/index.ts'
 import { createPeer, peerInitFromConfig } from '../../packages/core/src/peer/index.ts'
 import type { Cluster, Peer } from '../../packages/core/src/peer/index.ts'
 import type { Network } from '../../packages/core/src/network/index.ts'
@@ -119,6 +119,18 @@ export class Machines {
     const isCut = (peer: { toString(): string }): boolean => this.#isCut(machine, peer.toString())
     const clusterName = 'durability'
     const crdt = { trustedPeers: ['*'], rebroadcastInterval: PING_INTERVAL, repairInterval: 3 * TICK }
+    const connections = {
+      privateKey: identity.privateKey,
+      clusterName,
+      listenMultiaddress: ['/ip4/127.0.0.1/tcp/0'],
+      mdnsInterval: 0,
+      pubsub: { heartbeatInterval: TICK, floodPublish: true },
+      connectionGater: {
+        denyDialPeer: isCut,
+        denyInboundUpgradedConnection: isCut,
+        denyOutboundUpgradedConnection: isCut
+      }
+    }
     let network: Network | undefined
     const peer = createPeer({
       ...init,
@@ -138,26 +150,12 @@ export class Machines {
       balanced: { allocateBy: ['freespace'] },
       stateless: { auditInterval: 2 * TICK },
       ipfsHttp: { connectSwarmsDelay: 0 },
-      connections: {
-        privateKey: identity.privateKey,
-        clusterName,
-        listenMultiaddress: ['/ip4/127.0.0.1/tcp/0'],
-        mdnsInterval: 0,
-        pubsub: { heartbeatInterval: TICK, floodPublish: true },
-        connectionGater: {
-          denyDialPeer: isCut,
-          denyInboundUpgradedConnection: isCut,
-          denyOutboundUpgradedConnection: isCut
-        }
-      },
+      crdt,
+      connections,
       logger: this.#loggerOf(name),
       parts: {
         ipfs: () => node,
-        // The default consensus. Its components are the only access to the network.
-        consensus: (components) => {
-          network = components.connections?.network
-          return crdtParts({ datastore: init.datastore, clusterName, crdt })(components)
-        }
+        network: (components) => (network = createNetwork(connections)(components))
       }
     })
     if (network === undefined) throw new Error(`${name} has no network`)

@@ -196,7 +196,7 @@ class Run {
       const { id } = this.#machines.all[action.target]!.identity
       await (action.kind === 'drain' ? repair.drain(id, options) : repair.clearMark(id, options))
     } else if (action.kind === 'rebalance') {
-      repair.startRebalance(await repair.planRebalance(options))
+      await repair.startRebalance(await repair.planRebalance(options))
     } else if (action.kind === 'add-coded') {
       const root = await this.#add(cluster, action.item, { redundancy: action.code }, options)
       await this.#register(action.item, root, action.code.parity)

@@ -95,7 +95,7 @@ needs('nginx').describe('streamed responses behind nginx', () => {
         ...route,
         handle: (_: unknown, request: HttpRequest) => failingReply(route.name, request)
       })),
-      context: cluster,
+      contextFor: () => cluster,
       errorBody: restErrorBody
     }
     const server = new HttpServer(init, new ApiHandler(init, api, nullLogger.forComponent('')), { logger: nullLogger })

@@ -52,7 +52,8 @@ export function manifests(): Map<string, Manifest> {
 export async function packPackages(folders: readonly string[], destination: string): Promise<string[]> {
   const programs = new Map(PROGRAMS.map((program) => [programFiles(program).folder, program]))
   const libraries = folders.filter((name) => !programs.has(name)).map((name) => `packages/${name}`)
-  if (libraries.length > 0 && (await runNode([toolPath('typescript/bin/tsc'), '-b', ...libraries])) !== 0) {
+  const suites = libraries.map((each) => `${each}/tsconfig.suites.json`).filter((path) => existsSync(join(root, path)))
+  if (libraries.length > 0 && (await runNode([toolPath('typescript/bin/tsc'), '-b', ...libraries, ...suites])) !== 0) {
     throw new Error('the packages do not compile')
   }
   for (const folder of libraries) removeOrphans(join(root, folder))
@@ -77,7 +78,8 @@ function removeOrphans(folder: string): void {
   const compiled = join(folder, 'dist')
   for (const path of readdirSync(compiled, { recursive: true, encoding: 'utf8' })) {
     const source = /^(.*)\.(?:d\.ts|js)(?:\.map)?$/.exec(path)?.[1]
-    if (source !== undefined && !existsSync(join(folder, 'src', `${source}.ts`))) rmSync(join(compiled, path))
+    const sources = path.startsWith('test-suites') ? folder : join(folder, 'src')
+    if (source !== undefined && !existsSync(join(sources, `${source}.ts`))) rmSync(join(compiled, path))
   }
 }
 

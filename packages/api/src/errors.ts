@@ -138,6 +138,7 @@ export const ERRORS = {
     status: 500,
     next: 'Stop the program that holds the address (a second daemon?), or change the listen multiaddress in service.json.'
   },
+  ERR_FORBIDDEN: { status: 403, next: 'Use credentials that permit this change, or ask an administrator.' },
   ERR_MISSING_COMPONENT: { status: 500, next: 'Give the component that the message names when the peer is built.' },
   ERR_NO_FILE: {
     status: 404,

@@ -2,8 +2,8 @@
  * @packageDocumentation
  *
  * The library an IPFS Cluster peer is made of. `createPeer` builds a whole peer; each part has its own entry point,
- * such as `@ipfs-cluster/core/ipfs`, with a factory that gets what the part needs, so that it runs alone and any
- * part can be somebody's own. docs/embedding.md has whole programs.
+ * such as `@ipfs-cluster/core/ipfs`, with a factory that gets what the part needs, so that it runs alone and you
+ * can replace it. docs/embedding.md has whole programs.
  *
  * @example
  * import { defaultPinOptions, parseCid } from '@ipfs-cluster/api'
@@ -41,6 +41,8 @@ export type { Datastore, LevelDatastoreInit } from '@ipfs-cluster/datastore'
 export { levelDatastore, memoryDatastore } from '@ipfs-cluster/datastore'
 export type { IpfsConnector, IpfsHttpComponents, IpfsHttpInit } from './ipfs/index.ts'
 export { ipfsHttp } from './ipfs/index.ts'
+export type { Network, NetworkComponents, NetworkInit } from './network/index.ts'
+export { network } from './network/index.ts'
 export type {
   PinTracker,
   PinTrackerComponents,

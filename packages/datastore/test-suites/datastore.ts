@@ -26,7 +26,7 @@ async function dump(reader: DatastoreReader, range: KeyRange = {}): Promise<Reco
 }
 
 /** What every implementation of Datastore must do. */
-export function describeDatastore(name: string, fixture: DatastoreFixture): void {
+export function datastoreSuite(name: string, fixture: DatastoreFixture): void {
   describe(`${name} as a Datastore`, () => {
     let store: Datastore
 

@@ -7,14 +7,14 @@ import type { Datastore, KeyRange } from '@ipfs-cluster/datastore'
 import { countFullCollections } from '@ipfs-cluster/runtime'
 import { CHUNK_BYTES, CHUNK_ENTRIES, ENTRY_BYTES, FIRST_CHUNK_ENTRIES } from '../src/defaults.ts'
 import { NativeGarbage } from '../src/native-garbage.ts'
-import { describeDatastore } from '../test-suites/datastore.ts'
+import { datastoreSuite } from '../test-suites/datastore.ts'
 import { startChild } from '../../runtime/test/helpers/child.ts'
 import { removeFolder, temporaryFolder } from '../../runtime/test/helpers/temp-folder.ts'
 import { until } from '../../runtime/test/helpers/until.ts'
 
 let folder = ''
 
-describeDatastore('levelDatastore', {
+datastoreSuite('levelDatastore', {
   create: async () => {
     folder = await temporaryFolder()
     return levelDatastore({ location: join(folder, 'leveldb') })

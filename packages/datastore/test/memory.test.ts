@@ -1,4 +1,4 @@
 import { memoryDatastore } from '@ipfs-cluster/datastore'
-import { describeDatastore } from '../test-suites/datastore.ts'
+import { datastoreSuite } from '../test-suites/datastore.ts'
 
-describeDatastore('memoryDatastore', { create: memoryDatastore })
+datastoreSuite('memoryDatastore', { create: memoryDatastore })

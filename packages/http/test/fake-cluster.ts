@@ -87,6 +87,8 @@ export interface AddedEntry {
 export class FakeCluster implements Cluster {
   readonly peerId: PeerId = PEER
   readonly peername = 'peer0'
+  readonly as = (): Cluster => this
+  readonly admit = async (): Promise<void> => {}
   readonly state: PinState
   /** Without blocks, except those of identity CIDs. */
   source: ContentSource = new IpfsContent({

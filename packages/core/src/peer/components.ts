@@ -1,4 +1,3 @@
-import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import type { ComponentLogger, EventBus } from '@ipfs-cluster/runtime'
@@ -16,7 +15,7 @@ import type { ClusterNetwork } from '../members/member.ts'
 import type { ClusterMetrics } from '../members/metrics.ts'
 import type { PinTraces } from './pin-traces.ts'
 
-/** The components of a peer, created by their factories or custom. */
+/** The components that the use cases of a peer are built on. */
 export interface PeerComponents {
   logger: ComponentLogger
   peerId: PeerId
@@ -29,12 +28,10 @@ export interface PeerComponents {
   adder(components: AdderComponents): Adder
   metrics: ClusterMetrics
   network: ClusterNetwork
-  /** Marks of peers. Absent: marks are neither stored nor sent to other peers. */
-  marks?: PeerMarks
-  /** Absent: former members are not remembered. */
-  known?: Pick<KnownMembers, 'gone' | 'isForgotten'>
-  /** Stores added blocks in the IPFS node. Absent: `ipfs` does, without protection from garbage collection. */
-  blockWriter?: Pick<IpfsConnector, 'putBlocks'>
+  marks: PeerMarks
+  known: Pick<KnownMembers, 'gone' | 'isForgotten'>
+  /** Stores added blocks in the IPFS node, protected from garbage collection. */
+  blockWriter: Pick<IpfsConnector, 'putBlocks'>
   /** True if the IPFS node cannot connect to that of a trusted peer. Absent: that is not checked. */
   hasUnconnectedMembers?: () => boolean
   /** Absent: the IPFS node never counts as full. */
@@ -47,36 +44,4 @@ export interface PeerComponents {
   datastore?: Pick<Datastore, 'entries' | 'get' | 'put' | 'delete'>
   /** Absent: changes of pins are not traced. */
   traces?: Pick<PinTraces, 'ofChanges'>
-}
-
-type OptionalName =
-  | 'marks'
-  | 'hasUnconnectedMembers'
-  | 'capacity'
-  | 'known'
-  | 'blockWriter'
-  | 'datastore'
-  | 'diskUsage'
-  | 'clocks'
-  | 'traces'
-
-/** Names of the required components, for callers without type checks. */
-const REQUIRED = {
-  logger: true,
-  peerId: true,
-  events: true,
-  consensus: true,
-  ipfs: true,
-  tracker: true,
-  allocator: true,
-  adder: true,
-  metrics: true,
-  network: true
-} as const satisfies Record<Exclude<keyof PeerComponents, OptionalName>, true>
-
-/** @throws ClusterError `ERR_MISSING_COMPONENT` with the names of the missing components */
-export function checkComponents(components: Partial<PeerComponents>): asserts components is PeerComponents {
-  const missing = (Object.keys(REQUIRED) as (keyof PeerComponents)[]).filter((name) => components[name] === undefined)
-  if (missing.length === 0) return
-  throw new ClusterError('ERR_MISSING_COMPONENT', `the peer cannot be built without: ${missing.join(', ')}`)
 }

@@ -1,6 +1,5 @@
 import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
-import { levelDatastore } from '@ipfs-cluster/datastore'
-import type { Datastore, LevelDatastoreInit } from '@ipfs-cluster/datastore'
+import type { Datastore, FileDatastore } from '@ipfs-cluster/datastore'
 import { serve } from '@ipfs-cluster/gorpc'
 import type { ServedService } from '@ipfs-cluster/gorpc'
 import { DEFAULT_REPAIR_INTERVAL, deltaExchange } from '@ipfs-cluster/merkle-crdt'
@@ -22,20 +21,23 @@ export interface ConsensusComponents {
   logger: ComponentLogger
   metrics?: Metrics | undefined
   hooks: ConsensusHooks
+  /** Shared with the other components, and opened before the consensus starts. */
+  datastore: Datastore
   /** Absent: the peer has no connections. */
   connections?: Connections
   /** Peers with a live metric of a name. */
   members: (metric: string) => readonly PeerId[]
 }
 
-/** A consensus with its datastore and helpers. */
+/** A consensus, and what the peer runs for it. */
 export interface ConsensusParts {
   readonly consensus: Consensus
-  readonly datastore: Datastore
-  /** Opens and closes the datastore. */
-  readonly store: Startable
+  /** Opens and closes the datastore, and recovers from damage. Absent: the peer starts and stops the datastore. */
+  readonly store?: Startable | undefined
   /** Started after the datastore, and before the consensus. */
-  readonly helpers: readonly Startable[]
+  readonly helpers?: readonly Startable[]
+  /** Called if the default datastore detects damage while the peer runs. */
+  readonly onDamage?: (reason: string) => void
   /** Members whose metrics count. Absent: all peers that publish metrics. */
   readonly peerset?: () => readonly PeerId[]
   /** RPC services for peers of this implementation. */
@@ -44,25 +46,17 @@ export interface ConsensusParts {
   readonly onStartFailure?: (error: unknown) => Promise<void>
 }
 
-/** The CRDT consensus, with a datastore that is rebuilt if it is damaged. */
-export function crdtParts(init: {
-  datastore: LevelDatastoreInit
-  crdt: CrdtInit
-  clusterName: string
-}): (components: ConsensusComponents) => ConsensusParts {
-  return (components) => makeCrdtParts(init, components)
+/** The default datastore. Unlike a custom one, it has files that a consensus can rebuild. */
+export interface DatastoreFiles {
+  readonly datastore: FileDatastore
+  readonly location: string
 }
 
-function makeCrdtParts(
-  init: Parameters<typeof crdtParts>[0],
-  { peerId, logger, metrics, hooks, connections, members }: ConsensusComponents
+/** The CRDT consensus. It rebuilds damaged files of the datastore. */
+export function crdtParts(
+  init: { crdt: CrdtInit; clusterName: string; files: DatastoreFiles | undefined },
+  { peerId, logger, metrics, hooks, datastore, connections, members }: ConsensusComponents
 ): ConsensusParts {
-  const datastore = levelDatastore({
-    compactsLargeTables: true,
-    ...init.datastore,
-    metrics,
-    onDamage: (error) => recovery.onDamage(messageOf(error))
-  })
   const makeReplica = crdt(init.crdt)
   // The exchange serves the delta blocks of the consensus, which fetches those of other peers through it.
   const deltas = connections && deltaExchange()({ network: connections.network, logger, dag: () => consensus.set })
@@ -76,9 +70,10 @@ function makeCrdtParts(
     ...(connections && deltas && { deltas, broadcaster: connections.network.pubsub.topic(crdtTopic(init.clusterName)) })
   }
   const consensus: CrdtConsensus = makeReplica(components)
+  const helpers = deltas === undefined ? [] : [deltas]
+  if (init.files === undefined) return { consensus, helpers }
   const recovery = new DatastoreRecovery({
-    location: init.datastore.location,
-    datastore,
+    ...init.files,
     replica: consensus,
     log: logger.forComponent('cluster'),
     replicaOn: (store) =>
@@ -87,28 +82,22 @@ function makeCrdtParts(
   })
   return {
     consensus,
-    datastore,
     store: recovery.store,
-    helpers: deltas === undefined ? [] : [deltas],
+    helpers,
+    onDamage: (reason) => recovery.onDamage(reason),
     onStartFailure: (error) => recovery.requestRebuild(error)
   }
 }
 
-/** The Raft consensus. */
-export function raftParts(init: {
-  datastore: LevelDatastoreInit
-  raft: RaftInit
-  /** Addresses of peers that add this one to the cluster. */
-  bootstrap?: readonly Multiaddr[]
-}): (components: ConsensusComponents) => ConsensusParts {
-  return (components) => makeRaftParts(init, components)
-}
-
-function makeRaftParts(
-  init: Parameters<typeof raftParts>[0],
-  { peerId, logger, metrics, hooks, connections }: ConsensusComponents
+/**
+ * The Raft consensus.
+ *
+ * @param init - `bootstrap`: addresses of peers that add this one to the cluster
+ */
+export function raftParts(
+  { files, ...init }: { raft: RaftInit; bootstrap?: readonly Multiaddr[]; files: DatastoreFiles | undefined },
+  { peerId, logger, metrics, hooks, datastore, connections }: ConsensusComponents
 ): ConsensusParts {
-  const datastore = levelDatastore({ compactsLargeTables: true, ...init.datastore, metrics })
   const { Consensus: calls, Cluster } = SERVICES
   const consensus = raft(init.raft)({
     peerId,
@@ -146,9 +135,7 @@ function makeRaftParts(
   })
   return {
     consensus,
-    datastore,
-    store: replacedIfDamaged(datastore, init.datastore.location, logger.forComponent('raft')),
-    helpers: [],
+    store: files && replacedIfDamaged(files.datastore, files.location, logger.forComponent('raft')),
     peerset: () => consensus.members(),
     services: [serve(EXTENSIONS.Consensus, { Change: (change) => consensus.commitForwarded(change) })]
   }

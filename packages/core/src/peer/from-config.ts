@@ -6,7 +6,7 @@ import type { AllocatorInit } from '../allocator/index.ts'
 import { raftInitFromConfig } from '../consensus/raft/index.ts'
 import type { ConnectionsInit } from '../members/rpc/connections.ts'
 import { DEFAULT_CLUSTER_NAME } from './defaults.ts'
-import type { PeerInit } from './peer.ts'
+import type { PeerInit } from './init.ts'
 
 /** Inputs of a peer that are not part of service.json. */
 export interface PeerPlace {

@@ -1,8 +1,7 @@
 /**
  * @packageDocumentation
  *
- * A peer of a cluster. `createPeer` creates one from settings; `cluster` connects components that were created before,
- * such as custom ones.
+ * A peer of a cluster. `createPeer` creates one from settings, and from custom components if there are any.
  *
  * @example
  * const peer = createPeer({ peerId, cluster: { peername: 'here' }, datastore: { location: '/var/lib/cluster/leveldb' } })
@@ -11,13 +10,9 @@
  * await peer.cluster.pin(cid, defaultPinOptions())
  * await peer.stop()
  */
-import { ClusterPeer } from './cluster-peer.ts'
-import type { PeerComponents } from './components.ts'
-import type { ClusterInit } from './defaults.ts'
-
-export { ClusterPeer } from './cluster-peer.ts'
-export type { PeerComponents } from './components.ts'
-export type { ConnectionsInit } from '../members/rpc/connections.ts'
+export type { AdmissionCheck, Caller, Change } from '../admission/index.ts'
+export type { ConsensusComponents, ConsensusParts } from './consensus-parts.ts'
+export type { Connections, ConnectionsInit } from '../members/rpc/connections.ts'
 export type { ClusterInit } from './defaults.ts'
 export type { DiskUsage } from '../members/disk-usage.ts'
 export type { ClusterEvents } from '../events/index.ts'
@@ -37,7 +32,8 @@ export type { SafetyOptions } from '../health/safety.ts'
 export { parsePing } from '../members/metrics.ts'
 export type { ConfigOrigin } from './plugins.ts'
 export { loadPlugins } from './plugins.ts'
-export type { Peer, PeerInit, PeerParts } from './peer.ts'
+export type { PeerInit, PeerParts } from './init.ts'
+export type { Peer } from './peer.ts'
 export { createPeer } from './peer.ts'
 export type {
   ClusterRepair,
@@ -56,8 +52,3 @@ export type { AddEntry } from '../adder/interface.ts'
 export type { ListedPin, SettledStatus } from '../pintracker/index.ts'
 export { settledInfo } from '../pintracker/status.ts'
 export { VERSION } from '@ipfs-cluster/api'
-
-/** Creates a peer from its components. The caller starts and stops them. */
-export function cluster(init: ClusterInit): (components: PeerComponents) => ClusterPeer {
-  return (components) => new ClusterPeer(components, init)
-}

@@ -14,6 +14,7 @@ import type {
 import type { AbortOptions, EventSource } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { AddEntry, AddOptions } from '../adder/interface.ts'
+import type { Caller, Change } from '../admission/index.ts'
 import type { ChangeOptions, Consensus } from '../consensus/interface.ts'
 import type { ListPinsOptions } from '../pintracker/interface.ts'
 import type { ListedPin } from '../pintracker/listing/listed-pin.ts'
@@ -30,7 +31,7 @@ import type { PinExplanation } from '../status/interface.ts'
 
 /**
  * A peer, as HTTP APIs and programs use it. Its methods are the use cases of IPFS Cluster for content, on all peers of
- * the cluster; everything else is a part of its own.
+ * the cluster; everything else is a part of its own. Each method that changes something passes {@link admit} first.
  */
 export interface Cluster {
   readonly peerId: PeerId
@@ -52,6 +53,15 @@ export interface Cluster {
   readonly erasure: ClusterErasure
   /** Synchronization with the changes of other peers. */
   readonly consensus: Pick<Consensus, 'outage' | 'progress' | 'announcedHeights' | 'giveUpUnavailable'>
+
+  /** The same peer for another caller, whose changes the admission checks then receive. */
+  as(caller: Caller): Cluster
+  /**
+   * Runs the admission checks. Call it only for a change that no method of this object makes.
+   *
+   * @throws the error of the first check that refuses the change
+   */
+  admit(change: Change, options?: AbortOptions): Promise<void>
 
   /**
    * Pins a CID. Resolves when the cluster has accepted the pin, not when IPFS nodes have the content.

@@ -1,99 +1,44 @@
 import { readFile } from 'node:fs/promises'
+import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
-import type { LevelDatastoreInit } from '@ipfs-cluster/datastore'
-import { EXTENSION_PROTOCOL, rpcServer } from '@ipfs-cluster/gorpc'
-import type { ServedService } from '@ipfs-cluster/gorpc'
+import { levelDatastore } from '@ipfs-cluster/datastore'
+import type { Datastore } from '@ipfs-cluster/datastore'
 import { abortable, EventBus, messageOf, nullLogger, startAll, stopAll, withDeadline } from '@ipfs-cluster/runtime'
-import type { AbortOptions, ComponentLogger, Metrics, Startable, Tracer } from '@ipfs-cluster/runtime'
-import type { Adder, AdderComponents } from '../adder/index.ts'
+import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
 import { adder } from '../adder/index.ts'
-import type { Allocator, AllocatorComponents, AllocatorInit } from '../allocator/index.ts'
 import { metricsAllocator } from '../allocator/index.ts'
-import type { CrdtInit } from '../consensus/crdt/index.ts'
 import { EVERYBODY } from '../consensus/crdt/index.ts'
 import type { Trust } from '../consensus/interface.ts'
-import type { RaftInit } from '../consensus/raft/index.ts'
-import type { Informer, PluginInformerComponents } from '../informer/index.ts'
-import type { IpfsConnector, IpfsHttpComponents, IpfsHttpInit } from '../ipfs/index.ts'
 import { Capacity, IPFS_HTTP_DEFAULTS, ipfsHttp } from '../ipfs/index.ts'
-import type { PinTracker, PinTrackerInit } from '../pintracker/index.ts'
+import type { PinTracker } from '../pintracker/index.ts'
 import { pinTracker } from '../pintracker/index.ts'
 import type { Network } from '../network/index.ts'
-import type { Monitor, MonitorInit } from '../monitor/index.ts'
 import { DEFAULT_PING_INTERVAL, monitor, pingTtl } from '../monitor/index.ts'
 import { PeerMarks } from '../repair/index.ts'
-import { measuredServices } from '../rpc/measured-calls.ts'
-import { SERVICES } from '../rpc/services.ts'
-import { ClusterPeer } from './cluster-peer.ts'
-import type { ClusterInit } from './defaults.ts'
+import { clusterFor } from './cluster.ts'
+import { Lifecycle } from './lifecycle.ts'
+import { createUseCases } from './use-cases.ts'
+import type { UseCases } from './use-cases.ts'
 import { DEFAULT_CLUSTER_NAME, DEFAULT_PEER_WATCH_INTERVAL } from './defaults.ts'
 import { NODE_TIMEOUT } from '../members/defaults.ts'
 import { diskUsageOf } from '../members/disk-usage.ts'
 import type { ClusterEvents } from '../events/index.ts'
+import type { PeerInit } from './init.ts'
 import type { Cluster } from './interface.ts'
+import { servers } from './servers.ts'
 import { IpfsIdentity } from '../members/ipfs-identity.ts'
 import { IpfsSwarm } from '../members/ipfs-swarm.ts'
-import type { Connections, ConnectionsInit } from '../members/rpc/connections.ts'
 import { openConnections } from '../members/rpc/connections.ts'
 import { informersOf } from '../informer/informers.ts'
-import type { InformersInit } from '../informer/informers.ts'
-import type { ConsensusComponents, ConsensusParts } from './consensus-parts.ts'
+import type { ConsensusComponents, ConsensusParts, DatastoreFiles } from './consensus-parts.ts'
 import { crdtParts, raftParts } from './consensus-parts.ts'
-import { joinThroughAll } from '../members/rpc/join.ts'
 import { KnownMembers } from '../members/known-members.ts'
-import type { ClusterNetwork } from '../members/member.ts'
 import { NO_NETWORK } from '../members/member.ts'
 import { formatPing } from '../members/metrics.ts'
 import { PinTraces, tracesTopic } from './pin-traces.ts'
 import { ProvisionalPins } from '../pinning/provisional-pins.ts'
 import { registerGauges } from './register-gauges.ts'
 import { StartupAllocator } from '../allocator/startup-allocator.ts'
-import { extensionServices, rpcServices } from './rpc-services.ts'
-
-/** Settings of the parts of a peer, named like the sections of service.json. */
-export interface PeerInit {
-  peerId: PeerId
-  cluster: ClusterInit & { monitorPingInterval?: number }
-  datastore: LevelDatastoreInit
-  crdt?: CrdtInit
-  /** If set, the consensus is Raft, and `crdt` is ignored. */
-  raft?: RaftInit
-  ipfsHttp?: IpfsHttpInit
-  stateless?: PinTrackerInit
-  balanced?: AllocatorInit
-  limits?: {
-    /**
-     * Bytes that the IPFS node may store.
-     *
-     * @default 0, no limit
-     */
-    storage?: number
-  }
-  /** Metrics that the peer publishes; absent sections are disabled. */
-  informers?: InformersInit
-  /** Absent: the peer has no connections. */
-  connections?: ConnectionsInit
-  monitor?: Pick<MonitorInit, 'checkInterval'>
-  logger?: ComponentLogger
-  /** Registry of `@ipfs-cluster/metrics`. Absent: nothing is counted. */
-  metrics?: Metrics | undefined
-  /** Absent: requests are not traced. */
-  tracer?: Tracer | undefined
-  /** Custom parts that replace the default ones. */
-  parts?: PeerParts
-}
-
-/** Factories of custom parts. */
-export interface PeerParts {
-  /** Also creates the datastore. */
-  consensus?: (components: ConsensusComponents) => ConsensusParts
-  ipfs?: (components: IpfsHttpComponents) => IpfsConnector
-  allocator?: (components: AllocatorComponents) => Allocator
-  /** Added to the default ones. */
-  informers?: readonly ((components: PluginInformerComponents) => Informer)[]
-  adder?: (components: AdderComponents) => Adder
-  network?: ClusterNetwork
-}
 
 /** A peer with all of its parts. */
 export interface Peer {
@@ -114,8 +59,10 @@ export interface Peer {
 }
 
 /**
- * Creates a peer and connects its parts. Lower layers call higher ones only through callbacks that are passed here: the
- * consensus notifies the pin tracker, and the adder pins.
+ * Creates a peer: first its components, then the use cases on top of them. This is the only composition root.
+ *
+ * Lower layers call higher ones only through callbacks that are passed here: the consensus notifies the pin tracker,
+ * and the adder pins.
  *
  * @throws ClusterError if a setting is invalid
  */
@@ -127,20 +74,16 @@ export function createPeer(init: PeerInit): Peer {
   )
   const isTrusted = (peer: PeerId): boolean => consensus.isTrusted(peer)
   const pinCount = (): Promise<number> => consensus.state.count()
+  if (parts.network !== undefined && init.connections === undefined) {
+    throw new ClusterError('ERR_MISSING_COMPONENT', 'parts.network needs the private key of the peer: set connections')
+  }
   const connections =
     init.connections &&
-    openConnections(init.connections, { logger, metrics: registry, peerId, tracer, isTrusted, pinCount })
+    openConnections(init.connections, { logger, metrics: registry, peerId, tracer, isTrusted, pinCount }, parts.network)
   for (const peer of configuredPeers(init)) connections?.network.protect(peer)
-  const makeConsensus = parts.consensus ?? defaultConsensus(init)
-  const {
-    consensus,
+  const { datastore, files } = createDatastore(init, (reason) => consensusParts.onDamage?.(reason))
+  const consensusParts: ConsensusParts = (parts.consensus ?? defaultConsensus(init, files))({
     datastore,
-    store,
-    helpers,
-    peerset,
-    services = [],
-    onStartFailure
-  } = makeConsensus({
     peerId,
     logger,
     metrics: registry,
@@ -159,6 +102,7 @@ export function createPeer(init: PeerInit): Peer {
     members: (metric) => metrics.latest(metric).map(({ peer }) => peer),
     ...(connections && { connections })
   })
+  const { consensus, store = datastore, helpers = [], peerset, services = [], onStartFailure } = consensusParts
   const connector = (parts.ipfs ?? ipfsHttp(init.ipfsHttp))({
     logger,
     metrics: registry,
@@ -189,11 +133,12 @@ export function createPeer(init: PeerInit): Peer {
   const ipfsIdentity = new IpfsIdentity(ipfs)
   const { state } = consensus
   const { pinRecoverInterval: recoverInterval } = init.cluster
-  const tracker: PinTracker = pinTracker({
+  const trackerInit = {
     ...(recoverInterval !== undefined && { recoverInterval }),
     ...init.stateless,
     recoversAtStart: true
-  })({
+  }
+  const tracker: PinTracker = (parts.tracker ?? pinTracker(trackerInit))({
     logger,
     peerId,
     peername,
@@ -202,8 +147,8 @@ export function createPeer(init: PeerInit): Peer {
     events,
     datastore,
     ipfsIdentity: () => ipfsIdentity.last,
-    checkRelease: (pin, options) => cluster.checkRelease(pin, options),
-    rebuildLost: (pin, options) => cluster.content.rebuildLost(pin, options)
+    checkRelease: (pin, options) => useCases.checkRelease(pin, options),
+    rebuildLost: (pin, options) => useCases.content.rebuildLost(pin, options)
   })
   const pingTimeout = (init.cluster.monitorPingInterval ?? DEFAULT_PING_INTERVAL) / 2
   const metrics = monitor({ pingInterval: init.cluster.monitorPingInterval, followerMode, ...init.monitor })({
@@ -225,7 +170,6 @@ export function createPeer(init: PeerInit): Peer {
     (parts.allocator ?? metricsAllocator(init.balanced))({ logger, metrics, isTrusted }),
     () => knowsOthers(init)
   )
-  const members = parts.network ?? connections?.members ?? NO_NETWORK
   const marks = new PeerMarks({
     logger,
     datastore,
@@ -246,7 +190,7 @@ export function createPeer(init: PeerInit): Peer {
     events,
     release: (pin) => tracker.track(pin, true)
   })
-  const cluster: ClusterPeer = new ClusterPeer(
+  const useCases: UseCases = createUseCases(
     {
       logger,
       peerId,
@@ -263,9 +207,9 @@ export function createPeer(init: PeerInit): Peer {
       datastore,
       hasUnconnectedMembers: () => ipfsSwarm.hasUnconnectedMembers,
       clocks: () => metrics.clockWarnings(),
-      diskUsage: () => diskUsageOf(datastore, init.datastore.location, init.raft?.dataFolder),
+      diskUsage: files && (() => diskUsageOf(datastore, files.location, init.raft?.dataFolder)),
       adder: parts.adder ?? adder(),
-      network: members,
+      network: connections?.members ?? NO_NETWORK,
       ...(traces && { traces })
     },
     {
@@ -274,7 +218,7 @@ export function createPeer(init: PeerInit): Peer {
       ...init.cluster
     }
   )
-  if (registry !== undefined) registerGauges(registry, { cluster, tracker, isIpfsUp: () => ipfsIdentity.isUp })
+  if (registry !== undefined) registerGauges(registry, { useCases, tracker, isIpfsUp: () => ipfsIdentity.isUp })
   const ipfsSwarm: IpfsSwarm = new IpfsSwarm(
     {
       log: logger.forComponent('cluster'),
@@ -282,7 +226,7 @@ export function createPeer(init: PeerInit): Peer {
       metrics,
       ipfs,
       isTrusted,
-      member: (peer) => cluster.member(peer),
+      member: (peer) => useCases.member(peer),
       connectedAddresses: (peer) => connections?.network.connectedAddresses(peer) ?? []
     },
     {
@@ -291,8 +235,9 @@ export function createPeer(init: PeerInit): Peer {
     }
   )
 
+  const lifecycle = new Lifecycle(useCases, init.cluster)
   // Deletes the pinset of a peer that has left: after all parts that write have stopped, while the store is still open.
-  const cleaner: Startable = { stop: () => (cluster.hasLeft ? consensus.clean() : undefined) }
+  const cleaner: Startable = { stop: () => (lifecycle.hasLeft ? consensus.clean() : undefined) }
   const all: readonly Startable[] = [
     ...(connections ? [connections.network] : []),
     store,
@@ -308,7 +253,7 @@ export function createPeer(init: PeerInit): Peer {
     marks,
     known,
     allocator,
-    cluster,
+    lifecycle,
     ipfsSwarm,
     ...(connections && init.connections
       ? servers(init.connections, {
@@ -317,7 +262,7 @@ export function createPeer(init: PeerInit): Peer {
           registry,
           tracer,
           peerId,
-          cluster,
+          useCases,
           metrics,
           ipfsSwarm,
           services
@@ -333,7 +278,7 @@ export function createPeer(init: PeerInit): Peer {
     }
   }
   return {
-    cluster,
+    cluster: clusterFor(useCases, parts.admission ?? [], { api: 'library' }),
     // With CRDT, followers know the secret as well, and must not use the API.
     ...(init.raft !== undefined && connections && { apiHost: connections.network }),
     setTrust: (trust) => consensus.setTrust?.(trust),
@@ -344,69 +289,6 @@ export function createPeer(init: PeerInit): Peer {
 
 async function retryFailed(tracker: PinTracker): Promise<void> {
   for await (const _ of tracker.recoverAll());
-}
-
-interface ServerComponents {
-  cluster: ClusterPeer
-  connections: Connections
-  logger: ComponentLogger
-  registry: Metrics | undefined
-  tracer: Tracer | undefined
-  peerId: PeerId
-  metrics: Monitor
-  ipfsSwarm: IpfsSwarm
-  /** Extension services of the consensus. */
-  services: readonly ServedService[]
-}
-
-/** Creates the RPC servers, and the task that joins the cluster. */
-function servers(init: ConnectionsInit, components: ServerComponents): Startable[] {
-  const { connections, logger, registry, tracer, peerId, cluster, metrics, ipfsSwarm, services } = components
-  const { network, rpcNetwork, rpc } = connections
-  const { local, members, consensus } = cluster
-  const isTrusted = (peer: PeerId): boolean => consensus.isTrusted(peer)
-  const server = rpcServer(init.followerMode === true ? { closed: [SERVICES.Cluster.RepoGCLocal] } : {})({
-    logger,
-    tracer,
-    network: rpcNetwork,
-    isTrusted,
-    services: measuredServices(
-      rpcServices({
-        local,
-        members,
-        consensus,
-        recoverLocal: (cid, options) => cluster.recoverLocal(cid, options)
-      }),
-      registry
-    )
-  })
-  const extensionServer = rpcServer({ protocol: EXTENSION_PROTOCOL })({
-    logger,
-    tracer,
-    network: rpcNetwork,
-    isTrusted,
-    services: measuredServices([...extensionServices(local), ...services], registry)
-  })
-  const joining = new AbortController()
-  const onReached = (peer: PeerId): void => {
-    metrics.assumeAlive(peer)
-    ipfsSwarm.memberReached()
-  }
-  const onJoined = (peer: PeerId): void => {
-    onReached(peer)
-    metrics.measureNow()
-  }
-  network.on('peer:reached', ({ peer }) => onReached(peer))
-  network.on('identity:duplicate', ({ peer, addresses }) => metrics.raiseAlert(peer, 'duplicate_identity', addresses))
-  const join: Startable = {
-    afterStart: () => {
-      const log = logger.forComponent('cluster')
-      const isMember = async (): Promise<boolean> => (await consensus.peers(joining)).includes(peerId)
-      joinThroughAll({ log, peerId, network, rpc, onJoined, isMember }, init.bootstrap ?? [], joining).catch(() => {})
-    },
-    beforeStop: () => joining.abort()
-  }
-  return [server, extensionServer, join]
 }
 
 /** Peers that the configuration names. Their connections are protected, since the cluster relies on them. */
@@ -423,17 +305,33 @@ async function knowsOthers(init: PeerInit): Promise<boolean> {
   return peerstore.trim() !== ''
 }
 
-function defaultConsensus(init: PeerInit): (components: ConsensusComponents) => ConsensusParts {
-  const { datastore, cluster, connections } = init
-  if (init.raft !== undefined) {
-    return raftParts({
-      datastore,
-      raft: init.raft,
-      ...(connections?.bootstrap && { bootstrap: connections.bootstrap })
-    })
+function createDatastore(
+  { datastore: settings, parts, logger = nullLogger, metrics }: PeerInit,
+  onDamage: (reason: string) => void
+): { datastore: Datastore; files?: DatastoreFiles } {
+  if (parts?.datastore !== undefined) return { datastore: parts.datastore({ logger, metrics }) }
+  if (settings === undefined) {
+    throw new ClusterError('ERR_MISSING_COMPONENT', 'the peer has no datastore: set datastore or parts.datastore')
   }
-  const { clusterName = DEFAULT_CLUSTER_NAME } = connections ?? {}
-  return crdtParts({ datastore, clusterName, crdt: { ...init.crdt, followerMode: cluster.followerMode ?? false } })
+  const datastore = levelDatastore({
+    compactsLargeTables: true,
+    ...settings,
+    metrics,
+    onDamage: (error) => {
+      settings.onDamage?.(error)
+      onDamage(messageOf(error))
+    }
+  })
+  return { datastore, files: { datastore, location: settings.location } }
+}
+
+function defaultConsensus(
+  { raft, crdt, cluster: { followerMode = false }, connections }: PeerInit,
+  files: DatastoreFiles | undefined
+): (components: ConsensusComponents) => ConsensusParts {
+  const { clusterName = DEFAULT_CLUSTER_NAME, bootstrap } = connections ?? {}
+  if (raft !== undefined) return (components) => raftParts({ raft, bootstrap, files }, components)
+  return (components) => crdtParts({ crdt: { ...crdt, followerMode }, clusterName, files }, components)
 }
 
 /**

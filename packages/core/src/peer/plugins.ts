@@ -6,7 +6,7 @@ import { resolve } from 'node:path'
 import { pluginAllocator } from '../allocator/index.ts'
 import { pluginInformer } from '../informer/index.ts'
 import { allocatorInitFromConfig } from './from-config.ts'
-import type { PeerParts } from './peer.ts'
+import type { PeerParts } from './init.ts'
 
 /** Origin of a configuration. */
 export interface ConfigOrigin {

@@ -3,11 +3,11 @@ import type { PeerId, Safety } from '@ipfs-cluster/api'
 import type { Metrics } from '@ipfs-cluster/runtime'
 import type { CalculateMetric } from '@libp2p/interface'
 import type { PinTracker } from '../pintracker/index.ts'
-import type { ClusterPeer } from './cluster-peer.ts'
+import type { UseCases } from './use-cases.ts'
 import { parsePing, peernameOf } from '../members/metrics.ts'
 
 export interface GaugesComponents {
-  cluster: ClusterPeer
+  useCases: UseCases
   tracker: Pick<PinTracker, 'lastCounts' | 'operationTotals'>
   isIpfsUp: () => boolean
 }
@@ -20,8 +20,8 @@ const DISK_METRICS = ['freespace', 'reposize']
  * them scans the pinset, or asks another peer or the IPFS node.
  */
 export function registerGauges(metrics: Metrics, components: GaugesComponents): void {
-  const { cluster, tracker, isIpfsUp } = components
-  const { peerId, peername, consensus, repair } = cluster
+  const { useCases, tracker, isIpfsUp } = components
+  const { peerId, peername, consensus, repair } = useCases
   const gauge = (name: string, calculate: CalculateMetric): void =>
     metrics.registerMetric(`ipfscluster_${name}`, { calculate })
   const gauges = (name: string, calculate: CalculateMetric<Record<string, number>>): void =>
@@ -32,9 +32,9 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
   const isRaft = consensus.quorum !== undefined
   const build = [VERSION, process.versions.node, isRaft ? 'raft' : 'crdt', peerId, peername]
   gauges('build_info', () => ({ [build.join(' ')]: 1 }))
-  gauge('ready', () => Number(cluster.waitingFor() === undefined))
+  gauge('ready', () => Number(useCases.readiness.waitingFor === undefined))
 
-  gauge('pins', () => cluster.state.count())
+  gauge('pins', () => consensus.state.count())
   for (const status of ['pin_queued', 'pinning', 'pin_error'] as const) {
     gauge(`pins_${status}`, async () => (await tracker.lastCounts()).statuses[status] ?? 0)
   }
@@ -49,7 +49,7 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
   let counting: Promise<Safety> | undefined
   /** Counts once for all gauges of a scrape. */
   const safety = (): Promise<Safety> =>
-    (counting ??= cluster.members.safety({ isCached: true }).finally(() => {
+    (counting ??= useCases.members.safety({ isCached: true }).finally(() => {
       counting = undefined
     }))
   gauge('pins_unavailable', async () => (await safety()).unavailable)
@@ -58,13 +58,13 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
   gauge('pins_untrusted_only', async () => (await safety()).pins.untrusted.only)
   gauge('replicas_untrusted', async () => (await safety()).pins.untrusted.replicas)
   gauge('pins_retained', () => tracker.operationTotals().retained)
-  gauge('pins_replacing', () => cluster.replacements().length)
+  gauge('pins_replacing', () => useCases.replacements.list().length)
   gauges('erasure_items', async () => {
     const { total = 0, ...atRisk } = (await safety()).erasure ?? {}
     if (Object.keys(atRisk).length === 0) return {}
     return { whole: Object.values<number>(atRisk).reduce((left, count) => left - count, total), ...atRisk }
   })
-  gauge('pins_oldest_queued_timestamp_seconds', () => (cluster.local.queuedSince()?.toMilliseconds() ?? 0) / 1000)
+  gauge('pins_oldest_queued_timestamp_seconds', () => (useCases.local.queuedSince()?.toMilliseconds() ?? 0) / 1000)
   gauges('repair_pins', () => {
     const { waiting, failed } = repair.progress()
     return { waiting, failed }
@@ -74,16 +74,16 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
     return { placed, trimmed }
   })
 
-  gauges('peers', () => membersByState(cluster))
+  gauges('peers', () => membersByState(useCases))
   gauges('peer_last_seen_timestamp_seconds', () => {
-    const present = cluster.metrics.latest('ping').map(({ peer, value, receivedAt }) => {
+    const present = useCases.metrics.latest('ping').map(({ peer, value, receivedAt }) => {
       return { id: peer, peername: parsePing(value).peername, lastSeen: Number(receivedAt / 1_000_000n) }
     })
-    const members = [...cluster.members.gone(), ...present]
+    const members = [...useCases.members.gone(), ...present]
     return Object.fromEntries(members.map((member) => [`${member.id} ${member.peername}`, member.lastSeen / 1000]))
   })
   counters('network_bytes_total', () => {
-    const protocols = Object.entries(cluster.local.bandwidthByProtocol())
+    const protocols = Object.entries(useCases.local.bandwidthByProtocol())
     return Object.fromEntries(
       protocols.flatMap(([protocol, { totalIn, totalOut }]) => [
         [`in ${protocol}`, Number(totalIn)],
@@ -99,7 +99,7 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
       const heights = [...((await consensus.announcedHeights?.()) ?? [])]
       return Object.fromEntries(
         heights.map(([peer, height]) => [
-          `${peer} ${peernameOf(cluster.metrics, peer, cluster.members.gone())}`,
+          `${peer} ${peernameOf(useCases.metrics, peer, useCases.members.gone())}`,
           height
         ])
       )
@@ -108,17 +108,17 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
   }
 
   gauge('informer_disk', () => {
-    const readings = DISK_METRICS.flatMap((name) => cluster.metrics.latest(name))
+    const readings = DISK_METRICS.flatMap((name) => useCases.metrics.latest(name))
     return Number(readings.find(({ peer }) => peer === peerId)?.weight ?? 0)
   })
   gauge('ipfs_up', () => Number(isIpfsUp()))
-  gauge('ipfs_full', () => Number(cluster.local.isFull()))
-  gauge('datastore_size_bytes', async () => (await cluster.local.diskUsage())?.datastore ?? NaN)
-  gauge('datastore_free_bytes', async () => (await cluster.local.diskUsage())?.free ?? NaN)
+  gauge('ipfs_full', () => Number(useCases.local.isFull()))
+  gauge('datastore_size_bytes', async () => (await useCases.local.diskUsage())?.datastore ?? NaN)
+  gauge('datastore_free_bytes', async () => (await useCases.local.diskUsage())?.free ?? NaN)
 }
 
 /** Number of members by their mark, and of the others by whether they are present. */
-function membersByState({ metrics, members, repair }: ClusterPeer): Record<string, number> {
+function membersByState({ metrics, members, repair }: UseCases): Record<string, number> {
   const marks = new Map<PeerId, string>(repair.marks().map(({ peer, kind }) => [peer, kind]))
   const counts: Record<string, number> = { present: 0, away: 0 }
   const count = (peer: PeerId, state: string): void => {

@@ -36,7 +36,7 @@ export function shardsComponents(sources: ShardSources): ShardsComponents {
     retainersOf: (shard) => sources.holdings.retainersOf(pinKey(shard)),
     canRebuild: (peer) => peer === peerId || marks.subscribers().includes(peer),
     isMaintained: (peer) => marks.kindOf(peer) === 'maintenance',
-    label: (peer) => labelOf(metrics, peer, known?.gone()),
+    label: (peer) => labelOf(metrics, peer, known.gone()),
     hasContent: async (peer, cid, { timeout = MEMBER_TIMEOUT, signal }) => {
       try {
         return isPinned(await member(peer).status(cid, { signal: withTimeout(timeout, signal) }))
@@ -57,7 +57,7 @@ export function erasureComponents(
   return {
     holdings: sources.holdings,
     holder: member,
-    peername: (peer) => peernameOf(metrics, peer, known?.gone()),
+    peername: (peer) => peernameOf(metrics, peer, known.gone()),
     domain: (peer) => {
       const domains = failureDomainsOf(metrics)(peer).filter((domain) => !domain.endsWith('='))
       return domains.join(', ').replaceAll('tag:', '')

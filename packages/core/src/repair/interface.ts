@@ -190,7 +190,7 @@ export interface ClusterRepair {
    *
    * @throws ClusterError `ERR_BUSY` while another plan is executed
    */
-  startRebalance(plan: RebalancePlan): void
+  startRebalance(plan: RebalancePlan, options?: AbortOptions): Promise<void> | void
   rebalanceProgress(): RebalanceProgress
   /** Starts no more moves, completes or reverts those in progress, and resolves then. */
   stopRebalance(options?: AbortOptions): Promise<void>

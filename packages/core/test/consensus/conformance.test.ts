@@ -3,13 +3,13 @@ import { nullLogger } from '@ipfs-cluster/runtime'
 import { crdt } from '../../src/consensus/crdt/index.ts'
 import { raft } from '../../src/consensus/raft/index.ts'
 import { PEER } from '../pintracker/fakes.ts'
-import { testConsensus } from './conformance.ts'
+import { consensusSuite } from '@ipfs-cluster/core/test-suites/consensus'
 
 const QUICK = { heartbeatTimeout: 20, electionTimeout: 20 }
 
-testConsensus('CRDT', ({ datastore, hooks }) =>
+consensusSuite('CRDT', ({ datastore, hooks }) =>
   crdt({ trustedPeers: [PEER] })({ peerId: PEER, datastore, hooks, logger: nullLogger })
 )
-testConsensus('Raft', ({ folder, datastore, hooks }) =>
-  raft({ dataFolder: join(folder, 'raft'), ...QUICK })({ peerId: PEER, datastore, hooks, logger: nullLogger })
+consensusSuite('Raft', ({ directory, datastore, hooks }) =>
+  raft({ dataFolder: join(directory, 'raft'), ...QUICK })({ peerId: PEER, datastore, hooks, logger: nullLogger })
 )

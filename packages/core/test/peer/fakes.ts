@@ -7,8 +7,13 @@ import { CID } from 'multiformats/cid'
 import { memoryLogger } from '../../../runtime/test/helpers/memory-logger.ts'
 import type { Adder, AdderComponents } from '../../src/adder/interface.ts'
 import { metricsAllocator } from '../../src/allocator/index.ts'
-import type { ClusterEvents, ClusterInit, ClusterMetrics, ClusterNetwork, ClusterPeer } from '../../src/peer/index.ts'
-import { cluster, NO_NETWORK } from '../../src/peer/index.ts'
+import type { Cluster, ClusterEvents, ClusterInit, ClusterMetrics, ClusterNetwork } from '../../src/peer/index.ts'
+import { NO_NETWORK } from '../../src/peer/index.ts'
+import { clusterFor } from '../../src/peer/cluster.ts'
+import { Lifecycle } from '../../src/peer/lifecycle.ts'
+import { createUseCases } from '../../src/peer/use-cases.ts'
+import type { UseCases } from '../../src/peer/use-cases.ts'
+import { PeerMarks } from '../../src/repair/index.ts'
 import type { PeerComponents } from '../../src/peer/components.ts'
 import { IpfsIdentity } from '../../src/members/ipfs-identity.ts'
 import { informersOf } from '../../src/informer/informers.ts'
@@ -197,7 +202,9 @@ export class TestPeer {
   readonly ipfs = new FakeIpfsNode()
   readonly events = new EventBus<ClusterEvents>()
   readonly lines: string[]
-  readonly cluster: ClusterPeer
+  readonly cluster: Cluster
+  readonly useCases: UseCases
+  readonly lifecycle: Lifecycle
   readonly tracker: PinTracker
   readonly #parts: Startable[]
 
@@ -214,7 +221,7 @@ export class TestPeer {
       state: consensus.state,
       ipfs,
       ipfsIdentity: () => identity.last,
-      checkRelease: (pin, given) => this.cluster.checkRelease(pin, given),
+      checkRelease: (pin, given) => this.useCases.checkRelease(pin, given),
       events
     })
     this.tracker = tracker
@@ -231,7 +238,8 @@ export class TestPeer {
     consensus.hooks = { onPut: (pin) => tracker.track(pin), onDelete: (cid) => tracker.untrack(cid) }
     const adder =
       options.adder ?? ((): Adder => ({ add: () => ({ [Symbol.asyncIterator]: () => [].values() as never }) }))
-    this.cluster = cluster({ peername, ...options.init })({
+    const init = { peername, ...options.init }
+    const components = {
       logger,
       peerId: PEER,
       events,
@@ -240,12 +248,16 @@ export class TestPeer {
       tracker,
       allocator: metricsAllocator()({ metrics }),
       adder,
-      ...(options.known && { known: options.known }),
-      ...(options.marks && { marks: options.marks }),
+      blockWriter: ipfs,
+      known: options.known ?? { gone: () => [], isForgotten: () => false },
+      marks: options.marks ?? new PeerMarks({ logger, isTrusted: () => true }),
       metrics,
       network: { ...NO_NETWORK, ...options.network }
-    })
-    this.#parts = [local, tracker, this.cluster]
+    }
+    this.useCases = createUseCases(components, init)
+    this.lifecycle = new Lifecycle(this.useCases, init)
+    this.cluster = clusterFor(this.useCases, [], { api: 'library' })
+    this.#parts = [local, tracker, this.lifecycle]
   }
 
   /** Emits an event for each change of the pinset, as a real peer does. */

@@ -47,7 +47,7 @@ it('reports its removal by other peers once, and does not leave again', async ()
   await until('the event is emitted', () => removals.length > 0)
   await peer.stop()
   expect(removals).toEqual([{ peerId: peer.cluster.peerId }])
-  expect(peer.cluster.hasLeft).toBe(true)
+  expect(peer.lifecycle.hasLeft).toBe(true)
   expect(peer.lines).not.toContain('attempting to leave the cluster. This may take some seconds')
 })
 

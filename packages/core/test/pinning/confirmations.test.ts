@@ -216,13 +216,13 @@ it('keeps both replicas if two peers each allocate a pin to the other, until the
   // Both test peers have the ID `PEER`, and address the other one as `OTHER_PEER`.
   const metrics = { latest: () => [pingFrom(OTHER_PEER)], names: () => ['ping'], alerts: () => [] }
   const peers: TestPeer[] = [1, 0].map(
-    (other) => new TestPeer({ metrics, network: { member: () => peers[other]!.cluster.local } })
+    (other) => new TestPeer({ metrics, network: { member: () => peers[other]!.useCases.local } })
   )
   const [one, two] = peers as [TestPeer, TestPeer]
   const [here, there] = [allocated(1, [PEER]), allocated(1, [OTHER_PEER])]
   const holds = ({ ipfs: node }: TestPeer): boolean => node.held.has(here.cid.toString())
-  const retains = async ({ cluster }: TestPeer): Promise<boolean> =>
-    (await cluster.local.holdings())?.retained.length === 1
+  const retains = async ({ useCases }: TestPeer): Promise<boolean> =>
+    (await useCases.local.holdings())?.retained.length === 1
   try {
     for (const peer of peers) {
       await peer.start()
@@ -233,7 +233,7 @@ it('keeps both replicas if two peers each allocate a pin to the other, until the
     }
     await Promise.all(peers.map(({ consensus }) => consensus.logPin(there)))
     await until('both peers retain it', async () => (await retains(one)) && retains(two))
-    for (const { cluster } of peers) expect(await cluster.checkRelease(there, { retainedFor: 0 })).toMatch(/^0 of 1 /)
+    for (const { useCases } of peers) expect(await useCases.checkRelease(there, { retainedFor: 0 })).toMatch(/^0 of 1 /)
     expect(peers.map(holds)).toEqual([true, true])
 
     await two.consensus.logPin(here)

@@ -2,9 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { ClusterError, PinTypeBits, Time } from '@ipfs-cluster/api'
 import type { IpfsId, Pin, PinOptions } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
-import { CID } from 'multiformats/cid'
-import * as raw from 'multiformats/codecs/raw'
-import { create } from 'multiformats/hashes/digest'
+import type { CID } from 'multiformats/cid'
 import { encodePin, isPinKey, pinKey, pinKeyToCid, splitPinLines } from '../../src/codec/index.ts'
 import type { PinLine } from '../../src/codec/index.ts'
 import type { IpfsConnector, IpfsPin, IpfsPinStatus } from '../../src/ipfs/interface.ts'
@@ -22,13 +20,7 @@ import type {
 export { OTHER_PEER, PEER } from '../../../runtime/test/helpers/peers.ts'
 export const IPFS_ID = '12D3KooWG3ySxUXCtRdZEN8H7uEmHXydFJMhZJHnf1neJr5Fm5Rg'
 
-/** A raw CIDv1 with a digest derived from the number. Larger numbers have larger keys. */
-export function testCid(n: number): CID {
-  const digest = new Uint8Array(32)
-  new DataView(digest.buffer).setUint32(0, n)
-  new DataView(digest.buffer).setUint32(28, n)
-  return CID.createV1(raw.code, create(0x12, digest))
-}
+export { testCid } from '../../test-suites/support.ts'
 
 export const NO_OPTIONS: PinOptions = {
   replicationFactorMin: -1,

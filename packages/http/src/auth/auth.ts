@@ -60,10 +60,10 @@ export class Auth {
 
   /**
    * @param isOpen - true if the route needs no credentials
-   * @returns undefined if the request may pass
+   * @returns the refusal; or the user, who is undefined if the request needs no credentials
    */
-  async check({ raw, signal }: HttpRequest, isOpen: boolean): Promise<Refusal | undefined> {
-    if (this.#passwords === undefined || raw.method === 'OPTIONS' || isOpen) return undefined
+  async check({ raw, signal }: HttpRequest, isOpen: boolean): Promise<Refusal | { user?: string }> {
+    if (this.#passwords === undefined || raw.method === 'OPTIONS' || isOpen) return {}
     const isThrottled = this.#throttle.mustWait(raw)
     if (isThrottled && !(await this.#throttle.turn(raw, signal))) return TOO_MANY_LOGINS
     const result = await this.#authenticate(raw, this.#passwords)
@@ -72,7 +72,7 @@ export class Auth {
       return TOO_MANY_LOGINS
     if (!('refusal' in result)) {
       this.#throttle.succeed(raw)
-      return undefined
+      return { user: result.user }
     }
     if (result.isGuess && this.#throttle.fail(raw)) return TOO_MANY_LOGINS
     const isPage = raw.headers['x-requested-with'] !== undefined

@@ -10,7 +10,8 @@
  * await api.start()
  * console.log(api.addresses)
  */
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Caller, Cluster } from '@ipfs-cluster/core/peer'
+import { KeyedQueue } from '@ipfs-cluster/runtime'
 import { ApiHandler } from '../server/api-handler.ts'
 import { HttpServer } from '../server/http-server.ts'
 import type { HttpApi, HttpApiInit, HttpServerComponents } from '../server/interface.ts'
@@ -21,15 +22,16 @@ import { pinsvcRoutes } from './routes.ts'
 export { pinsvcRoutes } from './routes.ts'
 
 export interface PinsvcApiComponents extends HttpServerComponents {
-  cluster: Pick<Cluster, 'state' | 'pin' | 'unpin' | 'status' | 'listStatuses' | 'metrics'>
+  cluster: Pick<Cluster, 'as'>
 }
 
 export function pinsvcApi(init: HttpApiInit): (components: PinsvcApiComponents) => HttpApi {
   return ({ cluster, ...components }) => {
+    const removals = new KeyedQueue<string>()
     const api = {
       name: 'pinsvcapi',
       routes: pinsvcRoutes,
-      context: new PinningService(cluster),
+      contextFor: (caller: Caller) => new PinningService(cluster.as(caller), removals),
       errorBody: pinsvcErrorBody
     }
     return new HttpServer(init, new ApiHandler(init, api, components.logger.forComponent(api.name)), components)

@@ -4,8 +4,7 @@ import type { Cluster } from '@ipfs-cluster/core/peer'
 import { pinKey, pinKeyToCid } from '@ipfs-cluster/core/codec'
 import { creationTime, ITEM_TYPES, typeBitsOf } from '@ipfs-cluster/core/state'
 import type { CreationPlace } from '@ipfs-cluster/core/state'
-import { KeyedQueue } from '@ipfs-cluster/runtime'
-import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { AbortOptions, KeyedQueue } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { compareNewest, pageOf } from '../pinset/creation-order.ts'
 import { pinPredicate } from '../pinset/pin-predicate.ts'
@@ -32,11 +31,12 @@ type ServedCluster = Pick<Cluster, 'state' | 'pin' | 'unpin' | 'status' | 'listS
 /** Pinning service over a cluster. Its pins are the data pins and the erasure-coded items of the pinset. */
 export class PinningService {
   readonly #cluster: ServedCluster
-  /** Serializes requests that replace or remove the same pin. */
-  readonly #removals = new KeyedQueue<string>()
+  readonly #removals: KeyedQueue<string>
 
-  constructor(cluster: ServedCluster) {
+  /** @param removals - serializes the requests of all callers that replace or remove the same pin */
+  constructor(cluster: ServedCluster, removals: KeyedQueue<string>) {
     this.#cluster = cluster
+    this.#removals = removals
   }
 
   /** Lists pins, newest first. Requests the status of the pins on the page only. */

@@ -73,7 +73,12 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
       ttl: init.extractHeadersTtl ?? DEFAULT_EXTRACT_HEADERS_TTL
     })
     this.#access = new NodeAccess(this.#node, requiresAuth, this.#logger)
-    this.#context = { cluster, node: this.#node, logger: this.#logger, onUnknownOption: this.#warnOfOption.bind(this) }
+    this.#context = {
+      cluster: cluster.as({ api: this.name }),
+      node: this.#node,
+      logger: this.#logger,
+      onUnknownOption: this.#warnOfOption.bind(this)
+    }
   }
 
   listenMessage(address: Multiaddr): string {

@@ -15,7 +15,7 @@ import type { ProxiedNode } from './proxied-node.ts'
 /** Methods of the cluster that replace commands of the node. */
 export type ProxiedCluster = Pick<
   Cluster,
-  'pin' | 'unpin' | 'pinGet' | 'pinProvisionally' | 'state' | 'resolve' | 'add' | 'content' | 'members'
+  'as' | 'pin' | 'unpin' | 'pinGet' | 'pinProvisionally' | 'state' | 'resolve' | 'add' | 'content' | 'members'
 >
 
 /** Context of the route handlers, for one request. */

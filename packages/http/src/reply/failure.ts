@@ -45,6 +45,12 @@ export function statusOf(error: unknown, route?: Pick<RouteDoc, 'isExtension'>):
   return (route?.isExtension === true ? CLIENT_ERRORS[error.code] : undefined) ?? error.status
 }
 
+/** Status for an error of an add or a stream. The Go release responds with 500 to all of them, but has no admission step. */
+export function streamStatusOf(error: unknown, route?: Pick<RouteDoc, 'isExtension'>): number {
+  const status = statusOf(error, route)
+  return route?.isExtension === true || status === 403 ? status : 500
+}
+
 /** Error response. */
 export function failure(body: ErrorBody, status: number, message: string, headers?: HeaderList): DocumentReply {
   return { kind: 'document', status, body: body(status, message), headers }

@@ -4,7 +4,7 @@ import { FRAMED_STREAM_TYPE } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { LINGER_TIMEOUT } from '../server/defaults.ts'
 import type { Exchange } from '../routing/exchange.ts'
-import { failure, ItemsLeftOutError, levelOf, messagesOf, statusOf } from './failure.ts'
+import { failure, ItemsLeftOutError, levelOf, messagesOf, streamStatusOf } from './failure.ts'
 import type { ErrorBody } from './failure.ts'
 import { StreamWriter } from './stream-writer.ts'
 import type { BytesReply, DocumentReply, LinesReply, Reply } from './reply.ts'
@@ -159,7 +159,7 @@ async function writeFailure(
   const { request, response, route } = exchange
   const isExtension = route?.isExtension === true
   const [message = messageOf(err)] = messagesOf(err)
-  const error = failure(defaults.errorBody, isExtension ? statusOf(err, route) : 500, message)
+  const error = failure(defaults.errorBody, streamStatusOf(err, route), message)
   // The headers of bytes describe the content, and would let caches keep the error.
   const head = headOf(defaults, exchange, reply.kind === 'lines' && !isExtension ? reply : error)
   response.writeHead(error.status, [...head, ...trailerHeader(request.raw)]).write(error.body)

@@ -9,7 +9,7 @@
  * console.log(api.addresses)
  */
 import type { IncomingMessage } from 'node:http'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Caller, Cluster } from '@ipfs-cluster/core/peer'
 import type { PeerLog } from '@ipfs-cluster/runtime'
 import { ApiHandler } from '../server/api-handler.ts'
 import { restErrorBody } from '../reply/failure.ts'
@@ -48,7 +48,7 @@ export function restApi(init: RestApiInit): (components: RestApiComponents) => H
         ...restRoutes(feed, { log, settings: init.settings }),
         ...(consoleFolder === undefined ? [] : consoleRoutes(consoleFolder))
       ],
-      context: cluster,
+      contextFor: (caller: Caller) => cluster.as(caller),
       errorBody: restErrorBody,
       welcomePage: welcomePage({ hasConsole: consoleFolder !== undefined }),
       stateHeaders: ({ method }: IncomingMessage) => (method === 'GET' ? outageHeaders(cluster) : []),

@@ -1,5 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 import type { Multiaddr } from '@ipfs-cluster/api'
+import type { Caller } from '@ipfs-cluster/core/peer'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import { Auth } from '../auth/auth.ts'
@@ -23,8 +24,8 @@ export interface ApiDefinition<C> {
   /** Section of `service.json`, which is also the name in the log. */
   readonly name: string
   readonly routes: readonly Route<C>[]
-  /** Passed to the handlers of the routes. */
-  readonly context: C
+  /** Creates what the handlers of the routes receive for the requests of one caller. */
+  readonly contextFor: (caller: Caller) => C
   readonly errorBody: ErrorBody
   /** HTML for browsers that request `/`. @default not found */
   readonly welcomePage?: string
@@ -48,6 +49,8 @@ export class ApiHandler<C> implements RequestHandler<C> {
   readonly #cors: Cors
   readonly #guard: BrowserGuard
   readonly #defaults: ReplyDefaults
+  /** By authenticated user, so the configured credentials bound its size. */
+  readonly #contexts = new Map<string | undefined, C>()
 
   constructor(init: HttpApiInit, api: ApiDefinition<C>, logger: Logger) {
     this.name = api.name
@@ -77,7 +80,7 @@ export class ApiHandler<C> implements RequestHandler<C> {
   }
 
   async handle(exchange: RoutedExchange<C>): Promise<number> {
-    const reply = (await this.#refuse(exchange)) ?? (await this.#callRoute(exchange))
+    const reply = await this.#reply(exchange)
     const headers = exchange.route?.headers
     return writeReply(
       this.#defaults,
@@ -90,26 +93,32 @@ export class ApiHandler<C> implements RequestHandler<C> {
     this.#api.onStop?.()
   }
 
-  /** Reply to a request that does not get to its route. */
-  async #refuse({ request, redirect, route }: RoutedExchange<C>): Promise<Reply | undefined> {
+  async #reply(exchange: RoutedExchange<C>): Promise<Reply> {
+    const { request, redirect, route } = exchange
     const { raw } = request
     const hostless = missingHost(raw)
     if (hostless !== undefined) return hostless
-    const refusal = await this.#auth.check(request, route?.isOpen === true)
-    if (refusal !== undefined) {
-      return { ...failure(this.#api.errorBody, refusal.status, refusal.message, refusal.headers), withoutCors: true }
+    const auth = await this.#auth.check(request, route?.isOpen === true)
+    if ('status' in auth) {
+      return { ...failure(this.#api.errorBody, auth.status, auth.message, auth.headers), withoutCors: true }
     }
     const preflight = this.#cors.preflight(raw)
     if (preflight !== undefined) return preflight
     const crossOrigin = this.#guard.check(raw, route)
     if (crossOrigin !== undefined) return failure(this.#api.errorBody, 403, crossOrigin)
-    return redirect
+    return redirect ?? this.#callRoute(exchange, this.#contextOf(auth.user))
   }
 
-  async #callRoute({ request, route }: RoutedExchange<C>): Promise<Reply> {
+  #contextOf(user: string | undefined): C {
+    const context = this.#contexts.get(user) ?? this.#api.contextFor({ api: this.name, user })
+    this.#contexts.set(user, context)
+    return context
+  }
+
+  async #callRoute({ request, route }: RoutedExchange<C>, context: C): Promise<Reply> {
     if (route === undefined) return this.#noRoute(request.raw, request.url)
     try {
-      return await route.handle(this.#api.context, request)
+      return await route.handle(context, request)
     } catch (err) {
       const status = statusOf(err, route)
       if (!request.signal.aborted) this.#logger[levelOf(err)](`sending error response: ${status}: ${messageOf(err)}`)

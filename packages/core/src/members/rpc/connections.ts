@@ -3,7 +3,7 @@ import { EXTENSION_PROTOCOL, persistentNetwork, rpcClient } from '@ipfs-cluster/
 import type { RpcClient, RpcClientInit, RpcNetwork } from '@ipfs-cluster/gorpc'
 import type { ComponentLogger, Metrics, Tracer } from '@ipfs-cluster/runtime'
 import type { PrivateKey } from '@libp2p/interface'
-import type { Network, NetworkInit, Topic } from '../../network/index.ts'
+import type { Network, NetworkComponents, NetworkInit, Topic } from '../../network/index.ts'
 import { network } from '../../network/index.ts'
 import { marksTopic } from '../../repair/index.ts'
 import { measuredClient } from '../../rpc/measured-calls.ts'
@@ -46,9 +46,10 @@ export interface Connections {
 /** Creates the connections. `network` has to be started. */
 export function openConnections(
   init: ConnectionsInit,
-  { logger, metrics, peerId, tracer, isTrusted, pinCount }: ConnectionsComponents
+  { logger, metrics, peerId, tracer, isTrusted, pinCount }: ConnectionsComponents,
+  createNetwork: (components: NetworkComponents) => Network = network(init)
 ): Connections {
-  const net = network(init)({ privateKey: init.privateKey, logger, metrics, isTrusted })
+  const net = createNetwork({ privateKey: init.privateKey, logger, metrics, isTrusted })
   const rpcNetwork = persistentNetwork({
     network: net,
     supports: (peer, protocol) => net.supports(peer, protocol),

@@ -21,17 +21,11 @@ let trusted: PeerId[]
 
 async function startServer(closed: MethodName[] = []): Promise<void> {
   const network = new MemoryNetwork()
-  const { cluster, consensus } = peer
   trusted = [OTHER_PEER]
   server = rpcServer({ closed })({
     logger: memoryLogger().logger,
     network: network.of(PEER),
-    services: rpcServices({
-      local: cluster.local,
-      members: cluster.members,
-      consensus,
-      recoverLocal: (cid, options) => cluster.recoverLocal(cid, options)
-    }),
+    services: rpcServices(peer.useCases),
     isTrusted: (each) => trusted.includes(each)
   })
   await server.start()
@@ -170,7 +164,7 @@ describe('the extension protocol', () => {
 
   beforeEach(async () => {
     network = new MemoryNetwork()
-    await serveExtensions(extensionServices(peer.cluster.local))
+    await serveExtensions(extensionServices(peer.useCases.local))
     isOffered = true
     extended = new RemoteMember(client, PEER, {
       rpc: rpcClient({ protocol: EXTENSION_PROTOCOL })({ peerId: OTHER_PEER, network: network.of(OTHER_PEER) }),

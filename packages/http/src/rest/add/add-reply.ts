@@ -4,7 +4,7 @@ import type { Cluster } from '@ipfs-cluster/core/peer'
 import { parseMultipart } from '@ipfs-cluster/multipart'
 import { heapGrowth, messageOf } from '@ipfs-cluster/runtime'
 import type { Reply, HeaderList } from '../../reply/reply.ts'
-import { restErrorBody } from '../../reply/failure.ts'
+import { restErrorBody, streamStatusOf } from '../../reply/failure.ts'
 import type { HttpRequest } from '../../routing/request.ts'
 import { mapStream } from '../streams.ts'
 import { bodyBatches } from './body-batches.ts'
@@ -52,12 +52,13 @@ async function listReply(outputs: AsyncIterable<string>): Promise<Reply> {
   try {
     return { kind: 'document', status: 200, ownContentType: true, headers: HEADERS, body: await collect(outputs) }
   } catch (err) {
+    const status = streamStatusOf(err)
     return {
       kind: 'document',
-      status: 500,
+      status,
       ownContentType: true,
       headers: HEADERS,
-      body: restErrorBody(500, messageOf(err))
+      body: restErrorBody(status, messageOf(err))
     }
   }
 }

@@ -76,7 +76,7 @@ function operation(route: DescribedRoute): JsonObject {
       401: errors[401] ?? 'The credentials are missing or wrong',
       429: 'Too many logins have failed'
     }),
-    403: errors[403] ?? 'The request comes from a web page that is not allowed, or this peer is read-only'
+    403: errors[403] ?? 'The request comes from a web page that is not allowed, or this peer does not permit the change'
   }
   return {
     operationId: name,

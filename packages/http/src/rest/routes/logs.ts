@@ -58,7 +58,8 @@ export function logRoutes(log: PeerLog = NO_LOG): readonly Route<Cluster>[] {
       },
       responses: [{ status: 200, doc: 'The levels of all components', type: 'string', form: 'map' }],
       errors: { 400: BAD_ARGUMENT },
-      handle: async (_cluster, _values, { raw }) => {
+      handle: async (cluster, _values, { raw, signal }) => {
+        await cluster.admit({ kind: 'set-log-levels' }, { signal })
         log.setLevels(readObject(await readText(raw)))
         return document(stringify(log.levels()))
       }

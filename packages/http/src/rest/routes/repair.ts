@@ -188,7 +188,8 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     errors: { 400: BAD_ARGUMENT, 409: BUSY, 500: FAILED },
     handle: async ({ repair }, _values, { raw, signal }) => {
       const text = await readText(raw, MAX_PLAN)
-      repair.startRebalance(text.trim() === '' ? await repair.planRebalance({ signal }) : readPlan(text))
+      const plan = text.trim() === '' ? await repair.planRebalance({ signal }) : readPlan(text)
+      await repair.startRebalance(plan, { signal })
       return document(stringify(rebalanceProgressToJSON(repair.rebalanceProgress())))
     }
   }),

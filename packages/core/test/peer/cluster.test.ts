@@ -463,7 +463,7 @@ describe('status', () => {
       (await collect(peer.cluster.statusAll(filter))).map(({ peerMap }) => peerMap[PEER]?.status)
     expect(await statuses(0)).toEqual(['pinned', 'unexpectedly_unpinned'])
     expect(await statuses(TrackerStatusBits.unexpectedly_unpinned)).toEqual(['unexpectedly_unpinned'])
-    expect(await collect(peer.cluster.local.statusAll(TrackerStatusBits.pinned))).toHaveLength(1)
+    expect(await collect(peer.useCases.local.statusAll(TrackerStatusBits.pinned))).toHaveLength(1)
   })
 
   it('is listed as cluster_error for all local pins while the IPFS node is down', async () => {
@@ -487,8 +487,8 @@ describe('status', () => {
     ])
     const listings: AsyncIterable<unknown>[] = [
       peer.cluster.statusAll(TrackerStatusBits.pinned),
-      peer.cluster.local.statusAll(0),
-      peer.cluster.local.statusAll(TrackerStatusBits.cluster_error)
+      peer.useCases.local.statusAll(0),
+      peer.useCases.local.statusAll(TrackerStatusBits.cluster_error)
     ]
     for (const listing of listings) {
       await expect(collect(listing)).rejects.toThrow(`could not get pinset from IPFS: ${DOWN}`)

@@ -1,59 +1,58 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { Time } from '@ipfs-cluster/api'
-import type { Pin } from '@ipfs-cluster/api'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { startAll, stopAll } from '@ipfs-cluster/runtime'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
-import type { Consensus, ConsensusHooks } from '../../src/consensus/interface.ts'
-import { removeFolder, temporaryFolder } from '../../../runtime/test/helpers/temp-folder.ts'
-import { collect, testCid, testPin } from '../pintracker/fakes.ts'
+import type { Consensus, ConsensusHooks } from '@ipfs-cluster/core'
+import { numberedPin as pin, testCid } from './support.ts'
 
 /** Dependencies of the consensus under test. */
-export interface ConsensusParts {
-  /** A temporary folder. */
-  readonly folder: string
+export interface ConsensusSetup {
+  /** A temporary directory. */
+  readonly directory: string
   readonly datastore: Datastore
   readonly hooks: ConsensusHooks
 }
 
 /** Requirements for every consensus with a single peer. Each consensus has its own suites for several peers. */
-export function testConsensus(name: string, make: (parts: ConsensusParts) => Consensus): void {
+export function consensusSuite(name: string, make: (setup: ConsensusSetup) => Consensus): void {
   describe(`${name}, as every consensus,`, () => {
-    let folder = ''
-    let told: string[] = []
+    let directory = ''
+    let hookCalls: string[] = []
     let datastore: Datastore
     let consensus: Consensus
 
     const start = async (): Promise<void> => {
-      datastore = levelDatastore({ location: `${folder}/leveldb` })
+      datastore = levelDatastore({ location: `${directory}/leveldb` })
       const hooks: ConsensusHooks = {
-        onPut: (pin) => void told.push(`+ ${pin.name}`),
-        onDelete: (cid) => void told.push(`- ${cid.toString()}`),
+        onPut: (pin) => void hookCalls.push(`+ ${pin.name}`),
+        onDelete: (cid) => void hookCalls.push(`- ${cid.toString()}`),
         outbox: (changes) => changes.map(({ key }) => ({ type: 'put', key: `/test/${key}`, value: new Uint8Array(1) }))
       }
-      consensus = make({ folder, datastore, hooks })
+      consensus = make({ directory, datastore, hooks })
       await startAll([datastore, consensus])
       await consensus.ready()
     }
     beforeEach(async () => {
-      folder = await temporaryFolder()
-      told = []
+      directory = await mkdtemp(join(tmpdir(), 'ipfs-cluster-consensus-'))
+      hookCalls = []
       await start()
     })
     afterEach(async () => {
       await stopAll([datastore, consensus])
-      await removeFolder(folder)
+      await rm(directory, { recursive: true, force: true })
     })
 
-    const { timestamp } = testPin(testCid(1))
-    const pin = (n: number, fields: Partial<Pin> = {}): Pin =>
-      testPin(testCid(n), { name: `pin ${n}`, timestamp, ...fields })
-    const names = async (): Promise<string[]> => (await collect(consensus.state.list())).map((each) => each.name)
+    const names = async (): Promise<string[]> =>
+      (await Array.fromAsync(consensus.state.list())).map((each) => each.name)
 
     it('has a pin once it is acknowledged, and has called the hooks', async () => {
       await consensus.logPin(pin(1))
       expect(await consensus.state.get(testCid(1))).toEqual(pin(1))
-      expect(told).toEqual(['+ pin 1'])
+      expect(hookCalls).toEqual(['+ pin 1'])
       expect(await consensus.state.count()).toBe(1)
     })
 
@@ -61,7 +60,7 @@ export function testConsensus(name: string, make: (parts: ConsensusParts) => Con
       for (const n of [3, 1, 2]) await consensus.logPin(pin(n))
       await consensus.logPin(pin(1, { name: 'changed' }))
       await consensus.logUnpin(pin(3))
-      expect(told).toEqual(['+ pin 3', '+ pin 1', '+ pin 2', '+ changed', `- ${testCid(3).toString()}`])
+      expect(hookCalls).toEqual(['+ pin 3', '+ pin 1', '+ pin 2', '+ changed', `- ${testCid(3).toString()}`])
       expect(await names()).toEqual(['changed', 'pin 2'])
     })
 
@@ -74,7 +73,7 @@ export function testConsensus(name: string, make: (parts: ConsensusParts) => Con
 
     it('removes what is not there without an error', async () => {
       await consensus.logUnpin(pin(1))
-      expect(told).toEqual([])
+      expect(hookCalls).toEqual([])
     })
 
     it('drops a repair of a pin that has been changed or removed', async () => {
@@ -119,10 +118,10 @@ export function testConsensus(name: string, make: (parts: ConsensusParts) => Con
       for (const n of [1, 2, 3]) await consensus.logPin(pin(n))
       await consensus.logUnpin(pin(2))
       await stopAll([datastore, consensus])
-      told = []
+      hookCalls = []
       await start()
       expect(await names()).toEqual(['pin 1', 'pin 3'])
-      expect(told).toEqual([])
+      expect(hookCalls).toEqual([])
       await consensus.logPin(pin(4))
       expect(await consensus.state.count()).toBe(3)
     })

@@ -1,0 +1,72 @@
+import type { PeerId } from '@ipfs-cluster/api'
+import type { Datastore, LevelDatastoreInit } from '@ipfs-cluster/datastore'
+import type { ComponentLogger, Metrics, Tracer } from '@ipfs-cluster/runtime'
+import type { Adder, AdderComponents } from '../adder/index.ts'
+import type { AdmissionCheck } from '../admission/index.ts'
+import type { Allocator, AllocatorComponents, AllocatorInit } from '../allocator/index.ts'
+import type { CrdtInit } from '../consensus/crdt/index.ts'
+import type { RaftInit } from '../consensus/raft/index.ts'
+import type { Informer, PluginInformerComponents } from '../informer/index.ts'
+import type { IpfsConnector, IpfsHttpComponents, IpfsHttpInit } from '../ipfs/index.ts'
+import type { PinTracker, PinTrackerComponents, PinTrackerInit } from '../pintracker/index.ts'
+import type { Network, NetworkComponents } from '../network/index.ts'
+import type { MonitorInit } from '../monitor/index.ts'
+import type { ClusterInit } from './defaults.ts'
+import type { ConnectionsInit } from '../members/rpc/connections.ts'
+import type { InformersInit } from '../informer/informers.ts'
+import type { ConsensusComponents, ConsensusParts } from './consensus-parts.ts'
+
+/** Settings of the parts of a peer, named like the sections of service.json. */
+export interface PeerInit {
+  peerId: PeerId
+  cluster: ClusterInit & { monitorPingInterval?: number }
+  /** Required, unless `parts.datastore` replaces it. */
+  datastore?: LevelDatastoreInit
+  crdt?: CrdtInit
+  /** If set, the consensus is Raft, and `crdt` is ignored. */
+  raft?: RaftInit
+  ipfsHttp?: IpfsHttpInit
+  stateless?: PinTrackerInit
+  balanced?: AllocatorInit
+  limits?: {
+    /**
+     * Bytes that the IPFS node may store.
+     *
+     * @default 0, no limit
+     */
+    storage?: number
+  }
+  /** Metrics that the peer publishes; absent sections are disabled. */
+  informers?: InformersInit
+  /** Absent: the peer has no connections. */
+  connections?: ConnectionsInit
+  monitor?: Pick<MonitorInit, 'checkInterval'>
+  logger?: ComponentLogger
+  /** Registry of `@ipfs-cluster/metrics`. Absent: nothing is counted. */
+  metrics?: Metrics | undefined
+  /** Absent: requests are not traced. */
+  tracer?: Tracer | undefined
+  /** Custom components that replace the default ones. */
+  parts?: PeerParts
+}
+
+/** Custom components. The peer calls each factory once, and starts and stops the result. See docs/embedding.md. */
+export interface PeerParts {
+  /** Replaces LevelDB. The peer neither repairs a custom datastore nor monitors its disk space. */
+  datastore?: (components: { logger: ComponentLogger; metrics?: Metrics | undefined }) => Datastore
+  /** Replaces the libp2p host. Requires `connections`, which has the private key. */
+  network?: (components: NetworkComponents) => Network
+  consensus?: (components: ConsensusComponents) => ConsensusParts
+  tracker?: (components: PinTrackerComponents) => PinTracker
+  ipfs?: (components: IpfsHttpComponents) => IpfsConnector
+  allocator?: (components: AllocatorComponents) => Allocator
+  /** Added to the default ones. */
+  informers?: readonly ((components: PluginInformerComponents) => Informer)[]
+  adder?: (components: AdderComponents) => Adder
+  /**
+   * Run in order before each change that a user requests.
+   *
+   * @default none, so every change is admitted
+   */
+  admission?: readonly AdmissionCheck[]
+}

@@ -1,0 +1,67 @@
+import type { PeerId } from '@ipfs-cluster/api'
+import { EXTENSION_PROTOCOL, rpcServer } from '@ipfs-cluster/gorpc'
+import type { ServedService } from '@ipfs-cluster/gorpc'
+import type { ComponentLogger, Metrics, Startable, Tracer } from '@ipfs-cluster/runtime'
+import type { Monitor } from '../monitor/index.ts'
+import { measuredServices } from '../rpc/measured-calls.ts'
+import { SERVICES } from '../rpc/services.ts'
+import type { UseCases } from './use-cases.ts'
+import type { IpfsSwarm } from '../members/ipfs-swarm.ts'
+import type { Connections, ConnectionsInit } from '../members/rpc/connections.ts'
+import { joinThroughAll } from '../members/rpc/join.ts'
+import { extensionServices, rpcServices } from './rpc-services.ts'
+
+interface ServerComponents {
+  useCases: UseCases
+  connections: Connections
+  logger: ComponentLogger
+  registry: Metrics | undefined
+  tracer: Tracer | undefined
+  peerId: PeerId
+  metrics: Monitor
+  ipfsSwarm: IpfsSwarm
+  /** Extension services of the consensus. */
+  services: readonly ServedService[]
+}
+
+/** Creates the RPC servers, and the task that joins the cluster. */
+export function servers(init: ConnectionsInit, components: ServerComponents): Startable[] {
+  const { connections, logger, registry, tracer, peerId, useCases, metrics, ipfsSwarm, services } = components
+  const { network, rpcNetwork, rpc } = connections
+  const { local, consensus } = useCases
+  const isTrusted = (peer: PeerId): boolean => consensus.isTrusted(peer)
+  const server = rpcServer(init.followerMode === true ? { closed: [SERVICES.Cluster.RepoGCLocal] } : {})({
+    logger,
+    tracer,
+    network: rpcNetwork,
+    isTrusted,
+    services: measuredServices(rpcServices(useCases), registry)
+  })
+  const extensionServer = rpcServer({ protocol: EXTENSION_PROTOCOL })({
+    logger,
+    tracer,
+    network: rpcNetwork,
+    isTrusted,
+    services: measuredServices([...extensionServices(local), ...services], registry)
+  })
+  const joining = new AbortController()
+  const onReached = (peer: PeerId): void => {
+    metrics.assumeAlive(peer)
+    ipfsSwarm.memberReached()
+  }
+  const onJoined = (peer: PeerId): void => {
+    onReached(peer)
+    metrics.measureNow()
+  }
+  network.on('peer:reached', ({ peer }) => onReached(peer))
+  network.on('identity:duplicate', ({ peer, addresses }) => metrics.raiseAlert(peer, 'duplicate_identity', addresses))
+  const join: Startable = {
+    afterStart: () => {
+      const log = logger.forComponent('cluster')
+      const isMember = async (): Promise<boolean> => (await consensus.peers(joining)).includes(peerId)
+      joinThroughAll({ log, peerId, network, rpc, onJoined, isMember }, init.bootstrap ?? [], joining).catch(() => {})
+    },
+    beforeStop: () => joining.abort()
+  }
+  return [server, extensionServer, join]
+}

@@ -1,0 +1,225 @@
+import type { PeerId } from '@ipfs-cluster/api'
+import { peerWarnings, plainLine } from '@ipfs-cluster/runtime'
+import type { Logger } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import { storageTrust } from '../allocator/index.ts'
+import { DEFAULT_PING_INTERVAL, pingTtl } from '../monitor/index.ts'
+import type { ReleaseCheck } from '../pintracker/index.ts'
+import { Repair } from '../repair/index.ts'
+import { HoldingsWatch } from '../replicas/index.ts'
+import { Erasure, LocalShards, ShardFinder } from '../shards/index.ts'
+import { ClusterAdder } from '../adding/cluster-adder.ts'
+import type { PeerComponents } from './components.ts'
+import { Confirmations, releaseCheck } from '../pinning/confirmations.ts'
+import { Content } from '../adding/content.ts'
+import { untilPinned } from '../adding/converting.ts'
+import type { ClusterInit } from './defaults.ts'
+import { DEFAULT_PEER_WATCH_INTERVAL, DEFAULT_RELEASE_AFTER, DEFAULT_REPLICATION_FACTOR } from './defaults.ts'
+import { RELIED_ON_LIMITS, UNTRUSTED_LIMITS } from '../members/defaults.ts'
+import { FormCollector } from '../pinning/sharded/form-collector.ts'
+import type { Cluster } from './interface.ts'
+import { ItemParts } from '../pinning/sharded/item-parts.ts'
+import { LocalMember } from '../members/local-member.ts'
+import { MaintenanceLoop } from './maintenance-loop.ts'
+import type { Member } from '../members/member.ts'
+import { Members } from '../members/members.ts'
+import { labelOf, livePeers, peernameOf, withoutRemovedPeers } from '../members/metrics.ts'
+import { Pinning } from '../pinning/pinning.ts'
+import { Readiness } from './readiness.ts'
+import { RemovalWatch } from '../members/removal-watch.ts'
+import { repairComponents } from './repair-components.ts'
+import { Replacements } from '../pinning/replacements.ts'
+import { skipFullPeers } from '../allocator/skip-full-peers.ts'
+import { erasureComponents, shardsComponents } from './shards-components.ts'
+import { Statuses } from '../status/statuses.ts'
+import { TrustWatch } from '../members/trust-watch.ts'
+import { limitUntrusted } from '../members/untrusted-member.ts'
+
+/** The use cases of a peer, without admission control. Only `peer` uses them directly. */
+export interface UseCases extends Pick<PeerComponents, 'peerId' | 'events' | 'consensus' | 'metrics'> {
+  readonly peername: string
+  readonly log: Logger
+  readonly local: LocalMember
+  /** This peer or another member. Calls to untrusted members are limited. */
+  readonly member: (peer: PeerId) => Member
+  readonly members: Members
+  readonly trust: TrustWatch
+  readonly removal: RemovalWatch
+  readonly holdings: HoldingsWatch
+  readonly statuses: Statuses
+  readonly recoverLocal: Cluster['recoverLocal']
+  readonly pinning: Pinning
+  readonly replacements: Replacements
+  /** For the pin tracker of this peer. */
+  readonly checkRelease: ReleaseCheck
+  readonly adder: ClusterAdder
+  readonly content: Content
+  readonly erasure: Erasure
+  readonly repair: Repair
+  readonly readiness: Readiness
+  readonly maintenance: MaintenanceLoop
+}
+
+/** The second step of `createPeer`: builds the use cases on the components. Starts nothing. */
+export function createUseCases(components: PeerComponents, init: ClusterInit): UseCases {
+  const { peerId, events, consensus, ipfs, metrics, marks, known } = components
+  const { state } = consensus
+  const { followerMode = false, peerWatchInterval: interval = DEFAULT_PEER_WATCH_INTERVAL } = init
+  const log = components.logger.forComponent('cluster')
+  const warnOnce = peerWarnings(log)
+  const onCutOff = (peer: PeerId, reason: string): void =>
+    warnOnce(peer, `cut off a call to the untrusted peer ${peer}: ${reason}`)
+  const limits = init.pinOnlyOnUntrustedPeers === true ? RELIED_ON_LIMITS : UNTRUSTED_LIMITS
+  const remote = limitUntrusted({ ...components, onCutOff }, limits)
+  const member = (peer: PeerId): Member => (peer === peerId ? local : remote(peer))
+  const isTrustedToStore = storageTrust((peer) => peer === peerId || consensus.isTrusted(peer), init)
+  const nameOf = (peer: PeerId): string => plainLine(peernameOf(metrics, peer, known.gone())) || peer
+  const peers = {
+    state,
+    livePeers: () => livePeers(metrics, peerId),
+    isTrusted: (peer: PeerId) => consensus.isTrusted(peer),
+    isTrustedToStore,
+    member
+  }
+  const holdings = new HoldingsWatch(
+    { ...components, ...peers, log },
+    {
+      interval: init.monitorPingInterval ?? DEFAULT_PING_INTERVAL,
+      settleTime: pingTtl(init.monitorPingInterval),
+      isFollower: followerMode,
+      countsUntrusted: init.pinOnlyOnUntrustedPeers ?? false
+    }
+  )
+  const confirmations = new Confirmations({
+    ...peers,
+    ipfs,
+    nameOf,
+    // The replica of a follower is never the last trusted one.
+    ...(followerMode && { isTrustedToStore: () => true })
+  })
+  const allocator = skipFullPeers(components.allocator, () => holdings.fullPeers(), nameOf)
+  const common = { ...components, log, member, holdings, confirmations, allocator, isTrustedToStore, onCutOff }
+  const { releaseAfter = DEFAULT_RELEASE_AFTER, rebuildShards = true } = init.repair ?? {}
+  const trust = new TrustWatch({ ...common, label: (peer) => labelOf(metrics, peer) }, { interval, followerMode })
+
+  const shards = shardsComponents(common)
+  const finder = new ShardFinder(shards)
+  const localShards = new LocalShards(
+    { ...shards, ipfs, recover: (cid, options) => components.tracker.recover(cid, options) },
+    finder
+  )
+  const { peername, hasOpenApi } = init
+  const local = new LocalMember({ ...common, shards: localShards, trust, peername, hasOpenApi })
+  const content = new Content(shards, finder)
+
+  const parts = new ItemParts(common)
+  const pinning: Pinning = new Pinning(
+    {
+      ...common,
+      consensus: components.traces?.ofChanges(consensus) ?? consensus,
+      parts,
+      untilPinned: (pins, options) => untilPinned((cid, each) => statuses.status(cid, each), pins, options)
+    },
+    {
+      followerMode,
+      replicationFactorMin: init.replicationFactorMin ?? DEFAULT_REPLICATION_FACTOR,
+      replicationFactorMax: init.replicationFactorMax ?? DEFAULT_REPLICATION_FACTOR
+    }
+  )
+  const replacements = new Replacements({ ...common, unpin: (cid, options) => pinning.unpin(cid, options) })
+  const canRebuild = (peer: PeerId): boolean => shards.canRebuild(peer)
+  const adder = new ClusterAdder({
+    ...common,
+    pinning,
+    parts,
+    finder,
+    content,
+    canRebuild
+  })
+
+  const repair: Repair = new Repair(
+    repairComponents({
+      ...common,
+      finder,
+      canRebuild,
+      local,
+      refusing: () => trust.refusing,
+      requestScan: () => maintenance.requestScan()
+    }),
+    init
+  )
+  const erasure = new Erasure(
+    {
+      ...common,
+      ...shards,
+      ...erasureComponents(common),
+      state,
+      ipfs,
+      shards: localShards,
+      reallocateLost: async (cid, options) => {
+        pinning.checkWritable()
+        return repair.reallocateLost(cid, options)
+      }
+    },
+    { scrubInterval: init.repair?.scrubInterval }
+  )
+  const statuses = new Statuses({ ...common, state, erasure }, { followerMode, limits })
+  const isOurs = (cid: CID): boolean => repair.isResponsibleFor(cid)
+  const maintenance = new MaintenanceLoop(
+    {
+      ...common,
+      parts,
+      forms: new FormCollector({ ...common, parts, isOurs }, releaseAfter),
+      pinning,
+      repair,
+      isForgotten: (peer, since) => known.isForgotten(peer, since)
+    },
+    init
+  )
+  const members = new Members(
+    {
+      ...common,
+      erasure,
+      repair,
+      reallocateFrom: (peer, options) => maintenance.reallocateFrom(peer, options)
+    },
+    {
+      clusterName: init.clusterName ?? '',
+      isRepinning: !(init.disableRepinning ?? true),
+      rebuildsShards: rebuildShards,
+      isFollower: followerMode,
+      pingTtl: pingTtl(init.monitorPingInterval)
+    }
+  )
+  const recoverLocal: UseCases['recoverLocal'] = async (cid, options) => {
+    for await (const part of pinning.partsOf(cid, options)) await local.recover(part, options)
+    const info = await local.recover(cid, options)
+    if (info.status === 'unpinned') await pinning.get(cid, options)
+    return info
+  }
+  return {
+    peerId,
+    peername,
+    log,
+    events,
+    consensus,
+    metrics: withoutRemovedPeers(metrics, marks),
+    local,
+    member,
+    members,
+    trust,
+    removal: new RemovalWatch(common, interval),
+    holdings,
+    statuses,
+    recoverLocal,
+    pinning,
+    replacements,
+    checkRelease: releaseCheck(confirmations, followerMode ? releaseAfter : undefined),
+    adder,
+    content,
+    erasure,
+    repair,
+    readiness: new Readiness(common),
+    maintenance
+  }
+}

@@ -1,0 +1,99 @@
+import { afterEach, beforeEach, expect, it } from '@jest/globals'
+import { defaultPinOptions } from '@ipfs-cluster/api'
+import { createIdentity } from '@ipfs-cluster/config'
+import { createPeer, memoryDatastore, network, pinTracker } from '../../src/index.ts'
+import type { Network, Peer, PeerInit } from '../../src/index.ts'
+import { removeFolder, temporaryFolder } from '../../../runtime/test/helpers/temp-folder.ts'
+import { until } from '../../../runtime/test/helpers/until.ts'
+import { collect, testCid, testPin } from '../pintracker/fakes.ts'
+import { FakeConsensus, FakeIpfsNode } from './fakes.ts'
+
+const CID = testCid(1)
+const peers: Peer[] = []
+let directory: string
+
+beforeEach(async () => {
+  directory = await temporaryFolder()
+})
+
+afterEach(async () => {
+  for (const peer of peers.splice(0)) await peer.stop()
+  await removeFolder(directory)
+})
+
+/** Starts a peer whose datastore and IPFS node are in memory. */
+async function start({
+  parts,
+  ...init
+}: Partial<PeerInit>): Promise<{ peer: Peer; untilHeld: () => Promise<unknown> }> {
+  const { id: peerId, privateKey } = await createIdentity()
+  const ipfs = new FakeIpfsNode()
+  ipfs.up()
+  const peer = createPeer({
+    peerId,
+    cluster: { peername: 'custom' },
+    crdt: { trustedPeers: ['*'], rebroadcastInterval: 500 },
+    ...(parts?.network && { connections: { privateKey, clusterName: 'custom' } }),
+    ...init,
+    parts: { datastore: () => memoryDatastore(), ipfs: () => ipfs, ...parts }
+  })
+  peers.push(peer)
+  await peer.start()
+  await peer.cluster.ready()
+  const isHeld = async (): Promise<boolean> => (await ipfs.pinStatus(testPin(CID))) === 'recursive'
+  return { peer, untilHeld: () => until('the IPFS node has the pin', isHeld) }
+}
+
+it.each(['crdt', 'raft'])('keeps the pinset of %s in a custom datastore', async (consensus) => {
+  const datastore = memoryDatastore()
+  const raft = { dataFolder: directory, heartbeatTimeout: 20, electionTimeout: 20 }
+  const { peer, untilHeld } = await start({
+    ...(consensus === 'raft' && { raft }),
+    parts: { datastore: () => datastore }
+  })
+  await peer.cluster.pin(CID, { ...defaultPinOptions(), name: 'stored here' })
+  await untilHeld()
+  const entries = (await collect(datastore.entries({}))).flat()
+  expect(entries.some(({ value }) => Buffer.from(value).includes('stored here'))).toBe(true)
+  expect(await peer.cluster.local.diskUsage()).toBeUndefined()
+})
+
+it('connects a custom consensus to a custom pin tracker', async () => {
+  const consensus = new FakeConsensus()
+  const { peer, untilHeld } = await start({
+    parts: {
+      consensus: ({ hooks }) => ({ consensus: Object.assign(consensus, { hooks }) }),
+      tracker: (components) => pinTracker()({ ...components, peername: 'replaced' })
+    }
+  })
+  await peer.cluster.pin(CID, defaultPinOptions())
+  await untilHeld()
+  expect(await consensus.state.has(CID)).toBe(true)
+  expect(await peer.cluster.local.status(CID)).toMatchObject({ peername: 'replaced' })
+})
+
+it('replicates over a custom network', async () => {
+  const networks: Network[] = []
+  const parts: PeerInit['parts'] = {
+    network: (components) => {
+      const init = {
+        listenMultiaddress: ['/ip4/127.0.0.1/tcp/0'],
+        pubsub: { heartbeatInterval: 200 },
+        dialPeerTimeout: 20_000
+      }
+      networks.unshift(network(init)(components))
+      return networks[0]!
+    }
+  }
+  const a = await start({ parts })
+  const b = await start({ parts })
+  await networks[0]!.connect(networks[1]!.addresses()[0]!)
+  await a.peer.cluster.pin(CID, defaultPinOptions())
+  await b.untilHeld()
+})
+
+it('names the setting that a peer lacks', () => {
+  const init = { peerId: 'peer', cluster: { peername: 'custom' } }
+  expect(() => createPeer(init)).toThrow('set datastore or parts.datastore')
+  expect(() => createPeer({ ...init, parts: { network: network() } })).toThrow('set connections')
+})

@@ -1,0 +1,206 @@
+/** Walks every route of the three APIs that can change something, on a real peer that refuses each change. */
+import { afterAll, beforeAll, beforeEach, expect, it } from '@jest/globals'
+import { join } from 'node:path'
+import { ClusterError, defaultPinOptions, parseCid } from '@ipfs-cluster/api'
+import type { Pin } from '@ipfs-cluster/api'
+import { createPeer, memoryDatastore } from '@ipfs-cluster/core'
+import type { Caller, Change, Peer } from '@ipfs-cluster/core'
+import { ipfsNode } from '@ipfs-cluster/ipfs-node'
+import { nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
+import { removeFolder, temporaryFolder } from '../../runtime/test/helpers/temp-folder.ts'
+import { ipfsProxy, pinsvcApi, restApi } from '../src/index.ts'
+import type { HttpApi } from '../src/index.ts'
+import { pinsvcRoutes } from '../src/pinsvc/index.ts'
+import { ipfsProxyRoutes } from '../src/proxy/routes.ts'
+import { EventFeed, restRoutes } from '../src/rest/index.ts'
+import { Router } from '../src/routing/router.ts'
+import type { Route } from '../src/routing/route.ts'
+import { PEER } from './fake-cluster.ts'
+
+const OLD = 'bafkqaalb'
+const NEW = 'bafkqaalc'
+const REFUSED = 'refused by the test'
+
+type Api = 'restapi' | 'pinsvcapi' | 'ipfsproxy'
+type Row = [request: string, kind: Change['kind'], body?: object]
+
+function upload(content: string | Buffer<ArrayBuffer>): FormData {
+  const form = new FormData()
+  form.append('file', new Blob([content]), 'file')
+  return form
+}
+
+/** A CAR file whose root and only block is {@link NEW}. */
+const CAR = Buffer.from('1aa265726f6f747381d82a460001550001626776657273696f6e0106015500016262', 'hex')
+
+const REQUESTS: Record<Api, Row[]> = {
+  restapi: [
+    [`POST /pins/${NEW}`, 'pin'],
+    [`POST /pins/${NEW}?pin-update=${OLD}`, 'pin'],
+    [`POST /pins/ipfs/${NEW}`, 'pin'],
+    [`PATCH /pins/${OLD}`, 'change-pin', { name: 'changed' }],
+    [`DELETE /pins/${OLD}`, 'unpin'],
+    [`DELETE /pins/ipfs/${OLD}`, 'unpin'],
+    ['POST /pins/batch', 'pin', { cid: NEW }],
+    ['POST /pins/batch', 'change-pin', { cid: NEW, keep: true }],
+    ['POST /pins/batch', 'unpin', { cid: OLD, op: 'rm' }],
+    ['POST /add?stream-channels=false', 'add', upload('content')],
+    ['POST /add', 'add', upload('content')],
+    [`POST /pins/${OLD}/recover`, 'recover'],
+    [`POST /pins/${OLD}/recover?local=true`, 'recover'],
+    ['POST /pins/recover', 'recover'],
+    ['POST /pins/recover?local=true', 'recover'],
+    [`POST /erasure/${OLD}/convert?redundancy=none`, 'convert'],
+    ['POST /erasure/check', 'check-shards'],
+    [`POST /erasure/${OLD}/check`, 'check-shards'],
+    ['POST /erasure/repair', 'repair-shards'],
+    ['POST /ecrecovery', 'repair-shards'],
+    [`POST /erasure/${OLD}/repair`, 'repair-shards'],
+    ['POST /peers', 'add-peer', { peer_id: PEER }],
+    [`DELETE /peers/${PEER}`, 'remove-peer'],
+    [`POST /peers/${PEER}/maintenance`, 'maintenance'],
+    [`POST /peers/${PEER}/cordon`, 'cordon'],
+    [`POST /peers/${PEER}/drain`, 'drain'],
+    [`DELETE /peers/${PEER}/mark`, 'uncordon'],
+    [`DELETE /peers/${PEER}/retained`, 'release'],
+    ['POST /rebalance', 'start-rebalance'],
+    ['DELETE /rebalance', 'stop-rebalance'],
+    ['POST /ipfs/gc', 'repo-gc'],
+    ['POST /ipfs/gc?local=true', 'repo-gc'],
+    ['DELETE /sync/missing', 'give-up-sync'],
+    ['PUT /logs/levels', 'set-log-levels', { all: 'debug' }]
+  ],
+  pinsvcapi: [
+    ['POST /pins', 'pin', { cid: NEW }],
+    [`POST /pins/${OLD}`, 'pin', { cid: NEW }],
+    [`DELETE /pins/${OLD}`, 'unpin']
+  ],
+  ipfsproxy: [
+    [`POST /api/v0/pin/add?arg=${NEW}`, 'pin'],
+    [`POST /api/v0/pin/rm?arg=${OLD}`, 'unpin'],
+    [`POST /api/v0/pin/update?arg=${OLD}&arg=${NEW}`, 'pin'],
+    ['POST /api/v0/add', 'add', upload('content')],
+    ['POST /api/v0/block/put?pin=true', 'pin', upload('content')],
+    ['POST /api/v0/dag/put?pin=true', 'pin', upload('{}')],
+    ['POST /api/v0/dag/import', 'pin-provisionally', upload(CAR)],
+    ['POST /api/v0/repo/gc', 'repo-gc']
+  ]
+}
+const APIS = Object.keys(REQUESTS) as Api[]
+
+let directory: string
+let node: Awaited<ReturnType<typeof ipfsNode>>
+let peer: Peer
+let apis: Record<Api, HttpApi>
+let pinset: Pin[]
+let seen: [Change['kind'], Caller][] = []
+let allowed: Change['kind'][] = ['pin']
+
+beforeAll(async () => {
+  directory = await temporaryFolder()
+  const anyPort = '/ip4/127.0.0.1/tcp/0'
+  node = await ipfsNode({
+    repo: join(directory, 'ipfs'),
+    profile: 'loopback',
+    api: anyPort,
+    gateway: '',
+    swarm: [anyPort]
+  })
+  const check = async ({ kind }: Change, caller: Caller): Promise<void> => {
+    seen.push([kind, caller])
+    if (!allowed.includes(kind)) throw new ClusterError('ERR_FORBIDDEN', REFUSED)
+  }
+  peer = createPeer({
+    peerId: PEER,
+    cluster: { peername: 'peer0' },
+    ipfsHttp: { nodeMultiaddress: node.apiMultiaddr },
+    parts: { datastore: () => memoryDatastore(), admission: [check] }
+  })
+  const init = { httpListenMultiaddress: [anyPort], basicAuthCredentials: { alice: 'secret', bob: 'secret' } }
+  const components = { cluster: peer.cluster, logger: nullLogger }
+  apis = {
+    restapi: restApi(init)(components),
+    pinsvcapi: pinsvcApi(init)(components),
+    ipfsproxy: ipfsProxy({ listenMultiaddress: [anyPort], nodeMultiaddress: node.apiMultiaddr })(components)
+  }
+  await startAll([peer, ...Object.values(apis)])
+  await peer.cluster.ready()
+  await peer.cluster.pin(parseCid(OLD), defaultPinOptions())
+  pinset = await Array.fromAsync(peer.cluster.state.list())
+})
+
+beforeEach(() => {
+  seen = []
+  allowed = []
+})
+
+afterAll(async () => {
+  await stopAll([node, peer, ...Object.values(apis)])
+  await removeFolder(directory)
+})
+
+const basic = (user: string): string => `Basic ${btoa(`${user}:secret`)}`
+
+async function send(
+  api: Api,
+  request: string,
+  body?: object,
+  authorization: string = basic('alice')
+): Promise<{ status: number; text: string }> {
+  const [method, path] = request.split(' ')
+  const response = await fetch(`http://127.0.0.1:${apis[api].addresses[0]!.split('/')[4]}${path}`, {
+    method,
+    headers: { authorization },
+    body: body instanceof FormData ? body : JSON.stringify(body)
+  })
+  return { status: response.status, text: await response.text() }
+}
+
+it.each(APIS)('has a request for each route of %s that can change something', (api) => {
+  const feed = new EventFeed(peer.cluster)
+  const routes: readonly Route<never>[] = {
+    restapi: restRoutes(feed),
+    pinsvcapi: pinsvcRoutes,
+    ipfsproxy: ipfsProxyRoutes
+  }[api]
+  feed.close()
+  const router = new Router(routes)
+  const covered = REQUESTS[api].map(([request]) => router.find(...(request.split(' ') as [string, string]))?.route.name)
+  const missing = routes.filter(({ method, name }) => method !== 'GET' && !covered.includes(name.replace(/Slash$/, '')))
+  // Kubo's API also reads with POST.
+  expect(missing.map(({ path }) => path).filter((path) => !/^\/api\/v0\/(pin\/ls|repo\/stat)/.test(path))).toEqual([])
+})
+
+it.each(APIS.flatMap((api) => REQUESTS[api].map(([request, kind, body]) => ({ api, request, kind, body }))))(
+  '$api: $request needs $kind admitted',
+  async ({ api, request, kind, body }) => {
+    const { status, text } = await send(api, request, body)
+    expect(seen.at(-1)).toEqual([kind, { api, user: api === 'ipfsproxy' ? undefined : 'alice' }])
+    expect(text).toContain(REFUSED)
+    if (api !== 'ipfsproxy') expect(status).toBe(request.endsWith('/batch') ? 200 : 403)
+    expect(await Array.fromAsync(peer.cluster.state.list())).toEqual(pinset)
+    expect(peer.cluster.repair.marks()).toEqual([])
+  }
+)
+
+it('refuses a replacement if the caller may not remove the old pin', async () => {
+  allowed = ['pin']
+  expect(await send('pinsvcapi', `POST /pins/${OLD}`, { cid: NEW })).toMatchObject({ status: 403 })
+  expect(await Array.fromAsync(peer.cluster.state.list())).toEqual(pinset)
+  expect(peer.cluster.replacements()).toEqual([])
+})
+
+it('passes the user of each request, also with a token', async () => {
+  const { token } = JSON.parse((await send('restapi', 'POST /token', undefined, basic('bob'))).text) as {
+    token: string
+  }
+  for (const authorization of [basic('alice'), basic('bob'), `Bearer ${token}`, basic('mallory')]) {
+    await send('restapi', `DELETE /pins/${OLD}`, undefined, authorization)
+  }
+  expect(seen.map(([, { user }]) => user)).toEqual(['alice', 'bob', 'bob'])
+})
+
+it('does not check reads', async () => {
+  expect(await send('restapi', `GET /pins/${OLD}`)).toMatchObject({ status: 200 })
+  expect(seen).toEqual([])
+})
