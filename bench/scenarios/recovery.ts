@@ -18,15 +18,32 @@ const LACKING_SHARE = 100
 /** A peer whose IPFS node holds nothing of the pinset, and which is asked for lists while it pins all of it. */
 const lists = importedPeer({ name: 'recovery', sizes: SIZES, isHeld: false, measure: measureLists })
 
+/** Only the first list of a large pinset, without the minutes that it takes to pin all of it. */
+const firstList = importedPeer({
+  name: 'recovery',
+  sizes: { small: [1000], full: [200_000], large: [200_000] },
+  isHeld: false,
+  measure: measureFirstList
+})
+
 /** The same peer without lists, while nobody provides some of the pins. */
 const stalls = importedPeer({ name: 'recovery', sizes: SIZES, isHeld: false, measure: measureStalls })
 
 export const recovery: Scenario = {
   name: 'recovery',
   async run(context) {
+    const figures = [...(await firstList.run(context)), ...(await lists.run(context))]
     // In a Go peer each pin without a provider holds a slot for two minutes, so that it would take hours.
-    return [...(await lists.run(context)), ...(context.hasBatches ? await stalls.run(context) : [])]
+    return [...figures, ...(context.hasBatches ? await stalls.run(context) : [])]
   }
+}
+
+async function measureFirstList({ peer, ipfs, count }: ImportedPeer): Promise<Figure[]> {
+  await peer.start('rest')
+  await untilPinned(ipfs, 1)
+  const { lines, last } = await readLines(peer.restPort, '/allocations')
+  if (lines !== count) throw new Error(`${lines} pins were listed`)
+  return [{ name: 'GET /allocations once pinning has begun', value: count / (last / 1000), unit: 'lines/s' }]
 }
 
 async function measureLists({ peer, ipfs, count }: ImportedPeer): Promise<Figure[]> {
