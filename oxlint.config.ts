@@ -135,6 +135,11 @@ export default defineConfig({
       rules: { 'no-restricted-globals': ['error', 'AsyncDisposableStack', 'DisposableStack'] }
     },
     {
+      // Unlike an alias, `interface X extends Infer<typeof X> {}` keeps its name in editors and lists its members in TypeDoc.
+      files: ['packages/api/src/**'],
+      rules: { 'typescript/no-empty-object-type': ['error', { allowInterfaces: 'with-single-extends' }] }
+    },
+    {
       // Functions that return a text.
       files: ['packages/console/src/texts/en.ts'],
       rules: { 'typescript/explicit-module-boundary-types': 'off' }

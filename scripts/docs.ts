@@ -13,6 +13,7 @@ import { configurationPage } from './lib/configuration-page.ts'
 import { brokenLinks } from './lib/links.ts'
 import { metricsPage } from './lib/metrics-page.ts'
 import { root } from './lib/project.ts'
+import { schemaDescriptions } from './lib/schema-descriptions.ts'
 
 const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
   'docs/errors.md': errorsPage,
@@ -20,7 +21,8 @@ const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
   'docs/reference/ipfs-cluster-ctl.md': async () => referencePage(ctl),
   'docs/reference/ipfs-cluster-follow.md': async () => referencePage(followProgram('NAME')),
   'docs/reference/ipfs-cluster-service.md': async () => referencePage(service),
-  'docs/reference/metrics.md': metricsPage
+  'docs/reference/metrics.md': metricsPage,
+  'packages/http/src/rest/openapi/descriptions.generated.ts': schemaDescriptions
 }
 
 const check = process.argv.includes('--check')

@@ -5,8 +5,8 @@
  * the Go release v1.1.6 writes it. Depends on multiformats alone, so a browser can load it.
  *
  * @example
- * const pin = pinFromJSON(parseJSON(text))
- * console.log(stringify(pinToJSON(pin), 4))
+ * const pin = Pin.fromJSON(parseJSON(text))
+ * console.log(stringify(Pin.toJSON(pin), 4))
  */
 export * from './content/add-defaults.ts'
 export * from './content/add.ts'
@@ -22,6 +22,7 @@ export { decodeBase58, encodeBase58 } from './encoding/base58.ts'
 export * from './pins/erasure.ts'
 export * from './errors.ts'
 export * from './escape-controls.ts'
+export * from './events.ts'
 export * from './pins/filters.ts'
 export * from './framed-stream.ts'
 export * from './go-values.ts'
@@ -45,6 +46,7 @@ export * from './pins/pin.ts'
 export * from './plain-reason.ts'
 export * from './query/index.ts'
 export * from './redact.ts'
+export * from './responses.ts'
 export * from './pins/safety.ts'
 export * from './pins/status.ts'
 export * from './time.ts'

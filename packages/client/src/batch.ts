@@ -1,5 +1,5 @@
-import type { JsonObject, PinChanges, PinOptions } from '@ipfs-cluster/api'
-import { cidToText, defaultPinOptions, pinChangesToJSON, pinOptionsToJSON, stringify } from '@ipfs-cluster/api'
+import { cidToText, defaultPinOptions, pinChangesToJSON, PinOptions, stringify } from '@ipfs-cluster/api'
+import type { JsonObject, PinChanges } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 
 /** Adds a pin. Absent options get their defaults. */
@@ -67,5 +67,5 @@ function documentOf(change: BatchChange): JsonObject {
     return { keep, ...pinChangesToJSON(changes) }
   }
   const { op: _op, cid: _cid, keep: _keep, ...options } = change
-  return pinOptionsToJSON({ ...defaultPinOptions(), ...options })
+  return PinOptions.toJSON({ ...defaultPinOptions(), ...options })
 }

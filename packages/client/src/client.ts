@@ -1,60 +1,64 @@
-import type {
+import {
   AddedOutput,
-  AddParams,
   Alert,
-  Bandwidth,
+  BandwidthByProtocol,
   BatchResult,
+  cidToText,
   CodedItemInfo,
   CodedStatusInfo,
   ConnectGraph,
   ContentEntry,
+  defaultPinOptions,
   DrainProgressInfo,
+  encodeQuery,
   ExplainedPinInfo,
+  formatGoDuration,
+  givenPinOptionsToQuery,
   GlobalPinInfo,
   GlobalRepoGc,
   HealthCheck,
   Id,
-  JsonValue,
   KnownPeerInfo,
   LogLine,
   Metric,
   Overview,
-  PeerId,
   PeerMarkInfo,
   Pin,
-  PinChanges,
+  pinChangesToJSON,
   PinCountsInfo,
-  PinOptions,
-  PinType,
+  pinOptionsToQuery,
   RebalancePlanInfo,
-  Redundancy,
   RebalanceProgressInfo,
+  Released,
   RepairProgressInfo,
-  SettingInfo,
   ReplacementInfo,
   RetainedPinInfo,
   Safety,
+  SettingInfo,
   ShardCheckInfo,
   ShardRepairInfo,
-  StatusFilter,
+  statusFilterNames,
   SyncProgressInfo,
+  Token,
   Version
 } from '@ipfs-cluster/api'
-import {
-  cidToText,
-  defaultPinOptions,
-  encodeQuery,
-  formatGoDuration,
-  givenPinOptionsToQuery,
-  pinOptionsToQuery,
-  statusFilterNames
+import type {
+  AddParams,
+  Bandwidth,
+  JsonValue,
+  PeerId,
+  PinChanges,
+  PinOptions,
+  PinType,
+  Redundancy,
+  StatusFilter
 } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import type { AbortOptions } from './abort-options.ts'
 import type { AddEntry } from './add/multipart.ts'
 import type { UploadProgress } from './add/upload.ts'
-import * as answers from './answers/index.ts'
-import type { Answer } from './answers/index.ts'
+import * as answers from './answers.ts'
+import type { Answer } from './answers.ts'
 import type { BatchChange } from './batch.ts'
 import type { ClusterEvent, EventsOptions } from './events.ts'
 import { pageQuery } from './listing.ts'
@@ -128,11 +132,11 @@ export class ClusterClient {
 
   /** Identity and addresses of the peer, and the members that it sees. */
   async id(options: AbortOptions = {}): Promise<Id> {
-    return this.#requester.document('GET', '/id', answers.id, options)
+    return this.#requester.document('GET', '/id', Id, options)
   }
 
   async version(options: AbortOptions = {}): Promise<Version> {
-    return this.#requester.document('GET', '/version', answers.version, options)
+    return this.#requester.document('GET', '/version', Version, options)
   }
 
   /** Resolves if the API responds. Needs no credentials. */
@@ -155,17 +159,17 @@ export class ClusterClient {
    */
   async token(options: AbortOptions & { for?: number } = {}): Promise<string> {
     const query = options.for === undefined ? '' : `?for=${formatGoDuration(options.for)}`
-    return this.#requester.document('POST', `/token${query}`, answers.token, options)
+    return (await this.#requester.document('POST', `/token${query}`, Token, options)).token
   }
 
   /** Members of the cluster. For a member that does not respond, only `id` and `error` are set. */
   peers(options: AbortOptions = {}): AsyncIterable<Id> {
-    return this.#requester.stream('GET', '/peers', answers.id, options)
+    return this.#requester.stream('GET', '/peers', Id, options)
   }
 
   /** Adds a member (Raft), or returns the ID of a peer (CRDT). */
   async peerAdd(peer: PeerId, options: AbortOptions = {}): Promise<Id> {
-    return this.#requester.document('POST', '/peers', answers.id, { ...options, content: { peer_id: peer } })
+    return this.#requester.document('POST', '/peers', Id, { ...options, content: { peer_id: peer } })
   }
 
   /** Removes a member, which then shuts down. Rejects in CRDT clusters. */
@@ -197,8 +201,8 @@ export class ClusterClient {
     try {
       const outputs =
         params.streamChannels === false
-          ? await this.#requester.document('POST', path, answers.addedOutputs, { ...options, body })
-          : this.#requester.stream('POST', path, answers.addedOutput, { ...options, body })
+          ? await this.#requester.document('POST', path, answers.listOf(AddedOutput), { ...options, body })
+          : this.#requester.stream('POST', path, AddedOutput, { ...options, body })
       for await (const output of outputs) {
         upload.onOutput(output)
         yield output
@@ -215,7 +219,7 @@ export class ClusterClient {
    */
   convert(cid: CID, redundancy: Redundancy, options: AbortOptions = {}): AsyncIterable<AddedOutput> {
     const path = `/erasure/${cidToText(cid)}/convert?redundancy=${redundancy}`
-    return this.#requester.stream('POST', path, answers.addedOutput, options)
+    return this.#requester.stream('POST', path, AddedOutput, options)
   }
 
   /**
@@ -241,7 +245,7 @@ export class ClusterClient {
 
   /** Lists a folder. */
   contentList(path: string, options: AbortOptions = {}): AsyncIterable<ContentEntry> {
-    return this.#requester.stream('GET', `/content/${escapePath(path)}?format=list`, answers.contentEntry, options)
+    return this.#requester.stream('GET', `/content/${escapePath(path)}?format=list`, ContentEntry, options)
   }
 
   /**
@@ -263,21 +267,20 @@ export class ClusterClient {
     return this.#requester.document(
       'POST',
       `/pins${escapePath(path)}?${query}${unpin ? '&unpin=true' : ''}`,
-      answers.pin,
+      Pin,
       options
     )
   }
 
   /** Pins that the peer removes once the pins that replace them have their replicas. Not available on Go peers. */
   async replacements(options: AbortOptions = {}): Promise<ReplacementInfo[]> {
-    return this.#requester.document('GET', '/replacements', answers.replacements, options)
+    return this.#requester.document('GET', '/replacements', answers.listOf(ReplacementInfo), options)
   }
 
   /** Changes the given options of a pin. Not available on Go peers. */
   async pinSet(cid: CID, changes: PinChanges, options: AbortOptions = {}): Promise<Pin> {
-    const { pinChangesToJSON } = await import('./answers/pin-changes.ts')
     const content = pinChangesToJSON(changes)
-    return this.#requester.document('PATCH', `/pins/${cidToText(cid)}`, answers.pin, { ...options, content })
+    return this.#requester.document('PATCH', `/pins/${cidToText(cid)}`, Pin, { ...options, content })
   }
 
   /** Removes a pin and returns it. */
@@ -287,28 +290,23 @@ export class ClusterClient {
 
   /** Removes the pin of the content at a path, and returns it. */
   async unpinPath(path: string, options: AbortOptions = {}): Promise<Pin> {
-    return this.#requester.document('DELETE', `/pins${escapePath(path)}`, answers.pin, options)
+    return this.#requester.document('DELETE', `/pins${escapePath(path)}`, Pin, options)
   }
 
   /** Lists the pinset, or the pins of some types. An empty filter means all types. */
   allocations(filter: readonly PinType[] = ['all'], options: AbortOptions = {}): AsyncIterable<Pin> {
-    return this.#requester.stream(
-      'GET',
-      `/allocations?filter=${encodeURIComponent(filter.join(','))}`,
-      answers.pin,
-      options
-    )
+    return this.#requester.stream('GET', `/allocations?filter=${encodeURIComponent(filter.join(','))}`, Pin, options)
   }
 
   /** One pin. Throws ApiError with status 404 if it is not in the pinset. */
   async allocation(cid: CID, options: AbortOptions = {}): Promise<Pin> {
-    return this.#requester.document('GET', `/allocations/${cidToText(cid)}`, answers.pin, options)
+    return this.#requester.document('GET', `/allocations/${cidToText(cid)}`, Pin, options)
   }
 
   /** Status of a CID on the peers. A CID outside the pinset is `unpinned`. */
   async status(cid: CID, options: LocalOptions = {}): Promise<GlobalPinInfo> {
     const path = `/pins/${cidToText(cid)}?local=${options.local === true}`
-    return this.#requester.document('GET', path, answers.globalPinInfo, options)
+    return this.#requester.document('GET', path, GlobalPinInfo, options)
   }
 
   /** Status of some CIDs, in any order. */
@@ -327,33 +325,28 @@ export class ClusterClient {
 
   /** Number of pins per status on the contacted peer. */
   async pinCounts(options: AbortOptions = {}): Promise<PinCountsInfo> {
-    return this.#requester.document('GET', '/pins/counts', answers.pinCounts, options)
+    return this.#requester.document('GET', '/pins/counts', PinCountsInfo, options)
   }
 
   /** Retries the pin or unpin of a CID on the peers where it failed. */
   async recover(cid: CID, options: LocalOptions = {}): Promise<GlobalPinInfo> {
     const path = `/pins/${cidToText(cid)}/recover?local=${options.local === true}`
-    return this.#requester.document('POST', path, answers.globalPinInfo, options)
+    return this.#requester.document('POST', path, GlobalPinInfo, options)
   }
 
   /** Retries all failed pins and unpins, and yields their new status. */
   recoverAll(options: LocalOptions = {}): AsyncIterable<GlobalPinInfo> {
-    return this.#requester.stream(
-      'POST',
-      `/pins/recover?local=${options.local === true}`,
-      answers.globalPinInfo,
-      options
-    )
+    return this.#requester.stream('POST', `/pins/recover?local=${options.local === true}`, GlobalPinInfo, options)
   }
 
   /** Removes unpinned blocks from the IPFS nodes. */
   async repoGc(options: LocalOptions = {}): Promise<GlobalRepoGc> {
-    return this.#requester.document('POST', `/ipfs/gc?local=${options.local === true}`, answers.globalRepoGc, options)
+    return this.#requester.document('POST', `/ipfs/gc?local=${options.local === true}`, GlobalRepoGc, options)
   }
 
   /** State of the whole cluster: peers, copies of pins, recommended actions. */
   async overview(options: AbortOptions = {}): Promise<Overview> {
-    return this.#requester.document('GET', '/overview', answers.overview, options)
+    return this.#requester.document('GET', '/overview', Overview, options)
   }
 
   /**
@@ -363,33 +356,33 @@ export class ClusterClient {
    */
   async safety({ without = [], ...options }: AbortOptions & { without?: readonly PeerId[] } = {}): Promise<Safety> {
     const query = without.length === 0 ? '' : `?without=${without.join()}`
-    return this.#requester.document('GET', `/safety${query}`, answers.safety, options)
+    return this.#requester.document('GET', `/safety${query}`, Safety, options)
   }
 
   /** Results of all checks of the cluster, the most urgent first. */
   async healthChecks(options: AbortOptions = {}): Promise<HealthCheck[]> {
-    return this.#requester.document('GET', '/health/checks', answers.healthChecks, options)
+    return this.#requester.document('GET', '/health/checks', answers.listOf(HealthCheck), options)
   }
 
   /** Connections between peers. */
   async connectGraph(options: AbortOptions = {}): Promise<ConnectGraph> {
-    return this.#requester.document('GET', '/health/graph', answers.connectGraph, options)
+    return this.#requester.document('GET', '/health/graph', ConnectGraph, options)
   }
 
   /** Expired metrics, newest first. */
   async alerts(options: AbortOptions = {}): Promise<Alert[]> {
-    return this.#requester.document('GET', '/health/alerts', answers.alerts, options)
+    return this.#requester.document('GET', '/health/alerts', answers.listOf(Alert), options)
   }
 
   /** Traffic by protocol; the key `""` is traffic without one. */
   async bandwidth(options: AbortOptions = {}): Promise<Record<string, Bandwidth>> {
-    return this.#requester.document('GET', '/health/bandwidth', answers.bandwidth, options)
+    return this.#requester.document('GET', '/health/bandwidth', BandwidthByProtocol, options)
   }
 
   /** Latest valid metric of each peer, by the name of the metric. */
   async metrics(name: string, options: AbortOptions = {}): Promise<Metric[]> {
     const path = `/monitor/metrics/${encodeURIComponent(name)}`
-    return this.#requester.document('GET', path, answers.metrics, options)
+    return this.#requester.document('GET', path, answers.listOf(Metric), options)
   }
 
   async metricNames(options: AbortOptions = {}): Promise<string[]> {
@@ -402,7 +395,7 @@ export class ClusterClient {
    * @param options - `follow` continues with new lines until the loop is left; the timeout does not apply then
    */
   logs({ follow = false, ...options }: AbortOptions & { readonly follow?: boolean } = {}): AsyncIterable<LogLine> {
-    return this.#requester.stream('GET', `/logs?follow=${follow}`, answers.logLine, { ...options, isEndless: follow })
+    return this.#requester.stream('GET', `/logs?follow=${follow}`, LogLine, { ...options, isEndless: follow })
   }
 
   /** Log level of each component of the peer. */
@@ -424,7 +417,7 @@ export class ClusterClient {
 
   /** One page of the pinset, or of some types of pins. */
   async allocationPage(filter: readonly PinType[] = ['all'], options: PageOptions = {}): Promise<Page<Pin>> {
-    return this.#page(`/allocations?${pageQuery(options, { filter: filter.join(',') })}`, answers.pin, options)
+    return this.#page(`/allocations?${pageQuery(options, { filter: filter.join(',') })}`, Pin, options)
   }
 
   /**
@@ -436,12 +429,12 @@ export class ClusterClient {
   async statusPage(filter: StatusFilter = 0, options: PageOptions & LocalOptions = {}): Promise<Page<GlobalPinInfo>> {
     const words = filter === 0 ? '' : statusFilterNames(filter)
     const query = pageQuery(options, { filter: words, local: String(options.local === true) })
-    return this.#page(`/pins?${query}`, answers.globalPinInfo, options)
+    return this.#page(`/pins?${query}`, GlobalPinInfo, options)
   }
 
   /** Status of a CID on each peer with the reasons for it, and why these peers were chosen. */
   async explain(cid: CID, options: AbortOptions = {}): Promise<ExplainedPinInfo> {
-    return this.#requester.document('GET', `/pins/${cidToText(cid)}?explain=true`, answers.explainedPinInfo, options)
+    return this.#requester.document('GET', `/pins/${cidToText(cid)}?explain=true`, ExplainedPinInfo, options)
   }
 
   /**
@@ -454,7 +447,7 @@ export class ClusterClient {
     options: AbortOptions = {}
   ): AsyncIterable<BatchResult> {
     const body = { type: 'application/x-ndjson', bytes: linesOf(changes) }
-    return this.#requester.stream('POST', '/pins/batch', answers.batchResult, { ...options, body })
+    return this.#requester.stream('POST', '/pins/batch', BatchResult, { ...options, body })
   }
 
   /**
@@ -485,12 +478,12 @@ export class ClusterClient {
 
   /** Progress of replicating the changes of other peers. */
   async sync(options: AbortOptions = {}): Promise<SyncProgressInfo> {
-    return this.#requester.document('GET', '/sync', answers.syncProgress, options)
+    return this.#requester.document('GET', '/sync', SyncProgressInfo, options)
   }
 
   /** Gives up missing changes that no connected peer has. One that turns up later is still merged. */
   async syncGiveUp(options: AbortOptions = {}): Promise<SyncProgressInfo> {
-    return this.#requester.document('DELETE', '/sync/missing', answers.syncProgress, options)
+    return this.#requester.document('DELETE', '/sync/missing', SyncProgressInfo, options)
   }
 
   /** OpenAPI 3.1 description of the API. */
@@ -500,17 +493,17 @@ export class ClusterClient {
 
   /** Settings that the peer runs with, and where each comes from. */
   async config(options: AbortOptions = {}): Promise<SettingInfo[]> {
-    return this.#requester.document('GET', '/config', answers.settings, options)
+    return this.#requester.document('GET', '/config', answers.listOf(SettingInfo), options)
   }
 
   /** Current and former members of the cluster, as the contacted peer knows them, without calls to other peers. */
   async knownPeers(options: AbortOptions = {}): Promise<KnownPeerInfo[]> {
-    return this.#requester.document('GET', '/peers/known', answers.knownPeers, options)
+    return this.#requester.document('GET', '/peers/known', answers.listOf(KnownPeerInfo), options)
   }
 
   /** Peers that are under maintenance, cordoned, drained or lost. */
   async peerMarks(options: AbortOptions = {}): Promise<PeerMarkInfo[]> {
-    return this.#requester.document('GET', '/peers/marks', answers.peerMarks, options)
+    return this.#requester.document('GET', '/peers/marks', answers.listOf(PeerMarkInfo), options)
   }
 
   /**
@@ -520,12 +513,12 @@ export class ClusterClient {
    */
   async peerMaintenance(peer: PeerId, options: AbortOptions & { for?: number } = {}): Promise<PeerMarkInfo> {
     const query = options.for === undefined ? '' : `?for=${formatGoDuration(options.for)}`
-    return this.#requester.document('POST', `${peerPath(peer)}/maintenance${query}`, answers.peerMark, options)
+    return this.#requester.document('POST', `${peerPath(peer)}/maintenance${query}`, PeerMarkInfo, options)
   }
 
   /** Cordons a peer: it keeps its pins and gets no new ones. */
   async peerCordon(peer: PeerId, options: AbortOptions = {}): Promise<PeerMarkInfo> {
-    return this.#requester.document('POST', `${peerPath(peer)}/cordon`, answers.peerMark, options)
+    return this.#requester.document('POST', `${peerPath(peer)}/cordon`, PeerMarkInfo, options)
   }
 
   /**
@@ -535,12 +528,12 @@ export class ClusterClient {
    */
   async peerDrain(peer: PeerId, options: AbortOptions & { toMinimum?: boolean } = {}): Promise<PeerMarkInfo> {
     const query = `?to-minimum=${options.toMinimum === true}`
-    return this.#requester.document('POST', `${peerPath(peer)}/drain${query}`, answers.peerMark, options)
+    return this.#requester.document('POST', `${peerPath(peer)}/drain${query}`, PeerMarkInfo, options)
   }
 
   /** Progress of a drain. */
   async peerDrainProgress(peer: PeerId, options: AbortOptions = {}): Promise<DrainProgressInfo> {
-    return this.#requester.document('GET', `${peerPath(peer)}/drain`, answers.drainProgress, options)
+    return this.#requester.document('GET', `${peerPath(peer)}/drain`, DrainProgressInfo, options)
   }
 
   /**
@@ -550,7 +543,7 @@ export class ClusterClient {
    */
   async retained({ peer, ...options }: AbortOptions & { peer?: PeerId } = {}): Promise<RetainedPinInfo[]> {
     const query = peer === undefined ? '' : `?peer=${encodeURIComponent(peer)}`
-    return this.#requester.document('GET', `/retained${query}`, answers.retained, options)
+    return this.#requester.document('GET', `/retained${query}`, answers.listOf(RetainedPinInfo), options)
   }
 
   /**
@@ -561,7 +554,7 @@ export class ClusterClient {
    */
   async peerRelease(peer: PeerId, { cid, ...options }: AbortOptions & { cid?: CID | undefined } = {}): Promise<number> {
     const path = `${peerPath(peer)}/retained${cid === undefined ? '' : `?cid=${cidToText(cid)}`}`
-    return (await this.#requester.document('DELETE', path, answers.released, options)).released
+    return (await this.#requester.document('DELETE', path, Released, options)).released
   }
 
   /** Ends the maintenance or cordon of a peer, or stops its drain. */
@@ -571,7 +564,7 @@ export class ClusterClient {
 
   /** Progress of the repair of pins that lost copies with peers that are gone. */
   async repairProgress(options: AbortOptions = {}): Promise<RepairProgressInfo> {
-    return this.#requester.document('GET', '/repair', answers.repairProgress, options)
+    return this.#requester.document('GET', '/repair', RepairProgressInfo, options)
   }
 
   /**
@@ -580,12 +573,12 @@ export class ClusterClient {
    * @param options - `atRisk`: only items with lost shards
    */
   codedItems(options: AbortOptions & { atRisk?: boolean } = {}): AsyncIterable<CodedItemInfo> {
-    return this.#requester.stream('GET', `/erasure?at-risk=${options.atRisk === true}`, answers.codedItem, options)
+    return this.#requester.stream('GET', `/erasure?at-risk=${options.atRisk === true}`, CodedItemInfo, options)
   }
 
   /** Returns the shards of an erasure-coded item with their peers, and the failures that it tolerates. */
   async codedStatus(cid: CID, options: AbortOptions = {}): Promise<CodedStatusInfo> {
-    return this.#requester.document('GET', `/erasure/${cidToText(cid)}`, answers.codedStatus, options)
+    return this.#requester.document('GET', `/erasure/${cidToText(cid)}`, CodedStatusInfo, options)
   }
 
   /**
@@ -594,7 +587,7 @@ export class ClusterClient {
    * @param cid - root CID; undefined for all items
    */
   checkShards(cid: CID | undefined, options: AbortOptions = {}): AsyncIterable<ShardCheckInfo> {
-    return this.#requester.stream('POST', `${itemPath(cid)}/check`, answers.shardCheck, options)
+    return this.#requester.stream('POST', `${itemPath(cid)}/check`, ShardCheckInfo, options)
   }
 
   /**
@@ -608,29 +601,28 @@ export class ClusterClient {
     options: AbortOptions & { dryRun?: boolean } = {}
   ): AsyncIterable<ShardRepairInfo> {
     const path = `${itemPath(cid)}/repair?dry-run=${options.dryRun === true}`
-    return this.#requester.stream('POST', path, answers.shardRepair, options)
+    return this.#requester.stream('POST', path, ShardRepairInfo, options)
   }
 
   /** Plans moves that even out the used space of the peers. Changes nothing. */
   async rebalancePlan(options: AbortOptions = {}): Promise<RebalancePlanInfo> {
-    return this.#requester.document('GET', '/rebalance/plan', answers.rebalancePlan, options)
+    return this.#requester.document('GET', '/rebalance/plan', RebalancePlanInfo, options)
   }
 
   /** Executes a plan in the background; without one, plans anew. */
   async rebalance(plan?: RebalancePlanInfo, options: AbortOptions = {}): Promise<RebalanceProgressInfo> {
-    if (plan === undefined) return this.#requester.document('POST', '/rebalance', answers.rebalanceProgress, options)
-    const { rebalancePlanToJSON } = await import('./answers/operator.ts')
-    const content = rebalancePlanToJSON(plan)
-    return this.#requester.document('POST', '/rebalance', answers.rebalanceProgress, { ...options, content })
+    if (plan === undefined) return this.#requester.document('POST', '/rebalance', RebalanceProgressInfo, options)
+    const content = RebalancePlanInfo.toJSON(plan)
+    return this.#requester.document('POST', '/rebalance', RebalanceProgressInfo, { ...options, content })
   }
 
   async rebalanceProgress(options: AbortOptions = {}): Promise<RebalanceProgressInfo> {
-    return this.#requester.document('GET', '/rebalance', answers.rebalanceProgress, options)
+    return this.#requester.document('GET', '/rebalance', RebalanceProgressInfo, options)
   }
 
   /** Stops a rebalancing; resolves when the active moves have finished or are reverted. */
   async rebalanceStop(options: AbortOptions = {}): Promise<RebalanceProgressInfo> {
-    return this.#requester.document('DELETE', '/rebalance', answers.rebalanceProgress, options)
+    return this.#requester.document('DELETE', '/rebalance', RebalanceProgressInfo, options)
   }
 
   async #page<T>(path: string, answer: Answer<T>, { signal }: AbortOptions): Promise<Page<T>> {
@@ -641,7 +633,7 @@ export class ClusterClient {
   #statusStream(filter: StatusFilter, cids: readonly CID[], options: LocalOptions): AsyncIterable<GlobalPinInfo> {
     const names = filter === 0 ? '' : encodeURIComponent(statusFilterNames(filter))
     const query = `local=${options.local === true}&filter=${names}&cids=${cids.map(cidToText).join(',')}`
-    return this.#requester.stream('GET', `/pins?${query}`, answers.globalPinInfo, options)
+    return this.#requester.stream('GET', `/pins?${query}`, GlobalPinInfo, options)
   }
 }
 

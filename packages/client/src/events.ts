@@ -1,30 +1,35 @@
-import type { Alert, CodedItemInfo, JsonValue, PeerId, Pin, TrackerStatus } from '@ipfs-cluster/api'
-import { alertFromJSON, parseCid, parseJSON, pinFromJSON } from '@ipfs-cluster/api'
-import type { CID } from 'multiformats/cid'
+import {
+  Alert,
+  CodedItemEvent,
+  parseJSON,
+  PeerEvent,
+  Pin,
+  PinDeleteEvent,
+  PinStatusEvent,
+  ResetEvent
+} from '@ipfs-cluster/api'
+import type { JsonValue } from '@ipfs-cluster/api'
 import type { AbortOptions } from './abort-options.ts'
 import { parseEvents } from './sse.ts'
 import type { ServerSentEvent } from './sse.ts'
-
-/** State of an erasure-coded item. */
-export type CodedItemEvent = Pick<CodedItemInfo, 'cid' | 'margin' | 'state'>
 
 /** Events with their data. */
 export interface EventData {
   /** A pin was added to the pinset, or changed. */
   'pin:put': { pin: Pin }
   /** A pin was removed from the pinset. */
-  'pin:delete': { cid: CID }
+  'pin:delete': PinDeleteEvent
   /** The status of a pin on the contacted peer has changed. */
-  'pin:status': { cid: CID; status: TrackerStatus; error: string; attemptCount: number }
-  'peer:joined': { peer: PeerId; peername: string }
-  'peer:left': { peer: PeerId; peername: string }
+  'pin:status': PinStatusEvent
+  'peer:joined': PeerEvent
+  'peer:left': PeerEvent
   alert: { alert: Alert }
   /** An erasure-coded item has lost its last spare shard. */
   'erasure:critical': CodedItemEvent
   /** An item with an earlier `erasure:critical` has all of its shards again. */
   'erasure:whole': CodedItemEvent
   /** Events were missed: reload whatever state you keep. */
-  reset: { reason: string }
+  reset: ResetEvent
 }
 
 export type EventName = keyof EventData
@@ -49,20 +54,15 @@ export interface EventsOptions extends AbortOptions {
 }
 
 const READERS: { readonly [T in EventName]: (data: JsonValue) => EventData[T] } = {
-  'pin:put': (data) => ({ pin: pinFromJSON(data) }),
-  'pin:delete': (data) => ({ cid: cidOf(data) }),
-  'pin:status': (data) => ({
-    cid: cidOf(data),
-    status: textOf(data, 'status') as TrackerStatus,
-    error: textOf(data, 'error'),
-    attemptCount: Number(member(data, 'attempt_count'))
-  }),
-  'peer:joined': (data) => ({ peer: textOf(data, 'peer'), peername: textOf(data, 'peername') }),
-  'peer:left': (data) => ({ peer: textOf(data, 'peer'), peername: textOf(data, 'peername') }),
-  alert: (data) => ({ alert: alertFromJSON(data) }),
-  'erasure:critical': codedItemOf,
-  'erasure:whole': codedItemOf,
-  reset: (data) => ({ reason: textOf(data, 'reason') })
+  'pin:put': (data) => ({ pin: Pin.fromJSON(data) }),
+  'pin:delete': PinDeleteEvent.fromJSON,
+  'pin:status': PinStatusEvent.fromJSON,
+  'peer:joined': PeerEvent.fromJSON,
+  'peer:left': PeerEvent.fromJSON,
+  alert: (data) => ({ alert: Alert.fromJSON(data) }),
+  'erasure:critical': CodedItemEvent.fromJSON,
+  'erasure:whole': CodedItemEvent.fromJSON,
+  reset: ResetEvent.fromJSON
 }
 
 /** Decodes the events of a response. Skips types that this release does not know. */
@@ -76,21 +76,4 @@ function isKnown(event: ServerSentEvent): event is ServerSentEvent & { event: Ev
 
 function readEvent({ id, event, data }: ServerSentEvent & { event: EventName }): ClusterEvent {
   return { type: event, id, ...READERS[event](parseJSON(data)) } as ClusterEvent
-}
-
-function codedItemOf(data: JsonValue): CodedItemEvent {
-  return { cid: cidOf(data), margin: Number(member(data, 'margin')), state: textOf(data, 'state') }
-}
-
-function cidOf(data: JsonValue): CID {
-  return parseCid(textOf(data, 'cid'))
-}
-
-function textOf(data: JsonValue, name: string): string {
-  const value = member(data, name)
-  return typeof value === 'string' ? value : ''
-}
-
-function member(data: JsonValue, name: string): unknown {
-  return typeof data === 'object' && data !== null ? (data as Readonly<Record<string, unknown>>)[name] : undefined
 }

@@ -1,6 +1,6 @@
 import { FRAMED_STREAM_TYPE, parseJSON, stringify } from '@ipfs-cluster/api'
 import type { JsonValue } from '@ipfs-cluster/api'
-import type { Answer, ReadAnswer } from './answers/index.ts'
+import type { Answer } from './answers.ts'
 import { ApiError, TransportError } from './errors.ts'
 import { describe, parseNdjson } from './ndjson.ts'
 import type { Transport, TransportRequest, TransportResponse } from './transport/interface.ts'
@@ -84,11 +84,11 @@ export class Requester {
     answer: Answer<T>,
     options: RequestOptions = {}
   ): Promise<T> {
-    const [response, read] = await Promise.all([this.#send(method, path, options), answer()])
+    const response = await this.#send(method, path, options)
     const text = await this.#readAll(response)
     if (response.status >= 400) throw errorOf(response.status, text)
-    if (response.status === 202 || response.status === 204) return read(null)
-    return readAnswer(response.status, text, read)
+    if (response.status === 202 || response.status === 204) return answer.fromJSON(null)
+    return readAnswer(response.status, text, answer)
   }
 
   /** Requests a stream of documents. Throws the error of a failed stream after its last document. */
@@ -98,17 +98,17 @@ export class Requester {
     answer: Answer<T>,
     options: RequestOptions = {}
   ): AsyncGenerator<T, void, void> {
-    const [response, read] = await Promise.all([this.#send(method, path, framed(options)), answer()])
-    yield* this.#documents(response, read)
+    const response = await this.#send(method, path, framed(options))
+    yield* this.#documents(response, answer)
   }
 
-  async *#documents<T>(response: TransportResponse, read: ReadAnswer<T>): AsyncGenerator<T, void, void> {
+  async *#documents<T>(response: TransportResponse, answer: Answer<T>): AsyncGenerator<T, void, void> {
     if (response.status >= 400) throw errorOf(response.status, await this.#readAll(response))
     if (response.status !== 200 && response.status !== 204) {
       await this.#readAll(response)
       throw new ApiError(response.status, 'expected streaming response with code 200/204')
     }
-    for await (const value of parseNdjson(streamBody(response), this.#init.maxDocument)) yield read(value)
+    for await (const value of parseNdjson(streamBody(response), this.#init.maxDocument)) yield answer.fromJSON(value)
   }
 
   /** Requests a stream of documents and collects it, together with a response header. */
@@ -118,9 +118,9 @@ export class Requester {
     answer: Answer<T>,
     options: RequestOptions = {}
   ): Promise<{ items: T[]; header: string | undefined }> {
-    const [response, read] = await Promise.all([this.#send('GET', path, framed(options)), answer()])
+    const response = await this.#send('GET', path, framed(options))
     const items: T[] = []
-    for await (const item of this.#documents(response, read)) items.push(item)
+    for await (const item of this.#documents(response, answer)) items.push(item)
     return { items, header: response.header(header) }
   }
 
@@ -196,7 +196,7 @@ async function* streamBody(response: TransportResponse): AsyncGenerator<Uint8Arr
 }
 
 /** Decodes a document. Errors have the status of the response, as in the Go release. */
-function readAnswer<T>(status: number, text: string, read: ReadAnswer<T>): T {
+function readAnswer<T>(status: number, text: string, answer: Answer<T>): T {
   let value
   try {
     value = parseJSON(text)
@@ -204,7 +204,7 @@ function readAnswer<T>(status: number, text: string, read: ReadAnswer<T>): T {
     throw new ApiError(status, describe(text), { cause })
   }
   try {
-    return read(value)
+    return answer.fromJSON(value)
   } catch (cause) {
     throw new ApiError(status, cause instanceof Error ? cause.message : String(cause), { cause })
   }

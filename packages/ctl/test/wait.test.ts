@@ -1,6 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { globalPinInfoFromJSON } from '@ipfs-cluster/api'
-import type { GlobalPinInfo } from '@ipfs-cluster/api'
+import { GlobalPinInfo } from '@ipfs-cluster/api'
 import { hasFailed, isReached } from '../src/wait.ts'
 import { cannedPeer } from './canned-peer.ts'
 import type { CannedPeer } from './canned-peer.ts'
@@ -19,7 +18,7 @@ function infoJson(statuses: readonly string[]): object {
 }
 
 function info(...statuses: string[]): GlobalPinInfo {
-  return globalPinInfoFromJSON(infoJson(statuses))
+  return GlobalPinInfo.fromJSON(infoJson(statuses))
 }
 
 /** Starts a peer that responds to status requests with one state after the other. */

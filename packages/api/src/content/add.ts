@@ -1,24 +1,27 @@
-import type { CID } from 'multiformats/cid'
+import { absentable, list, nullable, text, unsigned } from '../json/codec.ts'
+import { cid, peerId } from '../json/kinds.ts'
+import { field, optional, struct } from '../json/struct.ts'
+import type { Infer } from '../json/struct.ts'
 import type { ImportOptions } from './import-options.ts'
-import type { PeerId } from '../identifiers/peer.ts'
 import type { PinOptions } from '../pins/pin.ts'
 
 /** A file, folder or block that was added, or the progress of one (then `cid` is null). */
-export interface AddedOutput {
-  name: string
-  cid: CID | null
+export interface AddedOutput extends Infer<typeof AddedOutput> {}
+export const AddedOutput = struct('AddedOutput', {
+  name: field('name', text),
+  cid: field('cid', nullable(cid)),
   /** Bytes read so far; 0 is not sent. */
-  bytes: number
+  bytes: optional('bytes', unsigned),
   /** Cumulative size of the DAG in bytes; 0 is not sent. */
-  size: number
+  size: optional('size', unsigned),
   /** Peers that hold the blocks; empty is not sent. */
-  allocations: PeerId[]
+  allocations: optional('allocations', list(peerId)),
   /**
    * Which failures of peers the content survives, and how, in words. Only in the last object of an add with
    * `redundancy`, and for a chosen code also in an object without a CID before anything is stored.
    */
-  redundancy?: string | undefined
-}
+  redundancy: optional('redundancy', absentable(text))
+})
 
 /**
  * Number of peers that may fail without loss of content: any two with `standard`, three with `strong`, four with `max`.

@@ -1,9 +1,13 @@
-import type { CID } from 'multiformats/cid'
+import { text, unsigned } from '../json/codec.ts'
+import { cid } from '../json/kinds.ts'
+import { field, struct } from '../json/struct.ts'
+import type { Infer } from '../json/struct.ts'
 
 /** An entry of a folder. */
-export interface ContentEntry {
-  name: string
-  cid: CID
+export interface ContentEntry extends Infer<typeof ContentEntry> {}
+export const ContentEntry = struct('ContentEntry', {
+  name: field('name', text),
+  cid: field('cid', cid),
   /** Cumulative size of its blocks in bytes, as recorded in the folder. */
-  size: number
-}
+  size: field('size', unsigned)
+})

@@ -2,15 +2,23 @@ import { ClusterError } from '../errors.ts'
 import { formatNumber, newJsonMap, quote, sortedKeys } from './value.ts'
 import type { JsonObject, JsonValue } from './value.ts'
 
+/** Registers a named schema, and returns a reference to it. */
+export type DefineSchema = (name: string, schema: JsonObject) => JsonObject
+
+/** A type that has a JSON Schema, in the dialect of OpenAPI 3.1. */
+export interface JsonType {
+  schema(define: DefineSchema): JsonObject
+}
+
 /**
  * Encodes and decodes a type as JSON, by the rules of Go's encoding/json. One declaration gives all forms of a type, so
  * they cannot drift apart.
  */
-export interface JsonCodec<T> {
+export interface JsonCodec<T> extends JsonType {
   /** The value as plain JSON data. */
   toJSON(value: T): JsonValue
   /** The value as JSON text on one line, without building the data: for long listings. */
-  toText(value: T): string
+  toText(this: void, value: T): string
   /**
    * @param path - place of the value in the document, for error messages
    * @throws ClusterError `ERR_BAD_JSON` if the value has the wrong type
@@ -22,33 +30,14 @@ export interface JsonCodec<T> {
   isEmpty(value: T): boolean
 }
 
-/** One member of an object. */
-export interface JsonField<T> {
-  readonly key: string
-  readonly codec: JsonCodec<T>
-  readonly omitEmpty: boolean
-}
-
-/** The members of an object in the order in which they are written. */
-export type JsonFields<T> = { readonly [K in keyof T]-?: JsonField<T[K]> }
-
-/** A member that is always written. */
-export function field<T>(key: string, codec: JsonCodec<T>): JsonField<T> {
-  return { key, codec, omitEmpty: false }
-}
-
-/** A member that is omitted if it is empty (`omitempty`). */
-export function optional<T>(key: string, codec: JsonCodec<T>): JsonField<T> {
-  return { key, codec, omitEmpty: true }
-}
-
-export function badJson(path: string, expected: string, value: unknown): ClusterError {
+function badJson(path: string, expected: string, value: unknown): ClusterError {
   const found = value === null ? 'null' : Array.isArray(value) ? 'a list' : `a value of type ${typeof value}`
   return new ClusterError('ERR_BAD_JSON', `${path === '' ? 'the document' : path} must be ${expected}, not ${found}`)
 }
 
 /** A codec for values that JSON has itself. */
 function scalar<T extends JsonValue>(
+  type: string,
   zero: T,
   toText: (value: T) => string,
   read: JsonCodec<T>['fromJSON']
@@ -57,30 +46,31 @@ function scalar<T extends JsonValue>(
     toJSON: (value) => value,
     toText,
     fromJSON: read,
+    schema: () => ({ type }),
     zero: () => zero,
     isEmpty: (value) => value === zero
   }
 }
 
-export const text: JsonCodec<string> = scalar('', quote, (value, path) => {
+export const text: JsonCodec<string> = scalar('string', '', quote, (value, path) => {
   if (typeof value !== 'string') throw badJson(path, 'text', value)
   return value
 })
 
-export const boolean: JsonCodec<boolean> = scalar<boolean>(false, String, (value, path) => {
+export const boolean: JsonCodec<boolean> = scalar<boolean>('boolean', false, String, (value, path) => {
   if (typeof value !== 'boolean') throw badJson(path, 'true or false', value)
   return value
 })
 
 /** A Go float. */
-export const float: JsonCodec<number> = scalar(0, formatNumber, (value, path) => {
+export const float: JsonCodec<number> = scalar('number', 0, formatNumber, (value, path) => {
   if (typeof value === 'bigint') return Number(value)
   if (typeof value !== 'number') throw badJson(path, 'a number', value)
   return value
 })
 
 /** A Go integer that is small in practice; one beyond 2^53 loses its last digits. */
-export const integer: JsonCodec<number> = scalar(0, formatNumber, (value, path) => {
+export const integer: JsonCodec<number> = scalar('integer', 0, formatNumber, (value, path) => {
   if (typeof value === 'bigint') return Number(value)
   if (typeof value !== 'number' || !Number.isInteger(value)) throw badJson(path, 'a whole number', value)
   return value
@@ -105,6 +95,7 @@ export const bigInteger: JsonCodec<bigint> = {
     if (typeof value !== 'number' || !Number.isInteger(value)) throw badJson(path, 'a whole number', value)
     return BigInt(value)
   },
+  schema: () => ({ type: 'integer' }),
   zero: () => 0n,
   isEmpty: (value) => value === 0n
 }
@@ -131,9 +122,20 @@ export function parsed<T>(
         throw new ClusterError('ERR_BAD_JSON', `${path}: ${reason}`, { cause })
       }
     },
+    schema: () => ({ type: 'string' }),
     zero: () => zero,
     isEmpty: (value) => value === zero
   }
+}
+
+/** Adds keywords to the schema of a codec. Decoding does not check them. */
+export function refine<T>(codec: JsonCodec<T>, keywords: JsonObject): JsonCodec<T> {
+  return { ...codec, schema: (define) => ({ ...codec.schema(define), ...keywords }) }
+}
+
+/** One of some words. Decoding accepts any text, because newer peers may have more words. */
+export function word(...words: string[]): JsonCodec<string> {
+  return refine(text, { enum: words })
 }
 
 /** Format function of {@link parsed} for types that are strings. */
@@ -147,6 +149,7 @@ export function list<T>(item: JsonCodec<T>): JsonCodec<T[]> {
     toJSON: (values) => values.map((value) => item.toJSON(value)),
     toText: (values) => listText(item, values),
     fromJSON: (value, path) => readList(item, value, path),
+    schema: (define) => ({ type: 'array', items: item.schema(define) }),
     zero: () => [],
     isEmpty: (values) => values.length === 0
   }
@@ -175,6 +178,7 @@ export function record<T>(item: JsonCodec<T>): JsonCodec<Record<string, T>> {
     },
     toText: (map) => recordText(item, map),
     fromJSON: (value, path) => readRecord(item, value, path),
+    schema: (define) => ({ type: 'object', additionalProperties: item.schema(define) }),
     zero: () => ({}),
     isEmpty: (map) => Object.keys(map).length === 0
   }
@@ -200,103 +204,29 @@ export function nullable<T>(codec: JsonCodec<T>): JsonCodec<T | null> {
     toJSON: (value) => (value === null ? null : codec.toJSON(value)),
     toText: (value) => (value === null ? 'null' : codec.toText(value)),
     fromJSON: (value, path) => codec.fromJSON(value, path),
+    schema: (define) => ({ anyOf: [codec.schema(define), { type: 'null' }] }),
     zero: () => null,
     isEmpty: (value) => value === null || codec.isEmpty(value)
   }
 }
 
-/** A value that may be undefined in our types. Declare it with {@link optional}. */
+/** A value that may be undefined in our types. Declare it with `optional`. */
 export function absentable<T>(codec: JsonCodec<T>): JsonCodec<T | undefined> {
   return {
     toJSON: (value) => (value === undefined ? null : codec.toJSON(value)),
     toText: (value) => (value === undefined ? 'null' : codec.toText(value)),
     fromJSON: (value, path) => codec.fromJSON(value, path),
+    schema: (define) => codec.schema(define),
     zero: () => undefined,
     isEmpty: (value) => value === undefined
   }
 }
 
-/** A value that is read and never written. Declare it with {@link optional}. */
-export function readOnly<T>(codec: JsonCodec<T>): JsonCodec<T> {
-  return { ...codec, isEmpty: () => true }
-}
-
-/**
- * An object with known members. Reading follows Go: unknown keys are ignored, keys match in any case, null and absent
- * members keep their zero value.
- */
-export function struct<T extends object>(fields: JsonFields<T>): JsonCodec<T> {
-  // Made on first use: a short-lived program needs one or two of all these types.
-  let known: Members<T> | undefined
-  const table = (): Members<T> => (known ??= membersOf(fields))
-  const zero = (): T => {
-    const result: Partial<T> = {}
-    for (const { name, codec } of table().inOrder) result[name] = codec.zero()
-    return result as T
-  }
-  return {
-    zero,
-    toJSON(value) {
-      const result: Record<string, JsonValue> = {}
-      for (const { name, key, codec, omitEmpty } of table().inOrder) {
-        if (!omitEmpty || !codec.isEmpty(value[name])) result[key] = codec.toJSON(value[name])
-      }
-      return result
-    },
-    toText(value) {
-      let out = '{'
-      for (const { name, prefix, codec, omitEmpty } of table().inOrder) {
-        if (omitEmpty && codec.isEmpty(value[name])) continue
-        out += (out.length === 1 ? '' : ',') + prefix + codec.toText(value[name])
-      }
-      return `${out}}`
-    },
-    fromJSON(value, path) {
-      const result = zero()
-      const { byKey } = table()
-      for (const [key, entry] of Object.entries(asObject(value, path))) {
-        const member = byKey.get(key) ?? byKey.get(fold(key))
-        if (member === undefined || entry === null || entry === undefined) continue
-        result[member.name] = member.codec.fromJSON(entry, join(path, key))
-      }
-      return result
-    },
-    isEmpty: () => false
-  }
-}
-
-/** The members of an object, ready to be written and looked up. */
-interface Members<T> {
-  readonly inOrder: readonly Member<T>[]
-  /** By the folded key. */
-  readonly byKey: ReadonlyMap<string, Member<T>>
-}
-
-interface Member<T> extends JsonField<T[keyof T]> {
-  readonly name: keyof T
-  /** The key as written, quoted and with its colon. */
-  readonly prefix: string
-}
-
-function membersOf<T extends object>(fields: JsonFields<T>): Members<T> {
-  const inOrder = (Object.entries(fields) as [keyof T, JsonField<T[keyof T]>][]).map(([name, member]) => ({
-    name,
-    prefix: `${quote(member.key)}:`,
-    ...member
-  }))
-  return { inOrder, byKey: new Map(inOrder.map((member) => [fold(member.key), member])) }
-}
-
-function asObject(value: unknown, path: string): JsonObject {
+export function asObject(value: unknown, path: string): JsonObject {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) throw badJson(path, 'an object', value)
   return value as JsonObject
 }
 
-function join(path: string, key: string): string {
+export function join(path: string, key: string): string {
   return path === '' ? key : `${path}.${key}`
-}
-
-/** Case folding of Go's decoder: ASCII, and the two letters beyond it that fold to ASCII. */
-function fold(key: string): string {
-  return key.toLowerCase().replaceAll('\u017f', 's')
 }

@@ -1,13 +1,14 @@
 import { ClusterError } from '../errors.ts'
 import { defaultPinOptions } from '../pins/pin-defaults.ts'
 import type { PinChanges } from '../pins/pin-changes.ts'
+import { PinOptions } from '../pins/pin.ts'
 import { nullable, record, text } from './codec.ts'
-import { pinOptionsFields, pinOptionsFromJSON, pinOptionsToJSON } from './pin.ts'
+import type { DefineSchema } from './codec.ts'
 import type { JsonObject, JsonValue } from './value.ts'
 
 type Name = keyof PinChanges
 
-const { pinUpdate: _pinUpdate, shardSize: _shardSize, ...changeable } = pinOptionsFields
+const { pinUpdate: _pinUpdate, shardSize: _shardSize, ...changeable } = PinOptions.fields
 
 /** Names of the options that can be changed, by their JSON keys. */
 const NAMES: ReadonlyMap<string, Name> = new Map(
@@ -16,9 +17,21 @@ const NAMES: ReadonlyMap<string, Name> = new Map(
 
 const metadataChanges = nullable(record(nullable(text)))
 
+/** JSON Schema of {@link pinChangesToJSON}. */
+export function pinChangesSchema(define: DefineSchema): JsonObject & { properties: JsonObject } {
+  const options = Object.values(changeable).map(
+    ({ key, codec }) => [key, nullable<unknown>(codec).schema(define)] as const
+  )
+  const metadata = {
+    ...metadataChanges.schema(define),
+    description: 'Entries to set, or with null to remove; others stay'
+  }
+  return { type: 'object', properties: { ...Object.fromEntries(options), metadata }, additionalProperties: false }
+}
+
 /** Changes as a JSON merge patch (RFC 7396): absent members stay as they are. */
 export function pinChangesToJSON({ metadata, ...options }: PinChanges): JsonObject {
-  const document = pinOptionsToJSON({ ...defaultPinOptions(), ...options })
+  const document = PinOptions.toJSON({ ...defaultPinOptions(), ...options })
   const given = [...NAMES].flatMap(([key, name]): [string, JsonValue][] => {
     if (name === 'metadata') return metadata === undefined ? [] : [[key, metadataChanges.toJSON(metadata)]]
     return options[name] === undefined ? [] : [[key, document[key] ?? null]]
@@ -33,7 +46,7 @@ export function pinChangesToJSON({ metadata, ...options }: PinChanges): JsonObje
  * @throws ClusterError `ERR_BAD_JSON` for a value of the wrong type
  */
 export function pinChangesFromJSON({ metadata, ...document }: JsonObject): PinChanges {
-  const options = pinOptionsFromJSON(document)
+  const options = PinOptions.fromJSON(document)
   const given = Object.keys(document).map((key) => {
     const name = NAMES.get(key)
     if (name !== undefined) return [name, options[name]] as const

@@ -1,18 +1,21 @@
-import type { PeerId } from '../identifiers/peer.ts'
-import type { Time } from '../time.ts'
+import { list, text, word } from '../json/codec.ts'
+import { peerId, time } from '../json/kinds.ts'
+import { field, optional, struct } from '../json/struct.ts'
+import type { Infer } from '../json/struct.ts'
 
 /** Result of a named check of the cluster, as seen by one peer. */
-export interface HealthCheck {
+export interface HealthCheck extends Infer<typeof HealthCheck> {}
+export const HealthCheck = struct('HealthCheck', {
   /** Stable name, such as `copies`. `GET /health/checks` has each check once. */
-  name: string
+  name: field('name', text),
   /** `ok`, `warning`, `critical`, or `unknown` if this peer cannot tell yet. */
-  state: string
+  state: field('state', word('ok', 'warning', 'critical', 'unknown')),
   /** What is the matter, or what is well. */
-  text: string
+  text: field('text', text),
   /** What to do; empty if there is nothing to do. */
-  advice: string
+  advice: optional('advice', text),
   /** Time since which it has been in that state; zero if unknown. */
-  since: Time
+  since: optional('since', time),
   /** Peers that have the problem. */
-  peers: PeerId[]
-}
+  peers: optional('peers', list(peerId))
+})

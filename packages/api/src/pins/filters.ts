@@ -1,6 +1,5 @@
 import { ClusterError } from '../errors.ts'
-import { parsePinType } from '../json/kinds/word.ts'
-import { PinTypeBits } from './pin.ts'
+import { parsePinType, PinTypeBits } from './pin.ts'
 import { TrackerStatusBits } from './status.ts'
 import type { StatusFilter, TrackerStatus } from './status.ts'
 

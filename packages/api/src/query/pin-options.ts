@@ -1,7 +1,7 @@
 import { parseCid } from '../identifiers/cid.ts'
 import { parseDuration } from '../duration.ts'
 import { ClusterError } from '../errors.ts'
-import { parsePinMode } from '../json/kinds/word.ts'
+import { parsePinMode } from '../pins/pin.ts'
 import { multiaddrValue, parseMultiaddr } from '../identifiers/multiaddr.ts'
 import { defaultPinOptions } from '../pins/pin-defaults.ts'
 import { parsePeerId } from '../identifiers/peer-id.ts'

@@ -7,25 +7,25 @@ import type { JsonValue } from '../../src/index.ts'
 type RoundTrip = (value: JsonValue) => JsonValue
 
 const TYPES: Readonly<Record<string, RoundTrip>> = {
-  AddedOutput: (value) => api.addedOutputToJSON(api.addedOutputFromJSON(value)),
-  Alert: (value) => api.alertToJSON(api.alertFromJSON(value)),
-  Bandwidth: (value) => api.bandwidthByProtocolToJSON(api.bandwidthByProtocolFromJSON(value)),
-  ConnectGraph: (value) => api.connectGraphToJSON(api.connectGraphFromJSON(value)),
-  ErrorBody: (value) => api.errorBodyToJSON(api.errorBodyFromJSON(value)),
-  GlobalPinInfo: (value) => api.globalPinInfoToJSON(api.globalPinInfoFromJSON(value)),
-  GlobalRepoGc: (value) => api.globalRepoGcToJSON(api.globalRepoGcFromJSON(value)),
-  Id: (value) => api.idToJSON(api.idFromJSON(value)),
-  Metric: (value) => api.metricToJSON(api.metricFromJSON(value)),
-  Pin: (value) => api.pinToJSON(api.pinFromJSON(value)),
-  Version: (value) => api.versionToJSON(api.versionFromJSON(value))
+  AddedOutput: (value) => api.AddedOutput.toJSON(api.AddedOutput.fromJSON(value)),
+  Alert: (value) => api.Alert.toJSON(api.Alert.fromJSON(value)),
+  Bandwidth: (value) => api.BandwidthByProtocol.toJSON(api.BandwidthByProtocol.fromJSON(value)),
+  ConnectGraph: (value) => api.ConnectGraph.toJSON(api.ConnectGraph.fromJSON(value)),
+  ErrorBody: (value) => api.ErrorBody.toJSON(api.ErrorBody.fromJSON(value)),
+  GlobalPinInfo: (value) => api.GlobalPinInfo.toJSON(api.GlobalPinInfo.fromJSON(value)),
+  GlobalRepoGc: (value) => api.GlobalRepoGc.toJSON(api.GlobalRepoGc.fromJSON(value)),
+  Id: (value) => api.Id.toJSON(api.Id.fromJSON(value)),
+  Metric: (value) => api.Metric.toJSON(api.Metric.fromJSON(value)),
+  Pin: (value) => api.Pin.toJSON(api.Pin.fromJSON(value)),
+  Version: (value) => api.Version.toJSON(api.Version.fromJSON(value))
 }
 
 /** The streams among them, whose lines have a writer of their own. */
 const LINES: Readonly<Record<string, (value: JsonValue) => string>> = {
-  AddedOutput: (value) => api.encodeAddedOutputLine(api.addedOutputFromJSON(value)),
-  GlobalPinInfo: (value) => api.encodeGlobalPinInfoLine(api.globalPinInfoFromJSON(value)),
-  Id: (value) => api.encodeIdLine(api.idFromJSON(value)),
-  Pin: (value) => api.encodePinLine(api.pinFromJSON(value))
+  AddedOutput: (value) => api.AddedOutput.toLine(api.AddedOutput.fromJSON(value)),
+  GlobalPinInfo: (value) => api.GlobalPinInfo.toLine(api.GlobalPinInfo.fromJSON(value)),
+  Id: (value) => api.Id.toLine(api.Id.fromJSON(value)),
+  Pin: (value) => api.Pin.toLine(api.Pin.fromJSON(value))
 }
 
 const bodies = readFileSync(new URL('../fixtures/rest-bodies.tsv', import.meta.url), 'utf8')
@@ -58,8 +58,8 @@ describe('bodies of the Go release', () => {
 
 describe('reading JSON as Go does', () => {
   it('decodes null and absent members to zero values', () => {
-    expect(api.pinFromJSON(null)).toEqual(api.pinFromJSON({}))
-    const pin = api.pinFromJSON({ name: null, expire_at: null, cid: null, allocations: null, max_depth: null })
+    expect(api.Pin.fromJSON(null)).toEqual(api.Pin.fromJSON({}))
+    const pin = api.Pin.fromJSON({ name: null, expire_at: null, cid: null, allocations: null, max_depth: null })
     expect(pin).toEqual({
       ...api.defaultPinOptions(),
       cid: api.UNDEFINED_CID,
@@ -69,11 +69,11 @@ describe('reading JSON as Go does', () => {
       reference: null,
       timestamp: api.Time.ZERO
     })
-    expect(api.pinToJSON(pin)['cid']).toBeNull()
+    expect(api.Pin.toJSON(pin)['cid']).toBeNull()
   })
 
   it('matches keys in any case and ignores unknown ones', () => {
-    expect(api.metricFromJSON({ NAME: 'ping', Valid: true, surprise: [1] })).toMatchObject({
+    expect(api.Metric.fromJSON({ NAME: 'ping', Valid: true, surprise: [1] })).toMatchObject({
       name: 'ping',
       valid: true
     })
@@ -84,7 +84,7 @@ describe('reading JSON as Go does', () => {
     ['meta-pin', 'meta-pin', 'direct', 'direct'],
     ['nonsense', 'bad-type', 'nonsense', 'recursive']
   ])('reads type %j as %s and mode %j as %s', (type, expectedType, mode, expectedMode) => {
-    expect(api.pinFromJSON({ type: type === '' ? null : type, mode })).toMatchObject({
+    expect(api.Pin.fromJSON({ type: type === '' ? null : type, mode })).toMatchObject({
       type: expectedType,
       mode: expectedMode
     })
@@ -104,19 +104,19 @@ describe('reading JSON as Go does', () => {
     [{ origins: ['tcp/1'] }, 'origins[0]: failed to parse multiaddr "tcp/1": must begin with /']
   ])('says where %j is wrong', (value, message) => {
     const error = expect.objectContaining({ code: 'ERR_BAD_JSON', message: expect.stringContaining(message) })
-    expect(() => api.pinFromJSON(value)).toThrow(error)
+    expect(() => api.Pin.fromJSON(value)).toThrow(error)
   })
 
   it('treats __proto__ like any other key', () => {
-    const pin = api.pinFromJSON(api.parseJSON('{"metadata":{"__proto__":"x"}}'))
-    expect(api.stringify(api.pinToJSON(pin)['metadata'] ?? null)).toBe('{"__proto__":"x"}')
+    const pin = api.Pin.fromJSON(api.parseJSON('{"metadata":{"__proto__":"x"}}'))
+    expect(api.stringify(api.Pin.toJSON(pin)['metadata'] ?? null)).toBe('{"__proto__":"x"}')
   })
 
   it('sorts the keys of maps by their bytes', () => {
     const metadata = { '\u{1f600}': '', '\uffff': '', b: '', '10': '', '9': '', a: '' }
     const pin = { ...api.emptyPin(api.UNDEFINED_CID), metadata }
     const sorted = '"metadata":{"10":"","9":"","a":"","b":"","\uffff":"","\u{1f600}":""}'
-    expect(api.encodePinLine(pin)).toContain(sorted)
-    expect(api.stringify(api.pinToJSON(pin))).toContain(sorted)
+    expect(api.Pin.toLine(pin)).toContain(sorted)
+    expect(api.stringify(api.Pin.toJSON(pin))).toContain(sorted)
   })
 })

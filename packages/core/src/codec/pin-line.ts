@@ -1,5 +1,5 @@
-import { ClusterError, parseJSON, pinFromJSON } from '@ipfs-cluster/api'
-import type { Pin, PinType } from '@ipfs-cluster/api'
+import { ClusterError, parseJSON, Pin } from '@ipfs-cluster/api'
+import type { PinType } from '@ipfs-cluster/api'
 import { keyOfCidText } from './pin-key.ts'
 
 const NUMBER = '[^,]+'
@@ -86,7 +86,7 @@ export class PinLine {
   }
 
   decode(): Pin {
-    return pinFromJSON(parseJSON(Buffer.from(this.text, 'latin1').toString()))
+    return Pin.fromJSON(parseJSON(Buffer.from(this.text, 'latin1').toString()))
   }
 }
 

@@ -31,7 +31,7 @@ const punctuation = {
 } as const
 
 /**
- * Appends a stored pin as a line of JSON, with its line feed: the same text as `encodePinLine(decodePin(value, cid))`,
+ * Appends a stored pin as a line of JSON, with its line feed: the same text as `Pin.toLine(decodePin(value, cid))`,
  * without building the pin. Listings of the whole pinset spend their time here.
  *
  * @param key - key of the pin in the pinset, which encodes its CID

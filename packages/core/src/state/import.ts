@@ -1,4 +1,4 @@
-import { ClusterError, isDefined, parseJSON, pinFromJSON } from '@ipfs-cluster/api'
+import { ClusterError, isDefined, parseJSON, Pin } from '@ipfs-cluster/api'
 import type { JsonValue } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -106,7 +106,7 @@ function writeDocument(
 }
 
 function pinOf(json: JsonValue): ImportedPin {
-  const pin = pinFromJSON(modernPin(json))
+  const pin = Pin.fromJSON(modernPin(json))
   if (!isDefined(pin.cid)) throw new ClusterError('ERR_BAD_EXPORT_FILE', 'it has no cid')
   return { key: pinKey(pin.cid), fields: pinFields(pin) }
 }

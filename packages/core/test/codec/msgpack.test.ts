@@ -42,25 +42,25 @@ function type<T>(codec: MsgpackCodec<T>, toJSON?: (value: T) => unknown): Type<u
 const identity = (value: unknown): unknown => value
 
 const TYPES: Readonly<Record<string, Type<unknown>>> = {
-  'api.Pin': type(msgpack.pinMsgpack, api.pinToJSON),
-  'api.ID': type(msgpack.idMsgpack, api.idToJSON),
-  'api.IPFSID': type(msgpack.ipfsIdMsgpack, api.ipfsIdToJSON),
-  'api.PinInfo': type(msgpack.pinInfoMsgpack, api.pinInfoToJSON),
-  'api.PinInfoShort': type(msgpack.pinInfoShortMsgpack, api.pinInfoShortToJSON),
-  'api.GlobalPinInfo': type(msgpack.globalPinInfoMsgpack, api.globalPinInfoToJSON),
-  'api.Metric': type(msgpack.metricMsgpack, api.metricToJSON),
+  'api.Pin': type(msgpack.pinMsgpack, api.Pin.toJSON),
+  'api.ID': type(msgpack.idMsgpack, api.Id.toJSON),
+  'api.IPFSID': type(msgpack.ipfsIdMsgpack, api.IpfsId.toJSON),
+  'api.PinInfo': type(msgpack.pinInfoMsgpack, api.PinInfo.toJSON),
+  'api.PinInfoShort': type(msgpack.pinInfoShortMsgpack, api.PinInfoShort.toJSON),
+  'api.GlobalPinInfo': type(msgpack.globalPinInfoMsgpack, api.GlobalPinInfo.toJSON),
+  'api.Metric': type(msgpack.metricMsgpack, api.Metric.toJSON),
   '[]api.Metric': type(
     msgpack.nullable(msgpack.list(msgpack.metricMsgpack)),
-    (list) => list?.map(api.metricToJSON) ?? null
+    (list) => list?.map(api.Metric.toJSON) ?? null
   ),
-  'api.Alert': type(msgpack.alertMsgpack, api.alertToJSON),
-  'api.ConnectGraph': type(msgpack.connectGraphMsgpack, api.connectGraphToJSON),
-  'api.IPFSRepoStat': type(msgpack.ipfsRepoStatMsgpack, api.ipfsRepoStatToJSON),
-  'api.RepoGC': type(msgpack.repoGcMsgpack, api.repoGcToJSON),
+  'api.Alert': type(msgpack.alertMsgpack, api.Alert.toJSON),
+  'api.ConnectGraph': type(msgpack.connectGraphMsgpack, api.ConnectGraph.toJSON),
+  'api.IPFSRepoStat': type(msgpack.ipfsRepoStatMsgpack, api.IpfsRepoStat.toJSON),
+  'api.RepoGC': type(msgpack.repoGcMsgpack, api.RepoGc.toJSON),
   'api.GlobalRepoGC': type(msgpack.globalRepoGcMsgpack),
-  'api.PinPath': type(msgpack.pinPathMsgpack, (value) => ({ ...api.pinOptionsToJSON(value), path: value.path })),
-  'api.PinOptions': type(msgpack.pinOptionsMsgpack, api.pinOptionsToJSON),
-  'api.AddedOutput': type(addedOutput, api.addedOutputToJSON),
+  'api.PinPath': type(msgpack.pinPathMsgpack, (value) => ({ ...api.PinOptions.toJSON(value), path: value.path })),
+  'api.PinOptions': type(msgpack.pinOptionsMsgpack, api.PinOptions.toJSON),
+  'api.AddedOutput': type(addedOutput, api.AddedOutput.toJSON),
   'api.NodeWithMeta': type(msgpack.blockMsgpack, (block) => ({
     Data: Buffer.from(block.data).toString('base64'),
     Cid: block.cid.toString(),
@@ -68,8 +68,8 @@ const TYPES: Readonly<Record<string, Type<unknown>>> = {
   })),
   'api.IPFSPinInfo': type(ipfsPin),
   'api.Version': type(msgpack.versionMsgpack, identity),
-  'api.Error': type(errorBody, api.errorBodyToJSON),
-  'api.BandwidthByProtocol': type(msgpack.record(bandwidth), api.bandwidthByProtocolToJSON),
+  'api.Error': type(errorBody, api.ErrorBody.toJSON),
+  'api.BandwidthByProtocol': type(msgpack.record(bandwidth), api.BandwidthByProtocol.toJSON),
   'api.Cid': type(msgpack.cid, (cid) => (api.isDefined(cid) ? cid.toString() : null)),
   'api.Multiaddr': type(msgpack.multiaddr, identity),
   'peer.ID': type(msgpack.peerId, identity),
@@ -273,16 +273,16 @@ describe('what a status says beside what Go knows', () => {
   it('is left out where there is nothing to say', () => {
     const bytes = encodeMsgpack(msgpack.pinInfoMsgpack, info)
     expect(Buffer.from(bytes).includes(Buffer.from([0xa1, 0x78]))).toBe(false)
-    expect(api.pinInfoToJSON(info)).not.toHaveProperty('detail')
+    expect(api.PinInfo.toJSON(info)).not.toHaveProperty('detail')
     const explained = { ...info, peerMap: { [PEER]: info }, allocation: undefined }
-    expect(api.explainedPinInfoToJSON(explained)).not.toHaveProperty(['peer_map', PEER, 'detail'])
+    expect(api.ExplainedPinInfo.toJSON(explained)).not.toHaveProperty(['peer_map', PEER, 'detail'])
   })
 
   it('is told as JSON only to those who ask for it', () => {
     const explained = { ...info, peerMap: { [PEER]: { ...info, detail } }, allocation: undefined }
-    expect(api.pinInfoToJSON({ ...info, detail })).not.toHaveProperty('detail')
-    expect(api.globalPinInfoToJSON(explained)).not.toHaveProperty(['peer_map', PEER, 'detail'])
-    expect(api.explainedPinInfoToJSON(explained)).toHaveProperty(
+    expect(api.PinInfo.toJSON({ ...info, detail })).not.toHaveProperty('detail')
+    expect(api.GlobalPinInfo.toJSON(explained)).not.toHaveProperty(['peer_map', PEER, 'detail'])
+    expect(api.ExplainedPinInfo.toJSON(explained)).toHaveProperty(
       ['peer_map', PEER, 'detail'],
       expect.objectContaining({ reason: 'number 2 of 7 that wait', queue_place: 2, queue_length: 7, blocks: 120 })
     )

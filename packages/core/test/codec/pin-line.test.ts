@@ -1,6 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { compareText, emptyPin, encodePinLine, Time } from '@ipfs-cluster/api'
-import type { Pin } from '@ipfs-cluster/api'
+import { compareText, emptyPin, Pin, Time } from '@ipfs-cluster/api'
 import fc from 'fast-check'
 import {
   encodePin,
@@ -31,8 +30,8 @@ function expectValues(pins: readonly Pin[]): void {
   expect(joinPinLines(lines).equals(bytes)).toBe(true)
   for (const [i, line] of lines.entries()) {
     const pin = pins[i]!
-    expect(utf8(line.text)).toBe(encodePinLine(pin))
-    expect(encodePinLine(line.decode())).toBe(encodePinLine(pin))
+    expect(utf8(line.text)).toBe(Pin.toLine(pin))
+    expect(Pin.toLine(line.decode())).toBe(Pin.toLine(pin))
     const json = JSON.parse(utf8(line.text)) as Record<string, unknown>
     for (const name of ['name', 'metadata', 'origins', 'allocations'] as const) {
       expect(JSON.parse(utf8(line[name]))).toEqual(json[name])

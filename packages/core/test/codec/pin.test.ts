@@ -1,4 +1,4 @@
-import { isDefined, parseJSON, pinFromJSON, pinToJSON, stringify } from '@ipfs-cluster/api'
+import { isDefined, parseJSON, Pin, stringify } from '@ipfs-cluster/api'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { decodePin, encodePin, pinKey, pinKeyToCid } from '../../src/codec/index.ts'
@@ -9,14 +9,14 @@ const vectors = readVectors('pins_protobuf.json')
 
 describe('pins in protobuf', () => {
   it.each(vectors.map((vector) => [vector.name, vector] as const))('reads %s', (_, { hex = '', json_value, extra }) => {
-    expect(stringify(pinToJSON(decodePin(fromHex(hex))))).toBe(
+    expect(stringify(Pin.toJSON(decodePin(fromHex(hex))))).toBe(
       JSON.stringify(extra?.['json_after_decode'] ?? json_value)
     )
   })
 
   const written = vectors.filter(({ name }) => !name.startsWith('decode-only'))
   it.each(written.map((vector) => [vector.name, vector] as const))('writes %s', (_, { hex, json_value }) => {
-    expect(toHex(encodePin(pinFromJSON(json_value)))).toBe(hex)
+    expect(toHex(encodePin(Pin.fromJSON(json_value)))).toBe(hex)
   })
 
   it('moves metadata of the deprecated map to the sorted list', () => {
@@ -26,7 +26,7 @@ describe('pins in protobuf', () => {
 
   it('reads back the lines of an export', () => {
     for (const line of readFixture('state_export.ndjson').trim().split('\n')) {
-      expect(stringify(pinToJSON(decodePin(encodePin(pinFromJSON(parseJSON(line))))))).toBe(line)
+      expect(stringify(Pin.toJSON(decodePin(encodePin(Pin.fromJSON(parseJSON(line))))))).toBe(line)
     }
   })
 
@@ -81,9 +81,9 @@ describe('pins in protobuf', () => {
     const { hex = '' } = vectors.find(({ name }) => name === 'named-alloc') ?? {}
     const buffer = fromHex(hex)
     const pin = decodePin(buffer)
-    const before = stringify(pinToJSON(pin))
+    const before = stringify(Pin.toJSON(pin))
     buffer.fill(0)
-    expect(stringify(pinToJSON(pin))).toBe(before)
+    expect(stringify(Pin.toJSON(pin))).toBe(before)
   })
 })
 

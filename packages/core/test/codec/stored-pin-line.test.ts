@@ -1,4 +1,4 @@
-import { encodePinLine } from '@ipfs-cluster/api'
+import { Pin } from '@ipfs-cluster/api'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { decodePin, encodePin, LineBuffer, pinKey, pinKeyToCid, putStoredPin } from '../../src/codec/index.ts'
@@ -17,7 +17,7 @@ describe('lines of stored pins', () => {
   it('are those of the decoded pins', () => {
     fc.assert(
       fc.property(storedPins, (pin) => {
-        expect(lineOf(pinKey(pin.cid), encodePin(pin))).toBe(encodePinLine(pin))
+        expect(lineOf(pinKey(pin.cid), encodePin(pin))).toBe(Pin.toLine(pin))
       }),
       { numRuns: 500 }
     )
@@ -28,7 +28,7 @@ describe('lines of stored pins', () => {
       fc.assert(
         fc.property(cids, (cid) => {
           const key = pinKey(cid)
-          expect(lineOf(key, fromHex(hex))).toBe(encodePinLine(decodePin(fromHex(hex), pinKeyToCid(key))))
+          expect(lineOf(key, fromHex(hex))).toBe(Pin.toLine(decodePin(fromHex(hex), pinKeyToCid(key))))
         }),
         { numRuns: 10 }
       )
@@ -59,7 +59,7 @@ describe('lines of stored pins', () => {
             return (error as Error).name
           }
         }
-        expect(run(() => lineOf(key, bytes))).toBe(run(() => encodePinLine(decodePin(bytes, pinKeyToCid(key)))))
+        expect(run(() => lineOf(key, bytes))).toBe(run(() => Pin.toLine(decodePin(bytes, pinKeyToCid(key)))))
       }),
       { numRuns: 2000 }
     )

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
-import { ClusterError, idFromJSON, Time } from '@ipfs-cluster/api'
-import type { Id, Overview, PeerId } from '@ipfs-cluster/api'
+import { ClusterError, Id, Time } from '@ipfs-cluster/api'
+import type { Overview, PeerId } from '@ipfs-cluster/api'
 import { overviewOf, readState } from '../../src/members/overview.ts'
 import type { OverviewComponents } from '../../src/members/overview.ts'
 import type { PeerReport } from '../../src/members/peer-report.ts'
@@ -36,7 +36,7 @@ function componentsOf(replies: Record<PeerId, Replies>, allocated: Record<PeerId
       id: async () => {
         const id = peer === PEER ? { peername: 'self' } : replies[peer]?.id
         if (id === undefined) throw new ClusterError('ERR_PEER_UNREACHABLE', 'offline')
-        return { ...idFromJSON({ id: peer, version: '1.1.6' }), ...id }
+        return { ...Id.fromJSON({ id: peer, version: '1.1.6' }), ...id }
       },
       report: async () => {
         const report = replies[peer]?.report ?? {}

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
-import { defaultPinOptions, idToJSON, Time, TrackerStatusBits } from '@ipfs-cluster/api'
+import { defaultPinOptions, Id, Time, TrackerStatusBits } from '@ipfs-cluster/api'
 import type { PinOptions, TrackerStatus } from '@ipfs-cluster/api'
 import * as dagCbor from '@ipld/dag-cbor'
 import type { CID } from 'multiformats/cid'
@@ -700,8 +700,8 @@ describe('the parts of a cluster', () => {
       refusedBy: []
     }
     expect(await peer.cluster.local.id()).toEqual(id)
-    expect(idToJSON(id)).not.toHaveProperty('distrusts')
-    expect(idToJSON(id)).not.toHaveProperty('refused_by')
+    expect(Id.toJSON(id)).not.toHaveProperty('distrusts')
+    expect(Id.toJSON(id)).not.toHaveProperty('refused_by')
     expect(await collect(peer.cluster.local.peers())).toEqual([id])
   })
 

@@ -2,8 +2,7 @@ import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { createHash } from 'node:crypto'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { cidFromBytes, emptyPin, encodePinLine, parseCid, parseJSON, pinFromJSON, Time } from '@ipfs-cluster/api'
-import type { Pin } from '@ipfs-cluster/api'
+import { cidFromBytes, emptyPin, parseCid, parseJSON, Pin, Time } from '@ipfs-cluster/api'
 import { decodePin, encodePin, pinKey, pinKeyToCid } from '@ipfs-cluster/core/codec'
 import { exportState, importState, linesOfPins } from '@ipfs-cluster/core/state'
 import type { PinLines, StoredPin } from '@ipfs-cluster/core/state'
@@ -29,9 +28,9 @@ const pinsIn = (text: string): unknown[] =>
     .filter(Boolean)
     .map((line) => asStored(line))
 const asStored = (line: string): unknown => {
-  const pin = pinFromJSON(parseJSON(line))
+  const pin = Pin.fromJSON(parseJSON(line))
   return {
-    ...(JSON.parse(encodePinLine(pin)) as object),
+    ...(JSON.parse(Pin.toLine(pin)) as object),
     timestamp: pin.timestamp.seconds,
     expire_at: pin.expireAt.seconds
   }
@@ -50,7 +49,7 @@ function longFile(count: number): string {
   const lines = Array.from({ length: count }, (_, i) => {
     const digest = createHash('sha256').update(`pin ${i}`).digest()
     const cid = cidFromBytes(Buffer.concat([Buffer.from('01551220', 'hex'), digest]))
-    return encodePinLine({ ...emptyPin(cid), timestamp: new Time(1_700_000_000 + i), name: `${i} `.repeat(2000) })
+    return Pin.toLine({ ...emptyPin(cid), timestamp: new Time(1_700_000_000 + i), name: `${i} `.repeat(2000) })
   })
   return lines.join('')
 }
@@ -150,7 +149,7 @@ describe('an export file', () => {
     [{ replicationFactorMin: 0, replicationFactorMax: 0 }, [1, 2, 1]]
   ])('with %j gives every pin %j copies and peers', async (options, expected) => {
     const pin = { ...emptyPin(parseCid(OLDER)), replicationFactorMin: 1, replicationFactorMax: 2, allocations: [PEER] }
-    await importState(pieces(encodePinLine(pin)), replica.consensus, options)
+    await importState(pieces(Pin.toLine(pin)), replica.consensus, options)
     await replica.consensus.start()
     const found = await replica.consensus.state.get(parseCid(OLDER))
     expect([found?.replicationFactorMin, found?.replicationFactorMax, found?.allocations?.length]).toEqual(expected)
@@ -254,7 +253,7 @@ describe('an export file', () => {
     const lines = Array.from({ length: count }, (_, i) => {
       const digest = createHash('sha256').update(`pin ${i}`).digest()
       const cid = cidFromBytes(Buffer.concat([Buffer.from('01551220', 'hex'), digest]))
-      return encodePinLine({ ...emptyPin(cid), type: 'pin', timestamp: new Time(1_600_000_000 + 1000 * i) })
+      return Pin.toLine({ ...emptyPin(cid), type: 'pin', timestamp: new Time(1_600_000_000 + 1000 * i) })
     })
     await importState(pieces(lines.join(''), 1 << 16), replica.consensus)
     await replica.consensus.start()

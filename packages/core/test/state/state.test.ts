@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
-import { encodePinLine, PinTypeBits } from '@ipfs-cluster/api'
+import { Pin, PinTypeBits } from '@ipfs-cluster/api'
 import type { PinType } from '@ipfs-cluster/api'
 import { decodePin, encodePin, pinKey, pinKeyToCid } from '@ipfs-cluster/core/codec'
 import { PinIndex, datastorePinState } from '@ipfs-cluster/core/state'
@@ -69,7 +69,7 @@ describe('a pinset over a datastore', () => {
     const stored = (await Array.fromAsync(state.listStored())).flat()
     const readable = stored.filter(({ key }) => key !== pinKey(cidOf(7)))
     expect(batches.map(({ bytes }) => bytes.toString()).join('')).toBe(
-      readable.map(({ key, value }) => encodePinLine(decodePin(value, pinKeyToCid(key)))).join('')
+      readable.map(({ key, value }) => Pin.toLine(decodePin(value, pinKeyToCid(key)))).join('')
     )
     expect(batches.flatMap(({ unreadable }) => unreadable.map(({ key }) => key))).toEqual([pinKey(cidOf(7))])
   })

@@ -1,5 +1,4 @@
-import { settingToJSON } from '@ipfs-cluster/api'
-import type { SettingInfo } from '@ipfs-cluster/api'
+import { SettingInfo } from '@ipfs-cluster/api'
 import { CtlCommand } from '../command.ts'
 import { requireExtended } from '../connection/extended.ts'
 import { oneLine } from '../output/text/sanitize.ts'
@@ -9,7 +8,7 @@ const HIDDEN = '(hidden)'
 
 const settingPrinter: Printer<SettingInfo> = {
   text: (setting) => `${rowOf(setting).join('  ')}\n`,
-  json: settingToJSON,
+  json: SettingInfo.toJSON,
   table: { head: ['SETTING', 'VALUE', 'ORIGIN'], rows: (setting) => [rowOf(setting)] }
 }
 

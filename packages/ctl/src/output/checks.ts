@@ -1,5 +1,4 @@
-import { healthCheckToJSON } from '@ipfs-cluster/api'
-import type { HealthCheck } from '@ipfs-cluster/api'
+import { HealthCheck } from '@ipfs-cluster/api'
 import { padEnd, wrap } from './text/columns.ts'
 import { PLAIN } from './text/paint.ts'
 import type { Paint } from './text/paint.ts'
@@ -23,7 +22,7 @@ export const checkPrinter: Printer<HealthCheck> = {
     const next = advice === '' ? '' : wrap(`Next: ${oneLine(advice)}`, MARGIN)
     return `${paint[tone](first)}\n${rest.join('\n')}${next}`
   },
-  json: healthCheckToJSON,
+  json: HealthCheck.toJSON,
   table: {
     head: ['STATE', 'CHECK', 'SINCE', 'TEXT', 'ADVICE'],
     rows: ({ name, state, text, advice, since }) => [[state, name, since.isZero ? '-' : since.toString(), text, advice]]

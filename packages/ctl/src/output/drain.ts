@@ -1,5 +1,4 @@
-import { cidToText, drainProgressToJSON } from '@ipfs-cluster/api'
-import type { DrainProgressInfo } from '@ipfs-cluster/api'
+import { cidToText, DrainProgressInfo } from '@ipfs-cluster/api'
 import { wordFor } from '../peer-names.ts'
 import type { NameOf } from '../peer-names.ts'
 import type { Printer } from './printer.ts'
@@ -12,7 +11,7 @@ export function drainPrinter(nameOf: NameOf): Printer<DrainProgressInfo> {
       const lines = [drainText(progress, nameOf), ...delays(progress), `Next: ${nextStep(progress, nameOf)}`]
       return `${lines.join('\n')}\n`
     },
-    json: drainProgressToJSON,
+    json: DrainProgressInfo.toJSON,
     table: {
       head: ['PEER', 'MOVED', 'LEFT', 'MOVING', 'EVERYWHERE'],
       rows: (progress) => {

@@ -1,13 +1,5 @@
-import { cidToText, codedItemToJSON, codedStatusToJSON, shardCheckToJSON, shardRepairToJSON } from '@ipfs-cluster/api'
-import type {
-  CodedItemInfo,
-  CodedShardInfo,
-  CodedStatusInfo,
-  PeerId,
-  ShardCheckInfo,
-  ShardHolderInfo,
-  ShardRepairInfo
-} from '@ipfs-cluster/api'
+import { cidToText, CodedItemInfo, CodedStatusInfo, ShardCheckInfo, ShardRepairInfo } from '@ipfs-cluster/api'
+import type { CodedShardInfo, PeerId, ShardHolderInfo } from '@ipfs-cluster/api'
 import { padEnd, padStart } from './text/columns.ts'
 import { oneLine } from './text/sanitize.ts'
 import { humanSize } from './text/humanize.ts'
@@ -27,7 +19,7 @@ const TONES: Readonly<Record<string, keyof Paint>> = {
 export const codedItemPrinter: Printer<CodedItemInfo> = {
   text: (item, paint = PLAIN) =>
     paint[toneOf(item.state)](`${cidToText(item.cid)} | ${oneLine(item.name)} | ${summaryOf(item)}`) + '\n',
-  json: codedItemToJSON,
+  json: CodedItemInfo.toJSON,
   table: {
     head: ['CID', 'NAME', 'CODE', 'SIZE', 'SPARE', 'STATE'],
     ids: ['CID'],
@@ -52,7 +44,7 @@ export const codedStatusPrinter: Printer<CodedStatusInfo> = {
       ''
     ].join('\n')
   },
-  json: codedStatusToJSON,
+  json: CodedStatusInfo.toJSON,
   table: {
     head: ['GROUP', 'SHARD', 'SIZE', 'STATE', 'PEERS', 'CID'],
     wideOnly: ['CID'],
@@ -75,7 +67,7 @@ export const shardCheckPrinter: Printer<ShardCheckInfo> = {
     if (check.error !== '') return `${paint.busy(`not checked: ${where}: ${oneLine(check.error)}`)}\n`
     return check.damaged.map(({ cid, state }) => `${paint.bad(`${state}: ${cidToText(cid)} in ${where}`)}\n`).join('')
   },
-  json: shardCheckToJSON,
+  json: ShardCheckInfo.toJSON,
   table: {
     head: ['CID', 'GROUP', 'SHARD', 'PEER', 'BLOCKS', 'SIZE', 'DAMAGED', 'ERROR'],
     ids: ['CID'],
@@ -97,7 +89,7 @@ export const shardCheckPrinter: Printer<ShardCheckInfo> = {
 /** Prints the repair of a shard. */
 export const shardRepairPrinter: Printer<ShardRepairInfo> = {
   text: (repair, paint = PLAIN) => `${paint[repair.state === 'failed' ? 'bad' : 'busy'](repairText(repair))}\n`,
-  json: shardRepairToJSON,
+  json: ShardRepairInfo.toJSON,
   table: {
     head: ['CID', 'GROUP', 'SHARD', 'REASON', 'PEER', 'READ', 'WRITTEN', 'STATE', 'ERROR'],
     ids: ['CID'],

@@ -1,5 +1,5 @@
-import { cidToText, compareText, explainedPinInfoToJSON, plainReason } from '@ipfs-cluster/api'
-import type { ExplainedPinInfo, PeerId, PinInfoShort, TrackerStatus } from '@ipfs-cluster/api'
+import { cidToText, compareText, ExplainedPinInfo, plainReason } from '@ipfs-cluster/api'
+import type { PeerId, PinInfoShort, TrackerStatus } from '@ipfs-cluster/api'
 import { oneLine } from './text/sanitize.ts'
 import { PLAIN } from './text/paint.ts'
 import type { Paint } from './text/paint.ts'
@@ -10,7 +10,7 @@ import { statusPrinter } from './status.ts'
 export const explainPrinter: Printer<ExplainedPinInfo> = {
   text: (info, paint = PLAIN) =>
     statusPrinter.text(plainly(info), paint) + detailLines(info) + allocationLines(info, paint),
-  json: explainedPinInfoToJSON,
+  json: ExplainedPinInfo.toJSON,
   table: { head: ['CID', 'PEER', 'STATUS', 'WHY'], ids: ['CID'], rows: explainRows }
 }
 

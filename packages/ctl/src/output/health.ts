@@ -1,13 +1,5 @@
-import {
-  alertToJSON,
-  bandwidthByProtocolToJSON,
-  cidToText,
-  compareText,
-  globalRepoGcToJSON,
-  metricToJSON,
-  Time
-} from '@ipfs-cluster/api'
-import type { Alert, Bandwidth, GlobalRepoGc, IpfsRepoGc, Metric, RepoGc } from '@ipfs-cluster/api'
+import { Alert, BandwidthByProtocol, cidToText, compareText, GlobalRepoGc, Metric, Time } from '@ipfs-cluster/api'
+import type { Bandwidth, IpfsRepoGc, RepoGc } from '@ipfs-cluster/api'
 import { byId } from '../peer-names.ts'
 import type { NameOf } from '../peer-names.ts'
 import { padEnd, padStart } from './text/columns.ts'
@@ -25,7 +17,7 @@ export function metricPrinter(now: Time = Time.now(), nameOf: NameOf = byId): Pr
   return {
     text: (metric) =>
       `${metric.peer} | ${oneLine(`${metric.name}: ${metricValue(metric)}`)} | Expires in: ${expiry(metric)}\n`,
-    json: metricToJSON,
+    json: Metric.toJSON,
     table: {
       head: ['PEER', 'METRIC', 'VALUE', 'EXPIRES'],
       rows: (metric) => [[nameOf(metric.peer), metric.name, metricValue(metric), expiry(metric)]]
@@ -55,7 +47,7 @@ export function alertPrinter(now: Time = Time.now(), nameOf: NameOf = byId): Pri
       const triggered = since(triggeredAt.toUnixNanoseconds())
       return `${peer}: ${name}. Expired at: ${since(expire)}. Triggered at: ${triggered}\n`
     },
-    json: alertToJSON,
+    json: Alert.toJSON,
     table: {
       head: ['PEER', 'METRIC', 'EXPIRED', 'TRIGGERED'],
       rows: ({ peer, name, expire, triggeredAt }) => [
@@ -70,7 +62,7 @@ export const bandwidthPrinter: Printer<Record<string, Bandwidth>> = {
     byKey(protocols)
       .map(([protocol, traffic]) => bandwidthLine(protocol, traffic))
       .join(''),
-  json: bandwidthByProtocolToJSON,
+  json: BandwidthByProtocol.toJSON,
   table: {
     head: ['PROTOCOL', 'IN', 'OUT', 'RATE IN', 'RATE OUT'],
     rows: (protocols) =>
@@ -95,7 +87,7 @@ export const repoGcPrinter: Printer<GlobalRepoGc> = {
     byKey(peerMap)
       .map(([peer, gc]) => repoGcText(peer, gc))
       .join(''),
-  json: globalRepoGcToJSON,
+  json: GlobalRepoGc.toJSON,
   table: {
     head: ['PEER', 'REMOVED', 'ERROR'],
     rows: ({ peerMap }) => byKey(peerMap).flatMap(([peer, gc]) => repoGcRows(gc.peername || peer, gc))

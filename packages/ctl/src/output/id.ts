@@ -1,11 +1,10 @@
-import { compareText, idToJSON, versionToJSON } from '@ipfs-cluster/api'
-import type { Id, Version } from '@ipfs-cluster/api'
+import { compareText, Id, Version } from '@ipfs-cluster/api'
 import { oneLine } from './text/sanitize.ts'
 import type { Printer } from './printer.ts'
 
 export const idPrinter: Printer<Id> = {
   text: idText,
-  json: idToJSON,
+  json: Id.toJSON,
   table: {
     head: ['NAME', 'PEER', 'VERSION', 'SEES', 'ADDRESSES', 'IPFS'],
     wideOnly: ['ADDRESSES'],
@@ -16,7 +15,7 @@ export const idPrinter: Printer<Id> = {
 
 export const versionPrinter: Printer<Version> = {
   text: ({ version }) => `${version}\n`,
-  json: versionToJSON,
+  json: Version.toJSON,
   table: { head: ['VERSION'], rows: ({ version }) => [[version]] }
 }
 

@@ -1,12 +1,11 @@
-import { logLineToJSON } from '@ipfs-cluster/api'
-import type { LogLine } from '@ipfs-cluster/api'
+import { LogLine } from '@ipfs-cluster/api'
 import type { Printer } from './printer.ts'
 import { oneLine } from './text/sanitize.ts'
 
 export const logLinePrinter: Printer<LogLine> = {
   text: ({ time, level, component, message }) =>
     `${time} ${level.toUpperCase().padEnd(5)} ${component}: ${oneLine(message)}\n`,
-  json: logLineToJSON,
+  json: LogLine.toJSON,
   table: {
     head: ['TIME', 'LEVEL', 'COMPONENT', 'MESSAGE'],
     rows: ({ time, level, component, message }) => [[time, level, component, message]]

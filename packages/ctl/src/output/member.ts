@@ -1,5 +1,4 @@
-import { idToJSON, knownPeerToJSON, MARK_WORDS, Time } from '@ipfs-cluster/api'
-import type { Id, KnownPeerInfo } from '@ipfs-cluster/api'
+import { Id, KnownPeerInfo, MARK_WORDS, Time } from '@ipfs-cluster/api'
 import { oneLine } from './text/sanitize.ts'
 import { humanSize, humanTime } from './text/humanize.ts'
 import { connectionsOf, idPrinter } from './id.ts'
@@ -23,8 +22,8 @@ export function memberPrinter(now: Time = Time.now()): Printer<Member> {
       return known === undefined ? '' : `${known.id} | ${oneLine(known.peername)} | ${goneText(known)}\n`
     },
     json: ({ id, known }) => {
-      if (id !== undefined) return idToJSON(id)
-      return known === undefined ? null : knownPeerToJSON(known)
+      if (id !== undefined) return Id.toJSON(id)
+      return known === undefined ? null : KnownPeerInfo.toJSON(known)
     },
     table: {
       head: ['NAME', 'STATE', 'PINS', 'FREE', 'VERSION', 'ID', 'SEES', 'ADDRESSES', 'IPFS'],

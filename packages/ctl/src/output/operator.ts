@@ -1,5 +1,4 @@
-import { batchResultToJSON, peerMarkToJSON } from '@ipfs-cluster/api'
-import type { BatchResult, PeerMarkInfo } from '@ipfs-cluster/api'
+import { BatchResult, PeerMarkInfo } from '@ipfs-cluster/api'
 import type { NameOf } from '../peer-names.ts'
 import { pinPrinter } from './pin.ts'
 import type { Printer } from './printer.ts'
@@ -11,7 +10,7 @@ export function markPrinter(nameOf: NameOf): Printer<PeerMarkInfo> {
       const { peer, kind, at } = mark
       return `${nameOf(peer)} | ${kind} | Since: ${at.toString()} | Until: ${untilOf(mark)}\n`
     },
-    json: peerMarkToJSON,
+    json: PeerMarkInfo.toJSON,
     table: {
       head: ['PEER', 'MARK', 'SINCE', 'UNTIL'],
       rows: (mark) => [[nameOf(mark.peer), mark.kind, mark.at.toString(), untilOf(mark)]]
@@ -27,7 +26,7 @@ function untilOf({ kind, until }: PeerMarkInfo): string {
 /** Prints the result of a change in a batch. In text that is the pin; errors are printed separately. */
 export const batchPrinter: Printer<BatchResult> = {
   text: ({ pin }) => (pin === undefined ? '' : pinPrinter.text(pin)),
-  json: batchResultToJSON,
+  json: BatchResult.toJSON,
   table: {
     head: pinPrinter.table.head,
     rows: ({ pin }) => (pin === undefined ? [] : pinPrinter.table.rows(pin))

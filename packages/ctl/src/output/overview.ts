@@ -1,5 +1,5 @@
-import { overviewToJSON } from '@ipfs-cluster/api'
-import type { Overview, PeerOverview, Time } from '@ipfs-cluster/api'
+import { Overview } from '@ipfs-cluster/api'
+import type { PeerOverview, Time } from '@ipfs-cluster/api'
 import { truncate, padEnd, padStart, textWidth, TERMINAL_WIDTH, wrap } from './text/columns.ts'
 import { codedItemsText, countOf, pinsText } from './copies.ts'
 import { oneLine } from './text/sanitize.ts'
@@ -29,7 +29,7 @@ const IPFS_NODES: Readonly<Record<string, string>> = { kubo: 'kubo', 'ipfs-clust
 export function overviewPrinter(now: number): Printer<Overview> {
   return {
     text: (overview, paint) => overviewText(overview, now, paint),
-    json: overviewToJSON,
+    json: Overview.toJSON,
     table: { head: HEAD, rows: (overview) => overview.peers.map((peer) => rowOf(peer, overview, now)) }
   }
 }

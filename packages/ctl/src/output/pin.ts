@@ -1,5 +1,5 @@
-import { addedOutputToJSON, cidToText, compareText, pinToJSON } from '@ipfs-cluster/api'
-import type { AddedOutput, PeerId, Pin, Time } from '@ipfs-cluster/api'
+import { AddedOutput, cidToText, compareText, Pin } from '@ipfs-cluster/api'
+import type { PeerId, Time } from '@ipfs-cluster/api'
 import { byId } from '../peer-names.ts'
 import type { NameOf } from '../peer-names.ts'
 import { oneLine } from './text/sanitize.ts'
@@ -8,7 +8,7 @@ import type { Printer, Table } from './printer.ts'
 /** Prints a pin on one line. */
 export const pinPrinter: Printer<Pin> = {
   text: pinText,
-  json: pinToJSON,
+  json: Pin.toJSON,
   table: pinTable(byId, '\n')
 }
 
@@ -34,14 +34,14 @@ const addedTable: Table<AddedOutput> = {
 /** Prints an added object with its name. */
 export const addedPrinter: Printer<AddedOutput> = {
   text: (added) => `added ${cidOf(added)} ${oneLine(added.name)}\n`,
-  json: addedOutputToJSON,
+  json: AddedOutput.toJSON,
   table: addedTable
 }
 
 /** Prints the CID of an added object; JSON has all members. */
 export const quietAddedPrinter: Printer<AddedOutput> = {
   text: (added) => `${cidOf(added)}\n`,
-  json: addedOutputToJSON,
+  json: AddedOutput.toJSON,
   table: { head: ['CID'], rows: (added) => [[cidOf(added)]] }
 }
 

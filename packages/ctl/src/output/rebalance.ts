@@ -1,5 +1,4 @@
-import { cidToText, rebalancePlanToJSON, rebalanceProgressToJSON } from '@ipfs-cluster/api'
-import type { RebalancePlanInfo, RebalanceProgressInfo } from '@ipfs-cluster/api'
+import { cidToText, RebalancePlanInfo, RebalanceProgressInfo } from '@ipfs-cluster/api'
 import type { NameOf } from '../peer-names.ts'
 import { humanSize } from './text/humanize.ts'
 import type { Printer } from './printer.ts'
@@ -11,7 +10,7 @@ export function planPrinter(nameOf: NameOf): Printer<RebalancePlanInfo> {
       const moves = plan.moves.map(({ cid, from, to }) => `${cidToText(cid)}: ${nameOf(from)} -> ${nameOf(to)}`)
       return `${[...moves, `Moves: ${moves.length}`, ...peerLines(plan, nameOf), ...nextSteps(plan)].join('\n')}\n`
     },
-    json: rebalancePlanToJSON,
+    json: RebalancePlanInfo.toJSON,
     table: {
       head: ['CID', 'FROM', 'TO'],
       ids: ['CID'],
@@ -52,7 +51,7 @@ export const rebalancePrinter: Printer<RebalanceProgressInfo> = {
     const line = `${state} | Done: ${done} of ${total} | Moving: ${moving} | Failed: ${failed}`
     return `${[line, ...reasons.map((reason) => `  > ${reason}`), ...nextStep(progress)].join('\n')}\n`
   },
-  json: rebalanceProgressToJSON,
+  json: RebalanceProgressInfo.toJSON,
   table: {
     head: ['STATE', 'TOTAL', 'DONE', 'MOVING', 'FAILED'],
     rows: ({ state, total, done, moving, failed }) => [[state, ...[total, done, moving, failed].map(String)]]

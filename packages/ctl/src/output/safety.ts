@@ -1,5 +1,4 @@
-import { safetyToJSON } from '@ipfs-cluster/api'
-import type { Safety } from '@ipfs-cluster/api'
+import { Safety } from '@ipfs-cluster/api'
 import type { NameOf } from '../peer-names.ts'
 import { wrap } from './text/columns.ts'
 import { codedItemsText, countOf, pinsText } from './copies.ts'
@@ -21,7 +20,7 @@ export function safetyPrinter(nameOf: NameOf): Printer<Safety> {
         ...verdicts(safety).map((line) => wrap(line))
       ].join('')
     },
-    json: safetyToJSON,
+    json: Safety.toJSON,
     table: {
       head: ['PINS', 'EVERYWHERE', 'COMPLETE', 'REDUCED', 'TOO FEW', 'NONE', 'UNCERTAIN'],
       rows: ({ pins }) => [

@@ -1,5 +1,5 @@
-import { cidToText, compareText, globalPinInfoToJSON, pinCountsToJSON, plainReason } from '@ipfs-cluster/api'
-import type { GlobalPinInfo, PinCountsInfo, PinInfoShort, TrackerStatus } from '@ipfs-cluster/api'
+import { cidToText, compareText, GlobalPinInfo, PinCountsInfo, plainReason } from '@ipfs-cluster/api'
+import type { PinInfoShort, TrackerStatus } from '@ipfs-cluster/api'
 import { padEnd } from './text/columns.ts'
 import { oneLine } from './text/sanitize.ts'
 import { PLAIN } from './text/paint.ts'
@@ -9,7 +9,7 @@ import type { Printer } from './printer.ts'
 /** Prints the status of an item, with a line for each peer. */
 export const statusPrinter: Printer<GlobalPinInfo> = {
   text: statusText,
-  json: globalPinInfoToJSON,
+  json: GlobalPinInfo.toJSON,
   table: {
     head: ['CID', 'NAME', 'PEER', 'STATUS', 'SINCE', 'ATTEMPTS', 'ERROR'],
     wideOnly: ['SINCE', 'ATTEMPTS'],
@@ -32,7 +32,7 @@ export const countsPrinter: Printer<PinCountsInfo> = {
     countRows(statuses)
       .map(([status = '', count]) => `${padEnd(status, 21)} : ${count}\n`)
       .join(''),
-  json: pinCountsToJSON,
+  json: PinCountsInfo.toJSON,
   table: { head: ['STATUS', 'ITEMS'], rows: ({ statuses }) => countRows(statuses) }
 }
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { overviewFromJSON } from '@ipfs-cluster/api'
+import { Overview } from '@ipfs-cluster/api'
 import { overviewPrinter } from '../../src/output/overview.ts'
 import { cannedPeer } from '../canned-peer.ts'
 import { run } from '../run.ts'
@@ -49,7 +49,7 @@ const overview = {
 
 describe('overview', () => {
   it('fits a terminal of 80 columns', () => {
-    const text = overviewPrinter(Date.parse('2026-12-19T10:02:30Z')).text(overviewFromJSON(overview))
+    const text = overviewPrinter(Date.parse('2026-12-19T10:02:30Z')).text(Overview.fromJSON(overview))
     expect(text).toBe(`Cluster films: 2 of 3 peers up, 2 pins under way, 1 failed
 66 pins: 3 on every peer, 60 with all replicas, 3 under-replicated
 Repair is off (cluster.disable_repinning): lost replicas are not replaced
@@ -67,12 +67,12 @@ Next: set consensus.crdt.trusted_peers to ["*"] in service.json of node3, or add
   })
 
   it('mentions repair only if it is off', () => {
-    expect(overviewPrinter(0).text(overviewFromJSON({ ...overview, repinning: true }))).not.toContain('Repair')
+    expect(overviewPrinter(0).text(Overview.fromJSON({ ...overview, repinning: true }))).not.toContain('Repair')
   })
 
   it('counts retained pins, in total and for each peer', () => {
     const retaining = { ...overview, pins: { ...overview.pins, retained: 5 }, peers: [{ ...peers[0], retained: 5 }] }
-    const text = overviewPrinter(0).text(overviewFromJSON(retaining))
+    const text = overviewPrinter(0).text(Overview.fromJSON(retaining))
     expect(text).toContain('\n5 retained until their new peers confirm them: see "peers release --help"\n')
     expect(text).toMatch(/\nnode1 .*\n {4}retains 5 pins\n/)
   })

@@ -1,15 +1,6 @@
 import { join } from 'node:path'
 import { describe, expect, it } from '@jest/globals'
-import {
-  alertFromJSON,
-  connectGraphFromJSON,
-  globalPinInfoFromJSON,
-  globalRepoGcFromJSON,
-  idFromJSON,
-  metricFromJSON,
-  pinFromJSON,
-  Time
-} from '@ipfs-cluster/api'
+import { Alert, ConnectGraph, GlobalPinInfo, GlobalRepoGc, Id, Metric, Pin, Time } from '@ipfs-cluster/api'
 import { graphText } from '../../src/output/graph.ts'
 import { alertPrinter, metricPrinter, repoGcPrinter } from '../../src/output/health.ts'
 import { idPrinter } from '../../src/output/id.ts'
@@ -31,11 +22,11 @@ const [I0, I1, I2] = [
 
 describe('a peer', () => {
   it('with an error', () => {
-    expect(idPrinter.text(idFromJSON({ id: A, error: 'dial\nfailed' }))).toBe(`${A} | ERROR: dial\nfailed\n`)
+    expect(idPrinter.text(Id.fromJSON({ id: A, error: 'dial\nfailed' }))).toBe(`${A} | ERROR: dial\nfailed\n`)
   })
 
   it('without its IPFS node', () => {
-    const id = idFromJSON({ id: A, peername: 'a', cluster_peers: [A, B], ipfs: { error: 'refused' } })
+    const id = Id.fromJSON({ id: A, peername: 'a', cluster_peers: [A, B], ipfs: { error: 'refused' } })
     expect(idPrinter.text(id)).toBe(`${A} | a | Sees 1 other peers\n  > Addresses:\n  > IPFS ERROR: refused\n`)
   })
 })
@@ -43,9 +34,9 @@ describe('a peer', () => {
 describe('a pin', () => {
   it('takes one line, even with a line break in its name', () => {
     const name = `a\n${CID} | forged`
-    const text = pinPrinter.text(pinFromJSON({ cid: CID, type: 'pin', name }))
+    const text = pinPrinter.text(Pin.fromJSON({ cid: CID, type: 'pin', name }))
     expect(text.split('\n')).toEqual([expect.stringContaining(String.raw`| a\n${CID} | forged |`), ''])
-    const status = statusPrinter.text(globalPinInfoFromJSON({ cid: CID, name, peer_map: {} }))
+    const status = statusPrinter.text(GlobalPinInfo.fromJSON({ cid: CID, name, peer_map: {} }))
     expect(status).toBe(String.raw`${CID} | a\n${CID} | forged:` + '\n')
   })
 
@@ -68,7 +59,7 @@ describe('a pin', () => {
     [{ expire_at: '2030-01-02T03:04:05.6-05:00' }, 'Exp: 2030-01-02 03:04:05 | Added: 2026-11-21 09:36:40\n'],
     [{ timestamp: '0001-01-01T00:00:00Z' }, 'Exp: ∞ | Added: unknown\n']
   ])('%j', (members, expected) => {
-    expect(pinPrinter.text(pinFromJSON({ ...pin, ...members }))).toContain(expected)
+    expect(pinPrinter.text(Pin.fromJSON({ ...pin, ...members }))).toContain(expected)
   })
 })
 
@@ -81,7 +72,7 @@ describe('a status', () => {
       attempt_count: 3,
       priority_pin: true
     }
-    const info = globalPinInfoFromJSON({
+    const info = GlobalPinInfo.fromJSON({
       cid: CID,
       name: 'n',
       peer_map: { [B]: { ...entry, peername: 'zwölf' }, [A]: entry }
@@ -100,14 +91,14 @@ describe('metrics and alerts', () => {
   const metric = { name: 'freespace', peer: A, value: '9997657962', weight: 9997657962, expire }
 
   it('show the time until they expire', () => {
-    expect(metricPrinter(now).text(metricFromJSON(metric))).toBe(
+    expect(metricPrinter(now).text(Metric.fromJSON(metric))).toBe(
       `${A} | freespace: 10 GB | Expires in: 16 seconds from now\n`
     )
-    expect(metricPrinter(now).text(metricFromJSON({ ...metric, weight: 0 }))).toContain('freespace: 9997657962 |')
+    expect(metricPrinter(now).text(Metric.fromJSON({ ...metric, weight: 0 }))).toContain('freespace: 9997657962 |')
   })
 
   it('show the time since they expired', () => {
-    const alert = alertFromJSON({
+    const alert = Alert.fromJSON({
       ...metric,
       name: 'ping',
       expire: expire - 80_000_000_000n,
@@ -119,7 +110,7 @@ describe('metrics and alerts', () => {
 
 describe('garbage collection', () => {
   it('lists removed blocks by peer', () => {
-    const gc = globalRepoGcFromJSON({
+    const gc = GlobalRepoGc.fromJSON({
       peer_map: {
         [B]: { peer: B, peername: '', keys: [{ key: CID }], error: '' },
         [A]: { peer: A, peername: 'a', keys: [], error: 'no node' }
@@ -129,7 +120,7 @@ describe('garbage collection', () => {
   })
 
   it('shows the failure of a key', () => {
-    const gc = globalRepoGcFromJSON({
+    const gc = GlobalRepoGc.fromJSON({
       peer_map: { [A]: { peer: A, peername: 'a', keys: [{ key: CID }, { error: 'bad' }] } }
     })
     expect(repoGcPrinter.text(gc)).toBe(`a              \n  > CIDs:\n    - ${CID}\n    - ERROR: bad\n`)
@@ -154,19 +145,19 @@ describe('the graph', () => {
     const short = (id: string): string => `${id.slice(0, 2)}*${id.slice(-6)}`
     const ids = { $PEER0: A, $PEER2: B, $PEER1: C, $IPFS0: I0, $IPFS1: I1, $IPFS2: I2 }
     const shortIds = Object.fromEntries(Object.entries(ids).map(([key, id]) => [`$SHORT_${key.slice(1)}`, short(id)]))
-    const text = graphText(connectGraphFromJSON({ ...graph, ipfs_links: links }), { allIpfsPeers: false })
+    const text = graphText(ConnectGraph.fromJSON({ ...graph, ipfs_links: links }), { allIpfsPeers: false })
     expect(abstractFrom(text, { ...ids, ...shortIds })).toBe(expected)
   })
 
   it('shows an IPFS node that does not respond', () => {
     const { [C]: _, ...clusterToIpfs } = graph.cluster_to_ipfs
-    const text = graphText(connectGraphFromJSON({ ...graph, cluster_to_ipfs: clusterToIpfs }), { allIpfsPeers: false })
+    const text = graphText(ConnectGraph.fromJSON({ ...graph, cluster_to_ipfs: clusterToIpfs }), { allIpfsPeers: false })
     expect(text).toContain(`I3 [label=< <B> IPFS </B> <BR/> <B> Errored </B> > group="${C}" color="firebrick1"`)
     expect(text).toContain('T2 -> I3 [ style="dotted" ]\n')
   })
 
   it('can include IPFS peers outside the cluster', () => {
-    const strange = connectGraphFromJSON({ ...graph, ipfs_links: { [I0]: [I1] }, cluster_trust_links: {} })
+    const strange = ConnectGraph.fromJSON({ ...graph, ipfs_links: { [I0]: [I1] }, cluster_trust_links: {} })
     expect(graphText(strange, { allIpfsPeers: false })).not.toContain(I1)
     expect(graphText(strange, { allIpfsPeers: true })).toContain(`group="${I1}"`)
     expect(graphText(strange, { allIpfsPeers: false })).toContain('C1 [label=< <B> peer2 </B>')

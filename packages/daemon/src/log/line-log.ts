@@ -1,5 +1,4 @@
-import { ClusterError, encodeLogLine } from '@ipfs-cluster/api'
-import type { LogLine } from '@ipfs-cluster/api'
+import { ClusterError, LogLine } from '@ipfs-cluster/api'
 import type { TextSink } from '@ipfs-cluster/cli-kit'
 import type { ComponentLogger, Logger, PeerLog, Tracer } from '@ipfs-cluster/runtime'
 import { ALL, levelNamed, LEVELS } from './levels.ts'
@@ -37,7 +36,7 @@ export class LineLog implements ComponentLogger, PeerLog {
   constructor(levels: LogLevels, sink: TextSink, { isJson = false }: LineLogInit = {}) {
     this.#levels = levels
     this.#sink = sink
-    this.#format = isJson ? encodeLogLine : textLine
+    this.#format = isJson ? LogLine.toLine : textLine
   }
 
   forComponent(component: string): Logger {

@@ -30,7 +30,7 @@ export const pinsvcRoutes: readonly Route<PinningService>[] = [
     path: '/pins',
     summary: 'Lists pins, newest first',
     query: { query: listQuery },
-    responses: [{ status: 200, doc: 'A page of pins, and the number of all', type: 'PinResults' }],
+    responses: [{ status: 200, doc: 'A page of pins, and the number of all' }],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
     handle: async (service, { query }, { signal }) => document(encodePinResults(await service.list(query, { signal })))
   }),
@@ -40,7 +40,7 @@ export const pinsvcRoutes: readonly Route<PinningService>[] = [
     path: '/pins',
     summary: 'Pins a CID',
     body: PIN,
-    responses: [{ status: 202, doc: 'The pin', type: 'PinStatus' }],
+    responses: [{ status: 202, doc: 'The pin' }],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
     handle: async (service, _values, { raw, signal }) =>
       accepted(await service.add(readPinRequest(await readText(raw)), { signal }))
@@ -51,7 +51,7 @@ export const pinsvcRoutes: readonly Route<PinningService>[] = [
     path: '/pins/{requestid}',
     summary: 'Shows the status of a pin',
     params: { requestid: requestIdParameter },
-    responses: [{ status: 200, doc: 'The pin', type: 'PinStatus' }],
+    responses: [{ status: 200, doc: 'The pin' }],
     errors: { 400: BAD_ARGUMENT, 404: NOT_PINNED, 500: FAILED },
     handle: async (service, { requestid }, { signal }) =>
       document(encodePinStatus(await service.get(requestid, { signal })))
@@ -63,7 +63,7 @@ export const pinsvcRoutes: readonly Route<PinningService>[] = [
     summary: 'Replaces a pin with one for another CID; options that the body leaves out stay as they are',
     params: { requestid: requestIdParameter },
     body: PIN,
-    responses: [{ status: 202, doc: 'The new pin', type: 'PinStatus' }],
+    responses: [{ status: 202, doc: 'The new pin' }],
     errors: { 400: BAD_ARGUMENT, 404: NOT_PINNED, 500: FAILED },
     handle: async (service, { requestid }, { raw, signal }) =>
       accepted(await service.replace(requestid, readPinRequest(await readText(raw)), { signal }))

@@ -1,12 +1,5 @@
-import {
-  ClusterError,
-  encodeBatchResultLine,
-  isDefined,
-  parseJSON,
-  pinChangesFromJSON,
-  pinFromJSON
-} from '@ipfs-cluster/api'
-import type { BatchResult, JsonObject, JsonValue, Pin, PinChanges } from '@ipfs-cluster/api'
+import { BatchResult, ClusterError, isDefined, parseJSON, Pin, pinChangesFromJSON } from '@ipfs-cluster/api'
+import type { JsonObject, JsonValue, PinChanges } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { mapAhead, messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -39,10 +32,10 @@ export function changeBatch(
 
 async function changeLine(cluster: BatchCluster, line: TextLine, signal: AbortSignal): Promise<string> {
   try {
-    return encodeBatchResultLine({ line: line.number, ...(await change(cluster, line, { signal })) })
+    return BatchResult.toLine({ line: line.number, ...(await change(cluster, line, { signal })) })
   } catch (err) {
     signal.throwIfAborted()
-    return encodeBatchResultLine({
+    return BatchResult.toLine({
       line: line.number,
       error: { code: statusOf(err, { isExtension: true }), message: messageOf(err) }
     })
@@ -93,7 +86,7 @@ function readCid(cid: JsonValue | undefined): CID {
 
 /** Reads a pin in the form that the whole API uses. Members that are not pin options are ignored. */
 function readPin(document: JsonObject): Pin {
-  const pin = parseArgument('error decoding the pin', () => pinFromJSON(document))
+  const pin = parseArgument('error decoding the pin', () => Pin.fromJSON(document))
   if (!isDefined(pin.cid)) throw new ClusterError('ERR_BAD_REQUEST', 'the pin has no cid')
   // Parts of a sharded item are only valid together, and are created by adding it.
   if (pin.type !== 'pin' && pin.type !== 'bad-type') {

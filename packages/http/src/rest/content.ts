@@ -1,4 +1,4 @@
-import { cidToText, ClusterError, encodeContentEntryLine } from '@ipfs-cluster/api'
+import { cidToText, ClusterError, ContentEntry } from '@ipfs-cluster/api'
 import type { ContentSource } from '@ipfs-cluster/core/ipfs'
 import {
   contentType,
@@ -99,7 +99,7 @@ async function* archive(
 }
 
 function listReply({ blocks }: Found, directory: UnixfsNode & { type: 'directory' }, { signal }: HttpRequest): Reply {
-  const entries = mapStream(listDirectory(blocks, directory, { signal }), encodeContentEntryLine)
+  const entries = mapStream(listDirectory(blocks, directory, { signal }), ContentEntry.toLine)
   return { ...lines(entries), ownContentType: true, contentType: 'application/x-ndjson' }
 }
 

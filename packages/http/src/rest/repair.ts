@@ -1,5 +1,5 @@
-import { ClusterError, isDefined, parseJSON, rebalancePlanFromJSON, Time } from '@ipfs-cluster/api'
-import type { KnownPeerInfo, PeerId, PeerMarkInfo, RebalancePlanInfo } from '@ipfs-cluster/api'
+import { ClusterError, isDefined, parseJSON, RebalancePlanInfo, Time } from '@ipfs-cluster/api'
+import type { KnownPeerInfo, PeerId, PeerMarkInfo } from '@ipfs-cluster/api'
 import { parsePing } from '@ipfs-cluster/core/peer'
 import type { Cluster, PeerMark, RebalancePlan } from '@ipfs-cluster/core/peer'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -64,7 +64,7 @@ export function readPlan(text: string): RebalancePlan {
     throw new ClusterError('ERR_BAD_REQUEST', 'error decoding the plan: it has no moves')
   }
   const { moves, before, after, capacity, isComplete } = parseArgument('error decoding the plan', () =>
-    rebalancePlanFromJSON(value)
+    RebalancePlanInfo.fromJSON(value)
   )
   const isValid = moves.every(({ cid, from, to }) => isDefined(cid) && from !== '' && to !== '')
   if (!isValid) throw new ClusterError('ERR_BAD_REQUEST', 'error decoding the plan: a move needs cid, from and to')

@@ -1,4 +1,4 @@
-import { ClusterError, quote } from '@ipfs-cluster/api'
+import { ClusterError, Token } from '@ipfs-cluster/api'
 import { document, empty } from '../reply/reply.ts'
 import type { Auth } from '../auth/auth.ts'
 import { route } from './route.ts'
@@ -30,12 +30,12 @@ export function tokenRoute(auth: Auth): Route<unknown> {
         'Time until the token expires, such as `12h`; by default it does not. It never outlives the token of this request'
       )
     },
-    responses: [{ status: 200, doc: 'The token', type: 'Token' }],
+    responses: [{ status: 200, doc: 'The token', type: Token }],
     errors: { 400: 'The duration is malformed', 401: 'No users are configured, or the credentials are wrong' },
     handle: async (_context, { lifetime }, { raw }) => {
       const token = await auth.tokenFor(raw, lifetime)
       if (token === undefined) throw new ClusterError('ERR_UNAUTHORIZED', 'unauthorized')
-      return document(`{"token":${quote(token)}}`)
+      return document(Token.toText({ token }))
     }
   })
 }

@@ -1,4 +1,4 @@
-import type { QueryParams } from '@ipfs-cluster/api'
+import type { JsonType, QueryParams } from '@ipfs-cluster/api'
 import type { HttpRequest } from './request.ts'
 import type { HeaderList, Reply } from '../reply/reply.ts'
 
@@ -40,8 +40,8 @@ export interface QueryGroup<T> {
 export interface ResponseDoc {
   readonly status: number
   readonly doc: string
-  /** Schema of the document, or of each line. @default no body */
-  readonly type?: string
+  /** Type of the document, or of each line. @default no body */
+  readonly type?: JsonType
   /** `lines`: a document on each line, and the trailer `X-Stream-Error`. @default document */
   readonly form?: 'document' | 'list' | 'map' | 'lines'
   /** @default `application/json`; for lines of a route that the Go release lacks, `application/x-ndjson` */
@@ -54,8 +54,8 @@ export interface ResponseDoc {
 export interface BodyDoc {
   readonly contentType: string
   readonly doc: string
-  /** Schema of the document, or of each line. */
-  readonly type?: string
+  /** Type of the document, or of each line. */
+  readonly type?: JsonType
   /** True if the request may have no body. */
   readonly optional?: boolean
 }
@@ -107,8 +107,8 @@ export interface RouteDefinition<C, P extends PathParameters, Q extends QueryGro
  * @example
  * const version = route<Cluster>()({
  *   name: 'version', method: 'GET', path: '/version', summary: 'Shows the version of the peer',
- *   responses: [{ status: 200, doc: 'The version', type: 'Version' }], errors: {},
- *   handle: (cluster) => document(`{"version":${quote(cluster.local.version())}}`)
+ *   responses: [{ status: 200, doc: 'The version', type: Version }], errors: {},
+ *   handle: (cluster) => document(Version.toText({ version: cluster.local.version() }))
  * })
  */
 export function route<C>(): <

@@ -54,6 +54,13 @@ describe('the OpenAPI document', () => {
     expect(parameters.find(({ name }) => name === expected.name)).toMatchObject({ in: 'query', ...expected })
   })
 
+  it('describes members with their docstrings, also inherited ones', () => {
+    expect(document.components).toHaveProperty(
+      'schemas.Alert.properties.received_at.description',
+      'Unix nanoseconds, set by the receiver.'
+    )
+  })
+
   it('has every schema that it refers to', () => {
     const text = JSON.stringify(document)
     for (const [, name = ''] of text.matchAll(/"#\/components\/schemas\/(\w+)"/g)) {

@@ -1,5 +1,4 @@
-import { healthCheckFromJSON, parseJSON, parseMultiaddr } from '@ipfs-cluster/api'
-import type { HealthCheck } from '@ipfs-cluster/api'
+import { HealthCheck, parseJSON, parseMultiaddr } from '@ipfs-cluster/api'
 import type { ServiceConfig } from '@ipfs-cluster/config'
 import { plainLine } from '@ipfs-cluster/runtime'
 import { fail, warn } from './finding.ts'
@@ -31,7 +30,7 @@ async function fetchChecks(url: string, config: ServiceConfig): Promise<HealthCh
     credentials === undefined ? {} : { authorization: `Basic ${Buffer.from(credentials.join(':')).toString('base64')}` }
   const response = await fetch(url, { headers, signal: AbortSignal.timeout(TIMEOUT) })
   const checks = response.ok ? parseJSON(await response.text()) : []
-  return Array.isArray(checks) ? checks.map((check) => healthCheckFromJSON(check)) : []
+  return Array.isArray(checks) ? checks.map((check) => HealthCheck.fromJSON(check)) : []
 }
 
 /** URL of the REST API on this machine; undefined if it uses TLS or only Unix sockets. */

@@ -1,6 +1,5 @@
 import type { CID } from 'multiformats/cid'
-import { pinFromJSON } from '@ipfs-cluster/api'
-import type { Pin } from '@ipfs-cluster/api'
+import { Pin } from '@ipfs-cluster/api'
 import { crdt } from '@ipfs-cluster/core/consensus/crdt'
 import type { CrdtComponents, CrdtConsensus, CrdtInit } from '@ipfs-cluster/core/consensus/crdt'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
@@ -50,13 +49,13 @@ export function testReplica(init: CrdtInit = {}, components: Partial<CrdtCompone
 
 /** A pin as in the test vectors. */
 export function vectorPin(json: unknown): Pin {
-  return pinFromJSON(json)
+  return Pin.fromJSON(json)
 }
 
 /** A recursive pin on every peer. */
 export function pinOf(cid: CID, name = ''): Pin {
   return {
-    ...pinFromJSON({ cid: cid.toString(), name, type: 'pin', max_depth: -1 }),
+    ...Pin.fromJSON({ cid: cid.toString(), name, type: 'pin', max_depth: -1 }),
     replicationFactorMin: -1,
     replicationFactorMax: -1
   }

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { pinFromJSON, pinToJSON } from '@ipfs-cluster/api'
+import { Pin } from '@ipfs-cluster/api'
 import type { JsonValue } from '@ipfs-cluster/api'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
@@ -33,6 +33,6 @@ it.each([
   const found = await collect(raft.state.list())
   await datastore.close()
   const lines = (await readVectorText(exported)).trim().split('\n')
-  const pins = lines.map((line) => pinToJSON(pinFromJSON(JSON.parse(line) as JsonValue)))
-  expect(textOf(found.map(pinToJSON))).toEqual(textOf(pins))
+  const pins = lines.map((line) => Pin.toJSON(Pin.fromJSON(JSON.parse(line) as JsonValue)))
+  expect(textOf(found.map(Pin.toJSON))).toEqual(textOf(pins))
 })

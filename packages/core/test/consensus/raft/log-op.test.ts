@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
-import { pinFromJSON, pinToJSON } from '@ipfs-cluster/api'
-import type { JsonValue, Pin } from '@ipfs-cluster/api'
+import { Pin } from '@ipfs-cluster/api'
+import type { JsonValue } from '@ipfs-cluster/api'
 import { describe, expect, it } from '@jest/globals'
 import { Crc64 } from '../../../../raft/src/storage/crc64.ts'
 import { decodeLogOp, encodeLogOp } from '../../../src/consensus/raft/log-op.ts'
@@ -26,13 +26,13 @@ describe('commands of the log', () => {
   it.each(ops)('decodes commands of Go peers and its own: $name', ({ json_value, hex = '' }) => {
     const op = decodeLogOp(Buffer.from(hex, 'hex'))
     expect(op?.type).toBe(json_value.type === 1 ? 'pin' : 'unpin')
-    expect(op && pinToJSON(op.pin)).toEqual(pinToJSON(pinFromJSON(json_value.pin)))
+    expect(op && Pin.toJSON(op.pin)).toEqual(Pin.toJSON(Pin.fromJSON(json_value.pin)))
     expect(op && decodeLogOp(encodeLogOp(op))).toEqual(op)
   })
 
   it('encodes every member, so that a Go peer keeps nothing of the previous command', () => {
     const last = vectors<JsonValue>('raft_logop_reuse').findLast(({ extra }) => extra?.leaks === false)
-    const pin = pinFromJSON(last?.json_value ?? null)
+    const pin = Pin.fromJSON(last?.json_value ?? null)
     // Nil means a depth of 0. The leading nil pin clears the metadata, which Go would merge.
     const expected = last?.hex?.replace('a16400', 'a164c0').replace(/^82/, '83a163c0')
     expect(Buffer.from(encodeLogOp({ type: 'pin', pin })).toString('hex')).toBe(expected)
@@ -49,7 +49,7 @@ describe('the state in a snapshot', () => {
     }
     const pins = (await Array.fromAsync(decodeStatePins(pieces()))).flat()
     const found = pins.map(({ key, value }) => decodePin(value, pinKeyToCid(key)))
-    const expected = [json_value].flat().map((pin) => pinFromJSON(pin))
+    const expected = [json_value].flat().map((pin) => Pin.fromJSON(pin))
     const nameOf = ({ cid, name }: Pin): string => `${cid.toString()} ${name}`
     expect(found.map(nameOf).sort()).toEqual(expected.map(nameOf).sort())
     expect(Buffer.from(encodeStatePins(pins)).toString('hex')).toBe(hex)

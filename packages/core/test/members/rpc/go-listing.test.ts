@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
-import type { PeerId, PinInfo, TrackerStatus } from '@ipfs-cluster/api'
-import { pinInfoToJSON, stringify, Time } from '@ipfs-cluster/api'
+import { PinInfo, stringify, Time } from '@ipfs-cluster/api'
+import type { PeerId, TrackerStatus } from '@ipfs-cluster/api'
 import type { RpcClient } from '@ipfs-cluster/gorpc'
 import fc from 'fast-check'
 import { listRemote } from '../../../src/members/rpc/remote-listing.ts'
@@ -47,7 +47,7 @@ function statusOf(pin: PeerPin | undefined): DetailedStatus {
   return pin.peers[0]
 }
 
-const infoText = (info: PinInfo): string => stringify(pinInfoToJSON(info))
+const infoText = (info: PinInfo): string => stringify(PinInfo.toJSON(info))
 
 describe('the listing of a Go peer', () => {
   it('contains every status as it was sent', async () => {

@@ -1,5 +1,4 @@
-import { cidToText, releasedToJSON, retainedPinToJSON } from '@ipfs-cluster/api'
-import type { RetainedPinInfo } from '@ipfs-cluster/api'
+import { cidToText, Released, RetainedPinInfo } from '@ipfs-cluster/api'
 import { arg, bool } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
 import { peerArg } from '../../arguments/flags.ts'
@@ -10,13 +9,13 @@ import { resolvePeer } from '../../arguments/peer-argument.ts'
 
 const retainedPrinter: Printer<RetainedPinInfo> = {
   text: ({ cid }) => `${cidToText(cid)}\n`,
-  json: retainedPinToJSON,
+  json: RetainedPinInfo.toJSON,
   table: { head: ['CID'], ids: ['CID'], rows: ({ cid }) => [[cidToText(cid)]] }
 }
 
 const releasedPrinter: Printer<{ released: number }> = {
   text: ({ released }) => `Released ${countOf(released)}.\n`,
-  json: releasedToJSON,
+  json: Released.toJSON,
   table: { head: ['RELEASED'], rows: ({ released }) => [[String(released)]] }
 }
 

@@ -1,4 +1,4 @@
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, ResetEvent } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import {
   DEFAULT_BUFFER_SIZE,
@@ -118,7 +118,8 @@ export class EventFeed {
       subscriber.next = position
       return `retry: ${RETRY}\n\n`
     }
-    return `${start}event: reset\ndata: {"reason":"the events since then are no longer buffered: read the lists again"}\n\n`
+    const reason = 'the events since then are no longer buffered: read the lists again'
+    return `${start}event: reset\ndata: ${ResetEvent.toText({ reason })}\n\n`
   }
 
   /** Next events for a subscriber, up to the size of a chunk. */

@@ -1,7 +1,6 @@
-import { alertToJSON, cidToText, encodePinLine, stringify } from '@ipfs-cluster/api'
-import type { PeerId } from '@ipfs-cluster/api'
+import { Alert, CodedItemEvent, PeerEvent, Pin, PinDeleteEvent, PinStatusEvent } from '@ipfs-cluster/api'
 import type { ClusterEvents } from '@ipfs-cluster/core/peer'
-import type { CodedItemChange, ErasureEvents } from '@ipfs-cluster/core/shards'
+import type { ErasureEvents } from '@ipfs-cluster/core/shards'
 
 /** Events by type. */
 export interface FeedEvents extends Pick<
@@ -9,28 +8,23 @@ export interface FeedEvents extends Pick<
   'pin:put' | 'pin:delete' | 'pin:status' | 'alert' | keyof ErasureEvents
 > {
   /** The first metric of a peer arrived. */
-  'peer:joined': { peer: PeerId; peername: string }
+  'peer:joined': PeerEvent
   /** The metrics of a peer expired. */
-  'peer:left': { peer: PeerId; peername: string }
+  'peer:left': PeerEvent
 }
 
 export type EventType = keyof FeedEvents
 
 /** Encoders by type; each returns JSON on one line. */
 const ENCODERS: { readonly [T in EventType]: (event: FeedEvents[T]) => string } = {
-  'pin:put': ({ pin }) => encodePinLine(pin).trimEnd(),
-  'pin:delete': ({ cid }) => stringify({ cid: cidToText(cid) }),
-  'pin:status': ({ cid, status, error, attemptCount }) =>
-    stringify({ cid: cidToText(cid), status, error, attempt_count: attemptCount }),
-  'peer:joined': ({ peer, peername }) => stringify({ peer, peername }),
-  'peer:left': ({ peer, peername }) => stringify({ peer, peername }),
-  alert: (alert) => stringify(alertToJSON(alert)),
-  'erasure:critical': codedItemText,
-  'erasure:whole': codedItemText
-}
-
-function codedItemText({ cid, margin, state }: CodedItemChange): string {
-  return stringify({ cid: cidToText(cid), margin, state })
+  'pin:put': ({ pin }) => Pin.toText(pin),
+  'pin:delete': PinDeleteEvent.toText,
+  'pin:status': PinStatusEvent.toText,
+  'peer:joined': PeerEvent.toText,
+  'peer:left': PeerEvent.toText,
+  alert: Alert.toText,
+  'erasure:critical': CodedItemEvent.toText,
+  'erasure:whole': CodedItemEvent.toText
 }
 
 export const EVENT_TYPES: readonly EventType[] = Object.keys(ENCODERS) as EventType[]

@@ -1,13 +1,5 @@
-import {
-  emptyPin,
-  encodeGlobalPinInfoLine,
-  pinInfoShortToJSON,
-  quote,
-  stringify,
-  Time,
-  UNDEFINED_CID
-} from '@ipfs-cluster/api'
-import type { PeerId, PinInfoShort } from '@ipfs-cluster/api'
+import { emptyPin, GlobalPinInfo, PinInfoShort, quote, stringify, Time, UNDEFINED_CID } from '@ipfs-cluster/api'
+import type { PeerId } from '@ipfs-cluster/api'
 import { decodeListedPin, settledInfo } from '@ipfs-cluster/core/peer'
 import type { ListedPin, SettledStatus } from '@ipfs-cluster/core/peer'
 import { PinLine } from '@ipfs-cluster/core/codec'
@@ -34,7 +26,7 @@ export function statusLines(batches: AsyncIterable<readonly ListedPin[]>): Async
 function putStatus(line: LineBuffer, pin: ListedPin, entries: PeerEntries): void {
   const { value, peers } = pin
   if (!(value instanceof PinLine) || !peers.every(isAboutSamePin)) {
-    line.text(encodeGlobalPinInfoLine(decodeListedPin(pin)))
+    line.text(GlobalPinInfo.toLine(decodeListedPin(pin)))
     return
   }
   const { cid, name, allocations, origins, timestamp, metadata } = value
@@ -60,7 +52,7 @@ function isAboutSamePin(peer: PeerStatus): boolean {
 
 /** An entry of `peer_map` with a character for each byte, like the texts of a {@link PinLine}. */
 function entryText(peer: PeerId, info: PinInfoShort): string {
-  return Buffer.from(`${quote(peer)}:${stringify(pinInfoShortToJSON(info))}`).toString('latin1')
+  return Buffer.from(`${quote(peer)}:${stringify(PinInfoShort.toJSON(info))}`).toString('latin1')
 }
 
 /** JSON of an entry of `peer_map`, split at its timestamp. */

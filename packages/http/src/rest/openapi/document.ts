@@ -1,7 +1,7 @@
-import { FRAMED_STREAM_TYPE } from '@ipfs-cluster/api'
-import type { JsonObject, JsonValue } from '@ipfs-cluster/api'
+import { ErrorBody, FRAMED_STREAM_TYPE } from '@ipfs-cluster/api'
+import type { DefineSchema, JsonObject, JsonValue } from '@ipfs-cluster/api'
 import type { ResponseDoc, BodyDoc, Parameter, ParameterType, RouteDoc } from '../../routing/route.ts'
-import type { Schema } from './schemas.ts'
+import { DESCRIPTIONS } from './descriptions.generated.ts'
 
 /** Documentation of a route with its parameters. */
 export interface DescribedRoute extends RouteDoc {
@@ -26,7 +26,7 @@ const CHANGE_ERRORS = {
   409: 'The state of the cluster does not allow the request; for example, it has too few peers'
 }
 
-const TYPES: Readonly<Record<ParameterType, Schema>> = {
+const TYPES: Readonly<Record<ParameterType, JsonObject>> = {
   string: { type: 'string' },
   integer: { type: 'integer', format: 'int64' },
   boolean: { type: 'boolean' },
@@ -37,14 +37,15 @@ const TYPES: Readonly<Record<ParameterType, Schema>> = {
   duration: { type: 'string', examples: ['1h30m'] }
 }
 
-/** Generates the OpenAPI 3.1 document of an API from its routes and schemas. */
-export function openApiDocument(
-  info: OpenApiInfo,
-  routes: readonly DescribedRoute[],
-  schemas: Readonly<Record<string, Schema>>
-): JsonObject {
+/** Generates the OpenAPI 3.1 document of an API from its routes and the types that they use. */
+export function openApiDocument(info: OpenApiInfo, routes: readonly DescribedRoute[]): JsonObject {
+  const schemas: Record<string, JsonObject> = {}
+  const define: DefineSchema = (name, schema) => {
+    schemas[name] ??= described(name, schema)
+    return { $ref: `#/components/schemas/${name}` }
+  }
   const paths: Record<string, Record<string, JsonValue>> = {}
-  for (const route of routes) (paths[pathOf(route)] ??= {})[route.method.toLowerCase()] = operation(route)
+  for (const route of routes) (paths[pathOf(route)] ??= {})[route.method.toLowerCase()] = operation(route, define)
   return {
     openapi: '3.1.0',
     info: { ...info },
@@ -56,10 +57,18 @@ export function openApiDocument(
     paths,
     security: [{ basic: [] }, { bearer: [] }, {}],
     components: {
-      schemas: schemas as JsonObject,
+      schemas,
       securitySchemes: { basic: { type: 'http', scheme: 'basic' }, bearer: { type: 'http', scheme: 'bearer' } }
     }
   }
+}
+
+/** Adds the docstrings of a type and of its members to its schema. */
+function described(path: string, schema: JsonObject): JsonObject {
+  const description = DESCRIPTIONS[path]
+  const members = Object.entries((schema['properties'] ?? {}) as Record<string, JsonObject>)
+  const properties = Object.fromEntries(members.map(([key, member]) => [key, described(`${path}.${key}`, member)]))
+  return { ...(description !== undefined && { description }), ...schema, ...(members.length > 0 && { properties }) }
 }
 
 /** OpenAPI has no placeholder for several segments. */
@@ -67,7 +76,7 @@ function pathOf({ path }: RouteDoc): string {
   return path.replace('...}', '}')
 }
 
-function operation(route: DescribedRoute): JsonObject {
+function operation(route: DescribedRoute, define: DefineSchema): JsonObject {
   const { name, summary, body, responses, errors, isOpen = false } = route
   const allErrors = {
     ...(route.isExtension === true && route.method !== 'GET' && CHANGE_ERRORS),
@@ -86,10 +95,10 @@ function operation(route: DescribedRoute): JsonObject {
       ...route.pathParameters.map((each) => ({ ...parameter(each), in: 'path', required: true })),
       ...route.queryParameters.map((each) => queryParameter(each))
     ],
-    ...(body !== undefined && { requestBody: requestBody(body) }),
+    ...(body !== undefined && { requestBody: requestBody(body, define) }),
     responses: {
-      ...successes(responses),
-      ...Object.fromEntries(Object.entries(allErrors).map(([status, doc]) => [status, failure(doc)]))
+      ...successes(responses, define),
+      ...Object.fromEntries(Object.entries(allErrors).map(([status, doc]) => [status, failure(doc, define)]))
     }
   }
 }
@@ -116,22 +125,22 @@ function queryParameter(each: Parameter): JsonObject {
   return { ...description, in: 'query', style: 'form', explode: true, schema }
 }
 
-function requestBody({ contentType, doc, type, optional = false }: BodyDoc): JsonObject {
-  const schema = type === undefined ? { type: 'object' } : reference(type)
+function requestBody({ contentType, doc, type, optional = false }: BodyDoc, define: DefineSchema): JsonObject {
+  const schema = type === undefined ? { type: 'object' } : type.schema(define)
   // A single line is a JSON document, which tools without support for lines can send.
   const single = contentType === 'application/x-ndjson' && { [JSON_TYPE]: { schema } }
   return { description: doc, required: !optional, content: { [contentType]: { schema }, ...single } }
 }
 
 /** OpenAPI has one response for each status, which may have several forms. */
-function successes(responses: readonly ResponseDoc[]): Record<string, JsonValue> {
+function successes(responses: readonly ResponseDoc[], define: DefineSchema): Record<string, JsonValue> {
   const byStatus = Map.groupBy(responses, ({ status }) => status)
-  return Object.fromEntries([...byStatus].map(([status, group]) => [String(status), success(group)]))
+  return Object.fromEntries([...byStatus].map(([status, group]) => [String(status), success(group, define)]))
 }
 
-function success(group: readonly ResponseDoc[]): JsonObject {
+function success(group: readonly ResponseDoc[], define: DefineSchema): JsonObject {
   const headers = Object.assign({}, ...group.map(headersOf)) as Record<string, string>
-  const content = contentOf(group)
+  const content = contentOf(group, define)
   return {
     description: group.map(({ doc }) => doc).join('. '),
     ...(Object.keys(headers).length > 0 && {
@@ -147,11 +156,13 @@ function headersOf({ form, headers }: ResponseDoc): Readonly<Record<string, stri
   return { ...headers, ...(form === 'lines' && { 'X-Stream-Error': STREAM_ERROR }) }
 }
 
-function contentOf(group: readonly ResponseDoc[]): JsonObject | undefined {
+function contentOf(group: readonly ResponseDoc[], define: DefineSchema): JsonObject | undefined {
   const typed = group.filter(({ type }) => type !== undefined)
   if (typed.length === 0) return undefined
   const byType = Map.groupBy(typed, ({ contentType = JSON_TYPE }) => contentType)
-  return Object.fromEntries([...byType].map(([type, responses]) => [type, { schema: anyOf(responses.map(schemaOf)) }]))
+  return Object.fromEntries(
+    [...byType].map(([type, responses]) => [type, { schema: anyOf(responses.map((each) => schemaOf(each, define))) }])
+  )
 }
 
 function anyOf(schemas: readonly JsonObject[]): JsonObject {
@@ -159,23 +170,20 @@ function anyOf(schemas: readonly JsonObject[]): JsonObject {
 }
 
 /** Schema of a response; that of a stream describes each line. */
-function schemaOf({ type = '', form }: ResponseDoc): JsonObject {
+function schemaOf({ type, form }: ResponseDoc, define: DefineSchema): JsonObject {
+  const schema = type?.schema(define) ?? {}
   switch (form) {
     case 'list':
-      return { type: 'array', items: reference(type) }
+      return { type: 'array', items: schema }
     case 'map':
-      return { type: 'object', additionalProperties: reference(type) }
+      return { type: 'object', additionalProperties: schema }
     case 'lines':
     case 'document':
     case undefined:
-      return reference(type)
+      return schema
   }
 }
 
-function reference(type: string): JsonObject {
-  return { $ref: `#/components/schemas/${type}` }
-}
-
-function failure(description: string): JsonObject {
-  return { description, content: { [JSON_TYPE]: { schema: reference('Error') } } }
+function failure(description: string, define: DefineSchema): JsonObject {
+  return { description, content: { [JSON_TYPE]: { schema: ErrorBody.schema(define) } } }
 }

@@ -1,4 +1,4 @@
-import { ClusterError, encodeAddedOutputLine, REDUNDANCIES } from '@ipfs-cluster/api'
+import { AddedOutput, ClusterError, REDUNDANCIES } from '@ipfs-cluster/api'
 import type { Redundancy } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { empty, lines } from '../../reply/reply.ts'
@@ -40,14 +40,14 @@ export const addRoutes: readonly Route<Cluster>[] = [
       doc: 'Files, folders and symlinks, one part each; names percent-encoded'
     },
     responses: [
-      { status: 200, doc: 'An object on each line, the root last', type: 'AddedOutput', form: 'lines' },
-      { status: 200, doc: 'With `stream-channels=false`', type: 'AddedOutput', form: 'list' }
+      { status: 200, doc: 'An object on each line, the root last', type: AddedOutput, form: 'lines' },
+      { status: 200, doc: 'With `stream-channels=false`', type: AddedOutput, form: 'list' }
     ],
     errors: {
       400: BAD_ARGUMENT,
       500: `${FAILED}; after the first line, the error is in the trailer`
     },
-    handle: (cluster, { params }, request) => addReply(cluster, params, request, encodeAddedOutputLine)
+    handle: (cluster, { params }, request) => addReply(cluster, params, request, AddedOutput.toLine)
   }),
   clusterRoute({
     name: 'convert',
@@ -62,7 +62,7 @@ export const addRoutes: readonly Route<Cluster>[] = [
       {
         status: 200,
         doc: 'Objects with the number of bytes read, then the item',
-        type: 'AddedOutput',
+        type: AddedOutput,
         form: 'lines'
       }
     ],
@@ -70,7 +70,7 @@ export const addRoutes: readonly Route<Cluster>[] = [
     handle: async (cluster, { cid, redundancy }, { signal }) => {
       // Errors of the item get a status of their own, as nothing was sent yet.
       const outputs = await awaitFirst(cluster.convert(cid, redundancy, { signal }))
-      return outputs === undefined ? empty() : lines(mapStream(outputs, encodeAddedOutputLine))
+      return outputs === undefined ? empty() : lines(mapStream(outputs, AddedOutput.toLine))
     }
   })
 ]

@@ -1,4 +1,4 @@
-import { encodePinLine } from '@ipfs-cluster/api'
+import { Pin } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { line, lines } from '../../reply/reply.ts'
 import type { Route } from '../../routing/route.ts'
@@ -18,7 +18,7 @@ export const allocationRoutes: readonly Route<Cluster>[] = [
     summary: 'Lists the pinset',
     query: { types: pinTypeFilter, selected: selection },
     responses: [
-      { status: 200, doc: 'A pin on each line', type: 'Pin', form: 'lines', headers: PAGE_HEADERS },
+      { status: 200, doc: 'A pin on each line', type: Pin, form: 'lines', headers: PAGE_HEADERS },
       { status: 204, doc: 'There are none' }
     ],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
@@ -37,8 +37,8 @@ export const allocationRoutes: readonly Route<Cluster>[] = [
     summary: 'Shows a pin',
     params: { cid: cidParameter },
     query: { checked: checkedPinOptions },
-    responses: [{ status: 200, doc: 'The pin', type: 'Pin' }],
+    responses: [{ status: 200, doc: 'The pin', type: Pin }],
     errors: { 400: BAD_ARGUMENT, 404: NOT_PINNED, 500: FAILED },
-    handle: async (cluster, { cid }, { signal }) => line(encodePinLine(await cluster.pinGet(cid, { signal })))
+    handle: async (cluster, { cid }, { signal }) => line(Pin.toLine(await cluster.pinGet(cid, { signal })))
   })
 ]

@@ -1,5 +1,4 @@
-import { settingToJSON, stringify } from '@ipfs-cluster/api'
-import type { SettingInfo } from '@ipfs-cluster/api'
+import { SettingInfo, stringify } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { document } from '../../reply/reply.ts'
 import type { Route } from '../../routing/route.ts'
@@ -16,8 +15,8 @@ export function configRoute(settings: ReadSettings = () => []): Route<Cluster> {
     path: '/config',
     isExtension: true,
     summary: 'Lists the settings that this peer runs with, their origin and meaning; without secrets',
-    responses: [{ status: 200, doc: 'The settings, in the order of the file', type: 'Setting', form: 'list' }],
+    responses: [{ status: 200, doc: 'The settings, in the order of the file', type: SettingInfo, form: 'list' }],
     errors: {},
-    handle: () => document(stringify([...settings()].map(settingToJSON)))
+    handle: () => document(stringify([...settings()].map(SettingInfo.toJSON)))
   })
 }

@@ -1,4 +1,4 @@
-import { ClusterError, quote, splitIpfsPath } from '@ipfs-cluster/api'
+import { ClusterError, ContentEntry, quote, splitIpfsPath } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import type { CID } from 'multiformats/cid'
 import type { ContentPath } from '@ipfs-cluster/ipfs-node/unixfs'
@@ -9,6 +9,7 @@ import type { ContentForm } from '../content.ts'
 import type { HttpRequest } from '../../routing/request.ts'
 import { cidParameter } from '../parameters.ts'
 import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
+import * as schemas from '../openapi/schemas.ts'
 
 /** Path below an IPNS or DNSLink name. */
 interface NamedPath {
@@ -77,14 +78,14 @@ export const contentRoute: Route<Cluster> = clusterRoute({
   responses: [
     {
       status: 200,
-      type: 'Bytes',
+      type: schemas.bytes,
       contentType: '*/*',
       doc: 'The file, with the content type of its name or its first bytes; with `format=tar` an archive. A later failure resets the connection',
       headers: { ETag: 'Changes with the content', 'Accept-Ranges': '`bytes`: the file supports range requests' }
     },
     {
       status: 200,
-      type: 'ContentEntry',
+      type: ContentEntry,
       form: 'lines',
       contentType: 'application/x-ndjson',
       doc: 'An entry of the folder on each line'
@@ -92,7 +93,7 @@ export const contentRoute: Route<Cluster> = clusterRoute({
     { status: 204, doc: 'The folder is empty' },
     {
       status: 206,
-      type: 'Bytes',
+      type: schemas.bytes,
       contentType: '*/*',
       doc: 'The range of the file that the header `Range` names',
       headers: { 'Content-Range': 'The range, and the size of the file' }
@@ -131,7 +132,7 @@ export const ecgetRoute: Route<Cluster> = clusterRoute({
   summary: 'Alias of `/content/{cid}?format=tar`',
   params: { cid: cidParameter },
   responses: [
-    { status: 200, type: 'Bytes', contentType: 'application/x-tar', doc: 'The file or folder as an archive' }
+    { status: 200, type: schemas.bytes, contentType: 'application/x-tar', doc: 'The file or folder as an archive' }
   ],
   errors: {
     400: `${BAD_ARGUMENT}; or it is neither a file nor a folder`,

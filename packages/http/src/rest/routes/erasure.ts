@@ -1,11 +1,4 @@
-import {
-  codedStatusToJSON,
-  encodeCodedItemLine,
-  encodeShardCheckLine,
-  encodeShardRepairLine,
-  stringify
-} from '@ipfs-cluster/api'
-import type { CodedItemInfo } from '@ipfs-cluster/api'
+import { CodedItemInfo, CodedStatusInfo, ShardCheckInfo, ShardRepairInfo } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { document, lines } from '../../reply/reply.ts'
 import { flag } from '../../routing/route.ts'
@@ -18,11 +11,11 @@ const NOT_CODED = 'The CID is not pinned, or not erasure-coded'
 
 const NONE: ResponseDoc = { status: 204, doc: 'There are none' }
 const CHECKS: readonly ResponseDoc[] = [
-  { status: 200, doc: 'The result for each shard and peer', type: 'ShardCheck', form: 'lines' },
+  { status: 200, doc: 'The result for each shard and peer', type: ShardCheckInfo, form: 'lines' },
   NONE
 ]
 const REPAIRS: readonly ResponseDoc[] = [
-  { status: 200, doc: 'The repair of each shard that needs one', type: 'ShardRepair', form: 'lines' },
+  { status: 200, doc: 'The repair of each shard that needs one', type: ShardRepairInfo, form: 'lines' },
   { status: 204, doc: 'There is nothing to repair' }
 ]
 
@@ -38,11 +31,11 @@ export const erasureRoutes: readonly Route<Cluster>[] = [
     isExtension: true,
     summary: 'Lists erasure-coded items with the losses that they tolerate; polls the other peers',
     query: { atRisk: atRiskFlag },
-    responses: [{ status: 200, doc: 'The items', type: 'CodedItem', form: 'lines' }, NONE],
+    responses: [{ status: 200, doc: 'The items', type: CodedItemInfo, form: 'lines' }, NONE],
     errors: { 500: FAILED },
     handle: ({ erasure }, { atRisk }, { signal }) => {
       const items = erasure.items({ signal })
-      return lines(mapStream(atRisk ? withoutWhole(items) : items, encodeCodedItemLine))
+      return lines(mapStream(atRisk ? withoutWhole(items) : items, CodedItemInfo.toLine))
     }
   }),
   clusterRoute({
@@ -52,10 +45,10 @@ export const erasureRoutes: readonly Route<Cluster>[] = [
     isExtension: true,
     summary: 'Shows the peers of each shard of an erasure-coded item, and the losses that it tolerates',
     params: { cid: cidParameter },
-    responses: [{ status: 200, doc: 'The item with its shards', type: 'CodedStatus' }],
+    responses: [{ status: 200, doc: 'The item with its shards', type: CodedStatusInfo }],
     errors: { 400: BAD_ARGUMENT, 404: NOT_CODED, 500: FAILED },
     handle: async ({ erasure }, { cid }, { signal }) =>
-      document(stringify(codedStatusToJSON(await erasure.status(cid, { signal }))))
+      document(CodedStatusInfo.toText(await erasure.status(cid, { signal })))
   }),
   clusterRoute({
     name: 'checkCodedItems',
@@ -66,7 +59,7 @@ export const erasureRoutes: readonly Route<Cluster>[] = [
     responses: CHECKS,
     errors: { 500: FAILED },
     handle: ({ erasure }, _values, { signal }) =>
-      lines(mapStream(erasure.check(undefined, { signal }), encodeShardCheckLine))
+      lines(mapStream(erasure.check(undefined, { signal }), ShardCheckInfo.toLine))
   }),
   clusterRoute({
     name: 'checkCodedItem',
@@ -77,7 +70,8 @@ export const erasureRoutes: readonly Route<Cluster>[] = [
     params: { cid: cidParameter },
     responses: CHECKS,
     errors: { 400: BAD_ARGUMENT, 404: NOT_CODED, 500: FAILED },
-    handle: ({ erasure }, { cid }, { signal }) => lines(mapStream(erasure.check(cid, { signal }), encodeShardCheckLine))
+    handle: ({ erasure }, { cid }, { signal }) =>
+      lines(mapStream(erasure.check(cid, { signal }), ShardCheckInfo.toLine))
   }),
   repairAll({
     name: 'repairCodedItems',
@@ -96,7 +90,7 @@ export const erasureRoutes: readonly Route<Cluster>[] = [
     responses: REPAIRS,
     errors: { 400: BAD_ARGUMENT, 404: NOT_CODED, 500: FAILED },
     handle: ({ erasure }, { cid, isDryRun }, { signal }) =>
-      lines(mapStream(erasure.repair(cid, { signal, isDryRun }), encodeShardRepairLine))
+      lines(mapStream(erasure.repair(cid, { signal, isDryRun }), ShardRepairInfo.toLine))
   })
 ]
 
@@ -109,7 +103,7 @@ function repairAll(doc: Pick<RouteDoc, 'name' | 'path' | 'summary'>): Route<Clus
     responses: REPAIRS,
     errors: { 500: FAILED },
     handle: ({ erasure }, { isDryRun }, { signal }) =>
-      lines(mapStream(erasure.repair(undefined, { signal, isDryRun }), encodeShardRepairLine))
+      lines(mapStream(erasure.repair(undefined, { signal, isDryRun }), ShardRepairInfo.toLine))
   })
 }
 

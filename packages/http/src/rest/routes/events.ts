@@ -6,6 +6,7 @@ import type { QueryGroup, Route } from '../../routing/route.ts'
 import { EVENT_TYPES } from '../events/index.ts'
 import type { EventFeed, EventType } from '../events/index.ts'
 import { BAD_ARGUMENT, clusterRoute } from '../route.ts'
+import * as schemas from '../openapi/schemas.ts'
 
 const CONTENT_TYPE = 'text/event-stream'
 
@@ -42,7 +43,7 @@ export function eventRoute(feed: EventFeed): Route<Cluster> {
     responses: [
       {
         status: 200,
-        type: 'Event',
+        type: schemas.event,
         contentType: CONTENT_TYPE,
         doc: 'The events. `reset` means that some were missed; clients that read too slowly are disconnected'
       }

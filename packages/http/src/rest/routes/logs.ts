@@ -1,4 +1,4 @@
-import { encodeLogLine, stringify } from '@ipfs-cluster/api'
+import { LogLine, stringify } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import type { PeerLog } from '@ipfs-cluster/runtime'
 import { readText } from '../../routing/body.ts'
@@ -8,6 +8,7 @@ import type { Route } from '../../routing/route.ts'
 import { readObject } from '../batch.ts'
 import { BAD_ARGUMENT, clusterRoute } from '../route.ts'
 import { mapStream } from '../streams.ts'
+import * as schemas from '../openapi/schemas.ts'
 
 const NO_LOG: PeerLog = { levels: () => ({}), setLevels: () => {}, async *lines() {} }
 
@@ -22,14 +23,14 @@ export function logRoutes(log: PeerLog = NO_LOG): readonly Route<Cluster>[] {
       summary: 'Shows the last lines of the log of this peer',
       query: { follow: flag('follow', 'Continue with new lines as they are written') },
       responses: [
-        { status: 200, doc: 'The lines, the oldest first', type: 'LogLine', form: 'lines' },
+        { status: 200, doc: 'The lines, the oldest first', type: LogLine, form: 'lines' },
         { status: 204, doc: 'There are no lines' }
       ],
       errors: {},
       handle: (_cluster, { follow }, request) => {
         const signal = AbortSignal.any([request.signal, request.closing])
         return {
-          ...lines(mapStream(log.lines({ follow, signal }), encodeLogLine)),
+          ...lines(mapStream(log.lines({ follow, signal }), LogLine.toLine)),
           eager: follow,
           headers: ['X-Accel-Buffering', 'no']
         }
@@ -41,7 +42,7 @@ export function logRoutes(log: PeerLog = NO_LOG): readonly Route<Cluster>[] {
       path: '/logs/levels',
       isExtension: true,
       summary: 'Shows the log level of each component of this peer',
-      responses: [{ status: 200, doc: 'The levels', type: 'string', form: 'map' }],
+      responses: [{ status: 200, doc: 'The levels', type: schemas.text, form: 'map' }],
       errors: {},
       handle: () => document(stringify(log.levels()))
     }),
@@ -54,9 +55,9 @@ export function logRoutes(log: PeerLog = NO_LOG): readonly Route<Cluster>[] {
       body: {
         contentType: 'application/json',
         doc: 'The new levels by component: `debug`, `info`, `warn` or `error`. `all` stands for all components; others keep their level',
-        type: 'LogLevels'
+        type: schemas.logLevels
       },
-      responses: [{ status: 200, doc: 'The levels of all components', type: 'string', form: 'map' }],
+      responses: [{ status: 200, doc: 'The levels of all components', type: schemas.text, form: 'map' }],
       errors: { 400: BAD_ARGUMENT },
       handle: async (cluster, _values, { raw, signal }) => {
         await cluster.admit({ kind: 'set-log-levels' }, { signal })

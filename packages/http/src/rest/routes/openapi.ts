@@ -4,7 +4,7 @@ import { route } from '../../routing/route.ts'
 import type { Route } from '../../routing/route.ts'
 import { openApiDocument } from '../openapi/document.ts'
 import type { DescribedRoute } from '../openapi/document.ts'
-import { SCHEMAS } from '../openapi/schemas.ts'
+import * as schemas from '../openapi/schemas.ts'
 
 const INFO = {
   title: 'IPFS Cluster',
@@ -21,9 +21,9 @@ export function openApiRoute(routes: readonly DescribedRoute[]): Route<unknown> 
     path: '/openapi.json',
     isExtension: true,
     summary: 'Returns this document',
-    responses: [{ status: 200, doc: 'The OpenAPI 3.1 document', type: 'OpenApi' }],
+    responses: [{ status: 200, doc: 'The OpenAPI 3.1 document', type: schemas.openApi }],
     errors: {},
-    handle: () => document((text ??= stringify(openApiDocument(INFO, [...routes, self], SCHEMAS))))
+    handle: () => document((text ??= stringify(openApiDocument(INFO, [...routes, self]))))
   })
   return self
 }

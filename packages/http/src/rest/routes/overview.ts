@@ -1,4 +1,4 @@
-import { getText, healthCheckToJSON, overviewToJSON, parsePeerId, safetyToJSON, stringify } from '@ipfs-cluster/api'
+import { getText, HealthCheck, Overview, parsePeerId, Safety, stringify } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { parseArgument } from '../../routing/parse-argument.ts'
@@ -26,10 +26,10 @@ export const overviewRoutes: readonly Route<Cluster>[] = [
     path: '/overview',
     isExtension: true,
     summary: 'Summarizes the health of the peers and the replication of the pins, with the next steps',
-    responses: [{ status: 200, doc: 'The cluster as this peer sees it', type: 'Overview' }],
+    responses: [{ status: 200, doc: 'The cluster as this peer sees it', type: Overview }],
     errors: { 500: FAILED },
     handle: async (cluster, _values, { signal }) =>
-      document(stringify(overviewToJSON(await cluster.members.overview({ signal }))))
+      document(Overview.toText(await cluster.members.overview({ signal })))
   }),
   clusterRoute({
     name: 'healthChecks',
@@ -37,10 +37,10 @@ export const overviewRoutes: readonly Route<Cluster>[] = [
     path: '/health/checks',
     isExtension: true,
     summary: 'Checks the cluster for problems, and says what to do about them',
-    responses: [{ status: 200, doc: 'All checks, the most urgent first', type: 'HealthCheck', form: 'list' }],
+    responses: [{ status: 200, doc: 'All checks, the most urgent first', type: HealthCheck, form: 'list' }],
     errors: { 500: FAILED },
     handle: async (cluster, _values, { signal }) =>
-      document(stringify((await cluster.members.healthChecks({ signal })).map(healthCheckToJSON)))
+      document(stringify((await cluster.members.healthChecks({ signal })).map(HealthCheck.toJSON)))
   }),
   clusterRoute({
     name: 'safety',
@@ -49,9 +49,9 @@ export const overviewRoutes: readonly Route<Cluster>[] = [
     isExtension: true,
     summary: 'Counts the pins by the replicas that the IPFS nodes hold; polls the other peers',
     query: { without: withoutPeers },
-    responses: [{ status: 200, doc: 'The counts', type: 'Safety' }],
+    responses: [{ status: 200, doc: 'The counts', type: Safety }],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
     handle: async (cluster, { without }, { signal }) =>
-      document(stringify(safetyToJSON(await cluster.members.safety({ without, signal }))))
+      document(Safety.toText(await cluster.members.safety({ without, signal })))
   })
 ]

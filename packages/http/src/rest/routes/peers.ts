@@ -1,4 +1,4 @@
-import { ClusterError, encodeIdLine, idToJSON, parsePeerId, stringify, versionToJSON } from '@ipfs-cluster/api'
+import { ClusterError, Id, parsePeerId, Version } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import type { IncomingMessage } from 'node:http'
@@ -16,18 +16,18 @@ export const peerRoutes: readonly Route<Cluster>[] = [
     method: 'GET',
     path: '/id',
     summary: 'Shows this peer, its addresses and its IPFS node',
-    responses: [{ status: 200, doc: 'The peer', type: 'ID' }],
+    responses: [{ status: 200, doc: 'The peer', type: Id }],
     errors: { 500: FAILED },
-    handle: async (cluster, _values, { signal }) => document(stringify(idToJSON(await cluster.local.id({ signal }))))
+    handle: async (cluster, _values, { signal }) => document(Id.toText(await cluster.local.id({ signal })))
   }),
   clusterRoute({
     name: 'version',
     method: 'GET',
     path: '/version',
     summary: 'Shows the version of this peer',
-    responses: [{ status: 200, doc: 'The version', type: 'Version' }],
+    responses: [{ status: 200, doc: 'The version', type: Version }],
     errors: {},
-    handle: (cluster) => document(stringify(versionToJSON({ version: cluster.local.version() })))
+    handle: (cluster) => document(Version.toText({ version: cluster.local.version() }))
   }),
   clusterRoute({
     name: 'peers',
@@ -35,11 +35,11 @@ export const peerRoutes: readonly Route<Cluster>[] = [
     path: '/peers',
     summary: 'Lists the peers of the cluster',
     responses: [
-      { status: 200, doc: 'A peer on each line; one that does not respond has `error` set', type: 'ID', form: 'lines' },
+      { status: 200, doc: 'A peer on each line; one that does not respond has `error` set', type: Id, form: 'lines' },
       { status: 204, doc: 'There are none' }
     ],
     errors: { 500: FAILED },
-    handle: (cluster, _values, { signal }) => lines(mapStream(cluster.local.peers({ signal }), encodeIdLine))
+    handle: (cluster, _values, { signal }) => lines(mapStream(cluster.local.peers({ signal }), Id.toLine))
   }),
   clusterRoute({
     name: 'peerAdd',
@@ -47,11 +47,11 @@ export const peerRoutes: readonly Route<Cluster>[] = [
     path: '/peers',
     summary: 'Adds a peer to the cluster',
     body: { contentType: 'application/json', doc: '`{"peer_id":"12D3KooW..."}`' },
-    responses: [{ status: 200, doc: 'The new peer', type: 'ID' }],
+    responses: [{ status: 200, doc: 'The new peer', type: Id }],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
     handle: async (cluster, _values, { raw, signal }) => {
       const peer = await readPeer(raw)
-      return document(stringify(idToJSON(await cluster.members.add(peer, { signal }))))
+      return document(Id.toText(await cluster.members.add(peer, { signal })))
     }
   }),
   clusterRoute({

@@ -1,13 +1,13 @@
 import {
-  encodeGlobalPinInfoLine,
-  encodePinLine,
-  explainedPinInfoToJSON,
+  BatchResult,
+  ExplainedPinInfo,
+  GlobalPinInfo,
   parseIpfsPath,
-  pinCountsToJSON,
-  replacementToJSON,
+  Pin,
+  PinCountsInfo,
+  ReplacementInfo,
   stringify
 } from '@ipfs-cluster/api'
-import type { GlobalPinInfo, Pin } from '@ipfs-cluster/api'
 import { globalPinInfoOf } from '@ipfs-cluster/core/peer'
 import type { ChangeOptions, Cluster, ListedPin } from '@ipfs-cluster/core/peer'
 import type { CID } from 'multiformats/cid'
@@ -36,9 +36,10 @@ import {
 import type { PinRequest } from '../parameters.ts'
 import { BAD_ARGUMENT, clusterRoute, FAILED, NOT_PINNED } from '../route.ts'
 import { mapUnordered, mapStream } from '../streams.ts'
+import * as schemas from '../openapi/schemas.ts'
 
 const STATUS_LINES = [
-  { status: 200, doc: 'An item on each line', type: 'GlobalPinInfo', form: 'lines' },
+  { status: 200, doc: 'An item on each line', type: GlobalPinInfo, form: 'lines' },
   { status: 204, doc: 'There are none' }
 ] as const
 
@@ -53,7 +54,7 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     responses: [
       {
         status: 200,
-        type: 'GlobalPinInfo',
+        type: GlobalPinInfo,
         form: 'lines',
         headers: PAGE_HEADERS,
         doc: 'An item on each line; `filter` applies to the pins of a page, which may then have fewer than `limit`'
@@ -79,7 +80,7 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     summary: 'Retries failed operations of a pin',
     params: { cid: cidParameter },
     query: { checked: checkedPinOptions, local: localFlag },
-    responses: [{ status: 200, doc: 'The new status', type: 'GlobalPinInfo' }],
+    responses: [{ status: 200, doc: 'The new status', type: GlobalPinInfo }],
     errors: { 400: BAD_ARGUMENT, 404: `${NOT_PINNED}; with \`local=true\` only`, 500: FAILED },
     handle: async (cluster, { cid, local }, { signal }) =>
       infoLine(
@@ -108,14 +109,14 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     responses: [
       {
         status: 200,
-        type: 'PinCounts',
+        type: PinCountsInfo,
         doc: 'The counts; `compared_at` is the time of the last comparison with the pins of the IPFS node'
       }
     ],
     errors: { 500: FAILED },
     handle: async (cluster, _values, { signal }) => {
       const { statuses, comparedAt } = await cluster.local.pinCounts({ signal })
-      return document(stringify(pinCountsToJSON({ peer: cluster.peerId, statuses, comparedAt })))
+      return document(PinCountsInfo.toText({ peer: cluster.peerId, statuses, comparedAt }))
     }
   }),
   clusterRoute({
@@ -124,9 +125,9 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     path: '/replacements',
     isExtension: true,
     summary: 'Lists the pins that this peer removes once the pins that replace them have their replicas',
-    responses: [{ status: 200, doc: 'The pending replacements', type: 'Replacement', form: 'list' }],
+    responses: [{ status: 200, doc: 'The pending replacements', type: ReplacementInfo, form: 'list' }],
     errors: {},
-    handle: (cluster) => document(stringify(cluster.replacements().map(replacementToJSON)))
+    handle: (cluster) => document(stringify(cluster.replacements().map(ReplacementInfo.toJSON)))
   }),
   clusterRoute({
     name: 'status',
@@ -135,11 +136,11 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     summary: 'Shows the status of a CID, which is `unpinned` if there is no pin',
     params: { cid: cidParameter },
     query: { checked: checkedPinOptions, local: localFlag, explain: explainFlag },
-    responses: [{ status: 200, doc: 'The status; with `explain` also its reasons', type: 'ExplainedPinInfo' }],
+    responses: [{ status: 200, doc: 'The status; with `explain` also its reasons', type: ExplainedPinInfo }],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
     handle: async (cluster, { cid, local, explain }, { signal }) =>
       explain
-        ? document(stringify(explainedPinInfoToJSON(explainedInfo(await cluster.explain(cid, { signal })))))
+        ? document(ExplainedPinInfo.toText(explainedInfo(await cluster.explain(cid, { signal }))))
         : infoLine(await statusOf(cluster, cid, local, signal))
   }),
   clusterRoute({
@@ -149,7 +150,7 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     summary: 'Pins a CID',
     params: { cid: cidParameter },
     query: { request: pinRequest, fsync: fsyncFlag },
-    responses: [{ status: 200, doc: 'The pin', type: 'Pin' }],
+    responses: [{ status: 200, doc: 'The pin', type: Pin }],
     errors: { 400: BAD_ARGUMENT, 404: 'The pin named by `pin-update` is not part of the pinset', 500: FAILED },
     handle: async (cluster, { cid, request, fsync }, { signal }) =>
       pinLine(await addPin(cluster, cid, request, { signal, sync: fsync }))
@@ -164,9 +165,9 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     body: {
       contentType: 'application/json',
       doc: 'The options to change, as a JSON merge patch (RFC 7396): `null` restores a default, or removes metadata',
-      type: 'PinChanges'
+      type: schemas.pinChanges
     },
-    responses: [{ status: 200, doc: 'The changed pin', type: 'Pin' }],
+    responses: [{ status: 200, doc: 'The changed pin', type: Pin }],
     errors: { 400: BAD_ARGUMENT, 404: NOT_PINNED, 500: FAILED },
     handle: async (cluster, { cid }, { raw, signal }) => {
       const changes = readChanges(readObject(await readText(raw)))
@@ -180,7 +181,7 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     summary: 'Resolves an IPFS path and pins the CID',
     params: { namespace: namespaceParameter, path: pathParameter },
     query: { request: pinRequest, fsync: fsyncFlag },
-    responses: [{ status: 200, doc: 'The pin', type: 'Pin' }],
+    responses: [{ status: 200, doc: 'The pin', type: Pin }],
     errors: { 400: BAD_ARGUMENT, 404: 'The pin named by `pin-update` is not part of the pinset', 500: FAILED },
     handle: async (cluster, { namespace, path, request, fsync }, { signal }) => {
       const text = readPath(namespace, path)
@@ -199,10 +200,10 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     body: {
       contentType: 'application/x-ndjson',
       doc: 'A change on each line: its `cid`, the operation (`op`), and options of the pin',
-      type: 'BatchChange'
+      type: schemas.batchChange
     },
     responses: [
-      { status: 200, doc: 'A result for each line, in the same order', type: 'BatchResult', form: 'lines' },
+      { status: 200, doc: 'A result for each line, in the same order', type: BatchResult, form: 'lines' },
       { status: 204, doc: 'The request had no lines' }
     ],
     errors: {},
@@ -215,7 +216,7 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     summary: 'Removes a pin',
     params: { cid: cidParameter },
     query: { checked: checkedPinOptions, fsync: fsyncFlag },
-    responses: [{ status: 200, doc: 'The removed pin', type: 'Pin' }],
+    responses: [{ status: 200, doc: 'The removed pin', type: Pin }],
     errors: { 400: BAD_ARGUMENT, 404: NOT_PINNED, 500: FAILED },
     handle: async (cluster, { cid, fsync }, { signal }) => pinLine(await cluster.unpin(cid, { signal, sync: fsync }))
   }),
@@ -226,7 +227,7 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     summary: 'Resolves an IPFS path and removes the pin of the CID',
     params: { namespace: namespaceParameter, path: pathParameter },
     query: { checked: checkedPinOptions, fsync: fsyncFlag },
-    responses: [{ status: 200, doc: 'The removed pin', type: 'Pin' }],
+    responses: [{ status: 200, doc: 'The removed pin', type: Pin }],
     errors: { 400: BAD_ARGUMENT, 404: NOT_PINNED, 500: FAILED },
     handle: async (cluster, { namespace, path, fsync }, { signal }) =>
       pinLine(await cluster.unpinPath(readPath(namespace, path), { signal, sync: fsync }))
@@ -239,7 +240,7 @@ async function addPin(cluster: Cluster, cid: CID, request: PinRequest, options: 
 }
 
 function pinLine(pin: Pin): Reply {
-  return line(encodePinLine(pin))
+  return line(Pin.toLine(pin))
 }
 
 async function statusOf(cluster: Cluster, cid: CID, local: boolean, signal: AbortSignal): Promise<GlobalPinInfo> {
@@ -247,11 +248,11 @@ async function statusOf(cluster: Cluster, cid: CID, local: boolean, signal: Abor
 }
 
 function infoLine(info: GlobalPinInfo): Reply {
-  return line(encodeGlobalPinInfoLine(info))
+  return line(GlobalPinInfo.toLine(info))
 }
 
 function infoLines(infos: AsyncIterable<GlobalPinInfo>): LinesReply {
-  return lines(mapStream(infos, encodeGlobalPinInfoLine))
+  return lines(mapStream(infos, GlobalPinInfo.toLine))
 }
 
 /** Normalizes an IPFS path. */

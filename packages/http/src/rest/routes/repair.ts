@@ -1,12 +1,12 @@
 import {
-  drainProgressToJSON,
-  knownPeerToJSON,
-  peerMarkToJSON,
-  rebalancePlanToJSON,
-  rebalanceProgressToJSON,
-  releasedToJSON,
-  repairProgressToJSON,
-  retainedPinToJSON,
+  DrainProgressInfo,
+  KnownPeerInfo,
+  PeerMarkInfo,
+  RebalancePlanInfo,
+  RebalanceProgressInfo,
+  Released,
+  RepairProgressInfo,
+  RetainedPinInfo,
   stringify
 } from '@ipfs-cluster/api'
 import type { Cluster, PeerMark } from '@ipfs-cluster/core/peer'
@@ -19,6 +19,7 @@ import type { Route } from '../../routing/route.ts'
 import { cidParameter, peerParameter } from '../parameters.ts'
 import { aboutPeer, knownPeers, markInfo, planInfo, readPlan } from '../repair.ts'
 import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
+import * as schemas from '../openapi/schemas.ts'
 
 /** Largest plan in bytes. */
 const MAX_PLAN = 4 * 1024 * 1024
@@ -46,9 +47,9 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     path: '/repair',
     isExtension: true,
     summary: 'Shows how this peer replaces the copies of peers that are down',
-    responses: [{ status: 200, doc: 'The progress', type: 'RepairProgress' }],
+    responses: [{ status: 200, doc: 'The progress', type: RepairProgressInfo }],
     errors: {},
-    handle: ({ repair }) => document(stringify(repairProgressToJSON(repair.progress())))
+    handle: ({ repair }) => document(RepairProgressInfo.toText(repair.progress()))
   }),
   clusterRoute({
     name: 'knownPeers',
@@ -56,10 +57,10 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     path: '/peers/known',
     isExtension: true,
     summary: 'Lists the peers of the cluster, including those that are down; sends no requests to other peers',
-    responses: [{ status: 200, doc: 'The peers', type: 'KnownPeer', form: 'list' }],
+    responses: [{ status: 200, doc: 'The peers', type: KnownPeerInfo, form: 'list' }],
     errors: { 500: FAILED },
     handle: async (cluster, _values, { signal }) =>
-      document(stringify((await knownPeers(cluster, { signal })).map(knownPeerToJSON)))
+      document(stringify((await knownPeers(cluster, { signal })).map(KnownPeerInfo.toJSON)))
   }),
   clusterRoute({
     name: 'peerMarks',
@@ -67,9 +68,9 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     path: '/peers/marks',
     isExtension: true,
     summary: 'Lists the peers that are under maintenance, cordoned, drained or lost',
-    responses: [{ status: 200, doc: 'The marks', type: 'PeerMark', form: 'list' }],
+    responses: [{ status: 200, doc: 'The marks', type: PeerMarkInfo, form: 'list' }],
     errors: {},
-    handle: ({ repair }) => document(stringify(repair.marks().map((mark) => peerMarkToJSON(markInfo(mark)))))
+    handle: ({ repair }) => document(stringify(repair.marks().map((mark) => PeerMarkInfo.toJSON(markInfo(mark)))))
   }),
   clusterRoute({
     name: 'peerMaintenance',
@@ -79,7 +80,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     summary: 'Puts a peer under maintenance: its pins are not moved while it is down. It need not be up for that',
     params: { peer: peerParameter },
     query: { time: maintenanceTime },
-    responses: [{ status: 200, doc: 'The mark', type: 'PeerMark' }],
+    responses: [{ status: 200, doc: 'The mark', type: PeerMarkInfo }],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
     handle: async ({ repair }, { peer, time }, { signal }) => {
       const until = time === undefined ? {} : { until: Date.now() + Math.round(time) }
@@ -93,7 +94,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     isExtension: true,
     summary: 'Cordons a peer: it keeps its pins and gets no new ones. It need not be up for that',
     params: { peer: peerParameter },
-    responses: [{ status: 200, doc: 'The mark', type: 'PeerMark' }],
+    responses: [{ status: 200, doc: 'The mark', type: PeerMarkInfo }],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
     handle: async ({ repair }, { peer }, { signal }) => markReply(await repair.cordon(peer, { signal }))
   }),
@@ -105,7 +106,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     summary: 'Drains a peer: its pins move to other peers, so that it can be removed. It need not be up for that',
     params: { peer: peerParameter },
     query: { toMinimum: toMinimumFlag },
-    responses: [{ status: 200, doc: 'The mark', type: 'PeerMark' }],
+    responses: [{ status: 200, doc: 'The mark', type: PeerMarkInfo }],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
     handle: async ({ repair }, { peer, toMinimum }, { signal }) =>
       markReply(await repair.drain(peer, { signal, toMinimum }))
@@ -117,10 +118,10 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     isExtension: true,
     summary: 'Shows the progress of a drain; scans the pinset',
     params: { peer: peerParameter },
-    responses: [{ status: 200, doc: 'The progress', type: 'DrainProgress' }],
+    responses: [{ status: 200, doc: 'The progress', type: DrainProgressInfo }],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
     handle: async ({ repair }, { peer }, { signal }) =>
-      document(stringify(drainProgressToJSON(await repair.drainProgress(peer, { signal }))))
+      document(DrainProgressInfo.toText(await repair.drainProgress(peer, { signal })))
   }),
   clusterRoute({
     name: 'peerUnmark',
@@ -144,11 +145,11 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     summary:
       'Lists content that peers keep until others have confirmed their replicas; at most 10,000 pins of each peer',
     query: { peer: retainingPeer },
-    responses: [{ status: 200, doc: 'The retained pins', type: 'RetainedPin', form: 'list' }],
+    responses: [{ status: 200, doc: 'The retained pins', type: RetainedPinInfo, form: 'list' }],
     errors: { 400: BAD_ARGUMENT, 404: UNKNOWN_PEER, 500: FAILED },
     handle: async (cluster, { peer }, { signal }) => {
       const retained = await aboutPeer(cluster, peer, cluster.members.retained({ peer, signal }))
-      return document(stringify(retained.map(retainedPinToJSON)))
+      return document(stringify(retained.map(RetainedPinInfo.toJSON)))
     }
   }),
   clusterRoute({
@@ -159,11 +160,11 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     summary: 'Makes a peer unpin retained content without a confirmation, which may delete the last replica',
     params: { peer: peerParameter },
     query: { cid: releasedCid },
-    responses: [{ status: 200, doc: 'The number of pins', type: 'Released' }],
+    responses: [{ status: 200, doc: 'The number of pins', type: Released }],
     errors: { 400: BAD_ARGUMENT, 404: UNKNOWN_PEER, 500: FAILED },
     handle: async (cluster, { peer, cid }, { signal }) => {
       const released = await aboutPeer(cluster, peer, cluster.members.release(peer, cid, { signal }))
-      return document(stringify(releasedToJSON({ released })))
+      return document(Released.toText({ released }))
     }
   }),
   clusterRoute({
@@ -172,10 +173,10 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     path: '/rebalance/plan',
     isExtension: true,
     summary: 'Plans moves of pins that would make the peers equally full; changes nothing',
-    responses: [{ status: 200, doc: 'The plan', type: 'RebalancePlan' }],
+    responses: [{ status: 200, doc: 'The plan', type: RebalancePlanInfo }],
     errors: { 500: FAILED },
     handle: async ({ repair }, _values, { signal }) =>
-      document(stringify(rebalancePlanToJSON(planInfo(await repair.planRebalance({ signal })))))
+      document(RebalancePlanInfo.toText(planInfo(await repair.planRebalance({ signal }))))
   }),
   clusterRoute({
     name: 'rebalance',
@@ -183,14 +184,14 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     path: '/rebalance',
     isExtension: true,
     summary: 'Starts a rebalance in the background, with the given plan or a new one',
-    body: { contentType: 'application/json', doc: 'A plan', type: 'RebalancePlan', optional: true },
-    responses: [{ status: 200, doc: 'The progress', type: 'RebalanceProgress' }],
+    body: { contentType: 'application/json', doc: 'A plan', type: schemas.rebalanceRequest, optional: true },
+    responses: [{ status: 200, doc: 'The progress', type: RebalanceProgressInfo }],
     errors: { 400: BAD_ARGUMENT, 409: BUSY, 500: FAILED },
     handle: async ({ repair }, _values, { raw, signal }) => {
       const text = await readText(raw, MAX_PLAN)
       const plan = text.trim() === '' ? await repair.planRebalance({ signal }) : readPlan(text)
       await repair.startRebalance(plan, { signal })
-      return document(stringify(rebalanceProgressToJSON(repair.rebalanceProgress())))
+      return document(RebalanceProgressInfo.toText(repair.rebalanceProgress()))
     }
   }),
   clusterRoute({
@@ -199,9 +200,9 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     path: '/rebalance',
     isExtension: true,
     summary: 'Shows the progress of the rebalance that was started on this peer',
-    responses: [{ status: 200, doc: 'The progress', type: 'RebalanceProgress' }],
+    responses: [{ status: 200, doc: 'The progress', type: RebalanceProgressInfo }],
     errors: {},
-    handle: ({ repair }) => document(stringify(rebalanceProgressToJSON(repair.rebalanceProgress())))
+    handle: ({ repair }) => document(RebalanceProgressInfo.toText(repair.rebalanceProgress()))
   }),
   clusterRoute({
     name: 'rebalanceStop',
@@ -209,15 +210,15 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     path: '/rebalance',
     isExtension: true,
     summary: 'Stops a rebalance; responds when the current moves are complete or reverted',
-    responses: [{ status: 200, doc: 'The progress', type: 'RebalanceProgress' }],
+    responses: [{ status: 200, doc: 'The progress', type: RebalanceProgressInfo }],
     errors: { 500: FAILED },
     handle: async ({ repair }, _values, { signal }) => {
       await repair.stopRebalance({ signal })
-      return document(stringify(rebalanceProgressToJSON(repair.rebalanceProgress())))
+      return document(RebalanceProgressInfo.toText(repair.rebalanceProgress()))
     }
   })
 ]
 
 function markReply(mark: PeerMark): Reply {
-  return document(stringify(peerMarkToJSON(markInfo(mark))))
+  return document(PeerMarkInfo.toText(markInfo(mark)))
 }

@@ -1,5 +1,4 @@
-import { stringify, syncProgressToJSON, Time } from '@ipfs-cluster/api'
-import type { SyncProgressInfo } from '@ipfs-cluster/api'
+import { Pin, SyncProgressInfo, Time } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { document, lines } from '../../reply/reply.ts'
 import type { Reply } from '../../reply/reply.ts'
@@ -29,7 +28,7 @@ export const stateRoutes: readonly Route<Cluster>[] = [
     responses: [
       {
         status: 200,
-        type: 'Pin',
+        type: Pin,
         form: 'lines',
         doc: 'A pin on each line. A failure resets the connection, so that a part is not taken for the whole. Damaged pins are left out, and named in the trailer'
       },
@@ -48,7 +47,7 @@ export const stateRoutes: readonly Route<Cluster>[] = [
     path: '/sync',
     isExtension: true,
     summary: 'Shows how far this peer is with merging the changes of other peers',
-    responses: [{ status: 200, doc: 'The progress', type: 'SyncProgress' }],
+    responses: [{ status: 200, doc: 'The progress', type: SyncProgressInfo }],
     errors: {},
     handle: syncProgress
   }),
@@ -58,7 +57,7 @@ export const stateRoutes: readonly Route<Cluster>[] = [
     path: '/sync/missing',
     isExtension: true,
     summary: 'Gives up missing changes that no connected peer has; those that turn up later are merged nevertheless',
-    responses: [{ status: 200, doc: 'The progress', type: 'SyncProgress' }],
+    responses: [{ status: 200, doc: 'The progress', type: SyncProgressInfo }],
     errors: { 500: FAILED },
     handle: async (cluster) => {
       await cluster.consensus.giveUpUnavailable?.()
@@ -73,5 +72,5 @@ function syncProgress(cluster: Cluster): Reply {
     ...(progress ?? IN_SYNC),
     ...(outage && { noLeaderSince: Time.fromDate(new Date(outage.since)), missingPeers: [...outage.missing] })
   }
-  return document(stringify(syncProgressToJSON(info)))
+  return document(SyncProgressInfo.toText(info))
 }

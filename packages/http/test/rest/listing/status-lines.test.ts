@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
+import { emptyPin, GlobalPinInfo, Time } from '@ipfs-cluster/api'
 import type { Pin, TrackerStatus } from '@ipfs-cluster/api'
-import { emptyPin, encodeGlobalPinInfoLine, Time } from '@ipfs-cluster/api'
 import { decodeListedPin, settledInfo } from '@ipfs-cluster/core/peer'
 import type { ListedPin, SettledStatus } from '@ipfs-cluster/core/peer'
 import { encodePin, pinKey, splitPinLines } from '@ipfs-cluster/core/codec'
@@ -93,7 +93,7 @@ describe('statusLines', () => {
             return { source, status, value }
           })
         }
-        expect(await linesOf(listed, listed)).toBe(encodeGlobalPinInfoLine(decodeListedPin(listed)).repeat(2))
+        expect(await linesOf(listed, listed)).toBe(GlobalPinInfo.toLine(decodeListedPin(listed)).repeat(2))
       })
     )
   })

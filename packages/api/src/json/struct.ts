@@ -1,0 +1,164 @@
+import { asObject, join } from './codec.ts'
+import type { DefineSchema, JsonCodec } from './codec.ts'
+import { quote } from './value.ts'
+import type { JsonObject, JsonValue } from './value.ts'
+
+/** One member of an object. */
+export interface JsonField<T> {
+  readonly key: string
+  readonly codec: JsonCodec<T>
+  readonly omitEmpty: boolean
+  readonly isReadOnly: boolean
+}
+
+/** The members of an object in the order in which they are written. */
+export type JsonFields = Readonly<Record<string, JsonField<unknown>>>
+
+/** A member that is always written. */
+export function field<T>(key: string, codec: JsonCodec<T>): JsonField<T> {
+  return { key, codec, omitEmpty: false, isReadOnly: false }
+}
+
+/** A member that is omitted if it is empty (`omitempty`). */
+export function optional<T>(key: string, codec: JsonCodec<T>): JsonField<T> {
+  return { key, codec, omitEmpty: true, isReadOnly: false }
+}
+
+/** A member that is read, but is never written and is not in the schema. */
+export function readOnly<T>(key: string, codec: JsonCodec<T>): JsonField<T> {
+  return { key, codec, omitEmpty: true, isReadOnly: true }
+}
+
+/** Codec of a type that can be a whole JSON document. */
+export interface JsonDocument<T> extends JsonCodec<T> {
+  /** The value as plain data, for `stringify` or as part of a larger document. */
+  toJSON(this: void, value: T): JsonObject
+  /**
+   * Reads the result of `parseJSON` as the Go release does: unknown keys are ignored, keys match in any case, absent
+   * and null members get their zero value.
+   *
+   * @throws ClusterError `ERR_BAD_JSON`, naming the member that has the wrong type
+   */
+  fromJSON(this: void, value: unknown, path?: string): T
+  /** The value as one line of a stream, with its line feed. Several times as fast as `stringify`. */
+  toLine(this: void, value: T): string
+}
+
+/** Extends the codec of an object or a map to whole documents. */
+export function document<T>(codec: JsonCodec<T>): JsonDocument<T> {
+  return {
+    ...codec,
+    toJSON: (value) => codec.toJSON(value) as JsonObject,
+    fromJSON: (value, path = '') =>
+      value === null || value === undefined ? codec.zero() : codec.fromJSON(value, path),
+    toLine: (value) => `${codec.toText(value)}\n`
+  }
+}
+
+/** Declaration of an object type; see `struct`. */
+export interface JsonStruct<F extends JsonFields> extends JsonDocument<ObjectOf<F>> {
+  /** Name of its schema in the OpenAPI document. */
+  readonly schemaName: string
+  /** Spread these into another declaration to extend the type. */
+  readonly fields: F
+}
+
+/** The TypeScript type of a declaration. Its members keep the docstrings of the fields. */
+export type Infer<S extends { readonly fields: JsonFields }> = ObjectOf<S['fields']>
+
+type ValueOf<F> = F extends JsonField<infer T> ? T : never
+type RequiredMembers<F> = { [K in keyof F as undefined extends ValueOf<F[K]> ? never : K]: ValueOf<F[K]> }
+type OptionalMembers<F> = { [K in keyof F as undefined extends ValueOf<F[K]> ? K : never]?: ValueOf<F[K]> }
+type ObjectOf<F> = RequiredMembers<F> & OptionalMembers<F>
+
+/**
+ * Declares an object type: its JSON codec, its schema and, with {@link Infer}, its TypeScript type. `npm run docs` copies
+ * the docstrings to the OpenAPI document.
+ *
+ * @param keywords - additions to the schema
+ */
+export function struct<F extends JsonFields>(schemaName: string, fields: F, keywords: JsonObject = {}): JsonStruct<F> {
+  const schema = (define: DefineSchema): JsonObject =>
+    define(schemaName, { ...objectSchema(fields, define), ...keywords })
+  return { ...document({ ...objectCodec<ObjectOf<F>>(fields), schema }), schemaName, fields }
+}
+
+/** Schema of an object with exactly these members. */
+export function objectSchema(fields: JsonFields, define: DefineSchema): JsonObject & { properties: JsonObject } {
+  const written = Object.values(fields).filter(({ isReadOnly }) => !isReadOnly)
+  return {
+    type: 'object',
+    properties: Object.fromEntries(written.map(({ key, codec }) => [key, codec.schema(define)])),
+    required: written.filter(({ omitEmpty }) => !omitEmpty).map(({ key }) => key),
+    additionalProperties: false
+  }
+}
+
+function objectCodec<T>(fields: JsonFields): Omit<JsonCodec<T>, 'schema'> {
+  // Made on first use: a short-lived program needs one or two of all these types.
+  let known: Members<T> | undefined
+  const table = (): Members<T> => (known ??= membersOf(fields))
+  const zero = (): T => {
+    const result: Partial<T> = {}
+    for (const { name, codec } of table().inOrder) result[name] = codec.zero()
+    return result as T
+  }
+  return {
+    zero,
+    toJSON(value) {
+      const result: Record<string, JsonValue> = {}
+      for (const { name, key, codec, omitEmpty } of table().written) {
+        if (!omitEmpty || !codec.isEmpty(value[name])) result[key] = codec.toJSON(value[name])
+      }
+      return result
+    },
+    toText(value) {
+      let out = '{'
+      for (const { name, prefix, codec, omitEmpty } of table().written) {
+        if (omitEmpty && codec.isEmpty(value[name])) continue
+        out += (out.length === 1 ? '' : ',') + prefix + codec.toText(value[name])
+      }
+      return `${out}}`
+    },
+    fromJSON(value, path) {
+      const result = zero()
+      const { byKey } = table()
+      for (const [key, entry] of Object.entries(asObject(value, path))) {
+        const member = byKey.get(key) ?? byKey.get(fold(key))
+        if (member === undefined || entry === null || entry === undefined) continue
+        result[member.name] = member.codec.fromJSON(entry, join(path, key))
+      }
+      return result
+    },
+    isEmpty: () => false
+  }
+}
+
+/** The members of an object, ready to be written and looked up. */
+interface Members<T> {
+  readonly inOrder: readonly Member<T>[]
+  readonly written: readonly Member<T>[]
+  /** By the folded key. */
+  readonly byKey: ReadonlyMap<string, Member<T>>
+}
+
+interface Member<T> extends JsonField<T[keyof T]> {
+  readonly name: keyof T
+  /** The key as written, quoted and with its colon. */
+  readonly prefix: string
+}
+
+function membersOf<T>(fields: JsonFields): Members<T> {
+  const inOrder = (Object.entries(fields) as [keyof T, JsonField<T[keyof T]>][]).map(([name, member]) => ({
+    name,
+    prefix: `${quote(member.key)}:`,
+    ...member
+  }))
+  const written = inOrder.filter(({ isReadOnly }) => !isReadOnly)
+  return { inOrder, written, byKey: new Map(inOrder.map((member) => [fold(member.key), member])) }
+}
+
+/** Case folding of Go's decoder: ASCII, and the two letters beyond it that fold to ASCII. */
+function fold(key: string): string {
+  return key.toLowerCase().replaceAll('\u017f', 's')
+}

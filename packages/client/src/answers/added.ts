@@ -1,1 +1,0 @@
-export { addedOutputFromJSON } from '@ipfs-cluster/api'

@@ -1,1 +1,0 @@
-export { contentEntryFromJSON } from '@ipfs-cluster/api'

@@ -1,8 +1,0 @@
-export {
-  alertFromJSON,
-  bandwidthByProtocolFromJSON,
-  connectGraphFromJSON,
-  globalRepoGcFromJSON,
-  logLineFromJSON,
-  metricFromJSON
-} from '@ipfs-cluster/api'

@@ -1,1 +1,0 @@
-export { idFromJSON, versionFromJSON } from '@ipfs-cluster/api'

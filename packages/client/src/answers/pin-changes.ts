@@ -1,1 +1,0 @@
-export { pinChangesToJSON } from '@ipfs-cluster/api'

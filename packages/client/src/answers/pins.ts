@@ -1,1 +1,0 @@
-export { globalPinInfoFromJSON, pinFromJSON } from '@ipfs-cluster/api'
