@@ -7,12 +7,6 @@ export const MAX_CHUNK_SIZE = 2 * 1024 * 1024 - 256
 /** Chunks whose pieces are smaller than this on average are copied into one piece, since each piece has a cost. */
 export const MIN_PART_BYTES = 8 * 1024
 
-/** Pieces smaller than this are copied into a shared buffer on arrival. */
-export const TINY_BYTES = 1024
-
-/** Size of a shared buffer for tiny pieces. */
-export const TINY_BUFFER_BYTES = 16 * 1024
-
 /** Leaves up to this size are copied into one piece. */
 export const SMALL_LEAF_BYTES = 16 * 1024
 

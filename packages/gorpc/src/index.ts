@@ -37,6 +37,8 @@ export type { RpcServerComponents } from './server.ts'
 export { RpcServer } from './server.ts'
 export type * from './service.ts'
 export { defineService, streaming, unary } from './service.ts'
+export { ValueReader } from './value-reader.ts'
+export type { RawValue } from './value-reader.ts'
 
 /** Creates the server for calls of other peers. */
 export function rpcServer(init: RpcServerInit = {}): (components: RpcServerComponents) => RpcServer {

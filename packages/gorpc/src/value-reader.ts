@@ -25,12 +25,13 @@ export class ValueReader {
   /**
    * The next value; undefined at the end of the stream.
    *
+   * @param maxBytes - a function if the limit can change while the value arrives
    * @throws ClusterError `ERR_BAD_ENCODING` if it is malformed or longer than `maxBytes`, `ERR_STREAM` if the stream
    * ends within it, and the stream's reason if it breaks
    */
-  async next(maxBytes: number): Promise<RawValue | undefined> {
+  async next(maxBytes: number | (() => number)): Promise<RawValue | undefined> {
     for (;;) {
-      const value = this.nextBuffered(maxBytes)
+      const value = this.nextBuffered(typeof maxBytes === 'number' ? maxBytes : maxBytes())
       if (value !== undefined) return value
       const chunk = await this.#chunks.next()
       if (chunk.done !== true) this.#framer.push(chunk.value)
@@ -52,6 +53,21 @@ export class ValueReader {
     if (this.#position > this.#maxTotal)
       throw new ClusterError('ERR_BAD_ENCODING', `it sent more than ${this.#maxTotal} bytes`)
     return { bytes, position }
+  }
+
+  /** Reads raw bytes between two values, in chunks. @throws ClusterError `ERR_STREAM` if the stream has fewer */
+  async *take(size: number): AsyncGenerator<Uint8Array, void, undefined> {
+    let left = size
+    let chunk = this.#framer.rest()
+    while (chunk.length < left) {
+      if (chunk.length > 0) yield chunk
+      left -= chunk.length
+      const next = await this.#chunks.next()
+      if (next.done === true) throw new ClusterError('ERR_STREAM', 'unexpected EOF')
+      chunk = next.value
+    }
+    this.#framer.push(chunk.subarray(left))
+    if (left > 0) yield chunk.subarray(0, left)
   }
 
   /** Discards the rest of the stream, and resolves at its end. */

@@ -1,5 +1,6 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
+import { ValueReader } from '@ipfs-cluster/gorpc'
 import * as msgpack from '@ipfs-cluster/gorpc/msgpack'
 import { messageOf, Quota, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
@@ -152,15 +153,16 @@ export class RaftTransport implements Startable {
 
   async #handleRequests(stream: ByteStream, from: PeerId): Promise<void> {
     const { peerId, gate, handleRequest } = this.#init
-    const input = new Input(stream, () => (this.#isAdmitted(from) ? MAX_MESSAGE : MAX_FOREIGN_MESSAGE))
+    const input = new ValueReader(stream)
+    const maxBytes = (): number => (this.#isAdmitted(from) ? MAX_MESSAGE : MAX_FOREIGN_MESSAGE)
     const answers: Promise<void>[] = []
     let written = Promise.resolve()
     for (;;) {
-      const type = await input.value()
+      const type = await input.next(maxBytes)
       if (type === undefined) break
-      const body = await input.value()
+      const body = await input.next(maxBytes)
       if (body === undefined) throw new ClusterError('ERR_STREAM', 'the stream ended within a request')
-      const { request, size } = decodeRequest(type[0] ?? -1, body)
+      const { request, size } = decodeRequest(type.bytes[0] ?? -1, body.bytes)
       const snapshot = request.type === 'snapshot' ? { size, state: input.take(size) } : undefined
       this.#checkRevoked(from)
       const isForeign = gate !== undefined && !gate.isAdmitted(from) && !(await gate.admit(from, request))
@@ -270,55 +272,13 @@ async function* responsesIn(
   stream: ByteStream,
   typeOf: () => Request['type'] | undefined
 ): AsyncGenerator<Response, void, undefined> {
-  const input = new Input(stream, () => MAX_RESPONSE)
-  for (let error = await input.value(); error !== undefined; error = await input.value()) {
-    const body = await input.value()
+  const input = new ValueReader(stream)
+  for (let error = await input.next(MAX_RESPONSE); error !== undefined; error = await input.next(MAX_RESPONSE)) {
+    const body = await input.next(MAX_RESPONSE)
     const type = typeOf()
     if (body === undefined || type === undefined) throw new ClusterError('ERR_STREAM', 'a response without a request')
-    const reason = msgpack.decodeMsgpack(msgpack.text, error)
+    const reason = msgpack.decodeMsgpack(msgpack.text, error.bytes)
     if (reason !== '') throw new ClusterError('ERR_RPC_REMOTE', reason)
-    yield decodeResponse(type, body)
-  }
-}
-
-/** Reads msgpack values from a stream, with raw bytes in between. */
-class Input {
-  readonly #pieces: AsyncIterator<Uint8Array, void, undefined>
-  readonly #framer = new msgpack.MsgpackFramer()
-  readonly #maxBytes: () => number
-
-  constructor(stream: ByteStream, maxBytes: () => number) {
-    this.#maxBytes = maxBytes
-    this.#pieces = stream[Symbol.asyncIterator]()
-  }
-
-  /** @returns undefined if the stream has ended between two values */
-  async value(): Promise<Uint8Array | undefined> {
-    for (;;) {
-      const value = this.#framer.next(this.#maxBytes())
-      if (value !== undefined) return value
-      const piece = await this.#pieces.next()
-      if (piece.done !== true) this.#framer.push(piece.value)
-      else if (this.#framer.pending === 0) return undefined
-      else throw new ClusterError('ERR_STREAM', 'the stream ended within a message')
-    }
-  }
-
-  /** Reads exactly this number of bytes, in chunks. */
-  async *take(size: number): AsyncGenerator<Uint8Array, void, undefined> {
-    let left = size
-    let piece: Uint8Array = this.#framer.rest()
-    while (left > 0) {
-      if (piece.length === 0) {
-        const next = await this.#pieces.next()
-        if (next.done === true) throw new ClusterError('ERR_STREAM', 'the stream ended within a snapshot')
-        piece = next.value
-      }
-      const part = piece.subarray(0, left)
-      piece = piece.subarray(part.length)
-      left -= part.length
-      yield part
-    }
-    if (piece.length > 0) this.#framer.push(piece)
+    yield decodeResponse(type, body.bytes)
   }
 }

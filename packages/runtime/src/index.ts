@@ -4,6 +4,7 @@
  * What every component of a peer needs to run: life cycle, logging, events, timers, cancellation and limits.
  */
 export * from './address-listener.ts'
+export * from './byte-queue.ts'
 export * from './bytes-builder.ts'
 export * from './concurrency/backoff.ts'
 export * from './concurrency/group-commit.ts'

@@ -1,4 +1,5 @@
-import { joined, Pieces, piecesOf } from '../pieces.ts'
+import { ByteQueue } from '@ipfs-cluster/runtime'
+import { joined, piecesOf } from '../pieces.ts'
 import { ClusterError } from '@ipfs-cluster/api'
 
 /** Maximum length of a varint whose value a number represents exactly. */
@@ -7,7 +8,7 @@ const MAX_VARINT_BYTES = 8
 /** Reads given numbers of bytes from a stream. Buffers no more than the chunk that contains the last of them. */
 export class ByteReader {
   readonly #source: AsyncIterator<Uint8Array | readonly Uint8Array[]>
-  readonly #pieces = new Pieces()
+  readonly #pieces = new ByteQueue()
   /** Bytes up to the end that {@link endAfter} sets. */
   #left = Infinity
 

@@ -1,6 +1,7 @@
+import { ByteQueue } from '@ipfs-cluster/runtime'
 import { MIN_PART_BYTES } from '../defaults.ts'
 import { lengthOf } from '../block.ts'
-import { joined, Pieces } from '../pieces.ts'
+import { joined } from '../pieces.ts'
 import type { Chunker } from './chunker.ts'
 
 /**
@@ -13,7 +14,7 @@ import type { Chunker } from './chunker.ts'
  */
 export class ChunkBuffer {
   readonly #chunker: Chunker
-  readonly #pieces = new Pieces()
+  readonly #pieces = new ByteQueue()
 
   constructor(chunker: Chunker) {
     this.#chunker = chunker

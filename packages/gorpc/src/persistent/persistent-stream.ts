@@ -1,9 +1,9 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import { toError } from '@ipfs-cluster/runtime'
+import { FrameReader } from '@ipfs-cluster/p2p'
 import type { ByteStream } from '@ipfs-cluster/p2p'
 import type { Carrier } from './exchange.ts'
 import { END, Exchange } from './exchange.ts'
-import { FrameSplitter } from './frame-splitter.ts'
 import { FrameWriter } from './frame-writer.ts'
 
 /** Unread bytes of an exchange at which its stream is no longer read. */
@@ -64,10 +64,11 @@ export class PersistentStream {
   }
 
   async #receive(): Promise<void> {
-    const splitter = new FrameSplitter()
+    // Frames are not buffered here; the reader of an exchange limits its values.
+    const frames = new FrameReader(Infinity)
     try {
       for await (const chunk of this.#stream) {
-        for (const part of splitter.split(chunk)) {
+        for (const part of frames.parts(chunk)) {
           if (part.length === 0) this.#receiveEnd()
           else this.#receivePart(part)
           while (this.#hasUnread()) await new Promise<void>((resolve) => (this.#wake = resolve))

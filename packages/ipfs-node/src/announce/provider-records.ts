@@ -1,9 +1,10 @@
+import { frame } from '@ipfs-cluster/p2p'
+import { ProtobufWriter } from '@ipfs-cluster/p2p/protobuf'
 import { withDeadline } from '@ipfs-cluster/runtime'
 import type { Libp2p, PeerId } from '@libp2p/interface'
 import type { SingleKadDHT } from '@libp2p/kad-dht'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { Uint8ArrayList } from 'uint8arraylist'
-import { bytesTag, encodeFramed, varintTag } from '../exchange/protobuf.ts'
 import { sendAll } from '../exchange/stream.ts'
 import { DHT_PROTOCOL } from '../network/defaults.ts'
 import { LOOKUP_TIMEOUT, SEND_TIMEOUT } from './defaults.ts'
@@ -89,12 +90,10 @@ export class ProviderRecords {
 }
 
 function encodeAddProvider(multihash: Uint8Array, provider: PeerId, addresses: readonly Multiaddr[]): Uint8Array {
-  return encodeFramed((message) => {
-    message.uint32(varintTag(MessageField.TYPE)).uint32(ADD_PROVIDER)
-    message.uint32(bytesTag(MessageField.KEY)).bytes(multihash)
-    message.uint32(bytesTag(MessageField.PROVIDER_PEERS)).fork()
-    message.uint32(bytesTag(PeerField.ID)).bytes(provider.toMultihash().bytes)
-    for (const { bytes } of addresses) message.uint32(bytesTag(PeerField.ADDRS)).bytes(bytes)
-    message.ldelim()
+  const message = new ProtobufWriter().uint64(MessageField.TYPE, ADD_PROVIDER).bytes(MessageField.KEY, multihash)
+  message.message(MessageField.PROVIDER_PEERS, (peer) => {
+    peer.bytes(PeerField.ID, provider.toMultihash().bytes)
+    for (const { bytes } of addresses) peer.alwaysBytes(PeerField.ADDRS, bytes)
   })
+  return frame(message.finish())
 }

@@ -1,7 +1,7 @@
-import { someSent } from '@ipfs-cluster/p2p'
+import { FrameReader, someSent } from '@ipfs-cluster/p2p'
+import { toError } from '@ipfs-cluster/runtime'
 import type { Stream } from '@libp2p/interface'
 import type { Uint8ArrayList } from 'uint8arraylist'
-import { FrameReader } from './frame-reader.ts'
 import type { MemoryAccount } from './stream-memory.ts'
 
 export interface ReadMessagesInit {
@@ -20,18 +20,19 @@ export interface ReadMessagesInit {
  * messages in flight. An invalid message resets the stream.
  */
 export function readMessages(stream: Stream, { maxSize, onMessage, onInvalid, memory }: ReadMessagesInit): void {
-  const onWhole = (message: Uint8Array): void => {
-    memory?.release(stream)
-    onMessage(message)
-  }
-  const frames = new FrameReader(maxSize, onWhole, (length) => memory?.hold(stream, length))
+  const frames = new FrameReader(maxSize, (length) => memory?.hold(stream, length))
   stream.addEventListener('close', () => memory?.release(stream))
   stream.addEventListener('message', ({ data }) => {
     if (stream.status !== 'open') return
     try {
-      for (const chunk of data instanceof Uint8Array ? [data] : data) frames.push(chunk)
+      for (const chunk of data instanceof Uint8Array ? [data] : data) {
+        for (const message of frames.messages(chunk)) {
+          memory?.release(stream)
+          onMessage(message)
+        }
+      }
     } catch (err) {
-      const reason = err instanceof Error ? err : new Error(String(err))
+      const reason = toError(err)
       onInvalid?.(reason)
       stream.abort(reason)
     }

@@ -58,9 +58,15 @@ export class ProtobufWriter {
 
   /** For elements of a repeated field, which are written even if empty. */
   alwaysBytes(field: number, value: Uint8Array): this {
-    this.#tag(field, WireType.BYTES)
-    this.#out.varint(value.length)
+    this.bytesHeader(field, value.length)
     this.#out.bytes(value)
+    return this
+  }
+
+  /** Tag and length only, for a last field whose bytes are sent without a copy. */
+  bytesHeader(field: number, length: number): this {
+    this.#tag(field, WireType.BYTES)
+    this.#out.varint(length)
     return this
   }
 

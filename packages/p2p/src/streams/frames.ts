@@ -1,11 +1,103 @@
 import { ClusterError } from '@ipfs-cluster/api'
+import * as varint from 'uint8-varint'
 
 /** Maximum bytes of a length varint. */
 const MAX_HEADER = 5
 
+const EMPTY = new Uint8Array(0)
+
 /**
- * Decodes length-prefixed messages, as used by bitswap and our own protocols. Each message is a view that is valid
- * until the next one is read: copy what you keep.
+ * Decodes frames, which are messages with a varint length prefix, from chunks of any size. Use either {@link parts} or
+ * {@link messages} for a stream. Unlike `LengthPrefixedDecoder` of `@libp2p/utils`, it keeps no chunks, and reports the
+ * memory of an incomplete message.
+ */
+export class FrameReader {
+  readonly #maxSize: number
+  readonly #reserve: ((length: number) => void) | undefined
+  /** Bytes of an incomplete length prefix. */
+  #headerBytes = 0
+  /** Length of the current message, and the number of its bytes that have not arrived. */
+  #length = 0
+  #missing = 0
+  /** Start of the current message, with spare capacity. */
+  #buffer: Uint8Array = EMPTY
+
+  /**
+   * @param maxSize - maximum size of a message, in bytes
+   * @param reserve - called with the length of each message, which then gets a buffer of its own in one allocation. If
+   * absent, memory grows only as bytes arrive, and a message can be a view of a chunk.
+   */
+  constructor(maxSize: number, reserve?: (length: number) => void) {
+    this.#maxSize = maxSize
+    this.#reserve = reserve
+  }
+
+  /** Received bytes of an incomplete frame; 0 between frames. */
+  get pending(): number {
+    return this.#missing > 0 ? varint.encodingLength(this.#length) + this.#length - this.#missing : this.#headerBytes
+  }
+
+  /**
+   * Yields the parts of messages in a chunk, as views. An empty one stands for an empty message.
+   *
+   * @throws ClusterError `ERR_BAD_ENCODING` if a length is malformed or too large
+   */
+  *parts(chunk: Uint8Array): Generator<Uint8Array, void, undefined> {
+    for (let start = 0; start < chunk.length;) {
+      if (this.#missing === 0) {
+        this.#readLength(chunk[start++] ?? 0)
+        if (this.pending > 0) continue
+      }
+      const part = chunk.subarray(start, start + this.#missing)
+      this.#missing -= part.length
+      start += part.length
+      yield part
+    }
+  }
+
+  /** Yields the messages that a chunk completes. @throws like {@link parts} */
+  *messages(chunk: Uint8Array): Generator<Uint8Array, void, undefined> {
+    for (const part of this.parts(chunk)) {
+      const message = part.length === this.#length && this.#reserve === undefined ? part : this.#append(part)
+      if (this.#missing > 0) return
+      this.#buffer = EMPTY
+      yield message
+    }
+  }
+
+  #readLength(byte: number): void {
+    if (this.#headerBytes === 0) this.#length = 0
+    this.#length += (byte & 0x7f) * 128 ** this.#headerBytes++
+    if (this.#length > this.#maxSize) {
+      throw malformed(`message too large: ${this.#length} bytes or more, where ${this.#maxSize} are taken at most`)
+    }
+    if (byte < 0x80) {
+      this.#headerBytes = 0
+      this.#missing = this.#length
+      this.#reserve?.(this.#length)
+    } else if (this.#headerBytes === MAX_HEADER) {
+      throw new ClusterError('ERR_BAD_ENCODING', 'malformed length prefix: too long, more than five bytes')
+    }
+  }
+
+  #append(part: Uint8Array): Uint8Array {
+    const end = this.#length - this.#missing
+    if (end > this.#buffer.length) {
+      const grown =
+        this.#reserve === undefined
+          ? new Uint8Array(Math.min(2 * end, this.#length))
+          : Buffer.allocUnsafeSlow(this.#length)
+      grown.set(this.#buffer)
+      this.#buffer = grown
+    }
+    this.#buffer.set(part, end - part.length)
+    return this.#buffer
+  }
+}
+
+/**
+ * Decodes length-prefixed messages, as used by bitswap and our own protocols. A message can be a view of a
+ * larger chunk: copy what you keep.
  *
  * @param maxSize - largest accepted message in bytes; buffers little more than one message
  * @param onBuffered - called after each chunk with the bytes of the incomplete message
@@ -16,85 +108,25 @@ export async function* readFrames(
   maxSize: number,
   onBuffered?: (bytes: number) => void
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  const held = new PartialMessage()
+  const frames = new FrameReader(maxSize)
   for await (const chunk of source) {
-    let rest = held.size === 0 ? chunk : held.add(chunk)
-    for (let next = frameEnd(rest, maxSize); ; next = frameEnd(rest, maxSize)) {
-      if (next.end > rest.length) break
-      yield rest.subarray(next.start, next.end)
-      rest = rest.subarray(next.end)
-    }
-    held.keep(rest)
-    onBuffered?.(held.size)
+    for (const message of frames.messages(chunk)) yield message
+    onBuffered?.(frames.pending)
   }
-  if (held.size > 0) throw malformed('the stream ended within a message')
-}
-
-/** Contiguous buffer for the start of a message: one that arrives byte by byte must not cost an object for each. */
-class PartialMessage {
-  #buffer = new Uint8Array(0)
-  #size = 0
-
-  get size(): number {
-    return this.#size
-  }
-
-  /** @returns all buffered bytes, valid until the next call */
-  add(chunk: Uint8Array): Uint8Array {
-    const size = this.#size + chunk.length
-    if (size > this.#buffer.length) {
-      const grown = new Uint8Array(2 * size)
-      grown.set(this.#buffer.subarray(0, this.#size))
-      this.#buffer = grown
-    }
-    this.#buffer.set(chunk, this.#size)
-    this.#size = size
-    return this.#buffer.subarray(0, size)
-  }
-
-  /** Replaces the buffered bytes, possibly by a part of them. */
-  keep(bytes: Uint8Array): void {
-    if (bytes.length === this.#size && bytes.buffer === this.#buffer.buffer) return
-    const kept = new Uint8Array(bytes)
-    this.#buffer = kept
-    this.#size = kept.length
-  }
+  if (frames.pending > 0) throw malformed('the stream ended within a message')
 }
 
 /** Prefixes a message with its length. */
 export function frame(message: Uint8Array): Uint8Array {
-  const framed = new Uint8Array(MAX_HEADER + message.length)
-  const start = writeLength(framed, message.length)
+  const start = varint.encodingLength(message.length)
+  const framed = new Uint8Array(start + message.length)
   framed.set(message, start)
-  return framed.subarray(0, start + message.length)
+  return varint.encode(message.length, framed)
 }
 
 /** The length that precedes a message, for long messages that should not be copied. */
 export function frameHeader(length: number): Uint8Array {
-  const header = new Uint8Array(MAX_HEADER)
-  return header.subarray(0, writeLength(header, length))
-}
-
-/** @returns the number of bytes written */
-function writeLength(target: Uint8Array, length: number): number {
-  let end = 0
-  let rest = length
-  for (; rest >= 0x80; rest = Math.floor(rest / 128)) target[end++] = (rest & 0x7f) | 0x80
-  target[end++] = rest
-  return end
-}
-
-/** Start and end of the first message. The end lies beyond the buffer while the length is incomplete. */
-function frameEnd(bytes: Uint8Array, maxSize: number): { start: number; end: number } {
-  let length = 0
-  for (let start = 0; start < MAX_HEADER; start++) {
-    const byte = bytes[start]
-    if (byte === undefined) return { start: bytes.length, end: bytes.length + 1 }
-    length += (byte & 0x7f) * 128 ** start
-    if (length > maxSize) throw malformed(`a message of ${length} bytes or more, where ${maxSize} are taken at most`)
-    if (byte < 0x80) return { start: start + 1, end: start + 1 + length }
-  }
-  throw malformed('a length of more than five bytes')
+  return varint.encode(length)
 }
 
 function malformed(reason: string): ClusterError {

@@ -1,3 +1,4 @@
+import { frameHeader } from '@ipfs-cluster/p2p'
 import * as proto from '@ipfs-cluster/p2p/bitswap'
 import { varint } from 'multiformats'
 import { CID } from 'multiformats/cid'
@@ -129,6 +130,5 @@ export class ResponseBuilder {
 }
 
 function withLength(message: Uint8Array | Uint8ArrayList): Uint8ArrayList {
-  const length = new Uint8Array(varint.encodingLength(message.byteLength))
-  return new Uint8ArrayList(varint.encodeTo(message.byteLength, length), message)
+  return new Uint8ArrayList(frameHeader(message.byteLength), message)
 }

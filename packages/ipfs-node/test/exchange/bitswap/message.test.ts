@@ -5,7 +5,7 @@ import { digest } from '../../../src/dag/hashes.ts'
 import { MAX_WANTS } from '../../../src/exchange/bitswap/defaults.ts'
 import { ResponseBuilder, decodeMessage, encodeWants } from '../../../src/exchange/bitswap/message.ts'
 import type { Message, WantEntry } from '../../../src/exchange/bitswap/message.ts'
-import { FrameReader } from '../../../src/exchange/frame-reader.ts'
+import { FrameReader } from '@ipfs-cluster/p2p'
 
 const cids = fc
   .record({ content: fc.string(), version: fc.constantFrom(0, 1), hash: fc.constantFrom(0x12, 0x13, 0xb220) })
@@ -16,7 +16,7 @@ const cids = fc
 /** Decodes a message with a length prefix. */
 function decodeFramed(bytes: Uint8Array): Message {
   const messages: Message[] = []
-  new FrameReader(4 << 20, (message) => messages.push(decodeMessage(message))).push(bytes)
+  for (const message of new FrameReader(4 << 20, () => {}).messages(bytes)) messages.push(decodeMessage(message))
   const [message] = messages
   if (message === undefined) throw new Error('the message is incomplete')
   return message

@@ -1,15 +1,14 @@
 import { describe, expect, it } from '@jest/globals'
-import { frame } from '@ipfs-cluster/p2p'
 import fc from 'fast-check'
-import { FrameSplitter } from '../../src/persistent/frame-splitter.ts'
+import { frame, FrameReader } from '../../src/streams/frames.ts'
 
 /** The frames in a stream that arrives in these chunks. */
 function framesIn(chunks: readonly Uint8Array[]): string[] {
-  const splitter = new FrameSplitter()
-  return chunks.flatMap((chunk) => splitter.split(chunk).map((part) => Buffer.from(part).toString('hex')))
+  const reader = new FrameReader(Infinity)
+  return chunks.flatMap((chunk) => [...reader.parts(chunk)].map((part) => Buffer.from(part).toString('hex')))
 }
 
-describe('FrameSplitter', () => {
+describe('FrameReader.parts', () => {
   it('returns frames in the parts in which they arrive, and empty ones', () => {
     const bytes = Buffer.concat([frame(Uint8Array.of(1, 2, 3)), frame(new Uint8Array(0)), frame(Uint8Array.of(4))])
     expect(framesIn([bytes])).toEqual(['010203', '', '04'])

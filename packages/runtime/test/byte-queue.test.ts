@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import { joined, Pieces } from '../src/pieces.ts'
+import { ByteQueue } from '../src/byte-queue.ts'
+import { joined } from '../../dag/src/pieces.ts'
 import { noise } from '../../core/test/adder/support.ts'
 
 type Step = { do: 'push' | 'take'; bytes: number } | { do: 'putBack' }
@@ -11,11 +12,11 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   fc.constant({ do: 'putBack' as const })
 )
 
-describe('pieces', () => {
+describe('the chunks of a ByteQueue', () => {
   it('return all bytes in order, and do not overwrite them later', () => {
     fc.assert(
-      fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
-        const pieces = new Pieces()
+      fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
+        const pieces = new ByteQueue()
         let expected = Buffer.alloc(0)
         let seed = 1
         const taken: { actual: Uint8Array; expected: Buffer }[] = []
@@ -45,7 +46,7 @@ describe('pieces', () => {
   })
 
   it('are few, even if the content arrives byte by byte', () => {
-    const pieces = new Pieces()
+    const pieces = new ByteQueue()
     const content = noise(1_000_000)
     for (let i = 0; i < content.length; i++) pieces.push(content.subarray(i, i + 1))
     const all = pieces.take(content.length)
@@ -53,8 +54,15 @@ describe('pieces', () => {
     expect(Buffer.concat(all).equals(content)).toBe(true)
   })
 
+  it('share a buffer if small and large ones alternate', () => {
+    const pieces = new ByteQueue()
+    const large = noise(2000)
+    for (let i = 0; i < 1000; i++) for (const piece of [Uint8Array.of(i), large]) pieces.push(piece)
+    expect(new Set(pieces.take(Infinity).map(({ buffer }) => buffer)).size).toBeLessThan(10)
+  })
+
   it('are not copied when they are large', () => {
-    const pieces = new Pieces()
+    const pieces = new ByteQueue()
     const piece = noise(5000)
     pieces.push(piece)
     expect(pieces.take(5000)[0]?.buffer).toBe(piece.buffer)
