@@ -39,7 +39,7 @@ const PACKAGES = {
   console: ['api', 'client'],
   core: ['api', 'config', 'dag', 'datastore', 'erasure', 'gorpc', 'merkle-crdt', 'multipart', 'p2p', 'raft', 'runtime'],
   'ipfs-node': ['api', 'dag', 'leveldb-verify', 'multipart', 'p2p', 'runtime'],
-  helia: ['api', 'core', 'runtime'],
+  helia: ['api', 'core', 'dag', 'runtime'],
   http: ['api', 'config', 'core', 'dag', 'ipfs-node', 'multipart', 'p2p', 'runtime'],
   ctl: ['api', 'cli-kit', 'client'],
   daemon: ['api', 'cli-kit', 'config', 'core', 'datastore', 'go-datastores', 'http', 'ipfs-node', 'metrics', 'runtime'],

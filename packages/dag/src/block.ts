@@ -3,8 +3,7 @@ import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import * as Digest from 'multiformats/hashes/digest'
-
-const SHA2_256 = 0x12
+import { SHA2_256 } from './multicodec.ts'
 
 /** An encoded node of a DAG. */
 export interface Block {

@@ -25,6 +25,9 @@ export const MAX_BLOCKING_TIME = 10
 /** Maximum size of a block that IPFS nodes exchange, in bytes. */
 export const MAX_BLOCK_BYTES = 2 * 1024 * 1024
 
+/** IPFS nodes reject shorter digests, for which collisions can be found. */
+export const MIN_DIGEST_BYTES = 20
+
 /** Maximum bytes in the digest of a CID, and so in an inline (identity) block. Kubo rejects longer ones. */
 export const MAX_DIGEST_BYTES = 128
 

@@ -2,7 +2,7 @@ import { createHash, hash } from 'node:crypto'
 import { blake2b, blake2s } from '@noble/hashes/blake2.js'
 import { blake3 } from '@noble/hashes/blake3.js'
 import { keccak_224, keccak_256, keccak_384, keccak_512 } from '@noble/hashes/sha3.js'
-import { HASH_CODES } from './multicodec.ts'
+import { HASH_CODES, IDENTITY } from './multicodec.ts'
 
 /** A hash function for CIDs. Synchronous, since hashing a block takes less time than creating a promise. */
 export interface Hasher {
@@ -77,4 +77,16 @@ function blake2(name: string): Digest | undefined {
   if (kind === undefined) return undefined
   const options = { dkLen: Number(bits) / 8 }
   return kind === 'b' ? (data) => blake2b(data, options) : (data) => blake2s(data, options)
+}
+
+const BY_CODE = new Map(Array.from(HASH_CODES, ([name, code]) => [code, hasherOf(name)]))
+
+/**
+ * Hashes data with the function of a multihash code, which may be `identity`.
+ *
+ * @param length - see {@link Hasher.digest}
+ * @returns undefined if the code is unknown
+ */
+export function digestByCode(code: number, data: Uint8Array, length?: number): Uint8Array | undefined {
+  return code === IDENTITY ? data : BY_CODE.get(code)?.digest(data, length)
 }

@@ -1,7 +1,7 @@
 /**
  * @packageDocumentation
  *
- * Blocks, hashes, a CAR parser, and a streaming UnixFS importer that gives Kubo's CIDs. The adder and the embedded IPFS
+ * Blocks, hashes, CAR files, and a streaming UnixFS importer that gives Kubo's CIDs. The adder and the embedded IPFS
  * node share them.
  *
  * @example
@@ -11,12 +11,15 @@
  */
 export { blockKey, blockOfParts, cborBlock, partsOf, rawAlias, rawBlock, sizeOf, withPin } from './block.ts'
 export type { Block } from './block.ts'
+export { encodeCarHeader, encodeSectionHeader } from './car/encode-car.ts'
 export { parseCar } from './car/parse-car.ts'
 export type { Car } from './car/parse-car.ts'
 export type { Chunker } from './chunkers/chunker.ts'
+export { MIN_DIGEST_BYTES } from './defaults.ts'
 export { splitEntryPath } from './entry-path.ts'
 export type { EntryPath } from './entry-path.ts'
-export { hasherOf } from './hashers.ts'
+export { FingerprintSet } from './fingerprint-set.ts'
+export { digestByCode, hasherOf } from './hashers.ts'
 export type { Hasher } from './hashers.ts'
 export type { AddEntry, BlockTarget } from './interface.ts'
 export { assertDigestLimit, decodeBlock } from './links.ts'

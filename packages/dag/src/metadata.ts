@@ -1,5 +1,5 @@
 import { UnixFS } from 'ipfs-unixfs'
-import { varint } from 'multiformats'
+import { encode as varintOf } from 'uint8-varint'
 
 /** Optional [UnixFS metadata](https://specs.ipfs.tech/unixfs/#metadata) of a file, directory or symlink. */
 export interface FileMetadata {
@@ -41,8 +41,4 @@ export function encodeMetadata({ mode = 0, mtime }: FileMetadata, kind: 'file' |
     ...(hasMode ? [MODE_TAG, ...varintOf(permissions)] : []),
     ...(mtime === undefined ? [] : new UnixFS({ type: 'directory', mtime }).marshal().subarray(TYPE_BYTES))
   ]
-}
-
-export function varintOf(value: number): Uint8Array {
-  return varint.encodeTo(value, new Uint8Array(varint.encodingLength(value)))
 }

@@ -1,5 +1,12 @@
 import type { CID } from 'multiformats/cid'
 
+/** Codes of the [multicodec table](https://github.com/multiformats/multicodec/blob/master/table.csv). */
+export const IDENTITY = 0x00
+export const SHA2_256 = 0x12
+export const RAW = 0x55
+export const DAG_PB = 0x70
+export const DAG_CBOR = 0x71
+
 /**
  * Names of block codecs.
  *
@@ -40,7 +47,8 @@ export const HASH_CODES: ReadonlyMap<string, number> = new Map([
   ...blake2Codes('blake2s', 0xb240, 32)
 ])
 
-const HASH_NAMES: ReadonlyMap<number, string> = new Map(Array.from(HASH_CODES, ([name, code]) => [code, name]))
+/** Inverse of {@link HASH_CODES}. */
+export const HASH_NAMES: ReadonlyMap<number, string> = new Map(Array.from(HASH_CODES, ([name, code]) => [code, name]))
 
 /** Name of a CID's codec; undefined if IPFS nodes do not support it. */
 export function codecName(cid: CID): string | undefined {

@@ -3,11 +3,9 @@ import { equals } from 'multiformats/bytes'
 import * as Digest from 'multiformats/hashes/digest'
 import { CID } from 'multiformats/cid'
 import type { Block } from './block.ts'
-import { hasherOf } from './hashers.ts'
-import { codecName, hashName } from './multicodec.ts'
-
-/** IPFS nodes reject shorter digests, for which collisions can be found. */
-const MIN_DIGEST_BYTES = 20
+import { MIN_DIGEST_BYTES } from './defaults.ts'
+import { digestByCode } from './hashers.ts'
+import { codecName, IDENTITY } from './multicodec.ts'
 
 /**
  * Checks the hash of a block.
@@ -19,7 +17,7 @@ export function verifyBlock({ cid, data }: Block): void {
     throw new ClusterError('ERR_BAD_CAR', `block ${cidToText(cid)}: no decoder for codec 0x${cid.code.toString(16)}`)
   }
   const digest = digestOf(cid, data)
-  if (hashName(cid) !== 'identity' && cid.multihash.size < MIN_DIGEST_BYTES) {
+  if (cid.multihash.code !== IDENTITY && cid.multihash.size < MIN_DIGEST_BYTES) {
     throw new ClusterError(
       'ERR_BAD_CAR',
       `block ${cidToText(cid)}: a digest of ${cid.multihash.size} bytes is too short`
@@ -32,12 +30,8 @@ export function verifyBlock({ cid, data }: Block): void {
 
 /** Hashes the data like the CID, whose digest may be truncated. */
 function digestOf(cid: CID, data: Uint8Array): Uint8Array {
-  const name = hashName(cid) ?? ''
-  if (name === 'identity') return data
-  const hasher = hasherOf(name)
-  if (hasher === undefined) {
-    const code = `0x${cid.multihash.code.toString(16)}`
-    throw new ClusterError('ERR_BAD_CAR', `block ${cidToText(cid)}: unknown hash function ${code}`)
-  }
-  return hasher.digest(data, cid.multihash.size).subarray(0, cid.multihash.size)
+  const { code, size } = cid.multihash
+  const digest = digestByCode(code, data, size)
+  if (digest !== undefined) return code === IDENTITY ? digest : digest.subarray(0, size)
+  throw new ClusterError('ERR_BAD_CAR', `block ${cidToText(cid)}: unknown hash function 0x${code.toString(16)}`)
 }

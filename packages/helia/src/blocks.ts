@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { assertDigestLimit, decodeBlock } from '@ipfs-cluster/core/ipfs'
+import { assertDigestLimit, decodeBlock, MIN_DIGEST_BYTES } from '@ipfs-cluster/dag'
 import { abortable, backoff, timeSliced, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { Helia } from 'helia'
@@ -14,9 +14,6 @@ const ATTEMPT_TIMEOUT = { initial: 5000, max: 60_000, jitter: 0 } as const
 
 /** Milliseconds between attempts. Helia ignores a new want until it has cleaned up the canceled one. */
 const ATTEMPT_PAUSE = 100
-
-/** IPFS nodes reject shorter digests, for which collisions can be found. */
-const MIN_DIGEST_BYTES = 20
 
 /** Reads and writes the blocks of the cluster. Each block is claimed first, so that no collection deletes it. */
 export class Blocks {

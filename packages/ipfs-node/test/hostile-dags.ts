@@ -1,11 +1,11 @@
 import * as dagCbor from '@ipld/dag-cbor'
 import * as dagPb from '@ipld/dag-pb'
+import { IDENTITY, RAW, SHA2_256 } from '@ipfs-cluster/dag'
+import { codecByName } from '@ipfs-cluster/dag/read'
 import { UnixFS } from 'ipfs-unixfs'
 import { CID } from 'multiformats/cid'
 import { create as createDigest } from 'multiformats/hashes/digest'
-import { codecByName } from '../src/dag/codecs.ts'
 import { digest } from '../src/dag/hashes.ts'
-import { IDENTITY, RAW, SHA2_256 } from '../src/dag/multicodec.ts'
 
 interface Block {
   cid: CID

@@ -1,7 +1,5 @@
-import * as dagCbor from '@ipld/dag-cbor'
-import { varint } from 'multiformats'
 import type { CID } from 'multiformats/cid'
-import { partsOf, sizeOf } from '@ipfs-cluster/dag'
+import { encodeCarHeader, encodeSectionHeader, partsOf, sizeOf } from '@ipfs-cluster/dag'
 import type { Block } from './interface.ts'
 
 /** Small blocks are sent together up to this many bytes. */
@@ -17,16 +15,6 @@ export interface CarStats {
   bytes: number
   /** Blocks to pin. */
   roots: CID[]
-}
-
-/**
- * Encodes the header of a CARv1, including its length.
- *
- * @see https://ipld.io/specs/transport/car/carv1/
- */
-export function encodeCarHeader(roots: readonly CID[]): Uint8Array {
-  const header = dagCbor.encode({ version: 1, roots })
-  return Buffer.concat([varint.encodeTo(header.length, new Uint8Array(varint.encodingLength(header.length))), header])
 }
 
 /**
@@ -46,7 +34,7 @@ export async function* encodeCar(
     if (block.pin === true) stats.roots.push(block.cid)
     stats.blocks++
     stats.bytes += length
-    const header = encodeBlockHeader(block.cid.bytes, length)
+    const header = encodeSectionHeader(block.cid.bytes, length)
     pending.push(header, ...partsOf(block))
     size += header.length + length
     if (size < CHUNK_BYTES) continue
@@ -59,14 +47,4 @@ export async function* encodeCar(
 
 function joinSmall(pieces: readonly Uint8Array[], size: number): readonly Uint8Array[] {
   return size < SMALL_BYTES * pieces.length ? [Buffer.concat(pieces)] : pieces
-}
-
-/** Encodes the length of CID and block, and the CID. */
-function encodeBlockHeader(cid: Uint8Array, length: number): Uint8Array {
-  const total = cid.length + length
-  const cidOffset = varint.encodingLength(total)
-  const bytes = new Uint8Array(cidOffset + cid.length)
-  varint.encodeTo(total, bytes)
-  bytes.set(cid, cidOffset)
-  return bytes
 }

@@ -23,7 +23,6 @@ export type { Endpoint } from './endpoint.ts'
 export { IpfsContent } from './ipfs-content.ts'
 export { JsonObjects } from './json-objects.ts'
 export { connectReason, isNodeAway, isOutOfSpace, KuboError } from './kubo-error.ts'
-export { assertDigestLimit, decodeBlock, HASH_CODES } from '@ipfs-cluster/dag'
 export { isPinnedAs } from './pin-status.ts'
 export type * from './interface.ts'
 

@@ -1,15 +1,15 @@
 import { cidBytesToText, ClusterError } from '@ipfs-cluster/api'
+import { FingerprintSet } from '@ipfs-cluster/dag'
 import { isTimeout, messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { IpfsPinStatus } from '../ipfs/interface.ts'
 import { isPinnedAs } from '../ipfs/pin-status.ts'
 import type { CidKey } from './cid-key.ts'
 import { bytesOfKey } from './cid-key.ts'
-import { CidSet } from './cid-set.ts'
 import { ResponsivePins } from './responsive-pins.ts'
 import type { PinLister } from './responsive-pins.ts'
 
-/** Pin statuses, indexed by the value that a CidSet stores. */
+/** Pin statuses, indexed by the value that a FingerprintSet stores. */
 const HELD_AS: readonly IpfsPinStatus[] = ['unpinned', 'direct', 'recursive']
 /** Value of a pin that was made or removed since the snapshot was opened. */
 const CHANGED = 3
@@ -39,7 +39,7 @@ export interface SnapshotOptions {
 export class IpfsPinset {
   readonly #ipfs: PinLister
   readonly #responsive: ResponsivePins
-  readonly #open = new Set<CidSet>()
+  readonly #open = new Set<FingerprintSet>()
 
   constructor(ipfs: PinLister) {
     this.#ipfs = ipfs
@@ -59,7 +59,7 @@ export class IpfsPinset {
    * @param options - `size` is the expected number of pins
    */
   openSnapshot({ isAutomatic = false, size }: SnapshotOptions & { size?: number } = {}): IpfsPinsetSnapshot {
-    const held = new CidSet(size)
+    const held = new FingerprintSet(size)
     this.#open.add(held)
     return new IpfsPinsetSnapshot(isAutomatic ? this.#ipfs : this.#responsive, held, () => this.#open.delete(held))
   }
@@ -78,12 +78,12 @@ export class IpfsPinset {
 /** A snapshot of the IPFS node's pinset. */
 export class IpfsPinsetSnapshot implements Disposable {
   readonly #ipfs: Pick<PinLister, 'pins' | 'findPins'>
-  readonly #held: CidSet
+  readonly #held: FingerprintSet
   readonly #end: () => void
   readonly #closed = new AbortController()
   #failure: unknown
 
-  constructor(ipfs: Pick<PinLister, 'pins' | 'findPins'>, held: CidSet, end: () => void) {
+  constructor(ipfs: Pick<PinLister, 'pins' | 'findPins'>, held: FingerprintSet, end: () => void) {
     this.#ipfs = ipfs
     this.#held = held
     this.#end = end

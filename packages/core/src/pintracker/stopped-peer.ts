@@ -1,11 +1,11 @@
 import { cidBytesToText, decodeBase32, peerIdToBytes } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
+import { FingerprintSet } from '@ipfs-cluster/dag'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { isPinKey } from '../codec/index.ts'
 import type { PinState, StoredPin } from '../state/interface.ts'
 import { cidOfKey } from './cid-key.ts'
-import { CidSet } from './cid-set.ts'
 import { isAllocated, operationFor } from './placement.ts'
 import { decodeOperation, RETRY_PREFIX, unpinRecord } from './queue/retry-store.ts'
 
@@ -30,7 +30,7 @@ export async function* recordUnpins(
     return
   }
   const peer = peerIdToBytes(peerId)
-  const held = new CidSet()
+  const held = new FingerprintSet()
   for await (const batch of pins) {
     for (const { key, value } of batch) if (isAllocated(value, peer) !== false) held.add(textOf(key), 1)
     yield batch

@@ -1,9 +1,9 @@
+import { encodeCarHeader } from '@ipfs-cluster/dag'
 import { expect, it } from '@jest/globals'
 import { varint } from 'multiformats'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { sha256 } from 'multiformats/hashes/sha2'
-import { encodeCarHeader } from '../../src/ipfs/car.ts'
 import { ExportedBlocks } from '../../src/shards/exported-blocks.ts'
 
 /**

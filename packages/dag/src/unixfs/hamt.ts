@@ -42,10 +42,7 @@ function* shardBlocks(
   const links: NamedNode[] = []
   const bits = new Uint8Array(fanout / 8)
   for (const [slot, bucket] of Map.groupBy(children, ({ hash }) => Number((hash >> shift) % BigInt(fanout)))) {
-    const prefix = slot
-      .toString(16)
-      .toUpperCase()
-      .padStart((fanout - 1).toString(16).length, '0')
+    const prefix = slotName(slot, fanout)
     const [only] = bucket
     if (bucket.length === 1 && only !== undefined) links.push({ ...only.node, name: prefix + only.node.name })
     else {
@@ -61,7 +58,14 @@ function* shardBlocks(
   return nodes.shard(links, withoutLeadingZeros(bits), fanout, HASH_CODE)
 }
 
-function hashOf(name: string): bigint {
+/** Start of the link names of a slot. */
+export function slotName(slot: number, fanout: number): string {
+  const digits = (fanout - 1).toString(16).length
+  return slot.toString(16).toUpperCase().padStart(digits, '0')
+}
+
+/** Hash that determines the slots of a name. */
+export function hashOf(name: string): bigint {
   return Buffer.from(murmur3128.encode(Buffer.from(name)) as Uint8Array).readBigUInt64BE()
 }
 

@@ -1,19 +1,17 @@
 import { cidToText, ClusterError, encodeContentEntryLine } from '@ipfs-cluster/api'
 import type { ContentSource } from '@ipfs-cluster/core/ipfs'
 import {
-  contentType,
-  isKnownTag,
   KuboError,
   listDirectory,
   NoLinkError,
   readFile,
   readStart,
-  requestedRange,
   resolve,
   unixfsNode,
   writeTar
-} from '@ipfs-cluster/ipfs-node/unixfs'
-import type { BlockReader, ContentPath, UnixfsNode } from '@ipfs-cluster/ipfs-node/unixfs'
+} from '@ipfs-cluster/dag/read'
+import type { BlockReader, ContentPath, UnixfsNode } from '@ipfs-cluster/dag/read'
+import { contentType, isKnownTag, requestedRange } from '@ipfs-cluster/ipfs-node/gateway'
 import { heapGrowth } from '@ipfs-cluster/runtime'
 import type { Reply, BytesReply, HeaderList } from '../reply/reply.ts'
 import { empty, lines } from '../reply/reply.ts'

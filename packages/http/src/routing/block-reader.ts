@@ -1,5 +1,5 @@
 import type { ContentSource } from '@ipfs-cluster/core/ipfs'
-import type { BlockReader } from '@ipfs-cluster/ipfs-node/unixfs'
+import type { BlockReader } from '@ipfs-cluster/dag/read'
 
 /**
  * Block source for UnixFS functions over the content of the cluster.

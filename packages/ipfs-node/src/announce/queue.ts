@@ -1,5 +1,5 @@
+import { IDENTITY } from '@ipfs-cluster/dag'
 import { CID } from 'multiformats/cid'
-import { IDENTITY } from '../dag/multicodec.ts'
 import type { Change, Database } from '../store/database.ts'
 import { ANNOUNCE_PREFIXES } from '../store/rows.ts'
 import type { Region } from './key-space.ts'

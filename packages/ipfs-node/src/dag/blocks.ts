@@ -1,43 +1,10 @@
 import type { BlockBroker } from '@helia/interface'
-import { assertDigestLimit } from '@ipfs-cluster/dag'
-import type { AbortOptions } from '@libp2p/interface'
+import { assertDigestLimit, IDENTITY } from '@ipfs-cluster/dag'
+import type { BlockLease, DagBlocks, ReadOptions } from '@ipfs-cluster/dag/read'
 import type { CID } from 'multiformats/cid'
 import { BlockNotFoundError, KuboError, messageOf } from '../errors.ts'
 import type { BlockStore } from '../store/block-store.ts'
 import { assertDigestSize } from './hashes.ts'
-import { IDENTITY } from './multicodec.ts'
-
-export interface ReadOptions extends AbortOptions {
-  /**
-   * Reads only from the local blockstore.
-   *
-   * @default false
-   */
-  offline?: boolean
-  /** Contains the CIDs that this read currently waits for. */
-  fetching?: Set<CID>
-}
-
-/** Source of the blocks of files, directories and paths. */
-export interface BlockReader {
-  /** Reads a block, whose bytes are verified. */
-  get(cid: CID, options?: ReadOptions): Promise<Uint8Array>
-  /** Like {@link get}, for blocks that paths are resolved through, which are likely to be read again. */
-  getCached?(cid: CID, options?: ReadOptions): Promise<Uint8Array>
-}
-
-/** Source of the blocks of whole DAGs. */
-export interface DagBlocks extends BlockReader {
-  /** Fetches a block if it is not stored. */
-  ensure(cid: CID, options?: ReadOptions): Promise<void>
-  /** Reads the first bytes and the size of a block, if it is stored. */
-  head(cid: CID, bytes: number): Promise<{ head: Uint8Array; size: number } | undefined>
-}
-
-/** Protects blocks from garbage collection while an operation uses them. */
-export interface BlockLease {
-  protect(multihash: Uint8Array): void
-}
 
 export interface BlocksComponents {
   store: BlockStore

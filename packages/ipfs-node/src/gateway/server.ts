@@ -1,5 +1,5 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
-import { parsePath, resolve } from '../dag/path.ts'
+import { parsePath, resolve } from '@ipfs-cluster/dag/read'
 import { GATEWAY_TIMEOUT_MS } from '../defaults.ts'
 import { BlockNotFoundError, KuboError, messageOf, NoLinkError } from '../errors.ts'
 import { httpServer } from '../http/server.ts'

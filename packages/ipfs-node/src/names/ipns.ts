@@ -1,6 +1,6 @@
+import { parseCid } from '@ipfs-cluster/dag/read'
 import type { AbortOptions, PeerId } from '@libp2p/interface'
 import { peerIdFromCID, peerIdFromString } from '@libp2p/peer-id'
-import { parseCid } from '../dag/path.ts'
 import { KuboError, messageOf } from '../errors.ts'
 
 /** Reads a record from the DHT. */

@@ -1,8 +1,8 @@
+import { DAG_CBOR } from '@ipfs-cluster/dag'
+import { decode } from '@ipfs-cluster/dag/read'
+import type { BlockReader } from '@ipfs-cluster/dag/read'
 import { timeSliced } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
-import type { BlockReader } from '../dag/blocks.ts'
-import { decode } from '../dag/codecs.ts'
-import { DAG_CBOR } from '../dag/multicodec.ts'
 import type { Database } from '../store/database.ts'
 import { codedKey, codedPrefix, pinKey } from '../store/rows.ts'
 

@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { FingerprintSet } from '@ipfs-cluster/dag'
+import type { BlockLease } from '@ipfs-cluster/dag/read'
 import type { CID } from 'multiformats/cid'
-import type { BlockLease } from '../dag/blocks.ts'
-import { FingerprintSet } from '../dag/fingerprint-set.ts'
 
 interface LeaseEvents {
   onProtect(multihash: Uint8Array): void

@@ -1,7 +1,8 @@
+import { FingerprintSet } from '@ipfs-cluster/dag'
+import { walkDepthFirst } from '@ipfs-cluster/dag/read'
+import type { ReadOptions } from '@ipfs-cluster/dag/read'
 import type { CID } from 'multiformats/cid'
-import type { Blocks, ReadOptions } from '../dag/blocks.ts'
-import { FingerprintSet } from '../dag/fingerprint-set.ts'
-import { walkDepthFirst } from '../dag/walk.ts'
+import type { Blocks } from '../dag/blocks.ts'
 import type { PinEntry, PinMode, Pins } from './pins.ts'
 
 /** How a CID is pinned; `through` is the root of the recursive pin that contains it. */

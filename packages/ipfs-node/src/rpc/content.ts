@@ -8,7 +8,7 @@
  * const paths = contentPaths(request.url)
  * if (paths?.some(isMine)) await answerContent((path) => blocksBelow(path), { request, response })
  */
-import type { BlockReader, DagBlocks } from '../dag/blocks.ts'
+import type { BlockReader, DagBlocks } from '@ipfs-cluster/dag/read'
 import { dagExport } from './commands/dag.ts'
 import { cat, get } from './commands/files.ts'
 import { GLOBAL_OPTIONS } from './context.ts'
@@ -17,9 +17,6 @@ import { Options } from './options.ts'
 import type { Commands, RpcExchange } from './run-command.ts'
 import { findCommand, runCommand } from './run-command.ts'
 
-export type { BlockReader } from '../dag/blocks.ts'
-export { readCar } from '../dag/car.ts'
-export { parsePath } from '../dag/path.ts'
 export { cidEncoder, parseTimeout } from './context.ts'
 export type { RpcExchange } from './run-command.ts'
 

@@ -1,6 +1,6 @@
+import type { DagBlocks, ReadOptions } from '@ipfs-cluster/dag/read'
 import { bases } from 'multiformats/basics'
 import type { CID } from 'multiformats/cid'
-import type { DagBlocks, ReadOptions } from '../dag/blocks.ts'
 import { KuboError } from '../errors.ts'
 import type { NodeComponents } from '../components.ts'
 import type { ReceivedFile } from './multipart.ts'

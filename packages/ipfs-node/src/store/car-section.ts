@@ -1,10 +1,8 @@
-import * as dagCbor from '@ipld/dag-cbor'
+import { encodeCarHeader, encodeSectionHeader as encodeWithCid } from '@ipfs-cluster/dag'
 import { varint } from 'multiformats'
 
-const header = dagCbor.encode({ roots: [], version: 1 })
-
 /** Start of every segment: the [header](https://ipld.io/specs/transport/car/carv1/#header) of a CARv1 without roots. */
-export const CAR_HEADER: Uint8Array = Uint8Array.of(header.length, ...header)
+export const CAR_HEADER: Uint8Array = encodeCarHeader([])
 
 /** CIDs in segments are version 1 with the codec `raw`, as blocks are stored by multihash. */
 export const CID_PREFIX: Uint8Array = Uint8Array.of(0x01, 0x55)
@@ -12,15 +10,9 @@ export const CID_PREFIX: Uint8Array = Uint8Array.of(0x01, 0x55)
 /** Size of the longest section header, in bytes: a varint, the CID prefix and a multihash. */
 export const MAX_SECTION_HEADER = 9 + CID_PREFIX.length + 160
 
-/** Encodes what precedes a block in its [section](https://ipld.io/specs/transport/car/carv1/#data): length and CID. */
+/** Encodes what precedes a block in a segment. */
 export function encodeSectionHeader(multihash: Uint8Array, blockSize: number): Uint8Array {
-  const sectionSize = CID_PREFIX.length + multihash.length + blockSize
-  const cidStart = varint.encodingLength(sectionSize)
-  const bytes = Buffer.allocUnsafe(cidStart + CID_PREFIX.length + multihash.length)
-  varint.encodeTo(sectionSize, bytes)
-  bytes.set(CID_PREFIX, cidStart)
-  bytes.set(multihash, cidStart + CID_PREFIX.length)
-  return bytes
+  return encodeWithCid(Buffer.concat([CID_PREFIX, multihash]), blockSize)
 }
 
 export interface SectionHeader {

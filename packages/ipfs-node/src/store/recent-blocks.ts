@@ -1,5 +1,5 @@
 import { stat } from 'node:fs/promises'
-import { FingerprintSet } from '../dag/fingerprint-set.ts'
+import { FingerprintSet } from '@ipfs-cluster/dag'
 import type { Location } from './rows.ts'
 import type { Segment } from './segment.ts'
 

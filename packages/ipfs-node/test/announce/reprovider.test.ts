@@ -1,4 +1,5 @@
 import * as dagCbor from '@ipld/dag-cbor'
+import { DAG_CBOR, RAW, SHA2_256 } from '@ipfs-cluster/dag'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { CID } from 'multiformats/cid'
 import { once } from 'node:events'
@@ -12,7 +13,6 @@ import {
 } from '../../src/announce/defaults.ts'
 import { Blocks } from '../../src/dag/blocks.ts'
 import { digest } from '../../src/dag/hashes.ts'
-import { DAG_CBOR, RAW, SHA2_256 } from '../../src/dag/multicodec.ts'
 import { Leases } from '../../src/pins/leases.ts'
 import { Pins } from '../../src/pins/pins.ts'
 import type { Database } from '../../src/store/database.ts'

@@ -1,9 +1,9 @@
 import * as dagPb from '@ipld/dag-pb'
+import { FingerprintSet } from '@ipfs-cluster/dag'
+import { codecByCode, isPbLeaf, linksOf, PB_HEAD, pbLink } from '@ipfs-cluster/dag/read'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { CID } from 'multiformats/cid'
-import { codecByCode, isPbLeaf, linksOf, PB_HEAD, pbLink } from '../../src/dag/codecs.ts'
-import { FingerprintSet } from '../../src/dag/fingerprint-set.ts'
 import { digest, matches } from '../../src/dag/hashes.ts'
 import { KuboError } from '../../src/errors.ts'
 

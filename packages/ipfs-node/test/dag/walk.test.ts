@@ -1,10 +1,10 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { walk, walkDepthFirst } from '@ipfs-cluster/dag/read'
 import { describe, expect, it } from '@jest/globals'
 import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import { Blocks } from '../../src/dag/blocks.ts'
 import { digest } from '../../src/dag/hashes.ts'
-import { walkDepthFirst, walk } from '../../src/dag/walk.ts'
 import type { BlockStore } from '../../src/store/block-store.ts'
 import { RecentBlocks } from '../../src/store/recent-blocks.ts'
 

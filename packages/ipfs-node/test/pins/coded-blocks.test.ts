@@ -1,5 +1,5 @@
+import type { BlockReader } from '@ipfs-cluster/dag/read'
 import { describe, expect, it } from '@jest/globals'
-import type { BlockReader } from '../../src/dag/blocks.ts'
 import { codedRows, cidsToProvide } from '../../src/pins/coded-blocks.ts'
 import { keyOf } from '../../src/store/block-store.ts'
 import { CodedGroup } from '../exchange/coded-group.ts'

@@ -1,5 +1,5 @@
+import { FingerprintSet } from '@ipfs-cluster/dag'
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
-import { FingerprintSet } from '../../src/dag/fingerprint-set.ts'
 import { Leases } from '../../src/pins/leases.ts'
 
 const block = (i: number): Uint8Array => Buffer.from(`block ${i}`)

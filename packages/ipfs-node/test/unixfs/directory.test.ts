@@ -1,7 +1,6 @@
+import { listDirectory, unixfsNode } from '@ipfs-cluster/dag/read'
 import { describe, expect, it } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
-import { listDirectory } from '../../src/unixfs/directory.ts'
-import { unixfsNode } from '../../src/unixfs/node.ts'
 import { collect } from '../helpers.ts'
 import { DagBuilder } from './support.ts'
 

@@ -1,11 +1,10 @@
+import { readFile, unixfsNode } from '@ipfs-cluster/dag/read'
+import type { RangeOptions } from '@ipfs-cluster/dag/read'
 import { describe, expect, it } from '@jest/globals'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import fc from 'fast-check'
 import type { CID } from 'multiformats/cid'
-import { unixfsNode } from '../../src/unixfs/node.ts'
-import { readFile } from '../../src/unixfs/read.ts'
-import type { RangeOptions } from '../../src/unixfs/read.ts'
 import { joined } from '../helpers.ts'
 import { DagBuilder } from './support.ts'
 

@@ -1,7 +1,6 @@
 import { gunzipSync } from 'node:zlib'
+import { unixfsNode, writeTar } from '@ipfs-cluster/dag/read'
 import { describe, expect, it } from '@jest/globals'
-import { unixfsNode } from '../../src/unixfs/node.ts'
-import { writeTar } from '../../src/unixfs/tar.ts'
 import { collect, startNode, trailersOf } from '../helpers.ts'
 import { DagBuilder } from './support.ts'
 

@@ -1,5 +1,5 @@
 import { cidToText, ClusterError, defaultPinOptions, parseCid, plainReason } from '@ipfs-cluster/api'
-import { readCar } from '@ipfs-cluster/ipfs-node/content'
+import { readCar } from '@ipfs-cluster/dag/read'
 import { createBoundary, encodeMultipart } from '@ipfs-cluster/multipart'
 import type { Part, PartToEncode } from '@ipfs-cluster/multipart'
 import { messageOf } from '@ipfs-cluster/runtime'

@@ -1,7 +1,7 @@
 import { ClusterError, quote, splitIpfsPath } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { ContentPath } from '@ipfs-cluster/dag/read'
 import type { CID } from 'multiformats/cid'
-import type { ContentPath } from '@ipfs-cluster/ipfs-node/unixfs'
 import type { HeaderList, Reply } from '../../reply/reply.ts'
 import type { PathParameter, QueryGroup, Route } from '../../routing/route.ts'
 import { contentReply } from '../content.ts'

@@ -1,9 +1,9 @@
+import { DAG_PB, SHA2_256 } from '@ipfs-cluster/dag'
 import { frameHeader } from '@ipfs-cluster/p2p'
 import * as proto from '@ipfs-cluster/p2p/bitswap'
 import { varint } from 'multiformats'
 import { CID } from 'multiformats/cid'
 import { Uint8ArrayList } from 'uint8arraylist'
-import { DAG_PB, SHA2_256 } from '../../dag/multicodec.ts'
 import { MAX_DIGEST_SIZE, MAX_WANTS } from './defaults.ts'
 
 /** `block` requests a block, `have` only asks whether the peer has it, and `cancel` withdraws either. */

@@ -1,13 +1,20 @@
+import { FingerprintSet } from '@ipfs-cluster/dag'
+import {
+  codecByName,
+  decode,
+  parsePath,
+  readCar,
+  resolve,
+  resolveBlock,
+  valueAt,
+  walkDepthFirst,
+  writeCar
+} from '@ipfs-cluster/dag/read'
+import type { BlockLease } from '@ipfs-cluster/dag/read'
 import { timeSliced } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
-import type { BlockLease } from '../../dag/blocks.ts'
-import { readCar, writeCar } from '../../dag/car.ts'
-import { codecByName, decode } from '../../dag/codecs.ts'
 import { encodeDagJson } from '../../dag/encode-json.ts'
 import { assertMatches, digest, hashCode } from '../../dag/hashes.ts'
-import { parsePath, resolve, resolveBlock, valueAt } from '../../dag/path.ts'
-import { walkDepthFirst } from '../../dag/walk.ts'
-import { FingerprintSet } from '../../dag/fingerprint-set.ts'
 import { KuboError, messageOf } from '../../errors.ts'
 import type { Command, ReadContext, RpcContext } from '../context.ts'
 import { WriteWindow } from '../write-window.ts'
@@ -163,14 +170,14 @@ async function importFiles(
     for await (const block of car.blocks) {
       signal.throwIfAborted()
       try {
-        if (block.bytes.length > limit) throw blockTooLarge(limit)
-        assertMatches(block.cid, block.bytes)
-        await writes.add(node.blocks.put(block.cid, block.bytes, lease))
+        if (block.data.length > limit) throw blockTooLarge(limit)
+        assertMatches(block.cid, block.data)
+        await writes.add(node.blocks.put(block.cid, block.data, lease))
       } catch (err) {
         throw new KuboError(`import failed at block "${block.cid.toString()}": ${messageOf(err)}`, { cause: err })
       }
       count++
-      bytes += block.bytes.length
+      bytes += block.data.length
     }
   }
   await writes.end()

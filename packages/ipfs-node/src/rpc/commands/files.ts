@@ -1,15 +1,18 @@
 import { createGzip } from 'node:zlib'
 import { Readable } from 'node:stream'
-import type { BlockReader } from '../../dag/blocks.ts'
-import { DAG_PB, RAW } from '../../dag/multicodec.ts'
-import { parsePath, resolve, resolveBlock } from '../../dag/path.ts'
+import { DAG_PB, RAW } from '@ipfs-cluster/dag'
+import {
+  listDirectory,
+  listLinks,
+  parsePath,
+  readFile,
+  resolve,
+  resolveBlock,
+  unixfsNode,
+  writeTar
+} from '@ipfs-cluster/dag/read'
+import type { BlockReader, DirectoryEntry, UnixfsNode } from '@ipfs-cluster/dag/read'
 import { KuboError } from '../../errors.ts'
-import type { DirectoryEntry } from '../../unixfs/directory.ts'
-import { listDirectory, listLinks } from '../../unixfs/directory.ts'
-import type { UnixfsNode } from '../../unixfs/node.ts'
-import { unixfsNode } from '../../unixfs/node.ts'
-import { readFile } from '../../unixfs/read.ts'
-import { writeTar } from '../../unixfs/tar.ts'
 import type { Command, ReadContext, RpcContext } from '../context.ts'
 
 /** UnixFS types, as in responses of Kubo. */

@@ -1,6 +1,5 @@
+import { resolveBlock, walk } from '@ipfs-cluster/dag/read'
 import type { CID } from 'multiformats/cid'
-import { resolveBlock } from '../../dag/path.ts'
-import { walk } from '../../dag/walk.ts'
 import { KuboError, messageOf } from '../../errors.ts'
 import { describePin } from '../../pins/pin-lookup.ts'
 import type { PinType } from '../../pins/pin-lookup.ts'

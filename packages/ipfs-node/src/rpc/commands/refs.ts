@@ -1,9 +1,8 @@
+import { linksOf, resolveBlock } from '@ipfs-cluster/dag/read'
+import type { BlockLink } from '@ipfs-cluster/dag/read'
 import { timeSliced, yieldIfDue } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { linksOf } from '../../dag/codecs.ts'
-import type { BlockLink } from '../../dag/codecs.ts'
 import { rawCid } from '../../dag/hashes.ts'
-import { resolveBlock } from '../../dag/path.ts'
 import { KuboError, messageOf } from '../../errors.ts'
 import type { Command, RpcContext } from '../context.ts'
 

@@ -1,6 +1,6 @@
+import { resolve as resolvePath } from '@ipfs-cluster/dag/read'
 import type { CID } from 'multiformats/cid'
 import { base36 } from 'multiformats/bases/base36'
-import { resolve as resolvePath } from '../../dag/path.ts'
 import { KuboError } from '../../errors.ts'
 import type { Command, RpcContext } from '../context.ts'
 

@@ -1,11 +1,14 @@
 import { expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { CID } from 'multiformats/cid'
-import { CidList, CidStack } from '../../src/dag/cid-stack.ts'
-import { digest } from '../../src/dag/hashes.ts'
+import * as Digest from 'multiformats/hashes/digest'
+import { CidStack } from '../../src/read/cid-stack.ts'
+import { digestByCode } from '../../src/hashers.ts'
 
 const SHA2_256 = 0x12
 const DAG_PB = 0x70
+
+const digest = (data: Uint8Array, code: number): CID['multihash'] => Digest.create(code, digestByCode(code, data)!)
 
 const cids = fc
   .record({
@@ -19,7 +22,7 @@ it('CidStack pops the last list first, each in its order', () => {
   fc.assert(
     fc.property(fc.array(fc.array(cids)), (lists) => {
       const stack = new CidStack()
-      for (const list of lists) stack.push(list.reduce((packed, cid) => packed.add(cid), new CidList()))
+      for (const list of lists) stack.push(Buffer.concat(list.map(({ bytes }) => bytes)))
       const popped: string[] = []
       while (!stack.isEmpty) popped.push(String(stack.pop()))
       expect(popped).toEqual(lists.reverse().flat().map(String))

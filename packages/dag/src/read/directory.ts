@@ -1,8 +1,8 @@
 import { yieldIfDue } from '@ipfs-cluster/runtime'
-import type { BlockReader, ReadOptions } from '../dag/blocks.ts'
-import type { BlockLink } from '../dag/codecs.ts'
-import { FingerprintSet } from '../dag/fingerprint-set.ts'
-import { KuboError } from '../errors.ts'
+import type { BlockReader, ReadOptions } from './interface.ts'
+import type { BlockLink } from './codecs.ts'
+import { FingerprintSet } from '../fingerprint-set.ts'
+import { KuboError } from './errors.ts'
 import type { UnixfsNode } from './node.ts'
 import { unixfsNode } from './node.ts'
 

@@ -1,7 +1,7 @@
 import { timeSliced, yieldIfDue } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import type { BlockReader, ReadOptions } from '../dag/blocks.ts'
-import { KuboError } from '../errors.ts'
+import type { BlockReader, ReadOptions } from './interface.ts'
+import { KuboError } from './errors.ts'
 import type { UnixfsNode } from './node.ts'
 import { parseNode } from './node.ts'
 

@@ -1,11 +1,11 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { timeSliced, yieldIfDue } from '@ipfs-cluster/runtime'
+import { BytesBuilder, timeSliced, yieldIfDue } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import type { BlockLease, DagBlocks, ReadOptions } from './blocks.ts'
-import { CidList, CidStack } from './cid-stack.ts'
+import type { BlockLease, DagBlocks, ReadOptions } from './interface.ts'
+import { CidStack } from './cid-stack.ts'
 import { canLink, isPbLeaf, linksOf, PB_HEAD } from './codecs.ts'
-import { FingerprintSet } from './fingerprint-set.ts'
-import { DAG_PB, IDENTITY } from './multicodec.ts'
+import { FingerprintSet } from '../fingerprint-set.ts'
+import { DAG_PB, IDENTITY } from '../multicodec.ts'
 
 /** Blocks that {@link walk} reads or fetches concurrently. */
 const CONCURRENCY = 32
@@ -32,35 +32,56 @@ export interface WalkOptions extends ReadOptions {
   onMissing?(cid: CID, err: unknown): void
 }
 
-/**
- * Visits all blocks of a DAG, and fetches missing ones. Several blocks are read concurrently, the deepest known ones
- * first, so that memory grows with the depth of the DAG, not its size.
- */
+/** Visits all blocks of a DAG, several at a time, and fetches missing ones. */
 export async function walk(blocks: DagBlocks, root: CID, options: WalkOptions = {}): Promise<void> {
   const seen = options.seen ?? new FingerprintSet()
+  await traverse(root, CONCURRENCY, async (cid) => {
+    if (!seen.add(cid.bytes)) return undefined
+    try {
+      return await visitBlock(blocks, cid, (link) => !seen.has(link.bytes) && !isInlineLeaf(link), options)
+    } catch (err) {
+      if (options.onMissing === undefined) throw err
+      options.onMissing(cid, err)
+      return undefined
+    }
+  })
+}
+
+/**
+ * Visits the CIDs of a DAG concurrently, the deepest known ones first, so that memory grows with the depth of the DAG,
+ * not its size.
+ *
+ * @param visit - returns the CIDs to visit next, concatenated
+ * @throws the first error of a visit, once all others have ended
+ */
+export async function traverse(
+  root: CID,
+  concurrency: number,
+  visit: (cid: CID) => Promise<Uint8Array | undefined>
+): Promise<void> {
   const stack = new CidStack()
-  stack.push(new CidList().add(root))
+  stack.push(root.bytes)
   let running = 0
   let visited = 0
   let failure: { err: unknown } | undefined
   let wake = (): void => {}
-  const visit = async (cid: CID): Promise<void> => {
+  const run = async (cid: CID): Promise<void> => {
     running++
     try {
-      stack.push(await visitBlock(blocks, cid, (link) => !seen.has(link.bytes) && !isInlineLeaf(link), options))
+      const links = await visit(cid)
+      if (links !== undefined) stack.push(links)
     } catch (err) {
-      if (options.onMissing === undefined) failure ??= { err }
-      else options.onMissing(cid, err)
+      failure ??= { err }
     } finally {
       running--
       wake()
     }
   }
   while (running > 0 || (failure === undefined && !stack.isEmpty)) {
-    const cid = failure === undefined && running < CONCURRENCY ? stack.pop() : undefined
+    const cid = failure === undefined && running < concurrency ? stack.pop() : undefined
     if (cid === undefined) await new Promise<void>((resolve) => (wake = resolve))
-    else if (seen.add(cid.bytes)) {
-      void visit(cid)
+    else {
+      void run(cid)
       if (++visited % BLOCKS_PER_TURN === 0) await nextTurn()
     }
   }
@@ -71,7 +92,7 @@ export async function walk(blocks: DagBlocks, root: CID, options: WalkOptions = 
 export async function* walkDepthFirst(blocks: DagBlocks, root: CID, options: WalkOptions = {}): AsyncGenerator<CID> {
   const seen = options.seen ?? new FingerprintSet()
   const stack = new CidStack()
-  stack.push(new CidList().add(root))
+  stack.push(root.bytes)
   let visited = 0
   for (let cid = stack.pop(); cid !== undefined; cid = stack.pop()) {
     if (!seen.add(cid.bytes)) continue
@@ -87,24 +108,24 @@ export async function* walkDepthFirst(blocks: DagBlocks, root: CID, options: Wal
   }
 }
 
-/** @returns the links of the block that `isWanted` accepts */
+/** @returns the links of the block that `isWanted` accepts, concatenated */
 async function visitBlock(
   blocks: DagBlocks,
   cid: CID,
   isWanted: (link: CID) => boolean,
   options: WalkOptions
-): Promise<CidList> {
+): Promise<Uint8Array> {
   options.signal?.throwIfAborted()
   options.lease?.protect(cid.multihash.bytes)
   const bytes = await readLinking(blocks, cid, options)
-  const links = new CidList()
+  const links = new BytesBuilder()
   for (const link of bytes === undefined ? [] : await timeSliced(() => linksOf(cid, bytes))) {
-    if (isWanted(link.cid)) links.add(link.cid)
+    if (isWanted(link.cid)) links.bytes(link.cid.bytes)
     await yieldIfDue()
     options.signal?.throwIfAborted()
   }
   options.onBlock?.(cid)
-  return links
+  return links.finish()
 }
 
 /** True if a CID contains its block, and the block has no links. */

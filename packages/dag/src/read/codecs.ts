@@ -1,12 +1,14 @@
-import { decodeBlock } from '@ipfs-cluster/dag'
 import * as dagCbor from '@ipld/dag-cbor'
 import * as dagJson from '@ipld/dag-json'
 import * as dagPb from '@ipld/dag-pb'
+import { messageOf } from '@ipfs-cluster/runtime'
 import { varint } from 'multiformats'
 import type { CID } from 'multiformats/cid'
 import * as json from 'multiformats/codecs/json'
 import * as raw from 'multiformats/codecs/raw'
-import { KuboError, messageOf } from '../errors.ts'
+import { encode as varintOf } from 'uint8-varint'
+import { decodeBlock } from '../links.ts'
+import { KuboError } from './errors.ts'
 
 /** Codec of the IPLD data model. */
 export interface Codec {
@@ -117,12 +119,7 @@ export function pbData(cid: CID, bytes: Uint8Array): Uint8Array | undefined {
  */
 export function pbLink(cid: CID, bytes: Uint8Array, name: string): CID | undefined {
   const block = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
-  const length = Buffer.byteLength(name)
-  const field = Buffer.concat([
-    Uint8Array.of(PB_LINK_NAME),
-    varint.encodeTo(length, new Uint8Array(varint.encodingLength(length))),
-    Buffer.from(name)
-  ])
+  const field = Buffer.concat([Uint8Array.of(PB_LINK_NAME), varintOf(Buffer.byteLength(name)), Buffer.from(name)])
   let found = block.indexOf(field)
   for (let at = 0; found >= 0 && at < bytes.length;) {
     const end = fieldEnd(cid, bytes, at)
@@ -180,8 +177,7 @@ export const PB_HEAD = 16
  */
 export function isPbLeaf(head: Uint8Array, size: number): boolean {
   if (size === 0) return true
-  const dataField = 0x0a
-  if (head[0] !== dataField) return false
+  if (head[0] !== PB_DATA) return false
   let length = 0
   for (let i = 1, scale = 1; i < head.length; i++, scale *= 128) {
     const byte = head[i] ?? 0

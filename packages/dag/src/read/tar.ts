@@ -1,10 +1,10 @@
 import { setImmediate } from 'node:timers/promises'
 import { createTarPacker } from 'modern-tar'
 import type { TarHeader } from 'modern-tar'
-import type { BlockReader, ReadOptions } from '../dag/blocks.ts'
-import { KuboError } from '../errors.ts'
+import type { BlockReader, ReadOptions } from './interface.ts'
+import { KuboError } from './errors.ts'
 import type { UnixfsNode } from './node.ts'
-import { readFile } from './read.ts'
+import { readFile } from './file.ts'
 import { walkTree } from './tree.ts'
 
 /** Maximum length of a path, which operating systems limit, too. Directories can be nested to any depth. */

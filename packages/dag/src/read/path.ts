@@ -1,12 +1,12 @@
 import { parseCid as parseCidText, splitIpfsPath } from '@ipfs-cluster/api'
-import { timeSliced } from '@ipfs-cluster/runtime'
-import { murmur3128 } from '@multiformats/murmur3'
+import { messageOf, timeSliced } from '@ipfs-cluster/runtime'
 import { UnixFS } from 'ipfs-unixfs'
 import { CID } from 'multiformats/cid'
-import { KuboError, messageOf, NoLinkError } from '../errors.ts'
-import type { BlockReader, ReadOptions } from './blocks.ts'
+import { hashOf, slotName } from '../unixfs/hamt.ts'
+import { KuboError, NoLinkError } from './errors.ts'
+import type { BlockReader, ReadOptions } from './interface.ts'
 import { decode, pbData, pbLink } from './codecs.ts'
-import { DAG_PB, RAW } from './multicodec.ts'
+import { DAG_PB, RAW } from '../multicodec.ts'
 
 const DEFAULT_FANOUT = 256n
 const MAX_FANOUT = 1024n
@@ -132,7 +132,7 @@ async function findInShard(
   name: string,
   options: ReadOptions
 ): Promise<CID | undefined> {
-  const hash = Buffer.from(await murmur3128.encode(Buffer.from(name))).readBigUInt64BE(0)
+  const hash = hashOf(name)
   let cid = root
   let bytes = rootBytes
   for (let used = 0; ;) {
@@ -142,10 +142,7 @@ async function findInShard(
     used += bits
     if (used > 64) return undefined
     const index = Number((hash >> BigInt(64 - used)) & BigInt(fanout - 1))
-    const prefix = index
-      .toString(16)
-      .toUpperCase()
-      .padStart((fanout - 1).toString(16).length, '0')
+    const prefix = slotName(index, fanout)
     const next = await timeSliced(() => pbLink(shard, block, prefix))
     if (next === undefined) return timeSliced(() => pbLink(shard, block, prefix + name))
     cid = next

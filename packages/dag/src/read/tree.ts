@@ -1,6 +1,6 @@
 import { timeSliced } from '@ipfs-cluster/runtime'
-import type { BlockReader, ReadOptions } from '../dag/blocks.ts'
-import { KuboError } from '../errors.ts'
+import type { BlockReader, ReadOptions } from './interface.ts'
+import { KuboError } from './errors.ts'
 import type { DirectoryEntry } from './directory.ts'
 import { listDirectory } from './directory.ts'
 import type { UnixfsNode } from './node.ts'

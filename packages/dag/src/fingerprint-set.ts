@@ -1,19 +1,21 @@
 import { randomInt } from 'node:crypto'
 
 const WORDS = 3
+/** Bits of the first word that hold the value of an entry. */
+const VALUE_MASK = 3
 const MAX_LOAD = 0.6
 /** Slots copied per step of {@link FingerprintSet.addAll}. */
 const STEP = 1 << 16
 /** Shared by all sets of the process, so that fingerprints can be copied between them. */
 const SEED: Fingerprint = [randomInt(2 ** 32), randomInt(2 ** 32), randomInt(2 ** 32)]
 
-/** Hash of an entry; all 0 in an empty slot. */
+/** Hash and value of an entry; all 0 in an empty slot. */
 type Fingerprint = readonly [number, number, number]
 
 /**
- * Set of CIDs or multihashes that takes about 20 bytes for each instead of some hundred, so that walks over millions of
- * blocks fit in memory. It stores 95-bit hashes with a random seed: with ten million entries, the probability of a single
- * false positive is below 1e-14.
+ * Set of CIDs or multihashes, as bytes or text, that takes about 20 bytes for each instead of some hundred, so that
+ * millions of blocks or pins fit in memory. It stores 94-bit hashes with a random seed: with ten million entries, the
+ * probability of a single false positive is below 1e-14.
  */
 export class FingerprintSet {
   #slots: Uint32Array
@@ -31,9 +33,14 @@ export class FingerprintSet {
     return this.#size
   }
 
-  /** Adds an entry. @returns whether it was new */
-  add(bytes: Uint8Array): boolean {
-    return this.#insert(fingerprint(bytes))
+  /**
+   * Adds an entry.
+   *
+   * @param value - 1 to 3; the greater one is kept if an entry is added twice
+   * @returns whether it was new
+   */
+  add(entry: Uint8Array | string, value = 1): boolean {
+    return this.#insert(fingerprint(entry, value))
   }
 
   /** Adds all entries of another set, in steps, so that callers can yield to the event loop. */
@@ -46,23 +53,30 @@ export class FingerprintSet {
     }
   }
 
-  has(bytes: Uint8Array): boolean {
-    return this.#slots[this.#find(fingerprint(bytes))] !== 0
+  has(entry: Uint8Array | string): boolean {
+    return this.get(entry) !== 0
+  }
+
+  /** Value of an entry; 0 if it is not in the set. */
+  get(entry: Uint8Array | string): number {
+    return (this.#slots[this.#find(fingerprint(entry, 0))] ?? 0) & VALUE_MASK
   }
 
   #find(words: Fingerprint): number {
     for (let index = words[1] & this.#mask; ; index = (index + 1) & this.#mask) {
       const slot = index * WORDS
-      const first = this.#slots[slot]
+      const first = this.#slots[slot] ?? 0
       if (first === 0) return slot
-      if (first === words[0] && this.#slots[slot + 1] === words[1] && this.#slots[slot + 2] === words[2]) return slot
+      if ((first | VALUE_MASK) !== (words[0] | VALUE_MASK)) continue
+      if (this.#slots[slot + 1] === words[1] && this.#slots[slot + 2] === words[2]) return slot
     }
   }
 
   #insert(words: Fingerprint): boolean {
     const slot = this.#find(words)
-    if (this.#slots[slot] !== 0) return false
-    this.#slots.set(words, slot)
+    const before = this.#slots[slot] ?? 0
+    if (words[0] > before) this.#slots.set(words, slot)
+    if (before !== 0) return false
     this.#size++
     if (this.#size > (this.#mask + 1) * MAX_LOAD) this.#grow()
     return true
@@ -79,8 +93,9 @@ export class FingerprintSet {
   }
 }
 
-/** Three independent hashes: FNV-like steps with the finalizer of murmur3. The first one is never 0. */
-function fingerprint(bytes: Uint8Array): Fingerprint {
+/** Three independent hashes: FNV-like steps with the finalizer of murmur3. */
+function fingerprint(entry: Uint8Array | string, value: number): Fingerprint {
+  const bytes = typeof entry === 'string' ? Buffer.from(entry, 'latin1') : entry
   let [a, b, c] = SEED
   for (let i = 0; i < bytes.length; i++) {
     const byte = bytes[i] ?? 0
@@ -88,7 +103,7 @@ function fingerprint(bytes: Uint8Array): Fingerprint {
     b = Math.imul(b ^ byte, 0x85ebca6b) ^ (b >>> 15)
     c = Math.imul(c ^ byte, 0xcc9e2d51) ^ (c >>> 13)
   }
-  return [(mix(a) | 1) >>> 0, mix(b) >>> 0, mix(c) >>> 0]
+  return [((mix(a) & ~VALUE_MASK) | value) >>> 0, mix(b) >>> 0, mix(c) >>> 0]
 }
 
 function wordsAt(slots: Uint32Array, slot: number): Fingerprint {

@@ -1,12 +1,12 @@
 import { timeSliced } from '@ipfs-cluster/runtime'
 import { UnixFS } from 'ipfs-unixfs'
 import type { CID } from 'multiformats/cid'
-import type { BlockReader, ReadOptions } from '../dag/blocks.ts'
-import { linksOf, pbData, pbLinkCount } from '../dag/codecs.ts'
-import type { BlockLink } from '../dag/codecs.ts'
-import { DAG_PB, RAW } from '../dag/multicodec.ts'
-import { fanoutOf } from '../dag/path.ts'
-import { KuboError } from '../errors.ts'
+import type { BlockReader, ReadOptions } from './interface.ts'
+import { linksOf, pbData, pbLinkCount } from './codecs.ts'
+import type { BlockLink } from './codecs.ts'
+import { DAG_PB, RAW } from '../multicodec.ts'
+import { fanoutOf } from './path.ts'
+import { KuboError } from './errors.ts'
 
 /** Decoded [UnixFS](https://specs.ipfs.tech/unixfs/) node. */
 export type UnixfsNode = {

@@ -3,8 +3,8 @@ import { expect, it } from '@jest/globals'
 import { UnixFS } from 'ipfs-unixfs'
 import { CID } from 'multiformats/cid'
 import { sha256 } from 'multiformats/hashes/sha2'
-import { parseNode } from '../../src/unixfs/node.ts'
-import { walkTree } from '../../src/unixfs/tree.ts'
+import { parseNode } from '../../src/read/node.ts'
+import { walkTree } from '../../src/read/tree.ts'
 
 const FILE = CID.parse('bafkqaaa')
 

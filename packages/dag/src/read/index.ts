@@ -1,0 +1,20 @@
+/**
+ * @packageDocumentation
+ *
+ * Reads DAGs, paths, and UnixFS files and directories from any source of blocks. Errors have Kubo's messages.
+ *
+ * @example
+ * const { cid } = await resolve(blocks, `${root}/photos/cat.jpg`)
+ * const file = await unixfsNode(blocks, cid)
+ * for await (const bytes of readFile(blocks, file, { offset: 1024 })) process.stdout.write(bytes)
+ */
+export * from './car.ts'
+export * from './codecs.ts'
+export * from './directory.ts'
+export * from './errors.ts'
+export * from './file.ts'
+export type * from './interface.ts'
+export * from './node.ts'
+export * from './path.ts'
+export * from './tar.ts'
+export * from './walk.ts'
