@@ -1,6 +1,7 @@
 import { frame, frameHeader } from '@ipfs-cluster/p2p'
-import { ProtobufReader, ProtobufWriter, WireType } from '@ipfs-cluster/p2p/protobuf'
+import { ProtobufWriter, WireType } from '@ipfs-cluster/p2p/protobuf'
 import { CID } from 'multiformats/cid'
+import { reader } from 'protons-runtime'
 
 /** Status of a response. Unknown ones, from newer nodes, are treated as {@link Status.BUSY}. */
 export const Status = { BLOCK: 1, NOT_FOUND: 2, BUSY: 3 } as const
@@ -10,6 +11,8 @@ export interface Response {
   /** View of the message. */
   block: Uint8Array
 }
+
+const EMPTY = new Uint8Array(0)
 
 const WANTS_CIDS = 1
 const RESPONSE_STATUS = 1
@@ -25,11 +28,7 @@ export function encodeWants(cids: readonly CID[]): Uint8Array {
 /** @throws Error if the message is malformed */
 export function decodeWants(message: Uint8Array): CID[] {
   const cids: CID[] = []
-  const reader = new ProtobufReader(message)
-  while (reader.next()) {
-    if (reader.field === WANTS_CIDS) cids.push(CID.decode(new Uint8Array(reader.bytes())))
-    else reader.skip()
-  }
+  for (const { field, bytes } of fieldsOf(message)) if (field === WANTS_CIDS) cids.push(CID.decode(bytes.slice()))
   return cids
 }
 
@@ -49,12 +48,23 @@ export function encodeStatus(status: number): Uint8Array {
 
 /** @throws Error if the message is malformed */
 export function decodeResponse(message: Uint8Array): Response {
-  const response: Response = { status: Status.BUSY, block: new Uint8Array(0) }
-  const reader = new ProtobufReader(message)
-  while (reader.next()) {
-    if (reader.field === RESPONSE_STATUS && reader.wireType === WireType.VARINT) response.status = reader.uint32()
-    else if (reader.field === RESPONSE_BLOCK) response.block = reader.bytes()
-    else reader.skip()
+  const response: Response = { status: Status.BUSY, block: EMPTY }
+  for (const { field, value, bytes } of fieldsOf(message)) {
+    if (field === RESPONSE_STATUS) response.status = value
+    else if (field === RESPONSE_BLOCK) response.block = bytes
   }
   return response
+}
+
+/** Decodes the fields of a message: a varint has a `value`, and a length-delimited field has `bytes`, a view. */
+function* fieldsOf(message: Uint8Array): Generator<{ field: number; value: number; bytes: Uint8Array }> {
+  const input = reader(message)
+  while (input.pos < input.len) {
+    const tag = input.uint32()
+    const field = tag >>> 3
+    const wireType = tag & 7
+    if (wireType === WireType.VARINT) yield { field, value: input.uint32(), bytes: EMPTY }
+    else if (wireType === WireType.BYTES) yield { field, value: 0, bytes: input.bytes() }
+    else input.skipType(wireType)
+  }
 }
