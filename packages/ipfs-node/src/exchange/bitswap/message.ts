@@ -1,8 +1,9 @@
+import { DAG_PB, SHA2_256 } from '@ipfs-cluster/dag'
+import { frameHeader } from '@ipfs-cluster/p2p'
 import * as proto from '@ipfs-cluster/p2p/bitswap'
 import { varint } from 'multiformats'
 import { CID } from 'multiformats/cid'
 import { Uint8ArrayList } from 'uint8arraylist'
-import { DAG_PB, SHA2_256 } from '../../dag/multicodec.ts'
 import { MAX_DIGEST_SIZE, MAX_WANTS } from './defaults.ts'
 
 /** `block` requests a block, `have` only asks whether the peer has it, and `cancel` withdraws either. */
@@ -129,6 +130,5 @@ export class ResponseBuilder {
 }
 
 function withLength(message: Uint8Array | Uint8ArrayList): Uint8ArrayList {
-  const length = new Uint8Array(varint.encodingLength(message.byteLength))
-  return new Uint8ArrayList(varint.encodeTo(message.byteLength, length), message)
+  return new Uint8ArrayList(frameHeader(message.byteLength), message)
 }
