@@ -25,7 +25,7 @@ const PACKAGES = {
   multipart: [],
   runtime: ['api'],
   p2p: ['api', 'runtime'],
-  'leveldb-verify': ['runtime'],
+  'leveldb-verify': [],
   'go-datastores': ['leveldb-verify'],
   metrics: ['api', 'p2p', 'runtime'],
   datastore: ['api', 'leveldb-verify', 'runtime'],

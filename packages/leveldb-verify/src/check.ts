@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { mapAhead } from '@ipfs-cluster/runtime'
+import { pMapIterable } from 'p-map'
 import { FileBuffer } from './file-buffer.ts'
 import { damageOf, isLogFile, listFolder } from './files.ts'
 import { readLog } from './log.ts'
@@ -58,14 +58,19 @@ interface ReadFile {
 function readFiles(location: string, names: AsyncIterable<string>): AsyncIterable<ReadFile> {
   const buffers = [new FileBuffer(), new FileBuffer()] as const
   let count = 0
-  return mapAhead(names, buffers.length, async (name) => {
-    const buffer = buffers[count++ % 2 === 0 ? 0 : 1]
-    try {
-      return { name, bytes: await buffer.read(join(location, name)) }
-    } catch (err) {
-      return { name, bytes: new Uint8Array(), damage: damageOf(err) }
-    }
-  })
+  // The consumer holds one buffer, so only one read may run.
+  return pMapIterable(
+    names,
+    async (name) => {
+      const buffer = buffers[count++ % 2 === 0 ? 0 : 1]
+      try {
+        return { name, bytes: await buffer.read(join(location, name)) }
+      } catch (err) {
+        return { name, bytes: new Uint8Array(), damage: damageOf(err) }
+      }
+    },
+    { concurrency: 1 }
+  )
 }
 
 async function readVersion(location: string): Promise<Version | (CheckedFile & { damage: string })> {

@@ -1,5 +1,6 @@
 import type { FileHandle } from 'node:fs/promises'
-import { inBatches, mapAhead } from '@ipfs-cluster/runtime'
+import { inBatches } from '@ipfs-cluster/runtime'
+import { pMapIterable } from 'p-map'
 
 /** Part of a document: text, or its bytes, whose memory is freed as soon as they are written. */
 export type Piece = string | { readonly bytes: Buffer; release(): void }
@@ -9,6 +10,9 @@ const GROUP_SIZE = 1024 * 1024
 
 /** Bytes that are synced at once. */
 const SYNCED_SIZE = 8 * 1024 * 1024
+
+/** Runs one file operation at a time, while the input of the next one is produced. */
+const ONE_AHEAD = { concurrency: 1, backpressure: 2 }
 
 /** Writes pieces to a file while the next ones are made. */
 export async function writePieces(file: FileHandle, pieces: AsyncIterable<Piece>): Promise<void> {
@@ -21,7 +25,7 @@ export async function writePieces(file: FileHandle, pieces: AsyncIterable<Piece>
  */
 export async function writeSyncing(file: FileHandle, pieces: AsyncIterable<Piece>): Promise<void> {
   const parts = inBatches(writtenGroups(file, pieces), SYNCED_SIZE, (size) => size)
-  for await (const _ of mapAhead(parts, 1, () => file.datasync()));
+  for await (const _ of pMapIterable(parts, () => file.datasync(), ONE_AHEAD));
 }
 
 /** Converts a piece to text, and frees its bytes. */
@@ -34,15 +38,19 @@ export function takeText(piece: Piece): string {
 
 /** Writes pieces in groups. Yields the size of each group. */
 function writtenGroups(file: FileHandle, pieces: AsyncIterable<Piece>): AsyncIterable<number> {
-  return mapAhead(inBatches(pieces, GROUP_SIZE, sizeOf), 1, async (group) => {
-    const buffers = group.map((piece) => (typeof piece === 'string' ? Buffer.from(piece) : piece.bytes))
-    const size = buffers.reduce((sum, { length }) => sum + length, 0)
-    const { bytesWritten } = await file.writev(buffers)
-    // A full disk has room for a part. Writing the rest fails with the reason.
-    if (bytesWritten < size) await file.writeFile(Buffer.concat(buffers).subarray(bytesWritten))
-    for (const piece of group) if (typeof piece !== 'string') piece.release()
-    return size
-  })
+  return pMapIterable(
+    inBatches(pieces, GROUP_SIZE, sizeOf),
+    async (group) => {
+      const buffers = group.map((piece) => (typeof piece === 'string' ? Buffer.from(piece) : piece.bytes))
+      const size = buffers.reduce((sum, { length }) => sum + length, 0)
+      const { bytesWritten } = await file.writev(buffers)
+      // A full disk has room for a part. Writing the rest fails with the reason.
+      if (bytesWritten < size) await file.writeFile(Buffer.concat(buffers).subarray(bytesWritten))
+      for (const piece of group) if (typeof piece !== 'string') piece.release()
+      return size
+    },
+    ONE_AHEAD
+  )
 }
 
 function sizeOf(piece: Piece): number {

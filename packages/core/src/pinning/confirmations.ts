@@ -1,9 +1,10 @@
 import { cidToText, plainReason } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import { isRefusal } from '@ipfs-cluster/gorpc'
-import { mapAhead, messageOf, withDeadline } from '@ipfs-cluster/runtime'
+import { messageOf, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import { pMapIterable } from 'p-map'
 import { removalOf, replacedItemsOf } from '../adder/sharding/part-marks.ts'
 import type { StorageTrust } from '../allocator/index.ts'
 import type { ReleaseCheck } from '../pintracker/index.ts'
@@ -103,7 +104,8 @@ export class Confirmations {
     }
     try {
       const shards = shardsOfClusterDag(this.#components, clusterDag.cid, options)
-      for await (const result of mapAhead(shards, SHARDS_AT_ONCE, confirmShard)) if (result !== undefined) return result
+      for await (const result of pMapIterable(shards, confirmShard, { concurrency: SHARDS_AT_ONCE }))
+        if (result !== undefined) return result
     } catch (err) {
       options.signal?.throwIfAborted()
       return summarize(messageOf(err))

@@ -1,8 +1,8 @@
 import { PinTypeBits } from '@ipfs-cluster/api'
 import type { CodedItemInfo, Pin, ShardPlaceInfo } from '@ipfs-cluster/api'
-import { mapAhead } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import { pMapIterable } from 'p-map'
 import { pinKey } from '../codec/index.ts'
 import type { Holders } from '../replicas/index.ts'
 import { isCodedItem, promisedTolerance } from '../state/index.ts'
@@ -33,7 +33,7 @@ export interface PlacedShard extends ShardPlaceInfo {
 }
 
 /** Yields all shards of an item, group by group. */
-export async function* placedShards({ groups }: CodedItem): AsyncGenerator<PlacedShard, void, undefined> {
+export function* placedShards({ groups }: CodedItem): Generator<PlacedShard, void, undefined> {
   for (const [group, shards] of groups.entries()) {
     for (const [index, pinned] of shards.entries()) yield { shard: pinned.cid, group, index, pinned }
   }
@@ -54,7 +54,9 @@ export class CodedItems {
   /** Lists the items with their state. */
   async *list(holders: Holders, options: ListOptions = {}): AsyncGenerator<CodedItemInfo, void, undefined> {
     const pins = this.#components.state.list({ ...options, types: PinTypeBits['meta-pin'] })
-    for await (const info of mapAhead(pins, READS_AT_ONCE, (pin) => this.#infoOf(pin, holders, options))) {
+    for await (const info of pMapIterable(pins, (pin) => this.#infoOf(pin, holders, options), {
+      concurrency: READS_AT_ONCE
+    })) {
       if (info !== undefined) yield info
     }
   }

@@ -1,6 +1,7 @@
 import type { PeerId, ShardCheckInfo, ShardPlaceInfo } from '@ipfs-cluster/api'
-import { mapAhead, messageOf } from '@ipfs-cluster/runtime'
+import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
+import { pMapIterable } from 'p-map'
 import type { CodedItem } from './coded-items.ts'
 import { placedShards } from './coded-items.ts'
 import type { ErasureComponents } from './interface.ts'
@@ -18,23 +19,27 @@ export function checkItems(
   components: Pick<ErasureComponents, 'holder' | 'livePeers' | 'peername'>,
   items: AsyncIterable<CodedItem>,
   options: AbortOptions
-): AsyncGenerator<ShardCheckInfo, void, undefined> {
-  return mapAhead(copiesOf(items), CHECKS_AT_ONCE, async (copy) => {
-    const { peer, shard } = copy
-    const unchecked = { ...copy, peername: components.peername(peer), blocks: 0, size: 0, damaged: [] }
-    if (!components.livePeers().includes(peer)) return { ...unchecked, error: 'the peer is down' }
-    try {
-      return { ...unchecked, ...(await components.holder(peer).checkShard(shard, options)), error: '' }
-    } catch (err) {
-      options.signal?.throwIfAborted()
-      return { ...unchecked, error: messageOf(err) }
-    }
-  })
+): AsyncIterable<ShardCheckInfo> {
+  return pMapIterable(
+    copiesOf(items),
+    async (copy) => {
+      const { peer, shard } = copy
+      const unchecked = { ...copy, peername: components.peername(peer), blocks: 0, size: 0, damaged: [] }
+      if (!components.livePeers().includes(peer)) return { ...unchecked, error: 'the peer is down' }
+      try {
+        return { ...unchecked, ...(await components.holder(peer).checkShard(shard, options)), error: '' }
+      } catch (err) {
+        options.signal?.throwIfAborted()
+        return { ...unchecked, error: messageOf(err) }
+      }
+    },
+    { concurrency: CHECKS_AT_ONCE }
+  )
 }
 
 async function* copiesOf(items: AsyncIterable<CodedItem>): AsyncGenerator<Copy, void, undefined> {
   for await (const item of items) {
-    for await (const { pinned, ...place } of placedShards(item)) {
+    for (const { pinned, ...place } of placedShards(item)) {
       for (const peer of pinned.pin?.allocations ?? []) yield { cid: item.info.cid, ...place, peer }
     }
   }

@@ -49,7 +49,7 @@ export async function* repairItem(
   const { cid, data, parity } = item.info
   /** New peers of lost shards, for each group. */
   const allocated = item.groups.map((): PeerId[] => [])
-  for await (const { pinned, ...place } of placedShards(item)) {
+  for (const { pinned, ...place } of placedShards(item)) {
     // An index shard is copied from another peer, and may be on a peer with another shard of the group.
     const isIndex = place.index === data + parity
     const infoOf = (change: Change): ShardRepairInfo => {

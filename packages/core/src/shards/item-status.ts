@@ -1,7 +1,8 @@
 import type { CodedShardInfo, CodedStatusInfo, PeerId, ShardHolderInfo } from '@ipfs-cluster/api'
-import { mapAhead, messageOf } from '@ipfs-cluster/runtime'
+import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import pMap from 'p-map'
 import type { Holders } from '../replicas/index.ts'
 import type { CodedItem, PinnedShard, PlacedShard } from './coded-items.ts'
 import { placedShards } from './coded-items.ts'
@@ -33,7 +34,7 @@ export async function itemStatus(
     const kind = place.index < data ? 'data' : place.index < data + parity ? 'parity' : 'index'
     return { ...place, kind, size: pinned.pin?.shardSize ?? 0, state: stateOf(pinned, holders, holdings), holders }
   }
-  const shards = await Array.fromAsync(mapAhead(placedShards(item), SHARDS_AT_ONCE, statusOf))
+  const shards = await pMap(placedShards(item), statusOf, { concurrency: SHARDS_AT_ONCE })
   const groups = [...Map.groupBy(shards, ({ group }) => group).values()]
   const tolerated = (unitOf: (holder: ShardHolderInfo) => string): number => {
     const holders = groups.map((group) => group.map((shard) => pinnedHolders(shard).map(unitOf)))

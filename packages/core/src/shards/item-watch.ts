@@ -1,8 +1,9 @@
 import { cidToText, PinTypeBits } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
-import { abortable, BurstLog, mapAhead, messageOf, paced, RepeatingTask, withDeadline } from '@ipfs-cluster/runtime'
+import { abortable, BurstLog, messageOf, paced, RepeatingTask, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions, EventBus, EventSource, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import { pMapIterable } from 'p-map'
 import { pinKey, pinKeyToCid } from '../codec/index.ts'
 import type { ClusterHoldings, Holders } from '../replicas/index.ts'
 import { isCodedItem } from '../state/index.ts'
@@ -192,7 +193,7 @@ export class ItemWatch implements Startable {
     }
     this.#reading = this.#changed
     this.#changed = new Set()
-    const reads = mapAhead(keysOf(this.#reading), READS_AT_ONCE, (key) => this.#read(key, options))
+    const reads = pMapIterable(this.#reading, (key) => this.#read(key, options), { concurrency: READS_AT_ONCE })
     for await (const _ of paced(reads, options));
     this.#reading = new Set()
     this.#isComplete = true
@@ -268,8 +269,4 @@ export class ItemWatch implements Startable {
       events.emit('erasure:critical', change)
     }
   }
-}
-
-async function* keysOf(keys: Iterable<string>): AsyncGenerator<string, void, undefined> {
-  yield* keys
 }

@@ -8,9 +8,10 @@ import {
 } from '@ipfs-cluster/api'
 import type { BatchResult, JsonObject, JsonValue, Pin, PinChanges } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
-import { mapAhead, messageOf } from '@ipfs-cluster/runtime'
+import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import { pMapIterable } from 'p-map'
 import { statusOf } from '../reply/failure.ts'
 import { parseArgument } from '../routing/parse-argument.ts'
 import { cidParameter } from './parameters.ts'
@@ -33,8 +34,10 @@ export function changeBatch(
   cluster: BatchCluster,
   body: AsyncIterable<Uint8Array>,
   signal: AbortSignal
-): AsyncGenerator<string, void, undefined> {
-  return mapAhead(textLines(body, MAX_LINE), CONCURRENCY, (line) => changeLine(cluster, line, signal))
+): AsyncIterable<string> {
+  return pMapIterable(textLines(body, MAX_LINE), (line) => changeLine(cluster, line, signal), {
+    concurrency: CONCURRENCY
+  })
 }
 
 async function changeLine(cluster: BatchCluster, line: TextLine, signal: AbortSignal): Promise<string> {

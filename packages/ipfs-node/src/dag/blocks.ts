@@ -2,6 +2,7 @@ import type { BlockBroker } from '@helia/interface'
 import { assertDigestLimit } from '@ipfs-cluster/dag'
 import type { AbortOptions } from '@libp2p/interface'
 import type { CID } from 'multiformats/cid'
+import { LRUCache } from 'lru-cache'
 import { BlockNotFoundError, KuboError, messageOf } from '../errors.ts'
 import type { BlockStore } from '../store/block-store.ts'
 import { assertDigestSize } from './hashes.ts'
@@ -53,8 +54,7 @@ const MAX_CACHED_SIZE = 2 << 20
 export class Blocks implements DagBlocks {
   readonly store: BlockStore
   readonly #blockBroker: BlocksComponents['blockBroker']
-  /** Least recently used first. */
-  readonly #cache = new Map<string, Uint8Array>()
+  readonly #cache = new LRUCache<string, Uint8Array>({ max: MAX_CACHED })
 
   constructor(components: BlocksComponents) {
     this.store = components.store
@@ -82,14 +82,9 @@ export class Blocks implements DagBlocks {
   async getCached(cid: CID, options: ReadOptions = {}): Promise<Uint8Array> {
     const key = cid.toString()
     const cached = this.#cache.get(key)
-    this.#cache.delete(key)
     // The block may have been removed meanwhile.
     const bytes = cached !== undefined && (await this.has(cid)) ? cached : await this.get(cid, options)
     if (bytes.length <= MAX_CACHED_SIZE) this.#cache.set(key, bytes)
-    for (const oldest of this.#cache.keys()) {
-      if (this.#cache.size <= MAX_CACHED) break
-      this.#cache.delete(oldest)
-    }
     return bytes
   }
 

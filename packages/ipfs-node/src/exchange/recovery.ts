@@ -1,5 +1,6 @@
 import { withDeadline } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import { LRUCache } from 'lru-cache'
 import { matches } from '../dag/hashes.ts'
 import type { LimitLog } from '../network/limit-log.ts'
 import type { CodedBlocks, CodedPlace } from '../pins/coded-blocks.ts'
@@ -43,9 +44,7 @@ const TIMEOUT = 60_000
 export class Recovery {
   readonly #components: RecoveryComponents
   readonly #running = new Map<string, Promise<Uint8Array | undefined>>()
-  /** Oldest first. */
-  readonly #cache = new Map<string, Uint8Array>()
-  #cachedBytes = 0
+  readonly #cache = new LRUCache<string, Uint8Array>({ maxSize: MAX_CACHED_BYTES })
   /** Shards with blocks that had to be rebuilt. */
   readonly #lostShards = new ShardMarks()
   #timer: NodeJS.Timeout | undefined
@@ -133,18 +132,7 @@ export class Recovery {
 
   #addToCache(key: string, bytes: Uint8Array): void {
     clearTimeout(this.#timer)
-    this.#timer = setTimeout(() => this.#clearCache(), CACHE_TTL).unref()
-    this.#cache.set(key, bytes)
-    this.#cachedBytes += bytes.length
-    for (const [oldest, { length }] of this.#cache) {
-      if (this.#cachedBytes <= MAX_CACHED_BYTES) return
-      this.#cache.delete(oldest)
-      this.#cachedBytes -= length
-    }
-  }
-
-  #clearCache(): void {
-    this.#cache.clear()
-    this.#cachedBytes = 0
+    this.#timer = setTimeout(() => this.#cache.clear(), CACHE_TTL).unref()
+    this.#cache.set(key, bytes, { size: Math.max(1, bytes.length) })
   }
 }

@@ -1,5 +1,6 @@
 import { backoff } from '@ipfs-cluster/runtime'
 import type { BackoffOptions } from '@ipfs-cluster/runtime'
+import { LRUCache } from 'lru-cache'
 import type { LimitLog } from '../network/limit-log.ts'
 import { Rank } from '../network/members.ts'
 import type { Members } from '../network/members.ts'
@@ -33,8 +34,8 @@ const NO_RECORD: Readonly<NodeRecord> = new NodeRecord()
 export class Reputation {
   readonly #members: Pick<Members, 'rankOf'>
   readonly #log: LimitLog
-  /** Least recently changed first. */
-  readonly #records = new Map<string, NodeRecord>()
+  /** Evicts the least recently changed record. */
+  readonly #records = new LRUCache<string, NodeRecord>({ max: MAX_RECORDS })
 
   constructor({ members, log }: { members: Pick<Members, 'rankOf'>; log: LimitLog }) {
     this.#members = members
@@ -125,14 +126,12 @@ export class Reputation {
   }
 
   #read(id: string): Readonly<NodeRecord> {
-    return this.#records.get(id) ?? NO_RECORD
+    return this.#records.peek(id) ?? NO_RECORD
   }
 
   #change(id: string): NodeRecord {
     const record = this.#records.get(id) ?? new NodeRecord()
-    this.#records.delete(id)
     this.#records.set(id, record)
-    if (this.#records.size > MAX_RECORDS) this.#records.delete(this.#records.keys().next().value ?? id)
     return record
   }
 }

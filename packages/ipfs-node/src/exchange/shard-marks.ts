@@ -1,3 +1,4 @@
+import { LRUCache } from 'lru-cache'
 import type { CodedPlace } from '../pins/coded-blocks.ts'
 
 /** Milliseconds until a mark expires. */
@@ -6,18 +7,15 @@ const MAX_MARKS = 1024
 
 /** Marks shards of erasure-coded groups, for a minute each. */
 export class ShardMarks {
-  /** Times of expiry, in terms of `performance.now()`, earliest first. */
-  readonly #marks = new Map<string, number>()
+  /** Times of expiry, in terms of `performance.now()`. */
+  readonly #marks = new LRUCache<string, number>({ max: MAX_MARKS })
 
   has(place: CodedPlace): boolean {
-    return (this.#marks.get(keyOf(place)) ?? 0) > performance.now()
+    return (this.#marks.peek(keyOf(place)) ?? 0) > performance.now()
   }
 
   add(place: CodedPlace): void {
-    this.delete(place)
     this.#marks.set(keyOf(place), performance.now() + TTL)
-    const [oldest] = this.#marks.keys()
-    if (oldest !== undefined && this.#marks.size > MAX_MARKS) this.#marks.delete(oldest)
   }
 
   delete(place: CodedPlace): void {

@@ -5,6 +5,7 @@ import type { ComponentLogger, PeerInfo } from '@libp2p/interface'
 import { Queue } from '@libp2p/utils'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { CID } from 'multiformats/cid'
+import { LRUCache } from 'lru-cache'
 import { isBlock } from '../dag/hashes.ts'
 import type { Reputation } from '../exchange/reputation.ts'
 import {
@@ -44,8 +45,8 @@ export class Gateways {
   readonly #unprovenRequests = new Queue<Uint8Array>({ concurrency: MAX_UNPROVEN_REQUESTS })
   /** Keys of the unproven gateways, once for each request. */
   readonly #trying: string[] = []
-  /** Gateways that sent the last block that they were asked for, by key; the most recent last. */
-  readonly #proven = new Map<string, PeerInfo>()
+  /** Gateways that sent the last block that they were asked for, by key; the most recent first. */
+  readonly #proven = new LRUCache<string, PeerInfo>({ max: MAX_GATEWAYS })
 
   constructor({ logger, reputation }: { logger: ComponentLogger; reputation: Reputation }, init: GatewaysInit = {}) {
     this.#logger = logger
@@ -62,7 +63,7 @@ export class Gateways {
    */
   async askProven(cid: CID, signal: AbortSignal, onBlock: (bytes: Uint8Array) => void): Promise<boolean> {
     let hasArrived = false
-    for (const gateway of [...this.#proven.values()].reverse()) {
+    for (const gateway of [...this.#proven.values()]) {
       const request = this.fetch(gateway, cid, signal).then((bytes) => {
         hasArrived = true
         onBlock(bytes)
@@ -116,10 +117,7 @@ export class Gateways {
         throw new Error('the gateway sent a wrong block')
       }
       this.#reputation.onDelivered(key, bytes.length)
-      this.#proven.delete(key)
       this.#proven.set(key, gateway)
-      const [oldest = ''] = this.#proven.keys()
-      if (this.#proven.size > MAX_GATEWAYS) this.#proven.delete(oldest)
       return bytes
     } catch (err) {
       if (!signal.aborted) this.#proven.delete(key)

@@ -1,3 +1,4 @@
+import { LRUCache } from 'lru-cache'
 import { MAX_MEMBERS, MEMBER_TTL } from './defaults.ts'
 
 /** Priority of a node when capacity is scarce: unknown, of any cluster peer, or of a trusted cluster peer. */
@@ -7,10 +8,10 @@ export type Rank = (typeof Rank)[keyof typeof Rank]
 /** The IPFS nodes of the cluster, by peer ID. The cluster peer names them periodically, and they expire otherwise. */
 export class Members {
   readonly #permanent: ReadonlySet<string>
-  /** Expiry times on the clock `performance.now()`, the earliest first. */
-  readonly #members = new Map<string, number>()
+  /** Expiry times on the clock `performance.now()`. */
+  readonly #members = new LRUCache<string, number>({ max: MAX_MEMBERS })
   /** Separate, so that followers can neither evict a trusted node, nor demote it by claiming its ID. */
-  readonly #trusted = new Map<string, number>()
+  readonly #trusted = new LRUCache<string, number>({ max: MAX_MEMBERS })
 
   /** @param permanent - nodes that never expire */
   constructor(permanent: Iterable<string> = []) {
@@ -19,10 +20,7 @@ export class Members {
 
   add(id: string, isTrusted = false): void {
     const expiries = isTrusted ? this.#trusted : this.#members
-    expiries.delete(id)
     expiries.set(id, performance.now() + MEMBER_TTL)
-    const [oldest] = expiries.keys()
-    if (oldest !== undefined && expiries.size > MAX_MEMBERS) expiries.delete(oldest)
   }
 
   has(id: string): boolean {
@@ -31,7 +29,7 @@ export class Members {
 
   rankOf(id: string): Rank {
     const now = performance.now()
-    if (now < (this.#trusted.get(id) ?? 0)) return Rank.TRUSTED
-    return this.#permanent.has(id) || now < (this.#members.get(id) ?? 0) ? Rank.MEMBER : Rank.STRANGER
+    if (now < (this.#trusted.peek(id) ?? 0)) return Rank.TRUSTED
+    return this.#permanent.has(id) || now < (this.#members.peek(id) ?? 0) ? Rank.MEMBER : Rank.STRANGER
   }
 }

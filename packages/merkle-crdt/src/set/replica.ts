@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import type { Datastore, Write } from '@ipfs-cluster/datastore'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
+import pLimit from 'p-limit'
 import type { BlockId } from '../blocks/block-id.ts'
 import { DatastoreBlocks } from '../blocks/blockstore.ts'
 import type { BlockReader } from '../blocks/blockstore.ts'
@@ -92,7 +93,8 @@ export class Replica implements MergeState {
   #mayHaveOrphans = false
   /** Set if a write failed halfway: the state in memory may be behind the disk. */
   #isStale = false
-  #lock: Promise<unknown> = Promise.resolve()
+  /** Runs a function after all earlier calls, and before later ones. */
+  readonly #exclusively = pLimit(1)
 
   constructor(init: ReplicaInit) {
     this.keys = new CrdtKeys(init.namespace)
@@ -308,13 +310,6 @@ export class Replica implements MergeState {
       keys.map((key) => ({ type: 'del', key })),
       { sync: true }
     )
-  }
-
-  /** Runs `work` after all earlier calls, and before later ones. */
-  #exclusively<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.#lock.then(work)
-    this.#lock = result.catch(() => {})
-    return result
   }
 
   async #wipe(options: AbortOptions = {}): Promise<void> {

@@ -1,6 +1,7 @@
 import type { PeerId } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import { LRUCache } from 'lru-cache'
 import { getIfIntact } from '../blocks/blockstore.ts'
 import type { BlockReader } from '../blocks/blockstore.ts'
 import { readPosition } from '../blocks/delta-block.ts'
@@ -19,20 +20,17 @@ interface Announcement {
 
 /** The last heads that each replica announced. Their heights are read on request only. */
 export class AnnouncedHeads {
-  readonly #last = new Map<PeerId, Announcement>()
+  readonly #last = new LRUCache<PeerId, Announcement>({ max: MAX_REPLICAS })
 
   /** Records an announcement. The replica whose last one is oldest is dropped if there are too many. */
   set(replica: PeerId, heads: readonly CID[]): void {
-    this.#last.delete(replica)
     this.#last.set(replica, { heads: heads.slice(0, MAX_HEADS) })
-    const [oldest] = this.#last.keys()
-    if (this.#last.size > MAX_REPLICAS && oldest !== undefined) this.#last.delete(oldest)
   }
 
   /** Height of the highest head of each replica, without those whose heads are not stored here yet. */
   async heights(blocks: BlockReader, options: AbortOptions = {}): Promise<Map<PeerId, number>> {
     const heights = new Map<PeerId, number>()
-    for (const [replica, announcement] of [...this.#last]) {
+    for (const [replica, announcement] of [...this.#last].reverse()) {
       announcement.height ??= await highest(announcement.heads, blocks, options)
       if (announcement.height !== undefined) heights.set(replica, announcement.height)
     }

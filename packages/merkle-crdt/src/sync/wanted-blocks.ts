@@ -1,4 +1,5 @@
 import type { PeerId } from '@ipfs-cluster/api'
+import { LRUCache } from 'lru-cache'
 import type { BlockId } from '../blocks/block-id.ts'
 import { CONTENDED_FETCH_TIMEOUT, MAX_WAITING_HEADS } from '../defaults.ts'
 
@@ -18,7 +19,7 @@ export interface WantedBlock {
  * parameters, in milliseconds.
  */
 export class WantedBlocks {
-  readonly #heads = new Map<BlockId, WantedBlock>()
+  readonly #heads = new LRUCache<BlockId, WantedBlock>({ max: MAX_WAITING_HEADS })
   /** Oldest first. */
   readonly #links = new Map<BlockId, WantedBlock & { readonly foundAt: number }>()
   /** Links that are part of the range being received. */
@@ -43,19 +44,14 @@ export class WantedBlocks {
     return (
       this.#expected.get(id) ??
       this.#links.get(id) ??
-      this.#heads.get(id) ??
+      this.#heads.peek(id) ??
       (isUnavailable ? { id, from: undefined } : undefined)
     )
   }
 
   /** Drops the oldest heads beyond {@link MAX_WAITING_HEADS}: peers announce their heads again. */
   addHead(head: WantedBlock): void {
-    this.#heads.delete(head.id)
     this.#heads.set(head.id, head)
-    for (const oldest of this.#heads.keys()) {
-      if (this.#heads.size <= MAX_WAITING_HEADS) return
-      this.#heads.delete(oldest)
-    }
   }
 
   /** Adds a missing block that another one links. */
@@ -115,7 +111,7 @@ export class WantedBlocks {
   /** Blocks in the order in which to fetch them. The caller dequeues those that it fetches with {@link dequeue}. */
   waiting(kind: WantKind, now: number): Iterable<WantedBlock> {
     // The older a head, the likelier that no peer has it.
-    if (kind === 'head') return [...this.#heads.values()].reverse()
+    if (kind === 'head') return [...this.#heads.values()]
     if (kind === 'retry') return fromNobody(this.#due)
     this.#moveToUnavailable(now - CONTENDED_FETCH_TIMEOUT)
     return this.#links.values()

@@ -3,6 +3,7 @@ import { changeSize } from '@ipfs-cluster/merkle-crdt'
 import type { MerkleCrdt } from '@ipfs-cluster/merkle-crdt'
 import { GroupCommit, messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
+import pLimit from 'p-limit'
 import { MAX_APPENDED_SIZE, MAX_WAITING_CHANGES } from './defaults.ts'
 import type { Journal, LoggedChange } from './journal.ts'
 import { isDeferrable, setChange } from './local-changes.ts'
@@ -45,7 +46,7 @@ export class Batcher {
   #isOpen = false
   #logged: LoggedChange[] = []
   #timer: NodeJS.Timeout | undefined
-  #committing: Promise<void> = Promise.resolve()
+  readonly #exclusively = pLimit(1)
 
   constructor(init: BatcherInit) {
     this.#init = init
@@ -109,9 +110,7 @@ export class Batcher {
 
   /** Commits all logged changes, after earlier calls; throws on failure. */
   #commitLogged(): Promise<void> {
-    const committed = this.#committing.then(() => this.#commitBatches())
-    this.#committing = committed.catch(() => {})
-    return committed
+    return this.#exclusively(() => this.#commitBatches())
   }
 
   async #commitBatches(): Promise<void> {

@@ -1,4 +1,5 @@
 import { ClusterError, Time } from '@ipfs-cluster/api'
+import { LRUCache } from 'lru-cache'
 import { msgpack } from '../../codec/index.ts'
 import type { Condition } from './condition.ts'
 import type { LogOp } from './log-op.ts'
@@ -78,26 +79,20 @@ export const changeResultMsgpack: msgpack.MsgpackCodec<ChangeResult> = struct<Ch
   index: field('Index', uint)
 })
 
-/** Number of results that {@link RecentChanges} keeps at least. */
-const MAX_RECENT = 8192
+/** Number of results that {@link RecentChanges} keeps. */
+const MAX_RECENT = 16_384
 
 /** Results of the latest forwarded changes, so that a duplicate is not committed again. */
 export class RecentChanges {
-  #newer = new Map<string, Promise<ChangeResult>>()
-  #older = new Map<string, Promise<ChangeResult>>()
+  readonly #results = new LRUCache<string, Promise<ChangeResult>>({ max: MAX_RECENT })
 
   /** Calls `commit` unless an attempt with this ID is pending or has succeeded. */
   once(id: string, commit: () => Promise<ChangeResult>): Promise<ChangeResult> {
-    const known = this.#newer.get(id) ?? this.#older.get(id)
+    const known = this.#results.get(id)
     if (known !== undefined) return known
-    if (this.#newer.size >= MAX_RECENT) {
-      this.#older = this.#newer
-      this.#newer = new Map()
-    }
-    const results = this.#newer
     const result = commit()
-    results.set(id, result)
-    result.catch(() => results.delete(id))
+    this.#results.set(id, result)
+    result.catch(() => this.#results.delete(id))
     return result
   }
 }

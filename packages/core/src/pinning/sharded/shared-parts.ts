@@ -1,8 +1,9 @@
 import { cidToText, PinTypeBits } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
-import { GroupCommit, mapAhead, withTimeout } from '@ipfs-cluster/runtime'
+import { GroupCommit, withTimeout } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import { pMapIterable } from 'p-map'
 import { hasOwnParts, replacedItemsOf } from '../../adder/sharding/part-marks.ts'
 import { CLUSTER_DAG_TIMEOUT } from '../defaults.ts'
 import type { MetaPinSources } from './meta-pins.ts'
@@ -105,12 +106,16 @@ export class SharedParts {
     clearTimeout(this.#timer)
     try {
       const pins = this.#sources.state.list({ types: PinTypeBits['meta-pin'] | PinTypeBits['clusterdag-pin'] })
-      const forms = mapAhead(pins, READS_AT_ONCE, async (pin) => {
-        const uses = await this.#usesOf(pin)
-        const clusterDag = pin.type === 'meta-pin' ? pin.reference : pin.cid
-        const isUsed = clusterDag !== null && uses.length > 0
-        return { uses, parts: isUsed ? await this.#partsOf(clusterDag, wanted, readsAll) : [] }
-      })
+      const forms = pMapIterable(
+        pins,
+        async (pin) => {
+          const uses = await this.#usesOf(pin)
+          const clusterDag = pin.type === 'meta-pin' ? pin.reference : pin.cid
+          const isUsed = clusterDag !== null && uses.length > 0
+          return { uses, parts: isUsed ? await this.#partsOf(clusterDag, wanted, readsAll) : [] }
+        },
+        { concurrency: READS_AT_ONCE }
+      )
       for await (const { uses, parts } of forms) {
         for (const part of parts) excludePart(part, uses, wanted)
         if (searches.every((search) => search.parts.size === 0)) return
