@@ -49,5 +49,5 @@ export type {
   StatusChange
 } from './pintracker/index.ts'
 export { pinTracker } from './pintracker/index.ts'
-export type { ListOptions, PinState, StoredPin } from './state/index.ts'
+export type { ListOptions, PinState, PinView, StoredPin } from './state/index.ts'
 export { exportState, importState } from './state/index.ts'

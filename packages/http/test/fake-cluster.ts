@@ -28,7 +28,7 @@ import type {
   RetainedPinInfo,
   TrackerStatus
 } from '@ipfs-cluster/api'
-import { listedPinOf } from '@ipfs-cluster/core/peer'
+import { statusEntryOf } from '@ipfs-cluster/core/peer'
 import type {
   AddEntry,
   ChangeOptions,
@@ -36,14 +36,14 @@ import type {
   Cluster,
   ClusterEvents,
   GoneMember,
-  ListedPin,
+  StatusEntry,
   PinCidOptions,
   PinExplanation
 } from '@ipfs-cluster/core/peer'
 import { decodePin, encodePin, pinKey, pinKeyToCid } from '@ipfs-cluster/core/codec'
 import { IpfsContent } from '@ipfs-cluster/core/ipfs'
 import type { ContentSource } from '@ipfs-cluster/core/ipfs'
-import { detailedPin } from '@ipfs-cluster/core/pintracker'
+import { detailedEntry } from '@ipfs-cluster/core/pintracker'
 import { Holders } from '@ipfs-cluster/core/replicas'
 import type { HolderState } from '@ipfs-cluster/core/replicas'
 import {
@@ -338,15 +338,15 @@ export class FakeCluster implements Cluster {
   async *listStatuses(
     filter: number,
     { keys, ...options }: NonNullable<Parameters<Cluster['listStatuses']>[1]> = {}
-  ): AsyncIterable<readonly ListedPin[]> {
+  ): AsyncIterable<readonly StatusEntry[]> {
     if (keys === undefined) {
-      for await (const info of this.statusAll(filter, options)) yield [listedPinOf(info)]
+      for await (const info of this.statusAll(filter, options)) yield [statusEntryOf(info)]
       return
     }
     for (const key of keys) {
       const info = await this.status(pinKeyToCid(key))
       const peers = Object.entries(info.peerMap).filter(([, { status }]) => matchesFilter(status, filter))
-      if (peers.length > 0) yield [listedPinOf({ ...info, peerMap: Object.fromEntries(peers) })]
+      if (peers.length > 0) yield [statusEntryOf({ ...info, peerMap: Object.fromEntries(peers) })]
     }
   }
 
@@ -355,12 +355,12 @@ export class FakeCluster implements Cluster {
     { keys, ...options }: NonNullable<Parameters<Cluster['local']['list']>[1]> = {}
   ): ReturnType<Cluster['local']['list']> {
     if (keys !== undefined) {
-      yield keys.map((key) => detailedPin(key, this.#localStatus(pinKeyToCid(key))))
+      yield keys.map((key) => detailedEntry(key, this.#localStatus(pinKeyToCid(key))))
       return
     }
     this.#called(`statusAllLocal ${filter}`)
     const infos = this.#stream('statusAllLocal', options?.signal, async (cid) => this.#localStatus(cid))
-    for await (const info of infos) yield [detailedPin(pinKey(info.cid), info)]
+    for await (const info of infos) yield [detailedEntry(pinKey(info.cid), info)]
   }
 
   async recover(cid: CID): Promise<GlobalPinInfo> {

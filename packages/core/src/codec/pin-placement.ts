@@ -1,9 +1,9 @@
-import { viewPin } from './pin-view.ts'
-import type { PinView } from './pin-view.ts'
+import { readPinSpans } from './pin-spans.ts'
+import type { PinSpans } from './pin-spans.ts'
 
 /** Fields of a pin that determine its place in the pinset and on the peers. */
 export type PinPlacement = Pick<
-  PinView,
+  PinSpans,
   'type' | 'timestamp' | 'allocations' | 'maxDepth' | 'replicationFactorMin' | 'replicationFactorMax'
 >
 
@@ -13,5 +13,5 @@ export type PinPlacement = Pick<
  * @throws ClusterError if the bytes are malformed
  */
 export function readPinPlacement(value: Uint8Array): PinPlacement {
-  return viewPin(value)
+  return readPinSpans(value)
 }

@@ -4,8 +4,8 @@ import { multiaddrFromBytes, multiaddrToBytes } from '@ipfs-cluster/p2p/multiadd
 import { ProtobufWriter } from '@ipfs-cluster/p2p/protobuf'
 import type { CID } from 'multiformats/cid'
 import { OptionsField, PIN_TYPES, PinField } from './pin-fields.ts'
-import { tryCid, viewPin } from './pin-view.ts'
-import type { Span } from './pin-view.ts'
+import { tryCid, readPinSpans } from './pin-spans.ts'
+import type { Span } from './pin-spans.ts'
 
 /** The stored fields of a pin: binary CIDs and peer IDs, times in Unix seconds. */
 export interface PinFields extends Pick<
@@ -96,7 +96,7 @@ function storedSeconds(time: Time): number {
 export function decodePin(bytes: Uint8Array, cid?: CID): Pin {
   const value = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   const textAt = ({ start, end }: Span): string => value.toString('utf8', start, end)
-  const view = viewPin(value)
+  const view = readPinSpans(value)
   return {
     replicationFactorMin: view.replicationFactorMin,
     replicationFactorMax: view.replicationFactorMax,

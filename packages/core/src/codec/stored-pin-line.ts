@@ -4,8 +4,8 @@ import type { CID } from 'multiformats/cid'
 import type { LineBuffer } from './line-buffer.ts'
 import { cachedFragment, jsonFragment } from './line-buffer.ts'
 import { cidTextOfKey } from './pin-key.ts'
-import { timeOfSeconds, viewPin } from './pin-view.ts'
-import type { MetadataSpans, PinView } from './pin-view.ts'
+import { timeOfSeconds, readPinSpans } from './pin-spans.ts'
+import type { MetadataSpans, PinSpans } from './pin-spans.ts'
 
 // JSON fragments between the individual values of a pin.
 const pinFragment = {
@@ -38,7 +38,7 @@ const punctuation = {
  * @throws ClusterError if the bytes are malformed; the line is incomplete then
  */
 export function putStoredPin(line: LineBuffer, key: string, value: Uint8Array): void {
-  const pin = viewPin(value)
+  const pin = readPinSpans(value)
   const { name, maxDepth, metadata } = pin
   line.put(pinFragment.start(pin.replicationFactorMin, pin.replicationFactorMax))
   line.quoted(value, name.start, name.end)
@@ -57,13 +57,13 @@ function quotedCid(cid: CID | null): string {
   return cid === null ? 'null' : `"${cidBytesToText(cid.bytes)}"`
 }
 
-function quotedAllocations({ allocations }: PinView): string {
+function quotedAllocations({ allocations }: PinSpans): string {
   let list = ''
   for (const peer of allocations) list += `${list === '' ? '' : ','}"${peerIdFromBytes(peer)}"`
   return list
 }
 
-function quotedOrigins({ origins }: PinView): string {
+function quotedOrigins({ origins }: PinSpans): string {
   return origins === undefined ? '' : origins.map((origin) => quote(multiaddrFromBytes(origin))).join()
 }
 

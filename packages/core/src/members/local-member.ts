@@ -20,7 +20,7 @@ import { PeerHealth } from '../health/index.ts'
 import { isNodeAway } from '../ipfs/index.ts'
 import type { Capacity } from '../ipfs/index.ts'
 import type { Block, IpfsConnector } from '../ipfs/interface.ts'
-import type { ListPinsOptions, PeerPin, PinTracker, StatusCounts } from '../pintracker/index.ts'
+import type { ListPinsOptions, MemberEntry, PinTracker, StatusCounts } from '../pintracker/index.ts'
 import { noHoldings } from '../replicas/index.ts'
 import type { PeerHoldings } from '../replicas/index.ts'
 import type { DamagedShard, LocalShards, ShardReading } from '../shards/index.ts'
@@ -110,7 +110,7 @@ export class LocalMember implements Member, LocalPeer {
     return this.#components.tracker.statusAll(filter, options)
   }
 
-  list(filter: StatusFilter, options?: ListPinsOptions): AsyncIterable<readonly PeerPin[]> {
+  list(filter: StatusFilter, options?: ListPinsOptions): AsyncIterable<readonly MemberEntry[]> {
     return this.#components.tracker.list(filter, options)
   }
 

@@ -3,10 +3,19 @@ import type { Bandwidth, Id, IpfsRepoStat, Multiaddr, PeerId, PinInfo, RepoGc, S
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Block } from '../ipfs/interface.ts'
-import type { ListPinsOptions, PeerPin } from '../pintracker/index.ts'
+import type { ListPinsOptions, MemberEntry } from '../pintracker/index.ts'
 import type { HoldingsSource } from '../replicas/index.ts'
 import type { ShardHolder } from '../shards/index.ts'
 import type { PeerReport } from './peer-report.ts'
+
+export interface MemberListOptions extends ListPinsOptions {
+  /**
+   * Makes another peer send each status with all details. Set it if the pinset of this peer lacks the pins.
+   *
+   * @default false
+   */
+  withPins?: boolean | undefined
+}
 
 /**
  * A member of the cluster: this peer, or another one over the network.
@@ -23,7 +32,7 @@ export interface Member extends ShardHolder, Pick<HoldingsSource, 'holdings'> {
   peers(options?: AbortOptions): AsyncIterable<Id>
   statusAll(filter: StatusFilter, options?: AbortOptions): AsyncIterable<PinInfo>
   /** Like {@link statusAll}, sorted by the keys of the pinset, in batches, and without decoding settled pins. */
-  list(filter: StatusFilter, options?: ListPinsOptions): AsyncIterable<readonly PeerPin[]>
+  list(filter: StatusFilter, options?: MemberListOptions): AsyncIterable<readonly MemberEntry[]>
   /** Retries the failed operation of a CID, and returns the new status. */
   recover(cid: CID, options?: AbortOptions): Promise<PinInfo>
   /** Retries all failed operations, and yields those that were queued. */

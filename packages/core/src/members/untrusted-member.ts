@@ -5,12 +5,12 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Consensus } from '../consensus/interface.ts'
 import type { Block } from '../ipfs/interface.ts'
-import type { ListPinsOptions, PeerPin } from '../pintracker/index.ts'
+import type { MemberEntry } from '../pintracker/index.ts'
 import type { PeerHoldings } from '../replicas/index.ts'
 import type { DamagedShard, ShardReading } from '../shards/index.ts'
 import { MAX_BACKOFFS, MEMBER_TIMEOUT, UNTRUSTED_BACKOFF } from './defaults.ts'
 import type { UntrustedLimits } from './defaults.ts'
-import type { ClusterNetwork, Member } from './member.ts'
+import type { ClusterNetwork, Member, MemberListOptions } from './member.ts'
 import { claimedId, claimedReport, claimedStatus, clip, clipError, MAX_LISTED_PEERS } from './member-claims.ts'
 import type { PeerReport } from './peer-report.ts'
 
@@ -78,8 +78,8 @@ export class UntrustedMember implements Member {
     for await (const info of infos) yield claimedStatus(info)
   }
 
-  async *list(filter: StatusFilter, options?: ListPinsOptions): AsyncIterable<readonly PeerPin[]> {
-    const list = (each: AbortOptions): AsyncIterable<readonly PeerPin[]> =>
+  async *list(filter: StatusFilter, options?: MemberListOptions): AsyncIterable<readonly MemberEntry[]> {
+    const list = (each: AbortOptions): AsyncIterable<readonly MemberEntry[]> =>
       this.#member.list(filter, { ...options, ...each })
     yield* this.#stream(list, await this.#forPinset(), options)
   }

@@ -19,7 +19,7 @@ import type { AddEntry, AddOptions } from '../adder/interface.ts'
 import { storageTrust } from '../allocator/index.ts'
 import type { ChangeOptions, Consensus } from '../consensus/interface.ts'
 import { DEFAULT_PING_INTERVAL, pingTtl } from '../monitor/index.ts'
-import type { ListedPin, ListPinsOptions, ReleaseCheck } from '../pintracker/index.ts'
+import type { StatusEntry, ListPinsOptions, ReleaseCheck } from '../pintracker/index.ts'
 import { PeerMarks, Repair } from '../repair/index.ts'
 import { HoldingsWatch } from '../replicas/index.ts'
 import { Erasure, LocalShards, ShardFinder } from '../shards/index.ts'
@@ -366,7 +366,7 @@ export class ClusterPeer implements Cluster, Startable {
     return this.#statuses.statusAll(filter, options)
   }
 
-  listStatuses(filter: StatusFilter, options?: ListPinsOptions): AsyncIterable<readonly ListedPin[]> {
+  listStatuses(filter: StatusFilter, options?: ListPinsOptions): AsyncIterable<readonly StatusEntry[]> {
     return this.#statuses.list(filter, options)
   }
 

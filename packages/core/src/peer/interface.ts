@@ -16,7 +16,7 @@ import type { CID } from 'multiformats/cid'
 import type { AddEntry, AddOptions } from '../adder/interface.ts'
 import type { ChangeOptions, Consensus } from '../consensus/interface.ts'
 import type { ListPinsOptions } from '../pintracker/interface.ts'
-import type { ListedPin } from '../pintracker/listing/listed-pin.ts'
+import type { StatusEntry } from '../pintracker/listing/status-entry.ts'
 import type { ClusterRepair } from '../repair/interface.ts'
 import type { ClusterHoldings } from '../replicas/index.ts'
 import type { ClusterErasure } from '../shards/index.ts'
@@ -98,7 +98,7 @@ export interface Cluster {
   /** Streams the status of all matching pins. */
   statusAll(filter: StatusFilter, options?: AbortOptions): AsyncIterable<GlobalPinInfo>
   /** Like {@link statusAll}, in batches and without decoding settled pins. */
-  listStatuses(filter: StatusFilter, options?: ListPinsOptions): AsyncIterable<readonly ListedPin[]>
+  listStatuses(filter: StatusFilter, options?: ListPinsOptions): AsyncIterable<readonly StatusEntry[]>
   /** Retries failed operations of a CID on all peers, and returns the new status. */
   recover(cid: CID, options?: AbortOptions): Promise<GlobalPinInfo>
   /**

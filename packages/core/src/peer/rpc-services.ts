@@ -55,7 +55,7 @@ export function extensionServices(
       async *Select(queries, { signal }) {
         const { filter = ALL_STATUSES, keys = [], withPins = false } = (await first(queries)) ?? {}
         const selected = keys.length === 0 ? {} : { keys }
-        yield* encodeListing(local.list(filter, { ...selected, withoutPins: !withPins, signal }), withPins)
+        yield* encodeListing(local.list(filter, { ...selected, signal }), withPins)
       }
     }),
     serve(EXTENSIONS.Shards, {

@@ -1,17 +1,14 @@
-import { Time } from '@ipfs-cluster/api'
-import type { PinLine } from '../codec/index.ts'
 import type { Copies } from '../repair/index.ts'
 import { byPlacement } from '../state/index.ts'
-
-const NEVER = Time.ZERO.toString()
+import type { PinView } from '../state/index.ts'
 
 /**
- * Recognizes the lines of pins that never expire and need no repair. These are nearly all, and a scan of the pinset does
+ * Recognizes pins that never expire and need no repair. These are nearly all, and a scan of the pinset does
  * not decode them.
  *
  * @param isAtRest - true if data pins with these copies need no repair
  */
-export function restingPins(isAtRest: (copies: Copies) => boolean): (line: PinLine) => boolean {
+export function restingPins(isAtRest: (copies: Copies) => boolean): (pin: PinView) => boolean {
   const needsNoRepair = byPlacement((placement) => isAtRest({ ...placement, type: 'pin' }))
-  return (line) => line.type === 'pin' && line.expireAt === NEVER && needsNoRepair(line)
+  return (pin) => pin.type === 'pin' && !pin.expires && needsNoRepair(pin)
 }

@@ -126,8 +126,8 @@ export const REQUEUE_INTERVAL = 60_000
 /** Number of pins above which a listing does not wait for the IPFS node's pinset before its first lines. */
 export const MIN_LOOKUP_PINSET = 10_000
 
-/** Number of pins up to which another peer gets the statuses in one batch, from the stored pins. */
-export const MAX_BRIEF_PINSET = 2000
+/** Number of pins up to which a listing reads the whole pinset at once. */
+export const MAX_BUFFERED_PINSET = 2000
 
 /** Pins that a listing of some pins reads and looks up at once. */
 export const LOOKUP_SIZE = 1000

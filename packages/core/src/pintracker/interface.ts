@@ -4,7 +4,7 @@ import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { PinChange } from '../state/index.ts'
 import type { Holdings } from './holdings.ts'
-import type { PeerPin } from './listing/listed-pin.ts'
+import type { MemberEntry } from './listing/status-entry.ts'
 
 /** Number of items with each status on this peer. */
 export interface StatusCounts {
@@ -43,18 +43,6 @@ export interface ListPinsOptions extends AbortOptions {
    */
   keys?: readonly string[] | undefined
   /**
-   * Set if the pinset of this peer lacks the pins, so that other peers have to send them.
-   *
-   * @default false
-   */
-  withPins?: boolean | undefined
-  /**
-   * Set if the statuses are for another peer, which has the pins itself: some may be listed as `BriefPin`.
-   *
-   * @default false
-   */
-  withoutPins?: boolean
-  /**
    * Set if the IPFS node does not respond, and the filter is for operations: it is then not asked for missing pins, which
    * count as queued after the start.
    *
@@ -84,7 +72,7 @@ export interface PinTracker extends Startable {
   /** Streams the status of every matching CID. */
   statusAll(filter: StatusFilter, options?: AbortOptions): AsyncIterable<PinInfo>
   /** Like {@link statusAll}, sorted by the keys of the pinset, in batches, and without decoding settled pins. */
-  list(filter: StatusFilter, options?: ListPinsOptions): AsyncIterable<readonly PeerPin[]>
+  list(filter: StatusFilter, options?: ListPinsOptions): AsyncIterable<readonly MemberEntry[]>
   /** Explains the status of a CID: queue position, progress, failure, next retry. */
   explain(cid: CID, options?: AbortOptions): Promise<PinDetail>
   /** The first call compares the pinset with the IPFS node; later ones are fast. */

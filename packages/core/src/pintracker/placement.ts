@@ -1,6 +1,5 @@
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import { readPinPlacement } from '../codec/index.ts'
-import type { PinPlacement } from '../codec/index.ts'
 import { isPinnedEverywhere } from '../state/index.ts'
 import type { PinChange } from '../state/index.ts'
 import type { OperationKind } from './queue/operation.ts'
@@ -8,15 +7,6 @@ import type { OperationKind } from './queue/operation.ts'
 /** True if the pin is allocated to other peers only. */
 export function isRemotePin(pin: Pin, peer: PeerId): boolean {
   return !isPinnedEverywhere(pin) && !(pin.allocations ?? []).includes(peer)
-}
-
-/**
- * {@link isRemotePin} for a stored pin.
- *
- * @param peer - binary peer ID
- */
-export function isRemoteDemand(placement: PinPlacement, peer: Uint8Array): boolean {
-  return !isPinnedEverywhere(placement) && !placement.allocations.some((each) => Buffer.compare(each, peer) === 0)
 }
 
 /**
@@ -67,7 +57,8 @@ export function isKeptOn({ before, after }: PinChange, peer: Uint8Array): boolea
 export function isAllocated(value: Uint8Array, peer: Uint8Array): boolean | undefined {
   try {
     const placement = readPinPlacement(value)
-    return placement.type !== 'meta-pin' && !isRemoteDemand(placement, peer)
+    if (placement.type === 'meta-pin') return false
+    return isPinnedEverywhere(placement) || placement.allocations.some((each) => Buffer.compare(each, peer) === 0)
   } catch {
     return undefined
   }

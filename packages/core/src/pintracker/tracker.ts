@@ -24,8 +24,8 @@ import { FULL_QUEUE } from './queue/operation.ts'
 import type { PinCallOptions, PinTrackerEvents, ReleaseCheck } from './queue/operation-runner.ts'
 import { OperationRunner } from './queue/operation-runner.ts'
 import { sortKeys } from './listing/key-order.ts'
-import type { PeerPin } from './listing/listed-pin.ts'
-import { detailedPin, infoOf, mergeSorted, missingAsQueued } from './listing/listed-pin.ts'
+import type { MemberEntry } from './listing/status-entry.ts'
+import { detailedEntry, infoOf, mergeSorted, missingAsQueued } from './listing/status-entry.ts'
 import { PinsetListing } from './listing/pinset-listing.ts'
 import { isGivenTo, isKeptOn, isRemotePin, operationFor } from './placement.ts'
 import { Requeue } from './queue/requeue.ts'
@@ -115,14 +115,14 @@ export class StatelessTracker implements PinTracker {
       operations: this.#runner.operations,
       settledCounts: this.#settledCounts,
       source: () => this.#source(),
-      infoOf: (operation, cid, pin) => this.#infoOf(operation, cid, pin)
+      infoOf: (operation, pin) => this.#infoOf(operation, pin.cid, pin)
     })
     this.#requeue = new Requeue({
       log,
       operations: this.#runner.operations,
       state,
       ipfsPinset: this.#ipfsPinset,
-      statusOf: (stored, held) => this.#pinset.statusOf(stored, held),
+      statusOf: (pin, held) => this.#pinset.statusOf(pin, held),
       request: (pin) => this.#requestIfMissing(pin)
     })
     this.#audit = new Audit(
@@ -269,9 +269,9 @@ export class StatelessTracker implements PinTracker {
   }
 
   async *statusAll(filter: StatusFilter, options: AbortOptions = {}): AsyncIterable<PinInfo> {
-    for await (const pins of this.list(filter, options)) {
-      for (const pin of pins) {
-        const info = this.#tryDecode(pin)
+    for await (const entries of this.list(filter, options)) {
+      for (const entry of entries) {
+        const info = this.#tryDecode(entry)
         if (info !== undefined) yield info
       }
     }
@@ -280,7 +280,7 @@ export class StatelessTracker implements PinTracker {
   async *list(
     filter: StatusFilter,
     { withoutIpfs = false, ...options }: ListPinsOptions = {}
-  ): AsyncGenerator<readonly PeerPin[], void, undefined> {
+  ): AsyncGenerator<readonly MemberEntry[], void, undefined> {
     if (withoutIpfs || !this.#isCatchingUp) {
       yield* this.#list(filter, options)
       return
@@ -289,9 +289,9 @@ export class StatelessTracker implements PinTracker {
     if (wanted === 0 && filter !== 0) return
     let hasBegun = false
     try {
-      for await (const pins of this.#list(wanted, { ...options, withoutPins: false })) {
-        hasBegun ||= pins.length > 0
-        yield pins.map(missingAsQueued)
+      for await (const entries of this.#list(wanted, options)) {
+        hasBegun ||= entries.length > 0
+        yield entries.map(missingAsQueued)
       }
     } catch (err) {
       options.signal?.throwIfAborted()
@@ -304,12 +304,12 @@ export class StatelessTracker implements PinTracker {
 
   async *#list(
     filter: StatusFilter,
-    { brief = false, keys, withoutPins = false, ...options }: ListPinsOptions
-  ): AsyncGenerator<readonly PeerPin[], void, undefined> {
+    { brief = false, keys, ...options }: ListPinsOptions
+  ): AsyncGenerator<readonly MemberEntry[], void, undefined> {
     if (matchesFilter('cluster_error', filter) && filter !== 0 && (filter & IPFS_STATUSES) === 0)
       await this.#ipfsPinset.probe(options)
     if (keys !== undefined) {
-      yield* this.#pinset.listSome(filter, keys, { ...options, withoutPins })
+      yield* this.#pinset.listSome(filter, keys, options)
       return
     }
     const matches = (operation: Operation): boolean => matchesFilter(this.#statusOf(operation), filter)
@@ -321,7 +321,7 @@ export class StatelessTracker implements PinTracker {
     const shown = filter === 0 ? TrackerStatusBits.unpin_error : filter
     const isShown = (operation: Operation): boolean =>
       operation.kind === 'unpin' && matchesFilter(this.#statusOf(operation), shown)
-    yield* mergeSorted(this.#pinset.list(filter, { ...options, withoutPins }), this.#listRemoved(isShown, options))
+    yield* mergeSorted(this.#pinset.list(filter, options), this.#listRemoved(isShown, options))
   }
 
   /** True if a scan of the pinset takes less time than sorting these operations and reading their pins one by one. */
@@ -381,8 +381,8 @@ export class StatelessTracker implements PinTracker {
   async *#missingPins({ signal, isAutomatic }: RecoverAllOptions): AsyncGenerator<CID, void, undefined> {
     const options = { ...(signal && { signal }), isAutomatic }
     try {
-      for await (const pins of this.#pinset.list(TrackerStatusBits.unexpectedly_unpinned, options)) {
-        for (const { key } of pins) yield pinKeyToCid(key)
+      for await (const entries of this.#pinset.list(TrackerStatusBits.unexpectedly_unpinned, options)) {
+        for (const { key } of entries) yield pinKeyToCid(key)
       }
       this.#isStarting = false
     } catch (err) {
@@ -432,11 +432,11 @@ export class StatelessTracker implements PinTracker {
   }
 
   /** A pin that cannot be decoded must not fail the whole listing. */
-  #tryDecode(pin: PeerPin): PinInfo | undefined {
+  #tryDecode(entry: MemberEntry): PinInfo | undefined {
     try {
-      return infoOf(pin)
+      return infoOf(entry)
     } catch (err) {
-      this.#log.debug(`ignored the pin of ${keyToText(pin.key)}, which cannot be read: ${messageOf(err)}`)
+      this.#log.debug(`ignored the pin of ${keyToText(entry.key)}, which cannot be read: ${messageOf(err)}`)
       return undefined
     }
   }
@@ -445,10 +445,10 @@ export class StatelessTracker implements PinTracker {
   async *#listRemoved(
     wanted: (operation: Operation) => boolean,
     options: AbortOptions
-  ): AsyncGenerator<PeerPin, void, undefined> {
-    for await (const pins of this.#listOperations(wanted, options)) {
-      for (const pin of pins) {
-        if (!(await this.#components.state.has(pinKeyToCid(pin.key), options))) yield pin
+  ): AsyncGenerator<MemberEntry, void, undefined> {
+    for await (const entries of this.#listOperations(wanted, options)) {
+      for (const entry of entries) {
+        if (!(await this.#components.state.has(pinKeyToCid(entry.key), options))) yield entry
       }
     }
   }
@@ -483,15 +483,15 @@ export class StatelessTracker implements PinTracker {
   async *#listOperations(
     wanted: (operation: Operation) => boolean,
     options: AbortOptions
-  ): AsyncGenerator<readonly PeerPin[], void, undefined> {
+  ): AsyncGenerator<readonly MemberEntry[], void, undefined> {
     for await (const keys of sortKeys(this.#keysOf(wanted))) {
       for (let start = 0; start < keys.length; start += OPERATION_BATCH_SIZE) {
-        const pins: PeerPin[] = []
+        const entries: MemberEntry[] = []
         const batch = keys.slice(start, start + OPERATION_BATCH_SIZE)
         for await (const info of this.#operationInfos(wanted, options, batch)) {
-          pins.push(detailedPin(pinKey(info.cid), info))
+          entries.push(detailedEntry(pinKey(info.cid), info))
         }
-        if (pins.length > 0) yield pins
+        if (entries.length > 0) yield entries
       }
     }
   }
@@ -500,21 +500,21 @@ export class StatelessTracker implements PinTracker {
   async *#listBriefly(
     wanted: (operation: Operation) => boolean,
     { signal }: AbortOptions
-  ): AsyncGenerator<readonly PeerPin[], void, undefined> {
+  ): AsyncGenerator<readonly MemberEntry[], void, undefined> {
     const { operations } = this.#runner
     const keys = this.#keysOf(wanted)
     for (let start = 0; start < keys.length; start += OPERATION_BATCH_SIZE) {
       signal?.throwIfAborted()
       const source = this.#source()
-      const pins: PeerPin[] = []
+      const entries: MemberEntry[] = []
       for (const key of keys.slice(start, start + OPERATION_BATCH_SIZE)) {
         const operation = operations.get(key)
         if (operation === undefined || !wanted(operation)) continue
         const cid = cidOfKey(key)
         const info = operationInfo(cid, undefined, source, operation, operations.view(operation))
-        pins.push(detailedPin(pinKey(cid), info))
+        entries.push(detailedEntry(pinKey(cid), info))
       }
-      if (pins.length > 0) yield pins
+      if (entries.length > 0) yield entries
       // Yields to the event loop, since nothing here waits for I/O.
       await new Promise(setImmediate)
     }

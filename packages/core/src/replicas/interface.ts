@@ -1,7 +1,7 @@
 import type { IpfsRepoStat, PeerId, PinInfo, StatusFilter } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import type { Holdings, PeerPin } from '../pintracker/index.ts'
+import type { Holdings, MemberEntry } from '../pintracker/index.ts'
 import type { Holders } from './holders.ts'
 
 /** What a peer reports about its IPFS node. The lists are empty unless the node is `up`. */
@@ -16,7 +16,7 @@ export interface PeerHoldings extends Holdings {
 export interface HoldingsSource {
   /** @returns undefined for a Go peer, whose holdings follow from the other calls */
   holdings(options?: AbortOptions): Promise<PeerHoldings | undefined>
-  list(filter: StatusFilter, options?: AbortOptions): AsyncIterable<readonly PeerPin[]>
+  list(filter: StatusFilter, options?: AbortOptions): AsyncIterable<readonly MemberEntry[]>
   status(cid: CID, options?: AbortOptions): Promise<PinInfo>
   repoStat(options?: AbortOptions): Promise<IpfsRepoStat>
 }

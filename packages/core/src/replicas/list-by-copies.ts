@@ -1,8 +1,6 @@
 import type { CopyState } from '@ipfs-cluster/api'
-import { joinPinLines, splitPinLines } from '../codec/index.ts'
-import type { PinLine } from '../codec/index.ts'
-import { byPlacement, isReplicated } from '../state/index.ts'
-import type { LineOptions, PinLines, PinState } from '../state/index.ts'
+import { byPlacement, filterLines, isReplicated } from '../state/index.ts'
+import type { LineOptions, PinLines, PinState, PinView } from '../state/index.ts'
 import { countReplicas } from './count-replicas.ts'
 import type { Holders, Replicas } from './holders.ts'
 import { copyStateOf } from './holders.ts'
@@ -27,14 +25,13 @@ export async function* listByCopies(
   }
   const exceptions = holders.exceptions()
   const isSetSelected = byPlacement((placement) => isSelected(holders.replicasOf(placement)))
-  const matches = (line: PinLine): boolean => {
-    if (line.type !== 'pin' && !isReplicated(line.decode())) return false
-    if (exceptions.size === 0 || !exceptions.has(line.key())) return isSetSelected(line)
-    return isSelected(holders.replicasOf(line.decode(), line.key()))
+  const matches = (pin: PinView): boolean => {
+    if (pin.type !== 'pin' && !isReplicated(pin.decode())) return false
+    if (exceptions.size === 0 || !exceptions.has(pin.key)) return isSetSelected(pin)
+    return isSelected(holders.replicasOf(pin.decode(), pin.key))
   }
   for await (const lines of state.listLines(options)) {
-    const bytes = joinPinLines(splitPinLines(lines.bytes).filter(matches))
-    lines.release()
-    if (bytes.length > 0) yield { bytes, unreadable: [], release: () => {} }
+    const matching = filterLines(lines, matches)
+    if (matching.bytes.length > 0) yield matching
   }
 }

@@ -1,6 +1,6 @@
 import { BoundedCache } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
-import type { PinLine } from '../codec/index.ts'
+import type { PinView } from './interface.ts'
 
 /** How many replicas a pin should have, and on which peers. */
 export type Placement = Pick<Pin, 'replicationFactorMin' | 'replicationFactorMax' | 'allocations'>
@@ -9,12 +9,12 @@ export type Placement = Pick<Pin, 'replicationFactorMin' | 'replicationFactorMax
 const MAX_PLACEMENTS = 10_000
 
 /**
- * Evaluates the placement of lines, which is decoded once for all pins that share it: decoding each pin would take 16 µs.
+ * Evaluates the placement of pins, which is decoded once for all pins that share it: decoding each pin would take 16 µs.
  */
-export function byPlacement<T>(evaluate: (placement: Placement) => T): (line: PinLine) => T {
+export function byPlacement<T>(evaluate: (placement: Placement) => T): (pin: PinView) => T {
   const known = new BoundedCache<string, T>(MAX_PLACEMENTS)
-  return (line) => {
-    const json = `{${line.replication},"allocations":${line.allocations}}`
+  return (pin) => {
+    const json = pin.placementJson()
     let result = known.get(json)
     if (result === undefined) known.set(json, (result = evaluate(parsePlacement(json))))
     return result

@@ -1,9 +1,33 @@
-import type { PeerId, Pin } from '@ipfs-cluster/api'
+import type { PeerId, Pin, PinType } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import type { PinLine } from '../codec/index.ts'
 
-/** An encoded pin: listing a million of them must not create a million objects. */
+/** A lazily decoded pin, for scans of the pinset: it takes a tenth of the time of a `Pin`. See `listViews`. */
+export interface PinView {
+  /** Key of the pin in the pinset. */
+  readonly key: string
+  /** True if the pin cannot be decoded. Only its key is meaningful then, and it counts as allocated to every peer. */
+  readonly isDamaged: boolean
+  readonly cid: string
+  readonly type: PinType
+  /** Depth of the pin below its CID; -1 is unlimited. */
+  readonly maxDepth: number
+  /** RFC 3339, in the local time zone. */
+  readonly timestamp: string
+  /** The timestamp in Unix seconds. */
+  readonly seconds: number
+  readonly expires: boolean
+  /** True if the IPFS node of that peer should pin it. False for a sharded item, whose shards are separate pins. */
+  isAllocatedTo(peer: PeerId): boolean
+  /** Replication factors and allocations. Read them with `byPlacement`. */
+  placementJson(): string
+  /** The JSON line of a `GlobalPinInfo` with these members of `peer_map`. Both have one character per UTF-8 byte. */
+  statusJson(peerMap: string): string
+  /** @throws ClusterError if the pin is damaged */
+  decode(): Pin
+}
+
+/** The datastore record of a pin. */
 export interface StoredPin {
   /** Key of the pin in the pinset: its CID in upper case base32, without slash and padding. */
   readonly key: string
@@ -13,9 +37,7 @@ export interface StoredPin {
 
 /** Consecutive pins as lines of JSON, as `GET /allocations` and exports have them. */
 export interface PinLines {
-  /**
-   * A line for each pin with its line feed, sorted by key. `splitPinLines` finds the values in it.
-   */
+  /** A line for each pin with its line feed, sorted by key. */
   readonly bytes: Buffer
   /** Damaged pins of the same range, which have no line. */
   readonly unreadable: readonly UnreadablePin[]
@@ -67,8 +89,8 @@ export interface LineOptions extends ListOptions {
 
 /** Selection of pins to decode. */
 export interface DecodeOptions extends ListOptions {
-  /** True for pins to skip, by their lines: a line takes a tenth of the time of a pin. */
-  skips?: (line: PinLine) => boolean
+  /** True for pins to skip without decoding them. */
+  skips?: (pin: PinView) => boolean
 }
 
 /** Position of a pin in a listing by time. */

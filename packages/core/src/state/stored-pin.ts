@@ -4,7 +4,7 @@ import { PIN_TYPES, PinField } from '../codec/pin-fields.ts'
 
 /**
  * Type bit of a stored pin; that of `bad-type` if there is none. Lists by type read it from every pin: it is one of the
- * first fields, and takes an eighth of the time of `viewPin`.
+ * first fields, and takes an eighth of the time of `readPinSpans`.
  */
 export function storedPinTypeBit(value: Uint8Array): number {
   return PinTypeBits[PIN_TYPES[typeNumber(value)] ?? 'bad-type']

@@ -1,7 +1,7 @@
 import { compareText, matchesFilter, TrackerStatusBits } from '@ipfs-cluster/api'
 import type { PinInfo, StatusFilter } from '@ipfs-cluster/api'
-import type { ListedPin } from '../pintracker/index.ts'
-import { mergeSorted } from '../pintracker/listing/listed-pin.ts'
+import type { StatusEntry } from '../pintracker/index.ts'
+import { mergeSorted } from '../pintracker/listing/status-entry.ts'
 import type { AssessedItem } from '../shards/index.ts'
 
 /** Statuses that an erasure-coded item can have. */
@@ -33,18 +33,18 @@ export function concernsCodedItems(filter: StatusFilter): boolean {
  * @param entryOf - returns undefined if the item is no longer pinned
  */
 export function withCodedItems(
-  listing: AsyncIterable<readonly ListedPin[]>,
+  listing: AsyncIterable<readonly StatusEntry[]>,
   items: ReadonlyMap<string, AssessedItem>,
   filter: StatusFilter,
-  entryOf: (key: string, status: CodedStatus) => Promise<ListedPin | undefined>
-): AsyncIterable<readonly ListedPin[]> {
-  async function* others(): AsyncGenerator<readonly ListedPin[], void, undefined> {
-    for await (const pins of listing) {
-      const kept = pins.filter(({ key }) => !items.has(key))
+  entryOf: (key: string, status: CodedStatus) => Promise<StatusEntry | undefined>
+): AsyncIterable<readonly StatusEntry[]> {
+  async function* others(): AsyncGenerator<readonly StatusEntry[], void, undefined> {
+    for await (const entries of listing) {
+      const kept = entries.filter(({ key }) => !items.has(key))
       if (kept.length > 0) yield kept
     }
   }
-  async function* coded(): AsyncGenerator<ListedPin, void, undefined> {
+  async function* coded(): AsyncGenerator<StatusEntry, void, undefined> {
     const matching = [...items].filter(([, item]) => matchesFilter(codedStatusOf(item).status, filter))
     for (const [key, item] of matching.sort(([a], [b]) => compareText(a, b))) {
       const entry = await entryOf(key, codedStatusOf(item))

@@ -2,8 +2,7 @@ import type { GlobalPinInfo, Pin, PinInfo, PinInfoShort } from '@ipfs-cluster/ap
 import { ClusterError, Time } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import { pinKey, pinKeyToCid } from '../codec/index.ts'
-import type { ListedPin, SettledStatus } from '../pintracker/listing/listed-pin.ts'
-import { decodeAnyPin } from '../pintracker/listing/encoded-pin.ts'
+import type { StatusEntry, SettledStatus } from '../pintracker/listing/status-entry.ts'
 import { settledInfo } from '../pintracker/status.ts'
 
 /** Status of a CID that no peer has reported yet. */
@@ -33,28 +32,25 @@ export function globalPinInfoOf(info: PinInfo): GlobalPinInfo {
 }
 
 /**
- * Decodes a pin of a listing.
+ * Decodes an entry of a listing.
  *
  * @throws ClusterError, SyntaxError if a stored pin is malformed
  */
-export function decodeListedPin({ key, value, peers }: ListedPin): GlobalPinInfo {
+export function decodeStatusEntry({ key, pin: view, peers }: StatusEntry): GlobalPinInfo {
   const [first] = peers
   const cid = first?.info?.cid ?? pinKeyToCid(key)
-  const pin = value && decodeAnyPin(value, cid)
+  const pin = view?.decode()
   const global = first?.info === undefined ? emptyGlobalPinInfo(cid) : globalPinInfoOf(first.info)
-  for (const peer of peers) {
-    if (peer.info !== undefined) addPinInfo(global, peer.info)
-    else addPinInfo(global, decodeSettled(peer, peer.value === undefined ? pin : decodeAnyPin(peer.value, cid)))
-  }
+  for (const peer of peers) addPinInfo(global, peer.info === undefined ? decodeSettled(peer, pin) : peer.info)
   if (pin === undefined) return global
   const { name, allocations, origins, timestamp, metadata } = pin
   return { ...global, name, allocations, origins, created: timestamp, metadata }
 }
 
-/** The reverse of {@link decodeListedPin}, without encoding the pin. */
-export function listedPinOf({ peerMap, ...common }: GlobalPinInfo): ListedPin {
+/** The reverse of {@link decodeStatusEntry}, without encoding the pin. */
+export function statusEntryOf({ peerMap, ...common }: GlobalPinInfo): StatusEntry {
   const peers = Object.entries(peerMap).map(([peer, short]) => ({ info: { ...common, peer, ...short } }))
-  return { key: pinKey(common.cid), value: undefined, peers }
+  return { key: pinKey(common.cid), pin: undefined, peers }
 }
 
 function decodeSettled({ source, status }: SettledStatus, pin: Pin | undefined): PinInfo {

@@ -1,22 +1,22 @@
 import type { PeerId } from '@ipfs-cluster/api'
 import { compareText } from '@ipfs-cluster/api'
 import type { WaitBudget } from '@ipfs-cluster/runtime'
-import { pinKeyToCid, PinLine, splitPinLines } from '../codec/index.ts'
-import type { EncodedPin, ListedPin, PeerPin, PeerStatus, SettledStatus } from '../pintracker/index.ts'
-import { secondsOf } from '../pintracker/index.ts'
-import type { StoredPin } from '../state/interface.ts'
+import { pinKeyToCid } from '../codec/index.ts'
+import type { MemberEntry, PeerStatus, SettledStatus, StatusEntry } from '../pintracker/index.ts'
+import { infoOf } from '../pintracker/index.ts'
+import type { PinView } from '../state/interface.ts'
 import { KeyCursor } from './key-cursor.ts'
 import { claimedStatus, clip, clipAddresses } from '../members/member-claims.ts'
-import { completePins, UnsentPin } from './unsent-pins.ts'
-import type { MergedPin, UnsentPinsInit } from './unsent-pins.ts'
+import { completeEntries, peerOf } from './complete-entries.ts'
+import type { CompleteEntriesInit } from './complete-entries.ts'
 import { timeoutError } from '../members/untrusted-member.ts'
 
 /** Maximum number of pins in a batch. */
 const BATCH_SIZE = 256
 
-export interface MergeListingsInit extends UnsentPinsInit {
+export interface MergeListingsInit extends CompleteEntriesInit {
   /** The listing of each member. */
-  listings: ReadonlyMap<PeerId, AsyncIterable<readonly PeerPin[]>>
+  listings: ReadonlyMap<PeerId, AsyncIterable<readonly MemberEntry[]>>
   /**
    * Called when the listing of a member fails. Returns true if the following pins should show the failure; an error
    * that it throws ends the listing.
@@ -26,10 +26,9 @@ export interface MergeListingsInit extends UnsentPinsInit {
    * The pinset after a key. Read once a member has failed, because only that member may have reported some of the pins.
    * Absent: such pins are omitted.
    */
-  expected?(after: string | undefined): AsyncIterable<readonly StoredPin[]>
+  expected?(after: string | undefined): AsyncIterable<readonly PinView[]>
   /** True if a pin is allocated to that peer. */
-  isExpectedOn(pin: StoredPin, peer: PeerId): boolean
-  /** Absent: all members are trusted. */
+  isExpectedOn(pin: PinView, peer: PeerId): boolean
   untrusted?: UntrustedListings | undefined
 }
 
@@ -46,40 +45,24 @@ export interface UntrustedListings {
  * Merges the listings of several members, each sorted by key, with at most one batch of each in memory. If a member
  * fails, the pins that follow have the status `cluster_error` on it.
  */
-export async function* mergeListings(init: MergeListingsInit): AsyncGenerator<readonly ListedPin[], void, undefined> {
+export async function* mergeListings(init: MergeListingsInit): AsyncGenerator<readonly StatusEntry[], void, undefined> {
   const merger = new Merger(init)
   try {
     for (let batch = await merger.next(); batch !== undefined; batch = await merger.next()) {
-      const known = await withoutInvented(batch, init)
-      if (known.length > 0) yield await completePins(known, init)
+      const entries = await completeEntries(batch, init)
+      if (entries.length > 0) yield entries
     }
     const late = merger.late()
-    if (late.length > 0) yield await completePins(late, init)
+    if (late.length > 0) yield await completeEntries(late, init)
   } finally {
     merger.close()
   }
 }
 
-/** Drops the claims of untrusted members about pins that neither a trusted member nor the pinset of this peer has. */
-async function withoutInvented(batch: readonly MergedPin[], init: MergeListingsInit): Promise<readonly MergedPin[]> {
-  const { untrusted } = init
-  if (untrusted === undefined) return batch
-  const isTrusted = (status: PeerStatus | UnsentPin): boolean => !untrusted.peers.has(peerOf(status))
-  const keys = batch.filter(({ value, peers }) => value === undefined && !peers.every(isTrusted)).map(({ key }) => key)
-  if (keys.length === 0) return batch
-  const own = new Map<string, PinLine>()
-  for await (const { bytes } of init.ownPins(keys)) for (const line of splitPinLines(bytes)) own.set(line.key(), line)
-  return batch.flatMap((pin) => {
-    const value = pin.value ?? own.get(pin.key)
-    const peers = value === undefined ? pin.peers.filter(isTrusted) : pin.peers
-    return peers.length === 0 ? [] : { key: pin.key, value, peers }
-  })
-}
-
 interface MemberListing {
   readonly peer: PeerId
   readonly isTrusted: boolean
-  readonly cursor: KeyCursor<PeerPin>
+  readonly cursor: KeyCursor<MemberEntry>
   failure?: unknown
 }
 
@@ -90,7 +73,7 @@ class Merger {
   /** The settled statuses of untrusted members, with bounded fields. */
   readonly #claims = new WeakMap<SettledStatus, SettledStatus>()
   #failed: MemberListing[] = []
-  #expected: KeyCursor<StoredPin> | undefined
+  #expected: KeyCursor<PinView> | undefined
   #lastKey: string | undefined
 
   constructor(init: MergeListingsInit) {
@@ -105,28 +88,29 @@ class Merger {
   }
 
   /** The next pins, as far as they are known without waiting for a member; undefined at the end. */
-  async next(): Promise<readonly MergedPin[] | undefined> {
+  async next(): Promise<readonly StatusEntry[] | undefined> {
     await this.#fillAll()
     if (this.#failed.length > 0) this.#expected ??= new KeyCursor(this.#init.expected?.(this.#lastKey) ?? nothing())
     await this.#expected?.fill()
-    const batch: MergedPin[] = []
+    const batch: StatusEntry[] = []
     let key = this.#nextKey()
     if (key === undefined) return undefined
     for (; key !== undefined && batch.length < BATCH_SIZE; key = this.#nextKey()) {
       this.#lastKey = key
-      const pin = this.#take(key)
-      if (pin.peers.length > 0) batch.push(pin)
+      const entry = this.#take(key)
+      if (entry.peers.length > 0) batch.push(entry)
     }
     return batch
   }
 
   /** Pins that arrived after the pins around them had been returned. */
-  late(): MergedPin[] {
-    const pins = new Map<string, MergedPin['peers']>()
+  late(): StatusEntry[] {
+    const entries = new Map<string, StatusEntry['peers']>()
     for (const { cursor } of this.#members.filter(({ isTrusted }) => isTrusted)) {
-      for (const pin of cursor.late) pins.set(pin.key, [...(pins.get(pin.key) ?? []), statusBeside(pin, undefined)])
+      for (const entry of cursor.late)
+        entries.set(entry.key, [...(entries.get(entry.key) ?? []), statusBeside(entry, undefined)])
     }
-    return [...pins].map(([key, peers]) => ({ key, value: undefined, peers }))
+    return [...entries].map(([key, peers]) => ({ key, pin: undefined, peers }))
   }
 
   close(): void {
@@ -163,23 +147,23 @@ class Merger {
     return least
   }
 
-  #take(key: string): MergedPin {
-    const value = this.#valueOf(key)
-    const peers: MergedPin['peers'][number][] = []
+  #take(key: string): StatusEntry {
+    const pin = this.#pinOf(key)
+    const peers: PeerStatus[] = []
     let isConfirmed = false
     for (const { cursor, isTrusted } of this.#members) {
-      const pin = cursor.item
-      if (pin?.key !== key) continue
-      peers.push(isTrusted ? statusBeside(pin, value) : this.#claimOf(pin))
+      const entry = cursor.item
+      if (entry?.key !== key) continue
+      peers.push(isTrusted ? statusBeside(entry, pin) : this.#claimOf(entry))
       isConfirmed ||= isTrusted
       cursor.advance()
     }
     if (isConfirmed) this.#init.untrusted?.budget.add(this.#init.untrusted.timePerPin)
-    return this.#failed.length === 0 ? { key, value, peers } : this.#withFailures({ key, value, peers })
+    return this.#failed.length === 0 ? { key, pin, peers } : this.#withFailures({ key, pin, peers })
   }
 
   /** The status on an untrusted member, whatever its version of the pin is. */
-  #claimOf({ peers: [status] }: PeerPin): PeerStatus {
+  #claimOf({ peers: [status] }: MemberEntry): PeerStatus {
     if (status.info !== undefined) return { info: claimedStatus(status.info) }
     let claim = this.#claims.get(status)
     if (claim === undefined) {
@@ -190,23 +174,20 @@ class Merger {
     return claim
   }
 
-  /** The encoded pin of this peer, which lists lines, or else of the first trusted member that sent it. */
-  #valueOf(key: string): EncodedPin | undefined {
-    let value: EncodedPin | undefined
+  /** The pin in the listing of this peer. Other members send no pins. */
+  #pinOf(key: string): PinView | undefined {
     for (const { cursor, isTrusted } of this.#members) {
-      const pin = cursor.item
-      if (!isTrusted || pin?.key !== key || pin.value === undefined) continue
-      if (pin.value instanceof PinLine) return pin.value
-      value ??= pin.value
+      const entry = cursor.item
+      if (isTrusted && entry?.pin !== undefined && entry.key === key) return entry.pin
     }
-    return value
+    return undefined
   }
 
   /**
    * If any peer reported the pin, adds an error for every peer that failed; otherwise only for failed peers that it is
    * allocated to.
    */
-  #withFailures({ key, value, peers }: MergedPin): MergedPin {
+  #withFailures({ key, pin, peers }: StatusEntry): StatusEntry {
     const expected = this.#expected?.item?.key === key ? this.#expected.item : undefined
     if (expected !== undefined) this.#expected?.advance()
     const cid = pinKeyToCid(key)
@@ -219,30 +200,17 @@ class Merger {
       )
       .map(({ peer, failure }) => ({ info: this.#init.failure(cid, peer, failure) }))
     const all = [...peers, ...failures].sort((a, b) => compareText(peerOf(a), peerOf(b)))
-    return { key, value: value ?? expected?.value, peers: all }
+    return { key, pin: pin ?? expected, peers: all }
   }
 }
 
-/** Status of a pin on the peer that listed it, for a {@link ListedPin} with this value. */
-function statusBeside(pin: PeerPin, value: EncodedPin | undefined): PeerStatus | UnsentPin {
-  if (pin.value !== undefined) {
-    const status = pin.peers[0]
-    return value !== undefined && isSame(pin.value, value) ? status : { ...status, value: pin.value }
-  }
-  if (!('pinnedAt' in pin)) return pin.peers[0]
-  const settled = pin.peers[0]
-  return value !== undefined && pin.pinnedAt === secondsOf(value) ? settled : new UnsentPin(settled, pin.pinnedAt)
-}
-
-/** Pins in different encodings are compared by their times, which are all that a status shows of another version. */
-function isSame(a: EncodedPin, b: EncodedPin): boolean {
-  if (a instanceof Uint8Array && b instanceof Uint8Array) return Buffer.compare(a, b) === 0
-  return a === b || secondsOf(a) === secondsOf(b)
-}
-
-function peerOf(status: PeerStatus | UnsentPin): PeerId {
-  if (status instanceof UnsentPin) return status.settled.source.peerId
-  return status.info === undefined ? status.source.peerId : status.info.peer
+/** The status on a trusted member, for a merged entry with this pin. */
+function statusBeside(entry: MemberEntry, pin: PinView | undefined): PeerStatus {
+  const { peers, pinnedAt } = entry
+  const status = peers[0]
+  if (status.info !== undefined) return status
+  if (pinnedAt !== undefined) return pinnedAt === pin?.seconds ? status : { ...status, unmatched: entry }
+  return entry.pin === pin ? status : { info: infoOf(entry) }
 }
 
 async function* nothing(): AsyncGenerator<never, void, undefined> {}

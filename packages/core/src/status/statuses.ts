@@ -2,7 +2,6 @@ import {
   compareText,
   emptyPin,
   matchesFilter,
-  peerIdToBytes,
   plainReason,
   Time,
   TrackerStatusBits,
@@ -20,18 +19,17 @@ import type { CidKey } from '../pintracker/cid-key.ts'
 import { keyOfCid } from '../pintracker/cid-key.ts'
 import { settledDetail } from '../pintracker/explain.ts'
 import type { ListPinsOptions } from '../pintracker/interface.ts'
-import type { ListedPin } from '../pintracker/listing/listed-pin.ts'
-import { mergeSorted } from '../pintracker/listing/listed-pin.ts'
-import { isAllocated } from '../pintracker/placement.ts'
+import type { StatusEntry } from '../pintracker/listing/status-entry.ts'
+import { mergeSorted } from '../pintracker/listing/status-entry.ts'
 import { pinInfo } from '../pintracker/status.ts'
 import type { Erasure } from '../shards/index.ts'
-import { isCodedItem, isPinnedEverywhere } from '../state/index.ts'
+import { isCodedItem, isPinnedEverywhere, listViews } from '../state/index.ts'
 import type { PinState } from '../state/interface.ts'
 import type { CodedStatus } from './coded-statuses.ts'
 import { codedStatusOf, concernsCodedItems, withCodedItems } from './coded-statuses.ts'
 import { MAX_UNTRUSTED_RECOVERED, MEMBER_TIMEOUT } from '../members/defaults.ts'
 import type { UntrustedLimits } from '../members/defaults.ts'
-import { addPinInfo, decodeListedPin, emptyGlobalPinInfo, globalPinInfoOf } from './global-pin-info.ts'
+import { addPinInfo, decodeStatusEntry, emptyGlobalPinInfo, globalPinInfoOf } from './global-pin-info.ts'
 import type { Member } from '../members/member.ts'
 import { clipAddresses } from '../members/member-claims.ts'
 import { mergeListings } from './merge-listings.ts'
@@ -109,9 +107,9 @@ export class Statuses {
   }
 
   async *statusAll(filter: StatusFilter, options: AbortOptions = {}): AsyncIterable<GlobalPinInfo> {
-    for await (const pins of this.list(filter, options)) {
-      for (const pin of pins) {
-        const global = this.#tryDecode(pin)
+    for await (const entries of this.list(filter, options)) {
+      for (const entry of entries) {
+        const global = this.#tryDecode(entry)
         if (global !== undefined) yield global
       }
     }
@@ -121,7 +119,7 @@ export class Statuses {
   async *list(
     filter: StatusFilter,
     { brief = false, ...options }: ListPinsOptions = {}
-  ): AsyncGenerator<readonly ListedPin[]> {
+  ): AsyncGenerator<readonly StatusEntry[]> {
     const members = await this.#members(options)
     const [only] = members
     const listing =
@@ -138,7 +136,7 @@ export class Statuses {
     const items = wanted === undefined ? all : new Map([...all].filter(([key]) => wanted.has(key)))
     yield* withCodedItems(listing, items, filter, async (key, status) => {
       const pin = await this.#components.state.get(pinKeyToCid(key), options)
-      return pin && { key, value: undefined, peers: this.#codedInfos(pin, members, status).map((info) => ({ info })) }
+      return pin && { key, pin: undefined, peers: this.#codedInfos(pin, members, status).map((info) => ({ info })) }
     })
   }
 
@@ -159,12 +157,16 @@ export class Statuses {
   }
 
   /** Lists the pins of the only member. */
-  async *#listOnly(peer: PeerId, filter: StatusFilter, options: ListPinsOptions): AsyncGenerator<readonly ListedPin[]> {
+  async *#listOnly(
+    peer: PeerId,
+    filter: StatusFilter,
+    options: ListPinsOptions
+  ): AsyncGenerator<readonly StatusEntry[]> {
     let hasBegun = false
     try {
-      for await (const pins of this.#components.member(peer).list(filter, options)) {
+      for await (const entries of this.#components.member(peer).list(filter, options)) {
         hasBegun = true
-        yield pins
+        yield entries
       }
     } catch (err) {
       options.signal?.throwIfAborted()
@@ -177,7 +179,7 @@ export class Statuses {
     members: readonly PeerId[],
     filter: StatusFilter,
     options: ListPinsOptions
-  ): AsyncGenerator<readonly ListedPin[]> {
+  ): AsyncGenerator<readonly StatusEntry[]> {
     const { state } = this.#components
     const showsErrors = matchesFilter('cluster_error', filter)
     // The status of all pins on a failed peer differs in the CID only.
@@ -193,12 +195,11 @@ export class Statuses {
         return true
       },
       failure: (cid, peer, err) => ({ ...(failures.get(peer) ?? this.#failure(emptyPin(cid), peer, err)), cid }),
-      ownPins: (keys) => state.listLines({ ...options, keys }),
+      ownPins: (keys) => listViews(state, { ...options, keys }),
       details: (peer, keys) => this.#components.member(peer).list(filter, { ...options, keys, withPins: true }),
-      // A pin that cannot be decoded may be allocated to any peer.
-      isExpectedOn: ({ value }, peer) => isAllocated(value, peerIdToBytes(peer)) !== false,
+      isExpectedOn: (pin, peer) => pin.isAllocatedTo(peer),
       ...(showsErrors && {
-        expected: (after) => state.listStored({ ...options, ...(after !== undefined && { after }) })
+        expected: (after) => listViews(state, { ...options, ...(after !== undefined && { after }) })
       })
     })
   }
@@ -214,11 +215,11 @@ export class Statuses {
     return peer === this.#components.peerId || this.#components.consensus.isTrusted(peer)
   }
 
-  #tryDecode(pin: ListedPin): GlobalPinInfo | undefined {
+  #tryDecode(entry: StatusEntry): GlobalPinInfo | undefined {
     try {
-      return decodeListedPin(pin)
+      return decodeStatusEntry(entry)
     } catch (err) {
-      this.#components.log.error(`skipped the unreadable pin under ${pin.key}: ${messageOf(err)}`)
+      this.#components.log.error(`skipped the unreadable pin under ${entry.key}: ${messageOf(err)}`)
       return undefined
     }
   }
@@ -229,7 +230,7 @@ export class Statuses {
     err: unknown,
     filter: StatusFilter,
     options: ListPinsOptions
-  ): AsyncGenerator<readonly ListedPin[]> {
+  ): AsyncGenerator<readonly StatusEntry[]> {
     this.#logFailure(peer, err)
     const operations = filter === 0 ? DEFAULT_OPERATIONS : filter & OPERATIONS
     const known =
@@ -341,12 +342,11 @@ export class Statuses {
   }
 
   /** The pins that are allocated to a peer whose listing failed, with that error. */
-  async *#failures(peer: PeerId, err: unknown, options: ListPinsOptions): AsyncGenerator<ListedPin, void, undefined> {
-    const id = peerIdToBytes(peer)
-    for await (const batch of this.#components.state.listStored(options)) {
-      for (const { key, value } of batch) {
-        if (isAllocated(value, id) === false) continue
-        yield { key, value, peers: [{ info: this.#failure(emptyPin(pinKeyToCid(key)), peer, err) }] }
+  async *#failures(peer: PeerId, err: unknown, options: ListPinsOptions): AsyncGenerator<StatusEntry, void, undefined> {
+    for await (const batch of listViews(this.#components.state, options)) {
+      for (const pin of batch) {
+        if (!pin.isAllocatedTo(peer)) continue
+        yield { key: pin.key, pin, peers: [{ info: this.#failure(emptyPin(pinKeyToCid(pin.key)), peer, err) }] }
       }
     }
   }

@@ -2,11 +2,11 @@ import { afterEach, describe, expect, it } from '@jest/globals'
 import { ClusterError, defaultPinOptions, TrackerStatusBits } from '@ipfs-cluster/api'
 import type { Id, Metric, PinInfo, PinInfoShort, TrackerStatus } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
-import { decodeListedPin } from '../../src/peer/index.ts'
+import { decodeStatusEntry } from '../../src/peer/index.ts'
 import type { Member } from '../../src/peer/index.ts'
 import { pinKey } from '../../src/codec/index.ts'
-import { detailedPin } from '../../src/pintracker/index.ts'
-import type { PeerPin } from '../../src/pintracker/index.ts'
+import { detailedEntry } from '../../src/pintracker/index.ts'
+import type { MemberEntry } from '../../src/pintracker/index.ts'
 import { pinInfo } from '../../src/pintracker/status.ts'
 import { collect, OTHER_PEER, PEER, testCid, testPin } from '../pintracker/fakes.ts'
 import { TestPeer } from '../peer/fakes.ts'
@@ -61,8 +61,8 @@ class FakeMember implements Member {
     yield await this.status(testCid(1))
   }
 
-  async *list(): AsyncIterable<readonly PeerPin[]> {
-    for await (const info of this.statusAll()) yield [detailedPin(pinKey(info.cid), info)]
+  async *list(): AsyncIterable<readonly MemberEntry[]> {
+    for await (const info of this.statusAll()) yield [detailedEntry(pinKey(info.cid), info)]
   }
 
   async recover(cid: CID): Promise<PinInfo> {
@@ -165,7 +165,7 @@ describe('a cluster with three members', () => {
     peer.tracker.track(peer.consensus.state.put(testPin(testCid(1), fields)))
     other.error = third.error = new Error('failed to dial')
     const filter = TrackerStatusBits.pinning | TrackerStatusBits.pin_queued | TrackerStatusBits.cluster_error
-    const listed = (await collect(peer.cluster.listStatuses(filter, { brief: true }))).flat().map(decodeListedPin)
+    const listed = (await collect(peer.cluster.listStatuses(filter, { brief: true }))).flat().map(decodeStatusEntry)
     expect(listed.map(({ allocations }) => allocations)).toEqual([[PEER]])
     expect(Object.keys(listed[0]!.peerMap)).toHaveLength(3)
   })

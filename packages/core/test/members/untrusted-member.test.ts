@@ -12,7 +12,7 @@ import type { Member } from '../../src/members/member.ts'
 import { RemoteMember } from '../../src/members/rpc/remote-member.ts'
 import { StreamBackoff, UntrustedMember } from '../../src/members/untrusted-member.ts'
 import { msgpack, pinKey } from '../../src/codec/index.ts'
-import { detailedPin, infoOf } from '../../src/pintracker/index.ts'
+import { detailedEntry, infoOf } from '../../src/pintracker/index.ts'
 import { pinInfo } from '../../src/pintracker/status.ts'
 import { responseHeaderMsgpack } from '../../../gorpc/src/header.ts'
 import { collect, OTHER_PEER as FOLLOWER, PEER, testCid } from '../pintracker/fakes.ts'
@@ -168,8 +168,8 @@ describe('a member that lies', () => {
   })
 
   it.each([false, true])('cannot list the status of another peer, as a Go peer: %s', async (isGo) => {
-    async function* pins(): AsyncGenerator<ReturnType<typeof detailedPin>[]> {
-      yield [detailedPin(pinKey(CID), FORGED)]
+    async function* pins(): AsyncGenerator<ReturnType<typeof detailedEntry>[]> {
+      yield [detailedEntry(pinKey(CID), FORGED)]
     }
     const [message] = await collect(encodeListing(pins(), true))
     const response = isGo ? reply(pinInfoMsgpack, FORGED) : reply(EXTENSIONS.PinTracker.Select.reply, message!)

@@ -4,11 +4,11 @@ import type { Pin } from '@ipfs-cluster/api'
 import { restingPins } from '../../src/pinning/resting-pins.ts'
 import { encodePin, pinKey } from '../../src/codec/index.ts'
 import type { Copies } from '../../src/repair/index.ts'
-import { lineOf, OTHER_PEER, PEER, testCid, testPin } from '../pintracker/fakes.ts'
+import { viewOf, OTHER_PEER, PEER, testCid, testPin } from '../pintracker/fakes.ts'
 
 function isSkipped(skips: ReturnType<typeof restingPins>, fields: Partial<Pin>): boolean {
   const pin = testPin(testCid(1), fields)
-  return skips(lineOf({ key: pinKey(pin.cid), value: encodePin(pin) }))
+  return skips(viewOf({ key: pinKey(pin.cid), value: encodePin(pin) }))
 }
 
 describe('pins that a scan skips', () => {

@@ -5,10 +5,16 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { create } from 'multiformats/hashes/digest'
-import { encodePin, isPinKey, pinKey, pinKeyToCid, splitPinLines } from '../../src/codec/index.ts'
-import type { PinLine } from '../../src/codec/index.ts'
+import { encodePin, isPinKey, pinKey, pinKeyToCid } from '../../src/codec/index.ts'
 import type { IpfsConnector, IpfsPin, IpfsPinStatus } from '../../src/ipfs/interface.ts'
-import { isPinnedEverywhere, isReplicated, linesOfPins, setOfPin, shortIdOfPeer } from '../../src/state/index.ts'
+import {
+  isPinnedEverywhere,
+  isReplicated,
+  linesOfPins,
+  viewsOf,
+  setOfPin,
+  shortIdOfPeer
+} from '../../src/state/index.ts'
 import type {
   AllocationCounts,
   AllocationSet,
@@ -16,6 +22,7 @@ import type {
   ListOptions,
   PinLines,
   PinState,
+  PinView,
   StoredPin
 } from '../../src/state/interface.ts'
 
@@ -57,12 +64,9 @@ export function testPin(cid: CID, fields: Partial<Pin> = {}): Pin {
   }
 }
 
-/** Reads the line of a pin. */
-export function lineOf(pin: StoredPin): PinLine {
-  const [lines] = linesOfPins([pin])
-  const [line] = splitPinLines(lines?.bytes ?? Buffer.alloc(0))
-  if (line === undefined) throw new TypeError('the pin has no line')
-  return line
+/** Returns the view of a stored pin. */
+export function viewOf(pin: StoredPin): PinView {
+  return [...linesOfPins([pin])].flatMap(viewsOf)[0]!
 }
 
 /** An in-memory pinset, sorted by key. */
@@ -95,7 +99,7 @@ export class FakeState implements PinState {
     const pins = [...this.#pins.values()]
       .map((pin) => ({ pin, key: pinKey(pin.cid) }))
       .filter(({ key }) => keys === undefined || keys.includes(key))
-      .filter(({ pin, key }) => skips === undefined || !skips(lineOf({ key, value: encodePin(pin) })))
+      .filter(({ pin, key }) => skips === undefined || !skips(viewOf({ key, value: encodePin(pin) })))
       .filter(({ pin, key }) => key > after && (types === 0 || (PinTypeBits[pin.type] & types) !== 0))
     yield* pins
       .sort((a, b) => (a.key < b.key ? -1 : 1))

@@ -12,15 +12,9 @@ import {
   MAX_LISTED_HOLDINGS,
   MAX_OVERCOMMIT
 } from '../../src/pintracker/defaults.ts'
-import { NOT_PINNED_IN_IPFS, secondsOf } from '../../src/pintracker/index.ts'
-import type {
-  ListPinsOptions,
-  PeerPin,
-  PinTrackerComponents,
-  PinTrackerEvents,
-  PinTrackerInit
-} from '../../src/pintracker/index.ts'
-import { infoOf } from '../../src/pintracker/listing/listed-pin.ts'
+import { NOT_PINNED_IN_IPFS } from '../../src/pintracker/index.ts'
+import type { PinTrackerComponents, PinTrackerEvents, PinTrackerInit } from '../../src/pintracker/index.ts'
+import { infoOf } from '../../src/pintracker/listing/status-entry.ts'
 import { FULL_QUEUE } from '../../src/pintracker/queue/operation.ts'
 import { StatelessTracker } from '../../src/pintracker/tracker.ts'
 import { until } from '../../../runtime/test/helpers/until.ts'
@@ -367,26 +361,6 @@ describe('statusAll', () => {
     expect(await list('pinning', 'unpinning', 'pin_error')).toEqual({ 6: 'pinning', 7: 'pin_error', 9: 'unpinning' })
     expect(await list('unpin_error')).toEqual({ 8: 'unpin_error' })
   })
-
-  it.each([0, TrackerStatusBits.pinned, TrackerStatusBits.remote | TrackerStatusBits.pin_error])(
-    'lists the same for a peer that has the pins itself (filter %d)',
-    async (filter) => {
-      const summary = (pin: PeerPin): unknown => {
-        const [{ info, status }] = pin.peers as [{ info?: PinInfo; status?: TrackerStatus }]
-        return [pin.key, info?.status ?? status, 'pinnedAt' in pin ? pin.pinnedAt : pin.value && secondsOf(pin.value)]
-      }
-      const summaries = async (options: ListPinsOptions): Promise<unknown[]> => {
-        const all: unknown[] = []
-        for await (const pins of tracker.list(filter, options)) all.push(...pins.map(summary))
-        return all
-      }
-      for (const keys of [undefined, [1, 2, 3, 4, 5, 6, 7].map((n) => pinKey(testCid(n))).sort()]) {
-        const pins = await summaries({ keys })
-        expect(pins.length).toBeGreaterThan(1)
-        expect(await summaries({ keys, withoutPins: true })).toEqual(pins)
-      }
-    }
-  )
 
   it('has a brief form that reads no pins', async () => {
     const { pin_queued, pinning, pin_error, unpin_error } = TrackerStatusBits

@@ -2,7 +2,8 @@ import { describe, expect, it } from '@jest/globals'
 import { COPY_STATES } from '@ipfs-cluster/api'
 import type { CopyState, PeerId, Pin } from '@ipfs-cluster/api'
 import fc from 'fast-check'
-import { pinKey, splitPinLines } from '../../src/codec/index.ts'
+import { pinKey } from '../../src/codec/index.ts'
+import { splitPinLines } from '../../src/state/pages/pin-line.ts'
 import { countReplicas, Holders, listByCopies } from '../../src/replicas/index.ts'
 import type { HolderState, ReplicaCounts } from '../../src/replicas/index.ts'
 import { codedShardMetadata } from '../../src/state/index.ts'
@@ -134,7 +135,7 @@ function pinsetOf({ pins }: Model, maxSets = Infinity): FakeState {
 
 async function listed(state: FakeState, holders: Holders, ...states: CopyState[]): Promise<string[]> {
   const batches = await Array.fromAsync(listByCopies(state, { states: new Set(states), holders }))
-  return batches.flatMap(({ bytes }) => splitPinLines(bytes).map((line) => line.key()))
+  return batches.flatMap(({ bytes }) => splitPinLines(bytes).map((line) => line.key))
 }
 
 describe('if all differences are listed', () => {

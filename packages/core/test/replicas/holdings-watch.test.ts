@@ -6,7 +6,7 @@ import type { Datastore } from '@ipfs-cluster/datastore'
 import { abortable, EventBus, nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
 import { pinKey } from '../../src/codec/index.ts'
 import { MAX_LISTED_HOLDINGS } from '../../src/pintracker/index.ts'
-import type { PeerPin } from '../../src/pintracker/index.ts'
+import type { MemberEntry } from '../../src/pintracker/index.ts'
 import { FULL_TIME, MAX_CHANGES, POLL_TIMEOUT, REFRESH_TIMEOUT } from '../../src/replicas/defaults.ts'
 import { HoldingsWatch, noHoldings } from '../../src/replicas/index.ts'
 import type { HoldingsSource, PeerHoldings } from '../../src/replicas/index.ts'
@@ -274,8 +274,8 @@ describe('the pins that a peer lacked', () => {
 describe('a Go peer', () => {
   /** @param listed - statuses in its listing, for the pins 0, 1 and so on */
   function goPeer(listed: readonly (readonly [TrackerStatus, string?])[], calls: Partial<HoldingsSource> = {}): void {
-    const pins = listed.map(([status, error = ''], n): PeerPin => {
-      return { key: keyOf(n), value: undefined, peers: [{ info: { status, error } as PinInfo }] }
+    const pins = listed.map(([status, error = ''], n): MemberEntry => {
+      return { key: keyOf(n), pin: undefined, peers: [{ info: { status, error } as PinInfo }] }
     })
     sources[B] = {
       holdings: async () => undefined,

@@ -4,32 +4,31 @@ import type { GlobalPinInfo, PeerId, PinInfo, TrackerStatus } from '@ipfs-cluste
 import { WaitBudget } from '@ipfs-cluster/runtime'
 import fc from 'fast-check'
 import type { CID } from 'multiformats/cid'
-import { decodeListedPin } from '../../src/status/global-pin-info.ts'
+import { decodeStatusEntry } from '../../src/status/global-pin-info.ts'
 import type { MergeListingsInit } from '../../src/status/merge-listings.ts'
 import { mergeListings } from '../../src/status/merge-listings.ts'
 import { encodePin, pinKey, pinKeyToCid } from '../../src/codec/index.ts'
-import type { ListedPin, PeerPin } from '../../src/pintracker/index.ts'
-import { decodeAnyPin, detailedPin, secondsOf, settledStatuses } from '../../src/pintracker/index.ts'
+import type { StatusEntry, MemberEntry } from '../../src/pintracker/index.ts'
+import { detailedEntry, settledStatuses } from '../../src/pintracker/index.ts'
 import type { StatusSource } from '../../src/pintracker/status.ts'
 import { pinInfo } from '../../src/pintracker/status.ts'
-import { linesOfPins } from '../../src/state/index.ts'
-import type { StoredPin } from '../../src/state/interface.ts'
-import { collect, OTHER_PEER, PEER, testCid, testPin } from '../pintracker/fakes.ts'
+import type { PinView } from '../../src/state/interface.ts'
+import { collect, OTHER_PEER, PEER, testCid, testPin, viewOf } from '../pintracker/fakes.ts'
 
 const THIRD_PEER = '12D3KooWG5GFPyrHAH2MziL7Ud8sD6vLJkg2qyV8nbT4BSQuZsi9'
 const PEERS = [PEER, OTHER_PEER, THIRD_PEER]
 
-type Listing = AsyncGenerator<readonly PeerPin[], void, undefined>
+type Listing = AsyncGenerator<readonly MemberEntry[], void, undefined>
 /** Creates a pin as listed by a peer. */
-type Listed = (peer: PeerId) => PeerPin
+type Listed = (peer: PeerId) => MemberEntry
 
 function sourceOf(peerId: PeerId): StatusSource {
   return { peerId, peername: `name of ${peerId}`, ipfsPeerId: '', ipfsPeerAddresses: [] }
 }
 
-function stored(n: number, name = 'a pin'): StoredPin {
+function stored(n: number, name = 'a pin'): PinView {
   const cid = testCid(n)
-  return { key: pinKey(cid), value: encodePin(testPin(cid, { name, timestamp: new Time(1_700_000_000) })) }
+  return viewOf({ key: pinKey(cid), value: encodePin(testPin(cid, { name, timestamp: new Time(1_700_000_000) })) })
 }
 
 /** Sorts numbers by the keys of their CIDs, in which digits come before letters. */
@@ -38,22 +37,22 @@ function byKey(a: number, b: number): number {
 }
 
 function settled(n: number, status: TrackerStatus = 'pinned', name?: string): Listed {
-  return (peer) => ({ ...stored(n, name), peers: settledStatuses(sourceOf(peer))(status) })
+  return (peer) => ({ key: stored(n).key, pin: stored(n, name), peers: settledStatuses(sourceOf(peer))(status) })
 }
 
 /** A pin that was not sent, as this peer should have it. */
 function brief(n: number, status: TrackerStatus = 'pinned', name?: string): Listed {
   return (peer) => {
-    const { key, value } = stored(n, name)
-    const pinnedAt = (secondsOf(value) ?? 0) + (name === 'later' ? 1 : 0)
-    return { key, value: undefined, peers: settledStatuses(sourceOf(peer))(status), pinnedAt }
+    const { key, seconds } = stored(n, name)
+    const pinnedAt = seconds + (name === 'later' ? 1 : 0)
+    return { key, pin: undefined, peers: settledStatuses(sourceOf(peer))(status), pinnedAt }
   }
 }
 
 function active(n: number): Listed {
   return (peer) => {
     const info = pinInfo(testPin(testCid(n), { name: 'a pin' }), sourceOf(peer), 'pinning')
-    return detailedPin(pinKey(testCid(n)), info)
+    return detailedEntry(pinKey(testCid(n)), info)
   }
 }
 
@@ -64,7 +63,10 @@ async function* listing(peer: PeerId, ...batches: (readonly Listed[] | Error)[])
   }
 }
 
-async function merged(listings: Record<PeerId, Listing>, init: Partial<MergeListingsInit> = {}): Promise<ListedPin[]> {
+async function merged(
+  listings: Record<PeerId, Listing>,
+  init: Partial<MergeListingsInit> = {}
+): Promise<StatusEntry[]> {
   const batches = mergeListings({
     listings: new Map(Object.entries(listings)),
     onFailure: () => true,
@@ -77,7 +79,7 @@ async function merged(listings: Record<PeerId, Listing>, init: Partial<MergeList
     async *details(peer, keys) {
       yield keys.map((key) => {
         const info = pinInfo(testPin(pinKeyToCid(key), { name: 'theirs' }), sourceOf(peer), 'pinned')
-        return detailedPin(key, info)
+        return detailedEntry(key, info)
       })
     },
     ...init
@@ -88,9 +90,9 @@ async function merged(listings: Record<PeerId, Listing>, init: Partial<MergeList
 async function* nothing(): AsyncGenerator<never> {}
 
 /** Summarizes pins by their numbers, each with the status on its peers: `PEER:status`. */
-function summary(pins: readonly ListedPin[]): [number, string[]][] {
+function summary(pins: readonly StatusEntry[]): [number, string[]][] {
   return pins.map((pin) => {
-    const { cid, peerMap } = decodeListedPin(pin)
+    const { cid, peerMap } = decodeStatusEntry(pin)
     const { digest } = cid.multihash
     const statuses = Object.entries(peerMap).map(([peer, { status }]) => `${PEERS.indexOf(peer)}:${status}`)
     return [new DataView(digest.buffer, digest.byteOffset).getUint32(0), statuses.sort()]
@@ -133,7 +135,7 @@ describe('the merged listings of several members', () => {
       {
         async *ownPins(keys) {
           looked.push(...keys)
-          if (keys.includes(stored(6).key)) yield* linesOfPins([stored(6)])
+          if (keys.includes(stored(6).key)) yield [stored(6)]
         },
         async *details(peer, keys) {
           requested.push(...keys.map((key) => `${key} of ${PEERS.indexOf(peer)}`))
@@ -141,7 +143,7 @@ describe('the merged listings of several members', () => {
           // That pin was removed meanwhile.
           const held = keys.filter((key) => key !== stored(5).key)
           const infos = held.map((key) => pinInfo(testPin(pinKeyToCid(key)), sourceOf(peer), 'pinned'))
-          yield infos.map((info) => detailedPin(pinKey(info.cid), info))
+          yield infos.map((info) => detailedEntry(pinKey(info.cid), info))
         }
       }
     )
@@ -162,11 +164,9 @@ describe('the merged listings of several members', () => {
       [OTHER_PEER]: listing(OTHER_PEER, [settled(1, 'remote', 'after')]),
       [THIRD_PEER]: listing(THIRD_PEER, [active(1)])
     })
-    const names = pin?.peers.map((peer) =>
-      peer.info === undefined ? decodeAnyPin(peer.value ?? pin.value!, testCid(1)).name : peer.info.name
-    )
+    const names = pin?.peers.map((peer) => (peer.info === undefined ? pin.pin!.decode().name : peer.info.name))
     expect(names?.sort()).toEqual(['a pin', 'after', 'before'])
-    const { peerMap }: GlobalPinInfo = decodeListedPin(pin!)
+    const { peerMap }: GlobalPinInfo = decodeStatusEntry(pin!)
     expect(peerMap[OTHER_PEER]).toEqual(
       expect.objectContaining({ peername: `name of ${OTHER_PEER}`, status: 'remote' })
     )
@@ -210,7 +210,7 @@ describe('the merged listings of several members', () => {
       [5, ['1:cluster_error']]
     ])
     expect(seen).toEqual([stored(2).key])
-    expect(decodeListedPin(pins[2]!)).toMatchObject({ name: 'a pin', cid: pinKeyToCid(stored(3).key) })
+    expect(decodeStatusEntry(pins[2]!)).toMatchObject({ name: 'a pin', cid: pinKeyToCid(stored(3).key) })
   })
 
   it('omit members whose failure is ignored, and fail if `onFailure` throws', async () => {
@@ -255,7 +255,7 @@ describe('the listing of an untrusted member', () => {
   const untrusted = (timeout: number): Partial<MergeListingsInit> => ({
     untrusted: { peers: new Set([OTHER_PEER, THIRD_PEER]), budget: new WaitBudget(timeout), timePerPin: 0 },
     async *ownPins(keys) {
-      yield* linesOfPins([stored(first), stored(second)].filter(({ key }) => keys.includes(key)))
+      yield [stored(first), stored(second)].filter(({ key }) => keys.includes(key))
     }
   })
 
@@ -269,7 +269,7 @@ describe('the listing of an untrusted member', () => {
       [first, ['0:pinning', '1:pinned']],
       [second, ['1:pinned']]
     ])
-    expect(pins.map((pin) => decodeListedPin(pin).name)).toEqual(['a pin', 'a pin'])
+    expect(pins.map((pin) => decodeStatusEntry(pin).name)).toEqual(['a pin', 'a pin'])
   })
 
   it('fails when the time is spent, without affecting members that respond', async () => {

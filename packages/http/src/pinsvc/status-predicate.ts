@@ -1,5 +1,5 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import { decodeListedPin } from '@ipfs-cluster/core/peer'
+import { decodeStatusEntry } from '@ipfs-cluster/core/peer'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { LivePeers } from './live-peers.ts'
@@ -42,7 +42,7 @@ export class StatusPredicate {
     const unsettled = new Map<string, boolean>()
     for await (const items of cluster.listStatuses(UNSETTLED, { ...options, brief: true })) {
       for (const item of items) {
-        const status = pinsvcStatusOf(decodeListedPin(item), (peer) => peers.isDown(peer))
+        const status = pinsvcStatusOf(decodeStatusEntry(item), (peer) => peers.isDown(peer))
         if (status !== undefined) unsettled.set(item.key, statuses.has(status))
       }
     }

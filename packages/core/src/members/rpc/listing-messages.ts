@@ -1,8 +1,8 @@
 import type { PeerId, StatusFilter, TrackerStatus } from '@ipfs-cluster/api'
 import { ClusterError, compareText } from '@ipfs-cluster/api'
 import { isPinKey, msgpack, pinKeyToCid } from '../../codec/index.ts'
-import type { PeerPin, StatusSource } from '../../pintracker/index.ts'
-import { detailedPin, infoOf, secondsOf, settledStatuses } from '../../pintracker/index.ts'
+import type { MemberEntry, StatusSource } from '../../pintracker/index.ts'
+import { detailedEntry, infoOf, settledStatuses } from '../../pintracker/index.ts'
 
 // Peers of this implementation list their pins in messages of many: a settled pin is its key, its time and one byte, a
 // fraction of what the call of the Go release sends (docs/decisions/0031-lists-without-pins.md).
@@ -62,7 +62,7 @@ const KEY = /^[A-Z2-7]+$/
  * @param withPins - true: sends every pin with all details, for a receiver that lacks them
  */
 export async function* encodeListing(
-  batches: AsyncIterable<readonly PeerPin[]>,
+  batches: AsyncIterable<readonly MemberEntry[]>,
   withPins: boolean
 ): AsyncGenerator<ListingMessage, void, undefined> {
   for await (const pins of batches) {
@@ -78,7 +78,7 @@ export async function* encodeListing(
 export async function* decodeListing(
   peer: PeerId,
   messages: AsyncIterable<ListingMessage>
-): AsyncGenerator<readonly PeerPin[], void, undefined> {
+): AsyncGenerator<readonly MemberEntry[], void, undefined> {
   let source: StatusSource = { peerId: peer, peername: '', ipfsPeerId: '', ipfsPeerAddresses: [], isRemote: true }
   let settled = settledStatuses(source)
   for await (const { peername, ipfsPeerId, ipfsPeerAddresses, ...pins } of messages) {
@@ -100,20 +100,19 @@ function isSame(a: Header, b: Header): boolean {
 }
 
 /** Unreadable pins are left out: the receiver has the same pinset, and reports them itself. */
-function encodePins(pins: readonly PeerPin[], withPins: boolean): Pins {
+function encodePins(pins: readonly MemberEntry[], withPins: boolean): Pins {
   const keys: string[] = []
   const times: number[] = []
   const statuses: number[] = []
   const detailed: Uint8Array[] = []
-  for (const pin of pins) {
-    const status = pin.peers[0]
-    const pinnedAt = withPins ? undefined : timeOf(pin)
-    if (pinnedAt === undefined || status.info !== undefined) {
-      detailed.push(...tryEncodePin(pin))
+  for (const entry of pins) {
+    const status = entry.peers[0]
+    if (withPins || entry.pin?.isDamaged !== false || status.info !== undefined) {
+      detailed.push(...tryEncodePin(entry))
       continue
     }
-    keys.push(pin.key)
-    times.push(pinnedAt)
+    keys.push(entry.key)
+    times.push(entry.pin.seconds)
     statuses.push(STATUSES.indexOf(status.status))
   }
   return {
@@ -125,26 +124,25 @@ function encodePins(pins: readonly PeerPin[], withPins: boolean): Pins {
   }
 }
 
-/** Time of a settled pin in Unix seconds; undefined if it has details, or cannot be decoded. */
-function timeOf(pin: PeerPin): number | undefined {
-  return 'pinnedAt' in pin ? pin.pinnedAt : pin.value && secondsOf(pin.value)
-}
-
 /** @returns nothing for a pin that cannot be decoded */
-function tryEncodePin(pin: PeerPin): Uint8Array[] {
+function tryEncodePin(entry: MemberEntry): Uint8Array[] {
   try {
-    const value = msgpack.encodeMsgpack(msgpack.pinInfoMsgpack, infoOf(pin))
+    const value = msgpack.encodeMsgpack(msgpack.pinInfoMsgpack, infoOf(entry))
     const header = Buffer.allocUnsafe(HEADER)
     header[0] = DETAILED
-    header.writeUInt32BE(pin.key.length, 1)
+    header.writeUInt32BE(entry.key.length, 1)
     header.writeUInt32BE(value.length, 5)
-    return [header, Buffer.from(pin.key, 'latin1'), value]
+    return [header, Buffer.from(entry.key, 'latin1'), value]
   } catch {
     return []
   }
 }
 
-function decodePins(peer: PeerId, { pins, ...columns }: Pins, settled: ReturnType<typeof settledStatuses>): PeerPin[] {
+function decodePins(
+  peer: PeerId,
+  { pins, ...columns }: Pins,
+  settled: ReturnType<typeof settledStatuses>
+): MemberEntry[] {
   const rows = decodeRows(peer, pins)
   if (columns.keys === '') return rows
   const settledPins = decodeColumns(columns, settled)
@@ -155,21 +153,21 @@ function decodePins(peer: PeerId, { pins, ...columns }: Pins, settled: ReturnTyp
 function decodeColumns(
   { keys, times, statuses }: Omit<Pins, 'pins'>,
   settled: ReturnType<typeof settledStatuses>
-): PeerPin[] {
-  const pins: PeerPin[] = []
+): MemberEntry[] {
+  const pins: MemberEntry[] = []
   const each = keys.split(',')
   if (times.length !== each.length * 8 || statuses.length !== each.length) throw malformed('truncated')
   const seconds = new Float64Array(Uint8Array.from(times).buffer)
   each.forEach((key, i) => {
     const status = statusAt(statuses[i] ?? DETAILED)
-    if (isKeyOfPin(key)) pins.push({ key, value: undefined, peers: settled(status), pinnedAt: seconds[i] ?? 0 })
+    if (isKeyOfPin(key)) pins.push({ key, pin: undefined, peers: settled(status), pinnedAt: seconds[i] ?? 0 })
   })
   return pins
 }
 
-function decodeRows(peer: PeerId, { buffer, byteOffset, byteLength }: Uint8Array): PeerPin[] {
+function decodeRows(peer: PeerId, { buffer, byteOffset, byteLength }: Uint8Array): MemberEntry[] {
   const bytes = Buffer.from(buffer, byteOffset, byteLength)
-  const pins: PeerPin[] = []
+  const pins: MemberEntry[] = []
   for (let at = 0; at < bytes.length;) {
     if (bytes.length - at < HEADER) throw malformed('truncated')
     const status = bytes[at] ?? DETAILED
@@ -181,7 +179,7 @@ function decodeRows(peer: PeerId, { buffer, byteOffset, byteLength }: Uint8Array
     const isPin = isKeyOfPin(key)
     if (status !== DETAILED) throw malformed(`invalid status ${status}`)
     const info = msgpack.decodeMsgpack(msgpack.pinInfoMsgpack, value)
-    if (isPin) pins.push(detailedPin(key, { ...info, cid: pinKeyToCid(key), peer }))
+    if (isPin) pins.push(detailedEntry(key, { ...info, cid: pinKeyToCid(key), peer }))
     at = end
   }
   return pins

@@ -1,17 +1,18 @@
 import { compareText, matchesFilter, TrackerStatusBits } from '@ipfs-cluster/api'
 import type { PeerId, StatusFilter } from '@ipfs-cluster/api'
 import type { RpcClient } from '@ipfs-cluster/gorpc'
-import { mapAhead } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
+import { pMapIterable } from 'p-map'
 import { pinKey, pinKeyToCid } from '../../codec/index.ts'
-import type { ListPinsOptions, PeerPin } from '../../pintracker/index.ts'
-import { detailedPin, infoOf } from '../../pintracker/index.ts'
+import type { MemberEntry } from '../../pintracker/index.ts'
+import { detailedEntry, infoOf } from '../../pintracker/index.ts'
 import { listsPinset } from '../../pintracker/status.ts'
 import { SERVICES } from '../../rpc/services.ts'
+import type { MemberListOptions } from '../member.ts'
 import { EXTENSIONS } from './extensions.ts'
 import { decodeListing } from './listing-messages.ts'
 
-type Batches = AsyncIterable<readonly PeerPin[]>
+type Batches = AsyncIterable<readonly MemberEntry[]>
 
 /** Status requests in parallel to a peer that cannot list some pins only. */
 const STATUS_CONCURRENCY = 32
@@ -30,8 +31,8 @@ export interface RemoteListingComponents {
 export async function* listRemote(
   components: RemoteListingComponents,
   filter: StatusFilter,
-  { keys, withPins = false, signal }: ListPinsOptions
-): AsyncGenerator<readonly PeerPin[], void, undefined> {
+  { keys, withPins = false, signal }: MemberListOptions
+): AsyncGenerator<readonly MemberEntry[], void, undefined> {
   if (keys?.length === 0) return
   const { peer, extensions } = components
   const options = signal === undefined ? {} : { signal }
@@ -47,9 +48,9 @@ async function* listAll(
   { peer, rpc }: RemoteListingComponents,
   filter: StatusFilter,
   options: AbortOptions
-): AsyncGenerator<readonly PeerPin[], void, undefined> {
+): AsyncGenerator<readonly MemberEntry[], void, undefined> {
   for await (const infos of rpc.streamBatches(peer, SERVICES.PinTracker.StatusAll, [filter], options)) {
-    yield infos.map((info) => detailedPin(pinKey(info.cid), { ...info, peer }))
+    yield infos.map((info) => detailedEntry(pinKey(info.cid), { ...info, peer }))
   }
 }
 
@@ -59,17 +60,15 @@ async function* listOneByOne(
   filter: StatusFilter,
   keys: readonly string[],
   options: AbortOptions
-): AsyncGenerator<readonly PeerPin[], void, undefined> {
-  async function* each(): AsyncGenerator<string, void, undefined> {
-    yield* keys
-  }
-  const pins = mapAhead(each(), STATUS_CONCURRENCY, async (key) => {
+): AsyncGenerator<readonly MemberEntry[], void, undefined> {
+  const request = async (key: string): Promise<MemberEntry> => {
     const cid = pinKeyToCid(key)
-    return detailedPin(key, { ...(await rpc.call(peer, SERVICES.PinTracker.Status, cid, options)), cid, peer })
-  })
-  for await (const pin of pins) {
-    const { status } = infoOf(pin)
-    if (status !== 'unpinned' && matchesFilter(status, filter)) yield [pin]
+    return detailedEntry(key, { ...(await rpc.call(peer, SERVICES.PinTracker.Status, cid, options)), cid, peer })
+  }
+  const entries = pMapIterable(keys, request, { concurrency: STATUS_CONCURRENCY })
+  for await (const entry of entries) {
+    const { status } = infoOf(entry)
+    if (status !== 'unpinned' && matchesFilter(status, filter)) yield [entry]
   }
 }
 
@@ -82,12 +81,12 @@ async function* listOneByOne(
 async function* listSorted(
   list: (filter: StatusFilter) => Batches,
   filter: StatusFilter
-): AsyncGenerator<readonly PeerPin[], void, undefined> {
+): AsyncGenerator<readonly MemberEntry[], void, undefined> {
   if (listsPinset(filter)) {
     yield* list(filter)
     return
   }
-  const operations: PeerPin[] = []
+  const operations: MemberEntry[] = []
   for await (const batch of list(filter)) {
     operations.push(...batch)
     if (operations.length > MAX_SORTED_HERE) break

@@ -5,14 +5,14 @@ import { DeadPeerDetection, endIfDead, withDeadline, withTimeout } from '@ipfs-c
 import type { AbortOptions, DeadPeerDetectionInit } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { msgpack } from '../../codec/index.ts'
-import type { ListPinsOptions, PeerPin } from '../../pintracker/index.ts'
+import type { MemberEntry } from '../../pintracker/index.ts'
 import type { Block } from '../../ipfs/interface.ts'
 import type { PeerHoldings } from '../../replicas/index.ts'
 import type { DamagedShard, ShardReading } from '../../shards/index.ts'
 import { SERVICES } from '../../rpc/services.ts'
 import { MEMBER_TIMEOUT } from '../defaults.ts'
 import { EXTENSIONS } from './extensions.ts'
-import type { Member } from '../member.ts'
+import type { Member, MemberListOptions } from '../member.ts'
 import type { PeerReport } from '../peer-report.ts'
 import { listRemote } from './remote-listing.ts'
 
@@ -65,8 +65,8 @@ export class RemoteMember implements Member {
 
   async *list(
     filter: StatusFilter,
-    { keys, withPins, ...options }: ListPinsOptions = {}
-  ): AsyncGenerator<readonly PeerPin[], void, undefined> {
+    { keys, withPins, ...options }: MemberListOptions = {}
+  ): AsyncGenerator<readonly MemberEntry[], void, undefined> {
     const extensions = (await this.#extensions?.offeredBy(this.#peer, options)) ? this.#extensions?.rpc : undefined
     const components = { peer: this.#peer, rpc: this.#rpc, extensions }
     yield* endIfDead(this.#detection(options), (limited) =>

@@ -3,7 +3,8 @@ import type { Pin, PinInfo, TrackerStatus } from '@ipfs-cluster/api'
 import { messageOf, paced } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
 import { pinKey, pinKeyToCid } from '../../codec/index.ts'
-import type { PinState, StoredPin } from '../../state/interface.ts'
+import { listViews } from '../../state/index.ts'
+import type { PinState, PinView } from '../../state/interface.ts'
 import { REQUEUE_INTERVAL } from '../defaults.ts'
 import type { IpfsPinset, IpfsPinsetSnapshot } from '../ipfs-pinset.ts'
 import { FULL_QUEUE } from './operation.ts'
@@ -12,11 +13,11 @@ import type { Operations } from './operations.ts'
 /** Components that the requeue uses. */
 export interface RequeueComponents {
   log: Logger
-  state: Pick<PinState, 'get' | 'listStored'>
+  state: Pick<PinState, 'get' | 'listLines'>
   operations: Pick<Operations, 'hasPlace' | 'isHalfFree'>
   ipfsPinset: Pick<IpfsPinset, 'openSnapshot'>
   /** Status of an item of the pinset: a word if it has no operation. */
-  statusOf(stored: StoredPin, held: IpfsPinsetSnapshot): TrackerStatus | PinInfo
+  statusOf(pin: PinView, held: IpfsPinsetSnapshot): TrackerStatus | PinInfo
   /** Requests a pin if it is still missing. */
   request(pin: Pin): void
 }
@@ -120,10 +121,10 @@ export class Requeue implements Startable {
   /** Missing pins after a key, sorted, as the pinset has them now. */
   async *#missingPins(held: IpfsPinsetSnapshot, after: string | undefined, options: AbortOptions): AsyncGenerator<Pin> {
     const { state } = this.#components
-    for await (const batch of state.listStored({ ...options, ...(after !== undefined && { after }) })) {
-      for (const stored of batch) {
-        if (!isMissing(this.#components.statusOf(stored, held))) continue
-        const pin = await state.get(pinKeyToCid(stored.key), options)
+    for await (const batch of listViews(state, { ...options, ...(after !== undefined && { after }) })) {
+      for (const view of batch) {
+        if (!isMissing(this.#components.statusOf(view, held))) continue
+        const pin = await state.get(pinKeyToCid(view.key), options)
         if (pin !== undefined) yield pin
       }
     }

@@ -1,4 +1,5 @@
-import { keyOfLine, LineBuffer, putStoredPin, seekPinLine } from '../../codec/index.ts'
+import { LineBuffer, putStoredPin } from '../../codec/index.ts'
+import { keyOfLine, seekPinLine } from './pin-line.ts'
 import type { UnreadablePin } from '../interface.ts'
 import { storedPinTypeBit } from '../stored-pin.ts'
 import { LINE_FEED, PAGE_SIZE } from './page.ts'

@@ -1,6 +1,6 @@
 import { PinTypeBits } from '@ipfs-cluster/api'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import { joinPinLines, seekPinLine, splitPinLines } from '../../codec/index.ts'
+import { joinPinLines, seekPinLine, splitPinLines } from './pin-line.ts'
 import type { LineOptions, ListOptions, PinLines } from '../interface.ts'
 import { isEvery, isOfType } from '../stored-pin.ts'
 import { behind } from './page.ts'

@@ -1,5 +1,5 @@
 import type { Write } from '@ipfs-cluster/datastore'
-import { keyOfLine } from '../../codec/index.ts'
+import { keyOfLine } from './pin-line.ts'
 import { behind, LINE_FEED, PAGE_SIZE } from './page.ts'
 import type { Page } from './page.ts'
 import type { CurrentPage } from './page-reader.ts'

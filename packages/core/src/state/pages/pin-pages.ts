@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import type { Entry, KeyRange, Write } from '@ipfs-cluster/datastore'
-import { searchTextOf } from '../../codec/index.ts'
+import { searchTextOf } from './pin-line.ts'
 import { END, PageCodec } from './page.ts'
 import type { Page } from './page.ts'
 

@@ -5,7 +5,7 @@ import type { RpcClient } from '@ipfs-cluster/gorpc'
 import fc from 'fast-check'
 import { listRemote } from '../../../src/members/rpc/remote-listing.ts'
 import { msgpack, peerIdToBytes, pinKey } from '../../../src/codec/index.ts'
-import type { DetailedStatus, PeerPin } from '../../../src/pintracker/index.ts'
+import type { DetailedStatus, MemberEntry } from '../../../src/pintracker/index.ts'
 import { pinInfo, settledInfo } from '../../../src/pintracker/status.ts'
 import { multiaddrs, storedPins } from '../../codec/arbitraries.ts'
 import { fromHex, readVectors } from '../../codec/vectors.ts'
@@ -18,7 +18,7 @@ function encode(info: PinInfo): Uint8Array {
   return msgpack.encodeMsgpack(msgpack.pinInfoMsgpack, info)
 }
 
-type Listing = AsyncGenerator<readonly PeerPin[], void, undefined>
+type Listing = AsyncGenerator<readonly MemberEntry[], void, undefined>
 
 /** The listing of a Go peer, sent as bytes. */
 function fromGoPeer(infos: readonly Uint8Array[], peer: PeerId = OTHER_PEER): Listing {
@@ -42,8 +42,9 @@ function settledPinInfo(n: number, fields: Partial<PinInfo> = {}): PinInfo {
 }
 
 /** The status of a pin from a Go peer, which is never an encoded pin. */
-function statusOf(pin: PeerPin | undefined): DetailedStatus {
-  if (pin === undefined || pin.value !== undefined || 'pinnedAt' in pin) throw new TypeError('not a pin of a Go peer')
+function statusOf(pin: MemberEntry | undefined): DetailedStatus {
+  if (pin?.peers[0].info === undefined || pin.pin !== undefined || 'pinnedAt' in pin)
+    throw new TypeError('not a pin of a Go peer')
   return pin.peers[0]
 }
 

@@ -5,10 +5,10 @@ import fc from 'fast-check'
 import { EXTENSIONS } from '../../../src/members/rpc/extensions.ts'
 import { decodeListing, encodeListing } from '../../../src/members/rpc/listing-messages.ts'
 import { encodePin, msgpack, pinKey } from '../../../src/codec/index.ts'
-import type { PeerPin } from '../../../src/pintracker/index.ts'
-import { detailedPin, infoOf, secondsOf, settledStatuses } from '../../../src/pintracker/index.ts'
+import type { MemberEntry } from '../../../src/pintracker/index.ts'
+import { detailedEntry, infoOf, settledStatuses } from '../../../src/pintracker/index.ts'
 import { pinInfo } from '../../../src/pintracker/status.ts'
-import { collect, IPFS_ID, PEER, testCid, testPin } from '../../pintracker/fakes.ts'
+import { collect, IPFS_ID, PEER, testCid, testPin, viewOf } from '../../pintracker/fakes.ts'
 
 const SOURCE = { peerId: PEER, peername: 'näme', ipfsPeerId: IPFS_ID, ipfsPeerAddresses: ['/ip4/127.0.0.1/tcp/4001'] }
 const { reply } = EXTENSIONS.PinTracker.Select
@@ -22,13 +22,16 @@ async function* from<T>(...items: T[]): AsyncGenerator<T> {
 const settled = settledStatuses(SOURCE)
 
 /** Sends batches as bytes. */
-async function transfer(withPins: boolean, ...batches: (readonly PeerPin[])[]): Promise<(readonly PeerPin[])[]> {
+async function transfer(
+  withPins: boolean,
+  ...batches: (readonly MemberEntry[])[]
+): Promise<(readonly MemberEntry[])[]> {
   const messages = await collect(encodeListing(from(...batches), withPins))
   const received = messages.map((each) => msgpack.decodeMsgpack(reply, msgpack.encodeMsgpack(reply, each)))
   return collect(decodeListing(PEER, from(...received)))
 }
 
-function decode(message: Partial<Message>): Promise<(readonly PeerPin[])[]> {
+function decode(message: Partial<Message>): Promise<(readonly MemberEntry[])[]> {
   return collect(decodeListing(PEER, from({ ...reply.zero(), ...message })))
 }
 
@@ -41,18 +44,19 @@ describe('messages with a listing of pins', () => {
     const statuses = fc.constantFrom<TrackerStatus>('pinned', 'unexpectedly_unpinned', 'remote', 'sharded')
     await fc.assert(
       fc.asyncProperty(numbers, statuses, async (items, status) => {
-        const unsorted = items.map(([n, name, isSettled]): PeerPin => {
+        const unsorted = items.map(([n, name, isSettled]): MemberEntry => {
           const pin = testPin(testCid(n), { name })
           const key = pinKey(pin.cid)
-          if (isSettled) return { key, value: encodePin(pin), peers: settled(status) }
-          return detailedPin(key, { ...pinInfo(pin, SOURCE, 'pin_error'), error: 'no space', attemptCount: 3 })
+          if (isSettled)
+            return { key, pin: viewOf({ key: pinKey(pin.cid), value: encodePin(pin) }), peers: settled(status) }
+          return detailedEntry(key, { ...pinInfo(pin, SOURCE, 'pin_error'), error: 'no space', attemptCount: 3 })
         })
         const pins = unsorted.sort((a, b) => compareText(a.key, b.key))
         const [batch] = await transfer(false, pins)
         expect(batch?.map(summary)).toEqual(pins.map(summary))
         const [full] = await transfer(true, pins)
-        expect(full?.map((pin) => summary(detailedPin(pin.key, infoOf(pin))))).toEqual(
-          pins.map((pin) => summary(detailedPin(pin.key, infoOf(pin))))
+        expect(full?.map((pin) => summary(detailedEntry(pin.key, infoOf(pin))))).toEqual(
+          pins.map((pin) => summary(detailedEntry(pin.key, infoOf(pin))))
         )
       })
     )
@@ -60,11 +64,15 @@ describe('messages with a listing of pins', () => {
 
   it('omit unreadable pins, and keys that encode no CID', async () => {
     const { cid } = testPin(testCid(1))
-    const value = encodePin(testPin(cid))
-    const pins: PeerPin[] = [
-      { key: 'CIQ', value, peers: settled('pinned') },
-      { key: pinKey(testCid(2)), value: Uint8Array.of(0xff), peers: settled('cluster_error') },
-      { key: pinKey(cid), value, peers: settled('pinned') }
+    const pin = viewOf({ key: pinKey(cid), value: encodePin(testPin(cid)) })
+    const pins: MemberEntry[] = [
+      { key: 'CIQ', pin, peers: settled('pinned') },
+      {
+        key: pinKey(testCid(2)),
+        pin: viewOf({ key: pinKey(testCid(2)), value: Uint8Array.of(0xff) }),
+        peers: settled('cluster_error')
+      },
+      { key: pinKey(cid), pin, peers: settled('pinned') }
     ]
     for (const withPins of [false, true]) {
       const [batch] = await transfer(withPins, pins)
@@ -74,9 +82,15 @@ describe('messages with a listing of pins', () => {
 
   it('share the status of settled pins as long as the source is the same', async () => {
     const sources = [SOURCE, SOURCE, { ...SOURCE, peername: 'other' }]
-    const batches = sources.map((source): PeerPin[] => {
+    const batches = sources.map((source): MemberEntry[] => {
       const pin = testPin(testCid(1))
-      return [{ key: pinKey(pin.cid), value: encodePin(pin), peers: settledStatuses(source)('pinned') }]
+      return [
+        {
+          key: pinKey(pin.cid),
+          pin: viewOf({ key: pinKey(pin.cid), value: encodePin(pin) }),
+          peers: settledStatuses(source)('pinned')
+        }
+      ]
     })
     const [first, second, third] = (await transfer(false, ...batches)).map(([pin]) => pin?.peers[0])
     expect(first).toEqual({ source: { ...SOURCE, isRemote: true }, status: 'pinned' })
@@ -112,9 +126,8 @@ describe('messages with settled pins', () => {
   })
 })
 
-function summary(pin: PeerPin): unknown {
-  if ('pinnedAt' in pin) return [pin.key, pin.pinnedAt, pin.peers[0].status]
-  if (pin.value !== undefined) return [pin.key, secondsOf(pin.value), pin.peers[0].status]
+function summary(pin: MemberEntry): unknown {
+  if (pin.peers[0].info === undefined) return [pin.key, pin.pinnedAt ?? pin.pin?.seconds, pin.peers[0].status]
   const { cid, name, status, error, attemptCount, peername } = pin.peers[0].info
   return [pin.key, cid.toString(), name, status, error, attemptCount, peername]
 }

@@ -6,7 +6,7 @@ import type { MethodName, RpcClient, RpcServer, ServedService } from '@ipfs-clus
 import { RemoteMember } from '../../../src/members/rpc/remote-member.ts'
 import { extensionServices, rpcServices } from '../../../src/peer/rpc-services.ts'
 import { pinKey } from '../../../src/codec/index.ts'
-import { infoOf } from '../../../src/pintracker/listing/listed-pin.ts'
+import { infoOf } from '../../../src/pintracker/listing/status-entry.ts'
 import { SERVICES } from '../../../src/rpc/services.ts'
 import { MemoryNetwork } from '../../../../p2p/test/helpers/memory-streams.ts'
 import { collect, IPFS_ID, OTHER_PEER, PEER, testCid, testPin } from '../../pintracker/fakes.ts'

@@ -1,6 +1,6 @@
 import type { GlobalPinInfo } from '@ipfs-cluster/api'
-import { listedPinOf } from '@ipfs-cluster/core/peer'
-import type { ListedPin } from '@ipfs-cluster/core/peer'
+import { statusEntryOf } from '@ipfs-cluster/core/peer'
+import type { StatusEntry } from '@ipfs-cluster/core/peer'
 import { pinKeyToCid } from '@ipfs-cluster/core/codec'
 import type { StoredPin } from '@ipfs-cluster/core/state'
 import type { CID } from 'multiformats/cid'
@@ -16,7 +16,7 @@ import { statusLines } from './status-lines.ts'
 const MAX_DELAY = 100
 
 /** Lists the statuses of pins, which it gets by their sorted keys. */
-type ListStatuses = (keys: readonly string[]) => AsyncIterable<readonly ListedPin[]>
+type ListStatuses = (keys: readonly string[]) => AsyncIterable<readonly StatusEntry[]>
 
 export interface StatusSources {
   list: ListStatuses
@@ -44,20 +44,20 @@ export async function selectedStatuses(
 
 /** A page shows damaged pins too, with the reason: an operator finds them there. */
 async function* withDamaged(
-  batches: AsyncIterable<readonly ListedPin[]>,
+  batches: AsyncIterable<readonly StatusEntry[]>,
   { fetch }: StatusSources
-): AsyncGenerator<readonly ListedPin[], void, undefined> {
+): AsyncGenerator<readonly StatusEntry[], void, undefined> {
   for await (const batch of batches) {
     if (batch.every(isReadable)) yield batch
     else
       yield Promise.all(
-        batch.map(async (pin) => (isReadable(pin) ? pin : listedPinOf(await fetch(pinKeyToCid(pin.key)))))
+        batch.map(async (pin) => (isReadable(pin) ? pin : statusEntryOf(await fetch(pinKeyToCid(pin.key)))))
       )
   }
 }
 
-function isReadable({ value }: ListedPin): boolean {
-  return value === undefined || !('cause' in value)
+function isReadable({ pin }: StatusEntry): boolean {
+  return pin?.isDamaged !== true
 }
 
 async function* listGroups(groups: AsyncIterable<readonly string[]>, list: ListStatuses): ReturnType<typeof list> {
@@ -82,7 +82,7 @@ async function* groupKeys(
 
 /** Lists the statuses of a page in the order of the page. */
 async function* listInOrder(keys: readonly string[], list: ListStatuses): ReturnType<typeof list> {
-  const pins = new Map<string, ListedPin>()
+  const pins = new Map<string, StatusEntry>()
   for await (const batch of list(keys.toSorted())) for (const pin of batch) pins.set(pin.key, pin)
   yield keys.flatMap((key) => pins.get(key) ?? [])
 }

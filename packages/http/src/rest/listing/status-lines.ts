@@ -8,11 +8,11 @@ import {
   UNDEFINED_CID
 } from '@ipfs-cluster/api'
 import type { PeerId, PinInfoShort } from '@ipfs-cluster/api'
-import { decodeListedPin, settledInfo } from '@ipfs-cluster/core/peer'
-import type { ListedPin, SettledStatus } from '@ipfs-cluster/core/peer'
-import { PinLine } from '@ipfs-cluster/core/codec'
+import { decodeStatusEntry, settledInfo } from '@ipfs-cluster/core/peer'
+import type { StatusEntry, SettledStatus } from '@ipfs-cluster/core/peer'
 import type { LineBuffer } from '@ipfs-cluster/core/codec'
 import type { PeerStatus } from '@ipfs-cluster/core/pintracker'
+import type { PinView } from '@ipfs-cluster/core/state'
 import type { LineBytes } from '../../reply/reply.ts'
 import { linesOf } from '../stored-pins.ts'
 
@@ -26,39 +26,32 @@ const ZERO_TIME = Time.ZERO.toString()
  *
  * @throws ItemsLeftOutError
  */
-export function statusLines(batches: AsyncIterable<readonly ListedPin[]>): AsyncGenerator<LineBytes, void, undefined> {
+export function statusLines(
+  batches: AsyncIterable<readonly StatusEntry[]>
+): AsyncGenerator<LineBytes, void, undefined> {
   const entries = new PeerEntries()
-  return linesOf(batches, (line, pin) => putStatus(line, pin, entries))
+  return linesOf(batches, (line, status) => putStatus(line, status, entries))
 }
 
-function putStatus(line: LineBuffer, pin: ListedPin, entries: PeerEntries): void {
-  const { value, peers } = pin
-  if (!(value instanceof PinLine) || !peers.every(isAboutSamePin)) {
-    line.text(encodeGlobalPinInfoLine(decodeListedPin(pin)))
+function putStatus(line: LineBuffer, status: StatusEntry, entries: PeerEntries): void {
+  const { pin, peers } = status
+  if (pin === undefined || pin.isDamaged) {
+    line.text(encodeGlobalPinInfoLine(decodeStatusEntry(status)))
     return
   }
-  const { cid, name, allocations, origins, timestamp, metadata } = value
   let peerMap = ''
-  for (const peer of peers) peerMap += (peerMap === '' ? '' : ',') + entryOf(peer, value, entries)
-  line.latin1(
-    `{"cid":"${cid}","name":${name},"allocations":${allocations},"origins":${origins},"created":"${timestamp}",` +
-      `"metadata":${metadata},"peer_map":{${peerMap}}}\n`
-  )
+  for (const peer of peers) peerMap += (peerMap === '' ? '' : ',') + entryOf(peer, pin, entries)
+  line.latin1(pin.statusJson(peerMap))
 }
 
-function entryOf(peer: PeerStatus, pin: PinLine, entries: PeerEntries): string {
+function entryOf(peer: PeerStatus, pin: PinView, entries: PeerEntries): string {
   if (peer.info !== undefined) return entryText(peer.info.peer, peer.info)
   const { before, after } = entries.of(peer)
   const isConverted = peer.source.isRemote === true && !pin.timestamp.endsWith('Z')
   return before + (isConverted ? new Time(pin.seconds, 0, 0).toString() : pin.timestamp) + after
 }
 
-/** True if the pin of that peer has not to be decoded. */
-function isAboutSamePin(peer: PeerStatus): boolean {
-  return peer.info !== undefined || peer.value === undefined
-}
-
-/** An entry of `peer_map` with a character for each byte, like the texts of a {@link PinLine}. */
+/** An entry of `peer_map` with a character for each byte, for {@link PinView.statusJson}. */
 function entryText(peer: PeerId, info: PinInfoShort): string {
   return Buffer.from(`${quote(peer)}:${stringify(pinInfoShortToJSON(info))}`).toString('latin1')
 }

@@ -9,7 +9,7 @@ import {
 } from '@ipfs-cluster/api'
 import type { GlobalPinInfo, Pin } from '@ipfs-cluster/api'
 import { globalPinInfoOf } from '@ipfs-cluster/core/peer'
-import type { ChangeOptions, Cluster, ListedPin } from '@ipfs-cluster/core/peer'
+import type { ChangeOptions, Cluster, StatusEntry } from '@ipfs-cluster/core/peer'
 import type { CID } from 'multiformats/cid'
 import { document, line, lines } from '../../reply/reply.ts'
 import type { Reply, LinesReply } from '../../reply/reply.ts'
@@ -65,7 +65,7 @@ export const pinRoutes: readonly Route<Cluster>[] = [
       const fetch = (cid: CID): Promise<GlobalPinInfo> => statusOf(cluster, cid, local, signal)
       if ('cids' in items) return infoLines(mapUnordered(items.cids, fetch))
       const { filter } = items
-      const list = (keys?: readonly string[]): AsyncIterable<readonly ListedPin[]> =>
+      const list = (keys?: readonly string[]): AsyncIterable<readonly StatusEntry[]> =>
         local ? cluster.local.list(filter, { signal, keys }) : cluster.listStatuses(filter, { signal, keys })
       return selected === undefined
         ? lines(statusLines(list()))

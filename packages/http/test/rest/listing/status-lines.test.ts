@@ -1,11 +1,11 @@
 import { describe, expect, it } from '@jest/globals'
 import type { Pin, TrackerStatus } from '@ipfs-cluster/api'
 import { emptyPin, encodeGlobalPinInfoLine, Time } from '@ipfs-cluster/api'
-import { decodeListedPin, settledInfo } from '@ipfs-cluster/core/peer'
-import type { ListedPin, SettledStatus } from '@ipfs-cluster/core/peer'
-import { encodePin, pinKey, splitPinLines } from '@ipfs-cluster/core/codec'
-import type { EncodedPin } from '@ipfs-cluster/core/pintracker'
-import { linesOfPins } from '@ipfs-cluster/core/state'
+import { decodeStatusEntry, settledInfo } from '@ipfs-cluster/core/peer'
+import type { StatusEntry, SettledStatus } from '@ipfs-cluster/core/peer'
+import { encodePin, pinKey } from '@ipfs-cluster/core/codec'
+import type { PinView } from '@ipfs-cluster/core/state'
+import { linesOfPins, viewsOf } from '@ipfs-cluster/core/state'
 import fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import { create } from 'multiformats/hashes/digest'
@@ -45,15 +45,12 @@ const sources = fc.constantFrom(...PEERS).chain((peerId) =>
 )
 
 /** A pin as this peer lists it. */
-function valueOf(pin: Pin): EncodedPin {
-  const [lines] = linesOfPins([{ key: pinKey(pin.cid), value: encodePin(pin) }])
-  const [line] = splitPinLines(lines?.bytes ?? Buffer.alloc(0))
-  if (line === undefined) throw new TypeError('no line')
-  return line
+function viewOf(pin: Pin, value = encodePin(pin)): PinView {
+  return [...linesOfPins([{ key: pinKey(pin.cid), value }])].flatMap(viewsOf)[0]!
 }
 
-async function linesOf(...pins: ListedPin[]): Promise<string> {
-  async function* batches(): AsyncGenerator<readonly ListedPin[]> {
+async function linesOf(...pins: StatusEntry[]): Promise<string> {
+  async function* batches(): AsyncGenerator<readonly StatusEntry[]> {
     yield pins
   }
   let text = ''
@@ -68,7 +65,7 @@ describe('statusLines', () => {
       const source = { peerId, peername: '', ipfsPeerId: '', ipfsPeerAddresses: [], isRemote: i === 1 }
       return { source, status: 'pinned' }
     })
-    const line = await linesOf({ key: pinKey(pin.cid), value: valueOf(pin), peers })
+    const line = await linesOf({ key: pinKey(pin.cid), pin: viewOf(pin), peers })
     expect(line.match(/"timestamp":"[^"]*"/g)).toEqual([
       `"timestamp":"${pin.timestamp.toString()}"`,
       '"timestamp":"2026-11-21T21:49:19Z"'
@@ -77,23 +74,22 @@ describe('statusLines', () => {
 
   it('equals the encoding of the full status', async () => {
     const peers = fc
-      .uniqueArray(fc.tuple(sources, statuses, fc.option(pins), fc.boolean()), {
+      .uniqueArray(fc.tuple(sources, statuses, fc.boolean()), {
         selector: ([{ peerId }]) => peerId,
         minLength: 1
       })
       .map((each) => each.sort(([a], [b]) => (a.peerId < b.peerId ? -1 : 1)))
     await fc.assert(
       fc.asyncProperty(pins, peers, fc.boolean(), async (pin, each, isKnown) => {
-        const listed: ListedPin = {
+        const listed: StatusEntry = {
           key: pinKey(pin.cid),
-          value: isKnown ? valueOf(pin) : undefined,
-          peers: each.map(([source, status, other, hasDetails]) => {
+          pin: isKnown ? viewOf(pin) : undefined,
+          peers: each.map(([source, status, hasDetails]) => {
             if (hasDetails || !isKnown) return { info: settledInfo(pin, source, status) }
-            const value = other === null ? undefined : valueOf({ ...other, cid: pin.cid })
-            return { source, status, value }
+            return { source, status }
           })
         }
-        expect(await linesOf(listed, listed)).toBe(encodeGlobalPinInfoLine(decodeListedPin(listed)).repeat(2))
+        expect(await linesOf(listed, listed)).toBe(encodeGlobalPinInfoLine(decodeStatusEntry(listed)).repeat(2))
       })
     )
   })
@@ -102,8 +98,8 @@ describe('statusLines', () => {
     const source = { peerId: PEERS[0] ?? '', peername: '', ipfsPeerId: '', ipfsPeerAddresses: [] }
     const peers: SettledStatus[] = [{ source, status: 'pinned' }]
     const { cid } = emptyPin(CID.parse('bafkqabtimvwgy3yk'))
-    const whole = { key: pinKey(cid), value: valueOf(emptyPin(cid)), peers }
-    const damaged = { ...whole, value: { key: pinKey(cid), type: 2, cause: new Error('truncated') } }
+    const whole = { key: pinKey(cid), pin: viewOf(emptyPin(cid)), peers }
+    const damaged = { ...whole, pin: viewOf(emptyPin(cid), Uint8Array.of(0xff)) }
     await expect(linesOf(damaged, whole)).rejects.toMatchObject({ message: '1 pins cannot be read' })
   })
 })

@@ -23,7 +23,7 @@ const NONE: readonly never[] = []
  * The fields of a stored pin, without copies of its texts and IDs: they are ranges and views of the stored bytes, of
  * which each reader decodes what it needs.
  */
-export interface PinView {
+export interface PinSpans {
   cid: Span
   type: PinType
   /** Binary peer IDs; empty if the pin is on every peer. */
@@ -47,8 +47,8 @@ export interface PinView {
 }
 
 /** @throws ClusterError if the bytes are malformed */
-export function viewPin(value: Uint8Array): PinView {
-  const view: PinView = {
+export function readPinSpans(value: Uint8Array): PinSpans {
+  const view: PinSpans = {
     cid: NOWHERE,
     type: 'bad-type',
     allocations: [],
@@ -69,7 +69,7 @@ export function viewPin(value: Uint8Array): PinView {
   return view
 }
 
-function readPinField(reader: ProtobufReader, view: PinView): void {
+function readPinField(reader: ProtobufReader, view: PinSpans): void {
   switch (reader.field) {
     case PinField.CID:
       view.cid = reader.span()
@@ -97,7 +97,7 @@ function readPinField(reader: ProtobufReader, view: PinView): void {
   }
 }
 
-function readOptions(reader: ProtobufReader, view: PinView): void {
+function readOptions(reader: ProtobufReader, view: PinSpans): void {
   let deprecated: MetadataSpans[] | undefined
   let metadata: MetadataSpans[] | undefined
   while (reader.next()) {

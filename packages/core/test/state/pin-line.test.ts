@@ -2,19 +2,10 @@ import { describe, expect, it } from '@jest/globals'
 import { compareText, emptyPin, encodePinLine, Time } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import fc from 'fast-check'
-import {
-  encodePin,
-  joinPinLines,
-  keyOfLine,
-  LineBuffer,
-  pinKey,
-  putStoredPin,
-  searchTextOf,
-  seekPinLine,
-  splitPinLines
-} from '../../src/codec/index.ts'
+import { encodePin, LineBuffer, pinKey, putStoredPin } from '../../src/codec/index.ts'
+import { joinPinLines, keyOfLine, searchTextOf, seekPinLine, splitPinLines } from '../../src/state/pages/pin-line.ts'
 import { testCid } from '../pintracker/fakes.ts'
-import { storedPins } from './arbitraries.ts'
+import { storedPins } from '../codec/arbitraries.ts'
 
 function bytesOf(pins: readonly Pin[]): Buffer {
   const buffer = new LineBuffer()
@@ -45,7 +36,7 @@ function expectValues(pins: readonly Pin[]): void {
       timestamp: json['timestamp'],
       replication: `"replication_factor_min":${pin.replicationFactorMin},"replication_factor_max":${pin.replicationFactorMax}`
     })
-    expect(line.key()).toBe(pinKey(pin.cid))
+    expect(line.key).toBe(pinKey(pin.cid))
   }
 }
 
@@ -69,7 +60,7 @@ describe('lines of pins', () => {
       { ...pin, metadata: { a: '\0'.repeat(4_000_000) } },
       { ...pin, metadata }
     ])
-    expect(splitPinLines(bytes).map((line) => line.key())).toEqual(Array(3).fill(pinKey(pin.cid)))
+    expect(splitPinLines(bytes).map((line) => line.key)).toEqual(Array(3).fill(pinKey(pin.cid)))
   })
 
   it('have a key that is found behind metadata that looks like a CID', () => {

@@ -1,6 +1,11 @@
-import { ClusterError, parseJSON, pinFromJSON } from '@ipfs-cluster/api'
-import type { Pin, PinType } from '@ipfs-cluster/api'
-import { keyOfCidText } from './pin-key.ts'
+import { ClusterError, parseJSON, pinFromJSON, Time } from '@ipfs-cluster/api'
+import type { PeerId, Pin, PinType } from '@ipfs-cluster/api'
+import { keyOfCidText } from '../../codec/index.ts'
+import type { PinView } from '../interface.ts'
+
+/** {@link PinLine.replication} of a pin on every peer. */
+const EVERYWHERE = '"replication_factor_min":-1,"replication_factor_max":-1'
+const NEVER = Time.ZERO.toString()
 
 const NUMBER = '[^,]+'
 const CID = '(?:null|"[^"]*")'
@@ -37,7 +42,8 @@ const LINE = new RegExp(
  * The line of JSON of a stored pin, and its values, which are found without a JSON parser. Texts have a character for each
  * byte of their UTF-8, so they can be copied to other lines without decoding.
  */
-export class PinLine {
+export class PinLine implements PinView {
+  readonly isDamaged = false
   /** The whole line with its line feed. */
   readonly text: string
   /** The members for both replication factors. */
@@ -54,7 +60,6 @@ export class PinLine {
   readonly type: PinType
   /** A JSON array. */
   readonly allocations: string
-  /** Depth of the pin below its CID; -1 is unlimited. */
   readonly maxDepth: number
   /** In the local time zone. */
   readonly timestamp: string
@@ -75,14 +80,31 @@ export class PinLine {
     this.timestamp = found[10] ?? ''
   }
 
-  /** Timestamp of the pin in Unix seconds. */
   get seconds(): number {
     return (this.#seconds ??= Date.parse(this.timestamp) / 1000)
   }
 
-  /** Key of the pin in the pinset. */
-  key(): string {
+  get key(): string {
     return (this.#key ??= keyOfCidText(this.cid))
+  }
+
+  get expires(): boolean {
+    return this.expireAt !== NEVER
+  }
+
+  isAllocatedTo(peer: PeerId): boolean {
+    return this.type !== 'meta-pin' && (this.replication === EVERYWHERE || this.allocations.includes(`"${peer}"`))
+  }
+
+  placementJson(): string {
+    return `{${this.replication},"allocations":${this.allocations}}`
+  }
+
+  statusJson(peerMap: string): string {
+    return (
+      `{"cid":"${this.cid}","name":${this.name},"allocations":${this.allocations},"origins":${this.origins},` +
+      `"created":"${this.timestamp}","metadata":${this.metadata},"peer_map":{${peerMap}}}\n`
+    )
   }
 
   decode(): Pin {

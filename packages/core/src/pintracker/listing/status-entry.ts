@@ -1,0 +1,114 @@
+import { ClusterError } from '@ipfs-cluster/api'
+import type { PinInfo, TrackerStatus } from '@ipfs-cluster/api'
+import type { PinView } from '../../state/index.ts'
+import type { StatusSource } from '../status.ts'
+import { settledInfo } from '../status.ts'
+
+/**
+ * An entry of a status listing: the status of one pin on each peer that reported it.
+ *
+ * This is the lazy form of `GlobalPinInfo`. A listing may have millions of pins, and most have no operation: their status
+ * is one word, and all other fields follow from the pin.
+ */
+export interface StatusEntry {
+  /** Key of the pin in the pinset. May be an accessor, which spreading does not copy. */
+  readonly key: string
+  /** The pin in the pinset of this peer. Needed to decode a {@link SettledStatus}. */
+  readonly pin: PinView | undefined
+  /** Sorted by peer ID. */
+  readonly peers: readonly PeerStatus[]
+}
+
+/** An entry of the listing of one member. */
+export interface MemberEntry extends StatusEntry {
+  readonly peers: readonly [PeerStatus]
+  /** Timestamp of the pin in Unix seconds, which other members send in place of a settled pin. */
+  readonly pinnedAt?: number
+}
+
+/** Status of a pin on one peer. */
+export type PeerStatus = SettledStatus | DetailedStatus
+
+/** Status without an operation. Everything else follows from the pin, so pins of a listing share these objects. */
+export interface SettledStatus {
+  readonly source: StatusSource
+  /** `cluster_error` means that the pin cannot be decoded. */
+  readonly status: TrackerStatus
+  /** Set only during a merge: the entry of that member, while no pin of this peer matches its `pinnedAt`. */
+  readonly unmatched?: MemberEntry
+  readonly info?: undefined
+}
+
+/** Status with details of its own, usually those of an operation. */
+export interface DetailedStatus {
+  readonly info: PinInfo
+}
+
+/** Returns the settled statuses of a peer, always the same object for the same status. */
+export function settledStatuses(source: StatusSource): (status: TrackerStatus) => readonly [SettledStatus] {
+  const known = new Map<TrackerStatus, readonly [SettledStatus]>()
+  return (status) => {
+    let peers = known.get(status)
+    if (peers === undefined) known.set(status, (peers = [{ source, status }]))
+    return peers
+  }
+}
+
+/** Creates an entry with a {@link DetailedStatus}. */
+export function detailedEntry(key: string, info: PinInfo): MemberEntry {
+  return { key, pin: undefined, peers: [{ info }] }
+}
+
+/**
+ * Decodes the status of a pin on the peer that listed it.
+ *
+ * @throws ClusterError if the pin is malformed, or was not sent
+ */
+export function infoOf({ pin, peers: [peer] }: MemberEntry): PinInfo {
+  if (peer.info !== undefined) return peer.info
+  if (pin === undefined) throw new ClusterError('ERR_INTERNAL', 'a pin was listed without its details')
+  return settledInfo(pin.decode(), peer.source, peer.status)
+}
+
+/** Reports a pin that the IPFS node lacks as queued, if the peer is about to pin it. */
+export function missingAsQueued(entry: MemberEntry): MemberEntry {
+  const [peer] = entry.peers
+  if (entry.pin === undefined || peer.info !== undefined || peer.status !== 'unexpectedly_unpinned') return entry
+  return detailedEntry(entry.key, settledInfo(entry.pin.decode(), peer.source, 'pin_queued'))
+}
+
+/** Merges batches of sorted pins with other sorted pins. If both contain a pin, that of the batches is used. */
+export async function* mergeSorted<T extends { readonly key: string }>(
+  batches: AsyncIterable<readonly T[]>,
+  others: AsyncIterable<T>
+): AsyncGenerator<readonly T[], void, undefined> {
+  const iterator = others[Symbol.asyncIterator]()
+  let isBegun = false
+  let other: T | undefined
+  const advance = async (): Promise<void> => {
+    isBegun = true
+    const next = await iterator.next()
+    other = next.done === true ? undefined : next.value
+  }
+  try {
+    for await (const batch of batches) {
+      if (!isBegun) await advance()
+      if (other === undefined) {
+        yield batch
+        continue
+      }
+      const pins: T[] = []
+      for (const pin of batch) {
+        for (; other !== undefined && other.key <= pin.key; await advance()) {
+          if (other.key !== pin.key) pins.push(other)
+        }
+        pins.push(pin)
+      }
+      yield pins
+    }
+    if (!isBegun) await advance()
+    for (; other !== undefined; await advance()) yield [other]
+  } finally {
+    await iterator.return?.()
+  }
+}
