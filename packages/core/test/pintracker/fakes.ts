@@ -3,10 +3,16 @@ import { ClusterError, PinTypeBits, Time } from '@ipfs-cluster/api'
 import type { IpfsId, Pin, PinOptions } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { encodePin, isPinKey, pinKey, pinKeyToCid, splitPinLines } from '../../src/codec/index.ts'
-import type { PinLine } from '../../src/codec/index.ts'
+import { encodePin, isPinKey, pinKey, pinKeyToCid } from '../../src/codec/index.ts'
 import type { IpfsConnector, IpfsPin, IpfsPinStatus } from '../../src/ipfs/interface.ts'
-import { isPinnedEverywhere, isReplicated, linesOfPins, setOfPin, shortIdOfPeer } from '../../src/state/index.ts'
+import {
+  isPinnedEverywhere,
+  isReplicated,
+  linesOfPins,
+  viewsOf,
+  setOfPin,
+  shortIdOfPeer
+} from '../../src/state/index.ts'
 import type {
   AllocationCounts,
   AllocationSet,
@@ -14,6 +20,7 @@ import type {
   ListOptions,
   PinLines,
   PinState,
+  PinView,
   StoredPin
 } from '../../src/state/interface.ts'
 
@@ -49,12 +56,9 @@ export function testPin(cid: CID, fields: Partial<Pin> = {}): Pin {
   }
 }
 
-/** Reads the line of a pin. */
-export function lineOf(pin: StoredPin): PinLine {
-  const [lines] = linesOfPins([pin])
-  const [line] = splitPinLines(lines?.bytes ?? Buffer.alloc(0))
-  if (line === undefined) throw new TypeError('the pin has no line')
-  return line
+/** Returns the view of a stored pin. */
+export function viewOf(pin: StoredPin): PinView {
+  return [...linesOfPins([pin])].flatMap(viewsOf)[0]!
 }
 
 /** An in-memory pinset, sorted by key. */
@@ -87,7 +91,7 @@ export class FakeState implements PinState {
     const pins = [...this.#pins.values()]
       .map((pin) => ({ pin, key: pinKey(pin.cid) }))
       .filter(({ key }) => keys === undefined || keys.includes(key))
-      .filter(({ pin, key }) => skips === undefined || !skips(lineOf({ key, value: encodePin(pin) })))
+      .filter(({ pin, key }) => skips === undefined || !skips(viewOf({ key, value: encodePin(pin) })))
       .filter(({ pin, key }) => key > after && (types === 0 || (PinTypeBits[pin.type] & types) !== 0))
     yield* pins
       .sort((a, b) => (a.key < b.key ? -1 : 1))

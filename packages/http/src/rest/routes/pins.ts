@@ -9,7 +9,7 @@ import {
   stringify
 } from '@ipfs-cluster/api'
 import { globalPinInfoOf } from '@ipfs-cluster/core/peer'
-import type { ChangeOptions, Cluster, ListedPin } from '@ipfs-cluster/core/peer'
+import type { ChangeOptions, Cluster, StatusEntry } from '@ipfs-cluster/core/peer'
 import type { CID } from 'multiformats/cid'
 import { document, line, lines } from '../../reply/reply.ts'
 import type { Reply, LinesReply } from '../../reply/reply.ts'
@@ -66,7 +66,7 @@ export const pinRoutes: readonly Route<Cluster>[] = [
       const fetch = (cid: CID): Promise<GlobalPinInfo> => statusOf(cluster, cid, local, signal)
       if ('cids' in items) return infoLines(mapUnordered(items.cids, fetch))
       const { filter } = items
-      const list = (keys?: readonly string[]): AsyncIterable<readonly ListedPin[]> =>
+      const list = (keys?: readonly string[]): AsyncIterable<readonly StatusEntry[]> =>
         local ? cluster.local.list(filter, { signal, keys }) : cluster.listStatuses(filter, { signal, keys })
       return selected === undefined
         ? lines(statusLines(list()))
