@@ -1,3 +1,6 @@
+import { isUtf8 } from 'node:buffer'
+import { ClusterError } from '@ipfs-cluster/api'
+
 /** Parsed path of an entry. */
 export interface EntryPath {
   /** Name of the root, the first segment of the path; empty for a root without a name. */
@@ -25,4 +28,26 @@ export function splitEntryPath(path: string, isWrapped: boolean): EntryPath {
 /** Name of an entry in the outputs. */
 export function outputName(root: string, below: readonly string[]): string {
   return [root, ...below].filter((part) => part !== '').join('/')
+}
+
+/**
+ * Decodes the `filename` of a multipart body part to a normalized path. As in Kubo, a name with a malformed escape is
+ * taken literally.
+ *
+ * @param name - one character for each byte of the header
+ * @throws ClusterError `ERR_NOT_UTF8`. With replacement characters, different files could get one name, and be lost.
+ */
+export function pathOfFileName(name: string): string {
+  const bytes = Buffer.from(unescapeBytes(name.replaceAll('+', ' ')) ?? name, 'latin1')
+  if (!isUtf8(bytes)) {
+    const next = 'rename the file, or add it with Kubo and pin its CID'
+    throw new ClusterError('ERR_NOT_UTF8', `the file name ${JSON.stringify(name)} is not valid UTF-8: ${next}`)
+  }
+  return splitEntryPath(bytes.toString(), true).below.join('/')
+}
+
+/** Decodes percent-encoding to one character for each byte. Returns undefined for a malformed escape. */
+export function unescapeBytes(text: string): string | undefined {
+  if (/%(?![0-9a-f]{2})/i.test(text)) return undefined
+  return text.replace(/%(..)/g, (_, digits: string) => String.fromCharCode(Number.parseInt(digits, 16)))
 }

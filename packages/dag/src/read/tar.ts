@@ -44,7 +44,8 @@ function headerOf(node: UnixfsNode, name: string): TarHeader {
     mode: (node.mode ?? mode) & 0o7777,
     mtime: new Date(seconds * 1000)
   })
-  if (node.type === 'directory') return { ...header(0o755), type: 'directory', name: `${name}/` }
+  // Without the customary trailing slash, which `ipfs get` rejects.
+  if (node.type === 'directory') return { ...header(0o755), type: 'directory' }
   if (node.type === 'symlink') return { ...header(0o777), type: 'symlink', linkname: node.target }
   return { ...header(0o644), type: 'file', size: node.size }
 }

@@ -1,7 +1,6 @@
-import { posix } from 'node:path'
 import { parseMultipart } from '@ipfs-cluster/multipart'
 import type { Part } from '@ipfs-cluster/multipart'
-import { metadataOfField } from '@ipfs-cluster/dag'
+import { metadataOfField, pathOfFileName } from '@ipfs-cluster/dag'
 import type { FileMetadata } from '@ipfs-cluster/dag'
 import { KuboError } from '../errors.ts'
 
@@ -44,33 +43,21 @@ async function* eachPiece(body: Part['body']): AsyncGenerator<Uint8Array, void, 
 /** Parses the headers of a part like Kubo. */
 export function describePart(headers: ReadonlyMap<string, string>): PartInfo {
   const disposition = headers.get('content-disposition') ?? ''
-  const contentType = (headers.get('content-type') ?? '').split(';', 1)[0]?.trim()
-  const type =
-    contentType === 'application/x-directory' || contentType === 'multipart/form-data'
-      ? 'directory'
-      : contentType === 'application/symlink'
-        ? 'symlink'
-        : 'file'
   return {
-    path: cleanPath(parameter(disposition, 'filename') ?? ''),
-    type,
+    path: pathOfFileName(parameter(disposition, 'filename') ?? ''),
+    type: typeOfPart(headers),
     ...metadataOfField(parameter(disposition, 'name') ?? '')
   }
 }
 
-function cleanPath(filename: string): string {
-  let unescaped = filename
-  try {
-    unescaped = decodeURIComponent(filename.replaceAll('+', ' '))
-  } catch {
-    // The name is not escaped.
-  }
-  return posix.normalize(`/${unescaped}`).replace(/^\/+|\/+$/g, '')
+/** Kind of file in a part, by its content type. */
+export function typeOfPart(headers: ReadonlyMap<string, string>): PartInfo['type'] {
+  const contentType = (headers.get('content-type') ?? '').split(';', 1)[0]?.trim()
+  if (contentType === 'application/x-directory' || contentType === 'multipart/form-data') return 'directory'
+  return contentType === 'application/symlink' ? 'symlink' : 'file'
 }
 
 function parameter(header: string, name: string): string | undefined {
   const match = new RegExp(`;\\s*${name}=(?:"((?:[^"\\\\]|\\\\.)*)"|([^;\\s]*))`, 'i').exec(header)
-  const value = match?.[1]?.replace(/\\(.)/g, '$1') ?? match?.[2]
-  // Header values are decoded as Latin-1, but names are UTF-8.
-  return value === undefined ? undefined : Buffer.from(value, 'latin1').toString()
+  return match?.[1]?.replace(/\\(.)/g, '$1') ?? match?.[2]
 }

@@ -55,10 +55,10 @@ describe('get', () => {
     for await (const { path, cid } of client.addAll(files)) if (path === 'd') root = cid.toString()
     const tar = Buffer.from(await (await post(`get?arg=${root}`)).bytes())
     expect(readTar(tar)).toEqual([
-      { name: `${root}/`, type: '5', content: '', mode: 0o755 },
+      { name: root, type: '5', content: '', mode: 0o755 },
       { name: `${root}/a.txt`, type: '0', content: 'a', mode: 0o644 },
       { name: `${root}/${long}`, type: '0', content: 'long', mode: 0o644 },
-      { name: `${root}/sub/`, type: '5', content: '', mode: 0o755 },
+      { name: `${root}/sub`, type: '5', content: '', mode: 0o755 },
       { name: `${root}/sub/größe.txt`, type: '0', content: 'x'.repeat(1000), mode: 0o644 }
     ])
     const file = Buffer.from(await (await post(`get?arg=${root}/a.txt&compress=true&compression-level=9`)).bytes())

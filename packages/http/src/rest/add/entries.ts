@@ -1,9 +1,8 @@
-import { posix } from 'node:path'
 import { MIMEType } from 'node:util'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { AddEntry } from '@ipfs-cluster/core/peer'
 import type { Part } from '@ipfs-cluster/multipart'
-import { metadataOfField } from '@ipfs-cluster/dag'
+import { metadataOfField, pathOfFileName, unescapeBytes } from '@ipfs-cluster/dag'
 import { decodeEscapes } from '../../routing/escapes.ts'
 
 /**
@@ -27,7 +26,7 @@ export function readBoundary(contentType: string | undefined): string {
  */
 export async function* toEntries(parts: AsyncIterable<Part>): AsyncGenerator<AddEntry, void, undefined> {
   for await (const { headers, body } of parts) {
-    const path = pathOf(headers.get('content-disposition'))
+    const path = pathOfFileName(fileName(headers.get('content-disposition') ?? ''))
     const kind = kindOf(headers.get('content-type'))
     const source = sourceOf(headers)
     const metadata = metadataOfField(/;\s*name="([^"]*)"/i.exec(headers.get('content-disposition') ?? '')?.[1] ?? '')
@@ -55,13 +54,6 @@ function kindOf(contentType: string | undefined): AddEntry['kind'] {
   }
 }
 
-/** Path of an entry, normalized so that dot segments cannot leave the root. */
-function pathOf(disposition: string | undefined): string {
-  const name = disposition === undefined ? '' : fileName(disposition)
-  const decoded = decodeEscapes(name.replaceAll('+', ' ')) ?? name
-  return posix.normalize(`/${decoded}`).replace(/^\/+|\/+$/g, '')
-}
-
 /** Form that IPFS clients write. Parsing it with `MIMEType` would take most of the time for a small file. */
 const USUAL_DISPOSITION = /^form-data; name="file"; filename="([\w%.~+-]*)"$/
 
@@ -71,8 +63,8 @@ function fileName(disposition: string): string {
   if (usual !== undefined) return usual
   const params = parseType(`part/${disposition}`)?.params
   const extended = /^utf-8'[^']*'(.*)$/i.exec(params?.get('filename*') ?? '')?.[1]
-  if (extended !== undefined) return decodeEscapes(extended) ?? extended
-  return Buffer.from(params?.get('filename') ?? '', 'latin1').toString('utf8')
+  if (extended !== undefined) return unescapeBytes(extended) ?? extended
+  return params?.get('filename') ?? ''
 }
 
 function parseType(text: string): MIMEType | undefined {

@@ -32,10 +32,17 @@ describe('toEntries', () => {
     ['form-data; filename="dir%2F"', 'dir'],
     ["form-data; filename*=UTF-8''%C3%A4.txt", 'ä.txt'],
     [`form-data; filename="${Buffer.from('ä.txt').toString('latin1')}"`, 'ä.txt'],
-    ['form-data; filename="%FF"', '\ufffd']
+    ['form-data; filename="%EF%BF%BD"', '\ufffd']
   ])('%s has the path %s', async (disposition, name) => {
     expect(await nameOf(disposition)).toBe(name)
   })
+
+  it.each(['filename="d%2Fcaf%E9"', 'filename="caf\u00e9"', "filename*=UTF-8''caf%E9"])(
+    'refuses %s, which is not UTF-8',
+    async (name) => {
+      await expect(nameOf(`form-data; ${name}`)).rejects.toMatchObject({ code: 'ERR_NOT_UTF8' })
+    }
+  )
 
   it.each<[Record<string, string>, string | undefined]>([
     [{ 'abspath-encoded': '%2Ftmp%2Fa+b.txt', abspath: '/other' }, '/tmp/a b.txt'],

@@ -7,7 +7,7 @@ import { KuboError, messageOf } from '../../errors.ts'
 import { describePin } from '../../pins/pin-lookup.ts'
 import type { Command } from '../context.ts'
 import { BufferPool } from '../buffer-pool.ts'
-import { describePart } from '../multipart.ts'
+import { typeOfPart } from '../multipart.ts'
 import type { Options } from '../options.ts'
 import { WriteWindow } from '../write-window.ts'
 
@@ -39,7 +39,7 @@ export const blockPut: Command = {
     const buffers = blockBuffers(options)
     const writes = new WriteWindow()
     for await (const { headers, body } of files()) {
-      if (describePart(headers).type !== 'file') throw new KuboError('expected a file')
+      if (typeOfPart(headers) !== 'file') throw new KuboError('expected a file')
       const { bytes, release } = await buffers.read(body)
       const cid = CID.create(prefix.version, prefix.codec, digest(bytes, prefix.hash, prefix.hashLength))
       await writes.add(blocks.put(cid, bytes, lease).finally(release), async () => {
