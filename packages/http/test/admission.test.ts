@@ -42,7 +42,8 @@ const REQUESTS: Record<Api, Row[]> = {
     [`DELETE /pins/${OLD}`, 'unpin'],
     [`DELETE /pins/ipfs/${OLD}`, 'unpin'],
     ['POST /pins/batch', 'pin', { cid: NEW }],
-    ['POST /pins/batch', 'change-pin', { cid: NEW, keep: true }],
+    ['POST /pins/batch', 'pin', { cid: NEW, keep: true }],
+    ['POST /pins/batch', 'change-pin', { cid: OLD, op: 'set', name: 'changed' }],
     ['POST /pins/batch', 'unpin', { cid: OLD, op: 'rm' }],
     ['POST /add?stream-channels=false', 'add', upload('content')],
     ['POST /add', 'add', upload('content')],
@@ -82,7 +83,7 @@ const REQUESTS: Record<Api, Row[]> = {
     ['POST /api/v0/add', 'add', upload('content')],
     ['POST /api/v0/block/put?pin=true', 'pin', upload('content')],
     ['POST /api/v0/dag/put?pin=true', 'pin', upload('{}')],
-    ['POST /api/v0/dag/import', 'pin-provisionally', upload(CAR)],
+    ['POST /api/v0/dag/import', 'pin', upload(CAR)],
     ['POST /api/v0/repo/gc', 'repo-gc']
   ]
 }
@@ -93,7 +94,7 @@ let node: Awaited<ReturnType<typeof ipfsNode>>
 let peer: Peer
 let apis: Record<Api, HttpApi>
 let pinset: Pin[]
-let seen: [Change['kind'], Caller][] = []
+let seen: [Change, Caller][] = []
 let allowed: Change['kind'][] = ['pin']
 
 beforeAll(async () => {
@@ -106,9 +107,9 @@ beforeAll(async () => {
     gateway: '',
     swarm: [anyPort]
   })
-  const check = async ({ kind }: Change, caller: Caller): Promise<void> => {
-    seen.push([kind, caller])
-    if (!allowed.includes(kind)) throw new ClusterError('ERR_FORBIDDEN', REFUSED)
+  const check = async (change: Change, caller: Caller): Promise<void> => {
+    seen.push([change, caller])
+    if (!allowed.includes(change.kind)) throw new ClusterError('ERR_FORBIDDEN', REFUSED)
   }
   peer = createPeer({
     peerId: PEER,
@@ -125,7 +126,7 @@ beforeAll(async () => {
   }
   await startAll([peer, ...Object.values(apis)])
   await peer.cluster.ready()
-  await peer.cluster.pin(parseCid(OLD), defaultPinOptions())
+  await peer.cluster.pin(parseCid(OLD), { ...defaultPinOptions(), metadata: { owner: 'bob' } })
   pinset = await Array.fromAsync(peer.cluster.state.list())
 })
 
@@ -175,7 +176,10 @@ it.each(APIS.flatMap((api) => REQUESTS[api].map(([request, kind, body]) => ({ ap
   '$api: $request needs $kind admitted',
   async ({ api, request, kind, body }) => {
     const { status, text } = await send(api, request, body)
-    expect(seen.at(-1)).toEqual([kind, { api, user: api === 'ipfsproxy' ? undefined : 'alice' }])
+    expect(seen.at(-1)).toEqual([
+      expect.objectContaining({ kind }),
+      { api, user: api === 'ipfsproxy' ? undefined : 'alice' }
+    ])
     expect(text).toContain(REFUSED)
     if (api !== 'ipfsproxy') expect(status).toBe(request.endsWith('/batch') ? 200 : 403)
     expect(await Array.fromAsync(peer.cluster.state.list())).toEqual(pinset)
@@ -188,6 +192,14 @@ it('refuses a replacement if the caller may not remove the old pin', async () =>
   expect(await send('pinsvcapi', `POST /pins/${OLD}`, { cid: NEW })).toMatchObject({ status: 403 })
   expect(await Array.fromAsync(peer.cluster.state.list())).toEqual(pinset)
   expect(peer.cluster.replacements()).toEqual([])
+})
+
+it.each<[string, object]>([
+  [`POST /pins/${NEW}?pin-update=${OLD}&name=new&meta-owner=alice`, {}],
+  ['POST /pins/batch', { cid: OLD, keep: true, name: 'new' }]
+])('checks the options that the pin of %s inherits', async (request, body) => {
+  await send('restapi', request, body)
+  expect(seen[0]?.[0]).toMatchObject({ kind: 'pin', options: { name: 'new', metadata: { owner: 'bob' } } })
 })
 
 it('passes the user of each request, also with a token', async () => {

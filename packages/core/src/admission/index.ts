@@ -21,10 +21,11 @@ export interface Caller {
 
 /** A change that a caller requests. Paths are already resolved. An undefined `cid` stands for all pins. */
 export type Change =
+  /** Creates or replaces a pin. `options` include those that it inherits from another pin. */
   | { readonly kind: 'pin'; readonly cid: CID; readonly options: PinOptions }
-  /** With `create`, the CID is pinned if it has no pin. */
-  | { readonly kind: 'change-pin'; readonly cid: CID; readonly changes: PinChanges; readonly create: boolean }
-  | { readonly kind: 'unpin' | 'pin-provisionally'; readonly cid: CID }
+  /** Changes options of an existing pin. */
+  | { readonly kind: 'change-pin'; readonly cid: CID; readonly changes: PinChanges }
+  | { readonly kind: 'unpin'; readonly cid: CID }
   /** Admitted before the upload, so the CID is not known yet. */
   | { readonly kind: 'add'; readonly params: AddParams }
   | { readonly kind: 'convert'; readonly cid: CID; readonly redundancy: Redundancy }
@@ -38,6 +39,6 @@ export type Change =
 
 /**
  * Decides whether a caller may make a change. To refuse it, throw a ClusterError, usually `ERR_FORBIDDEN`. Any other
- * error refuses it too.
+ * error refuses it too. One request can cause several calls, and an admitted change can still fail.
  */
 export type AdmissionCheck = (change: Change, caller: Caller, options: AbortOptions) => Promise<void> | void

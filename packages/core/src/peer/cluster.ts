@@ -1,8 +1,10 @@
+import { defaultPinOptions, emptyPin, withPinChanges } from '@ipfs-cluster/api'
 import type { Pin, PinOptions } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { AdmissionCheck, Caller, Change } from '../admission/index.ts'
 import type { PinCidOptions } from '../pinning/interface.ts'
+import { updatedPin } from '../pinning/pinning.ts'
 import { explainStatuses } from '../status/explain.ts'
 import type { Cluster } from './interface.ts'
 import type { UseCases } from './use-cases.ts'
@@ -72,7 +74,10 @@ function pinMethods(
 ): Pick<Cluster, PinMethod | 'pinGet' | 'resolve' | 'replacements'> {
   async function pin(cid: CID, pinOptions: PinOptions, request: PinCidOptions = {}): Promise<Pin> {
     const { supersedes, isAdded = false, ...options } = request
-    await admit({ kind: 'pin', cid, options: pinOptions }, options)
+    const { pinUpdate } = pinOptions
+    const source =
+      pinUpdate === null || pinUpdate.equals(cid) ? undefined : await consensus.state.get(pinUpdate, options)
+    await admit({ kind: 'pin', cid, options: source ? updatedPin(source, cid, pinOptions) : pinOptions }, options)
     let old: Pin | undefined
     if (supersedes !== undefined && !supersedes.equals(cid)) {
       // The peer removes it later, on behalf of this caller.
@@ -94,11 +99,15 @@ function pinMethods(
     pin,
     pinPath: async (path, pinOptions, options) => pin(await pinning.resolve(path, options), pinOptions, options),
     pinProvisionally: (cid, options) =>
-      call({ kind: 'pin-provisionally', cid }, options, () => adder.pinProvisionally(cid, options)),
+      call({ kind: 'pin', cid, options: defaultPinOptions() }, options, () => adder.pinProvisionally(cid, options)),
     async changePin(cid, changes, options) {
-      const create = options?.create ?? false
-      await admit({ kind: 'change-pin', cid, changes, create }, options)
-      if (create) await replacements.cancel(cid)
+      if (options?.create === true) {
+        const existing = await consensus.state.get(cid, options)
+        await admit({ kind: 'pin', cid, options: withPinChanges(existing ?? emptyPin(cid), changes) }, options)
+        await replacements.cancel(cid)
+      } else {
+        await admit({ kind: 'change-pin', cid, changes }, options)
+      }
       return pinning.change(cid, changes, options)
     },
     unpin,

@@ -384,17 +384,7 @@ export class Pinning {
     if (existing.type !== 'pin' && !isCodedItem(existing)) {
       throw new ClusterError('ERR_PIN_CONFLICT', 'this pin type cannot be updated')
     }
-    const now = Time.now()
-    const { name, expireAt } = pinOptions
-    const isInFuture = !expireAt.isZero && expireAt.toUnixNanoseconds() > now.toUnixNanoseconds()
-    const pin: Pin = {
-      ...existing,
-      cid: to,
-      pinUpdate: from,
-      timestamp: now,
-      name: name === '' ? existing.name : name,
-      expireAt: isInFuture ? expireAt : existing.expireAt
-    }
+    const pin = updatedPin(existing, to, pinOptions)
     const withoutCode: Pin = { ...pin, type: 'pin', reference: null, pinUpdate: null }
     if (replaced !== undefined && isCodedItem(replaced)) {
       return this.#repinCoded(replaced, { ...withoutCode, replicationFactorMin: 0, replicationFactorMax: 0 }, options)
@@ -404,6 +394,20 @@ export class Pinning {
     if (replaced !== undefined) checkRepin(pin, replaced)
     await this.#components.consensus.logPin(pin, options)
     return pin
+  }
+}
+
+/** The pin that `pin update` makes of an existing one. Of the requested options, only the name and the expiry apply. */
+export function updatedPin(existing: Pin, to: CID, { name, expireAt }: PinOptions): Pin {
+  const now = Time.now()
+  const isInFuture = !expireAt.isZero && expireAt.toUnixNanoseconds() > now.toUnixNanoseconds()
+  return {
+    ...existing,
+    cid: to,
+    pinUpdate: existing.cid,
+    timestamp: now,
+    name: name === '' ? existing.name : name,
+    expireAt: isInFuture ? expireAt : existing.expireAt
   }
 }
 
