@@ -1,3 +1,4 @@
+import { ClusterError } from '@ipfs-cluster/api'
 import { ExitError, HelpRequest, UsageError } from './errors.ts'
 import { bool } from './flags.ts'
 import { loadable, ProgramConfig } from './oclif/config.ts'
@@ -41,7 +42,9 @@ export async function runProgram<G extends FlagMap>(
   const run = new Run(program, io)
   try {
     return await run.start(argv)
-  } catch (err) {
+  } catch (cause) {
+    // A failure with a code is no bug, so it needs no stack trace.
+    const err = cause instanceof ClusterError ? new ExitError(`error: ${cause.message}`, 1) : cause
     if (!(err instanceof ExitError)) throw err
     if (err.message !== '') io.stderr.write(`${err.message}\n`)
     return err.exitCode

@@ -1,5 +1,6 @@
 import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { ClusterError } from '@ipfs-cluster/api'
 import type { Environment } from './env.ts'
 
 const FOLDER_NAME = '.ipfs-cluster'
@@ -15,10 +16,27 @@ export interface PeerFolder {
   readonly lock: string
 }
 
-/** Default folder of a peer. */
-export function defaultFolder(env: Environment): string {
-  const home = env['HOME']
-  return join(home === undefined || home === '' ? homedir() : home, FOLDER_NAME)
+/** Home directory of the user. Undefined without both `HOME` and an entry in `/etc/passwd`, as in many containers. */
+export function homeDirectory(env: Environment): string | undefined {
+  try {
+    return env['HOME'] || homedir()
+  } catch {
+    return undefined
+  }
+}
+
+/**
+ * Default directory of a program, in the home directory.
+ *
+ * @throws ClusterError `ERR_CONFIG` if the user has none
+ */
+export function defaultFolder(env: Environment, name: string = FOLDER_NAME): string {
+  const home = homeDirectory(env)
+  if (home !== undefined) return join(home, name)
+  throw new ClusterError(
+    'ERR_CONFIG',
+    `cannot locate ~/${name}: this user has no home directory. Set HOME, or pass --config`
+  )
 }
 
 /** The files of a peer folder, which may be relative to the current one. */

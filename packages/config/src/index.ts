@@ -16,7 +16,7 @@
 export { describeSection } from './schema/describe.ts'
 export { ConfigError, withFile } from './errors.ts'
 export { fileFailure, makeFolder, writeFileAtomic } from './files.ts'
-export { defaultFolder, peerFolder } from './folder.ts'
+export { defaultFolder, homeDirectory, peerFolder } from './folder.ts'
 export {
   createIdentity,
   formatIdentity,

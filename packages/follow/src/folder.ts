@@ -1,7 +1,6 @@
-import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { ExitError } from '@ipfs-cluster/cli-kit'
-import { peerFolder } from '@ipfs-cluster/config'
+import { defaultFolder, peerFolder } from '@ipfs-cluster/config'
 import type { Environment, PeerFolder } from '@ipfs-cluster/config'
 
 const FOLDER_NAME = '.ipfs-cluster-follow'
@@ -16,13 +15,7 @@ export interface FollowerFolder extends PeerFolder {
 
 /** Absolute path of the folder that contains a folder for each cluster. */
 export function followersFolder(given: string, env: Environment): string {
-  return given === '' ? join(homeOf(env), FOLDER_NAME) : resolve(given)
-}
-
-/** Home folder of the user. */
-export function homeOf(env: Environment): string {
-  const home = env['HOME']
-  return home === undefined || home === '' ? homedir() : home
+  return given === '' ? defaultFolder(env, FOLDER_NAME) : resolve(given)
 }
 
 /**

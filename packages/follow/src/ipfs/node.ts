@@ -1,11 +1,10 @@
 import { join } from 'node:path'
 import type { Multiaddr } from '@ipfs-cluster/api'
-import { applyEnvironment } from '@ipfs-cluster/config'
+import { homeDirectory, applyEnvironment } from '@ipfs-cluster/config'
 import type { Environment, IpfsNodeConfig } from '@ipfs-cluster/config'
 import { FreePorts } from '@ipfs-cluster/daemon'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { exists } from '../files.ts'
-import { homeOf } from '../folder.ts'
 import { baseConfig } from '../settings.ts'
 import type { FollowerSettings } from '../settings.ts'
 import { isIpfsOnline } from './wait.ts'
@@ -57,7 +56,8 @@ function kuboAddress(env: Environment): Multiaddr {
 /** True if there is a Kubo repository on this machine, or an environment variable for one. */
 async function isKuboInstalled(env: Environment): Promise<boolean> {
   const isNamed = Object.keys(env).some((name) => name.startsWith('CLUSTER_IPFSHTTP_') || name === 'IPFS_PATH')
-  return isNamed || (await exists(join(homeOf(env), '.ipfs')))
+  const home = homeDirectory(env)
+  return isNamed || (home !== undefined && (await exists(join(home, '.ipfs'))))
 }
 
 function embedded(ipfsNode: IpfsNodeConfig, env: Environment, isNew: boolean): NodeChoice {
