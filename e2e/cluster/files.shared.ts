@@ -184,7 +184,8 @@ async function leave(context: Context): Promise<void> {
   expect(await first.ctl('peers', 'rm', second.id)).toMatchObject({ code: 0 })
   await second.daemon.exited
   await third.stop()
-  for (const peer of [second, third]) expect(raftFolders(peer)).not.toContain('raft')
+  const notCleaned = [second, third].filter((peer) => raftFolders(peer).includes('raft'))
+  expect(notCleaned.map(({ daemon }) => daemon.stderr)).toEqual([])
   await expectPins([first], [...cids, await pinOne(first)])
 }
 
