@@ -75,7 +75,8 @@ export const en = {
   verdicts: {
     empty: 'Nothing is pinned yet.',
     safe: (number: number) => `All copies of ${pins(number)} are there.`,
-    reduced: (number: number) => `${pins(number)} lost a copy, and still ${number === 1 ? 'has' : 'have'} enough.`,
+    reduced: (number: number) =>
+      `${pins(number)} ${number === 1 ? 'has' : 'have'} enough replicas, but fewer than allocated.`,
     uncertain: (number: number) => `The copies of ${pins(number)} are not known.`,
     atRisk: (number: number) => `${pins(number)} ${number === 1 ? 'has' : 'have'} too few copies.`,
     unavailable: (number: number) => `${pins(number)} ${number === 1 ? 'has' : 'have'} no copy left.`

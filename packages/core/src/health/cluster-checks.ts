@@ -94,7 +94,7 @@ const shards: Check = {
 const trust: Check = {
   name: 'trust',
   ok: 'the peers trust each other',
-  find({ peers, isComplete }) {
+  find({ peers, isComplete, quorum }) {
     if (!isComplete) return 'unknown'
     const distrusting = peers.filter(({ distrusts }) => distrusts.length > 0)
     const sentences = distrusting.slice(0, MAX_SENTENCES).map((peer) => {
@@ -102,7 +102,11 @@ const trust: Check = {
       return `${nameOf(peer)} does not take the pins of ${namesOf(others)}`
     })
     if (distrusting.length === 0) return undefined
-    const advice = distrusting.slice(0, MAX_SENTENCES).map((peer) => trustAdvice(nameOf(peer), peer.distrusts))
+    // Raft trusts its members, and has no list of trusted peers.
+    const advice =
+      quorum === undefined
+        ? distrusting.slice(0, MAX_SENTENCES).map((peer) => trustAdvice(nameOf(peer), peer.distrusts))
+        : [`check the log of ${namesOf(distrusting)} for a diverged Raft log or a revoked peer`]
     return { state: 'warning', text: sentences.join('; '), advice: advice.join('; '), peers: idsOf(distrusting) }
   }
 }

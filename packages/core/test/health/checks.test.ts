@@ -157,6 +157,11 @@ describe('nextSteps', () => {
       ['start node2 again, or wait until repair moves the pins (repair.after): 3 pins are under-replicated']
     ],
     [
+      'a Raft member that does not trust another',
+      { ...state([node1, peer('node2', { distrusts: [node1.id] })]), quorum: 2 },
+      ['check the log of node2 for a diverged Raft log or a revoked peer: node2 does not take the pins of node1']
+    ],
+    [
       'a peer that does not trust others',
       state([node1, peer('node3'), peer('node4', { distrusts: [node1.id, '12D3KooWnode3'] })]),
       [
