@@ -1,5 +1,4 @@
-import { open } from 'node:fs/promises'
-import type { FileHandle } from 'node:fs/promises'
+import { closeSync, openSync, writeFileSync } from 'node:fs'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import { openOutputFile, openReplacement } from '@ipfs-cluster/cli-kit/output-file'
 import { explainSystemError } from './system-error.ts'
@@ -27,22 +26,30 @@ export async function writeAtomically(
   { mode, replacesLink = false }: WriteOptions = {}
 ): Promise<void> {
   await using file = await (replacesLink ? openReplacement : openOutputFile)(path, mode).catch(failToOpen(path))
-  await writeAll(file.handle, path, content)
+  for await (const bytes of content) await file.handle.writeFile(bytes).catch(failToWrite(path))
   await file.commit().catch(failToWrite(path))
 }
 
 /**
- * Writes a new file.
+ * Writes a new file. Uses synchronous calls: for a small file, the thread pool takes longer than the calls themselves.
  *
  * @throws ExitError if it exists, or writing fails
  */
 export async function writeNew(path: string, content: AsyncIterable<Uint8Array>, mode: number): Promise<void> {
-  await using file = await open(path, 'wx', mode).catch(failToOpen(path))
-  await writeAll(file, path, content)
+  const file = attempt(() => openSync(path, 'wx', mode), failToOpen(path))
+  try {
+    for await (const bytes of content) attempt(() => writeFileSync(file, bytes), failToWrite(path))
+  } finally {
+    closeSync(file)
+  }
 }
 
-async function writeAll(file: FileHandle, path: string, content: AsyncIterable<Uint8Array>): Promise<void> {
-  for await (const bytes of content) await file.writeFile(bytes).catch(failToWrite(path))
+function attempt<T>(call: () => T, fail: (error: unknown) => never): T {
+  try {
+    return call()
+  } catch (error) {
+    return fail(error)
+  }
 }
 
 function failToOpen(path: string): (error: unknown) => never {

@@ -1,4 +1,5 @@
-import { lstat, mkdir, readdir, realpath, rename, rm, stat, symlink } from 'node:fs/promises'
+import { realpathSync } from 'node:fs'
+import { lstat, mkdir, readdir, rename, rm, stat, symlink } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import { temporaryPath } from '@ipfs-cluster/cli-kit/output-file'
@@ -68,7 +69,7 @@ export async function unpackFolder(target: string, entries: AsyncIterable<Parsed
   const temporary = temporaryPath(target)
   try {
     await mkdir(temporary)
-    const root = await realpath(temporary)
+    const root = realpathSync(temporary)
     for await (const entry of entries) await unpackEntry(root, entry)
     await rename(temporary, target)
   } catch (error) {
@@ -105,7 +106,7 @@ async function unpackEntry(root: string, { header, body }: ParsedTarEntry): Prom
   const { name, type = 'file', mode = PERMISSIONS, linkname = '' } = header
   const path = join(root, ...safeSteps(name))
   const parent = dirname(path)
-  if ((await realpath(parent)) !== parent) throw new ExitError(`error : ${JSON.stringify(name)} leads through a link`)
+  if (realpathSync(parent) !== parent) throw new ExitError(`error : ${JSON.stringify(name)} leads through a link`)
   switch (type) {
     case 'directory':
       await mkdir(path, { mode: (mode & PERMISSIONS) | OWNER_ALL })

@@ -1,4 +1,4 @@
-import { setImmediate } from 'node:timers/promises'
+import { nextTick } from 'node:process'
 import { createTarPacker } from 'modern-tar'
 import type { TarHeader } from 'modern-tar'
 import type { BlockReader, ReadOptions } from './interface.ts'
@@ -81,13 +81,13 @@ class TarWriter {
 
   async *end(): AsyncGenerator<Uint8Array> {
     this.#packer.controller.finalize()
-    yield* this.#output()
+    for (let chunk = await this.#next; chunk !== undefined; chunk = await this.#read()) yield chunk
   }
 
   /** Yields the chunks that are ready. */
   async *#output(): AsyncGenerator<Uint8Array> {
     for (;;) {
-      const chunk = await Promise.race([this.#next, setImmediate(undefined)])
+      const chunk = await Promise.race([this.#next, afterMicrotasks()])
       if (chunk === undefined) return
       this.#next = this.#read()
       yield chunk
@@ -101,4 +101,9 @@ class TarWriter {
       () => undefined
     )
   }
+}
+
+/** Stays in this turn of the event loop, so that the server can send many small files with one system call. */
+function afterMicrotasks(): Promise<undefined> {
+  return new Promise((resolve) => queueMicrotask(() => nextTick(resolve)))
 }
