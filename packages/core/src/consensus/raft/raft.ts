@@ -24,6 +24,9 @@ import { RaftDisk } from './raft-disk.ts'
 const MAX_GROUP = 4096
 const MAX_WAITING = 16_384
 
+/** Milliseconds that a commit waits under load for further changes, since it costs two syncs on each member. */
+const MAX_COALESCE_TIME = 10
+
 /** Milliseconds for the state to catch up before conditions are checked. */
 const CATCH_UP_TIMEOUT = 5000
 
@@ -113,7 +116,8 @@ export class RaftConsensus implements Consensus, ImportTarget {
       commit: (changes) => this.#commit(changes),
       sizeOf: () => 1,
       maxSize: MAX_GROUP,
-      maxWaiting: MAX_WAITING
+      maxWaiting: MAX_WAITING,
+      maxCoalesceTime: MAX_COALESCE_TIME
     })
     if (components.metrics !== undefined) this.#registerGauges(components.metrics)
   }
