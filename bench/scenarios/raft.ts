@@ -30,13 +30,13 @@ async function measure(
     { name: `${count} Raft pins on all of 3 peers`, value: all / 1000, unit: 's' },
     { name: 'CPU of 3 Raft peers for a pin', value: (cpu * 1000) / count, unit: 'ms' },
     { name: 'a lone Raft pin on the second peer', value: median(waits), unit: 'ms' },
-    { name: 'CPU of a Raft peer at rest', value: await restingCpu(daemons, scale), unit: '%' }
+    ...(scale === 'large' ? [{ name: 'CPU of an idle Raft peer', value: await idleCpu(daemons), unit: '%' }] : [])
   ]
 }
 
 /** Mean of the peers, after a minute without changes. */
-async function restingCpu(daemons: MeasuredPeers['daemons'], scale: ScenarioContext['scale']): Promise<number> {
-  const seconds = scale === 'small' ? 1 : 60
+async function idleCpu(daemons: MeasuredPeers['daemons']): Promise<number> {
+  const seconds = 60
   await sleep(seconds * 1000)
   const before = cpuOf(daemons)
   await sleep(seconds * 1000)
