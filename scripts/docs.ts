@@ -12,11 +12,14 @@ import { dirname, join } from 'node:path'
 import { configurationPage } from './lib/configuration-page.ts'
 import { brokenLinks } from './lib/links.ts'
 import { metricsPage } from './lib/metrics-page.ts'
+import { performanceChart, performancePage } from './lib/performance-page.ts'
 import { root } from './lib/project.ts'
 import { schemaDescriptions } from './lib/schema-descriptions.ts'
 
 const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
   'docs/errors.md': errorsPage,
+  'docs/performance.md': performancePage,
+  'docs/performance.svg': performanceChart,
   'docs/reference/configuration.md': configurationPage,
   'docs/reference/ipfs-cluster-ctl.md': async () => referencePage(ctl),
   'docs/reference/ipfs-cluster-follow.md': async () => referencePage(followProgram('NAME')),
