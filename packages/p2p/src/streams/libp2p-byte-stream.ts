@@ -37,6 +37,7 @@ class Libp2pByteStream implements ByteStream {
   readonly #incoming = new ChunkQueue(() => this.#resume())
   /** True if the other side has closed its direction; libp2p also ends the input when the connection is lost. */
   #hasRemoteEnded: boolean
+  #hasLocalEnded = false
   #isClosing = false
 
   constructor(stream: Stream) {
@@ -65,12 +66,15 @@ class Libp2pByteStream implements ByteStream {
       while (this.#stream.writeBufferLength > MAX_UNSENT) {
         await someSent(this.#stream, options)
         this.broken.throwIfAborted()
+        // A closed stream keeps its unsent bytes, and emits no more events.
+        if (this.#stream.status !== 'open' && this.#stream.writeBufferLength > 0) throw connectionLost()
       }
     }
   }
 
   async closeWrite(options: AbortOptions = {}): Promise<void> {
     this.broken.throwIfAborted()
+    this.#hasLocalEnded = true
     await this.#stream.close(options)
   }
 
@@ -117,8 +121,10 @@ class Libp2pByteStream implements ByteStream {
   }
 
   #onClose({ error }: StreamCloseEvent): void {
+    // libp2p reports a lost connection like a stream that both sides have closed.
+    const isExpected = this.#isClosing || (this.#hasRemoteEnded && this.#hasLocalEnded)
     if (error !== undefined) this.#incoming.fail(brokenBy(error))
-    else if (!this.#hasRemoteEnded && !this.#isClosing) this.#incoming.fail(connectionLost())
+    else if (!isExpected) this.#incoming.fail(connectionLost())
   }
 
   #resume(): void {

@@ -2,6 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import type { Libp2p } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { byteStream, streamPair } from '@libp2p/utils'
+import type { AbstractStream } from '@libp2p/utils'
 import type { ByteStream } from '../../src/streams/byte-stream.ts'
 import { libp2pByteStream } from '../../src/streams/libp2p-byte-stream.ts'
 import { describeByteStream } from '../../test-suites/byte-stream.ts'
@@ -76,5 +77,35 @@ describe('a libp2p stream whose connection goes', () => {
     } finally {
       await hosts.stop()
     }
+  })
+})
+
+describe('a libp2p stream that the remote side has half-closed', () => {
+  async function halfClosed(): Promise<{ stream: ByteStream; loseConnection: () => void }> {
+    const [remote, local] = await streamPair()
+    const stream = libp2pByteStream(local)
+    await remote.close()
+    await collect(stream)
+    return { stream, loseConnection: () => (local as AbstractStream).onTransportClosed() }
+  }
+
+  it('breaks when the connection is lost, so that its handler is canceled', async () => {
+    const { stream, loseConnection } = await halfClosed()
+    loseConnection()
+    expect(stream.broken.reason).toMatchObject({ code: 'ERR_STREAM' })
+  })
+
+  it('does not break when the local side closes too', async () => {
+    const { stream } = await halfClosed()
+    await stream.closeWrite()
+    expect(stream.broken.aborted).toBe(false)
+  })
+
+  it.each([false, true])('rejects a blocked write when the connection is lost (closing: %s)', async (isClosing) => {
+    const { stream, loseConnection } = await halfClosed()
+    const writing = stream.write(new Uint8Array(64 * 1024 * 1024))
+    if (isClosing) void stream.close()
+    loseConnection()
+    await expect(writing).rejects.toMatchObject({ code: 'ERR_STREAM' })
   })
 })
