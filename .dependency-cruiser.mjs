@@ -1,4 +1,4 @@
-// The directions of imports (docs/architecture.md). A folder of core may import what stands above it, be it types alone;
+// The directions of imports (docs/architecture.md). A directory of core may import what stands above it, be it types alone;
 // what it needs of others is a narrow interface of its own.
 const CORE_LAYERS = [
   ['codec', 'admission'],
@@ -48,13 +48,13 @@ const PACKAGES = {
 }
 
 const coreRules = CORE_LAYERS.flatMap((layer, index) =>
-  layer.map((folder) => {
-    const allowed = [folder, ...CORE_LAYERS.slice(0, index).flat()]
+  layer.map((directory) => {
+    const allowed = [directory, ...CORE_LAYERS.slice(0, index).flat()]
     return {
-      name: `core-${folder}`,
-      comment: `core/src/${folder} may import only: ${allowed.join(', ')}`,
+      name: `core-${directory}`,
+      comment: `core/src/${directory} may import only: ${allowed.join(', ')}`,
       severity: 'error',
-      from: { path: `^packages/core/src/${folder}/` },
+      from: { path: `^packages/core/src/${directory}/` },
       to: {
         path: '^packages/core/src/',
         pathNot: `^packages/core/src/(${allowed.join('|')})/`

@@ -1,5 +1,5 @@
 # Image of a cluster peer, to be used like ipfs/ipfs-cluster: docker build -t ipfs-cluster .
-# docs/containers.md tells how to run it.
+# docs/how-to/containers.md tells how to run it.
 
 # BASE may also be a Debian. NODE is a Node for the same C library; of Debian's kinds, one with a compiler.
 ARG BASE=alpine:3.22

@@ -4,7 +4,7 @@
 #   docker compose up -d
 #   docker compose exec cluster0 ipfs-cluster-ctl peers ls
 #
-# deploy/docker/compose.embedded.yaml is the same without Kubo. docs/containers.md tells more.
+# deploy/docker/compose.embedded.yaml is the same without Kubo. docs/how-to/containers.md tells more.
 
 x-peer: &peer
   image: ${IPFS_CLUSTER_IMAGE:-ipfs-cluster}

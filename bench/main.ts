@@ -122,8 +122,8 @@ async function runOnce(scenario: Scenario): Promise<Run> {
 }
 
 /** Has the programs that run on Node write a CPU profile and a heap profile each when they end. */
-function profiled(folder: string): Record<string, string> {
-  const path = resolve(folder)
+function profiled(directory: string): Record<string, string> {
+  const path = resolve(directory)
   mkdirSync(path, { recursive: true })
   return { NODE_OPTIONS: `--cpu-prof --cpu-prof-dir=${path} --heap-prof --heap-prof-dir=${path}` }
 }

@@ -17,9 +17,9 @@ import { root } from './lib/project.ts'
 import { schemaDescriptions } from './lib/schema-descriptions.ts'
 
 const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
-  'docs/errors.md': errorsPage,
+  'docs/reference/errors.md': errorsPage,
   'docs/performance.md': performancePage,
-  'docs/performance.svg': performanceChart,
+  'docs/images/performance.svg': performanceChart,
   'docs/reference/configuration.md': configurationPage,
   'docs/reference/ipfs-cluster-ctl.md': async () => referencePage(ctl),
   'docs/reference/ipfs-cluster-follow.md': async () => referencePage(followProgram('NAME')),

@@ -1,13 +1,13 @@
 /**
  * `npm start`: a demonstration of the whole system. Starts a cluster of peers with embedded IPFS nodes on this machine,
- * adds a file or folder, waits for its copies, reads it back through another peer, and runs until Ctrl-C.
+ * adds a file or directory, waits for its replicas, reads it back through another peer, and runs until Ctrl-C.
  */
 import { formatTable } from '@ipfs-cluster/cli-kit'
 import type { CID } from 'multiformats/cid'
 import { join } from 'node:path'
 import { buildPrograms } from './lib/build.ts'
 import { root } from './lib/project.ts'
-import { add, copiesFor } from './quickstart/adding.ts'
+import { add, replicasFor } from './quickstart/adding.ts'
 import { listed, QuickstartCluster } from './quickstart/cluster.ts'
 import type { Source } from './quickstart/content.ts'
 import { readSource } from './quickstart/content.ts'
@@ -48,8 +48,8 @@ async function main(): Promise<void> {
   const { ports, busy } = options.freePorts
     ? { ports: await freePorts(options.peers), busy: [] }
     : await choosePorts(options.peers)
-  const cluster = new QuickstartCluster(options.folder, ports, options.consensus)
-  printLines(cluster.describe(shown(options.folder)))
+  const cluster = new QuickstartCluster(options.directory, ports, options.consensus)
+  printLines(cluster.describe(shown(options.directory)))
   try {
     await cluster.start(signal)
     printLines(describeBusy(busy, cluster))
@@ -74,7 +74,7 @@ interface Added {
 async function addAndVerify(cluster: QuickstartCluster, source: Source): Promise<Added> {
   const { first, peers } = cluster
   const content = `${source.files.length === 1 ? '1 file' : `${source.files.length} files`}, ${formatBytes(source.size)}`
-  const { min, max } = copiesFor(peers.length)
+  const { min, max } = replicasFor(peers.length)
   const asked =
     peers.length === 1 ? '' : ` on ${first.name}, to be held by ${min === max ? min : `${min} to ${max}`} peers`
   print(`Adding ${source.name} (${content})${asked}`)
@@ -120,11 +120,11 @@ function printNextSteps({ first, peers }: QuickstartCluster, source: Source, { c
   print(`\nSee it at ${reader.gatewayUrl}/ipfs/${cid.toString()}`)
   print(`Web console: ${first.restUrl}/console/`)
   const last = peers.at(-1) ?? first
-  const copies = peers.length > 1 ? ' --rmin 2 --rmax 3' : ''
+  const replicas = peers.length > 1 ? ' --rmin 2 --rmax 3' : ''
   print('Try:')
   for (const [peer, line] of [
     [first, 'peers ls'],
-    [first, `add ${shown(join(root, fileToTry(source)))}${copies}`],
+    [first, `add ${shown(join(root, fileToTry(source)))}${replicas}`],
     [first, 'pin ls'],
     [last, `status ${cid.toString()}`]
   ] as const) {

@@ -2,7 +2,7 @@ import { createWriteStream } from 'node:fs'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import { temporaryFolder } from '../../e2e/harness/folder.ts'
+import { temporaryDirectory } from '../../e2e/harness/directory.ts'
 import type { MockIpfs } from '../../e2e/harness/mock-ipfs.ts'
 import { startMockIpfs } from '../../e2e/harness/mock-ipfs.ts'
 import { Peer } from '../../e2e/harness/peer.ts'
@@ -16,7 +16,7 @@ export interface ImportedPeer {
   peer: Peer
   ipfs: MockIpfs
   /** For files. */
-  folder: string
+  directory: string
   /** Pins of it. */
   count: number
   /** Seconds that the import took. */
@@ -54,15 +54,15 @@ async function withImported(
   { bins, env }: ScenarioContext,
   measure: (imported: ImportedPeer) => Promise<Figure[]>
 ): Promise<Figure[]> {
-  using folder = temporaryFolder()
-  const file = join(folder.path, 'export.json')
+  using directory = temporaryDirectory()
+  const file = join(directory.path, 'export.json')
   await pipeline(Readable.from(exportLines('state', count)), createWriteStream(file))
   const ipfs = await startMockIpfs()
   if (isHeld) ipfs.hold(cidTexts('state', count))
-  const peer = await Peer.init({ folder: folder.path, bins, ipfsPort: ipfs.port, ...(env && { env }) })
+  const peer = await Peer.init({ directory: directory.path, bins, ipfsPort: ipfs.port, ...(env && { env }) })
   try {
     const seconds = await timeService(peer, ['state', 'import', '-f', file])
-    return await measure({ peer, ipfs, folder: folder.path, count, seconds })
+    return await measure({ peer, ipfs, directory: directory.path, count, seconds })
   } finally {
     if (peer.running) await peer.stop()
     await ipfs.stop()

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { temporaryFolder } from '../../e2e/harness/folder.ts'
+import { temporaryDirectory } from '../../e2e/harness/directory.ts'
 import { startMockIpfs } from '../../e2e/harness/mock-ipfs.ts'
 import type { MockIpfs } from '../../e2e/harness/mock-ipfs.ts'
 import { Peer } from '../../e2e/harness/peer.ts'
@@ -7,8 +7,8 @@ import type { Figure, Scenario, ScenarioContext } from './scenario.ts'
 
 /** Surroundings of the peer of a scenario. */
 export interface PeerSetting {
-  /** Folder of the peer. */
-  readonly folder: string
+  /** Directory of the peer. */
+  readonly directory: string
   readonly ipfs: MockIpfs
 }
 
@@ -20,13 +20,13 @@ export function onePeer(
   return {
     name,
     async run(context) {
-      using folder = temporaryFolder()
+      using directory = temporaryDirectory()
       const ipfs = await startMockIpfs()
       const { bins, env } = context
-      const peer = await Peer.init({ folder: folder.path, bins, ipfsPort: ipfs.port, ...(env && { env }) })
+      const peer = await Peer.init({ directory: directory.path, bins, ipfsPort: ipfs.port, ...(env && { env }) })
       try {
         await peer.start()
-        return await measure(peer, context, { folder: join(folder.path, 'peer'), ipfs })
+        return await measure(peer, context, { directory: join(directory.path, 'peer'), ipfs })
       } finally {
         if (peer.running) await peer.stop()
         await ipfs.stop()

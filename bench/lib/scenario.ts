@@ -17,7 +17,7 @@ export interface Scenario {
 }
 
 export interface ScenarioContext {
-  /** Folder with the programs to measure. */
+  /** Directory with the programs to measure. */
   bins: string
   /**
    * Small: enough to see that it runs, not enough to quote. Large: also what takes long, to see how figures grow; only

@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { temporaryFolder } from '../../e2e/harness/folder.ts'
+import { temporaryDirectory } from '../../e2e/harness/directory.ts'
 import { startKubo } from '../../e2e/harness/ipfs.ts'
 import { OUR_BINS, Peer } from '../../e2e/harness/peer.ts'
 import { add, largeFile, partHead } from '../lib/add.ts'
@@ -13,7 +13,7 @@ const KUBO_BIN = process.env.IPFS_KUBO_BIN
 const SMALL_FILE_BYTES = 2048
 
 /**
- * A large file, and folders of many small ones, added to one peer. Its IPFS node is the Kubo that `IPFS_KUBO_BIN`
+ * A large file, and directories of many small ones, added to one peer. Its IPFS node is the Kubo that `IPFS_KUBO_BIN`
  * names, else the embedded one, which only our release has.
  */
 export const adds: Scenario = {
@@ -21,12 +21,12 @@ export const adds: Scenario = {
   async run(context) {
     if (KUBO_BIN === undefined && context.bins !== OUR_BINS) return []
     const { bins, env } = context
-    using folder = temporaryFolder()
-    const repo = join(folder.path, 'kubo')
+    using directory = temporaryDirectory()
+    const repo = join(directory.path, 'kubo')
     mkdirSync(repo)
     const kubo = KUBO_BIN === undefined ? undefined : await startKubo(KUBO_BIN, repo)
     const peer = await Peer.init({
-      folder: folder.path,
+      directory: directory.path,
       bins,
       ...(env && { env }),
       ...(kubo && { ipfsPort: kubo.port })
@@ -54,12 +54,12 @@ async function measure(peer: Peer, nodeSeconds: () => number, { scale }: Scenari
   const sent = await add(peer, smallFiles(files))
   const tiny = await addByCtl(
     peer,
-    folderOf(peer.folder, 'tiny', 3 * files, (i) => Buffer.from(`${i % 10}\n`))
+    directoryOf(peer.directory, 'tiny', 3 * files, (i) => Buffer.from(`${i % 10}\n`))
   )
   const nodeBeforeSmall = nodeSeconds()
   const small = await addByCtl(
     peer,
-    folderOf(peer.folder, 'small', files, (i) => noise(3_000_000 + i, SMALL_FILE_BYTES))
+    directoryOf(peer.directory, 'small', files, (i) => noise(3_000_000 + i, SMALL_FILE_BYTES))
   )
   const smallTotal = small.ctl + small.peer + nodeSeconds() - nodeBeforeSmall
   return [
@@ -75,24 +75,24 @@ async function measure(peer: Peer, nodeSeconds: () => number, { scale }: Scenari
 }
 
 /** @returns processor time in seconds */
-async function addByCtl(peer: Peer, folder: string): Promise<{ ctl: number; peer: number }> {
+async function addByCtl(peer: Peer, directory: string): Promise<{ ctl: number; peer: number }> {
   const before = cpuSeconds(peer.daemon.pid)
   const host = `/ip4/127.0.0.1/tcp/${peer.restPort}`
-  const command = [join(peer.bins, 'ipfs-cluster-ctl'), '--host', host, 'add', '--recursive', '--quieter', folder]
+  const command = [join(peer.bins, 'ipfs-cluster-ctl'), '--host', host, 'add', '--recursive', '--quieter', directory]
   const ctl = await cpuOfRuns(command, 1)
   return { ctl, peer: cpuSeconds(peer.daemon.pid) - before }
 }
 
-function folderOf(parent: string, name: string, count: number, contentOf: (i: number) => Uint8Array): string {
-  const folder = join(parent, name)
-  mkdirSync(folder)
-  for (let i = 0; i < count; i++) writeFileSync(join(folder, `${i}.txt`), contentOf(i))
-  return folder
+function directoryOf(parent: string, name: string, count: number, contentOf: (i: number) => Uint8Array): string {
+  const directory = join(parent, name)
+  mkdirSync(directory)
+  for (let i = 0; i < count; i++) writeFileSync(join(directory, `${i}.txt`), contentOf(i))
+  return directory
 }
 
 function* smallFiles(count: number): Generator<Uint8Array> {
   for (let i = 0; i < count; i++) {
-    yield partHead(`folder%2F${i}`)
+    yield partHead(`directory%2F${i}`)
     yield noise(2_000_000 + i, SMALL_FILE_BYTES)
   }
 }

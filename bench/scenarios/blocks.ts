@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { temporaryFolder } from '../../e2e/harness/folder.ts'
+import { temporaryDirectory } from '../../e2e/harness/directory.ts'
 import { OUR_BINS } from '../../e2e/harness/peer.ts'
 import { Program } from '../../e2e/harness/process.ts'
 import { noise } from '../lib/noise.ts'
@@ -15,11 +15,11 @@ export const blocks: Scenario = {
   async run(context) {
     // Only our release has such a node.
     if (context.bins !== OUR_BINS) return []
-    using folder = temporaryFolder()
+    using directory = temporaryDirectory()
     const size = context.scale === 'small' ? 16 * MIB : 512 * MIB
     const nodes: EmbeddedNode[] = []
     try {
-      for (const name of ['has', 'pins']) nodes.push(await EmbeddedNode.start(join(folder.path, name), context.env))
+      for (const name of ['has', 'pins']) nodes.push(await EmbeddedNode.start(join(directory.path, name), context.env))
       const [has, pins] = nodes
       if (has === undefined || pins === undefined) return []
       const { seconds: adding, value: cid } = await timed(() => has.add(size))

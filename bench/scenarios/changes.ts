@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { temporaryFolder } from '../../e2e/harness/folder.ts'
+import { temporaryDirectory } from '../../e2e/harness/directory.ts'
 import type { Peer } from '../../e2e/harness/peer.ts'
 import { cidTexts } from '../lib/cids.ts'
 import { readLines } from '../lib/load.ts'
@@ -24,8 +24,8 @@ async function measure(
   { bins, scale }: ScenarioContext
 ): Promise<Figure[]> {
   const count = scale === 'small' ? 500 : 10_000
-  using folder = temporaryFolder()
-  const file = join(folder.path, 'cids')
+  using directory = temporaryDirectory()
+  const file = join(directory.path, 'cids')
   writeFileSync(file, [...cidTexts('changes', count), ''].join('\n'))
   const pinsOf = async (peer: Peer, query: string): Promise<number> =>
     (await readLines(peer.restPort, `/allocations?${query}`)).lines

@@ -16,10 +16,10 @@ const PINS = 1000
 /** Pins that come and go, of which a CRDT remembers every one: what is left of them on the disk and in memory. */
 export const churn: Scenario = onePeer('churn', measure)
 
-async function measure(peer: Peer, { scale }: ScenarioContext, { folder }: PeerSetting): Promise<Figure[]> {
+async function measure(peer: Peer, { scale }: ScenarioContext, { directory }: PeerSetting): Promise<Figure[]> {
   const cycles = CYCLES[scale]
   const paths = Array.from(cidTexts('churn', Math.min(PINS, cycles)), (cid) => `/pins/${cid}`)
-  const before = sizeOf(folder)
+  const before = sizeOf(directory)
   const rounds = Math.ceil(cycles / paths.length)
   const tenth = Math.ceil(rounds / 10)
   /** Processor time when so many rounds are over, in seconds. */
@@ -38,7 +38,7 @@ async function measure(peer: Peer, { scale }: ScenarioContext, { folder }: PeerS
   if (list.lines !== paths.length) throw new Error(`${list.lines} pins were listed`)
   const held = memory(peer.daemon.pid, 'RssAnon')
   await peer.stop()
-  const disk = sizeOf(folder) - before
+  const disk = sizeOf(directory) - before
   const restart = performance.now()
   await peer.start('rest')
   const started = performance.now() - restart

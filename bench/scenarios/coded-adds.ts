@@ -17,7 +17,7 @@ interface Cost {
   node: number
 }
 
-/** A large file added to one of six peers, in two copies and in an erasure code of 4 data and 2 parity shards. */
+/** A large file added to one of six peers, in two replicas and in an erasure code of 4 data and 2 parity shards. */
 export const codedAdds: Scenario = {
   name: 'coded-adds',
   async run(context) {
@@ -26,9 +26,9 @@ export const codedAdds: Scenario = {
     const plain = await measure(context, size, { 'replication-min': '2', 'replication-max': '2' })
     const coded = await measure(context, size, { redundancy: 'standard' })
     return [
-      ...figuresOf('two copies', plain, size),
+      ...figuresOf('two replicas', plain, size),
       ...figuresOf('coded', coded, size),
-      { name: 'speed of coded to that of two copies', value: plain.seconds / coded.seconds, unit: 'times' }
+      { name: 'speed of coded to that of two replicas', value: plain.seconds / coded.seconds, unit: 'times' }
     ]
   }
 }

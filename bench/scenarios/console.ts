@@ -2,7 +2,7 @@ import { truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { findMissing, pathOf } from '../../scripts/lib/testing/prerequisites.ts'
 import { ConsolePage } from '../../e2e/harness/console-page.ts'
-import { temporaryFolder } from '../../e2e/harness/folder.ts'
+import { temporaryDirectory } from '../../e2e/harness/directory.ts'
 import { OUR_BINS, Peer } from '../../e2e/harness/peer.ts'
 import type { ImportedPeer } from '../lib/imported-peer.ts'
 import { importedPeer } from '../lib/imported-peer.ts'
@@ -61,11 +61,11 @@ async function measurePinset({ peer, count }: ImportedPeer): Promise<Figure[]> {
 }
 
 async function measureUpload(chromium: string, { scale, env }: ScenarioContext): Promise<Figure[]> {
-  using folder = temporaryFolder()
-  const file = join(folder.path, 'large.bin')
+  using directory = temporaryDirectory()
+  const file = join(directory.path, 'large.bin')
   writeFileSync(file, '')
   truncateSync(file, UPLOAD_MIB[scale] * MIB)
-  const peer = await Peer.init({ folder: folder.path, ...(env && { env }) })
+  const peer = await Peer.init({ directory: directory.path, ...(env && { env }) })
   try {
     await peer.start()
     const others = childrenOf(process.pid)

@@ -1,7 +1,7 @@
 import { copyFileSync, readFileSync, realpathSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { rawCid } from '../../e2e/harness/cids.ts'
-import { temporaryFolder } from '../../e2e/harness/folder.ts'
+import { temporaryDirectory } from '../../e2e/harness/directory.ts'
 import { startMockIpfs } from '../../e2e/harness/mock-ipfs.ts'
 import { Peer } from '../../e2e/harness/peer.ts'
 import { runProgram } from '../../e2e/harness/process.ts'
@@ -14,13 +14,13 @@ export const ctlStart: Scenario = {
   name: 'ctl-start',
   async run(context) {
     const { bins, env } = context
-    using folder = temporaryFolder()
+    using directory = temporaryDirectory()
     const ipfs = await startMockIpfs()
-    const peer = await Peer.init({ folder: folder.path, bins, ipfsPort: ipfs.port, ...(env && { env }) })
+    const peer = await Peer.init({ directory: directory.path, bins, ipfsPort: ipfs.port, ...(env && { env }) })
     await peer.start()
     try {
       const ctl = [
-        freshCopy(join(bins, 'ipfs-cluster-ctl'), folder.path),
+        freshCopy(join(bins, 'ipfs-cluster-ctl'), directory.path),
         '--host',
         `/ip4/127.0.0.1/tcp/${peer.restPort}`
       ]
@@ -46,10 +46,10 @@ export const ctlStart: Scenario = {
  * Copies an executable, so that programs that are compared are cached alike: a short command takes up to a quarter more
  * processor time if the file was read from disk on demand. The shell script of ctl, used without Bun, runs in place.
  */
-function freshCopy(program: string, folder: string): string {
+function freshCopy(program: string, directory: string): string {
   const file = realpathSync(program)
   if (readFileSync(file).subarray(0, 2).toString() === '#!') return program
-  const copy = join(folder, `${basename(file)}.copy`)
+  const copy = join(directory, `${basename(file)}.copy`)
   copyFileSync(file, copy)
   return copy
 }

@@ -35,8 +35,8 @@ function encode(code: ErasureCode, size: number): Figure[] {
   let most = atFirst
   let stored = 0
   const store = ({ shard, block }: ItemBlock): void => {
-    const copies = shard < code.data + code.parity ? 1 : code.parity + 1
-    stored += copies * block.data.length
+    const replicas = shard < code.data + code.parity ? 1 : code.parity + 1
+    stored += replicas * block.data.length
   }
   for (let i = 0; i < size / BLOCK_BYTES; i++) {
     const digest = new Uint8Array(32)

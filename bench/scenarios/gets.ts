@@ -1,6 +1,6 @@
 import { appendFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { temporaryFolder } from '../../e2e/harness/folder.ts'
+import { temporaryDirectory } from '../../e2e/harness/directory.ts'
 import { startKubo } from '../../e2e/harness/ipfs.ts'
 import { OUR_BINS, Peer } from '../../e2e/harness/peer.ts'
 import { runProgram } from '../../e2e/harness/process.ts'
@@ -18,18 +18,18 @@ export const gets: Scenario = {
   name: 'gets',
   async run({ bins, scale }) {
     if (KUBO_BIN === undefined || bins !== OUR_BINS) return []
-    using folder = temporaryFolder()
+    using directory = temporaryDirectory()
     const [files, mebibytes] = scale === 'small' ? [100, 16] : [1000, 512]
-    const small = join(folder.path, 'small')
+    const small = join(directory.path, 'small')
     mkdirSync(small)
     for (let i = 0; i < files; i++) writeFileSync(join(small, `${i}.txt`), noise(i, 1024))
-    const large = join(folder.path, 'large')
+    const large = join(directory.path, 'large')
     for (let i = 0; i < mebibytes; i++) appendFileSync(large, noise(i, MIB))
 
-    const kubo = await startKubo(KUBO_BIN, folder.path)
-    const peer = await Peer.init({ folder: join(folder.path, 'peer'), ipfsPort: kubo.port })
+    const kubo = await startKubo(KUBO_BIN, directory.path)
+    const peer = await Peer.init({ directory: join(directory.path, 'peer'), ipfsPort: kubo.port })
     const ipfs = (args: string[]): Promise<Outcome> =>
-      runProgram(KUBO_BIN, ['--api', `/ip4/127.0.0.1/tcp/${kubo.port}`, ...args], { env: { HOME: folder.path } })
+      runProgram(KUBO_BIN, ['--api', `/ip4/127.0.0.1/tcp/${kubo.port}`, ...args], { env: { HOME: directory.path } })
     try {
       await peer.start()
       return [
@@ -51,7 +51,7 @@ async function compare(
   source: string[]
 ): Promise<Figure[]> {
   const cid = (await peer.ctl('add', '--recursive', '--quieter', '--cid-version=1', ...source)).stdout.trim()
-  const output = join(peer.folder, 'output')
+  const output = join(peer.directory, 'output')
   const time = async (program: typeof ipfs): Promise<number> => {
     const start = performance.now()
     const { code, stderr } = await program(['get', '--output', output, cid])

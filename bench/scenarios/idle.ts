@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { temporaryFolder } from '../../e2e/harness/folder.ts'
+import { temporaryDirectory } from '../../e2e/harness/directory.ts'
 import { startMockIpfs } from '../../e2e/harness/mock-ipfs.ts'
 import { Peer } from '../../e2e/harness/peer.ts'
 import { cpuSeconds, memory } from '../lib/process-cost.ts'
@@ -10,10 +10,10 @@ import { rested } from '../lib/settled.ts'
 export const idle: Scenario = {
   name: 'idle',
   async run({ bins, scale, env }) {
-    using folder = temporaryFolder()
+    using directory = temporaryDirectory()
     const ipfs = await startMockIpfs()
     const start = performance.now()
-    const peer = await Peer.init({ folder: folder.path, bins, ipfsPort: ipfs.port, ...(env && { env }) })
+    const peer = await Peer.init({ directory: directory.path, bins, ipfsPort: ipfs.port, ...(env && { env }) })
     try {
       await peer.start()
       const ready = (performance.now() - start) / 1000

@@ -4,7 +4,7 @@ import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { TestCluster } from '../../e2e/harness/cluster.ts'
-import { temporaryFolder } from '../../e2e/harness/folder.ts'
+import { temporaryDirectory } from '../../e2e/harness/directory.ts'
 import { startMockIpfs } from '../../e2e/harness/mock-ipfs.ts'
 import { cidTexts } from '../lib/cids.ts'
 import { exportLines } from '../lib/export-lines.ts'
@@ -32,13 +32,13 @@ export const joining: Scenario = {
 }
 
 async function measure(count: number, { bins, env }: ScenarioContext): Promise<Figure[]> {
-  using folder = temporaryFolder()
+  using directory = temporaryDirectory()
   await using cluster = new TestCluster({ intervals: 'default', ...(env && { env }) })
   await using stack = new AsyncDisposableStack()
   const [held, empty] = await Promise.all([startMockIpfs(), startMockIpfs()])
   for (const node of [held, empty]) stack.defer(() => node.stop())
   const first = await cluster.make(bins, { ipfsPort: held.port })
-  const file = join(folder.path, 'export.json')
+  const file = join(directory.path, 'export.json')
   await pipeline(Readable.from(exportLines('join', count)), createWriteStream(file))
   await timeService(first, ['state', 'import', '-f', file])
   held.hold(cidTexts('join', count))

@@ -1,6 +1,6 @@
 import { TestCluster } from '../../e2e/harness/cluster.ts'
-import type { Copies } from '../../e2e/harness/copies.ts'
-import { copiesOf, shardPins, TWO_TO_THREE_COPIES } from '../../e2e/harness/copies.ts'
+import type { Replicas } from '../../e2e/harness/replicas.ts'
+import { replicasOf, shardPins, TWO_TO_THREE_REPLICAS } from '../../e2e/harness/replicas.ts'
 import { OUR_BINS } from '../../e2e/harness/peer.ts'
 import { until } from '../../e2e/harness/until.ts'
 import { add, largeFile } from '../lib/add.ts'
@@ -23,7 +23,7 @@ export const repairs: Scenario = {
   async run({ bins, scale, env }) {
     if (bins !== OUR_BINS) return []
     const size = (scale === 'small' ? 64 : 512) * MIB
-    await using cluster = new TestCluster({ env: { ...TWO_TO_THREE_COPIES, ...LONG_LIVED_METRICS, ...env } })
+    await using cluster = new TestCluster({ env: { ...TWO_TO_THREE_REPLICAS, ...LONG_LIVED_METRICS, ...env } })
     for (let i = 0; i < PEERS; i++) await cluster.make(bins, { ipfsPort: undefined })
     await cluster.joinAll(cluster.peers)
     const first = cluster.at(0)
@@ -38,10 +38,10 @@ export const repairs: Scenario = {
     let seed = 1_000_000
     const addOne = async (): Promise<number> =>
       add(first, largeFile(ADD_BYTES, (seed += 1000)), { redundancy: 'standard' })
-    const copiesOfShard = (cid: string): Promise<Copies> => copiesOf(cid, { peers: cluster.peers, asked: first })
+    const replicasOfShard = (cid: string): Promise<Replicas> => replicasOf(cid, { peers: cluster.peers, asked: first })
     const areWhole = async (): Promise<boolean> =>
-      (await Promise.all(shards.map(copiesOfShard))).every(({ live }) => live > 0)
-    await until(async () => (await copiesOfShard(shards[0] ?? '')).allocations.some((peer) => peer !== victim.id))
+      (await Promise.all(shards.map(replicasOfShard))).every(({ live }) => live > 0)
+    await until(async () => (await replicasOfShard(shards[0] ?? '')).allocations.some((peer) => peer !== victim.id))
     const begun = performance.now()
     const during: number[] = []
     while (!(await areWhole())) during.push(await addOne())

@@ -15,7 +15,7 @@ const MIB = 1 << 20
 export const state: Scenario = importedPeer({ name: 'state', sizes: SIZES, isHeld: true, measure })
 
 async function measure(
-  { peer, folder, count, seconds }: ImportedPeer,
+  { peer, directory, count, seconds }: ImportedPeer,
   { hasBatches: hasPages, scale }: ScenarioContext
 ): Promise<Figure[]> {
   const start = performance.now()
@@ -32,8 +32,8 @@ async function measure(
   await rested(peer, scale)
   figures.push(...memoryOf(peer, 'at rest again'))
   await peer.stop()
-  figures.push({ name: 'disk', value: sizeOf(join(folder, 'peer')) / MIB, unit: 'MiB' })
-  const exported = await timeService(peer, ['state', 'export', '-f', join(folder, 'out.json')])
+  figures.push({ name: 'disk', value: sizeOf(join(directory, 'peer')) / MIB, unit: 'MiB' })
+  const exported = await timeService(peer, ['state', 'export', '-f', join(directory, 'out.json')])
   figures.push({ name: 'export', value: count / exported, unit: '1/s' })
   return figures
 }

@@ -4,7 +4,7 @@ import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { TestCluster } from '../../e2e/harness/cluster.ts'
-import { temporaryFolder } from '../../e2e/harness/folder.ts'
+import { temporaryDirectory } from '../../e2e/harness/directory.ts'
 import type { MockIpfs } from '../../e2e/harness/mock-ipfs.ts'
 import { startMockIpfs } from '../../e2e/harness/mock-ipfs.ts'
 import type { Peer } from '../../e2e/harness/peer.ts'
@@ -48,8 +48,8 @@ function casesOf({ scale, hasBatches }: ScenarioContext): (readonly [number, num
 }
 
 async function withPeers(size: number, count: number, { bins, env, hasBatches }: ScenarioContext): Promise<Figure[]> {
-  using folder = temporaryFolder()
-  const file = join(folder.path, 'export.json')
+  using directory = temporaryDirectory()
+  const file = join(directory.path, 'export.json')
   await pipeline(Readable.from(exportLines('status', count)), createWriteStream(file))
   await using cluster = new TestCluster({ intervals: 'default', ...(env && { env }) })
   const nodes: MockIpfs[] = []

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { chmodSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { FreePorts } from '@ipfs-cluster/daemon/free-ports'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import type { MockIpfs } from '../harness/mock-ipfs.ts'
 import { startMockIpfs } from '../harness/mock-ipfs.ts'
 import { OUR_BINS, Peer } from '../harness/peer.ts'
@@ -11,7 +11,7 @@ import { processesIn } from '../harness/processes.ts'
 import type { Outcome } from '../harness/process.ts'
 import { runProgram } from '../harness/process.ts'
 
-const folder = temporaryFolder()
+const directory = temporaryDirectory()
 let ipfs: MockIpfs
 
 beforeAll(async () => {
@@ -19,11 +19,11 @@ beforeAll(async () => {
 })
 afterAll(async () => {
   await ipfs.stop()
-  folder[Symbol.dispose]()
+  directory[Symbol.dispose]()
 })
 
 async function makePeer(name: string, embedded = false): Promise<Peer> {
-  return await Peer.init({ folder: join(folder.path, name), ...(!embedded && { ipfsPort: ipfs.port }) })
+  return await Peer.init({ directory: join(directory.path, name), ...(!embedded && { ipfsPort: ipfs.port }) })
 }
 
 describe('ipfs-cluster-ctl, told what makes no sense', () => {
@@ -66,11 +66,11 @@ describe('ipfs-cluster-ctl, told what makes no sense', () => {
 
   async function ctl(...args: string[]): Promise<Outcome> {
     const host = ['--host', `/ip4/127.0.0.1/tcp/${port}`]
-    return await runProgram(join(OUR_BINS, 'ipfs-cluster-ctl'), [...host, ...args], { env: { HOME: folder.path } })
+    return await runProgram(join(OUR_BINS, 'ipfs-cluster-ctl'), [...host, ...args], { env: { HOME: directory.path } })
   }
 })
 
-describe('a daemon with a folder that is not right', () => {
+describe('a daemon with a directory that is not right', () => {
   let peer: Peer
   let service: string
   let identity: string
@@ -123,7 +123,7 @@ describe('a daemon with a folder that is not right', () => {
     expect(await peer.stop()).toBe(0)
   })
 
-  it('says who else works in the folder', async () => {
+  it('says who else works in the directory', async () => {
     write({ 'service.json': service, 'identity.json': identity })
     await peer.start('rest')
     for (const args of [['daemon'], ['init', '--force']]) {
@@ -146,7 +146,7 @@ describe('a daemon with a folder that is not right', () => {
     expect(readFileSync(file('identity.json'), 'utf8')).toBe(identity)
   })
 
-  /** The daemon ends with 1 and a message, and leaves the folder as it was. */
+  /** The daemon ends with 1 and a message, and leaves the directory as it was. */
   async function refused(files: Record<string, string | undefined>, message: RegExp): Promise<void> {
     write(files)
     const before = readdirSync(file('.')).sort()
@@ -164,13 +164,13 @@ describe('a daemon with a folder that is not right', () => {
   }
 
   function file(name: string): string {
-    return join(peer.folder, 'peer', name)
+    return join(peer.directory, 'peer', name)
   }
 })
 
 describe('init in a place where nothing can be written', () => {
   it('names the place and leaves nothing', async () => {
-    const occupied = join(folder.path, 'occupied')
+    const occupied = join(directory.path, 'occupied')
     writeFileSync(occupied, 'a file')
     const service = join(OUR_BINS, 'ipfs-cluster-service')
     for (const command of ['init', 'daemon']) {
@@ -182,9 +182,9 @@ describe('init in a place where nothing can be written', () => {
   })
 })
 
-describe('a daemon in a read-only folder', () => {
+describe('a daemon in a read-only directory', () => {
   it('reports the missing permission', async () => {
-    using home = temporaryFolder()
+    using home = temporaryDirectory()
     // Root can write anywhere, so it runs the program as another user.
     const options = { env: { HOME: home.path }, ...(process.getuid?.() === 0 && { uid: 54321 }) }
     chmodSync(home.path, 0o777)
@@ -213,7 +213,7 @@ describe('a daemon whose addresses are taken', () => {
         `error creating REST API component: .*:${peer.restPort}: .*address already in use\\n.*listen multiaddress`
       )
     )
-    expect(processesIn(peer.folder)).toEqual([])
+    expect(processesIn(peer.directory)).toEqual([])
   })
 
   it('names that of its IPFS node and ends before anything else has begun', async () => {
@@ -231,6 +231,6 @@ describe('a daemon whose addresses are taken', () => {
       new RegExp(`error starting the embedded IPFS node: .*/tcp/${port}: address in use.*\\n.*\`ipfs_node\``)
     )
     expect(outcome.stderr).not.toContain('RESTAPI (HTTP)')
-    expect(processesIn(peer.folder)).toEqual([])
+    expect(processesIn(peer.directory)).toEqual([])
   }
 })

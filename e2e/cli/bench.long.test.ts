@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { runProgram } from '../harness/process.ts'
 
@@ -17,8 +17,8 @@ const SCENARIOS = ['ctl-start', 'pins', 'raft', 'adds']
 
 // It must run; figures of a machine that runs tests tell nothing.
 it('scenarios of the bench give figures', async () => {
-  using folder = temporaryFolder()
-  const file = join(folder.path, 'results.json')
+  using directory = temporaryDirectory()
+  const file = join(directory.path, 'results.json')
   const { code, stdout, stderr } = await runProgram(process.execPath, [...NODE_ARGS, '--json', file, ...SCENARIOS])
   expect({ code, ...(code !== 0 && { stderr }) }).toEqual({ code: 0 })
   const { rows } = JSON.parse(readFileSync(file, 'utf8')) as Results
@@ -30,8 +30,8 @@ it('scenarios of the bench give figures', async () => {
 }, 300_000)
 
 it('the bench gives the median of several runs, and compares figures of the same name', async () => {
-  using folder = temporaryFolder()
-  const file = join(folder.path, 'results.json')
+  using directory = temporaryDirectory()
+  const file = join(directory.path, 'results.json')
   const args = ['--runs', '2', '--against', `${OUR_BINS}/.`, '--json', file, 'ctl-start']
   expect((await runProgram(process.execPath, [...NODE_ARGS, ...args])).code).toBe(0)
   const { rows } = JSON.parse(readFileSync(file, 'utf8')) as Results

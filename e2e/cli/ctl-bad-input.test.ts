@@ -4,14 +4,14 @@ import { createServer } from 'node:net'
 import type { AddressInfo, Server, Socket } from 'node:net'
 import { join } from 'node:path'
 import { needs } from '../../scripts/jest/needs.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Outcome } from '../harness/process.ts'
 import { runProgram } from '../harness/process.ts'
 
 const CID = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'
-const folder = temporaryFolder()
-afterAll(() => folder[Symbol.dispose]())
+const directory = temporaryDirectory()
+afterAll(() => directory[Symbol.dispose]())
 
 /** A server that does with each connection what it is told. */
 async function serve(onSocket: (socket: Socket) => void): Promise<AsyncDisposable & { host: string }> {
@@ -70,24 +70,24 @@ describe('the built ipfs-cluster-ctl', () => {
       socket.once('data', () => socket.end(`${HEAD}${chunk(`{"cid":"${CID}"}\n`)}0\r\n\r\n`))
     })
     const script = `${join(OUR_BINS, 'ipfs-cluster-ctl')} --host ${server.host} pin ls >/dev/full; echo $?`
-    const { stdout, stderr } = await runProgram('sh', ['-c', script], { env: { HOME: folder.path } })
+    const { stdout, stderr } = await runProgram('sh', ['-c', script], { env: { HOME: directory.path } })
     expect(stdout).toBe('1\n')
     expect(stderr).toContain('no space left on device')
     expect(stderr.split('\n').length).toBeLessThan(4)
   })
 
-  it('says in a folder that was deleted what is wrong', async () => {
-    const gone = join(folder.path, 'gone')
+  it('says in a directory that was deleted what is wrong', async () => {
+    const gone = join(directory.path, 'gone')
     mkdirSync(gone)
     const script = `cd ${gone} && rmdir ${gone} && ${join(OUR_BINS, 'ipfs-cluster-ctl')} --version; echo $?`
-    const { stdout, stderr } = await runProgram('sh', ['-c', script], { env: { HOME: folder.path } })
+    const { stdout, stderr } = await runProgram('sh', ['-c', script], { env: { HOME: directory.path } })
     const isRun = /^ipfs-cluster-ctl version .*\n0\n$/.test(stdout)
     expect(isRun || /directory was deleted/.test(stderr)).toBe(true)
   })
 
-  it('reads nothing of the folder that it runs in', async () => {
+  it('reads nothing of the directory that it runs in', async () => {
     for (const name of ['.env', 'bunfig.toml', 'package.json', 'tsconfig.json']) {
-      writeFileSync(join(folder.path, name), 'CLUSTER_CREDENTIALS=a:b\n{ nonsense')
+      writeFileSync(join(directory.path, name), 'CLUSTER_CREDENTIALS=a:b\n{ nonsense')
     }
     const { code, stderr } = await ctl('--debug', '--host', '/ip4/127.0.0.1/tcp/1', 'id')
     expect(code).toBe(1)
@@ -100,7 +100,7 @@ describe('the built ipfs-cluster-ctl', () => {
     })
     expect(await ctl('config', 'set', 'host', server.host)).toEqual({ code: 0, stdout: '', stderr: '' })
     expect(await ctl('version')).toMatchObject({ code: 0, stdout: 'v1\n' })
-    expect(readFileSync(join(folder.path, '.config/ipfs-cluster-ctl/config.json'), 'utf8')).toContain(server.host)
+    expect(readFileSync(join(directory.path, '.config/ipfs-cluster-ctl/config.json'), 'utf8')).toContain(server.host)
   })
 
   it('lays out a table', async () => {
@@ -112,6 +112,6 @@ describe('the built ipfs-cluster-ctl', () => {
   })
 
   async function ctl(...args: string[]): Promise<Outcome> {
-    return runProgram(join(OUR_BINS, 'ipfs-cluster-ctl'), args, { env: { HOME: folder.path }, cwd: folder.path })
+    return runProgram(join(OUR_BINS, 'ipfs-cluster-ctl'), args, { env: { HOME: directory.path }, cwd: directory.path })
   }
 })

@@ -3,8 +3,8 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { rawCid } from '../harness/cids.ts'
 import { TestCluster } from '../harness/cluster.ts'
-import { everyPin } from '../harness/copies.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { everyPin } from '../harness/replicas.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
 import type { Outcome } from '../harness/process.ts'
@@ -28,7 +28,7 @@ const SLOW_READER = `
 
 /** What `ipfs-cluster-ctl` has beyond the Go release, at peers that run. */
 describe('ipfs-cluster-ctl beyond the Go release', () => {
-  const folder = temporaryFolder()
+  const directory = temporaryDirectory()
   const cluster = new TestCluster({
     env: { CLUSTER_REPLICATIONFACTORMIN: '1', CLUSTER_REPLICATIONFACTORMAX: '1', CLUSTER_STATESYNCINTERVAL: '30s' }
   })
@@ -39,11 +39,11 @@ describe('ipfs-cluster-ctl beyond the Go release', () => {
   })
   afterAll(async () => {
     await cluster[Symbol.asyncDispose]()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
   it('pins the CIDs of a file', async () => {
-    const path = join(folder.path, 'cids')
+    const path = join(directory.path, 'cids')
     writeFileSync(path, `${CIDS.join('\n')}\nnonsense\n`)
     const { code, stdout, stderr } = await ctl('pin', 'add', '--file', path, '--name', 'listed', '-r', '2')
     expect(code).toBe(1)
@@ -54,7 +54,7 @@ describe('ipfs-cluster-ctl beyond the Go release', () => {
   })
 
   it('exports the pinset of the running peer', async () => {
-    const path = join(folder.path, 'pins.json')
+    const path = join(directory.path, 'pins.json')
     expect(await ctl('state', 'export', '-f', path)).toEqual({ code: 0, stdout: '', stderr: '' })
     const exported = readFileSync(path, 'utf8')
     expect(exported.match(/"listed"/g)).toHaveLength(CIDS.length)
@@ -125,7 +125,7 @@ describe('ipfs-cluster-ctl beyond the Go release', () => {
     expect((await ctl('pin', 'ls')).stdout.length).toBe(before.length)
   })
 
-  it('changes the copies of all pins, and keeps the rest', async () => {
+  it('changes the replicas of all pins, and keeps the rest', async () => {
     const listed = async (): Promise<string> => (await ctl('pin', 'ls', '--name', 'listed', '--count')).stdout
     expect(await listed()).toBe(`${CIDS.length}\n`)
     expect((await ctl('pin', 'set', '--all', '-r', '3')).code).toBe(0)
@@ -147,7 +147,7 @@ describe('ipfs-cluster-ctl beyond the Go release', () => {
 
   it('takes a peer away, and tells that it is gone', async () => {
     const leaving = cluster.at(2)
-    const path = join(folder.path, 'again')
+    const path = join(directory.path, 'again')
     writeFileSync(path, CIDS.slice(0, 20).join('\n'))
     expect((await ctl('pin', 'add', '--file', path, '-r', '2')).code).toBe(0)
     expect(await ctl('peers', 'drain', '--wait', 'peer2')).toMatchObject({ code: 0 })

@@ -9,7 +9,7 @@ import { rawCid } from '../harness/cids.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { ctlTranscripts, replayEach, withoutEmptyItem } from '../harness/ctl-replay.ts'
 import type { ReplayOptions } from '../harness/ctl-replay.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import type { Peer } from '../harness/peer.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { until } from '../harness/until.ts'
@@ -87,8 +87,8 @@ const AFTERWARDS: Readonly<Record<string, readonly string[]>> = {
  * same words to the built programs, in the same order.
  */
 describe('the transcripts of ipfs-cluster-ctl', () => {
-  const folder = temporaryFolder()
-  const fix = join(folder.path, 'fix')
+  const directory = temporaryDirectory()
+  const fix = join(directory.path, 'fix')
   const cluster = new TestCluster({ env: { CLUSTER_IPFSHTTP_CONNECTSWARMSDELAY: '1s' } })
   let placeholders: Placeholders
 
@@ -96,13 +96,13 @@ describe('the transcripts of ipfs-cluster-ctl', () => {
     makeFiles(fix)
     for (let i = 0; i < 3; i++) await cluster.add(OUR_BINS, { ipfsPort: undefined })
     await cluster.settled()
-    placeholders = await placeholdersOf(cluster.peers, { $FIX: fix, $TMP: folder.path })
+    placeholders = await placeholdersOf(cluster.peers, { $FIX: fix, $TMP: directory.path })
     writeFileSync(join(fix, 'dir.car'), await addContent(cluster.peers))
     await until(async () => (await ipfsOf(cluster.peers[0]).swarm.peers()).length >= 2)
   })
   afterAll(async () => {
     await cluster[Symbol.asyncDispose]()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
   describe.each(['ctl-crdt3', 'ctl-flag-syntax'])('%s', (name) => {
@@ -138,9 +138,9 @@ function makeFiles(fix: string): void {
   for (const [name, content] of Object.entries(files)) writeFileSync(join(fix, name), content)
 }
 
-/** What the transcripts call the peers, their ports and the folders. */
-async function placeholdersOf(peers: readonly Peer[], folders: Placeholders): Promise<Placeholders> {
-  const all: Record<string, string> = { ...folders, '1.1.6': VERSION }
+/** What the transcripts call the peers, their ports and the directories. */
+async function placeholdersOf(peers: readonly Peer[], directories: Placeholders): Promise<Placeholders> {
+  const all: Record<string, string> = { ...directories, '1.1.6': VERSION }
   for (const [n, peer] of peers.entries()) {
     const { env } = peer
     const ipfs = await ipfsOf(peer).id()
@@ -172,7 +172,7 @@ function ipfsOf(peer: Peer | undefined): KuboRPCClient {
   return create({ url: peer.ipfsRpc.replace('/api/v0', '') })
 }
 
-/** Puts what the transcripts pin on the first IPFS node, pinned by nobody, and gives a folder of it as a CAR file. */
+/** Puts what the transcripts pin on the first IPFS node, pinned by nobody, and gives a directory of it as a CAR file. */
 async function addContent([first]: readonly Peer[]): Promise<Uint8Array> {
   const ipfs = ipfsOf(first)
   for (const text of ['content one\n', 'content two\n', 'content direct\n']) await ipfs.add(text, { pin: false })

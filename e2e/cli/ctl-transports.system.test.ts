@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import type { Placeholders } from '../../packages/cli-kit/test-suites/replay/transcript.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { ctlTranscripts, replayEach, withoutEmptyItem } from '../harness/ctl-replay.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
 import { freePorts } from '../harness/ports.ts'
@@ -34,15 +34,15 @@ const VOLATILE: Readonly<Record<string, readonly string[]>> = {
 }
 
 describe('the transcripts of ipfs-cluster-ctl about credentials, TLS and libp2p', () => {
-  const folder = temporaryFolder()
+  const directory = temporaryDirectory()
   const auth = { CLUSTER_RESTAPI_BASICAUTHCREDENTIALS: 'testuser:testpass' }
   const tls = { CLUSTER_RESTAPI_SSLCERTFILE: PEM, CLUSTER_RESTAPI_SSLKEYFILE: PEM }
   const cluster = new TestCluster()
   let placeholders: Placeholders
 
   beforeAll(async () => {
-    copyFileSync(PEM, join(folder.path, 'c.pem'))
-    writeFileSync(join(folder.path, 'hello.txt'), 'hello cluster\n')
+    copyFileSync(PEM, join(directory.path, 'c.pem'))
+    writeFileSync(join(directory.path, 'hello.txt'), 'hello cluster\n')
     const basic = await start(auth)
     const both = await start({ ...auth, ...tls })
     const tlsOnly = await start(tls)
@@ -65,14 +65,14 @@ describe('the transcripts of ipfs-cluster-ctl about credentials, TLS and libp2p'
       $PEER_RAFT1: second.id,
       $SWARM_RAFT1: portOf(second),
       '2588b80d5cb05374fa142aed6cbb047d1f4ef8ef15e37eba68c65b9d30df67ed': cluster.secret,
-      $CLUSTER_ROOT: folder.path,
-      $FIX: folder.path,
-      $TMP: folder.path
+      $CLUSTER_ROOT: directory.path,
+      $FIX: directory.path,
+      $TMP: directory.path
     }
   })
   afterAll(async () => {
     await cluster[Symbol.asyncDispose]()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
   replayEach(ctlTranscripts('ctl-auth-transports'), {

@@ -13,12 +13,12 @@ import { Service } from '../../packages/service/test/helpers/service.ts'
 import { runHere } from '../../packages/service/test/helpers/run-here.ts'
 
 let root: string
-let folder: string
+let directory: string
 let env: Record<string, string>
 
 beforeEach(async () => {
   root = await mkdtemp(join(tmpdir(), 'service-daemon-'))
-  folder = join(root, 'peer')
+  directory = join(root, 'peer')
   env = {
     HOME: root,
     CLUSTER_LISTENMULTIADDRESS: '/ip4/127.0.0.1/tcp/0',
@@ -32,12 +32,12 @@ beforeEach(async () => {
 afterEach(() => rm(root, { recursive: true }))
 
 async function init(...flags: string[]): Promise<void> {
-  const run = await runHere(['-c', folder, 'init', ...flags], env)
+  const run = await runHere(['-c', directory, 'init', ...flags], env)
   expect(run.status).toBe(0)
 }
 
 function start(...words: string[]): Service {
-  return new Service(['-c', folder, ...(words.length > 0 ? words : ['daemon'])], { env })
+  return new Service(['-c', directory, ...(words.length > 0 ? words : ['daemon'])], { env })
 }
 
 describe('a daemon', () => {
@@ -50,7 +50,7 @@ describe('a daemon', () => {
     expect(daemon.stderr).not.toContain(`${other} is the address of this peer`)
   })
 
-  it('becomes ready, serves requests, locks its folder, and shuts down', async () => {
+  it('becomes ready, serves requests, locks its directory, and shuts down', async () => {
     await using ipfs = await MockIpfs.start()
     env['CLUSTER_IPFSHTTP_NODEMULTIADDRESS'] = ipfs.multiaddr
     await init()
@@ -58,7 +58,7 @@ describe('a daemon', () => {
     await daemon.ready()
     const url = await daemon.restUrl()
     expect(await (await fetch(`${url}/version`)).json()).toEqual({ version: VERSION })
-    const identity = JSON.parse(await readFile(join(folder, 'identity.json'), 'utf8')) as { id: string }
+    const identity = JSON.parse(await readFile(join(directory, 'identity.json'), 'utf8')) as { id: string }
     expect(await (await fetch(`${url}/id`)).json()).toMatchObject({ id: identity.id })
     const [, pinsvcPort] = await daemon.logged(/PINSVCAPI \(HTTP\): \/ip4\/127\.0\.0\.1\/tcp\/(\d+)/)
     const pins = await fetch(`http://127.0.0.1:${pinsvcPort}/pins`)
@@ -66,7 +66,7 @@ describe('a daemon', () => {
 
     const second = start()
     expect(await second.exited).toBe(1)
-    const held = `error obtaining execution lock: lock ${folder}/cluster.lock: someone else has the lock. If no other`
+    const held = `error obtaining execution lock: lock ${directory}/cluster.lock: someone else has the lock. If no other`
     expect(second.stderr).toContain(held)
     const backup = start('state', 'export')
     expect(await backup.exited).toBe(1)
@@ -77,7 +77,7 @@ describe('a daemon', () => {
     expect(init2.stderr).toContain(held)
 
     expect(await daemon.end('SIGTERM')).toBe(0)
-    expect(existsSync(join(folder, 'cluster.lock'))).toBe(false)
+    expect(existsSync(join(directory, 'cluster.lock'))).toBe(false)
     expect(daemon.stdout).toBe('')
     for (const line of daemon.stderr.trim().split('\n')) {
       expect(line).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z\t(INFO|WARN|ERROR)\t[\w-]+\t-\t/)
@@ -100,7 +100,7 @@ describe('a daemon', () => {
     await using first = start()
     await first.restUrl()
     expect(await first.end('SIGKILL')).toBeNull()
-    expect(existsSync(join(folder, 'cluster.lock'))).toBe(true)
+    expect(existsSync(join(directory, 'cluster.lock'))).toBe(true)
     await using again = start()
     await again.restUrl()
     expect(await again.end('SIGTERM')).toBe(0)
@@ -148,8 +148,8 @@ describe('a daemon', () => {
     await init('--datastore', 'badger3')
     await using daemon = start()
     await daemon.restUrl()
-    expect(daemon.stderr).toContain(`changed the datastore in ${folder}/service.json from badger3 to leveldb`)
-    expect(existsSync(join(folder, 'leveldb', 'CURRENT'))).toBe(true)
+    expect(daemon.stderr).toContain(`changed the datastore in ${directory}/service.json from badger3 to leveldb`)
+    expect(existsSync(join(directory, 'leveldb', 'CURRENT'))).toBe(true)
     expect(await daemon.end('SIGTERM')).toBe(0)
   })
 
@@ -157,17 +157,17 @@ describe('a daemon', () => {
     await using ipfs = await MockIpfs.start()
     env['CLUSTER_IPFSHTTP_NODEMULTIADDRESS'] = ipfs.multiaddr
     await init('--datastore', 'pebble')
-    await mkdir(join(folder, 'pebble'))
-    await writeFile(join(folder, 'pebble', '000001.sst'), 'data')
+    await mkdir(join(directory, 'pebble'))
+    await writeFile(join(directory, 'pebble', '000001.sst'), 'data')
     for (const _start of ['first', 'second']) {
       await using daemon = start()
       await daemon.restUrl()
       await daemon.logged(/NOT READY, waiting for the pinset of another peer: cannot read .*no file names its manifest/)
-      expect(daemon.stderr).toContain(`ipfs-cluster-service -c ${folder} state export -f ${folder}/pinset.json`)
+      expect(daemon.stderr).toContain(`ipfs-cluster-service -c ${directory} state export -f ${directory}/pinset.json`)
       expect(daemon.stderr).not.toContain('is READY')
       expect(await daemon.end('SIGTERM')).toBe(0)
     }
-    expect(await readdir(join(folder, 'pebble'))).toEqual(['000001.sst'])
+    expect(await readdir(join(directory, 'pebble'))).toEqual(['000001.sst'])
   })
 })
 
@@ -191,7 +191,7 @@ describe('a daemon with an embedded IPFS node', () => {
   })
 })
 
-describe('a folder given relative to the current one', () => {
+describe('a directory given relative to the current one', () => {
   it('is made absolute', async () => {
     const service = new Service(['-c', 'rel', 'init'], { env, cwd: root })
     expect(await service.exited).toBe(0)

@@ -1,10 +1,13 @@
 import { expect, it } from '@jest/globals'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { Peer } from '../harness/peer.ts'
 
 it('reports a misspelt variable in the log, config validate, doctor and init', async () => {
-  using folder = temporaryFolder()
-  const peer = await Peer.init({ folder: folder.path, env: { CLUSTER_RESTAPI_BASIC_AUTH_CREDENTIALS: 'user:hunter2' } })
+  using directory = temporaryDirectory()
+  const peer = await Peer.init({
+    directory: directory.path,
+    env: { CLUSTER_RESTAPI_BASIC_AUTH_CREDENTIALS: 'user:hunter2' }
+  })
   await peer.start().finally(() => peer.stop())
   const outcomes = [
     peer.daemon,

@@ -12,7 +12,7 @@ import { fillIn } from '../../packages/cli-kit/test-suites/replay/transcript.ts'
 import type { Placeholders, Transcript } from '../../packages/cli-kit/test-suites/replay/transcript.ts'
 import { followTranscripts } from '../../packages/follow/test/transcripts.ts'
 import { TestCluster } from '../harness/cluster.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import type { Peer } from '../harness/peer.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { freePorts } from '../harness/ports.ts'
@@ -54,8 +54,8 @@ const RUNNING: readonly { readonly cluster: string; readonly from: string; reado
  * the same order.
  */
 describe('the transcripts of ipfs-cluster-follow', () => {
-  const folder = temporaryFolder()
-  const followers = join(folder.path, 'followers')
+  const directory = temporaryDirectory()
+  const followers = join(directory.path, 'followers')
   const cluster = new TestCluster()
   const running = new Map<string, Program>()
   let trusted: Peer
@@ -64,8 +64,8 @@ describe('the transcripts of ipfs-cluster-follow', () => {
 
   beforeAll(async () => {
     mkdirSync(followers)
-    mkdirSync(join(folder.path, 'fol'))
-    writeFileSync(join(folder.path, 'fol/afile'), '')
+    mkdirSync(join(directory.path, 'fol'))
+    writeFileSync(join(directory.path, 'fol/afile'), '')
     trusted = await cluster.add(OUR_BINS, { env: { CLUSTER_PEERNAME: 'trusted' } })
     for (const path of [`${FIRST}?name=first`, `${SECOND}?`]) {
       expect((await fetch(`${trusted.rest}/pins/${path}`, { method: 'POST' })).status).toBe(200)
@@ -76,8 +76,8 @@ describe('the transcripts of ipfs-cluster-follow', () => {
     const { port } = publisher.address() as AddressInfo
     placeholders = {
       $FOLLOW_PATH: followers,
-      $FOLLOW_EMPTY: join(folder.path, 'nothing'),
-      $TMP: folder.path,
+      $FOLLOW_EMPTY: join(directory.path, 'nothing'),
+      $TMP: directory.path,
       $TEMPLATE_PORT: String(port),
       $CLOSED: String(closed),
       $SWARM: String(swarm),
@@ -95,7 +95,7 @@ describe('the transcripts of ipfs-cluster-follow', () => {
     for (const program of running.values()) await program.stop('SIGKILL')
     await cluster[Symbol.asyncDispose]()
     publisher.close()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
   for (const recorded of followTranscripts('follow')) {
@@ -141,7 +141,7 @@ describe('the transcripts of ipfs-cluster-follow', () => {
 
   function baseEnv(own: Placeholders): Record<string, string> {
     return {
-      HOME: folder.path,
+      HOME: directory.path,
       IPFS_CLUSTER_PATH: followers,
       CLUSTER_IPFSHTTP_NODEMULTIADDRESS: `/ip4/127.0.0.1/tcp/${own['$IPFS_RPC']}`,
       IPFS_GATEWAY: '127.0.0.1:8080',
@@ -186,7 +186,7 @@ describe('the transcripts of ipfs-cluster-follow', () => {
 
 /** Serves the configuration of a peer as its followers are to have it, and other documents. */
 function publish(trusted: Peer, swarm: number): Server {
-  const template = JSON.parse(readFileSync(join(trusted.folder, 'peer/service.json'), 'utf8')) as Template
+  const template = JSON.parse(readFileSync(join(trusted.directory, 'peer/service.json'), 'utf8')) as Template
   const followed: Template = {
     ...template,
     cluster: {

@@ -7,11 +7,11 @@ import type { CID } from 'multiformats/cid'
 import type { BlockReply, BlockRequest } from '../../packages/ipfs-node/src/index.ts'
 import { spawnMain, startChild } from '../../packages/ipfs-node/test/child.ts'
 import { CodedGroup } from '../../packages/ipfs-node/test/exchange/coded-group.ts'
-import { after, startNode, temporaryFolder } from '../../packages/ipfs-node/test/helpers.ts'
+import { after, startNode, temporaryDirectory } from '../../packages/ipfs-node/test/helpers.ts'
 
 describe('the program', () => {
   it('prints its addresses, and keeps its identity', async () => {
-    const repo = await temporaryFolder()
+    const repo = await temporaryDirectory()
     const first = await startChild(repo)
     expect(first.ready).toMatchObject({
       ready: true,
@@ -27,13 +27,13 @@ describe('the program', () => {
   })
 
   it('stops when its standard input ends', async () => {
-    const child = await startChild(await temporaryFolder())
+    const child = await startChild(await temporaryDirectory())
     child.process.stdin.end()
     expect(await child.exited).toBe(0)
   })
 
   it('has lost blocks of erasure-coded items rebuilt by its parent process', async () => {
-    const child = await startChild(await temporaryFolder(), ['--profile', 'loopback'])
+    const child = await startChild(await temporaryDirectory(), ['--profile', 'loopback'])
     const group = new CodedGroup()
     const [[lost, gone]] = group.shards as [CodedGroup['shards'][0]]
     child.process.on('message', ({ id, cid, indexShard }: BlockRequest) => {
@@ -49,15 +49,15 @@ describe('the program', () => {
   })
 
   it('does not start if another process uses the repo', async () => {
-    const repo = await temporaryFolder()
+    const repo = await temporaryDirectory()
     await startChild(repo)
     const second = spawnMain(['--repo', repo, '--api', '/ip4/127.0.0.1/tcp/0'])
     expect(await second.exited).toBe(1)
-    expect(await second.stderr).toContain('is in use by another process: stop it, or choose another folder')
+    expect(await second.stderr).toContain('is in use by another process: stop it, or choose another directory')
   })
 
   it('can use the repo of a process that was killed', async () => {
-    const repo = await temporaryFolder()
+    const repo = await temporaryDirectory()
     const first = await startChild(repo)
     first.process.kill('SIGKILL')
     expect(await first.exited).toBe('SIGKILL')
@@ -76,7 +76,7 @@ describe('the program', () => {
       ['--profile', 'offline', '--api', free, '--gateway', taken],
       ['--profile', 'loopback', '--api', free, '--gateway', free, '--swarm', taken]
     ]) {
-      const child = spawnMain(['--repo', await temporaryFolder(), ...args])
+      const child = spawnMain(['--repo', await temporaryDirectory(), ...args])
       expect(await child.exited).toBe(1)
       expect(await child.stderr).toContain(`cannot listen on ${taken}: address in use by another program`)
     }
@@ -87,14 +87,14 @@ describe('the program', () => {
     expect([await noRepo.exited, await noRepo.stderr]).toEqual([1, expect.stringContaining('--repo is missing')])
     const unknown = spawnMain(['--nonsense'])
     expect(await unknown.exited).toBe(2)
-    const profile = spawnMain(['--repo', await temporaryFolder(), '--profile', 'moon'])
+    const profile = spawnMain(['--repo', await temporaryDirectory(), '--profile', 'moon'])
     expect([await profile.exited, await profile.stderr]).toEqual([
       1,
       expect.stringContaining('offline, loopback, private, online')
     ])
-    const storage = spawnMain(['--repo', await temporaryFolder(), '--storage', '5GB'])
+    const storage = spawnMain(['--repo', await temporaryDirectory(), '--storage', '5GB'])
     expect([await storage.exited, await storage.stderr]).toEqual([1, expect.stringContaining('--storage 5GB')])
-    const address = spawnMain(['--repo', await temporaryFolder(), '--profile', 'offline', '--api', 'localhost:5001'])
+    const address = spawnMain(['--repo', await temporaryDirectory(), '--profile', 'offline', '--api', 'localhost:5001'])
     expect([await address.exited, await address.stderr]).toEqual([
       1,
       expect.stringContaining('--api: "localhost:5001"')
@@ -105,14 +105,14 @@ describe('the program', () => {
 describe('ipfsNode', () => {
   it('releases its repo if it cannot start', async () => {
     const { node } = await startNode()
-    const repo = await temporaryFolder()
+    const repo = await temporaryDirectory()
     await expect(startNode({ repo, api: node.apiMultiaddr })).rejects.toThrow('address in use')
     const again = await startNode({ repo })
     expect(again.node.peerId).toMatch(/^12D3Koo/)
   })
 
   it('does not start with a key that does not match its peer ID', async () => {
-    const repo = await temporaryFolder()
+    const repo = await temporaryDirectory()
     const { node } = await startNode({ repo })
     await node.stop()
     const file = join(repo, 'config')

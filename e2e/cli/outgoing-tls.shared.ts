@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { Namespace } from '../harness/namespace.ts'
 import { OUR_BINS, Peer } from '../harness/peer.ts'
 import { Program, runProgram } from '../harness/process.ts'
@@ -33,7 +33,7 @@ const wss = (port: number): string => `/ip4/127.0.0.1/tcp/${port}/wss/p2p/${PEER
 export function testOutgoingTls(stores: ('SSL_CERT_FILE' | 'SSL_CERT_DIR' | 'the system store' | 'no store')[]): void {
   describe.each(stores)('in %s', (store) => {
     const stack = new AsyncDisposableStack()
-    let folder: string
+    let directory: string
     let server: Program
     let namespace: Namespace
     let peer: Peer
@@ -58,7 +58,7 @@ export function testOutgoingTls(stores: ('SSL_CERT_FILE' | 'SSL_CERT_DIR' | 'the
 
     /** A node without connections reports that, instead of the errors of its routers. */
     async function connectToNode(): Promise<void> {
-      const other = await Peer.init({ folder: stack.use(temporaryFolder()).path, namespace })
+      const other = await Peer.init({ directory: stack.use(temporaryDirectory()).path, namespace })
       stack.defer(() => other.killWithNode())
       await other.start()
       const { Addresses } = JSON.parse(await post(`${other.ipfsRpc}/id`)) as { Addresses: string[] }
@@ -66,10 +66,10 @@ export function testOutgoingTls(stores: ('SSL_CERT_FILE' | 'SSL_CERT_DIR' | 'the
     }
 
     beforeAll(async () => {
-      folder = stack.use(temporaryFolder()).path
+      directory = stack.use(temporaryDirectory()).path
       namespace = stack.use(await Namespace.open())
-      const certs = join(folder, 'ssl/certs')
-      const [key, cert] = [join(folder, 'key.pem'), join(certs, 'ca-certificates.crt')]
+      const certs = join(directory, 'ssl/certs')
+      const [key, cert] = [join(directory, 'key.pem'), join(certs, 'ca-certificates.crt')]
       mkdirSync(certs, { recursive: true })
       const request =
         'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=test -addext subjectAltName=IP:127.0.0.1'
@@ -83,7 +83,14 @@ export function testOutgoingTls(stores: ('SSL_CERT_FILE' | 'SSL_CERT_DIR' | 'the
       const stop = async (program: Program): Promise<void> => void (await program.stop())
       server = stack.adopt(new Program(process.execPath, args, { prefix: namespace.prefix }), stop)
       await server.waitFor(/listening/)
-      const mount = ['unshare', '--mount', 'sh', '-c', 'mount --bind "$0" /etc/ssl && exec "$@"', join(folder, 'ssl')]
+      const mount = [
+        'unshare',
+        '--mount',
+        'sh',
+        '-c',
+        'mount --bind "$0" /etc/ssl && exec "$@"',
+        join(directory, 'ssl')
+      ]
       prefix = [...namespace.prefix, ...(store === 'the system store' ? mount : [])]
       const env = {
         ...(store === 'SSL_CERT_FILE' && { SSL_CERT_FILE: cert }),
@@ -95,7 +102,7 @@ export function testOutgoingTls(stores: ('SSL_CERT_FILE' | 'SSL_CERT_DIR' | 'the
         CLUSTER_IPFSNODE_PROFILE: 'online',
         CLUSTER_IPFSNODE_ROUTERS: url(PORTS.router)
       }
-      peer = await Peer.init({ folder, namespace, env })
+      peer = await Peer.init({ directory, namespace, env })
       const flags = ['daemon', '--tracing', '--bootstrap', wss(PORTS.peerWss)]
       daemon = stack.adopt(new Program(join(OUR_BINS, 'ipfs-cluster-service'), flags, { env: peer.env, prefix }), stop)
       await daemon.waitFor(/IPFS Cluster is READY/, 180_000)
@@ -110,12 +117,12 @@ export function testOutgoingTls(stores: ('SSL_CERT_FILE' | 'SSL_CERT_DIR' | 'the
       addUrl: (port) => run('ctl', ['--host', `/ip4/127.0.0.1/tcp/${peer.restPort}`, 'add', `${url(port)}/file`]),
       ctlWss: (port) => run('ctl', ['--host', wss(port), 'id']),
       service: (port) => {
-        writeFileSync(join(folder, 'service.json'), JSON.stringify({ source: url(port) }))
-        return run('service', ['-c', folder, 'config', 'validate'])
+        writeFileSync(join(directory, 'service.json'), JSON.stringify({ source: url(port) }))
+        return run('service', ['-c', directory, 'config', 'validate'])
       },
       follow: async (port) => {
-        await run('follow', ['example', 'init', url(port)], { IPFS_CLUSTER_PATH: folder })
-        return run('follow', ['example', 'info'], { IPFS_CLUSTER_PATH: folder })
+        await run('follow', ['example', 'init', url(port)], { IPFS_CLUSTER_PATH: directory })
+        return run('follow', ['example', 'info'], { IPFS_CLUSTER_PATH: directory })
       },
       peerWss: () => logged('failed to dial'),
       proxy: async () => (await post(`${peer.ipfsProxy}/version`)) + (await logged('proxy')),

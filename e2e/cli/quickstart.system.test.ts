@@ -2,7 +2,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, jest } from '@jes
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { FreePorts } from '@ipfs-cluster/daemon/free-ports'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import type { Outcome } from '../harness/process.ts'
 import { Program, runProgram } from '../harness/process.ts'
 import { allEnded, processesIn } from '../harness/processes.ts'
@@ -12,8 +12,8 @@ const root = join(import.meta.dirname, '../..')
 // The same cache for all runs, as `npm start` has it.
 const env = { HOME: '/nowhere', NODE_COMPILE_CACHE: join(root, 'node_modules/.cache/node') }
 
-const folder = temporaryFolder()
-const peer = join(folder.path, 'peer')
+const directory = temporaryDirectory()
+const peer = join(directory.path, 'peer')
 
 beforeAll(async () => {
   // Builds whatever is stale, which is no part of what the tests below wait for.
@@ -30,7 +30,7 @@ const endRuns = async (): Promise<void> => {
   await allEnded(peer)
 }
 afterAll(() => {
-  folder[Symbol.dispose]()
+  directory[Symbol.dispose]()
 })
 
 describe('npm start --once', () => {
@@ -51,7 +51,7 @@ describe('npm start --once', () => {
     const more = await start('--once', '--peers', '4')
     expect(more).toMatchObject({ code: 0, stderr: '' })
     expect(more.stdout).toMatch(/^Starting peer1, peer2 and peer3 of an earlier run in .*\nCreating peer4 in /m)
-    // The new peer may hold one of the copies.
+    // The new peer may hold one of the replicas.
     expect(more.stdout).toContain('had it from an earlier run')
     const [, name = ''] = /(peer\d) +not chosen/.exec(more.stdout) ?? []
     expect(more.stdout).toContain(`Read back through the gateway of ${name}:`)
@@ -63,7 +63,7 @@ describe('npm start --once', () => {
   })
 
   it('adds names of every kind, and a single file beside what was pinned before', async () => {
-    const odd = join(folder.path, 'odd – 100% #1?')
+    const odd = join(directory.path, 'odd – 100% #1?')
     const names = [
       'a b',
       'ü–文',
@@ -101,17 +101,21 @@ describe('npm start --once', () => {
     ['peers in words', ['--peers', 'x'], /--peers must be a number from 1 to 9, not "x"/],
     ['two paths', ['docs', 'e2e'], /pass one path[^]*Usage: npm start/]
   ])('refuses %s before it makes anything', async (_what, args, message) => {
-    const outcome = await runProgram(process.execPath, [...SCRIPT, '--folder', join(folder.path, 'unused'), ...args], {
-      cwd: root,
-      env
-    })
+    const outcome = await runProgram(
+      process.execPath,
+      [...SCRIPT, '--directory', join(directory.path, 'unused'), ...args],
+      {
+        cwd: root,
+        env
+      }
+    )
     expect(outcome).toMatchObject({ code: 1, stdout: '' })
     expect(outcome.stderr).toMatch(message)
-    expect(() => readFileSync(join(folder.path, 'unused', 'peer1', 'service.json'))).toThrow('ENOENT')
+    expect(() => readFileSync(join(directory.path, 'unused', 'peer1', 'service.json'))).toThrow('ENOENT')
   })
 
-  it('refuses an empty folder', async () => {
-    const empty = join(folder.path, 'empty')
+  it('refuses an empty directory', async () => {
+    const empty = join(directory.path, 'empty')
     mkdirSync(empty)
     expect(await start('--once', empty)).toMatchObject({
       code: 1,
@@ -126,7 +130,7 @@ describe('npm start --once', () => {
     await others.reserve(9094).catch(() => {})
     const outcome = await runProgram(
       process.execPath,
-      [...SCRIPT, '--once', '--peers', '1', '--folder', peer, 'LICENSE'],
+      [...SCRIPT, '--once', '--peers', '1', '--directory', peer, 'LICENSE'],
       {
         cwd: root,
         env
@@ -140,7 +144,7 @@ describe('npm start --once', () => {
 })
 
 describe('npm start, interrupted', () => {
-  const large = join(folder.path, 'large')
+  const large = join(directory.path, 'large')
 
   beforeAll(() => {
     writeFileSync(large, Buffer.alloc(150_000_000, 'not quite random '))
@@ -192,7 +196,7 @@ describe('npm start, while it runs', () => {
     }
   })
 
-  it('is named by a second run in the same folder', async () => {
+  it('is named by a second run in the same directory', async () => {
     const second = await start('--once', '--peers', '1')
     expect(second.code).toBe(1)
     expect(second.stderr).toMatch(/peer1 of an earlier run is still running in .*\n {2}kill \d+\n$/)
@@ -206,7 +210,10 @@ describe('npm start, while it runs', () => {
 })
 
 function begin(...args: string[]): Program {
-  const run = new Program(process.execPath, [...SCRIPT, '--free-ports', '--folder', peer, ...args], { cwd: root, env })
+  const run = new Program(process.execPath, [...SCRIPT, '--free-ports', '--directory', peer, ...args], {
+    cwd: root,
+    env
+  })
   begun.push(run)
   return run
 }
@@ -216,7 +223,10 @@ function fetchedBy(name: string): RegExp {
 }
 
 async function start(...args: string[]): Promise<Outcome> {
-  return await runProgram(process.execPath, [...SCRIPT, '--free-ports', '--folder', peer, ...args], { cwd: root, env })
+  return await runProgram(process.execPath, [...SCRIPT, '--free-ports', '--directory', peer, ...args], {
+    cwd: root,
+    env
+  })
 }
 
 /** Where the peers are, as told. */

@@ -1,13 +1,13 @@
 import { expect, it } from '@jest/globals'
 import { root, SOURCE_CONDITION } from '../../scripts/lib/project.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { runProgram } from '../harness/process.ts'
 
 // quickstart.system.test.ts covers the options, restarts and signals.
 it('npm start replicates a directory to three peers, and reads it back from another one', async () => {
-  using folder = temporaryFolder()
+  using directory = temporaryDirectory()
   const script = ['--disable-warning=ExperimentalWarning', `--conditions=${SOURCE_CONDITION}`, 'scripts/start.ts']
-  const args = [...script, '--once', '--free-ports', '--folder', folder.path]
+  const args = [...script, '--once', '--free-ports', '--directory', directory.path]
   const outcome = await runProgram(process.execPath, args, { cwd: root })
   expect(outcome).toMatchObject({ code: 0, stderr: '' })
   expect(outcome.stdout).toContain('Pinned on peer1, peer2 and peer3\n')

@@ -150,9 +150,9 @@ async function expectFiles({ name, files_after: recorded, argv }: Transcript): P
   if (recorded === undefined) return
   const kept = name === 'raft-leave' ? [{ path: 'raft/', mode: '700' }] : []
   const files = name.startsWith('raft-') ? [...recorded, ...kept, { path: 'leveldb/', mode: '700' }] : recorded
-  const folder = fillIn(argv[2]!, placeholders)
-  const found = (await readdir(folder)).map(async (file) => {
-    const entry = await stat(join(folder, file))
+  const directory = fillIn(argv[2]!, placeholders)
+  const found = (await readdir(directory)).map(async (file) => {
+    const entry = await stat(join(directory, file))
     return `${file}${entry.isDirectory() ? '/' : ''} ${(entry.mode & 0o777).toString(8)}`
   })
   expect((await Promise.all(found)).sort()).toEqual(

@@ -3,7 +3,7 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { needs } from '../../scripts/jest/needs.ts'
 import { rawCid } from '../harness/cids.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import type { MockIpfs } from '../harness/mock-ipfs.ts'
 import { startMockIpfs } from '../harness/mock-ipfs.ts'
 import { OUR_BINS, Peer } from '../harness/peer.ts'
@@ -16,20 +16,20 @@ const PINS = 20_000
 const SIGPIPE_STATUS = 141
 
 needs('bash').describe('ipfs-cluster-ctl in the scripts of a shell', () => {
-  const folder = temporaryFolder()
+  const directory = temporaryDirectory()
   let ipfs: MockIpfs
   let peer: Peer
 
   beforeAll(async () => {
     ipfs = await startMockIpfs()
-    peer = await Peer.init({ folder: folder.path, ipfsPort: ipfs.port })
+    peer = await Peer.init({ directory: directory.path, ipfsPort: ipfs.port })
     await importPins()
     await peer.start()
   })
   afterAll(async () => {
     await peer.stop()
     await ipfs.stop()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
   it.each([
@@ -62,8 +62,8 @@ needs('bash').describe('ipfs-cluster-ctl in the scripts of a shell', () => {
     expect((await bash('ctl id >/dev/full')).code).toBe(1)
   })
 
-  it('needs neither a home nor a folder that it may write', async () => {
-    const readOnly = join(folder.path, 'read-only')
+  it('needs neither a home nor a directory that it may write', async () => {
+    const readOnly = join(directory.path, 'read-only')
     mkdirSync(readOnly, { mode: 0o500 })
     const outcome = await runProgram(join(OUR_BINS, 'ipfs-cluster-ctl'), [...host(), 'id'], { cwd: readOnly, env: {} })
     expect(outcome).toMatchObject({ stderr: '', code: 0 })
@@ -78,7 +78,7 @@ needs('bash').describe('ipfs-cluster-ctl in the scripts of a shell', () => {
 
   async function bash(script: string): Promise<Outcome> {
     const ctl = `ctl() { ${join(OUR_BINS, 'ipfs-cluster-ctl')} ${host().join(' ')} "$@"; }`
-    return await runProgram('bash', ['-c', `${ctl}\n${script}`], { env: { HOME: folder.path } })
+    return await runProgram('bash', ['-c', `${ctl}\n${script}`], { env: { HOME: directory.path } })
   }
 
   function host(): string[] {

@@ -1,21 +1,21 @@
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { Peer } from '../harness/peer.ts'
 
 const HELLO = 'bafkqabtimvwgy3yk'
 
-let folder: ReturnType<typeof temporaryFolder>
+let directory: ReturnType<typeof temporaryDirectory>
 let peer: Peer
 
 beforeAll(async () => {
-  folder = temporaryFolder()
-  peer = await Peer.init({ folder: folder.path })
+  directory = temporaryDirectory()
+  peer = await Peer.init({ directory: directory.path })
   await peer.start()
 })
 
 afterAll(async () => {
   await peer.dispose()
-  folder[Symbol.dispose]()
+  directory[Symbol.dispose]()
 })
 
 async function upload(url: string, files: readonly string[]): Promise<string[]> {
@@ -35,7 +35,7 @@ async function height(): Promise<number> {
   return ((await answer.json()) as { highest_height: number }).highest_height
 }
 
-it('files that are sent without a folder around them are pinned each, in one commit', async () => {
+it('files that are sent without a directory around them are pinned each, in one commit', async () => {
   const [, , , , proxyPort = ''] = (peer.env.CLUSTER_IPFSPROXY_LISTENMULTIADDRESS ?? '').split('/')
   const ways = [`${peer.rest}/add?name=many`, `http://127.0.0.1:${proxyPort}/api/v0/add?name=many`]
   for (const [i, url] of ways.entries()) {

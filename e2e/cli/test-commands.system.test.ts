@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { needs } from '../../scripts/jest/needs.ts'
 import { root, SOURCE_CONDITION, toolPath } from '../../scripts/lib/project.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Outcome } from '../harness/process.ts'
 import { runProgram } from '../harness/process.ts'
@@ -61,9 +61,13 @@ describe('a Jest run', () => {
     ["it('a', () => {}); it('b', () => {})", ['-t', 'a'], 0],
     ["it('a', () => {}); it.skip('b (not available on this platform: linux)', () => {})", [], 0]
   ])('of %s with the options %j exits with %i', async (source, options, expected) => {
-    using folder = temporaryFolder()
-    writeFileSync(join(folder.path, 'one.test.js'), source)
-    const config = { rootDir: folder.path, transform: {}, reporters: [join(root, 'scripts/jest/strict-reporter.mjs')] }
+    using directory = temporaryDirectory()
+    writeFileSync(join(directory.path, 'one.test.js'), source)
+    const config = {
+      rootDir: directory.path,
+      transform: {},
+      reporters: [join(root, 'scripts/jest/strict-reporter.mjs')]
+    }
     const args = [toolPath('jest/bin/jest.js'), '--no-cache', `--config=${JSON.stringify(config)}`, ...options]
     const { code, stderr } = await runProgram(process.execPath, args)
     expect({ code, isReported: stderr.includes('one.test.js: b') }).toEqual({

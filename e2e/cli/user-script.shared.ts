@@ -2,7 +2,7 @@ import { expect } from '@jest/globals'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { rawCid } from '../harness/cids.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { mockIpfs } from '../harness/ipfs.ts'
 import type { Namespace } from '../harness/namespace.ts'
 import { freePorts } from '../harness/ports.ts'
@@ -14,8 +14,8 @@ const STEPS = ['a peer', 'pins', 'one pin less', 'a backup', 'a fresh peer from 
 
 /** Runs the backup script with the programs in `bins`, and expects the output of a successful run. */
 export async function runScript(name: string, bins: string, namespace?: Namespace): Promise<void> {
-  using folder = temporaryFolder()
-  const place = folder.path
+  using directory = temporaryDirectory()
+  const place = directory.path
   const list = join(place, 'list')
   writeFileSync(
     list,

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { variablesOf } from '../../packages/config/src/env.ts'
 import { COMPONENTS } from '../../packages/config/src/layout.ts'
 import { needs } from '../../scripts/jest/needs.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { mockIpfs } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
 import { OUR_BINS, Peer } from '../harness/peer.ts'
@@ -51,9 +51,9 @@ needs('namespaces').describe('other addresses', () => {
   let target: Peer
 
   async function newPeer(owner: AsyncDisposableStack, isEmbedded = false): Promise<Peer> {
-    const folder = owner.use(temporaryFolder()).path
+    const directory = owner.use(temporaryDirectory()).path
     const peer = await Peer.init({
-      folder,
+      directory,
       namespace,
       ...(!isEmbedded && { ipfsPort }),
       env: { CLUSTER_SECRET: SECRET }
@@ -67,8 +67,8 @@ needs('namespaces').describe('other addresses', () => {
     target = await newPeer(stack)
     Object.assign(target.env, {
       CLUSTER_LISTENMULTIADDRESS: `${bothStacks(7000)},/ip4/127.0.0.1/tcp/7001/ws`,
-      CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS: `${bothStacks(7002)},/unix${target.folder}/7002`,
-      CLUSTER_IPFSPROXY_LISTENMULTIADDRESS: `${bothStacks(7003)},/unix${target.folder}/7003`
+      CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS: `${bothStacks(7002)},/unix${target.directory}/7002`,
+      CLUSTER_IPFSPROXY_LISTENMULTIADDRESS: `${bothStacks(7003)},/unix${target.directory}/7003`
     })
     await target.start()
   })
@@ -91,7 +91,7 @@ needs('namespaces').describe('other addresses', () => {
   })
 
   it.each(httpForms(7002))('ctl --host %s', async (form, works) => {
-    const { code, stdout, stderr } = await target.ctl('--host', form.replace('DIR', target.folder), 'id')
+    const { code, stdout, stderr } = await target.ctl('--host', form.replace('DIR', target.directory), 'id')
     expect(stdout + stderr).toContain(works ? target.id : form)
     expect(code === 0).toBe(works)
   })
@@ -101,7 +101,7 @@ needs('namespaces').describe('other addresses', () => {
     async (variable, form, works) => {
       await using own = new AsyncDisposableStack()
       const peer = await newPeer(own)
-      peer.env[variable] = form.replace('DIR', target.folder)
+      peer.env[variable] = form.replace('DIR', target.directory)
       if (!works) return await expect(peer.start()).rejects.toThrow(form)
       await peer.start()
       const { ID } = (await (await fetch(`${peer.ipfsProxy}/id`, { method: 'POST' })).json()) as { ID: string }
@@ -116,7 +116,7 @@ needs('namespaces').describe('other addresses', () => {
     const peer = await newPeer(own)
     const address = `${form}/p2p/${target.id}`
     if (place === 'peer_addresses') peer.env['CLUSTER_PEERADDRESSES'] = address
-    if (place === 'peerstore') writeFileSync(join(peer.folder, 'peer/peerstore'), address)
+    if (place === 'peerstore') writeFileSync(join(peer.directory, 'peer/peerstore'), address)
     await peer.start('ready', place === '--bootstrap' ? [place, address] : [])
     if (!works) return await peer.daemon.waitFor(new RegExp(`(WARN|ERROR).*${form}`))
     await until(async () => (await peer.ctl('health', 'metrics', 'ping')).stdout.includes(target.id))

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { mockIpfs } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
 import { Peer } from '../harness/peer.ts'
@@ -62,11 +62,11 @@ export async function tryListening(
   bins: string
 ): Promise<Record<string, string>> {
   await using stack = new AsyncDisposableStack()
-  const folder = stack.use(temporaryFolder()).path
+  const directory = stack.use(temporaryDirectory()).path
   const namespace = stack.use(await Namespace.open())
   const ipfs = stack.adopt(await mockIpfs(namespace), (node) => node.stop())
   const peer = await Peer.init({
-    folder,
+    directory,
     namespace,
     bins,
     ...(!variable.includes('IPFSNODE') && { ipfsPort: ipfs.port })
@@ -74,7 +74,7 @@ export async function tryListening(
   peer.env['CLUSTER_METRICS_ENABLESTATS'] = String(variable.includes('METRICS'))
   if (variable.includes('LIBP2P')) {
     const api = variable.slice(0, variable.lastIndexOf('_'))
-    const { id, private_key: key } = JSON.parse(readFileSync(join(folder, 'peer/identity.json'), 'utf8')) as Record<
+    const { id, private_key: key } = JSON.parse(readFileSync(join(directory, 'peer/identity.json'), 'utf8')) as Record<
       string,
       string
     >
@@ -83,7 +83,7 @@ export async function tryListening(
   const outcomes: Record<string, string> = {}
   for (const form of forms) {
     const [address, ...hosts] = LISTEN_FORMS[form]
-    peer.env[variable] = address.replace('DIR', folder)
+    peer.env[variable] = address.replace('DIR', directory)
     if (variable === 'CLUSTER_IPFSNODE_APIMULTIADDRESS')
       peer.env['CLUSTER_IPFSHTTP_NODEMULTIADDRESS'] = hosts[0] === '[::1]' ? LISTEN_FORMS.ip6[0] : V4
     outcomes[form] = await outcomeOf(peer, hosts).finally(() => peer.killWithNode())
@@ -99,7 +99,7 @@ async function outcomeOf(peer: Peer, hosts: readonly string[]): Promise<string> 
     return peer.daemon.child.exitCode === 1 && error.includes('7000') ? 'refused' : `failed: ${error}`
   }
   for (const host of hosts) {
-    const target = host === 'unix' ? [join(peer.folder, '7000')] : [7000, host.replace(/[[\]]/g, '')]
+    const target = host === 'unix' ? [join(peer.directory, '7000')] : [7000, host.replace(/[[\]]/g, '')]
     const script = `net.connect(...${JSON.stringify(target)}, () => process.exit())`
     if ((await runProgram(process.execPath, ['-e', script], { prefix: peer.prefix })).code !== 0)
       return `ready, but not at ${host}`

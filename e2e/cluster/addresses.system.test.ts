@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
 import { needs } from '../../scripts/jest/needs.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { Namespace } from '../harness/namespace.ts'
 import { OUR_BINS, Peer } from '../harness/peer.ts'
 import { LISTEN_FORMS, tryListening } from './addresses.shared.ts'
@@ -14,10 +14,10 @@ needs('namespaces').describe('listen_multiaddress', () => {
   })
 
   it('passes the port check of doctor with IPv4 and IPv6 on one port', async () => {
-    using folder = temporaryFolder()
+    using directory = temporaryDirectory()
     await using namespace = await Namespace.open()
     const peer = await Peer.init({
-      folder: folder.path,
+      directory: directory.path,
       namespace,
       env: { CLUSTER_LISTENMULTIADDRESS: LISTEN_FORMS.dualStack[0] }
     })

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { TestCluster } from '../harness/cluster.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
 
@@ -19,13 +19,13 @@ const UNKNOWN = 'bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy'
 
 /** Content is on one peer, and the other one is asked for it. */
 describe('content', () => {
-  const folder = temporaryFolder()
+  const directory = temporaryDirectory()
   const cluster = new TestCluster()
   let other: Peer
   let root: string
 
   beforeAll(async () => {
-    const source = join(folder.path, 'source')
+    const source = join(directory.path, 'source')
     mkdirSync(join(source, 'sub'), { recursive: true })
     for (const [name, content] of Object.entries(FILES)) writeFileSync(join(source, name), content)
     symlinkSync('sub/large file', join(source, 'link'))
@@ -40,11 +40,11 @@ describe('content', () => {
 
   afterAll(async () => {
     await cluster[Symbol.asyncDispose]()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
   it('is saved by way of any peer, byte for byte', async () => {
-    const target = join(folder.path, 'target')
+    const target = join(directory.path, 'target')
     expect(await other.ctl('get', root, '-o', target)).toMatchObject({ code: 0, stdout: '', stderr: '' })
     for (const [name, content] of Object.entries(FILES)) {
       expect([name, content.equals(readFileSync(join(target, name)))]).toEqual([name, true])
@@ -69,10 +69,10 @@ describe('content', () => {
       [`${root}/nope`, 'no link named'],
       ['bafybroken', 'error']
     ] as const) {
-      const { code, stdout, stderr } = await other.ctl('get', path, '-o', join(folder.path, 'none'))
+      const { code, stdout, stderr } = await other.ctl('get', path, '-o', join(directory.path, 'none'))
       expect([path, code === 0, stdout + stderr]).toEqual([path, false, expect.stringContaining(reason)])
     }
     expect(performance.now() - begun).toBeLessThan(30_000)
-    expect(readdirSync(folder.path)).not.toContain('none')
+    expect(readdirSync(directory.path)).not.toContain('none')
   })
 })

@@ -3,21 +3,21 @@ import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { childOf } from '../harness/processes.ts'
 import { Peer } from '../harness/peer.ts'
 
 describe('a peer with its embedded IPFS node', () => {
-  const folder = temporaryFolder()
+  const directory = temporaryDirectory()
   let peer: Peer
 
   beforeAll(async () => {
-    peer = await Peer.init({ folder: folder.path })
+    peer = await Peer.init({ directory: directory.path })
     await peer.start()
   })
   afterAll(async () => {
     await peer.kill()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
   it('adds a file, pins it, and gives it back through the gateway', async () => {
@@ -66,7 +66,7 @@ describe('a peer with its embedded IPFS node', () => {
   })
 
   function makeFile(name: string, size: number): { path: string; content: Buffer } {
-    const path = join(folder.path, name)
+    const path = join(directory.path, name)
     writeFileSync(path, randomBytes(size))
     return { path, content: readFileSync(path) }
   }

@@ -57,15 +57,15 @@ export function contextOf(cluster: TestCluster, bins: string, store: Store): Con
 export async function keepOnlyData({ make, store }: Context): Promise<void> {
   const peer = await make()
   const volume = useVolume(peer, store)
-  const image = join(peer.folder, 'image')
+  const image = join(peer.directory, 'image')
   replace(at(peer), image)
   const cids = await startWithPins(peer)
   // Go's CRDT datastores do not sync each write.
   await (store === 'raft' ? peer.kill() : peer.stop())
   replace(image, at(peer))
-  renameSync(volume, join(peer.folder, 'kept'))
+  renameSync(volume, join(peer.directory, 'kept'))
   rmSync(join(volume, '..'), { recursive: true })
-  replace(join(peer.folder, 'kept'), volume)
+  replace(join(peer.directory, 'kept'), volume)
   await peer.start()
   await expectPins([peer], cids)
 }
@@ -86,10 +86,10 @@ async function restoreCopy({ make, store }: Context): Promise<void> {
   const peer = await make()
   const cids = await startWithPins(peer)
   await peer.stop()
-  replace(at(peer, store), join(peer.folder, 'backup'))
+  replace(at(peer, store), join(peer.directory, 'backup'))
   await startWithPins(peer, 'later')
   await peer.kill()
-  replace(join(peer.folder, 'backup'), at(peer, store))
+  replace(join(peer.directory, 'backup'), at(peer, store))
   await peer.start()
   await expectPins([peer], cids)
 }
@@ -144,7 +144,7 @@ async function rotate({ make }: Context): Promise<void> {
     await peer.stop()
     await state(peer, 'cleanup', '-f')
   }
-  expect(raftFolders(peer)).toEqual(['raft.old.0', 'raft.old.1'])
+  expect(raftDirectories(peer)).toEqual(['raft.old.0', 'raft.old.1'])
   renameSync(at(peer, 'raft.old.1'), at(peer, 'raft'))
   await peer.start()
   await expectPins([peer], rounds[1] ?? [])
@@ -184,7 +184,7 @@ async function leave(context: Context): Promise<void> {
   expect(await first.ctl('peers', 'rm', second.id)).toMatchObject({ code: 0 })
   await second.daemon.exited
   await third.stop()
-  const notCleaned = [second, third].filter((peer) => raftFolders(peer).includes('raft'))
+  const notCleaned = [second, third].filter((peer) => raftDirectories(peer).includes('raft'))
   expect(notCleaned.map(({ daemon }) => daemon.stderr)).toEqual([])
   await expectPins([first], [...cids, await pinOne(first)])
 }
@@ -196,7 +196,7 @@ async function bootstrapWithData({ make }: Context): Promise<void> {
   await second.stop()
   await bootstrap(second, first)
   await expectPins([first, second], cids)
-  expect(raftFolders(second)).toEqual(['raft', 'raft.old.0'])
+  expect(raftDirectories(second)).toEqual(['raft', 'raft.old.0'])
 }
 
 async function fillPeerstore({ make }: Context): Promise<void> {
@@ -212,7 +212,7 @@ async function moveAndDelete({ make, store }: Context): Promise<void> {
   const peer = await make()
   const cids = await startWithPins(peer)
   await peer.stop()
-  const moved = join(peer.folder, 'moved')
+  const moved = join(peer.directory, 'moved')
   renameSync(at(peer), moved)
   peer.env.IPFS_CLUSTER_PATH = moved
   await peer.start()
@@ -225,7 +225,7 @@ async function moveAndDelete({ make, store }: Context): Promise<void> {
 
 /** Configures a data directory outside the peer directory, and returns it. */
 function useVolume(peer: Peer, store: Store): string {
-  const volume = join(peer.folder, 'mnt', 'volume')
+  const volume = join(peer.directory, 'mnt', 'volume')
   const setting = `"${store === 'raft' ? 'data_folder' : 'folder'}": ${JSON.stringify(volume)}`
   const text = readFileSync(at(peer, 'service.json'), 'utf8')
   writeFileSync(at(peer, 'service.json'), text.replace(`"${store}": {`, `$&${setting},`))
@@ -282,10 +282,10 @@ async function importInto(peer: Peer, pinset: string): Promise<void> {
 }
 
 function at(peer: Peer, name = ''): string {
-  return join(peer.folder, 'peer', name)
+  return join(peer.directory, 'peer', name)
 }
 
-function raftFolders(peer: Peer): string[] {
+function raftDirectories(peer: Peer): string[] {
   return readdirSync(at(peer))
     .filter((name) => name.startsWith('raft'))
     .sort()

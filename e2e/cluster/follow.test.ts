@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { rawCid } from '../harness/cids.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { Follower } from '../harness/follower.ts'
 import { mockIpfs } from '../harness/ipfs.ts'
 import type { IpfsNode } from '../harness/ipfs.ts'
@@ -18,7 +18,7 @@ const LOOPBACK = {
 }
 
 describe('a collaborative cluster', () => {
-  const folder = temporaryFolder()
+  const directory = temporaryDirectory()
   let trusted: Peer
   let publisher: Publisher
   let url: string
@@ -33,9 +33,9 @@ describe('a collaborative cluster', () => {
 
   beforeAll(async () => {
     const env = { CLUSTER_MONITORPINGINTERVAL: '1s', CLUSTER_IPFSHTTP_CONNECTSWARMSDELAY: '1s' }
-    trusted = await Peer.init({ folder: join(folder.path, 'trusted'), env })
+    trusted = await Peer.init({ directory: join(directory.path, 'trusted'), env })
     await trusted.start()
-    publisher = await Publisher.start(join(folder.path, 'published'))
+    publisher = await Publisher.start(join(directory.path, 'published'))
     const template = templateOf(trusted)
     // On one machine the port is in use, and who waited for this time would get nothing.
     template.cluster['listen_multiaddress'] = [trusted.swarmAddress.replace(/\/p2p\/.*/, '')]
@@ -43,13 +43,13 @@ describe('a collaborative cluster', () => {
     url = publisher.publish('service.json', template)
     node = await mockIpfs(undefined)
     otherNode = await mockIpfs(undefined)
-    beside = new Follower({ folder: join(folder.path, 'beside'), ipfsPort: node.port })
-    alone = new Follower({ folder: join(folder.path, 'alone'), env: LOOPBACK })
-    byIpfs = new Follower({ folder: join(folder.path, 'byIpfs'), ipfsPort: otherNode.port })
-    templateCid = await add(join(folder.path, 'published/service.json'))
+    beside = new Follower({ directory: join(directory.path, 'beside'), ipfsPort: node.port })
+    alone = new Follower({ directory: join(directory.path, 'alone'), env: LOOPBACK })
+    byIpfs = new Follower({ directory: join(directory.path, 'byIpfs'), ipfsPort: otherNode.port })
+    templateCid = await add(join(directory.path, 'published/service.json'))
     cids.push(templateCid)
     for (const name of ['one', 'two']) {
-      const path = join(folder.path, name)
+      const path = join(directory.path, name)
       writeFileSync(path, `content ${name}`)
       cids.push(await add(path))
     }
@@ -61,11 +61,11 @@ describe('a collaborative cluster', () => {
     await node.stop()
     await otherNode.stop()
     await trusted.kill()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
   it('is not joined by way of a web page, which is said in few words, with what to do', async () => {
-    writeFileSync(join(folder.path, 'published/page.html'), `<!doctype html>${'<p>Welcome</p>'.repeat(1000)}`)
+    writeFileSync(join(directory.path, 'published/page.html'), `<!doctype html>${'<p>Welcome</p>'.repeat(1000)}`)
     const run = await alone.command('run', '--embedded-ipfs', '--init', `${publisher.url}/page.html`)
     expect(run.stdout).toContain(`An IPFS node is run beside the peer, in ${alone.home}/ipfs.`)
     expect(run.stdout).not.toContain('Remember to start your IPFS daemon')
@@ -92,7 +92,7 @@ describe('a collaborative cluster', () => {
     }
     await alone.program.waitFor(/3 of 3 items are pinned/)
     const answer = await fetch(`${gatewayOf(alone)}/ipfs/${templateCid}`)
-    expect(await answer.text()).toBe(readFileSync(join(folder.path, 'published/service.json'), 'utf8'))
+    expect(await answer.text()).toBe(readFileSync(join(directory.path, 'published/service.json'), 'utf8'))
   })
 
   it('cannot be changed by them', async () => {
@@ -102,7 +102,7 @@ describe('a collaborative cluster', () => {
     for (const words of [
       ['pin', 'add', cid],
       ['pin', 'rm', own],
-      ['add', join(folder.path, 'one')]
+      ['add', join(directory.path, 'one')]
     ]) {
       const { code, stdout, stderr } = await beside.ctl(...words)
       expect([code, stdout + stderr]).toEqual([2, refused])
@@ -174,9 +174,9 @@ describe('a collaborative cluster', () => {
   })
 
   it('is not for Raft', async () => {
-    await using again = await Publisher.start(join(folder.path, 'published'))
+    await using again = await Publisher.start(join(directory.path, 'published'))
     const raft = again.publish('raft.json', { ...templateOf(trusted), consensus: { raft: {} } })
-    const follower = new Follower({ folder: join(folder.path, 'raft'), ipfsPort: node.port })
+    const follower = new Follower({ directory: join(directory.path, 'raft'), ipfsPort: node.port })
     const { code, stderr } = await follower.command('run', '--init', raft)
     expect([code, stderr]).toEqual([
       1,

@@ -2,12 +2,12 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { Peer } from '../harness/peer.ts'
 import { until } from '../harness/until.ts'
 
 describe('the IPFS nodes of the peers', () => {
-  const folders = Array.from({ length: 3 }, temporaryFolder)
+  const directories = Array.from({ length: 3 }, temporaryDirectory)
   const secret = randomBytes(32).toString('hex')
   const peers: Peer[] = []
 
@@ -17,7 +17,7 @@ describe('the IPFS nodes of the peers', () => {
   })
   afterAll(async () => {
     await Promise.all(peers.map(async (peer) => peer.kill()))
-    for (const folder of folders) folder[Symbol.dispose]()
+    for (const directory of directories) directory[Symbol.dispose]()
   })
 
   it('are connected when the peers have joined', async () => {
@@ -47,9 +47,9 @@ describe('the IPFS nodes of the peers', () => {
   })
 
   async function addPeer(): Promise<Peer> {
-    const folder = folders[peers.length]?.path ?? ''
+    const directory = directories[peers.length]?.path ?? ''
     const peer = await Peer.init({
-      folder,
+      directory,
       env: {
         CLUSTER_SECRET: secret,
         CLUSTER_PEERNAME: `peer${peers.length}`,
@@ -69,7 +69,7 @@ describe('the IPFS nodes of the peers', () => {
   }
 
   async function addOnlyOn(peer: Peer, name: string, content: Uint8Array): Promise<string> {
-    const path = join(peer.folder, name)
+    const path = join(peer.directory, name)
     writeFileSync(path, content)
     const added = await peer.ctl('add', '-Q', '--local', '--allocations', peer.id, '--rmin', '1', '--rmax', '1', path)
     expect(added).toMatchObject({ code: 0, stderr: '' })

@@ -14,8 +14,8 @@ const PRIVATE = { CLUSTER_IPFSNODE_PROFILE: 'private' }
 
 function writeSwarmKey(text: string): (host: PublicPeer) => void {
   return ({ peer }) => {
-    mkdirSync(join(peer.folder, 'peer/ipfs'))
-    writeFileSync(join(peer.folder, 'peer/ipfs/swarm.key'), text)
+    mkdirSync(join(peer.directory, 'peer/ipfs'))
+    writeFileSync(join(peer.directory, 'peer/ipfs/swarm.key'), text)
   }
 }
 

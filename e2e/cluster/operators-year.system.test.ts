@@ -3,8 +3,8 @@ import { rm } from 'node:fs/promises'
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { needs } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
-import { addRandomFile, everyPin } from '../harness/copies.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { addRandomFile, everyPin } from '../harness/replicas.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { Machines } from '../harness/machines.ts'
 import type { Peer } from '../harness/peer.ts'
 import { OUR_BINS } from '../harness/peer.ts'
@@ -18,8 +18,8 @@ const SOON = { CLUSTER_PEERWATCHINTERVAL: '1s', CLUSTER_REPLICATIONFACTORMIN: '2
 
 /** All of it by commands that the help shows; whether it worked is for the IPFS nodes to say. */
 needs('namespaces').describe("an operator's year", () => {
-  const folder = temporaryFolder()
-  const backup = join(folder.path, 'backup.json')
+  const directory = temporaryDirectory()
+  const backup = join(directory.path, 'backup.json')
   const names = Array.from({ length: FILES }, (_, n) => `file ${n}`)
   let machines: Machines
   let cluster: TestCluster
@@ -32,7 +32,7 @@ needs('namespaces').describe("an operator's year", () => {
   afterAll(async () => {
     await cluster[Symbol.asyncDispose]()
     await machines[Symbol.asyncDispose]()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
   it('begins with three machines that know a secret and an address', async () => {
@@ -40,19 +40,19 @@ needs('namespaces').describe("an operator's year", () => {
     await cluster.settled()
     cids = []
     for (const [i, name] of names.entries()) {
-      cids.push(await addRandomFile(at(i % 3), join(folder.path, name), ['--name', name]))
+      cids.push(await addRandomFile(at(i % 3), join(directory.path, name), ['--name', name]))
     }
-    await haveCopies(2)
+    await haveReplicas(2)
   })
 
   it('brings a fourth one, which takes new pins', async () => {
     const fourth = await addMachine()
     await cluster.settled()
-    const path = join(folder.path, 'for the fourth')
+    const path = join(directory.path, 'for the fourth')
     const cid = await addRandomFile(at(0), path, ['--allocations', 'peer3,peer0', '--name', 'for the fourth'])
     cids.push(cid)
     names.push('for the fourth')
-    await haveCopies(2)
+    await haveReplicas(2)
     expect((await fourth.ctl('peers', 'ls')).stdout.match(/ \| Sees 3 other peers/g)).toHaveLength(4)
   })
 
@@ -61,8 +61,8 @@ needs('namespaces').describe("an operator's year", () => {
     await lost.killWithNode()
     await until(async () => /peer2 +gone/.test((await at(0).ctl('--enc', 'table', 'peers', 'ls')).stdout))
     await succeeds(at(0), 'peers', 'drain', '--wait', 'peer2')
-    await haveCopies(2)
-    await rm(join(lost.folder, 'peer'), { recursive: true })
+    await haveReplicas(2)
+    await rm(join(lost.directory, 'peer'), { recursive: true })
     expect(await lost.service(['init', '--embedded-ipfs'])).toMatchObject({ code: 0 })
     await cluster.join(lost)
     await cluster.settled()
@@ -71,12 +71,12 @@ needs('namespaces').describe("an operator's year", () => {
   it('drains a machine, and takes it away', async () => {
     await succeeds(at(0), 'peers', 'drain', '--wait', 'peer1')
     expect(await at(1).stop()).toBe(0)
-    await haveCopies(2)
+    await haveReplicas(2)
   })
 
-  it('changes the copies of everything, and of nothing else', async () => {
+  it('changes the replicas of everything, and of nothing else', async () => {
     await succeeds(at(0), 'pin', 'set', '--all', '--rmin', '3', '--rmax', '3')
-    await haveCopies(3)
+    await haveReplicas(3)
     const pins = (await pinset(at(3))).map((line) => (JSON.parse(line) as { name: string }).name)
     expect(pins.sort()).toEqual(names.toSorted())
   })
@@ -105,7 +105,7 @@ needs('namespaces').describe("an operator's year", () => {
     expect({ code, stderr }).toMatchObject({ code: 0 })
   }
 
-  async function haveCopies(count: number): Promise<void> {
+  async function haveReplicas(count: number): Promise<void> {
     const peers = cluster.peers.filter(({ running }) => running)
     await everyPin(cids, { peers, asked: at(0) }, ({ live }) => live >= count, 90_000)
   }

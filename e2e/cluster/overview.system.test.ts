@@ -4,12 +4,12 @@ import type { Overview } from '@ipfs-cluster/api'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { nodeClient } from '@ipfs-cluster/client/node'
 import { TestCluster } from '../harness/cluster.ts'
-import { addRandomFile, copiesOf } from '../harness/copies.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { addRandomFile, replicasOf } from '../harness/replicas.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { until } from '../harness/until.ts'
 
-/** Each pin has two copies on peers that are named, so one peer has the only copies of none and one of each of some. */
+/** Each pin has two replicas on peers that are named, so one peer has the only replicas of none and one of each of some. */
 const PLACES = [
   [0, 1],
   [0, 1],
@@ -18,7 +18,7 @@ const PLACES = [
 ] as const
 
 describe('an overview of three peers with embedded IPFS nodes', () => {
-  const folder = temporaryFolder()
+  const directory = temporaryDirectory()
   const cluster = new TestCluster({
     env: { CLUSTER_REPLICATIONFACTORMIN: '2', CLUSTER_REPLICATIONFACTORMAX: '2', CLUSTER_DISABLEREPINNING: 'true' }
   })
@@ -31,13 +31,13 @@ describe('an overview of three peers with embedded IPFS nodes', () => {
     client = nodeClient({ hosts: [`/ip4/127.0.0.1/tcp/${cluster.at(0).restPort}`] })
     for (const [n, places] of PLACES.entries()) {
       const allocations = places.map((place) => cluster.at(place).id).join()
-      cids.push(await addRandomFile(cluster.at(0), join(folder.path, `file ${n}`), [`--allocations=${allocations}`]))
+      cids.push(await addRandomFile(cluster.at(0), join(directory.path, `file ${n}`), [`--allocations=${allocations}`]))
     }
   })
   afterAll(async () => {
     await client?.close()
     await cluster[Symbol.asyncDispose]()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
   it('has every copy while all are there, as the IPFS nodes say', async () => {
@@ -48,9 +48,9 @@ describe('an overview of three peers with embedded IPFS nodes', () => {
       ['peer2', 'up', 2]
     ])
     expect(overview.peers[2]).toMatchObject({ ipfsAgent: expect.stringContaining('ipfs-cluster-node/'), failed: 0 })
-    expect(overview.pins).toMatchObject({ total: 4, complete: 4, byCopies: { 2: 4 } })
+    expect(overview.pins).toMatchObject({ total: 4, complete: 4, byReplicas: { 2: 4 } })
     expect(overview.next).toEqual([])
-    expect(await liveCopies()).toEqual([2, 2, 2, 2])
+    expect(await liveReplicas()).toEqual([2, 2, 2, 2])
   })
 
   it('says what is missing when one is killed, and what to do', async () => {
@@ -58,11 +58,11 @@ describe('an overview of three peers with embedded IPFS nodes', () => {
     await until(async () => (await client.metrics('ping')).some(({ peer }) => peer === cluster.at(1).id))
     await cluster.at(1).kill()
     const overview = await when(({ peers }) => peers.some((peer) => peer.state === 'gone' && peer.peername !== ''))
-    expect(overview.pins).toMatchObject({ total: 4, complete: 1, underReplicated: 3, byCopies: { 1: 3, 2: 1 } })
+    expect(overview.pins).toMatchObject({ total: 4, complete: 1, underReplicated: 3, byReplicas: { 1: 3, 2: 1 } })
     expect(overview.peers[1]).toMatchObject({ peername: 'peer1', state: 'gone', allocated: 3 })
-    expect(overview.next.map(({ reason }) => reason)).toEqual(['copies'])
-    expect(await liveCopies()).toEqual([1, 1, 1, 2])
-    const listed = await cluster.at(0).ctl('pin', 'ls', '--copies', 'under_replicated', '--count')
+    expect(overview.next.map(({ reason }) => reason)).toEqual(['replicas'])
+    expect(await liveReplicas()).toEqual([1, 1, 1, 2])
+    const listed = await cluster.at(0).ctl('pin', 'ls', '--replicas', 'under_replicated', '--count')
     expect(listed.stdout).toBe('3\n')
     const { stdout } = await cluster.at(0).ctl('overview')
     expect(stdout).toContain('2 of 3 peers up')
@@ -77,7 +77,7 @@ describe('an overview of three peers with embedded IPFS nodes', () => {
     )
     expect(lost.stdout).toMatch(/^warning +peers +peer1 is gone, last seen \d{4}-/m)
     expect(lost.code).toBe(1)
-    await cluster.at(0).daemon.waitFor(/health check copies is warning: 3 pins are under-replicated/)
+    await cluster.at(0).daemon.waitFor(/health check replicas is warning: 3 pins are under-replicated/)
     expect((await cluster.at(0).ctl('safety')).code).toBe(0)
     const without = await cluster.at(0).ctl('safety', '--without', 'peer2')
     expect(without).toMatchObject({
@@ -87,7 +87,7 @@ describe('an overview of three peers with embedded IPFS nodes', () => {
 
     await cluster.at(1).start()
     await until(async () => (await cluster.at(0).ctl('health', 'checks')).code === 0)
-    await cluster.at(0).daemon.waitFor(/health check copies is ok again/)
+    await cluster.at(0).daemon.waitFor(/health check replicas is ok again/)
   })
 
   async function when(condition: (overview: Overview) => boolean): Promise<Overview> {
@@ -96,8 +96,8 @@ describe('an overview of three peers with embedded IPFS nodes', () => {
     return overview
   }
 
-  async function liveCopies(): Promise<number[]> {
+  async function liveReplicas(): Promise<number[]> {
     const view = { peers: cluster.peers, asked: cluster.at(0) }
-    return Promise.all(cids.map(async (cid) => (await copiesOf(cid, view)).live))
+    return Promise.all(cids.map(async (cid) => (await replicasOf(cid, view)).live))
   }
 })

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { create } from 'kubo-rpc-client'
 import { TestCluster } from '../harness/cluster.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import type { Peer } from '../harness/peer.ts'
 import { until } from '../harness/until.ts'
 import { hasPin, hasStatus, proxyPort } from './proxy.shared.ts'
@@ -15,7 +15,7 @@ const CLOSE = { CLUSTER_PEERWATCHINTERVAL: '100ms', CLUSTER_IPFSHTTP_CONNECTSWAR
 describe('a cluster whose IPFS node is the proxy of another cluster', () => {
   const lower = new TestCluster({ env: CLOSE })
   const upper = new TestCluster()
-  const folder = temporaryFolder()
+  const directory = temporaryDirectory()
   let top: Peer
 
   beforeAll(async () => {
@@ -25,7 +25,7 @@ describe('a cluster whose IPFS node is the proxy of another cluster', () => {
   afterAll(async () => {
     await upper[Symbol.asyncDispose]()
     await lower[Symbol.asyncDispose]()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
   it('adds through both, and each peer of the lower one has a copy', async () => {
@@ -88,7 +88,7 @@ describe('a cluster whose IPFS node is the proxy of another cluster', () => {
   }
 
   async function addFile(name: string, content: Uint8Array): Promise<string> {
-    const path = join(folder.path, name)
+    const path = join(directory.path, name)
     writeFileSync(path, content)
     const { code, stdout, stderr } = await top.ctl('add', '--quieter', path)
     if (code !== 0) throw new Error(stderr)

@@ -3,7 +3,7 @@ import { readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { needs } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { pinMany, pinnedCids } from '../harness/pins.ts'
 import { SmallDisk } from '../harness/small-disk.ts'
@@ -34,18 +34,18 @@ needs('root').describe('on a mount point', () => {
     ['raft', 'CLUSTER_RAFT_DATAFOLDER', /^volume\.old\.0$/],
     ['crdt', 'CLUSTER_LEVELDB_FOLDER', /^leveldb\.damaged-/]
   ])('an import and a rebuild of the datastore work: %s', async (consensus, variable, backup) => {
-    using folder = temporaryFolder()
-    using volume = new SmallDisk(join(folder.path, 'volume'), 100)
+    using directory = temporaryDirectory()
+    using volume = new SmallDisk(join(directory.path, 'volume'), 100)
     await using cluster = new TestCluster({ env: { [variable]: volume.path } })
     const peer = await cluster.add(OUR_BINS, { init: ['--consensus', consensus] })
     const cids = await pinMany(peer, 'kept', 3)
     await peer.kill()
     const { stdout } = await peer.service(['state', 'export'])
     expect(await peer.service(['state', 'import', '-f'], stdout)).toMatchObject({ code: 0 })
-    writeFileSync(join(consensus === 'raft' ? join(peer.folder, 'peer/leveldb') : volume.path, 'CURRENT'), 'damaged')
+    writeFileSync(join(consensus === 'raft' ? join(peer.directory, 'peer/leveldb') : volume.path, 'CURRENT'), 'damaged')
     await peer.start()
     expect(await pinnedCids(peer)).toEqual(new Set(cids))
-    expect(readdirSync(folder.path)).toEqual(['volume'])
+    expect(readdirSync(directory.path)).toEqual(['volume'])
     expect(readdirSync(volume.path)).toContainEqual(expect.stringMatching(backup))
   })
 })
@@ -53,7 +53,7 @@ needs('root').describe('on a mount point', () => {
 it('a data_folder that is in use cannot be cleaned from another peer directory', async () => {
   await using cluster = new TestCluster()
   const [running, other] = [await cluster.make(OUR_BINS, RAFT), await cluster.make(OUR_BINS, RAFT)]
-  for (const peer of cluster.peers) peer.env.CLUSTER_RAFT_DATAFOLDER = join(running.folder, 'volume')
+  for (const peer of cluster.peers) peer.env.CLUSTER_RAFT_DATAFOLDER = join(running.directory, 'volume')
   await running.start()
   expect(await other.service(['state', 'cleanup', '-f'])).toMatchObject({
     code: 1,

@@ -28,8 +28,8 @@ describe('whoever runs peers that follow a leader', () => {
     await untilPinsetsMatch([...peers, fourth], cids, 0)
     expect(await at(1).ctl('peers', 'rm', fourth.id)).toEqual({ code: 0, stdout: '', stderr: '' })
     expect(await fourth.daemon.exited).toBe(0)
-    expect(existsSync(join(fourth.folder, 'peer', 'raft'))).toBe(false)
-    expect(existsSync(join(fourth.folder, 'peer', 'raft.old.0'))).toBe(true)
+    expect(existsSync(join(fourth.directory, 'peer', 'raft'))).toBe(false)
+    expect(existsSync(join(fourth.directory, 'peer', 'raft.old.0'))).toBe(true)
   })
 
   it('is told who is missing when most peers are gone, and reads on', async () => {

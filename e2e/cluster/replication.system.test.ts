@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { join } from 'node:path'
 import { TestCluster } from '../harness/cluster.ts'
-import type { Copies } from '../harness/copies.ts'
-import { addRandomFile, copiesOf, everyPin, TWO_TO_THREE_COPIES } from '../harness/copies.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import type { Replicas } from '../harness/replicas.ts'
+import { addRandomFile, replicasOf, everyPin, TWO_TO_THREE_REPLICAS } from '../harness/replicas.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { startOperator } from '../harness/operator.ts'
 import type { Operator } from '../harness/operator.ts'
 import { OUR_BINS } from '../harness/peer.ts'
@@ -13,9 +13,9 @@ import { until } from '../harness/until.ts'
 const PINS = 8
 
 /** Five peers with an IPFS node each, and real blocks, of which at least two and at most three are to have a copy. */
-describe('pins with two to three copies on five peers', () => {
-  const folder = temporaryFolder()
-  const cluster = new TestCluster({ env: TWO_TO_THREE_COPIES })
+describe('pins with two to three replicas on five peers', () => {
+  const directory = temporaryDirectory()
+  const cluster = new TestCluster({ env: TWO_TO_THREE_REPLICAS })
   let operator: Operator
   let cids: string[]
 
@@ -24,7 +24,7 @@ describe('pins with two to three copies on five peers', () => {
     await cluster.join(at(0))
     await Promise.all(cluster.peers.slice(1).map(async (peer) => cluster.join(peer)))
     await cluster.settled()
-    // Half of them lose two of their copies when the last two peers go.
+    // Half of them lose two of their replicas when the last two peers go.
     const lastTwo = `--allocations=${at(3).id},${at(4).id}`
     cids = []
     for (let n = 0; n < PINS; n++) cids.push(await add(at(n % 5), n, ...(n % 2 === 0 ? [lastTwo] : [])))
@@ -33,10 +33,10 @@ describe('pins with two to three copies on five peers', () => {
   afterAll(async () => {
     await operator?.[Symbol.asyncDispose]()
     await cluster[Symbol.asyncDispose]()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
-  it('have two live copies again after two peers were killed, and three when these are back', async () => {
+  it('have two live replicas again after two peers were killed, and three when these are back', async () => {
     const dead = [at(3), at(4)]
     // Counted before, as the repair may be faster than the test on a busy machine.
     const endangered = (await Promise.all(cids.map(async (cid) => look(cid)))).filter(({ allocations }) =>
@@ -49,8 +49,8 @@ describe('pins with two to three copies on five peers', () => {
     await everyPinIs(({ allocations, live, held }) => allocations.length === 3 && live === 3 && held === 3)
   })
 
-  it('leave a peer that is drained, and never have fewer copies meanwhile', async () => {
-    operator = await startOperator(join(folder.path, 'operator'), cluster)
+  it('leave a peer that is drained, and never have fewer replicas meanwhile', async () => {
+    operator = await startOperator(join(directory.path, 'operator'), cluster)
     const leaving = at(0)
     const before = (await Promise.all(cids.map(async (cid) => look(cid)))).filter(({ allocations }) =>
       allocations.includes(leaving.id)
@@ -77,14 +77,14 @@ describe('pins with two to three copies on five peers', () => {
   }
 
   async function add(peer: Peer, n: number, ...args: string[]): Promise<string> {
-    return await addRandomFile(peer, join(folder.path, `file ${n}`), args)
+    return await addRandomFile(peer, join(directory.path, `file ${n}`), args)
   }
 
-  async function everyPinIs(condition: (copies: Copies) => boolean): Promise<void> {
+  async function everyPinIs(condition: (replicas: Replicas) => boolean): Promise<void> {
     await everyPin(cids, { peers: cluster.peers, asked: at(1) }, condition)
   }
 
-  async function look(cid: string, first?: Peer): Promise<Copies> {
-    return await copiesOf(cid, { peers: cluster.peers, asked: at(1), ...(first && { first }) })
+  async function look(cid: string, first?: Peer): Promise<Replicas> {
+    return await replicasOf(cid, { peers: cluster.peers, asked: at(1), ...(first && { first }) })
   }
 })

@@ -1,18 +1,18 @@
 import { afterAll, it } from '@jest/globals'
 import { join } from 'node:path'
 import { TestCluster } from '../harness/cluster.ts'
-import { everyPin } from '../harness/copies.ts'
-import { temporaryFolder } from '../harness/folder.ts'
-import { CIDS, TWO_COPIES, succeeds } from './restore.shared.ts'
+import { everyPin } from '../harness/replicas.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
+import { CIDS, TWO_REPLICAS, succeeds } from './restore.shared.ts'
 
-const folder = temporaryFolder()
-const backup = join(folder.path, 'backup.json')
+const directory = temporaryDirectory()
+const backup = join(directory.path, 'backup.json')
 
-afterAll(() => folder[Symbol.dispose]())
+afterAll(() => directory[Symbol.dispose]())
 
 it('a backup is restored to new peers, which are started one after the other', async () => {
   {
-    await using old = new TestCluster({ env: TWO_COPIES })
+    await using old = new TestCluster({ env: TWO_REPLICAS })
     const first = await old.add()
     await old.add()
     await old.settled()
@@ -20,7 +20,7 @@ it('a backup is restored to new peers, which are started one after the other', a
     await succeeds(first.ctl('state', 'export', '--file', backup))
   }
 
-  await using cluster = new TestCluster({ env: TWO_COPIES })
+  await using cluster = new TestCluster({ env: TWO_REPLICAS })
   const first = await cluster.make()
   const second = await cluster.make()
   for (const peer of [first, second]) await succeeds(peer.service(['state', 'import', '-f', backup]))

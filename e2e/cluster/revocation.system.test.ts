@@ -9,7 +9,7 @@ import type { Peer } from '../harness/peer.ts'
 import { pin, pinnedCids } from '../harness/pins.ts'
 import { until } from '../harness/until.ts'
 
-// These tests follow docs/guide/revocation.md.
+// These tests follow docs/how-to/revoke-a-peer.md.
 
 it('CRDT: revokes a peer without a restart although all are trusted, and trusts it again', async () => {
   await using cluster = new TestCluster({ env: { CLUSTER_CRDT_TRUSTEDPEERS: '*' } })
@@ -94,9 +94,9 @@ async function untrust(peer: Peer, id: string): Promise<void> {
 }
 
 async function replaceIdentity(peer: Peer): Promise<void> {
-  const fresh = join(peer.folder, 'new')
+  const fresh = join(peer.directory, 'new')
   expect(await peer.service(['--config', fresh, 'init'])).toMatchObject({ code: 0 })
-  copyFileSync(join(fresh, 'identity.json'), join(peer.folder, 'peer/identity.json'))
+  copyFileSync(join(fresh, 'identity.json'), join(peer.directory, 'peer/identity.json'))
 }
 
 async function replaceSecret(peers: readonly Peer[]): Promise<void> {
@@ -106,7 +106,7 @@ async function replaceSecret(peers: readonly Peer[]): Promise<void> {
 }
 
 function setSecret(peer: Peer): void {
-  const file = join(peer.folder, 'peer/service.json')
+  const file = join(peer.directory, 'peer/service.json')
   writeFileSync(file, readFileSync(file, 'utf8').replace(/(?<="secret": ")\w+/, '5a'.repeat(32)))
   delete peer.env['CLUSTER_SECRET']
 }
@@ -117,6 +117,6 @@ it('keeps all revocations of commands that run at the same time', async () => {
   const ids = await Promise.all(Array.from({ length: 8 }, async () => (await createIdentity()).id))
   const runs = await Promise.all(ids.map((id) => peer.service(['untrust', id])))
   expect(runs.map(({ code }) => code)).toEqual(ids.map(() => 0))
-  const revoked = readFileSync(join(peer.folder, 'peer', 'revoked_peers'), 'utf8')
+  const revoked = readFileSync(join(peer.directory, 'peer', 'revoked_peers'), 'utf8')
   expect(ids.filter((id) => !revoked.includes(id))).toEqual([])
 })

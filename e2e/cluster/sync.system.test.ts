@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { randomBytes } from 'node:crypto'
 import { rawCid } from '../harness/cids.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import type { MockIpfs } from '../harness/mock-ipfs.ts'
 import { startMockIpfs } from '../harness/mock-ipfs.ts'
 import { Peer } from '../harness/peer.ts'
@@ -14,7 +14,7 @@ const MORE = 1000
 const CLIENTS = 4
 
 describe('a peer that has much to catch up with', () => {
-  const folders = Array.from({ length: 2 }, temporaryFolder)
+  const directories = Array.from({ length: 2 }, temporaryDirectory)
   const secret = randomBytes(32).toString('hex')
   let ipfs: MockIpfs
   let full: Peer
@@ -23,15 +23,15 @@ describe('a peer that has much to catch up with', () => {
   beforeAll(async () => {
     ipfs = await startMockIpfs()
     const env = { CLUSTER_SECRET: secret, CLUSTER_MONITORPINGINTERVAL: '2s' }
-    full = await Peer.init({ folder: folders[0]?.path ?? '', ipfsPort: ipfs.port, env })
-    fresh = await Peer.init({ folder: folders[1]?.path ?? '', ipfsPort: ipfs.port, env })
+    full = await Peer.init({ directory: directories[0]?.path ?? '', ipfsPort: ipfs.port, env })
+    fresh = await Peer.init({ directory: directories[1]?.path ?? '', ipfsPort: ipfs.port, env })
     await full.start()
     await pin(full, 0, PINS)
   })
   afterAll(async () => {
     await Promise.allSettled([full.kill(), fresh.kill()])
     await ipfs.stop()
-    for (const folder of folders) folder[Symbol.dispose]()
+    for (const directory of directories) directory[Symbol.dispose]()
   })
 
   it('goes on where it was when it is killed in the middle, again and again', async () => {

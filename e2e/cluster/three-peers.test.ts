@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { OtlpReceiver } from '../../packages/daemon/test/helpers/otlp-receiver.ts'
 import type { ReceivedSpan } from '../../packages/daemon/test/helpers/otlp-receiver.ts'
 import { rawCid } from '../harness/cids.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import type { MockIpfs } from '../harness/mock-ipfs.ts'
 import { startMockIpfs } from '../harness/mock-ipfs.ts'
 import { Peer } from '../harness/peer.ts'
@@ -14,7 +14,7 @@ interface Status {
 }
 
 describe('three peers', () => {
-  const folders = Array.from({ length: 3 }, temporaryFolder)
+  const directories = Array.from({ length: 3 }, temporaryDirectory)
   const nodes: MockIpfs[] = []
   const peers: Peer[] = []
   let collector: OtlpReceiver
@@ -22,7 +22,7 @@ describe('three peers', () => {
   beforeAll(async () => {
     const secret = randomBytes(32).toString('hex')
     collector = await OtlpReceiver.start()
-    for (const [index, folder] of folders.entries()) {
+    for (const [index, directory] of directories.entries()) {
       const ipfs = await startMockIpfs()
       nodes.push(ipfs)
       const env = {
@@ -32,7 +32,7 @@ describe('three peers', () => {
         CLUSTER_TRACING_OTLPENDPOINT: collector.url,
         OTEL_BSP_SCHEDULE_DELAY: '20'
       }
-      const peer = await Peer.init({ folder: folder.path, ipfsPort: ipfs.port, env })
+      const peer = await Peer.init({ directory: directory.path, ipfsPort: ipfs.port, env })
       await peer.start('ready', [
         '--tracing',
         ...(peers[0] === undefined ? [] : ['--bootstrap', peers[0].swarmAddress])
@@ -44,7 +44,7 @@ describe('three peers', () => {
     await Promise.all(peers.map(async (peer) => peer.kill()))
     await Promise.all(nodes.map(async (node) => node.stop()))
     await collector[Symbol.asyncDispose]()
-    for (const folder of folders) folder[Symbol.dispose]()
+    for (const directory of directories) directory[Symbol.dispose]()
   })
 
   it('see one another', async () => {

@@ -41,7 +41,7 @@ describe('a peer whose configuration trusts nobody', () => {
 
   it('has forgotten that when it is started again, and its configuration is as it was', async () => {
     expect(await careful.stop()).toBe(0)
-    expect(readFileSync(join(careful.folder, 'peer/service.json'), 'utf8')).toBe(configuration)
+    expect(readFileSync(join(careful.directory, 'peer/service.json'), 'utf8')).toBe(configuration)
     await careful.start()
     await until(async () => (await peerCount(careful)) === 2)
     await pinned(writer, 'afterwards')
@@ -67,7 +67,7 @@ async function pinned(peer: Peer, name: string): Promise<void> {
 
 /** @returns its configuration from now on */
 function trustNobody(peer: Peer): string {
-  const path = join(peer.folder, 'peer/service.json')
+  const path = join(peer.directory, 'peer/service.json')
   const config = JSON.parse(readFileSync(path, 'utf8')) as { consensus: { crdt: { trusted_peers: string[] } } }
   expect(config.consensus.crdt.trusted_peers).toEqual(['*'])
   config.consensus.crdt.trusted_peers = []

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import type { MockIpfs } from '../harness/mock-ipfs.ts'
 import { startMockIpfs } from '../harness/mock-ipfs.ts'
 import { Peer } from '../harness/peer.ts'
@@ -7,19 +7,19 @@ import { pinMany, unpin } from '../harness/pins.ts'
 import { until } from '../harness/until.ts'
 
 describe('an IPFS node is rid of', () => {
-  const folder = temporaryFolder()
+  const directory = temporaryDirectory()
   let ipfs: MockIpfs
   let peer: Peer
 
   beforeAll(async () => {
     ipfs = await startMockIpfs()
-    peer = await Peer.init({ folder: folder.path, ipfsPort: ipfs.port })
+    peer = await Peer.init({ directory: directory.path, ipfsPort: ipfs.port })
     await peer.start()
   })
   afterAll(async () => {
     await peer.dispose()
     await ipfs.stop()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
   const statusOf = async (cid: string): Promise<string | undefined> => {

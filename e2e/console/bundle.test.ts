@@ -1,12 +1,12 @@
 import { describe, expect, it } from '@jest/globals'
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { CONSOLE_FOLDER } from '../../scripts/lib/console.ts'
+import { CONSOLE_DIRECTORY } from '../../scripts/lib/console.ts'
 
 describe('the built web console', () => {
-  const sizes = readdirSync(CONSOLE_FOLDER)
+  const sizes = readdirSync(CONSOLE_DIRECTORY)
     .filter((name) => name.endsWith('.br'))
-    .map((name) => statSync(join(CONSOLE_FOLDER, name)).size)
+    .map((name) => statSync(join(CONSOLE_DIRECTORY, name)).size)
 
   it('is loaded with at most 60 kB', () => {
     expect(sizes.length).toBeGreaterThan(3)
@@ -14,9 +14,9 @@ describe('the built web console', () => {
   })
 
   it('refers to its own files, by relative addresses', () => {
-    const page = readFileSync(join(CONSOLE_FOLDER, 'index.html'), 'utf8')
+    const page = readFileSync(join(CONSOLE_DIRECTORY, 'index.html'), 'utf8')
     const links = [...page.matchAll(/(?:src|href)="([^"]+)"/g)].map(([, link]) => link)
     expect(links).toHaveLength(3)
-    expect(readdirSync(CONSOLE_FOLDER)).toEqual(expect.arrayContaining(links))
+    expect(readdirSync(CONSOLE_DIRECTORY)).toEqual(expect.arrayContaining(links))
   })
 })

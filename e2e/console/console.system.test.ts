@@ -5,7 +5,7 @@ import type { Locator, Page } from 'playwright-core'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { ConsolePage } from '../harness/console-page.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
 import { PrefixProxy } from '../harness/prefix-proxy.ts'
@@ -56,10 +56,10 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     await shows('Nothing is pinned yet.')
     await isAccessible()
     await page.getByRole('link', { name: 'Add a file' }).click()
-    await shows('Drop files or folders here')
+    await shows('Drop files or directories here')
   })
 
-  it('adds files, also while another screen is open, until all copies are there', async () => {
+  it('adds files, also while another screen is open, until all replicas are there', async () => {
     await page.getByLabel('Choose files').setInputFiles([
       { name: 'holiday.png', mimeType: 'image/png', buffer: IMAGE },
       { name: HOSTILE.html, mimeType: 'text/html', buffer: Buffer.from('<script>alert(1)</script>') }
@@ -69,9 +69,9 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     await page.getByRole('cell', { name: '2 of 2' }).nth(1).waitFor()
     await isAccessible()
     await browser.goTo('Overview')
-    await shows('All copies of 2 pins are there.')
+    await shows('All replicas of 2 pins are there.')
     await page
-      .getByRole('cell', { name: /too few copies|no pin is affected/ })
+      .getByRole('cell', { name: /too few replicas|no pin is affected/ })
       .nth(2)
       .waitFor()
   })
@@ -206,7 +206,7 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     const { allocations } = (await (await fetch(`${cluster.at(0).rest}/allocations?limit=1`)).json()) as Pin
     killed = cluster.peers.find((peer) => peer !== cluster.at(0) && allocations.includes(peer.id)) ?? cluster.at(1)
     await killed.kill()
-    await shows(/(1 pin has|2 pins have) too few copies\./)
+    await shows(/(1 pin has|2 pins have) too few replicas\./)
     await shows(/start peer\d again/)
     await page.getByRole('link', { name: 'Show the problems' }).click()
     await page
@@ -242,8 +242,8 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
   })
 
   it('goes on with uploads after a login that expired in the middle of them', async () => {
-    using folder = temporaryFolder()
-    const [plan, draft] = ['plan.txt', 'draft.txt'].map((name) => join(folder.path, name)) as [string, string]
+    using directory = temporaryDirectory()
+    const [plan, draft] = ['plan.txt', 'draft.txt'].map((name) => join(directory.path, name)) as [string, string]
     for (const path of [plan, draft]) writeFileSync(path, path)
     const [token, expired] = [await login('1h'), await login('1s')]
     await until(async () => (await version(expired)).status === 401)
@@ -274,8 +274,8 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
       .getByRole('row', { name: /plan.txt/ })
       .getByText('of 2')
       .waitFor()
-    await page.getByLabel('Choose a folder').setInputFiles(folder.path)
-    await page.getByRole('link', { name: basename(folder.path) }).click()
+    await page.getByLabel('Choose a directory').setInputFiles(directory.path)
+    await page.getByRole('link', { name: basename(directory.path) }).click()
     await openContent()
     await page.getByRole('link', { name: 'plan.txt' }).click()
     await shows(plan)

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { Browser } from '../harness/browser.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { HostileSite } from '../harness/hostile-site.ts'
 import type { PageRequest } from '../harness/hostile-site.ts'
 import { Peer } from '../harness/peer.ts'
@@ -16,14 +16,14 @@ interface Description {
 
 needs('chromium').describe('a page of another site in a browser on the machine of a peer', () => {
   const chromium = pathOf('chromium')
-  const folder = temporaryFolder()
+  const directory = temporaryDirectory()
   let peer: Peer
   let pinned: string
   let loose: string
   let before: unknown
 
   beforeAll(async () => {
-    peer = await Peer.init({ folder: folder.path })
+    peer = await Peer.init({ directory: directory.path })
     await peer.start()
     pinned = (await peer.ctl('add', '--quieter', import.meta.filename)).stdout.trim()
     loose = await putBlock('in nobody’s pinset, so that a garbage collection takes it')
@@ -31,7 +31,7 @@ needs('chromium').describe('a page of another site in a browser on the machine o
   })
   afterAll(async () => {
     await peer.dispose()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
   it('changes nothing by forms, fetch and pictures', async () => {

@@ -8,7 +8,7 @@ import { promisify } from 'node:util'
 import { expect, it } from '@jest/globals'
 import { parse, parseAllDocuments } from 'yaml'
 import { needs } from '../../scripts/jest/needs.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { Machines } from '../harness/machines.ts'
 import type { Container } from '../harness/pod.ts'
 import { Pod } from '../harness/pod.ts'
@@ -84,7 +84,7 @@ async function renderWithSecrets(data: object): Promise<Manifest[]> {
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const api = `--kube-apiserver=http://127.0.0.1:${(server.address() as AddressInfo).port}`
   // The fake API knows no other kinds.
-  using chart = temporaryFolder()
+  using chart = temporaryDirectory()
   cpSync(CHART, chart.path, { recursive: true, filter: (path) => !/templates\/(?!.*secret).*\.yaml$/.test(path) })
   const flags = ['--dry-run=server', '--is-upgrade', '--disable-openapi-validation', api]
   const { stdout } = await promisify(execFile)('helm', ['template', 'films', chart.path, ...flags])
@@ -225,8 +225,8 @@ needs('helm').describe('the Helm chart with the Prometheus Operator', () => {
 
 needs('helm', 'kubernetes-validate').describe('the manifests of the Helm chart', () => {
   it.each(Object.entries(INSTALLATIONS))('are valid for %s', (_name, values) => {
-    using folder = temporaryFolder()
-    const file = join(folder.path, 'manifests.yaml')
+    using directory = temporaryDirectory()
+    const file = join(directory.path, 'manifests.yaml')
     writeFileSync(file, render(values))
     const { status, stdout, stderr } = spawnSync('kubernetes-validate', ['--strict', file], { encoding: 'utf8' })
     expect([status, stdout + stderr]).toEqual([0, expect.not.stringContaining('ERROR')])
@@ -234,7 +234,7 @@ needs('helm', 'kubernetes-validate').describe('the manifests of the Helm chart',
 })
 
 /** The pods of a StatefulSet, each on a machine of its own, with the names that its headless Service would give them. */
-async function makePods(all: readonly Manifest[], machines: Machines, folder: string): Promise<Pod[]> {
+async function makePods(all: readonly Manifest[], machines: Machines, directory: string): Promise<Pod[]> {
   const set = all.find(({ kind }) => kind === 'StatefulSet')
   const container = set?.spec.template.spec.containers.find(({ name }) => name === 'cluster')
   if (set === undefined || container === undefined) throw new Error('there is no peer in the manifests')
@@ -248,14 +248,14 @@ async function makePods(all: readonly Manifest[], machines: Machines, folder: st
   )
   const secret = (name: string, key: string): string => secretValue(all, name, key)
   const hosts = `127.0.0.1 localhost\n${names.join('')}`
-  return places.map((place) => new Pod({ ...place, container, secret, hosts, folder }))
+  return places.map((place) => new Pod({ ...place, container, secret, hosts, directory }))
 }
 
 needs('helm', 'namespaces').describe('the pods of the Helm chart', () => {
   it.each(['crdt', 'raft'])('find each other, pin, and come back, with %s', async (consensus) => {
     await using machines = await Machines.open()
-    using folder = temporaryFolder()
-    const pods = await makePods(manifests(['ipfs.embedded=true', `consensus=${consensus}`]), machines, folder.path)
+    using directory = temporaryDirectory()
+    const pods = await makePods(manifests(['ipfs.embedded=true', `consensus=${consensus}`]), machines, directory.path)
     const areReady = async (): Promise<boolean> =>
       (await Promise.all(pods.map((pod) => pod.passes('readinessProbe')))).every(Boolean)
     try {
@@ -271,9 +271,9 @@ needs('helm', 'namespaces').describe('the pods of the Helm chart', () => {
       const added = await first?.ctl('add', '--wait', join(CHART, 'Chart.yaml'))
       expect(added).toMatchObject({ code: 0 })
       const [, cid = ''] = added?.stdout.split(' ') ?? []
-      const copies = async (): Promise<number> =>
+      const replicas = async (): Promise<number> =>
         ((await first?.ctl('status', cid))?.stdout.match(/: PINNED/g) ?? []).length
-      await until(async () => (await copies()) === pods.length)
+      await until(async () => (await replicas()) === pods.length)
 
       await last?.kill()
       expect(await last?.passes('livenessProbe')).toBe(false)

@@ -103,13 +103,13 @@ function withSource(series: string): string {
 
 /** Runs promtool on a file, which may be JSON. Returns its output, also if it fails. */
 function promtool(args: readonly string[], content: unknown): string {
-  const folder = mkdtempSync(join(tmpdir(), 'ipfs-cluster-rules-'))
+  const directory = mkdtempSync(join(tmpdir(), 'ipfs-cluster-rules-'))
   try {
-    const file = join(folder, 'file.yml')
+    const file = join(directory, 'file.yml')
     writeFileSync(file, JSON.stringify(content))
     const { stdout, stderr } = spawnSync('promtool', [...args, file], { encoding: 'utf8' })
     return stdout + stderr
   } finally {
-    rmSync(folder, { recursive: true })
+    rmSync(directory, { recursive: true })
   }
 }

@@ -10,7 +10,7 @@ import { join, resolve } from 'node:path'
 import { needs } from '../../scripts/jest/needs.ts'
 import { releaseTime } from '../../scripts/lib/git.ts'
 import { root } from '../../scripts/lib/project.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { Peer } from '../harness/peer.ts'
 import { runProgram } from '../harness/process.ts'
 import { until } from '../harness/until.ts'
@@ -23,7 +23,7 @@ const PROGRAMS = ['ipfs-cluster-service', 'ipfs-cluster-ctl', 'ipfs-cluster-foll
 
 /** The files of a release on a machine that has neither this repository nor a Node that works. */
 needs('curl', 'tar').describe('a release', () => {
-  const machine = temporaryFolder()
+  const machine = temporaryDirectory()
   const env = { PATH: `${machine.path}/no-node:/usr/bin:/bin` }
 
   beforeAll(async () => {
@@ -48,7 +48,7 @@ needs('curl', 'tar').describe('a release', () => {
     const [version = ''] = /v\d[^_]*/.exec(readdirSync(RELEASE).join('\n')) ?? []
     const opt = join(machine.path, 'opt', version)
     const bins = join(machine.path, 'bin')
-    for (const folder of [opt, bins]) await mkdir(folder, { recursive: true })
+    for (const directory of [opt, bins]) await mkdir(directory, { recursive: true })
     await using site = await distributions()
     for (const name of PROGRAMS) {
       const url = `${site.url}/${name}/${version}/${name}_${version}_${PLATFORM}.tar.gz`
@@ -74,7 +74,7 @@ needs('curl', 'tar').describe('a release', () => {
 
   // Releases are made on this platform: what Node compresses differs between kinds of processors.
   needs('linux-amd64').it(
-    'has the same bytes when it is made again in another folder',
+    'has the same bytes when it is made again in another directory',
     async () => {
       using copy = await copyOfCheckout()
       await makeRelease(copy.path)
@@ -87,8 +87,8 @@ needs('curl', 'tar').describe('a release', () => {
   )
 
   async function addSomething(bins: string, env: Record<string, string> = {}): Promise<void> {
-    using folder = temporaryFolder()
-    const peer = await Peer.init({ folder: folder.path, bins, env })
+    using directory = temporaryDirectory()
+    const peer = await Peer.init({ directory: directory.path, bins, env })
     await peer.start()
     try {
       const { stdout } = await peer.ctl('add', '--quieter', import.meta.filename)
@@ -117,11 +117,11 @@ function networkEnv(): Record<string, string> {
 
 /** The files of this repository, with nothing that was built. Installed packages are hard links: nobody writes to them. */
 async function copyOfCheckout(): Promise<Disposable & { path: string }> {
-  const folder = join(root, 'dist/again')
+  const directory = join(root, 'dist/again')
   const script = `rm -rf "$1" && mkdir -p "$1" && cp -a $(ls -A | grep -vxE 'dist|node_modules|.git|.tools') "$1" &&
     cp -al node_modules "$1" && rm -rf "$1"/packages/*/dist`
-  expect(await runProgram('sh', ['-c', script, 'sh', folder], { cwd: root })).toMatchObject({ code: 0, stderr: '' })
-  return { path: folder, [Symbol.dispose]: () => rmSync(folder, { recursive: true, force: true }) }
+  expect(await runProgram('sh', ['-c', script, 'sh', directory], { cwd: root })).toMatchObject({ code: 0, stderr: '' })
+  return { path: directory, [Symbol.dispose]: () => rmSync(directory, { recursive: true, force: true }) }
 }
 
 /** Serves the release under the addresses of the site that has those of the Go release. */

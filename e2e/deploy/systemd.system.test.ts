@@ -3,7 +3,7 @@ import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from '@jest/globals'
 import { needs } from '../../scripts/jest/needs.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { OUR_BINS, Peer } from '../harness/peer.ts'
 import { Program } from '../harness/process.ts'
 
@@ -20,11 +20,11 @@ while True: print(s.recv(4096).decode(), flush=True)
 
 needs('systemd', 'python').describe('the systemd units', () => {
   it('are valid', () => {
-    using folder = temporaryFolder()
-    cpSync(UNITS, folder.path, { recursive: true })
-    const units = readdirSync(folder.path).filter((name) => /\.(service|timer)$/.test(name))
+    using directory = temporaryDirectory()
+    cpSync(UNITS, directory.path, { recursive: true })
+    const units = readdirSync(directory.path).filter((name) => /\.(service|timer)$/.test(name))
     expect(units.length).toBeGreaterThan(0)
-    const paths = units.map((name) => join(folder.path, name))
+    const paths = units.map((name) => join(directory.path, name))
     for (const path of paths) writeFileSync(path, readFileSync(path, 'utf8').replaceAll('/usr/local/bin', OUR_BINS))
     const { status, stderr } = spawnSync('systemd-analyze', ['verify', ...paths], { encoding: 'utf8' })
     expect([status, stderr]).toEqual([0, ''])
@@ -37,11 +37,11 @@ needs('systemd', 'python').describe('the systemd units', () => {
   })
 
   it('are told when the peer is READY', async () => {
-    using folder = temporaryFolder()
-    const socket = join(folder.path, 'notify')
+    using directory = temporaryDirectory()
+    const socket = join(directory.path, 'notify')
     const listener = new Program('python3', ['-c', LISTEN, socket])
     await listener.waitFor(/listening/)
-    const peer = await Peer.init({ folder: folder.path, env: { NOTIFY_SOCKET: socket } })
+    const peer = await Peer.init({ directory: directory.path, env: { NOTIFY_SOCKET: socket } })
     try {
       await peer.start()
       await listener.waitFor(/^READY=1$/m)

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { needs } from '../../scripts/jest/needs.ts'
 import { root, toolPath } from '../../scripts/lib/project.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { installPacked } from '../harness/installed.ts'
 import type { Outcome } from '../harness/process.ts'
 import { Program, runProgram } from '../harness/process.ts'
@@ -40,14 +40,14 @@ const TSCONFIG = {
 
 const GREETING = /^(Qm\w{44}|baf\w+) greeting\b/m
 
-/** The examples of docs/embedding.md in a project that has nothing of this repository but its packed packages. */
+/** The examples of docs/how-to/embedding.md in a project that has nothing of this repository but its packed packages. */
 needs('tar').describe('a program of a user', () => {
-  const project = temporaryFolder()
+  const project = temporaryDirectory()
   let member: Program | undefined
 
   beforeAll(async () => {
     await installPacked(PACKAGES, project.path)
-    const page = readFileSync(join(root, 'docs/embedding.md'), 'utf8')
+    const page = readFileSync(join(root, 'docs/how-to/embedding.md'), 'utf8')
     for (const [, name = '', code = ''] of page.matchAll(/```ts\n\/\/ (\S+)\n([\s\S]*?)```/g)) write(name, code)
     writeFileSync(join(project.path, 'tsconfig.json'), JSON.stringify(TSCONFIG))
   }, 300_000)

@@ -35,9 +35,9 @@ const CODE = [
 const COMMAND_REFERENCE = /^docs\/reference\/ipfs-cluster-\w+\.md$/
 
 /** Pages whose shell examples the tests of the guide run, on several machines. */
-const GUIDE = /^docs\/guide\/(backup|data-safety|from-go|peers|three-machines|trouble|upgrades)\.md$/
+const GUIDE = /\/(backup|data-safety|migrate-from-go|peers|three-machines|troubleshoot|upgrade)\.md$/
 
-/** First line of the programs that the test of docs/embedding.md runs against the packed packages. */
+/** First line of the programs that the test of docs/how-to/embedding.md runs against the packed packages. */
 const EMBEDDING = /^\/\/ (single|member|client)\.ts\n/
 
 const markdown = new MarkdownIt({ html: true })
@@ -53,7 +53,7 @@ export function findExamples(...languages: readonly Language[]): Example[] {
 /** False if the example is marked as `not run`, or if a test outside of this directory runs it. */
 export function isRunHere({ page, language, code, notRun }: Example): boolean {
   if (notRun !== undefined) return false
-  return language === 'sh' ? !GUIDE.test(page) : !(page === 'docs/embedding.md' && EMBEDDING.test(code))
+  return language === 'sh' ? !GUIDE.test(page) : !(page === 'docs/how-to/embedding.md' && EMBEDDING.test(code))
 }
 
 /** True for scripts that run in a network namespace without a peer: the reproductions, some of which use multicast. */

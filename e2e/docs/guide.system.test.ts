@@ -29,7 +29,7 @@ needs('namespaces', 'bash', 'curl', 'openssl', 'tar').describe('the guide', () =
   it(
     'makes a cluster of three machines',
     async () => {
-      await follow('three-machines.md')
+      await follow('get-started/three-machines.md')
     },
     LIMIT
   )
@@ -37,7 +37,7 @@ needs('namespaces', 'bash', 'curl', 'openssl', 'tar').describe('the guide', () =
   it(
     'checks that a peer can be stopped',
     async () => {
-      await follow('data-safety.md')
+      await follow('concepts/data-safety.md')
     },
     LIMIT
   )
@@ -45,7 +45,7 @@ needs('namespaces', 'bash', 'curl', 'openssl', 'tar').describe('the guide', () =
   it(
     'adds a peer, takes it away, and replaces one that has burnt down',
     async () => {
-      await follow('peers.md', {
+      await follow('how-to/peers.md', {
         'Add a peer': () => make('node4'),
         'Replace a dead machine': () => machines.destroy('node2')
       })
@@ -57,7 +57,7 @@ needs('namespaces', 'bash', 'curl', 'openssl', 'tar').describe('the guide', () =
   it(
     'makes backups and restores one',
     async () => {
-      await follow('backup.md', { Restore: runCron })
+      await follow('how-to/backup.md', { Restore: runCron })
     },
     LIMIT
   )
@@ -65,7 +65,7 @@ needs('namespaces', 'bash', 'curl', 'openssl', 'tar').describe('the guide', () =
   it(
     'upgrades one machine after the other',
     async () => {
-      await follow('upgrades.md')
+      await follow('how-to/upgrade.md')
     },
     LIMIT
   )
@@ -73,7 +73,7 @@ needs('namespaces', 'bash', 'curl', 'openssl', 'tar').describe('the guide', () =
   needs('nftables', 'faketime').it(
     'finds out why a machine does not show up',
     async () => {
-      await follow('trouble.md', {
+      await follow('how-to/troubleshoot.md', {
         'The secret was mistyped': () =>
           make('node5', (commands) => commands.replace(/(?<=CLUSTER_SECRET=).*/, '0123'.repeat(16))),
         'A port is closed': async () => {
@@ -108,7 +108,7 @@ needs('namespaces', 'bash', 'curl', 'openssl', 'tar').describe('the guide', () =
    * @param mistype - what becomes of the commands on the way to the keyboard
    */
   async function make(machine: string, mistype = (commands: string): string => commands): Promise<void> {
-    const steps = readSteps(join(GUIDE, 'three-machines.md')).filter((step) => step.machines.length === 3)
+    const steps = readSteps(join(GUIDE, 'get-started/three-machines.md')).filter((step) => step.machines.length === 3)
     for (const step of steps) {
       await machines.reader.follow({ ...step, machines: [machine], commands: mistype(step.commands) })
     }

@@ -5,7 +5,7 @@ import { levelDatastore } from '@ipfs-cluster/datastore'
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { unpackFixtures } from '../../packages/go-datastores/test-suites/fixtures.ts'
 import { TestCluster } from '../harness/cluster.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import type { Peer } from '../harness/peer.ts'
 import { findExamples, isIsolated, isRunHere, outputPattern } from './examples.ts'
 import { runScript, temporaryProject } from './scripts.ts'
@@ -15,7 +15,7 @@ const FIXTURES: Readonly<Record<string, (directory: string) => unknown>> = {
   'packages/client/README.md': (directory) => writeFileSync(join(directory, 'film.mp4'), 'a film'),
   'packages/config/README.md': (directory) => {
     for (const file of ['service.json', 'identity.json']) {
-      cpSync(join(peer.folder, 'peer', file), join(directory, '.ipfs-cluster', file))
+      cpSync(join(peer.directory, 'peer', file), join(directory, '.ipfs-cluster', file))
     }
   },
   'packages/go-datastores/README.md': async (directory) => {
@@ -33,7 +33,7 @@ const FIXTURES: Readonly<Record<string, (directory: string) => unknown>> = {
 
 const cluster = new TestCluster()
 /** Shared by all examples, so that Node strips the types of each source file only once. */
-const compileCache = temporaryFolder()
+const compileCache = temporaryDirectory()
 let peer: Peer
 
 beforeAll(async () => {

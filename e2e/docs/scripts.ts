@@ -2,7 +2,7 @@
 import { symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root, SOURCE_CONDITION, toolPath } from '../../scripts/lib/project.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import type { Outcome, RunOptions } from '../harness/process.ts'
 import { Program, runProgram } from '../harness/process.ts'
 import type { Example } from './examples.ts'
@@ -21,7 +21,7 @@ const IMPLICIT_ANY = /^\d+\.js\(\d+,\d+\): error TS70\d\d:/
 
 /** Creates a temporary ESM project that can import all packages of the repository. */
 export function temporaryProject(): Disposable & { path: string } {
-  const project = temporaryFolder()
+  const project = temporaryDirectory()
   writeFileSync(join(project.path, 'package.json'), '{ "type": "module" }')
   symlinkSync(join(root, 'node_modules'), join(project.path, 'node_modules'))
   return project

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { runProgram } from '../harness/process.ts'
 
 const BENCH = join(import.meta.dirname, '../../bench/main.ts')
@@ -12,18 +12,18 @@ interface Results {
 }
 
 describe('adding a large file in an erasure code', () => {
-  it('takes at most 50 MiB more memory than in two copies, at 0.7 times the speed or more', async () => {
-    using folder = temporaryFolder()
-    const file = join(folder.path, 'results.json')
+  it('takes at most 50 MiB more memory than in two replicas, at 0.7 times the speed or more', async () => {
+    using directory = temporaryDirectory()
+    const file = join(directory.path, 'results.json')
     const args = ['--conditions=@ipfs-cluster/source', BENCH, ...SCALE, '--json', file, 'coded-adds']
     const { code, stdout, stderr } = await runProgram(process.execPath, args)
     expect({ code, ...(code !== 0 && { stderr }) }).toEqual({ code: 0 })
     process.stdout.write(stdout)
     const { rows } = JSON.parse(readFileSync(file, 'utf8')) as Results
     const valueOf = (name: string): number => rows.find(({ ours }) => ours.name === name)?.ours.value ?? NaN
-    expect(valueOf('speed of coded to that of two copies')).toBeGreaterThanOrEqual(0.7)
+    expect(valueOf('speed of coded to that of two replicas')).toBeGreaterThanOrEqual(0.7)
     for (const program of ['the peer', 'its IPFS node']) {
-      const [coded, plain] = ['coded', 'two copies'].map((how) => valueOf(`${how}: peak memory of ${program}`))
+      const [coded, plain] = ['coded', 'two replicas'].map((how) => valueOf(`${how}: peak memory of ${program}`))
       expect((coded ?? NaN) - (plain ?? NaN)).toBeLessThanOrEqual(50)
     }
   }, 3_600_000)

@@ -78,7 +78,7 @@ describe('the shards of a coded item', () => {
   })
 })
 
-describe('content stored in copies', () => {
+describe('content stored in replicas', () => {
   it('can be converted to an erasure code and back, with the same CID and options', async () => {
     const expireAt = Time.fromDate(new Date(Date.now() + 3_600_000)).truncate()
     await peer.add(big(), { name: 'n', metadata: { erasure: '0', pending: 'x' }, expireAt })
@@ -116,7 +116,7 @@ describe('content stored in copies', () => {
     return lists.map(({ cids }) => cids.map(blockKey))
   }
 
-  const folder = (): AddEntry[] => [
+  const directory = (): AddEntry[] => [
     file('d/a', noise(MIB)),
     file('d/b/c', noise(2 * MIB, 2)),
     { path: 'd/b/empty', kind: 'directory' },
@@ -132,9 +132,9 @@ describe('content stored in copies', () => {
     ['the trickle layout', { layout: 'trickle', chunker: 'size-5000' }, big],
     ['rabin chunks', { chunker: 'rabin-16384-32768-65536' }, big],
     ['buzhash chunks', { chunker: 'buzhash' }, big],
-    ['a folder around a file', { wrap: true }, big],
-    ['a folder', {}, folder],
-    ['a folder with preferred peers', { userAllocations: HOLDERS.slice(3) }, folder]
+    ['a directory around a file', { wrap: true }, big],
+    ['a directory', {}, directory],
+    ['a directory with preferred peers', { userAllocations: HOLDERS.slice(3) }, directory]
   ])('is converted to the same blocks as when it is added with a code: %s', async (_, params, entries) => {
     const { cid } = await peer.add(entries(), { ...params, redundancy: 'standard' })
     const added = await shardBlocks()
@@ -162,20 +162,23 @@ describe('content stored in copies', () => {
 })
 
 describe('small content', () => {
-  it('is stored in as many copies as tolerate the same losses', async () => {
+  it('is stored in as many replicas as tolerate the same losses', async () => {
     const added = await peer.add([file('f', noise(MIB / 2))])
     const { redundancy, allocations } = await peer.convert(added.cid!, 'strong')
-    expect(redundancy).toContain('stored in 4 copies: less than')
+    expect(redundancy).toContain('stored in 4 replicas: less than')
     expect(allocations).toEqual(expect.arrayContaining(added.allocations))
     expect(allocations).toHaveLength(4)
-    expect(await peer.convert(added.cid!, 'standard')).toMatchObject({ allocations, redundancy: /stored in 4 copies/ })
+    expect(await peer.convert(added.cid!, 'standard')).toMatchObject({
+      allocations,
+      redundancy: /stored in 4 replicas/
+    })
   })
 })
 
 describe('a conversion', () => {
   it('does nothing if the item is stored that way already', async () => {
     await peer.add(big())
-    expect(await peer.convert(root, 'none')).toMatchObject({ redundancy: 'as before: stored in copies' })
+    expect(await peer.convert(root, 'none')).toMatchObject({ redundancy: 'as before: stored in replicas' })
     await peer.convert(root, 'max')
     const { timestamp } = await peer.cluster.pinGet(root)
     expect((await peer.convert(root, 'max')).redundancy).toContain('as before: 3 data and 4 parity shards')
@@ -455,7 +458,7 @@ describe('a peer that is killed', () => {
 
   it.each([
     ['adding', 'none', async () => peer.add(big(), { redundancy: 'standard' })],
-    ['converting', 'copies', async () => peer.convert(root, 'standard')],
+    ['converting', 'replicas', async () => peer.convert(root, 'standard')],
     ['unpinning', 'code', async () => peer.cluster.unpin(root)],
     ['converting back', 'code', async () => peer.convert(root, 'none')]
   ] as const)('while %s cleans up after its next start, whatever the moment was', async (_, before, work) => {
@@ -541,7 +544,7 @@ describe('changing the pin of an erasure-coded item', () => {
     await peer.add(big(), { redundancy: 'standard', name: 'n' })
   })
 
-  it('keeps its shards, and throws an error with the command for copies', async () => {
+  it('keeps its shards, and throws an error with the command for replicas', async () => {
     const parts = await peer.pinsOf(...PARTS)
     await peer.cluster.changePin(root, { name: 'other', metadata: { erasure: 'x', 0: 'y' } })
     await expect(peer.cluster.changePin(root, { replicationFactorMin: 3 })).rejects.toThrow('ec convert')

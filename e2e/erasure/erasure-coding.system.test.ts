@@ -7,12 +7,12 @@ import type { IncomingMessage } from 'node:http'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { TestCluster } from '../harness/cluster.ts'
-import { everyPin, shardPins, TWO_TO_THREE_COPIES } from '../harness/copies.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { everyPin, shardPins, TWO_TO_THREE_REPLICAS } from '../harness/replicas.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { until } from '../harness/until.ts'
 
-const ENV = { ...TWO_TO_THREE_COPIES, CLUSTER_IPFSHTTP_CONNECTSWARMSDELAY: '1s' }
+const ENV = { ...TWO_TO_THREE_REPLICAS, CLUSTER_IPFSHTTP_CONNECTSWARMSDELAY: '1s' }
 const CONTENT = randomBytes(6 * 1024 * 1024 + 1234)
 const SHARDS = 5
 
@@ -21,8 +21,8 @@ const SOON = 10_000
 
 /** Each peer has an embedded IPFS node, and a shard: three of them are enough to read the file. */
 describe('a file that outlives any two of five peers', () => {
-  const folder = temporaryFolder()
-  const copy = join(folder.path, 'copy')
+  const directory = temporaryDirectory()
+  const copy = join(directory.path, 'copy')
   const cluster = new TestCluster({ env: ENV })
   let root: string
   let shards: string[]
@@ -35,11 +35,11 @@ describe('a file that outlives any two of five peers', () => {
   })
   afterAll(async () => {
     await cluster[Symbol.asyncDispose]()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
   it('is added in shards, one for each of them', async () => {
-    const path = join(folder.path, 'file')
+    const path = join(directory.path, 'file')
     writeFileSync(path, CONTENT)
     const { code, stdout, stderr } = await cluster
       .at(0)

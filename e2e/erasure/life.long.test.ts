@@ -3,13 +3,13 @@ import { createHash, hash, randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { TestCluster } from '../harness/cluster.ts'
-import { TWO_TO_THREE_COPIES } from '../harness/copies.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { TWO_TO_THREE_REPLICAS } from '../harness/replicas.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import type { Peer } from '../harness/peer.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { until } from '../harness/until.ts'
 
-const ENV = { ...TWO_TO_THREE_COPIES, CLUSTER_STATESYNCINTERVAL: '1s', CLUSTER_IPFSHTTP_CONNECTSWARMSDELAY: '1s' }
+const ENV = { ...TWO_TO_THREE_REPLICAS, CLUSTER_STATESYNCINTERVAL: '1s', CLUSTER_IPFSHTTP_CONNECTSWARMSDELAY: '1s' }
 const MIB = 1024 * 1024
 
 /** As much of a pin as these tests look at. */
@@ -85,8 +85,8 @@ class Upload {
 
 /** Peers with embedded IPFS nodes: two of their shards are enough to read an item. */
 describe('items of a cluster of four peers', () => {
-  const folder = temporaryFolder()
-  const file = join(folder.path, 'file')
+  const directory = temporaryDirectory()
+  const file = join(directory.path, 'file')
   const cluster = new TestCluster({ env: ENV })
   let root = ''
 
@@ -96,7 +96,7 @@ describe('items of a cluster of four peers', () => {
   })
   afterAll(async () => {
     await cluster[Symbol.asyncDispose]()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
   /** Resolves when each IPFS node has pinned what the pinset says that it should, and nothing else. */
@@ -125,7 +125,7 @@ describe('items of a cluster of four peers', () => {
     return stderr
   }
 
-  it('go from copies into a code and back, in the IPFS nodes as well', async () => {
+  it('go from replicas into a code and back, in the IPFS nodes as well', async () => {
     writeFileSync(file, randomBytes(3 * MIB))
     const added = await cluster.at(0).ctl('add', '--quieter', '--name=n', '--metadata=k=v', file)
     root = added.stdout.trim()

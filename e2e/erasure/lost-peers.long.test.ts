@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { join } from 'node:path'
 import { needs } from '../../scripts/jest/needs.ts'
-import { everyPin, shardPins } from '../harness/copies.ts'
-import type { ShardPin } from '../harness/copies.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { everyPin, shardPins } from '../harness/replicas.ts'
+import type { ShardPin } from '../harness/replicas.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { digestOf } from '../harness/outsider.ts'
 import type { Peer } from '../harness/peer.ts'
 import { digestOfFile, FILE_MIB, writeLargeFile } from './large-file.ts'
@@ -24,15 +24,15 @@ const LOST = 'start one of these peers again: '
 /** `limit`: what a file may take on all peers, as a multiple of its size. */
 const KINDS = [
   { nodes: 'embedded', name: 'embedded IPFS nodes', limit: 1.52 },
-  // Each block of 256 KiB may add a folder, which counts as 4 KiB.
+  // Each block of 256 KiB may add a directory, which counts as 4 KiB.
   { nodes: 'kubo', name: 'Kubos', limit: 1.55 }
 ] as const
 
 for (const { nodes, name, limit } of KINDS) {
   needs('kubo').describe(`a coded file on six peers with ${name}`, () => {
-    const folder = temporaryFolder()
-    const source = join(folder.path, 'source')
-    const copy = join(folder.path, 'copy')
+    const directory = temporaryDirectory()
+    const source = join(directory.path, 'source')
+    const copy = join(directory.path, 'copy')
     let peers: PeersWithNodes
     let digest: string
     let root: string
@@ -44,7 +44,7 @@ for (const { nodes, name, limit } of KINDS) {
     }, 300_000)
     afterAll(async () => {
       await peers[Symbol.asyncDispose]()
-      folder[Symbol.dispose]()
+      directory[Symbol.dispose]()
     })
 
     it(`takes at most ${limit} times its size, and 0.3 times on any of them`, async () => {
@@ -175,8 +175,8 @@ for (const { nodes, name, limit } of KINDS) {
     async function allWhole(): Promise<void> {
       const pins = await shardPins(at(0))
       const view = { peers: peers.cluster.peers, asked: at(0) }
-      const copies = new Map(pins.map(({ cid, allocations }) => [cid, allocations.length]))
-      for (const [cid, count] of copies) {
+      const replicas = new Map(pins.map(({ cid, allocations }) => [cid, allocations.length]))
+      for (const [cid, count] of replicas) {
         await everyPin([cid], view, ({ allocations, live }) => live === count && allocations.length === count, 600_000)
       }
     }

@@ -1,17 +1,17 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { join } from 'node:path'
 import { CodedFile } from '../harness/coded-file.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { Peer } from '../harness/peer.ts'
 
 describe('an IPFS node that is not in the cluster', () => {
-  const folder = temporaryFolder()
+  const directory = temporaryDirectory()
   const file = new CodedFile()
   let reader: Peer | undefined
 
   beforeAll(async () => {
     // The node of a peer that is alone.
-    reader = await Peer.init({ folder: join(folder.path, 'reader') })
+    reader = await Peer.init({ directory: join(directory.path, 'reader') })
     await reader.start()
     await file.add()
     await file.connect(reader.ipfsRpc)
@@ -19,7 +19,7 @@ describe('an IPFS node that is not in the cluster', () => {
   afterAll(async () => {
     await reader?.dispose()
     await file[Symbol.asyncDispose]()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
   it('serves a file through its gateway of which two shards were lost just now', async () => {

@@ -2,8 +2,8 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathOf } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
-import { TWO_TO_THREE_COPIES } from '../harness/copies.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { TWO_TO_THREE_REPLICAS } from '../harness/replicas.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import type { Kubo } from '../harness/ipfs.ts'
 import { startKubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
@@ -11,27 +11,27 @@ import { Outsider } from '../harness/outsider.ts'
 import type { Peer } from '../harness/peer.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 
-/** Lost shards are rebuilt; what is in copies is of no concern here. */
-const ENV = { ...TWO_TO_THREE_COPIES, CLUSTER_IPFSHTTP_CONNECTSWARMSDELAY: '1s' }
+/** Lost shards are rebuilt; what is in replicas is of no concern here. */
+const ENV = { ...TWO_TO_THREE_REPLICAS, CLUSTER_IPFSHTTP_CONNECTSWARMSDELAY: '1s' }
 
 /** A cluster whose peers are lost together with their IPFS nodes, which are of either kind. */
 export class PeersWithNodes implements AsyncDisposable {
   readonly cluster: TestCluster
   readonly #parts: AsyncDisposableStack
-  readonly #folder: string
+  readonly #directory: string
   readonly #network: Namespace
   readonly #kubos = new Map<Peer, Kubo>()
 
-  private constructor(parts: AsyncDisposableStack, folder: string, network: Namespace) {
+  private constructor(parts: AsyncDisposableStack, directory: string, network: Namespace) {
     this.#parts = parts
-    this.#folder = folder
+    this.#directory = directory
     this.#network = network
     this.cluster = parts.use(new TestCluster({ env: ENV, namespace: network }))
   }
 
   static async open(): Promise<PeersWithNodes> {
     const parts = new AsyncDisposableStack()
-    const { path } = parts.use(temporaryFolder())
+    const { path } = parts.use(temporaryDirectory())
     const network = parts.use(await Namespace.open())
     return new PeersWithNodes(parts, path, network)
   }
@@ -84,9 +84,9 @@ export class PeersWithNodes implements AsyncDisposable {
   }
 
   async #startKubo(): Promise<Kubo> {
-    const folder = join(this.#folder, `kubo${this.#kubos.size}`)
-    mkdirSync(folder)
-    const kubo = await startKubo(pathOf('kubo'), folder, this.#network)
+    const directory = join(this.#directory, `kubo${this.#kubos.size}`)
+    mkdirSync(directory)
+    const kubo = await startKubo(pathOf('kubo'), directory, this.#network)
     this.#parts.defer(() => kubo.kill())
     return kubo
   }

@@ -4,14 +4,14 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { needs } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
-import { everyPin, TWO_TO_THREE_COPIES } from '../harness/copies.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { everyPin, TWO_TO_THREE_REPLICAS } from '../harness/replicas.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import type { Peer } from '../harness/peer.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { SmallDisk } from '../harness/small-disk.ts'
 import { until } from '../harness/until.ts'
 
-const ENV = { ...TWO_TO_THREE_COPIES, CLUSTER_IPFSHTTP_CONNECTSWARMSDELAY: '1s' }
+const ENV = { ...TWO_TO_THREE_REPLICAS, CLUSTER_IPFSHTTP_CONNECTSWARMSDELAY: '1s' }
 const CONTENT = randomBytes(6 * 1024 * 1024)
 const SHARDS = 5
 
@@ -20,7 +20,7 @@ const ROOM = 65 * 1024 * 1024
 
 /** Three shards are enough to read the file. */
 needs('root').describe('the shards of a file on five peers', () => {
-  const folder = temporaryFolder()
+  const directory = temporaryDirectory()
   const cluster = new TestCluster({ env: ENV })
   let disk: SmallDisk | undefined
   let root: string
@@ -30,7 +30,7 @@ needs('root').describe('the shards of a file on five peers', () => {
     for (let i = 0; i < SHARDS; i++) await make()
     await Promise.all(cluster.peers.map(async (peer) => cluster.join(peer)))
     await cluster.settled()
-    const path = join(folder.path, 'file')
+    const path = join(directory.path, 'file')
     writeFileSync(path, CONTENT)
     const { stdout } = await at(0).ctl('add', '--quieter', '--redundancy=standard', path)
     root = stdout.trim()
@@ -40,7 +40,7 @@ needs('root').describe('the shards of a file on five peers', () => {
   afterAll(async () => {
     await cluster[Symbol.asyncDispose]()
     disk?.[Symbol.dispose]()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
   it('stay with a peer that is away for maintenance, until that ends', async () => {
@@ -56,7 +56,7 @@ needs('root').describe('the shards of a file on five peers', () => {
 
   it('move to peers that join, each to one of its own, but not to one whose disk is full', async () => {
     expect(new Set([...(await holders()).values()].flat()).size).toBe(SHARDS - 1)
-    const full = join(folder.path, 'full')
+    const full = join(directory.path, 'full')
     disk = new SmallDisk(full, 200)
     const peer = await make(full)
     disk.fill(ROOM)
@@ -66,7 +66,7 @@ needs('root').describe('the shards of a file on five peers', () => {
     await until(async () => new Set([...(await holders()).values()].flat()).size === SHARDS)
     await everyPin(shards, view(), ({ allocations, live }) => allocations.length === 1 && live === 1)
 
-    const copy = join(folder.path, 'copy')
+    const copy = join(directory.path, 'copy')
     expect(await at(0).ctl('get', root, '-o', copy)).toMatchObject({ code: 0 })
     expect(CONTENT.equals(readFileSync(copy))).toBe(true)
   })
@@ -76,7 +76,7 @@ needs('root').describe('the shards of a file on five peers', () => {
   }
 
   async function make(path?: string): Promise<Peer> {
-    return await cluster.make(OUR_BINS, { ipfsPort: undefined, ...(path !== undefined && { folder: path }) })
+    return await cluster.make(OUR_BINS, { ipfsPort: undefined, ...(path !== undefined && { directory: path }) })
   }
 
   function view(): { peers: Peer[]; asked: Peer } {
@@ -91,7 +91,7 @@ needs('root').describe('the shards of a file on five peers', () => {
       .map((line) => JSON.parse(line) as { cid: string; allocations: string[]; replication_factor_max: number })
     return new Map(
       pins
-        .filter(({ replication_factor_max: copies }) => copies === 1)
+        .filter(({ replication_factor_max: replicas }) => replicas === 1)
         .map(({ cid, allocations }) => [cid, allocations])
     )
   }

@@ -47,16 +47,16 @@ needs('prometheus', 'strace', 'prlimit').describe('the alerts', () => {
     await until(async () => (await prometheus.query('ipfscluster_informer_disk > 0')).length === nodes.length)
 
     // Each change has a height of its own.
-    const copies = { 'replication-min': '3', 'replication-max': '3' }
-    for (let n = 0; n < CHANGES; n++) await pin(first, rawCid(`change ${n}`), copies)
-    await pin(first, rawCid('one copy'), oneCopyOn(third))
+    const replicas = { 'replication-min': '3', 'replication-max': '3' }
+    for (let n = 0; n < CHANGES; n++) await pin(first, rawCid(`change ${n}`), replicas)
+    await pin(first, rawCid('one copy'), oneReplicaOn(third))
 
     await third.kill()
     const lost = untilTrue('PeerDown', 'PinsUnavailable', 'PinsUnderReplicated', 'RepairStuck')
 
     const wanted = Array.from({ length: QUEUED }, (_, n) => rawCid(`wanted ${n}`).toString())
     nodes[1]?.lack(wanted)
-    await pinMany(first, 'wanted', QUEUED, oneCopyOn(second))
+    await pinMany(first, 'wanted', QUEUED, oneReplicaOn(second))
     const stuck = untilTrue('QueueGrows', 'PinErrors', 'PinsFailing', 'PinStuck')
 
     const node = nodes[0]
@@ -116,7 +116,7 @@ function faster(expression: string, alert: string): string {
     .replace(/(\d+) \* (86400|3600)/g, (_, count, seconds) => String((Number(count) * Number(seconds)) / divisor))
 }
 
-function oneCopyOn({ id }: Peer): Record<string, string> {
+function oneReplicaOn({ id }: Peer): Record<string, string> {
   return { 'replication-min': '1', 'replication-max': '1', 'user-allocations': id }
 }
 
@@ -146,8 +146,8 @@ function pause({ daemon: { child } }: Peer): { stop(): Promise<void> } {
 }
 
 /** Deletes all changes but the newest from the datastore of a stopped peer, as a damaged disk might. */
-async function loseOldChanges({ folder }: Peer): Promise<void> {
-  const datastore = levelDatastore({ location: join(folder, 'peer/leveldb') })
+async function loseOldChanges({ directory }: Peer): Promise<void> {
+  const datastore = levelDatastore({ location: join(directory, 'peer/leveldb') })
   await datastore.open()
   const heads = (await Array.fromAsync(datastore.keys({ prefix: '/c/h/' }))).flat().map((key) => key.split('/').at(-1))
   for await (const keys of datastore.keys({ prefix: '/c/b/' })) {

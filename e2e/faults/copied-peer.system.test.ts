@@ -25,7 +25,7 @@ describe('a peer with the identity of another one, as of a machine that was clon
     await copy.stop()
 
     // Follow the remedy in the error message.
-    const fresh = join(copy.folder, 'new')
+    const fresh = join(copy.directory, 'new')
     expect(await copy.service(['--config', fresh, 'init'])).toMatchObject({ code: 0 })
     await copyFile(join(fresh, 'identity.json'), fileOf(copy, 'identity.json'))
     await copy.start()
@@ -38,5 +38,5 @@ describe('a peer with the identity of another one, as of a machine that was clon
 })
 
 function fileOf(peer: Peer, name: string): string {
-  return join(peer.folder, 'peer', name)
+  return join(peer.directory, 'peer', name)
 }

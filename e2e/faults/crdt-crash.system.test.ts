@@ -6,16 +6,16 @@ import { readBlock } from '@ipfs-cluster/merkle-crdt'
 import type { DeltaBlock } from '@ipfs-cluster/merkle-crdt'
 import { decodeVarint } from '../../packages/merkle-crdt/src/set/varint.ts'
 import { startChild } from '../../packages/runtime/test/helpers/child.ts'
-import { removeFolder, temporaryFolder } from '../../packages/runtime/test/helpers/temp-folder.ts'
+import { removeDirectory, temporaryDirectory } from '../../packages/runtime/test/helpers/temp-directory.ts'
 import { testReplica } from '../../packages/core/test/consensus/crdt/helpers.ts'
 
 let location: string
 
 beforeEach(async () => {
-  location = await temporaryFolder()
+  location = await temporaryDirectory()
 })
 
-afterEach(() => removeFolder(location))
+afterEach(() => removeDirectory(location))
 
 /** Acknowledged changes of all rounds. Changes without a response are in doubt. */
 class Ledger {

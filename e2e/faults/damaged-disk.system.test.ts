@@ -17,7 +17,7 @@ describe('a peer whose disk flips a bit of its embedded IPFS node', () => {
   beforeAll(async () => {
     hit = await cluster.add(undefined, { ipfsPort: undefined })
     other = await cluster.add(undefined, { ipfsPort: undefined })
-    const path = join(hit.folder, 'file')
+    const path = join(hit.directory, 'file')
     writeFileSync(path, content)
     cid = (await hit.ctl('add', '-Q', path)).stdout.trim()
     await until(async () => (await ipfsPins(other.ipfsRpc)).includes(cid))
@@ -51,9 +51,9 @@ describe('a peer whose disk flips a bit of its embedded IPFS node', () => {
   /** In the middle of the content, where the node keeps it. */
   function flipBit(peer: Peer): void {
     const wanted = content.subarray(1_500_000, 1_500_032)
-    const folder = join(peer.folder, 'peer/ipfs/blocks')
-    for (const name of readdirSync(folder)) {
-      const file = join(folder, name)
+    const directory = join(peer.directory, 'peer/ipfs/blocks')
+    for (const name of readdirSync(directory)) {
+      const file = join(directory, name)
       // The newest copy is the one that counts.
       const bytes = readFileSync(file)
       const position = bytes.lastIndexOf(wanted)

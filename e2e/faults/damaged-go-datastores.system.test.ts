@@ -23,13 +23,13 @@ const LOGS = /\.(log|mem)$|^000000\.vlog$/
 const UNUSED = /^(OPTIONS|LOCK|DISCARD|KEYREGISTRY)/
 
 const fixtures = await unpackFixtures()
-let folder: string
+let directory: string
 beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), 'go-datastores-damage-'))
+  directory = mkdtempSync(join(tmpdir(), 'go-datastores-damage-'))
 })
 afterAll(() => {
   fixtures[Symbol.dispose]()
-  rmSync(folder, { recursive: true })
+  rmSync(directory, { recursive: true })
 })
 
 type Content = ReadonlyMap<string, string>
@@ -80,7 +80,7 @@ describe.each([
 ])('%s', (name) => {
   const { engine, location } = fixtures.get(name)
   const copy = (): string => {
-    const to = join(folder, name)
+    const to = join(directory, name)
     rmSync(to, { recursive: true, force: true })
     cpSync(location, to, { recursive: true })
     return to
@@ -138,9 +138,9 @@ describe.each([
   it('is refused if a table is missing', () => {
     const damaged = copy()
     for (const file of files.filter((one) => one.endsWith('.sst'))) {
-      renameSync(join(damaged, file), join(folder, 'table'))
+      renameSync(join(damaged, file), join(directory, 'table'))
       expect(() => read(engine, damaged)).toThrow(/missing/)
-      renameSync(join(folder, 'table'), join(damaged, file))
+      renameSync(join(directory, 'table'), join(damaged, file))
     }
   })
 })

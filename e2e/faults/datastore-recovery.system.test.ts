@@ -5,7 +5,7 @@ import { defaultPinOptions } from '@ipfs-cluster/api'
 import { createIdentity, defaultServiceConfig } from '@ipfs-cluster/config'
 import type { Peer } from '../../packages/core/src/peer/index.ts'
 import { createPeer, peerInitFromConfig } from '../../packages/core/src/peer/index.ts'
-import { removeFolder, temporaryFolder } from '../../packages/runtime/test/helpers/temp-folder.ts'
+import { removeDirectory, temporaryDirectory } from '../../packages/runtime/test/helpers/temp-directory.ts'
 import { until } from '../../packages/runtime/test/helpers/until.ts'
 import { testCid } from '../../packages/core/test/pintracker/fakes.ts'
 import { memoryLogger } from '../../packages/runtime/test/helpers/memory-logger.ts'
@@ -13,24 +13,24 @@ import { FakeIpfsNode } from '../../packages/core/test/peer/fakes.ts'
 
 const SECRET = new Uint8Array(32).fill(7)
 
-/** A peer that can be restarted in its folder. */
+/** A peer that can be restarted in its directory. */
 class TestPeer {
-  readonly folder: string
+  readonly directory: string
   readonly #identity: Awaited<ReturnType<typeof createIdentity>>
   lines: string[] = []
   peer!: Peer
 
-  constructor(folder: string, identity: Awaited<ReturnType<typeof createIdentity>>) {
-    this.folder = folder
+  constructor(directory: string, identity: Awaited<ReturnType<typeof createIdentity>>) {
+    this.directory = directory
     this.#identity = identity
   }
 
   get store(): string {
-    return join(this.folder, 'leveldb')
+    return join(this.directory, 'leveldb')
   }
 
   async start(bootstrap: string[] = [], repairInterval = 3_600_000): Promise<void> {
-    await mkdir(this.folder, { recursive: true })
+    await mkdir(this.directory, { recursive: true })
     const config = defaultServiceConfig({ consensus: 'crdt', datastore: 'leveldb' })
     config.cluster.listenMultiaddress = ['/ip4/127.0.0.1/tcp/0']
     config.cluster.mdnsInterval = 0
@@ -39,7 +39,7 @@ class TestPeer {
     const init = peerInitFromConfig(config, {
       identity: this.#identity,
       location: this.store,
-      folder: this.folder,
+      directory: this.directory,
       bootstrap
     })
     const { logger, lines } = memoryLogger()
@@ -59,15 +59,15 @@ class TestPeer {
   }
 }
 
-let folder: string
+let directory: string
 let healthy: TestPeer
 let damaged: TestPeer
 let address: string
 
 beforeEach(async () => {
-  folder = await temporaryFolder()
-  healthy = new TestPeer(join(folder, 'healthy'), await createIdentity())
-  damaged = new TestPeer(join(folder, 'damaged'), await createIdentity())
+  directory = await temporaryDirectory()
+  healthy = new TestPeer(join(directory, 'healthy'), await createIdentity())
+  damaged = new TestPeer(join(directory, 'damaged'), await createIdentity())
   await healthy.start()
   await healthy.pin(0, 30)
   const { addresses } = await healthy.peer.cluster.local.id()
@@ -75,16 +75,16 @@ beforeEach(async () => {
 })
 afterEach(async () => {
   await Promise.allSettled([healthy.peer.stop(), damaged.peer.stop()])
-  await removeFolder(folder)
+  await removeDirectory(directory)
 })
 
 const filesOf = async (peer: TestPeer, ending: RegExp): Promise<string[]> =>
   (await readdir(peer.store)).filter((name) => ending.test(name)).map((name) => join(peer.store, name))
 
-async function contentsOf(folder: string): Promise<Map<string, string>> {
-  const names = (await readdir(folder)).filter((name) => /\.(ldb|log)$|^MANIFEST|^CURRENT/.test(name)).sort()
+async function contentsOf(directory: string): Promise<Map<string, string>> {
+  const names = (await readdir(directory)).filter((name) => /\.(ldb|log)$|^MANIFEST|^CURRENT/.test(name)).sort()
   return new Map(
-    await Promise.all(names.map(async (name) => [name, await readFile(join(folder, name), 'hex')] as const))
+    await Promise.all(names.map(async (name) => [name, await readFile(join(directory, name), 'hex')] as const))
   )
 }
 
@@ -110,7 +110,7 @@ describe('a peer whose datastore is damaged', () => {
     await damaged.start([address])
     await damaged.hasPins(30)
     expect(damaged.lines.filter((line) => line.includes('THE DATASTORE IS DAMAGED'))).toHaveLength(1)
-    const siblings = await readdir(damaged.folder)
+    const siblings = await readdir(damaged.directory)
     expect(siblings.filter((name) => name.startsWith('leveldb.damaged-'))).toHaveLength(1)
   })
 
@@ -118,8 +118,8 @@ describe('a peer whose datastore is damaged', () => {
     for (const path of await filesOf(damaged, /^CURRENT/)) await rm(path)
     await damaged.start([address])
     await damaged.hasPins(30)
-    const [aside = ''] = (await readdir(damaged.folder)).filter((name) => name.startsWith('leveldb.damaged-'))
-    expect(await readdir(join(damaged.folder, aside))).not.toEqual([])
+    const [aside = ''] = (await readdir(damaged.directory)).filter((name) => name.startsWith('leveldb.damaged-'))
+    expect(await readdir(join(damaged.directory, aside))).not.toEqual([])
   })
 
   it('restores all pins if tables are missing', async () => {
@@ -146,18 +146,18 @@ describe('a peer whose datastore is damaged', () => {
     await damaged.hasPins(41)
   })
 
-  it('starts with all intact pins if no other peer is known, and keeps the damaged folder unchanged', async () => {
-    await rm(join(damaged.folder, 'peerstore'), { force: true })
+  it('starts with all intact pins if no other peer is known, and keeps the damaged directory unchanged', async () => {
+    await rm(join(damaged.directory, 'peerstore'), { force: true })
     for (const path of await filesOf(damaged, /^MANIFEST/)) await corrupt(path)
     const before = await contentsOf(damaged.store)
     await damaged.start()
     expect(await damaged.peer.cluster.state.count()).toBe(30)
-    const [aside = ''] = (await readdir(damaged.folder)).filter((name) => name.startsWith('leveldb.damaged-'))
-    expect(await contentsOf(join(damaged.folder, aside))).toEqual(before)
+    const [aside = ''] = (await readdir(damaged.directory)).filter((name) => name.startsWith('leveldb.damaged-'))
+    expect(await contentsOf(join(damaged.directory, aside))).toEqual(before)
   })
 
   it('logs how many pins are lost if no other peer has them', async () => {
-    await rm(join(damaged.folder, 'peerstore'), { force: true })
+    await rm(join(damaged.directory, 'peerstore'), { force: true })
     for (const path of await filesOf(damaged, /\.(ldb|log)$/)) await rm(path)
     await damaged.start()
     expect(await damaged.peer.cluster.state.count()).toBe(0)
@@ -174,7 +174,7 @@ describe('a peer whose datastore is damaged', () => {
     await writeFile(`${damaged.store}.damaged`, 'a table is corrupt')
     await damaged.start([address])
     await damaged.hasPins(30)
-    expect((await readdir(damaged.folder)).filter((name) => name === 'leveldb.damaged')).toEqual([])
+    expect((await readdir(damaged.directory)).filter((name) => name === 'leveldb.damaged')).toEqual([])
     expect(damaged.lines.some((line) => line.includes('a table is corrupt'))).toBe(true)
   })
 

@@ -114,8 +114,8 @@ export class Machines {
   #createPeer(machine: Machine): Running {
     const { name, identity, node } = machine
     const config = defaultServiceConfig({ consensus: 'crdt', datastore: 'leveldb' })
-    const folder = join(this.#init.directory, name)
-    const init = peerInitFromConfig(config, { identity, folder, location: join(folder, 'leveldb') })
+    const directory = join(this.#init.directory, name)
+    const init = peerInitFromConfig(config, { identity, directory, location: join(directory, 'leveldb') })
     const isCut = (peer: { toString(): string }): boolean => this.#isCut(machine, peer.toString())
     const clusterName = 'durability'
     const crdt = { trustedPeers: ['*'], rebroadcastInterval: PING_INTERVAL, repairInterval: 3 * TICK }

@@ -10,7 +10,7 @@ import { dagBlocks } from '../../packages/core/src/adder/dag-blocks.ts'
 import type { AddEntry, Cluster } from '../../packages/core/src/peer/index.ts'
 import { blockKey, cborBlock, rawBlock } from '@ipfs-cluster/dag'
 import { seededRandom } from '../../packages/raft/test/core/simulated-network.ts'
-import { removeFolder, temporaryFolder } from '../../packages/runtime/test/helpers/temp-folder.ts'
+import { removeDirectory, temporaryDirectory } from '../../packages/runtime/test/helpers/temp-directory.ts'
 import { poll } from '../../packages/runtime/test/helpers/until.ts'
 import { MemoryNode } from './durability-nodes.shared.ts'
 import { Oracle } from './durability-oracle.shared.ts'
@@ -60,7 +60,7 @@ interface Item {
  * @throws ContentLost if the property is violated. Every error has the seed, the steps and the events in its message
  */
 export async function runHistory(history: History): Promise<void> {
-  const directory = await temporaryFolder()
+  const directory = await temporaryDirectory()
   const run = new Run(history, directory)
   try {
     await run.run().finally(() => run.stop())
@@ -68,7 +68,7 @@ export async function runHistory(history: History): Promise<void> {
     const message = `seed ${history.seed}: ${messageOf(cause)}\n\n${run.events.join('\n')}`
     throw cause instanceof ContentLost ? new ContentLost(message) : new Error(message, { cause })
   } finally {
-    await removeFolder(directory)
+    await removeDirectory(directory)
   }
 }
 

@@ -7,7 +7,7 @@ import { needs } from '../../scripts/jest/needs.ts'
 import { unpackFixtures } from '../../packages/go-datastores/test-suites/fixtures.ts'
 import { rawCid } from '../harness/cids.ts'
 import { TestCluster } from '../harness/cluster.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { startMockIpfs } from '../harness/mock-ipfs.ts'
 import { OUR_BINS, Peer } from '../harness/peer.ts'
 import { Program } from '../harness/process.ts'
@@ -19,24 +19,24 @@ const MEGABYTES = 100
 
 /** Pins of an import, and the bytes that are left for it: enough to begin. */
 const IMPORTED = 5000
-const IMPORT_ROOM = 512 * 1024
+const IMPORT_HEADROOM = 512 * 1024
 
 /** Bytes that are left for a copy of 450 pins: enough to begin. */
-const COPY_ROOM = 160 * 1024
+const COPY_HEADROOM = 160 * 1024
 
-const folder = temporaryFolder()
+const directory = temporaryDirectory()
 let number = 0
 
-afterAll(() => folder[Symbol.dispose]())
+afterAll(() => directory[Symbol.dispose]())
 
 needs('root').describe('a peer on a disk that gets full', () => {
-  const root = join(folder.path, 'whole')
+  const root = join(directory.path, 'whole')
   let disk: SmallDisk
   let peer: Peer
 
   beforeAll(async () => {
     disk = new SmallDisk(root, MEGABYTES)
-    peer = await Peer.init({ folder: root })
+    peer = await Peer.init({ directory: root })
     await peer.start()
   })
   beforeEach(() => disk.free())
@@ -88,11 +88,11 @@ needs('root').describe('a peer on a disk that gets full', () => {
   it('keeps its pinset when an import finds no room, and takes the import when there is some', async () => {
     const before = (await pinset(peer)).map((line) => (JSON.parse(line) as { cid: string }).cid)
     expect(await peer.stop()).toBe(0)
-    const file = join(folder.path, 'imported')
+    const file = join(directory.path, 'imported')
     const cids = Array.from({ length: IMPORTED }, () => rawCid(`pin ${number++}`).toString())
     writeFileSync(file, cids.map((cid) => `{"cid":"${cid}","type":"pin","max_depth":-1}\n`).join(''))
 
-    disk.fill(IMPORT_ROOM)
+    disk.fill(IMPORT_HEADROOM)
     const refused = await peer.service(['state', 'import', '-f', file])
     expect(refused.code).toBe(1)
     expect(refused.stderr).toMatch(/no space left on device[^]*\n {2}Free disk space/i)
@@ -110,12 +110,12 @@ function cidsOf(lines: string): Set<string> {
 }
 
 needs('root').describe('a peer whose IPFS node is on a disk that gets full', () => {
-  const root = join(folder.path, 'repo')
+  const root = join(directory.path, 'repo')
   let disk: SmallDisk
   let peer: Peer
 
   beforeAll(async () => {
-    peer = await Peer.init({ folder: root })
+    peer = await Peer.init({ directory: root })
     disk = new SmallDisk(join(root, 'peer', 'ipfs'), MEGABYTES)
     await peer.start()
   })
@@ -140,15 +140,15 @@ needs('root').describe('a peer whose IPFS node is on a disk that gets full', () 
 
 needs('root').describe('a peer on a disk that has no room for a copy of its old datastore', () => {
   it('leaves nothing behind, and takes it over when there is room', async () => {
-    const root = join(folder.path, 'go-peer')
+    const root = join(directory.path, 'go-peer')
     using disk = new SmallDisk(root, MEGABYTES)
     using fixtures = await unpackFixtures('pebble-13')
     const { location, pinset: pins } = fixtures.get('pebble-13')
-    const peer = await Peer.init({ folder: root, init: ['--datastore', 'pebble'] })
+    const peer = await Peer.init({ directory: root, init: ['--datastore', 'pebble'] })
     cpSync(location, join(root, 'peer', 'pebble'), { recursive: true })
     const before = readdirSync(join(root, 'peer'))
 
-    disk.fill(COPY_ROOM)
+    disk.fill(COPY_HEADROOM)
     const refused = await peer.service(['state', 'export'])
     expect(refused).toMatchObject({ code: 1, stdout: '' })
     expect(refused.stderr).toMatch(/no room left for the datastore .*No space left on device/)
@@ -162,12 +162,12 @@ needs('root').describe('a peer on a disk that has no room for a copy of its old 
 needs('root').it('ctl get reports a full disk, and leaves no partial files', async () => {
   await using cluster = new TestCluster()
   const peer = await cluster.add(OUR_BINS, { ipfsPort: undefined })
-  const source = join(folder.path, 'source')
+  const source = join(directory.path, 'source')
   mkdirSync(source)
   writeFileSync(join(source, 'a small file'), 'fits')
   writeFileSync(join(source, 'large file'), randomBytes(5_000_000))
   const root = (await peer.ctl('add', '-r', '-Q', source)).stdout.trim()
-  using disk = new SmallDisk(join(folder.path, 'download'), 2)
+  using disk = new SmallDisk(join(directory.path, 'download'), 2)
   const { code, stderr } = await peer.ctl('get', root, '-o', join(disk.path, 'target'))
   expect([code, stderr]).toEqual([1, expect.stringContaining('no space left on device')])
   expect(readdirSync(disk.path)).toEqual([])
@@ -176,7 +176,7 @@ needs('root').it('ctl get reports a full disk, and leaves no partial files', asy
 needs('linux').describe('a peer whose log cannot be written', () => {
   it('works all the same', async () => {
     const ipfs = await startMockIpfs()
-    const peer = await Peer.init({ folder: join(folder.path, 'log'), ipfsPort: ipfs.port })
+    const peer = await Peer.init({ directory: join(directory.path, 'log'), ipfsPort: ipfs.port })
     const command = `exec ${join(OUR_BINS, 'ipfs-cluster-service')} daemon 2>/dev/full`
     const daemon = new Program('/bin/sh', ['-c', command], { env: peer.env })
     try {
@@ -194,7 +194,7 @@ needs('linux').describe('a peer whose log cannot be written', () => {
 })
 
 async function add(peer: Peer, content: string): Promise<string> {
-  const path = join(folder.path, 'file')
+  const path = join(directory.path, 'file')
   writeFileSync(path, content)
   const outcome = await peer.ctl('add', '--quieter', path)
   expect(outcome).toMatchObject({ code: 0, stderr: '' })
@@ -203,7 +203,7 @@ async function add(peer: Peer, content: string): Promise<string> {
 
 /** The node takes a moment to find that there is room again. */
 async function untilAdded(peer: Peer, content: string): Promise<string> {
-  const path = join(folder.path, 'again')
+  const path = join(directory.path, 'again')
   writeFileSync(path, content)
   for (;;) {
     const outcome = await peer.ctl('add', '--quieter', path)
@@ -213,7 +213,7 @@ async function untilAdded(peer: Peer, content: string): Promise<string> {
 }
 
 async function expectAddRefused(peer: Peer): Promise<void> {
-  const path = join(folder.path, 'refused')
+  const path = join(directory.path, 'refused')
   writeFileSync(path, randomBytes(1_000_000))
   const outcome = await peer.ctl('add', path)
   expect(outcome.code).toBe(2)

@@ -5,7 +5,7 @@ import { CID } from 'multiformats/cid'
 import { BOMBS, OVERSIZED } from '../../packages/ipfs-node/test/hostile-dags.ts'
 import type { HostileDag } from '../../packages/ipfs-node/test/hostile-dags.ts'
 import { needs } from '../../scripts/jest/needs.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { Peer } from '../harness/peer.ts'
 import { childOf } from '../harness/processes.ts'
 import { call } from '../harness/public-network.ts'
@@ -38,17 +38,17 @@ async function readAll(urls: readonly string[], init: RequestInit): Promise<void
 }
 
 needs('linux').describe('hostile content', () => {
-  const folder = temporaryFolder()
+  const directory = temporaryDirectory()
   let peer: Peer
 
   beforeAll(async () => {
-    peer = await Peer.init({ folder: folder.path })
+    peer = await Peer.init({ directory: directory.path })
     await peer.start()
   })
 
   afterAll(async () => {
     await peer.killWithNode()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
   /** @returns the root */

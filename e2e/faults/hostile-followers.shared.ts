@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from '@jest/globals'
 import { TestCluster } from '../harness/cluster.ts'
-import { addRandomFile } from '../harness/copies.ts'
+import { addRandomFile } from '../harness/replicas.ts'
 import { BEHAVIORS, HostileFollower } from '../harness/hostile-follower.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
@@ -56,7 +56,7 @@ export async function attackWithFollowers(count: number, duration: number): Prom
   const files = new Map<string, Buffer>()
   let slowestListing = 0
   const round = async (): Promise<void> => {
-    const path = join(victim.folder, 'file')
+    const path = join(victim.directory, 'file')
     const replication = files.size % 2 === 0 ? ['--rmin', '2', '--rmax', '3'] : []
     files.set(await addRandomFile(victim, path, ['--name', 'real', ...replication]), readFileSync(path))
     const startedAt = performance.now()

@@ -3,7 +3,7 @@ import { expect, it } from '@jest/globals'
 import { needs } from '../../scripts/jest/needs.ts'
 import { rawCid } from '../harness/cids.ts'
 import { TestCluster } from '../harness/cluster.ts'
-import { addRandomFile } from '../harness/copies.ts'
+import { addRandomFile } from '../harness/replicas.ts'
 import { HostileFollower } from '../harness/hostile-follower.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { ipfsPins, pin } from '../harness/pins.ts'
@@ -53,6 +53,6 @@ it('a trusted peer releases its replica to a follower only if the user has chose
   )
   expect((await writer.ctl('safety')).stdout).toContain('2 replicas on untrusted peers, not counted')
 
-  const add = addRandomFile(writer, join(writer.folder, 'file'), ['--rmin', '1', '--rmax', '1'])
+  const add = addRandomFile(writer, join(writer.directory, 'file'), ['--rmin', '1', '--rmax', '1'])
   await expect(add).rejects.toThrow()
 })

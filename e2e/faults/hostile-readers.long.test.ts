@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { CID } from 'multiformats/cid'
 import { BitswapClient } from '../../packages/ipfs-node/test/exchange/bitswap/bitswap-client.ts'
 import { needs } from '../../scripts/jest/needs.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { Peer } from '../harness/peer.ts'
 import { childOf } from '../harness/processes.ts'
 import { call, identityOf } from '../harness/public-network.ts'
@@ -17,8 +17,8 @@ const MAX_MEMORY = 200
 
 needs('linux').describe('an online node with six readers that ask for much and read nothing', () => {
   it.each(['tcp/0', 'tcp/0/ws', 'udp/0/quic-v1'])('stays small and serves others, on %s', async (transport) => {
-    using folder = temporaryFolder()
-    const peer = await Peer.init({ folder: folder.path })
+    using directory = temporaryDirectory()
+    const peer = await Peer.init({ directory: directory.path })
     await using stack = new AsyncDisposableStack()
     stack.defer(() => peer.killWithNode())
     await peer.start()

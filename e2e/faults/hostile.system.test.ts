@@ -6,7 +6,7 @@ import { attack } from '../../packages/core/test/hostile/attack.ts'
 import { TRUSTED_ATTACKS, UNTRUSTED_ATTACKS } from '../../packages/core/test/hostile/attacks/index.ts'
 import { BitswapClient } from '../../packages/ipfs-node/test/exchange/bitswap/bitswap-client.ts'
 import { rawCid } from '../harness/cids.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import type { MockIpfs } from '../harness/mock-ipfs.ts'
 import { startMockIpfs } from '../harness/mock-ipfs.ts'
 import { Peer } from '../harness/peer.ts'
@@ -35,14 +35,14 @@ const MIB = 1 << 20
 /** MiB that an IPFS node may ever have had in memory. */
 const MAX_IPFS_MEMORY = 400
 
-const folder = temporaryFolder()
+const directory = temporaryDirectory()
 let ipfs: MockIpfs
 let peer: Peer
 
 beforeAll(async () => {
   const env = { CLUSTER_SECRET: SECRET, CLUSTER_CRDT_CLUSTERNAME: CLUSTER_NAME }
   ipfs = await startMockIpfs()
-  peer = await Peer.init({ folder: folder.path, ipfsPort: ipfs.port, env })
+  peer = await Peer.init({ directory: directory.path, ipfsPort: ipfs.port, env })
   await peer.start()
   for (let i = 0; i < PINS; i++) await peer.ctl('pin', 'add', '--no-status', rawCid(`pin ${i}`).toString())
 })
@@ -50,7 +50,7 @@ beforeAll(async () => {
 afterAll(async () => {
   await peer.stop()
   await ipfs.stop()
-  folder[Symbol.dispose]()
+  directory[Symbol.dispose]()
 })
 
 async function pins(): Promise<string[]> {
@@ -86,11 +86,11 @@ needs('linux').it(`a daemon is as it was after hostile inputs of seed ${SEED} on
 })
 
 describe('an embedded IPFS node, whose port is open to everybody', () => {
-  const home = temporaryFolder()
+  const home = temporaryDirectory()
   let host: Peer
 
   beforeAll(async () => {
-    host = await Peer.init({ folder: home.path })
+    host = await Peer.init({ directory: home.path })
     await host.start()
   })
   afterAll(async () => {

@@ -10,8 +10,8 @@ export const INVALID_KEY = 'a","b":"\n{"cid":"forged"}\n2026-01-01T00:00:00.000Z
 export const UNREADABLE = ['unpinned', 'pinned again', 'pinned in a batch'].map(rawCid)
 
 /** Puts entries into the set of a peer that does not run. */
-export async function giveEntries({ folder }: Peer): Promise<void> {
-  const datastore = levelDatastore({ location: join(folder, 'peer/leveldb') })
+export async function giveEntries({ directory }: Peer): Promise<void> {
+  const datastore = levelDatastore({ location: join(directory, 'peer/leveldb') })
   await datastore.open()
   await addRawEntries(datastore, [
     { key: INVALID_KEY, value: encodePin(emptyPin(rawCid('any'))) },

@@ -37,7 +37,7 @@ it('a member that brings entries which are no pins hides nothing, and they can b
     host.daemon.stderr.split('\n').filter((line) => line.startsWith('{') || line.startsWith('2026-01-01'))
   ).toEqual([])
 
-  const file = join(host.folder, 'export.json')
+  const file = join(host.directory, 'export.json')
   const exported = await host.ctl('state', 'export', '-f', file)
   expect(exported).toMatchObject({ code: 2, stdout: '' })
   for (const cid of UNREADABLE) expect(exported.stderr).toContain(`the stored pin of ${cid.toString()} cannot be read`)

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { needs } from '../../scripts/jest/needs.ts'
 import { rawCid } from '../harness/cids.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { Peer } from '../harness/peer.ts'
 import { freePorts } from '../harness/ports.ts'
 
@@ -118,7 +118,7 @@ interface Status {
 
 describe('a peer whose IPFS node is in trouble', () => {
   const CONCURRENT = 500
-  let folder: ReturnType<typeof temporaryFolder>
+  let directory: ReturnType<typeof temporaryDirectory>
   let ipfs: SlowIpfs
   let peer: Peer
 
@@ -127,17 +127,17 @@ describe('a peer whose IPFS node is in trouble', () => {
     ipfs = new SlowIpfs(port)
     await ipfs.start()
     const env = { CLUSTER_STATELESS_CONCURRENTPINS: String(concurrentPins) }
-    peer = await Peer.init({ folder: folder.path, ipfsPort: port, env })
+    peer = await Peer.init({ directory: directory.path, ipfsPort: port, env })
     await peer.start()
   }
 
   beforeEach(() => {
-    folder = temporaryFolder()
+    directory = temporaryDirectory()
   })
   afterEach(async () => {
     await peer.kill()
     await ipfs.kill()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
   const pinAll = async (names: readonly string[]): Promise<void> => {

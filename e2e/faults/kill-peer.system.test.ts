@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { rawCid } from '../harness/cids.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import type { MockIpfs } from '../harness/mock-ipfs.ts'
 import { startMockIpfs } from '../harness/mock-ipfs.ts'
 import { Peer } from '../harness/peer.ts'
@@ -10,18 +10,18 @@ import { until } from '../harness/until.ts'
 const KILLS = 20
 
 describe('a peer that is killed while pins come in', () => {
-  const folder = temporaryFolder()
+  const directory = temporaryDirectory()
   let ipfs: MockIpfs
   let peer: Peer
 
   beforeAll(async () => {
     ipfs = await startMockIpfs()
-    peer = await Peer.init({ folder: folder.path, ipfsPort: ipfs.port })
+    peer = await Peer.init({ directory: directory.path, ipfsPort: ipfs.port })
   })
   afterAll(async () => {
     await peer.kill()
     await ipfs.stop()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
   it(`has every acknowledged pin after each of ${KILLS} kills`, async () => {

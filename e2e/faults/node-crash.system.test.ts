@@ -1,14 +1,14 @@
 import { describe, expect, it } from '@jest/globals'
 import { create } from 'kubo-rpc-client'
 import { startChild } from '../../packages/ipfs-node/test/child.ts'
-import { form, joined, lines, pseudoRandom, temporaryFolder } from '../../packages/ipfs-node/test/helpers.ts'
+import { form, joined, lines, pseudoRandom, temporaryDirectory } from '../../packages/ipfs-node/test/helpers.ts'
 
 /** Number of times that the node is killed while it adds files. */
 const ROUNDS = 4
 
 describe('kill -9', () => {
   it('keeps all acknowledged content and leaves no incomplete pin', async () => {
-    const repo = await temporaryFolder()
+    const repo = await temporaryDirectory()
     const acknowledged = new Map<string, Buffer>()
     for (let round = 0; round < ROUNDS; round++) {
       const child = await startChild(repo)

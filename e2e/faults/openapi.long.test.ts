@@ -7,7 +7,7 @@ import { FakeCluster } from '../../packages/http/test/fake-cluster.ts'
 import { needs } from '../../scripts/jest/needs.ts'
 import { pathOf } from '../../scripts/lib/testing/prerequisites.ts'
 import { TestCluster } from '../harness/cluster.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { runProgram } from '../harness/process.ts'
 import { seeds } from '../harness/seeds.ts'
@@ -53,7 +53,7 @@ function configuration(parameters: Readonly<Record<string, string>>): string {
 
 needs('schemathesis').describe('the REST API under Schemathesis', () => {
   it.each(RUNS)('matches its OpenAPI document with $ids IDs (seed $seed)', async ({ seed, ids }) => {
-    using folder = temporaryFolder()
+    using directory = temporaryDirectory()
     await using cluster = new TestCluster()
     const peer = await cluster.add(OUR_BINS, { ipfsPort: undefined, env: { CLUSTER_IPFSNODE_PROFILE: 'offline' } })
     // Until then, 503 is the correct response of this route.
@@ -61,7 +61,7 @@ needs('schemathesis').describe('the REST API under Schemathesis', () => {
     const cid = (await peer.ctl('add', '-Q', '--wait', HOOKS)).stdout.trim()
     const [someCid, somePeer] = ids === 'existing' ? [cid, peer.id] : [UNKNOWN_CID, UNKNOWN_PEER]
     const parameters = { 'path.cid': someCid, 'path.path': someCid, 'path.peer': somePeer, 'query.peer': somePeer }
-    const config = join(folder.path, 'schemathesis.toml')
+    const config = join(directory.path, 'schemathesis.toml')
     writeFileSync(config, configuration(ids === 'generated' ? {} : parameters))
     // Events have no end. Unpinning would leave later operations without the pin.
     const excluded = ['events', ...(ids === 'existing' ? ['unpin', 'unpinPath'] : [])]
@@ -74,7 +74,11 @@ needs('schemathesis').describe('the REST API under Schemathesis', () => {
         ...['--request-timeout', '30', '--generation-database', 'none', '--no-shrink', '--continue-on-failure'],
         ...['--suppress-health-check', 'all', ...excluded.flatMap((name) => ['--exclude-operation-id', name])]
       ],
-      { cwd: folder.path, env: { SCHEMATHESIS_HOOKS: HOOKS, PYTHONDONTWRITEBYTECODE: '1' }, prefix: ['timeout', '200'] }
+      {
+        cwd: directory.path,
+        env: { SCHEMATHESIS_HOOKS: HOOKS, PYTHONDONTWRITEBYTECODE: '1' },
+        prefix: ['timeout', '200']
+      }
     )
 
     expect(code === 0 ? '' : stdout + stderr).toBe('')

@@ -58,14 +58,14 @@ export async function makeHalves(
 }
 
 /** Environment of peers that give a pin to another peer as soon as one of its two does not answer. */
-export const TWO_COPIES: Record<string, string> = {
+export const TWO_REPLICAS: Record<string, string> = {
   CLUSTER_DISABLEREPINNING: 'false',
   CLUSTER_PEERWATCHINTERVAL: '1s',
   CLUSTER_REPLICATIONFACTORMIN: '2',
   CLUSTER_REPLICATIONFACTORMAX: '2'
 }
 
-/** @param repaired - pins, of a hundred, that get new copies in each half before users go on */
+/** @param repaired - pins, of a hundred, that get new replicas in each half before users go on */
 export async function keepsChangesOfUsers({ east, west, all, cut, plugIn }: Halves, repaired: number): Promise<void> {
   const cids = Array.from({ length: 100 }, (_, n) => rawCid(`on both sides ${n}`).toString())
   const holders = [...east.entries()].map(([index, peer]) => `${peer.id},${west[index]?.id ?? ''}`)
@@ -82,7 +82,7 @@ export async function keepsChangesOfUsers({ east, west, all, cut, plugIn }: Halv
     for (const cid of part(changed)) await pin(at(west), cid, { name: 'changed' })
     for (const cid of part(removed)) await unpin(at(east), cid)
   }
-  // Half of it before the copies are made, so that these are the later changes.
+  // Half of it before the replicas are made, so that these are the later changes.
   await userActs((of) => of.slice(0, of.length / 2))
   await until(async () => (await countWithin(east)) >= repaired / 2 && (await countWithin(west)) >= repaired)
   await userActs((of) => of.slice(of.length / 2))
@@ -93,7 +93,7 @@ export async function keepsChangesOfUsers({ east, west, all, cut, plugIn }: Halv
     const seen = await Promise.all(all.map(pinNames))
     return seen.find((one) => one !== seen[0]) ?? seen[0] ?? ''
   })
-  // Two copies of what is left, and none of what is gone.
+  // Two replicas of what is left, and none of what is gone.
   const twice = cids.slice(50).flatMap((cid) => [cid, cid])
   await settles(twice.sort().join('\n'), async () => {
     const held = await Promise.all(all.map(({ ipfsRpc }) => ipfsPins(ipfsRpc)))

@@ -54,7 +54,7 @@ it('a Raft member with the log of another cluster is reported by all members unt
 needs('root').it('a Raft peer exits when its disk is full, and keeps its pins', async () => {
   await using cluster = new TestCluster()
   const peer = await cluster.make(OUR_BINS, { init: ['--consensus', 'raft'] })
-  using disk = new SmallDisk(join(peer.folder, 'peer', 'raft'), 8)
+  using disk = new SmallDisk(join(peer.directory, 'peer', 'raft'), 8)
   await peer.start()
   const cids = await pinMany(peer, 'before', 3)
   disk.fill()

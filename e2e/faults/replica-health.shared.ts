@@ -11,7 +11,7 @@ import { poll } from '../../packages/runtime/test/helpers/until.ts'
 import { pathOf } from '../../scripts/jest/needs.ts'
 import { rawCid } from '../harness/cids.ts'
 import { TestCluster } from '../harness/cluster.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import type { Kubo } from '../harness/ipfs.ts'
 import { startKubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
@@ -48,7 +48,7 @@ interface Census {
  * peer. After each, all reports are compared with `pin ls` on the IPFS nodes.
  */
 export function replicaHealthScenario({ lastBins, pins, intervals }: ReplicaHealthOptions): void {
-  const folder = temporaryFolder()
+  const directory = temporaryDirectory()
   const kubos = new Map<Peer, Kubo>()
   let namespace: Namespace
   let cluster: TestCluster
@@ -66,7 +66,7 @@ export function replicaHealthScenario({ lastBins, pins, intervals }: ReplicaHeal
     const env = { ...factors, CLUSTER_STATELESS_AUDITINTERVAL: intervals === 'quick' ? '1s' : '10s' }
     // Room for the unprovided pins and others: a Go peer does not start a pin while all its slots wait.
     cluster = new TestCluster({ namespace, intervals, env: { ...env, CLUSTER_STATELESS_CONCURRENTPINS: '20' } })
-    disk = new SmallDisk(join(folder.path, 'disk'), 200)
+    disk = new SmallDisk(join(directory.path, 'disk'), 200)
     const [metricsPort = 0] = namespace.ports(1)
     const endpoint = (port: number): Record<string, string> => ({
       CLUSTER_METRICS_ENABLESTATS: 'true',
@@ -94,7 +94,7 @@ export function replicaHealthScenario({ lastBins, pins, intervals }: ReplicaHeal
     await Promise.all([...kubos.values()].map(async (kubo) => kubo.kill()))
     await namespace[Symbol.asyncDispose]()
     disk[Symbol.dispose]()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
   it(
@@ -193,7 +193,7 @@ export function replicaHealthScenario({ lastBins, pins, intervals }: ReplicaHeal
   )
 
   async function makeWithKubo(bins: string): Promise<Peer> {
-    const path = join(folder.path, `kubo${kubos.size}`)
+    const path = join(directory.path, `kubo${kubos.size}`)
     mkdirSync(path)
     const kubo = await startKubo(pathOf('kubo'), path, namespace)
     const peer = await cluster.make(bins, { ipfsPort: kubo.port })
@@ -245,7 +245,7 @@ export function replicaHealthScenario({ lastBins, pins, intervals }: ReplicaHeal
       safety: counts,
       metrics: counts,
       listed: { unavailable, underReplicated },
-      checks: { copies: 'critical', shards: isAtRisk ? 'warning' : 'ok' },
+      checks: { replicas: 'critical', shards: isAtRisk ? 'warning' : 'ok' },
       coded: [codedState],
       alerts: [
         ...(isAtRisk ? ['IpfsClusterErasureItemsAtRisk'] : []),
@@ -268,7 +268,7 @@ export function replicaHealthScenario({ lastBins, pins, intervals }: ReplicaHeal
     const gauge = async (name: string): Promise<number> =>
       Number((await prometheus.query(`ipfscluster_pins_${name}`))[0]?.value[1])
     const listed = async (state: string): Promise<string[]> => {
-      const { stdout } = await asked.ctl('pin', 'ls', '--copies', state)
+      const { stdout } = await asked.ctl('pin', 'ls', '--replicas', state)
       return (stdout.match(/^\w+/gm) ?? []).toSorted()
     }
     const checks = new Map((await client.healthChecks()).map(({ name, state }) => [name, state]))
@@ -281,7 +281,7 @@ export function replicaHealthScenario({ lastBins, pins, intervals }: ReplicaHeal
         uncertain: await gauge('uncertain')
       },
       listed: { unavailable: await listed('unavailable'), underReplicated: await listed('under_replicated') },
-      checks: { copies: checks.get('copies'), shards: checks.get('shards') },
+      checks: { replicas: checks.get('replicas'), shards: checks.get('shards') },
       coded: await Array.fromAsync(client.codedItems(), ({ state }) => state),
       alerts: await firingAlerts()
     }

@@ -4,7 +4,7 @@ import { BITSWAP_PROTOCOL } from '../../packages/ipfs-node/src/exchange/bitswap/
 import { startChild } from '../../packages/ipfs-node/test/child.ts'
 import type { Child } from '../../packages/ipfs-node/test/child.ts'
 import { testHost } from '../../packages/ipfs-node/test/exchange/direct/support.ts'
-import { temporaryFolder } from '../../packages/ipfs-node/test/helpers.ts'
+import { temporaryDirectory } from '../../packages/ipfs-node/test/helpers.ts'
 import { call } from '../harness/public-network.ts'
 import { until } from '../harness/until.ts'
 
@@ -12,7 +12,7 @@ const SILENT_HOSTS = 50
 const BYTES = 20_000_000
 const ROUNDS = 7
 
-const start = async (): Promise<Child> => startChild(await temporaryFolder(), ['--profile', 'loopback'])
+const start = async (): Promise<Child> => startChild(await temporaryDirectory(), ['--profile', 'loopback'])
 const median = (values: readonly number[]): number => values.toSorted((a, b) => a - b)[values.length >> 1] ?? NaN
 
 /** Connects hosts that announce both block protocols, and never respond. */

@@ -1,9 +1,9 @@
-import { temporaryFolder } from './folder.ts'
+import { temporaryDirectory } from './directory.ts'
 import { Program } from './process.ts'
 
 /** A headless browser that opens one page. */
 export class Browser implements AsyncDisposable {
-  readonly #profile = temporaryFolder()
+  readonly #profile = temporaryDirectory()
   readonly #program: Program
 
   /** @param names - addresses by host name; other names do not resolve */

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
-import { temporaryFolder } from './folder.ts'
+import { temporaryDirectory } from './directory.ts'
 import type { IpfsNode } from './ipfs.ts'
 import { mockIpfs } from './ipfs.ts'
 import type { Namespace } from './namespace.ts'
@@ -34,7 +34,7 @@ export class TestCluster implements AsyncDisposable {
   readonly peers: Peer[] = []
   /** In hexadecimal, as in service.json. */
   readonly secret: string = randomBytes(32).toString('hex')
-  readonly #folder = temporaryFolder()
+  readonly #directory = temporaryDirectory()
   readonly #nodes: IpfsNode[] = []
   readonly #options: ClusterOptions
 
@@ -54,7 +54,7 @@ export class TestCluster implements AsyncDisposable {
     const namespace = options.namespace ?? this.#options.namespace
     const index = this.peers.length
     const peer = await Peer.init({
-      folder: join(this.#folder.path, `peer${index}`),
+      directory: join(this.#directory.path, `peer${index}`),
       bins,
       ...(namespace && { namespace }),
       ...(!('ipfsPort' in options) && { ipfsPort: await this.#mock(namespace) }),
@@ -108,7 +108,7 @@ export class TestCluster implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.peers.map(async (peer) => peer.dispose()))
     await Promise.all(this.#nodes.map(async (node) => node.stop()))
-    this.#folder[Symbol.dispose]()
+    this.#directory[Symbol.dispose]()
   }
 
   async #mock(namespace: Namespace | undefined): Promise<number> {

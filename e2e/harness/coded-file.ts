@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { TestCluster } from './cluster.ts'
-import { temporaryFolder } from './folder.ts'
+import { temporaryDirectory } from './directory.ts'
 import type { Namespace } from './namespace.ts'
 import { OUR_BINS } from './peer.ts'
 import type { Peer } from './peer.ts'
@@ -21,8 +21,8 @@ export class CodedFile implements AsyncDisposable {
     const options = { ipfsPort: undefined, ...(namespace && { namespace }) }
     for (let i = 0; i < 5; i++) await cluster.make(OUR_BINS, options)
     await cluster.joinAll(cluster.peers)
-    using folder = temporaryFolder()
-    const path = join(folder.path, 'file')
+    using directory = temporaryDirectory()
+    const path = join(directory.path, 'file')
     writeFileSync(path, this.content)
     const { code, stdout, stderr } = await cluster.at(0).ctl('add', '--quieter', '--redundancy=standard', path)
     if (code !== 0) throw new Error(`add failed: ${stderr}`)

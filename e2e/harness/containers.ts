@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { chmodSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { CONTAINERS_CONF } from '../../scripts/lib/test-images.ts'
-import { temporaryFolder } from './folder.ts'
+import { temporaryDirectory } from './directory.ts'
 import { Namespace } from './namespace.ts'
 import type { Outcome, RunOptions } from './process.ts'
 import { Program, runProgram } from './process.ts'
@@ -13,7 +13,7 @@ const READY_TIMEOUT = 120_000
 /** Containers in an isolated network. Disposing removes them. */
 export class Containers implements AsyncDisposable {
   readonly #namespace: Namespace
-  readonly #folder = temporaryFolder()
+  readonly #directory = temporaryDirectory()
   readonly #names: string[] = []
 
   private constructor(namespace: Namespace) {
@@ -37,9 +37,9 @@ export class Containers implements AsyncDisposable {
     return new Container(this, name)
   }
 
-  /** Creates a folder to mount into a container, writable for every user by default. */
-  makeFolder(name: string, mode = 0o777): string {
-    const path = join(this.#folder.path, name)
+  /** Creates a directory to mount into a container, writable for every user by default. */
+  makeDirectory(name: string, mode = 0o777): string {
+    const path = join(this.#directory.path, name)
     mkdirSync(path)
     chmodSync(path, mode)
     return path
@@ -69,7 +69,7 @@ export class Containers implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.#names.length > 0) await this.exec('podman', ['rm', '--force', '--volumes', '--time=0', ...this.#names])
     await this.#namespace[Symbol.asyncDispose]()
-    this.#folder[Symbol.dispose]()
+    this.#directory[Symbol.dispose]()
   }
 
   #inNamespace(options: RunOptions): RunOptions {

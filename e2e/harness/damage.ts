@@ -31,7 +31,7 @@ const DATA_FILE = /^(\d+\.(ldb|log)|MANIFEST-\d+|CURRENT|HIGH-WATER-MARK)$/
 
 /**
  * Trials that damage a file in the datastore of a peer. There are two peers, and the damaged one has pins that the
- * other has not received. Each trial begins with the same folders.
+ * other has not received. Each trial begins with the same directories.
  */
 export class DamageTrials implements AsyncDisposable {
   readonly #cluster: TestCluster
@@ -59,11 +59,11 @@ export class DamageTrials implements AsyncDisposable {
     await healthy.stop()
     cids.push(...(await pinMany(damaged, 'alone', ALONE)))
     await damaged.kill()
-    await saveFolder(damaged, 'killed')
+    await saveDirectory(damaged, 'killed')
     await damaged.start()
     await damaged.stop()
-    await saveFolder(damaged, 'stopped')
-    await saveFolder(healthy, 'stopped')
+    await saveDirectory(damaged, 'stopped')
+    await saveDirectory(healthy, 'stopped')
     return new DamageTrials(cluster, [damaged, healthy], cids)
   }
 
@@ -75,9 +75,9 @@ export class DamageTrials implements AsyncDisposable {
    */
   async run(seed: number, ending: Ending = 'killed'): Promise<Outcome> {
     const [damaged, healthy] = this.#peers
-    await restoreFolder(damaged, ending)
-    await restoreFolder(healthy, 'stopped')
-    const description = await damage(join(damaged.folder, 'peer', 'leveldb'), seed)
+    await restoreDirectory(damaged, ending)
+    await restoreDirectory(healthy, 'stopped')
+    const description = await damage(join(damaged.directory, 'peer', 'leveldb'), seed)
     try {
       await this.#cluster.join(healthy)
       await this.#cluster.join(damaged)
@@ -121,19 +121,19 @@ function reportedLoss(peer: Peer): number {
 }
 
 /** Damages a random file of a datastore. Returns a description of the damage. */
-async function damage(folder: string, seed: number): Promise<string> {
+async function damage(directory: string, seed: number): Promise<string> {
   const random = createHash('sha256').update(String(seed)).digest()
   const fraction = (at: number): number => random.readUInt32LE(at) / 2 ** 32
   const files: { name: string; size: number }[] = []
-  for (const name of (await readdir(folder)).filter((found) => DATA_FILE.test(found)).sort()) {
-    const { size } = await stat(join(folder, name))
+  for (const name of (await readdir(directory)).filter((found) => DATA_FILE.test(found)).sort()) {
+    const { size } = await stat(join(directory, name))
     if (size > 0) files.push({ name, size })
   }
   // Prefer tables and logs, which have most of the bytes.
   const large = files.filter(({ name }) => /^\d/.test(name))
   const choices = [...files, ...large, ...large, ...large]
   const { name, size } = choices[Math.floor(fraction(0) * choices.length)] ?? { name: '', size: 0 }
-  const path = join(folder, name)
+  const path = join(directory, name)
   const at = Math.floor(fraction(4) * size)
   const kind = DAMAGES[seed % DAMAGES.length] ?? DAMAGES[0]
   if (kind === 'the end cut off') await truncate(path, at)
@@ -149,11 +149,11 @@ async function damage(folder: string, seed: number): Promise<string> {
   return `${kind} of ${name}, at ${at} of ${size} bytes`
 }
 
-async function saveFolder(peer: Peer, name: string): Promise<void> {
-  await cp(join(peer.folder, 'peer'), join(peer.folder, name), { recursive: true })
+async function saveDirectory(peer: Peer, name: string): Promise<void> {
+  await cp(join(peer.directory, 'peer'), join(peer.directory, name), { recursive: true })
 }
 
-async function restoreFolder(peer: Peer, name: string): Promise<void> {
-  await rm(join(peer.folder, 'peer'), { recursive: true, force: true })
-  await cp(join(peer.folder, name), join(peer.folder, 'peer'), { recursive: true })
+async function restoreDirectory(peer: Peer, name: string): Promise<void> {
+  await rm(join(peer.directory, 'peer'), { recursive: true, force: true })
+  await cp(join(peer.directory, name), join(peer.directory, 'peer'), { recursive: true })
 }

@@ -7,9 +7,9 @@ import { Program, runProgram } from './process.ts'
 
 /** Options of a {@link Follower}. */
 export interface FollowerOptions {
-  /** Home folder, with the folders of the followed clusters. */
-  folder: string
-  /** Folder of the programs. Default: those of this repository. */
+  /** Home directory, with the directories of the followed clusters. */
+  directory: string
+  /** Directory of the programs. Default: those of this repository. */
   bins?: string
   /** Port of the RPC API of the IPFS node. Default: the follower looks for a node. */
   ipfsPort?: number
@@ -28,13 +28,13 @@ export class Follower {
   readonly #namespace: Namespace | undefined
   #program: Program | undefined
 
-  constructor({ folder, bins = OUR_BINS, ipfsPort, namespace, env }: FollowerOptions) {
-    this.home = join(folder, CLUSTER)
+  constructor({ directory, bins = OUR_BINS, ipfsPort, namespace, env }: FollowerOptions) {
+    this.home = join(directory, CLUSTER)
     this.bins = bins
     this.#namespace = namespace
     this.env = {
-      HOME: folder,
-      IPFS_CLUSTER_PATH: folder,
+      HOME: directory,
+      IPFS_CLUSTER_PATH: directory,
       CLUSTER_MDNSINTERVAL: '0s',
       CLUSTER_MONITORPINGINTERVAL: '1s',
       ...(ipfsPort !== undefined && { CLUSTER_IPFSHTTP_NODEMULTIADDRESS: `/ip4/127.0.0.1/tcp/${ipfsPort}` }),

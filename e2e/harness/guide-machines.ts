@@ -2,7 +2,7 @@ import { cpSync, mkdirSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from '../../scripts/lib/project.ts'
 import { QUICK } from './cluster.ts'
-import { temporaryFolder } from './folder.ts'
+import { temporaryDirectory } from './directory.ts'
 import { Reader } from './guide.ts'
 import type { Machine } from './machines.ts'
 import { Machines } from './machines.ts'
@@ -26,26 +26,26 @@ interface GuideMachine {
 export class GuideMachines implements AsyncDisposable {
   /** Runs the commands of the pages on these machines. */
   readonly reader: Reader
-  readonly #folder = temporaryFolder()
+  readonly #directory = temporaryDirectory()
   readonly #machines: Machines
   readonly #shared: readonly string[]
   readonly #made = new Map<string, Promise<GuideMachine>>()
 
   private constructor(machines: Machines, shared: readonly string[]) {
     this.#machines = machines
-    this.#shared = [this.#folder.path, ...shared]
+    this.#shared = [this.#directory.path, ...shared]
     this.reader = new Reader({
       terminalOf: (name) => this.terminal(name),
       replacements: new Map([
         // There is no network, and building a release takes long. It has tests of its own.
-        ['https://github.com/OWNER/NAME/releases/download', `file://${this.#folder.path}`],
+        ['https://github.com/OWNER/NAME/releases/download', `file://${this.#directory.path}`],
         // The machines share the clock of the host. The guide sets a wrong one by a variable of the service.
         ['timedatectl set-ntp true', 'rm /etc/default/ipfs-cluster; systemctl restart ipfs-cluster-service']
       ])
     })
   }
 
-  /** @param shared - folders of the host that the machines can read */
+  /** @param shared - directories of the host that the machines can read */
   static async open(shared: readonly string[] = []): Promise<GuideMachines> {
     const machines = new GuideMachines(await Machines.open('10.0.0'), shared)
     for (const version of VERSIONS) {
@@ -71,7 +71,7 @@ export class GuideMachines implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all([...this.#made.keys()].map((name) => this.destroy(name)))
     await this.#machines[Symbol.asyncDispose]()
-    this.#folder[Symbol.dispose]()
+    this.#directory[Symbol.dispose]()
   }
 
   async #make(name: string): Promise<GuideMachine> {
@@ -82,16 +82,16 @@ export class GuideMachines implements AsyncDisposable {
     return { machine, terminal }
   }
 
-  /** Creates an archive like that of a release, with links to the programs instead of copies. */
+  /** Creates an archive like that of a release, with links to the programs instead of replicas. */
   async #pack(program: string, version: string): Promise<void> {
-    const folder = join(this.#folder.path, version)
-    mkdirSync(join(folder, program), { recursive: true })
-    symlinkSync(join(OUR_BINS, program), join(folder, program, program))
+    const directory = join(this.#directory.path, version)
+    mkdirSync(join(directory, program), { recursive: true })
+    symlinkSync(join(OUR_BINS, program), join(directory, program, program))
     if (program === 'ipfs-cluster-service') {
-      cpSync(join(root, 'deploy/systemd'), join(folder, program, 'systemd'), { recursive: true })
+      cpSync(join(root, 'deploy/systemd'), join(directory, program, 'systemd'), { recursive: true })
     }
-    const archive = join(folder, `${program}_${version}_linux-amd64.tar.gz`)
-    const { code, stderr } = await runProgram('tar', ['-czf', archive, '-C', folder, program])
+    const archive = join(directory, `${program}_${version}_linux-amd64.tar.gz`)
+    const { code, stderr } = await runProgram('tar', ['-czf', archive, '-C', directory, program])
     if (code !== 0) throw new Error(stderr)
   }
 }

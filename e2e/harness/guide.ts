@@ -4,8 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { root } from '../../scripts/lib/project.ts'
 import type { Terminal, Transcript } from './terminal.ts'
 
-/** Folder of the guide. */
-export const GUIDE: string = join(root, 'docs/guide')
+/** Directory of the guide. */
+export const GUIDE: string = join(root, 'docs')
 
 /** Advice that `overview` adds after 15 seconds, since the machines of a test have no uplink. */
 const NO_UPLINK = /\nNext: check the uplink .*(\n {6}.*)*/

@@ -8,19 +8,19 @@ import { unpack } from '../../scripts/lib/tar.ts'
  * Creates a project with packages of this repository installed from their tarballs. Works without a registry: their
  * dependencies are links into this repository. Each package gets only the ones that it declares.
  *
- * @param folders - names of folders in `packages`, including those of all dependencies in this repository
+ * @param directories - names of directories in `packages`, including those of all dependencies in this repository
  */
-export async function installPacked(folders: readonly string[], project: string): Promise<void> {
-  const tarballs = await packPackages(folders, join(project, 'tarballs'))
+export async function installPacked(directories: readonly string[], project: string): Promise<void> {
+  const tarballs = await packPackages(directories, join(project, 'tarballs'))
   const known = manifests()
   const own = new Set([...known.values()].map(({ name }) => name))
-  for (const [index, folder] of folders.entries()) {
-    const { name, dependencies = {} } = known.get(folder) ?? { name: folder }
+  for (const [index, directory] of directories.entries()) {
+    const { name, dependencies = {} } = known.get(directory) ?? { name: directory }
     const target = join(project, 'node_modules', name)
     unpack(tarballs[index] ?? '', target)
     for (const dependency of Object.keys(dependencies).filter((each) => !own.has(each))) {
       const path = join('node_modules', dependency)
-      const nested = join(root, 'packages', folder, path)
+      const nested = join(root, 'packages', directory, path)
       link(existsSync(nested) ? nested : join(root, path), join(target, path))
     }
   }

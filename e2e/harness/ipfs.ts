@@ -38,11 +38,11 @@ export async function mockIpfs(namespace: Namespace | undefined): Promise<IpfsNo
   return { port, stop: async () => void (await program.stop('SIGKILL')) }
 }
 
-/** Starts a Kubo with its repository in `folder`. It connects only to loopback addresses. */
-export async function startKubo(bin: string, folder: string, namespace?: Namespace): Promise<Kubo> {
+/** Starts a Kubo with its repository in `directory`. It connects only to loopback addresses. */
+export async function startKubo(bin: string, directory: string, namespace?: Namespace): Promise<Kubo> {
   const [api = 0, gateway = 0, swarm = 0] = namespace?.ports(3) ?? (await freePorts(3))
   const options: RunOptions = {
-    env: { HOME: folder, IPFS_PATH: join(folder, 'ipfs'), IPFS_TELEMETRY: 'off' },
+    env: { HOME: directory, IPFS_PATH: join(directory, 'ipfs'), IPFS_TELEMETRY: 'off' },
     ...(namespace && { prefix: namespace.prefix })
   }
   const run = async (...args: string[]): Promise<void> => {
@@ -50,7 +50,7 @@ export async function startKubo(bin: string, folder: string, namespace?: Namespa
     if (code !== 0) throw new Error(`ipfs ${args.join(' ')} failed:\n${stderr}`)
   }
   await run('init', '--profile=test')
-  // Under its first key a Kubo publishes an empty folder. The name of another key has no content, as that of other nodes.
+  // Under its first key a Kubo publishes an empty directory. The name of another key has no content, as that of other nodes.
   await run('key', 'rotate', '--oldkey=first')
   await run('config', 'Addresses.API', `/ip4/127.0.0.1/tcp/${api}`)
   await run('config', 'Addresses.Gateway', `/ip4/127.0.0.1/tcp/${gateway}`)

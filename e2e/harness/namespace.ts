@@ -4,7 +4,7 @@ import type { AddressInfo, Server, Socket } from 'node:net'
 import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream'
-import { temporaryFolder } from './folder.ts'
+import { temporaryDirectory } from './directory.ts'
 import { Program } from './process.ts'
 
 /** Below the ephemeral ports of the system, so that no connection in the namespace uses one of these. */
@@ -15,8 +15,8 @@ const FIRST_PORT = 20_000
  * system removes it when it is disposed and its programs have exited.
  */
 export class Namespace implements AsyncDisposable {
-  readonly #folder = temporaryFolder()
-  readonly #socket = join(this.#folder.path, 'forwarder')
+  readonly #directory = temporaryDirectory()
+  readonly #socket = join(this.#directory.path, 'forwarder')
   readonly #forwarder: Program
   readonly #servers: Server[] = []
   #nextPort = FIRST_PORT
@@ -97,7 +97,7 @@ export class Namespace implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     for (const server of this.#servers) server.close()
     await this.#forwarder.stop('SIGKILL')
-    this.#folder[Symbol.dispose]()
+    this.#directory[Symbol.dispose]()
   }
 
   #plugIn(address: string): void {

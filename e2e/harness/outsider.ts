@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { temporaryFolder } from './folder.ts'
+import { temporaryDirectory } from './directory.ts'
 import type { Kubo } from './ipfs.ts'
 import { startKubo } from './ipfs.ts'
 import type { Namespace } from './namespace.ts'
@@ -20,7 +20,7 @@ export class Outsider implements AsyncDisposable {
   /** Starts it, and connects it to other IPFS nodes. @param rpcs - URLs of their RPC APIs */
   static async start(bin: string, namespace: Namespace, rpcs: readonly string[]): Promise<Outsider> {
     await using parts = new AsyncDisposableStack()
-    const { path } = parts.use(temporaryFolder())
+    const { path } = parts.use(temporaryDirectory())
     const kubo = await startKubo(bin, path, namespace)
     parts.defer(() => kubo.kill())
     for (const rpc of rpcs) {

@@ -6,7 +6,7 @@ import type { Outcome, RunOptions } from './process.ts'
 import { Program, runProgram } from './process.ts'
 import { killAllIn } from './processes.ts'
 
-/** Folder with the programs of this repository. */
+/** Directory with the programs of this repository. */
 export const OUR_BINS: string = join(import.meta.dirname, '../../node_modules/.bin')
 
 /** Milliseconds in which a peer must start. It takes two seconds on an idle machine. */
@@ -14,9 +14,9 @@ const START_TIMEOUT = 180_000
 
 /** Options of a {@link Peer}. */
 export interface PeerOptions {
-  /** Home folder of the peer. */
-  folder: string
-  /** Folder of the programs. Default: those of this repository. */
+  /** Home directory of the peer. */
+  directory: string
+  /** Directory of the programs. Default: those of this repository. */
   bins?: string
   /** Port of the RPC API of the IPFS node. Default: an embedded node. */
   ipfsPort?: number
@@ -39,11 +39,11 @@ interface ForwardedPorts {
 
 /** A peer as a separate process, controlled by its commands and APIs. */
 export class Peer {
-  readonly folder: string
+  readonly directory: string
   readonly env: Record<string, string>
   readonly restPort: number
   readonly gatewayPort: number
-  /** Folder of the programs. Change it to run another release from the next start on. */
+  /** Directory of the programs. Change it to run another release from the next start on. */
   bins: string
   readonly #namespace: Namespace | undefined
   readonly #forwarded: ForwardedPorts
@@ -55,7 +55,7 @@ export class Peer {
     ports: Pick<ForwardedPorts, 'rest' | 'gateway'>,
     forwarded: ForwardedPorts
   ) {
-    this.folder = options.folder
+    this.directory = options.directory
     this.bins = options.bins ?? OUR_BINS
     this.env = env
     this.restPort = ports.rest
@@ -73,8 +73,8 @@ export class Peer {
     const ipfsPort = options.ipfsPort ?? rpc
     const ipfs = tcp(ipfsPort)
     const env = {
-      HOME: options.folder,
-      IPFS_CLUSTER_PATH: join(options.folder, 'peer'),
+      HOME: options.directory,
+      IPFS_CLUSTER_PATH: join(options.directory, 'peer'),
       CLUSTER_PEERNAME: 'peer0',
       CLUSTER_LISTENMULTIADDRESS: tcp(swarm, options.host),
       CLUSTER_MDNSINTERVAL: '0s',
@@ -147,13 +147,13 @@ export class Peer {
 
   /** Peer ID. */
   get id(): string {
-    const text = readFileSync(join(this.folder, 'peer', 'identity.json'), 'utf8')
+    const text = readFileSync(join(this.directory, 'peer', 'identity.json'), 'utf8')
     return (JSON.parse(text) as { id: string }).id
   }
 
   /** Addresses in its peerstore file. */
   get peerstore(): string[] {
-    const path = join(this.folder, 'peer', 'peerstore')
+    const path = join(this.directory, 'peer', 'peerstore')
     return existsSync(path) ? readFileSync(path, 'utf8').trim().split('\n') : []
   }
 
@@ -174,7 +174,7 @@ export class Peer {
 
   /** Kills the daemon and the embedded IPFS node. */
   async killWithNode(): Promise<void> {
-    await killAllIn(this.folder)
+    await killAllIn(this.directory)
     await this.daemon.exited
   }
 

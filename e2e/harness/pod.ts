@@ -33,8 +33,8 @@ export interface PodInit {
   readonly machine: Machine
   /** Content of /etc/hosts. */
   readonly hosts: string
-  /** Parent folder of its volume. */
-  readonly folder: string
+  /** Parent directory of its volume. */
+  readonly directory: string
 }
 
 /** Script that mounts /etc/hosts and the volume, and makes all other files read-only. */
@@ -50,10 +50,10 @@ export class Pod {
   #api: number | undefined
 
   constructor(init: PodInit) {
-    const { name, container, secret, machine, folder } = init
+    const { name, container, secret, machine, directory } = init
     this.#init = init
-    const volume = join(folder, name)
-    const hosts = join(folder, `${name}.hosts`)
+    const volume = join(directory, name)
+    const hosts = join(directory, `${name}.hosts`)
     mkdirSync(volume)
     writeFileSync(hosts, init.hosts)
     const enter = ['unshare', '--mount', '--uts', 'sh', '-c', ENTER, 'sh', hosts, volume, name]

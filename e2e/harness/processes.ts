@@ -2,12 +2,12 @@ import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-/** IDs of processes whose command line or environment contains a folder, such as those of a peer. */
-export function processesIn(folder: string): number[] {
+/** IDs of processes whose command line or environment contains a directory, such as those of a peer. */
+export function processesIn(directory: string): number[] {
   // Without /proc, only command lines can be searched.
-  if (process.platform !== 'linux') return pgrep('-f', folder)
+  if (process.platform !== 'linux') return pgrep('-f', directory)
   return allProcesses().filter(
-    (pid) => pid !== process.pid && ['cmdline', 'environ'].some((file) => readProc(pid, file).includes(folder))
+    (pid) => pid !== process.pid && ['cmdline', 'environ'].some((file) => readProc(pid, file).includes(directory))
   )
 }
 
@@ -25,21 +25,21 @@ export function childOf(parent: number): number {
   return child
 }
 
-/** Waits until all processes of a folder have exited. */
-export async function allEnded(folder: string): Promise<void> {
-  while (processesIn(folder).length > 0) await sleep(20)
+/** Waits until all processes of a directory have exited. */
+export async function allEnded(directory: string): Promise<void> {
+  while (processesIn(directory).length > 0) await sleep(20)
 }
 
-/** Kills all processes of a folder, like a power failure. */
-export async function killAllIn(folder: string): Promise<void> {
-  for (const pid of processesIn(folder)) {
+/** Kills all processes of a directory, like a power failure. */
+export async function killAllIn(directory: string): Promise<void> {
+  for (const pid of processesIn(directory)) {
     try {
       process.kill(pid, 'SIGKILL')
     } catch {
       // It has exited meanwhile, like children of a killed process.
     }
   }
-  await allEnded(folder)
+  await allEnded(directory)
 }
 
 function allProcesses(): number[] {

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { temporaryFolder } from './folder.ts'
+import { temporaryDirectory } from './directory.ts'
 import type { Peer } from './peer.ts'
 import { freePorts } from './ports.ts'
 import { Program } from './process.ts'
@@ -20,18 +20,18 @@ export function metricsUrl({ env }: Pick<Peer, 'env'>): string {
 /** A Prometheus that scrapes peers twice a second. */
 export class Prometheus implements AsyncDisposable {
   readonly #url: string
-  readonly #folder: ReturnType<typeof temporaryFolder>
+  readonly #directory: ReturnType<typeof temporaryDirectory>
   readonly #program: Program
 
-  private constructor(url: string, folder: ReturnType<typeof temporaryFolder>, program: Program) {
+  private constructor(url: string, directory: ReturnType<typeof temporaryDirectory>, program: Program) {
     this.#url = url
-    this.#folder = folder
+    this.#directory = directory
     this.#program = program
   }
 
   /** @param peers - by their value of the label `instance` */
   static async start(peers: Readonly<Record<string, Pick<Peer, 'env'>>>): Promise<Prometheus> {
-    const folder = temporaryFolder()
+    const directory = temporaryDirectory()
     const [port = 0] = await freePorts(1)
     const targets = Object.entries(peers).map(([instance, peer]) => ({
       targets: [new URL(metricsUrl(peer)).host],
@@ -42,14 +42,14 @@ export class Prometheus implements AsyncDisposable {
       scrape_configs: [{ job_name: 'ipfs-cluster', static_configs: targets }]
     }
     // YAML includes JSON.
-    writeFileSync(join(folder.path, 'prometheus.yml'), JSON.stringify(config))
+    writeFileSync(join(directory.path, 'prometheus.yml'), JSON.stringify(config))
     const program = new Program('prometheus', [
-      `--config.file=${folder.path}/prometheus.yml`,
-      `--storage.tsdb.path=${folder.path}/data`,
+      `--config.file=${directory.path}/prometheus.yml`,
+      `--storage.tsdb.path=${directory.path}/data`,
       `--web.listen-address=127.0.0.1:${port}`
     ])
     await program.waitFor(/Server is ready to receive web requests/)
-    return new Prometheus(`http://127.0.0.1:${port}`, folder, program)
+    return new Prometheus(`http://127.0.0.1:${port}`, directory, program)
   }
 
   /** Evaluates an expression at the present time. */
@@ -62,6 +62,6 @@ export class Prometheus implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#program.stop('SIGKILL')
-    this.#folder[Symbol.dispose]()
+    this.#directory[Symbol.dispose]()
   }
 }

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { temporaryFolder } from './folder.ts'
+import { temporaryDirectory } from './directory.ts'
 import { QUICK } from './cluster.ts'
 import { Peer } from './peer.ts'
 import { Program, runProgram } from './process.ts'
@@ -46,8 +46,8 @@ export class PublicNetwork implements AsyncDisposable {
   readonly servers: PublicKubo[] = []
   readonly wan: Wan
   readonly #kuboBin: string
-  readonly #folder = temporaryFolder()
-  readonly #files = join(this.#folder.path, 'files')
+  readonly #directory = temporaryDirectory()
+  readonly #files = join(this.#directory.path, 'files')
   readonly #programs: Program[] = []
   readonly #peers: Peer[] = []
   #hasRouter = false
@@ -78,8 +78,8 @@ export class PublicNetwork implements AsyncDisposable {
   /** Starts a Kubo, by default a DHT client. @param swarmKey - content of its `swarm.key` */
   async addKubo(kind: HostKind, sections: KuboConfig = {}, swarmKey?: string): Promise<PublicKubo> {
     const host = await this.wan.addHost(kind)
-    const path = join(this.#folder.path, `kubo-${host.ip}`)
-    const env = { HOME: this.#folder.path, IPFS_PATH: path, IPFS_TELEMETRY: 'off' }
+    const path = join(this.#directory.path, `kubo-${host.ip}`)
+    const env = { HOME: this.#directory.path, IPFS_PATH: path, IPFS_TELEMETRY: 'off' }
     const options = { env, prefix: host.namespace.prefix }
     const init = await runProgram(this.#kuboBin, ['init', '--profile=autoconf-off'], options)
     if (init.code !== 0) throw new Error(`ipfs init failed:\n${init.stderr}`)
@@ -108,7 +108,7 @@ export class PublicNetwork implements AsyncDisposable {
     const { joins, ipv6 = false } = options
     const any = ipv6 ? '/ip6/::' : '/ip4/0.0.0.0'
     const peer = await Peer.init({
-      folder: join(this.#folder.path, `peer-${host.ip}`),
+      directory: join(this.#directory.path, `peer-${host.ip}`),
       namespace: host.namespace,
       env: {
         ...QUICK,
@@ -179,7 +179,7 @@ export class PublicNetwork implements AsyncDisposable {
       ...this.#programs.map((each) => each.stop('SIGKILL'))
     ])
     await this.wan[Symbol.asyncDispose]()
-    this.#folder[Symbol.dispose]()
+    this.#directory[Symbol.dispose]()
   }
 
   get #bootstrap(): string[] {

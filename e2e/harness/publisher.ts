@@ -16,27 +16,27 @@ export interface Template {
 /** A web server with configurations for followers. */
 export class Publisher implements AsyncDisposable {
   readonly url: string
-  readonly #folder: string
+  readonly #directory: string
   readonly #program: Program
 
-  private constructor(folder: string, port: number, prefix: readonly string[]) {
+  private constructor(directory: string, port: number, prefix: readonly string[]) {
     this.url = `http://127.0.0.1:${port}`
-    this.#folder = folder
-    const args = [join(import.meta.dirname, 'programs/publish.ts'), folder, String(port)]
+    this.#directory = directory
+    const args = [join(import.meta.dirname, 'programs/publish.ts'), directory, String(port)]
     this.#program = new Program(process.execPath, args, { prefix })
   }
 
-  static async start(folder: string, namespace?: Namespace): Promise<Publisher> {
-    mkdirSync(folder, { recursive: true })
+  static async start(directory: string, namespace?: Namespace): Promise<Publisher> {
+    mkdirSync(directory, { recursive: true })
     const [port = 0] = namespace?.ports(1) ?? (await freePorts(1))
-    const publisher = new Publisher(folder, port, namespace?.prefix ?? [])
+    const publisher = new Publisher(directory, port, namespace?.prefix ?? [])
     await publisher.#program.waitFor(/listening/)
     return publisher
   }
 
   /** Publishes a configuration. Returns its URL. */
   publish(name: string, template: Template): string {
-    writeFileSync(join(this.#folder, name), JSON.stringify(template, null, 2))
+    writeFileSync(join(this.#directory, name), JSON.stringify(template, null, 2))
     return `${this.url}/${name}`
   }
 
@@ -47,7 +47,7 @@ export class Publisher implements AsyncDisposable {
 
 /** The configuration of a peer, changed for its followers, which trust only this peer. */
 export function templateOf(trusted: Peer): Template {
-  const own = JSON.parse(readFileSync(join(trusted.folder, 'peer/service.json'), 'utf8')) as Template
+  const own = JSON.parse(readFileSync(join(trusted.directory, 'peer/service.json'), 'utf8')) as Template
   return {
     ...own,
     cluster: {

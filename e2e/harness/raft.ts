@@ -30,7 +30,7 @@ export interface RaftPeersOptions {
  * Creates and starts peers with Raft consensus.
  *
  * @param cluster - a cluster without peers
- * @param bins - folder of the programs of each peer
+ * @param bins - directory of the programs of each peer
  */
 export async function makeRaftPeers(
   cluster: TestCluster,

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { root } from '../../scripts/lib/project.ts'
-import { temporaryFolder } from './folder.ts'
+import { temporaryDirectory } from './directory.ts'
 import type { Machine } from './machines.ts'
 import { Program } from './process.ts'
 
@@ -12,7 +12,7 @@ export interface TerminalOptions {
   name: string
   /** Environment variables of all processes on the machine. */
   env?: Readonly<Record<string, string>>
-  /** Folders of the host that the machine can read, in addition to this repository. */
+  /** Directories of the host that the machine can read, in addition to this repository. */
   shared?: readonly string[]
 }
 
@@ -29,7 +29,7 @@ export interface Transcript {
  * discards the files.
  */
 export class Terminal implements AsyncDisposable {
-  readonly #folder = temporaryFolder()
+  readonly #directory = temporaryDirectory()
   readonly #shell: Program
   #count = 0
 
@@ -37,7 +37,7 @@ export class Terminal implements AsyncDisposable {
     const script = join(import.meta.dirname, 'programs/machine.sh')
     const spaces = ['--mount', '--uts', '--pid', '--fork', '--kill-child']
     const variables = Object.entries(env).map((pair) => pair.join('='))
-    const args = [this.#folder.path, name, [root, ...shared].join(':'), ...variables]
+    const args = [this.#directory.path, name, [root, ...shared].join(':'), ...variables]
     this.#shell = new Program('unshare', [...spaces, 'sh', script, ...args], { prefix: namespace.prefix })
     this.#type(`exec 9>&1; set -E -o pipefail; trap 'echo "${MARKER}$BASH_COMMAND: $?" >&9' ERR; cd`)
   }
@@ -57,7 +57,7 @@ export class Terminal implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#shell.stop('SIGKILL')
-    this.#folder[Symbol.dispose]()
+    this.#directory[Symbol.dispose]()
   }
 
   #type(text: string): void {

@@ -3,7 +3,7 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import type { Kubo } from '../harness/ipfs.ts'
 import { startKubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
@@ -12,7 +12,7 @@ import { keepsWhatIsAdded } from '../cluster/add-gc.shared.ts'
 
 needs('kubo').describe('Kubos', () => {
   const kuboBin = pathOf('kubo')
-  const folder = temporaryFolder()
+  const directory = temporaryDirectory()
   const kubos: Kubo[] = []
   let namespace: Namespace
   let cluster: TestCluster
@@ -20,7 +20,7 @@ needs('kubo').describe('Kubos', () => {
     namespace = await Namespace.open()
     cluster = new TestCluster({ namespace })
     for (let i = 0; i < 2; i++) {
-      const home = join(folder.path, `kubo${i}`)
+      const home = join(directory.path, `kubo${i}`)
       mkdirSync(home)
       const kubo = await startKubo(kuboBin, home, namespace)
       kubos.push(kubo)
@@ -33,6 +33,6 @@ needs('kubo').describe('Kubos', () => {
     await cluster[Symbol.asyncDispose]()
     await Promise.all(kubos.map(async (kubo) => kubo.stop()))
     await namespace[Symbol.asyncDispose]()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 })

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import type { Kubo } from '../harness/ipfs.ts'
 import { startKubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
@@ -14,15 +14,15 @@ const PIN_ATTEMPTS = 3
 
 needs('kubo').describe('an embedded IPFS node and a Kubo', () => {
   const kuboBin = pathOf('kubo')
-  const folder = temporaryFolder()
+  const directory = temporaryDirectory()
   let namespace: Namespace
   let kubo: Kubo
   let peer: Peer
 
   beforeAll(async () => {
     namespace = await Namespace.open()
-    kubo = await startKubo(kuboBin, folder.path, namespace)
-    peer = await Peer.init({ folder: join(folder.path, 'peer'), namespace })
+    kubo = await startKubo(kuboBin, directory.path, namespace)
+    peer = await Peer.init({ directory: join(directory.path, 'peer'), namespace })
     await peer.start()
     const { Addresses } = await call<{ Addresses: string[] }>(peer.ipfsRpc, 'id')
     await call(kubo.rpc, `swarm/connect?arg=${Addresses[0]}`)
@@ -31,7 +31,7 @@ needs('kubo').describe('an embedded IPFS node and a Kubo', () => {
     await peer.kill()
     await kubo.stop()
     await namespace[Symbol.asyncDispose]()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
   it.each(['size-4096', 'size-262144', 'size-1048576'])('give one another files with blocks of %s', async (chunker) => {

@@ -4,7 +4,7 @@ import { EventFeed, pinsvcRoutes, restRoutes } from '../../packages/http/src/ind
 import { FakeCluster } from '../../packages/http/test/fake-cluster.ts'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { startKubo } from '../harness/ipfs.ts'
 import type { Kubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
@@ -44,7 +44,7 @@ needs('kubo', 'go-release').describe('every form of a CID or path gives the same
 
   beforeAll(async () => {
     const namespace = stack.use(await Namespace.open())
-    const { path } = stack.use(temporaryFolder())
+    const { path } = stack.use(temporaryDirectory())
     kubo = stack.adopt(await startKubo(pathOf('kubo'), path, namespace), (node) => node.stop())
     const start = (ipfsPort: number | undefined, bins?: string): Promise<Peer> =>
       stack.use(new TestCluster({ namespace, intervals: 'default' })).add(bins, { ipfsPort })

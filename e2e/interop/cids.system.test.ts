@@ -4,22 +4,22 @@ import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll } from '@jest/globals'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
-import { removeFolder, temporaryFolder } from '../../packages/runtime/test/helpers/temp-folder.ts'
+import { removeDirectory, temporaryDirectory } from '../../packages/runtime/test/helpers/temp-directory.ts'
 import { noise } from '../../packages/core/test/adder/support.ts'
 import { testSameCids } from '../../packages/core/test/adder/other-nodes.shared.ts'
 
 needs('kubo').describe('Kubo', () => {
-  let folder = ''
-  afterAll(async () => removeFolder(folder))
+  let directory = ''
+  afterAll(async () => removeDirectory(directory))
 
   testSameCids(async () => {
-    folder = await temporaryFolder()
-    const env = { HOME: folder, IPFS_PATH: join(folder, 'repo'), IPFS_TELEMETRY: 'off' }
+    directory = await temporaryDirectory()
+    const env = { HOME: directory, IPFS_PATH: join(directory, 'repo'), IPFS_TELEMETRY: 'off' }
     const run = async (...args: string[]): Promise<string> =>
       (await promisify(execFile)(pathOf('kubo'), args, { env })).stdout
     await run('init', '--profile=test')
     return async (tree, { cidVersion, rawLeaves, chunker }) => {
-      const root = await mkdtemp(join(folder, 'tree-'))
+      const root = await mkdtemp(join(directory, 'tree-'))
       for (const [path, length] of Object.entries(tree)) {
         const place = join(root, 'd', path)
         await mkdir(dirname(place), { recursive: true })

@@ -2,7 +2,7 @@ import { afterAll, expect, it } from '@jest/globals'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { Namespace } from '../harness/namespace.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Outcome } from '../harness/process.ts'
@@ -18,18 +18,18 @@ const KINDS = [
 
 needs('go-release').describe('the configuration of a peer', () => {
   const goBins = pathOf('go-release')
-  const folder = temporaryFolder()
+  const directory = temporaryDirectory()
   let namespace: Namespace
 
   afterAll(async () => {
     await namespace[Symbol.asyncDispose]()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
   async function service(bins: string, place: string, ...words: string[]): Promise<Outcome> {
     namespace ??= await Namespace.open()
     return await runProgram(join(bins, 'ipfs-cluster-service'), ['-c', place, ...words], {
-      env: { HOME: folder.path },
+      env: { HOME: directory.path },
       prefix: namespace.prefix
     })
   }
@@ -37,7 +37,7 @@ needs('go-release').describe('the configuration of a peer', () => {
   const textOf = (place: string): string => readFileSync(join(place, 'service.json'), 'utf8')
 
   it.each(KINDS)('made by the Go release is read without a notice, and written as it was: %s %s', async (...words) => {
-    const place = join(folder.path, `go-${words[1]}`)
+    const place = join(directory.path, `go-${words[1]}`)
     expect((await service(goBins, place, 'init', ...words)).code).toBe(0)
     expect(await service(OUR_BINS, place, 'config', 'validate')).toMatchObject({
       code: 0,
@@ -49,7 +49,7 @@ needs('go-release').describe('the configuration of a peer', () => {
   it.each([...KINDS, ['--embedded-ipfs', '--randomports']])(
     'made here is taken by the Go release: %s %s',
     async (...words) => {
-      const place = join(folder.path, `ours${words.join('')}`)
+      const place = join(directory.path, `ours${words.join('')}`)
       expect((await service(OUR_BINS, place, 'init', ...words)).code).toBe(0)
       const { code, stdout, stderr } = await service(goBins, place, 'state', 'export')
       expect({ code, stdout }).toEqual({ code: 0, stdout: '' })

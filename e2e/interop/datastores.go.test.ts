@@ -14,7 +14,7 @@ const PEBBLE = { init: ['--datastore', 'pebble'] }
 
 needs('go-release').describe('Go peers with the datastore that they have by default', () => {
   const goBins = pathOf('go-release')
-  it('are replaced all at once by ours, in the same folders, and nothing is lost or pinned anew', async () => {
+  it('are replaced all at once by ours, in the same directories, and nothing is lost or pinned anew', async () => {
     await using namespace = await Namespace.open()
     await using cluster = new TestCluster({ namespace })
     for (let index = 0; index < 3; index++) await cluster.add(goBins, PEBBLE)
@@ -33,7 +33,7 @@ needs('go-release').describe('Go peers with the datastore that they have by defa
     await untilPinsetsMatch(peers, cids, 60_000)
     for (const peer of peers) {
       expect(await pinnedCids(peer)).toEqual(new Set(cids))
-      expect(JSON.parse(readFileSync(join(peer.folder, 'peer/service.json'), 'utf8'))).toMatchObject({
+      expect(JSON.parse(readFileSync(join(peer.directory, 'peer/service.json'), 'utf8'))).toMatchObject({
         datastore: { leveldb: {} }
       })
     }
@@ -91,6 +91,6 @@ async function haveAll(peers: readonly Peer[], cids: readonly string[]): Promise
   })
 }
 
-function pebbleFiles({ folder }: Peer): string[] {
-  return readdirSync(join(folder, 'peer/pebble')).sort()
+function pebbleFiles({ directory }: Peer): string[] {
+  return readdirSync(join(directory, 'peer/pebble')).sort()
 }

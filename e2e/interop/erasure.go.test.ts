@@ -4,8 +4,8 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
-import { everyPin, TWO_TO_THREE_COPIES } from '../harness/copies.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { everyPin, TWO_TO_THREE_REPLICAS } from '../harness/replicas.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import type { Kubo } from '../harness/ipfs.ts'
 import { startKubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
@@ -15,7 +15,7 @@ import { ipfsPins, pinnedCids, unpin } from '../harness/pins.ts'
 import { until } from '../harness/until.ts'
 
 const ENV = {
-  ...TWO_TO_THREE_COPIES,
+  ...TWO_TO_THREE_REPLICAS,
   CLUSTER_IPFSHTTP_CONNECTSWARMSDELAY: '1s',
   // Nobody has a lost shard, so a Go peer that is given one may as well give up soon.
   CLUSTER_IPFSHTTP_PINTIMEOUT: '5s'
@@ -26,7 +26,7 @@ needs('go-release').describe('files in an erasure code on three peers of ours an
   const goBins = pathOf('go-release')
   needs('kubo').describe('which have Kubos', () => {
     const kuboBin = pathOf('kubo')
-    const folder = temporaryFolder()
+    const directory = temporaryDirectory()
     const kubos: Kubo[] = []
     const contents = Array.from({ length: FILES }, () => randomBytes(1_500_000))
     let namespace: Namespace
@@ -51,7 +51,7 @@ needs('go-release').describe('files in an erasure code on three peers of ours an
       await cluster[Symbol.asyncDispose]()
       await Promise.all(kubos.map(async (kubo) => kubo.stop()))
       await namespace[Symbol.asyncDispose]()
-      folder[Symbol.dispose]()
+      directory[Symbol.dispose]()
     })
 
     it('are whole again after a peer was killed, with one shard on each that is left', async () => {
@@ -65,7 +65,7 @@ needs('go-release').describe('files in an erasure code on three peers of ours an
         return await areApart()
       }, 240_000)
       for (const [i, root] of roots.entries()) {
-        const copy = join(folder.path, `copy ${i}`)
+        const copy = join(directory.path, `copy ${i}`)
         expect(await at(1).ctl('get', root, '-o', copy)).toMatchObject({ code: 0 })
         expect(contents[i]?.equals(readFileSync(copy))).toBe(true)
       }
@@ -90,7 +90,7 @@ needs('go-release').describe('files in an erasure code on three peers of ours an
     }
 
     async function makeGo(): Promise<Peer> {
-      const home = join(folder.path, `kubo${kubos.length}`)
+      const home = join(directory.path, `kubo${kubos.length}`)
       mkdirSync(home)
       const kubo = await startKubo(kuboBin, home, namespace)
       kubos.push(kubo)
@@ -98,7 +98,7 @@ needs('go-release').describe('files in an erasure code on three peers of ours an
     }
 
     async function add(content: Buffer): Promise<string> {
-      const path = join(folder.path, 'file')
+      const path = join(directory.path, 'file')
       writeFileSync(path, content)
       const { code, stdout, stderr } = await at(0).ctl('add', '--quieter', '--redundancy=standard', path)
       expect({ code, stderr }).toEqual({ code: 0, stderr: expect.stringContaining('any 2 peers may be lost') })

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { rawCid } from '../harness/cids.ts'
 import { TestCluster } from '../harness/cluster.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { Follower } from '../harness/follower.ts'
 import { mockIpfs } from '../harness/ipfs.ts'
 import type { IpfsNode } from '../harness/ipfs.ts'
@@ -19,7 +19,7 @@ needs('go-release').describe('followers of this and of the Go release', () => {
     ['a Go peer', goBins],
     ['a peer of ours', OUR_BINS]
   ])('that trust %s', (_, bins) => {
-    const folder = temporaryFolder()
+    const directory = temporaryDirectory()
     let namespace: Namespace
     let cluster: TestCluster
     let publisher: Publisher
@@ -31,13 +31,13 @@ needs('go-release').describe('followers of this and of the Go release', () => {
       namespace = await Namespace.open()
       cluster = new TestCluster({ namespace })
       trusted = await cluster.add(bins)
-      publisher = await Publisher.start(join(folder.path, 'published'), namespace)
+      publisher = await Publisher.start(join(directory.path, 'published'), namespace)
       const url = publisher.publish('service.json', { ...templateOf(trusted), datastore: { leveldb: {} } })
       for (const [index, program] of [OUR_BINS, goBins].entries()) {
         const node = await mockIpfs(namespace)
         nodes.push(node)
         const follower = new Follower({
-          folder: join(folder.path, `follower${index}`),
+          directory: join(directory.path, `follower${index}`),
           bins: program,
           ipfsPort: node.port,
           namespace
@@ -52,7 +52,7 @@ needs('go-release').describe('followers of this and of the Go release', () => {
       await Promise.all(nodes.map(async (node) => node.stop()))
       await cluster[Symbol.asyncDispose]()
       await namespace[Symbol.asyncDispose]()
-      folder[Symbol.dispose]()
+      directory[Symbol.dispose]()
     })
 
     it('pin and unpin what it does, and tell it', async () => {

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { Follower } from '../harness/follower.ts'
 import type { Kubo } from '../harness/ipfs.ts'
 import { startKubo } from '../harness/ipfs.ts'
@@ -14,7 +14,7 @@ import { until } from '../harness/until.ts'
 
 needs('kubo').describe('a follower beside a Kubo', () => {
   const kuboBin = pathOf('kubo')
-  const folder = temporaryFolder()
+  const directory = temporaryDirectory()
   let namespace: Namespace
   let cluster: TestCluster
   let kubo: Kubo
@@ -25,17 +25,17 @@ needs('kubo').describe('a follower beside a Kubo', () => {
   beforeAll(async () => {
     namespace = await Namespace.open()
     cluster = new TestCluster({ namespace })
-    kubo = await startKubo(kuboBin, folder.path, namespace)
+    kubo = await startKubo(kuboBin, directory.path, namespace)
     before = await pinsOfKubo()
     trusted = await cluster.add()
-    follower = new Follower({ folder: join(folder.path, 'follower'), ipfsPort: kubo.port, namespace })
+    follower = new Follower({ directory: join(directory.path, 'follower'), ipfsPort: kubo.port, namespace })
   })
   afterAll(async () => {
     await follower.dispose()
     await kubo.stop()
     await cluster[Symbol.asyncDispose]()
     await namespace[Symbol.asyncDispose]()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
   it('has its configuration by an IPNS name, and the newer one when it runs again', async () => {

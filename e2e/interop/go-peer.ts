@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { freePorts } from '../harness/ports.ts'
 import { pathOf } from '../../scripts/jest/needs.ts'
-import { removeFolder, temporaryFolder } from '../../packages/runtime/test/helpers/temp-folder.ts'
+import { removeDirectory, temporaryDirectory } from '../../packages/runtime/test/helpers/temp-directory.ts'
 import { until } from '../../packages/runtime/test/helpers/until.ts'
 
 /** A running peer of the Go release. Its IPFS node is not there. */
@@ -20,11 +20,11 @@ export interface GoPeer {
 
 /** Starts a peer of the Go release, on this machine only, and waits until its REST API answers. */
 export async function startGoPeer(secret: Uint8Array, args: readonly string[] = []): Promise<GoPeer> {
-  const folder = await temporaryFolder()
+  const directory = await temporaryDirectory()
   const [swarm, api, pinning, proxy, ipfs] = await freePorts(5)
   const env = {
     ...process.env,
-    IPFS_CLUSTER_PATH: folder,
+    IPFS_CLUSTER_PATH: directory,
     CLUSTER_SECRET: Buffer.from(secret).toString('hex'),
     CLUSTER_LISTENMULTIADDRESS: `/ip4/127.0.0.1/tcp/${swarm}`,
     CLUSTER_MDNSINTERVAL: '0s',
@@ -37,7 +37,7 @@ export async function startGoPeer(secret: Uint8Array, args: readonly string[] = 
   const program = join(pathOf('go-release'), 'ipfs-cluster-service')
   spawnSync(program, ['init'], { env })
   const child = spawn(program, ['daemon', ...args], { env, stdio: 'ignore' })
-  const { id } = JSON.parse(await readFile(join(folder, 'identity.json'), 'utf8')) as { id: string }
+  const { id } = JSON.parse(await readFile(join(directory, 'identity.json'), 'utf8')) as { id: string }
   const rest = `http://127.0.0.1:${api}`
   await until('the Go peer answers', () =>
     fetch(`${rest}/version`).then(
@@ -45,11 +45,11 @@ export async function startGoPeer(secret: Uint8Array, args: readonly string[] = 
       () => false
     )
   )
-  return { id, address: `/ip4/127.0.0.1/tcp/${swarm}/p2p/${id}`, rest, stop: () => kill(child, folder) }
+  return { id, address: `/ip4/127.0.0.1/tcp/${swarm}/p2p/${id}`, rest, stop: () => kill(child, directory) }
 }
 
-async function kill(child: ChildProcess, folder: string): Promise<void> {
+async function kill(child: ChildProcess, directory: string): Promise<void> {
   child.kill('SIGKILL')
   await once(child, 'exit')
-  await removeFolder(folder)
+  await removeDirectory(directory)
 }

@@ -21,7 +21,7 @@ needs('go-release', 'kubo', 'bash', 'curl', 'tar').describe('an operator with th
       systemctl start ipfs-cluster
       until ipfs-cluster-ctl id > /dev/null 2>&1; do sleep 0.2; done`)
     await terminals[0]?.run('echo precious > file; ipfs-cluster-ctl add --wait file')
-    for (const step of readSteps(join(GUIDE, 'from-go.md'))) await machines.reader.follow(step)
+    for (const step of readSteps(join(GUIDE, 'get-started/migrate-from-go.md'))) await machines.reader.follow(step)
     const pins = await onAll('ipfs-cluster-ctl pin ls; ls /var/lib/ipfs/.ipfs-cluster')
     for (const output of pins) expect(output).toMatch(/^Qm\w+ .*[^]*\npebble\n/)
   }, 400_000)

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { SOURCE_CONDITION } from '../../scripts/lib/project.ts'
 import { TestCluster } from '../harness/cluster.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import type { Kubo } from '../harness/ipfs.ts'
 import { startKubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
@@ -26,7 +26,7 @@ interface Member {
 }
 
 needs('kubo', 'namespaces').describe('a cluster with a Kubo, a Helia and an embedded node', () => {
-  const folder = temporaryFolder()
+  const directory = temporaryDirectory()
   const files = new Map<string, Buffer>()
   let members: Record<(typeof KINDS)[number], Member>
   let namespace: Namespace
@@ -40,7 +40,7 @@ needs('kubo', 'namespaces').describe('a cluster with a Kubo, a Helia and an embe
     namespace = await Namespace.open()
     const env = { CLUSTER_IPFSHTTP_CONNECTSWARMSDELAY: '1s', CLUSTER_PEERWATCHINTERVAL: '1s' }
     cluster = new TestCluster({ namespace, env })
-    kubo = await startKubo(pathOf('kubo'), folder.path, namespace)
+    kubo = await startKubo(pathOf('kubo'), directory.path, namespace)
     heliaPort = namespace.ports(2)[0]!
     heliaUrl = `http://127.0.0.1:${await namespace.reach(heliaPort)}`
     members = {
@@ -59,7 +59,7 @@ needs('kubo', 'namespaces').describe('a cluster with a Kubo, a Helia and an embe
     await cluster[Symbol.asyncDispose]()
     await kubo?.stop()
     await namespace[Symbol.asyncDispose]()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
   const pairs = KINDS.flatMap((from) => KINDS.filter((to) => to !== from).map((to) => [from, to] as const))
@@ -125,8 +125,8 @@ needs('kubo', 'namespaces').describe('a cluster with a Kubo, a Helia and an embe
 
   /** The nodes that have every block of a file. */
   async function holders(cid: string, content: Buffer): Promise<string[]> {
-    const copies = await Promise.all(KINDS.map((kind) => members[kind].read(cid)))
-    return KINDS.filter((_, index) => copies[index]?.equals(content))
+    const replicas = await Promise.all(KINDS.map((kind) => members[kind].read(cid)))
+    return KINDS.filter((_, index) => replicas[index]?.equals(content))
   }
 
   async function untilPinned(cid: string): Promise<void> {

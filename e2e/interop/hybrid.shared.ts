@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { TestCluster } from '../harness/cluster.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import type { Kubo } from '../harness/ipfs.ts'
 import { startKubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
@@ -20,7 +20,7 @@ interface Place {
 
 /** @param releases - programs of the peers that have a Kubo. Two more peers have embedded nodes */
 export function sharesContent(kuboBin: string, releases: readonly string[]): void {
-  const folder = temporaryFolder()
+  const directory = temporaryDirectory()
   const kubos: Kubo[] = []
   const places: Place[] = []
   let namespace: Namespace
@@ -34,7 +34,7 @@ export function sharesContent(kuboBin: string, releases: readonly string[]): voi
       places.push({ peer, gateway: peer.gateway })
     }
     for (const bins of releases) {
-      const home = join(folder.path, `kubo${kubos.length}`)
+      const home = join(directory.path, `kubo${kubos.length}`)
       mkdirSync(home)
       const kubo = await startKubo(kuboBin, home, namespace)
       kubos.push(kubo)
@@ -46,7 +46,7 @@ export function sharesContent(kuboBin: string, releases: readonly string[]): voi
     await cluster[Symbol.asyncDispose]()
     await Promise.all(kubos.map(async (kubo) => kubo.stop()))
     await namespace[Symbol.asyncDispose]()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
   it('has on all nodes what is added on any of them', async () => {
@@ -91,7 +91,7 @@ export function sharesContent(kuboBin: string, releases: readonly string[]): voi
 
   function makeFile(size: number): { path: string; content: Buffer } {
     const content = randomBytes(size)
-    const path = join(folder.path, content.subarray(0, 8).toString('hex'))
+    const path = join(directory.path, content.subarray(0, 8).toString('hex'))
     writeFileSync(path, content)
     return { path, content }
   }

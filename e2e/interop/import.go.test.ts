@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { startKubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
 import { OUR_BINS, Peer } from '../harness/peer.ts'
@@ -9,10 +9,10 @@ import { accepts, CAR_FORMS } from './car-forms.shared.ts'
 needs('go-release', 'kubo').describe('a Go peer', () => {
   it('accepts the CARs that the table lists, and is not sent import options that it would ignore', async () => {
     await using stack = new AsyncDisposableStack()
-    const folder = stack.use(temporaryFolder()).path
+    const directory = stack.use(temporaryDirectory()).path
     const namespace = stack.use(await Namespace.open())
-    const kubo = stack.adopt(await startKubo(pathOf('kubo'), folder, namespace), (node) => node.kill())
-    const peer = await Peer.init({ folder, namespace, ipfsPort: kubo.port, bins: pathOf('go-release') })
+    const kubo = stack.adopt(await startKubo(pathOf('kubo'), directory, namespace), (node) => node.kill())
+    const peer = await Peer.init({ directory, namespace, ipfsPort: kubo.port, bins: pathOf('go-release') })
     stack.defer(() => peer.dispose())
     await peer.start()
     const accepted: string[] = []

@@ -5,7 +5,7 @@ import { encodeEntries } from '../../packages/client/src/add/multipart.ts'
 import { noise } from '../../packages/core/test/adder/support.ts'
 import { localEntries } from '../../packages/ctl/src/add/local.ts'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { Namespace } from '../harness/namespace.ts'
 import { Peer } from '../harness/peer.ts'
 import { runProgram } from '../harness/process.ts'
@@ -95,8 +95,8 @@ const OTHER_FLAGS = [
   'fast-provide-wait'
 ]
 
-function writeInputs(folder: string): void {
-  const tree = join(folder, 'tree')
+function writeInputs(directory: string): void {
+  const tree = join(directory, 'tree')
   for (const name of ['many', 'vacant', 'outer/inner']) mkdirSync(join(tree, name), { recursive: true })
   for (let i = 10; i < 50; i++) writeFileSync(join(tree, 'many', String(i)), String(i))
   for (const [name, size] of Object.entries({ empty: 0, small: 5, medium: 6400, '../large': 1_500_000 }))
@@ -109,19 +109,19 @@ function writeInputs(folder: string): void {
 
 needs('kubo', 'namespaces').describe('imports', () => {
   const stack = new AsyncDisposableStack()
-  let folder: string
+  let directory: string
   let peer: Peer
   let initialConfig: string
 
   async function ipfs(...args: string[]): Promise<string> {
-    const env = { HOME: folder, IPFS_PATH: join(folder, 'offline'), IPFS_TELEMETRY: 'off' }
+    const env = { HOME: directory, IPFS_PATH: join(directory, 'offline'), IPFS_TELEMETRY: 'off' }
     const { code, stdout, stderr } = await runProgram(pathOf('kubo'), args, { env, prefix: peer.prefix })
     if (code !== 0) throw new Error(stderr)
     return stdout.trim()
   }
 
   async function kuboCid(query: string, path: string): Promise<string> {
-    writeFileSync(join(folder, 'offline/config'), initialConfig)
+    writeFileSync(join(directory, 'offline/config'), initialConfig)
     const flags: string[] = []
     for (const [name, value] of new URLSearchParams(query)) {
       if (name === 'profile') await ipfs('config', 'profile', 'apply', value)
@@ -141,13 +141,13 @@ needs('kubo', 'namespaces').describe('imports', () => {
   }
 
   beforeAll(async () => {
-    folder = stack.use(temporaryFolder()).path
+    directory = stack.use(temporaryDirectory()).path
     const namespace = stack.use(await Namespace.open())
-    writeInputs(folder)
-    peer = stack.adopt(await Peer.init({ folder, namespace }), async (each) => void (await each.stop()))
+    writeInputs(directory)
+    peer = stack.adopt(await Peer.init({ directory, namespace }), async (each) => void (await each.stop()))
     await peer.start()
     await ipfs('init', '--profile=test')
-    initialConfig = readFileSync(join(folder, 'offline/config'), 'utf8')
+    initialConfig = readFileSync(join(directory, 'offline/config'), 'utf8')
   })
   afterAll(() => stack.disposeAsync())
 
@@ -163,7 +163,7 @@ needs('kubo', 'namespaces').describe('imports', () => {
 
   it.each(IMPORTS)("give Kubo's CID with ctl and on the embedded node: %s", async (row) => {
     const [query = '', input = 'tree'] = row.split(' ')
-    const path = join(folder, input)
+    const path = join(directory, input)
     const flags = query
       .replace('trickle=true', 'layout=trickle')
       .split('&')
@@ -188,14 +188,14 @@ needs('kubo', 'namespaces').describe('imports', () => {
     'hamt-size-estimation=other'
   ])('name an invalid option: %s', async (query) => {
     for (const api of [peer.rest, peer.ipfsRpc]) {
-      expect(await upload(`${api}/add?stream-channels=false&${query}`, join(folder, 'tree/small'))).toContain(
+      expect(await upload(`${api}/add?stream-channels=false&${query}`, join(directory, 'tree/small'))).toContain(
         query.split('=')[0]
       )
     }
   })
 
   it.each([...CAR_FORMS])('accept a CAR if Kubo or the Go release does: $name', async (car) => {
-    const path = join(folder, 'test.car')
+    const path = join(directory, 'test.car')
     writeFileSync(path, car.bytes)
     expect({
       kubo: (await ipfs('dag', 'import', path).catch(() => '')).includes(car.root),

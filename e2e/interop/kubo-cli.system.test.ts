@@ -4,13 +4,13 @@ import { join } from 'node:path'
 import { ipfsNode } from '@ipfs-cluster/ipfs-node'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { runProgram } from '../harness/process.ts'
 import type { Outcome } from '../harness/process.ts'
 import { proxyPort } from '../cluster/proxy.shared.ts'
 
 needs('kubo', 'namespaces').describe("Kubo's command line with the embedded node", () => {
-  const directory = temporaryFolder()
+  const directory = temporaryDirectory()
   const cluster = new TestCluster()
   const addresses = { node: '', proxy: '' }
   let node: Awaited<ReturnType<typeof ipfsNode>>

@@ -1,21 +1,21 @@
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { CodedFile } from '../harness/coded-file.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import type { Kubo } from '../harness/ipfs.ts'
 import { startKubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
 
 needs('kubo').describe('a Kubo that is not in the cluster', () => {
   const kuboBin = pathOf('kubo')
-  const folder = temporaryFolder()
+  const directory = temporaryDirectory()
   let namespace: Namespace
   const file = new CodedFile()
   let kubo: Kubo
 
   beforeAll(async () => {
     namespace = await Namespace.open()
-    kubo = await startKubo(kuboBin, folder.path, namespace)
+    kubo = await startKubo(kuboBin, directory.path, namespace)
     await file.add(namespace)
     await file.connect(kubo.rpc)
   })
@@ -23,7 +23,7 @@ needs('kubo').describe('a Kubo that is not in the cluster', () => {
     await kubo.stop()
     await file[Symbol.asyncDispose]()
     await namespace[Symbol.asyncDispose]()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
   it('reads a file of which two shards were lost just now', async () => {

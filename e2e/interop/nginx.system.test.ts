@@ -16,7 +16,7 @@ import { mapStream } from '../../packages/http/src/rest/streams.ts'
 import { FakeCluster } from '../../packages/http/test/fake-cluster.ts'
 import { needs } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { freePorts } from '../harness/ports.ts'
 import { Program, runProgram } from '../harness/process.ts'
@@ -47,7 +47,7 @@ const archive = (client: ClusterClient): AsyncIterable<unknown> => client.conten
 
 /** Starts nginx with a plain `proxy_pass`, which uses HTTP/1.0 and drops trailers. @returns its port */
 async function startNginx(upstreamPort: number, resources: AsyncDisposableStack): Promise<number> {
-  const { path } = resources.use(temporaryFolder())
+  const { path } = resources.use(temporaryDirectory())
   const [port = 0] = await freePorts(1)
   const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) => `${name}_temp_path ${name};`)
   const server = `server { listen 127.0.0.1:${port}; location / { proxy_pass http://127.0.0.1:${upstreamPort}; } }`

@@ -1,7 +1,7 @@
 import { it } from '@jest/globals'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { OUR_BINS } from '../harness/peer.ts'
-import { TWO_COPIES, keepsChangesOfUsers, livesThroughSplits, makeHalves } from '../faults/partition.shared.ts'
+import { TWO_REPLICAS, keepsChangesOfUsers, livesThroughSplits, makeHalves } from '../faults/partition.shared.ts'
 
 needs('go-release').describe('two halves with Go peers in both', () => {
   const go = pathOf('go-release')
@@ -10,8 +10,8 @@ needs('go-release').describe('two halves with Go peers in both', () => {
     await livesThroughSplits(halves)
   })
 
-  it('keep what users removed and changed, though our peers made new copies of pins meanwhile', async () => {
-    await using halves = await makeHalves([OUR_BINS, go], [go, OUR_BINS], { env: TWO_COPIES })
+  it('keep what users removed and changed, though our peers made new replicas of pins meanwhile', async () => {
+    await using halves = await makeHalves([OUR_BINS, go], [go, OUR_BINS], { env: TWO_REPLICAS })
     await keepsChangesOfUsers(halves, 20)
   })
 })

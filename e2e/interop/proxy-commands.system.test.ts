@@ -7,7 +7,7 @@ import { until } from '../../packages/runtime/test/helpers/until.ts'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { hasPin, hasStatus, proxyPort } from '../cluster/proxy.shared.ts'
 import { TestCluster } from '../harness/cluster.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { startKubo } from '../harness/ipfs.ts'
 import type { Kubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
@@ -135,12 +135,12 @@ needs('kubo').describe("Kubo's commands through the IPFS proxy", () => {
   }
 
   beforeAll(async () => {
-    home = stack.use(temporaryFolder()).path
+    home = stack.use(temporaryDirectory()).path
     namespace = stack.use(await Namespace.open())
-    const start = async (folder: string): Promise<Kubo> =>
-      stack.adopt(await startKubo(pathOf('kubo'), folder, namespace), (kubo) => kubo.stop())
+    const start = async (directory: string): Promise<Kubo> =>
+      stack.adopt(await startKubo(pathOf('kubo'), directory, namespace), (kubo) => kubo.stop())
     node = await start(home)
-    reference = await start(stack.use(temporaryFolder()).path)
+    reference = await start(stack.use(temporaryDirectory()).path)
     cluster = stack.use(new TestCluster({ namespace, intervals: 'default' }))
     peer = await cluster.add(undefined, {
       ipfsPort: node.port,

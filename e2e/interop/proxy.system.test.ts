@@ -8,7 +8,7 @@ import { CID } from 'multiformats/cid'
 import { until } from '../../packages/runtime/test/helpers/until.ts'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { startKubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
 import type { Peer } from '../harness/peer.ts'
@@ -17,7 +17,7 @@ import { hasPin, hasStatus, proxyPort } from '../cluster/proxy.shared.ts'
 
 needs('kubo').describe('the proxy before a Kubo', () => {
   const kuboBin = pathOf('kubo')
-  const folder = temporaryFolder()
+  const directory = temporaryDirectory()
   let namespace: Namespace
   let cluster: TestCluster
   let peer: Peer
@@ -28,7 +28,7 @@ needs('kubo').describe('the proxy before a Kubo', () => {
 
   beforeAll(async () => {
     namespace = await Namespace.open()
-    const kubo = await startKubo(kuboBin, folder.path, namespace)
+    const kubo = await startKubo(kuboBin, directory.path, namespace)
     stopKubo = () => kubo.stop()
     rpc = kubo.rpc
     cluster = new TestCluster({ namespace })
@@ -40,7 +40,7 @@ needs('kubo').describe('the proxy before a Kubo', () => {
     await cluster[Symbol.asyncDispose]()
     await stopKubo()
     await namespace[Symbol.asyncDispose]()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
   it('takes a client of Kubo', async () => {
@@ -66,12 +66,12 @@ needs('kubo').describe('the proxy before a Kubo', () => {
   it('takes the command line of Kubo', async () => {
     const ipfs = async (...args: string[]): Promise<string> => {
       const api = `/ip4/127.0.0.1/tcp/${proxyPort(peer)}`
-      const env = { HOME: folder.path, IPFS_PATH: join(folder.path, 'client') }
+      const env = { HOME: directory.path, IPFS_PATH: join(directory.path, 'client') }
       const run = await runProgram(kuboBin, ['--api', api, ...args], { env, prefix: namespace.prefix })
       if (run.code !== 0) throw new Error(`ipfs ${args.join(' ')}: ${run.stderr}`)
       return run.stdout
     }
-    const path = join(folder.path, 'file')
+    const path = join(directory.path, 'file')
     writeFileSync(path, 'by the command line')
     const cid = (await ipfs('add', '--quieter', path)).trim()
     expect(await hasPin(peer, cid)).toBe(true)

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { rawCid } from '../harness/cids.ts'
 import { TestCluster } from '../harness/cluster.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import type { Kubo } from '../harness/ipfs.ts'
 import { startKubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
@@ -23,7 +23,7 @@ needs('go-release', 'kubo').describe('a Raft cluster of one of our peers and two
     ['a Go peer', 1]
   ])('led by %s', (_, leader) => {
     const isGoLeader = leader !== 0
-    const folder = temporaryFolder()
+    const directory = temporaryDirectory()
     let kubo: Kubo
     let namespace: Namespace
     let cluster: TestCluster
@@ -32,14 +32,14 @@ needs('go-release', 'kubo').describe('a Raft cluster of one of our peers and two
       namespace = await Namespace.open()
       cluster = new TestCluster({ namespace, env: { CLUSTER_DISK_METRICTTL: '20s', CLUSTER_TAGS_METRICTTL: '20s' } })
       // Only the pinsets are compared, so the peers can share a node.
-      kubo = await startKubo(pathOf('kubo'), folder.path, namespace)
+      kubo = await startKubo(pathOf('kubo'), directory.path, namespace)
       await makeRaftPeers(cluster, [OUR_BINS, go, go], { leader, ipfsPorts: [kubo.port, kubo.port, kubo.port] })
       await cluster.settled()
     })
     afterAll(async () => {
       await cluster[Symbol.asyncDispose]()
       await kubo.stop()
-      folder[Symbol.dispose]()
+      directory[Symbol.dispose]()
       await namespace[Symbol.asyncDispose]()
     })
 

@@ -160,5 +160,5 @@ function lastSnapshotIndex(peer: Peer): number {
 }
 
 function snapshots(peer: Peer): string[] {
-  return readdirSync(join(peer.folder, 'peer', 'raft', 'snapshots'))
+  return readdirSync(join(peer.directory, 'peer', 'raft', 'snapshots'))
 }

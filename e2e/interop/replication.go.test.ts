@@ -2,8 +2,8 @@ import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { rawCid } from '../harness/cids.ts'
 import { TestCluster } from '../harness/cluster.ts'
-import type { Copies } from '../harness/copies.ts'
-import { copiesOf, everyPin } from '../harness/copies.ts'
+import type { Replicas } from '../harness/replicas.ts'
+import { replicasOf, everyPin } from '../harness/replicas.ts'
 import { Namespace } from '../harness/namespace.ts'
 import type { Peer } from '../harness/peer.ts'
 import { OUR_BINS } from '../harness/peer.ts'
@@ -11,7 +11,7 @@ import { untilPinsetsMatch, pin } from '../harness/pins.ts'
 import { until } from '../harness/until.ts'
 import { ENV, REPAIR_TIMEOUT, isComplete } from './replication.shared.ts'
 
-needs('go-release').describe('pins with two to three copies on three peers of ours and two Go peers', () => {
+needs('go-release').describe('pins with two to three replicas on three peers of ours and two Go peers', () => {
   const goBins = pathOf('go-release')
   const PINS = 24
   let namespace: Namespace
@@ -35,11 +35,11 @@ needs('go-release').describe('pins with two to three copies on three peers of ou
     await repaired()
   }, 300_000)
 
-  it('have three copies, and no more, when these are back', async () => {
+  it('have three replicas, and no more, when these are back', async () => {
     for (const peer of cluster.peers.slice(3)) await cluster.join(peer)
     // The Go peer that returns may keep a surplus replica (docs/upstream/recover-at-start.md).
     const others = cluster.peers.slice(0, 4)
-    const hasThree = ({ allocations, live }: Copies): boolean => allocations.length === 3 && live === 3
+    const hasThree = ({ allocations, live }: Replicas): boolean => allocations.length === 3 && live === 3
     for (const asked of cluster.peers) {
       await everyPin(cids, { peers: cluster.peers, asked }, hasThree, REPAIR_TIMEOUT)
       await everyPin(cids, { peers: others, asked }, ({ held, live }) => held === live, REPAIR_TIMEOUT)
@@ -60,7 +60,7 @@ needs('go-release').describe('pins with two to three copies on three peers of ou
     return cluster.at(index)
   }
 
-  /** Makes pins that lose two of their copies, most of them, when the last two peers go. */
+  /** Makes pins that lose two of their replicas, most of them, when the last two peers go. */
   async function pinMost(name: string): Promise<string[]> {
     const lastTwo: Record<string, string> = { 'user-allocations': `${at(3).id},${at(4).id}` }
     const made = Array.from({ length: PINS }, (_, n) => rawCid(`${name} ${n}`).toString())
@@ -73,7 +73,7 @@ needs('go-release').describe('pins with two to three copies on three peers of ou
   async function lose(...dead: Peer[]): Promise<void> {
     await Promise.all(dead.map(async (peer) => peer.kill()))
     const view = { peers: cluster.peers, asked: at(0) }
-    const lost = (await Promise.all(cids.map(async (cid) => copiesOf(cid, view)))).filter(({ live }) => live < 2)
+    const lost = (await Promise.all(cids.map(async (cid) => replicasOf(cid, view)))).filter(({ live }) => live < 2)
     expect(lost.length).toBeGreaterThanOrEqual(PINS / 2)
   }
 

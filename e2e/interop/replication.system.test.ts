@@ -3,8 +3,8 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
-import { addRandomFile, copiesOf, everyPin } from '../harness/copies.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { addRandomFile, replicasOf, everyPin } from '../harness/replicas.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import type { Kubo } from '../harness/ipfs.ts'
 import { startKubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
@@ -12,10 +12,10 @@ import type { Peer } from '../harness/peer.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { ENV, REPAIR_TIMEOUT, isComplete } from './replication.shared.ts'
 
-needs('kubo').describe('pins with two to three copies on embedded IPFS nodes and Kubos', () => {
+needs('kubo').describe('pins with two to three replicas on embedded IPFS nodes and Kubos', () => {
   const kuboBin = pathOf('kubo')
   const PINS = 8
-  const folder = temporaryFolder()
+  const directory = temporaryDirectory()
   const kubos = new Map<Peer, Kubo>()
   let namespace: Namespace
   let cluster: TestCluster
@@ -27,7 +27,7 @@ needs('kubo').describe('pins with two to three copies on embedded IPFS nodes and
     for (const hasKubo of [false, true, false, true, false]) await (hasKubo ? makeWithKubo() : makeEmbedded())
     for (const peer of cluster.peers) await cluster.join(peer)
     await cluster.settled()
-    // Half of them lose two of their copies when the last two peers go.
+    // Half of them lose two of their replicas when the last two peers go.
     const lastTwo = `--allocations=${at(3).id},${at(4).id}`
     cids = []
     for (let n = 0; n < PINS; n++) cids.push(await add(at(n % 5), n, ...(n % 2 === 0 ? [lastTwo] : [])))
@@ -37,18 +37,18 @@ needs('kubo').describe('pins with two to three copies on embedded IPFS nodes and
     await cluster[Symbol.asyncDispose]()
     await Promise.all([...kubos.values()].map(async (kubo) => kubo.stop()))
     await namespace[Symbol.asyncDispose]()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
-  it('have two live copies again after a peer of either kind was killed with its node', async () => {
+  it('have two live replicas again after a peer of either kind was killed with its node', async () => {
     const view = { peers: cluster.peers, asked: at(0) }
     await Promise.all([at(3), at(4)].map(async (peer) => Promise.all([peer.killWithNode(), kubos.get(peer)?.kill()])))
-    const lost = (await Promise.all(cids.map(async (cid) => copiesOf(cid, view)))).filter(({ live }) => live < 2)
+    const lost = (await Promise.all(cids.map(async (cid) => replicasOf(cid, view)))).filter(({ live }) => live < 2)
     expect(lost.length).toBeGreaterThanOrEqual(PINS / 2)
     await everyPin(cids, view, ({ live }) => live >= 2, REPAIR_TIMEOUT)
   })
 
-  it('have three copies, and no more, when these are back', async () => {
+  it('have three replicas, and no more, when these are back', async () => {
     for (const peer of [at(3), at(4)]) {
       await kubos.get(peer)?.start()
       await cluster.join(peer)
@@ -61,7 +61,7 @@ needs('kubo').describe('pins with two to three copies on embedded IPFS nodes and
   }
 
   async function makeWithKubo(): Promise<void> {
-    const home = join(folder.path, `kubo${kubos.size}`)
+    const home = join(directory.path, `kubo${kubos.size}`)
     mkdirSync(home)
     const kubo = await startKubo(kuboBin, home, namespace)
     kubos.set(await cluster.make(OUR_BINS, { ipfsPort: kubo.port }), kubo)
@@ -72,6 +72,6 @@ needs('kubo').describe('pins with two to three copies on embedded IPFS nodes and
   }
 
   async function add(peer: Peer, n: number, ...args: string[]): Promise<string> {
-    return await addRandomFile(peer, join(folder.path, `file ${n}`), args)
+    return await addRandomFile(peer, join(directory.path, `file ${n}`), args)
   }
 })

@@ -1,9 +1,9 @@
 import { it } from '@jest/globals'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
-import { everyPin } from '../harness/copies.ts'
+import { everyPin } from '../harness/replicas.ts'
 import { Namespace } from '../harness/namespace.ts'
-import { CIDS, TWO_COPIES, succeeds } from '../cluster/restore.shared.ts'
+import { CIDS, TWO_REPLICAS, succeeds } from '../cluster/restore.shared.ts'
 
 needs('go-release').describe('restored pins', () => {
   const goBins = pathOf('go-release')
@@ -15,7 +15,7 @@ needs('go-release').describe('restored pins', () => {
     const factors = { replication_factor_min: 2, replication_factor_max: 2 }
     const lines = CIDS.map((cid) => JSON.stringify({ cid, type: 'pin', max_depth: -1, allocations, ...factors }))
     await using namespace = await Namespace.open()
-    await using cluster = new TestCluster({ namespace, env: TWO_COPIES })
+    await using cluster = new TestCluster({ namespace, env: TWO_REPLICAS })
     const ours = await cluster.make()
     const go = await cluster.make(goBins)
     await succeeds(ours.service(['state', 'import', '-f'], lines.join('\n')))

@@ -3,7 +3,7 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import type { Kubo } from '../harness/ipfs.ts'
 import { startKubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
@@ -13,12 +13,12 @@ import { ENV, spreads } from '../cluster/sharding.shared.ts'
 needs('go-release', 'kubo').describe('a file that is spread over peers of ours and Go peers', () => {
   describe('each with a Kubo', () => {
     spreads(async () => {
-      const folder = temporaryFolder()
+      const directory = temporaryDirectory()
       const namespace = await Namespace.open()
       const cluster = new TestCluster({ namespace, env: ENV })
       const kubos: Kubo[] = []
       for (let i = 0; i < 5; i++) {
-        const home = join(folder.path, `kubo${i}`)
+        const home = join(directory.path, `kubo${i}`)
         mkdirSync(home)
         kubos.push(await startKubo(pathOf('kubo'), home, namespace))
       }
@@ -35,7 +35,7 @@ needs('go-release', 'kubo').describe('a file that is spread over peers of ours a
           await cluster[Symbol.asyncDispose]()
           await Promise.all(kubos.map(async (kubo) => kubo.stop()))
           await namespace[Symbol.asyncDispose]()
-          folder[Symbol.dispose]()
+          directory[Symbol.dispose]()
         }
       }
     })

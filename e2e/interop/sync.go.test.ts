@@ -51,7 +51,7 @@ needs('go-release').describe('a peer that starts from nothing', () => {
   })
 
   it('gets back what was removed, when ours restores a backup', async () => {
-    const backup = join(ours.folder, 'backup.json')
+    const backup = join(ours.directory, 'backup.json')
     expect(await ours.ctl('state', 'export', '--file', backup)).toMatchObject({ code: 0 })
     const removed = cids.slice(0, 10)
     for (const cid of removed) await unpin(go, cid)
@@ -64,7 +64,7 @@ needs('go-release').describe('a peer that starts from nothing', () => {
 
   async function startOver(peer: Peer): Promise<void> {
     await peer.stop()
-    rmSync(join(peer.folder, 'peer', 'leveldb'), { recursive: true })
+    rmSync(join(peer.directory, 'peer', 'leveldb'), { recursive: true })
     await cluster.join(peer)
     expect((await pinset(peer)).length).toBeLessThanOrEqual(cids.length)
   }

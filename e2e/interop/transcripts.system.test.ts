@@ -4,14 +4,14 @@ import { join } from 'node:path'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { replayTranscript } from '../../packages/http/test/replay/replay-suite.ts'
 import type { ReplayNode } from '../../packages/http/test/replay/replay-peer.ts'
-import { temporaryFolder } from '../harness/folder.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { startKubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
 
 /** What a Go peer beside a Kubo answered, asked of peers of ours beside Kubos. */
 needs('kubo').describe('beside Kubos', () => {
   const kuboBin = pathOf('kubo')
-  const folder = temporaryFolder()
+  const directory = temporaryDirectory()
   let namespace: Namespace
   let count = 0
 
@@ -20,7 +20,7 @@ needs('kubo').describe('beside Kubos', () => {
   })
   afterAll(async () => {
     await namespace[Symbol.asyncDispose]()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
   for (const name of ['rest-crdt-single', 'rest-add', 'rest-crdt-three', 'pinsvc', 'proxy'] as const) {
@@ -28,7 +28,7 @@ needs('kubo').describe('beside Kubos', () => {
   }
 
   async function makeNode(): Promise<ReplayNode> {
-    const home = join(folder.path, `kubo${count++}`)
+    const home = join(directory.path, `kubo${count++}`)
     mkdirSync(home)
     const kubo = await startKubo(kuboBin, home, namespace)
     const answer = await fetch(`${kubo.rpc}/id`, { method: 'POST' })

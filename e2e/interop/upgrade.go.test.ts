@@ -11,12 +11,12 @@ import { until } from '../harness/until.ts'
 
 needs('go-release').describe('three Go peers, while pins come in', () => {
   const goBins = pathOf('go-release')
-  it('are replaced one by one by ours in the same folders, and back again, and nothing is lost', async () => {
+  it('are replaced one by one by ours in the same directories, and back again, and nothing is lost', async () => {
     await using namespace = await Namespace.open()
     await using cluster = new TestCluster({ namespace })
     for (let index = 0; index < 3; index++) await cluster.add(goBins)
     await cluster.settled()
-    const before = cluster.peers.map(({ folder }) => files(folder))
+    const before = cluster.peers.map(({ directory }) => files(directory))
     const [first] = cluster.peers
     if (first === undefined) throw new Error('there is no peer')
     const cids = await pinMany(first, 'before', 200)
@@ -39,7 +39,7 @@ needs('go-release').describe('three Go peers, while pins come in', () => {
       for (const peer of cluster.peers) expect(stream.acknowledged.some(({ by }) => by === peer)).toBe(true)
       cids.push(...taken)
       await untilPinsetsMatch(cluster.peers, cids, 60_000)
-      expect(cluster.peers.map(({ folder }) => files(folder))).toEqual(before)
+      expect(cluster.peers.map(({ directory }) => files(directory))).toEqual(before)
       // What one of the two programs has taken back, the other one pins and takes back again.
       for (const round of [0, 1]) await comeAndGo(cluster.peers, cids, moving, round)
       await hasAllByItself(cluster.peers, cids, moving)
@@ -71,7 +71,7 @@ async function haveNone(peers: readonly Peer[], cids: readonly string[]): Promis
 }
 
 /**
- * Each peer finds all of it in its own folder, with the others away, and nothing of what was taken back; they run again
+ * Each peer finds all of it in its own directory, with the others away, and nothing of what was taken back; they run again
  * after that.
  */
 async function hasAllByItself(peers: readonly Peer[], cids: readonly string[], gone: readonly string[]): Promise<void> {
@@ -90,6 +90,6 @@ function addresses(peers: readonly Peer[]): string {
   return peers.map(({ swarmAddress }) => swarmAddress).join(',')
 }
 
-function files(folder: string): string[] {
-  return ['service.json', 'identity.json'].map((name) => readFileSync(join(folder, 'peer', name), 'utf8'))
+function files(directory: string): string[] {
+  return ['service.json', 'identity.json'].map((name) => readFileSync(join(directory, 'peer', name), 'utf8'))
 }

@@ -30,7 +30,7 @@ import { ssdpVersion } from './ssdp-version.ts'
 interface Bundle {
   entry: string
   product: string
-  /** Folder of the chunks, next to the main file. */
+  /** Directory of the chunks, next to the main file. */
   chunks: string
 }
 
@@ -104,10 +104,10 @@ async function buildBundle(bundle: Bundle, recipe: string, log: (text: string) =
 }
 
 /** Removes chunks of earlier builds, which have other names and would be published with the package. */
-function removeStaleChunks(folder: string, outputs: object): void {
+function removeStaleChunks(directory: string, outputs: object): void {
   const current = new Set(Object.keys(outputs).map((path) => join(root, path)))
-  if (!existsSync(folder)) return
-  for (const name of readdirSync(folder)) if (!current.has(join(folder, name))) rmSync(join(folder, name))
+  if (!existsSync(directory)) return
+  for (const name of readdirSync(directory)) if (!current.has(join(directory, name))) rmSync(join(directory, name))
 }
 
 function entriesOf({ entry, product, chunks }: Bundle): BuildOptions {

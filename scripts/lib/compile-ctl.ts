@@ -32,7 +32,7 @@ const result = await Bun.build({
   entrypoints: ['packages/ctl/src/main.ts'],
   compile: {
     ...executable,
-    // It must not read configuration files of the current folder.
+    // It must not read configuration files of the current directory.
     autoloadDotenv: false,
     autoloadBunfig: false
   },

@@ -5,7 +5,7 @@ const HEADING = `# Configuration
 
 Generated from the declarations of the options by \`npm run docs\`.
 
-A peer reads its configuration from \`service.json\` in its folder, which \`ipfs-cluster-service init\` creates. Environment
+A peer reads its configuration from \`service.json\` in its directory, which \`ipfs-cluster-service init\` creates. Environment
 variables, listed with the options, override the file. There, lists are separated by commas and maps are written as
 \`key:value,key:value\`. Durations are strings such as \`1h30m\`, \`5s\` or \`200ms\`.
 

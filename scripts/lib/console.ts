@@ -10,15 +10,15 @@ import { isStale, writeRecord } from './stale.ts'
 
 const SOURCE = join(root, 'packages/console/src')
 
-/** Folder of the built web console: beside the program that serves it, and so in all packages of that. */
-export const CONSOLE_FOLDER: string = join(root, 'packages/service/dist/bundle/console')
+/** Directory of the built web console: beside the program that serves it, and so in all packages of that. */
+export const CONSOLE_DIRECTORY: string = join(root, 'packages/service/dist/bundle/console')
 
-const PAGE = join(CONSOLE_FOLDER, 'index.html')
+const PAGE = join(CONSOLE_DIRECTORY, 'index.html')
 
 export const CONSOLE_OPTIONS: BuildOptions = {
   absWorkingDir: root,
   entryPoints: { main: join(SOURCE, 'main.tsx') },
-  outdir: CONSOLE_FOLDER,
+  outdir: CONSOLE_DIRECTORY,
   bundle: true,
   format: 'esm',
   // The first with light-dark() of CSS.
@@ -40,15 +40,15 @@ export async function buildConsole(recipe: string, log: (text: string) => void):
   if (!isStale(PAGE, recipe)) return
   log('Building the web console')
   const start = Date.now()
-  rmSync(CONSOLE_FOLDER, { recursive: true, force: true })
-  mkdirSync(CONSOLE_FOLDER, { recursive: true })
+  rmSync(CONSOLE_DIRECTORY, { recursive: true, force: true })
+  mkdirSync(CONSOLE_DIRECTORY, { recursive: true })
   const { metafile } = await build(CONSOLE_OPTIONS)
   const outputs = Object.keys(metafile?.outputs ?? {}).map((path) => basename(path))
   writeFileSync(PAGE, pageWith(outputs))
-  writeFileSync(join(CONSOLE_FOLDER, 'icon.svg'), readFileSync(join(SOURCE, 'icon.svg')))
-  await Promise.all(readdirSync(CONSOLE_FOLDER).map((name) => compress(join(CONSOLE_FOLDER, name))))
+  writeFileSync(join(CONSOLE_DIRECTORY, 'icon.svg'), readFileSync(join(SOURCE, 'icon.svg')))
+  await Promise.all(readdirSync(CONSOLE_DIRECTORY).map((name) => compress(join(CONSOLE_DIRECTORY, name))))
   const inputs = Object.keys(metafile?.inputs ?? {})
-  writeFileSync(join(CONSOLE_FOLDER, 'LICENSES.txt'), licensesOf(packagesOf(inputs)))
+  writeFileSync(join(CONSOLE_DIRECTORY, 'LICENSES.txt'), licensesOf(packagesOf(inputs)))
   const others = ['index.html', 'icon.svg'].map((name) => `packages/console/src/${name}`)
   writeRecord(PAGE, recipe, [...inputs, ...others], start)
 }

@@ -8,7 +8,7 @@ const EXCLUDED = ['**/node_modules', '**/dist', '**/fixtures', '**/.git', '.quic
 /** `[text](target)` and `[text]: target` in Markdown. */
 const MARKDOWN_LINK = /\]\(([^()\s]+)\)|^\[[^\]]+\]: (\S+)$/gm
 
-/** Path of a page from the top folder, `docs/errors.md`, with or without a heading: the form of comments. */
+/** Path of a page from the top directory, `docs/reference/errors.md`, with or without a heading: the form of comments. */
 const DOCS_PATH = /(?<![\w./-])docs\/[\w./-]+\.md(?:#[\w-]*)?/g
 
 /**

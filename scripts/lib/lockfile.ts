@@ -19,15 +19,15 @@ const { packages } = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'u
 /**
  * Entry of a package in the lockfile. The package need not be installed on this machine.
  *
- * @param folder - relative to the root: `node_modules/NAME`, or nested in the folder of another package
+ * @param directory - relative to the root: `node_modules/NAME`, or nested in the directory of another package
  * @throws Error if the lockfile has no such entry
  */
-export function lockedPackage(folder: string): LockedPackage {
-  const locked = packages[folder]
-  if (locked === undefined) throw new Error(`package-lock.json has no ${folder}`)
+export function lockedPackage(directory: string): LockedPackage {
+  const locked = packages[directory]
+  if (locked === undefined) throw new Error(`package-lock.json has no ${directory}`)
   const { version, integrity, license } = locked
   return {
-    name: folder.slice(folder.lastIndexOf('node_modules/') + 'node_modules/'.length),
+    name: directory.slice(directory.lastIndexOf('node_modules/') + 'node_modules/'.length),
     version,
     integrity,
     license

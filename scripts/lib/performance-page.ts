@@ -98,7 +98,7 @@ a mock IPFS node. Each figure is the median of three runs. Absolute figures vary
 A higher ratio is better. Go's optional CRDT batching was off. It raises Go's pin rate and shortens its replication time, but
 acknowledges pins before they are stored.
 
-![Speed relative to the Go release, as in the following table](performance.svg)
+![Speed relative to the Go release, as in the following table](images/performance.svg)
 
 ${table(false)}
 

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { constants } from 'node:os'
 import { dirname, join } from 'node:path'
 
-/** Root folder of the repository. */
+/** Root directory of the repository. */
 export const root = dirname(dirname(import.meta.dirname))
 
 /** Import condition that resolves the packages of this repository to their sources. */

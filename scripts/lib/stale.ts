@@ -10,7 +10,7 @@ interface BuildRecord {
   recipe: string
   /** Hashes of the source files in this repository, by path. */
   inputs: { [path: string]: string }
-  /** Folders of the npm packages in the product, relative to the root. */
+  /** Directories of the npm packages in the product, relative to the root. */
   packages: string[]
 }
 

@@ -2,10 +2,10 @@ import { spawnSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
 
-/** Unpacks a tarball of npm, whose files are all in one folder. */
-export function unpack(tarball: string, folder: string): void {
-  mkdirSync(folder, { recursive: true })
-  tar(['-xzf', tarball, '-C', folder, '--strip-components=1'])
+/** Unpacks a tarball of npm, whose files are all in one directory. */
+export function unpack(tarball: string, directory: string): void {
+  mkdirSync(directory, { recursive: true })
+  tar(['-xzf', tarball, '-C', directory, '--strip-components=1'])
 }
 
 /** Options for reproducible archives: independent of users, umask, directory order and time. */
@@ -21,12 +21,12 @@ const REPRODUCIBLE = [
 ]
 
 /**
- * Creates a reproducible archive of a folder. Needs GNU tar.
+ * Creates a reproducible archive of a directory. Needs GNU tar.
  *
  * @param time - modification time of all files, in seconds since 1970
  */
-export function packFolder(folder: string, archive: string, time: number): void {
-  tar([...REPRODUCIBLE, `--mtime=@${time}`, '-cf', archive, '-C', dirname(folder), basename(folder)])
+export function packDirectory(directory: string, archive: string, time: number): void {
+  tar([...REPRODUCIBLE, `--mtime=@${time}`, '-cf', archive, '-C', dirname(directory), basename(directory)])
 }
 
 function tar(args: readonly string[]): void {

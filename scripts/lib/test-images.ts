@@ -51,8 +51,8 @@ async function makeBases(): Promise<Bases> {
   const bases = { BASE: 'localhost/ipfs-cluster-test-debian', NODE: 'localhost/ipfs-cluster-test-node' }
   if (!exists(bases.BASE)) {
     log('Creating a Debian base image with mmdebstrap, which takes some minutes')
-    await using folder = await mkdtempDisposable(join(tmpdir(), 'ipfs-cluster-image-'))
-    const files = join(folder.path, 'debian.tar')
+    await using directory = await mkdtempDisposable(join(tmpdir(), 'ipfs-cluster-image-'))
+    const files = join(directory.path, 'debian.tar')
     await check('mmdebstrap', ['--variant=minbase', 'bookworm', files])
     await check('podman', ['import', files, bases.BASE])
   }

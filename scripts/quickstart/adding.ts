@@ -6,13 +6,13 @@ import { contentOf } from './content.ts'
 import { ProgressBar } from './progress.ts'
 
 /** Replication factors. */
-export interface Copies {
+export interface Replicas {
   min: number
   max: number
 }
 
-/** Two to three copies, or fewer if there are not enough peers. */
-export function copiesFor(peers: number): Copies {
+/** Two to three replicas, or fewer if there are not enough peers. */
+export function replicasFor(peers: number): Replicas {
   return { min: Math.min(2, peers), max: Math.min(3, peers) }
 }
 
@@ -28,7 +28,7 @@ export async function add(
   options: { signal: AbortSignal }
 ): Promise<CID> {
   using bar = new ProgressBar(source.size)
-  const copies = copiesFor(peers.length)
+  const replicas = replicasFor(peers.length)
   const outputs = first.client.add(
     entries(source, bar),
     {
@@ -36,7 +36,7 @@ export async function add(
       rawLeaves: true,
       name: source.name,
       local: true,
-      ...(peers.length > 1 && { replicationFactorMin: copies.min, replicationFactorMax: copies.max })
+      ...(peers.length > 1 && { replicationFactorMin: replicas.min, replicationFactorMax: replicas.max })
     },
     options
   )

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { earlierPeers, earlierSecret, peerFolder, peerName } from './folders.ts'
+import { earlierPeers, earlierSecret, peerDirectory, peerName } from './directories.ts'
 import type { ConsensusKind } from './options.ts'
 import { QuickstartPeer } from './peer.ts'
 import type { Ports } from './ports.ts'
@@ -17,30 +17,30 @@ export class QuickstartCluster {
   readonly peers: readonly QuickstartPeer[]
   /** The peer on which files are added. */
   readonly first: QuickstartPeer
-  readonly #folder: string
+  readonly #directory: string
   readonly #consensus: ConsensusKind
 
   /**
    * @param ports - ports of each peer
    * @throws Error if there are none
    */
-  constructor(folder: string, ports: readonly Ports[], consensus: ConsensusKind) {
-    this.peers = ports.map((each, index) => new QuickstartPeer(peerName(index), peerFolder(folder, index), each))
+  constructor(directory: string, ports: readonly Ports[], consensus: ConsensusKind) {
+    this.peers = ports.map((each, index) => new QuickstartPeer(peerName(index), peerDirectory(directory, index), each))
     const [first] = this.peers
     if (first === undefined) throw new Error('a cluster needs at least one peer')
     this.first = first
-    this.#folder = folder
+    this.#directory = directory
     this.#consensus = consensus
   }
 
   /** Describes which peers are started, created or left stopped. */
-  describe(shownFolder: string): string[] {
-    const earlier = earlierPeers(this.#folder)
+  describe(shownDirectory: string): string[] {
+    const earlier = earlierPeers(this.#directory)
     const [present, missing] = [true, false].map((state) => this.#named((peer) => peer.exists === state))
     const idle = earlier.filter((name) => !this.peers.some((peer) => peer.name === name))
     const lines: string[] = []
-    if (present !== '') lines.push(`Starting ${present} of an earlier run in ${shownFolder}`)
-    if (missing !== '') lines.push(`Creating ${missing} in ${shownFolder}`)
+    if (present !== '') lines.push(`Starting ${present} of an earlier run in ${shownDirectory}`)
+    if (missing !== '') lines.push(`Creating ${missing} in ${shownDirectory}`)
     if (idle.length > 0) {
       const count = Math.max(...idle.map((name) => Number(name.slice('peer'.length))))
       lines.push(`Not started: ${idle.join(', ')} of an earlier run (npm start -- --peers ${count} starts all)`)
@@ -54,12 +54,12 @@ export class QuickstartCluster {
    * @throws Error with the name of the peer that does not start or join in time, or that has another consensus
    */
   async start(signal: AbortSignal): Promise<void> {
-    const secret = earlierSecret(this.#folder) ?? randomBytes(32).toString('hex')
+    const secret = earlierSecret(this.#directory) ?? randomBytes(32).toString('hex')
     const present = this.peers.filter(({ exists }) => exists)
     const other = present.find(({ consensus }) => consensus !== this.#consensus)
     if (other !== undefined) {
       throw new Error(
-        `${other.name} of an earlier run uses ${other.consensus}: run with --consensus ${other.consensus}, or with another --folder`
+        `${other.name} of an earlier run uses ${other.consensus}: run with --consensus ${other.consensus}, or with another --directory`
       )
     }
     const missing = this.peers.filter(({ exists }) => !exists)

@@ -5,13 +5,13 @@ import { root } from '../lib/project.ts'
 /** More would be slow on one machine. */
 export const MAX_PEERS = 9
 
-const USAGE = `Usage: npm start -- [--peers N] [--consensus KIND] [--once] [--folder DIR] [--free-ports] [PATH]
+const USAGE = `Usage: npm start -- [--peers N] [--consensus KIND] [--once] [--directory DIR] [--free-ports] [PATH]
 
-  PATH          file or folder to add (default: docs of this repository)
+  PATH          file or directory to add (default: docs of this repository)
   --peers N     number of peers, 1 to ${MAX_PEERS} (default: 3)
   --consensus   crdt or raft (default: crdt)
   --once        exit after adding, copying and reading back
-  --folder DIR  folder of the peers (default: .quickstart in this repository)
+  --directory DIR  directory of the peers (default: .quickstart in this repository)
   --free-ports  listen on free ports instead of the default ones
 `
 
@@ -25,7 +25,7 @@ export interface Options {
   peers: number
   consensus: ConsensusKind
   once: boolean
-  folder: string
+  directory: string
   freePorts: boolean
 }
 
@@ -43,19 +43,19 @@ export function readOptions(args: readonly string[]): Options | string {
         peers: { type: 'string', default: '3' },
         consensus: { type: 'string', default: 'crdt' },
         once: { type: 'boolean', default: false },
-        folder: { type: 'string' },
+        directory: { type: 'string' },
         'free-ports': { type: 'boolean', default: false },
         help: { type: 'boolean', short: 'h', default: false }
       }
     })
     if (values.help) return USAGE
-    if (positionals.length > 1) throw new Error('pass one path; a folder is added with all its files')
+    if (positionals.length > 1) throw new Error('pass one path; a directory is added with all its files')
     return {
       path: positionals[0] === undefined ? join(root, 'docs') : resolve(from, positionals[0]),
       peers: readCount(values.peers),
       consensus: readConsensus(values.consensus),
       once: values.once,
-      folder: values.folder === undefined ? join(root, '.quickstart') : resolve(from, values.folder),
+      directory: values.directory === undefined ? join(root, '.quickstart') : resolve(from, values.directory),
       freePorts: values['free-ports']
     }
   } catch (err) {
@@ -63,7 +63,7 @@ export function readOptions(args: readonly string[]): Options | string {
   }
 }
 
-/** The path relative to the current folder of the user, if it is inside that. */
+/** The path relative to the current directory of the user, if it is inside that. */
 export function shown(path: string): string {
   const short = relative(startedIn(), path)
   return short.startsWith('..') ? path : short
@@ -81,7 +81,7 @@ function readCount(text: string): number {
   throw new Error(`--peers must be a number from 1 to ${MAX_PEERS}, not ${JSON.stringify(text)}`)
 }
 
-/** Current folder of the user. npm changes to the root folder and passes the original one in INIT_CWD. */
+/** Current directory of the user. npm changes to the root directory and passes the original one in INIT_CWD. */
 function startedIn(): string {
   return process.env.INIT_CWD ?? process.cwd()
 }

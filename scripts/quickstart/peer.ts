@@ -6,7 +6,7 @@ import { once } from 'node:events'
 import { createWriteStream, mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { toolPath } from '../lib/project.ts'
-import { hasPeer } from './folders.ts'
+import { hasPeer } from './directories.ts'
 import type { ConsensusKind } from './options.ts'
 import type { Ports } from './ports.ts'
 
@@ -25,20 +25,20 @@ interface OtherPeers {
 /** A peer run by `npm start`, which listens only on the loopback interface. */
 export class QuickstartPeer {
   readonly name: string
-  readonly folder: string
+  readonly directory: string
   readonly ports: Ports
   readonly client: ClusterClient
   readonly #env: NodeJS.ProcessEnv
   #daemon: ChildProcess | undefined
 
-  constructor(name: string, folder: string, ports: Ports) {
+  constructor(name: string, directory: string, ports: Ports) {
     this.name = name
-    this.folder = folder
+    this.directory = directory
     this.ports = ports
     this.client = nodeClient({ hosts: [this.#address('REST API')] })
     this.#env = {
       ...withoutClusterSettings(process.env),
-      IPFS_CLUSTER_PATH: folder,
+      IPFS_CLUSTER_PATH: directory,
       CLUSTER_PEERNAME: name,
       CLUSTER_LISTENMULTIADDRESS: this.#address('cluster swarm'),
       CLUSTER_MDNSINTERVAL: '0s',
@@ -61,22 +61,22 @@ export class QuickstartPeer {
 
   /** True if an earlier run has created this peer. */
   get exists(): boolean {
-    return hasPeer(this.folder)
+    return hasPeer(this.directory)
   }
 
   get logFile(): string {
-    return join(this.folder, 'daemon.log')
+    return join(this.directory, 'daemon.log')
   }
 
   /** Consensus in its configuration. */
   get consensus(): ConsensusKind {
-    const text = readFileSync(join(this.folder, 'service.json'), 'utf8')
+    const text = readFileSync(join(this.directory, 'service.json'), 'utf8')
     const { consensus } = JSON.parse(text) as { consensus: Partial<Record<ConsensusKind, unknown>> }
     return consensus.raft === undefined ? 'crdt' : 'raft'
   }
 
   get id(): string {
-    return (JSON.parse(readFileSync(join(this.folder, 'identity.json'), 'utf8')) as { id: string }).id
+    return (JSON.parse(readFileSync(join(this.directory, 'identity.json'), 'utf8')) as { id: string }).id
   }
 
   /** Multiaddress for other peers. */
@@ -100,7 +100,7 @@ export class QuickstartPeer {
   /** Creates the configuration and the identity. */
   async init({ secret, consensus }: { secret: string; consensus: ConsensusKind }, signal: AbortSignal): Promise<void> {
     signal.throwIfAborted()
-    mkdirSync(this.folder, { recursive: true })
+    mkdirSync(this.directory, { recursive: true })
     // In a separate process group, so that Ctrl-C does not interrupt it between writing two files.
     const init = spawn(SERVICE, ['init', '--embedded-ipfs', '--consensus', consensus], {
       env: { ...this.#env, CLUSTER_SECRET: secret },
@@ -137,7 +137,7 @@ export class QuickstartPeer {
     const log = createWriteStream(this.logFile)
     daemon.stderr.pipe(log)
     const tail = await waitForLine(daemon, /\*\* IPFS Cluster is READY \*\*/, signal)
-    if (tail !== undefined) throw new Error(whyNotStarted(this.name, tail, this.folder))
+    if (tail !== undefined) throw new Error(whyNotStarted(this.name, tail, this.directory))
   }
 
   /** Rejects when the daemon exits unexpectedly. */
@@ -190,10 +190,10 @@ function withoutClusterSettings(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith('CLUSTER_')))
 }
 
-function whyNotStarted(name: string, log: string, folder: string): string {
+function whyNotStarted(name: string, log: string, directory: string): string {
   const holder = /someone else has the lock.*\n? +It is held by process (\d+)/.exec(log)?.[1]
   if (holder === undefined) return `${name} did not start. End of its log:\n${log}`
-  return `${name} of an earlier run is still running in ${folder}: stop it with Ctrl-C in its terminal, or with\n  kill ${holder}`
+  return `${name} of an earlier run is still running in ${directory}: stop it with Ctrl-C in its terminal, or with\n  kill ${holder}`
 }
 
 /** Waits until the daemon logs a line. @returns the end of the log if it exits first */

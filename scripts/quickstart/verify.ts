@@ -7,7 +7,7 @@ import { formatBytes, withStatusLine } from './progress.ts'
 type OnVerified = (bytes: number) => void
 
 /**
- * Reads the content back through a gateway and compares it with the original files. A folder is read as one tar
+ * Reads the content back through a gateway and compares it with the original files. A directory is read as one tar
  * archive, since requests for thousands of small files would take long.
  *
  * @throws Error with the name of the first file that differs
@@ -21,11 +21,11 @@ export async function verify(
   let verified = 0
   const onVerified: OnVerified = (bytes) => void (verified += bytes)
   const read = async (): Promise<void> => {
-    const answer = await fetch(`${gateway}/ipfs/${cid}${source.isFolder ? '?format=tar' : ''}`, options)
+    const answer = await fetch(`${gateway}/ipfs/${cid}${source.isDirectory ? '?format=tar' : ''}`, options)
     if (!answer.ok || answer.body === null) {
       throw new Error(`the gateway responded with ${answer.status} for ${source.name}: ${await answer.text()}`)
     }
-    if (source.isFolder) return compareArchive(source, answer.body, onVerified)
+    if (source.isDirectory) return compareArchive(source, answer.body, onVerified)
     for (const file of source.files) await compare(file, answer.body, onVerified)
   }
   await withStatusLine(read(), () => `reading back: ${formatBytes(verified)} of ${formatBytes(source.size)}`)

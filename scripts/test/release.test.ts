@@ -89,15 +89,15 @@ describe('sbom', () => {
 
 describe('strip', () => {
   needs('linux').it('leaves a program that runs', () => {
-    const folder = mkdtempSync(join(tmpdir(), 'ipfs-cluster-strip-'))
+    const directory = mkdtempSync(join(tmpdir(), 'ipfs-cluster-strip-'))
     try {
       const original = readFileSync('/bin/echo')
       const stripped = strip(original)
       expect(stripped.length).toBeLessThan(original.length)
-      writeFileSync(join(folder, 'echo'), stripped, { mode: 0o755 })
-      expect(execFileSync(join(folder, 'echo'), ['it runs'], { encoding: 'utf8' })).toBe('it runs\n')
+      writeFileSync(join(directory, 'echo'), stripped, { mode: 0o755 })
+      expect(execFileSync(join(directory, 'echo'), ['it runs'], { encoding: 'utf8' })).toBe('it runs\n')
     } finally {
-      rmSync(folder, { recursive: true })
+      rmSync(directory, { recursive: true })
     }
   })
 

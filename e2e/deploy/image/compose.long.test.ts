@@ -20,11 +20,11 @@ needs('podman', 'kubo', 'curl').describe('three peers with Kubo', () => {
 
   it('run from the compose file of an installation of the Go release', async () => {
     await using containers = await Containers.open()
-    const folder = containers.makeFolder('installation')
+    const directory = containers.makeDirectory('installation')
     for (const [index, name] of PEERS.entries()) {
-      for (const mount of [name, `ipfs${index}`]) mkdirSync(join(folder, 'compose', mount), { recursive: true })
+      for (const mount of [name, `ipfs${index}`]) mkdirSync(join(directory, 'compose', mount), { recursive: true })
     }
-    const file = join(folder, 'docker-compose.yml')
+    const file = join(directory, 'docker-compose.yml')
     // JSON is YAML as well.
     writeFileSync(file, JSON.stringify(installation(IMAGE, kubo)))
     await work(containers, file, {})

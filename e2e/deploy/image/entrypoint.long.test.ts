@@ -18,14 +18,14 @@ needs('podman').describe('a container', () => {
 
   it('runs a peer as another user than root, and again on the same volume', async () => {
     await using containers = await Containers.open()
-    const folder = containers.makeFolder('peer', 0o755)
-    const peer = await containers.start([`--volume=${folder}:${DATA}`, EMBEDDED], IMAGE)
+    const directory = containers.makeDirectory('peer', 0o755)
+    const peer = await containers.start([`--volume=${directory}:${DATA}`, EMBEDDED], IMAGE)
     await peer.ready()
     const first = await peer.log()
     expect(first).toContain('Changing user to ipfs')
     expect(first).toContain('Initializing default configuration')
     expect(first).toContain('reachable only from inside this container')
-    expect(ownerOf(join(folder, 'service.json'))).toEqual({ uid: 1000, gid: 100 })
+    expect(ownerOf(join(directory, 'service.json'))).toEqual({ uid: 1000, gid: 100 })
     expect(await peer.exec('ipfs-cluster-ctl', 'add', '/etc/os-release')).toContain('added Qm')
 
     const { code, seconds } = await peer.stop()
@@ -59,23 +59,23 @@ needs('podman').describe('a container', () => {
 
   it('takes over the files of a peer that ran as root', async () => {
     await using containers = await Containers.open()
-    const folder = containers.makeFolder('peer')
-    const volume = `--volume=${folder}:${DATA}`
+    const directory = containers.makeDirectory('peer')
+    const volume = `--volume=${directory}:${DATA}`
     await containers.run([volume, '--entrypoint=ipfs-cluster-service'], IMAGE, 'init', '--embedded-ipfs')
-    expect(ownerOf(join(folder, 'service.json')).uid).toBe(0)
+    expect(ownerOf(join(directory, 'service.json')).uid).toBe(0)
     const peer = await containers.start([volume], IMAGE)
     await peer.ready()
-    expect(ownerOf(join(folder, 'service.json')).uid).toBe(1000)
+    expect(ownerOf(join(directory, 'service.json')).uid).toBe(1000)
   })
 
   it('takes over the pinset of the Go release, which has another datastore', async () => {
     using fixtures = await unpackFixtures('pebble-24-killed')
     const { location, pinset } = fixtures.get('pebble-24-killed')
     await using containers = await Containers.open()
-    const folder = containers.makeFolder('peer')
-    const volume = `--volume=${folder}:${DATA}`
+    const directory = containers.makeDirectory('peer')
+    const volume = `--volume=${directory}:${DATA}`
     await containers.run([volume], IMAGE, 'init', '--force', '--embedded-ipfs', '--datastore', 'pebble')
-    cpSync(location, join(folder, 'pebble'), { recursive: true })
+    cpSync(location, join(directory, 'pebble'), { recursive: true })
     const peer = await containers.start([volume], IMAGE)
     await peer.ready()
     const listed = await peer.exec('ipfs-cluster-ctl', '--enc=json', 'pin', 'ls')
@@ -94,23 +94,23 @@ needs('podman').describe('a container', () => {
     ['to anybody', [], ':ro']
   ])('ends with the reason when its volume is closed %s', async (_, options, mode) => {
     await using containers = await Containers.open()
-    const folder = containers.makeFolder('closed', 0o755)
-    const { code, stderr } = await containers.run([...options, `--volume=${folder}:${DATA}${mode}`], IMAGE)
+    const directory = containers.makeDirectory('closed', 0o755)
+    const { code, stderr } = await containers.run([...options, `--volume=${directory}:${DATA}${mode}`], IMAGE)
     expect(code).toBe(1)
     expect(stderr).toMatch(/permission denied|Read-only file system/)
   })
 
   it('hands its command to the service as it is', async () => {
     await using containers = await Containers.open()
-    const folder = containers.makeFolder('peer')
-    const volume = `--volume=${folder}:${DATA}`
+    const directory = containers.makeDirectory('peer')
+    const volume = `--volume=${directory}:${DATA}`
     const { stdout } = await containers.run([volume, '--env=IPFS_CLUSTER_CONSENSUS=raft'], IMAGE, 'version')
     expect(stdout).toMatch(/^1\.1\.6\+ts\.\S+$/m)
-    expect(Object.keys(configOf(folder).consensus)).toEqual(['raft'])
+    expect(Object.keys(configOf(directory).consensus)).toEqual(['raft'])
     await containers.run([volume], IMAGE, 'init', '--force', '--consensus', 'crdt')
     const { code } = await containers.run([volume], IMAGE, 'state', 'export', '--file', `${DATA}/two words`)
     expect(code).toBe(0)
-    expect(statSync(join(folder, 'two words')).size).toBe(0)
+    expect(statSync(join(directory, 'two words')).size).toBe(0)
   })
 
   it('warns of an empty secret', async () => {
@@ -163,8 +163,8 @@ function ownerOf(path: string): { uid: number; gid: number } {
   return { uid, gid }
 }
 
-function configOf(folder: string): { consensus: object } {
-  return JSON.parse(readFileSync(join(folder, 'service.json'), 'utf8')) as { consensus: object }
+function configOf(directory: string): { consensus: object } {
+  return JSON.parse(readFileSync(join(directory, 'service.json'), 'utf8')) as { consensus: object }
 }
 
 /** CIDs in JSON, whether in one text or in lines. */

@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { temporaryFolder } from '../../harness/folder.ts'
+import { temporaryDirectory } from '../../harness/directory.ts'
 import { runProgram } from '../../harness/process.ts'
 
 const SCRIPT = join(import.meta.dirname, '../../../deploy/docker/healthcheck.sh')
@@ -13,15 +13,15 @@ it.each([
   ['/ip4/127.0.0.1/tcp/9094', '/ip4/0.0.0.0/tcp/80,/ip6/::/tcp/80', 'http://127.0.0.1:80/health'],
   [undefined, '', '']
 ])('with %j in service.json and "%s" as variable the health check asks %s', async (listen, variable, expected) => {
-  using folder = temporaryFolder()
-  mkdirSync(join(folder.path, 'bin'))
-  writeFileSync(join(folder.path, 'bin/wget'), '#!/bin/sh\nfor url; do :; done; echo "$url"\n', { mode: 0o755 })
+  using directory = temporaryDirectory()
+  mkdirSync(join(directory.path, 'bin'))
+  writeFileSync(join(directory.path, 'bin/wget'), '#!/bin/sh\nfor url; do :; done; echo "$url"\n', { mode: 0o755 })
   const restapi = { ssl_cert_file: '', ...(listen !== undefined && { http_listen_multiaddress: listen }), headers: {} }
   const config = { api: { restapi, pinsvcapi: OTHER } }
-  writeFileSync(join(folder.path, 'service.json'), JSON.stringify(config, undefined, 2))
+  writeFileSync(join(directory.path, 'service.json'), JSON.stringify(config, undefined, 2))
   const env = {
-    PATH: `${folder.path}/bin:/usr/bin:/bin`,
-    IPFS_CLUSTER_PATH: folder.path,
+    PATH: `${directory.path}/bin:/usr/bin:/bin`,
+    IPFS_CLUSTER_PATH: directory.path,
     CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS: variable
   }
   expect(await runProgram('sh', [SCRIPT], { env })).toMatchObject({ code: 0, stdout: expected && `${expected}\n` })

@@ -1,12 +1,12 @@
 /**
- * Runs the peer of a peer folder on a Helia node. Arguments: a port on which the tests inspect the node, bypassing the
+ * Runs the peer of a peer directory on a Helia node. Arguments: a port on which the tests inspect the node, bypassing the
  * peer, then the addresses of peers to join.
  */
 import { createServer } from 'node:http'
 import type { IncomingMessage } from 'node:http'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
-import { loadPeerConfig, peerFolder } from '@ipfs-cluster/config'
+import { loadPeerConfig, peerDirectory } from '@ipfs-cluster/config'
 import { createPeer, peerInitFromConfig } from '@ipfs-cluster/core'
 import { ClusterBlockstore, heliaConnector } from '@ipfs-cluster/helia'
 import { restApi } from '@ipfs-cluster/http'
@@ -18,11 +18,11 @@ import { exporter } from 'ipfs-unixfs-exporter'
 import { importBytes } from 'ipfs-unixfs-importer'
 
 const [port, ...bootstrap] = process.argv.slice(2)
-const folder = process.env.IPFS_CLUSTER_PATH ?? ''
-const { config, identity } = await loadPeerConfig(peerFolder(folder), process.env)
+const directory = process.env.IPFS_CLUSTER_PATH ?? ''
+const { config, identity } = await loadPeerConfig(peerDirectory(directory), process.env)
 
-const datastore = new LevelDatastore(join(folder, 'helia-data'))
-const disk = new FsBlockstore(join(folder, 'helia-blocks'))
+const datastore = new LevelDatastore(join(directory, 'helia-data'))
+const disk = new FsBlockstore(join(directory, 'helia-blocks'))
 await Promise.all([datastore.open(), disk.open()])
 const blockstore = new ClusterBlockstore(disk, datastore)
 // The default services of Helia, so this program must run in a network namespace.
@@ -30,7 +30,7 @@ const libp2p = { addresses: { listen: [`/ip4/127.0.0.1/tcp/${Number(port) + 1}`]
 const helia = await createHelia({ blockstore, datastore, libp2p }).start()
 
 const peer = createPeer({
-  ...peerInitFromConfig(config, { identity, folder, location: join(folder, 'leveldb'), bootstrap }),
+  ...peerInitFromConfig(config, { identity, directory, location: join(directory, 'leveldb'), bootstrap }),
   parts: { ipfs: heliaConnector(helia, { blockstore }) }
 })
 const httpListenMultiaddress = config.api.restapi?.httpListenMultiaddress ?? []

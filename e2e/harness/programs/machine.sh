@@ -1,14 +1,14 @@
 #!/bin/sh
-# machine.sh FOLDER NAME SHARED [VARIABLE=VALUE]...: a root shell on a simulated machine, which reads standard input. The
+# machine.sh DIRECTORY NAME SHARED [VARIABLE=VALUE]...: a root shell on a simulated machine, which reads standard input. The
 # machine starts with the current files of this one and keeps changes in memory until the shell exits. SHARED are further
-# folders that it can read, separated by colons. Must be run in new namespaces.
+# directories that it can read, separated by colons. Must be run in new namespaces.
 set -e
-folder=$1 name=$2 shared=$3
+directory=$1 name=$2 shared=$3
 shift 3
-mount -t tmpfs tmpfs "$folder"
-mkdir "$folder/changed" "$folder/work" "$folder/root"
-mount -t overlay overlay -o "lowerdir=/,upperdir=$folder/changed,workdir=$folder/work" "$folder/root"
-cd "$folder/root"
+mount -t tmpfs tmpfs "$directory"
+mkdir "$directory/changed" "$directory/work" "$directory/root"
+mount -t overlay overlay -o "lowerdir=/,upperdir=$directory/changed,workdir=$directory/work" "$directory/root"
+cd "$directory/root"
 for own in tmp root run; do mount -t tmpfs tmpfs "$own"; done
 mount -t proc proc proc
 mount --rbind /dev dev

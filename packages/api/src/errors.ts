@@ -7,7 +7,7 @@ export interface ErrorKind {
 }
 
 /**
- * Every failure that has a code. The code is stable: scripts and clients may match it. `docs/errors.md` is generated
+ * Every failure that has a code. The code is stable: scripts and clients may match it. `docs/reference/errors.md` is generated
  * from this table, so an entry is the documentation.
  */
 export const ERRORS = {
@@ -19,7 +19,7 @@ export const ERRORS = {
     status: 404,
     next: 'This peer does not offer it: it may run the Go release. Select another peer with `--host`.'
   },
-  ERR_BAD_PATH: { status: 400, next: 'Give a path such as `/ipfs/bafy.../folder/file` or `/ipns/name`.' },
+  ERR_BAD_PATH: { status: 400, next: 'Give a path such as `/ipfs/bafy.../directory/file` or `/ipns/name`.' },
   ERR_BAD_PIN: {
     status: 500,
     next: 'The parts of a pin contradict each other; pin the content anew, or correct the file that was imported.'
@@ -65,7 +65,7 @@ export const ERRORS = {
   ERR_EXPIRED: { status: 500, next: 'Give a time in the future, or none.' },
   ERR_FILE_ACCESS: {
     status: 500,
-    next: 'Run the program as the user that owns the folder, or give it a folder of its own that it may write.'
+    next: 'Run the program as the user that owns the directory, or give it a directory of its own that it may write.'
   },
   ERR_FOLLOWER_MODE: { status: 500, next: 'Ask a peer that may write, or one who runs such a peer.' },
   ERR_CONTENT_UNAVAILABLE: {
@@ -74,11 +74,11 @@ export const ERRORS = {
   },
   ERR_DATASTORE: {
     status: 500,
-    next: 'The message has the words of the system; check the disk and the rights of the folder, then start the peer again.'
+    next: 'The message has the words of the system; check the disk and the rights of the directory, then start the peer again.'
   },
   ERR_DATASTORE_CORRUPT: {
     status: 500,
-    next: 'Check the disk, then start the peer: it puts the datastore together again from what is intact, keeps the damaged folder beside it, and gets the rest from the other peers. It says how many pins are lost; pin them again, or `ipfs-cluster-service state import` an export.'
+    next: 'Check the disk, then start the peer: it puts the datastore together again from what is intact, keeps the damaged directory beside it, and gets the rest from the other peers. It says how many pins are lost; pin them again, or `ipfs-cluster-service state import` an export.'
   },
   ERR_DATASTORE_FULL: {
     status: 507,
@@ -86,7 +86,7 @@ export const ERRORS = {
   },
   ERR_DATASTORE_LOCKED: {
     status: 503,
-    next: 'Another ipfs-cluster-service uses this folder: stop it, or give this one a folder of its own with `--config`.'
+    next: 'Another ipfs-cluster-service uses this directory: stop it, or give this one a directory of its own with `--config`.'
   },
   ERR_DATASTORE_UNREADABLE: {
     status: 503,
@@ -94,7 +94,7 @@ export const ERRORS = {
   },
   ERR_DATASTORE_VERSION: {
     status: 500,
-    next: 'Run the newer program that wrote this folder, or start with a new folder.'
+    next: 'Run the newer program that wrote this directory, or start with a new directory.'
   },
   ERR_IPFS: { status: 500, next: 'The IPFS node refused: its own words are in the message. Look at its log.' },
   ERR_IPFS_AUTH: {
@@ -103,7 +103,7 @@ export const ERRORS = {
   },
   ERR_IPFS_NODE_START: {
     status: 500,
-    next: 'Free the address or folder that the message names, or set another one under `ipfs_node` in service.json.'
+    next: 'Free the address or directory that the message names, or set another one under `ipfs_node` in service.json.'
   },
   ERR_IPFS_TIMEOUT: {
     status: 500,
@@ -126,9 +126,9 @@ export const ERRORS = {
     next: 'See why the IPFS node does not take blocks: is it running, is its disk full? Then add again.'
   },
   ERR_NOT_IMPLEMENTED: { status: 501, next: 'Leave the option away; the message says what is missing.' },
-  ERR_FOLDER_LOCKED: {
+  ERR_DIRECTORY_LOCKED: {
     status: 503,
-    next: 'Stop the process that uses the folder, or give this one a folder of its own with `--config`.'
+    next: 'Stop the process that uses the directory, or give this one a directory of its own with `--config`.'
   },
   ERR_INTERNAL: {
     status: 500,
@@ -142,7 +142,7 @@ export const ERRORS = {
   ERR_MISSING_COMPONENT: { status: 500, next: 'Give the component that the message names when the peer is built.' },
   ERR_NO_FILE: {
     status: 404,
-    next: 'See what the folder has: `GET /content/{cid}` lists it.'
+    next: 'See what the directory has: `GET /content/{cid}` lists it.'
   },
   ERR_NO_LEADER: {
     status: 500,
@@ -167,7 +167,7 @@ export const ERRORS = {
   },
   ERR_NOT_UNIXFS: {
     status: 400,
-    next: 'Only files and folders can be had this way; ask an IPFS node for other data, e.g. with `ipfs dag get`.'
+    next: 'Only files and directories can be had this way; ask an IPFS node for other data, e.g. with `ipfs dag get`.'
   },
   ERR_NOT_UTF8: { status: 500, next: 'Send names and metadata as UTF-8, percent-encoded: `K%C3%B6ln`, not `K%F6ln`.' },
   ERR_PEER_REMOVAL: {
@@ -187,7 +187,7 @@ export const ERRORS = {
   ERR_PIN_UNREADABLE: { status: 500, next: 'Pin the CID anew, or unpin it: neither needs what is stored.' },
   ERR_PLUGIN: {
     status: 500,
-    next: 'Correct the module that the message names, or take it out of service.json, and start the peer again; docs/plugins.md says what a module must do.'
+    next: 'Correct the module that the message names, or take it out of service.json, and start the peer again; docs/how-to/plugins.md says what a module must do.'
   },
   ERR_RPC_REMOTE: { status: 500, next: 'The other peer failed: its own words are in the message. Look at its log.' },
   ERR_RPC_SERVER: {

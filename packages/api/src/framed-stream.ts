@@ -1,5 +1,5 @@
 /**
- * Media type of a streamed response that ends with a closing record (docs/rest-api.md#detect-failures-in-streams). A
+ * Media type of a streamed response that ends with a closing record (docs/reference/rest-api.md#detect-failures-in-streams). A
  * peer sends it only if the `Accept` header names it. Unlike a trailer, the record passes through reverse proxies and is
  * visible to browsers.
  *

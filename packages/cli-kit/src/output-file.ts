@@ -26,12 +26,12 @@ export async function openOutputFile(path: string, mode?: number, newMode = DEFA
   })
   if (existing === undefined) return openReplacement(path, mode ?? newMode)
   if (existing.isFile()) return openReplacement(await realpath(path), mode ?? existing.mode & 0o777)
-  // For a folder this fails with the reason.
+  // For a directory this fails with the reason.
   const handle = await open(path, 'w')
   return { handle, isDevice: true, commit: async () => {}, [Symbol.asyncDispose]: () => handle.close() }
 }
 
-/** Unused path beside a file or folder, for content that is renamed when it is complete. */
+/** Unused path beside a file or directory, for content that is renamed when it is complete. */
 export function temporaryPath(path: string): string {
   return `${path}.${Math.random().toString(36).slice(2, 10)}.tmp`
 }

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { constants } from 'node:fs'
 import { lstat, open, readdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { removeFolder, temporaryFolder } from '../../runtime/test/helpers/temp-folder.ts'
+import { removeDirectory, temporaryDirectory } from '../../runtime/test/helpers/temp-directory.ts'
 import { openOutputFile } from '../src/output-file.ts'
 
 async function writeNew(path: string, mode?: number): Promise<void> {
@@ -13,12 +13,12 @@ async function writeNew(path: string, mode?: number): Promise<void> {
 }
 
 describe('openOutputFile', () => {
-  let folder = ''
-  beforeEach(async () => void (folder = await temporaryFolder()))
-  afterEach(() => removeFolder(folder))
+  let directory = ''
+  beforeEach(async () => void (directory = await temporaryDirectory()))
+  afterEach(() => removeDirectory(directory))
 
   it('writes into a pipe or device instead of replacing it', async () => {
-    const pipe = join(folder, 'pipe')
+    const pipe = join(directory, 'pipe')
     execFileSync('mkfifo', [pipe])
     await using reader = await open(pipe, constants.O_RDONLY | constants.O_NONBLOCK)
     await writeNew(pipe)
@@ -27,7 +27,7 @@ describe('openOutputFile', () => {
   })
 
   it('replaces the target of a link, with its permissions', async () => {
-    const [file, link] = [join(folder, 'file'), join(folder, 'link')]
+    const [file, link] = [join(directory, 'file'), join(directory, 'link')]
     await writeFile(file, 'old', { mode: 0o600 })
     await symlink(file, link)
     await writeNew(link)
@@ -37,24 +37,24 @@ describe('openOutputFile', () => {
   })
 
   it('prefers given permissions to those of the existing file', async () => {
-    const file = join(folder, 'file')
+    const file = join(directory, 'file')
     await writeFile(file, 'old', { mode: 0o600 })
     await writeNew(file, 0o700)
     expect((await stat(file)).mode & 0o777).toBe(0o700)
   })
 
   it('leaves the existing file and no other one without a commit', async () => {
-    const path = join(folder, 'file')
+    const path = join(directory, 'file')
     await writeFile(path, 'old')
     {
       await using file = await openOutputFile(path)
       await file.handle.writeFile('new')
     }
-    expect(await readdir(folder)).toEqual(['file'])
+    expect(await readdir(directory)).toEqual(['file'])
     expect(await readFile(path, 'utf8')).toBe('old')
   })
 
-  it('refuses a folder before anything is written', async () => {
-    await expect(openOutputFile(folder)).rejects.toMatchObject({ code: 'EISDIR' })
+  it('refuses a directory before anything is written', async () => {
+    await expect(openOutputFile(directory)).rejects.toMatchObject({ code: 'EISDIR' })
   })
 })

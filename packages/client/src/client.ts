@@ -93,8 +93,8 @@ export interface ContentOptions extends AbortOptions {
   readonly offset?: number
   /** Most bytes to return, at least 1. @default all bytes from `offset` */
   readonly length?: number
-  /** Called before the first byte. `isFolder`: the bytes are the entries of a folder, not a file. */
-  readonly onOpen?: (content: { readonly isFolder: boolean }) => void
+  /** Called before the first byte. `isDirectory`: the bytes are the entries of a directory, not a file. */
+  readonly onOpen?: (content: { readonly isDirectory: boolean }) => void
 }
 
 /** Options of {@link ClusterClient.pin}. */
@@ -178,7 +178,7 @@ export class ClusterClient {
   }
 
   /**
-   * Adds content and pins it. Yields each file and folder as it is built, the root last. Reads the entries no faster
+   * Adds content and pins it. Yields each file and directory as it is built, the root last. Reads the entries no faster
    * than the peer. The error of an incomplete add says what has been stored, and how to continue.
    *
    * With `streamChannels: false` the peer responds when it has everything, and an error has a status. Browsers need that
@@ -214,7 +214,7 @@ export class ClusterClient {
   }
 
   /**
-   * Converts a pinned item to an erasure code, or to copies with `none`. Returns the number of bytes read so far, and
+   * Converts a pinned item to an erasure code, or to replicas with `none`. Returns the number of bytes read so far, and
    * at last the item with the result. An interrupted conversion leaves it unchanged.
    */
   convert(cid: CID, redundancy: Redundancy, options: AbortOptions = {}): AsyncIterable<AddedOutput> {
@@ -234,16 +234,16 @@ export class ClusterClient {
       ...(signal && { signal }),
       ...(!isWhole && { headers: { range } }),
       // Only files have ranges.
-      ...(onOpen && { onAnswer: (header) => onOpen({ isFolder: header('accept-ranges') === undefined }) })
+      ...(onOpen && { onAnswer: (header) => onOpen({ isDirectory: header('accept-ranges') === undefined }) })
     })
   }
 
-  /** Reads a file or a whole folder as a tar archive, whose entries begin with the last name of the path. */
+  /** Reads a file or a whole directory as a tar archive, whose entries begin with the last name of the path. */
   contentArchive(path: string, options: AbortOptions = {}): AsyncIterable<Uint8Array> {
     return this.#requester.bytes(`/content/${escapePath(path)}?format=tar`, options)
   }
 
-  /** Lists a folder. */
+  /** Lists a directory. */
   contentList(path: string, options: AbortOptions = {}): AsyncIterable<ContentEntry> {
     return this.#requester.stream('GET', `/content/${escapePath(path)}?format=list`, ContentEntry, options)
   }
@@ -344,7 +344,7 @@ export class ClusterClient {
     return this.#requester.document('POST', `/ipfs/gc?local=${options.local === true}`, GlobalRepoGc, options)
   }
 
-  /** State of the whole cluster: peers, copies of pins, recommended actions. */
+  /** State of the whole cluster: peers, replicas of pins, recommended actions. */
   async overview(options: AbortOptions = {}): Promise<Overview> {
     return this.#requester.document('GET', '/overview', Overview, options)
   }
@@ -524,7 +524,7 @@ export class ClusterClient {
   /**
    * Drains a peer: moves its pins to other peers.
    *
-   * @param options - `toMinimum`: with too few other peers, leave pins with their minimum of copies
+   * @param options - `toMinimum`: with too few other peers, leave pins with their minimum of replicas
    */
   async peerDrain(peer: PeerId, options: AbortOptions & { toMinimum?: boolean } = {}): Promise<PeerMarkInfo> {
     const query = `?to-minimum=${options.toMinimum === true}`
@@ -562,7 +562,7 @@ export class ClusterClient {
     await this.#requester.document('DELETE', `${peerPath(peer)}/mark`, answers.nothing, options)
   }
 
-  /** Progress of the repair of pins that lost copies with peers that are gone. */
+  /** Progress of the repair of pins that lost replicas with peers that are gone. */
   async repairProgress(options: AbortOptions = {}): Promise<RepairProgressInfo> {
     return this.#requester.document('GET', '/repair', RepairProgressInfo, options)
   }

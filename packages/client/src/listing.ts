@@ -1,5 +1,5 @@
 import { encodeQuery } from '@ipfs-cluster/api'
-import type { CopyState } from '@ipfs-cluster/api'
+import type { ReplicationState } from '@ipfs-cluster/api'
 import type { AbortOptions } from './abort-options.ts'
 
 /** Selects pins of a listing. */
@@ -9,8 +9,8 @@ export interface PinSelection {
   readonly match?: 'exact' | 'iexact' | 'partial' | 'ipartial'
   /** Metadata entries that the pins must have. */
   readonly metadata?: Readonly<Record<string, string>>
-  /** Only pins that lack copies on peers that are up. @default pins with any number of copies */
-  readonly copies?: readonly CopyState[]
+  /** Only pins that lack replicas on peers that are up. @default pins with any number of replicas */
+  readonly replicas?: readonly ReplicationState[]
   /** Order by key, which reads only the page, or by time, which scans the whole pinset. @default 'key' */
   readonly order?: 'key' | 'newest' | 'oldest'
 }
@@ -34,9 +34,9 @@ const DEFAULT_LIMIT = 100
 
 /** @param more - further parameters */
 export function pageQuery(options: PageOptions, more: Readonly<Record<string, string>>): string {
-  const { name, match, metadata = {}, copies, order, limit = DEFAULT_LIMIT, cursor } = options
+  const { name, match, metadata = {}, replicas, order, limit = DEFAULT_LIMIT, cursor } = options
   const params = new Map<string, string>([...Object.entries(more), ['limit', String(limit)]])
-  for (const [key, value] of Object.entries({ name, match, copies: copies?.join(), order, cursor }))
+  for (const [key, value] of Object.entries({ name, match, replicas: replicas?.join(), order, cursor }))
     if (value !== undefined) params.set(key, value)
   for (const [key, value] of Object.entries(metadata)) params.set(`meta-${key}`, value)
   return encodeQuery(params)

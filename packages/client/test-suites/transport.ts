@@ -280,8 +280,8 @@ export function testTransport(name: string, traits: TransportTraits): void {
 
     if (traits.reachesUnix) {
       it('connects to a Unix socket', async () => {
-        const folder = await mkdtemp(join(tmpdir(), 'client-'))
-        const path = join(folder, 'api.sock')
+        const directory = await mkdtemp(join(tmpdir(), 'client-'))
+        const path = join(directory, 'api.sock')
         const server = createServer((request, response) => response.end(request.headers.host))
         await new Promise<void>((resolve) => server.listen(path, resolve))
         try {
@@ -292,7 +292,7 @@ export function testTransport(name: string, traits: TransportTraits): void {
         } finally {
           server.closeAllConnections()
           await new Promise((resolve) => server.close(resolve))
-          await rm(folder, { recursive: true })
+          await rm(directory, { recursive: true })
         }
         const transport = at(`/unix${path}`)
         await expect(transport.request(GET)).rejects.toMatchObject({

@@ -53,12 +53,12 @@ describe('content', () => {
 
   it.each([
     ['a file', { 'accept-ranges': 'bytes' }, false],
-    ['the entries of a folder', {}, true]
-  ])('says whether it is %s', async (_case, headers, isFolder) => {
+    ['the entries of a directory', {}, true]
+  ])('says whether it is %s', async (_case, headers, isDirectory) => {
     await using server = await serve((_request, response) => response.writeHead(200, headers).end())
     const opened: unknown[] = []
     await all(open(server.host).content(TEXT, { onOpen: (content) => opened.push(content) }))
-    expect(opened).toEqual([{ isFolder }])
+    expect(opened).toEqual([{ isDirectory }])
   })
 })
 
@@ -157,15 +157,15 @@ describe('the calls of operators', () => {
     [
       'GET /safety',
       (c) => c.safety(),
-      { peer: PEER, unavailable: 2, pins: { by_copies: { 0: 2 } } },
-      { peer: PEER, without: [], unavailable: 2, pins: { byCopies: { 0: 2 } } }
+      { peer: PEER, unavailable: 2, pins: { by_replicas: { 0: 2 } } },
+      { peer: PEER, without: [], unavailable: 2, pins: { byReplicas: { 0: 2 } } }
     ],
     [`GET /safety?without=${PEER},${PEER}`, (c) => c.safety({ without: [PEER, PEER] }), { without: [PEER] }, {}],
     [
       'GET /health/checks',
       (c) => c.healthChecks(),
-      [{ name: 'copies', state: 'warning', text: 'few', since: '2026-01-02T03:04:05Z' }],
-      [{ name: 'copies', state: 'warning', text: 'few', advice: '', since: at, peers: [] }]
+      [{ name: 'replicas', state: 'warning', text: 'few', since: '2026-01-02T03:04:05Z' }],
+      [{ name: 'replicas', state: 'warning', text: 'few', advice: '', since: at, peers: [] }]
     ],
     ['GET /openapi.json', (c) => c.openApi(), { openapi: '3.1.0' }, { openapi: '3.1.0' }],
     [
@@ -205,15 +205,15 @@ describe('pages', () => {
     expect(first).toMatchObject({ items: [{ name: 'one' }], next: 'abc' })
     const second = await client.allocationPage(['all'], { cursor: first.next! })
     expect(second).not.toHaveProperty('next')
-    const copies = ['reduced', 'unavailable'] as const
-    expect(await client.statusPage(0, { local: true, limit: 5, copies })).toMatchObject({
+    const replicas = ['reduced', 'unavailable'] as const
+    expect(await client.statusPage(0, { local: true, limit: 5, replicas })).toMatchObject({
       items: [{ cid: CID }],
       next: 'abc'
     })
     expect(urls).toEqual([
       '/allocations?filter=pin&limit=1&match=partial&meta-a+b=c%26d&name=x&order=newest',
       '/allocations?cursor=abc&filter=all&limit=100',
-      '/pins?copies=reduced%2Cunavailable&filter=&limit=5&local=true'
+      '/pins?replicas=reduced%2Cunavailable&filter=&limit=5&local=true'
     ])
   })
 

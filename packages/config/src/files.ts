@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { mkdir, open, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { ClusterError } from '@ipfs-cluster/api'
-import { syncFolder } from '@ipfs-cluster/runtime'
+import { syncDirectory } from '@ipfs-cluster/runtime'
 
 /**
  * Replaces a file atomically: writes and syncs a temporary file, then renames it. After a crash, the file has either
@@ -34,15 +34,15 @@ export async function writeFileAtomic(
     await rm(temporary, { force: true })
     throw accessError('open', path, err)
   }
-  await syncFolder(dirname(path))
+  await syncDirectory(dirname(path))
 }
 
 /**
- * Creates the folder of a peer, accessible only for its owner, unless it exists.
+ * Creates the directory of a peer, accessible only for its owner, unless it exists.
  *
  * @throws ClusterError `ERR_FILE_ACCESS` if the user has no permission
  */
-export async function makeFolder(path: string): Promise<void> {
+export async function makeDirectory(path: string): Promise<void> {
   try {
     await mkdir(path, { recursive: true, mode: 0o700 })
   } catch (err) {

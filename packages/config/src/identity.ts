@@ -8,7 +8,7 @@ import { messageOf } from '@ipfs-cluster/runtime'
 import type { PrivateKey } from '@libp2p/interface'
 import type { Environment } from './env.ts'
 import { ConfigError } from './errors.ts'
-import { fileFailure, makeFolder, writeFileAtomic } from './files.ts'
+import { fileFailure, makeDirectory, writeFileAtomic } from './files.ts'
 import { isObject, jsonKind } from './schema/go-type.ts'
 import { parseSecretJSON } from './redact.ts'
 
@@ -100,7 +100,7 @@ export async function loadIdentity(path: string): Promise<Identity | undefined> 
 
 /** Writes identity.json, readable only for its owner. */
 export async function saveIdentity(path: string, identity: Identity): Promise<void> {
-  await makeFolder(dirname(path))
+  await makeDirectory(dirname(path))
   await writeFileAtomic(path, formatIdentity(identity), 0o600)
 }
 

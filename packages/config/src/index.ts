@@ -1,22 +1,22 @@
 /**
  * @packageDocumentation
  *
- * The configuration of a peer: service.json, identity.json, the environment, and the lock on their folder.
+ * The configuration of a peer: service.json, identity.json, the environment, and the lock on their directory.
  *
  * Every option is declared once, in `sections/`: key, kind, default, validation, documentation. Parser, formatter,
  * environment variables, reference pages and types are derived from that. The files are compatible with the Go release
  * v1.1.6, key for key.
  *
  * @example
- * const folder = peerFolder('/home/me/.ipfs-cluster')
- * await using _lock = await lockFolder(folder, 'ipfs-cluster-service')
- * const { config, identity } = await loadPeerConfig(folder, process.env)
+ * const directory = peerDirectory('/home/me/.ipfs-cluster')
+ * await using _lock = await lockDirectory(directory, 'ipfs-cluster-service')
+ * const { config, identity } = await loadPeerConfig(directory, process.env)
  * console.log(identity.id, config.cluster.listenMultiaddress)
  */
 export { describeSection } from './schema/describe.ts'
 export { ConfigError, withFile } from './errors.ts'
-export { fileFailure, makeFolder, writeFileAtomic } from './files.ts'
-export { defaultFolder, homeDirectory, peerFolder } from './folder.ts'
+export { fileFailure, makeDirectory, writeFileAtomic } from './files.ts'
+export { defaultDirectory, homeDirectory, peerDirectory } from './directory.ts'
 export {
   createIdentity,
   formatIdentity,
@@ -28,7 +28,7 @@ export {
 } from './identity.ts'
 export { COMPONENTS } from './layout.ts'
 export { fetchConfiguration, loadPeerConfig, NO_SECRET } from './load.ts'
-export { lockFolder, lockHolder } from './lock.ts'
+export { lockDirectory, lockHolder } from './lock.ts'
 export { environmentNotices } from './env-notices.ts'
 export { noticesOf } from './notices.ts'
 export { settingsOf } from './origins.ts'
@@ -48,11 +48,11 @@ export {
 export { loadRevokedPeers, saveRevokedPeers, trustLess, trustMore } from './trust.ts'
 export type { OptionDoc } from './schema/describe.ts'
 export type { Environment } from './env.ts'
-export type { PeerFolder } from './folder.ts'
+export type { PeerDirectory } from './directory.ts'
 export type { Identity } from './identity.ts'
 export type { Component, ServiceConfig } from './layout.ts'
 export type { PeerConfig } from './load.ts'
-export type { FolderLock } from './lock.ts'
+export type { DirectoryLock } from './lock.ts'
 export type { ConfigOrigin, Setting } from './origins.ts'
 export type { ServiceConfigInit } from './service-config.ts'
 export type { BalancedConfig } from './sections/balanced.ts'

@@ -8,7 +8,7 @@ import { environmentNotices } from './env-notices.ts'
 import { ConfigError, withFile } from './errors.ts'
 import { requireOwnPaths } from './own-paths.ts'
 import { fileFailure } from './files.ts'
-import type { PeerFolder } from './folder.ts'
+import type { PeerDirectory } from './directory.ts'
 import { identityFromJson, loadIdentity, overrideIdentity, saveIdentity } from './identity.ts'
 import type { Identity } from './identity.ts'
 import type { ServiceConfig } from './layout.ts'
@@ -18,7 +18,7 @@ import { noticesOf } from './notices.ts'
 export interface PeerConfig {
   readonly config: ServiceConfig
   readonly identity: Identity
-  readonly folder: PeerFolder
+  readonly directory: PeerDirectory
   /** Text of the configuration, and its file or redacted URL. */
   readonly document: { readonly name: string; readonly text: string }
   /** Redacted URL of a remote configuration; absent if it is in the file itself. */
@@ -28,29 +28,29 @@ export interface PeerConfig {
 }
 
 /**
- * Reads service.json and identity.json of a folder and applies the environment, by the rules of the Go release.
+ * Reads service.json and identity.json of a directory and applies the environment, by the rules of the Go release.
  *
  * @throws ConfigError
  */
 export async function loadPeerConfig(
-  folder: PeerFolder,
+  directory: PeerDirectory,
   env: Environment,
   options: AbortOptions = {}
 ): Promise<PeerConfig> {
-  const text = await readServiceFile(folder.service)
-  const source = withFile(folder.service, () => sourceOf(text))
+  const text = await readServiceFile(directory.service)
+  const source = withFile(directory.service, () => sourceOf(text))
   const document =
     source === undefined
-      ? { name: folder.service, text }
+      ? { name: directory.service, text }
       : { name: redactUrl(source), text: await fetchConfiguration(source, options) }
   const parsed = parseServiceConfig(document.text, document.name)
-  if (source !== undefined) withFile(document.name, () => requireOwnPaths(parsed, folder))
+  if (source !== undefined) withFile(document.name, () => requireOwnPaths(parsed, directory))
   const config = applyEnvironment(parsed, env)
-  const { identity, notices } = await readIdentity(folder, text)
+  const { identity, notices } = await readIdentity(directory, text)
   return {
     config,
     identity: overrideOrFail(identity, env),
-    folder,
+    directory,
     document,
     notices: [
       ...notices,
@@ -87,23 +87,26 @@ async function readServiceFile(path: string): Promise<string> {
   }
 }
 
-/** Reads the identity. Old folders have it in service.json: saves it to identity.json then. */
-async function readIdentity(folder: PeerFolder, text: string): Promise<{ identity: Identity; notices: string[] }> {
-  const identity = await loadIdentity(folder.identity)
+/** Reads the identity. Old directories have it in service.json: saves it to identity.json then. */
+async function readIdentity(
+  directory: PeerDirectory,
+  text: string
+): Promise<{ identity: Identity; notices: string[] }> {
+  const identity = await loadIdentity(directory.identity)
   if (identity !== undefined) return { identity, notices: [] }
   try {
     const old = identityFromJson(clusterSectionOf(text))
-    await saveIdentity(folder.identity, old)
+    await saveIdentity(directory.identity, old)
     return {
       identity: old,
-      notices: [`NOTICE: identity information extracted from ${folder.service} and saved as ${folder.identity}.`]
+      notices: [`NOTICE: identity information extracted from ${directory.service} and saved as ${directory.identity}.`]
     }
   } catch (err) {
     throw new ConfigError(
       `error loading identity: ${messageOf(err)}`,
       {
         path: [],
-        found: `${folder.identity} is missing`,
+        found: `${directory.identity} is missing`,
         allowed: 'the identity.json of this peer from a backup, or a new one by `ipfs-cluster-service init`'
       },
       { cause: err }

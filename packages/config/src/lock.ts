@@ -5,51 +5,51 @@ import { join } from 'node:path'
 import { ClassicLevel } from 'classic-level'
 import { ClusterError } from '@ipfs-cluster/api'
 import { isDiskFullMessage, messageOf, processName } from '@ipfs-cluster/runtime'
-import { fileFailure, isDenied, makeFolder } from './files.ts'
-import type { PeerFolder } from './folder.ts'
+import { fileFailure, isDenied, makeDirectory } from './files.ts'
+import type { PeerDirectory } from './directory.ts'
 
 /** LevelDB's smallest write buffer: the store only holds the lock. */
 const BUFFER = 64 * 1024
 
-/** An exclusive lock on a folder, until it is released or the process ends. */
-export interface FolderLock extends AsyncDisposable {
+/** An exclusive lock on a directory, until it is released or the process ends. */
+export interface DirectoryLock extends AsyncDisposable {
   release(): Promise<void>
 }
 
 /**
- * Locks a folder against other peers and commands, including those of the Go release.
+ * Locks a directory against other peers and commands, including those of the Go release.
  *
  * The Go programs use a POSIX record lock on `cluster.lock`, which the system releases when their process ends. Node
  * has no call for that, but LevelDB takes the same kind of lock on the file `LOCK` of an open database. So this opens a
  * temporary database whose `LOCK` is a symbolic link to `cluster.lock`, and deletes it at once, which leaves an open
- * file with the lock. Nothing in this process may open `cluster.lock` or lock the folder again meanwhile: the lock
+ * file with the lock. Nothing in this process may open `cluster.lock` or lock the directory again meanwhile: the lock
  * belongs to the process, and closing any descriptor of the file releases it.
  *
- * @throws ClusterError `ERR_FOLDER_LOCKED`, with Go's message and, if known, the process that holds the lock;
+ * @throws ClusterError `ERR_DIRECTORY_LOCKED`, with Go's message and, if known, the process that holds the lock;
  *   `ERR_FILE_ACCESS` if the user cannot write there; `ERR_DATASTORE_FULL` if there is no space for the lock
  */
-export async function lockFolder(folder: PeerFolder, program: string): Promise<FolderLock> {
-  const store = await openStore(folder, program)
+export async function lockDirectory(directory: PeerDirectory, program: string): Promise<DirectoryLock> {
+  const store = await openStore(directory, program)
   const release = async (): Promise<void> => {
     // As in the Go release, delete the file first, so that no other process waits for a lock on a deleted file.
-    await rm(folder.lock, { force: true })
+    await rm(directory.lock, { force: true })
     await store.close()
   }
   return { release, [Symbol.asyncDispose]: release }
 }
 
-async function openStore(folder: PeerFolder, program: string): Promise<ClassicLevel> {
+async function openStore(directory: PeerDirectory, program: string): Promise<ClassicLevel> {
   try {
-    await makeFolder(folder.path)
-    return await openStoreIn(folder.path, folder.lock).catch((err: unknown) => {
+    await makeDirectory(directory.path)
+    return await openStoreIn(directory.path, directory.lock).catch((err: unknown) => {
       if (codeOf(rootOf(err)) !== 'ERR_DATASTORE_FULL') throw err
       // The lock file is empty, so a full disk need not prevent an export of the pinset.
-      return openStoreIn(tmpdir(), folder.lock).catch((again: unknown) => {
+      return openStoreIn(tmpdir(), directory.lock).catch((again: unknown) => {
         throw isLocked(again) ? again : err
       })
     })
   } catch (err) {
-    throw await refused(folder, program, err)
+    throw await refused(directory, program, err)
   }
 }
 
@@ -65,7 +65,7 @@ async function openStoreIn(parent: string, lock: string): Promise<ClassicLevel> 
   }
 }
 
-async function refused({ lock }: PeerFolder, program: string, cause: unknown): Promise<ClusterError> {
+async function refused({ lock }: PeerDirectory, program: string, cause: unknown): Promise<ClusterError> {
   const advice =
     `If no other ${program} process is running, remove ${lock}, or make sure that the config folder is writable ` +
     `for the user running ${program}.`
@@ -77,13 +77,13 @@ async function refused({ lock }: PeerFolder, program: string, cause: unknown): P
   }
   const holder = await lockHolder(lock)
   const who = holder === undefined ? '' : `\n  It is held by ${holder}.`
-  return new ClusterError('ERR_FOLDER_LOCKED', `lock ${lock}: someone else has the lock. ${advice}${who}`, { cause })
+  return new ClusterError('ERR_DIRECTORY_LOCKED', `lock ${lock}: someone else has the lock. ${advice}${who}`, { cause })
 }
 
 /** Error code for a failure. LevelDB reports a full disk only by its message. */
-function codeOf(root: unknown): 'ERR_FILE_ACCESS' | 'ERR_DATASTORE_FULL' | 'ERR_FOLDER_LOCKED' {
+function codeOf(root: unknown): 'ERR_FILE_ACCESS' | 'ERR_DATASTORE_FULL' | 'ERR_DIRECTORY_LOCKED' {
   if (isDenied(root)) return 'ERR_FILE_ACCESS'
-  return isDiskFullMessage(messageOf(root)) ? 'ERR_DATASTORE_FULL' : 'ERR_FOLDER_LOCKED'
+  return isDiskFullMessage(messageOf(root)) ? 'ERR_DATASTORE_FULL' : 'ERR_DIRECTORY_LOCKED'
 }
 
 /** The error of the system, which LevelDB wraps. */

@@ -1,7 +1,7 @@
 import { basename, isAbsolute, relative, resolve, sep } from 'node:path'
 import { parseMultiaddr } from '@ipfs-cluster/api'
 import { ConfigError } from './errors.ts'
-import type { PeerFolder } from './folder.ts'
+import type { PeerDirectory } from './directory.ts'
 import { address, addresses, addressList, path as pathKind } from './schema/kinds.ts'
 import type { Kind } from './schema/kinds.ts'
 import { COMPONENTS } from './layout.ts'
@@ -20,18 +20,18 @@ interface Place {
 }
 
 /**
- * Refuses a fetched configuration with a path outside the folder of the peer, or to one of the peer's own files: the
+ * Refuses a fetched configuration with a path outside the directory of the peer, or to one of the peer's own files: the
  * publisher must not choose which files are read and written on this machine. Makes Raft's `data_folder` absolute,
  * because it would be relative to the working directory.
  *
  * @throws ConfigError with the location of the option
  */
-export function requireOwnPaths(config: ServiceConfig, folder: PeerFolder): void {
+export function requireOwnPaths(config: ServiceConfig, directory: PeerDirectory): void {
   for (const { path, option, holder, name } of placesOf(config)) {
     for (const file of filesNamedBy(option.kind, holder[name])) {
-      if (isFree(file, folder)) continue
-      const allowed = `a path in ${folder.path}; set others in the environment, or in a service.json of your own`
-      throw new ConfigError(`${path.join('.')} of a fetched configuration must stay in the folder of the peer`, {
+      if (isFree(file, directory)) continue
+      const allowed = `a path in ${directory.path}; set others in the environment, or in a service.json of your own`
+      throw new ConfigError(`${path.join('.')} of a fetched configuration must stay in the directory of the peer`, {
         path,
         found: JSON.stringify(file),
         allowed
@@ -39,14 +39,15 @@ export function requireOwnPaths(config: ServiceConfig, folder: PeerFolder): void
     }
   }
   const { raft } = config.consensus
-  if (raft !== undefined && raft.dataFolder !== '') raft.dataFolder = resolve(folder.path, raft.dataFolder)
+  if (raft !== undefined && raft.dataFolder !== '') raft.dataFolder = resolve(directory.path, raft.dataFolder)
 }
 
 /** Resets paths that {@link requireOwnPaths} would refuse to their defaults, except for Unix sockets. */
-export function resetForeignPaths(config: ServiceConfig, folder: PeerFolder): void {
+export function resetForeignPaths(config: ServiceConfig, directory: PeerDirectory): void {
   for (const { option, holder, name } of placesOf(config)) {
     if (option.kind !== pathKind) continue
-    if (!filesNamedBy(option.kind, holder[name]).every((file) => isFree(file, folder))) holder[name] = defaultOf(option)
+    if (!filesNamedBy(option.kind, holder[name]).every((file) => isFree(file, directory)))
+      holder[name] = defaultOf(option)
   }
 }
 
@@ -73,12 +74,12 @@ function filesNamedBy(kind: Kind<unknown>, value: unknown): string[] {
     .flatMap(({ protocol, value: file }) => (protocol === 'unix' ? [file] : []))
 }
 
-/** True if a path is within the folder, and not one of the peer's own files. */
-function isFree(file: string, folder: PeerFolder): boolean {
-  const inside = relative(folder.path, resolve(folder.path, file))
+/** True if a path is within the directory, and not one of the peer's own files. */
+function isFree(file: string, directory: PeerDirectory): boolean {
+  const inside = relative(directory.path, resolve(directory.path, file))
   const [first = ''] = inside.split(sep)
   if (first === '' || first === '..' || isAbsolute(inside)) return false
   // The default path of the peerstore is allowed.
-  const own = Object.values({ ...folder }).filter((path) => path !== folder.path && path !== folder.peerstore)
+  const own = Object.values({ ...directory }).filter((path) => path !== directory.path && path !== directory.peerstore)
   return !own.some((path) => basename(path) === first)
 }

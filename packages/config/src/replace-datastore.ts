@@ -7,11 +7,11 @@ import { writeSection } from './schema/write.ts'
 /**
  * Replaces the datastore section of a service.json with LevelDB. Returns the new text.
  *
- * @param folder - folder of the datastore, relative to that of the peer
+ * @param directory - directory of the datastore, relative to that of the peer
  * @throws ConfigError
  */
-export function withLeveldb(text: string, folder: string): string {
+export function withLeveldb(text: string, directory: string): string {
   const document = parseDocument(text)
-  const leveldb = writeSection(leveldbSection, { ...defaultsOf(leveldbSection), folder })
+  const leveldb = writeSection(leveldbSection, { ...defaultsOf(leveldbSection), folder: directory })
   return stringify({ ...document, [keyIn(document, 'datastore') ?? 'datastore']: { leveldb } }, 2)
 }

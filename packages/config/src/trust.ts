@@ -3,7 +3,7 @@ import { parsePeerId, redactUrl, stringify } from '@ipfs-cluster/api'
 import type { JsonObject, PeerId } from '@ipfs-cluster/api'
 import { ConfigError } from './errors.ts'
 import { fileFailure, writeFileAtomic } from './files.ts'
-import type { PeerFolder } from './folder.ts'
+import type { PeerDirectory } from './directory.ts'
 import { isObject } from './schema/go-type.ts'
 import { keyIn } from './schema/read.ts'
 import { consensusOf, parseDocument, parseServiceConfig, sourceOf } from './service-config.ts'
@@ -54,12 +54,12 @@ export function trustLess(text: string, peers: readonly PeerId[], file: string):
 }
 
 /**
- * Reads the revoked peers of a folder; none if it has no such file. They are not in service.json, which may be remote,
+ * Reads the revoked peers of a directory; none if it has no such file. They are not in service.json, which may be remote,
  * read-only, or overridden by the environment.
  *
  * @throws ConfigError if the file is unreadable, or has a line that is no peer ID, comment or blank
  */
-export async function loadRevokedPeers({ revoked: path }: Pick<PeerFolder, 'revoked'>): Promise<PeerId[]> {
+export async function loadRevokedPeers({ revoked: path }: Pick<PeerDirectory, 'revoked'>): Promise<PeerId[]> {
   const allowed = 'a readable file with one peer ID per line'
   const text = await readFile(path, 'utf8').catch((cause: unknown) => {
     if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return ''
@@ -75,9 +75,12 @@ export async function loadRevokedPeers({ revoked: path }: Pick<PeerFolder, 'revo
   })
 }
 
-/** Replaces the revoked peers of a folder. The file is world-readable, since the daemon may run as another user. */
-export async function saveRevokedPeers(folder: Pick<PeerFolder, 'revoked'>, peers: readonly PeerId[]): Promise<void> {
-  await writeFileAtomic(folder.revoked, peers.map((peer) => `${peer}\n`).join(''), 0o644)
+/** Replaces the revoked peers of a directory. The file is world-readable, since the daemon may run as another user. */
+export async function saveRevokedPeers(
+  directory: Pick<PeerDirectory, 'revoked'>,
+  peers: readonly PeerId[]
+): Promise<void> {
+  await writeFileAtomic(directory.revoked, peers.map((peer) => `${peer}\n`).join(''), 0o644)
 }
 
 function replaceIn(document: JsonObject, [name, ...rest]: readonly string[], value: string[]): JsonObject {

@@ -19,13 +19,13 @@ interface Vector {
 const vectors = JSON.parse(await readFile(new URL('./fixtures/identities.json', import.meta.url), 'utf8')) as Vector[]
 const [first, second] = vectors.filter(({ extra }) => extra?.identity_json_file_text !== undefined)
 
-let folder: string
+let directory: string
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'identity-'))
+  directory = await mkdtemp(join(tmpdir(), 'identity-'))
 })
 
-afterEach(() => rm(folder, { recursive: true }))
+afterEach(() => rm(directory, { recursive: true }))
 
 describe('identity.json', () => {
   it('of a Go peer round-trips byte for byte', () => {
@@ -40,7 +40,7 @@ describe('identity.json', () => {
 
   it('is saved with mode 0600 and can be loaded again', async () => {
     const identity = await createIdentity()
-    const path = join(folder, 'new', 'identity.json')
+    const path = join(directory, 'new', 'identity.json')
     await saveIdentity(path, identity)
     expect((await stat(path)).mode & 0o777).toBe(0o600)
     expect((await loadIdentity(path))?.id).toBe(identity.id)
@@ -49,7 +49,7 @@ describe('identity.json', () => {
   })
 
   it('may be missing', async () => {
-    expect(await loadIdentity(join(folder, 'identity.json'))).toBeUndefined()
+    expect(await loadIdentity(join(directory, 'identity.json'))).toBeUndefined()
   })
 
   it('is overridden by the environment, where ID and key must match', () => {
@@ -74,7 +74,7 @@ describe('identity.json', () => {
     ['{}', 'error decoding cluster ID: failed to parse peer ID'],
     ['{"id": 5}', 'json: cannot unmarshal number into Go struct field identityJSON.id of type string']
   ])('is rejected when it contains %j', async (text, message) => {
-    const path = join(folder, 'identity.json')
+    const path = join(directory, 'identity.json')
     await writeFile(path, text)
     await expect(loadIdentity(path)).rejects.toThrow(`error loading identity from ${path}: `)
     await expect(loadIdentity(path)).rejects.toThrow(message)

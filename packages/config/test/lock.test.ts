@@ -2,33 +2,33 @@ import { readdir, readFile, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import process from 'node:process'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
-import { lockFolder, peerFolder } from '@ipfs-cluster/config'
+import { lockDirectory, peerDirectory } from '@ipfs-cluster/config'
 import { needs } from '../../../scripts/jest/needs.ts'
 import { lockingProcess } from '../src/lock.ts'
 import { startChild } from '../../runtime/test/helpers/child.ts'
-import { removeFolder, temporaryFolder } from '../../runtime/test/helpers/temp-folder.ts'
+import { removeDirectory, temporaryDirectory } from '../../runtime/test/helpers/temp-directory.ts'
 
 let path: string
 
 beforeEach(async () => {
-  path = await temporaryFolder()
+  path = await temporaryDirectory()
 })
 
-afterEach(() => removeFolder(path))
+afterEach(() => removeDirectory(path))
 
-describe('lockFolder', () => {
-  it('creates the folder, and the lock file only while the lock is held', async () => {
-    const folder = peerFolder(join(path, 'a', 'b'))
-    const lock = await lockFolder(folder, 'test')
-    expect(await readdir(folder.path)).toEqual(['cluster.lock'])
-    expect((await stat(folder.path)).mode & 0o777).toBe(0o700)
+describe('lockDirectory', () => {
+  it('creates the directory, and the lock file only while the lock is held', async () => {
+    const directory = peerDirectory(join(path, 'a', 'b'))
+    const lock = await lockDirectory(directory, 'test')
+    expect(await readdir(directory.path)).toEqual(['cluster.lock'])
+    expect((await stat(directory.path)).mode & 0o777).toBe(0o700)
     await lock.release()
-    expect(await readdir(folder.path)).toEqual([])
+    expect(await readdir(directory.path)).toEqual([])
   })
 
   it('ignores a stale lock file', async () => {
     await writeFile(join(path, 'cluster.lock'), '')
-    await using _lock = await lockFolder(peerFolder(path), 'test')
+    await using _lock = await lockDirectory(peerDirectory(path), 'test')
   })
 
   it('rejects a second process, naming the holder, until that is killed', async () => {
@@ -36,16 +36,18 @@ describe('lockFolder', () => {
     try {
       const [line] = await Array.fromAsync(firstLine(holder.lines))
       expect(line).toBe('locked')
-      const attempt = lockFolder(peerFolder(path), 'ipfs-cluster-service')
+      const attempt = lockDirectory(peerDirectory(path), 'ipfs-cluster-service')
       await expect(attempt).rejects.toMatchObject({
-        code: 'ERR_FOLDER_LOCKED',
+        code: 'ERR_DIRECTORY_LOCKED',
         message: expect.stringContaining(
           `lock ${path}/cluster.lock: someone else has the lock. If no other ipfs-cluster-service process is running, remove ${path}/cluster.lock`
         )
       })
       expect(await readdir(path)).toEqual(['cluster.lock'])
       if (process.platform === 'linux') {
-        await expect(lockFolder(peerFolder(path), 'test')).rejects.toThrow(`held by process ${holder.process.pid} (`)
+        await expect(lockDirectory(peerDirectory(path), 'test')).rejects.toThrow(
+          `held by process ${holder.process.pid} (`
+        )
         // The Go release uses POSIX locks as well.
         const { ino } = await stat(join(path, 'cluster.lock'))
         const entry = (await readFile('/proc/locks', 'utf8')).split('\n').find((text) => text.includes(`:${ino} `))
@@ -55,20 +57,20 @@ describe('lockFolder', () => {
       holder.process.kill('SIGKILL')
       await holder.exited
     }
-    await using _lock = await lockFolder(peerFolder(path), 'test')
+    await using _lock = await lockDirectory(peerDirectory(path), 'test')
   })
 
-  needs('linux').it('fails in a read-only folder', async () => {
+  needs('linux').it('fails in a read-only directory', async () => {
     // Read-only even for root.
-    await expect(lockFolder(peerFolder('/sys/peer'), 'test')).rejects.toMatchObject({
+    await expect(lockDirectory(peerDirectory('/sys/peer'), 'test')).rejects.toMatchObject({
       code: 'ERR_FILE_ACCESS',
       message: expect.stringContaining('Lock Create of /sys/peer/cluster.lock failed')
     })
   })
 
-  it('fails when the folder cannot be created', async () => {
+  it('fails when the directory cannot be created', async () => {
     await writeFile(join(path, 'file'), '')
-    await expect(lockFolder(peerFolder(join(path, 'file')), 'test')).rejects.toThrow(
+    await expect(lockDirectory(peerDirectory(join(path, 'file')), 'test')).rejects.toThrow(
       `cannot acquire lock: Lock Create of ${path}/file/cluster.lock failed: open ${path}/file/cluster.lock: `
     )
   })

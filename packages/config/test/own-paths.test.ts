@@ -1,12 +1,12 @@
 import { describe, expect, it } from '@jest/globals'
 import { requireOwnPaths, resetForeignPaths } from '../src/own-paths.ts'
-import { peerFolder } from '../src/folder.ts'
+import { peerDirectory } from '../src/directory.ts'
 import { path as pathKind } from '../src/schema/kinds.ts'
 import { COMPONENTS } from '../src/layout.ts'
 import { eachOption } from '../src/schema/option.ts'
 import { defaultServiceConfig, formatServiceConfig, parseServiceConfig } from '../src/service-config.ts'
 
-const FOLDER = peerFolder('/peer')
+const DIRECTORY = peerDirectory('/peer')
 const BASE = JSON.parse(
   formatServiceConfig(defaultServiceConfig({ consensus: 'crdt', datastore: 'leveldb', ipfsNode: true }))
 ) as Record<string, unknown>
@@ -32,25 +32,38 @@ describe('paths in a fetched configuration', () => {
     )
   })
 
-  it.each(PATH_OPTIONS.map((keys) => ({ name: keys.join('.'), keys })))('keeps $name inside the folder', ({ keys }) => {
-    for (const file of ['/etc/cron.d/x', '../x', 'a/../../x', '.', 'identity.json', './service.json', 'cluster.lock']) {
-      expect(() => requireOwnPaths(configWith(keys, file), FOLDER)).toThrow(/must stay in the folder of the peer/)
+  it.each(PATH_OPTIONS.map((keys) => ({ name: keys.join('.'), keys })))(
+    'keeps $name inside the directory',
+    ({ keys }) => {
+      for (const file of [
+        '/etc/cron.d/x',
+        '../x',
+        'a/../../x',
+        '.',
+        'identity.json',
+        './service.json',
+        'cluster.lock'
+      ]) {
+        expect(() => requireOwnPaths(configWith(keys, file), DIRECTORY)).toThrow(
+          /must stay in the directory of the peer/
+        )
+      }
+      for (const file of ['x', 'logs/x', '/peer/x']) requireOwnPaths(configWith(keys, file), DIRECTORY)
+      const config = configWith(keys, '/etc/cron.d/x')
+      resetForeignPaths(config, DIRECTORY)
+      requireOwnPaths(config, DIRECTORY)
+      expect(formatServiceConfig(config)).not.toContain('cron.d')
+      const inside = configWith(keys, 'logs/x')
+      resetForeignPaths(inside, DIRECTORY)
+      expect(formatServiceConfig(inside)).toContain('logs/x')
     }
-    for (const file of ['x', 'logs/x', '/peer/x']) requireOwnPaths(configWith(keys, file), FOLDER)
-    const config = configWith(keys, '/etc/cron.d/x')
-    resetForeignPaths(config, FOLDER)
-    requireOwnPaths(config, FOLDER)
-    expect(formatServiceConfig(config)).not.toContain('cron.d')
-    const inside = configWith(keys, 'logs/x')
-    resetForeignPaths(inside, FOLDER)
-    expect(formatServiceConfig(inside)).toContain('logs/x')
-  })
+  )
 
-  it('keeps Unix sockets inside the folder', () => {
+  it('keeps Unix sockets inside the directory', () => {
     const keys = ['ipfs_connector', 'ipfshttp', 'node_multiaddress']
-    expect(() => requireOwnPaths(configWith(keys, '/unix/run/other.sock'), FOLDER)).toThrow(
+    expect(() => requireOwnPaths(configWith(keys, '/unix/run/other.sock'), DIRECTORY)).toThrow(
       /ipfshttp.node_multiaddress/
     )
-    requireOwnPaths(configWith(keys, '/unix/peer/ipfs.sock'), FOLDER)
+    requireOwnPaths(configWith(keys, '/unix/peer/ipfs.sock'), DIRECTORY)
   })
 })

@@ -6,8 +6,11 @@ function peer(id: string, changes: Partial<PeerOverview> = {}): Partial<PeerOver
   return { id, state: 'up', mark: '', repoSize: 30n, storageMax: 100n, ...changes }
 }
 
-function forecast(peers: Partial<PeerOverview>[], byCopies: Record<string, number>): ReturnType<typeof forecastDrain> {
-  const overview = { peers, pins: { byCopies } } as unknown as Overview
+function forecast(
+  peers: Partial<PeerOverview>[],
+  byReplicas: Record<string, number>
+): ReturnType<typeof forecastDrain> {
+  const overview = { peers, pins: { byReplicas } } as unknown as Overview
   return forecastDrain(overview, { peer: 'a', left: 5 } as DrainProgressInfo)
 }
 

@@ -13,7 +13,7 @@ function pins(counts: Partial<PinsOverview>): PinsOverview {
     unavailable: 0,
     uncertain: 0,
     retained: 0,
-    byCopies: {},
+    byReplicas: {},
     untrusted: { replicas: 0, only: 0, counted: false },
     ...counts
   }

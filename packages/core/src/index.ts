@@ -3,7 +3,7 @@
  *
  * The library an IPFS Cluster peer is made of. `createPeer` builds a whole peer; each part has its own entry point,
  * such as `@ipfs-cluster/core/ipfs`, with a factory that gets what the part needs, so that it runs alone and you
- * can replace it. docs/embedding.md has whole programs.
+ * can replace it. docs/how-to/embedding.md has whole programs.
  *
  * @example
  * import { defaultPinOptions, parseCid } from '@ipfs-cluster/api'

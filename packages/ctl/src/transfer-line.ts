@@ -37,7 +37,7 @@ function sizeOf(bytes: number): string {
   return humanSize(BigInt(Math.round(bytes)))
 }
 
-/** Total size of files in bytes; undefined if there are folders or URLs among them. */
+/** Total size of files in bytes; undefined if there are directories or URLs among them. */
 export async function totalSize(paths: readonly string[]): Promise<number | undefined> {
   let total = 0
   for (const path of paths) {

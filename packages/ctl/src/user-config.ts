@@ -35,7 +35,7 @@ export async function changeDefaults(
 async function withFile<T>(context: CommandContext<Globals>, use: (path: string) => T | Promise<T>): Promise<T> {
   const path = defaultsFile(context)
   if (path === undefined)
-    throw new ExitError('error : there is no folder for the defaults: set HOME or XDG_CONFIG_HOME')
+    throw new ExitError('error : there is no directory for the defaults: set HOME or XDG_CONFIG_HOME')
   try {
     return await use(path)
   } catch (error) {

@@ -25,7 +25,7 @@ const IDS: Placeholders = {
   $IPFS_SWARM2: '14003'
 }
 
-const folder = mkdtempSync(join(tmpdir(), 'ctl-'))
+const directory = mkdtempSync(join(tmpdir(), 'ctl-'))
 const transcripts = ['ctl-crdt3', 'ctl-flag-syntax'].flatMap((name) => readTranscripts(import.meta.dirname, name))
 const byName = new Map(transcripts.map((transcript) => [transcript.name, transcript]))
 
@@ -34,7 +34,7 @@ const RECORDED_AT = Date.parse('2026-11-21T09:36:36.2Z')
 
 beforeEach(() => void jest.spyOn(Date, 'now').mockReturnValue(RECORDED_AT))
 afterEach(() => void jest.restoreAllMocks())
-afterAll(() => rmSync(folder, { recursive: true }))
+afterAll(() => rmSync(directory, { recursive: true }))
 
 /** The responses differ between the two formats, or there is none. */
 const NOT_PAIRED = ['ipfs-gc', 'timeout-expires', 'wait-timeout-expires']
@@ -219,13 +219,13 @@ async function replay(transcript: Transcript, documents: readonly string[]): Pro
 function argvOf(transcript: Transcript, port: number): string[] {
   const argv = transcript.argv
     .slice(1)
-    .map((word) => fillIn(word, { ...IDS, $REST0: String(port), $REST1: '1', $TMP: folder }))
+    .map((word) => fillIn(word, { ...IDS, $REST0: String(port), $REST1: '1', $TMP: directory }))
   const files = ['hello.txt', 'two.txt', 'empty.txt', 'big.bin', 'notcar.car', 'dir.car', 'dir']
   return argv.map((word, i) => (files.includes(word) && i > argv.indexOf('add') ? fixture(word) : word))
 }
 
 function fixture(name: string): string {
-  const path = join(folder, name)
+  const path = join(directory, name)
   if (name === 'dir') mkdirSync(path, { recursive: true })
   else writeFileSync(path, 'content')
   return path

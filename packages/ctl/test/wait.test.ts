@@ -64,7 +64,7 @@ describe('pin add --wait', () => {
     expect(peer.requests.filter((request) => request.startsWith('GET /pins/'))).toHaveLength(3)
   })
 
-  it('waits for the number of copies of the pin, or of the flag', async () => {
+  it('waits for the number of replicas of the pin, or of the flag', async () => {
     await using two = await peerWith([pinning], { replication_factor_min: 2 })
     expect((await run(['--host', two.host, 'pin', 'add', '--wait', CID])).status).toBe(0)
     await using one = await peerWith([['pinned', 'pinning', 'pinning']], { replication_factor_min: 3 })

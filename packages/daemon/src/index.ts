@@ -8,13 +8,13 @@
  * @example
  * using stop = new StopSignals(process.stderr)
  * const logger = openLog(readLogLevels({ debug: false, loglevel: 'info' }).levels, io)
- * const loaded = await loadPeerConfig(folder, process.env, stop)
+ * const loaded = await loadPeerConfig(directory, process.env, stop)
  * const runDaemon = await loadDaemon()
  * process.exitCode = await runDaemon({ ...loaded, logger, stop, io })
  */
 export { findDatastore, GO_ENGINES } from './datastore/find.ts'
 export { prepareDatastore } from './datastore/prepare.ts'
-export { lockRaftFolder } from './datastore/raft-lock.ts'
+export { lockRaftDirectory } from './datastore/raft-lock.ts'
 export { adviceFor, during, failure } from './failure.ts'
 export { FreePorts } from './free-ports.ts'
 export { describeProfile, IpfsNodeProcess, ipfsNodeProcess } from './ipfs-node.ts'

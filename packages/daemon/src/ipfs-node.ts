@@ -9,7 +9,7 @@ import type { Readable } from 'node:stream'
 import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { ClusterError } from '@ipfs-cluster/api'
-import type { IpfsNodeConfig, LimitsConfig, PeerFolder } from '@ipfs-cluster/config'
+import type { IpfsNodeConfig, LimitsConfig, PeerDirectory } from '@ipfs-cluster/config'
 import type { BlockReply, BlockRequest } from '@ipfs-cluster/ipfs-node'
 import { abortable, backoff, isDiskFullMessage, messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, ComponentLogger, Logger, Startable } from '@ipfs-cluster/runtime'
@@ -218,10 +218,10 @@ export function describeProfile(profile: IpfsNodeConfig['profile']): string {
 /** Creates the process for the configuration of a peer. */
 export function ipfsNodeProcess(
   config: IpfsNodeConfig,
-  { folder, env, limits }: { folder: PeerFolder; env: IpfsNodeProcessInit['env']; limits: LimitsConfig },
+  { directory, env, limits }: { directory: PeerDirectory; env: IpfsNodeProcessInit['env']; limits: LimitsConfig },
   components: IpfsNodeProcessComponents
 ): IpfsNodeProcess {
-  const repo = resolve(folder.path, config.repo)
+  const repo = resolve(directory.path, config.repo)
   const flags = {
     '--repo': repo,
     '--api': config.apiMultiaddress,
@@ -253,7 +253,7 @@ function addressInUse(lastLine: string, repo: string): string | undefined {
 
 /** Arguments of Node.js that run the embedded node: its bundle beside ours or, in a checkout, its source. */
 function ipfsNodeProgram(): string[] {
-  // Modules that a bundle loads on demand are in a folder beside it.
+  // Modules that a bundle loads on demand are in a directory beside it.
   const bundles = ['ipfs-node.mjs', '../ipfs-node.mjs'].map((path) => fileURLToPath(new URL(path, import.meta.url)))
   const bundle = bundles.find((path) => existsSync(path))
   if (bundle !== undefined) return [...process.execArgv, bundle]

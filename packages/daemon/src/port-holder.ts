@@ -6,8 +6,8 @@ export interface PortHolder {
   readonly pid: number
   /** Program and arguments. For a script, without the Node that runs it. */
   readonly command: readonly string[]
-  /** Working folder; empty if unknown. */
-  readonly folder: string
+  /** Working directory; empty if unknown. */
+  readonly directory: string
 }
 
 /** State of a listening socket in `/proc/net/tcp`. */
@@ -26,8 +26,8 @@ export function portHolder(port: number): PortHolder | undefined {
 }
 
 /** Describes the process for a message: `process 4711 (ipfs, in /home/me)`. Without arguments, which may be secret. */
-export function describeHolder({ pid, command: [program = ''], folder }: PortHolder): string {
-  return `process ${pid} (${basename(program)}${folder === '' ? '' : `, in ${folder}`})`
+export function describeHolder({ pid, command: [program = ''], directory }: PortHolder): string {
+  return `process ${pid} (${basename(program)}${directory === '' ? '' : `, in ${directory}`})`
 }
 
 /** Sockets that listen on the port, in the form of the links in `/proc/PID/fd`. */
@@ -42,20 +42,20 @@ function socketsIn(table: string, port: number): string[] {
 }
 
 function hasAny(pid: string, sockets: ReadonlySet<string>): boolean {
-  const folder = `/proc/${pid}/fd`
-  return entriesOf(folder).some((fd) => sockets.has(attempt(() => readlinkSync(`${folder}/${fd}`), '')))
+  const directory = `/proc/${pid}/fd`
+  return entriesOf(directory).some((fd) => sockets.has(attempt(() => readlinkSync(`${directory}/${fd}`), '')))
 }
 
-function commandOf(pid: string): Pick<PortHolder, 'command' | 'folder'> {
+function commandOf(pid: string): Pick<PortHolder, 'command' | 'directory'> {
   const words = attempt(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8'), '').split('\0')
   // With -e, the next argument is code.
   const isNode = basename(words[0] ?? '') === 'node' && !words.includes('-e')
   const script = isNode ? words.findIndex((word, i) => i > 0 && word !== '' && !word.startsWith('-')) : 0
-  return { command: words.slice(Math.max(0, script)), folder: attempt(() => readlinkSync(`/proc/${pid}/cwd`), '') }
+  return { command: words.slice(Math.max(0, script)), directory: attempt(() => readlinkSync(`/proc/${pid}/cwd`), '') }
 }
 
-function entriesOf(folder: string): string[] {
-  return attempt(() => readdirSync(folder), [])
+function entriesOf(directory: string): string[] {
+  return attempt(() => readdirSync(directory), [])
 }
 
 /** Ignores errors: processes may end meanwhile, and those of other users are not readable. */

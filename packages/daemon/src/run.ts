@@ -15,8 +15,8 @@ import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
 import { logContainerApiHint } from './container-api.ts'
 import { prepareDatastore } from './datastore/prepare.ts'
 import type { PreparedDatastore } from './datastore/prepare.ts'
-import { lockRaftFolder } from './datastore/raft-lock.ts'
-import { consoleFolder } from './console-folder.ts'
+import { lockRaftDirectory } from './datastore/raft-lock.ts'
+import { consoleDirectory } from './console-directory.ts'
 import { during, failure } from './failure.ts'
 import { ipfsNodeProcess } from './ipfs-node.ts'
 import { IdleCollector } from './idle-collector.ts'
@@ -30,7 +30,7 @@ import { TrustReloader } from './trust-reloader.ts'
 const STOP_TIMEOUT = 30_000
 
 /** Options of {@link runDaemon}. */
-export interface DaemonInit extends Pick<PeerConfig, 'config' | 'identity' | 'folder' | 'source'> {
+export interface DaemonInit extends Pick<PeerConfig, 'config' | 'identity' | 'directory' | 'source'> {
   /** Text of the configuration, to tell where each setting comes from. @default unknown */
   readonly document?: PeerConfig['document']
   readonly logger: LineLog
@@ -51,7 +51,7 @@ export interface DaemonInit extends Pick<PeerConfig, 'config' | 'identity' | 'fo
 export async function runDaemon(init: DaemonInit): Promise<number> {
   const log = init.logger.forComponent('service')
   for (const line of ['Configuration:', ...displayServiceConfig(init.config).split('\n')]) log.debug(line)
-  await using _lock = await during('locking the Raft directory', () => lockRaftFolder(init))
+  await using _lock = await during('locking the Raft directory', () => lockRaftDirectory(init))
   const { parts, removed, halted } = await makeParts(init)
   try {
     await startAll(parts, init.stop)
@@ -76,13 +76,13 @@ interface Parts {
 }
 
 async function makeParts(init: DaemonInit): Promise<Parts> {
-  const { config, identity, folder, logger, io } = init
+  const { config, identity, directory, logger, io } = init
   const log = logger.forComponent('service')
   await during('creating state manager', () => consensusOf(config))
   const datastore = await during('creating datastore', () => prepareDatastore(init, log, init.stop))
   const tracing = await during('setting up Tracing', () => startTracing(init))
   const plugins = await during('loading plugins', () =>
-    loadPlugins(config, { folder: folder.path, source: init.source })
+    loadPlugins(config, { directory: directory.path, source: init.source })
   )
   const metrics = await loadMetrics(config.observations.metrics)
   const peer = await during('starting cluster', () =>
@@ -90,7 +90,7 @@ async function makeParts(init: DaemonInit): Promise<Parts> {
       ...peerInitFromConfig(config, {
         identity,
         location: datastore.location,
-        folder: folder.path,
+        directory: directory.path,
         bootstrap: init.bootstrap ?? [],
         awaitPinset: datastore.missing?.message
       }),
@@ -111,7 +111,7 @@ async function makeParts(init: DaemonInit): Promise<Parts> {
     parts.push(
       ipfsNodeProcess(
         config.ipfsNode,
-        { folder, env: io.env, limits: config.limits },
+        { directory, env: io.env, limits: config.limits },
         { logger, rebuildBlock: (block, options) => cluster.content.rebuildBlock(block, options) }
       )
     )
@@ -124,8 +124,8 @@ async function makeParts(init: DaemonInit): Promise<Parts> {
       apiPart(
         'REST API',
         restApi({
-          ...withAbsolutePaths(restapi, folder.path),
-          consoleFolder: consoleFolder(),
+          ...withAbsolutePaths(restapi, directory.path),
+          consoleDirectory: consoleDirectory(),
           settings: () => publicSettings(init)
         })({
           ...components,
@@ -136,10 +136,10 @@ async function makeParts(init: DaemonInit): Promise<Parts> {
     )
   }
   if (pinsvcapi !== undefined) {
-    parts.push(apiPart('Pinning Service API', pinsvcApi(withAbsolutePaths(pinsvcapi, folder.path))(components)))
+    parts.push(apiPart('Pinning Service API', pinsvcApi(withAbsolutePaths(pinsvcapi, directory.path))(components)))
   }
   if (ipfsproxy !== undefined) {
-    const logFile = absolute(ipfsproxy.logFile, folder.path)
+    const logFile = absolute(ipfsproxy.logFile, directory.path)
     const nodeRequiresAuth = config.ipfsConnector.ipfshttp.authSecret !== ''
     parts.push(apiPart('IPFS Proxy', ipfsProxy({ ...ipfsproxy, logFile, nodeRequiresAuth })(components)))
   }
@@ -210,7 +210,7 @@ function withAbsolutePaths<C extends PathSettings>(section: C, base: string): C 
   }
 }
 
-/** Resolves a path of the configuration, which is relative to the folder of the peer. Empty means none. */
+/** Resolves a path of the configuration, which is relative to the directory of the peer. Empty means none. */
 function absolute(path: string, base: string): string {
   return path === '' ? '' : resolve(base, path)
 }

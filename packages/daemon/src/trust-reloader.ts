@@ -12,7 +12,7 @@ import { during } from './failure.ts'
 /** Milliseconds between checks, for changes that cause no event: on network file systems, and behind symbolic links. */
 const POLL_INTERVAL = 2000
 
-export interface TrustReloaderInit extends Pick<PeerConfig, 'config' | 'folder' | 'source'> {
+export interface TrustReloaderInit extends Pick<PeerConfig, 'config' | 'directory' | 'source'> {
   /** Text from which `config` was read. Absent: the trusted peers are not reloaded. */
   readonly document?: PeerConfig['document']
   readonly env: Environment
@@ -48,10 +48,10 @@ export class TrustReloader implements Startable {
 
   /** Fails if the revoked peers are unreadable: the peer would trust them again. */
   async start(): Promise<void> {
-    this.#apply({ revoked: await during('loading configurations', () => loadRevokedPeers(this.#init.folder)) })
+    this.#apply({ revoked: await during('loading configurations', () => loadRevokedPeers(this.#init.directory)) })
     this.#task.start()
     try {
-      this.#watcher = watch(this.#init.folder.path, { persistent: false }, () => this.#task.runNow())
+      this.#watcher = watch(this.#init.directory.path, { persistent: false }, () => this.#task.runNow())
       this.#watcher.on('error', () => {})
     } catch (err) {
       this.#init.log.debug(`polling for changes of trust only: ${messageOf(err)}`)
@@ -65,14 +65,16 @@ export class TrustReloader implements Startable {
 
   /** Repeats until nothing has changed, since events are lost while it runs. */
   async #reload(): Promise<void> {
-    const { folder } = this.#init
+    const { directory } = this.#init
     const unlisted = this.#unlisted
     const readTrusted = async (): Promise<Partial<Trust>> => ({
-      trusted: [...this.#listedIn(await readFile(folder.service, 'utf8')), ...(unlisted ?? [])]
+      trusted: [...this.#listedIn(await readFile(directory.service, 'utf8')), ...(unlisted ?? [])]
     })
     for (let hasChanged = true; hasChanged;) {
-      hasChanged = await this.#reloadFile(folder.revoked, async () => ({ revoked: await loadRevokedPeers(folder) }))
-      if (unlisted !== undefined && (await this.#reloadFile(folder.service, readTrusted))) hasChanged = true
+      hasChanged = await this.#reloadFile(directory.revoked, async () => ({
+        revoked: await loadRevokedPeers(directory)
+      }))
+      if (unlisted !== undefined && (await this.#reloadFile(directory.service, readTrusted))) hasChanged = true
     }
   }
 
@@ -100,8 +102,8 @@ export class TrustReloader implements Startable {
   }
 
   #listedIn(text: string): readonly PeerId[] {
-    const { folder, env } = this.#init
-    return trustedIn(applyEnvironment(parseServiceConfig(text, folder.service), env))
+    const { directory, env } = this.#init
+    return trustedIn(applyEnvironment(parseServiceConfig(text, directory.service), env))
   }
 }
 

@@ -2,8 +2,8 @@ import { cp, link, mkdir, mkdtemp, readdir, readFile, rename, rm, symlink, write
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeEach, describe, expect, it } from '@jest/globals'
-import { defaultServiceConfig, formatServiceConfig, parseServiceConfig, peerFolder } from '@ipfs-cluster/config'
-import type { PeerFolder, ServiceConfigInit } from '@ipfs-cluster/config'
+import { defaultServiceConfig, formatServiceConfig, parseServiceConfig, peerDirectory } from '@ipfs-cluster/config'
+import type { PeerDirectory, ServiceConfigInit } from '@ipfs-cluster/config'
 import { crdt } from '@ipfs-cluster/core/consensus/crdt'
 import { exportState } from '@ipfs-cluster/core/state'
 import { levelDatastore } from '@ipfs-cluster/datastore'
@@ -16,14 +16,14 @@ import { RecordingLog } from './helpers/recording-log.ts'
 
 const fixtures = await unpackFixtures('pebble-24', 'badger3-gc', 'badger-gc', 'pebble-24-minlz-refuse')
 
-let folder: PeerFolder
+let directory: PeerDirectory
 let log: RecordingLog
 
 beforeEach(async () => {
-  folder = peerFolder(await mkdtemp(join(tmpdir(), 'datastore-')))
+  directory = peerDirectory(await mkdtemp(join(tmpdir(), 'datastore-')))
   log = new RecordingLog()
 })
-afterEach(() => rm(folder.path, { recursive: true }))
+afterEach(() => rm(directory.path, { recursive: true }))
 afterAll(() => fixtures[Symbol.dispose]())
 
 /** Prepares the datastore of a peer whose configuration names an engine. */
@@ -32,21 +32,21 @@ async function prepare(
   init: { consensus?: 'raft'; signal?: AbortSignal } = {}
 ): Promise<PreparedDatastore> {
   const config = defaultServiceConfig({ consensus: init.consensus ?? 'crdt', datastore })
-  return prepareDatastore({ config, folder }, log.forComponent(), init)
+  return prepareDatastore({ config, directory }, log.forComponent(), init)
 }
 
 async function writeService(datastore: ServiceConfigInit['datastore']): Promise<void> {
-  await writeFile(folder.service, formatServiceConfig(defaultServiceConfig({ consensus: 'crdt', datastore })))
+  await writeFile(directory.service, formatServiceConfig(defaultServiceConfig({ consensus: 'crdt', datastore })))
 }
 
 async function namedEngines(): Promise<string[]> {
-  return Object.keys(parseServiceConfig(await readFile(folder.service, 'utf8'), '').datastore)
+  return Object.keys(parseServiceConfig(await readFile(directory.service, 'utf8'), '').datastore)
 }
 
 /** Copies a fixture to the place where a Go peer has its datastore. */
 async function place(name: string): Promise<Fixture & { theirs: string }> {
   const fixture = fixtures.get(name)
-  const theirs = join(folder.path, fixture.engine)
+  const theirs = join(directory.path, fixture.engine)
   await cp(fixture.location, theirs, { recursive: true })
   await writeService(fixture.engine)
   return { ...fixture, theirs }
@@ -76,7 +76,7 @@ describe('the datastore of a Go peer', () => {
     const before = await readdir(theirs)
     const { location, missing } = await prepare(engine)
     expect(missing).toBeUndefined()
-    expect(location).toBe(join(folder.path, 'leveldb'))
+    expect(location).toBe(join(directory.path, 'leveldb'))
     expect(await pinsetIn(location)).toEqual(linesOf(pinset))
     expect(await readdir(theirs)).toEqual(before)
     expect(log.messages.join('\n')).toContain(`${theirs} is unchanged and no longer used`)
@@ -93,17 +93,17 @@ describe('the datastore of a Go peer', () => {
     await log.logged(/^copying/)
     stop.abort()
     await expect(stopped).rejects.toThrow()
-    expect(await readdir(folder.path)).not.toContain('leveldb')
+    expect(await readdir(directory.path)).not.toContain('leveldb')
     // Left behind by a killed process.
-    await mkdir(join(folder.path, 'leveldb.partial'))
-    await writeFile(join(folder.path, 'leveldb.partial', '000005.ldb'), 'half')
+    await mkdir(join(directory.path, 'leveldb.partial'))
+    await writeFile(join(directory.path, 'leveldb.partial', '000005.ldb'), 'half')
     expect(await pinsetIn((await prepare('pebble')).location)).toEqual(linesOf(pinset))
-    expect(await readdir(folder.path)).not.toContain('leveldb.partial')
+    expect(await readdir(directory.path)).not.toContain('leveldb.partial')
   })
 
   it('is not copied over newer data if service.json is not writable', async () => {
     await place('pebble-24')
-    await rm(folder.service)
+    await rm(directory.service)
     const { location } = await prepare('pebble')
     expect(log.messages.join('\n')).toMatch(
       /cannot change the datastore in .*Write "datastore": \{"leveldb":\{\}\} there/
@@ -124,7 +124,7 @@ describe('the datastore of a Go peer', () => {
     expect(missing).toMatchObject({ code: 'ERR_DATASTORE_UNREADABLE' })
     expect(missing?.message).toContain(`${theirs}: 000014.sst: a block compressed with MinLZ`)
     expect(missing?.message).toContain(
-      `-c ${folder.path} state export -f ${folder.path}/pinset.json" with the Go release`
+      `-c ${directory.path} state export -f ${directory.path}/pinset.json" with the Go release`
     )
     expect(await namedEngines()).toEqual(['pebble'])
     const datastore = levelDatastore({ location })
@@ -134,19 +134,19 @@ describe('the datastore of a Go peer', () => {
     expect(again).toMatchObject({ location, missing: { code: 'ERR_DATASTORE_UNREADABLE' } })
     await again.confirm()
     // Left behind by a peer that failed to start.
-    await mkdir(join(folder.path, 'leveldb'))
-    await writeFile(join(folder.path, 'leveldb', 'LOG'), '')
-    expect(await prepare('pebble')).toMatchObject({ location: join(folder.path, 'leveldb') })
+    await mkdir(join(directory.path, 'leveldb'))
+    await writeFile(join(directory.path, 'leveldb', 'LOG'), '')
+    expect(await prepare('pebble')).toMatchObject({ location: join(directory.path, 'leveldb') })
     expect(await namedEngines()).toEqual(['leveldb'])
   })
 
   it('is not copied while a Go peer uses it', async () => {
     const { theirs } = await place('pebble-24')
     // Locks the same file in the same way.
-    const peer = levelDatastore({ location: join(folder.path, 'other') })
+    const peer = levelDatastore({ location: join(directory.path, 'other') })
     await peer.open()
     await rm(join(theirs, 'LOCK'))
-    await link(join(folder.path, 'other', 'LOCK'), join(theirs, 'LOCK'))
+    await link(join(directory.path, 'other', 'LOCK'), join(theirs, 'LOCK'))
     await expect(prepare('pebble')).rejects.toMatchObject({
       code: 'ERR_DATASTORE_LOCKED',
       message: expect.stringContaining(`process ${process.pid}`)
@@ -156,7 +156,7 @@ describe('the datastore of a Go peer', () => {
 
   it('is used in place of an older LevelDB datastore of a Go peer, which is kept', async () => {
     const { theirs, pinset } = await place('pebble-24')
-    const stale = join(folder.path, 'leveldb')
+    const stale = join(directory.path, 'leveldb')
     const older = levelDatastore({ location: stale })
     await older.open()
     await older.put('/older', new Uint8Array(1))
@@ -175,13 +175,13 @@ describe('the datastore of a Go peer', () => {
 
   it('on another disk is copied within that disk', async () => {
     const { engine, theirs, pinset } = await place('pebble-24')
-    await rename(theirs, join(folder.path, 'disk'))
+    await rename(theirs, join(directory.path, 'disk'))
     const config = defaultServiceConfig({ consensus: 'crdt', datastore: engine })
     if (config.datastore.pebble !== undefined) config.datastore.pebble.folder = 'disk'
-    const { location } = await prepareDatastore({ config, folder }, log.forComponent())
-    expect(location).toBe(join(folder.path, 'disk/leveldb'))
+    const { location } = await prepareDatastore({ config, directory }, log.forComponent())
+    expect(location).toBe(join(directory.path, 'disk/leveldb'))
     expect(await pinsetIn(location)).toEqual(linesOf(pinset))
-    const written = parseServiceConfig(await readFile(folder.service, 'utf8'), '')
+    const written = parseServiceConfig(await readFile(directory.service, 'utf8'), '')
     expect(written.datastore.leveldb?.folder).toBe('disk/leveldb')
   })
 })
@@ -189,27 +189,27 @@ describe('the datastore of a Go peer', () => {
 describe('a datastore on a volume, with a configuration that is created at each start', () => {
   it.each(['pebble-24', 'badger3-gc', 'badger-gc'])('stays on the volume: %s', async (name) => {
     const { engine, theirs, pinset } = await place(name)
-    await rename(theirs, join(folder.path, 'volume'))
+    await rename(theirs, join(directory.path, 'volume'))
     await symlink('volume', theirs)
     for (const named of [engine, engine]) expect((await prepare(named)).location).toBe(join(theirs, 'leveldb'))
-    expect(await pinsetIn(join(folder.path, 'volume/leveldb'))).toEqual(linesOf(pinset))
+    expect(await pinsetIn(join(directory.path, 'volume/leveldb'))).toEqual(linesOf(pinset))
     expect(log.messages.filter((message) => message.startsWith('copying'))).toHaveLength(1)
   })
 
   it('is created on a newly formatted volume', async () => {
-    await mkdir(join(folder.path, 'volume/lost+found'), { recursive: true })
-    await symlink('volume', join(folder.path, 'pebble'))
-    expect((await prepare('pebble')).location).toBe(join(folder.path, 'pebble/leveldb'))
+    await mkdir(join(directory.path, 'volume/lost+found'), { recursive: true })
+    await symlink('volume', join(directory.path, 'pebble'))
+    expect((await prepare('pebble')).location).toBe(join(directory.path, 'pebble/leveldb'))
   })
 })
 
 describe('the datastore of a new peer', () => {
-  it('is LevelDB in the configured folder', async () => {
-    expect((await prepare('leveldb')).location).toBe(join(folder.path, 'leveldb'))
+  it('is LevelDB in the configured directory', async () => {
+    expect((await prepare('leveldb')).location).toBe(join(directory.path, 'leveldb'))
     const config = defaultServiceConfig({ consensus: 'crdt', datastore: 'leveldb' })
     if (config.datastore.leveldb !== undefined) config.datastore.leveldb.folder = 'elsewhere'
-    const { location } = await prepareDatastore({ config, folder }, log.forComponent())
-    expect(location).toBe(join(folder.path, 'elsewhere'))
+    const { location } = await prepareDatastore({ config, directory }, log.forComponent())
+    expect(location).toBe(join(directory.path, 'elsewhere'))
   })
 
   it('is empty if the configuration names none of the existing ones, with a warning', async () => {
@@ -221,12 +221,12 @@ describe('the datastore of a new peer', () => {
 
   it('is LevelDB in place of another engine, and service.json is updated', async () => {
     await writeService('badger3')
-    expect((await prepare('badger3')).location).toBe(join(folder.path, 'leveldb'))
+    expect((await prepare('badger3')).location).toBe(join(directory.path, 'leveldb'))
     expect(log.messages.join('\n')).toContain('from badger3 to leveldb')
     expect(await namedEngines()).toEqual(['leveldb'])
   })
 
   it('is LevelDB for Raft as well, unlike in the Go release', async () => {
-    expect((await prepare('pebble', { consensus: 'raft' })).location).toBe(join(folder.path, 'leveldb'))
+    expect((await prepare('pebble', { consensus: 'raft' })).location).toBe(join(directory.path, 'leveldb'))
   })
 })

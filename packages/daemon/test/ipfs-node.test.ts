@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
-import { peerFolder } from '@ipfs-cluster/config'
+import { peerDirectory } from '@ipfs-cluster/config'
 import { IpfsNodeProcess, ipfsNodeProcess } from '../src/ipfs-node.ts'
 import type { IpfsNodeProcessComponents } from '../src/ipfs-node.ts'
 import { RecordingLog } from './helpers/recording-log.ts'
@@ -37,15 +37,15 @@ const REFUSING = `
   process.exit(1)
 `
 
-let folder: string
+let directory: string
 let log: RecordingLog
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'ipfs-node-process-'))
+  directory = await mkdtemp(join(tmpdir(), 'ipfs-node-process-'))
   log = new RecordingLog()
 })
 
-afterEach(() => rm(folder, { recursive: true }))
+afterEach(() => rm(directory, { recursive: true }))
 
 async function nodeProcess(
   source: string,
@@ -53,7 +53,7 @@ async function nodeProcess(
   explainFailure?: () => string | undefined,
   rebuildBlock?: IpfsNodeProcessComponents['rebuildBlock']
 ): Promise<IpfsNodeProcess> {
-  const program = join(folder, 'node.cjs')
+  const program = join(directory, 'node.cjs')
   await writeFile(program, source)
   const restartDelay = { initial: 1, max: 20 }
   return new IpfsNodeProcess(
@@ -158,7 +158,7 @@ describe('the process of the embedded IPFS node', () => {
         ...NO_NETWORK,
         gcWatermark: 90
       },
-      { folder: peerFolder(folder), env: process.env, limits: { storage: 0 } },
+      { directory: peerDirectory(directory), env: process.env, limits: { storage: 0 } },
       { logger: log }
     )
     await expect(node.start()).rejects.toThrow(`${taken}: address in use by process ${process.pid} (`)
@@ -171,12 +171,12 @@ describe('the process of the embedded IPFS node', () => {
     const addresses = { apiMultiaddress: free, gatewayMultiaddress: free, swarmMultiaddress: [free] }
     const node = ipfsNodeProcess(
       { enabled: true, repo: 'limited', profile: 'offline', ...addresses, ...NO_NETWORK, gcWatermark: 80 },
-      { folder: peerFolder(folder), env: process.env, limits: { storage: 1_234_567 } },
+      { directory: peerDirectory(directory), env: process.env, limits: { storage: 1_234_567 } },
       { logger: log }
     )
     try {
       await node.start()
-      const port = (await readFile(join(folder, 'limited', 'api'), 'utf8')).split('/').at(-1)
+      const port = (await readFile(join(directory, 'limited', 'api'), 'utf8')).split('/').at(-1)
       const response = await fetch(`http://127.0.0.1:${port}/api/v0/repo/stat`, { method: 'POST' })
       expect(await response.json()).toMatchObject({ StorageMax: 1_234_567 })
     } finally {

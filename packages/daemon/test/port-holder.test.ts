@@ -36,9 +36,9 @@ describe('portHolder', () => {
     expect(portHolder(port)).toBeUndefined()
   })
 
-  it('is described by process ID, program and folder', () => {
+  it('is described by process ID, program and directory', () => {
     const command = ['/usr/bin/ipfs', 'daemon', '--secret', 'x']
-    expect(describeHolder({ pid: 7, command, folder: '/home/me' })).toBe('process 7 (ipfs, in /home/me)')
-    expect(describeHolder({ pid: 7, command, folder: '' })).toBe('process 7 (ipfs)')
+    expect(describeHolder({ pid: 7, command, directory: '/home/me' })).toBe('process 7 (ipfs, in /home/me)')
+    expect(describeHolder({ pid: 7, command, directory: '' })).toBe('process 7 (ipfs)')
   })
 })

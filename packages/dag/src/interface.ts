@@ -3,7 +3,7 @@ import type { CID } from 'multiformats/cid'
 import type { Block } from './block.ts'
 import type { FileMetadata } from './metadata.ts'
 
-/** A file, folder or symlink to be added, or a DAG that is stored already. Parent folders need no entry. */
+/** A file, directory or symlink to be added, or a DAG that is stored already. Parent directories need no entry. */
 export interface AddEntry extends FileMetadata {
   /** Path below the root of the add, separated by `/`; empty for a single file without a name. */
   path: string

@@ -4,7 +4,7 @@ import { withSignal } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { MAX_BLOCKING_TIME, MAX_SYMLINK_BYTES, PROGRESS_INTERVAL } from './defaults.ts'
 import { outputName, splitEntryPath } from './entry-path.ts'
-import { Folder, foldersBottomUp } from './folder.ts'
+import { Directory, directoriesBottomUp } from './directory.ts'
 import { encodeMetadata } from './metadata.ts'
 import { piecesOf } from './pieces.ts'
 import { directoryBlocks } from './unixfs/directory.ts'
@@ -20,7 +20,7 @@ import type { DagNode } from './unixfs/nodes.ts'
 
 export interface UnixfsSessionInit {
   target: BlockTarget
-  /** Wraps all entries in a folder without a name. */
+  /** Wraps all entries in a directory without a name. */
   wrap: boolean
   /** Yields progress outputs. */
   progress: boolean
@@ -33,28 +33,28 @@ export class UnixfsSession {
   readonly isFull = false
   readonly #init: UnixfsSessionInit
   readonly #nodes: NodeBuilder
-  /** The current root, if it is a folder. */
-  #open: { name: string; folder: Folder } | undefined
+  /** The current root, if it is a directory. */
+  #open: { name: string; directory: Directory } | undefined
   readonly #roots: CID[] = []
 
   constructor(init: UnixfsSessionInit) {
     this.#init = init
     this.#nodes = new NodeBuilder(init.profile)
-    if (init.wrap) this.#open = { name: '', folder: new Folder() }
+    if (init.wrap) this.#open = { name: '', directory: new Directory() }
   }
 
   get roots(): readonly CID[] {
     return this.#roots
   }
 
-  /** Adds an entry. One outside of the open folder completes that folder first. */
+  /** Adds an entry. One outside of the open directory completes that directory first. */
   async *add(entry: AddEntry): AsyncGenerator<AddedOutput, void, undefined> {
     const path = splitEntryPath(entry.path, this.#init.wrap)
-    const isInFolder = this.#init.wrap || path.below.length > 0 || entry.kind === 'directory'
-    if (this.#open !== undefined && (!isInFolder || this.#open.name !== path.root)) yield* this.finish()
-    if (isInFolder) this.#open ??= { name: path.root, folder: new Folder() }
+    const isInDirectory = this.#init.wrap || path.below.length > 0 || entry.kind === 'directory'
+    if (this.#open !== undefined && (!isInDirectory || this.#open.name !== path.root)) yield* this.finish()
+    if (isInDirectory) this.#open ??= { name: path.root, directory: new Directory() }
     if (entry.kind === 'directory') {
-      this.#addFolder(path, entry)
+      this.#addDirectory(path, entry)
       return
     }
     const name = outputName('', path.below)
@@ -63,16 +63,16 @@ export class UnixfsSession {
     yield this.#output(outputName(path.root, path.below), node)
   }
 
-  /** Completes the open folder, if any. */
+  /** Completes the open directory, if any. */
   async *finish(): AsyncGenerator<AddedOutput, void, undefined> {
     if (this.#open === undefined) return
-    const { name, folder } = this.#open
+    const { name, directory } = this.#open
     this.#open = undefined
-    this.#addRoot(yield* this.#folder(folder, name))
+    this.#addRoot(yield* this.#directory(directory, name))
   }
 
-  #addFolder({ below }: EntryPath, { mode, mtime }: AddEntry): void {
-    if (this.#open !== undefined) this.#open.folder.folder(below).metadata = { mode, mtime }
+  #addDirectory({ below }: EntryPath, { mode, mtime }: AddEntry): void {
+    if (this.#open !== undefined) this.#open.directory.directory(below).metadata = { mode, mtime }
   }
 
   /** As in Kubo, fixed values win over the preserve options. */
@@ -93,10 +93,10 @@ export class UnixfsSession {
   }
 
   #place(path: EntryPath, node: DagNode): void {
-    // In a folder, an entry without a name is named by its CID.
+    // In a directory, an entry without a name is named by its CID.
     const below = path.below.length > 0 ? path.below : [cidToText(node.cid)]
     if (this.#open === undefined) this.#addRoot(node)
-    else this.#open.folder.put(below, node)
+    else this.#open.directory.put(below, node)
   }
 
   async *#build(entry: AddEntry, name: string): AsyncGenerator<AddedOutput, DagNode, undefined> {
@@ -146,22 +146,22 @@ export class UnixfsSession {
     return withoutData(node)
   }
 
-  async *#folder(root: Folder, path: string): AsyncGenerator<AddedOutput, DagNode, undefined> {
+  async *#directory(root: Directory, path: string): AsyncGenerator<AddedOutput, DagNode, undefined> {
     const { profile } = this.#init
-    const folders = foldersBottomUp(root, path, profile.emptyDirs)
-    let next = folders.next()
+    const directories = directoriesBottomUp(root, path, profile.emptyDirs)
+    let next = directories.next()
     while (next.done !== true) {
       const metadata = this.#metadata(next.value.metadata, 'directory')
       const node = await this.#store(directoryBlocks(this.#nodes, next.value.children, profile, metadata))
       yield this.#output(next.value.path, node)
-      next = folders.next(node)
+      next = directories.next(node)
     }
     return next.value
   }
 
   /**
    * Stores blocks as they are built, no faster than the target accepts them. Yields to the event loop regularly: the
-   * nodes of a folder with 100,000 files take seconds to build.
+   * nodes of a directory with 100,000 files take seconds to build.
    */
   async #store<T>(blocks: Generator<Block, T, undefined>): Promise<T> {
     let since = performance.now()

@@ -23,7 +23,7 @@ import { toLevelRange } from './range.ts'
 /** Sorts after every textual key. */
 const AFTER_ALL_KEYS = '\u{10ffff}'
 
-/** A LevelDB folder, as used by classic-level and by the Go release. */
+/** A LevelDB directory, as used by classic-level and by the Go release. */
 export class ClassicDatastore extends LevelDatastore<ClassicLevel<string, Uint8Array>> implements FileDatastore {
   readonly highWaterMark: HighWaterMark & { close(): void }
   readonly #reopenDelay: number
@@ -98,7 +98,7 @@ export class ClassicDatastore extends LevelDatastore<ClassicLevel<string, Uint8A
 
   /**
    * Moves the log to a table. LevelDB reads it from the log as well, but the Go release skips records that are older
-   * than the last compaction, so a Go peer on this folder would lack pins.
+   * than the last compaction, so a Go peer on this directory would lack pins.
    */
   protected override async beforeClose(db: ClassicLevel<string, Uint8Array>): Promise<void> {
     if (this.#isLogEmpty) return

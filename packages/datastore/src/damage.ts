@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import { checkFolder } from '@ipfs-cluster/leveldb-verify'
+import { checkDirectory } from '@ipfs-cluster/leveldb-verify'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 
 /** Options of {@link findDamage}. */
@@ -13,14 +13,14 @@ export interface FindDamageOptions extends AbortOptions {
 }
 
 /**
- * Verifies the checksums of a LevelDB folder, which classic-level does not. The store may be open.
+ * Verifies the checksums of a LevelDB directory, which classic-level does not. The store may be open.
  *
  * @returns description of the first damaged file; undefined if all are intact
  */
 export async function findDamage(location: string, options: FindDamageOptions = {}): Promise<string | undefined> {
   const { signal, share = 1 } = options
   let since = performance.now()
-  for await (const { name, damage } of checkFolder(location)) {
+  for await (const { name, damage } of checkDirectory(location)) {
     if (damage !== undefined) return `${name}: ${damage}`
     signal?.throwIfAborted()
     if (share < 1) await delay(((performance.now() - since) * (1 - share)) / share, undefined, { ref: false, signal })

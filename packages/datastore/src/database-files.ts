@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { MARK_FILE } from './high-water-mark.ts'
 import { isVolume } from './volume.ts'
 
-/** Files with data, or with references to it. A folder without any of them is no database. */
+/** Files with data, or with references to it. A directory without any of them is no database. */
 const DATA_FILE = /^(CURRENT|MANIFEST-\d+|\d+\.(ldb|sst|log))$/
 
 /** True for the name of a file that holds the content of a database. */
@@ -16,17 +16,17 @@ export function workLocation(location: string, suffix: string): string {
   return isVolume(location) ? join(location, `leveldb.${suffix}`) : `${location}.${suffix}`
 }
 
-/** Folder of a database that replaces a damaged one as soon as it is complete. */
+/** Directory of a database that replaces a damaged one as soon as it is complete. */
 export function rebuiltLocation(location: string): string {
   return workLocation(location, 'new')
 }
 
-/** True if there is a LevelDB database in the folder, damaged or not, or one that is about to be moved there. */
+/** True if there is a LevelDB database in the directory, damaged or not, or one that is about to be moved there. */
 export async function hasDatabase(location: string): Promise<boolean> {
   return (await namesOf(location)).some((name) => DATA_FILE.test(name))
 }
 
-/** True if a peer of this project has written to the LevelDB database in the folder, and not only a Go peer. */
+/** True if a peer of this project has written to the LevelDB database in the directory, and not only a Go peer. */
 export async function isOwnDatabase(location: string): Promise<boolean> {
   return (await namesOf(location)).includes(MARK_FILE)
 }
@@ -35,9 +35,9 @@ async function namesOf(location: string): Promise<string[]> {
   return (await Promise.all([location, rebuiltLocation(location)].map(namesIn))).flat()
 }
 
-async function namesIn(folder: string): Promise<string[]> {
+async function namesIn(directory: string): Promise<string[]> {
   try {
-    return await readdir(folder)
+    return await readdir(directory)
   } catch (err) {
     if ((err as NodeJS.ErrnoException).code === 'ENOENT') return []
     throw err

@@ -39,7 +39,7 @@ export function isClosedBatch(error: unknown): boolean {
   return codesOf(error).includes('LEVEL_BATCH_NOT_OPEN')
 }
 
-/** A referenced file is missing. For the lock file it means that the folder cannot be created. */
+/** A referenced file is missing. For the lock file it means that the directory cannot be created. */
 const FILE_GONE = /^(?!.*\/LOCK:).*no such file or directory/is
 
 /** A truncated table, or one on bad sectors. */

@@ -10,7 +10,7 @@ export const MARK_FILE = 'HIGH-WATER-MARK'
 const SIZE = 256
 
 /**
- * The mark as a file in the folder of the store. It survives a killed process; after a power failure it may be
+ * The mark as a file in the directory of the store. It survives a killed process; after a power failure it may be
  * outdated.
  */
 export class FileMark implements HighWaterMark {

@@ -1,7 +1,7 @@
 /**
  * @packageDocumentation
  *
- * The embedded store of a peer: an ordered map from text to bytes, on disk as LevelDB or in memory. Opens folders of
+ * The embedded store of a peer: an ordered map from text to bytes, on disk as LevelDB or in memory. Opens directories of
  * the Go release's `leveldb` datastore in place.
  *
  * @example
@@ -23,7 +23,7 @@ export type * from './interface.ts'
 export { DHT_PREFIX, OWN_PREFIX } from './prefixes.ts'
 export { salvage } from './salvage.ts'
 
-/** Creates a store in a LevelDB folder. It has to be opened. */
+/** Creates a store in a LevelDB directory. It has to be opened. */
 export function levelDatastore(init: LevelDatastoreInit): FileDatastore {
   return new ClassicDatastore(init)
 }

@@ -124,7 +124,7 @@ export interface FileDatastore extends Datastore {
 
 /** Options of a LevelDB store. */
 export interface LevelDatastoreInit {
-  /** The folder, which is created if absent. */
+  /** The directory, which is created if absent. */
   location: string
   /**
    * Size of the block cache in bytes. A larger one speeds up single reads of a store that exceeds it.

@@ -13,7 +13,7 @@
  * | `/ts/index` | ours, reserved | `/ts/index/<field>/<value>/<KEY>`: pins by name, metadata, expiry |
  * | `/ts/status` | ours | `/ts/status/<KEY>`: pending unpins, and failed operations with attempts and retry time |
  *
- * A Go peer may replace this one on the same folder, and vice versa: it reads the first two and ignores everything
+ * A Go peer may replace this one on the same directory, and vice versa: it reads the first two and ignores everything
  * under `/ts`. Therefore our entries must be derivable from Go's keys, with six exceptions: missing blocks are found
  * again by a repair, other peers repeat marks, missing members are no longer noticed, recently added content is
  * checked, and pending unpins and journaled changes are executed when this program next runs. Our entries must also

@@ -2,17 +2,17 @@ import { readdir, readFile, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { findDamage, levelDatastore } from '../src/index.ts'
-import { removeFolder, temporaryFolder } from '../../runtime/test/helpers/temp-folder.ts'
+import { removeDirectory, temporaryDirectory } from '../../runtime/test/helpers/temp-directory.ts'
 
 const MARK = 'HIGH-WATER-MARK'
 
 let location: string
 
 beforeEach(async () => {
-  location = await temporaryFolder()
+  location = await temporaryDirectory()
 })
 afterEach(async () => {
-  await removeFolder(location)
+  await removeDirectory(location)
 })
 
 /** Writes entries to table files. */

@@ -9,17 +9,17 @@ import { CHUNK_BYTES, CHUNK_ENTRIES, ENTRY_BYTES, FIRST_CHUNK_ENTRIES } from '..
 import { NativeGarbage } from '../src/native-garbage.ts'
 import { datastoreSuite } from '../test-suites/datastore.ts'
 import { startChild } from '../../runtime/test/helpers/child.ts'
-import { removeFolder, temporaryFolder } from '../../runtime/test/helpers/temp-folder.ts'
+import { removeDirectory, temporaryDirectory } from '../../runtime/test/helpers/temp-directory.ts'
 import { until } from '../../runtime/test/helpers/until.ts'
 
-let folder = ''
+let directory = ''
 
 datastoreSuite('levelDatastore', {
   create: async () => {
-    folder = await temporaryFolder()
-    return levelDatastore({ location: join(folder, 'leveldb') })
+    directory = await temporaryDirectory()
+    return levelDatastore({ location: join(directory, 'leveldb') })
   },
-  remove: () => removeFolder(folder)
+  remove: () => removeDirectory(directory)
 })
 
 describe('levelDatastore that is walked through', () => {
@@ -28,8 +28,8 @@ describe('levelDatastore that is walked through', () => {
     ['a few keys', (store: Datastore, i: number) => store.getMany([`/k/${i}`, `/k/${i + 1}`])]
   ])('leaves others a turn, though each step is a read of %s that is at hand', async (_, read) => {
     await using stack = new AsyncDisposableStack()
-    const location = await temporaryFolder()
-    stack.defer(() => removeFolder(location))
+    const location = await temporaryDirectory()
+    stack.defer(() => removeDirectory(location))
     const store = levelDatastore({ location })
     await store.open()
     stack.defer(() => store.close())
@@ -49,8 +49,8 @@ describe('levelDatastore that is walked through', () => {
 describe('levelDatastore with maxNativeGarbage', () => {
   it('requests a collection after that many bytes', async () => {
     await using stack = new AsyncDisposableStack()
-    const location = await temporaryFolder()
-    stack.defer(() => removeFolder(location))
+    const location = await temporaryDirectory()
+    stack.defer(() => removeDirectory(location))
     const store = levelDatastore({ location, maxNativeGarbage: 1024 })
     await store.open()
     stack.defer(() => store.close())
@@ -69,8 +69,8 @@ describe('levelDatastore that was written with a large buffer', () => {
     { compactsLargeTables: false, isCompacted: false }
   ])('compacts its tables when it is opened: %o', async ({ compactsLargeTables, isCompacted }) => {
     await using stack = new AsyncDisposableStack()
-    const location = await temporaryFolder()
-    stack.defer(() => removeFolder(location))
+    const location = await temporaryDirectory()
+    stack.defer(() => removeDirectory(location))
     // The first two tables go to higher levels.
     for (let table = 0; table < 3; table++) {
       const store = levelDatastore({ location })
@@ -92,14 +92,14 @@ describe('levelDatastore that is listed', () => {
   let store: Datastore
 
   beforeEach(async () => {
-    location = await temporaryFolder()
+    location = await temporaryDirectory()
     store = levelDatastore({ location })
     await store.open()
   })
 
   afterEach(async () => {
     await store.close()
-    await removeFolder(location)
+    await removeDirectory(location)
   })
 
   async function fill(count: number, value: Uint8Array): Promise<void> {
@@ -160,12 +160,12 @@ describe('levelDatastore on a disk that fails', () => {
   let location: string
 
   beforeEach(async () => {
-    location = await temporaryFolder()
+    location = await temporaryDirectory()
   })
 
-  afterEach(() => removeFolder(location))
+  afterEach(() => removeDirectory(location))
 
-  it('reports that another process uses the folder', async () => {
+  it('reports that another process uses the directory', async () => {
     const first = levelDatastore({ location })
     await first.open()
     const second = levelDatastore({ location })

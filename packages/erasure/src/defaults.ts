@@ -19,7 +19,7 @@ export const MAX_GROUP_BLOCKS = 16 * 1024
 export const MAX_LISTS_BYTES = 2 * 1024 * 1024
 
 /**
- * The index shard, which is stored in several copies, takes inner nodes up to `MIN_INDEX_BYTES` plus one byte for each
+ * The index shard, which is stored in several replicas, takes inner nodes up to `MIN_INDEX_BYTES` plus one byte for each
  * `DATA_PER_INDEX_BYTE` bytes of data.
  */
 export const MIN_INDEX_BYTES = 256 * 1024

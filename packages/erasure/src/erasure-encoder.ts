@@ -49,7 +49,7 @@ export class ErasureEncoder {
   /**
    * Adds the next block, whose bytes must not change afterwards. The generator must be consumed to its end.
    *
-   * @param isRoot - true to store the block in copies, so that it can be read whichever shards are lost
+   * @param isRoot - true to store the block in replicas, so that it can be read whichever shards are lost
    * @yields the blocks to store, in order
    * @throws ClusterError `ERR_ADD_OPTION` if the block is larger than a shard, or there are too many shards
    */

@@ -16,7 +16,7 @@ import { StreamCoder } from './stream-coder.ts'
 /**
  * Encodes blocks of a DAG, in order, until the shards of the group are full. Each block is placed in the data shard
  * with the fewest bytes, so that consecutive blocks are on different peers. Inner nodes are placed in the index shard,
- * which is stored in copies since everything else is found by it.
+ * which is stored in replicas since everything else is found by it.
  */
 export class GroupEncoder {
   readonly #code: ErasureCode
@@ -43,7 +43,7 @@ export class GroupEncoder {
   /**
    * Adds a block, whose bytes must not change afterwards.
    *
-   * @param isRoot - true to store the block in copies
+   * @param isRoot - true to store the block in replicas
    * @returns the blocks to store, none if the group has the block already; undefined if the group is full
    */
   put(block: Block, isRoot: boolean): ShardBlock[] | undefined {

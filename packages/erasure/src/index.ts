@@ -1,7 +1,7 @@
 /**
  * @packageDocumentation
  *
- * Reed-Solomon codes for DAGs. Content survives the loss of some peers, and takes less space than copies of it. The DAG
+ * Reed-Solomon codes for DAGs. Content survives the loss of some peers, and takes less space than replicas of it. The DAG
  * stays the same: its blocks are distributed over data shards, from which parity shards are computed. A shard is a node
  * that links to its blocks, so that any IPFS node can pin it, and a manifest links to the shards
  * (docs/decisions/0025-erasure-coding.md).
@@ -32,7 +32,7 @@ export { decodeManifest } from './manifest.ts'
 export type { Manifest } from './manifest.ts'
 export { findMisplaced, placeShards } from './plan/placement.ts'
 export type { ShardSite } from './plan/placement.ts'
-export { planRedundancy, whyCopies } from './plan/redundancy.ts'
+export { planRedundancy, whyReplicas } from './plan/redundancy.ts'
 export type { RedundancyPlan } from './plan/redundancy.ts'
 export { compareUrgency, planRepair } from './plan/repair.ts'
 export type { RepairPlan, ShardState } from './plan/repair.ts'

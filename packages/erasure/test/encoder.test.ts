@@ -15,7 +15,7 @@ const KIB = 1024
 const UNIT = 256 * KIB
 const CODE = { data: 4, parity: 2 }
 
-/** Total size of the shards of an item, including all copies of the index shard. */
+/** Total size of the shards of an item, including all replicas of the index shard. */
 function storedBytes({ groups, manifest: { code } }: StoredItem): number {
   const sizes = groups.flatMap((holders) =>
     holders.map((holder, shard) => {

@@ -5,7 +5,7 @@ import {
   placeShards,
   planRedundancy,
   planRepair,
-  whyCopies
+  whyReplicas
 } from '@ipfs-cluster/erasure'
 import type { ShardSite, ShardState } from '@ipfs-cluster/erasure'
 import fc from 'fast-check'
@@ -19,7 +19,7 @@ function sites(regions: readonly number[]): ShardSite[] {
 
 describe('redundancy by name', () => {
   it.each([
-    ['standard', [3], '3 copies: any 2 peers may be lost'],
+    ['standard', [3], '3 replicas: any 2 peers may be lost'],
     ['standard', [4], '2 data and 2 parity shards, 2 times the size: any 2 peers may be lost'],
     ['standard', [5], '3 data and 2 parity shards, 1.67 times the size: any 2 peers may be lost'],
     ['standard', [6], '4 data and 2 parity shards, 1.5 times the size: any 2 peers may be lost'],
@@ -173,12 +173,12 @@ describe('shards of a group', () => {
 describe('small content', () => {
   const code = { data: 4, parity: 2 }
 
-  it('is stored in copies', () => {
-    expect(whyCopies(code, 1024 * 1024)).toBeUndefined()
-    expect(whyCopies(code, 1024 * 1024 - 1)).toBe(
-      'stored in 3 copies: less than 1024 KiB are not worth the 9 pins of a code'
+  it('is stored in replicas', () => {
+    expect(whyReplicas(code, 1024 * 1024)).toBeUndefined()
+    expect(whyReplicas(code, 1024 * 1024 - 1)).toBe(
+      'stored in 3 replicas: less than 1024 KiB are not worth the 9 pins of a code'
     )
-    expect(whyCopies({ data: 1, parity: 2 }, 1e9)).toMatch(/^stored in 3 copies: there are too few peers/)
+    expect(whyReplicas({ data: 1, parity: 2 }, 1e9)).toMatch(/^stored in 3 replicas: there are too few peers/)
   })
 })
 

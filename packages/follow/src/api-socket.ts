@@ -4,30 +4,30 @@ import { connect } from 'node:net'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Environment } from '@ipfs-cluster/config'
 import { exists } from './files.ts'
-import type { FollowerFolder } from './folder.ts'
+import type { FollowerDirectory } from './directory.ts'
 
 /** Longest path of a Unix socket on Linux, in bytes. */
 const MAX_PATH = 107
 
 /**
- * Removes the socket of the REST API if a killed peer has left it behind. The folder must be locked.
+ * Removes the socket of the REST API if a killed peer has left it behind. The directory must be locked.
  *
  * @throws ExitError if the path is too long for a socket
  */
-export async function clearSocket({ socket }: FollowerFolder, env: Environment): Promise<void> {
+export async function clearSocket({ socket }: FollowerDirectory, env: Environment): Promise<void> {
   if (env['CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS'] !== undefined) return
   const length = Buffer.byteLength(socket)
   if (length > MAX_PATH) {
     throw new ExitError(
       `the path of the API socket ${socket} has ${length} bytes, and the system allows ${MAX_PATH}: ` +
-        `choose a shorter folder with --config, or set CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS\n` +
+        `choose a shorter directory with --config, or set CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS\n` +
         'creating REST API component'
     )
   }
   if ((await exists(socket)) && !(await isServed(socket))) await rm(socket, { force: true })
 }
 
-/** True if a process listens on the socket. A peer of the Go release may, since it does not lock the folder. */
+/** True if a process listens on the socket. A peer of the Go release may, since it does not lock the directory. */
 async function isServed(socket: string): Promise<boolean> {
   const connection = connect(socket)
   try {

@@ -4,7 +4,7 @@ import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { CommandContext } from '@ipfs-cluster/cli-kit'
 import { fileFailure } from '@ipfs-cluster/config'
 import { exists } from './files.ts'
-import { followersFolder } from './folder.ts'
+import { followersDirectory } from './directory.ts'
 import { PROGRAM } from './globals.ts'
 import type { Globals } from './globals.ts'
 
@@ -22,7 +22,7 @@ $ ${PROGRAM} <clusterName> info --help  - Help for the "info" subcommand (same f
 
 /** Lists the followed clusters, which the program does without the name of one. */
 export async function printClusters({ globals, env, stdout }: CommandContext<Globals>): Promise<number> {
-  const names = await followedClusters(followersFolder(globals.config, env))
+  const names = await followedClusters(followersDirectory(globals.config, env))
   if (names.length === 0) {
     stdout.write(FIRST_START)
     return 0
@@ -34,18 +34,18 @@ export async function printClusters({ globals, env, stdout }: CommandContext<Glo
 }
 
 /** Sorted names of the clusters that have a configuration. */
-async function followedClusters(folder: string): Promise<string[]> {
-  const names = await subfoldersOf(folder)
-  const areFollowed = await Promise.all(names.map((name) => exists(join(folder, name, 'service.json'))))
+async function followedClusters(directory: string): Promise<string[]> {
+  const names = await subdirectoriesOf(directory)
+  const areFollowed = await Promise.all(names.map((name) => exists(join(directory, name, 'service.json'))))
   return names.filter((_, index) => areFollowed[index]).sort()
 }
 
-async function subfoldersOf(folder: string): Promise<string[]> {
+async function subdirectoriesOf(directory: string): Promise<string[]> {
   try {
-    const entries = await readdir(folder, { withFileTypes: true })
+    const entries = await readdir(directory, { withFileTypes: true })
     return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name)
   } catch (err) {
     if ((err as NodeJS.ErrnoException).code === 'ENOENT') return []
-    throw new ExitError(`${fileFailure('readdirent', folder, err)}\nreading ${folder}`, 1, { cause: err })
+    throw new ExitError(`${fileFailure('readdirent', directory, err)}\nreading ${directory}`, 1, { cause: err })
   }
 }

@@ -1,11 +1,11 @@
 import { ExitError, GoCommand } from '@ipfs-cluster/cli-kit'
-import { ConfigError, lockFolder } from '@ipfs-cluster/config'
-import type { FolderLock } from '@ipfs-cluster/config'
+import { ConfigError, lockDirectory } from '@ipfs-cluster/config'
+import type { DirectoryLock } from '@ipfs-cluster/config'
 import { adviceFor } from '@ipfs-cluster/daemon'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { exists } from './files.ts'
-import { followerFolder, followersFolder } from './folder.ts'
-import type { FollowerFolder } from './folder.ts'
+import { followerDirectory, followersDirectory } from './directory.ts'
+import type { FollowerDirectory } from './directory.ts'
 import { PROGRAM } from './globals.ts'
 import type { Globals } from './globals.ts'
 import type { Template } from './template/load.ts'
@@ -17,18 +17,18 @@ export abstract class FollowCommand extends GoCommand<Globals> {
     return this.context.globals.cluster
   }
 
-  protected get folder(): FollowerFolder {
+  protected get directory(): FollowerDirectory {
     const { globals, env } = this.context
-    return followerFolder(followersFolder(globals.config, env), this.cluster)
+    return followerDirectory(followersDirectory(globals.config, env), this.cluster)
   }
 
   protected print(text: string): void {
     this.context.stdout.write(`${text}\n`)
   }
 
-  /** @throws ExitError if there is no folder for the cluster, after printing how to create it */
+  /** @throws ExitError if there is no directory for the cluster, after printing how to create it */
   protected async requireInitialized(): Promise<void> {
-    if (await exists(this.folder.path)) return
+    if (await exists(this.directory.path)) return
     this.print(
       `\nThis cluster peer has not been initialized.\n\nTry running "${PROGRAM} ${this.cluster} init <config-url>" first.`
     )
@@ -38,16 +38,16 @@ export abstract class FollowCommand extends GoCommand<Globals> {
   /** Runs a step that reads the configuration, and adds advice to its errors. */
   protected async reading<T>(work: () => Promise<T> | T): Promise<T> {
     const correct = `If the URL is wrong, correct it with "${PROGRAM} ${this.cluster} run --init URL".`
-    return doing(`reading the configurations in ${this.folder.path}`, work, (err) => (isFetched(err) ? correct : ''))
+    return doing(`reading the configurations in ${this.directory.path}`, work, (err) => (isFetched(err) ? correct : ''))
   }
 
   /**
-   * Locks the folder against other peers and commands.
+   * Locks the directory against other peers and commands.
    *
-   * @param step - last line of the error message if the folder is in use
+   * @param step - last line of the error message if the directory is in use
    */
-  protected async lock(step: string): Promise<FolderLock> {
-    return doing(step, () => lockFolder(this.folder, PROGRAM))
+  protected async lock(step: string): Promise<DirectoryLock> {
+    return doing(step, () => lockDirectory(this.directory, PROGRAM))
   }
 
   /** Prints a notice if an earlier copy of the configuration is used. */

@@ -3,7 +3,7 @@ import { redactUrl } from '@ipfs-cluster/api'
 import { GO_ENGINES } from '@ipfs-cluster/daemon'
 import { doing } from './command.ts'
 import { exists } from './files.ts'
-import type { FollowerFolder } from './folder.ts'
+import type { FollowerDirectory } from './directory.ts'
 import type { InitializeInit } from './initialize.ts'
 import { readSettings, writeSettings } from './settings.ts'
 import { readSource, withScheme } from './template/source.ts'
@@ -13,25 +13,25 @@ import { readSource, withScheme } from './template/source.ts'
  *
  * @returns true if the source was replaced
  */
-export async function correctSource({ folder, source, gateway, io }: InitializeInit): Promise<boolean> {
-  const settings = await doing(`reading the configurations in ${folder.path}`, () => readSettings(folder))
+export async function correctSource({ directory, source, gateway, io }: InitializeInit): Promise<boolean> {
+  const settings = await doing(`reading the configurations in ${directory.path}`, () => readSettings(directory))
   const { url, notice = '' } = readSource(source, gateway)
   if (settings.source === '' || withScheme(settings.source) === withScheme(url)) return false
-  if (await hasRun(folder)) {
+  if (await hasRun(directory)) {
     io.stderr.write(
       `${redactUrl(url)} is not used: this follower continues with ${redactUrl(settings.source)}. To follow another cluster choose another ` +
-        `name; if the configuration has moved, change "source" in ${folder.service}\n`
+        `name; if the configuration has moved, change "source" in ${directory.service}\n`
     )
     return false
   }
   io.stdout.write(notice)
-  await doing(`saving ${folder.service}`, () => writeSettings(folder, { source: url }))
-  io.stdout.write(`Configuration written to ${folder.service}.\n`)
+  await doing(`saving ${directory.service}`, () => writeSettings(directory, { source: url }))
+  io.stdout.write(`Configuration written to ${directory.service}.\n`)
   return true
 }
 
 /** True if there is a copy of the configuration or a datastore. A Go peer leaves only the latter. */
-async function hasRun({ path, template }: FollowerFolder): Promise<boolean> {
+async function hasRun({ path, template }: FollowerDirectory): Promise<boolean> {
   const traces = [template, ...['leveldb', ...GO_ENGINES].map((engine) => join(path, engine))]
   return (await Promise.all(traces.map(exists))).includes(true)
 }

@@ -1,6 +1,6 @@
 import { access } from 'node:fs/promises'
 
-/** True if a file or folder exists. */
+/** True if a file or directory exists. */
 export async function exists(path: string): Promise<boolean> {
   try {
     await access(path)

@@ -1,12 +1,12 @@
 import type { Environment, ServiceConfig } from '@ipfs-cluster/config'
 import { FreePorts } from '@ipfs-cluster/daemon'
 import type { Logger } from '@ipfs-cluster/runtime'
-import type { FollowerFolder } from './folder.ts'
+import type { FollowerDirectory } from './directory.ts'
 import { writeSettings } from './settings.ts'
 
 /** Context of {@link listenOnFreePorts}. */
 export interface ListenContext {
-  readonly folder: FollowerFolder
+  readonly directory: FollowerDirectory
   readonly env: Environment
   readonly log: Logger
 }
@@ -17,7 +17,7 @@ export interface ListenContext {
  */
 export async function listenOnFreePorts(
   { cluster }: ServiceConfig,
-  { folder, env, log }: ListenContext
+  { directory, env, log }: ListenContext
 ): Promise<void> {
   if (env['CLUSTER_LISTENMULTIADDRESS'] !== undefined) return
   await using ports = new FreePorts()
@@ -27,5 +27,5 @@ export async function listenOnFreePorts(
   if (busy.length === 0) return
   log.info(`the address ${busy.join(', ')} is in use: listening on ${free.join(', ')}, also in later runs`)
   cluster.listenMultiaddress = free
-  await writeSettings(folder, { listenMultiaddress: free })
+  await writeSettings(directory, { listenMultiaddress: free })
 }

@@ -8,8 +8,8 @@ ipfs-cluster-follow runs peers that follow clusters of others.
 
 The trusted peers of a cluster maintain its pinset; a follower pins the same
 content in the IPFS node of this machine, and cannot change the pinset. You can
-follow several clusters, each under a NAME of your choice. Each has a folder in
-~/.ipfs-cluster-follow, or in the folder given with --config.
+follow several clusters, each under a NAME of your choice. Each has a directory in
+~/.ipfs-cluster-follow, or in the directory given with --config.
 
 List the followed clusters:
 

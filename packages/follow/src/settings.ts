@@ -10,7 +10,7 @@ import {
   parseServiceConfig,
   writeFileAtomic
 } from '@ipfs-cluster/config'
-import type { IpfsNodeConfig, PeerFolder, ServiceConfig } from '@ipfs-cluster/config'
+import type { IpfsNodeConfig, PeerDirectory, ServiceConfig } from '@ipfs-cluster/config'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { exists } from './files.ts'
 
@@ -30,7 +30,7 @@ export function baseConfig(): ServiceConfig {
 }
 
 /** @throws ConfigError */
-export async function readSettings({ service }: PeerFolder): Promise<FollowerSettings> {
+export async function readSettings({ service }: PeerDirectory): Promise<FollowerSettings> {
   const { source, ipfs_node: ipfsNode, listen_multiaddress: listen } = await readDocument(service)
   return {
     source: typeof source === 'string' ? source : '',
@@ -43,7 +43,7 @@ export async function readSettings({ service }: PeerFolder): Promise<FollowerSet
  * Writes settings into service.json, and keeps its other content: it may be the configuration itself. Only the owner
  * can read the file, since the URL may contain a password.
  */
-export async function writeSettings({ service }: PeerFolder, settings: Partial<FollowerSettings>): Promise<void> {
+export async function writeSettings({ service }: PeerDirectory, settings: Partial<FollowerSettings>): Promise<void> {
   const { source, ipfsNode, listenMultiaddress: listen } = settings
   const document = {
     ...((await exists(service)) && (await readDocument(service))),

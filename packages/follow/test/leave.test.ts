@@ -21,15 +21,15 @@ describe('leaving a cluster', () => {
       status: 1,
       stderr: expect.stringContaining(`nothing was done: this deletes ${place.root}`)
     })
-    expect(existsSync(place.folder.identity)).toBe(true)
+    expect(existsSync(place.directory.identity)).toBe(true)
     expect(await runHere(['friends', 'leave', '--yes', '--unpin'], env)).toMatchObject({ status: 0, stderr: '' })
-    expect(existsSync(place.folder.path)).toBe(false)
+    expect(existsSync(place.directory.path)).toBe(false)
     expect(await runHere(['friends', 'leave', '--yes'], env)).toMatchObject({ status: 1 })
   })
 
   it('is refused with --unpin if the pinset cannot be read', async () => {
     await using place = await initialized()
-    const pebble = join(place.folder.path, 'pebble')
+    const pebble = join(place.directory.path, 'pebble')
     await mkdir(pebble)
     await writeFile(join(pebble, '000001.sst'), '')
     const env = { IPFS_CLUSTER_PATH: place.root }
@@ -37,7 +37,7 @@ describe('leaving a cluster', () => {
       status: 1,
       stderr: expect.stringContaining(`${pebble} is the datastore of a Go peer`)
     })
-    expect(existsSync(place.folder.identity)).toBe(true)
+    expect(existsSync(place.directory.identity)).toBe(true)
     const listed = await runHere(['friends', 'list'], env)
     expect(listed).toMatchObject({ status: 0, stdout: '', stderr: expect.stringContaining('which migrates it') })
   })

@@ -11,7 +11,7 @@ import { CID } from 'multiformats/cid'
 import { SlowSink } from '../../cli-kit/test-suites/slow-sink.ts'
 import { startChild } from '../../runtime/test/helpers/child.ts'
 import { API_TIMEOUT } from '../src/api.ts'
-import type { FollowerFolder } from '../src/folder.ts'
+import type { FollowerDirectory } from '../src/directory.ts'
 import { runFollow } from '../src/run-follow.ts'
 import { runHere } from './run-here.ts'
 import { temporaryFollower } from './temporary.ts'
@@ -27,12 +27,12 @@ async function initialized(): ReturnType<typeof temporaryFollower> {
   return place
 }
 
-function storeOf({ path }: FollowerFolder): string {
+function storeOf({ path }: FollowerDirectory): string {
   return join(path, 'leveldb')
 }
 
-async function pinAll(folder: FollowerFolder): Promise<void> {
-  const datastore = levelDatastore({ location: storeOf(folder) })
+async function pinAll(directory: FollowerDirectory): Promise<void> {
+  const datastore = levelDatastore({ location: storeOf(directory) })
   const hooks = { onPut: () => {}, onDelete: () => {} }
   const consensus = crdt()({ peerId: '', datastore, hooks, logger: nullLogger })
   await startAll([datastore, consensus])
@@ -41,8 +41,8 @@ async function pinAll(folder: FollowerFolder): Promise<void> {
 }
 
 /** A process that has the datastore open, like a running peer. */
-async function holderOf(folder: FollowerFolder): Promise<AsyncDisposable & { pid: number | undefined }> {
-  const holder = startChild(new URL('store-holder.ts', import.meta.url), [storeOf(folder)])
+async function holderOf(directory: FollowerDirectory): Promise<AsyncDisposable & { pid: number | undefined }> {
+  const holder = startChild(new URL('store-holder.ts', import.meta.url), [storeOf(directory)])
   await holder.lines[Symbol.asyncIterator]().next()
   const stop = async (): Promise<void> => {
     holder.process.kill('SIGKILL')
@@ -53,7 +53,7 @@ async function holderOf(folder: FollowerFolder): Promise<AsyncDisposable & { pid
 
 it('a list applies backpressure', async () => {
   await using place = await initialized()
-  await pinAll(place.folder)
+  await pinAll(place.directory)
   const stdout = new SlowSink()
   const stdin = Object.assign(new PassThrough().end(), { isTTY: false })
   const listed = runFollow(['-c', place.root, 'friends', 'list'], { env: {}, stdin, stdout, stderr: new SlowSink() })
@@ -69,7 +69,7 @@ it('a list applies backpressure', async () => {
 describe('a list reports that the datastore is locked and the API does not respond', () => {
   it('if nothing listens at the API', async () => {
     await using place = await initialized()
-    await using holder = await holderOf(place.folder)
+    await using holder = await holderOf(place.directory)
     const { status, stdout, stderr } = await runHere(['-c', place.root, 'friends', 'list'], {})
     expect({ status, stdout }).toEqual({ status: 1, stdout: '' })
     expect(stderr).toContain('uses the datastore of this peer, whose API does not answer: ')
@@ -80,8 +80,8 @@ describe('a list reports that the datastore is locked and the API does not respo
 
   it('if the API times out', async () => {
     await using place = await initialized()
-    await using holder = await holderOf(place.folder)
-    await using silent = createServer((socket) => socket.resume()).listen(place.folder.socket)
+    await using holder = await holderOf(place.directory)
+    await using silent = createServer((socket) => socket.resume()).listen(place.directory.socket)
     await once(silent, 'listening')
     const begun = performance.now()
     const { status, stdout, stderr } = await runHere(['-c', place.root, 'friends', 'list'], {})

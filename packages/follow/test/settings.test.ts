@@ -7,16 +7,16 @@ import { temporaryFollower } from './temporary.ts'
 describe('the service.json of a follower', () => {
   it('is that of the Go release, with the embedded IPFS node once it is chosen', async () => {
     await using place = await temporaryFollower()
-    await mkdir(place.folder.path)
-    await writeSettings(place.folder, { source: 'http://a/b' })
-    expect(await readFile(place.folder.service, 'utf8')).toBe('{\n  "source": "http://a/b"\n}')
-    expect((await stat(place.folder.service)).mode & 0o777).toBe(0o600)
-    expect(await readSettings(place.folder)).toEqual({ source: 'http://a/b' })
+    await mkdir(place.directory.path)
+    await writeSettings(place.directory, { source: 'http://a/b' })
+    expect(await readFile(place.directory.service, 'utf8')).toBe('{\n  "source": "http://a/b"\n}')
+    expect((await stat(place.directory.service)).mode & 0o777).toBe(0o600)
+    expect(await readSettings(place.directory)).toEqual({ source: 'http://a/b' })
 
     const settings = { source: 'http://a/b', ipfsNode: baseConfig().ipfsNode }
-    await writeSettings(place.folder, settings)
-    expect(await readSettings(place.folder)).toEqual(settings)
-    expect(JSON.parse(await readFile(place.folder.service, 'utf8'))).toMatchObject({
+    await writeSettings(place.directory, settings)
+    expect(await readSettings(place.directory)).toEqual(settings)
+    expect(JSON.parse(await readFile(place.directory.service, 'utf8'))).toMatchObject({
       source: 'http://a/b',
       ipfs_node: { enabled: true, api_multiaddress: '/ip4/127.0.0.1/tcp/5001' }
     })
@@ -24,14 +24,14 @@ describe('the service.json of a follower', () => {
 
   it('keeps its other content, since it may be the configuration itself', async () => {
     await using place = await temporaryFollower()
-    await mkdir(place.folder.path)
+    await mkdir(place.directory.path)
     const text = formatServiceConfig({ ...baseConfig(), ipfsNode: undefined })
-    await writeFile(place.folder.service, text)
-    await writeSettings(place.folder, { ipfsNode: baseConfig().ipfsNode })
-    await writeSettings(place.folder, { listenMultiaddress: ['/ip4/127.0.0.1/tcp/1'] })
-    expect(JSON.parse(await readFile(place.folder.service, 'utf8'))).toMatchObject(JSON.parse(text) as object)
+    await writeFile(place.directory.service, text)
+    await writeSettings(place.directory, { ipfsNode: baseConfig().ipfsNode })
+    await writeSettings(place.directory, { listenMultiaddress: ['/ip4/127.0.0.1/tcp/1'] })
+    expect(JSON.parse(await readFile(place.directory.service, 'utf8'))).toMatchObject(JSON.parse(text) as object)
     const settings = { source: '', ipfsNode: baseConfig().ipfsNode, listenMultiaddress: ['/ip4/127.0.0.1/tcp/1'] }
-    expect(await readSettings(place.folder)).toEqual(settings)
+    expect(await readSettings(place.directory)).toEqual(settings)
   })
 
   it.each([
@@ -42,8 +42,8 @@ describe('the service.json of a follower', () => {
     ['listens at an address that is none', '{"source": "a", "listen_multiaddress": ["x"]}', 'listen_multiaddress']
   ])('is refused when it %s', async (_, text, reason) => {
     await using place = await temporaryFollower()
-    await mkdir(place.folder.path)
-    if (text !== undefined) await writeFile(place.folder.service, text)
-    await expect(readSettings(place.folder)).rejects.toThrow(reason)
+    await mkdir(place.directory.path)
+    if (text !== undefined) await writeFile(place.directory.service, text)
+    await expect(readSettings(place.directory)).rejects.toThrow(reason)
   })
 })

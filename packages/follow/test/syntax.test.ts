@@ -9,12 +9,12 @@ import { runHere } from './run-here.ts'
 import { followTranscripts } from './transcripts.ts'
 
 let root: string
-let folder: string
+let directory: string
 
 beforeAll(async () => {
   root = await mkdtemp(join(tmpdir(), 'follow-syntax-'))
-  folder = join(root, 'followers')
-  await mkdir(join(folder, 'emptydir'), { recursive: true })
+  directory = join(root, 'followers')
+  await mkdir(join(directory, 'emptydir'), { recursive: true })
 })
 
 afterAll(() => rm(root, { recursive: true }))
@@ -27,24 +27,24 @@ function withScheme(content: string): string {
 describe('command lines as the Go release takes them', () => {
   for (const transcript of followTranscripts('follow-syntax')) {
     it(transcript.name, async () => {
-      const placeholders = { $FOLLOW_PATH: folder }
+      const placeholders = { $FOLLOW_PATH: directory }
       const argv = transcript.argv.slice(1).map((word) => fillIn(word, placeholders))
       // This release accepts options after the argument.
       const recorded = transcript.name === 'gateway-after-url' ? moved(transcript) : transcript
-      const outcome = await runHere(argv, { HOME: root, IPFS_CLUSTER_PATH: folder, ...transcript.env })
+      const outcome = await runHere(argv, { HOME: root, IPFS_CLUSTER_PATH: directory, ...transcript.env })
       expect(differences(recorded, outcome, placeholders)).toEqual([])
       const { files_after: files = [], content_after: contents = {} } = recorded
       for (const { path, mode } of files.filter(({ path }) => !path.startsWith('leveldb'))) {
-        expect(((await stat(join(folder, path))).mode & 0o777).toString(8)).toBe(mode)
+        expect(((await stat(join(directory, path))).mode & 0o777).toString(8)).toBe(mode)
       }
       for (const [name, content] of Object.entries(contents)) {
-        expect(await readFile(join(folder, argv[0] ?? '', name), 'utf8')).toBe(withScheme(content))
+        expect(await readFile(join(directory, argv[0] ?? '', name), 'utf8')).toBe(withScheme(content))
       }
     })
   }
 
   it('creates no files when it lists a pinset', async () => {
-    expect(await readdir(join(folder, 'emptydir'))).toEqual([])
+    expect(await readdir(join(directory, 'emptydir'))).toEqual([])
   })
 })
 
@@ -78,7 +78,7 @@ describe('help, versions and wrong command lines, as the Go release has them', (
     expect(stdout).toBe(`ipfs-cluster-follow version ${VERSION}\n`)
   })
 
-  it('accepts the folder with -c, and a name after --', async () => {
+  it('accepts the directory with -c, and a name after --', async () => {
     const made = await runHere(['-c', join(root, 'other'), '--', 'here', 'init', 'http://127.0.0.1:9/t.json'], {})
     expect(made).toMatchObject({ status: 0, stdout: expect.stringContaining(`${root}/other/here/service.json`) })
   })

@@ -1,15 +1,15 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { followerFolder } from '../src/folder.ts'
-import type { FollowerFolder } from '../src/folder.ts'
+import { followerDirectory } from '../src/directory.ts'
+import type { FollowerDirectory } from '../src/directory.ts'
 
-/** The folder of a follower, not created yet, within a temporary folder that is removed at the end of the scope. */
-export async function temporaryFollower(): Promise<AsyncDisposable & { root: string; folder: FollowerFolder }> {
+/** The directory of a follower, not created yet, within a temporary directory that is removed at the end of the scope. */
+export async function temporaryFollower(): Promise<AsyncDisposable & { root: string; directory: FollowerDirectory }> {
   const root = await mkdtemp(join(tmpdir(), 'follow-'))
   return {
     root,
-    folder: followerFolder(root, 'friends'),
+    directory: followerDirectory(root, 'friends'),
     [Symbol.asyncDispose]: () => rm(root, { recursive: true })
   }
 }

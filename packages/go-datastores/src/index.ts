@@ -27,7 +27,7 @@ export type GoEngine = keyof typeof READERS
  *
  * Each batch of up to some thousand changes is read synchronously: yield to the event loop between batches.
  *
- * @param location - folder of the database
+ * @param location - directory of the database
  * @throws UnreadableDatastoreError at any time; discard all earlier changes then
  */
 export function readGoDatastore(engine: GoEngine, location: string): Generator<readonly Change[]> {

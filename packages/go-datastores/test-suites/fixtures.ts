@@ -27,21 +27,22 @@ export interface Fixtures extends Disposable {
 
 /** Unpacks all fixtures, or those alone whose names are given. */
 export async function unpackFixtures(...names: string[]): Promise<Fixtures> {
-  const folder = mkdtempSync(join(tmpdir(), 'go-datastores-'))
-  await unpackArchive(ARCHIVE, folder, names)
+  const directory = mkdtempSync(join(tmpdir(), 'go-datastores-'))
+  await unpackArchive(ARCHIVE, directory, names)
   for (const [path, size] of Object.entries(CUT)) {
-    if (names.length === 0 || names.some((name) => path.startsWith(`${name}/`))) truncateSync(join(folder, path), size)
+    if (names.length === 0 || names.some((name) => path.startsWith(`${name}/`)))
+      truncateSync(join(directory, path), size)
   }
   const get = (name: string): Fixture => {
     const engine = (name.split('-')[0] ?? '') as GoEngine
-    const read = (file: string): string => readFileSync(join(folder, name, file), 'utf8')
+    const read = (file: string): string => readFileSync(join(directory, name, file), 'utf8')
     return {
       name,
       engine,
-      location: join(folder, name, engine),
+      location: join(directory, name, engine),
       pinset: read('export.ndjson'),
       entries: read('keys.tsv').trimEnd().split('\n')
     }
   }
-  return { get, [Symbol.dispose]: () => rmSync(folder, { recursive: true, force: true }) }
+  return { get, [Symbol.dispose]: () => rmSync(directory, { recursive: true, force: true }) }
 }

@@ -7,7 +7,7 @@ import { createPeer, memoryDatastore } from '@ipfs-cluster/core'
 import type { Caller, Change, Peer } from '@ipfs-cluster/core'
 import { ipfsNode } from '@ipfs-cluster/ipfs-node'
 import { nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
-import { removeFolder, temporaryFolder } from '../../runtime/test/helpers/temp-folder.ts'
+import { removeDirectory, temporaryDirectory } from '../../runtime/test/helpers/temp-directory.ts'
 import { ipfsProxy, pinsvcApi, restApi } from '../src/index.ts'
 import type { HttpApi } from '../src/index.ts'
 import { pinsvcRoutes } from '../src/pinsvc/index.ts'
@@ -98,7 +98,7 @@ let seen: [Change, Caller][] = []
 let allowed: Change['kind'][] = ['pin']
 
 beforeAll(async () => {
-  directory = await temporaryFolder()
+  directory = await temporaryDirectory()
   const anyPort = '/ip4/127.0.0.1/tcp/0'
   node = await ipfsNode({
     repo: join(directory, 'ipfs'),
@@ -137,7 +137,7 @@ beforeEach(() => {
 
 afterAll(async () => {
   await stopAll([node, peer, ...Object.values(apis)])
-  await removeFolder(directory)
+  await removeDirectory(directory)
 })
 
 const basic = (user: string): string => `Basic ${btoa(`${user}:secret`)}`

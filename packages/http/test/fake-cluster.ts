@@ -35,7 +35,7 @@ import type {
   ChangePinOptions,
   Cluster,
   ClusterEvents,
-  GoneMember,
+  DownMember,
   StatusEntry,
   PinCidOptions,
   PinExplanation
@@ -117,7 +117,7 @@ export class FakeCluster implements Cluster {
   retained: RetainedPinInfo[] = []
   alertList: Alert[] = []
   metricList: Metric[] = []
-  gone: GoneMember[] = []
+  gone: DownMember[] = []
 
   constructor() {
     this.state = {
@@ -214,7 +214,7 @@ export class FakeCluster implements Cluster {
         since: new Time(1_700_000_000),
         peers: [PEER]
       },
-      { name: 'copies', state: 'ok', text: 'fine', advice: '', since: Time.ZERO, peers: [] }
+      { name: 'replicas', state: 'ok', text: 'fine', advice: '', since: Time.ZERO, peers: [] }
     ],
     safety: async ({ without = [] } = {}) => {
       const { pins } = this.#overview()
@@ -399,7 +399,7 @@ export class FakeCluster implements Cluster {
   async *convert(cid: CID, redundancy: Redundancy): AsyncIterable<AddedOutput> {
     this.#called(`convert ${cidToText(cid)} ${redundancy}`)
     yield { name: 'n', cid: null, bytes: 5, size: 0, allocations: [] }
-    yield { name: 'n', cid, bytes: 0, size: 5, allocations: [PEER], redundancy: 'stored in 3 copies' }
+    yield { name: 'n', cid, bytes: 0, size: 5, allocations: [PEER], redundancy: 'stored in 3 replicas' }
   }
 
   async resolve(path: string): Promise<CID> {
@@ -436,7 +436,7 @@ export class FakeCluster implements Cluster {
         unavailable: 0,
         uncertain: 0,
         retained: 0,
-        byCopies: {}
+        byReplicas: {}
       },
       peers: [
         {

@@ -5,7 +5,7 @@ export type { RebuildBlock } from './exchange/recovery.ts'
 
 /** Options of a node. They take precedence over the configuration in its repo. */
 export interface IpfsNodeInit {
-  /** Folder of the node, created if missing. Only one node can use it at a time. */
+  /** Directory of the node, created if missing. Only one node can use it at a time. */
   repo: string
   /**
    * Networks that the node connects to.

@@ -7,7 +7,7 @@ import { ANNOUNCE_STRATEGIES, PROFILES } from './repo/config.ts'
 
 const HELP = `Runs an IPFS node with the RPC API of Kubo.
 
-  --repo DIR             folder of the node, created if missing (required)
+  --repo DIR             directory of the node, created if missing (required)
   --profile PROFILE      networks to connect to: offline (none), loopback (nodes on this machine; default for a
                          new repo), private (the nodes of the cluster) or online (the public IPFS network)
   --api MULTIADDR        address of the RPC API (default /ip4/127.0.0.1/tcp/5001); port 0 selects a free port
@@ -75,7 +75,7 @@ function readArguments(args: string[]): IpfsNodeInit | undefined {
     process.stdout.write(HELP)
     return undefined
   }
-  if (values.repo === undefined) throw new StartError('--repo is missing: set it to the folder of the node')
+  if (values.repo === undefined) throw new StartError('--repo is missing: set it to the directory of the node')
   return {
     repo: values.repo,
     profile: readChoice('--profile', values.profile, PROFILES),

@@ -100,7 +100,7 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
   cleanups.push(() => repo.close())
   const identity = loadIdentity(repo.config.Identity)
   const segments = new Segments({
-    folder: repo.blocksPath,
+    directory: repo.blocksPath,
     segmentSize: init.segmentSize ?? SEGMENT_SIZE,
     reserve: init.diskReserve,
     limit: init.storageLimit

@@ -21,11 +21,11 @@ export function after(cleanup: () => Promise<unknown>): void {
   cleanups.push(cleanup)
 }
 
-/** Creates a folder that is deleted after the test. */
-export async function temporaryFolder(): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), 'ipfs-node-'))
-  after(() => rm(folder, { recursive: true, force: true }))
-  return folder
+/** Creates a directory that is deleted after the test. */
+export async function temporaryDirectory(): Promise<string> {
+  const directory = await mkdtemp(join(tmpdir(), 'ipfs-node-'))
+  after(() => rm(directory, { recursive: true, force: true }))
+  return directory
 }
 
 export interface TestNode {
@@ -42,7 +42,7 @@ export interface TestNode {
 
 /** Starts a node on free ports, which is stopped after the test. */
 export async function startNode(init: Partial<IpfsNodeInit> = {}): Promise<TestNode> {
-  const repo = init.repo ?? (await temporaryFolder())
+  const repo = init.repo ?? (await temporaryDirectory())
   const any = '/ip4/127.0.0.1/tcp/0'
   // Without bootstrap peers and routers, even the profile `online` sends nothing off this machine.
   const network = { swarm: [any], bootstrap: [], routers: [] }

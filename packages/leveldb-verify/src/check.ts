@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pMapIterable } from 'p-map'
 import { FileBuffer } from './file-buffer.ts'
-import { damageOf, isLogFile, listFolder } from './files.ts'
+import { damageOf, isLogFile, listDirectory } from './files.ts'
 import { readLog } from './log.ts'
 import { readManifest } from './manifest.ts'
 import type { Version } from './manifest.ts'
@@ -10,7 +10,7 @@ import { checkTable } from './table.ts'
 
 /** Result for one file. */
 export interface CheckedFile {
-  /** Its name in the folder. */
+  /** Its name in the directory. */
   readonly name: string
   /** Bytes that were read. */
   readonly size: number
@@ -22,7 +22,7 @@ export interface CheckedFile {
 const DATA_FILE = /^(\d+\.(ldb|sst|log)|MANIFEST-\d+)$/
 
 /**
- * Verifies the checksums of the files that the manifest of a LevelDB folder names. Two files at a time are held in memory:
+ * Verifies the checksums of the files that the manifest of a LevelDB directory names. Two files at a time are held in memory:
  * tables have some 2 MiB, logs the size of the write buffer. The database may be open; pause between two files to limit
  * the load.
  *
@@ -31,8 +31,8 @@ const DATA_FILE = /^(\d+\.(ldb|sst|log)|MANIFEST-\d+)$/
  *
  * @throws Error of the file system, except for a missing or unreadable file
  */
-export async function* checkFolder(location: string): AsyncGenerator<CheckedFile> {
-  const found = await listFolder(location)
+export async function* checkDirectory(location: string): AsyncGenerator<CheckedFile> {
+  const found = await listDirectory(location)
   if (!found.some((name) => DATA_FILE.test(name))) return
   const version = await readVersion(location)
   if ('damage' in version) {

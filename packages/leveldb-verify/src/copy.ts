@@ -2,7 +2,7 @@ import { link, mkdir, readFile, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { batchOf, entriesOfBatch, entryOf, hasTrailer } from './batch.ts'
 import type { Entry } from './batch.ts'
-import { damageOf, isLogFile, isTableFile, listFolder } from './files.ts'
+import { damageOf, isLogFile, isTableFile, listDirectory } from './files.ts'
 import { readLog, makeLog } from './log.ts'
 import { checkTable, doubtfulEntries, intactEntries } from './table.ts'
 
@@ -16,7 +16,7 @@ export interface CopyOptions {
 }
 
 /**
- * Copies the entries of a damaged database that match their checksums into a new folder, for LevelDB's `repair`. Compact
+ * Copies the entries of a damaged database that match their checksums into a new directory, for LevelDB's `repair`. Compact
  * the repaired database before using `get`, which may return older values until then. Intact tables are hard-linked. The
  * copy of an open database may lack tables that are being compacted.
  *
@@ -26,7 +26,7 @@ export interface CopyOptions {
  */
 export async function copyIntact(from: string, to: string, options: CopyOptions = {}): Promise<void> {
   await mkdir(to, { mode: 0o700 })
-  for (const name of await listFolder(from)) {
+  for (const name of await listDirectory(from)) {
     if (isTableFile(name)) await copyTable(join(from, name), to, options)
     else if (isLogFile(name)) await copyLog(join(from, name), to, options)
   }

@@ -7,8 +7,8 @@ const DAMAGE_CODES = new Map([
   ['EUCLEAN', 'its file system is damaged']
 ])
 
-/** Names in a folder; none if the folder does not exist. */
-export async function listFolder(location: string): Promise<string[]> {
+/** Names in a directory; none if the directory does not exist. */
+export async function listDirectory(location: string): Promise<string[]> {
   try {
     return await readdir(location)
   } catch (err) {

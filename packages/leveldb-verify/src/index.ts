@@ -6,11 +6,11 @@
  * database.
  *
  * @example
- * for await (const { name, damage } of checkFolder('/var/lib/example/leveldb')) {
+ * for await (const { name, damage } of checkDirectory('/var/lib/example/leveldb')) {
  *   if (damage !== undefined) console.error(`${name}: ${damage}`)
  * }
  */
-export { checkFolder } from './check.ts'
+export { checkDirectory } from './check.ts'
 export type { CheckedFile } from './check.ts'
 export { copyIntact } from './copy.ts'
 export type { CopyOptions } from './copy.ts'

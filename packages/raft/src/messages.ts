@@ -1,5 +1,5 @@
 import * as msgpack from '@ipfs-cluster/gorpc/msgpack'
-import type { Entry, Request, Response, ServerId, SnapshotMark } from './core/types.ts'
+import type { Entry, Request, Response, ServerId, SnapshotPosition } from './core/types.ts'
 import { decodeConfiguration, encodeConfiguration, entryCodec, optionalBytes } from './storage/log-codec.ts'
 
 const { boolean, decodeMsgpack, encodeMsgpack, field, int, list, optional, readValue, struct, text, uint } = msgpack
@@ -243,7 +243,7 @@ function readRequest(name: Request['type'], checked: <T extends Header>(codec: C
 }
 
 function snapshotRequest({ Term, Configuration, ConfigurationIndex, ...fields }: SnapshotFields): Request {
-  const snapshot: SnapshotMark = {
+  const snapshot: SnapshotPosition = {
     last: placeIn({ Term, ...fields }).last,
     configuration: decodeConfiguration(Configuration),
     configurationIndex: ConfigurationIndex

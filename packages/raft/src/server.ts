@@ -6,7 +6,7 @@ import type { Outage } from './outage.ts'
 import { untilCaughtUp } from './catch-up.ts'
 import { isHeartbeat, RaftCore } from './core/core.ts'
 import type { RaftTimeouts } from './core/core.ts'
-import type { Effect, Entry, RaftEvent, Refusal, Request, RequestId, Response, SnapshotMark } from './core/types.ts'
+import type { Effect, Entry, RaftEvent, Refusal, Request, RequestId, Response, SnapshotPosition } from './core/types.ts'
 import { Divergence, divergenceText } from './divergence.ts'
 import { OutageDetector } from './outage-detector.ts'
 import type { DiskEffect, RaftLogStore } from './storage/raft-log-store.ts'
@@ -446,7 +446,7 @@ export class RaftServer {
       })
   }
 
-  async #restore(snapshot: SnapshotMark): Promise<void> {
+  async #restore(snapshot: SnapshotPosition): Promise<void> {
     await restoreState(snapshot, this.#init)
     this.#init.onChange()
   }
@@ -468,10 +468,10 @@ export class RaftServer {
     }
   }
 
-  async #receiveSnapshot(id: RequestId, snapshot: SnapshotMark): Promise<void> {
+  async #receiveSnapshot(id: RequestId, snapshot: SnapshotPosition): Promise<void> {
     const { snapshots, log } = this.#init
     const incoming = this.#incoming.get(id)
-    let mark: SnapshotMark | undefined
+    let mark: SnapshotPosition | undefined
     try {
       if (incoming !== undefined) mark = (await snapshots.write(snapshot, incoming.state, incoming.size)).mark
     } catch (err) {
@@ -522,7 +522,7 @@ export function isFromNewerCluster(err: unknown): boolean {
 }
 
 /** Can be repeated, because the snapshot stays on disk until there is a newer one. */
-async function restoreState(mark: SnapshotMark, { state, snapshots }: RaftServerInit): Promise<void> {
+async function restoreState(mark: SnapshotPosition, { state, snapshots }: RaftServerInit): Promise<void> {
   const file = await snapshots.newest()
   if (file === undefined || file.mark.last.index < mark.last.index) {
     throw new ClusterError('ERR_DATASTORE_CORRUPT', 'the snapshot from which to restore the state is missing')

@@ -1,10 +1,10 @@
-import type { Entry, SnapshotMark } from './core/types.ts'
+import type { Entry, SnapshotPosition } from './core/types.ts'
 import type { SnapshotFile, SnapshotFiles } from './storage/snapshot-files.ts'
 
 /** The replicated state, to which a server applies committed entries. The server halts if a change of it fails. */
 export interface StateMachine {
   /** The last applied entry, with the configuration at that point. */
-  readonly applied: SnapshotMark
+  readonly applied: SnapshotPosition
   /** Number of items. A larger state is saved less often. */
   readonly size: number
   /** Applies entries in order, skipping those that are applied already. */

@@ -3,7 +3,7 @@ const INITIAL_SIZE = 256
 /** Longest text whose length is a varint of one byte. */
 const MAX_SHORT_TEXT = 0x7f
 
-/** Growing buffer for the encoders of this folder. */
+/** Growing buffer for the encoders of this directory. */
 export class BytesBuilder {
   #buffer = Buffer.allocUnsafe(INITIAL_SIZE)
   #length = 0

@@ -2,19 +2,19 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { callPlugin, loadPlugin, pluginError } from '../src/plugin.ts'
-import { removeFolder, temporaryFolder } from './helpers/temp-folder.ts'
+import { removeDirectory, temporaryDirectory } from './helpers/temp-directory.ts'
 
-let folder: string
+let directory: string
 
 beforeAll(async () => {
-  folder = await temporaryFolder()
+  directory = await temporaryDirectory()
 })
-afterAll(() => removeFolder(folder))
+afterAll(() => removeDirectory(directory))
 
 let count = 0
 
 async function load(text: string, options: unknown = null): Promise<(components: unknown) => unknown> {
-  const path = join(folder, `plugin-${count++}.mjs`)
+  const path = join(directory, `plugin-${count++}.mjs`)
   await writeFile(path, text)
   return loadPlugin({ part: 'allocator', module: './mine.mjs', path, options })
 }
@@ -47,7 +47,7 @@ describe('loading a plugin', () => {
   })
 
   it('reports a missing module', async () => {
-    const path = join(folder, 'none.mjs')
+    const path = join(directory, 'none.mjs')
     await expect(loadPlugin({ part: 'informer', module: 'none.mjs', path, options: null })).rejects.toThrow(
       /^informer plugin none.mjs: .*none.mjs/
     )
@@ -55,7 +55,7 @@ describe('loading a plugin', () => {
 
   it('runs no text in place of a file', async () => {
     const module = 'data:text/javascript,export const allocator = () => () => {}'
-    const path = join(folder, module)
+    const path = join(directory, module)
     await expect(loadPlugin({ part: 'allocator', module, path, options: null })).rejects.toThrow(module)
   })
 })
@@ -96,6 +96,6 @@ describe('the error of a plugin', () => {
   it('names it, and what can be done', () => {
     const error = pluginError({ part: 'informer', module: './a.mjs' }, 'no answer')
     expect(error.message).toBe('informer plugin ./a.mjs: no answer')
-    expect(error.next).toContain('docs/plugins.md')
+    expect(error.next).toContain('docs/how-to/plugins.md')
   })
 })

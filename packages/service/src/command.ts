@@ -1,17 +1,17 @@
 import { GoCommand } from '@ipfs-cluster/cli-kit'
 import type { CommandContext } from '@ipfs-cluster/cli-kit'
-import { defaultFolder, lockFolder, peerFolder } from '@ipfs-cluster/config'
-import type { FolderLock, PeerFolder } from '@ipfs-cluster/config'
+import { defaultDirectory, lockDirectory, peerDirectory } from '@ipfs-cluster/config'
+import type { DirectoryLock, PeerDirectory } from '@ipfs-cluster/config'
 import { during, openLog, readLogLevels } from '@ipfs-cluster/daemon'
 import type { LineLog } from '@ipfs-cluster/daemon'
 import { PROGRAM } from './globals.ts'
 import type { Globals } from './globals.ts'
 
-/** A command that works in the folder of a peer and writes a log. */
+/** A command that works in the directory of a peer and writes a log. */
 export abstract class ServiceCommand extends GoCommand<Globals> {
-  /** Folder of the peer, by `--config` or its default. */
-  protected get folder(): PeerFolder {
-    return folderOf(this.context)
+  /** Directory of the peer, by `--config` or its default. */
+  protected get directory(): PeerDirectory {
+    return directoryOf(this.context)
   }
 
   /** Creates a log on standard error with the requested levels. */
@@ -20,16 +20,16 @@ export abstract class ServiceCommand extends GoCommand<Globals> {
   }
 
   /**
-   * Locks the folder against other commands and peers.
+   * Locks the directory against other commands and peers.
    *
    * @throws ExitError
    */
-  protected async lock(): Promise<FolderLock> {
-    return during('obtaining execution lock', () => lockFolder(this.folder, PROGRAM))
+  protected async lock(): Promise<DirectoryLock> {
+    return during('obtaining execution lock', () => lockDirectory(this.directory, PROGRAM))
   }
 }
 
-/** Folder of the peer, by `--config` or its default. */
-export function folderOf({ globals, env }: CommandContext<Globals>): PeerFolder {
-  return peerFolder(globals.config === '' ? defaultFolder(env) : globals.config)
+/** Directory of the peer, by `--config` or its default. */
+export function directoryOf({ globals, env }: CommandContext<Globals>): PeerDirectory {
+  return peerDirectory(globals.config === '' ? defaultDirectory(env) : globals.config)
 }

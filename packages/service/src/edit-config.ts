@@ -2,8 +2,8 @@ import { readFile, realpath, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ClusterError } from '@ipfs-cluster/api'
-import { lockFolder, writeFileAtomic } from '@ipfs-cluster/config'
-import type { FolderLock, PeerFolder } from '@ipfs-cluster/config'
+import { lockDirectory, writeFileAtomic } from '@ipfs-cluster/config'
+import type { DirectoryLock, PeerDirectory } from '@ipfs-cluster/config'
 import { PROGRAM } from './globals.ts'
 
 /** Milliseconds to wait for other commands that change the trust of a peer, and between two attempts. */
@@ -14,14 +14,14 @@ const LOCK_RETRY = 50
  * Serializes the commands that change the trust of a peer, so that none overwrites the change of another. The daemon
  * does not hold this lock.
  *
- * @throws ClusterError like `lockFolder`
+ * @throws ClusterError like `lockDirectory`
  */
-export async function lockTrust(folder: PeerFolder): Promise<FolderLock> {
+export async function lockTrust(directory: PeerDirectory): Promise<DirectoryLock> {
   for (const end = performance.now() + LOCK_TIMEOUT; ; await sleep(LOCK_RETRY)) {
     try {
-      return await lockFolder({ ...folder, lock: join(folder.path, 'trust.lock') }, PROGRAM)
+      return await lockDirectory({ ...directory, lock: join(directory.path, 'trust.lock') }, PROGRAM)
     } catch (err) {
-      if (!(err instanceof ClusterError) || err.code !== 'ERR_FOLDER_LOCKED' || performance.now() > end) throw err
+      if (!(err instanceof ClusterError) || err.code !== 'ERR_DIRECTORY_LOCKED' || performance.now() > end) throw err
     }
   }
 }

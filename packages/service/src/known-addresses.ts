@@ -8,9 +8,9 @@ export async function knownAddresses(loaded: PeerConfig): Promise<string> {
 }
 
 /** Content of the peerstore file; empty if it does not exist. */
-export async function storedAddresses({ config, folder }: PeerConfig): Promise<string> {
+export async function storedAddresses({ config, directory }: PeerConfig): Promise<string> {
   try {
-    return await readFile(resolve(folder.path, config.cluster.peerstoreFile || folder.peerstore), 'utf8')
+    return await readFile(resolve(directory.path, config.cluster.peerstoreFile || directory.peerstore), 'utf8')
   } catch (err) {
     if ((err as NodeJS.ErrnoException).code === 'ENOENT') return ''
     throw err

@@ -11,8 +11,8 @@ The peers of a cluster share a pinset, and each pins its part of it in the IPFS
 node beside it. A peer is controlled over its HTTP API, for example with
 ipfs-cluster-ctl.
 
-A peer needs a folder with its configuration (service.json) and its identity
-(identity.json), which "init" creates. The default folder is ~/.ipfs-cluster.
+A peer needs a directory with its configuration (service.json) and its identity
+(identity.json), which "init" creates. The default directory is ~/.ipfs-cluster.
 
 A first peer, with an IPFS node of its own:
 

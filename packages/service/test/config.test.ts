@@ -8,18 +8,18 @@ import { runHere } from './helpers/run-here.ts'
 const SECRET = '2588b80d5cb05374fa142aed6cbb047d1f4ef8ef15e37eba68c65b9d30df67ed'
 
 let root: string
-let folder: string
+let directory: string
 let file: string
 let original: string
 
 const run = (words: string[], env: Record<string, string> = {}): ReturnType<typeof runHere> =>
-  runHere(['-c', folder, 'config', ...words], { HOME: root, ...env })
+  runHere(['-c', directory, 'config', ...words], { HOME: root, ...env })
 
 beforeAll(async () => {
   root = await mkdtemp(join(tmpdir(), 'service-config-'))
-  folder = join(root, 'peer')
-  file = join(folder, 'service.json')
-  await runHere(['-c', folder, 'init'], { HOME: root, CLUSTER_SECRET: SECRET })
+  directory = join(root, 'peer')
+  file = join(directory, 'service.json')
+  await runHere(['-c', directory, 'init'], { HOME: root, CLUSTER_SECRET: SECRET })
   original = await readFile(file, 'utf8')
 })
 

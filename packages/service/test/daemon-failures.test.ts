@@ -19,10 +19,10 @@ const ELSEWHERE = new Set(['second-daemon-same-folder'])
 
 type Document = Record<string, Record<string, unknown>>
 
-/** Changes that break a folder created by `init`, by transcript. */
-const FAULTS: Record<string, (folder: string, url: string) => Promise<unknown>> = {
-  none: (folder) => rm(folder, { recursive: true }),
-  bad: (folder) => writeFile(join(folder, 'service.json'), '{nope'),
+/** Changes that break a directory created by `init`, by transcript. */
+const FAULTS: Record<string, (directory: string, url: string) => Promise<unknown>> = {
+  none: (directory) => rm(directory, { recursive: true }),
+  bad: (directory) => writeFile(join(directory, 'service.json'), '{nope'),
   'cfg-secret-short': edit(({ cluster }) => (cluster!['secret'] = 'abcd')),
   'cfg-secret-nonhex': edit(({ cluster }) => (cluster!['secret'] = 'z'.repeat(64))),
   'cfg-listen-bad': edit(({ cluster }) => (cluster!['listen_multiaddress'] = 'nope')),
@@ -33,32 +33,32 @@ const FAULTS: Record<string, (folder: string, url: string) => Promise<unknown>> 
   'cfg-no-cluster': edit((document) => delete document['cluster']),
   'cfg-api-bad': edit(({ api }) => (api!['restapi'] = { http_listen_multiaddress: 'x' })),
   'cfg-trusted-bad': edit(({ consensus }) => (consensus!['crdt'] = { trusted_peers: ['nobody'] })),
-  noident: (folder) => rm(join(folder, 'identity.json')),
-  badident: (folder) => writeFile(join(folder, 'identity.json'), '{}'),
-  badident2: (folder) => writeFile(join(folder, 'identity.json'), 'xyz'),
-  idmis: async (folder) => {
-    const path = join(folder, 'identity.json')
+  noident: (directory) => rm(join(directory, 'identity.json')),
+  badident: (directory) => writeFile(join(directory, 'identity.json'), '{}'),
+  badident2: (directory) => writeFile(join(directory, 'identity.json'), 'xyz'),
+  idmis: async (directory) => {
+    const path = join(directory, 'identity.json')
     const own = await loadIdentity(path)
     await writeFile(path, formatIdentity({ ...(await createIdentity()), id: own!.id }))
   },
-  src: (folder) => writeSource(folder, 'http://127.0.0.1:1/t.json'),
-  src3: (folder, url) => writeSource(folder, `${url}/redir.json`),
-  src4: (folder, url) => writeSource(folder, `${url}/404.json`),
-  src5: (folder, url) => writeSource(folder, `${url}/bad.json`),
+  src: (directory) => writeSource(directory, 'http://127.0.0.1:1/t.json'),
+  src3: (directory, url) => writeSource(directory, `${url}/redir.json`),
+  src4: (directory, url) => writeSource(directory, `${url}/404.json`),
+  src5: (directory, url) => writeSource(directory, `${url}/bad.json`),
   p: async () => {}
 }
 
-function edit(change: (document: Document) => unknown): (folder: string) => Promise<void> {
-  return async (folder) => {
-    const path = join(folder, 'service.json')
+function edit(change: (document: Document) => unknown): (directory: string) => Promise<void> {
+  return async (directory) => {
+    const path = join(directory, 'service.json')
     const document = JSON.parse(await readFile(path, 'utf8')) as Document
     change(document)
     await writeFile(path, JSON.stringify(document, null, 2))
   }
 }
 
-async function writeSource(folder: string, source: string): Promise<void> {
-  await writeFile(join(folder, 'service.json'), JSON.stringify({ source }))
+async function writeSource(directory: string, source: string): Promise<void> {
+  await writeFile(join(directory, 'service.json'), JSON.stringify({ source }))
 }
 
 let root: string
@@ -85,9 +85,9 @@ describe('a daemon that cannot start, as the Go release reports it', () => {
   for (const transcript of transcripts) {
     if (ELSEWHERE.has(transcript.name)) continue
     it(transcript.name, async () => {
-      const folder = fillIn(transcript.argv[2] ?? '', placeholders)
-      await runHere(['-c', folder, 'init', '-f'], { HOME: root })
-      await FAULTS[folder.slice(root.length + 1)]!(folder, `http://127.0.0.1:${placeholders['$TEMPLATE_PORT']}`)
+      const directory = fillIn(transcript.argv[2] ?? '', placeholders)
+      await runHere(['-c', directory, 'init', '-f'], { HOME: root })
+      await FAULTS[directory.slice(root.length + 1)]!(directory, `http://127.0.0.1:${placeholders['$TEMPLATE_PORT']}`)
       const argv = transcript.argv.slice(1).map((word) => fillIn(word, placeholders))
       const env = Object.entries(transcript.env).map(([name, value]) => [name, value.replace(/\$[A-Z_]+/, '0')])
       const run = await runHere(argv, { HOME: root, ...(Object.fromEntries(env) as Record<string, string>) })
@@ -99,18 +99,18 @@ describe('a daemon that cannot start, as the Go release reports it', () => {
 
 describe('a daemon that cannot start', () => {
   it('reports the place of an invalid value and the allowed values', async () => {
-    const folder = join(root, 'hint')
-    await runHere(['-c', folder, 'init'], { HOME: root })
-    await FAULTS['cfg-duration-bad']!(folder, '')
-    const { stderr } = await runHere(['-c', folder, 'daemon'], { HOME: root })
+    const directory = join(root, 'hint')
+    await runHere(['-c', directory, 'init'], { HOME: root })
+    await FAULTS['cfg-duration-bad']!(directory, '')
+    const { stderr } = await runHere(['-c', directory, 'daemon'], { HOME: root })
     expect(stderr).toContain(
       'error loading configurations: error parsing cluster.state_sync_interval: time: invalid duration "often"\n' +
-        `  ${folder}/service.json:32: cluster.state_sync_interval is "often"; allowed: a duration such as "1h30m", "5s" or "200ms", above 0\n`
+        `  ${directory}/service.json:32: cluster.state_sync_interval is "often"; allowed: a duration such as "1h30m", "5s" or "200ms", above 0\n`
     )
   })
 
   it.each([['daemon'], ['state', 'export'], ['init']])(
-    'reports that its folder is not writable: %s',
+    'reports that its directory is not writable: %s',
     async (...words) => {
       const { status, stderr } = await runHere(['-c', '/dev/null/peer', ...words], { HOME: root })
       expect(status).toBe(1)

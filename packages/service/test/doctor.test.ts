@@ -20,13 +20,13 @@ const SECRET = '2588b80d5cb05374fa142aed6cbb047d1f4ef8ef15e37eba68c65b9d30df67ed
 const ANY_PORT = '/ip4/127.0.0.1/tcp/0'
 
 let root: string
-let folder: string
+let directory: string
 let ipfs: MockIpfs
 let env: Record<string, string>
 
 beforeEach(async () => {
   root = await mkdtemp(join(tmpdir(), 'service-doctor-'))
-  folder = join(root, 'peer')
+  directory = join(root, 'peer')
   ipfs = await MockIpfs.start()
   env = {
     HOME: root,
@@ -38,7 +38,7 @@ beforeEach(async () => {
     CLUSTER_IPFSPROXY_LISTENMULTIADDRESS: ANY_PORT,
     CLUSTER_IPFSHTTP_NODEMULTIADDRESS: ipfs.multiaddr
   }
-  await runHere(['-c', folder, 'init'], env)
+  await runHere(['-c', directory, 'init'], env)
 })
 
 afterEach(async () => {
@@ -54,7 +54,7 @@ interface Finding {
 }
 
 async function examine(change: Record<string, string> = {}): Promise<{ run: Outcome; findings: Finding[] }> {
-  const run = await runHere(['-c', folder, 'doctor', '--enc', 'json'], { ...env, ...change })
+  const run = await runHere(['-c', directory, 'doctor', '--enc', 'json'], { ...env, ...change })
   return { run, findings: JSON.parse(run.stdout) as Finding[] }
 }
 
@@ -109,7 +109,7 @@ describe('doctor', () => {
     expect(new Set(findings.map(({ check }) => check))).toEqual(
       new Set([
         'config',
-        'folder',
+        'directory',
         'identity',
         'secret',
         'repair',
@@ -121,12 +121,12 @@ describe('doctor', () => {
         'peers'
       ])
     )
-    const text = await runHere(['-c', folder, 'doctor'], env)
+    const text = await runHere(['-c', directory, 'doctor'], env)
     expect(text.stdout).toMatch(/^ok {4}config {5}.*service\.json is valid\n/)
     expect(text.stdout).not.toContain(SECRET)
   })
 
-  it('reports an invalid configuration, and creates no folder', async () => {
+  it('reports an invalid configuration, and creates no directory', async () => {
     const { run, findings } = await examine({ CLUSTER_SECRET: 'short' })
     expect(run.status).toBe(1)
     expect(findings).toEqual([expect.objectContaining({ check: 'config', level: 'fail' })])
@@ -153,7 +153,7 @@ describe('doctor', () => {
     ['private', true],
     ['offline', false]
   ])('with the profile %s, checks the swarm port: %s', async (profile, isChecked) => {
-    await runHere(['-c', folder, 'init', '-f', '--embedded-ipfs', '--ipfs-profile', profile], env)
+    await runHere(['-c', directory, 'init', '-f', '--embedded-ipfs', '--ipfs-profile', profile], env)
     const { findings } = await examine()
     expect(findings.some(({ check, message }) => check === 'ports' && message.includes('/tcp/4001'))).toBe(isChecked)
   })
@@ -167,8 +167,8 @@ describe('doctor', () => {
   })
 
   it('warns about a missing secret, files that others can read, and unknown keys', async () => {
-    const path = join(folder, 'service.json')
-    await chmod(join(folder, 'identity.json'), 0o644)
+    const path = join(directory, 'service.json')
+    await chmod(join(directory, 'identity.json'), 0o644)
     await writeFile(path, (await readFile(path, 'utf8')).replace('"peername"', '"peer_name": "x", "peername"'))
     const { run, findings } = await examine({ CLUSTER_SECRET: '' })
     expect(run.status).toBe(0)
@@ -177,27 +177,27 @@ describe('doctor', () => {
       expect.arrayContaining([
         ['config', expect.anything()],
         ['secret', expect.stringContaining('openssl rand -hex 32')],
-        ['files', `Restrict it to its owner: chmod 600 ${folder}/identity.json`]
+        ['files', `Restrict it to its owner: chmod 600 ${directory}/identity.json`]
       ])
     )
   })
 
   it('reports a clock that is behind the files of the peer', async () => {
     const later = new Date(Date.now() + 3_600_000)
-    await utimes(join(folder, 'peerstore'), later, later)
+    await utimes(join(directory, 'peerstore'), later, later)
     const { run, findings } = await examine()
     expect(run.status).toBe(1)
     expect(findings).toContainEqual(expect.objectContaining({ check: 'clock', level: 'fail' }))
   })
 
   it('reports the datastore of a Go peer, and does not change it', async () => {
-    await runHere(['-c', folder, 'init', '-f', '--datastore', 'pebble'], env)
-    await mkdir(join(folder, 'pebble'))
-    await writeFile(join(folder, 'pebble', '000001.sst'), 'data')
+    await runHere(['-c', directory, 'init', '-f', '--datastore', 'pebble'], env)
+    await mkdir(join(directory, 'pebble'))
+    await writeFile(join(directory, 'pebble', '000001.sst'), 'data')
     const { findings } = await examine()
     const finding = findings.find(({ check }) => check === 'datastore')
     expect(finding).toMatchObject({ level: 'ok', message: expect.stringContaining('to be copied to LevelDB') })
-    expect(await readdir(folder)).not.toContain('leveldb')
+    expect(await readdir(directory)).not.toContain('leveldb')
   })
 
   it('calls the known peers, and reports those with another secret', async () => {
@@ -206,7 +206,7 @@ describe('doctor', () => {
     const gone = await takenPort()
     gone.close()
     const addresses = [...friend!.addresses(), ...stranger!.addresses(), `/ip4/127.0.0.1/tcp/${gone.port}/p2p/${away}`]
-    await writeFile(join(folder, 'peerstore'), addresses.join('\n'))
+    await writeFile(join(directory, 'peerstore'), addresses.join('\n'))
     const { run, findings } = await examine()
     await stopAll([friend!, stranger!])
     const about = (peer: string): string | undefined =>
@@ -227,10 +227,10 @@ describe('doctor', () => {
   })
 
   it('reports missing trust in both directions, and how to add it', async () => {
-    const { id: own } = JSON.parse(await readFile(join(folder, 'identity.json'), 'utf8')) as { id: string }
+    const { id: own } = JSON.parse(await readFile(join(directory, 'identity.json'), 'utf8')) as { id: string }
     await using friend = await answeringPeer('friend', () => true)
     await using careful = await answeringPeer('careful', () => false)
-    await writeFile(join(folder, 'peerstore'), [friend, careful].map(({ address }) => address).join('\n'))
+    await writeFile(join(directory, 'peerstore'), [friend, careful].map(({ address }) => address).join('\n'))
     const { run, findings } = await examine({ CLUSTER_CRDT_TRUSTEDPEERS: friend.id })
     expect(run.status).toBe(0)
     expect(findings.filter(({ check }) => check === 'trust')).toEqual([
@@ -247,19 +247,19 @@ describe('doctor', () => {
         advice: expect.stringContaining(`ipfs-cluster-service trust ${own}`)
       }
     ])
-    const text = await runHere(['-c', folder, 'doctor'], env)
+    const text = await runHere(['-c', directory, 'doctor'], env)
     expect(text.stdout).toMatch(/\n(1 problem|2 problems): 0 fail, [12] warn\n$/)
   })
 
   it('checks a running peer without disturbing it', async () => {
-    await using daemon = new Service(['-c', folder, 'daemon'], { env })
+    await using daemon = new Service(['-c', directory, 'daemon'], { env })
     await daemon.ready()
     const address = new URL(await daemon.restUrl())
-    await using doctor = new Service(['-c', folder, 'doctor'], {
+    await using doctor = new Service(['-c', directory, 'doctor'], {
       env: { ...env, CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS: `/ip4/127.0.0.1/tcp/${address.port}` }
     })
     expect(await doctor.exited).toBe(0)
-    expect(doctor.stdout).toContain(`${folder}; the peer is running`)
+    expect(doctor.stdout).toContain(`${directory}; the peer is running`)
     expect(doctor.stdout).toContain(`the REST API listens at /ip4/127.0.0.1/tcp/${address.port}`)
     expect((await fetch(`${address.origin}/id`)).status).toBe(200)
     expect(await daemon.end('SIGTERM')).toBe(0)

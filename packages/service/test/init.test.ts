@@ -62,8 +62,8 @@ beforeAll(async () => {
 
 afterAll(() => rm(root, { recursive: true }))
 
-/** The peer folder of a transcript. */
-function folderOf({ argv, env, files_after: files = [] }: Transcript): string {
+/** The peer directory of a transcript. */
+function directoryOf({ argv, env, files_after: files = [] }: Transcript): string {
   const flag = argv.findIndex((word) => word === '-c' || word === '--config')
   if (flag !== -1) return fillIn(argv[flag + 1] ?? '', placeholders)
   return files.some(({ path }) => path.startsWith('.ipfs-cluster'))
@@ -86,13 +86,13 @@ describe('init, as the Go release does it', () => {
       )
       expect(differences(expected(transcript), run, placeholders)).toEqual([])
 
-      const folder = folderOf(transcript)
+      const directory = directoryOf(transcript)
       const { files_after: files, content_after: contents } = transcript
-      if (files !== undefined && existsSync(folder) && (await stat(folder)).isDirectory()) {
-        expect(await listFiles(folder)).toEqual(files.map(({ path, mode }) => `${path} ${mode}`).sort())
+      if (files !== undefined && existsSync(directory) && (await stat(directory)).isDirectory()) {
+        expect(await listFiles(directory)).toEqual(files.map(({ path, mode }) => `${path} ${mode}`).sort())
       }
       for (const [file, text] of Object.entries(contents ?? {})) {
-        const content = await readFile(join(folder, file), 'utf8')
+        const content = await readFile(join(directory, file), 'utf8')
         if (file !== 'service.json') expect(content).toMatch(toPattern(text))
         else expect(content).toMatch(toPattern(expectedContent(transcript, text)))
       }
@@ -100,23 +100,23 @@ describe('init, as the Go release does it', () => {
   }
 })
 
-async function listFiles(folder: string): Promise<string[]> {
-  const entries = (await readdir(folder, { recursive: true, withFileTypes: true })).filter(
-    // Other runs use sibling folders.
-    ({ parentPath }) => folder !== home || !parentPath.includes('other')
+async function listFiles(directory: string): Promise<string[]> {
+  const entries = (await readdir(directory, { recursive: true, withFileTypes: true })).filter(
+    // Other runs use sibling directories.
+    ({ parentPath }) => directory !== home || !parentPath.includes('other')
   )
   const lines = entries.map(async (entry) => {
     const path = join(entry.parentPath, entry.name)
-    const name = path.slice(folder.length + 1) + (entry.isDirectory() ? '/' : '')
+    const name = path.slice(directory.length + 1) + (entry.isDirectory() ? '/' : '')
     return `${name} ${((await stat(path)).mode & 0o777).toString(8)}`
   })
   return (await Promise.all(lines)).sort()
 }
 
 async function initialized(flags: string[], env: Record<string, string> = {}): Promise<ServiceConfig> {
-  const folder = await mkdtemp(join(root, 'flags-'))
-  expect((await runHere(['-c', folder, 'init', ...flags], { HOME: home, ...env })).status).toBe(0)
-  return parseServiceConfig(await readFile(join(folder, 'service.json'), 'utf8'), 'service.json')
+  const directory = await mkdtemp(join(root, 'flags-'))
+  expect((await runHere(['-c', directory, 'init', ...flags], { HOME: home, ...env })).status).toBe(0)
+  return parseServiceConfig(await readFile(join(directory, 'service.json'), 'utf8'), 'service.json')
 }
 
 describe('init', () => {
@@ -140,17 +140,17 @@ describe('init', () => {
     [['plenty'], 'error parsing --storage: "plenty" is not a size such as 500GB or 2TiB'],
     [['1GB', 'http://127.0.0.1:1/service.json'], 'set CLUSTER_LIMITS_STORAGE for the daemon']
   ])('refuses --storage %j, and creates nothing', async (words, message) => {
-    const folder = join(root, 'refused')
-    const run = await runHere(['-c', folder, 'init', '--storage', ...words], { HOME: home })
+    const directory = join(root, 'refused')
+    const run = await runHere(['-c', directory, 'init', '--storage', ...words], { HOME: home })
     expect(run).toMatchObject({ status: 1, stderr: expect.stringContaining(message) })
-    expect(existsSync(folder)).toBe(false)
+    expect(existsSync(directory)).toBe(false)
   })
 
   it('creates a peer with an embedded IPFS node on distinct ports', async () => {
-    const folder = join(root, 'embedded')
-    const run = await runHere(['-c', folder, 'init', '--embedded-ipfs', '--randomports'], { HOME: home })
+    const directory = join(root, 'embedded')
+    const run = await runHere(['-c', directory, 'init', '--embedded-ipfs', '--randomports'], { HOME: home })
     expect(run.status).toBe(0)
-    const config = parseServiceConfig(await readFile(join(folder, 'service.json'), 'utf8'), 'service.json')
+    const config = parseServiceConfig(await readFile(join(directory, 'service.json'), 'utf8'), 'service.json')
     const { ipfsNode, ipfsConnector, api } = config
     expect(ipfsNode?.enabled).toBe(true)
     expect(ipfsConnector.ipfshttp.nodeMultiaddress).toBe(ipfsNode?.apiMultiaddress)
@@ -172,20 +172,20 @@ describe('init', () => {
     [[], 'online', 'anyone who knows a CID can fetch pinned content'],
     [['--ipfs-profile', 'private'], 'private', 'only to the IPFS nodes of this cluster']
   ])('with %j writes the profile %s, and prints what it exposes', async (words, profile, exposure) => {
-    const folder = join(root, `profile-${profile}`)
-    const run = await runHere(['-c', folder, 'init', '--embedded-ipfs', ...words], { HOME: home })
+    const directory = join(root, `profile-${profile}`)
+    const run = await runHere(['-c', directory, 'init', '--embedded-ipfs', ...words], { HOME: home })
     expect(run).toMatchObject({ status: 0, stderr: expect.stringContaining(exposure) })
-    const config = parseServiceConfig(await readFile(join(folder, 'service.json'), 'utf8'), 'service.json')
+    const config = parseServiceConfig(await readFile(join(directory, 'service.json'), 'utf8'), 'service.json')
     expect(config.ipfsNode?.profile).toBe(profile)
   })
 
   it.each([[['--embedded-ipfs', '--ipfs-profile', 'secret']], [['--ipfs-profile', 'private']]])(
     'refuses %j, and creates nothing',
     async (words) => {
-      const folder = join(root, 'refused-profile')
-      const run = await runHere(['-c', folder, 'init', ...words], { HOME: home })
+      const directory = join(root, 'refused-profile')
+      const run = await runHere(['-c', directory, 'init', ...words], { HOME: home })
       expect(run).toMatchObject({ status: 1, stderr: expect.stringContaining('--ipfs-profile') })
-      expect(existsSync(folder)).toBe(false)
+      expect(existsSync(directory)).toBe(false)
     }
   )
 

@@ -5,7 +5,7 @@ import { expect, it } from '@jest/globals'
 import { needs } from '../../../scripts/jest/needs.ts'
 import { SlowSink } from '../../cli-kit/test-suites/slow-sink.ts'
 import { openOutput } from '../src/output.ts'
-import { removeFolder, temporaryFolder } from '../../runtime/test/helpers/temp-folder.ts'
+import { removeDirectory, temporaryDirectory } from '../../runtime/test/helpers/temp-directory.ts'
 
 it('standard output waits for a slow reader before it requests the next piece', async () => {
   let made = 0
@@ -32,9 +32,9 @@ it('standard output without backpressure is not waited for', async () => {
 })
 
 it('a file that is synced in parts has the whole document', async () => {
-  const folder = await temporaryFolder()
+  const directory = await temporaryDirectory()
   try {
-    const path = join(folder, 'document')
+    const path = join(directory, 'document')
     const parts = Array.from({ length: 50 }, (_, i) => Buffer.alloc(500_000, i))
     let released = 0
     const pieces = parts.map((bytes) => ({ bytes, release: () => released++ }))
@@ -43,28 +43,28 @@ it('a file that is synced in parts has the whole document', async () => {
     expect(Buffer.concat([...parts, Buffer.from('end')]).equals(await readFile(path))).toBe(true)
     expect(released).toBe(parts.length)
   } finally {
-    await removeFolder(folder)
+    await removeDirectory(directory)
   }
 })
 
 it('a new file is writable only for its owner, whatever the umask allows', async () => {
-  const folder = await temporaryFolder()
+  const directory = await temporaryDirectory()
   const umask = process.umask(0)
   try {
-    const path = join(folder, 'document')
+    const path = join(directory, 'document')
     await using output = await openOutput(path, { write: () => true })
     await output.write(ReadableStream.from(['text']))
     expect((await stat(path)).mode & 0o777).toBe(0o644)
   } finally {
     process.umask(umask)
-    await removeFolder(folder)
+    await removeDirectory(directory)
   }
 })
 
 needs('linux').it('a link to an unnamed pipe, such as /dev/stdout, is written to and not replaced', async () => {
-  const folder = await temporaryFolder()
+  const directory = await temporaryDirectory()
   try {
-    const [pipe, link] = [join(folder, 'pipe'), join(folder, 'link')]
+    const [pipe, link] = [join(directory, 'pipe'), join(directory, 'link')]
     execFileSync('mkfifo', [pipe])
     await using reader = await open(pipe, 'r+')
     await rm(pipe)
@@ -75,6 +75,6 @@ needs('linux').it('a link to an unnamed pipe, such as /dev/stdout, is written to
     const { buffer, bytesRead } = await reader.read()
     expect(buffer.toString('utf8', 0, bytesRead)).toBe('text')
   } finally {
-    await removeFolder(folder)
+    await removeDirectory(directory)
   }
 })

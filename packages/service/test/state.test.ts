@@ -78,10 +78,10 @@ function expectedFiles({ name, files_after: files = [] }: Transcript): string[] 
   return [...found, ...(name.startsWith('raft-') ? ['leveldb/ 700'] : [])].sort()
 }
 
-async function filesOf(folder: string): Promise<string[]> {
-  const entries = await readdir(folder, { withFileTypes: true })
+async function filesOf(directory: string): Promise<string[]> {
+  const entries = await readdir(directory, { withFileTypes: true })
   const lines = entries.map(async (entry) => {
-    const mode = (await stat(join(folder, entry.name))).mode & 0o777
+    const mode = (await stat(join(directory, entry.name))).mode & 0o777
     return `${entry.name}${entry.isDirectory() ? '/' : ''} ${mode.toString(8)}`
   })
   return (await Promise.all(lines)).sort()
@@ -113,11 +113,11 @@ const sorted = (text: string): string => text.split('\n').sort().join('\n')
 const withoutCids = (text: string): string => text.replace(/bafybe\w+/g, 'CID').replace(/ \w{4}:/, ' LAST:')
 
 describe('state import', () => {
-  const folder = (): string => join(root, 'own')
+  const directory = (): string => join(root, 'own')
 
   beforeAll(async () => {
-    await run('-c', folder(), 'init')
-    expect((await run('-c', folder(), 'state', 'import', '-f', join(root, 'fix', 'pins.json'))).status).toBe(0)
+    await run('-c', directory(), 'init')
+    expect((await run('-c', directory(), 'state', 'import', '-f', join(root, 'fix', 'pins.json'))).status).toBe(0)
   })
 
   it.each([
@@ -127,20 +127,20 @@ describe('state import', () => {
     ['has a peer that is none', (text: string) => text.replace('12D3KooWRN8', 'QQQ'), 2, 'allocations'],
     ['has a comma too much', (text: string) => text.replace('"type": "pin",', '"type": "pin",,'), 1, 'JSON']
   ])('changes nothing and names the line when the file %s', async (_what, damage, line, reason) => {
-    const before = await run('-c', folder(), 'state', 'export')
+    const before = await run('-c', directory(), 'state', 'export')
     const text = damage(await readFile(join(root, 'fix', 'pins.json'), 'utf8'))
-    const failed = await runWith(text, '-c', folder(), 'state', 'import', '-f')
+    const failed = await runWith(text, '-c', directory(), 'state', 'import', '-f')
     expect(failed.status).toBe(1)
     expect(failed.stderr).toMatch(new RegExp(`error importing state: line ${line}\\b.*${reason}`))
     expect(failed.stderr).toContain('; nothing was changed.')
-    expect((await run('-c', folder(), 'state', 'export')).stdout).toBe(before.stdout)
+    expect((await run('-c', directory(), 'state', 'export')).stdout).toBe(before.stdout)
   })
 
   it('reads the confirmation and the pins from the same input', async () => {
     const text = await readFile(join(root, 'fix', 'pins.json'), 'utf8')
-    const done = await runWith(`y\n${text}`, '-c', folder(), 'state', 'import')
+    const done = await runWith(`y\n${text}`, '-c', directory(), 'state', 'import')
     expect(done).toMatchObject({ status: 0, stdout: expect.stringMatching(/y\/n\]: reading from stdin/) })
-    expect((await run('-c', folder(), 'state', 'export')).stdout.split('\n')).toHaveLength(4)
+    expect((await run('-c', directory(), 'state', 'export')).stdout.split('\n')).toHaveLength(4)
   })
 
   it('replaces an unreadable datastore', async () => {
@@ -158,7 +158,7 @@ describe('state import', () => {
   })
 })
 
-describe('state in the folder of a Go peer', () => {
+describe('state in the directory of a Go peer', () => {
   it('is read from its datastore until it is cleaned up', async () => {
     using fixtures = await unpackFixtures('badger')
     const { location, pinset } = fixtures.get('badger')
@@ -206,15 +206,15 @@ describe('state import on a peer that the pins do not name', () => {
   })
 
   it('does not mark peers that share pins with this one', async () => {
-    const folder = join(root, 'holder')
-    await run('-c', folder, 'init')
-    const { id } = JSON.parse(await readFile(join(folder, 'identity.json'), 'utf8')) as { id: string }
+    const directory = join(root, 'holder')
+    await run('-c', directory, 'init')
+    const { id } = JSON.parse(await readFile(join(directory, 'identity.json'), 'utf8')) as { id: string }
     const pins = (await readFile(join(root, 'fix', 'pins.json'), 'utf8')).replace(
       `["${named}"]`,
       `["${named}","${id}"]`
     )
     expect(pins).toContain(id)
-    expect(await runWith(pins, '-c', folder, 'state', 'import', '-f')).toMatchObject({ status: 0 })
+    expect(await runWith(pins, '-c', directory, 'state', 'import', '-f')).toMatchObject({ status: 0 })
     expect(await marksIn('holder')).toEqual([])
   })
 
@@ -245,24 +245,24 @@ describe('state import on a peer that the pins do not name', () => {
 
 describe('state export', () => {
   it('keeps the previous file if it fails', async () => {
-    const folder = join(root, 'damaged')
+    const directory = join(root, 'damaged')
     const file = join(root, 'backup.json')
     await writeFile(file, 'the last good one', { mode: 0o600 })
-    await run('-c', folder, 'init')
-    await writeFile(join(folder, 'leveldb'), 'not a folder')
-    const failed = await run('-c', folder, 'state', 'export', '-f', file)
+    await run('-c', directory, 'init')
+    await writeFile(join(directory, 'leveldb'), 'not a directory')
+    const failed = await run('-c', directory, 'state', 'export', '-f', file)
     expect(failed).toMatchObject({ status: 1, stderr: expect.stringContaining('error exporting state: ') })
     expect(await readFile(file, 'utf8')).toBe('the last good one')
     expect((await readdir(root)).filter((name) => name.endsWith('.tmp'))).toEqual([])
   })
 
   it('keeps the mode of a file that it replaces', async () => {
-    const folder = join(root, 'good')
+    const directory = join(root, 'good')
     const file = join(root, 'pins-of-good.json')
     await writeFile(file, 'old', { mode: 0o600 })
-    await run('-c', folder, 'init')
-    await run('-c', folder, 'state', 'import', '-f', join(root, 'fix', 'pins.json'))
-    expect((await run('-c', folder, 'state', 'export', '-f', file)).status).toBe(0)
+    await run('-c', directory, 'init')
+    await run('-c', directory, 'state', 'import', '-f', join(root, 'fix', 'pins.json'))
+    expect((await run('-c', directory, 'state', 'export', '-f', file)).status).toBe(0)
     expect((await stat(file)).mode & 0o777).toBe(0o600)
     expect((await readFile(file, 'utf8')).split('\n')).toHaveLength(4)
   })
@@ -275,14 +275,14 @@ describe('state export', () => {
 })
 
 describe('entries that are not pins', () => {
-  const folder = (): string => join(root, 'entries')
+  const directory = (): string => join(root, 'entries')
   const unreadable = 'bafkreiem4twkqzsq2aj4shbycd4yvoj2cx72vezicletlhi7dijjciqpui'
   const keys = ['a"b\n{"cid":1}\n', `sub/${pinKey(parseCid(unreadable))}`]
 
   beforeAll(async () => {
-    await run('-c', folder(), 'init')
-    await run('-c', folder(), 'state', 'import', '-f', join(root, 'fix', 'pins.json'))
-    const datastore = levelDatastore({ location: join(folder(), 'leveldb') })
+    await run('-c', directory(), 'init')
+    await run('-c', directory(), 'state', 'import', '-f', join(root, 'fix', 'pins.json'))
+    const datastore = levelDatastore({ location: join(directory(), 'leveldb') })
     await datastore.open()
     const value = encodePin(emptyPin(parseCid(unreadable)))
     const damaged = { key: pinKey(parseCid(unreadable)), value: Uint8Array.of(0xff) }
@@ -292,7 +292,7 @@ describe('entries that are not pins', () => {
 
   it('are skipped by an export, which names those with a CID and can be imported', async () => {
     const file = join(root, 'entries.json')
-    const exported = await run('-c', folder(), 'state', 'export', '-f', file)
+    const exported = await run('-c', directory(), 'state', 'export', '-f', file)
     expect(exported).toMatchObject({ status: 2, stdout: '' })
     expect(exported.stderr).toContain(`left out the pin of ${unreadable}, which cannot be read: `)
     expect(exported.stderr).toMatch(/^state exported, but not all of it. Pins that cannot be read: 1\./m)
@@ -304,21 +304,21 @@ describe('entries that are not pins', () => {
 
   it('are listed and removed by prune, except those that may be pins', async () => {
     const lines = [...keys].sort().map((key) => `${JSON.stringify(key)}\n`)
-    const prune = (...flags: string[]): Promise<Outcome> => run('-c', folder(), 'state', 'crdt', 'prune', ...flags)
+    const prune = (...flags: string[]): Promise<Outcome> => run('-c', directory(), 'state', 'crdt', 'prune', ...flags)
     expect(await prune('--dry-run')).toMatchObject({ status: 0, stdout: lines.join('') })
     expect(await prune()).toMatchObject({ status: 0, stdout: lines.join('') })
     expect(await prune()).toMatchObject({ status: 0, stdout: '' })
-    expect((await run('-c', folder(), 'state', 'export')).status).toBe(2)
+    expect((await run('-c', directory(), 'state', 'export')).status).toBe(2)
   })
 })
 
 describe('state cleanup', () => {
   it('removes the keys that only this release uses as well', async () => {
-    const folder = join(root, 'cleaned')
-    await run('-c', folder, 'init')
-    await run('-c', folder, 'state', 'import', '-f', join(root, 'fix', 'pins.json'))
+    const directory = join(root, 'cleaned')
+    await run('-c', directory, 'init')
+    await run('-c', directory, 'state', 'import', '-f', join(root, 'fix', 'pins.json'))
     const keys = async (write: boolean): Promise<string[]> => {
-      const datastore = levelDatastore({ location: join(folder, 'leveldb') })
+      const datastore = levelDatastore({ location: join(directory, 'leveldb') })
       await datastore.open()
       if (write) await datastore.put('/ts/status/example', new Uint8Array([1]))
       const found = (await Array.fromAsync(datastore.keys({ prefix: '/' }))).flat()
@@ -326,30 +326,30 @@ describe('state cleanup', () => {
       return found
     }
     expect(await keys(true)).toEqual(expect.arrayContaining(['/ts/status/example', '/ts/crdt/c/summary']))
-    expect((await run('-c', folder, 'state', 'cleanup', '-f')).status).toBe(0)
+    expect((await run('-c', directory, 'state', 'cleanup', '-f')).status).toBe(0)
     expect(await keys(false)).toEqual([])
   })
 })
 
 describe('a peer with the Raft consensus', () => {
-  const folder = (): string => join(root, 'raft')
+  const directory = (): string => join(root, 'raft')
 
   beforeAll(async () => {
-    await run('-c', folder(), 'init', '--consensus', 'raft')
+    await run('-c', directory(), 'init', '--consensus', 'raft')
   })
 
   it('keeps its pinset if an import fails', async () => {
     const file = join(root, 'fix', 'pins.json')
-    expect(await run('-c', folder(), 'state', 'import', '-f', file)).toMatchObject({ status: 0 })
-    const before = await run('-c', folder(), 'state', 'export')
-    const failed = await run('-c', folder(), 'state', 'import', '-f', join(root, 'fix', 'half.json'))
+    expect(await run('-c', directory(), 'state', 'import', '-f', file)).toMatchObject({ status: 0 })
+    const before = await run('-c', directory(), 'state', 'export')
+    const failed = await run('-c', directory(), 'state', 'import', '-f', join(root, 'fix', 'half.json'))
     expect(failed).toMatchObject({ status: 1, stderr: expect.stringContaining('error importing state: line 2') })
-    expect(await run('-c', folder(), 'state', 'export')).toMatchObject({ status: 0, stdout: before.stdout })
+    expect(await run('-c', directory(), 'state', 'export')).toMatchObject({ status: 0, stdout: before.stdout })
     expect(before.stdout.split('\n')).toHaveLength(4)
   })
 
   it('can be made the only member, after a confirmation', async () => {
-    const words = ['-c', folder(), 'state', 'raft', 'force-new-cluster']
+    const words = ['-c', directory(), 'state', 'raft', 'force-new-cluster']
     expect(await runWith('n\n', ...words)).toMatchObject({ status: 0, stderr: expect.stringContaining('nothing was') })
     const done = await run(...words, '-f')
     expect(done).toMatchObject({ status: 0, stderr: expect.stringContaining('the only member now, with 3 pins') })

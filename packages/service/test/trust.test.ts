@@ -13,19 +13,19 @@ const OTHER = '12D3KooWG7cNSH8CAfiCZ619K5XxHCrEMcZggvhF9M96EEBeVDo6'
 const THIRD = '12D3KooWG5GFPyrHAH2MziL7Ud8sD6vLJkg2qyV8nbT4BSQuZsi9'
 
 let root: string
-let folder: string
+let directory: string
 let file: string
 
 beforeEach(async () => {
   root = await mkdtemp(join(tmpdir(), 'service-trust-'))
-  folder = join(root, 'peer')
-  file = join(folder, 'service.json')
-  await runHere(['-c', folder, 'init', '--peers', `/ip4/10.1.2.3/tcp/9096/p2p/${FRIEND}`], { HOME: root })
+  directory = join(root, 'peer')
+  file = join(directory, 'service.json')
+  await runHere(['-c', directory, 'init', '--peers', `/ip4/10.1.2.3/tcp/9096/p2p/${FRIEND}`], { HOME: root })
 })
 afterEach(() => rm(root, { recursive: true }))
 
 const trust = (words: string[], env: Record<string, string> = {}): ReturnType<typeof runHere> =>
-  runHere(['-c', folder, 'trust', ...words], { HOME: root, ...env })
+  runHere(['-c', directory, 'trust', ...words], { HOME: root, ...env })
 
 async function trustedPeers(): Promise<unknown> {
   return parseServiceConfig(await readFile(file, 'utf8'), 'file').consensus.crdt?.trustedPeers
@@ -76,7 +76,7 @@ describe('trust', () => {
   })
 
   it('refuses remote configurations, and those without trusted peers', async () => {
-    await runHere(['-c', folder, 'init', '-f', '--consensus', 'raft'], { HOME: root })
+    await runHere(['-c', directory, 'init', '-f', '--consensus', 'raft'], { HOME: root })
     expect(await trust([OTHER])).toMatchObject({ status: 1, stderr: expect.stringContaining('crdt') })
     await writeFile(file, '{"source": "http://127.0.0.1:1/service.json"}')
     expect((await trust([OTHER])).status).toBe(1)
@@ -86,8 +86,8 @@ describe('trust', () => {
 
 describe('untrust', () => {
   const untrust = (words: string[], env: Record<string, string> = {}): ReturnType<typeof runHere> =>
-    runHere(['-c', folder, 'untrust', ...words], { HOME: root, ...env })
-  const revoked = (): Promise<string> => readFile(join(folder, 'revoked_peers'), 'utf8')
+    runHere(['-c', directory, 'untrust', ...words], { HOME: root, ...env })
+  const revoked = (): Promise<string> => readFile(join(directory, 'revoked_peers'), 'utf8')
 
   it('revokes a listed peer, and trust undoes that', async () => {
     const before = await readFile(file, 'utf8')
@@ -109,7 +109,7 @@ describe('untrust', () => {
   })
 
   it('works with Raft', async () => {
-    await runHere(['-c', folder, 'init', '-f', '--consensus', 'raft'], { HOME: root })
+    await runHere(['-c', directory, 'init', '-f', '--consensus', 'raft'], { HOME: root })
     expect(await untrust([OTHER])).toMatchObject({ status: 0, stderr: expect.stringContaining('peers rm') })
     expect((await trust([OTHER])).status).toBe(0)
     expect(await revoked()).toBe('')
@@ -127,13 +127,13 @@ describe('untrust', () => {
   })
 
   it('refuses no peer, an invalid ID, and the ID of this peer', async () => {
-    const { id } = JSON.parse(await readFile(join(folder, 'identity.json'), 'utf8')) as { id: string }
+    const { id } = JSON.parse(await readFile(join(directory, 'identity.json'), 'utf8')) as { id: string }
     for (const words of [[], ['all'], [OTHER, id]]) expect((await untrust(words)).status).toBe(1)
     await expect(revoked()).rejects.toThrow('ENOENT')
   })
 
   it('names a malformed line instead of dropping it', async () => {
-    await writeFile(join(folder, 'revoked_peers'), `# stolen\n${THIRD}\nnode4\n`)
+    await writeFile(join(directory, 'revoked_peers'), `# stolen\n${THIRD}\nnode4\n`)
     expect(await untrust([OTHER])).toMatchObject({ status: 1, stderr: expect.stringContaining('line 3 of') })
   })
 })

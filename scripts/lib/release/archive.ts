@@ -16,7 +16,7 @@ import { licensesOf } from '../licenses.ts'
 import { lockedPackage } from '../lockfile.ts'
 import { root } from '../project.ts'
 import { readRecord } from '../stale.ts'
-import { packFolder } from '../tar.ts'
+import { packDirectory } from '../tar.ts'
 import { documentsOf } from './documents.ts'
 import { currentPlatform, fetchPackage } from './platforms.ts'
 import type { Platform } from './platforms.ts'
@@ -38,7 +38,7 @@ export interface Release {
   readonly version: string
   /** Modification time of all files, in seconds since 1970. */
   readonly time: number
-  /** Folder for the archives. */
+  /** Directory for the archives. */
   readonly destination: string
 }
 
@@ -50,10 +50,10 @@ export async function makeArchive(program: ProgramName, platform: Platform, rele
   const { version, time, destination } = release
   const name = `${program}_v${version}_${platform.name}`
   const temporary = mkdtempSync(join(tmpdir(), 'ipfs-cluster-archive-'))
-  const folder = join(temporary, program)
+  const directory = join(temporary, program)
   try {
-    copyProgram(program, join(folder, 'lib'), platform.nodeName)
-    const runtime = program === 'ipfs-cluster-ctl' ? addCtl(folder, platform) : addNode(program, folder, platform)
+    copyProgram(program, join(directory, 'lib'), platform.nodeName)
+    const runtime = program === 'ipfs-cluster-ctl' ? addCtl(directory, platform) : addNode(program, directory, platform)
     const packages = bundledPackages(program)
     const licenses = licensesOf([...packages, relative(root, fetchPackage(runtime))])
     const texts = {
@@ -61,14 +61,14 @@ export async function makeArchive(program: ProgramName, platform: Platform, rele
       'LICENSES-THIRD-PARTY.txt': runtime === platform.bun ? licenses + BUN_LICENSES : licenses
     }
     for (const [path, text] of Object.entries(texts)) {
-      mkdirSync(dirname(join(folder, path)), { recursive: true })
-      writeFileSync(join(folder, path), text)
+      mkdirSync(dirname(join(directory, path)), { recursive: true })
+      writeFileSync(join(directory, path), text)
     }
-    for (const file of LICENSES) copyFileSync(join(root, file), join(folder, file))
+    for (const file of LICENSES) copyFileSync(join(root, file), join(directory, file))
     if (program === 'ipfs-cluster-service') {
-      cpSync(join(root, 'deploy/systemd'), join(folder, 'systemd'), { recursive: true })
+      cpSync(join(root, 'deploy/systemd'), join(directory, 'systemd'), { recursive: true })
     }
-    packFolder(folder, join(destination, `${name}.tar.gz`), time)
+    packDirectory(directory, join(destination, `${name}.tar.gz`), time)
     const subject = { name: program, version, license: 'MIT OR Apache-2.0', time }
     const addons = platformAddons(program, platform.nodeName)
     writeFileSync(
@@ -81,16 +81,16 @@ export async function makeArchive(program: ProgramName, platform: Platform, rele
 }
 
 /** Adds Node and the script that starts the program with it. */
-function addNode(program: ProgramName, folder: string, { node }: Platform): BundledPackage {
+function addNode(program: ProgramName, directory: string, { node }: Platform): BundledPackage {
   const executable = readFileSync(join(fetchPackage(node), 'bin/node'))
-  writeFileSync(join(folder, 'lib/bin/node'), strip(executable), { mode: 0o755 })
-  renameSync(join(folder, 'lib/bin', program), join(folder, program))
+  writeFileSync(join(directory, 'lib/bin/node'), strip(executable), { mode: 0o755 })
+  renameSync(join(directory, 'lib/bin', program), join(directory, program))
   return { ...node, cpe: `cpe:2.3:a:nodejs:node.js:${node.version}:*:*:*:*:*:*:*` }
 }
 
 /** Adds the executable, which starts the Node bundle in `lib` for some commands. */
-function addCtl(folder: string, { nodeName, bun }: Platform): BundledPackage {
-  const outfile = join(folder, 'ipfs-cluster-ctl')
+function addCtl(directory: string, { nodeName, bun }: Platform): BundledPackage {
+  const outfile = join(directory, 'ipfs-cluster-ctl')
   if (nodeName === currentPlatform().nodeName) {
     compileCtl({ outfile })
   } else {
@@ -100,10 +100,10 @@ function addCtl(folder: string, { nodeName, bun }: Platform): BundledPackage {
   return bun
 }
 
-/** Folders of all third-party packages in a program, relative to the root. */
+/** Directories of all third-party packages in a program, relative to the root. */
 function bundledPackages(program: ProgramName): string[] {
-  const { folder, packages } = programFiles(program)
-  const bundles = join(root, 'packages', folder, 'dist/bundle')
+  const { directory, packages } = programFiles(program)
+  const bundles = join(root, 'packages', directory, 'dist/bundle')
   const products = readdirSync(bundles).filter((name) => name.endsWith('.mjs'))
   const bundled = products.flatMap((name) => readRecord(join(bundles, name)).packages)
   const loaded = [...withDependencies(packages)].map((name) => `node_modules/${name}`)

@@ -30,15 +30,15 @@ async function documents<G extends FlagMap>(program: Program<G>, date: string): 
 function readme(bin: string, version: string): string {
   return `# ${bin} ${version}
 
-The program needs the other files in this folder, so do not move it alone. Link it from a folder on PATH:
+The program needs the other files in this directory, so do not move it alone. Link it from a directory on PATH:
 
     ln -s "$PWD/${bin}" /usr/local/bin/
 
 \`${bin} help\` lists the commands. The manual page is ${bin}.1: open it with \`man ./${bin}.1\`, or link it from
-/usr/local/share/man/man1. The folder completions has shell completions:
+/usr/local/share/man/man1. The directory completions has shell completions:
 
     bash    link ${bin}.bash as /usr/local/share/bash-completion/completions/${bin}
-    zsh     link _${bin.replaceAll('-', '_')} from a folder in $fpath, /usr/local/share/zsh/site-functions for one
+    zsh     link _${bin.replaceAll('-', '_')} from a directory in $fpath, /usr/local/share/zsh/site-functions for one
     fish    link ${bin}.fish from ~/.config/fish/completions
 
 The licence is in LICENSE, and the licences of third-party packages are in LICENSES-THIRD-PARTY.txt.

@@ -7,11 +7,11 @@ import type { Release } from './archive.ts'
 import type { Platform } from './platforms.ts'
 import { PROGRAMS } from './program-files.ts'
 
-/** File name of the hashes in a folder. */
+/** File name of the hashes in a directory. */
 const SUMS = 'SHA256SUMS'
 
-/** Folder of the npm packages in that of the release. */
-export const PACKAGES_FOLDER = 'npm'
+/** Directory of the npm packages in that of the release. */
+export const PACKAGES_DIRECTORY = 'npm'
 
 /** Creates all files of a release, replacing existing ones. The programs must be built. */
 export async function makeRelease(
@@ -29,17 +29,17 @@ export async function makeRelease(
     }
   }
   log('Packing the npm packages')
-  await packPackages([...manifests().keys()], join(destination, PACKAGES_FOLDER))
+  await packPackages([...manifests().keys()], join(destination, PACKAGES_DIRECTORY))
   writeSums(destination)
-  writeSums(join(destination, PACKAGES_FOLDER))
+  writeSums(join(destination, PACKAGES_DIRECTORY))
 }
 
-/** Writes the hashes of all files in a folder, in the format of `sha256sum`. */
-function writeSums(folder: string): void {
-  const entries = readdirSync(folder, { withFileTypes: true }).filter((entry) => entry.isFile())
+/** Writes the hashes of all files in a directory, in the format of `sha256sum`. */
+function writeSums(directory: string): void {
+  const entries = readdirSync(directory, { withFileTypes: true }).filter((entry) => entry.isFile())
   const names = entries.map(({ name }) => name).sort()
-  const lines = names.map((name) => `${sha256(join(folder, name))}  ${name}\n`)
-  writeFileSync(join(folder, SUMS), lines.join(''))
+  const lines = names.map((name) => `${sha256(join(directory, name))}  ${name}\n`)
+  writeFileSync(join(directory, SUMS), lines.join(''))
 }
 
 function sha256(path: string): string {

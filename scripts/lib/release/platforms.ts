@@ -68,15 +68,15 @@ export function currentPlatform(): Platform {
 }
 
 /**
- * Folder of a package: installed, or fetched from npm, which also works for packages of other platforms.
+ * Directory of a package: installed, or fetched from npm, which also works for packages of other platforms.
  *
  * @throws Error if the hash of the fetched package does not match
  */
 export function fetchPackage({ name, version, integrity }: LockedPackage): string {
   if (isVersion(toolPath(name), version)) return toolPath(name)
-  const folder = join(root, 'dist/runtimes', `${name}-${version}`)
-  if (isVersion(folder, version)) return folder
-  const temporary = `${folder}.new`
+  const directory = join(root, 'dist/runtimes', `${name}-${version}`)
+  if (isVersion(directory, version)) return directory
+  const temporary = `${directory}.new`
   rmSync(temporary, { recursive: true, force: true })
   mkdirSync(temporary, { recursive: true })
   const [packed] = JSON.parse(npm(['pack', '--json', `--pack-destination=${temporary}`, `${name}@${version}`])) as [
@@ -88,12 +88,12 @@ export function fetchPackage({ name, version, integrity }: LockedPackage): strin
     throw new Error(`unexpected content of ${name} ${version}: its hash is sha512-${hash}, not ${integrity}`)
   unpack(tarball, temporary)
   rmSync(tarball)
-  mkdirSync(dirname(folder), { recursive: true })
-  renameSync(temporary, folder)
-  return folder
+  mkdirSync(dirname(directory), { recursive: true })
+  renameSync(temporary, directory)
+  return directory
 }
 
-function isVersion(folder: string, version: string): boolean {
-  const manifest = join(folder, 'package.json')
+function isVersion(directory: string, version: string): boolean {
+  const manifest = join(directory, 'package.json')
   return existsSync(manifest) && (JSON.parse(readFileSync(manifest, 'utf8')) as { version: string }).version === version
 }

@@ -6,8 +6,8 @@ import { root, toolPath } from '../project.ts'
 import { fetchPackage } from './platforms.ts'
 
 interface ProgramFiles {
-  /** Folder in `packages`. */
-  readonly folder: string
+  /** Directory in `packages`. */
+  readonly directory: string
   /** Packages with native addons, which are not in the bundle but loaded at run time. */
   readonly packages: readonly string[]
   /** True if it runs the embedded IPFS node, which loads the addon for QUIC. */
@@ -16,16 +16,16 @@ interface ProgramFiles {
 
 /** Files that the programs need, besides Node. */
 const FILES = {
-  'ipfs-cluster-service': { folder: 'service', packages: ['@node-rs/crc32', 'classic-level'], hasNode: true },
-  'ipfs-cluster-follow': { folder: 'follow', packages: ['@node-rs/crc32', 'classic-level'], hasNode: true },
-  'ipfs-cluster-ctl': { folder: 'ctl', packages: [], hasNode: false }
+  'ipfs-cluster-service': { directory: 'service', packages: ['@node-rs/crc32', 'classic-level'], hasNode: true },
+  'ipfs-cluster-follow': { directory: 'follow', packages: ['@node-rs/crc32', 'classic-level'], hasNode: true },
+  'ipfs-cluster-ctl': { directory: 'ctl', packages: [], hasNode: false }
 } satisfies Record<string, ProgramFiles>
 
 export type ProgramName = keyof typeof FILES
 
 export const PROGRAMS = Object.keys(FILES) as readonly ProgramName[]
 
-/** Files in the root folder that are part of every distributed package. */
+/** Files in the root directory that are part of every distributed package. */
 export const LICENSES = ['LICENSE', 'LICENSE-APACHE', 'LICENSE-MIT']
 
 /** Files of a bundle that are needed only for the next build. */
@@ -49,13 +49,13 @@ export function platformAddons(program: ProgramName, platform: string, libc: 'gn
   return names.map((name) => lockedPackage(`node_modules/${name}-${suffix}`))
 }
 
-/** Package folder of a program, and the packages that it loads at run time. */
+/** Package directory of a program, and the packages that it loads at run time. */
 export function programFiles(program: ProgramName): ProgramFiles {
   return FILES[program]
 }
 
 /**
- * Copies a program to a folder, where `bin/PROGRAM` starts it with `bin/node`, if that exists, or with the Node on
+ * Copies a program to a directory, where `bin/PROGRAM` starts it with `bin/node`, if that exists, or with the Node on
  * PATH. For ctl, copies the Node bundle, not the executable.
  *
  * @param platform - platform of the native addons by its name in Node, such as `linux-x64`
@@ -64,28 +64,28 @@ export function programFiles(program: ProgramName): ProgramFiles {
  */
 export function copyProgram(
   program: ProgramName,
-  folder: string,
+  directory: string,
   platform = `${process.platform}-${process.arch}`,
   libc?: 'gnu' | 'musl'
 ): void {
-  copyBundle(program, folder)
+  copyBundle(program, directory)
   for (const dependency of withDependencies(programFiles(program).packages)) {
     const from = toolPath(dependency)
-    cpSync(from, join(folder, 'node_modules', dependency), {
+    cpSync(from, join(directory, 'node_modules', dependency), {
       recursive: true,
       filter: (path) => path === from || isUsed(relative(from, path), platform)
     })
   }
   for (const addon of platformAddons(program, platform, libc)) {
-    cpSync(fetchPackage(addon), join(folder, 'node_modules', addon.name), { recursive: true })
+    cpSync(fetchPackage(addon), join(directory, 'node_modules', addon.name), { recursive: true })
   }
 }
 
 /** Copies a program without the packages that it loads at run time. */
-export function copyBundle(program: ProgramName, folder: string): void {
-  const source = join(root, 'packages', programFiles(program).folder)
-  cpSync(join(source, 'bin'), join(folder, 'bin'), { recursive: true })
-  cpSync(join(source, 'dist/bundle'), join(folder, 'dist/bundle'), {
+export function copyBundle(program: ProgramName, directory: string): void {
+  const source = join(root, 'packages', programFiles(program).directory)
+  cpSync(join(source, 'bin'), join(directory, 'bin'), { recursive: true })
+  cpSync(join(source, 'dist/bundle'), join(directory, 'dist/bundle'), {
     recursive: true,
     filter: (path) => !BUILD_FILE.test(path)
   })

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { manifests } from '../pack.ts'
 import { run } from '../project.ts'
 import type { Release } from './archive.ts'
-import { PACKAGES_FOLDER } from './make.ts'
+import { PACKAGES_DIRECTORY } from './make.ts'
 
 /** A command with its arguments. */
 type Command = readonly [program: string, ...args: string[]]
@@ -58,7 +58,7 @@ export function publishCommands(
     ['gh', 'release', 'create', tag, ...draft, ...files.map(({ name }) => join(destination, name)).sort()],
     ...names.map((name): Command => {
       const tarball = `${name.replace('@', '').replace('/', '-')}-${version}.tgz`
-      const path = join(destination, PACKAGES_FOLDER, tarball)
+      const path = join(destination, PACKAGES_DIRECTORY, tarball)
       return ['npm', 'publish', path, '--access=public', '--provenance', `--tag=${isPrerelease ? 'next' : 'latest'}`]
     })
   ]

@@ -59,14 +59,14 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $value }} pins are held by no IPFS node, or cannot be read'
-          action: 'Start the peers and IPFS nodes that are down. The pins: ipfs-cluster-ctl pin ls --copies unavailable'
+          action: 'Start the peers and IPFS nodes that are down. The pins: ipfs-cluster-ctl pin ls --replicas unavailable'
       - alert: IpfsClusterPinsUnderReplicated
         expr: max by (job) (ipfscluster_pins_under_replicated) > 0
         for: 1h
         labels: { severity: warning }
         annotations:
           summary: '{{ $value }} pins have fewer replicas than their minimum'
-          action: 'See ipfs-cluster-ctl overview. The pins: ipfs-cluster-ctl pin ls --copies under_replicated'
+          action: 'See ipfs-cluster-ctl overview. The pins: ipfs-cluster-ctl pin ls --replicas under_replicated'
       - alert: IpfsClusterPinsUncertain
         expr: min by (job) (ipfscluster_pins_uncertain) > 0
         for: 1h
@@ -143,7 +143,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'One in a hundred writes of {{ $labels.instance }} takes {{ $value }} s'
-          action: 'Move the folder of the peer to a faster disk'
+          action: 'Move the directory of the peer to a faster disk'
       - alert: IpfsClusterEventLoopBlocked
         expr: nodejs_eventloop_lag_p99_seconds{job=~".*ipfs-cluster.*"} > 0.5
         for: 10m

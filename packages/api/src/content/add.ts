@@ -5,7 +5,7 @@ import type { Infer } from '../json/struct.ts'
 import type { ImportOptions } from './import-options.ts'
 import type { PinOptions } from '../pins/pin.ts'
 
-/** A file, folder or block that was added, or the progress of one (then `cid` is null). */
+/** A file, directory or block that was added, or the progress of one (then `cid` is null). */
 export interface AddedOutput extends Infer<typeof AddedOutput> {}
 export const AddedOutput = struct('AddedOutput', {
   name: field('name', text),
@@ -25,7 +25,7 @@ export const AddedOutput = struct('AddedOutput', {
 
 /**
  * Number of peers that may fail without loss of content: any two with `standard`, three with `strong`, four with `max`.
- * With `none`, the replication factors give the number of copies.
+ * With `none`, the replication factors give the number of replicas.
  */
 export const REDUNDANCIES = ['none', 'standard', 'strong', 'max'] as const
 export type Redundancy = (typeof REDUNDANCIES)[number]
@@ -52,7 +52,7 @@ export interface AddParams extends PinOptions, ImportOptions {
   wrap: boolean
   shard: boolean
   /**
-   * Stores content erasure-coded, or small content as copies. Overrides the replication factors and `shard`. An
+   * Stores content erasure-coded, or small content as replicas. Overrides the replication factors and `shard`. An
    * explicit code is used even if there are too few peers for all the losses that it could tolerate.
    */
   redundancy: Redundancy | ErasureCode

@@ -3,11 +3,11 @@ import { cid } from '../json/kinds.ts'
 import { field, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
 
-/** An entry of a folder. */
+/** An entry of a directory. */
 export interface ContentEntry extends Infer<typeof ContentEntry> {}
 export const ContentEntry = struct('ContentEntry', {
   name: field('name', text),
   cid: field('cid', cid),
-  /** Cumulative size of its blocks in bytes, as recorded in the folder. */
+  /** Cumulative size of its blocks in bytes, as recorded in the directory. */
   size: field('size', unsigned)
 })

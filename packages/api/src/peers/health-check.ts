@@ -6,7 +6,7 @@ import type { Infer } from '../json/struct.ts'
 /** Result of a named check of the cluster, as seen by one peer. */
 export interface HealthCheck extends Infer<typeof HealthCheck> {}
 export const HealthCheck = struct('HealthCheck', {
-  /** Stable name, such as `copies`. `GET /health/checks` has each check once. */
+  /** Stable name, such as `replicas`. `GET /health/checks` has each check once. */
   name: field('name', text),
   /** `ok`, `warning`, `critical`, or `unknown` if this peer cannot tell yet. */
   state: field('state', word('ok', 'warning', 'critical', 'unknown')),

@@ -43,7 +43,7 @@ export const PeerMarkInfo = struct('PeerMark', {
   at: field('at', time),
   /** When the mark expires; zero: never. */
   until: optional('until', time),
-  /** For a drain: the peer may be left as soon as its pins have their minimum of copies. */
+  /** For a drain: the peer may be left as soon as its pins have their minimum of replicas. */
   toMinimum: optional('to_minimum', boolean)
 })
 
@@ -88,7 +88,7 @@ export const ReplacementInfo = struct('Replacement', {
   reason: optional('reason', text)
 })
 
-/** Progress of the repair of pins that lost copies with peers that are gone. */
+/** Progress of the repair of pins that lost replicas with peers that are gone. */
 export interface RepairProgressInfo extends Infer<typeof RepairProgressInfo> {}
 export const RepairProgressInfo = struct('RepairProgress', {
   gone: field('gone', list(peerId)),

@@ -42,7 +42,7 @@ export const PinsOverview = struct('PinsOverview', {
   /** Replicas that peers keep although the pin is allocated to others, until these have confirmed theirs. */
   retained: field('retained', integer),
   /** Number of pins by number of replicas, without the uncertain ones and those that are everywhere. */
-  byCopies: field('by_copies', record(integer)),
+  byReplicas: field('by_replicas', record(integer)),
   untrusted: field('untrusted', UntrustedReplicas)
 })
 
@@ -104,7 +104,7 @@ export const Overview = struct('Overview', {
   peer: field('peer', peerId),
   /** Name of the cluster, `consensus.crdt.cluster_name`; empty if it has none. */
   cluster: field('cluster', text),
-  /** True if `peer` replaces lost copies of pins; see `cluster.disable_repinning`. */
+  /** True if `peer` replaces lost replicas of pins; see `cluster.disable_repinning`. */
   repinning: field('repinning', boolean),
   /** Number of members that must be up for changes of the pinset; absent if each member can change it alone. */
   quorum: optional('quorum', absentable(integer)),

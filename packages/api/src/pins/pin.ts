@@ -33,9 +33,9 @@ const pinType = refine(parsed<PinType>('a pin type', 'bad-type', identity, parse
 /** Options of a pin. `null` and an empty list differ in JSON, and clients see it, so both exist. */
 export interface PinOptions extends Infer<typeof PinOptions> {}
 export const PinOptions = struct('PinOptions', {
-  /** Fewest copies, without which pinning fails; -1: every peer, 0: the peer's configured default. */
+  /** Fewest replicas, without which pinning fails; -1: every peer, 0: the peer's configured default. */
   replicationFactorMin: field('replication_factor_min', integer),
-  /** Number of copies if there are enough peers; -1: every peer, 0: the peer's configured default. */
+  /** Number of replicas if there are enough peers; -1: every peer, 0: the peer's configured default. */
   replicationFactorMax: field('replication_factor_max', integer),
   name: field('name', text),
   mode: field('mode', pinMode),

@@ -6,8 +6,8 @@ import { CodedOverview } from './erasure.ts'
 import { PinsOverview } from '../peers/overview.ts'
 
 /** States of pins that lack replicas, or may lack them, named as the counts of `PinsOverview` in JSON. */
-export const COPY_STATES = ['reduced', 'under_replicated', 'unavailable', 'uncertain'] as const
-export type CopyState = (typeof COPY_STATES)[number]
+export const REPLICATION_STATES = ['reduced', 'under_replicated', 'unavailable', 'uncertain'] as const
+export type ReplicationState = (typeof REPLICATION_STATES)[number]
 
 /** Availability of the content of a cluster, as seen by one peer. */
 export interface Safety extends Infer<typeof Safety> {}

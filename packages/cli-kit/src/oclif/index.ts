@@ -34,7 +34,7 @@ export async function commandClasses<G extends FlagMap>(
 /**
  * Creates the content of `oclif.manifest.json`, like `oclif manifest`.
  *
- * @param root - folder of a package whose commands are built
+ * @param root - directory of a package whose commands are built
  * @throws Error if a command cannot be loaded
  */
 export async function oclifManifest(root: string): Promise<object> {

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 
 /**
  * Recorded run of a program of the Go release v1.1.6, with its input and output. Values that differ between runs (peer
- * IDs, ports, folders) are replaced by placeholders such as `$PEER0`.
+ * IDs, ports, directories) are replaced by placeholders such as `$PEER0`.
  */
 export interface Transcript {
   readonly name: string
@@ -53,7 +53,7 @@ interface Recorded extends Omit<Transcript, 'stdin' | 'env' | 'cwd'> {
 /**
  * Reads the transcripts of a package. They have to be replayed in order, since later ones depend on earlier ones.
  *
- * @param tests - test folder of the package
+ * @param tests - test directory of the package
  * @param name - name of the file in its `fixtures`
  */
 export function readTranscripts(tests: string, name: string): Transcript[] {

@@ -1,7 +1,7 @@
 import type { AddedFile } from './multipart.ts'
 
 /**
- * Converts files that a user chose or dropped in a browser to entries of an add. Files of a folder keep their paths.
+ * Converts files that a user chose or dropped in a browser to entries of an add. Files of a directory keep their paths.
  *
  * @example
  * input.onchange = async () => {

@@ -4,7 +4,7 @@ import { coalesce } from './coalesce.ts'
 import { readContent } from './content.ts'
 import type { AddContent } from './content.ts'
 
-/** A file, folder or symbolic link to be added. */
+/** A file, directory or symbolic link to be added. */
 export type AddEntry = AddedFile | AddedDirectory | AddedSymlink
 
 interface NamedEntry {
@@ -23,7 +23,7 @@ export interface AddedFile extends NamedEntry {
   readonly source?: string
 }
 
-/** A folder, which has to come before its content. Only empty folders need an entry. */
+/** A directory, which has to come before its content. Only empty directories need an entry. */
 export interface AddedDirectory extends NamedEntry {
   readonly type: 'directory'
 }

@@ -3,7 +3,7 @@ import { encodeEntries } from '../../src/index.ts'
 import type { AddEntry } from '../../src/index.ts'
 
 describe('encodeEntries', () => {
-  it('writes folders, files and links as the Go release does', async () => {
+  it('writes directories, files and links as the Go release does', async () => {
     const entries: AddEntry[] = [
       { type: 'directory', name: 'dir' },
       { type: 'file', name: 'dir/a b+c "ü".txt', content: [Buffer.from('one'), Buffer.from(' two')] },

@@ -69,11 +69,11 @@ it('accepts text, bytes, streams and Blobs, and reports progress', async () => {
 
 it('keeps the paths of files from a browser', async () => {
   const lone = new File(['1'], 'lone.txt')
-  const within = Object.assign(new File(['2'], 'x.txt'), { webkitRelativePath: 'folder/sub/x.txt' })
+  const within = Object.assign(new File(['2'], 'x.txt'), { webkitRelativePath: 'directory/sub/x.txt' })
   const peer = new Peer()
   await add(peer, fileEntries([lone, within]))
   expect(peer.body).toContain('filename="lone.txt"')
-  expect(peer.body).toContain('filename="folder%2Fsub%2Fx.txt"')
+  expect(peer.body).toContain('filename="directory%2Fsub%2Fx.txt"')
 })
 
 it('adds what was stored, and how to continue, to an error of the peer', async () => {

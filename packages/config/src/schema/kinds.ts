@@ -26,8 +26,8 @@ export const text: Kind<string> = kind(
   (value) => value
 )
 
-/** A file or folder, relative to the folder of the peer. */
-export const path: Kind<string> = { ...text, allowed: 'a path, relative to the folder of the peer' }
+/** A file or directory, relative to the directory of the peer. */
+export const path: Kind<string> = { ...text, allowed: 'a path, relative to the directory of the peer' }
 
 export const bool: Kind<boolean> = kind(
   goBool,

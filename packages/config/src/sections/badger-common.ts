@@ -4,9 +4,9 @@ import type { Option } from '../schema/option.ts'
 
 const RATIO_FAILURE = 'gc_discard_ratio must be more than 0 and less than 1'
 
-/** Folder option of a Badger datastore. */
-export function badgerFolder(name: string): Option<string> {
-  return option(path, { default: name, written: 'changed', doc: 'Folder of the datastore.' })
+/** Directory option of a Badger datastore. */
+export function badgerDirectory(name: string): Option<string> {
+  return option(path, { default: name, written: 'changed', doc: 'Directory of the datastore.' })
 }
 
 /** Garbage collection options, common to both versions of Badger. */

@@ -1,14 +1,14 @@
 import { section } from '../schema/option.ts'
 import { engineSettings } from '../settings.ts'
-import { badgerFolder, collection } from './badger-common.ts'
+import { badgerDirectory, collection } from './badger-common.ts'
 
 export const badger3Section = section({
   key: 'badger3',
   env: 'CLUSTER_BADGER3',
   goStruct: 'jsonConfig',
-  doc: 'A datastore of the Go release, which is copied to LevelDB when this peer first starts in its folder.',
+  doc: 'A datastore of the Go release, which is copied to LevelDB when this peer first starts in its directory.',
   options: {
-    folder: badgerFolder('badger3'),
+    folder: badgerDirectory('badger3'),
     ...collection,
     badger_options: engineSettings('Badger 3', {
       dir: '',

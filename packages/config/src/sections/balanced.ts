@@ -14,7 +14,7 @@ export const balancedSection = section({
       default: ['tag:group', 'freespace'],
       check: (value) => (value.length === 0 ? 'metricalloc.allocate_by is invalid' : undefined),
       range: 'at least one',
-      doc: 'Metrics for choosing peers: the last one ranks them, the ones before it form groups over which copies are spread.'
+      doc: 'Metrics for choosing peers: the last one ranks them, the ones before it form groups over which replicas are spread.'
     })
   }
 })

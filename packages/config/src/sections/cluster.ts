@@ -163,11 +163,11 @@ export const clusterSection = section({
     }),
     replication_factor_min: option(int, {
       default: -1,
-      doc: 'Default minimum number of copies of a pin. -1: one on every peer.'
+      doc: 'Default minimum number of replicas of a pin. -1: one on every peer.'
     }),
     replication_factor_max: option(int, {
       default: -1,
-      doc: 'Default maximum number of copies of a pin. -1: one on every peer.'
+      doc: 'Default maximum number of replicas of a pin. -1: one on every peer.'
     }),
     monitor_ping_interval: option(duration, {
       default: 15_000,

@@ -75,7 +75,7 @@ export const tagsSection = section({
   key: 'tags',
   env: 'CLUSTER_TAGS',
   goStruct: 'jsonConfig',
-  doc: 'Publishes the tags of this peer, so that the copies of a pin can be spread over regions or racks.',
+  doc: 'Publishes the tags of this peer, so that the replicas of a pin can be spread over regions or racks.',
   options: {
     metric_ttl: option(duration, {
       default: 30_000,

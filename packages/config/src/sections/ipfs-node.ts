@@ -16,7 +16,7 @@ export const ipfsNodeSection = section({
     enabled: option(bool, { default: true, absent: 'zero', doc: 'Start the embedded IPFS node with the peer.' }),
     repo: option(path, {
       default: 'ipfs',
-      doc: 'Folder of its blocks and identity, relative to the configuration folder.'
+      doc: 'Directory of its blocks and identity, relative to the configuration directory.'
     }),
     api_multiaddress: option(address, {
       default: '/ip4/127.0.0.1/tcp/5001',

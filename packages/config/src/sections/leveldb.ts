@@ -14,7 +14,7 @@ export const leveldbSection = section({
     folder: option(path, {
       default: 'leveldb',
       written: 'changed',
-      doc: 'Folder of the datastore.'
+      doc: 'Directory of the datastore.'
     }),
     leveldb_options: engineSettings('LevelDB', {
       block_cache_capacity: 0,

@@ -9,12 +9,12 @@ export const pebbleSection = section({
   key: 'pebble',
   env: 'CLUSTER_PEBBLE',
   goStruct: 'jsonConfig',
-  doc: 'A datastore of the Go release, which is copied to LevelDB when this peer first starts in its folder.',
+  doc: 'A datastore of the Go release, which is copied to LevelDB when this peer first starts in its directory.',
   options: {
     folder: option(path, {
       default: 'pebble',
       written: 'changed',
-      doc: 'Folder of the datastore.'
+      doc: 'Directory of the datastore.'
     }),
     pebble_options: engineSettings('Pebble', {
       cache_size_bytes: 1073741824,

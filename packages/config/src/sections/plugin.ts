@@ -8,7 +8,7 @@ export type PluginConfig = ConfigOf<typeof allocatorPluginSection>
 const options = {
   module: option(text, {
     default: '',
-    doc: 'Path of an ECMAScript module, relative to the configuration folder.'
+    doc: 'Path of an ECMAScript module, relative to the configuration directory.'
   }),
   options: option(anything, {
     default: null,

@@ -48,7 +48,7 @@ export const raftSection = section({
     backups_rotate: option(int, {
       default: 6,
       ...above0('backups_rotate should be larger than 0'),
-      doc: 'Number of backups of the Raft folder that are kept when the state is cleaned.'
+      doc: 'Number of backups of the Raft directory that are kept when the state is cleaned.'
     }),
     datastore_namespace: option(text, {
       default: '/r',

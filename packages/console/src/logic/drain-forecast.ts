@@ -17,8 +17,8 @@ export interface DrainForecast {
 /** @param progress - of a drain that has not begun: it counts the pins */
 export function forecastDrain({ peers, pins }: Overview, { peer, left }: DrainProgressInfo): DrainForecast {
   const receivers = peers.filter(({ id, state, mark }) => id !== peer && state === 'up' && mark === '')
-  const stuck = Object.entries(pins.byCopies)
-    .filter(([copies]) => Number(copies) > receivers.length)
+  const stuck = Object.entries(pins.byReplicas)
+    .filter(([replicas]) => Number(replicas) > receivers.length)
     .reduce((sum, [, count]) => sum + count, 0)
   return {
     pins: left,

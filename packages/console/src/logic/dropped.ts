@@ -2,13 +2,13 @@ import type { AddEntry } from '@ipfs-cluster/client'
 import { fileEntries } from '@ipfs-cluster/client'
 import type { UploadSource } from '../state/uploads.ts'
 
-/** Files that were chosen: one source for each file, or for each folder of a folder selection. */
+/** Files that were chosen: one source for each file, or for each directory of a directory selection. */
 export function sourcesOfFiles(files: readonly File[]): readonly UploadSource[] {
   const entries = [...fileEntries(files)].map((entry, index) => ({ entry, size: files[index]?.size ?? 0 }))
   const roots = Map.groupBy(entries, ({ entry }) => entry.name.split('/', 1)[0] ?? '')
   return [...roots].flatMap(([name, members]) => {
-    const isFolder = members.some(({ entry }) => entry.name.includes('/'))
-    const groups = isFolder ? [members] : members.map((member) => [member])
+    const isDirectory = members.some(({ entry }) => entry.name.includes('/'))
+    const groups = isDirectory ? [members] : members.map((member) => [member])
     return groups.map((group) => ({
       name,
       size: group.reduce((sum, { size }) => sum + size, 0),
@@ -17,7 +17,7 @@ export function sourcesOfFiles(files: readonly File[]): readonly UploadSource[] 
   })
 }
 
-/** Files and folders that were dropped on the page. Only their names are read now, not their content. */
+/** Files and directories that were dropped on the page. Only their names are read now, not their content. */
 export async function sourcesOfDrop(data: DataTransfer): Promise<readonly UploadSource[]> {
   // All at once: the list is emptied when the event is over.
   const roots = [...data.items].flatMap((item) => item.webkitGetAsEntry() ?? [])
@@ -35,7 +35,7 @@ export async function sourcesOfDrop(data: DataTransfer): Promise<readonly Upload
   )
 }
 
-/** Files below an entry with their paths; for an empty folder, its path alone. */
+/** Files below an entry with their paths; for an empty directory, its path alone. */
 async function* filesBelow(entry: FileSystemEntry): AsyncGenerator<{ path: string; file?: File }, void, void> {
   const path = entry.fullPath.replace(/^\//, '')
   if (entry instanceof FileSystemFileEntry) {

@@ -1,5 +1,5 @@
 import type { GlobalPinInfo } from '@ipfs-cluster/api'
-import { errorOf } from './copies.ts'
+import { errorOf } from './replicas.ts'
 
 /** CIDs and peer IDs, which differ in messages with the same reason. */
 const IDS = /\b(?:b[a-z2-7]{50,}|Qm[1-9A-HJ-NP-Za-km-z]{44}|12D3Koo[1-9A-HJ-NP-Za-km-z]{45})\b/g

@@ -5,7 +5,7 @@ export type Verdict =
   | { readonly kind: 'empty' }
   | { readonly kind: 'safe' | 'uncertain' | 'reduced' | 'atRisk' | 'unavailable'; readonly pins: number }
 
-/** Summarizes the copies of all pins. What is not known is never reported as safe. */
+/** Summarizes the replicas of all pins. What is not known is never reported as safe. */
 export function verdictOf({ pins, erasure }: Pick<Overview, 'pins' | 'erasure'>): Verdict {
   const coded = erasure ?? { total: 0, reduced: 0, critical: 0, lost: 0, unknown: 0 }
   const total = pins.total + coded.total

@@ -6,7 +6,7 @@ import { sourcesOfDrop, sourcesOfFiles } from '../logic/dropped.ts'
 import { formText } from '../logic/form-text.ts'
 import { formatBytes, formatShare } from '../logic/format.ts'
 import { Bar } from '../parts/bar.tsx'
-import { Copies } from '../parts/copies.tsx'
+import { Replicas } from '../parts/replicas.tsx'
 import { Untrusted } from '../parts/untrusted.tsx'
 import { client } from '../state/api.ts'
 import { perform } from '../state/notices.ts'
@@ -16,10 +16,10 @@ import type { Upload } from '../state/uploads.ts'
 import { useLoaded } from '../state/use-loaded.ts'
 import { texts } from '../texts/index.ts'
 
-/** Makes a field choose a folder. Preact has no type for it, as no standard has it; all browsers know it. */
-const FOLDER = { webkitdirectory: true }
+/** Makes a field choose a directory. Preact has no type for it, as no standard has it; all browsers know it. */
+const DIRECTORY = { webkitdirectory: true }
 
-/** Adds files and folders of the user, and pins content that is elsewhere. */
+/** Adds files and directories of the user, and pins content that is elsewhere. */
 export function AddScreen(): JSX.Element {
   const t = texts.value
   return (
@@ -63,8 +63,8 @@ function DropZone(): JSX.Element {
         <input type="file" multiple onChange={choose} />
       </label>
       <label class="button">
-        {t.folder}
-        <input type="file" {...FOLDER} onChange={choose} />
+        {t.directory}
+        <input type="file" {...DIRECTORY} onChange={choose} />
       </label>
     </div>
   )
@@ -124,7 +124,7 @@ function UploadState({ upload: { state, sent, size, cid, error } }: { upload: Up
   if (state === 'failed' || cid !== undefined) {
     return (
       <>
-        {cid && <CopiesOf cid={cid} />}
+        {cid && <ReplicasOf cid={cid} />}
         {error !== '' && (
           <div class="failure">
             <Untrusted text={error} max={500} />
@@ -142,10 +142,10 @@ function UploadState({ upload: { state, sent, size, cid, error } }: { upload: Up
   )
 }
 
-/** Copies of an added item, until all of them are there. */
-function CopiesOf({ cid }: { cid: CID }): JSX.Element {
+/** Replicas of an added item, until all of them are there. */
+function ReplicasOf({ cid }: { cid: CID }): JSX.Element {
   const { value } = useLoaded((signal) => client.value.status(cid, { signal }), [client.value, cidToText(cid)])
-  return value === undefined ? <>{texts.value.loading}</> : <Copies info={value} />
+  return value === undefined ? <>{texts.value.loading}</> : <Replicas info={value} />
 }
 
 function PinForm(): JSX.Element {

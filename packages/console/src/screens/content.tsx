@@ -46,8 +46,8 @@ function PreviewOf({ cid, path }: { cid: string; path: string }): JSX.Element {
 function Shown({ cid, path, preview }: { cid: string; path: string; preview: Preview }): JSX.Element {
   const t = texts.value.content
   switch (preview.kind) {
-    case 'folder':
-      return <Folder cid={cid} path={path} entries={preview.entries} />
+    case 'directory':
+      return <Directory cid={cid} path={path} entries={preview.entries} />
     case 'text':
       return (
         <>
@@ -62,13 +62,13 @@ function Shown({ cid, path, preview }: { cid: string; path: string; preview: Pre
   }
 }
 
-interface FolderProps {
+interface DirectoryProps {
   readonly cid: string
   readonly path: string
   readonly entries: readonly ContentEntry[]
 }
 
-function Folder({ cid, path, entries }: FolderProps): JSX.Element {
+function Directory({ cid, path, entries }: DirectoryProps): JSX.Element {
   const t = texts.value.content
   return (
     <>

@@ -50,7 +50,7 @@ function Answer({ overview, at }: { overview: Overview; at: number }): JSX.Eleme
   const t = texts.value
   const verdict = verdictOf(overview)
   const up = overview.peers.filter(({ state }) => state === 'up').length
-  const byCopies = Object.entries(overview.pins.byCopies).sort(([a], [b]) => Number(b) - Number(a))
+  const byReplicas = Object.entries(overview.pins.byReplicas).sort(([a], [b]) => Number(b) - Number(a))
   return (
     <header class="answer">
       <h1>
@@ -60,7 +60,7 @@ function Answer({ overview, at }: { overview: Overview; at: number }): JSX.Eleme
       </h1>
       <p>
         {t.overview.peersUp(up, overview.peers.length)}
-        {byCopies.map(([copies, pins]) => ` · ${t.overview.pinsWithCopies(pins, Number(copies))}`)}
+        {byReplicas.map(([replicas, pins]) => ` · ${t.overview.pinsWithReplicas(pins, Number(replicas))}`)}
         {overview.pins.everywhere > 0 && ` · ${t.overview.pinsEverywhere(overview.pins.everywhere)}`}
         <span class="muted"> · {t.asOf(ageOf(at))}</span>
       </p>

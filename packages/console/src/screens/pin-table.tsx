@@ -1,15 +1,15 @@
 import type { JSX } from 'preact'
 import { cidToText } from '@ipfs-cluster/api'
 import type { GlobalPinInfo } from '@ipfs-cluster/api'
-import { errorOf, silentPeersOf } from '../logic/copies.ts'
-import { Copies } from '../parts/copies.tsx'
+import { errorOf, silentPeersOf } from '../logic/replicas.ts'
+import { Replicas } from '../parts/replicas.tsx'
 import { PinLink } from '../parts/pin-link.tsx'
 import { Untrusted } from '../parts/untrusted.tsx'
 import { ageInCluster } from '../state/ages.ts'
 import { usePeerNames } from '../state/peer-names.ts'
 import { texts } from '../texts/index.ts'
 
-/** Pins with their copies, and the reason if some are missing. */
+/** Pins with their replicas, and the reason if some are missing. */
 export function PinTable({ pins }: { pins: readonly GlobalPinInfo[] }): JSX.Element {
   const t = texts.value
   const names = usePeerNames()
@@ -22,7 +22,7 @@ export function PinTable({ pins }: { pins: readonly GlobalPinInfo[] }): JSX.Elem
       <thead>
         <tr>
           <th>{t.pins.name}</th>
-          <th>{t.pins.copies}</th>
+          <th>{t.pins.replicas}</th>
           <th>{t.pins.created}</th>
           <th>{t.pins.cid}</th>
         </tr>
@@ -43,8 +43,8 @@ function PinRow({ pin, reason }: { pin: GlobalPinInfo; reason: string }): JSX.El
       <td data-label={t.name}>
         <PinLink pin={pin} />
       </td>
-      <td data-label={t.copies}>
-        <Copies info={pin} />
+      <td data-label={t.replicas}>
+        <Replicas info={pin} />
         {reason !== '' && (
           <span class="note">
             {' '}

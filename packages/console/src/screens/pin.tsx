@@ -4,9 +4,9 @@ import { cidToText, tryParseCid } from '@ipfs-cluster/api'
 import type { ExplainedPinInfo, Pin } from '@ipfs-cluster/api'
 import { ApiError } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
-import { lacksCopies } from '../logic/copies.ts'
+import { lacksReplicas } from '../logic/replicas.ts'
 import { formatTime } from '../logic/format.ts'
-import { Copies } from '../parts/copies.tsx'
+import { Replicas } from '../parts/replicas.tsx'
 import { Data } from '../parts/data.tsx'
 import { Untrusted } from '../parts/untrusted.tsx'
 import { client } from '../state/api.ts'
@@ -25,7 +25,7 @@ interface PinDetails {
   readonly pin: Pin | undefined
 }
 
-/** One pin: where its copies are, why there, and what can be changed. */
+/** One pin: where its replicas are, why there, and what can be changed. */
 export function PinScreen(): JSX.Element {
   const cid = tryParseCid(route.value.item)
   if (cid === undefined) return <p class="failure">{texts.value.pin.badCid}</p>
@@ -52,8 +52,8 @@ function PinOf({ cid }: { cid: CID }): JSX.Element {
           ) : (
             <>
               <p class="buttons">
-                <Copies info={info} isCoded={pin.type === 'meta-pin' && pin.mode === 'recursive'} />
-                {lacksCopies(info) && (
+                <Replicas info={info} isCoded={pin.type === 'meta-pin' && pin.mode === 'recursive'} />
+                {lacksReplicas(info) && (
                   <button type="button" onClick={() => void retry()}>
                     {t.pin.retry}
                   </button>
@@ -98,7 +98,7 @@ function Facts({ pin }: { pin: Pin }): JSX.Element {
       <dd>{formatTime(timestamp.toMilliseconds())}</dd>
       <dt>{t.expires}</dt>
       <dd>{expireAt.isZero ? t.never : formatTime(expireAt.toMilliseconds())}</dd>
-      <dt>{t.wantedCopies}</dt>
+      <dt>{t.wantedReplicas}</dt>
       <dd>{max === -1 ? t.everywhere : t.range(min, max)}</dd>
       {Object.entries(metadata ?? {}).flatMap(([key, value]) => [
         <dt key={`key ${key}`}>

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
-import { COPY_STATES, tryParseCid } from '@ipfs-cluster/api'
+import { REPLICATION_STATES, tryParseCid } from '@ipfs-cluster/api'
 import type { PageOptions } from '@ipfs-cluster/client'
 import { formText } from '../logic/form-text.ts'
 import { Data } from '../parts/data.tsx'
@@ -18,23 +18,27 @@ export function PinsScreen(): JSX.Element {
   const t = texts.value
   const { query } = route.value
   const search = query.get('search') ?? ''
-  const copies = COPY_STATES.find((state) => state === query.get('copies'))
+  const replicas = REPLICATION_STATES.find((state) => state === query.get('replicas'))
   const cursor = query.get('cursor') ?? ''
-  const selection = { ...selectionOf(search), ...(copies && { copies: [copies] }), ...(cursor !== '' && { cursor }) }
+  const selection = {
+    ...selectionOf(search),
+    ...(replicas && { replicas: [replicas] }),
+    ...(cursor !== '' && { cursor })
+  }
   const loaded = useLoaded(
     (signal) => client.value.statusPage(0, { signal, order: 'newest', limit: PAGE_SIZE, ...selection }),
-    [client.value, search, copies, cursor],
+    [client.value, search, replicas, cursor],
     // A selection may read millions of pins.
-    { isRenewed: search === '' && copies === undefined }
+    { isRenewed: search === '' && replicas === undefined }
   )
   useEffect(() => scrollTo(0, 0), [cursor])
   return (
     <>
       <h1>{t.screens.pins}</h1>
       <SearchForm search={search} isLoading={loaded.isOutdated === true} />
-      {copies && (
+      {replicas && (
         <p>
-          {t.pins.only[copies]} <a href={linkTo('pins')}>{t.pins.all}</a>
+          {t.pins.only[replicas]} <a href={linkTo('pins')}>{t.pins.all}</a>
         </p>
       )}
       <Data of={loaded}>
@@ -43,14 +47,14 @@ export function PinsScreen(): JSX.Element {
             {items.length === 0 ? <p class="muted">{t.pins.none}</p> : <PinTable pins={items} />}
             <nav class="pages" aria-label={t.pins.pages}>
               {next !== undefined && (
-                <a href={linkTo('pins', '', { search, copies: copies ?? '', cursor: next })}>{t.pins.next}</a>
+                <a href={linkTo('pins', '', { search, replicas: replicas ?? '', cursor: next })}>{t.pins.next}</a>
               )}
               {cursor !== '' && (
                 <button type="button" onClick={() => history.back()}>
                   {t.pins.back}
                 </button>
               )}
-              {cursor !== '' && <a href={linkTo('pins', '', { search, copies: copies ?? '' })}>{t.pins.first}</a>}
+              {cursor !== '' && <a href={linkTo('pins', '', { search, replicas: replicas ?? '' })}>{t.pins.first}</a>}
             </nav>
           </>
         )}

@@ -8,7 +8,7 @@ import { texts } from '../texts/index.ts'
 import { Checks } from './checks.tsx'
 import { CodedAtRisk } from './coded-at-risk.tsx'
 import { Failures } from './failures.tsx'
-import { LackingCopies } from './lacking-copies.tsx'
+import { LackingReplicas } from './lacking-replicas.tsx'
 
 /** All that is wrong, with the pins concerned: the most urgent first. */
 export function ProblemsScreen(): JSX.Element {
@@ -30,10 +30,10 @@ function Problems({ overview }: { overview: Overview }): JSX.Element {
     <>
       {isSafe && failed === 0 && <p>{texts.value.problems.none}</p>}
       <Checks />
-      {pins.unavailable > 0 && <LackingCopies state="unavailable" count={pins.unavailable} />}
-      {pins.underReplicated > 0 && <LackingCopies state="under_replicated" count={pins.underReplicated} />}
-      {pins.uncertain > 0 && <LackingCopies state="uncertain" count={pins.uncertain} />}
-      {pins.reduced > 0 && <LackingCopies state="reduced" count={pins.reduced} />}
+      {pins.unavailable > 0 && <LackingReplicas state="unavailable" count={pins.unavailable} />}
+      {pins.underReplicated > 0 && <LackingReplicas state="under_replicated" count={pins.underReplicated} />}
+      {pins.uncertain > 0 && <LackingReplicas state="uncertain" count={pins.uncertain} />}
+      {pins.reduced > 0 && <LackingReplicas state="reduced" count={pins.reduced} />}
       {coded > 0 && <CodedAtRisk count={coded} />}
       {failed > 0 && <Failures count={failed} />}
     </>

@@ -3,22 +3,22 @@ import { ApiError } from '@ipfs-cluster/client'
 import { imageTypeOf, textOf } from '../logic/preview.ts'
 import { client } from './api.ts'
 
-/** Entries of a folder that are shown, and bytes that are read of a text and of an image. */
+/** Entries of a directory that are shown, and bytes that are read of a text and of an image. */
 export const MAX_ENTRIES = 200
 export const MAX_TEXT = 64_000
 const MAX_IMAGE = 16_000_000
 
-/** What can be shown of a file or folder. */
+/** What can be shown of a file or directory. */
 export type Preview =
-  | { readonly kind: 'folder'; readonly entries: readonly ContentEntry[] }
+  | { readonly kind: 'directory'; readonly entries: readonly ContentEntry[] }
   | { readonly kind: 'text'; readonly text: string; readonly isCut: boolean }
   | { readonly kind: 'image'; readonly image: Blob }
   | { readonly kind: 'other' }
 
-/** Reads the start of a file, or the first entries of a folder. @param path - a CID, with a path below it */
+/** Reads the start of a file, or the first entries of a directory. @param path - a CID, with a path below it */
 export async function loadPreview(path: string, signal: AbortSignal): Promise<Preview> {
   const start = await readFile(path, MAX_TEXT, signal)
-  if (start === undefined) return { kind: 'folder', entries: await readFolder(path, signal) }
+  if (start === undefined) return { kind: 'directory', entries: await readDirectory(path, signal) }
   const type = imageTypeOf(start)
   if (type === undefined) {
     const text = textOf(start)
@@ -29,13 +29,13 @@ export async function loadPreview(path: string, signal: AbortSignal): Promise<Pr
   return { kind: 'image', image: new Blob([image], { type }) }
 }
 
-async function readFolder(path: string, signal: AbortSignal): Promise<readonly ContentEntry[]> {
+async function readDirectory(path: string, signal: AbortSignal): Promise<readonly ContentEntry[]> {
   const entries: ContentEntry[] = []
   for await (const entry of client.value.contentList(path, { signal })) if (entries.push(entry) === MAX_ENTRIES) break
   return entries
 }
 
-/** Reads at most `length` bytes. @returns undefined for a folder */
+/** Reads at most `length` bytes. @returns undefined for a directory */
 async function readFile(
   path: string,
   length: number,
@@ -43,7 +43,7 @@ async function readFile(
 ): Promise<Uint8Array<ArrayBuffer> | undefined> {
   const chunks: Uint8Array<ArrayBuffer>[] = []
   let isFile = true
-  const onOpen = ({ isFolder }: { readonly isFolder: boolean }): void => void (isFile = !isFolder)
+  const onOpen = ({ isDirectory }: { readonly isDirectory: boolean }): void => void (isFile = !isDirectory)
   try {
     for await (const chunk of client.value.content(path, { length, signal, onOpen })) {
       if (!isFile) break

@@ -8,7 +8,7 @@ import { isRefusal, openClient, untilAccepted } from './api.ts'
 import { refresh } from './live.ts'
 import { uploadFetch } from './upload-fetch.ts'
 
-/** A file or folder that was chosen to be added. */
+/** A file or directory that was chosen to be added. */
 export interface UploadSource {
   readonly name: string
   /** Bytes of all files. */
@@ -33,7 +33,7 @@ const aborts = new Map<number, AbortController>()
 let lastId = 0
 let queue = Promise.resolve()
 
-/** Adds files and folders, one after the other. */
+/** Adds files and directories, one after the other. */
 export function upload(sources: readonly UploadSource[]): void {
   for (const source of sources) {
     const id = ++lastId

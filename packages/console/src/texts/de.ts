@@ -29,7 +29,7 @@ export const de: Texts = {
   timeout: 'Der Peer hat zu lange gebraucht. Versuchen Sie es noch einmal, oder sehen Sie in sein Protokoll.',
   shownAsOf: (age) => `Letzter Stand: ${age}.`,
   asOf: (age) => `Stand: ${age}`,
-  copiesOf: (there, wanted) => `${there} von ${wanted}`,
+  replicasOf: (there, wanted) => `${there} von ${wanted}`,
   statuses: {
     undefined: 'unbekannt',
     cluster_error: 'Peer antwortet nicht',
@@ -87,7 +87,7 @@ export const de: Texts = {
     start: 'Eine Datei hinzufügen, oder Inhalt nach seiner CID pinnen',
     showProblems: 'Probleme zeigen',
     peersUp: (up, all) => `${up} von ${count(all, 'Peer', 'Peers')} ${up === 1 ? 'läuft' : 'laufen'}`,
-    pinsWithCopies: (number, copies) => `${pins(number)} mit ${count(copies, 'Kopie', 'Kopien')}`,
+    pinsWithReplicas: (number, replicas) => `${pins(number)} mit ${count(replicas, 'Kopie', 'Kopien')}`,
     pinsEverywhere: (number) => `${pins(number)} auf jedem Peer`,
     clocks: (difference) =>
       `Die Uhren dieses Computers und des Peers unterscheiden sich um ${difference}: stellen Sie die falsche. Zeiten sind die des Peers.`
@@ -159,7 +159,7 @@ export const de: Texts = {
   },
   pins: {
     name: 'Name',
-    copies: 'Kopien',
+    replicas: 'Kopien',
     created: 'Hinzugefügt',
     cid: 'CID',
     unnamed: 'ohne Namen',
@@ -196,7 +196,7 @@ export const de: Texts = {
     created: 'Hinzugefügt',
     expires: 'Läuft ab',
     never: 'nie',
-    wantedCopies: 'Gewünschte Kopien',
+    wantedReplicas: 'Gewünschte Kopien',
     everywhere: 'auf jedem Peer',
     range: (min, max) => (min === max ? formatCount(max) : `${min} bis ${max}`),
     fields: {
@@ -248,7 +248,7 @@ export const de: Texts = {
   add: {
     drop: 'Dateien oder Ordner hier ablegen',
     files: 'Dateien wählen',
-    folder: 'Ordner wählen',
+    directory: 'Ordner wählen',
     size: 'Größe',
     waiting: 'wartet',
     building: 'speichert Blöcke',

@@ -46,7 +46,7 @@ export const en = {
   timeout: 'The peer took too long to respond. Try again, or look at its log.',
   shownAsOf: (age: string) => `Last update: ${age}.`,
   asOf: (age: string) => `as of ${age}`,
-  copiesOf: (there: number, wanted: number) => `${there} of ${wanted}`,
+  replicasOf: (there: number, wanted: number) => `${there} of ${wanted}`,
   statuses,
   peerState: (state: string) => PEER_STATES[state] ?? state,
   marks: (mark: string) => MARKS[mark] ?? mark,
@@ -74,24 +74,25 @@ export const en = {
   },
   verdicts: {
     empty: 'Nothing is pinned yet.',
-    safe: (number: number) => `All copies of ${pins(number)} are there.`,
+    safe: (number: number) => `All replicas of ${pins(number)} are there.`,
     reduced: (number: number) =>
       `${pins(number)} ${number === 1 ? 'has' : 'have'} enough replicas, but fewer than allocated.`,
-    uncertain: (number: number) => `The copies of ${pins(number)} are not known.`,
-    atRisk: (number: number) => `${pins(number)} ${number === 1 ? 'has' : 'have'} too few copies.`,
+    uncertain: (number: number) => `The replicas of ${pins(number)} are not known.`,
+    atRisk: (number: number) => `${pins(number)} ${number === 1 ? 'has' : 'have'} too few replicas.`,
     unavailable: (number: number) => `${pins(number)} ${number === 1 ? 'has' : 'have'} no copy left.`
   },
   lacking: {
     unavailable: (number: number) => `${pins(number)} without a copy`,
-    under_replicated: (number: number) => `${pins(number)} with too few copies`,
-    reduced: (number: number) => `${pins(number)} with fewer copies than wanted`,
+    under_replicated: (number: number) => `${pins(number)} with too few replicas`,
+    reduced: (number: number) => `${pins(number)} with fewer replicas than wanted`,
     uncertain: (number: number) => `${pins(number)} with unknown replicas`
   },
   overview: {
     start: 'Add a file, or pin content by its CID',
     showProblems: 'Show the problems',
     peersUp: (up: number, all: number) => `${up} of ${count(all, 'peer', 'peers')} up`,
-    pinsWithCopies: (number: number, copies: number) => `${pins(number)} with ${count(copies, 'copy', 'copies')}`,
+    pinsWithReplicas: (number: number, replicas: number) =>
+      `${pins(number)} with ${count(replicas, 'copy', 'replicas')}`,
     pinsEverywhere: (number: number) => `${pins(number)} on every peer`,
     clocks: (difference: string) =>
       `The clocks of this computer and of the peer differ by ${difference}: set the wrong one. Ages are by the peer's clock.`
@@ -105,7 +106,7 @@ export const en = {
     nothing: 'Nothing.',
     pins: (number: number) => `${pins(number)} in progress or queued`,
     repair: (done: number, left: number) =>
-      `Replacing lost copies: ${formatCount(done)} done, ${formatCount(left)} left`,
+      `Replacing lost replicas: ${formatCount(done)} done, ${formatCount(left)} left`,
     rebalance: (done: number, total: number) => `Rebalancing: ${formatCount(done)} of ${formatCount(total)} pins moved`,
     sync: (missing: number) => `Fetching changes of other peers: ${formatCount(missing)} missing`
   },
@@ -128,7 +129,7 @@ export const en = {
     title: 'If it fails',
     none: 'no pin is affected',
     unknown: 'unknown',
-    underReplicated: (number: number) => `${pins(number)} with too few copies`,
+    underReplicated: (number: number) => `${pins(number)} with too few replicas`,
     unavailable: (number: number) => `${pins(number)} unavailable`
   },
   manage: {
@@ -158,13 +159,13 @@ export const en = {
     drain: (number: number, peers: number, free: string, used: string) =>
       `${pins(number)}, up to ${used}, will move to ${count(peers, 'peer', 'peers')} with ${free} free.`,
     stuck: (number: number) =>
-      `${pins(number)} cannot move: each of the other peers has a copy already. Add a peer, or lower their number of copies.`,
+      `${pins(number)} cannot move: each of the other peers has a copy already. Add a peer, or lower their number of replicas.`,
     full: 'The other peers have too little space. Add a peer, or unpin something.',
     beforeDrained: 'If you stop it before it is drained:'
   },
   pins: {
     name: 'Name',
-    copies: 'Copies',
+    replicas: 'Replicas',
     created: 'Added',
     cid: 'CID',
     unnamed: 'without a name',
@@ -175,8 +176,8 @@ export const en = {
     only: {
       uncertain: 'Only pins with unknown replicas.',
       unavailable: 'Only pins without a copy.',
-      under_replicated: 'Only pins with too few copies.',
-      reduced: 'Only pins with fewer copies than wanted.'
+      under_replicated: 'Only pins with too few replicas.',
+      reduced: 'Only pins with fewer replicas than wanted.'
     },
     all: 'Show all pins',
     pages: 'Pages',
@@ -189,25 +190,25 @@ export const en = {
     notPinned: 'This CID is not in the pinset.',
     why: 'Reason',
     retry: 'Retry',
-    retried: 'Failed copies are tried again.',
+    retried: 'Failed replicas are tried again.',
     change: 'Change …',
     changeTitle: 'Change the pin',
     changed: 'The pin is changed.',
     save: 'Save',
     remove: 'Unpin',
     removeTitle: 'Unpin this item?',
-    removeMeaning: 'All peers may delete their copies. Without another copy the content is lost.',
+    removeMeaning: 'All peers may delete their replicas. Without another copy the content is lost.',
     removed: 'The item is unpinned.',
     created: 'Added',
     expires: 'Expires',
     never: 'never',
-    wantedCopies: 'Wanted copies',
+    wantedReplicas: 'Wanted replicas',
     everywhere: 'on every peer',
     range: (min: number, max: number) => (min === max ? formatCount(max) : `${min} to ${max}`),
     fields: {
       name: 'Name',
-      min: 'Fewest copies',
-      max: 'Copies',
+      min: 'Fewest replicas',
+      max: 'Replicas',
       expiry: 'Expires',
       metadata: 'Metadata'
     },
@@ -221,7 +222,7 @@ export const en = {
   content: {
     title: 'Content',
     up: 'Up',
-    empty: 'The folder is empty.',
+    empty: 'The directory is empty.',
     image: 'Content of this pin',
     first: (size: string) => `The first ${size}.`,
     firstEntries: (number: number) => `The first ${formatCount(number)} entries.`,
@@ -249,9 +250,9 @@ export const en = {
     more: (number: number) => `and ${formatCount(number)} more`
   },
   add: {
-    drop: 'Drop files or folders here',
+    drop: 'Drop files or directories here',
     files: 'Choose files',
-    folder: 'Choose a folder',
+    directory: 'Choose a directory',
     size: 'Size',
     waiting: 'waiting',
     building: 'storing blocks',

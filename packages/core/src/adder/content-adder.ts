@@ -8,10 +8,10 @@ import { DeferredTarget } from './erasure/deferred-target.ts'
 import { ErasureTarget } from './erasure/erasure-target.ts'
 import { ReplicatedTarget } from './replicated-target.ts'
 import { ShardedTarget } from './sharding/sharded-target.ts'
-import { whyCopies } from '@ipfs-cluster/erasure'
+import { whyReplicas } from '@ipfs-cluster/erasure'
 import type { AddEntry, Adder, AdderComponents, AddOptions, AddTarget, EntrySession } from './interface.ts'
 
-/** Adds files, folders and symlinks as UnixFS, and the blocks of CARs unchanged. */
+/** Adds files, directories and symlinks as UnixFS, and the blocks of CARs unchanged. */
 export class ContentAdder implements Adder {
   readonly #components: AdderComponents
 
@@ -127,10 +127,10 @@ class AddRun {
   }
 
   async #openErasureTarget({ code, tolerates, text }: NonNullable<AddOptions['redundancy']>): Promise<AddTarget> {
-    const copies = code.parity + 1
-    const params = { ...this.#params, replicationFactorMin: copies, replicationFactorMax: copies }
+    const replicas = code.parity + 1
+    const params = { ...this.#params, replicationFactorMin: replicas, replicationFactorMax: replicas }
     const openReplicated = (size: number): Promise<AddTarget> => {
-      this.#redundancy = whyCopies(code, size)
+      this.#redundancy = whyReplicas(code, size)
       return this.#openReplicatedTarget(params)
     }
     if (code.data === 1) return openReplicated(0)

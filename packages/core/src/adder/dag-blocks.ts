@@ -21,7 +21,7 @@ interface OpenNode {
 }
 
 /**
- * Reads the blocks of a DAG in the order in which an add creates them: children before their parents, and folders after
+ * Reads the blocks of a DAG in the order in which an add creates them: children before their parents, and directories after
  * all files. Repeated subtrees are yielded once. Keeps some blocks and the CIDs of inner nodes in memory.
  *
  * @throws ClusterError `ERR_BAD_REQUEST` for an unsupported codec, `ERR_BAD_ENCODING` for an invalid node, and errors
@@ -33,7 +33,7 @@ export async function* dagBlocks(
   options: AbortOptions = {}
 ): AsyncGenerator<Block, void, undefined> {
   const seen = new Set<string>()
-  const folders = new Map<string, CID>()
+  const directories = new Map<string, CID>()
   const above: OpenNode[] = []
   let current: OpenNode = { children: readAhead([root], readBlock, options) }
   for (;;) {
@@ -57,10 +57,10 @@ export async function* dagBlocks(
     }
     if (block === undefined) continue
     const complete = block
-    if (await timeSliced(() => isFolder(complete))) folders.set(blockKey(block.cid), block.cid)
+    if (await timeSliced(() => isDirectory(complete))) directories.set(blockKey(block.cid), block.cid)
     else yield block
   }
-  yield* readAhead([...folders.values()], readBlock, options)
+  yield* readAhead([...directories.values()], readBlock, options)
 }
 
 /** Yields blocks in order, and reads the next ones meanwhile. */
@@ -94,8 +94,8 @@ function linksOf({ cid, data }: Block): CID[] {
   throw new ClusterError('ERR_BAD_REQUEST', `the links of ${cidToText(cid)} cannot be read: its codec is ${codec}`)
 }
 
-/** True for a UnixFS folder. The first field of a UnixFS node is its type: 1 is a folder, 5 a shard of a HAMT. */
-function isFolder({ cid, data }: Block): boolean {
+/** True for a UnixFS directory. The first field of a UnixFS node is its type: 1 is a directory, 5 a shard of a HAMT. */
+function isDirectory({ cid, data }: Block): boolean {
   if (cid.code !== dagPb.code) return false
   const { Data: [tag, type] = [] } = dagPb.decode(data)
   return tag === 0x08 && (type === 1 || type === 5)

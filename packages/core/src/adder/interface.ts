@@ -23,7 +23,7 @@ export interface BlockSink {
   abort(reason: unknown): void
 }
 
-/** Stores the blocks of one add, in copies or in shards, and pins its roots. */
+/** Stores the blocks of one add, in replicas or in shards, and pins its roots. */
 export interface AddTarget extends Pick<BlockSink, 'allocations' | 'failed' | 'put'> {
   /** Marks the last block as a root that will be pinned. */
   markRoot(cid: CID): void
@@ -53,19 +53,19 @@ export interface EntrySession {
   finish(): AsyncGenerator<AddedOutput, void, undefined>
 }
 
-/** Converts files, folders and CARs to blocks, stores these and pins the roots. */
+/** Converts files, directories and CARs to blocks, stores these and pins the roots. */
 export interface Adder {
   /**
-   * Adds content. Yields an output for each file, symlink and folder in the order in which they are built: a folder
+   * Adds content. Yields an output for each file, symlink and directory in the order in which they are built: a directory
    * follows its entries, and the root comes last. The last output is yielded when all blocks are stored and, unless
    * `params.noPin` is set, the root is pinned. If anything fails before, or the caller ends the iteration, nothing
    * stays pinned.
    *
-   * Entries without a common folder are separate roots, each of which is pinned, as are all roots of a CAR. With
+   * Entries without a common directory are separate roots, each of which is pinned, as are all roots of a CAR. With
    * `params.shard` there are outputs for the shards and, at the end, for the cluster DAG.
    *
    * @throws ClusterError `ERR_ADD_OPTION`, `ERR_BAD_CAR`, `ERR_BAD_REQUEST` (no entries, or a path that is both file
-   * and folder), and errors of the entries, the sink and the pin
+   * and directory), and errors of the entries, the sink and the pin
    */
   add(entries: AsyncIterable<AddEntry>, params: AddParams, options?: AddOptions): AsyncIterable<AddedOutput>
 }
@@ -107,7 +107,7 @@ export interface GroupOptions extends SinkOptions {
 }
 
 export interface AddOptions extends PinAddedOptions {
-  /** Erasure code for the content. Small content is stored in copies that tolerate the same losses. */
+  /** Erasure code for the content. Small content is stored in replicas that tolerate the same losses. */
   redundancy?: RedundancyPlan | undefined
 }
 

@@ -197,14 +197,14 @@ async function allocate(
 ): Promise<readonly PeerId[]> {
   const { peerId, metrics } = components
   const hasPreference = (params.userAllocations ?? []).length > 0
-  const allocated = await allocateCopies(components, params, options)
+  const allocated = await allocateReplicas(components, params, options)
   const peers = allocated.length > 0 ? allocated : livePeers(metrics, peerId)
   if (params.shard) return peers
   return params.local && !hasPreference && !peers.includes(peerId) ? [...peers.slice(0, -1), peerId] : peers
 }
 
-/** Small content is stored in copies instead of an erasure code. They are spread over failure domains like shards. */
-export async function allocateCopies(
+/** Small content is stored in replicas instead of an erasure code. They are spread over failure domains like shards. */
+export async function allocateReplicas(
   components: AddingComponents,
   params: AddParams,
   options: SinkOptions

@@ -9,7 +9,7 @@ import type { IpfsConnector } from '../ipfs/interface.ts'
 import { peersWithMetrics } from '../repair/index.ts'
 import type { ShardFinder } from '../shards/index.ts'
 import type { AddingComponents } from './adding.ts'
-import { allocateCopies, openGroup, openSink, planAdd, relocate } from './adding.ts'
+import { allocateReplicas, openGroup, openSink, planAdd, relocate } from './adding.ts'
 import { convert, openReader } from './converting.ts'
 import type { ClusterContent } from './interface.ts'
 import type { ItemParts } from '../pinning/sharded/item-parts.ts'
@@ -70,7 +70,7 @@ export class ClusterAdder {
 
   /** Pins content that is in the IPFS node of this peer, with the allocations of an add. */
   async pinStored(cid: CID, pinOptions: PinOptions, options: ChangeOptions): Promise<Pin> {
-    const allocations = await allocateCopies(this.#components, { ...defaultAddParams(), ...pinOptions }, options)
+    const allocations = await allocateReplicas(this.#components, { ...defaultAddParams(), ...pinOptions }, options)
     return this.#components.pinning.put({ ...pinWithOptions(cid, pinOptions), allocations: [...allocations] }, options)
   }
 

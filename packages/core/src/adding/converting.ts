@@ -7,7 +7,7 @@ import { dagBlocks } from '../adder/dag-blocks.ts'
 import type { ReadBlock } from '../adder/dag-blocks.ts'
 import type { Adder } from '../adder/interface.ts'
 import type { ErasureCode, RedundancyPlan } from '@ipfs-cluster/erasure'
-import { decodeManifest, whyCopies } from '@ipfs-cluster/erasure'
+import { decodeManifest, whyReplicas } from '@ipfs-cluster/erasure'
 import { blockKey } from '@ipfs-cluster/dag'
 import type { ContentSource, IpfsConnector } from '../ipfs/interface.ts'
 import type { ShardFinder } from '../shards/index.ts'
@@ -27,8 +27,8 @@ export interface ConvertingComponents {
 }
 
 /**
- * Converts a pinned item to another erasure code, or to copies. Its existing blocks are added again, so its CID stays
- * the same, and the former shards or copies are kept until the new ones are complete.
+ * Converts a pinned item to another erasure code, or to replicas. Its existing blocks are added again, so its CID stays
+ * the same, and the former shards or replicas are kept until the new ones are complete.
  *
  * @yields the progress, and finally the item, whose `redundancy` describes the result
  * @throws ClusterError `ERR_NOT_PINNED`, `ERR_PIN_CONFLICT` if the pin is not recursive, `ERR_NOT_ENOUGH_PEERS`
@@ -58,7 +58,7 @@ export async function* convert(
 }
 
 /**
- * Waits until the parts of an item are pinned. A cluster DAG is allocated to every peer, but two copies are sufficient.
+ * Waits until the parts of an item are pinned. A cluster DAG is allocated to every peer, but two replicas are sufficient.
  *
  * @throws ClusterError `ERR_SHARDS_LOST` after a timeout
  */
@@ -67,12 +67,12 @@ export async function untilPinned(
   parts: AsyncIterable<Pin>,
   options: AbortOptions
 ): Promise<void> {
-  for await (const { cid, replicationFactorMin: copies } of parts) {
+  for await (const { cid, replicationFactorMin: replicas } of parts) {
     const since = performance.now()
     for (;;) {
       const peers = Object.values((await status(cid, options)).peerMap)
       const pinned = peers.filter((peer) => peer.status === 'pinned').length
-      if (pinned >= (copies > 0 ? copies : Math.min(2, peers.length))) break
+      if (pinned >= (replicas > 0 ? replicas : Math.min(2, peers.length))) break
       if (performance.now() - since > CONVERSION_TIMEOUT) {
         const reasons = peers.flatMap(({ peername, error }) => (error === '' ? [] : [`${peername}: ${error}`]))
         throw new ClusterError('ERR_SHARDS_LOST', `${cidToText(cid)} was not pinned in time: ${reasons.join('; ')}`)
@@ -83,7 +83,7 @@ export async function untilPinned(
 }
 
 /**
- * Reason why no conversion is needed; undefined if it is. Content that stays in copies gets as many as the requested
+ * Reason why no conversion is needed; undefined if it is. Content that stays in replicas gets as many as the requested
  * tolerance needs.
  */
 async function findReasonToKeep(
@@ -99,17 +99,17 @@ async function findReasonToKeep(
     const isSame = code?.data === plan.code.data && code.parity === plan.code.parity
     return isSame ? `as before: ${plan.text}` : undefined
   }
-  if (plan === undefined) return 'as before: stored in copies'
+  if (plan === undefined) return 'as before: stored in replicas'
   const { code } = plan
   const size = await sizeOfFirstBlocks(pin.cid, code, readBlock, options)
-  if (whyCopies(code, size) === undefined) return undefined
+  if (whyReplicas(code, size) === undefined) return undefined
   const { replicationFactorMin: min, replicationFactorMax: max } = pin
-  const copies = min < 0 ? min : Math.max(min, code.parity + 1)
-  if (copies !== min) {
-    const factors = { replicationFactorMin: copies, replicationFactorMax: Math.max(copies, max) }
+  const replicas = min < 0 ? min : Math.max(min, code.parity + 1)
+  if (replicas !== min) {
+    const factors = { replicationFactorMin: replicas, replicationFactorMax: Math.max(replicas, max) }
     await pinning.change(pin.cid, factors, { ...options, exclude: untrusted(pin) })
   }
-  return whyCopies(code, size, copies)
+  return whyReplicas(code, size, replicas)
 }
 
 /** Size of the first blocks in bytes, as many as are needed to decide whether an erasure code saves space. */
@@ -121,18 +121,18 @@ async function sizeOfFirstBlocks(
 ): Promise<number> {
   const seen = new Set<string>()
   let size = 0
-  if (whyCopies(code, Infinity) !== undefined) return size
+  if (whyReplicas(code, Infinity) !== undefined) return size
   for await (const { cid, data } of dagBlocks(root, readBlock, options)) {
     const key = blockKey(cid)
     if (!seen.has(key)) size += data.length
     seen.add(key)
-    if (whyCopies(code, size) === undefined) break
+    if (whyReplicas(code, size) === undefined) break
   }
   return size
 }
 
 /**
- * Opens an item for reading. Copies are read from the IPFS nodes that have them, so that the node of this peer does not
+ * Opens an item for reading. Replicas are read from the IPFS nodes that have them, so that the node of this peer does not
  * store them.
  */
 export async function openReader(

@@ -106,7 +106,7 @@ function candidacyOf(peer: PeerId, { current, preferred, candidates }: Placement
 function reasonText(verdict: PeerVerdict, allocated: string): string {
   switch (verdict.reason) {
     case 'current':
-      return verdict.chosen ? allocated : `${allocated}, but exceeds the maximum number of copies`
+      return verdict.chosen ? allocated : `${allocated}, but exceeds the maximum number of replicas`
     case 'preferred':
       return `preferred by the user, ranked ${verdict.rank} of ${verdict.of}`
     case 'candidate':

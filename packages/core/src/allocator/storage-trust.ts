@@ -8,7 +8,7 @@ const CHOSEN_PEERS = 'untrusted-allocations'
 
 /**
  * Returns true if the claim of a peer to hold content counts as a replica
- * (docs/security.md#replicas-on-untrusted-peers).
+ * (docs/concepts/threat-model.md#replicas-on-untrusted-peers).
  *
  * @param pin - absent: content that is about to be added
  */

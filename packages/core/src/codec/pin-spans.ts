@@ -31,7 +31,7 @@ export interface PinSpans {
   /** Depth of the pin below its CID; -1 is unlimited. */
   maxDepth: number
   reference: CID | null
-  /** Minimum and maximum number of copies; both are -1 if the pin is on every peer. */
+  /** Minimum and maximum number of replicas; both are -1 if the pin is on every peer. */
   replicationFactorMin: number
   replicationFactorMax: number
   name: Span

@@ -10,7 +10,7 @@ const MAX_SENTENCES = 3
 /** Heights by which a peer may be behind: changes take a moment to reach all. */
 const MAX_LAG = 100
 
-/** Maximum number of different numbers of copies in a text. */
+/** Maximum number of different numbers of replicas in a text. */
 const MAX_COUNTS = 5
 
 /** With Raft, changes need a majority of the members. */
@@ -33,8 +33,8 @@ const majority: Check = {
   }
 }
 
-const copies: Check = {
-  name: 'copies',
+const replicas: Check = {
+  name: 'replicas',
   ok: 'every pin has at least its minimum of replicas',
   find({ pins, peers, repinning }) {
     const { unavailable, underReplicated, uncertain } = pins
@@ -42,7 +42,7 @@ const copies: Check = {
     const lost = peers.filter(({ state, allocated }) => state !== 'up' && allocated > 0)
     const common = { detail: replicasLeft(pins), peers: idsOf(lost) }
     const inspect = (state: string): string =>
-      `list them with "ipfs-cluster-ctl pin ls --copies ${state}", and see why with "status --why CID"`
+      `list them with "ipfs-cluster-ctl pin ls --replicas ${state}", and see why with "status --why CID"`
     if (unavailable > 0) {
       const text = `${counted(unavailable, 'pin')} ${has(unavailable)} no replica`
       return { state: 'critical', text, advice: lost.length === 0 ? inspect('unavailable') : restart(lost), ...common }
@@ -64,7 +64,7 @@ const untrusted: Check = {
   }) {
     if (only === 0 || isConfigured) return undefined
     const advice =
-      'list them with "ipfs-cluster-ctl pin ls --copies uncertain", set cluster.pin_only_on_trusted_peers, and pin them again'
+      'list them with "ipfs-cluster-ctl pin ls --replicas uncertain", set cluster.pin_only_on_trusted_peers, and pin them again'
     return { state: 'warning', text: `${counted(only, 'pin')} ${has(only)} no replica on a trusted peer`, advice }
   }
 }
@@ -186,7 +186,7 @@ const versions: Check = {
 }
 
 /** Checks of the cluster as a whole that a peer can make without asking others. */
-export const clusterChecks: readonly Check[] = [majority, copies, untrusted, shards, members, repair]
+export const clusterChecks: readonly Check[] = [majority, replicas, untrusted, shards, members, repair]
 
 /** Checks that compare the peers with each other. */
 export const comparisons: readonly Check[] = [trust, height, clock, versions]
@@ -216,8 +216,8 @@ function restartOrDrain(peers: readonly PeerOverview[]): string {
 }
 
 /** Number of pins by replicas, the fewest first. */
-function replicasLeft({ byCopies }: PinsOverview): string {
-  const fewest = Object.entries(byCopies).slice(0, MAX_COUNTS)
+function replicasLeft({ byReplicas }: PinsOverview): string {
+  const fewest = Object.entries(byReplicas).slice(0, MAX_COUNTS)
   const counts = fewest.map(([number, pins]) => `${counted(pins, 'pin')} ${has(pins)} ${number}`)
   return `replicas left: ${counts.join(', ')}`
 }

@@ -4,7 +4,7 @@ import type { Metrics } from '@ipfs-cluster/runtime'
 import type { Counter, CounterGroup, HistogramGroup, Metric } from '@libp2p/interface'
 import { sizeOf } from '@ipfs-cluster/dag'
 import type { Block } from './interface.ts'
-import { isNodeAway } from './kubo-error.ts'
+import { isNodeUnreachable } from './kubo-error.ts'
 
 /** Counts the calls to an IPFS node. Names and meanings are those of the Go release. */
 export class IpfsMetrics {
@@ -69,7 +69,7 @@ export class IpfsMetrics {
 }
 
 function reasonOf(error: unknown): string {
-  if (isNodeAway(error)) return 'unavailable'
+  if (isNodeUnreachable(error)) return 'unavailable'
   if (!(error instanceof ClusterError)) return 'cancelled'
   return error.code === 'ERR_IPFS_TIMEOUT' ? 'timeout' : 'refused'
 }

@@ -34,7 +34,7 @@ function isNotPinned(message: string): boolean {
 }
 
 /** True if the IPFS node was unreachable or shutting down, so that the error says nothing about the pin or block. */
-export function isNodeAway(error: unknown): boolean {
+export function isNodeUnreachable(error: unknown): boolean {
   // While it shuts down, Kubo cancels the calls in progress.
   if (error instanceof KuboError) return error.kuboMessage.endsWith('context canceled')
   return error instanceof ClusterError && error.code === 'ERR_IPFS_UNAVAILABLE'

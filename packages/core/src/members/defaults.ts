@@ -50,7 +50,7 @@ export const OVERVIEW_TIMEOUT = 2000
  * Maximum number of unknown peers in an overview. The pinset may name any number of them; those with the most pins are
  * included.
  */
-export const MAX_GONE_PEERS = 100
+export const MAX_DOWN_PEERS = 100
 
 /** Backoff between attempts to connect the IPFS node to that of a member. */
 export const SWARM_BACKOFF = { initial: 15_000, max: 10 * 60 * 1000 } as const

@@ -13,17 +13,17 @@ export interface DiskUsage {
 
 /**
  * @param location - directory of the datastore
- * @param raftFolder - directory of the Raft log, whose disk is reported if it has less free space
+ * @param raftDirectory - directory of the Raft log, whose disk is reported if it has less free space
  */
 export async function diskUsageOf(
   datastore: Pick<Datastore, 'approximateSize'>,
   location: string,
-  raftFolder: string = location
+  raftDirectory: string = location
 ): Promise<DiskUsage> {
   const [size, own, raft] = await Promise.all([
     datastore.approximateSize({ prefix: '/' }),
     statfs(location),
-    statfs(raftFolder)
+    statfs(raftDirectory)
   ])
   const { bavail, blocks, bsize } = raft.bavail * raft.bsize < own.bavail * own.bsize ? raft : own
   return { datastore: size, free: bavail * bsize, total: blocks * bsize }

@@ -15,7 +15,7 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { StatusCounts } from '../pintracker/interface.ts'
 import type { DiskUsage } from './disk-usage.ts'
-import type { GoneMember } from './known-members.ts'
+import type { DownMember } from './known-members.ts'
 import type { Member } from './member.ts'
 import type { SafetyOptions } from '../health/safety.ts'
 
@@ -38,12 +38,12 @@ export interface LocalPeer extends Pick<Member, 'id' | 'peers' | 'status' | 'lis
 /** The peers of a cluster. */
 export interface ClusterMembers {
   /** Former members that are offline, latest first. Forgotten after 30 days, or once they have been drained. */
-  gone(): readonly GoneMember[]
+  gone(): readonly DownMember[]
   /** @returns the ID of the new member */
   add(peer: PeerId, options?: AbortOptions): Promise<Id>
   /** Removes a member. With repinning enabled, its pins are reallocated before. */
   remove(peer: PeerId, options?: AbortOptions): Promise<void>
-  /** State of the peers and of the copies of pins, with recommendations. Does not read the pinset. */
+  /** State of the peers and of the replicas of pins, with recommendations. Does not read the pinset. */
   overview(options?: AbortOptions): Promise<Overview>
   /** Results of all checks, the most urgent first. */
   healthChecks(options?: AbortOptions): Promise<HealthCheck[]>

@@ -9,7 +9,7 @@ import type { ClusterMetrics } from './metrics.ts'
 import { parsePing } from './metrics.ts'
 
 /** A former member of the cluster, or one that is offline. */
-export interface GoneMember {
+export interface DownMember {
   readonly id: PeerId
   /** Empty if unknown. */
   readonly peername: string
@@ -57,7 +57,7 @@ export class KnownMembers implements Startable {
   readonly #components: KnownMembersComponents
   readonly #settleTime: number
   readonly #task: RepeatingTask
-  readonly #known = new Map<PeerId, GoneMember>()
+  readonly #known = new Map<PeerId, DownMember>()
   #online: ReadonlySet<PeerId> = new Set()
   #startedAt = Infinity
   #writtenAt = -Infinity
@@ -85,7 +85,7 @@ export class KnownMembers implements Startable {
   }
 
   /** Members that are offline, latest first. */
-  gone(): GoneMember[] {
+  gone(): DownMember[] {
     if (this.#now() < this.#startedAt + this.#settleTime) return []
     const online = new Set(this.#components.metrics.latest('ping').map(({ peer }) => peer))
     const gone = [...this.#known.values()].filter((member) => !online.has(member.id) && !this.#isForgotten(member))
@@ -121,13 +121,13 @@ export class KnownMembers implements Startable {
   #forget(): boolean {
     const before = this.#known.size
     for (const member of this.#known.values()) if (this.#isForgotten(member)) this.#known.delete(member.id)
-    const trust = ({ id }: GoneMember): number => Number(this.#components.isTrusted?.(id) ?? true)
+    const trust = ({ id }: DownMember): number => Number(this.#components.isTrusted?.(id) ?? true)
     const oldest = [...this.#known.values()].sort((a, b) => trust(a) - trust(b) || a.lastSeen - b.lastSeen)
     for (const { id } of oldest.slice(0, Math.max(0, oldest.length - MAX_MEMBERS))) this.#known.delete(id)
     return this.#known.size < before
   }
 
-  #isForgotten({ id, lastSeen }: GoneMember): boolean {
+  #isForgotten({ id, lastSeen }: DownMember): boolean {
     return lastSeen + FORGET_AFTER < this.#now() || this.#components.marks.hasLeft(id, lastSeen)
   }
 
@@ -158,7 +158,7 @@ export class KnownMembers implements Startable {
   }
 }
 
-function readMember(value: unknown): GoneMember {
+function readMember(value: unknown): DownMember {
   const { id, peername, lastSeen } = (value ?? {}) as Record<string, unknown>
   if (typeof id !== 'string' || typeof peername !== 'string' || !Number.isSafeInteger(lastSeen)) {
     throw new TypeError('malformed member')

@@ -17,7 +17,7 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Consensus } from '../consensus/interface.ts'
 import { PeerHealth } from '../health/index.ts'
-import { isNodeAway } from '../ipfs/index.ts'
+import { isNodeUnreachable } from '../ipfs/index.ts'
 import type { Capacity } from '../ipfs/index.ts'
 import type { Block, IpfsConnector } from '../ipfs/interface.ts'
 import type { ListPinsOptions, MemberEntry, PinTracker, StatusCounts } from '../pintracker/index.ts'
@@ -147,7 +147,7 @@ export class LocalMember implements Member, LocalPeer {
       return { ...holdings, node: 'up', isFull: this.isFull() }
     } catch (err) {
       this.#wasNodeUp = false
-      return noHoldings(isNodeAway(err) ? 'down' : 'unresponsive')
+      return noHoldings(isNodeUnreachable(err) ? 'down' : 'unresponsive')
     }
   }
 

@@ -23,7 +23,7 @@ import type { ClusterState } from '../health/index.ts'
 import { collectConnectGraph } from './connect-graph.ts'
 import { MEMBER_TIMEOUT } from './defaults.ts'
 import type { ClusterMembers } from './interface.ts'
-import type { GoneMember, KnownMembers } from './known-members.ts'
+import type { DownMember, KnownMembers } from './known-members.ts'
 import type { Member } from './member.ts'
 import { pingOf } from './metrics.ts'
 import type { OverviewComponents, OverviewInit, StateOptions } from './overview.ts'
@@ -71,7 +71,7 @@ export class Members implements ClusterMembers, Startable {
     await this.#health.stop()
   }
 
-  gone(): readonly GoneMember[] {
+  gone(): readonly DownMember[] {
     return this.#components.known?.gone() ?? []
   }
 

@@ -6,8 +6,8 @@ import type { Consensus } from '../consensus/interface.ts'
 import { nextSteps } from '../health/index.ts'
 import type { ClusterState } from '../health/index.ts'
 import type { ClusterRepair, PeerMarks } from '../repair/index.ts'
-import { MAX_GONE_PEERS, OVERVIEW_TIMEOUT } from './defaults.ts'
-import type { GoneMember } from './known-members.ts'
+import { MAX_DOWN_PEERS, OVERVIEW_TIMEOUT } from './defaults.ts'
+import type { DownMember } from './known-members.ts'
 import type { Member } from './member.ts'
 import {
   emptyReport,
@@ -31,7 +31,7 @@ export interface OverviewComponents {
   marks: Pick<PeerMarks, 'get'>
   member: (peer: PeerId) => Pick<Member, 'id' | 'report'>
   /** Former members. */
-  gone: readonly GoneMember[]
+  gone: readonly DownMember[]
   erasure: SafetyComponents['erasure']
   holdings: SafetyComponents['holdings']
   repair: Pick<ClusterRepair, 'progress'>
@@ -72,7 +72,7 @@ export async function readState(
   ])
   const isTrusted = (peer: PeerId): boolean => peer === peerId || consensus.isTrusted(peer)
   const online = withDistrust(withStalled(withTrustedHeights(replies, isTrusted)), { peerId, isFollower })
-  const peers = [...online, ...gonePeers(gone, members, allocated)]
+  const peers = [...online, ...downPeers(gone, members, allocated)]
     .map((peer) => ({
       ...peer,
       peername: peer.peername || pingOf(metrics, peer.id).peername,
@@ -131,8 +131,8 @@ async function knownReplies(
 }
 
 /** Former members, and unknown peers that pins are allocated to. */
-function gonePeers(
-  known: readonly GoneMember[],
+function downPeers(
+  known: readonly DownMember[],
   members: readonly PeerId[],
   allocated: ReadonlyMap<PeerId, number>
 ): ReportedPeer[] {
@@ -146,7 +146,7 @@ function gonePeers(
   const unknown = [...allocated]
     .filter(([id]) => !knownIds.has(id) && isPeerId(id))
     .sort(([, a], [, b]) => b - a)
-    .slice(0, MAX_GONE_PEERS)
+    .slice(0, MAX_DOWN_PEERS)
     .map(([id]) => emptyReport({ id, peername: '', state: 'gone' }))
   return [...former, ...unknown]
 }

@@ -40,7 +40,7 @@ interface RemoteProcess {
 }
 
 /**
- * Detects identities that are used by two processes, as after cloning a machine or copying a folder. Other peers cannot
+ * Detects identities that are used by two processes, as after cloning a machine or copying a directory. Other peers cannot
  * distinguish the two, so changes that one of them has acknowledged may never spread. A peer that is connected to both
  * logs it and notifies them.
  */

@@ -6,13 +6,13 @@ export interface ClusterInit extends RepairInit {
   /** Human-readable name of the peer. */
   peername: string
   /**
-   * Minimum number of copies of pins that do not specify it; -1 for every peer.
+   * Minimum number of replicas of pins that do not specify it; -1 for every peer.
    *
    * @default -1
    */
   replicationFactorMin?: PinOptions['replicationFactorMin']
   /**
-   * Maximum number of copies of pins that do not specify it; -1 for every peer.
+   * Maximum number of replicas of pins that do not specify it; -1 for every peer.
    *
    * @default -1
    */
@@ -32,7 +32,7 @@ export interface ClusterInit extends RepairInit {
    */
   followerMode?: boolean
   /**
-   * Time between two scans of the pinset for expired pins and missing copies.
+   * Time between two scans of the pinset for expired pins and missing replicas.
    *
    * @default 300,000
    */

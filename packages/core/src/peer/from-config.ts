@@ -11,10 +11,10 @@ import type { PeerInit } from './init.ts'
 /** Inputs of a peer that are not part of service.json. */
 export interface PeerPlace {
   identity: Identity
-  /** Folder of the LevelDB datastore. */
+  /** Directory of the LevelDB datastore. */
   location: string
-  /** Peer folder, to which paths in the configuration are relative. */
-  folder: string
+  /** Peer directory, to which paths in the configuration are relative. */
+  directory: string
   /** Addresses of peers to join. */
   bootstrap?: readonly Multiaddr[]
   /** Reason why the pinset has to be fetched from another peer; see `CrdtInit`. */
@@ -89,7 +89,7 @@ function connectionsFromConfig({ cluster, consensus, ipfsNode }: ServiceConfig, 
     ...cluster,
     privateKey: place.identity.privateKey,
     clusterName: consensus.crdt?.clusterName ?? DEFAULT_CLUSTER_NAME,
-    peerstorePath: resolve(place.folder, cluster.peerstoreFile || PEERSTORE),
+    peerstorePath: resolve(place.directory, cluster.peerstoreFile || PEERSTORE),
     bootstrap: place.bootstrap ?? [],
     // UPnP talks to the router, and the other profiles promise not to contact hosts outside the cluster.
     portMapping: ipfsNode?.enabled !== true || ipfsNode.profile === 'online'

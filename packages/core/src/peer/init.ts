@@ -50,7 +50,7 @@ export interface PeerInit {
   parts?: PeerParts
 }
 
-/** Custom components. The peer calls each factory once, and starts and stops the result. See docs/embedding.md. */
+/** Custom components. The peer calls each factory once, and starts and stops the result. See docs/how-to/embedding.md. */
 export interface PeerParts {
   /** Replaces LevelDB. The peer neither repairs a custom datastore nor monitors its disk space. */
   datastore?: (components: { logger: ComponentLogger; metrics?: Metrics | undefined }) => Datastore

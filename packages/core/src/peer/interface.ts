@@ -47,7 +47,7 @@ export interface Cluster {
   readonly holdings: Pick<ClusterHoldings, 'refresh'>
   /** Content as stored by the peers of the cluster. */
   readonly content: ClusterContent
-  /** Maintenance, draining and rebalancing of peers, and the repair of pins with too few copies. */
+  /** Maintenance, draining and rebalancing of peers, and the repair of pins with too few replicas. */
   readonly repair: ClusterRepair
   /** Status, check and repair of erasure-coded items. */
   readonly erasure: ClusterErasure
@@ -80,7 +80,7 @@ export interface Cluster {
    */
   pinProvisionally(cid: CID, options?: AbortOptions): Promise<void>
   /**
-   * Changes some options of a pin. Its allocations stay the same unless the number of copies changes.
+   * Changes some options of a pin. Its allocations stay the same unless the number of replicas changes.
    *
    * @throws ClusterError `ERR_NOT_PINNED` without `create`
    */
@@ -126,8 +126,8 @@ export interface Cluster {
    */
   add(entries: AsyncIterable<AddEntry>, params: AddParams, options?: AddOptions): AsyncIterable<AddedOutput>
   /**
-   * Converts a pinned item to an erasure code, or to copies with `none`. Its CID stays the same, and the former shards
-   * or copies are kept until the new ones are complete.
+   * Converts a pinned item to an erasure code, or to replicas with `none`. Its CID stays the same, and the former shards
+   * or replicas are kept until the new ones are complete.
    *
    * @yields the progress, and finally the item, whose `redundancy` describes the result
    * @throws ClusterError `ERR_NOT_PINNED`, `ERR_PIN_CONFLICT`, `ERR_NOT_ENOUGH_PEERS`

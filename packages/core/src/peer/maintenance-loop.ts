@@ -26,7 +26,7 @@ export interface MaintenanceLoopComponents {
   tracker: Pick<PinTracker, 'recoverAll'>
   pinning: Pick<Pinning, 'unpin' | 'put' | 'restoreParts'>
   events: EventBus<ClusterEvents>
-  repair: Pick<Repair, 'start' | 'stop' | 'scan' | 'onPin' | 'isAtRest' | 'isResponsibleFor'>
+  repair: Pick<Repair, 'start' | 'stop' | 'scan' | 'onPin' | 'needsNoRepair' | 'isResponsibleFor'>
   parts: Pick<ItemParts, 'isActive' | 'sweep'>
   forms: Pick<FormCollector, 'start' | 'stop' | 'consider'>
   /** True if a peer has not been seen since that time, and is not expected back. */
@@ -34,7 +34,7 @@ export interface MaintenanceLoopComponents {
 }
 
 /**
- * Runs the periodic tasks of a peer: removes expired pins, repairs pins with too few copies, and retries failed
+ * Runs the periodic tasks of a peer: removes expired pins, repairs pins with too few replicas, and retries failed
  * operations. One scan of the pinset serves the first two.
  */
 export class MaintenanceLoop {
@@ -87,7 +87,7 @@ export class MaintenanceLoop {
     this.#scanTask?.runNow()
   }
 
-  /** Reallocates the pins of a peer that is about to be removed, if they would have too few copies. */
+  /** Reallocates the pins of a peer that is about to be removed, if they would have too few replicas. */
   async reallocateFrom(peer: PeerId, options: AbortOptions = {}): Promise<void> {
     const { log, consensus, pinning } = this.#components
     if (this.#init.disableRepinning ?? true) {
@@ -143,7 +143,7 @@ export class MaintenanceLoop {
     const { consensus, repair } = this.#components
     const isOurs = await this.#isOurs({ signal })
     const now = Time.now()
-    const skips = restingPins((copies) => repair.isAtRest(copies))
+    const skips = restingPins((replicas) => repair.needsNoRepair(replicas))
     await using limiter = new TaskLimiter(MAX_PARALLEL_CHANGES)
     for await (const pin of paced(consensus.state.list({ signal, skips }), { signal })) {
       if (isPart(pin)) {

@@ -10,8 +10,8 @@ import type { PeerParts } from './init.ts'
 
 /** Origin of a configuration. */
 export interface ConfigOrigin {
-  /** Peer folder, to which module paths are relative. */
-  folder: string
+  /** Peer directory, to which module paths are relative. */
+  directory: string
   /** URL that the configuration was fetched from. */
   source?: string | undefined
 }
@@ -46,5 +46,5 @@ function pluginOf(part: 'allocator' | 'informer', { module, options }: PluginCon
       `${part} plugin ${module}: not loaded for a configuration from ${origin.source}`
     )
   }
-  return { part, module, options: options ?? {}, path: resolve(origin.folder, module) }
+  return { part, module, options: options ?? {}, path: resolve(origin.directory, module) }
 }

@@ -93,7 +93,7 @@ export function checkChange({ type }: Pin, changes: PinChanges): void {
   if (type === 'meta-pin' && (changes.replicationFactorMin ?? changes.replicationFactorMax) !== undefined) {
     throw new ClusterError(
       'ERR_BAD_REQUEST',
-      'an item in shards has no copies: add it anew, or store it in copies with "ec convert --redundancy none"'
+      'an item in shards has no replicas: add it anew, or store it in replicas with "ec convert --redundancy none"'
     )
   }
 }

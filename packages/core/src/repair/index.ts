@@ -1,8 +1,8 @@
 /**
  * @packageDocumentation
  *
- * Keeps the configured number of copies of each pin: reallocates the pins of peers that are offline or drained, removes
- * surplus copies, and moves pins from full peers to empty ones. Every decision is derived from the pinset, the states
+ * Keeps the configured number of replicas of each pin: reallocates the pins of peers that are offline or drained, removes
+ * surplus replicas, and moves pins from full peers to empty ones. Every decision is derived from the pinset, the states
  * of the peers and their marks, so a scan of the pinset resumes work that was interrupted.
  *
  * @example
@@ -25,6 +25,6 @@ export type { MarkKind, PeerMark } from './mark.ts'
 export type { PeerMarksComponents } from './peer-marks.ts'
 export { marksTopic, PeerMarks } from './peer-marks.ts'
 export type { Move, PeerLoad, RebalancePlan } from './rebalance-planner.ts'
-export type { Copies } from './plan.ts'
+export type { Replicas } from './plan.ts'
 export { Repair } from './repair.ts'
 export { failureDomainsOf, peersWithMetrics } from './failure-domains.ts'

@@ -106,11 +106,11 @@ export interface RepairProgress {
   gone: PeerId[]
   /** Number of pins that were allocated to other peers. */
   placed: number
-  /** Number of pins with surplus copies that were removed. */
+  /** Number of pins with surplus replicas that were removed. */
   trimmed: number
   /** Number of pins that were reallocated, but whose new peers do not have the content yet. */
   waiting: number
-  /** Number of pins with too few copies for which the last scan found no peer. */
+  /** Number of pins with too few replicas for which the last scan found no peer. */
   failed: number
   /** Reasons of the first failures, and of peers that do not report whether they have the content. */
   reasons: string[]
@@ -172,7 +172,7 @@ export interface ClusterRepair {
    * Moves all pins of a peer to others, each only once another peer has its content, and excludes it from new
    * allocations. A drained peer that was stopped counts as removed after an hour.
    *
-   * @param options.toMinimum - if there are too few other peers, reduce pins to their minimum number of copies
+   * @param options.toMinimum - if there are too few other peers, reduce pins to their minimum number of replicas
    * @throws ClusterError `ERR_TOO_MANY_MARKS`, `ERR_BAD_PEER_ID`
    */
   drain(peer: PeerId, options?: AbortOptions & { toMinimum?: boolean }): Promise<PeerMark>

@@ -24,7 +24,7 @@ export interface PeerMark {
   readonly at: number
   /** Time at which it ends; 0 if it does not. */
   readonly until: number
-  /** Drain: pins may be reduced to their minimum number of copies if there are too few other peers. */
+  /** Drain: pins may be reduced to their minimum number of replicas if there are too few other peers. */
   readonly toMinimum: boolean
   /** Drain: number of pins on the peer when it began. */
   readonly pins?: number

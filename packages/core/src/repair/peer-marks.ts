@@ -118,7 +118,7 @@ export class PeerMarks implements Startable, EventSource<PeerMarksEvents> {
     // Later than the mark that it replaces, which another peer may have set with another clock.
     const at = Math.max(this.#now(), (this.#marks.get(mark.peer)?.at ?? 0) + 1)
     const replacement: PeerMark = { ...mark, at }
-    if (!this.#hasRoom(mark.peer)) {
+    if (!this.#hasCapacity(mark.peer)) {
       throw new ClusterError('ERR_TOO_MANY_MARKS', `${this.#marks.size} peers are marked already: clear a mark first`)
     }
     await this.#store(replacement)
@@ -159,7 +159,7 @@ export class PeerMarks implements Startable, EventSource<PeerMarksEvents> {
   #merge(mark: PeerMark): void {
     const known = this.#marks.get(mark.peer)
     if (replaces(mark, known)) {
-      if (this.#hasRoom(mark.peer)) this.#store(mark).catch((err: unknown) => this.#log.error(messageOf(err)))
+      if (this.#hasCapacity(mark.peer)) this.#store(mark).catch((err: unknown) => this.#log.error(messageOf(err)))
     } else if (known !== undefined && replaces(known, mark)) {
       this.#schedulePublish()
     }
@@ -198,7 +198,7 @@ export class PeerMarks implements Startable, EventSource<PeerMarksEvents> {
     }
   }
 
-  #hasRoom(peer: PeerId): boolean {
+  #hasCapacity(peer: PeerId): boolean {
     return this.#marks.has(peer) || this.#marks.size < MAX_MARKS
   }
 

@@ -125,7 +125,7 @@ export class PeerStates {
     return now - entry.since - this.#gracePeriod(entry, 'none')
   }
 
-  /** True if a peer came back online in the last milliseconds, so that the replacement of its copies can be undone. */
+  /** True if a peer came back online in the last milliseconds, so that the replacement of its replicas can be undone. */
   hasReturned(peer: PeerId, within: number, now: number): boolean {
     const at = this.#returned.get(peer)
     return at !== undefined && now - at < within

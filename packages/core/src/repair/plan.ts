@@ -10,13 +10,13 @@ import type { PeerId, Pin } from '@ipfs-cluster/api'
  */
 export type PeerState = 'online' | 'away' | 'gone' | 'leaving'
 
-/** The fields of a pin that determine its copies. */
-export type Copies = Pick<Pin, 'replicationFactorMin' | 'replicationFactorMax' | 'allocations' | 'type'>
+/** The fields of a pin that determine its replicas. */
+export type Replicas = Pick<Pin, 'replicationFactorMin' | 'replicationFactorMax' | 'allocations' | 'type'>
 
-/** Next step for the copies of a pin. */
+/** Next step for the replicas of a pin. */
 export type PinPlan =
   | { readonly action: 'none' }
-  /** Allocate up to `wanted` more peers. With fewer than `needed`, the pin has too few copies. */
+  /** Allocate up to `wanted` more peers. With fewer than `needed`, the pin has too few replicas. */
   | { readonly action: 'allocate'; readonly needed: number; readonly wanted: number }
   /** Remove peers that are no longer needed, depending on which peers have the content: see {@link trim}. */
   | { readonly action: 'trim' }
@@ -28,19 +28,19 @@ export interface PlanRules {
   stateOf(peer: PeerId): PeerState
   /** True if the claim of a peer counts as a replica. Absent: that of every peer. */
   isTrusted?(peer: PeerId): boolean
-  /** Replace lost copies. Those of leaving peers are always replaced. */
+  /** Replace lost replicas. Those of leaving peers are always replaced. */
   repairs: boolean
   /** Remove surplus peers even if none of them is gone or leaving. */
   trims: boolean
-  /** Number of copies to keep while peers are leaving. Absent: the current number. */
-  copies?: number
+  /** Number of replicas to keep while peers are leaving. Absent: the current number. */
+  replicas?: number
 }
 
 /**
- * Plans the next step for a pin. A pin with too few copies gets its maximum, like a new pin; each leaving peer is
- * replaced by one other, and so is the last trusted one. Peers are removed only in a later step, once there are enough other copies.
+ * Plans the next step for a pin. A pin with too few replicas gets its maximum, like a new pin; each leaving peer is
+ * replaced by one other, and so is the last trusted one. Peers are removed only in a later step, once there are enough other replicas.
  */
-export function planPin(pin: Copies, rules: PlanRules): PinPlan {
+export function planPin(pin: Replicas, rules: PlanRules): PinPlan {
   const { replicationFactorMin: min, replicationFactorMax: max } = pin
   const allocations = pin.allocations ?? []
   if (min < 1 || max < min || pin.type === 'meta-pin' || allocations.length === 0) return NONE
@@ -48,8 +48,8 @@ export function planPin(pin: Copies, rules: PlanRules): PinPlan {
   const count = (state: PeerState): number => states.filter((each) => each === state).length
   const staying = count('online') + count('away')
   const leaving = count('leaving')
-  const copies = leaving > 0 ? (rules.copies ?? copiesToKeep(pin, staying + leaving)) : 0
-  if (staying < copies) return { action: 'allocate', needed: copies - staying, wanted: copies - staying }
+  const replicas = leaving > 0 ? (rules.replicas ?? replicasToKeep(pin, staying + leaving)) : 0
+  if (staying < replicas) return { action: 'allocate', needed: replicas - staying, wanted: replicas - staying }
   if (rules.repairs && staying < min) return { action: 'allocate', needed: min - staying, wanted: max - staying }
   const trusted = states.filter((_, i) => rules.isTrusted?.(allocations[i] ?? '') ?? true)
   const isLastTrustedLost = !trusted.includes('online') && !trusted.includes('away')
@@ -61,8 +61,8 @@ export function planPin(pin: Copies, rules: PlanRules): PinPlan {
   return hasSurplus ? { action: 'trim' } : NONE
 }
 
-/** Number of copies to keep while peers are leaving: the current number, within the replication factors. */
-export function copiesToKeep(pin: Copies, current: number): number {
+/** Number of replicas to keep while peers are leaving: the current number, within the replication factors. */
+export function replicasToKeep(pin: Replicas, current: number): number {
   return Math.max(pin.replicationFactorMin, Math.min(pin.replicationFactorMax, current))
 }
 
@@ -79,14 +79,14 @@ export interface Holder {
 }
 
 /**
- * Removes the peers that are not needed any more, and returns the others: leaving peers once `copies` others have the
+ * Removes the peers that are not needed any more, and returns the others: leaving peers once `replicas` others have the
  * content, or at once if they lack it themselves; and while there are more than the maximum, first gone peers, then those without the content, then those
- * allocated last. At least the minimum of copies on other peers remains after each removal. A trusted peer is removed only once
+ * allocated last. At least the minimum of replicas on other peers remains after each removal. A trusted peer is removed only once
  * another trusted one has the content.
  *
- * @param copies - see {@link copiesToKeep}
+ * @param replicas - see {@link replicasToKeep}
  */
-export function trim(pin: Copies, holders: readonly Holder[], copies: number): PeerId[] {
+export function trim(pin: Replicas, holders: readonly Holder[], replicas: number): PeerId[] {
   const { replicationFactorMin: min, replicationFactorMax: max } = pin
   let kept = holders
   const pinnedWithout = (peer: PeerId): number =>
@@ -97,7 +97,7 @@ export function trim(pin: Copies, holders: readonly Holder[], copies: number): P
     .sort((a, b) => removalOrder(a) - removalOrder(b))) {
     const isRemovable =
       state === 'leaving'
-        ? (lacksContent ? staying() : pinnedWithout(peer)) >= copies
+        ? (lacksContent ? staying() : pinnedWithout(peer)) >= replicas
         : staying() > max && pinnedWithout(peer) >= min
     const isTrustedReplica = (each: Holder): boolean =>
       each.peer !== peer && each.isPinned && each.state !== 'leaving' && each.isUntrusted !== true

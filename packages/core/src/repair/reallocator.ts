@@ -26,15 +26,15 @@ import type { RepairComponents, RepairInit, RepairProgress } from './interface.t
 import type { PeerMark } from './mark.ts'
 import type { PeerFinder } from './peer-finder.ts'
 import type { PeerStates } from './peer-states.ts'
-import type { Copies, Holder, PeerState, PinPlan, PlanRules } from './plan.ts'
-import { copiesToKeep, planPin, trim } from './plan.ts'
+import type { Replicas, Holder, PeerState, PinPlan, PlanRules } from './plan.ts'
+import { replicasToKeep, planPin, trim } from './plan.ts'
 import { reallocate } from './reallocate.ts'
 
 /** A pin that was reallocated, but whose new peers do not have the content yet. */
 interface WaitingPin {
   since: number
-  /** Number of copies to keep while peers are leaving. */
-  copies: number
+  /** Number of replicas to keep while peers are leaving. */
+  replicas: number
   /** True if an operator requested it from this peer, so that no other peer handles the pin. */
   isRequested: boolean
   /** Number of rechecks until the next one of this pin. */
@@ -50,7 +50,7 @@ const DUE_NEXT = { dueIn: 1, pause: 1 } as const
 const MAX_COUNTED = 10_000
 
 /**
- * Reallocates pins with missing copies, and removes surplus ones, for the pins that this peer is responsible for. Every
+ * Reallocates pins with missing replicas, and removes surplus ones, for the pins that this peer is responsible for. Every
  * decision is derived from the pinset, the states of the peers and their marks, so the next scan, here or on another
  * peer, resumes work that was interrupted.
  */
@@ -64,7 +64,7 @@ export class Reallocator {
   readonly #waiting = new Map<CidKey, WaitingPin>()
   /** Pins that are being processed, whose changes come from here. */
   readonly #active = new Set<CidKey>()
-  #hasRoom = Promise.withResolvers<void>()
+  #hasCapacity = Promise.withResolvers<void>()
   /** Peers that individual pins leave, in addition to the peers that all pins leave. */
   readonly #leaving = new Map<CidKey, Set<PeerId>>()
   /** Allocates the shards of a group one after the other, since each depends on the peers of the others. */
@@ -151,13 +151,13 @@ export class Reallocator {
     }
     const plan = planPin(pin, { stateOf, isTrusted: this.#trustFor(pin), repairs: true, trims: false })
     if (plan.action === 'none') return []
-    if (!isDryRun) await this.#waitForRoom(options)
+    if (!isDryRun) await this.#waitForCapacity(options)
     const staying = [...(pin.allocations ?? []).filter((peer) => stateOf(peer) !== 'gone'), ...avoid]
     const found = plan.action === 'allocate' ? await this.#finder.find(pin, plan.wanted, staying, options) : []
     if (isDryRun) return found
-    const copies = this.#copies(pin)
+    const replicas = this.#replicas(pin)
     if (found.length > 0) await this.#place(pin, found, (peer) => stateOf(peer) !== 'gone', options)
-    this.#wait(cid, copies, true)
+    this.#wait(cid, replicas, true)
     return found
   }
 
@@ -169,15 +169,15 @@ export class Reallocator {
     return plan.action !== 'none' && this.#isResponsible(pin, plan)
   }
 
-  /** True if a data pin with these copies needs no change: its peers are online or expected back, and none is surplus. */
-  isAtRest(copies: Copies): boolean {
+  /** True if a data pin with these replicas needs no change: its peers are online or expected back, and none is surplus. */
+  needsNoRepair(replicas: Replicas): boolean {
     const { states, holdings } = this.#components
     const now = performance.now()
     const isOverloaded = (peer: PeerId): boolean =>
-      copies.allocations?.includes(peer) === true && holdings.lastMissing(peer).size > 0
+      replicas.allocations?.includes(peer) === true && holdings.lastMissing(peer).size > 0
     if (holdings.fullPeers().some(isOverloaded)) return false
     const rules = { stateOf: (peer: PeerId) => states.get(peer, now), repairs: this.#repairs, trims: true }
-    return planPin(copies, { ...rules, isTrusted: this.#trustFor() }).action === 'none'
+    return planPin(replicas, { ...rules, isTrusted: this.#trustFor() }).action === 'none'
   }
 
   /**
@@ -199,7 +199,7 @@ export class Reallocator {
         if (this.#waiting.has(keyOfCid(pin.cid)) || action === 'none') continue
         // No member may have the content of a restored pin, so it must not take the room of others.
         const isRestored = this.#isRestored(pin)
-        if (!isRestored) await this.#waitForRoom(options)
+        if (!isRestored) await this.#waitForCapacity(options)
         const queue = isRestored && action === 'allocate' ? restoring : limiter
         await queue.add(() => this.#process(pin.cid, options), options)
       }
@@ -226,7 +226,7 @@ export class Reallocator {
     const key = keyOfCid(cid)
     const leaving = this.#leaving.get(key) ?? new Set()
     if (leaving.has(from)) return
-    if (!this.#waiting.has(key)) await this.#waitForRoom(options)
+    if (!this.#waiting.has(key)) await this.#waitForCapacity(options)
     this.#leaving.set(key, leaving.add(from))
     await this.#process(cid, options)
   }
@@ -243,12 +243,12 @@ export class Reallocator {
       else if (isDue(waiting)) await limiter.add(() => this.#process(cidOfKey(key), options), options)
     }
     await limiter.idle()
-    this.#hasRoom.resolve()
-    this.#hasRoom = Promise.withResolvers<void>()
+    this.#hasCapacity.resolve()
+    this.#hasCapacity = Promise.withResolvers<void>()
   }
 
-  async #waitForRoom(options: AbortOptions): Promise<void> {
-    while (this.#waiting.size >= this.#concurrency) await abortable(this.#hasRoom.promise, options)
+  async #waitForCapacity(options: AbortOptions): Promise<void> {
+    while (this.#waiting.size >= this.#concurrency) await abortable(this.#hasCapacity.promise, options)
   }
 
   async #process(cid: CID, options: AbortOptions): Promise<void> {
@@ -274,7 +274,7 @@ export class Reallocator {
   async #execute(pin: Pin, plan: PinPlan, options: AbortOptions): Promise<void> {
     if (plan.action === 'none') this.#forget(keyOfCid(pin.cid))
     else if (!this.#isResponsible(pin, plan)) return
-    else if (plan.action === 'trim') await this.#trim(pin, this.#copies(pin), options)
+    else if (plan.action === 'trim') await this.#trim(pin, this.#replicas(pin), options)
     else await this.#groups.run(keyOfCid(groupOf(pin)), () => this.#allocate(pin, plan, options))
   }
 
@@ -286,7 +286,7 @@ export class Reallocator {
       isTrusted: this.#trustFor(pin),
       repairs,
       trims: waiting !== undefined || (repairs && this.#isAbandoned(pin)),
-      ...(waiting !== undefined && waiting.copies > 0 && { copies: waiting.copies })
+      ...(waiting !== undefined && waiting.replicas > 0 && { replicas: waiting.replicas })
     }
     return planPin(pin, rules)
   }
@@ -309,7 +309,7 @@ export class Reallocator {
     const { states, holdings } = this.#components
     const key = keyOfCid(pin.cid)
     if (this.#waiting.get(key)?.isRequested === true) return true
-    // Only this peer knows of its moves: one that has become responsible since would keep both copies for an hour.
+    // Only this peer knows of its moves: one that has become responsible since would keep both replicas for an hour.
     if (plan.action === 'trim' && this.#leaving.has(key)) return true
     const now = performance.now()
     const gone = (pin.allocations ?? []).map((peer) => states.goneFor(peer, now)).filter((time) => time > 0)
@@ -332,9 +332,9 @@ export class Reallocator {
       this.#fail(pin.cid, `not enough peers: ${plan.needed} more are needed, ${found.length} are available`)
     }
     if (found.length === 0) return
-    const copies = this.#copies(pin)
+    const replicas = this.#replicas(pin)
     await this.#place(pin, found, (peer) => staying.includes(peer), options)
-    this.#wait(pin.cid, copies)
+    this.#wait(pin.cid, replicas)
   }
 
   /** Lists new peers before those that are replaced, so that both can be told apart. */
@@ -350,10 +350,10 @@ export class Reallocator {
   }
 
   /** Removes surplus allocations. The pin waits as long as there are others. */
-  async #trim(pin: Pin, copies: number, options: AbortOptions): Promise<void> {
+  async #trim(pin: Pin, replicas: number, options: AbortOptions): Promise<void> {
     const key = keyOfCid(pin.cid)
-    const holders = await this.#holders(pin, copies, options)
-    const kept = trim(pin, holders, copies)
+    const holders = await this.#holders(pin, replicas, options)
+    const kept = trim(pin, holders, replicas)
     const put = kept.length < holders.length && kept.length > 0 ? await this.#put(pin, kept, options) : undefined
     if (put !== undefined) {
       this.#trimmed++
@@ -362,21 +362,21 @@ export class Reallocator {
         return
       }
     }
-    if (!this.#waiting.has(key)) this.#wait(pin.cid, copies)
+    if (!this.#waiting.has(key)) this.#wait(pin.cid, replicas)
   }
 
   /** Without room, which only happens for restored pins, the next scan processes the pin again. */
-  #wait(cid: CID, copies: number, isRequested = this.#waiting.get(keyOfCid(cid))?.isRequested ?? false): void {
+  #wait(cid: CID, replicas: number, isRequested = this.#waiting.get(keyOfCid(cid))?.isRequested ?? false): void {
     const key = keyOfCid(cid)
     if (this.#waiting.size >= this.#concurrency + MAX_PARALLEL_PINS && !this.#waiting.has(key)) return
-    this.#waiting.set(key, { since: performance.now(), copies, isRequested, ...DUE_NEXT })
+    this.#waiting.set(key, { since: performance.now(), replicas, isRequested, ...DUE_NEXT })
   }
 
   /**
    * The peers that a pin is allocated to. Those allocated last are queried first, since the others probably have the
    * content. The queries end as soon as no peer can be removed, whatever the others would reply.
    */
-  async #holders(pin: Pin, copies: number, options: AbortOptions): Promise<Holder[]> {
+  async #holders(pin: Pin, replicas: number, options: AbortOptions): Promise<Holder[]> {
     const holders = await Promise.all(
       (pin.allocations ?? []).map(async (peer): Promise<Holder> => {
         const state = this.#stateOf(pin, peer)
@@ -386,7 +386,7 @@ export class Reallocator {
       })
     )
     for (const [i, holder] of [...holders.entries()].reverse()) {
-      if (trim(pin, holders, copies).length === holders.length) break
+      if (trim(pin, holders, replicas).length === holders.length) break
       if (holder.isPinned) holders[i] = { ...holder, isPinned: await this.#hasContent(holder.peer, pin.cid, options) }
     }
     return holders
@@ -445,12 +445,12 @@ export class Reallocator {
     return holdings.fullPeers().includes(peer) && holdings.lastMissing(peer).has(pinKey(pin.cid)) ? 'leaving' : state
   }
 
-  /** Number of copies to keep while peers are leaving: the number when the pin was first processed. */
-  #copies(pin: Pin): number {
-    const before = this.#waiting.get(keyOfCid(pin.cid))?.copies ?? 0
+  /** Number of replicas to keep while peers are leaving: the number when the pin was first processed. */
+  #replicas(pin: Pin): number {
+    const before = this.#waiting.get(keyOfCid(pin.cid))?.replicas ?? 0
     if (before > 0) return before
     const states = (pin.allocations ?? []).map((peer) => this.#stateOf(pin, peer))
-    return states.includes('leaving') ? copiesToKeep(pin, states.filter((state) => state !== 'gone').length) : 0
+    return states.includes('leaving') ? replicasToKeep(pin, states.filter((state) => state !== 'gone').length) : 0
   }
 
   #mayGoToMinimum({ allocations }: Pin): boolean {

@@ -7,7 +7,7 @@ import { MAX_MOVES } from './defaults.ts'
 export interface PeerLoad {
   readonly used: number
   readonly capacity: number
-  /** Pins move only within a group, so that the distribution of copies over groups does not change. */
+  /** Pins move only within a group, so that the distribution of replicas over groups does not change. */
   readonly group: string
 }
 

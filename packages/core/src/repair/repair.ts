@@ -29,7 +29,7 @@ import type {
 import type { PeerMark } from './mark.ts'
 import { PeerFinder } from './peer-finder.ts'
 import { PeerStates } from './peer-states.ts'
-import type { Copies } from './plan.ts'
+import type { Replicas } from './plan.ts'
 import { Reallocator } from './reallocator.ts'
 import type { PeerLoad, RebalancePlan } from './rebalance-planner.ts'
 import { RebalancePlanner } from './rebalance-planner.ts'
@@ -78,7 +78,7 @@ export class Repair implements ClusterRepair {
   readonly #tasks: readonly RepeatingTask[]
   readonly #removedAfter: number
   #gone: readonly PeerId[] = []
-  #goneForShards: readonly PeerId[] = []
+  #downForShards: readonly PeerId[] = []
   /** Pins that each full peer lacked at the last check. */
   #overload = new Map<PeerId, ReadonlySet<string>>()
   /** Pins that each drained peer lacked when its drain began. */
@@ -171,9 +171,9 @@ export class Repair implements ClusterRepair {
     }, SCAN_DELAY).unref()
   }
 
-  /** See {@link Reallocator.isAtRest}. */
-  isAtRest(copies: Copies): boolean {
-    return this.#reallocator.isAtRest(copies)
+  /** See {@link Reallocator.needsNoRepair}. */
+  needsNoRepair(replicas: Replicas): boolean {
+    return this.#reallocator.needsNoRepair(replicas)
   }
 
   /** See {@link Reallocator.isResponsibleFor}. */
@@ -338,19 +338,19 @@ export class Repair implements ClusterRepair {
   async #checkPeers(options: AbortOptions): Promise<void> {
     const returned = await this.#updateStates(options)
     const gone = this.#states.gone(performance.now())
-    const newlyGone = gone.filter((peer) => !this.#gone.includes(peer))
+    const newlyDown = gone.filter((peer) => !this.#gone.includes(peer))
     this.#gone = gone
-    const lost = newlyGone.filter((peer) => this.#components.marks.kindOf(peer) === 'lost')
-    for (const peer of newlyGone) {
+    const lost = newlyDown.filter((peer) => this.#components.marks.kindOf(peer) === 'lost')
+    for (const peer of newlyDown) {
       const subject = this.#components.holdings.nodeDownFor(peer) > 0 ? `the IPFS node of ${peer}` : peer
       if (!lost.includes(peer)) this.#log.warn(`${subject} is down: ${this.#reallocator.lossConsequence}`)
     }
     if (lost.length > 0) await this.#logRestore(lost, options)
     for (const peer of returned) this.#log.info(`${peer} is back online: its replicas count again`)
-    const goneForShards = this.#rebuildsShards ? this.#states.gone(performance.now(), true) : []
-    const hasLostShards = goneForShards.some((peer) => !this.#goneForShards.includes(peer))
-    this.#goneForShards = goneForShards
-    const changes = [newlyGone.length + returned.length > 0, hasLostShards, this.#hasNewOverload()]
+    const downForShards = this.#rebuildsShards ? this.#states.gone(performance.now(), true) : []
+    const hasLostShards = downForShards.some((peer) => !this.#downForShards.includes(peer))
+    this.#downForShards = downForShards
+    const changes = [newlyDown.length + returned.length > 0, hasLostShards, this.#hasNewOverload()]
     if (changes.includes(true)) this.#components.requestScan()
     if (hasLostShards) {
       await this.#reallocator.processUrgent(await this.#survey.endangered(options), options)
@@ -468,11 +468,13 @@ export class Repair implements ClusterRepair {
 
   /** Average size in bytes of the pins on these peers. */
   async #pinSize(loads: ReadonlyMap<PeerId, PeerLoad>, options: AbortOptions): Promise<number> {
-    let copies = 0
+    let replicas = 0
     for await (const pin of this.#components.consensus.state.list(options)) {
-      copies += isPinnedEverywhere(pin) ? loads.size : (pin.allocations ?? []).filter((peer) => loads.has(peer)).length
+      replicas += isPinnedEverywhere(pin)
+        ? loads.size
+        : (pin.allocations ?? []).filter((peer) => loads.has(peer)).length
     }
     const used = [...loads.values()].reduce((sum, each) => sum + each.used, 0)
-    return Math.max(1, copies === 0 ? 1 : used / copies)
+    return Math.max(1, replicas === 0 ? 1 : used / replicas)
   }
 }

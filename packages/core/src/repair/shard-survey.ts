@@ -28,7 +28,7 @@ interface Copy {
 
 /** The shards of an erasure-coded group that the scan has seen. */
 interface Group {
-  /** Copies of its index shard: one more than the number of shards that may be lost. */
+  /** Replicas of its index shard: one more than the number of shards that may be lost. */
   readonly index: Copy[]
   /** Its data and parity shards. */
   readonly shards: Copy[]
@@ -116,8 +116,8 @@ export class ShardSurvey {
     const group = this.#groups.get(groupKey) ?? { index: [], shards: [] }
     const key = keyOfCid(cid)
     // While a shard is moved, its new peer is first.
-    const copies = (allocations ?? []).slice(0, replicationFactorMax).map((peer) => ({ key, peer }))
-    ;(reference === null ? group.index : group.shards).push(...copies)
+    const replicas = (allocations ?? []).slice(0, replicationFactorMax).map((peer) => ({ key, peer }))
+    ;(reference === null ? group.index : group.shards).push(...replicas)
     if (this.#groups.size < 2 * MAX_GROUPS) this.#groups.set(groupKey, group)
   }
 
@@ -128,9 +128,9 @@ export class ShardSurvey {
   ): AsyncGenerator<MisplacedShard, void, undefined> {
     const able = await this.#finder.sites(emptyPin(UNDEFINED_CID), options)
     const domainsOf = failureDomainsOf(this.#components)
-    const misplacedOf = (copies: readonly Copy[], limit: number): Copy[] => {
-      const places = copies.map(({ peer }): ShardSite => ({ peer, domains: domainsOf(peer) }))
-      return findMisplaced(places, able, limit).flatMap((i) => copies.slice(i, i + 1))
+    const misplacedOf = (replicas: readonly Copy[], limit: number): Copy[] => {
+      const places = replicas.map(({ peer }): ShardSite => ({ peer, domains: domainsOf(peer) }))
+      return findMisplaced(places, able, limit).flatMap((i) => replicas.slice(i, i + 1))
     }
     let left = MAX_RELOCATIONS
     for (const [groupKey, { index, shards }] of groups) {

@@ -1,10 +1,10 @@
-import type { CopyState, PeerId, PinsOverview } from '@ipfs-cluster/api'
+import type { ReplicationState, PeerId, PinsOverview } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { decodePin } from '../codec/index.ts'
 import { isPinnedEverywhere, isReplicated, setOfPin, shortIdOfPeer } from '../state/index.ts'
 import type { AllocationCounts, PinState, Placement } from '../state/index.ts'
 import type { Holders, Replicas } from './holders.ts'
-import { copyStateOf, doubtOf } from './holders.ts'
+import { replicationStateOf, doubtOf } from './holders.ts'
 
 /** Pins that are read at once. */
 const READ_SIZE = 1000
@@ -172,7 +172,7 @@ function marginOf({ replicas: { held, min, wanted }, isAffected }: Counted): num
  * replicas may belong to the pins of any one of them.
  */
 class Tally {
-  readonly #counts: Record<CopyState | 'complete' | 'everywhere', number> = {
+  readonly #counts: Record<ReplicationState | 'complete' | 'everywhere', number> = {
     everywhere: 0,
     complete: 0,
     reduced: 0,
@@ -180,7 +180,7 @@ class Tally {
     unavailable: 0,
     uncertain: 0
   }
-  readonly #byCopies: Record<string, number> = {}
+  readonly #byReplicas: Record<string, number> = {}
   readonly #presumed: Counted[] = []
   #possiblyUnavailable = 0
   readonly #doubt: number
@@ -205,7 +205,7 @@ class Tally {
 
   end(): { pins: Omit<PinsOverview, 'retained' | 'allocatedEverywhere' | 'untrusted'>; possiblyUnavailable: number } {
     const sorted = this.#presumed.toSorted((a, b) => marginOf(a) - marginOf(b))
-    for (const alike of Map.groupBy(sorted, ({ replicas }) => copyStateOf(replicas, true)).values()) {
+    for (const alike of Map.groupBy(sorted, ({ replicas }) => replicationStateOf(replicas, true)).values()) {
       let doubt = this.#doubt
       for (const pins of alike) {
         const doubtful = Math.min(pins.count, doubt)
@@ -216,17 +216,18 @@ class Tally {
     }
     const { under_replicated: underReplicated, ...counts } = this.#counts
     const total = Object.values(this.#counts).reduce((sum, count) => sum + count, 0)
-    const pins = { ...counts, underReplicated, total, byCopies: this.#byCopies }
+    const pins = { ...counts, underReplicated, total, byReplicas: this.#byReplicas }
     return { pins, possiblyUnavailable: this.#possiblyUnavailable }
   }
 
   #count({ replicas, count, isEverywhere, isAffected }: Counted, isPresuming: boolean): void {
     if (count === 0) return
-    const state = copyStateOf(replicas, isPresuming)
+    const state = replicationStateOf(replicas, isPresuming)
     const known = replicas.held.length + (isPresuming ? replicas.presumed.length : 0)
     const shown = state === 'complete' && isEverywhere ? 'everywhere' : state
     this.#counts[shown] += count
-    if (shown !== 'uncertain' && shown !== 'everywhere') this.#byCopies[known] = (this.#byCopies[known] ?? 0) + count
+    if (shown !== 'uncertain' && shown !== 'everywhere')
+      this.#byReplicas[known] = (this.#byReplicas[known] ?? 0) + count
     if (shown === 'uncertain' && known === 0 && isAffected) this.#possiblyUnavailable += count
   }
 }

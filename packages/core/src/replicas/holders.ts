@@ -1,4 +1,4 @@
-import type { CopyState, PeerId, Pin } from '@ipfs-cluster/api'
+import type { ReplicationState, PeerId, Pin } from '@ipfs-cluster/api'
 import type { StorageTrust } from '../allocator/index.ts'
 import { isPinnedEverywhere } from '../state/index.ts'
 import type { Placement } from '../state/index.ts'
@@ -135,7 +135,7 @@ export function doubtOf(state: HolderState): number {
  *
  * @param isPresuming - counts the presumed replicas as held
  */
-export function copyStateOf(replicas: Replicas, isPresuming: boolean): CopyState | 'complete' {
+export function replicationStateOf(replicas: Replicas, isPresuming: boolean): ReplicationState | 'complete' {
   const { held, presumed, unknown, wanted, min } = replicas
   const known = held.length + (isPresuming ? presumed.length : 0)
   const possible = held.length + presumed.length + unknown.length

@@ -17,7 +17,7 @@ export interface DamagedBlocksRequest {
 }
 
 /**
- * Rebuilds damaged blocks of a shard from other shards, and those of an index shard from its copies.
+ * Rebuilds damaged blocks of a shard from other shards, and those of an index shard from its replicas.
  *
  * @yields batches of blocks
  * @throws ClusterError `ERR_SHARDS_LOST` if too few other shards can be read
@@ -33,12 +33,12 @@ export async function* rebuildDamaged(
   const index = group.shards.findIndex((cid) => cid.equals(shard))
   const blocks =
     index < 0
-      ? readCopies(group, group.list.cids.filter(isDamaged), options)
+      ? readReplicas(group, group.list.cids.filter(isDamaged), options)
       : rebuildBlocks(components, group, index, isDamaged, options)
   yield* inBatches(blocks, batchBytes, sizeOf)
 }
 
-async function* readCopies(
+async function* readReplicas(
   { getNode }: FoundGroup,
   cids: readonly CID[],
   options: AbortOptions

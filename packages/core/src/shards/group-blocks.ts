@@ -56,7 +56,7 @@ export class GroupBlocks {
   /** Data blocks in the order of the add, then parity blocks, which IPFS nodes request to pin a lost shard. */
   readonly #blocks: readonly PlacedBlock[]
   readonly #dataBlocks: number
-  /** Indices in `#blocks` by block; undefined for blocks of the index shard, which are read from its copies. */
+  /** Indices in `#blocks` by block; undefined for blocks of the index shard, which are read from its replicas. */
   readonly #indexes: ReadonlyMap<string, number | undefined>
   readonly #fetched = new RecentReads(CACHE_BYTES)
   readonly #rebuilt = new RecentReads(AHEAD_BYTES)

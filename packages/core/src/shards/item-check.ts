@@ -21,7 +21,7 @@ export function checkItems(
   options: AbortOptions
 ): AsyncIterable<ShardCheckInfo> {
   return pMapIterable(
-    copiesOf(items),
+    replicasOf(items),
     async (copy) => {
       const { peer, shard } = copy
       const unchecked = { ...copy, peername: components.peername(peer), blocks: 0, size: 0, damaged: [] }
@@ -37,7 +37,7 @@ export function checkItems(
   )
 }
 
-async function* copiesOf(items: AsyncIterable<CodedItem>): AsyncGenerator<Copy, void, undefined> {
+async function* replicasOf(items: AsyncIterable<CodedItem>): AsyncGenerator<Copy, void, undefined> {
   for await (const item of items) {
     for (const { pinned, ...place } of placedShards(item)) {
       for (const peer of pinned.pin?.allocations ?? []) yield { cid: item.info.cid, ...place, peer }

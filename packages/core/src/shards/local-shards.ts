@@ -8,7 +8,7 @@ import { readShard } from '@ipfs-cluster/erasure'
 import { blockKey, verifyBlock } from '@ipfs-cluster/dag'
 import { isPinnedAs } from '../ipfs/index.ts'
 import type { Block, IpfsConnector } from '../ipfs/interface.ts'
-import { isNodeAway, KuboError } from '../ipfs/kubo-error.ts'
+import { isNodeUnreachable, KuboError } from '../ipfs/kubo-error.ts'
 import { rebuildDamaged } from './damaged-blocks.ts'
 import type { DamagedShard, ShardReading, ShardsComponents } from './interface.ts'
 import type { FoundGroup, ShardFinder } from './shard-finder.ts'
@@ -152,7 +152,7 @@ export class LocalShards {
       data = await this.#components.readBlock(this.#components.peerId, cid, options)
     } catch (err) {
       // Other errors do not tell if the IPFS node has the block.
-      if (err instanceof KuboError && !isNodeAway(err)) return 'missing'
+      if (err instanceof KuboError && !isNodeUnreachable(err)) return 'missing'
       throw err
     }
     try {

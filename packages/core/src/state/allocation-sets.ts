@@ -7,7 +7,7 @@ import type { AllocationCounts, AllocationSet } from './interface.ts'
 import { isPinnedEverywhere } from './pinned-everywhere.ts'
 import { readCount, readCounts, writeCount, writeCounts } from './stored-count.ts'
 
-/** Sets of peers with a count of their own: three copies on 50 peers make 19,600. */
+/** Sets of peers with a count of their own: three replicas on 50 peers make 19,600. */
 const MAX_SETS = 20_000
 
 /**

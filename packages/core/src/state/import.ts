@@ -14,7 +14,7 @@ import { isPinnedEverywhere } from './pinned-everywhere.ts'
 /** Changes applied to imported pins. */
 export interface ImportOptions extends AbortOptions {
   /**
-   * Minimum and maximum number of copies of every pin. If one is -1 and the other not positive, every pin goes to all
+   * Minimum and maximum number of replicas of every pin. If one is -1 and the other not positive, every pin goes to all
    * peers.
    *
    * @default as in the file

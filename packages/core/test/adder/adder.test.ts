@@ -64,21 +64,21 @@ function names(outputs: readonly AddedOutput[]): string[] {
   return outputs.map(({ name }) => name)
 }
 
-const folder = (path: string): AddEntry => ({ path, kind: 'directory' })
+const directory = (path: string): AddEntry => ({ path, kind: 'directory' })
 
 describe('outputs', () => {
-  it('list files in order, then folders bottom-up, sorted by name', async () => {
+  it('list files in order, then directories bottom-up, sorted by name', async () => {
     const { outputs } = await runAdd([
       file('d/b/2', '2'),
       file('d/z', 'z'),
       file('d/a/x/1', '1'),
-      folder('d/c'),
+      directory('d/c'),
       file('d/b/1', '1')
     ])
     expect(names(outputs)).toEqual(['d/b/2', 'd/z', 'd/a/x/1', 'd/b/1', 'd/a/x', 'd/a', 'd/b', 'd/c', 'd'])
   })
 
-  it('include folders of any depth', async () => {
+  it('include directories of any depth', async () => {
     const depth = 8000
     const { outputs, error } = await runAdd([file('d/'.repeat(depth) + 'f', 'x')])
     expect(error).toBeUndefined()
@@ -100,7 +100,7 @@ describe('outputs', () => {
     expect(outputs.at(-1)?.cid).toEqual(alone.outputs.at(-1)?.cid)
   })
 
-  it('name an entry without a name by its CID in a wrapping folder', async () => {
+  it('name an entry without a name by its CID in a wrapping directory', async () => {
     const { outputs, sink } = await runAdd([file('', 'content')], { wrap: true })
     expect(names(outputs)).toEqual(['', ''])
     const root = sink.blocks.at(-1)
@@ -130,7 +130,7 @@ describe('outputs', () => {
   })
 })
 
-it('a file with a source can be added without a copy, folders and symlinks always', async () => {
+it('a file with a source can be added without a copy, directories and symlinks always', async () => {
   const entries = (): AddEntry[] => [
     { ...file('d/f', 'text'), source: '/d/f' },
     { ...file('d/l', 'f'), kind: 'symlink' }
@@ -170,8 +170,8 @@ describe('invalid content', () => {
       { code: 'ERR_ADD_OPTION', message: "block doesn't fit in empty shard: shard size too small?" }
     ],
     ['a file without a source for nocopy', [file('a', '')], { noCopy: true }, { code: 'ERR_ADD_OPTION' }],
-    ['a folder with the name of a file', [file('d/a', ''), file('d/a/b', '')], {}, { code: 'ERR_BAD_REQUEST' }],
-    ['a file with the name of a folder', [file('d/a/b', ''), file('d/a', '')], {}, { code: 'ERR_BAD_REQUEST' }],
+    ['a directory with the name of a file', [file('d/a', ''), file('d/a/b', '')], {}, { code: 'ERR_BAD_REQUEST' }],
+    ['a file with the name of a directory', [file('d/a/b', ''), file('d/a', '')], {}, { code: 'ERR_BAD_REQUEST' }],
     [
       'a symlink that is too long',
       [{ ...file('l', noise(70_000)), kind: 'symlink' }],
@@ -330,9 +330,9 @@ describe('back-pressure', () => {
     expect(read).toBe(64 * 2 ** 20)
   })
 
-  it('yields to the event loop while the nodes of a large folder are built', async () => {
+  it('yields to the event loop while the nodes of a large directory are built', async () => {
     // Nothing else in this add waits for the event loop.
-    const files = Array.from({ length: 20_000 }, (_, i) => file(`folder/${i}`, ''))
+    const files = Array.from({ length: 20_000 }, (_, i) => file(`directory/${i}`, ''))
     let turns = 0
     let timer = setImmediate(function count() {
       turns++

@@ -69,7 +69,7 @@ describe.each(profiles)('with $name', ({ params, options }) => {
     }
   })
 
-  it('folders are the same DAG', async () => {
+  it('directories are the same DAG', async () => {
     const name = fc.stringMatching(/^[a-zé\u{1f600}ￜ.]{1,3}[^./\\]$/u)
     const path = fc.array(name, { minLength: 1, maxLength: 3 }).map((parts) => ['root', ...parts].join('/'))
     const tree = fc.uniqueArray(path, { minLength: 2, maxLength: 20 }).filter(hasNoConflict)
@@ -86,7 +86,7 @@ describe.each(profiles)('with $name', ({ params, options }) => {
   })
 })
 
-/** True if no path is both a file and a folder. */
+/** True if no path is both a file and a directory. */
 function hasNoConflict(paths: string[]): boolean {
   return paths.every((path) => !paths.some((other) => other.startsWith(`${path}/`)))
 }
@@ -100,7 +100,7 @@ it.each([174 * 174, 174 * 174 + 1])(
   }
 )
 
-describe('large folders', () => {
+describe('large directories', () => {
   // A child takes 34 bytes for the CIDv0 and 8 for the name: 6241 children take 262,122 bytes, 6242 take 262,164.
   it.each([6241, 6242])('with %d children are the same DAG', async (count) => {
     const files = Array.from({ length: count }, (_, i) => {

@@ -5,7 +5,7 @@ import type { IpfsConnector } from '@ipfs-cluster/core/ipfs'
 import { ipfsNode } from '@ipfs-cluster/ipfs-node'
 import type { IpfsNode } from '@ipfs-cluster/ipfs-node'
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
-import { removeFolder, temporaryFolder } from '../../../runtime/test/helpers/temp-folder.ts'
+import { removeDirectory, temporaryDirectory } from '../../../runtime/test/helpers/temp-directory.ts'
 import { file, NO_SHARDS, noise, PEER, toAsync } from './support.ts'
 
 let repo: string
@@ -13,7 +13,7 @@ let node: IpfsNode
 let ipfs: IpfsConnector
 
 beforeAll(async () => {
-  repo = await temporaryFolder()
+  repo = await temporaryDirectory()
   node = await ipfsNode({ repo, profile: 'offline', api: '/ip4/127.0.0.1/tcp/0', gateway: '' })
   ipfs = ipfsHttp({ nodeMultiaddress: node.apiMultiaddr })({})
 })
@@ -21,7 +21,7 @@ beforeAll(async () => {
 afterAll(async () => {
   await ipfs.stop?.()
   await node.stop()
-  await removeFolder(repo)
+  await removeDirectory(repo)
 })
 
 it('added content can be pinned, and its paths resolve', async () => {

@@ -4,7 +4,7 @@ import { beforeAll, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { file, noise, runAdd } from './support.ts'
 
-/** Sizes of the files in a folder `d`, by path. */
+/** Sizes of the files in a directory `d`, by path. */
 type Tree = Readonly<Record<string, number>>
 
 interface Options extends Pick<AddParams, 'cidVersion' | 'rawLeaves'> {
@@ -18,10 +18,10 @@ const name = fc
   .string({ unit: 'grapheme', minLength: 1, maxLength: 12 })
   .filter((text) => !/[/\0]/.test(text) && text !== '.' && text !== '..' && text.isWellFormed())
 
-/** Files in folders of depth one or two, without conflicts between names of files and folders. */
+/** Files in directories of depth one or two, without conflicts between names of files and directories. */
 const trees = fc
   .array(fc.tuple(fc.constantFrom('', 'x/', 'x/y/', 'ü/'), name, fc.nat(5000)), { minLength: 1, maxLength: 8 })
-  .map((files) => Object.fromEntries(files.map(([folder, text, length]) => [`${folder}f${text}`, length])))
+  .map((files) => Object.fromEntries(files.map(([directory, text, length]) => [`${directory}f${text}`, length])))
 
 const options: fc.Arbitrary<Options> = fc.record({
   cidVersion: fc.constantFrom(0, 1),
@@ -36,7 +36,7 @@ export function testSameCids(open: () => Promise<Oracle>, numRuns: number): void
     oracle = await open()
   })
 
-  it('has the same CIDs for any folder', async () => {
+  it('has the same CIDs for any directory', async () => {
     await fc.assert(
       fc.asyncProperty(trees, options, async (tree, params) => {
         const entries = Object.entries(tree).map(([path, length]) => file(`d/${path}`, noise(length, length)))

@@ -1,6 +1,6 @@
 import { ipfsNode } from '@ipfs-cluster/ipfs-node'
 import { afterAll, describe } from '@jest/globals'
-import { removeFolder, temporaryFolder } from '../../../runtime/test/helpers/temp-folder.ts'
+import { removeDirectory, temporaryDirectory } from '../../../runtime/test/helpers/temp-directory.ts'
 import { noise } from './support.ts'
 import { testSameCids } from './other-nodes.shared.ts'
 
@@ -9,11 +9,11 @@ describe('the embedded node', () => {
   afterAll(async () => close())
 
   testSameCids(async () => {
-    const repo = await temporaryFolder()
+    const repo = await temporaryDirectory()
     const node = await ipfsNode({ repo, profile: 'offline', api: '/ip4/127.0.0.1/tcp/0', gateway: '' })
     close = async () => {
       await node.stop()
-      await removeFolder(repo)
+      await removeDirectory(repo)
     }
     const [, , host = '', , port = ''] = node.apiMultiaddr.split('/')
     return async (tree, { cidVersion, rawLeaves, chunker }) => {

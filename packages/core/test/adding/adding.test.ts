@@ -20,7 +20,7 @@ let untrusted: Set<PeerId>
 /** A cluster whose allocator takes the first peers that are not excluded. */
 function cluster(
   peerId: PeerId,
-  { copies, min = copies, peers = PEERS }: { copies: number; min?: number; peers?: readonly PeerId[] }
+  { replicas, min = replicas, peers = PEERS }: { replicas: number; min?: number; peers?: readonly PeerId[] }
 ): AddingComponents {
   return {
     peerId,
@@ -32,7 +32,7 @@ function cluster(
     pinning: {
       allocate: async ({ replicationFactorMax }, _cid, { exclude = [] } = {}) => {
         const isSingle = replicationFactorMax === 1
-        const left = peers.filter((peer) => !exclude.includes(peer)).slice(0, isSingle ? 1 : copies)
+        const left = peers.filter((peer) => !exclude.includes(peer)).slice(0, isSingle ? 1 : replicas)
         if (left.length < (isSingle ? 1 : min)) throw new ClusterError('ERR_NOT_ENOUGH_PEERS', 'not enough peers')
         return left
       }
@@ -66,7 +66,7 @@ beforeEach(() => {
 
 describe('openSink', () => {
   it('sends blocks to all allocated peers in parallel', async () => {
-    const sink = await openSink(cluster('a', { copies: 3 }), params(), {})
+    const sink = await openSink(cluster('a', { replicas: 3 }), params(), {})
     await sink.put({ cid: testCid(1), data: new Uint8Array(1) })
     await sink.close()
     expect(sink.allocations).toEqual(['a', 'b', 'c'])
@@ -78,14 +78,14 @@ describe('openSink', () => {
   })
 
   it('stores blocks only on this peer with `local`, which then is one of the allocated peers', async () => {
-    const sink = await openSink(cluster('e', { copies: 2 }), params({ local: true }), {})
+    const sink = await openSink(cluster('e', { replicas: 2 }), params({ local: true }), {})
     await sink.close()
     expect(sink.allocations).toEqual(['a', 'e'])
     expect([...received.keys()]).toEqual(['e'])
   })
 
   it('does not pin on this peer with `local` if the user prefers other peers', async () => {
-    const sink = await openSink(cluster('e', { copies: 2 }), params({ local: true, userAllocations: ['a'] }), {})
+    const sink = await openSink(cluster('e', { replicas: 2 }), params({ local: true, userAllocations: ['a'] }), {})
     await sink.put({ cid: testCid(1), data: new Uint8Array(1), pin: true })
     await sink.close()
     expect(sink.allocations).toEqual(['a', 'b'])
@@ -94,7 +94,7 @@ describe('openSink', () => {
 
   it('continues without a failed peer, and logs the failure', async () => {
     broken.add('b')
-    const sink = await openSink(cluster('a', { copies: 2 }), params(), {})
+    const sink = await openSink(cluster('a', { replicas: 2 }), params(), {})
     await sink.put({ cid: testCid(1), data: new Uint8Array(1) })
     await sink.close()
     expect(logs.lines.join('\n')).toContain('adding: b failed to store blocks: no space left')
@@ -103,7 +103,7 @@ describe('openSink', () => {
 
   it('fails if all peers fail', async () => {
     broken = new Set(PEERS)
-    const sink = await openSink(cluster('a', { copies: 2 }), params(), {})
+    const sink = await openSink(cluster('a', { replicas: 2 }), params(), {})
     await sink.put({ cid: testCid(1), data: new Uint8Array(1) })
     await expect(sink.close()).rejects.toMatchObject({
       code: 'ERR_BLOCK_PUT',
@@ -128,22 +128,22 @@ describe('shards of one add', () => {
   }
 
   it('are spread evenly over all peers', async () => {
-    expect(await countsOf(10, cluster('a', { copies: 1 }))).toEqual({ a: 2, b: 2, c: 2, d: 2, e: 2 })
-    expect(await countsOf(10, cluster('a', { copies: 2 }))).toEqual({ a: 4, b: 4, c: 4, d: 4, e: 4 })
-    expect(await countsOf(10, cluster('a', { copies: 3 }))).toEqual({ a: 6, b: 6, c: 6, d: 6, e: 6 })
+    expect(await countsOf(10, cluster('a', { replicas: 1 }))).toEqual({ a: 2, b: 2, c: 2, d: 2, e: 2 })
+    expect(await countsOf(10, cluster('a', { replicas: 2 }))).toEqual({ a: 4, b: 4, c: 4, d: 4, e: 4 })
+    expect(await countsOf(10, cluster('a', { replicas: 3 }))).toEqual({ a: 6, b: 6, c: 6, d: 6, e: 6 })
   })
 
-  it('have the maximum number of copies if there are enough peers', async () => {
-    const counts = await countsOf(3, cluster('a', { copies: 2, min: 1, peers: ['a', 'b', 'c'] }))
+  it('have the maximum number of replicas if there are enough peers', async () => {
+    const counts = await countsOf(3, cluster('a', { replicas: 2, min: 1, peers: ['a', 'b', 'c'] }))
     expect(counts).toEqual({ a: 2, b: 2, c: 2 })
   })
 
   it('are allocated to the peers that the user prefers', async () => {
-    expect(await countsOf(4, cluster('a', { copies: 1 }), { userAllocations: ['a'] })).toEqual({ a: 4 })
+    expect(await countsOf(4, cluster('a', { replicas: 1 }), { userAllocations: ['a'] })).toEqual({ a: 4 })
   })
 
   it('are allocated to all peers with a replication factor of -1', async () => {
-    expect(await countsOf(2, cluster('a', { copies: 0, min: 0 }))).toEqual({ a: 2, b: 2, c: 2, d: 2, e: 2 })
+    expect(await countsOf(2, cluster('a', { replicas: 0, min: 0 }))).toEqual({ a: 2, b: 2, c: 2, d: 2, e: 2 })
   })
 })
 
@@ -154,7 +154,7 @@ describe('planAdd', () => {
     values: Record<string, string>,
     redundancy: AddParams['redundancy']
   ): Promise<string | undefined> {
-    const { pinning } = cluster('a', { copies: 5 })
+    const { pinning } = cluster('a', { replicas: 5 })
     const latest = (name: string): object[] =>
       name === 'tag:group' ? PEERS.map((peer) => ({ peer, value: values[peer] ?? 'default' })) : []
     const metrics = { names: () => ['freespace', 'tag:group'], latest } as unknown as AddingComponents['metrics']
@@ -168,8 +168,8 @@ describe('planAdd', () => {
   })
 
   it('throws if there are too few peers', async () => {
-    const { metrics } = cluster('a', { copies: 5 })
-    const { pinning } = cluster('a', { copies: 2 })
+    const { metrics } = cluster('a', { replicas: 5 })
+    const { pinning } = cluster('a', { replicas: 2 })
     const named = { ...metrics, names: () => [] }
     await expect(
       planAdd({ pinning, metrics: named, isTrustedToStore: () => true }, params({ redundancy: 'standard' }), {})
@@ -188,17 +188,17 @@ describe('openGroup', () => {
   }
 
   it('allocates each shard to another peer, the index shard to one more than may be lost, and rotates the roles', async () => {
-    expect(await holders(cluster('a', { copies: 3 }))).toEqual(['a', 'b', 'c', 'ab'])
-    expect(await holders(cluster('a', { copies: 3 }), 1)).toEqual(['b', 'c', 'a', 'bc'])
+    expect(await holders(cluster('a', { replicas: 3 }))).toEqual(['a', 'b', 'c', 'ab'])
+    expect(await holders(cluster('a', { replicas: 3 }), 1)).toEqual(['b', 'c', 'a', 'bc'])
   })
 
   it('allocates several shards to one peer if there are too few', async () => {
-    const components = cluster('a', { copies: 3, min: 1, peers: ['a', 'b'] })
+    const components = cluster('a', { replicas: 3, min: 1, peers: ['a', 'b'] })
     expect(await holders(components)).toEqual(['a', 'b', 'a', 'ab'])
   })
 
   it('sends each shard to its peer', async () => {
-    const sinks = await openGroup(cluster('a', { copies: 3 }), params(), { code, group: 0 })
+    const sinks = await openGroup(cluster('a', { replicas: 3 }), params(), { code, group: 0 })
     for (const [i, sink] of sinks.entries()) await sink.put({ cid: testCid(i), data: new Uint8Array(i) })
     await Promise.all(sinks.map((sink) => sink.close()))
     // For a peer with two shards, only the blocks of the last one are recorded.
@@ -211,8 +211,8 @@ describe('openGroup', () => {
 })
 
 describe('with untrusted peers that rank first', () => {
-  const allocationsOf = async (change: Partial<AddParams>, copies = 2): Promise<readonly PeerId[]> =>
-    (await openSink(cluster('e', { copies }), params(change), {})).allocations
+  const allocationsOf = async (change: Partial<AddParams>, replicas = 2): Promise<readonly PeerId[]> =>
+    (await openSink(cluster('e', { replicas }), params(change), {})).allocations
 
   beforeEach(() => {
     untrusted = new Set(['a', 'b', 'c'])
@@ -239,13 +239,13 @@ describe('with untrusted peers that rank first', () => {
   it('places erasure-coded shards on trusted peers', async () => {
     untrusted = new Set(['a', 'b'])
     const group = { code: { data: 2, parity: 1 }, group: 0 }
-    const sinks = await openGroup(cluster('e', { copies: 5, min: 3 }), params(), group)
+    const sinks = await openGroup(cluster('e', { replicas: 5, min: 3 }), params(), group)
     expect(new Set(sinks.flatMap(({ allocations }) => allocations))).toEqual(new Set(['c', 'd', 'e']))
   })
 
   it('fails if only an untrusted peer has accepted the blocks', async () => {
     broken.add('d')
-    const sink = await openSink(cluster('e', { copies: 2 }), params(), {})
+    const sink = await openSink(cluster('e', { replicas: 2 }), params(), {})
     await sink.put({ cid: testCid(1), data: new Uint8Array(1) })
     await expect(sink.close()).rejects.toThrow('no space left')
   })

@@ -134,7 +134,7 @@ it('relocate selects the region with the fewest shards of the group', async () =
   expect(await relocate(cluster(), defaultAddParams(), options)).toEqual(['c'])
 })
 
-it('copies of small content are spread over regions like shards', async () => {
+it('replicas of small content are spread over regions like shards', async () => {
   peersIn({ eu: 'abcdef', us: 'gh' })
   const params = {
     ...defaultAddParams(),

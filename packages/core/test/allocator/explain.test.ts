@@ -48,12 +48,12 @@ describe('the reason of a verdict', () => {
     ])
   })
 
-  it('is that there are too many copies', async () => {
+  it('is that there are too many replicas', async () => {
     const existing = testPin(testCid(1), { allocations: [A, B, C] })
     const one = { ...pin, replicationFactorMin: 1, replicationFactorMax: 1 }
     expect((await explain({ pin: one, existing })).slice(0, 2)).toEqual([
       'A chosen: allocated already (freespace=0)',
-      'B not chosen: allocated already, but exceeds the maximum number of copies (freespace=10)'
+      'B not chosen: allocated already, but exceeds the maximum number of replicas (freespace=10)'
     ])
   })
 

@@ -42,7 +42,7 @@ function state(peers: readonly PeerOverview[], pins: Partial<PinsOverview> = {},
       ...none,
       retained: 0,
       allocatedEverywhere: 0,
-      byCopies: {},
+      byReplicas: {},
       untrusted: { replicas: 0, only: 0, counted: false },
       ...pins
     },
@@ -69,7 +69,7 @@ describe('nextSteps', () => {
       []
     ],
     [
-      'first, a peer that has the only copies',
+      'first, a peer that has the only replicas',
       state([node1, gone, peer('node3', { problems: { pins: since } })], { unavailable: 1, underReplicated: 3 }),
       [
         'start node2 again: 1 pin has no replica',
@@ -129,14 +129,14 @@ describe('nextSteps', () => {
       'pins without a replica, while all peers are up',
       state([node1, node2], { unavailable: 2 }),
       [
-        'list them with "ipfs-cluster-ctl pin ls --copies unavailable", and see why with "status --why CID": 2 pins have no replica'
+        'list them with "ipfs-cluster-ctl pin ls --replicas unavailable", and see why with "status --why CID": 2 pins have no replica'
       ]
     ],
     [
       'under-replicated pins while all peers are up, even with repinning',
       state([node1, node2], { underReplicated: 1 }, true),
       [
-        'list them with "ipfs-cluster-ctl pin ls --copies under_replicated", and see why with "status --why CID": 1 pin is under-replicated'
+        'list them with "ipfs-cluster-ctl pin ls --replicas under_replicated", and see why with "status --why CID": 1 pin is under-replicated'
       ]
     ],
     [
@@ -209,11 +209,11 @@ describe('healthChecks', () => {
     expect(checks.every((check) => check.state === 'ok' && check.text !== '' && check.advice === '')).toBe(true)
   })
 
-  it('names the loss, and how many pins have how many copies left', () => {
-    const lost = state([node1, { ...gone, lastSeen: since }], { underReplicated: 3, byCopies: { 1: 3, 2: 7 } }, true)
+  it('names the loss, and how many pins have how many replicas left', () => {
+    const lost = state([node1, { ...gone, lastSeen: since }], { underReplicated: 3, byReplicas: { 1: 3, 2: 7 } }, true)
     expect(failing(lost)).toMatchObject([
       {
-        name: 'copies',
+        name: 'replicas',
         state: 'warning',
         text: '3 pins are under-replicated; replicas left: 3 pins have 1, 7 pins have 2',
         peers: [gone.id]
@@ -223,9 +223,9 @@ describe('healthChecks', () => {
   })
 
   it.each<[string, ClusterState]>([
-    ['copies unknown', state([node1], { uncertain: 1 })],
-    ['copies warning', state([node1], { uncertain: 1, underReplicated: 1 })],
-    ['copies critical', state([node1], { uncertain: 1, underReplicated: 1, unavailable: 1 })],
+    ['replicas unknown', state([node1], { uncertain: 1 })],
+    ['replicas warning', state([node1], { uncertain: 1, underReplicated: 1 })],
+    ['replicas critical', state([node1], { uncertain: 1, underReplicated: 1, unavailable: 1 })],
     ['shards unknown', { ...state([node1]), erasure: { ...NO_ITEMS, unknown: 1 } }],
     ['shards warning', { ...state([node1]), erasure: { ...NO_ITEMS, unknown: 1, reduced: 1 } }],
     ['shards critical', { ...state([node1]), erasure: { ...NO_ITEMS, unknown: 1, reduced: 1, lost: 1 } }],
@@ -273,7 +273,7 @@ describe('healthChecks', () => {
   it('does not take others for lost before it can know them, or guess what it has not asked', () => {
     const starting = { ...state([node1, gone], { unavailable: 3 }), isSettled: false }
     expect(failing(starting).map(({ name, state: result }) => [name, result])).toEqual([
-      ['copies', 'unknown'],
+      ['replicas', 'unknown'],
       ['peers', 'unknown']
     ])
     const local = { ...state([node1, node2]), isComplete: false, erasure: undefined }

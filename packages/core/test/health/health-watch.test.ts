@@ -19,14 +19,14 @@ const healthy: ClusterState = {
   cluster: '',
   repinning: false,
   rebuildsShards: true,
-  pins: { ...pins, byCopies: { 2: 3 } },
+  pins: { ...pins, byReplicas: { 2: 3 } },
   peers: [],
   repair: { failed: 0, reasons: [] },
   clocks: new Map([['b', 'the clock of b is wrong']]),
   isComplete: false,
   isSettled: true
 }
-const damaged: ClusterState = { ...healthy, pins: { ...pins, unavailable: 1, byCopies: { 0: 1, 2: 2 } } }
+const damaged: ClusterState = { ...healthy, pins: { ...pins, unavailable: 1, byReplicas: { 0: 1, 2: 2 } } }
 
 let current = healthy
 const { logger, lines } = memoryLogger()
@@ -39,16 +39,16 @@ afterEach(async () => watch.stop())
 describe('HealthWatch', () => {
   it('logs when a check changes its state, once, and tells since when', async () => {
     const sinceOf = (state: ClusterState): Time | undefined =>
-      watch.check(state).find(({ name }) => name === 'copies')?.since
+      watch.check(state).find(({ name }) => name === 'replicas')?.since
     watch.afterStart()
     await until(() => sinceOf(healthy)?.isZero === false)
     expect(watch.isSettled).toBe(true)
     current = damaged
-    await until(() => lines.some((line) => line.includes('copies is critical')))
+    await until(() => lines.some((line) => line.includes('replicas is critical')))
     const since = sinceOf(damaged)
     expect(sinceOf(damaged)).toEqual(since)
     current = healthy
-    await until(() => lines.some((line) => line.includes('copies is ok again')))
+    await until(() => lines.some((line) => line.includes('replicas is ok again')))
     expect(lines.filter((line) => line.includes('health check'))).toHaveLength(2)
     expect(lines[0]).toContain('1 pin has no replica; replicas left: 1 pin has 0, 2 pins have 2. Next: list them with')
   })

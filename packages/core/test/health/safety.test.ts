@@ -53,7 +53,7 @@ describe('assessSafety', () => {
       without: [B],
       unavailable: 0,
       underReplicated: 2 + 2,
-      pins: { total: 8, underReplicated: 2, byCopies: { 1: 2 } }
+      pins: { total: 8, underReplicated: 2, byReplicas: { 1: 2 } }
     })
     expect(await assessSafety(components, { without: [B, C] })).toMatchObject({
       unavailable: 1 + 1,

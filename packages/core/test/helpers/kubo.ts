@@ -3,20 +3,20 @@ import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { removeFolder, temporaryFolder } from '../../../runtime/test/helpers/temp-folder.ts'
+import { removeDirectory, temporaryDirectory } from '../../../runtime/test/helpers/temp-directory.ts'
 
-/** An IPFS node in a folder of its own, which goes with it. */
+/** An IPFS node in a directory of its own, which goes with it. */
 export interface TestNode {
   /** Multiaddress of its RPC. */
   api: string
-  /** Its folder. */
+  /** Its directory. */
   repo: string
   stop(): Promise<void>
 }
 
 /** Starts a Kubo that looks for no others. */
 export async function startKubo(program: string): Promise<TestNode> {
-  const repo = await temporaryFolder()
+  const repo = await temporaryDirectory()
   const env = { ...process.env, IPFS_PATH: repo, IPFS_TELEMETRY: 'off' }
   const run = async (...args: string[]): Promise<unknown> => promisify(execFile)(program, args, { env })
   await run('init', '--empty-repo', '--profile=test')
@@ -31,7 +31,7 @@ export async function startKubo(program: string): Promise<TestNode> {
     stop: async () => {
       daemon.kill()
       await once(daemon, 'exit')
-      await removeFolder(repo)
+      await removeDirectory(repo)
     }
   }
 }

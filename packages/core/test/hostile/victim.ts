@@ -7,7 +7,7 @@ import { createPeer, peerInitFromConfig } from '../../src/peer/index.ts'
 import type { Peer } from '../../src/peer/index.ts'
 import { memoryLogger } from '../../../runtime/test/helpers/memory-logger.ts'
 import { FakeIpfsNode } from '../peer/fakes.ts'
-import { removeFolder, temporaryFolder } from '../../../runtime/test/helpers/temp-folder.ts'
+import { removeDirectory, temporaryDirectory } from '../../../runtime/test/helpers/temp-directory.ts'
 import { until } from '../../../runtime/test/helpers/until.ts'
 import { collect, testCid } from '../pintracker/fakes.ts'
 import type { Target } from './port.ts'
@@ -30,7 +30,7 @@ export interface RealPeer {
 }
 
 async function realPeer(identity: Identity, trustedPeers: '*' | PeerId[], bootstrap: string[] = []): Promise<RealPeer> {
-  const folder = await temporaryFolder()
+  const directory = await temporaryDirectory()
   const ipfs = new FakeIpfsNode()
   ipfs.up()
   const config = defaultServiceConfig({ consensus: 'crdt', datastore: 'leveldb' })
@@ -41,14 +41,14 @@ async function realPeer(identity: Identity, trustedPeers: '*' | PeerId[], bootst
     pubsub: { ...config.cluster.pubsub, heartbeatInterval: 200 }
   })
   Object.assign(config.consensus.crdt ?? {}, { trustedPeers, clusterName: CLUSTER_NAME })
-  const init = peerInitFromConfig(config, { identity, location: join(folder, 'leveldb'), folder, bootstrap })
+  const init = peerInitFromConfig(config, { identity, location: join(directory, 'leveldb'), directory, bootstrap })
   const { logger, lines } = memoryLogger()
   const peer = createPeer({ ...init, logger, parts: { ipfs: () => ipfs } })
   await peer.start()
   await peer.cluster.ready()
   const stop = async (): Promise<void> => {
     await peer.stop()
-    await removeFolder(folder)
+    await removeDirectory(directory)
   }
   return { peer, lines, id: identity.id, stop }
 }

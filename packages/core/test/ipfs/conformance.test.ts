@@ -1,6 +1,6 @@
 import { ipfsNode } from '@ipfs-cluster/ipfs-node'
 import { ipfsConnectorSuite } from '../../test-suites/ipfs-connector.ts'
-import { removeFolder, temporaryFolder } from '../../../runtime/test/helpers/temp-folder.ts'
+import { removeDirectory, temporaryDirectory } from '../../../runtime/test/helpers/temp-directory.ts'
 import { FakeKubo } from './fake-kubo.ts'
 import { setupOf } from './conformance.shared.ts'
 
@@ -16,11 +16,11 @@ ipfsConnectorSuite('ipfsHttp with a node without dag/import', async () => {
 })
 
 ipfsConnectorSuite('ipfsHttp with the embedded node', async () => {
-  const repo = await temporaryFolder()
+  const repo = await temporaryDirectory()
   const loopback = '/ip4/127.0.0.1/tcp/0'
   const node = await ipfsNode({ repo, profile: 'loopback', api: loopback, gateway: '', swarm: [loopback] })
   return setupOf(node.apiMultiaddr, async () => {
     await node.stop()
-    await removeFolder(repo)
+    await removeDirectory(repo)
   })
 })

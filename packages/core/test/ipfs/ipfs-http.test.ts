@@ -91,8 +91,8 @@ describe('IpfsHttp', () => {
   })
 
   it('supports Unix sockets', async () => {
-    const folder = await mkdtemp(join(tmpdir(), 'ipfs-http-'))
-    const path = join(folder, 'api')
+    const directory = await mkdtemp(join(tmpdir(), 'ipfs-http-'))
+    const path = join(directory, 'api')
     const other = await FakeKubo.start(path)
     try {
       const ipfs = connect({ nodeMultiaddress: `/unix${path}` })
@@ -100,7 +100,7 @@ describe('IpfsHttp', () => {
       expect(await ipfs.swarmPeers()).toEqual([FAKE_ID])
     } finally {
       await other.stop()
-      await rm(folder, { recursive: true, force: true })
+      await rm(directory, { recursive: true, force: true })
     }
   })
 

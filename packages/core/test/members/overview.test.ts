@@ -81,7 +81,7 @@ describe('an overview', () => {
       retained: 0,
       allocatedEverywhere: 4,
       untrusted: { replicas: 0, only: 0, counted: false },
-      byCopies: { '1': 1, '2': 3 }
+      byReplicas: { '1': 1, '2': 3 }
     })
     expect(peers).toMatchObject([
       { peername: 'a', state: 'up', allocated: 3, mark: 'drain', repoSize: 1n, storageMax: 3n, underWay: 2, failed: 0 },
@@ -109,7 +109,7 @@ describe('an overview', () => {
       { peername: 'ours', height: 7, problems: { storage: since } },
       { peername: 'self', problems: {} }
     ])
-    expect(next.map(({ reason }) => reason)).toEqual(['ipfs', 'copies', 'storage', 'drained'])
+    expect(next.map(({ reason }) => reason)).toEqual(['ipfs', 'replicas', 'storage', 'drained'])
   })
 
   it('asks no other peer for a local state', async () => {

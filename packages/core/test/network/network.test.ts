@@ -13,7 +13,7 @@ import { ClusterError } from '@ipfs-cluster/api'
 import { stopAll } from '@ipfs-cluster/runtime'
 import { createLibp2p } from 'libp2p'
 import type { ByteStream } from '../../src/network/index.ts'
-import { removeFolder, temporaryFolder } from '../../../runtime/test/helpers/temp-folder.ts'
+import { removeDirectory, temporaryDirectory } from '../../../runtime/test/helpers/temp-directory.ts'
 import { until } from '../../../runtime/test/helpers/until.ts'
 import { collect } from '../pintracker/fakes.ts'
 import type { TestNetwork } from './networks.ts'
@@ -348,9 +348,9 @@ describe('connections above the high water mark', () => {
 
 describe('the peerstore file', () => {
   it('provides peers to dial after a start, and is saved at the stop', async () => {
-    const folder = await temporaryFolder()
+    const directory = await temporaryDirectory()
     try {
-      const peerstorePath = join(folder, 'peerstore')
+      const peerstorePath = join(directory, 'peerstore')
       const a = await networks.start()
       await writeFile(peerstorePath, `# peers\n${a.address}\n`)
       const b = await networks.start({ peerstorePath })
@@ -365,28 +365,28 @@ describe('the peerstore file', () => {
       const lines = (await readFile(peerstorePath, 'utf8')).trim().split('\n')
       expect(lines.sort()).toEqual([a.address, c.address].sort())
     } finally {
-      await removeFolder(folder)
+      await removeDirectory(directory)
     }
   })
 
   it('is saved while the peer runs, since it may be killed', async () => {
-    const folder = await temporaryFolder()
+    const directory = await temporaryDirectory()
     try {
-      const peerstorePath = join(folder, 'peerstore')
+      const peerstorePath = join(directory, 'peerstore')
       const a = await networks.start()
       const b = await networks.start({ peerstorePath })
       await a.net.connect(b.address)
       const text = (): Promise<string> => readFile(peerstorePath, 'utf8').catch(() => '')
       await until('the caller is in it', async () => (await text()) === `${a.address}\n`)
     } finally {
-      await removeFolder(folder)
+      await removeDirectory(directory)
     }
   })
 
   it('may have invalid lines, which are logged together', async () => {
-    const folder = await temporaryFolder()
+    const directory = await temporaryDirectory()
     try {
-      const peerstorePath = join(folder, 'peerstore')
+      const peerstorePath = join(directory, 'peerstore')
       const a = await networks.start()
       await writeFile(peerstorePath, `/ip4/10.0.0.1\n/what/is/this\u001b[31m\n${a.address}\n`)
       const b = await networks.start({ peerstorePath })
@@ -394,15 +394,15 @@ describe('the peerstore file', () => {
       const warnings = b.lines.filter((line) => line.includes(peerstorePath))
       expect(warnings).toEqual([expect.stringContaining('ignored 2 lines without a valid peer address')])
     } finally {
-      await removeFolder(folder)
+      await removeDirectory(directory)
     }
   })
 
   it('may be read-only, which is logged once', async () => {
-    const folder = await temporaryFolder()
+    const directory = await temporaryDirectory()
     try {
       const a = await networks.start()
-      const b = await networks.start({ peerstorePath: join(folder, 'gone', 'peerstore') })
+      const b = await networks.start({ peerstorePath: join(directory, 'gone', 'peerstore') })
       await b.net.connect(a.address)
       const warnings = (): string[] => b.lines.filter((line) => line.includes('could not save peer addresses'))
       await until('the warning is logged', () => warnings().length > 0)
@@ -410,19 +410,19 @@ describe('the peerstore file', () => {
       await stopAll([b.net])
       expect(warnings()).toHaveLength(1)
     } finally {
-      await removeFolder(folder)
+      await removeDirectory(directory)
     }
   })
 
   it('is empty if no other peer is known', async () => {
-    const folder = await temporaryFolder()
+    const directory = await temporaryDirectory()
     try {
-      const peerstorePath = join(folder, 'peerstore')
+      const peerstorePath = join(directory, 'peerstore')
       const { net } = await networks.start({ peerstorePath })
       await stopAll([net])
       expect(await readFile(peerstorePath, 'utf8')).toBe('')
     } finally {
-      await removeFolder(folder)
+      await removeDirectory(directory)
     }
   })
 })

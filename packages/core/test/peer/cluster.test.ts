@@ -189,7 +189,7 @@ describe('changePin', () => {
     })
   })
 
-  it('reallocates the pin only if the number of copies changes', async () => {
+  it('reallocates the pin only if the number of replicas changes', async () => {
     // That peer is offline, so a new allocation would exclude it.
     peer.consensus.state.put(testPin(testCid(1), { ...options, allocations: [OTHER_PEER] }))
     expect(await peer.cluster.changePin(testCid(1), { name: 'a' })).toMatchObject({ allocations: [OTHER_PEER] })
@@ -227,7 +227,7 @@ describe('changePin', () => {
     expect(kept).toMatchObject({ name: 'a', metadata: { k: 'v' } })
   })
 
-  it('changes a sharded item only as a whole, and not its copies', async () => {
+  it('changes a sharded item only as a whole, and not its replicas', async () => {
     const shard = testPin(testCid(1), { type: 'shard-pin', maxDepth: 1 })
     const item = testPin(testCid(2), { type: 'meta-pin', reference: testCid(3) })
     for (const pin of [shard, item]) peer.consensus.state.put(pin)

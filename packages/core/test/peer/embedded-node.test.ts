@@ -6,19 +6,19 @@ import type { IpfsNode } from '@ipfs-cluster/ipfs-node'
 import type { CID } from 'multiformats/cid'
 import type { AddEntry, Peer } from '../../src/peer/index.ts'
 import { createPeer } from '../../src/peer/index.ts'
-import { removeFolder, temporaryFolder } from '../../../runtime/test/helpers/temp-folder.ts'
+import { removeDirectory, temporaryDirectory } from '../../../runtime/test/helpers/temp-directory.ts'
 import { until } from '../../../runtime/test/helpers/until.ts'
 import { collect, PEER } from '../pintracker/fakes.ts'
 
 const ABSENT = parseCid('QmP63DkAFEnDYNjDYBpyNDfttu1fvUw99x1brscPzpqmmq')
 
-let folder: string
+let directory: string
 let node: IpfsNode | undefined
 let api: string
 let peer: Peer
 
 async function startNode(): Promise<void> {
-  node = await ipfsNode({ repo: join(folder, 'ipfs'), profile: 'offline', api, gateway: '' })
+  node = await ipfsNode({ repo: join(directory, 'ipfs'), profile: 'offline', api, gateway: '' })
   // A restarted node has the same address, since the peer uses it.
   api = node.apiMultiaddr
 }
@@ -32,7 +32,7 @@ async function startPeer(): Promise<void> {
   peer = createPeer({
     peerId: PEER,
     cluster: { peername: 'peer0' },
-    datastore: { location: join(folder, 'leveldb') },
+    datastore: { location: join(directory, 'leveldb') },
     ipfsHttp: { nodeMultiaddress: api, connectSwarmsDelay: 0, pinTimeout: 500 },
     informers: { disk: {}, tags: { tags: { group: 'default' } }, pinqueue: {} }
   })
@@ -40,7 +40,7 @@ async function startPeer(): Promise<void> {
 }
 
 beforeEach(async () => {
-  folder = await temporaryFolder()
+  directory = await temporaryDirectory()
   api = '/ip4/127.0.0.1/tcp/0'
   await startNode()
   await startPeer()
@@ -50,7 +50,7 @@ beforeEach(async () => {
 afterEach(async () => {
   await peer.stop()
   await stopNode()
-  await removeFolder(folder)
+  await removeDirectory(directory)
 })
 
 async function statusBecomes(cid: CID, status: string): Promise<void> {

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, it } from '@jest/globals'
-import { removeFolder, temporaryFolder } from '../../../runtime/test/helpers/temp-folder.ts'
+import { removeDirectory, temporaryDirectory } from '../../../runtime/test/helpers/temp-directory.ts'
 import { testCid } from '../pintracker/fakes.ts'
 import { pinOnce } from './example.ts'
 
@@ -15,13 +15,13 @@ describe('the example in the package documentation', () => {
   })
 
   it('pins even without an IPFS node', async () => {
-    const folder = await temporaryFolder()
+    const directory = await temporaryDirectory()
     try {
       // Nothing listens on port 1.
-      const status = await pinOnce(join(folder, 'leveldb'), '/ip4/127.0.0.1/tcp/1', testCid(1).toString())
+      const status = await pinOnce(join(directory, 'leveldb'), '/ip4/127.0.0.1/tcp/1', testCid(1).toString())
       expect(['pin_queued', 'pinning', 'pin_error']).toContain(status)
     } finally {
-      await removeFolder(folder)
+      await removeDirectory(directory)
     }
   })
 })

@@ -11,6 +11,6 @@ it.each([
   const config = defaultServiceConfig({ consensus: 'crdt', datastore: 'leveldb', ipfsNode })
   config.cluster.followerMode = followerMode
   config.ipfsConnector.ipfshttp.connectSwarmsDelay = configured
-  const place = { identity: await createIdentity(), location: '/none/leveldb', folder: '/none' }
+  const place = { identity: await createIdentity(), location: '/none/leveldb', directory: '/none' }
   expect(peerInitFromConfig(config, place).ipfsHttp?.connectSwarmsDelay).toBe(delay)
 })

@@ -3,7 +3,7 @@ import { defaultPinOptions } from '@ipfs-cluster/api'
 import { createIdentity } from '@ipfs-cluster/config'
 import { createPeer, memoryDatastore, network, pinTracker } from '../../src/index.ts'
 import type { Network, Peer, PeerInit } from '../../src/index.ts'
-import { removeFolder, temporaryFolder } from '../../../runtime/test/helpers/temp-folder.ts'
+import { removeDirectory, temporaryDirectory } from '../../../runtime/test/helpers/temp-directory.ts'
 import { until } from '../../../runtime/test/helpers/until.ts'
 import { collect, testCid, testPin } from '../pintracker/fakes.ts'
 import { FakeConsensus, FakeIpfsNode } from './fakes.ts'
@@ -13,12 +13,12 @@ const peers: Peer[] = []
 let directory: string
 
 beforeEach(async () => {
-  directory = await temporaryFolder()
+  directory = await temporaryDirectory()
 })
 
 afterEach(async () => {
   for (const peer of peers.splice(0)) await peer.stop()
-  await removeFolder(directory)
+  await removeDirectory(directory)
 })
 
 /** Starts a peer whose datastore and IPFS node are in memory. */

@@ -5,7 +5,7 @@ import type { AddedOutput, AddParams } from '@ipfs-cluster/api'
 import { createIdentity, defaultServiceConfig } from '@ipfs-cluster/config'
 import type { AddEntry, Peer, PeerInit } from '../../src/peer/index.ts'
 import { createPeer, peerInitFromConfig } from '../../src/peer/index.ts'
-import { removeFolder, temporaryFolder } from '../../../runtime/test/helpers/temp-folder.ts'
+import { removeDirectory, temporaryDirectory } from '../../../runtime/test/helpers/temp-directory.ts'
 import { until } from '../../../runtime/test/helpers/until.ts'
 import { collect, testCid } from '../pintracker/fakes.ts'
 import { memoryLogger } from '../../../runtime/test/helpers/memory-logger.ts'
@@ -14,17 +14,17 @@ import { FakeIpfsNode } from './fakes.ts'
 const identity = await createIdentity()
 const PEER = identity.id
 
-let folder: string
+let directory: string
 let ipfs: FakeIpfsNode
 let peer: Peer
 let lines: string[]
 
-/** Creates a peer in the folder of this test. A second one continues with the data of the first. */
+/** Creates a peer in the directory of this test. A second one continues with the data of the first. */
 function newPeer(fields: Partial<PeerInit['cluster']> = {}): Peer {
   const config = defaultServiceConfig({ consensus: 'crdt', datastore: 'leveldb' })
   config.cluster.listenMultiaddress = ['/ip4/127.0.0.1/tcp/0']
   config.cluster.mdnsInterval = 0
-  const init = peerInitFromConfig(config, { identity, location: join(folder, 'leveldb'), folder })
+  const init = peerInitFromConfig(config, { identity, location: join(directory, 'leveldb'), directory })
   const log = memoryLogger()
   lines = log.lines
   return createPeer({
@@ -42,7 +42,7 @@ async function startReady(next: Peer): Promise<Peer> {
 }
 
 beforeEach(async () => {
-  folder = await temporaryFolder()
+  directory = await temporaryDirectory()
   ipfs = new FakeIpfsNode()
   ipfs.up()
   peer = await startReady(newPeer())
@@ -50,7 +50,7 @@ beforeEach(async () => {
 
 afterEach(async () => {
   await peer.stop()
-  await removeFolder(folder)
+  await removeDirectory(directory)
 })
 
 async function statusBecomes(n: number, status: string): Promise<void> {

@@ -6,11 +6,11 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createPeer, loadPlugins, peerInitFromConfig } from '../../src/peer/index.ts'
 import type { Peer } from '../../src/peer/index.ts'
-import { removeFolder, temporaryFolder } from '../../../runtime/test/helpers/temp-folder.ts'
+import { removeDirectory, temporaryDirectory } from '../../../runtime/test/helpers/temp-directory.ts'
 import { until } from '../../../runtime/test/helpers/until.ts'
 import { testCid } from '../pintracker/fakes.ts'
 
-const docs = await readFile(new URL('../../../../docs/plugins.md', import.meta.url), 'utf8')
+const docs = await readFile(new URL('../../../../docs/how-to/plugins.md', import.meta.url), 'utf8')
 
 /** Code blocks of one language in the documentation. */
 function blocks(language: string): string[] {
@@ -24,27 +24,27 @@ function configWith(sections: object): ServiceConfig {
   return parseServiceConfig(JSON.stringify({ cluster, ipfs_connector: ipfs, ...sections }), 'service.json')
 }
 
-let folder: string
+let directory: string
 let peer: Peer | undefined
 
 beforeEach(async () => {
-  folder = await temporaryFolder()
+  directory = await temporaryDirectory()
 })
 afterEach(async () => {
   await peer?.stop()
   peer = undefined
-  await removeFolder(folder)
+  await removeDirectory(directory)
 })
 
 async function startWith(config: ServiceConfig): Promise<Peer> {
-  await mkdir(join(folder, 'leveldb'))
+  await mkdir(join(directory, 'leveldb'))
   const identity = await createIdentity()
   const { connections: _, ...init } = peerInitFromConfig(config, {
     identity,
-    folder,
-    location: join(folder, 'leveldb')
+    directory,
+    location: join(directory, 'leveldb')
   })
-  peer = createPeer({ ...init, parts: await loadPlugins(config, { folder }) })
+  peer = createPeer({ ...init, parts: await loadPlugins(config, { directory }) })
   await peer.start()
   return peer
 }
@@ -55,7 +55,7 @@ describe('plugins in service.json', () => {
   it('run as documented', async () => {
     for (const block of blocks('js')) {
       const [, name = ''] = /^\/\/ (\S+)/.exec(block) ?? []
-      await writeFile(join(folder, name), block)
+      await writeFile(join(directory, name), block)
     }
     const [sections = ''] = blocks('json')
     const { cluster } = await startWith(configWith(JSON.parse(sections) as object))
@@ -76,7 +76,7 @@ describe('plugins in service.json', () => {
   })
 
   it('that fail only fail the pin', async () => {
-    await writeFile(join(folder, 'bad.mjs'), 'export const allocator = () => () => ({ allocate: () => ["nobody"] })')
+    await writeFile(join(directory, 'bad.mjs'), 'export const allocator = () => () => ({ allocate: () => ["nobody"] })')
     const { cluster } = await startWith(configWith({ allocator: { plugin: { module: 'bad.mjs' } } }))
     await expect(cluster.pin(testCid(1), one)).rejects.toMatchObject({
       code: 'ERR_PLUGIN',
@@ -87,7 +87,7 @@ describe('plugins in service.json', () => {
 
   it('are not loaded from a remote configuration', async () => {
     const config = configWith({ informer: { plugin: { module: 'any.mjs' } } })
-    const place = { folder, source: 'http://127.0.0.1/service.json' }
+    const place = { directory, source: 'http://127.0.0.1/service.json' }
     await expect(loadPlugins(config, place)).rejects.toMatchObject({
       code: 'ERR_PLUGIN',
       message: 'informer plugin any.mjs: not loaded for a configuration from http://127.0.0.1/service.json'
@@ -95,6 +95,6 @@ describe('plugins in service.json', () => {
   })
 
   it('are optional', async () => {
-    expect(await loadPlugins(configWith({}), { folder })).toEqual({})
+    expect(await loadPlugins(configWith({}), { directory })).toEqual({})
   })
 })

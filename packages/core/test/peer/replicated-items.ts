@@ -88,7 +88,7 @@ export class ItemPeer {
       },
       defaultAddParams()
     )
-    const shard = { size: 1, copies: 1, allocations: HOLDERS.slice(0, 1), index: 0 }
+    const shard = { size: 1, replicas: 1, allocations: HOLDERS.slice(0, 1), index: 0 }
     try {
       for (const group of groups) {
         const [reference = null, ...others] = shardsOf(group)

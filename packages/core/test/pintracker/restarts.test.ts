@@ -128,7 +128,7 @@ class Life {
   }
 }
 
-/** Successive peers with the same folder and IPFS node. */
+/** Successive peers with the same directory and IPFS node. */
 class Peer {
   readonly node = new Node()
   readonly state = new FakeState()

@@ -1,9 +1,9 @@
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import type { Copies, Holder, PeerState } from '../../src/repair/plan.ts'
-import { copiesToKeep, planPin, trim } from '../../src/repair/plan.ts'
+import type { Replicas, Holder, PeerState } from '../../src/repair/plan.ts'
+import { replicasToKeep, planPin, trim } from '../../src/repair/plan.ts'
 
-function pin(allocations: string, min = 2, max = 3): Copies {
+function pin(allocations: string, min = 2, max = 3): Replicas {
   return { allocations: [...allocations], replicationFactorMin: min, replicationFactorMax: max, type: 'pin' }
 }
 
@@ -15,28 +15,28 @@ function rules(states: Record<string, PeerState> = {}, more: { repairs?: boolean
 describe('planPin', () => {
   it.each([
     ['does nothing if all peers are online', pin('abc'), {}, { action: 'none' }],
-    ['does nothing if there are enough copies without the gone ones', pin('abc'), { a: 'gone' }, { action: 'none' }],
-    ['replaces copies up to the maximum if there are too few', pin('abc'), { a: 'gone', b: 'gone' }, allocate(1, 2)],
-    ['replaces all copies if all are lost', pin('ab'), { a: 'gone', b: 'gone' }, allocate(2, 3)],
+    ['does nothing if there are enough replicas without the gone ones', pin('abc'), { a: 'gone' }, { action: 'none' }],
+    ['replaces replicas up to the maximum if there are too few', pin('abc'), { a: 'gone', b: 'gone' }, allocate(1, 2)],
+    ['replaces all replicas if all are lost', pin('ab'), { a: 'gone', b: 'gone' }, allocate(2, 3)],
     ['waits for peers that are expected back', pin('ab'), { a: 'away', b: 'away' }, { action: 'none' }],
-    ['adds copies to a pin that never had enough', pin('a'), {}, allocate(1, 2)],
+    ['adds replicas to a pin that never had enough', pin('a'), {}, allocate(1, 2)],
     ['replaces a leaving peer by one other', pin('ab'), { a: 'leaving' }, allocate(1, 1)],
     ['removes a leaving peer that was replaced', pin('bcda'), { a: 'leaving' }, { action: 'trim' }],
     ['removes a gone peer that was replaced', pin('bcda'), { a: 'gone' }, { action: 'trim' }],
-    ['keeps surplus copies that may be intended', pin('abcd'), {}, { action: 'none' }],
+    ['keeps surplus replicas that may be intended', pin('abcd'), {}, { action: 'none' }],
     ['does nothing for a pin on all peers', pin('', -1, -1), {}, { action: 'none' }]
   ] as const)('%s', (_, each, states, plan) => {
     expect(planPin(each, rules(states))).toEqual(plan)
   })
 
-  it('replaces only the copies of leaving peers if repinning is disabled', () => {
+  it('replaces only the replicas of leaving peers if repinning is disabled', () => {
     const off = { repairs: false }
     expect(planPin(pin('ab'), rules({ a: 'gone', b: 'gone' }, off))).toEqual({ action: 'none' })
     expect(planPin(pin('ab'), rules({ a: 'leaving' }, off))).toEqual(allocate(1, 1))
     expect(planPin(pin('bca', 1, 2), rules({ a: 'gone' }, off))).toEqual({ action: 'none' })
   })
 
-  it('removes surplus copies with `trims`', () => {
+  it('removes surplus replicas with `trims`', () => {
     expect(planPin(pin('abcd'), rules({}, { trims: true }))).toEqual({ action: 'trim' })
     expect(planPin({ ...pin('abcd'), type: 'meta-pin' }, rules({}, { trims: true }))).toEqual({ action: 'none' })
   })
@@ -51,7 +51,7 @@ describe('trim', () => {
     ['removes no peer whose copy is needed', 'A b? c? D', 2, 3, 'A b D'],
     ['removes a leaving peer once others have the content', 'A B C DL', 2, 3, 'A B C'],
     ['keeps a leaving peer while another one has yet to fetch the content', 'A B c? DL', 2, 3, 'A B c D'],
-    ['does not rely on the copies of peers that are away', 'aW bW C dG', 2, 3, 'a b C d']
+    ['does not rely on the replicas of peers that are away', 'aW bW C dG', 2, 3, 'a b C d']
   ])('%s', (_, text, min, max, kept) => {
     const list = holders(text)
     const listed = pin(list.map(({ peer }) => peer).join(''), min, max)
@@ -67,14 +67,14 @@ describe('trim', () => {
   )
   const factors = fc.tuple(fc.integer({ min: 1, max: 4 }), fc.integer({ min: 0, max: 3 }))
 
-  it('never leaves too few online copies, and removes no more peers than necessary', () => {
+  it('never leaves too few online replicas, and removes no more peers than necessary', () => {
     fc.assert(
       fc.property(list, factors, (all, [min, more]) => {
         const max = min + more
         const before = pin(all.map(({ peer }) => peer).join(' '), min, max)
         const staying = all.filter(({ state: each }) => each !== 'leaving')
-        const copies = copiesToKeep(before, all.length)
-        const kept = trim(before, all, copies)
+        const replicas = replicasToKeep(before, all.length)
+        const kept = trim(before, all, replicas)
         const left = all.filter(({ peer }) => kept.includes(peer))
         const removed = all.filter(({ peer }) => !kept.includes(peer))
         const live = left.filter((each) => each.isPinned && each.state !== 'leaving').length
@@ -119,10 +119,10 @@ describe('successive plans', () => {
   class Model {
     readonly states = new Map<string, PeerState>(PEERS.map((peer) => [peer, 'online']))
     readonly has = new Set<string>()
-    copies = 0
-    pin: Copies
+    replicas = 0
+    pin: Replicas
 
-    constructor(pin: Copies) {
+    constructor(pin: Replicas) {
       this.pin = pin
       for (const peer of pin.allocations ?? []) this.has.add(peer)
     }
@@ -142,17 +142,17 @@ describe('successive plans', () => {
         stateOf,
         repairs: true,
         trims: true,
-        ...(this.copies > 0 && { copies: this.copies })
+        ...(this.replicas > 0 && { replicas: this.replicas })
       })
       const listed = this.pin.allocations ?? []
-      if (plan.action === 'none') this.copies = 0
+      if (plan.action === 'none') this.replicas = 0
       if (plan.action === 'allocate') {
         const found = PEERS.filter((peer) => stateOf(peer) === 'online' && !listed.includes(peer)).slice(0, plan.wanted)
         if (found.length === 0) return false
         const staying = listed.filter((peer) => ['online', 'away'].includes(stateOf(peer)))
         const isLeft = listed.some((peer) => stateOf(peer) === 'leaving')
-        if (isLeft && this.copies === 0) {
-          this.copies = copiesToKeep(this.pin, listed.filter((peer) => stateOf(peer) !== 'gone').length)
+        if (isLeft && this.replicas === 0) {
+          this.replicas = replicasToKeep(this.pin, listed.filter((peer) => stateOf(peer) !== 'gone').length)
         }
         this.set([...staying, ...found, ...listed.filter((peer) => !staying.includes(peer))])
         return true
@@ -163,8 +163,8 @@ describe('successive plans', () => {
           state: stateOf(peer),
           isPinned: this.has.has(peer) && this.responds(peer)
         }))
-        const copies = this.copies > 0 ? this.copies : copiesToKeep(this.pin, listed.length)
-        const kept = trim(this.pin, all, copies)
+        const replicas = this.replicas > 0 ? this.replicas : replicasToKeep(this.pin, listed.length)
+        const kept = trim(this.pin, all, replicas)
         if (kept.length < listed.length) {
           this.set(kept)
           return true
@@ -192,7 +192,7 @@ describe('successive plans', () => {
     fc.constantFrom<PeerState>('online', 'online', 'gone', 'leaving', 'away')
   )
 
-  it('restore all possible copies, and lose none meanwhile', () => {
+  it('restore all possible replicas, and lose none meanwhile', () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(event, fc.nat(4)), { maxLength: 8 }), (events) => {
         const model = new Model(pin('abc', 2, 3))

@@ -46,12 +46,12 @@ beforeEach(() => {
 async function* noPins(): AsyncGenerator<never> {}
 
 it('pins are at rest while all their peers are there, and none is surplus', () => {
-  const copies = { replicationFactorMin: 2, replicationFactorMax: 2, type: 'pin' } as const
-  expect(reallocator.isAtRest({ ...copies, allocations: [B, C] })).toBe(true)
-  expect(reallocator.isAtRest({ ...copies, allocations: [A, B] })).toBe(false)
-  expect(reallocator.isAtRest({ ...copies, allocations: [B, C, D] })).toBe(false)
+  const replicas = { replicationFactorMin: 2, replicationFactorMax: 2, type: 'pin' } as const
+  expect(reallocator.needsNoRepair({ ...replicas, allocations: [B, C] })).toBe(true)
+  expect(reallocator.needsNoRepair({ ...replicas, allocations: [A, B] })).toBe(false)
+  expect(reallocator.needsNoRepair({ ...replicas, allocations: [B, C, D] })).toBe(false)
   const everywhere = { replicationFactorMin: -1, replicationFactorMax: -1 }
-  expect(reallocator.isAtRest({ ...copies, ...everywhere, allocations: [] })).toBe(true)
+  expect(reallocator.needsNoRepair({ ...replicas, ...everywhere, allocations: [] })).toBe(true)
 })
 
 describe('waiting pins', () => {

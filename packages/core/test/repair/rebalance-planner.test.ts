@@ -93,7 +93,7 @@ describe('RebalancePlanner', () => {
     expect(isComplete).toBe(false)
   })
 
-  it('keeps the number of copies, on different peers, and never increases the imbalance', () => {
+  it('keeps the number of replicas, on different peers, and never increases the imbalance', () => {
     const peers = fc.dictionary(
       fc.constantFrom('a', 'b', 'c', 'd', 'e'),
       fc.record({ capacity: fc.integer({ min: 1, max: 1000 }), group: fc.constantFrom('x', 'y') }),

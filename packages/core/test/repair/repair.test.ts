@@ -17,13 +17,13 @@ afterEach(async () => {
 })
 
 describe('Repair', () => {
-  it('restores all copies after several peers have failed at once', async () => {
+  it('restores all replicas after several peers have failed at once', async () => {
     cluster = new Simulation()
     const cids = [...cluster.pin(20, [A, B, C]), ...cluster.pin(20, [B, C, D])]
     await cluster.start()
     await cluster.kill(B, C)
-    await until('all pins have three copies', () => cluster.isSettled(cids, 3))
-    expect(cluster.fewestCopies).toBeGreaterThanOrEqual(1)
+    await until('all pins have three replicas', () => cluster.isSettled(cids, 3))
+    expect(cluster.fewestReplicas).toBeGreaterThanOrEqual(1)
   })
 
   it('detects peers that failed before this one started', async () => {
@@ -31,7 +31,7 @@ describe('Repair', () => {
     const cids = cluster.pin(20, [A, B])
     await cluster.kill(A, E)
     await cluster.start([B, C, D])
-    await until('all pins have three copies', () => cluster.isSettled(cids, 3))
+    await until('all pins have three replicas', () => cluster.isSettled(cids, 3))
   })
 
   it('waits for the configured time before it reallocates pins', async () => {
@@ -106,7 +106,7 @@ describe('Repair', () => {
     }
   })
 
-  it('removes surplus copies when peers return, first those without the content', async () => {
+  it('removes surplus replicas when peers return, first those without the content', async () => {
     cluster = new Simulation()
     cluster.isFast = false
     const [cid] = cluster.pin(1, [A, B, C])
@@ -234,7 +234,7 @@ describe('maintenance', () => {
 })
 
 describe('a drain', () => {
-  it('moves all pins of a peer, which never have fewer copies', async () => {
+  it('moves all pins of a peer, which never have fewer replicas', async () => {
     cluster = new Simulation({ disableRepinning: true })
     const cids = [...cluster.pin(10, [A, B]), ...cluster.pin(10, [A, C, D])]
     const [everywhere] = cluster.pin(1, [], { replicationFactorMin: -1, replicationFactorMax: -1 })
@@ -253,7 +253,7 @@ describe('a drain', () => {
     })
     expect(await cluster.isSettled(cids.slice(0, 10), 2)).toBe(true)
     expect(await cluster.isSettled(cids.slice(10), 3)).toBe(true)
-    expect(cluster.fewestCopies).toBe(2)
+    expect(cluster.fewestReplicas).toBe(2)
     expect(await cluster.allocations(everywhere!)).toEqual([])
   })
 
@@ -278,10 +278,10 @@ describe('a drain', () => {
     expect((await cluster.allocations(cid!)).at(-1)).toBe(A)
     cluster.addContent((await cluster.allocations(cid!))[1]!, cid!)
     await until('the peer is removed from the allocations', () => cluster.isSettled([cid!], 2))
-    expect(cluster.fewestCopies).toBe(2)
+    expect(cluster.fewestReplicas).toBe(2)
   })
 
-  it('waits if there are too few other peers, unless the minimum of copies is sufficient', async () => {
+  it('waits if there are too few other peers, unless the minimum of replicas is sufficient', async () => {
     cluster = new Simulation()
     const cids = cluster.pin(3, [A, B, C])
     await cluster.kill(D, E)
@@ -289,9 +289,9 @@ describe('a drain', () => {
     await cluster.of(B).drain(A)
     await until('the failure is reported', () => [A, B, C].some((peer) => cluster.of(peer).progress().failed > 0))
     expect(await cluster.of(B).drainProgress(A)).toMatchObject({ left: 3 })
-    expect(cluster.fewestCopies).toBe(Infinity)
+    expect(cluster.fewestReplicas).toBe(Infinity)
     await cluster.of(B).drain(A, { toMinimum: true })
-    await until('the minimum of copies is left', () => cluster.isSettled(cids, 2))
+    await until('the minimum of replicas is left', () => cluster.isSettled(cids, 2))
   })
 
   it('tries again before the next regular scan if metrics had expired', async () => {
@@ -349,7 +349,7 @@ describe('a drain', () => {
     cluster.refusing.clear()
     await until('no pins are left', async () => (await cluster.of(C).drainProgress(A)).left === 0)
     expect(await cluster.isSettled(cids, 2)).toBe(true)
-    expect(cluster.fewestCopies).toBe(2)
+    expect(cluster.fewestReplicas).toBe(2)
   })
 
   it('names the pins that are left, with the error of their new peer', async () => {
@@ -384,7 +384,7 @@ describe('a cordon', () => {
     await cluster.start()
     await cluster.of(C).cordon(A)
     await cluster.kill(B)
-    await until('the copies of B are replaced', () => cluster.isSettled(cids, 3))
+    await until('the replicas of B are replaced', () => cluster.isSettled(cids, 3))
     for (const cid of cids) expect(await cluster.allocations(cid)).toContain(A)
     const late = cluster.pin(3, [B, C])
     await until('new pins have moved to other peers', () => cluster.isSettled(late, 3))
@@ -594,11 +594,11 @@ describe('rebalancing', () => {
     expect(() => cluster.of(A).startRebalance(plan)).toThrow('a rebalancing is running already: 0 of 6 moves are done')
     await until('all moves are done', () => cluster.of(A).rebalanceProgress().state === 'idle')
     expect(cluster.of(A).rebalanceProgress()).toMatchObject({ total: 6, done: 6, moving: 0, failed: 0 })
-    expect(cluster.fewestCopies).toBe(1)
+    expect(cluster.fewestReplicas).toBe(1)
     expect((await cluster.of(A).planRebalance()).moves).toEqual([])
   })
 
-  it('is not reverted by the repair, which removes surplus copies of peers that have returned', async () => {
+  it('is not reverted by the repair, which removes surplus replicas of peers that have returned', async () => {
     cluster = new Simulation()
     cluster.isFast = false
     const cids = cluster.pin(4, [A], { replicationFactorMin: 1, replicationFactorMax: 1 })

@@ -29,7 +29,7 @@ async function indexShardOf([shard]: readonly CID[]): Promise<CID> {
 /** Scans the pinset on all peers once the shards are settled, and returns the number of changes. */
 async function writesWhenSettled(shards: readonly CID[]): Promise<number> {
   const indexShards = await Promise.all(shards.map(async (cid) => indexShardOf([cid])))
-  await until('the index shards have their copies', () => cluster.isSettled(indexShards, 2))
+  await until('the index shards have their replicas', () => cluster.isSettled(indexShards, 2))
   const before = cluster.writes
   await cluster.scanAll()
   return cluster.writes - before
@@ -49,14 +49,14 @@ describe('shards of lost peers', () => {
     expect(new Set(await settledPeers(shards))).toEqual(new Set([C, D, E]))
   })
 
-  it('are moved to the regions with the fewest shards, as are copies of the index shard', async () => {
+  it('are moved to the regions with the fewest shards, as are replicas of the index shard', async () => {
     cluster.tags = { [A]: 'eu', [B]: 'eu', [C]: 'us', [D]: 'us', [E]: 'eu' }
     const shards = cluster.shards(A, C)
     await cluster.start()
     await cluster.kill(C)
     expect(await settledPeers(shards)).toEqual([A, D])
     const index = await indexShardOf(shards)
-    await until('the index shard has two copies', () => cluster.isSettled([index], 2))
+    await until('the index shard has two replicas', () => cluster.isSettled([index], 2))
     expect((await cluster.allocations(index)).toSorted()).toEqual([A, D].sort())
   })
 
@@ -184,7 +184,7 @@ describe('shards on the same peer', () => {
     for (const shards of groups) {
       await until('the shards have moved', async () => new Set(await settledPeers(shards)).size === 4)
     }
-    expect(cluster.fewestCopies).toBe(1)
+    expect(cluster.fewestReplicas).toBe(1)
     expect(await writesWhenSettled(groups.flat())).toBe(0)
   })
 

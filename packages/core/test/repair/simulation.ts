@@ -42,8 +42,8 @@ export class Simulation {
   readonly #scanTasks = new Map<string, RepeatingTask>()
   readonly #marks: Marks
   readonly #init: RepairInit & RepairTimes
-  /** Smallest number of online copies that any pin has had. */
-  fewestCopies = Infinity
+  /** Smallest number of online replicas that any pin has had. */
+  fewestReplicas = Infinity
   /** Peers that were queried for the content of a pin, in order. */
   readonly queried: string[] = []
   /** Peers fetch the content of their pins at once. Otherwise, see {@link addContent}. */
@@ -94,8 +94,8 @@ export class Simulation {
   shards(...holders: readonly string[]): CID[] {
     const factors = { replicationFactorMin: 1, replicationFactorMax: 1 }
     const fields = { type: 'shard-pin', maxDepth: 1, metadata: codedShardMetadata(1), ...factors } as const
-    const copies = [...new Set(holders)].slice(0, 2)
-    const [index = testCid(0)] = this.pin(1, copies, { ...fields, replicationFactorMin: 2, replicationFactorMax: 2 })
+    const replicas = [...new Set(holders)].slice(0, 2)
+    const [index = testCid(0)] = this.pin(1, replicas, { ...fields, replicationFactorMin: 2, replicationFactorMax: 2 })
     return holders.flatMap((holder) => this.pin(1, [holder], { ...fields, reference: index }))
   }
 
@@ -167,7 +167,7 @@ export class Simulation {
   /** Adds the content of a pin to a peer. */
   addContent(peer: string, cid: CID): void {
     this.#content.get(cid.toString())?.add(peer)
-    this.#countCopies(cid)
+    this.#countReplicas(cid)
   }
 
   /** Removes the content of a pin from a peer, as if it had never fetched it. */
@@ -182,10 +182,10 @@ export class Simulation {
   }
 
   /** True if each pin is allocated to that many peers, all of which are online and have its content. */
-  async isSettled(cids: readonly CID[], copies: number): Promise<boolean> {
+  async isSettled(cids: readonly CID[], replicas: number): Promise<boolean> {
     for (const cid of cids) {
       const listed = await this.allocations(cid)
-      if (listed.length !== copies || listed.some((peer) => !this.holders(cid).includes(peer))) return false
+      if (listed.length !== replicas || listed.some((peer) => !this.holders(cid).includes(peer))) return false
     }
     return true
   }
@@ -224,7 +224,7 @@ export class Simulation {
     const gets = (peer: string): boolean =>
       this.#isUp(peer) && !this.full.has(peer) && (hasSource || (pin.reference !== null && !this.goPeers.has(peer)))
     if (this.isFast) for (const peer of listed) if (gets(peer)) content?.add(peer)
-    this.#countCopies(pin.cid)
+    this.#countReplicas(pin.cid)
   }
 
   /** Pins whose content a peer could not fetch. */
@@ -234,8 +234,8 @@ export class Simulation {
     }
   }
 
-  #countCopies(cid: CID): void {
-    this.fewestCopies = Math.min(this.fewestCopies, this.holders(cid).length)
+  #countReplicas(cid: CID): void {
+    this.fewestReplicas = Math.min(this.fewestReplicas, this.holders(cid).length)
   }
 
   async *#ids(): AsyncGenerator<Id> {

@@ -1,10 +1,10 @@
 import { describe, expect, it } from '@jest/globals'
-import { COPY_STATES } from '@ipfs-cluster/api'
-import type { CopyState, PeerId, Pin } from '@ipfs-cluster/api'
+import { REPLICATION_STATES } from '@ipfs-cluster/api'
+import type { ReplicationState, PeerId, Pin } from '@ipfs-cluster/api'
 import fc from 'fast-check'
 import { pinKey } from '../../src/codec/index.ts'
 import { splitPinLines } from '../../src/state/pages/pin-line.ts'
-import { countReplicas, Holders, listByCopies } from '../../src/replicas/index.ts'
+import { countReplicas, Holders, listByReplicas } from '../../src/replicas/index.ts'
 import type { HolderState, ReplicaCounts } from '../../src/replicas/index.ts'
 import { codedShardMetadata } from '../../src/state/index.ts'
 import type { AllocationCounts } from '../../src/state/index.ts'
@@ -133,8 +133,8 @@ function pinsetOf({ pins }: Model, maxSets = Infinity): FakeState {
   return state
 }
 
-async function listed(state: FakeState, holders: Holders, ...states: CopyState[]): Promise<string[]> {
-  const batches = await Array.fromAsync(listByCopies(state, { states: new Set(states), holders }))
+async function listed(state: FakeState, holders: Holders, ...states: ReplicationState[]): Promise<string[]> {
+  const batches = await Array.fromAsync(listByReplicas(state, { states: new Set(states), holders }))
   return batches.flatMap(({ bytes }) => splitPinLines(bytes).map((line) => line.key))
 }
 
@@ -145,9 +145,9 @@ describe('if all differences are listed', () => {
         const { without } = model
         const truth = truthOf(model, without)
         const count = (state: string): number => keysIn(truth, state).length
-        const byCopies: Record<string, number> = {}
+        const byReplicas: Record<string, number> = {}
         for (const { replicas, state } of truth) {
-          if (state !== 'everywhere') byCopies[replicas] = (byCopies[replicas] ?? 0) + 1
+          if (state !== 'everywhere') byReplicas[replicas] = (byReplicas[replicas] ?? 0) + 1
         }
         const retained = NODES.flatMap((peer, i) => {
           if (model.nodes[i] !== 'up' || without.includes(peer)) return []
@@ -165,7 +165,7 @@ describe('if all differences are listed', () => {
             unavailable: count('unavailable'),
             uncertain: 0,
             retained: retained.length,
-            byCopies
+            byReplicas
           },
           alreadyUnavailable: keysIn(truthOf(model), 'unavailable').length,
           possiblyUnavailable: 0
@@ -177,7 +177,7 @@ describe('if all differences are listed', () => {
 
   it('the listings are exact', async () => {
     await fc.assert(
-      fc.asyncProperty(transparent, fc.subarray([...COPY_STATES], { minLength: 1 }), async (model, states) => {
+      fc.asyncProperty(transparent, fc.subarray([...REPLICATION_STATES], { minLength: 1 }), async (model, states) => {
         expect(await listed(pinsetOf(model), reportsOf(model), ...states)).toEqual(keysIn(truthOf(model), ...states))
       }),
       RUNS

@@ -138,7 +138,7 @@ describe('a check and a repair', () => {
     const [key] = [...cluster.item.groups[0]![2]!.keys()]
     cluster.blocksOf('c').delete(key!)
     const checks = await Array.fromAsync(erasure.check(ROOT))
-    // Six shards, and three copies of the index shard.
+    // Six shards, and three replicas of the index shard.
     expect(checks).toHaveLength(9)
     expect(checks.filter(({ damaged }) => damaged.length > 0)).toMatchObject([
       { cid: ROOT, index: 2, peer: 'c', peername: 'peer-c', damaged: [{ state: 'missing' }], error: '' }

@@ -94,7 +94,7 @@ describe('a repair of a shard', () => {
     expect(isWhole('b', 1)).toBe(true)
   })
 
-  it('reads blocks of the index shard from its copies', async () => {
+  it('reads blocks of the index shard from its replicas', async () => {
     damage('b', 6, { rotten: [1], missing: [2] })
     expect(await shards.repair(cluster.shards[6]!)).toBe(2)
     expect(isWhole('b', 6)).toBe(true)

@@ -85,9 +85,9 @@ export class CodedCluster {
   hold(cid: CID, allocations: PeerId[], reference: CID | null, blocks: Iterable<[string, Uint8Array]> = []): void {
     const stored = new Map(blocks)
     const shardSize = bytesOf(stored)
-    const copies = { replicationFactorMin: allocations.length, replicationFactorMax: allocations.length }
+    const replicas = { replicationFactorMin: allocations.length, replicationFactorMax: allocations.length }
     const fields = { type: 'shard-pin', maxDepth: 1, metadata: codedShardMetadata(CODE.parity) } as const
-    this.state.put(testPin(cid, { ...fields, allocations, reference, shardSize, ...copies }))
+    this.state.put(testPin(cid, { ...fields, allocations, reference, shardSize, ...replicas }))
     for (const peer of allocations) {
       this.pinned.add(`${peer} ${cid.toString()}`)
       this.blocksOf(peer, stored)

@@ -15,7 +15,7 @@ import { cids, storedPins } from '../codec/arbitraries.ts'
 import { dump, testReplica } from '../consensus/crdt/helpers.ts'
 import type { TestReplica } from '../consensus/crdt/helpers.ts'
 import { anyFields, field } from '../hostile/bytes.ts'
-import { removeFolder, temporaryFolder } from '../../../runtime/test/helpers/temp-folder.ts'
+import { removeDirectory, temporaryDirectory } from '../../../runtime/test/helpers/temp-directory.ts'
 import { readVector, readVectorText } from '../helpers/vectors.ts'
 
 const OLDER = 'QmPNFLwQfFUZ4KutUs6iYsFdTVYJ9mUK47uFqRJsc7t6ci'
@@ -76,18 +76,18 @@ async function storesOfEachMoment(datastore: Datastore, work: () => Promise<unkn
   return stores
 }
 
-describe('a folder that a Go peer wrote', () => {
-  let folder: string
+describe('a directory that a Go peer wrote', () => {
+  let directory: string
 
   beforeEach(async () => {
-    folder = await temporaryFolder()
-    await unpackArchive(new URL('../fixtures/wire/datastore-leveldb.tar.gz', import.meta.url), folder)
+    directory = await temporaryDirectory()
+    await unpackArchive(new URL('../fixtures/wire/datastore-leveldb.tar.gz', import.meta.url), directory)
   })
 
-  afterEach(() => removeFolder(folder))
+  afterEach(() => removeDirectory(directory))
 
   it('is opened in place, listed as Go lists it, and not changed', async () => {
-    const datastore = levelDatastore({ location: join(folder, 'leveldb') })
+    const datastore = levelDatastore({ location: join(directory, 'leveldb') })
     const replica = testReplica({}, { datastore })
     await replica.start()
     const expected = await readVector<Record<string, string>>('datastore-dump.json')
@@ -147,7 +147,7 @@ describe('an export file', () => {
     [{ replicationFactorMin: -1, replicationFactorMax: 0 }, [-1, -1, 0]],
     [{ replicationFactorMin: -1, replicationFactorMax: 3 }, [1, 3, 1]],
     [{ replicationFactorMin: 0, replicationFactorMax: 0 }, [1, 2, 1]]
-  ])('with %j gives every pin %j copies and peers', async (options, expected) => {
+  ])('with %j gives every pin %j replicas and peers', async (options, expected) => {
     const pin = { ...emptyPin(parseCid(OLDER)), replicationFactorMin: 1, replicationFactorMax: 2, allocations: [PEER] }
     await importState(pieces(Pin.toLine(pin)), replica.consensus, options)
     await replica.consensus.start()

@@ -1,5 +1,5 @@
 import { describe, expect, it, jest } from '@jest/globals'
-import { COPY_STATES, peerIdFromBytes, peerIdToBytes, PinTypeBits, Time } from '@ipfs-cluster/api'
+import { REPLICATION_STATES, peerIdFromBytes, peerIdToBytes, PinTypeBits, Time } from '@ipfs-cluster/api'
 import type { Pin, PinsOverview, PinType } from '@ipfs-cluster/api'
 import { encodePin, pinKey } from '@ipfs-cluster/core/codec'
 import { codedShardMetadata, creationTime, datastorePinState, ITEM_TYPES, PinIndex } from '@ipfs-cluster/core/state'
@@ -9,7 +9,7 @@ import type { Datastore } from '@ipfs-cluster/datastore'
 import { nullLogger } from '@ipfs-cluster/runtime'
 import fc from 'fast-check'
 import { someCid } from '../../../merkle-crdt/test/support.ts'
-import { countReplicas, Holders, listByCopies } from '../../src/replicas/index.ts'
+import { countReplicas, Holders, listByReplicas } from '../../src/replicas/index.ts'
 import type { HolderState } from '../../src/replicas/index.ts'
 import { PEER_A, PEER_B, pinOf } from '../consensus/crdt/helpers.ts'
 
@@ -101,20 +101,20 @@ class IndexedPins {
   }
 
   /** Computed from all pins. */
-  copies(alive: readonly string[]): Counts {
+  replicas(alive: readonly string[]): Counts {
     const counts = { everywhere: 0, complete: 0, reduced: 0, underReplicated: 0, unavailable: 0, uncertain: 0 }
-    const byCopies: Record<string, number> = {}
+    const byReplicas: Record<string, number> = {}
     for (const { type, allocations, replicationFactorMin: min } of this.pins.values()) {
       if (type !== 'pin') continue
-      const copies = (allocations ?? []).filter((peer) => alive.includes(peer)).length
-      if (min !== -1 || alive.length === 0) byCopies[copies] = (byCopies[copies] ?? 0) + 1
+      const replicas = (allocations ?? []).filter((peer) => alive.includes(peer)).length
+      if (min !== -1 || alive.length === 0) byReplicas[replicas] = (byReplicas[replicas] ?? 0) + 1
       if (min === -1 && alive.length > 0) counts.everywhere++
-      else if (copies === 0) counts.unavailable++
-      else if (copies < min) counts.underReplicated++
-      else if (copies < (allocations ?? []).length) counts.reduced++
+      else if (replicas === 0) counts.unavailable++
+      else if (replicas < min) counts.underReplicated++
+      else if (replicas < (allocations ?? []).length) counts.reduced++
       else counts.complete++
     }
-    return { ...counts, byCopies }
+    return { ...counts, byReplicas }
   }
 
   /** Computed from the index. */
@@ -129,7 +129,7 @@ class IndexedPins {
     expect({ total, retained, allocatedEverywhere }).toEqual({
       total: this.pins.size,
       retained: 0,
-      allocatedEverywhere: this.copies(PEERS).everywhere
+      allocatedEverywhere: this.replicas(PEERS).everywhere
     })
     return counts
   }
@@ -201,13 +201,13 @@ async function place(pins: IndexedPins, batches: readonly (readonly Placement[])
   }
 }
 
-describe('the copies of a pinset', () => {
+describe('the replicas of a pinset', () => {
   it('are counted as by a full scan, whatever peers are online', async () => {
     await fc.assert(
       fc.asyncProperty(placements, fc.subarray(PEERS), async (batches, alive) => {
         const pins = new IndexedPins()
         await place(pins, batches)
-        expect(await pins.counted(alive)).toEqual(pins.copies(alive))
+        expect(await pins.counted(alive)).toEqual(pins.replicas(alive))
         await pins.datastore.close()
       }),
       { numRuns: 100 }
@@ -219,15 +219,15 @@ describe('the copies of a pinset', () => {
       fc.asyncProperty(placements, fc.subarray(PEERS), async (batches, alive) => {
         const pins = new IndexedPins(2)
         await place(pins, batches)
-        const { byCopies, uncertain, ...counts } = await pins.counted(alive)
-        const { byCopies: _, uncertain: none, ...wanted } = pins.copies(alive)
+        const { byReplicas, uncertain, ...counts } = await pins.counted(alive)
+        const { byReplicas: _, uncertain: none, ...wanted } = pins.replicas(alive)
         expect(counts.everywhere).toBe(wanted.everywhere)
         for (const name of ['complete', 'reduced', 'underReplicated', 'unavailable'] as const) {
           expect(counts[name]).toBeLessThanOrEqual(wanted[name])
         }
         expect(sum(Object.values(counts)) + uncertain).toBe(sum(Object.values(wanted)) + none)
-        expect((await pins.counted(PEERS)).complete).toBe(pins.copies(PEERS).complete)
-        expect(sum(Object.values(byCopies))).toBeLessThanOrEqual(sum(Object.values(pins.copies(alive).byCopies)))
+        expect((await pins.counted(PEERS)).complete).toBe(pins.replicas(PEERS).complete)
+        expect(sum(Object.values(byReplicas))).toBeLessThanOrEqual(sum(Object.values(pins.replicas(alive).byReplicas)))
         await pins.datastore.close()
       }),
       { numRuns: 100 }
@@ -235,19 +235,19 @@ describe('the copies of a pinset', () => {
   })
 })
 
-describe('a list of pins that lack copies', () => {
+describe('a list of pins that lack replicas', () => {
   it('has as many as are counted, and reads no pins if there are none', async () => {
     await fc.assert(
       fc.asyncProperty(placements, fc.subarray(PEERS, { minLength: 1 }), async (batches, alive) => {
         const pins = new IndexedPins()
         await place(pins, batches)
         const reads = jest.spyOn(pins.state, 'listLines')
-        const { reduced, underReplicated, unavailable } = pins.copies(alive)
+        const { reduced, underReplicated, unavailable } = pins.replicas(alive)
         const wanted = { reduced, under_replicated: underReplicated, unavailable, uncertain: 0 }
-        for (const state of COPY_STATES) {
+        for (const state of REPLICATION_STATES) {
           reads.mockClear()
           const filter = { states: new Set([state]), holders: holdersOf(alive) }
-          const lines = (await Array.fromAsync(listByCopies(pins.state, filter))).map(({ bytes }) => String(bytes))
+          const lines = (await Array.fromAsync(listByReplicas(pins.state, filter))).map(({ bytes }) => String(bytes))
           expect(lines.join('').split('\n')).toHaveLength(wanted[state] + 1)
           expect(reads).toHaveBeenCalledTimes(Math.min(1, wanted[state]))
         }
@@ -258,14 +258,14 @@ describe('a list of pins that lack copies', () => {
   })
 })
 
-describe('the counts of copies', () => {
+describe('the counts of replicas', () => {
   it('are read again only after a change of the pinset', async () => {
     const pins = new IndexedPins()
     await place(pins, [[{ n: 1, pin: { peers: PEERS, min: 2 } }]])
     const reads = jest.spyOn(pins.datastore, 'entries')
     const readsFor = async (alive: readonly string[]): Promise<number> => {
       reads.mockClear()
-      expect(await pins.counted(alive)).toEqual(pins.copies(alive))
+      expect(await pins.counted(alive)).toEqual(pins.replicas(alive))
       return reads.mock.calls.length
     }
     expect(await readsFor(PEERS)).toBeGreaterThan(0)

@@ -22,9 +22,9 @@ const CHUNK_SIZE = 256 * 1024
 type FileType = Pick<Stats, 'isDirectory' | 'isFile' | 'isSymbolicLink'>
 
 /**
- * Returns the entries of a file or folder, which are read lazily.
+ * Returns the entries of a file or directory, which are read lazily.
  *
- * @throws ExitError if the path does not exist, or is a folder without `recursive`
+ * @throws ExitError if the path does not exist, or is a directory without `recursive`
  */
 export async function localEntries(path: string, options: WalkOptions): Promise<AsyncIterable<AddEntry>> {
   const cleaned = path === '.' ? await realpath('.') : clean(path)
@@ -45,13 +45,13 @@ async function* walk(path: string, name: string, type: FileType, options: Walk):
   const metadata = options.preserveMode === true || options.preserveMtime === true ? await metadataOf(path) : {}
   if (type.isDirectory()) {
     yield { type: 'directory', name, ...metadata }
-    yield* walkFolder(path, name, options)
+    yield* walkDirectory(path, name, options)
   } else if (type.isSymbolicLink()) {
     yield { type: 'symlink', name, ...metadata, target: await readlink(path) }
   } else if (type.isFile()) {
     yield { type: 'file', name, ...metadata, content: options.smallFiles.read(path) ?? readFile(path) }
   } else {
-    throw new Error(`unrecognized file type for ${path}: it is not a file, folder or symbolic link`)
+    throw new Error(`unrecognized file type for ${path}: it is not a file, directory or symbolic link`)
   }
 }
 
@@ -62,13 +62,13 @@ async function metadataOf(path: string): Promise<Pick<AddEntry, 'mode' | 'mtimeN
   return { mode: Number(mode), mtimeNs }
 }
 
-async function* walkFolder(folder: string, name: string, options: Walk): AsyncGenerator<AddEntry, void, void> {
-  const children = await readdir(folder, { withFileTypes: true }).catch((error: unknown) => {
-    throw explainSystemError(error, 'open', folder)
+async function* walkDirectory(directory: string, name: string, options: Walk): AsyncGenerator<AddEntry, void, void> {
+  const children = await readdir(directory, { withFileTypes: true }).catch((error: unknown) => {
+    throw explainSystemError(error, 'open', directory)
   })
   for (const child of children.sort((a, b) => compareText(a.name, b.name))) {
     if (child.name.startsWith('.') && !options.hidden) continue
-    const path = join(folder, child.name)
+    const path = join(directory, child.name)
     yield* walk(path, `${name}/${child.name}`, await typeOf(child, path), options)
   }
 }

@@ -1,4 +1,4 @@
-import { COPY_STATES } from '@ipfs-cluster/api'
+import { REPLICATION_STATES } from '@ipfs-cluster/api'
 import { arg, bool, duration, int, string, strings } from '@ipfs-cluster/cli-kit'
 
 /** Flags that several commands share. */
@@ -17,12 +17,12 @@ export const nameFlag = string({ char: 'n', summary: 'name of the pin' })
 
 export const replicationMinFlag = int({
   aliases: ['rmin'],
-  summary: 'smallest number of copies; -1: on every peer, 0: default of the cluster'
+  summary: 'smallest number of replicas; -1: on every peer, 0: default of the cluster'
 })
 
 export const replicationMaxFlag = int({
   aliases: ['rmax'],
-  summary: 'largest number of copies; -1: on every peer, 0: default of the cluster'
+  summary: 'largest number of replicas; -1: on every peer, 0: default of the cluster'
 })
 
 export const allocationsFlag = string({
@@ -42,7 +42,7 @@ export const waitTimeoutFlag = duration({
 
 export const replicationFlag = int({
   char: 'r',
-  summary: 'number of copies; sets both --replication-min and --replication-max'
+  summary: 'number of replicas; sets both --replication-min and --replication-max'
 })
 
 /** Flags that select pins for a list. */
@@ -53,9 +53,9 @@ export const selectionFlags = {
     summary: 'comparison of --name: exact or partial, or iexact and ipartial to ignore case'
   }),
   meta: strings({ summary: 'only pins with this key=value in their metadata; may be repeated' }),
-  copies: string({
-    choices: COPY_STATES,
-    summary: `only pins that lack replicas; separated by commas: ${COPY_STATES.join(', ')}`
+  replicas: string({
+    choices: REPLICATION_STATES,
+    summary: `only pins that lack replicas; separated by commas: ${REPLICATION_STATES.join(', ')}`
   }),
   limit: int({ summary: 'largest number of items; 0: all' }),
   newest: bool({ summary: 'list the newest pins first' }),

@@ -1,5 +1,5 @@
-import { COPY_STATES, matchesFilter, Time } from '@ipfs-cluster/api'
-import type { CopyState, GlobalPinInfo, PinCountsInfo, StatusFilter, TrackerStatus } from '@ipfs-cluster/api'
+import { REPLICATION_STATES, matchesFilter, Time } from '@ipfs-cluster/api'
+import type { ReplicationState, GlobalPinInfo, PinCountsInfo, StatusFilter, TrackerStatus } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient, LocalOptions, Page, PageOptions } from '@ipfs-cluster/client'
@@ -37,7 +37,7 @@ export async function* selectItems<T>(
   if (match === undefined) throw new ExitError(`error : --match must be one of ${MATCHES.join(', ')}`)
   if (limit < 0) throw new ExitError('error : --limit must not be negative')
   const metadata = readMetadata(values.meta)
-  const copies = readCopies(values.copies)
+  const replicas = readReplicas(values.replicas)
   if (!isSelecting(values)) {
     yield* all()
     return
@@ -46,7 +46,7 @@ export async function* selectItems<T>(
   const selection = {
     ...(name !== '' && { name, match }),
     metadata,
-    ...(copies.length > 0 && { copies }),
+    ...(replicas.length > 0 && { replicas }),
     ...(newest && { order: 'newest' as const })
   }
   let left = limit === 0 ? Infinity : limit
@@ -63,15 +63,15 @@ export async function* selectItems<T>(
   } while (cursor !== undefined && left > 0)
 }
 
-function isSelecting({ name, meta, copies, limit, newest }: SelectionValues): boolean {
-  return name !== '' || meta.length > 0 || copies !== '' || newest || limit !== 0
+function isSelecting({ name, meta, replicas, limit, newest }: SelectionValues): boolean {
+  return name !== '' || meta.length > 0 || replicas !== '' || newest || limit !== 0
 }
 
-function readCopies(text: string): CopyState[] {
+function readReplicas(text: string): ReplicationState[] {
   const words = text === '' ? [] : text.split(',')
-  const states = COPY_STATES.filter((state) => words.includes(state))
+  const states = REPLICATION_STATES.filter((state) => words.includes(state))
   if (states.length === new Set(words).size) return states
-  throw new ExitError(`error : --copies must be some of ${COPY_STATES.join(', ')}`)
+  throw new ExitError(`error : --replicas must be some of ${REPLICATION_STATES.join(', ')}`)
 }
 
 /** Statuses of the pinset, for {@link selectItems}. */

@@ -30,7 +30,7 @@ import { totalSize, TransferLine } from '../transfer-line.ts'
 import { waitFor } from '../wait.ts'
 
 const flags = {
-  recursive: bool({ char: 'r', summary: 'add folders with their content' }),
+  recursive: bool({ char: 'r', summary: 'add directories with their content' }),
   quiet: bool({ char: 'q', summary: 'print only CIDs, one on each line' }),
   quieter: bool({ char: 'Q', summary: 'print only the last CID' }),
   'no-stream': bool({ summary: 'print everything at the end; with --enc=json as one list' }),
@@ -61,8 +61,8 @@ const flags = {
   'no-pin': bool({ summary: 'store the content without pinning it' }),
   wait: bool({ summary: 'wait until enough peers have pinned the content' }),
   'wait-timeout': waitTimeoutFlag,
-  'wrap-with-directory': bool({ char: 'w', summary: 'wrap the content in a folder' }),
-  format: string({ default: 'unixfs', summary: 'unixfs for files and folders, car for a CAR file' }),
+  'wrap-with-directory': bool({ char: 'w', summary: 'wrap the content in a directory' }),
+  format: string({ default: 'unixfs', summary: 'unixfs for files and directories, car for a CAR file' }),
   layout: string({ summary: 'layout of the DAG: balanced (default) or trickle' }),
   hidden: bool({ char: 'H', summary: 'add files whose name begins with a dot. Only with --recursive' }),
   ...importFlags
@@ -71,10 +71,10 @@ const flags = {
 type Flags = FlagValues<typeof flags>
 
 export class AddCommand extends CtlCommand {
-  static override summary = 'Add files or folders to IPFS and pin them in the cluster'
+  static override summary = 'Add files or directories to IPFS and pin them in the cluster'
   static override description = `
-Imports files, folders or the content of http(s) URLs, sends the blocks to the peers that
-the pin is allocated to, and pins the root. Several paths are wrapped in one folder. A CAR
+Imports files, directories or the content of http(s) URLs, sends the blocks to the peers that
+the pin is allocated to, and pins the root. Several paths are wrapped in one directory. A CAR
 file (--format car) must have a single root; options for importing do not apply to it.
 
 When the command ends, all allocated peers have the blocks, which takes longer than adding
@@ -82,7 +82,7 @@ to one IPFS node. With --local only the contacted peer gets them, and the others
 when they pin. That is faster, but the contacted peer keeps the blocks until a garbage
 collection, even if the pin is not allocated to it.
 
-The replication factors set the number of copies: -1 is a copy on every peer, 0 the
+The replication factors set the number of replicas: -1 is a copy on every peer, 0 the
 default of the cluster.
 
 --redundancy uses erasure coding instead of replication: the content tolerates the loss of
@@ -93,7 +93,7 @@ parity shards; the command prints the tolerated losses first.
 `
   static override usage = '<path>'
   static override flags = flags
-  static override args = { path: arg({ required: true, description: 'file, folder or URL' }) }
+  static override args = { path: arg({ required: true, description: 'file, directory or URL' }) }
 
   async run(): Promise<number> {
     const { argv: paths, flags, given } = this.input(AddCommand)
@@ -174,7 +174,7 @@ function readRedundancy({
   throw new ExitError('error : --data-shards and --parity-shards need --erasure')
 }
 
-/** Waits for the number of copies in the pin, which has the defaults of the cluster. */
+/** Waits for the number of replicas in the pin, which has the defaults of the cluster. */
 async function waitUntilPinned(
   client: ClusterClient,
   root: AddedOutput | undefined,

@@ -3,20 +3,20 @@ import type { ClusterClient } from '@ipfs-cluster/client'
 import { CtlCommand } from '../command.ts'
 import { EXIT } from '../exit-status.ts'
 import { readArchive } from '../get/archive.ts'
-import { prepareTarget, saveFile, saveLink, unpackFolder } from '../get/unpack.ts'
+import { prepareTarget, saveFile, saveLink, unpackDirectory } from '../get/unpack.ts'
 import { readContentPath } from '../arguments/parse.ts'
 import { TransferLine } from '../transfer-line.ts'
 
 const STDOUT = '-'
 
 export class GetCommand extends CtlCommand {
-  static override summary = 'Save a file or folder of the cluster'
+  static override summary = 'Save a file or directory of the cluster'
   static override description = `
-Any peer can send the content, whichever peers have it. The file or folder is saved in the
-current folder, with the last name of the path or the CID as its name, or at --output.
+Any peer can send the content, whichever peers have it. The file or directory is saved in the
+current directory, with the last name of the path or the CID as its name, or at --output.
 "--output -" writes a file to standard output.
 
-Incomplete files and folders are removed. A file replaces an existing one; a folder must not
+Incomplete files and directories are removed. A file replaces an existing one; a directory must not
 exist, or be empty. Setuid, setgid and sticky bits are dropped. Symbolic links are created as
 they are stored, and can point anywhere. They are not followed, unless --output names one.
 
@@ -74,11 +74,11 @@ Lost shards of erasure-coded content are rebuilt on the way. "ecget" is an alias
       const { type = 'file', mode, linkname = '' } = header
       if (type === 'file') return await this.#write(output, name, body, mode)
       if (type !== 'directory' && type !== 'symlink')
-        throw new ExitError(`error : ${name} is not a file, folder or symbolic link`)
+        throw new ExitError(`error : ${name} is not a file, directory or symbolic link`)
       if (output === STDOUT)
         throw new ExitError(`error : ${name} is not a file: add --archive to write it to standard output`)
       if (type === 'symlink') await saveLink(output, name, linkname)
-      else await unpackFolder(await prepareTarget(output, name, true), { [Symbol.asyncIterator]: () => entries })
+      else await unpackDirectory(await prepareTarget(output, name, true), { [Symbol.asyncIterator]: () => entries })
     } finally {
       line.clear()
     }

@@ -15,7 +15,7 @@ export class OverviewCommand extends CtlCommand {
   static override summary = 'Show the health of the cluster, and what to do next'
   static override description = `
 Shows all peers with their IPFS nodes, pins and free space, how many pins have all of their
-copies, and the next steps if something is wrong.
+replicas, and the next steps if something is wrong.
 `
   static override flags = { watch: bool({ summary: 'refresh every two seconds' }) }
 

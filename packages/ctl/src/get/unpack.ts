@@ -9,39 +9,39 @@ import { writeAtomically, writeNew } from '../write-file.ts'
 
 /** Permission bits to restore: all but setuid, setgid and the sticky bit. */
 const PERMISSIONS = 0o777
-/** Permissions that the owner needs to write into a folder. */
+/** Permissions that the owner needs to write into a directory. */
 const OWNER_ALL = 0o700
 
 /**
- * Determines the path of a file or folder, and creates its parent folder. Inside an existing folder a file keeps its
- * name. A file replaces a file, and a folder an empty folder.
+ * Determines the path of a file or directory, and creates its parent directory. Inside an existing directory a file keeps its
+ * name. A file replaces a file, and a directory an empty directory.
  *
- * @param output - path that the user gave; empty: the name in the current folder
- * @throws ExitError if a folder exists and is not empty, or the parent folder cannot be created
+ * @param output - path that the user gave; empty: the name in the current directory
+ * @throws ExitError if a directory exists and is not empty, or the parent directory cannot be created
  */
-export async function prepareTarget(output: string, name: string, isFolder: boolean): Promise<string> {
-  const target = await findTarget(output, name, isFolder)
+export async function prepareTarget(output: string, name: string, isDirectory: boolean): Promise<string> {
+  const target = await findTarget(output, name, isDirectory)
   const parent = dirname(target)
   await mkdir(parent, { recursive: true }).catch((error: unknown) => {
-    throw ExitError.during('creating folder', explainSystemError(error, 'mkdir', parent))
+    throw ExitError.during('creating directory', explainSystemError(error, 'mkdir', parent))
   })
   return target
 }
 
-async function findTarget(output: string, name: string, isFolder: boolean): Promise<string> {
+async function findTarget(output: string, name: string, isDirectory: boolean): Promise<string> {
   const target = resolve(output === '' ? name : output)
-  const existing = await (output === '' || isFolder ? lstat : stat)(target).catch(() => undefined)
+  const existing = await (output === '' || isDirectory ? lstat : stat)(target).catch(() => undefined)
   if (existing === undefined) return target
-  if (!isFolder) return existing.isDirectory() ? join(target, name) : target
+  if (!isDirectory) return existing.isDirectory() ? join(target, name) : target
   if (existing.isDirectory() && (await readdir(target)).length === 0) return target
   throw new ExitError(`error : ${target} exists: remove it, or give another path with --output`)
 }
 
 /**
- * Writes a single file, with the same rules as a file in a folder. An earlier `get` may have left a symbolic link at its
+ * Writes a single file, with the same rules as a file in a directory. An earlier `get` may have left a symbolic link at its
  * path, which is followed only if `output` names it.
  *
- * @param output - path that the user gave; empty: the name in the current folder
+ * @param output - path that the user gave; empty: the name in the current directory
  * @throws ExitError if writing fails
  */
 export async function saveFile(
@@ -59,13 +59,13 @@ export async function saveFile(
 }
 
 /**
- * Writes a folder, and removes it if it is incomplete. Its names may come from anyone: none can leave the folder, and
+ * Writes a directory, and removes it if it is incomplete. Its names may come from anyone: none can leave the directory, and
  * symbolic links are not followed.
  *
- * @param entries - entries after the folder itself, each with the same first step
+ * @param entries - entries after the directory itself, each with the same first step
  * @throws ExitError if writing fails, or a name is not valid for a file
  */
-export async function unpackFolder(target: string, entries: AsyncIterable<ParsedTarEntry>): Promise<void> {
+export async function unpackDirectory(target: string, entries: AsyncIterable<ParsedTarEntry>): Promise<void> {
   const temporary = temporaryPath(target)
   try {
     await mkdir(temporary)
@@ -75,19 +75,19 @@ export async function unpackFolder(target: string, entries: AsyncIterable<Parsed
   } catch (error) {
     await rm(temporary, { recursive: true, force: true })
     if ((error as NodeJS.ErrnoException).syscall === undefined) throw error
-    throw ExitError.during('writing folder', explainSystemError(error, 'write', target))
+    throw ExitError.during('writing directory', explainSystemError(error, 'write', target))
   }
 }
 
 /**
  * Creates a single symbolic link, but not at the path `output`: the next `get` with that option would write through it.
  *
- * @throws ExitError if `output` is not a folder, or the link exists or cannot be created
+ * @throws ExitError if `output` is not a directory, or the link exists or cannot be created
  */
 export async function saveLink(output: string, name: string, leadsTo: string): Promise<void> {
   const target = await prepareTarget(output, name, false)
   if (isNamedBy(output, target)) {
-    throw new ExitError(`error : ${name} is a symbolic link: omit --output, or give an existing folder`)
+    throw new ExitError(`error : ${name} is a symbolic link: omit --output, or give an existing directory`)
   }
   await writeLink(target, leadsTo)
 }
@@ -118,14 +118,14 @@ async function unpackEntry(root: string, { header, body }: ParsedTarEntry): Prom
       await writeNew(path, body, mode & PERMISSIONS)
       break
     default:
-      throw new ExitError(`error : ${JSON.stringify(name)} is not a file, folder or symbolic link`)
+      throw new ExitError(`error : ${JSON.stringify(name)} is not a file, directory or symbolic link`)
   }
 }
 
-/** Steps of a path below the folder. @throws ExitError if one is not a plain file name */
+/** Steps of a path below the directory. @throws ExitError if one is not a plain file name */
 function safeSteps(name: string): string[] {
   const [, ...steps] = name.replace(/\/$/, '').split('/')
   const isName = (step: string): boolean => !['', '.', '..'].includes(step) && basename(step) === step
   if (steps.length > 0 && steps.every(isName) && !name.includes('\0')) return steps
-  throw new ExitError(`error : the folder has an invalid file name: ${JSON.stringify(name)}`)
+  throw new ExitError(`error : the directory has an invalid file name: ${JSON.stringify(name)}`)
 }

@@ -62,7 +62,7 @@ function reasonsOf({ detail, error }: PinInfoShort): string[] {
 
 const OUTCOMES: Readonly<Record<string, string>> = {
   kept: 'a new allocation would choose the same peers',
-  reduced: 'a new allocation would remove copies',
+  reduced: 'a new allocation would remove replicas',
   extended: 'a new allocation would add peers',
   short: 'there are not enough peers'
 }

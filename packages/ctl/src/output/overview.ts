@@ -1,7 +1,7 @@
 import { Overview } from '@ipfs-cluster/api'
 import type { PeerOverview, Time } from '@ipfs-cluster/api'
 import { truncate, padEnd, padStart, textWidth, TERMINAL_WIDTH, wrap } from './text/columns.ts'
-import { codedItemsText, countOf, pinsText } from './copies.ts'
+import { codedItemsText, countOf, pinsText } from './replicas.ts'
 import { oneLine } from './text/sanitize.ts'
 import { humanSize } from './text/humanize.ts'
 import { PLAIN } from './text/paint.ts'

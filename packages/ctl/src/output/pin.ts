@@ -19,7 +19,7 @@ export function namedPinPrinter(nameOf: NameOf): Printer<Pin> {
 
 function pinTable(nameOf: NameOf, separator: string): Table<Pin> {
   return {
-    head: ['CID', 'NAME', 'TYPE', 'COPIES', 'ALLOCATIONS', 'EXPIRES', 'ADDED'],
+    head: ['CID', 'NAME', 'TYPE', 'REPLICAS', 'ALLOCATIONS', 'EXPIRES', 'ADDED'],
     wideOnly: ['TYPE', 'EXPIRES', 'ADDED'],
     ids: ['CID'],
     rows: (pin) => [pinRow(pin, (peers) => peers.map(nameOf).sort(compareText).join(separator))]

@@ -1,7 +1,7 @@
 import { Safety } from '@ipfs-cluster/api'
 import type { NameOf } from '../peer-names.ts'
 import { wrap } from './text/columns.ts'
-import { codedItemsText, countOf, pinsText } from './copies.ts'
+import { codedItemsText, countOf, pinsText } from './replicas.ts'
 import type { Printer } from './printer.ts'
 
 /** Prints the number of pins by available replicas, now or after the loss of peers. */
@@ -9,14 +9,14 @@ export function safetyPrinter(nameOf: NameOf): Printer<Safety> {
   return {
     text: (safety) => {
       const { without, pins, erasure } = safety
-      const copies = Object.entries(pins.byCopies).map(([number, count]) => {
+      const replicas = Object.entries(pins.byReplicas).map(([number, count]) => {
         return `${countOf(count)} ${count === 1 ? 'has' : 'have'} ${number}`
       })
       return [
         without.length === 0 ? '' : wrap(`Without ${without.map(nameOf).join(', ')}:`),
         pinsText(pins),
         codedItemsText(erasure),
-        copies.length === 0 ? '' : wrap(`Replicas left: ${copies.join(', ')}`),
+        replicas.length === 0 ? '' : wrap(`Replicas left: ${replicas.join(', ')}`),
         ...verdicts(safety).map((line) => wrap(line))
       ].join('')
     },

@@ -6,12 +6,12 @@ import { readContent } from '@ipfs-cluster/client'
 import { localEntries } from '../../src/add/local.ts'
 import type { WalkOptions } from '../../src/add/local.ts'
 
-let folder = ''
+let directory = ''
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'ctl-add-'))
-  await mkdir(join(folder, 'dir/sub'), { recursive: true })
-  await mkdir(join(folder, 'dir/empty'))
+  directory = await mkdtemp(join(tmpdir(), 'ctl-add-'))
+  await mkdir(join(directory, 'dir/sub'), { recursive: true })
+  await mkdir(join(directory, 'dir/empty'))
   const files = {
     'dir/b.txt': 'b',
     'dir/a.txt': 'a',
@@ -20,12 +20,12 @@ beforeAll(async () => {
     'dir/.hidden': 'h',
     '.top': 't'
   }
-  await Promise.all(Object.entries(files).map(([name, text]) => writeFile(join(folder, name), text)))
-  await symlink('a.txt', join(folder, 'dir/link'))
-  await symlink('nowhere', join(folder, 'broken'))
+  await Promise.all(Object.entries(files).map(([name, text]) => writeFile(join(directory, name), text)))
+  await symlink('a.txt', join(directory, 'dir/link'))
+  await symlink('nowhere', join(directory, 'broken'))
 })
 
-afterAll(() => rm(folder, { recursive: true }))
+afterAll(() => rm(directory, { recursive: true }))
 
 async function walk(path: string, options: Partial<WalkOptions> = {}): Promise<string[]> {
   const lines: string[] = []
@@ -39,8 +39,8 @@ async function walk(path: string, options: Partial<WalkOptions> = {}): Promise<s
 }
 
 describe('localEntries', () => {
-  it('lists folders in the order of names, keeps links and skips hidden files', async () => {
-    expect(await walk(join(folder, 'dir'))).toEqual([
+  it('lists directories in the order of names, keeps links and skips hidden files', async () => {
+    expect(await walk(join(directory, 'dir'))).toEqual([
       'directory dir',
       'file dir/Z.txt z',
       'file dir/a.txt a',
@@ -54,7 +54,7 @@ describe('localEntries', () => {
 
   it('reads files of every size, without overwriting earlier ones', async () => {
     const sizes = [0, 1, 65_535, 65_536, 65_537, 300_000, 7]
-    const sized = join(folder, 'sized')
+    const sized = join(directory, 'sized')
     await mkdir(sized)
     await Promise.all(sizes.map((size, i) => writeFile(join(sized, String(i)), Buffer.alloc(size, i + 1))))
     const entries = (await Array.fromAsync(await localEntries(sized, { recursive: true, hidden: false }))).slice(1)
@@ -66,7 +66,7 @@ describe('localEntries', () => {
   })
 
   it('reports a file whose name is not UTF-8', async () => {
-    const other = join(folder, 'latin1')
+    const other = join(directory, 'latin1')
     await mkdir(other)
     try {
       await writeFile(Buffer.concat([Buffer.from(`${other}/caf`), Buffer.of(0xe9)]), 'x')
@@ -77,22 +77,22 @@ describe('localEntries', () => {
   })
 
   it('includes hidden files with the option, or if they are named', async () => {
-    expect(await walk(join(folder, 'dir'), { hidden: true })).toContain('file dir/.hidden h')
-    expect(await walk(join(folder, '.top'))).toEqual(['file .top t'])
+    expect(await walk(join(directory, 'dir'), { hidden: true })).toContain('file dir/.hidden h')
+    expect(await walk(join(directory, '.top'))).toEqual(['file .top t'])
   })
 
   it.each(['dir/', 'dir/.', 'dir/sub/..', './dir//'])('cleans %s', async (path) => {
-    expect((await walk(`${folder}/${path}`))[0]).toBe('directory dir')
+    expect((await walk(`${directory}/${path}`))[0]).toBe('directory dir')
   })
 
   it('does not follow links', async () => {
-    expect(await walk(join(folder, 'broken'))).toEqual(['symlink broken  -> nowhere'])
+    expect(await walk(join(directory, 'broken'))).toEqual(['symlink broken  -> nowhere'])
   })
 
-  it('rejects missing files, and folders without the option', async () => {
+  it('rejects missing files, and directories without the option', async () => {
     await expect(walk('nofile.txt')).rejects.toThrow('error : lstat nofile.txt: no such file or directory')
-    await expect(walk(join(folder, 'dir'), { recursive: false })).rejects.toThrow(
-      `error : ${join(folder, 'dir')} is a directory, but Recursive option is not set`
+    await expect(walk(join(directory, 'dir'), { recursive: false })).rejects.toThrow(
+      `error : ${join(directory, 'dir')} is a directory, but Recursive option is not set`
     )
   })
 })

@@ -8,16 +8,16 @@ import { run } from '../run.ts'
 const FIRST = { name: 'a', cid: 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm', size: 3 }
 const LAST = { name: '', cid: 'QmUziqrwUSLDmuMXZtZTRxdaMy5DcueT39tjiE8zXejjUd', size: 9 }
 
-let folder = ''
+let directory = ''
 let file = ''
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'ctl-'))
-  file = join(folder, 'a')
+  directory = await mkdtemp(join(tmpdir(), 'ctl-'))
+  file = join(directory, 'a')
   await writeFile(file, 'abc')
 })
 
-afterAll(() => rm(folder, { recursive: true }))
+afterAll(() => rm(directory, { recursive: true }))
 
 async function add(
   flags: readonly string[],
@@ -116,11 +116,11 @@ describe('add', () => {
     expect({ status, stderr }).toEqual({ status: 1, stderr: expect.stringContaining(reason) })
   })
 
-  it('wraps several paths in a folder', async () => {
+  it('wraps several paths in a directory', async () => {
     expect((await add([file])).requests).toContain('wrap-with-directory=true')
   })
 
-  it('waits for the number of copies of the pin', async () => {
+  it('waits for the number of replicas of the pin', async () => {
     const { status, requests } = await add(['--wait', '-Q'])
     expect(status).toBe(0)
     expect(requests).toContain(`GET /allocations/${LAST.cid}`)

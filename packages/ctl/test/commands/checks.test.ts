@@ -4,9 +4,9 @@ import type { CannedPeer } from '../canned-peer.ts'
 import { run } from '../run.ts'
 
 const gone = {
-  name: 'copies',
+  name: 'replicas',
   state: 'critical',
-  text: '1 pin has no copy left; copies left: 1 pin has 0, 12 pins have 1, 900 pins have 2',
+  text: '1 pin has no copy left; replicas left: 1 pin has 0, 12 pins have 1, 900 pins have 2',
   advice: 'start node5 again',
   since: '2026-12-20T10:00:00Z'
 }
@@ -28,7 +28,7 @@ describe('health checks', () => {
     await using peer = await peerWith([gone, disk, fine])
     const { status, stdout } = await run(['--host', peer.host, 'health', 'checks'])
     expect(stdout).toBe(`CRITICAL: ${gone.text}; ${disk.text}
-critical  copies    1 pin has no copy left; copies left: 1 pin has 0, 12 pins
+critical  replicas  1 pin has no copy left; replicas left: 1 pin has 0, 12 pins
                     have 1, 900 pins have 2 (since 2026-12-20T10:00:00Z)
                     Next: start node5 again
 warning   storage   the IPFS storage of node2 is nearly full
@@ -42,7 +42,7 @@ ok        clock     the clocks of the peers agree
     [[fine], [], 0, 'OK: 1 checks'],
     [[unknown, fine], [], 3, 'UNKNOWN: 1 of 2 checks'],
     [[disk, unknown, fine], [], 1, 'WARNING: the IPFS'],
-    [[gone, disk, fine], ['--ignore', 'copies,storage'], 0, 'OK: 1 checks'],
+    [[gone, disk, fine], ['--ignore', 'replicas,storage'], 0, 'OK: 1 checks'],
     [[{ ...fine, state: 'new' }], [], 3, 'UNKNOWN: 1 of 1']
   ])('has the exit status of a plugin for the worst of %j %j', async (checks, flags, expected, summary) => {
     await using peer = await peerWith(checks)

@@ -60,7 +60,7 @@ describe('defaults of the global options', () => {
     expect(readdirSync(HOME)).toEqual([])
   })
 
-  it('reports a path that cannot be a folder or a file', async () => {
+  it('reports a path that cannot be a directory or a file', async () => {
     writeFileSync(join(HOME, '.config'), '')
     const file = join(HOME, '.config/ipfs-cluster-ctl/config.json')
     const stderr = `error : open ${file}: not a directory\n`
@@ -93,11 +93,11 @@ describe('defaults of the global options', () => {
     expect(stderr).toMatch(/^error reading .*config\.json: correct or remove it: /)
   })
 
-  it('need a home folder', async () => {
+  it('need a home directory', async () => {
     const { status, stderr } = await run(['config', 'set', 'timeout', '5'])
     expect({ status, stderr }).toEqual({
       status: 1,
-      stderr: 'error : there is no folder for the defaults: set HOME or XDG_CONFIG_HOME\n'
+      stderr: 'error : there is no directory for the defaults: set HOME or XDG_CONFIG_HOME\n'
     })
   })
 })

@@ -20,13 +20,13 @@ import { run } from '../run.ts'
 
 const CID = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'
 
-let folder = ''
+let directory = ''
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'ctl-get-'))
+  directory = await mkdtemp(join(tmpdir(), 'ctl-get-'))
 })
 
-afterEach(() => rm(folder, { recursive: true }))
+afterEach(() => rm(directory, { recursive: true }))
 
 type Entry = Partial<TarHeader> & { name: string; content?: string }
 
@@ -53,11 +53,11 @@ async function get(
   return { ...outcome, requests: peer.requests }
 }
 
-const directory = (name: string): Entry => ({ name: `${name}/`, type: 'directory' })
+const directoryEntry = (name: string): Entry => ({ name: `${name}/`, type: 'directory' })
 
 describe('get', () => {
   it('saves a file at the given path', async () => {
-    const target = join(folder, 'new', 'deep')
+    const target = join(directory, 'new', 'deep')
     const { status, requests } = await get([{ name: 'a b', content: 'abc' }], ['-o', target], {
       path: `/ipfs/${CID}/x/a b`
     })
@@ -65,26 +65,26 @@ describe('get', () => {
     expect(readFileSync(target, 'utf8')).toBe('abc')
     await get([{ name: 'a b', content: 'other' }], ['-o', target])
     expect(readFileSync(target, 'utf8')).toBe('other')
-    await get([{ name: 'f', content: 'in folder' }], ['-o', folder], { path: `${CID}/f` })
-    expect(readFileSync(join(folder, 'f'), 'utf8')).toBe('in folder')
-    expect(readdirSync(folder).sort()).toEqual(['f', 'new'])
+    await get([{ name: 'f', content: 'in directory' }], ['-o', directory], { path: `${CID}/f` })
+    expect(readFileSync(join(directory, 'f'), 'utf8')).toBe('in directory')
+    expect(readdirSync(directory).sort()).toEqual(['f', 'new'])
   })
 
   it('drops the setuid, setgid and sticky bits of a single file', async () => {
-    await get([{ name: 'run', content: '#!', mode: 0o7755 }], ['-o', join(folder, 'run')])
-    expect(lstatSync(join(folder, 'run')).mode & 0o7777).toBe(0o755 & ~process.umask())
+    await get([{ name: 'run', content: '#!', mode: 0o7755 }], ['-o', join(directory, 'run')])
+    expect(lstatSync(join(directory, 'run')).mode & 0o7777).toBe(0o755 & ~process.umask())
   })
 
   it('replaces a symbolic link of an earlier get, and follows one that --output names', async () => {
-    const [own, notes] = [join(folder, 'own'), join(folder, 'notes')]
+    const [own, notes] = [join(directory, 'own'), join(directory, 'notes')]
     const path = `${CID}/notes`
     writeFileSync(own, 'mine')
-    await get([{ name: 'notes', type: 'symlink', linkname: own }], ['-o', folder], { path })
+    await get([{ name: 'notes', type: 'symlink', linkname: own }], ['-o', directory], { path })
     expect(readlinkSync(notes)).toBe(own)
-    expect(await get([{ name: 'notes', content: 'foreign' }], ['-o', folder], { path })).toMatchObject({ status: 0 })
+    expect(await get([{ name: 'notes', content: 'foreign' }], ['-o', directory], { path })).toMatchObject({ status: 0 })
     expect([readFileSync(own, 'utf8'), readFileSync(notes, 'utf8')]).toEqual(['mine', 'foreign'])
-    symlinkSync(own, join(folder, 'named'))
-    await get([{ name: 'notes', content: 'wanted' }], ['-o', join(folder, 'named')], { path })
+    symlinkSync(own, join(directory, 'named'))
+    await get([{ name: 'notes', content: 'wanted' }], ['-o', join(directory, 'named')], { path })
     expect(readFileSync(own, 'utf8')).toBe('wanted')
   })
 
@@ -93,17 +93,17 @@ describe('get', () => {
     { name: 'f', type: 'link', linkname: '../elsewhere' },
     { name: 'f', type: 'character-device' }
   ])('creates no $type at the path of --output', async (entry) => {
-    expect(await get([entry], ['-o', join(folder, 'f')])).toMatchObject({ status: 1 })
-    expect(readdirSync(folder)).toEqual([])
+    expect(await get([entry], ['-o', join(directory, 'f')])).toMatchObject({ status: 1 })
+    expect(readdirSync(directory)).toEqual([])
   })
 
-  it('saves a folder with its content', async () => {
-    const target = join(folder, 'd')
+  it('saves a directory with its content', async () => {
+    const target = join(directory, 'd')
     const entries = [
-      directory('d'),
+      directoryEntry('d'),
       { name: 'd/back\\slash "é"\n', content: 'odd' },
       { name: 'd/run', content: '#!', mode: 0o4755 },
-      directory('d/sub'),
+      directoryEntry('d/sub'),
       { name: 'd/sub/link', type: 'symlink' as const, linkname: '../run' },
       { name: 'd/sub/none' }
     ]
@@ -131,23 +131,23 @@ describe('get', () => {
         { name: 'd/l', content: 'x' }
       ]
     ],
-    ['the folder itself', [{ name: 'd/.', content: 'x' }]],
+    ['the directory itself', [{ name: 'd/.', content: 'x' }]],
     ['a device', [{ name: 'd/tty', type: 'character-device' }]]
-  ])('writes nothing outside the folder: %s', async (_what, entries) => {
-    const { status, stderr } = await get([directory('d'), ...entries], ['-o', join(folder, 'd')])
+  ])('writes nothing outside the directory: %s', async (_what, entries) => {
+    const { status, stderr } = await get([directoryEntry('d'), ...entries], ['-o', join(directory, 'd')])
     expect([status, stderr]).toEqual([1, expect.stringContaining('error')])
-    expect(readdirSync(folder)).toEqual([])
+    expect(readdirSync(directory)).toEqual([])
   })
 
   it('removes incomplete files, and keeps existing ones', async () => {
-    const target = join(folder, 'f')
+    const target = join(directory, 'f')
     writeFileSync(target, 'before')
     const large = 'x'.repeat(1_000_000)
     expect(await get([{ name: 'f', content: large }], ['-o', target], { cut: 500_000 })).toMatchObject({ status: 1 })
     expect(readFileSync(target, 'utf8')).toBe('before')
-    const entries = [directory('d'), { name: 'd/a', content: 'a' }, { name: 'd/b', content: large }]
-    expect(await get(entries, ['-o', join(folder, 'd')], { cut: 500_000 })).toMatchObject({ status: 1 })
-    expect(readdirSync(folder)).toEqual(['f'])
+    const entries = [directoryEntry('d'), { name: 'd/a', content: 'a' }, { name: 'd/b', content: large }]
+    expect(await get(entries, ['-o', join(directory, 'd')], { cut: 500_000 })).toMatchObject({ status: 1 })
+    expect(readdirSync(directory)).toEqual(['f'])
   })
 
   it('prints the error of a response that is cut short', async () => {
@@ -158,31 +158,31 @@ describe('get', () => {
         response.end(bytes.subarray(0, 513))
       )
     })
-    const outcome = await run(['--host', peer.host, 'get', CID, '-o', join(folder, 'f')])
+    const outcome = await run(['--host', peer.host, 'get', CID, '-o', join(directory, 'f')])
     expect(outcome).toMatchObject({ status: 2, stdout: expect.stringContaining('nobody has it') })
-    expect(readdirSync(folder)).toEqual([])
+    expect(readdirSync(directory)).toEqual([])
   })
 
-  it('does not write into a folder with other content', async () => {
-    const target = join(folder, 'd')
+  it('does not write into a directory with other content', async () => {
+    const target = join(directory, 'd')
     mkdirSync(target)
-    expect(await get([directory('d'), { name: 'd/a' }], ['-o', target])).toMatchObject({ status: 0 })
-    const again = await get([directory('d'), { name: 'd/b' }], ['-o', target])
+    expect(await get([directoryEntry('d'), { name: 'd/a' }], ['-o', target])).toMatchObject({ status: 0 })
+    const again = await get([directoryEntry('d'), { name: 'd/b' }], ['-o', target])
     expect(again).toMatchObject({ status: 1, stderr: expect.stringContaining(`${target} exists`) })
     expect(readdirSync(target)).toEqual(['a'])
-    symlinkSync(target, join(folder, 'l'))
-    await get([{ name: 'l', content: 'x' }], ['-o', join(folder, 'a', 'l')])
-    expect(existsSync(join(folder, 'a', 'l'))).toBe(true)
+    symlinkSync(target, join(directory, 'l'))
+    await get([{ name: 'l', content: 'x' }], ['-o', join(directory, 'a', 'l')])
+    expect(existsSync(join(directory, 'a', 'l'))).toBe(true)
   })
 
-  it('writes a file to standard output, a folder only as an archive', async () => {
+  it('writes a file to standard output, a directory only as an archive', async () => {
     expect(await get([{ name: 'f', content: 'abc' }], ['-o', '-'])).toMatchObject({ status: 0, stdout: 'abc' })
-    const refused = await get([directory('d')], ['-o', '-'])
+    const refused = await get([directoryEntry('d')], ['-o', '-'])
     expect(refused).toMatchObject({ status: 1, stdout: '', stderr: expect.stringContaining('--archive') })
-    const archived = await get([directory('d')], ['-a', '-o', '-'])
+    const archived = await get([directoryEntry('d')], ['-a', '-o', '-'])
     expect(archived).toMatchObject({ status: 0, stdout: expect.stringContaining('ustar') })
-    await get([directory('d')], ['-a', '-o', folder])
-    expect(readdirSync(folder)).toEqual([`${CID}.tar`])
+    await get([directoryEntry('d')], ['-a', '-o', directory])
+    expect(readdirSync(directory)).toEqual([`${CID}.tar`])
   })
 
   it('explains why content is not available', async () => {
@@ -190,11 +190,11 @@ describe('get', () => {
       document: { code: 504, message: `block ${CID} is not available: nobody has it` },
       status: 504
     }))
-    const target = join(folder, 'f')
+    const target = join(directory, 'f')
     const outcome = await run(['--host', peer.host, 'get', CID, '-o', target])
     expect(outcome).toMatchObject({ status: 2, stdout: expect.stringContaining('Code: 504') })
     expect(outcome.stderr).toContain('ipfs-cluster-ctl status')
-    expect(readdirSync(folder)).toEqual([])
+    expect(readdirSync(directory)).toEqual([])
     for (const words of [['notacid'], ['/ipns/'], [], [CID, CID]]) {
       expect(await run(['--host', peer.host, 'get', ...words])).toMatchObject({ status: 1 })
     }

@@ -346,8 +346,8 @@ describe('state export', () => {
     rmSync(dirname(file), { recursive: true })
   })
 
-  const folder = mkdtempSync(join(tmpdir(), 'ctl-export-'))
-  const path = join(folder, 'pins.json')
+  const directory = mkdtempSync(join(tmpdir(), 'ctl-export-'))
+  const path = join(directory, 'pins.json')
   const lines = `{"cid":"${CID}","name":"ü"}\n`.repeat(3)
 
   it('writes to standard output, or a complete file', async () => {
@@ -362,11 +362,11 @@ describe('state export', () => {
     isBroken = true
     rmSync(path)
     expect(await run([...words, '-f', path])).toMatchObject({ status: 1 })
-    expect(readdirSync(folder)).toEqual([])
+    expect(readdirSync(directory)).toEqual([])
     expect(await run([...words, '-f', '/no/dir/file'])).toMatchObject({
       status: 1,
       stderr: 'error creating output file: open /no/dir/file: no such file or directory\n'
     })
-    rmSync(folder, { recursive: true })
+    rmSync(directory, { recursive: true })
   })
 })

@@ -36,7 +36,7 @@ const overview = {
     everywhere: 3,
     complete: 60,
     under_replicated: 3,
-    by_copies: { '1': 3, '2': 60 }
+    by_replicas: { '1': 3, '2': 60 }
   },
   next: [
     {

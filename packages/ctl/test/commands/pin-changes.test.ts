@@ -12,8 +12,8 @@ const [A, B, C] = [
   'bafkreiakgkiepncpc7upcd5yyxeheubn4iahbqcsiyqlh56ioccufs7ogq'
 ] as const
 const NOT_PINNED = { code: 404, message: 'pin is not part of the pinset' }
-const folder = mkdtempSync(join(tmpdir(), 'ctl-changes-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const directory = mkdtempSync(join(tmpdir(), 'ctl-changes-'))
+afterAll(() => rmSync(directory, { recursive: true }))
 
 /** Starts a peer on which B is not pinned. */
 async function peerOf(
@@ -61,7 +61,7 @@ describe('pin rm', () => {
   ])('reads the CIDs from %s %s', async (word, file) => {
     await using peer = await peerOf()
     const text = `# old\n${A}\n${B}\n${C}\n`
-    const path = join(folder, 'cids')
+    const path = join(directory, 'cids')
     writeFileSync(path, text)
     const words = [word, ...(file === undefined ? [] : [file === '-' ? file : path])]
     const outcome = await run(['--host', peer.host, 'pin', 'rm', ...words], {}, { stdin: text })

@@ -11,8 +11,8 @@ const [A, B, C] = [
   'QmUziqrwUSLDmuMXZtZTRxdaMy5DcueT39tjiE8zXejjUd',
   'bafkreiakgkiepncpc7upcd5yyxeheubn4iahbqcsiyqlh56ioccufs7ogq'
 ] as const
-const folder = mkdtempSync(join(tmpdir(), 'ctl-pins-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const directory = mkdtempSync(join(tmpdir(), 'ctl-pins-'))
+afterAll(() => rmSync(directory, { recursive: true }))
 
 /** Starts a peer that rejects the second pin of a batch. */
 async function batchPeer(version = '1.1.6+ts.0.1.0'): Promise<CannedPeer> {
@@ -31,7 +31,7 @@ async function batchPeer(version = '1.1.6+ts.0.1.0'): Promise<CannedPeer> {
 describe('pin add --file', () => {
   it('sends the CIDs of a file in one request, and reports failures by line', async () => {
     await using peer = await batchPeer()
-    const path = join(folder, 'cids')
+    const path = join(directory, 'cids')
     writeFileSync(path, `# mine\n${A}\r\n\nnot a cid\n  ${B}\n${C}`)
     const outcome = await run(['--host', peer.host, 'pin', 'add', '--file', path, '--name', 'n', '-r', '2'])
     expect(outcome.status).toBe(2)

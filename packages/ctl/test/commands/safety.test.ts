@@ -5,7 +5,14 @@ import { run } from '../run.ts'
 
 const ID = '12D3KooWHVXoJnv2ifmr9K6LWwJPXxkfvzZRHzjiTZMvybeTnwPy'
 const OTHER = '12D3KooWAk2z2zZL2UeA69uzy7WHGC9JFJ4LHuJy27BhWwGppLXw'
-const pins = { total: 66, everywhere: 3, complete: 60, under_replicated: 2, unavailable: 1, by_copies: { 0: 1, 1: 62 } }
+const pins = {
+  total: 66,
+  everywhere: 3,
+  complete: 60,
+  under_replicated: 2,
+  unavailable: 1,
+  by_replicas: { 0: 1, 1: 62 }
+}
 
 async function peerWith(safety: object): Promise<CannedPeer> {
   return cannedPeer((request) => {

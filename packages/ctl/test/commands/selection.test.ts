@@ -38,10 +38,10 @@ describe.each([
     expect(request).toMatch(/&limit=5&.*match=ipartial&meta-app=a\+b&name=film&order=newest$/)
   })
 
-  it('selects pins that lack copies', async () => {
+  it('selects pins that lack replicas', async () => {
     await using peer = await peerOf()
-    await run(['--host', peer.host, ...words, '--copies', 'unavailable,reduced'])
-    expect(peer.requests[1]).toContain('copies=reduced%2Cunavailable')
+    await run(['--host', peer.host, ...words, '--replicas', 'unavailable,reduced'])
+    expect(peer.requests[1]).toContain('replicas=reduced%2Cunavailable')
   })
 
   it('ends at the limit or after the last page', async () => {
@@ -63,7 +63,7 @@ describe.each([
     expect(await run(['--host', peer.host, ...words, CID, '--name', 'film'])).toMatchObject({ status: 1, stdout: '' })
     expect(await run(['--host', peer.host, ...words, '--match', 'like', '--name', 'a'])).toMatchObject({ status: 1 })
     expect(await run(['--host', peer.host, ...words, '--limit', '-1'])).toMatchObject({ status: 1 })
-    expect(await run(['--host', peer.host, ...words, '--copies', 'few'])).toMatchObject({ status: 1 })
+    expect(await run(['--host', peer.host, ...words, '--replicas', 'few'])).toMatchObject({ status: 1 })
   })
 })
 

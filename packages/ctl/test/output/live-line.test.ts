@@ -9,10 +9,10 @@ import { run } from '../run.ts'
 
 const CID = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'
 const CLEAR = '\r\u001b[K'
-const folder = mkdtempSync(join(tmpdir(), 'ctl-line-'))
-const file = join(folder, 'a.bin')
+const directory = mkdtempSync(join(tmpdir(), 'ctl-line-'))
+const file = join(directory, 'a.bin')
 writeFileSync(file, new Uint8Array(1_000_000))
-afterAll(() => rmSync(folder, { recursive: true }))
+afterAll(() => rmSync(directory, { recursive: true }))
 
 function sink(isTTY: boolean): { isTTY: boolean; text: string; write(text: string): void } {
   return {
@@ -59,7 +59,7 @@ describe('TransferLine', () => {
 
   it('has a total size only for local files', async () => {
     expect(await totalSize([file, file])).toBe(2_000_000)
-    for (const other of [folder, 'https://example.org/x', join(folder, 'none')]) {
+    for (const other of [directory, 'https://example.org/x', join(directory, 'none')]) {
       expect(await totalSize([file, other])).toBeUndefined()
     }
   })

@@ -5,7 +5,7 @@ import type { PeerConfig } from '@ipfs-cluster/config'
 import { hasDatabase, isOwnDatabase, isVolume } from '@ipfs-cluster/datastore'
 import type { GoEngine } from '@ipfs-cluster/go-datastores'
 
-const OWN_FOLDER = 'leveldb'
+const OWN_DIRECTORY = 'leveldb'
 
 /** Left by a Go peer that failed to start, by `mkfs`, and by this program. */
 const NO_DATA = /^(LOCK|lost\+found|leveldb(\..*)?)$/
@@ -19,19 +19,19 @@ export interface GoDatastore {
   readonly location: string
 }
 
-/** The datastore of a peer, and others in its folder. */
+/** The datastore of a peer, and others in its directory. */
 export interface FoundDatastore {
-  /** Folder of the LevelDB database, which may not exist yet. */
+  /** Directory of the LevelDB database, which may not exist yet. */
   readonly location: string
-  /** The same folder as written in a configuration: relative to the folder of the peer if possible. */
-  readonly folder: string
+  /** The same directory as written in a configuration: relative to the directory of the peer if possible. */
+  readonly directory: string
   /** The datastore that the configuration names, if it is not LevelDB. */
   readonly named?: GoDatastore
   /** True if the LevelDB database exists. */
   readonly exists: boolean
   /** True if the LevelDB database does not exist, and {@link named} has data. */
   readonly mustMigrate: boolean
-  /** Folders of other datastores with data. */
+  /** Directories of other datastores with data. */
   readonly unused: readonly string[]
 }
 
@@ -43,32 +43,32 @@ export interface FoundDatastore {
  */
 export async function findDatastore({
   config,
-  folder
-}: Pick<PeerConfig, 'config' | 'folder'>): Promise<FoundDatastore> {
-  const at = (path: string): string => resolve(folder.path, path)
+  directory
+}: Pick<PeerConfig, 'config' | 'directory'>): Promise<FoundDatastore> {
+  const at = (path: string): string => resolve(directory.path, path)
   // Go peers with Raft have no datastore section.
   const isRaft = consensusOf(config) === 'raft'
   const engine = isRaft ? 'leveldb' : datastoreOf(config)
   const unused = isRaft ? [] : await withData(GO_ENGINES.filter((other) => other !== engine).map(at))
   if (engine === 'leveldb') {
-    const own = config.datastore.leveldb?.folder ?? OWN_FOLDER
+    const own = config.datastore.leveldb?.folder ?? OWN_DIRECTORY
     const others = unused.filter((path) => path !== dirname(at(own)))
-    return { location: at(own), folder: own, exists: await hasDatabase(at(own)), mustMigrate: false, unused: others }
+    return { location: at(own), directory: own, exists: await hasDatabase(at(own)), mustMigrate: false, unused: others }
   }
   const theirs = config.datastore[engine]?.folder ?? engine
   const named = { engine, location: at(theirs) }
   const hasData = await hasFiles(named.location)
   // A Go peer may have used LevelDB before the engine that is named now.
-  const isTaken = hasData && (await hasDatabase(at(OWN_FOLDER))) && !(await isOwnDatabase(at(OWN_FOLDER)))
+  const isTaken = hasData && (await hasDatabase(at(OWN_DIRECTORY))) && !(await isOwnDatabase(at(OWN_DIRECTORY)))
   // A custom or mounted directory may be the only one that persists, so the data stays inside it.
-  const inside = join(theirs, OWN_FOLDER)
-  const isMounted = isVolume(named.location) && !(await isOwnDatabase(at(OWN_FOLDER)))
+  const inside = join(theirs, OWN_DIRECTORY)
+  const isMounted = isVolume(named.location) && !(await isOwnDatabase(at(OWN_DIRECTORY)))
   const staysInside = theirs !== engine || isMounted || (await hasDatabase(at(inside)))
-  const beside = isTaken ? `${theirs}.${OWN_FOLDER}` : OWN_FOLDER
+  const beside = isTaken ? `${theirs}.${OWN_DIRECTORY}` : OWN_DIRECTORY
   const own = staysInside ? inside : beside
   const exists = await hasDatabase(at(own))
-  if (isTaken) unused.push(at(OWN_FOLDER))
-  return { location: at(own), folder: own, named, exists, mustMigrate: !exists && hasData, unused }
+  if (isTaken) unused.push(at(OWN_DIRECTORY))
+  return { location: at(own), directory: own, named, exists, mustMigrate: !exists && hasData, unused }
 }
 
 async function withData(locations: readonly string[]): Promise<string[]> {

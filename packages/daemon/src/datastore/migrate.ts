@@ -1,6 +1,6 @@
 import { rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { syncFolder } from '@ipfs-cluster/runtime'
+import { syncDirectory } from '@ipfs-cluster/runtime'
 import { DHT_PREFIX, levelDatastore } from '@ipfs-cluster/datastore'
 import type { Write } from '@ipfs-cluster/datastore'
 import type { Change } from '@ipfs-cluster/go-datastores'
@@ -16,7 +16,7 @@ const PROGRESS_INTERVAL = 5000
  * Copies everything but DHT records, which expire. That includes tombstones, so that a peer that was offline does not
  * bring back removed pins.
  *
- * @param to - folder of the new database
+ * @param to - directory of the new database
  * @throws UnreadableDatastoreError if the datastore is damaged or has an unknown format; ClusterError
  *   `ERR_DATASTORE_FULL` if the disk is full
  */
@@ -45,11 +45,11 @@ export async function migrateDatastore(
 
 /** Moves a database atomically, so that a power failure leaves it in one of the two places. */
 export async function moveDatabase(from: string, to: string): Promise<void> {
-  await syncFolder(from)
-  // A peer that failed to start may have left a folder without a database.
+  await syncDirectory(from)
+  // A peer that failed to start may have left a directory without a database.
   await rm(to, { recursive: true, force: true })
   await rename(from, to)
-  await syncFolder(dirname(to))
+  await syncDirectory(dirname(to))
 }
 
 async function copyAll(from: GoDatastore, to: string, log: Logger, { signal }: AbortOptions): Promise<number> {

@@ -15,11 +15,11 @@ const SERVICE = 'ipfs-cluster-service'
 const COMPLETE = 'PINSET-COMPLETE'
 
 /** The parts of a configuration that locate a datastore. */
-type DatastoreContext = Pick<PeerConfig, 'config' | 'folder' | 'source'>
+type DatastoreContext = Pick<PeerConfig, 'config' | 'directory' | 'source'>
 
 /** A datastore that is ready to be opened. */
 export interface PreparedDatastore {
-  /** Folder of the LevelDB database. */
+  /** Directory of the LevelDB database. */
   readonly location: string
   /** Why the pinset of a Go peer could not be migrated; absent if nothing is missing. */
   readonly missing?: ClusterError
@@ -29,7 +29,7 @@ export interface PreparedDatastore {
 
 /**
  * Finds the datastore of a peer. Migrates the data of a Go peer in another engine to LevelDB, and updates service.json.
- * The folder of the peer must be locked.
+ * The directory of the peer must be locked.
  *
  * @throws ConfigError if the configuration names no engine, or several; ClusterError `ERR_DATASTORE_LOCKED` while a Go
  *   peer is running, `ERR_DATASTORE_FULL` if there is no space for the copy
@@ -76,11 +76,11 @@ async function moveIntoPlace(provisional: string, location: string): Promise<boo
 async function migrate(
   from: GoDatastore,
   { location }: FoundDatastore,
-  { folder }: DatastoreContext,
+  { directory }: DatastoreContext,
   log: Logger,
   options: AbortOptions
 ): Promise<ClusterError | undefined> {
-  // Pebble locks a file, Badger the folder.
+  // Pebble locks a file, Badger the directory.
   const holder = (await lockHolder(join(from.location, 'LOCK'))) ?? (await lockHolder(from.location))
   if (holder !== undefined) {
     throw new ClusterError('ERR_DATASTORE_LOCKED', `the datastore ${from.location} is in use by ${holder}`)
@@ -90,7 +90,7 @@ async function migrate(
     return undefined
   } catch (err) {
     if (!(err instanceof Error) || err.name !== 'UnreadableDatastoreError') throw err
-    const [peer, dump] = [`${SERVICE} -c ${folder.path}`, join(folder.path, 'pinset.json')]
+    const [peer, dump] = [`${SERVICE} -c ${directory.path}`, join(directory.path, 'pinset.json')]
     return new ClusterError(
       'ERR_DATASTORE_UNREADABLE',
       `cannot read the ${from.engine} datastore of a Go peer, ${from.location}: ${err.message}. If this peer is alone, run ` +
@@ -100,11 +100,11 @@ async function migrate(
   }
 }
 
-/** Writes LevelDB into service.json, so that a Go peer in this folder continues with the same data. */
+/** Writes LevelDB into service.json, so that a Go peer in this directory continues with the same data. */
 async function renameEngine(
   { engine }: GoDatastore,
-  { folder: datastore, location }: FoundDatastore,
-  { folder: { service }, source }: DatastoreContext,
+  { directory: datastore, location }: FoundDatastore,
+  { directory: { service }, source }: DatastoreContext,
   log: Logger
 ): Promise<void> {
   if (source !== undefined && source !== '') {
@@ -119,7 +119,7 @@ async function renameEngine(
     const wanted = JSON.stringify({ leveldb: datastore === 'leveldb' ? {} : { folder: datastore } })
     log.warn(
       `cannot change the datastore in ${service} from ${engine} to leveldb: ${messageOf(err)}. Using LevelDB in ` +
-        `${location}. Write "datastore": ${wanted} there, or a Go peer in this folder would continue with old data`
+        `${location}. Write "datastore": ${wanted} there, or a Go peer in this directory would continue with old data`
     )
   }
 }

@@ -5,7 +5,7 @@ import type { ImportProfile } from '../profile.ts'
 import type { DagBlocks, DagNode, NamedNode, NodeBuilder } from './nodes.ts'
 
 /**
- * Builds a folder, as a HAMT if it has too many children or they take too many bytes. Same rules as in Kubo.
+ * Builds a directory, as a HAMT if it has too many children or they take too many bytes. Same rules as in Kubo.
  */
 export function* directoryBlocks(
   nodes: NodeBuilder,

@@ -15,7 +15,7 @@ interface HashedNode {
 }
 
 /**
- * Builds a large folder as a [HAMT](https://specs.ipfs.tech/unixfs/#dag-pb-hamtdirectory), a tree in which children are
+ * Builds a large directory as a [HAMT](https://specs.ipfs.tech/unixfs/#dag-pb-hamtdirectory), a tree in which children are
  * placed by the hashes of their names. Its shape does not depend on the order of the children.
  *
  * @param fanout - slots of a node, a power of two

@@ -65,12 +65,12 @@ export class NodeBuilder {
     return this.#node(unixfs, links, children)
   }
 
-  /** A folder in a single node. The links must be sorted by the bytes of their names. */
+  /** A directory in a single node. The links must be sorted by the bytes of their names. */
   directory(links: readonly NamedNode[]): BuiltNode {
     return this.#node(new UnixFS({ type: 'directory' }), links.map(toLink), links)
   }
 
-  /** A node of a HAMT, a folder in several nodes. */
+  /** A node of a HAMT, a directory in several nodes. */
   shard(links: readonly NamedNode[], bitfield: Uint8Array, fanout: number, hashCode: number): BuiltNode {
     const options = { data: new Uint8Array(bitfield), fanout: BigInt(fanout), hashType: BigInt(hashCode) }
     return this.#node(new UnixFS({ type: 'hamt-sharded-directory', ...options }), links.map(toLink), links)
@@ -114,7 +114,7 @@ export class NodeBuilder {
   }
 }
 
-/** A child of a folder. */
+/** A child of a directory. */
 export interface NamedNode extends DagNode {
   name: string
 }

@@ -8,7 +8,7 @@ import type { Tolerance } from './tolerance.ts'
 import { failureDomains, fewestPeers, toleranceOf } from './tolerance.ts'
 
 export interface RedundancyPlan {
-  /** With a single data shard, all shards are copies. */
+  /** With a single data shard, all shards are replicas. */
   readonly code: ErasureCode
   readonly tolerates: Tolerance
   /** Description for the user. */
@@ -62,7 +62,7 @@ function checkedCode(code: ErasureCode, peers: number): ErasureCode {
 
 function textOf(code: ErasureCode, tolerates: Tolerance, domains: number): string {
   const ratio = Number(((code.data + code.parity) / code.data).toFixed(2))
-  const stored = code.data === 1 ? `${ratio} copies` : `${shardsText(code)}, ${ratio} times the size`
+  const stored = code.data === 1 ? `${ratio} replicas` : `${shardsText(code)}, ${ratio} times the size`
   const lost = tolerates.peers === 1 ? 'any peer' : `any ${tolerates.peers} peers`
   return `${stored}: ${lost} may be lost${domainsText(tolerates, domains)}`
 }
@@ -78,14 +78,14 @@ function shardsText({ data, parity }: ErasureCode): string {
 }
 
 /**
- * Explains to the user why content is stored in copies although an erasure code was requested.
+ * Explains to the user why content is stored in replicas although an erasure code was requested.
  *
  * @param size - bytes of all blocks
- * @param copies - number of copies; -1: one on every peer. By default as many as tolerate the same losses
+ * @param replicas - number of replicas; -1: one on every peer. By default as many as tolerate the same losses
  * @returns undefined if the content is erasure-coded
  */
-export function whyCopies({ data, parity }: ErasureCode, size: number, copies = parity + 1): string | undefined {
-  const stored = copies < 0 ? 'stored on every peer' : `stored in ${copies} copies`
+export function whyReplicas({ data, parity }: ErasureCode, size: number, replicas = parity + 1): string | undefined {
+  const stored = replicas < 0 ? 'stored on every peer' : `stored in ${replicas} replicas`
   if (data === 1) return `${stored}: there are too few peers, or failure domains, for a code that takes less space`
   const least = data * PARITY_BLOCK_BYTES
   if (size >= least) return undefined

@@ -31,7 +31,7 @@ export class Information extends FollowCommand {
   static override usage = ''
   static override flags = { json: bool({ summary: 'print a JSON object, which also names the trusted peers' }) }
   static override description = `
-Prints the folder of the peer and the URL of its configuration, whether the
+Prints the directory of the peer and the URL of its configuration, whether the
 configuration is available, whether the peer and its IPFS node are running, and
 how much of the pinset is pinned.
 `
@@ -40,7 +40,7 @@ how much of the pinset is pinned.
     const { flags } = this.input(Information)
     await this.requireInitialized()
     const { config, isAvailable, source } = await this.reading(() => this.#configure())
-    const client = followerClient(this.folder, this.context.env)
+    const client = followerClient(this.directory, this.context.env)
     const [peerOnline, progress, ipfsOnline] = await Promise.all([
       client.version(timeoutOptions()).then(
         () => true,
@@ -54,20 +54,20 @@ how much of the pinset is pinned.
   }
 
   async #configure(): Promise<Pick<Info, 'config' | 'isAvailable' | 'source'>> {
-    const { folder } = this
-    const settings = await readSettings(folder)
+    const { directory } = this
+    const settings = await readSettings(directory)
     const { env } = this.context
     const { template, isAvailable } = await this.#template(settings)
     const { ipfsNode } = settings
     const isOwn = ipfsNode?.enabled === true && env['CLUSTER_IPFSHTTP_NODEMULTIADDRESS'] === undefined
-    const config = followerConfig(template, { folder, env, ...(isOwn && { ipfsNode }) })
+    const config = followerConfig(template, { directory, env, ...(isOwn && { ipfsNode }) })
     return { config, isAvailable, source: redactUrl(settings.source) }
   }
 
   /** Falls back to the defaults if the source does not respond and there is no copy, e.g. on an offline machine. */
   async #template({ source }: FollowerSettings): Promise<{ template: ServiceConfig; isAvailable: boolean }> {
     try {
-      const template = await loadTemplate(this.folder, source === '' ? '' : withScheme(source))
+      const template = await loadTemplate(this.directory, source === '' ? '' : withScheme(source))
       this.printStale(template)
       return { template: template.config, isAvailable: template.stale === undefined }
     } catch (err) {
@@ -83,7 +83,7 @@ how much of the pinset is pinned.
   #print({ source, isAvailable, peerOnline, ipfsOnline, progress }: Info): void {
     const state = isAvailable ? 'Available' : 'failed retrieving configuration source'
     this.print(`Information about follower peer for Cluster "${this.cluster}":\n`)
-    this.print(`Config folder: ${this.folder.path}`)
+    this.print(`Config folder: ${this.directory.path}`)
     this.print(`Config source URL: ${state} (${source})`)
     this.print(`Cluster Peer online: ${peerOnline}`)
     this.print(`IPFS peer online: ${ipfsOnline}`)
@@ -91,12 +91,12 @@ how much of the pinset is pinned.
   }
 
   async #printJson({ config, source, isAvailable, peerOnline, ipfsOnline, progress }: Info): Promise<void> {
-    const identity = await this.reading(() => loadIdentity(this.folder.identity))
+    const identity = await this.reading(() => loadIdentity(this.directory.identity))
     const { trustedPeers = [] } = config.consensus.crdt ?? {}
     const document = {
       cluster: this.cluster,
       id: identity === undefined ? null : overrideIdentity(identity, this.context.env).id,
-      config_folder: this.folder.path,
+      config_directory: this.directory.path,
       config_source: source,
       config_source_available: isAvailable,
       trusted_peers: trustedPeers === '*' ? ['*'] : trustedPeers,

@@ -24,14 +24,14 @@ The configuration may be at a URL, or on IPFS: /ipfs/CID, a bare CID, /ipns/NAME
 or a domain with a DNSLink. Content on IPFS is read through the gateway of the
 local IPFS node, or the one in IPFS_GATEWAY.
 
-An existing folder is not changed. To start over, delete it first.
+An existing directory is not changed. To start over, delete it first.
 `
 
   async run(): Promise<void> {
     const { flags, args } = this.input(Init)
     if (args.source === undefined) throw new ExitError('configuration URL not provided')
-    const { cluster, folder } = this
-    await initialize({ cluster, folder, source: args.source, gateway: flags.gateway, io: this.context })
+    const { cluster, directory } = this
+    await initialize({ cluster, directory, source: args.source, gateway: flags.gateway, io: this.context })
     this.print(nextStep(cluster))
   }
 }

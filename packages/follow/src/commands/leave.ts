@@ -21,7 +21,7 @@ export class Leave extends FollowCommand {
     yes: bool({ char: 'y', summary: 'confirm the deletion' })
   }
   static override description = `
-Deletes the folder of the peer: its identity, its pinset, and its embedded IPFS
+Deletes the directory of the peer: its identity, its pinset, and its embedded IPFS
 node if it has one. The peer must not be running.
 
 Content that a Kubo has pinned for the cluster stays pinned unless --unpin is
@@ -32,7 +32,7 @@ pinned; the peer of that cluster pins it again.
   async run(): Promise<number> {
     const { flags } = this.input(Leave)
     await this.requireInitialized()
-    const { path } = this.folder
+    const { path } = this.directory
     if (!flags.yes) {
       throw new ExitError(
         `nothing was done: this deletes ${path}; run "${PROGRAM} ${this.cluster} leave --yes" to do it`
@@ -51,19 +51,19 @@ pinned; the peer of that cluster pins it again.
   }
 
   async #unpin(signal: AbortSignal): Promise<void> {
-    const { folder } = this
+    const { directory } = this
     const { env } = this.context
-    const { ipfsNode } = await this.reading(() => readSettings(folder))
-    // The embedded node is deleted with the folder.
+    const { ipfsNode } = await this.reading(() => readSettings(directory))
+    // The embedded node is deleted with the directory.
     if (ipfsNode?.enabled === true) return
-    const { location, goDatastore } = await findStore(folder)
+    const { location, goDatastore } = await findStore(directory)
     if (location === undefined) {
       if (goDatastore !== undefined) throw notCopied(goDatastore)
       return
     }
-    const template = (await readCopy(folder, undefined))?.config ?? baseConfig()
-    const { ipfshttp } = (await this.reading(() => followerConfig(template, { folder, env }))).ipfsConnector
-    const peerId = (await this.reading(() => loadIdentity(folder.identity)))?.id ?? ''
+    const template = (await readCopy(directory, undefined))?.config ?? baseConfig()
+    const { ipfshttp } = (await this.reading(() => followerConfig(template, { directory, env }))).ipfsConnector
+    const peerId = (await this.reading(() => loadIdentity(directory.identity)))?.id ?? ''
     const ipfs = ipfsHttp(ipfshttp)({})
     try {
       const pins = pinsOf(peerId, storedPinset(location, peerId))

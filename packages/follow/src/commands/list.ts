@@ -35,7 +35,7 @@ the status is "offline".
   async #listRunning(show: (item: Item) => Promise<void>): Promise<unknown> {
     const statuses: Record<string, number> = {}
     try {
-      const client = followerClient(this.folder, this.context.env)
+      const client = followerClient(this.directory, this.context.env)
       await client.version({ signal: AbortSignal.timeout(API_TIMEOUT) })
       for await (const item of runningPinset(client)) {
         await show(item)
@@ -52,7 +52,7 @@ the status is "offline".
   }
 
   async #listStored(show: (item: Item) => Promise<void>, failure: unknown): Promise<void> {
-    const { location, goDatastore } = await findStore(this.folder)
+    const { location, goDatastore } = await findStore(this.directory)
     if (location !== undefined) await this.#listStore(location, show, failure)
     if (goDatastore === undefined) return
     this.context.stderr.write(
@@ -61,7 +61,7 @@ the status is "offline".
   }
 
   async #listStore(location: string, show: (item: Item) => Promise<void>, failure: unknown): Promise<void> {
-    const identity = await loadIdentity(this.folder.identity)
+    const identity = await loadIdentity(this.directory.identity)
     try {
       for await (const { cid, name } of storedPinset(location, identity?.id ?? '')) {
         await show({ cid, name, status: 'offline', error: '' })

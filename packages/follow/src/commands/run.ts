@@ -64,7 +64,7 @@ The peer must have been created by "init", or is created now with --init. Until 
 configuration has been fetched, --init with another URL replaces the first one.
 
 The peer uses the Kubo of this machine, and waits two minutes for it. Without a
-Kubo it runs an IPFS node of its own, in the folder of the peer, also in later
+Kubo it runs an IPFS node of its own, in the directory of the peer, also in later
 runs. If a configured port is in use, it chooses a free one and keeps it.
 `
 
@@ -74,7 +74,7 @@ runs. If a configured port is in use, it chooses a free one and keeps it.
     if (flags['stop-with-stdin']) stop.stopAtEndOf(this.context.stdin)
     const isNew = flags.init !== '' && (await this.#initialize(flags.init, flags.gateway))
     await this.requireInitialized()
-    const settings = await this.reading(() => readSettings(this.folder))
+    const settings = await this.reading(() => readSettings(this.directory))
     const choosing = { mustBeEmbedded: flags['embedded-ipfs'] }
     const choice = await this.reading(() =>
       chooseNode(settings, this.context.env, { ...choosing, signal: stop.signal })
@@ -93,15 +93,15 @@ runs. If a configured port is in use, it chooses a free one and keeps it.
 
   /** @returns true if the follower was created now */
   async #initialize(source: string, from: string): Promise<boolean> {
-    const { cluster, folder } = this
-    const init = { cluster, folder, source, gateway: from, io: this.context }
-    if (!(await exists(folder.path))) {
+    const { cluster, directory } = this
+    const init = { cluster, directory, source, gateway: from, io: this.context }
+    if (!(await exists(directory.path))) {
       await initialize(init)
       return true
     }
     if (!(await correctSource(init))) {
       this.print('Configuration for this cluster already exists. Skipping initialization.')
-      this.print(`If you wish to re-initialize, simply delete ${folder.path}\n`)
+      this.print(`If you wish to re-initialize, simply delete ${directory.path}\n`)
     }
     return false
   }
@@ -116,15 +116,16 @@ runs. If a configured port is in use, it chooses a free one and keeps it.
   async #runWith(settings: FollowerSettings, choice: NodeChoice, stop: StopSignals): Promise<number> {
     const logger = openLog(readLogLevels({ debug: false, loglevel: LOG_LEVELS }).levels, this.context)
     if (choice.kind === 'kubo') return this.#runPeer(settings, choice, logger, stop)
-    const { folder } = this
+    const { directory } = this
     const { env } = this.context
-    if (choice.isNew) this.print(`An IPFS node is run beside the peer, in ${resolve(folder.path, choice.node.repo)}.`)
+    if (choice.isNew)
+      this.print(`An IPFS node is run beside the peer, in ${resolve(directory.path, choice.node.repo)}.`)
     const { limits } = await during('applying environment variables', () => applyEnvironment(baseConfig(), env))
-    const node = ipfsNodeProcess(choice.node, { folder, env, limits }, { logger })
+    const node = ipfsNodeProcess(choice.node, { directory, env, limits }, { logger })
     try {
       await during('starting the embedded IPFS node', () => node.start(stop))
       // Content will be pinned there, so use the same node in later runs.
-      if (choice.isNew) await writeSettings(folder, { ipfsNode: choice.node })
+      if (choice.isNew) await writeSettings(directory, { ipfsNode: choice.node })
       const { swarmMultiaddress, profile } = choice.node
       const log = logger.forComponent('ipfs-node')
       log.info(describeProfile(profile))
@@ -141,29 +142,37 @@ runs. If a configured port is in use, it chooses a free one and keeps it.
     logger: LineLog,
     stop: StopSignals
   ): Promise<number> {
-    const { folder } = this
+    const { directory } = this
     const { env } = this.context
     const ipfsNode = choice.kind === 'embedded' ? choice.node : undefined
     const loaded = await this.reading(async () => {
       const url = source === '' ? '' : urlOf(source, choice)
       if (url !== '') logger.forComponent('config').info(`loading configuration from ${url}`)
-      const template = await loadTemplate(folder, url, stop)
-      await saveCopy(folder, template)
+      const template = await loadTemplate(directory, url, stop)
+      await saveCopy(directory, template)
       this.printStale(template)
-      const config = followerConfig(template.config, { folder, env, ipfsNode, listenMultiaddress })
+      const config = followerConfig(template.config, { directory, env, ipfsNode, listenMultiaddress })
       return { config, identity: await this.#identity() }
     })
     const log = logger.forComponent('cluster')
     for (const warning of warningsOf(loaded.config)) log.warn(warning)
     for (const warning of variableWarnings({ ...loaded.config, ipfsNode }, env)) log.warn(warning)
-    await clearSocket(folder, env)
+    await clearSocket(directory, env)
     const runDaemon = await loadDaemon()
-    await listenOnFreePorts(loaded.config, { folder, env, log })
+    await listenOnFreePorts(loaded.config, { directory, env, log })
     const ipfs = ipfsHttp(loaded.config.ipfsConnector.ipfshttp)({})
-    const progress = new ProgressLog({ log, client: followerClient(folder, env), ipfs })
+    const progress = new ProgressLog({ log, client: followerClient(directory, env), ipfs })
     const onReady = (): void => progress.start()
     try {
-      return await runDaemon({ ...loaded, folder, source: redactUrl(source), logger, stop, io: this.context, onReady })
+      return await runDaemon({
+        ...loaded,
+        directory,
+        source: redactUrl(source),
+        logger,
+        stop,
+        io: this.context,
+        onReady
+      })
     } finally {
       await progress.stop()
       await ipfs.stop?.()
@@ -171,10 +180,10 @@ runs. If a configured port is in use, it chooses a free one and keeps it.
   }
 
   async #identity(): Promise<Identity> {
-    const { identity: path } = this.folder
+    const { identity: path } = this.directory
     const identity = await loadIdentity(path)
     if (identity !== undefined) return overrideIdentity(identity, this.context.env)
-    const allowed = `the identity.json of this peer from a backup; or delete the folder and run "${PROGRAM} NAME init" again`
+    const allowed = `the identity.json of this peer from a backup; or delete the directory and run "${PROGRAM} NAME init" again`
     throw new ConfigError(`error loading identity: ${path} is missing`, { path: [], allowed })
   }
 }

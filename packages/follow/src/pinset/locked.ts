@@ -16,7 +16,7 @@ const OFFLINE_ADVICE =
 /**
  * The error if the peer does not respond, and its datastore cannot be read because a process has it open.
  *
- * @param location - folder of the datastore
+ * @param location - directory of the datastore
  * @param failure - error of the request to the peer
  */
 export async function lockedPinsetError(location: string, failure: unknown): Promise<ExitError> {

@@ -4,22 +4,22 @@ import { findDatastore } from '@ipfs-cluster/daemon'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import { nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
 import type { Startable } from '@ipfs-cluster/runtime'
-import type { FollowerFolder } from '../folder.ts'
+import type { FollowerDirectory } from '../directory.ts'
 import { baseConfig } from '../settings.ts'
 import { readCopy } from '../template/load.ts'
 
 /** The datastore of a stopped peer. */
 export interface Store {
-  /** Folder of the LevelDB datastore; absent if there is none. */
+  /** Directory of the LevelDB datastore; absent if there is none. */
   readonly location?: string
   /** Datastore of a Go peer that `run` has not migrated to LevelDB yet. */
   readonly goDatastore?: string
 }
 
 /** Finds the datastore of a stopped peer, without creating one. */
-export async function findStore(folder: FollowerFolder): Promise<Store> {
-  const config = (await readCopy(folder, undefined))?.config ?? baseConfig()
-  const { location, exists, mustMigrate, named, unused } = await findDatastore({ config, folder })
+export async function findStore(directory: FollowerDirectory): Promise<Store> {
+  const config = (await readCopy(directory, undefined))?.config ?? baseConfig()
+  const { location, exists, mustMigrate, named, unused } = await findDatastore({ config, directory })
   if (exists) return { location }
   const goDatastore = mustMigrate ? named?.location : unused[0]
   return goDatastore === undefined ? {} : { goDatastore }

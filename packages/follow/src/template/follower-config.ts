@@ -7,7 +7,7 @@ import {
   parseServiceConfig
 } from '@ipfs-cluster/config'
 import type { Environment, IpfsNodeConfig, ServiceConfig } from '@ipfs-cluster/config'
-import type { FollowerFolder } from '../folder.ts'
+import type { FollowerDirectory } from '../directory.ts'
 import { baseConfig } from '../settings.ts'
 
 /**
@@ -29,7 +29,7 @@ export function readTemplate(text: string, file: string): ServiceConfig {
 
 /** Local settings, which a published configuration must not contain. */
 export interface LocalSettings {
-  readonly folder: FollowerFolder
+  readonly directory: FollowerDirectory
   readonly env: Environment
   /** The embedded IPFS node. @default the node in the configuration */
   readonly ipfsNode?: IpfsNodeConfig | undefined
@@ -44,12 +44,12 @@ export interface LocalSettings {
  * @throws ConfigError for an invalid environment variable
  */
 export function followerConfig(template: ServiceConfig, local: LocalSettings): ServiceConfig {
-  const { folder, env, ipfsNode, listenMultiaddress = template.cluster.listenMultiaddress } = local
+  const { directory, env, ipfsNode, listenMultiaddress = template.cluster.listenMultiaddress } = local
   const {
     api: { restapi },
     limits
   } = baseConfig()
-  const own = restapi && { ...restapi, httpListenMultiaddress: [`/unix${folder.socket}`] }
+  const own = restapi && { ...restapi, httpListenMultiaddress: [`/unix${directory.socket}`] }
   const cluster = { ...template.cluster, listenMultiaddress: [...listenMultiaddress] }
   const api = { ...(own && { restapi: own }) }
   // The limits of the publisher describe another machine.

@@ -3,7 +3,7 @@ import { redactUrl } from '@ipfs-cluster/api'
 import { fetchConfiguration, requireOwnPaths, resetForeignPaths, withFile, writeFileAtomic } from '@ipfs-cluster/config'
 import type { ServiceConfig } from '@ipfs-cluster/config'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
-import type { FollowerFolder } from '../folder.ts'
+import type { FollowerDirectory } from '../directory.ts'
 import { readTemplate } from './follower-config.ts'
 
 /** A published configuration. */
@@ -21,14 +21,18 @@ export interface Template {
  * @param url - empty if service.json is the configuration itself
  * @throws ConfigError if there is no copy either
  */
-export async function loadTemplate(folder: FollowerFolder, url: string, options: AbortOptions = {}): Promise<Template> {
-  if (url === '') return { config: readTemplate(await readFile(folder.service, 'utf8'), folder.service) }
+export async function loadTemplate(
+  directory: FollowerDirectory,
+  url: string,
+  options: AbortOptions = {}
+): Promise<Template> {
+  if (url === '') return { config: readTemplate(await readFile(directory.service, 'utf8'), directory.service) }
   try {
     const text = await fetchConfiguration(url, options)
-    return { config: readPublished(text, redactUrl(url), folder), text }
+    return { config: readPublished(text, redactUrl(url), directory), text }
   } catch (reason) {
     options.signal?.throwIfAborted()
-    const copy = await readCopy(folder, reason)
+    const copy = await readCopy(directory, reason)
     if (copy === undefined) throw reason
     return copy
   }
@@ -37,15 +41,15 @@ export async function loadTemplate(folder: FollowerFolder, url: string, options:
 /**
  * Saves a copy for when the source is unavailable. Only the owner can read it, since it contains the cluster secret.
  */
-export async function saveCopy({ template }: FollowerFolder, { text }: Template): Promise<void> {
+export async function saveCopy({ template }: FollowerDirectory, { text }: Template): Promise<void> {
   if (text !== undefined) await writeFileAtomic(template, text, 0o600)
 }
 
 /** Reads the copy of the last fetched configuration; undefined if there is none. */
-export async function readCopy(folder: FollowerFolder, reason: unknown): Promise<Template | undefined> {
-  const path = folder.template
+export async function readCopy(directory: FollowerDirectory, reason: unknown): Promise<Template | undefined> {
+  const path = directory.template
   try {
-    const config = readPublished(await readFile(path, 'utf8'), path, folder)
+    const config = readPublished(await readFile(path, 'utf8'), path, directory)
     return { config, stale: { since: (await stat(path)).mtime, reason } }
   } catch {
     return undefined
@@ -53,12 +57,12 @@ export async function readCopy(folder: FollowerFolder, reason: unknown): Promise
 }
 
 /**
- * Parses an untrusted configuration. Paths outside the folder of the peer are reset to their defaults.
+ * Parses an untrusted configuration. Paths outside the directory of the peer are reset to their defaults.
  */
-function readPublished(text: string, file: string, folder: FollowerFolder): ServiceConfig {
+function readPublished(text: string, file: string, directory: FollowerDirectory): ServiceConfig {
   const config = readTemplate(text, file)
-  resetForeignPaths(config, folder)
+  resetForeignPaths(config, directory)
   // Without the API and IPFS node sections, which a follower does not use.
-  withFile(file, () => requireOwnPaths({ ...config, api: {}, ipfsNode: undefined }, folder))
+  withFile(file, () => requireOwnPaths({ ...config, api: {}, ipfsNode: undefined }, directory))
   return config
 }

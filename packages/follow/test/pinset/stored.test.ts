@@ -10,46 +10,46 @@ import { temporaryFollower } from '../temporary.ts'
 describe('the datastore of a stopped peer', () => {
   it('is not created if there is none', async () => {
     await using place = await temporaryFollower()
-    await mkdir(place.folder.path)
-    expect(await findStore(place.folder)).toEqual({})
-    expect(await readdir(place.folder.path)).toEqual([])
+    await mkdir(place.directory.path)
+    expect(await findStore(place.directory)).toEqual({})
+    expect(await readdir(place.directory.path)).toEqual([])
   })
 
-  it('is found in the configured folder', async () => {
+  it('is found in the configured directory', async () => {
     await using place = await temporaryFollower()
-    const location = join(place.folder.path, 'elsewhere')
-    await mkdir(place.folder.path)
+    const location = join(place.directory.path, 'elsewhere')
+    await mkdir(place.directory.path)
     const config = baseConfig()
     if (config.datastore.leveldb !== undefined) config.datastore.leveldb.folder = 'elsewhere'
-    await writeFile(place.folder.template, formatServiceConfig(config))
+    await writeFile(place.directory.template, formatServiceConfig(config))
     const store = levelDatastore({ location })
     await store.open()
     await store.close()
-    expect(await findStore(place.folder)).toEqual({ location })
+    expect(await findStore(place.directory)).toEqual({ location })
     expect(await Array.fromAsync(storedPinset(location, ''))).toEqual([])
   })
 
   it('of a Go peer is reported, unless it is empty', async () => {
     await using place = await temporaryFollower()
-    const pebble = join(place.folder.path, 'pebble')
+    const pebble = join(place.directory.path, 'pebble')
     await mkdir(pebble, { recursive: true })
-    expect(await findStore(place.folder)).toEqual({})
+    expect(await findStore(place.directory)).toEqual({})
     await writeFile(join(pebble, '000001.sst'), '')
-    expect(await findStore(place.folder)).toEqual({ goDatastore: pebble })
+    expect(await findStore(place.directory)).toEqual({ goDatastore: pebble })
   })
 
   it('is not an older one of a Go peer that the configuration does not name', async () => {
     await using place = await temporaryFollower()
-    const pebble = join(place.folder.path, 'pebble')
+    const pebble = join(place.directory.path, 'pebble')
     await mkdir(pebble, { recursive: true })
     await writeFile(join(pebble, '000001.sst'), '')
     await writeFile(
-      place.folder.template,
+      place.directory.template,
       formatServiceConfig(defaultServiceConfig({ consensus: 'crdt', datastore: 'pebble' }))
     )
-    const older = levelDatastore({ location: join(place.folder.path, 'leveldb') })
+    const older = levelDatastore({ location: join(place.directory.path, 'leveldb') })
     await older.open()
     await older.close()
-    expect(await findStore(place.folder)).toEqual({ goDatastore: pebble })
+    expect(await findStore(place.directory)).toEqual({ goDatastore: pebble })
   })
 })

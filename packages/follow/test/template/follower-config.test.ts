@@ -1,11 +1,11 @@
 import { describe, expect, it } from '@jest/globals'
 import { formatServiceConfig } from '@ipfs-cluster/config'
 import type { ServiceConfig } from '@ipfs-cluster/config'
-import { followerFolder } from '../../src/folder.ts'
+import { followerDirectory } from '../../src/directory.ts'
 import { baseConfig } from '../../src/settings.ts'
 import { followerConfig, warningsOf, readTemplate } from '../../src/template/follower-config.ts'
 
-const folder = followerFolder('/followers', 'friends')
+const directory = followerDirectory('/followers', 'friends')
 
 function template(change: (config: ServiceConfig) => void = () => {}): ServiceConfig {
   const config = baseConfig()
@@ -20,7 +20,7 @@ describe('the configuration of a follower', () => {
       observations.metrics.enableStats = true
       observations.tracing.enableTracing = true
     })
-    const config = followerConfig(published, { folder, env: {} })
+    const config = followerConfig(published, { directory, env: {} })
     expect(config.cluster.followerMode).toBe(true)
     expect(Object.keys(config.api)).toEqual(['restapi'])
     expect(config.api.restapi?.httpListenMultiaddress).toEqual(['/unix/followers/friends/api-socket'])
@@ -36,7 +36,7 @@ describe('the configuration of a follower', () => {
       CLUSTER_PEERNAME: 'mine',
       CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS: '/ip4/127.0.0.1/tcp/1'
     }
-    const config = followerConfig(template(), { folder, env })
+    const config = followerConfig(template(), { directory, env })
     expect(config.cluster).toMatchObject({ followerMode: true, peername: 'mine' })
     expect(config.observations.metrics.enableStats).toBe(false)
     expect(config.api.restapi?.httpListenMultiaddress).toEqual(['/ip4/127.0.0.1/tcp/1'])
@@ -46,15 +46,15 @@ describe('the configuration of a follower', () => {
     const published = template(({ ipfsConnector }) => {
       ipfsConnector.ipfshttp.nodeMultiaddress = '/dns4/publisher.example/tcp/5001'
     })
-    const { ipfsConnector } = followerConfig(published, { folder, env: { CLUSTER_IPFSHTTP_AUTHSECRET: 'mine' } })
+    const { ipfsConnector } = followerConfig(published, { directory, env: { CLUSTER_IPFSHTTP_AUTHSECRET: 'mine' } })
     expect(ipfsConnector.ipfshttp).toMatchObject({ authSecret: 'mine', nodeMultiaddress: '/ip4/127.0.0.1/tcp/5001' })
   })
 
   it('has its own limits, not those of the publisher', () => {
     const published = template(({ limits }) => (limits.storage = 5e12))
-    expect(followerConfig(published, { folder, env: {} }).limits).toEqual({ storage: 0 })
+    expect(followerConfig(published, { directory, env: {} }).limits).toEqual({ storage: 0 })
     const env = { CLUSTER_LIMITS_STORAGE: '20GB' }
-    expect(followerConfig(published, { folder, env }).limits).toEqual({ storage: 20e9 })
+    expect(followerConfig(published, { directory, env }).limits).toEqual({ storage: 20e9 })
   })
 
   it('contains no plugins of the publisher', () => {
@@ -63,23 +63,27 @@ describe('the configuration of a follower', () => {
       config.allocator.plugin = plugin
       config.informer.plugin = plugin
     })
-    const { allocator, informer } = followerConfig(published, { folder, env: {} })
+    const { allocator, informer } = followerConfig(published, { directory, env: {} })
     expect([allocator.plugin, informer.plugin]).toEqual([undefined, undefined])
   })
 
   it('uses the embedded IPFS node, or else the published one', () => {
     const { ipfsNode } = baseConfig()
     const apiMultiaddress = '/ip4/127.0.0.1/tcp/77'
-    const own = followerConfig(template(), { folder, env: {}, ipfsNode: ipfsNode && { ...ipfsNode, apiMultiaddress } })
+    const own = followerConfig(template(), {
+      directory,
+      env: {},
+      ipfsNode: ipfsNode && { ...ipfsNode, apiMultiaddress }
+    })
     expect(own.ipfsConnector.ipfshttp.nodeMultiaddress).toBe(apiMultiaddress)
-    const other = followerConfig(template(), { folder, env: {} })
+    const other = followerConfig(template(), { directory, env: {} })
     expect(other.ipfsConnector.ipfshttp.nodeMultiaddress).toBe('/ip4/127.0.0.1/tcp/5001')
   })
 
   it('does not modify the published configuration', () => {
     const published = template()
     const before = formatServiceConfig(published)
-    followerConfig(published, { folder, env: { CLUSTER_PEERNAME: 'mine' } })
+    followerConfig(published, { directory, env: { CLUSTER_PEERNAME: 'mine' } })
     expect(formatServiceConfig(published)).toBe(before)
   })
 })

@@ -25,12 +25,12 @@ describe('the published configuration', () => {
   it('is fetched, and saved for its owner only', async () => {
     await using place = await temporaryFollower()
     await using server = await serve({ status: 200, text: GOOD })
-    await mkdir(place.folder.path)
-    const template = await loadTemplate(place.folder, server.url)
+    await mkdir(place.directory.path)
+    const template = await loadTemplate(place.directory, server.url)
     expect(template.stale).toBeUndefined()
-    await saveCopy(place.folder, template)
-    expect(await readFile(place.folder.template, 'utf8')).toBe(GOOD)
-    expect((await stat(place.folder.template)).mode & 0o777).toBe(0o600)
+    await saveCopy(place.directory, template)
+    expect(await readFile(place.directory.template, 'utf8')).toBe(GOOD)
+    expect((await stat(place.directory.template)).mode & 0o777).toBe(0o600)
   })
 
   it.each([
@@ -41,19 +41,19 @@ describe('the published configuration', () => {
   ])('is replaced by its copy when it %s', async (_, status, text) => {
     await using place = await temporaryFollower()
     await using server = await serve({ status, text })
-    await mkdir(place.folder.path)
-    await expect(loadTemplate(place.folder, server.url)).rejects.toMatchObject({ code: 'ERR_CONFIG' })
-    await writeFile(place.folder.template, GOOD)
-    const template = await loadTemplate(place.folder, server.url)
+    await mkdir(place.directory.path)
+    await expect(loadTemplate(place.directory, server.url)).rejects.toMatchObject({ code: 'ERR_CONFIG' })
+    await writeFile(place.directory.template, GOOD)
+    const template = await loadTemplate(place.directory, server.url)
     expect(template.stale).toMatchObject({ reason: { code: 'ERR_CONFIG' } })
     expect(template.stale?.since.getTime()).toBeGreaterThan(0)
     expect(formatServiceConfig(template.config)).toBe(GOOD)
     // The copy is unchanged.
-    await saveCopy(place.folder, template)
-    expect(await readFile(place.folder.template, 'utf8')).toBe(GOOD)
+    await saveCopy(place.directory, template)
+    expect(await readFile(place.directory.template, 'utf8')).toBe(GOOD)
   })
 
-  it('cannot choose paths outside the folder', async () => {
+  it('cannot choose paths outside the directory', async () => {
     const { cluster, ...rest } = JSON.parse(GOOD) as { cluster: object }
     const text = JSON.stringify({
       ...rest,
@@ -62,31 +62,33 @@ describe('the published configuration', () => {
     })
     await using place = await temporaryFollower()
     await using server = await serve({ status: 200, text })
-    const { config } = await loadTemplate(place.folder, server.url)
+    const { config } = await loadTemplate(place.directory, server.url)
     expect(config.cluster.peerstoreFile).toBe('')
     expect(config.datastore.leveldb?.folder).toBe('leveldb')
   })
 
   it('is replaced by its copy if the source is unreachable', async () => {
     await using place = await temporaryFollower()
-    await mkdir(place.folder.path)
-    await writeFile(place.folder.template, GOOD)
-    const { stale } = await loadTemplate(place.folder, 'http://127.0.0.1:1/')
+    await mkdir(place.directory.path)
+    await writeFile(place.directory.template, GOOD)
+    const { stale } = await loadTemplate(place.directory, 'http://127.0.0.1:1/')
     expect(stale?.reason).toMatchObject({ message: expect.stringContaining('could not fetch configuration') })
-    await writeFile(place.folder.template, 'damaged')
-    await expect(loadTemplate(place.folder, 'http://127.0.0.1:1/')).rejects.toThrow('could not fetch configuration')
+    await writeFile(place.directory.template, 'damaged')
+    await expect(loadTemplate(place.directory, 'http://127.0.0.1:1/')).rejects.toThrow('could not fetch configuration')
   })
 
   it('may be the service.json of the follower itself', async () => {
     await using place = await temporaryFollower()
-    await mkdir(place.folder.path)
-    await writeFile(place.folder.service, GOOD)
-    expect(formatServiceConfig((await loadTemplate(place.folder, '')).config)).toBe(GOOD)
+    await mkdir(place.directory.path)
+    await writeFile(place.directory.service, GOOD)
+    expect(formatServiceConfig((await loadTemplate(place.directory, '')).config)).toBe(GOOD)
   })
 
   it('is not fetched any further after an abort', async () => {
     await using place = await temporaryFollower()
     const asked = AbortSignal.abort(new Error('asked to stop'))
-    await expect(loadTemplate(place.folder, 'http://127.0.0.1:1/', { signal: asked })).rejects.toThrow('asked to stop')
+    await expect(loadTemplate(place.directory, 'http://127.0.0.1:1/', { signal: asked })).rejects.toThrow(
+      'asked to stop'
+    )
   })
 })

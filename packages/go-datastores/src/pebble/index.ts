@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import type { Change } from '../change.ts'
 import { DataFile } from '../data-file.ts'
 import { damaged, unsupported } from '../errors.ts'
-import { readFolder } from './folder.ts'
+import { readDirectory } from './directory.ts'
 import { readManifest } from './manifest.ts'
 import type { Table, Version } from './manifest.ts'
 import { readTable } from './table.ts'
@@ -16,7 +16,7 @@ const NEWEST_FORMAT = 24
  * (docs/spec/datastores.md#49-reading-order).
  */
 export function* readPebble(location: string): Generator<readonly Change[]> {
-  const { format, manifest, names } = readFolder(location)
+  const { format, manifest, names } = readDirectory(location)
   if (format > NEWEST_FORMAT) unsupported(location, `Pebble format ${format}; known are those up to ${NEWEST_FORMAT}`)
   using manifestFile = new DataFile(join(location, manifest))
   const version = readManifest(manifestFile)

@@ -28,7 +28,7 @@ const IMMUTABLE = 'private, max-age=29030400, immutable'
 
 /** Requested form of the content. */
 export interface ContentForm {
-  /** @default the content of a file, and the entries of a folder */
+  /** @default the content of a file, and the entries of a directory */
   readonly format?: 'tar' | 'list' | undefined
   /** Name for the saved file; empty: the name in the path. */
   readonly filename: string
@@ -44,7 +44,7 @@ interface Found {
   readonly blocks: BlockReader
 }
 
-/** Reply with a file, a range of it, an archive, or the entries of a folder. */
+/** Reply with a file, a range of it, an archive, or the entries of a directory. */
 export async function contentReply(
   source: ContentSource,
   path: ContentPath,
@@ -58,7 +58,8 @@ export async function contentReply(
     const found = { node, name, opening, blocks: blockReader(source) }
     if (form.format === 'tar') return await tarReply(source, found, request)
     if (node.type === 'directory') return listReply(found, node, request)
-    if (form.format === 'list') throw new ClusterError('ERR_BAD_REQUEST', `${name} is a file: only folders have a list`)
+    if (form.format === 'list')
+      throw new ClusterError('ERR_BAD_REQUEST', `${name} is a file: only directories have a list`)
     return await fileReply(found, form, request)
   } catch (err) {
     throw explain(err)

@@ -26,8 +26,8 @@ export type { EventFeedInit, SubscribeOptions } from './events/index.ts'
 export { restRoutes } from './routes.ts'
 
 export interface RestApiInit extends HttpApiInit {
-  /** Folder with the built web console, to be served at `/console/`. @default none */
-  consoleFolder?: string | undefined
+  /** Directory with the built web console, to be served at `/console/`. @default none */
+  consoleDirectory?: string | undefined
   /** Returns the settings of the peer for `GET /config`, without the values of secrets. @default none */
   settings?: ReadSettings
 }
@@ -41,16 +41,16 @@ export interface RestApiComponents extends HttpServerComponents {
 export function restApi(init: RestApiInit): (components: RestApiComponents) => HttpApi {
   return ({ cluster, log, ...components }) => {
     const feed = new EventFeed(cluster)
-    const { consoleFolder } = init
+    const { consoleDirectory } = init
     const api = {
       name: 'restapi',
       routes: [
         ...restRoutes(feed, { log, settings: init.settings }),
-        ...(consoleFolder === undefined ? [] : consoleRoutes(consoleFolder))
+        ...(consoleDirectory === undefined ? [] : consoleRoutes(consoleDirectory))
       ],
       contextFor: (caller: Caller) => cluster.as(caller),
       errorBody: restErrorBody,
-      welcomePage: welcomePage({ hasConsole: consoleFolder !== undefined }),
+      welcomePage: welcomePage({ hasConsole: consoleDirectory !== undefined }),
       stateHeaders: ({ method }: IncomingMessage) => (method === 'GET' ? outageHeaders(cluster) : []),
       onStop: () => feed.close()
     }

@@ -121,13 +121,13 @@ const pinOptionParameters: readonly Parameter[] = [
     name: 'replication-min',
     type: 'integer',
     default: 0,
-    doc: 'Smallest number of copies; -1: on all peers, 0: as configured'
+    doc: 'Smallest number of replicas; -1: on all peers, 0: as configured'
   },
   {
     name: 'replication-max',
     type: 'integer',
     default: 0,
-    doc: 'Largest number of copies; -1: on all peers, 0: as configured'
+    doc: 'Largest number of replicas; -1: on all peers, 0: as configured'
   },
   { name: 'shard-size', type: 'integer', default: 0, doc: 'Largest size of a shard in bytes' },
   { name: 'user-allocations', type: 'peer-id', list: true, doc: 'Peers to prefer; malformed IDs are ignored' },

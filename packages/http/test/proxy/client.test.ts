@@ -48,7 +48,7 @@ describe('a client of Kubo', () => {
     expect(await textOf(client.cat(cid))).toBe(CONTENT)
   })
 
-  it('adds a folder', async () => {
+  it('adds a directory', async () => {
     const files = [
       { path: 'dir/a', content: 'a' },
       { path: 'dir/b/c', content: 'c' }

@@ -17,7 +17,7 @@ import type { ServedProxy } from './serve-proxy.ts'
 const FILE = Array.from({ length: 100_000 }, (_, i) => `${1_000_000 + i}\n`).join('')
 const LOST = new ClusterError('ERR_SHARDS_LOST', '3 of 6 shards can be read')
 
-let folder: string
+let directory: string
 let holder: IpfsNode
 let ipfs: IpfsConnector
 let root: string
@@ -26,9 +26,9 @@ let served: ServedProxy
 
 /** The cluster has the content, the node behind the proxy does not. */
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'ipfs-cluster-incomplete-'))
+  directory = await mkdtemp(join(tmpdir(), 'ipfs-cluster-incomplete-'))
   holder = await ipfsNode({
-    repo: folder,
+    repo: directory,
     profile: 'offline',
     api: '/ip4/127.0.0.1/tcp/0',
     gateway: '/ip4/127.0.0.1/tcp/0'
@@ -47,7 +47,7 @@ beforeAll(async () => {
 afterAll(async () => {
   await ipfs.stop?.()
   await holder.stop()
-  await rm(folder, { recursive: true, force: true })
+  await rm(directory, { recursive: true, force: true })
 })
 
 beforeEach(async () => {

@@ -275,13 +275,13 @@ describe('a request for the node', () => {
 
 describe('the node', () => {
   it('may listen on a Unix socket', async () => {
-    const folder = await mkdtemp(join(tmpdir(), 'proxy-'))
+    const directory = await mkdtemp(join(tmpdir(), 'proxy-'))
     try {
-      await using served = await serveProxy({}, await FakeNode.start({ path: join(folder, 'api') }))
+      await using served = await serveProxy({}, await FakeNode.start({ path: join(directory, 'api') }))
       served.node.on('id', (_request, response) => void response.end('here'))
       expect((await served.send('id')).body).toBe('here')
     } finally {
-      await rm(folder, { recursive: true })
+      await rm(directory, { recursive: true })
     }
   })
 

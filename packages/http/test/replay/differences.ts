@@ -125,7 +125,7 @@ export const PEER_DIFFERENCES: readonly Difference[] = [
     })
   },
   {
-    reason: 'Shards have only blocks of the content; the Go release adds a folder that nothing links to',
+    reason: 'Shards have only blocks of the content; the Go release adds a directory that nothing links to',
     cases: ['add-shard', 'add-shard-allocations'],
     correct: (response) => withBody(response, response.body.replaceAll('size":2949', 'size":2852'))
   },

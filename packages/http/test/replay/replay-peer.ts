@@ -30,7 +30,7 @@ export interface ReplayPeer extends AsyncDisposable {
   ipfsPeerId: string
   /** Addresses for other peers. */
   addresses(): Promise<readonly Multiaddr[]>
-  /** Adds files to the IPFS node without pinning them, by path; null is an empty folder. @returns CID of the root */
+  /** Adds files to the IPFS node without pinning them, by path; null is an empty directory. @returns CID of the root */
   give(files: Readonly<Record<string, string | null>>): Promise<string>
   /** Connects the IPFS node to that of another peer. */
   connectNode(other: Pick<ReplayPeer, 'node'>): Promise<void>
@@ -48,15 +48,15 @@ export interface ReplayPeerInit extends Partial<Omit<PeerInit, 'raft'>> {
 }
 
 export async function replayPeer({ makeNode, raft, ...init }: ReplayPeerInit): Promise<ReplayPeer> {
-  const folder = await mkdtemp(join(tmpdir(), 'ipfs-cluster-replay-'))
-  const node = await (makeNode ?? ((): Promise<ReplayNode> => embeddedNode(join(folder, 'ipfs'))))()
+  const directory = await mkdtemp(join(tmpdir(), 'ipfs-cluster-replay-'))
+  const node = await (makeNode ?? ((): Promise<ReplayNode> => embeddedNode(join(directory, 'ipfs'))))()
   const peer = createPeer({
     cluster: { peername: 'peer0', disableRepinning: true },
-    datastore: { location: join(folder, 'leveldb') },
+    datastore: { location: join(directory, 'leveldb') },
     ipfsHttp: { nodeMultiaddress: node.apiMultiaddr, pinTimeout: 2000 },
     informers: { disk: {}, tags: { tags: { group: 'default' } }, pinqueue: {} },
     logger: nullLogger,
-    ...(raft && { raft: { ...raft, dataFolder: join(folder, 'raft') } }),
+    ...(raft && { raft: { ...raft, dataFolder: join(directory, 'raft') } }),
     ...init
   })
   await peer.start()
@@ -97,7 +97,7 @@ export async function replayPeer({ makeNode, raft, ...init }: ReplayPeerInit): P
     async [Symbol.asyncDispose]() {
       await stop()
       await stopNode()
-      await rm(folder, { recursive: true, force: true })
+      await rm(directory, { recursive: true, force: true })
     }
   }
 }

@@ -24,7 +24,7 @@ export interface ReplayOptions {
 /** Files of the recorded nodes, of which only the CIDs are known. */
 const RECORDED_FILE = 'QmYFrVGYsVXcEodAjqfmJ3VkJ34zYfhE22Wrq9Nr6FDShX'
 const RECORDED_LATER = 'QmVktEF9uEafRjbMYT6H7a9TM67pf6RNFKufEovwcd9Rtm'
-const FILE_IN_FOLDER = 'QmTFyFJ72iZYbZV1ipsrCq7g25LuJLuxy7oby3uKdL35mA'
+const FILE_IN_DIRECTORY = 'QmTFyFJ72iZYbZV1ipsrCq7g25LuJLuxy7oby3uKdL35mA'
 
 /** Added once more after a garbage collection, to be pinned. */
 export const LATER = { d: 'content of d\n' }
@@ -44,7 +44,7 @@ const SHARDS: Readonly<Record<string, string>> = {
 export const TRANSCRIPTS = {
   'rest-crdt-single': {
     prepare: async ([peer]) => {
-      await peer.give({ folder: null })
+      await peer.give({ directory: null })
       await peer.give({ direct: 'direct\n' })
       await peer.give({ 'dir/a.txt': 'aaa\n', 'dir/sub/b.txt': 'bbb\n' })
       // Its key has the same order as that of the recorded file.
@@ -81,8 +81,8 @@ export const TRANSCRIPTS = {
   proxy: {
     prepare: async ([peer]) => ({
       ...(await giveNamed(peer, 'proxy', ['a', 'b', 'd'])),
-      [FILE_IN_FOLDER]: await peer.give({ 'a.txt': 'file in a folder\n' }),
-      [cidOf('proxy', 'dir')]: await peer.give({ 'dir/a.txt': 'file in a folder\n' })
+      [FILE_IN_DIRECTORY]: await peer.give({ 'a.txt': 'file in a directory\n' }),
+      [cidOf('proxy', 'dir')]: await peer.give({ 'dir/a.txt': 'file in a directory\n' })
     })
   }
 } satisfies Record<string, ReplayOptions>

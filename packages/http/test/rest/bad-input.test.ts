@@ -182,12 +182,12 @@ describe('credentials', () => {
   })
 
   it('are not in any log', async () => {
-    const folder = await mkdtemp(join(tmpdir(), 'ipfs-cluster-http-'))
+    const directory = await mkdtemp(join(tmpdir(), 'ipfs-cluster-http-'))
     const lines: string[] = []
     const log = (message: string): void => void lines.push(message)
     const logger: Logger = { error: log, warn: log, info: log, debug: log }
     const components: ComponentLogger = { forComponent: () => logger }
-    const httpLogFile = join(folder, 'access.log')
+    const httpLogFile = join(directory, 'access.log')
     const cluster = new FakeCluster()
     cluster.failures.set('id', new Error('it broke'))
     const api = restApi({
@@ -221,7 +221,7 @@ describe('credentials', () => {
       }
     } finally {
       await api.stop()
-      await rm(folder, { recursive: true, force: true })
+      await rm(directory, { recursive: true, force: true })
     }
   })
 })

@@ -10,20 +10,20 @@ const PAGE = '<!doctype html><script type="module" src="main-ABCDEFGH.js"></scri
 const SCRIPT = 'export {}'
 
 describe('the web console', () => {
-  const consoleFolder = mkdtempSync(join(tmpdir(), 'console-'))
+  const consoleDirectory = mkdtempSync(join(tmpdir(), 'console-'))
   let served: Served
 
   beforeAll(async () => {
     const files = { 'index.html': PAGE, 'main-ABCDEFGH.js': SCRIPT, 'secret.json': '{}' }
     for (const [name, text] of Object.entries(files)) {
-      writeFileSync(join(consoleFolder, name), text)
-      writeFileSync(join(consoleFolder, `${name}.br`), brotliCompressSync(text))
+      writeFileSync(join(consoleDirectory, name), text)
+      writeFileSync(join(consoleDirectory, `${name}.br`), brotliCompressSync(text))
     }
-    served = await serve({ consoleFolder, basicAuthCredentials: { user: 'secret' } })
+    served = await serve({ consoleDirectory, basicAuthCredentials: { user: 'secret' } })
   })
   afterAll(async () => {
     await served[Symbol.asyncDispose]()
-    rmSync(consoleFolder, { recursive: true })
+    rmSync(consoleDirectory, { recursive: true })
   })
 
   it('is a page that needs no credentials, and may run only its own scripts', async () => {
@@ -82,7 +82,7 @@ describe('the web console', () => {
   })
 
   it('is linked from the start page', async () => {
-    await using open = await serve({ consoleFolder })
+    await using open = await serve({ consoleDirectory })
     expect((await open.send({ path: '/', headers: { Accept: 'text/html' } })).body).toContain('href="console/"')
   })
 

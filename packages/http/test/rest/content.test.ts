@@ -19,17 +19,17 @@ const PAGE = '<!DOCTYPE html><script>fetch("/pins")</script>'
 const UNKNOWN = 'bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy'
 const CBOR = 'bafyreigbtj4x7ip5legnfznufuopl4sg4knzc2cof6duas4b3q2fy6swua'
 
-let folder: string
+let directory: string
 let node: IpfsNode
 let ipfs: IpfsConnector
 let served: Served
 let root: string
 
-/** The API over an IPFS node with a folder. */
+/** The API over an IPFS node with a directory. */
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'ipfs-cluster-content-'))
+  directory = await mkdtemp(join(tmpdir(), 'ipfs-cluster-content-'))
   node = await ipfsNode({
-    repo: folder,
+    repo: directory,
     profile: 'offline',
     api: '/ip4/127.0.0.1/tcp/0',
     gateway: '/ip4/127.0.0.1/tcp/0'
@@ -51,7 +51,7 @@ afterAll(async () => {
   await served[Symbol.asyncDispose]()
   await ipfs.stop?.()
   await node.stop()
-  await rm(folder, { recursive: true, force: true })
+  await rm(directory, { recursive: true, force: true })
 })
 
 function get(path: string, headers: Record<string, string> = {}, method = 'GET'): Promise<RawResponse> {
@@ -118,7 +118,7 @@ describe('GET /content', () => {
     expect(header(await get(`${root}/page.html`), 'Content-Disposition')).toBeUndefined()
   })
 
-  it('lists a folder, and sends it as an archive', async () => {
+  it('lists a directory, and sends it as an archive', async () => {
     const list = await get(root)
     const entries = list.body
       .trim()

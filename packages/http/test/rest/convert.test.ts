@@ -15,7 +15,7 @@ describe('converting an item', () => {
     expect([response.status, ...lines.map((line): unknown => JSON.parse(line))]).toEqual([
       200,
       { name: 'n', cid: null, bytes: 5 },
-      { name: 'n', cid: HELLO, size: 5, allocations: [PEER], redundancy: 'stored in 3 copies' }
+      { name: 'n', cid: HELLO, size: 5, allocations: [PEER], redundancy: 'stored in 3 replicas' }
     ])
     expect(served.cluster.calls).toEqual([`convert ${HELLO} ${redundancy}`])
   })

@@ -130,26 +130,26 @@ describe.each(['/allocations', '/pins'])('pages of %s', (path) => {
       put(number, { allocations })
     }
     const found = async (query: string): Promise<string[]> => readPages(`${path}?limit=1&${query}`)
-    expect(await found('copies=reduced')).toEqual(['pin 1'])
-    expect(await found('copies=unavailable,under_replicated')).toEqual(['pin 2', 'pin 3', 'pin 4'])
-    expect(await found('copies=unavailable,under_replicated&name=pin%203')).toEqual(['pin 3'])
-    expect(await found('copies=unavailable&order=newest')).toEqual(['pin 4', 'pin 3'])
-    expect(items(await served.send({ path: `${path}?copies=unavailable` }))).toHaveLength(2)
+    expect(await found('replicas=reduced')).toEqual(['pin 1'])
+    expect(await found('replicas=unavailable,under_replicated')).toEqual(['pin 2', 'pin 3', 'pin 4'])
+    expect(await found('replicas=unavailable,under_replicated&name=pin%203')).toEqual(['pin 3'])
+    expect(await found('replicas=unavailable&order=newest')).toEqual(['pin 4', 'pin 3'])
+    expect(items(await served.send({ path: `${path}?replicas=unavailable` }))).toHaveLength(2)
   })
 
   it('count only the replicas that the IPFS nodes hold', async () => {
     served.cluster.holders.set(PEER, holder(1, 2)).set(IPFS, holder(2))
     for (const number of [0, 1, 2]) put(number, { allocations: [PEER, IPFS] })
-    expect(await readPages(`${path}?limit=1&copies=under_replicated`)).toEqual(['pin 1'])
-    expect(await readPages(`${path}?limit=1&copies=unavailable`)).toEqual(['pin 2'])
-    expect(await readPages(`${path}?limit=1&copies=uncertain`)).toEqual([])
+    expect(await readPages(`${path}?limit=1&replicas=under_replicated`)).toEqual(['pin 1'])
+    expect(await readPages(`${path}?limit=1&replicas=unavailable`)).toEqual(['pin 2'])
+    expect(await readPages(`${path}?limit=1&replicas=uncertain`)).toEqual([])
   })
 
   it('select pins on peers with unknown holdings as uncertain', async () => {
     served.cluster.holders.set(PEER, holder()).set(IPFS, { node: 'unknown' })
     for (const [number, allocations] of [[PEER, IPFS], [PEER], [IPFS]].entries()) put(number, { allocations })
-    expect(await readPages(`${path}?limit=1&copies=uncertain`)).toEqual(['pin 0', 'pin 2'])
-    expect(await readPages(`${path}?limit=1&copies=unavailable,under_replicated`)).toEqual(['pin 1'])
+    expect(await readPages(`${path}?limit=1&replicas=uncertain`)).toEqual(['pin 0', 'pin 2'])
+    expect(await readPages(`${path}?limit=1&replicas=unavailable,under_replicated`)).toEqual(['pin 1'])
   })
 
   it('can be ordered by time', async () => {
@@ -190,7 +190,7 @@ describe.each(['/allocations', '/pins'])('pages of %s', (path) => {
     ['limit=x', 'parameter limit invalid'],
     ['order=size&limit=1', 'parameter order must be one of key, newest, oldest'],
     ['order=newest', 'order=newest needs a limit'],
-    ['copies=none', 'parameter copies must be some of reduced, under_replicated, unavailable, uncertain'],
+    ['replicas=none', 'parameter replicas must be some of reduced, under_replicated, unavailable, uncertain'],
     ['match=regex', 'parameter match must be one of exact, iexact, partial, ipartial'],
     ['cursor=xyz', 'parameter cursor invalid'],
     [`cursor=${Buffer.from('newest:1:AFKQ').toString('base64url')}`, 'parameter cursor is of a list with order=newest']

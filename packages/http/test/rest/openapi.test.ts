@@ -48,7 +48,7 @@ describe('the OpenAPI document', () => {
   it.each([
     ['POST', '/pins/{cid}', { name: 'unpin' }],
     ['DELETE', '/peers/{peer}/retained', { name: 'cid' }],
-    ['GET', '/allocations', { name: 'copies', schema: { items: { enum: expect.arrayContaining(['uncertain']) } } }]
+    ['GET', '/allocations', { name: 'replicas', schema: { items: { enum: expect.arrayContaining(['uncertain']) } } }]
   ])('describes for %s %s the parameter %j', (method, path, expected) => {
     const { parameters = [] } = operations.find((each) => each.method === method && each.path === path) ?? {}
     expect(parameters.find(({ name }) => name === expected.name)).toMatchObject({ in: 'query', ...expected })

@@ -23,21 +23,21 @@ import { DescribedApi } from './described-api.ts'
 const OTHER = '12D3KooWQ4gyJHKpUJXkaHt6BcyyGz9vuyZ7Ws61ApmaUHX7cTZc'
 const COUNT = 500
 
-let folder: string
+let directory: string
 let ipfs: Server
 let peer: Peer
 let api: HttpApi
 
 /** A real peer with an IPFS node that only returns errors. */
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'ipfs-cluster-rest-'))
+  directory = await mkdtemp(join(tmpdir(), 'ipfs-cluster-rest-'))
   ipfs = createServer((_, response) => response.writeHead(500).end('{"Message":"broken","Code":0}'))
   await new Promise<void>((resolve) => ipfs.listen(0, '127.0.0.1', resolve))
   const { port } = ipfs.address() as AddressInfo
   peer = createPeer({
     peerId: PEER,
     cluster: { peername: 'peer0' },
-    datastore: { location: join(folder, 'leveldb') },
+    datastore: { location: join(directory, 'leveldb') },
     ipfsHttp: { nodeMultiaddress: `/ip4/127.0.0.1/tcp/${port}` },
     logger: nullLogger
   })
@@ -51,7 +51,7 @@ afterAll(async () => {
   await peer.stop()
   ipfs.closeAllConnections()
   ipfs.close()
-  await rm(folder, { recursive: true, force: true })
+  await rm(directory, { recursive: true, force: true })
 })
 
 function sendToApi(request: RawRequest): Promise<RawResponse> {

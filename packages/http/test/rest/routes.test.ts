@@ -74,7 +74,7 @@ describe('GET /overview', () => {
         unavailable: 0,
         uncertain: 0,
         retained: 0,
-        by_copies: {}
+        by_replicas: {}
       },
       peers: [
         {
@@ -106,13 +106,13 @@ describe('GET /health/checks', () => {
         since: '2023-11-14T22:13:20Z',
         peers: [PEER]
       },
-      { name: 'copies', state: 'ok', text: 'fine' }
+      { name: 'replicas', state: 'ok', text: 'fine' }
     ])
   })
 })
 
 describe('GET /safety', () => {
-  it('counts the copies without some peers', async () => {
+  it('counts the replicas without some peers', async () => {
     const { value } = await json('GET', `/safety?without=${PEER},${OTHER}`)
     expect(value).toMatchObject({ peer: PEER, without: [PEER, OTHER], unavailable: 0, pins: { total: 0 } })
     expect((await json('GET', '/safety')).value).toMatchObject({ without: [], under_replicated: 0 })

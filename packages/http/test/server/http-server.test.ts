@@ -12,19 +12,19 @@ import { serve, until } from '../serve.ts'
 
 const COMPONENTS = { cluster: new FakeCluster(), logger: nullLogger }
 
-async function inFolder(work: (folder: string) => Promise<void>): Promise<void> {
-  const folder = await mkdtemp(join(tmpdir(), 'ipfs-cluster-http-'))
+async function inDirectory(work: (directory: string) => Promise<void>): Promise<void> {
+  const directory = await mkdtemp(join(tmpdir(), 'ipfs-cluster-http-'))
   try {
-    await work(folder)
+    await work(directory)
   } finally {
-    await rm(folder, { recursive: true, force: true })
+    await rm(directory, { recursive: true, force: true })
   }
 }
 
 describe('listening', () => {
   it('works at several addresses, and returns their ports', async () => {
-    await inFolder(async (folder) => {
-      const path = join(folder, 'api.sock')
+    await inDirectory(async (directory) => {
+      const path = join(directory, 'api.sock')
       const api = restApi({
         httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/0', '/dns4/localhost/tcp/0', `/unix${path}`]
       })(COMPONENTS)
@@ -192,8 +192,8 @@ describe('connections', () => {
 
 describe('the access log', () => {
   it('has a line for each request except health probes', async () => {
-    await inFolder(async (folder) => {
-      const httpLogFile = join(folder, 'access.log')
+    await inDirectory(async (directory) => {
+      const httpLogFile = join(directory, 'access.log')
       {
         await using served = await serve({ httpLogFile, basicAuthCredentials: { alice: 'secret' } })
         await served.send({ path: '/%76ersion?a=b', headers: { Authorization: `Basic ${btoa('alice:secret')}` } })

@@ -19,27 +19,27 @@ const RSA_KEY = Buffer.from(
 )
 
 describe('a TLS certificate', () => {
-  let folder: string
+  let directory: string
   let certFile: string
   let keyFile: string
 
   /** Replaces the files as Kubernetes does in the volume of a Secret. */
   function install({ cert, key }: TlsFiles): void {
-    const version = join(folder, crypto.randomUUID())
+    const version = join(directory, crypto.randomUUID())
     mkdirSync(version)
     writeFileSync(join(version, 'cert'), cert)
     writeFileSync(join(version, 'key'), key)
-    symlinkSync(version, join(folder, 'next'))
-    renameSync(join(folder, 'next'), join(folder, 'data'))
+    symlinkSync(version, join(directory, 'next'))
+    renameSync(join(directory, 'next'), join(directory, 'data'))
   }
 
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'tls-'))
-    certFile = join(folder, 'data/cert')
-    keyFile = join(folder, 'data/key')
+    directory = mkdtempSync(join(tmpdir(), 'tls-'))
+    certFile = join(directory, 'data/cert')
+    keyFile = join(directory, 'data/key')
     install(FIRST)
   })
-  afterEach(() => rmSync(folder, { recursive: true }))
+  afterEach(() => rmSync(directory, { recursive: true }))
 
   it('is served without a restart after it was renewed', async () => {
     const { logger, lines } = memoryLogger()

@@ -19,7 +19,7 @@ export interface RepoInit {
 }
 
 /**
- * Folder of a node:
+ * Directory of a node:
  *
  * - `config`: JSON, see {@link NodeConfig}
  * - `blocks/`: blocks in CAR files

@@ -361,7 +361,7 @@ export class BlockStore {
       if (movedFrom !== undefined) totals.subtract(movedFrom)
     }
     await Promise.all(totals.segments().map((segment) => segment.sync()))
-    await this.segments.syncFolder()
+    await this.segments.syncDirectory()
     await this.#changeIndex(changes, totals)
     this.#unflushedBytes -= bytes
     for (const [key] of written) this.#pending.delete(key)

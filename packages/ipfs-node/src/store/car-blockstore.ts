@@ -64,13 +64,13 @@ export class CarBlockstore extends BaseBlockstore {
     this.#database = database
   }
 
-  /** Opens the blockstore in a folder, which is created if missing. @throws StartError if another process has it open */
-  static async open(folder: string, init: CarBlockstoreInit = {}): Promise<CarBlockstore> {
-    await mkdir(folder, { recursive: true })
-    const database = new Database(join(folder, 'index'))
+  /** Opens the blockstore in a directory, which is created if missing. @throws StartError if another process has it open */
+  static async open(directory: string, init: CarBlockstoreInit = {}): Promise<CarBlockstore> {
+    await mkdir(directory, { recursive: true })
+    const database = new Database(join(directory, 'index'))
     await database.open()
     const segments = new Segments({
-      folder: join(folder, 'blocks'),
+      directory: join(directory, 'blocks'),
       segmentSize: init.segmentSize ?? SEGMENT_SIZE,
       reserve: init.diskReserve
     })

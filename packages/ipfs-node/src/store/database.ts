@@ -31,7 +31,7 @@ export class Database {
       const cause = err instanceof Error ? err.cause : undefined
       if (codeOf(cause) === 'LEVEL_LOCKED') {
         throw new StartError(
-          `the database at ${this.#path} is in use by another process: stop it, or choose another folder`,
+          `the database at ${this.#path} is in use by another process: stop it, or choose another directory`,
           { cause: err }
         )
       }

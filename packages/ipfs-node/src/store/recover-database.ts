@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { link, mkdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { checkFolder, copyIntact } from '@ipfs-cluster/leveldb-verify'
+import { checkDirectory, copyIntact } from '@ipfs-cluster/leveldb-verify'
 import { ClassicLevel } from 'classic-level'
 import { messageOf, StartError } from '../errors.ts'
 import type { Change } from './database.ts'
@@ -19,11 +19,11 @@ import { segmentSizes } from './segments.ts'
 const BATCH = 1024
 
 export interface RecoverDatabaseInit {
-  /** Folder of the database. */
+  /** Directory of the database. */
   path: string
-  /** New path of the folder if it is damaged. */
+  /** New path of the directory if it is damaged. */
   aside: string
-  /** Folder of the segments. */
+  /** Directory of the segments. */
   blocks: string
   log: (message: string) => void
 }
@@ -59,7 +59,7 @@ export async function recoverDatabase({ path, aside, blocks, log }: RecoverDatab
 
 async function damageIn(path: string): Promise<string> {
   const found: string[] = []
-  for await (const { name, damage } of checkFolder(path)) if (damage !== undefined) found.push(`${name}: ${damage}`)
+  for await (const { name, damage } of checkDirectory(path)) if (damage !== undefined) found.push(`${name}: ${damage}`)
   return found.join(', ')
 }
 
@@ -78,8 +78,8 @@ async function copyDatabase(from: string, to: string, blocks: string): Promise<v
 }
 
 /** Deletes the totals of segments that may have blocks without a location, so that the store indexes them again. */
-async function invalidateSegments(database: Database, folder: string): Promise<void> {
-  const sizes = await segmentSizes(folder)
+async function invalidateSegments(database: Database, directory: string): Promise<void> {
+  const sizes = await segmentSizes(directory)
   const sums = new Map([...sizes.keys()].map((id) => [id, { live: 0, count: 0 }]))
   let changes: Change[] = []
   for await (const [key, row] of database.entries(BLOCK_PREFIX)) {
@@ -105,14 +105,14 @@ async function invalidateSegments(database: Database, folder: string): Promise<v
 
 /** Acquires the lock of a database without opening it: an empty database beside it is locked by a link to the same file. */
 async function lock(path: string): Promise<AsyncDisposable> {
-  const folder = `${path}.lock`
-  await rm(folder, { recursive: true, force: true })
-  await mkdir(folder)
-  if (existsSync(join(path, 'LOCK'))) await link(join(path, 'LOCK'), join(folder, 'LOCK'))
-  const database = new Database(folder)
+  const directory = `${path}.lock`
+  await rm(directory, { recursive: true, force: true })
+  await mkdir(directory)
+  if (existsSync(join(path, 'LOCK'))) await link(join(path, 'LOCK'), join(directory, 'LOCK'))
+  const database = new Database(directory)
   const release = async (): Promise<void> => {
     await database.close()
-    await rm(folder, { recursive: true })
+    await rm(directory, { recursive: true })
   }
   try {
     await database.open()

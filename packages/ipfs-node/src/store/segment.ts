@@ -26,9 +26,9 @@ export class Segment {
   #users = 0
   #closing = false
 
-  constructor(folder: string, id: number, row: SegmentRow = { size: CAR_HEADER.length, live: 0, count: 0 }) {
+  constructor(directory: string, id: number, row: SegmentRow = { size: CAR_HEADER.length, live: 0, count: 0 }) {
     this.id = id
-    this.path = join(folder, segmentName(id))
+    this.path = join(directory, segmentName(id))
     this.size = row.size
     this.row = row
   }

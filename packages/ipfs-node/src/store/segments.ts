@@ -12,7 +12,7 @@ const MAX_OPEN = 64
 const SPACE_CHECK_BYTES = 8 << 20
 
 export interface SegmentsInit {
-  folder: string
+  directory: string
   /** Maximum size of a segment, in bytes. */
   segmentSize: number
   /** Free disk space that is never used, in bytes. @default see {@link DISK_RESERVE} */
@@ -21,35 +21,35 @@ export interface SegmentsInit {
   limit?: number | undefined
 }
 
-/** Segments in a folder, one of them open for appending. */
+/** Segments in a directory, one of them open for appending. */
 export class Segments {
   readonly #init: SegmentsInit
   readonly #segments = new Map<number, Segment>()
   #active: Segment | undefined
   #uncheckedBytes = SPACE_CHECK_BYTES
-  #folderChanged = false
+  #directoryChanged = false
 
   constructor(init: SegmentsInit) {
     this.#init = init
   }
 
   /**
-   * Loads the segments in the folder.
+   * Loads the segments in the directory.
    *
    * @returns segments with data that is not indexed, as after a crash or the loss of the index, and whether any segment
    *   is shorter than the index says
    */
   async open(database: Database): Promise<{ unindexed: Segment[]; isTruncated: boolean }> {
-    const { folder, segmentSize } = this.#init
-    await mkdir(folder, { recursive: true })
+    const { directory, segmentSize } = this.#init
+    await mkdir(directory, { recursive: true })
     const rows = new Map<number, SegmentRow>()
     for await (const [key, row] of database.entries(SEGMENT_PREFIX)) rows.set(segmentOfKey(key), decodeSegmentRow(row))
-    const sizes = await segmentSizes(folder)
+    const sizes = await segmentSizes(directory)
     const newest = [...rows.keys()].at(-1)
     const unindexed: Segment[] = []
     let isTruncated = false
     for (const id of [...new Set([...rows.keys(), ...sizes.keys()])].sort((a, b) => a - b)) {
-      const segment = new Segment(folder, id, rows.get(id))
+      const segment = new Segment(directory, id, rows.get(id))
       this.#segments.set(id, segment)
       const size = sizes.get(id) ?? 0
       if (!rows.has(id)) unindexed.push(segment)
@@ -95,11 +95,11 @@ export class Segments {
     if (this.#active === segment) this.#active = undefined
   }
 
-  /** Syncs the folder if it has new files, so that they survive a power failure. */
-  async syncFolder(): Promise<void> {
-    if (!this.#folderChanged) return
-    this.#folderChanged = false
-    const handle = await open(this.#init.folder, 'r')
+  /** Syncs the directory if it has new files, so that they survive a power failure. */
+  async syncDirectory(): Promise<void> {
+    if (!this.#directoryChanged) return
+    this.#directoryChanged = false
+    const handle = await open(this.#init.directory, 'r')
     try {
       await handle.sync()
     } finally {
@@ -130,7 +130,7 @@ export class Segments {
 
   /** Free bytes of the file system, less the reserve. */
   async #available(): Promise<number> {
-    const { bavail, blocks, bsize } = await statfs(this.#init.folder)
+    const { bavail, blocks, bsize } = await statfs(this.#init.directory)
     const { share, min, max } = DISK_RESERVE
     const reserve = this.#init.reserve ?? Math.min(max, Math.max(min, Math.ceil(blocks * bsize * share)))
     return Math.max(0, bavail * bsize - reserve)
@@ -138,9 +138,9 @@ export class Segments {
 
   async #begin(): Promise<Segment> {
     const id = ([...this.#segments.keys()].at(-1) ?? 0) + 1
-    const segment = new Segment(this.#init.folder, id)
+    const segment = new Segment(this.#init.directory, id)
     await segment.create()
-    this.#folderChanged = true
+    this.#directoryChanged = true
     this.#segments.set(id, segment)
     this.#active = segment
     return segment
@@ -154,12 +154,12 @@ export class Segments {
   }
 
   async #checkSpace(bytes: number): Promise<void> {
-    const { folder, limit = 0 } = this.#init
+    const { directory, limit = 0 } = this.#init
     if (limit > 0 && this.totals().size + bytes > limit) throw noSpace(`storage limit of ${limit} bytes`)
     this.#uncheckedBytes += bytes
     if (this.#uncheckedBytes < SPACE_CHECK_BYTES) return
     const available = await this.#available()
-    if (available < bytes) throw noSpace(`write ${folder}`)
+    if (available < bytes) throw noSpace(`write ${directory}`)
     // Close to the reserve, every write is checked.
     this.#uncheckedBytes = Math.max(0, SPACE_CHECK_BYTES - (available - bytes))
   }
@@ -170,12 +170,12 @@ function noSpace(what: string): Error {
   return Object.assign(new Error(`${what}: no space left on device`), { code: 'ENOSPC' })
 }
 
-/** Sizes of the segment files in a folder, in bytes, by id. */
-export async function segmentSizes(folder: string): Promise<Map<number, number>> {
+/** Sizes of the segment files in a directory, in bytes, by id. */
+export async function segmentSizes(directory: string): Promise<Map<number, number>> {
   const sizes = new Map<number, number>()
-  for (const name of await readdir(folder)) {
+  for (const name of await readdir(directory)) {
     const id = segmentId(name)
-    if (id !== undefined) sizes.set(id, (await stat(join(folder, name))).size)
+    if (id !== undefined) sizes.set(id, (await stat(join(directory, name))).size)
   }
   return sizes
 }

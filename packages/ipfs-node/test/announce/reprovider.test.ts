@@ -17,7 +17,7 @@ import { Leases } from '../../src/pins/leases.ts'
 import { Pins } from '../../src/pins/pins.ts'
 import type { Database } from '../../src/store/database.ts'
 import { pinKey } from '../../src/store/rows.ts'
-import { after, temporaryFolder } from '../helpers.ts'
+import { after, temporaryDirectory } from '../helpers.ts'
 import { openStore } from '../store/support.ts'
 
 let database: Database
@@ -35,7 +35,7 @@ let lines: string[]
 let onSend: (hashes: string[], signal: AbortSignal) => Promise<void> | void
 
 beforeEach(async () => {
-  const opened = await openStore(await temporaryFolder())
+  const opened = await openStore(await temporaryDirectory())
   database = opened.database
   blocks = new Blocks({ store: opened.store })
   ;[isOnline, sent, lookups, accepted, lines] = [true, [], 0, Infinity, []]

@@ -52,7 +52,7 @@ describe('the gateway', () => {
 
   it('serves the files of a directory until it is removed', async () => {
     const { client, gateway } = await startNode()
-    const files = Array.from({ length: 30 }, (_, i) => ({ path: `folder/${i}.txt`, content: `text ${i}` }))
+    const files = Array.from({ length: 30 }, (_, i) => ({ path: `directory/${i}.txt`, content: `text ${i}` }))
     let root = ''
     for await (const { cid } of client.addAll(files, { pin: false })) root = cid.toString()
     const read = async (name: string): Promise<Response> => fetch(`${gateway}/ipfs/${root}/${name}`)
@@ -65,7 +65,7 @@ describe('the gateway', () => {
   it('serves a directory as a tar archive', async () => {
     const { client, gateway } = await startNode()
     let root = ''
-    for await (const { cid } of client.addAll([{ path: 'folder/a.txt', content: 'text' }])) root = cid.toString()
+    for await (const { cid } of client.addAll([{ path: 'directory/a.txt', content: 'text' }])) root = cid.toString()
     for (const [url, accept] of [
       [`${gateway}/ipfs/${root}?format=tar`, '*/*'],
       [`${gateway}/ipfs/${root}`, 'application/x-tar']

@@ -10,7 +10,7 @@ import { base36 } from 'multiformats/bases/base36'
 import { txtResolver } from '../../src/names/dnslink.ts'
 import { readIpnsRecord } from '../../src/names/ipns.ts'
 import { Names } from '../../src/names/names.ts'
-import { after, startNode, temporaryFolder } from '../helpers.ts'
+import { after, startNode, temporaryDirectory } from '../helpers.ts'
 
 const CID = 'bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy'
 const HOUR = 3_600_000
@@ -102,7 +102,7 @@ describe('txtResolver', () => {
 
 describe('a node with the profile online', () => {
   it('resolves DNSLinks in its gateway and its RPC API', async () => {
-    const repo = await temporaryFolder()
+    const repo = await temporaryDirectory()
     const first = await startNode({ repo, profile: 'loopback' })
     const { cid } = await first.client.add('hello names')
     await first.node.stop()

@@ -19,7 +19,7 @@ import { Reachability } from '../../src/network/reachability.ts'
 import { delegatedRouter } from '../../src/network/routers.ts'
 import { readSwarmKey } from '../../src/network/swarm-key.ts'
 import type { TestNode } from '../helpers.ts'
-import { after, startNode, temporaryFolder, until } from '../helpers.ts'
+import { after, startNode, temporaryDirectory, until } from '../helpers.ts'
 
 const KEY = Buffer.from(Array.from({ length: 32 }, (_, n) => 8 * n))
 const TCP = '/ip4/127.0.0.1/tcp/0'
@@ -27,7 +27,7 @@ const QUIC = '/ip4/127.0.0.1/udp/0/quic-v1'
 const HEADER = '/key/swarm/psk/1.0.0/\n'
 
 async function repoWithKey(text: string): Promise<string> {
-  const repo = await temporaryFolder()
+  const repo = await temporaryDirectory()
   await writeFile(join(repo, 'swarm.key'), text, 'latin1')
   return repo
 }

@@ -7,7 +7,7 @@ import { digest } from '../../src/dag/hashes.ts'
 import { BlockRepair } from '../../src/pins/block-repair.ts'
 import { Leases } from '../../src/pins/leases.ts'
 import { Pins } from '../../src/pins/pins.ts'
-import { after, collect, temporaryFolder, until } from '../helpers.ts'
+import { after, collect, temporaryDirectory, until } from '../helpers.ts'
 import { damage, openStore, SHA2_256 } from '../store/support.ts'
 
 const DAG_CBOR = 0x71
@@ -25,8 +25,8 @@ interface Setup {
 
 /** @param retrieve - fetches blocks from other nodes */
 async function setup(retrieve: Retrieve): Promise<Setup> {
-  const folder = await temporaryFolder()
-  const { store, database } = await openStore(folder)
+  const directory = await temporaryDirectory()
+  const { store, database } = await openStore(directory)
   const blocks = new Blocks({ store, blockBroker: { retrieve, announce: async () => {} } })
   const pins = new Pins({ database, blocks, leases: new Leases() })
   const logged: string[] = []
@@ -41,7 +41,7 @@ async function setup(retrieve: Retrieve): Promise<Setup> {
     return cid
   }
   const lose = async ({ multihash }: CID): Promise<void> => {
-    await damage(`${folder}/blocks/00000001.car`, store.locate(multihash.bytes)?.offset ?? 0)
+    await damage(`${directory}/blocks/00000001.car`, store.locate(multihash.bytes)?.offset ?? 0)
     await store.get(multihash.bytes)
     await until(async () => (await collect(store.lost())).length === 0)
   }

@@ -11,7 +11,7 @@ import { Leases } from '../../src/pins/leases.ts'
 import { Pins } from '../../src/pins/pins.ts'
 import { WatermarkCollector } from '../../src/pins/watermark-collector.ts'
 import { BlockStore } from '../../src/store/block-store.ts'
-import { after, collect, form, joined, lines, pseudoRandom, startNode, temporaryFolder, until } from '../helpers.ts'
+import { after, collect, form, joined, lines, pseudoRandom, startNode, temporaryDirectory, until } from '../helpers.ts'
 import type { TestNode } from '../helpers.ts'
 import { openStore } from '../store/support.ts'
 
@@ -23,23 +23,23 @@ interface Setup {
   pins: Pins
   leases: Leases
   collector: GarbageCollector
-  folder: string
+  directory: string
   close(): Promise<void>
 }
 
-async function setup(init: { folder?: string; limit?: number } = {}): Promise<Setup> {
-  const folder = init.folder ?? (await temporaryFolder())
-  const { store, database, close } = await openStore(folder, init)
+async function setup(init: { directory?: string; limit?: number } = {}): Promise<Setup> {
+  const directory = init.directory ?? (await temporaryDirectory())
+  const { store, database, close } = await openStore(directory, init)
   const blocks = new Blocks({ store })
   const leases = new Leases()
   const pins = new Pins({ database, blocks, leases })
-  return { blocks, pins, leases, collector: new GarbageCollector({ blocks, pins, leases }), folder, close }
+  return { blocks, pins, leases, collector: new GarbageCollector({ blocks, pins, leases }), directory, close }
 }
 
 /** Makes the blocks of a stopped store older than the grace period. */
-async function age(folder: string): Promise<void> {
+async function age(directory: string): Promise<void> {
   const time = new Date(Date.now() - 2 * GC_GRACE_PERIOD)
-  for (const name of await readdir(join(folder, 'blocks'))) await utimes(join(folder, 'blocks', name), time, time)
+  for (const name of await readdir(join(directory, 'blocks'))) await utimes(join(directory, 'blocks', name), time, time)
 }
 
 async function put(blocks: Blocks, value: unknown): Promise<CID> {
@@ -136,12 +136,12 @@ describe('WatermarkCollector', () => {
 
   /** A store with a capacity of 100 kB that has restarted, with old blocks that are not pinned. */
   async function withOldBlocks(count: number): Promise<Setup & { old: CID[] }> {
-    const { blocks, folder, close } = await setup()
+    const { blocks, directory, close } = await setup()
     const old: CID[] = []
     for (let seed = 1; seed <= count; seed++) old.push(await put(blocks, content(seed)))
     await close()
-    await age(folder)
-    return { ...(await setup({ folder, limit: 100_000 })), old }
+    await age(directory)
+    return { ...(await setup({ directory, limit: 100_000 })), old }
   }
 
   /** Runs one check to its end. @returns which of the blocks are left */
@@ -177,10 +177,10 @@ describe('WatermarkCollector', () => {
 
   it('spares new blocks after a restart, until the grace period is over', async () => {
     const first = await setup()
-    const { folder } = first
+    const { directory } = first
     const cid = await put(first.blocks, content(1))
     await first.close()
-    const second = await setup({ folder, limit: 100_000 })
+    const second = await setup({ directory, limit: 100_000 })
     expect(await check(second, 1, [cid])).toEqual([true])
     const now = jest.spyOn(Date, 'now').mockReturnValue(Date.now() + 2 * GC_GRACE_PERIOD)
     after(async () => now.mockRestore())
@@ -201,7 +201,7 @@ describe('the capacity of a node', () => {
   const storageMax = async ({ client }: TestNode): Promise<number> => Number((await client.repo.stat()).storageMax)
 
   it('is the free space of its file system less the reserve, even with a higher limit', async () => {
-    const { bavail, bsize } = await statfs(await temporaryFolder())
+    const { bavail, bsize } = await statfs(await temporaryDirectory())
     // Other programs write to the same file system.
     const [free, diskReserve] = [bavail * bsize, Math.floor((bavail * bsize) / 2)]
     const capacity = await storageMax(await startNode({ diskReserve, storageLimit: 2 * free }))

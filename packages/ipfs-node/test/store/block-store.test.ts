@@ -6,19 +6,19 @@ import fc from 'fast-check'
 import { digest } from '../../src/dag/hashes.ts'
 import { decodeSectionHeader, encodeSectionHeader } from '../../src/store/car-section.ts'
 import { compact } from '../../src/store/compact.ts'
-import { collect, temporaryFolder } from '../helpers.ts'
+import { collect, temporaryDirectory } from '../helpers.ts'
 import { block, openStore, SHA2_256 } from './support.ts'
 
-async function diskSize(folder: string): Promise<number> {
-  const names = await readdir(join(folder, 'blocks'))
-  const sizes = await Promise.all(names.map(async (name) => (await stat(join(folder, 'blocks', name))).size))
+async function diskSize(directory: string): Promise<number> {
+  const names = await readdir(join(directory, 'blocks'))
+  const sizes = await Promise.all(names.map(async (name) => (await stat(join(directory, 'blocks', name))).size))
   return sizes.reduce((sum, size) => sum + size, 0)
 }
 
 describe('BlockStore', () => {
   it('returns blocks before and after a flush, and after a restart', async () => {
-    const folder = await temporaryFolder()
-    const first = await openStore(folder, { segmentSize: 10_000 })
+    const directory = await temporaryDirectory()
+    const first = await openStore(directory, { segmentSize: 10_000 })
     const blocks = Array.from({ length: 50 }, (_, i) => block(i + 1))
     const puts = blocks.map(({ key, bytes }) => first.store.put(key, bytes))
     expect(Buffer.from((await first.store.get(blocks[7]!.key)) ?? [])).toEqual(Buffer.from(blocks[7]!.bytes))
@@ -28,7 +28,7 @@ describe('BlockStore', () => {
     expect((await first.store.head(blocks[9]!.key, 4))?.head).toHaveLength(4)
     await first.close()
 
-    const second = await openStore(folder, { segmentSize: 10_000 })
+    const second = await openStore(directory, { segmentSize: 10_000 })
     for (const { key, bytes } of blocks) {
       expect(Buffer.compare((await second.store.get(key)) ?? new Uint8Array(0), bytes)).toBe(0)
     }
@@ -37,7 +37,7 @@ describe('BlockStore', () => {
   })
 
   it('stores the same block once', async () => {
-    const { store } = await openStore(await temporaryFolder())
+    const { store } = await openStore(await temporaryDirectory())
     const { key, bytes } = block(1)
     await Promise.all([store.put(key, bytes), store.put(key, bytes)])
     await store.flush()
@@ -47,46 +47,46 @@ describe('BlockStore', () => {
   })
 
   it('never returns an incomplete block', async () => {
-    const folder = await temporaryFolder()
-    const first = await openStore(folder)
+    const directory = await temporaryDirectory()
+    const first = await openStore(directory)
     const [kept, lost] = [block(1), block(2)]
     await first.store.put(kept.key, kept.bytes)
     await first.close()
     // As after a crash between writing blocks and indexing them.
-    const file = join(folder, 'blocks', '00000001.car')
+    const file = join(directory, 'blocks', '00000001.car')
     const intact = await readFile(file)
     await writeFile(file, Buffer.concat([intact, encodeSectionHeader(lost.key, 1000), lost.bytes.subarray(0, 500)]))
-    await writeFile(join(folder, 'blocks', '00000002.car'), 'begun and never indexed')
+    await writeFile(join(directory, 'blocks', '00000002.car'), 'begun and never indexed')
 
-    const { store, close } = await openStore(folder)
+    const { store, close } = await openStore(directory)
     expect(await store.get(lost.key)).toBeUndefined()
     expect(await store.get(kept.key)).toBeDefined()
     await store.put(lost.key, lost.bytes)
     await close()
-    const again = await openStore(folder)
+    const again = await openStore(directory)
     expect(Buffer.compare((await again.store.get(lost.key)) ?? new Uint8Array(0), lost.bytes)).toBe(0)
-    expect(await readdir(join(folder, 'blocks'))).toEqual(['00000001.car'])
+    expect(await readdir(join(directory, 'blocks'))).toEqual(['00000001.car'])
   })
 
   it('writes valid CAR files', async () => {
-    const folder = await temporaryFolder()
-    const { store, close } = await openStore(folder)
+    const directory = await temporaryDirectory()
+    const { store, close } = await openStore(directory)
     const blocks = [block(1), block(2, 300), block(3, 70_000)]
     for (const { key, bytes } of blocks) await store.put(key, bytes)
     await close()
-    const car = await CarBlockIterator.fromBytes(await readFile(join(folder, 'blocks', '00000001.car')))
+    const car = await CarBlockIterator.fromBytes(await readFile(join(directory, 'blocks', '00000001.car')))
     const read = await collect(car)
     expect(read.map(({ bytes }) => bytes.length)).toEqual([1000, 300, 70_000])
     expect(read.map(({ cid }) => Buffer.from(cid.multihash.bytes))).toEqual(blocks.map(({ key }) => Buffer.from(key)))
   })
 
   it('frees the disk space of removed blocks, and keeps the others', async () => {
-    const folder = await temporaryFolder()
-    const { store } = await openStore(folder, { segmentSize: 50_000 })
+    const directory = await temporaryDirectory()
+    const { store } = await openStore(directory, { segmentSize: 50_000 })
     const blocks = Array.from({ length: 200 }, (_, i) => block(i + 1))
     for (const { key, bytes } of blocks) await store.put(key, bytes)
     await store.flush()
-    const before = await diskSize(folder)
+    const before = await diskSize(directory)
     const kept = blocks.filter((_, i) => i % 4 === 0)
     const keptKeys = new Set(kept.map(({ key }) => Buffer.from(key).toString('hex')))
     const entries = (await collect(store.entries())).filter(
@@ -97,7 +97,7 @@ describe('BlockStore', () => {
     const late = block(1000)
     await Promise.all([compact(store), store.put(late.key, late.bytes)])
     await store.flush()
-    expect(await diskSize(folder)).toBeLessThan(before / 3)
+    expect(await diskSize(directory)).toBeLessThan(before / 3)
     for (const { key, bytes } of [...kept, late]) {
       expect(Buffer.compare((await store.get(key)) ?? new Uint8Array(0), bytes)).toBe(0)
     }
@@ -106,7 +106,7 @@ describe('BlockStore', () => {
   })
 
   it('does not remove blocks that keep protects', async () => {
-    const { store } = await openStore(await temporaryFolder())
+    const { store } = await openStore(await temporaryDirectory())
     const [held, free] = [block(1), block(2)]
     await store.put(held.key, held.bytes)
     await store.put(free.key, free.bytes)
@@ -119,46 +119,46 @@ describe('BlockStore', () => {
   })
 
   it('fails with ENOSPC on a full disk, and recovers', async () => {
-    const folder = await temporaryFolder()
-    const full = await openStore(folder, { reserve: Number.MAX_SAFE_INTEGER })
+    const directory = await temporaryDirectory()
+    const full = await openStore(directory, { reserve: Number.MAX_SAFE_INTEGER })
     const { key, bytes } = block(1)
     await expect(full.store.put(key, bytes)).rejects.toMatchObject({ code: 'ENOSPC' })
     expect(await full.store.has(key)).toBe(false)
     await full.close()
-    const { store } = await openStore(folder)
+    const { store } = await openStore(directory)
     await store.put(key, bytes)
     await store.flush()
     expect(await store.has(key)).toBe(true)
   })
 
   it('frees disk space on a full disk', async () => {
-    const folder = await temporaryFolder()
-    const first = await openStore(folder, { segmentSize: 50_000 })
+    const directory = await temporaryDirectory()
+    const first = await openStore(directory, { segmentSize: 50_000 })
     const blocks = Array.from({ length: 40 }, (_, i) => block(i + 1))
     for (const { key, bytes } of blocks) await first.store.put(key, bytes)
     await first.close()
-    const before = await diskSize(folder)
-    const { store } = await openStore(folder, { segmentSize: 50_000, reserve: Number.MAX_SAFE_INTEGER })
+    const before = await diskSize(directory)
+    const { store } = await openStore(directory, { segmentSize: 50_000, reserve: Number.MAX_SAFE_INTEGER })
     await store.remove((await collect(store.entries())).slice(10))
     await compact(store)
-    expect(await diskSize(folder)).toBeLessThan(before / 3)
+    expect(await diskSize(directory)).toBeLessThan(before / 3)
     expect(await collect(store.entries())).toHaveLength(10)
   })
 
   it('drops the blocks beyond the end of a truncated file, and stores them again', async () => {
-    const folder = await temporaryFolder()
-    const first = await openStore(folder)
+    const directory = await temporaryDirectory()
+    const first = await openStore(directory)
     const [kept, lost] = [block(1), block(2)]
     await first.store.put(kept.key, kept.bytes)
     await first.store.put(lost.key, lost.bytes)
     await first.close()
-    await truncate(join(folder, 'blocks', '00000001.car'), 1500)
-    const second = await openStore(folder)
+    await truncate(join(directory, 'blocks', '00000001.car'), 1500)
+    const second = await openStore(directory)
     expect(await second.store.has(kept.key)).toBe(true)
     expect(await second.store.has(lost.key)).toBe(false)
     await second.store.put(lost.key, lost.bytes)
     await second.close()
-    const { store } = await openStore(folder)
+    const { store } = await openStore(directory)
     for (const { key, bytes } of [kept, lost]) {
       expect(Buffer.compare((await store.get(key)) ?? new Uint8Array(0), bytes)).toBe(0)
     }

@@ -5,33 +5,33 @@ import { interfaceBlockstoreTests } from 'interface-blockstore-tests'
 import { CID } from 'multiformats/cid'
 import { digest } from '../../src/dag/hashes.ts'
 import { CarBlockstore } from '../../src/store/car-blockstore.ts'
-import { after, collect, joined, pseudoRandom, temporaryFolder } from '../helpers.ts'
+import { after, collect, joined, pseudoRandom, temporaryDirectory } from '../helpers.ts'
 import { SHA2_256 } from './support.ts'
 
 const DAG_PB = 0x70
 
-async function open(folder?: string): Promise<CarBlockstore> {
-  return CarBlockstore.open(folder ?? (await temporaryFolder()), { segmentSize: 1 << 20 })
+async function open(directory?: string): Promise<CarBlockstore> {
+  return CarBlockstore.open(directory ?? (await temporaryDirectory()), { segmentSize: 1 << 20 })
 }
 
 describe('CarBlockstore', () => {
   interfaceBlockstoreTests({ setup: () => open(), teardown: (blockstore) => blockstore.close() })
 
   it('keeps blocks after a restart, by multihash', async () => {
-    const folder = await temporaryFolder()
-    const first = await open(folder)
+    const directory = await temporaryDirectory()
+    const first = await open(directory)
     const bytes = pseudoRandom(1000)
     const cid = CID.createV1(DAG_PB, digest(bytes, SHA2_256))
     await first.put(cid, bytes)
     await first.close()
-    const second = await open(folder)
+    const second = await open(directory)
     after(() => second.close())
     expect(Buffer.compare(await joined(second.get(cid.toV0())), bytes)).toBe(0)
   })
 
   it('frees disk space after deleteMany, also for repeated CIDs', async () => {
-    const folder = await temporaryFolder()
-    const blockstore = await open(folder)
+    const directory = await temporaryDirectory()
+    const blockstore = await open(directory)
     after(() => blockstore.close())
     const cids: CID[] = []
     for (let i = 1; i <= 600; i++) {
@@ -40,9 +40,9 @@ describe('CarBlockstore', () => {
     }
     const removed = cids.slice(1)
     await collect(blockstore.deleteMany([...removed, ...removed.map((cid) => cid.toV0())]))
-    const files = await readdir(join(folder, 'blocks'))
+    const files = await readdir(join(directory, 'blocks'))
     expect(files).toHaveLength(1)
-    expect((await stat(join(folder, 'blocks', files[0] ?? ''))).size).toBeLessThan(6000)
+    expect((await stat(join(directory, 'blocks', files[0] ?? ''))).size).toBeLessThan(6000)
     expect(await collect(blockstore.getAll())).toHaveLength(1)
   })
 })

@@ -6,7 +6,7 @@ import type { BlockStore } from '../../src/store/block-store.ts'
 import { compact } from '../../src/store/compact.ts'
 import { scanSegment } from '../../src/store/scan.ts'
 import { Segment } from '../../src/store/segment.ts'
-import { collect, temporaryFolder } from '../helpers.ts'
+import { collect, temporaryDirectory } from '../helpers.ts'
 import type { TestBlock } from './support.ts'
 import { block, damage, openStore } from './support.ts'
 
@@ -23,20 +23,20 @@ async function intact(store: BlockStore, blocks: readonly TestBlock[]): Promise<
   )
 }
 
-async function filled(folder: string, blocks: readonly TestBlock[]): Promise<void> {
-  const { store, close } = await openStore(folder)
+async function filled(directory: string, blocks: readonly TestBlock[]): Promise<void> {
+  const { store, close } = await openStore(directory)
   for (const { key, bytes } of blocks) await store.put(key, bytes)
   await close()
 }
 
 describe('a damaged block', () => {
   it('counts as missing after it was read, and can be put again', async () => {
-    const folder = await temporaryFolder()
+    const directory = await temporaryDirectory()
     const blocks = [block(1), block(2), block(3)]
-    await filled(folder, blocks)
-    await damage(join(folder, SEGMENT), 1500)
+    await filled(directory, blocks)
+    await damage(join(directory, SEGMENT), 1500)
     let losses = 0
-    const { store } = await openStore(folder)
+    const { store } = await openStore(directory)
     store.onLost(() => losses++)
     const [, hit] = blocks as [TestBlock, TestBlock, TestBlock]
     expect([await store.isDamaged(hit.key), await store.has(hit.key), losses]).toEqual([true, true, 0])
@@ -51,37 +51,37 @@ describe('a damaged block', () => {
   })
 
   it('is replaced by a put', async () => {
-    const folder = await temporaryFolder()
+    const directory = await temporaryDirectory()
     const blocks = [block(1)]
-    await filled(folder, blocks)
-    await damage(join(folder, SEGMENT), 500)
-    const { store } = await openStore(folder)
+    await filled(directory, blocks)
+    await damage(join(directory, SEGMENT), 500)
+    const { store } = await openStore(directory)
     await store.put(blocks[0]!.key, blocks[0]!.bytes)
     expect(await intact(store, blocks)).toEqual([true])
   })
 
   it('does not affect others when its segment is compacted', async () => {
-    const folder = await temporaryFolder()
+    const directory = await temporaryDirectory()
     const blocks = Array.from({ length: 12 }, (_, i) => block(i + 1))
-    await filled(folder, blocks)
-    const { store } = await openStore(folder)
+    await filled(directory, blocks)
+    const { store } = await openStore(directory)
     const rubbish = (await collect(store.entries())).filter(
       ({ multihash }) => !blocks.slice(4).some(({ key }) => Buffer.compare(key, multihash) === 0)
     )
     await store.remove(rubbish)
     // Damages the length prefix of the sixth block, and a byte of the eighth.
-    await damage(join(folder, SEGMENT), positionOf(store, blocks[5]!) - 38, 0x7f)
-    await damage(join(folder, SEGMENT), positionOf(store, blocks[7]!))
+    await damage(join(directory, SEGMENT), positionOf(store, blocks[5]!) - 38, 0x7f)
+    await damage(join(directory, SEGMENT), positionOf(store, blocks[7]!))
     await compact(store)
-    expect(await readdir(join(folder, 'blocks'))).toEqual(['00000002.car'])
+    expect(await readdir(join(directory, 'blocks'))).toEqual(['00000002.car'])
     expect(await intact(store, blocks.slice(4))).toEqual([true, true, true, false, true, true, true, true])
     expect(await collect(store.lost())).toEqual([[Buffer.from(blocks[7]!.key)]])
   })
 
   it('does not affect others if its sector is unreadable', async () => {
-    const folder = await temporaryFolder()
+    const directory = await temporaryDirectory()
     const blocks = Array.from({ length: 5 }, (_, i) => block(i + 1, 10_000))
-    await filled(folder, blocks)
+    await filled(directory, blocks)
     class BadSegment extends Segment {
       override async read(offset: number, length: number): Promise<Buffer> {
         const badByte = 25_000
@@ -89,7 +89,7 @@ describe('a damaged block', () => {
         return super.read(offset, length)
       }
     }
-    const segment = new BadSegment(join(folder, 'blocks'), 1)
+    const segment = new BadSegment(join(directory, 'blocks'), 1)
     segment.size = (await stat(segment.path)).size
     const found = (await collect(scanSegment(segment))).map(({ multihash }) => Buffer.from(multihash))
     await segment.close()
@@ -106,16 +106,16 @@ describe('a damaged block', () => {
         fc.option(fc.double({ min: 0.2, max: 1, noNaN: true }), { nil: undefined }),
         fc.boolean(),
         async (lengths, flips, cut, losesIndex) => {
-          const folder = await temporaryFolder()
+          const directory = await temporaryDirectory()
           const blocks = lengths.map((length, i) => block(i + 1, length + 8))
-          await filled(folder, blocks)
-          const file = join(folder, SEGMENT)
+          await filled(directory, blocks)
+          const file = join(directory, SEGMENT)
           const { size } = await stat(file)
           const hits = flips.map(({ at, bit }) => ({ position: Math.floor(at * size), bit }))
           for (const { position, bit } of hits) await damage(file, position, 1 << bit)
           if (cut !== undefined) await truncate(file, Math.floor(cut * size))
-          if (losesIndex) await rm(join(folder, 'index'), { recursive: true })
-          const { store, close } = await openStore(folder)
+          if (losesIndex) await rm(join(directory, 'index'), { recursive: true })
+          const { store, close } = await openStore(directory)
           const found = await intact(store, blocks)
           let start = 18
           for (const [i, { key, bytes }] of blocks.entries()) {

@@ -2,14 +2,14 @@ import { describe, expect, it, jest } from '@jest/globals'
 import { ClassicLevel } from 'classic-level'
 import { join } from 'node:path'
 import { Database } from '../../src/store/database.ts'
-import { after, temporaryFolder, until } from '../helpers.ts'
+import { after, temporaryDirectory, until } from '../helpers.ts'
 
 describe('entries with a prefix', () => {
   it.each([
     ['that ends with the largest byte', '63ff', ['63ff', '63ff00', '63ffff']],
     ['that ends with any other', '63', ['63', '63fe', '63ff', '63ff00', '63ffff']]
   ])('%s are found exactly', async (_, prefix, wanted) => {
-    const database = new Database(join(await temporaryFolder(), 'index'))
+    const database = new Database(join(await temporaryDirectory(), 'index'))
     await database.open()
     after(() => database.close())
     const keys = ['62ff', '63', '63fe', '63ff', '63ff00', '63ffff', '64']
@@ -24,7 +24,7 @@ describe('after a failed write', () => {
   const changes = [{ type: 'put' as const, key, value: key }]
 
   async function failed(): Promise<Database> {
-    const database = new Database(join(await temporaryFolder(), 'index'))
+    const database = new Database(join(await temporaryDirectory(), 'index'))
     await database.open()
     after(() => database.close())
     await database.write(changes)

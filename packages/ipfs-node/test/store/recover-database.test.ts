@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from '@jest/globals'
 import { CID } from 'multiformats/cid'
 import { startChild } from '../child.ts'
-import { lines, form, pseudoRandom, startNode, temporaryFolder, until } from '../helpers.ts'
+import { lines, form, pseudoRandom, startNode, temporaryDirectory, until } from '../helpers.ts'
 import type { TestNode } from '../helpers.ts'
 import { damage } from './support.ts'
 
@@ -91,7 +91,7 @@ describe('a damaged index', () => {
   })
 
   it('is not touched while another node uses it', async () => {
-    const repo = await temporaryFolder()
+    const repo = await temporaryDirectory()
     const { api } = await startChild(repo)
     const post = (path: string, init?: RequestInit): Promise<Response> =>
       fetch(`${api}/${path}`, { method: 'POST', ...init })
@@ -104,6 +104,6 @@ describe('a damaged index', () => {
 
 it('logs nothing for a new repo', async () => {
   const logged: string[] = []
-  await startNode({ repo: await temporaryFolder(), log: (text) => logged.push(text) })
+  await startNode({ repo: await temporaryDirectory(), log: (text) => logged.push(text) })
   expect(logged).toEqual([])
 })

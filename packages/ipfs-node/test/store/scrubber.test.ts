@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from '@jest/globals'
 import { Scrubber } from '../../src/store/scrubber.ts'
 import type { ScrubberInit } from '../../src/store/scrubber.ts'
-import { after, temporaryFolder, until } from '../helpers.ts'
+import { after, temporaryDirectory, until } from '../helpers.ts'
 import { block, damage, openStore } from './support.ts'
 import type { OpenStore } from './support.ts'
 
@@ -25,18 +25,18 @@ function scrubber({ store, database }: OpenStore, init: ScrubberInit): { reads: 
   return { reads, stop }
 }
 
-async function filled(): Promise<OpenStore & { folder: string }> {
-  const folder = await temporaryFolder()
-  const opened = await openStore(folder)
+async function filled(): Promise<OpenStore & { directory: string }> {
+  const directory = await temporaryDirectory()
+  const opened = await openStore(directory)
   for (const { key, bytes } of BLOCKS) await opened.store.put(key, bytes)
   await opened.store.flush()
-  return { ...opened, folder }
+  return { ...opened, directory }
 }
 
 describe('Scrubber', () => {
   it('detects damage in blocks that are not read otherwise', async () => {
     const opened = await filled()
-    await damage(join(opened.folder, 'blocks/00000001.car'), 20_000)
+    await damage(join(opened.directory, 'blocks/00000001.car'), 20_000)
     scrubber(opened, { dutyCycle: 1 })
     await until(async () => (await opened.store.lost().next()).done !== true)
     expect(opened.store.segments.totals().count).toBe(BLOCKS.length - 1)

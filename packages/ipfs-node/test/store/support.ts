@@ -16,13 +16,13 @@ export interface OpenStore {
 
 /** Opens a store, which is closed after the test. */
 export async function openStore(
-  folder: string,
+  directory: string,
   init: { segmentSize?: number; reserve?: number; limit?: number } = {}
 ): Promise<OpenStore> {
-  const database = new Database(join(folder, 'index'))
+  const database = new Database(join(directory, 'index'))
   await database.open()
   const segments = new Segments({
-    folder: join(folder, 'blocks'),
+    directory: join(directory, 'blocks'),
     segmentSize: init.segmentSize ?? 1 << 20,
     reserve: init.reserve ?? 0,
     limit: init.limit

@@ -79,7 +79,7 @@ export async function* deltasFor(
     const entries: (Element | Tombstone)[] = (liveOf.get(key) ?? []).map((id) => ({ key, id }))
     if (value !== undefined) entries.push({ key, value })
     for (const entry of entries) {
-      if (!builder.hasRoomFor(entry)) {
+      if (!builder.hasCapacityFor(entry)) {
         yield builder.finish()
         builder = new DeltaBuilder()
       }
@@ -127,7 +127,7 @@ class DeltaBuilder {
     return this.#size === 0
   }
 
-  hasRoomFor(entry: Element | Tombstone): boolean {
+  hasCapacityFor(entry: Element | Tombstone): boolean {
     return this.isEmpty || this.#size + encodedSize(entry) <= MAX_DELTA_SIZE
   }
 

@@ -1,7 +1,7 @@
 import { mkdir, open, rename, rm } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { syncFolder } from '@ipfs-cluster/runtime'
+import { syncDirectory } from '@ipfs-cluster/runtime'
 import { BUCKET, checksum, ELEMENT, IS_BUCKET, MAGIC, META, PAGE_HEADER, PageType, VERSION } from './format.ts'
 
 const PAGE_SIZE = 4096
@@ -74,8 +74,9 @@ export class BoltFile {
     const pages = new PageWriter()
     const data = pages.update(buckets)
     const head = [pages.nextMeta(), pages.nextMeta(), page(2, PageType.freelist, 0, Buffer.alloc(0))]
-    const [folder, draft] = [dirname(this.#path), `${this.#path}.tmp`]
-    if ((await mkdir(folder, { recursive: true, mode: 0o700 })) !== undefined) await syncFolder(dirname(folder))
+    const [directory, draft] = [dirname(this.#path), `${this.#path}.tmp`]
+    if ((await mkdir(directory, { recursive: true, mode: 0o700 })) !== undefined)
+      await syncDirectory(dirname(directory))
     try {
       await using file = await open(draft, 'w', 0o600)
       await writeSynced(file, Buffer.concat([...head, data]), 0)
@@ -84,7 +85,7 @@ export class BoltFile {
       throw err
     }
     await rename(draft, this.#path)
-    await syncFolder(folder)
+    await syncDirectory(directory)
     this.#maxPages = MAX_GROWTH * pages.count + SLACK
     return pages
   }

@@ -19,7 +19,7 @@ import type {
   Response,
   Role,
   ServerId,
-  SnapshotMark
+  SnapshotPosition
 } from './types.ts'
 
 /** In milliseconds, except for the last two. */
@@ -649,12 +649,12 @@ export class RaftCore {
     this.#effect({ type: 'append', entries: added })
   }
 
-  #onSnapshot(id: RequestId, snapshot: SnapshotMark): void {
+  #onSnapshot(id: RequestId, snapshot: SnapshotPosition): void {
     if (snapshot.last.index <= this.#commit) return this.#reply(id, true)
     this.#effect({ type: 'receiveSnapshot', id, snapshot })
   }
 
-  #onSnapshotReceived(id: RequestId, snapshot: SnapshotMark | undefined): void {
+  #onSnapshotReceived(id: RequestId, snapshot: SnapshotPosition | undefined): void {
     this.#resetElectionTimer()
     if (snapshot !== undefined && snapshot.last.index > this.#commit) {
       const { index, term } = snapshot.last
@@ -698,7 +698,7 @@ export class RaftCore {
     else follower.onRejected(request, last ?? request.previous.index - 1)
   }
 
-  #onSnapshotResponse(follower: Follower, { last }: SnapshotMark, isInstalled: boolean): void {
+  #onSnapshotResponse(follower: Follower, { last }: SnapshotPosition, isInstalled: boolean): void {
     follower.isReceivingSnapshot = false
     if (isInstalled) follower.matches(last.index)
     else follower.onFailure(this.#now, FIRST_RETRY, this.#timeouts.heartbeat)
@@ -742,7 +742,7 @@ export class RaftCore {
     if (cluster !== undefined) this.#setBallot({ ...this.#ballot, cluster })
   }
 
-  #compact(snapshot: SnapshotMark): void {
+  #compact(snapshot: SnapshotPosition): void {
     if (snapshot.last.index <= this.#log.snapshot.last.index) return
     this.#log.compact(snapshot, this.#timeouts.trailing)
     const to = snapshot.last.index - this.#timeouts.trailing

@@ -1,6 +1,6 @@
-import type { Configuration, Entry, Position, SnapshotMark } from './types.ts'
+import type { Configuration, Entry, Position, SnapshotPosition } from './types.ts'
 
-const EMPTY: SnapshotMark = {
+const EMPTY: SnapshotPosition = {
   last: { index: 0, term: 0 },
   configuration: { voters: [], learners: [] },
   configurationIndex: 0
@@ -17,7 +17,7 @@ export interface PlacedConfiguration {
  * Indexes have no gaps.
  */
 export class RaftLog {
-  #snapshot: SnapshotMark
+  #snapshot: SnapshotPosition
   /** Position before the first entry in memory. */
   #base: Position
   #entries: Entry[] = []
@@ -25,7 +25,7 @@ export class RaftLog {
   #configurations: PlacedConfiguration[] = []
 
   /** @param entries - as persisted: without gaps, possibly starting before the end of the snapshot */
-  constructor(snapshot: SnapshotMark = EMPTY, entries: readonly Entry[] = []) {
+  constructor(snapshot: SnapshotPosition = EMPTY, entries: readonly Entry[] = []) {
     this.#snapshot = snapshot
     this.#base = snapshot.last
     const { index, term } = snapshot.last
@@ -38,7 +38,7 @@ export class RaftLog {
     this.append(entries.filter((entry) => entry.index > this.#base.index))
   }
 
-  get snapshot(): SnapshotMark {
+  get snapshot(): SnapshotPosition {
     return this.#snapshot
   }
 
@@ -93,13 +93,13 @@ export class RaftLog {
    *
    * @param trailing - number of entries to keep before the end of the snapshot
    */
-  compact(snapshot: SnapshotMark, trailing: number): void {
+  compact(snapshot: SnapshotPosition, trailing: number): void {
     this.#snapshot = snapshot
     this.#dropUpTo(snapshot.last.index - trailing)
   }
 
   /** Continues after a snapshot from another server. Keeps later entries if they belong to the same log. */
-  restore(snapshot: SnapshotMark): void {
+  restore(snapshot: SnapshotPosition): void {
     const { index, term } = snapshot.last
     if (this.termAt(index) === term) this.#dropUpTo(index)
     else {

@@ -44,7 +44,7 @@ export interface Ballot {
 }
 
 /** A snapshot includes everything up to `last`. */
-export interface SnapshotMark {
+export interface SnapshotPosition {
   readonly last: Position
   readonly configuration: Configuration
   readonly configurationIndex: number
@@ -79,7 +79,7 @@ export interface RequestPreVote {
 export interface InstallSnapshot {
   readonly type: 'snapshot'
   readonly term: number
-  readonly snapshot: SnapshotMark
+  readonly snapshot: SnapshotPosition
 }
 
 /** Asks a server to start an election at once. */
@@ -124,9 +124,9 @@ export type RaftEvent =
   /** Transfers the leadership, by default to the server with the longest log. */
   | { readonly type: 'transfer'; readonly to?: ServerId }
   /** A snapshot of the state was saved, so the log can be compacted. */
-  | { readonly type: 'snapshotSaved'; readonly snapshot: SnapshotMark }
+  | { readonly type: 'snapshotSaved'; readonly snapshot: SnapshotPosition }
   /** An announced snapshot was received and is on disk; undefined if that failed. */
-  | { readonly type: 'snapshotReceived'; readonly id: RequestId; readonly snapshot: SnapshotMark | undefined }
+  | { readonly type: 'snapshotReceived'; readonly id: RequestId; readonly snapshot: SnapshotPosition | undefined }
 
 export type Role = 'follower' | 'preCandidate' | 'candidate' | 'leader'
 
@@ -148,13 +148,13 @@ export type Effect =
   /** Do not respond to the request, as if this server were down. `isSuperseded`: as for `diverged`. */
   | { readonly type: 'ignore'; readonly id: RequestId; readonly isSuperseded: boolean }
   /** Receive the announced snapshot, then report `snapshotReceived`. */
-  | { readonly type: 'receiveSnapshot'; readonly id: RequestId; readonly snapshot: SnapshotMark }
+  | { readonly type: 'receiveSnapshot'; readonly id: RequestId; readonly snapshot: SnapshotPosition }
   /** Send the latest snapshot, and report its response or failure as for any request. */
   | { readonly type: 'sendSnapshot'; readonly to: ServerId; readonly term: number }
   /** Replace the state by the received snapshot. */
-  | { readonly type: 'restore'; readonly snapshot: SnapshotMark }
+  | { readonly type: 'restore'; readonly snapshot: SnapshotPosition }
   /** Remove entries up to this index from the disk, since the snapshot includes them. */
-  | { readonly type: 'compact'; readonly to: number; readonly snapshot: SnapshotMark }
+  | { readonly type: 'compact'; readonly to: number; readonly snapshot: SnapshotPosition }
   /**
    * A request was refused, because its sender has another cluster ID or other committed entries. `isSuperseded`: this
    * cluster was forced from that of the sender.

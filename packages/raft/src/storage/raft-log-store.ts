@@ -2,8 +2,8 @@ import { join } from 'node:path'
 import { BoltFile } from '../bolt/write.ts'
 import type { BucketEntries } from '../bolt/write.ts'
 import { RaftLog } from '../core/log.ts'
-import type { Ballot, Effect, Entry, Position, SnapshotMark } from '../core/types.ts'
-import { DATABASE } from './data-folder.ts'
+import type { Ballot, Effect, Entry, Position, SnapshotPosition } from '../core/types.ts'
+import { DATABASE } from './data-directory.ts'
 import { entryRecord, headerRecords } from './log-records.ts'
 import type { LogHeader } from './log-records.ts'
 
@@ -12,7 +12,7 @@ export type DiskEffect = Extract<Effect, { type: 'saveBallot' | 'append' | 'trun
 
 /** The content of the data directory. */
 export interface StoredLog extends Omit<LogHeader, 'base'> {
-  readonly snapshot: SnapshotMark | undefined
+  readonly snapshot: SnapshotPosition | undefined
   /** Without gaps, possibly starting before the end of the snapshot. */
   readonly entries: readonly Entry[]
 }

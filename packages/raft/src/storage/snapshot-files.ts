@@ -2,11 +2,11 @@ import { createReadStream } from 'node:fs'
 import { mkdir, open, readFile, rename, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { ClusterError } from '@ipfs-cluster/api'
-import { messageOf, syncFolder } from '@ipfs-cluster/runtime'
+import { messageOf, syncDirectory } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
-import type { SnapshotMark } from '../core/types.ts'
+import type { SnapshotPosition } from '../core/types.ts'
 import { Crc64 } from './crc64.ts'
-import { namesIn, SNAPSHOTS } from './data-folder.ts'
+import { namesIn, SNAPSHOTS } from './data-directory.ts'
 import { configurationOf } from './log-codec.ts'
 import { encodePeers } from '../messages.ts'
 
@@ -29,7 +29,7 @@ interface Meta {
 
 /** A snapshot on disk. */
 export interface SnapshotFile {
-  readonly mark: SnapshotMark
+  readonly mark: SnapshotPosition
   /** Size of the state in bytes. */
   readonly size: number
   /** Reads the state. */
@@ -39,16 +39,16 @@ export interface SnapshotFile {
 /** Rejects if the bytes are not a valid state. Called for snapshots from other servers. */
 export type VerifyState = (state: AsyncIterable<Uint8Array>) => Promise<void>
 
-/** Snapshots in the layout of Go peers: a folder for each, with its state and a description. */
+/** Snapshots in the layout of Go peers: a directory for each, with its state and a description. */
 export class SnapshotFiles {
-  readonly #folder: string
+  readonly #directory: string
   readonly #log: Logger
   readonly #verify: VerifyState
 
-  /** @param folder - directory with the Raft data of a peer */
-  constructor(folder: string, log: Logger, verify: VerifyState) {
+  /** @param directory - directory with the Raft data of a peer */
+  constructor(directory: string, log: Logger, verify: VerifyState) {
     this.#verify = verify
-    this.#folder = join(folder, SNAPSHOTS)
+    this.#directory = join(directory, SNAPSHOTS)
     this.#log = log
   }
 
@@ -58,7 +58,7 @@ export class SnapshotFiles {
       try {
         return await this.#open(name)
       } catch (err) {
-        this.#log.error(`ignored the snapshot ${join(this.#folder, name)}: ${messageOf(err)}`)
+        this.#log.error(`ignored the snapshot ${join(this.#directory, name)}: ${messageOf(err)}`)
       }
     }
     return undefined
@@ -70,12 +70,12 @@ export class SnapshotFiles {
    * @param size - expected number of bytes; absent: any
    * @throws ClusterError `ERR_BAD_ENCODING` if the number differs
    */
-  async write(mark: SnapshotMark, state: AsyncIterable<Uint8Array>, size?: number): Promise<SnapshotFile> {
+  async write(mark: SnapshotPosition, state: AsyncIterable<Uint8Array>, size?: number): Promise<SnapshotFile> {
     const { index, term } = mark.last
     const name = `${term}-${index}-${Date.now()}`
-    const draft = join(this.#folder, name + UNFINISHED)
+    const draft = join(this.#directory, name + UNFINISHED)
     await rm(draft, { recursive: true, force: true })
-    await mkdir(dirname(this.#folder), { recursive: true, mode: 0o700 })
+    await mkdir(dirname(this.#directory), { recursive: true, mode: 0o700 })
     await mkdir(draft, { recursive: true, mode: 0o755 })
     try {
       const path = join(draft, 'state.bin')
@@ -83,17 +83,17 @@ export class SnapshotFiles {
       // Validates a snapshot from another peer, because it will replace the whole state.
       if (size !== undefined) await this.#verify(createReadStream(path))
       await writeWhole(join(draft, 'meta.json'), `${JSON.stringify(metaOf(name, mark, written))}\n`)
-      await syncFolder(draft)
-      await rename(draft, join(this.#folder, name))
-      // Synced, because the log before the snapshot is deleted next. All of these folders may be new.
-      const parent = dirname(this.#folder)
-      for (const folder of [this.#folder, parent, dirname(parent)]) await syncFolder(folder)
+      await syncDirectory(draft)
+      await rename(draft, join(this.#directory, name))
+      // Synced, because the log before the snapshot is deleted next. All of these directories may be new.
+      const parent = dirname(this.#directory)
+      for (const directory of [this.#directory, parent, dirname(parent)]) await syncDirectory(directory)
     } catch (err) {
       await rm(draft, { recursive: true, force: true })
       throw err
     }
     for (const old of (await this.#names()).slice(KEPT)) {
-      await rm(join(this.#folder, old), { recursive: true, force: true })
+      await rm(join(this.#directory, old), { recursive: true, force: true })
     }
     return this.#open(name)
   }
@@ -105,14 +105,14 @@ export class SnapshotFiles {
 
   /** Deletes the snapshots that were being written when a process ended. */
   async removeUnfinished(): Promise<void> {
-    for (const name of await namesIn(this.#folder)) {
-      if (name.endsWith(UNFINISHED)) await rm(join(this.#folder, name), { recursive: true, force: true })
+    for (const name of await namesIn(this.#directory)) {
+      if (name.endsWith(UNFINISHED)) await rm(join(this.#directory, name), { recursive: true, force: true })
     }
   }
 
   /** Names of the snapshots, newest first. */
   async #names(): Promise<string[]> {
-    const names = await namesIn(this.#folder)
+    const names = await namesIn(this.#directory)
     const placeOf = (name: string): number[] => name.split('-').map(Number)
     return names
       .filter((name) => /^\d+-\d+-\d+$/.test(name))
@@ -124,8 +124,8 @@ export class SnapshotFiles {
   }
 
   async #open(name: string): Promise<SnapshotFile> {
-    const path = join(this.#folder, name, 'state.bin')
-    const meta = JSON.parse(await readFile(join(this.#folder, name, 'meta.json'), 'utf8')) as Meta
+    const path = join(this.#directory, name, 'state.bin')
+    const meta = JSON.parse(await readFile(join(this.#directory, name, 'meta.json'), 'utf8')) as Meta
     const read = (): AsyncIterable<Uint8Array> => createReadStream(path)
     const { size } = await stat(path)
     const crc = new Crc64()
@@ -134,7 +134,7 @@ export class SnapshotFiles {
       throw new ClusterError('ERR_DATASTORE_CORRUPT', 'its state does not match its checksum')
     }
     const servers = meta.Configuration.Servers.map(({ ID, Suffrage }) => ({ id: ID, suffrage: Suffrage }))
-    const mark: SnapshotMark = {
+    const mark: SnapshotPosition = {
       last: { index: meta.Index, term: meta.Term },
       configuration: configurationOf(servers),
       configurationIndex: meta.ConfigurationIndex
@@ -171,7 +171,7 @@ async function writeWhole(path: string, text: string): Promise<void> {
   await file.sync()
 }
 
-function metaOf(id: string, mark: SnapshotMark, { size, crc }: { size: number; crc: string }): Meta {
+function metaOf(id: string, mark: SnapshotPosition, { size, crc }: { size: number; crc: string }): Meta {
   const { last, configuration, configurationIndex } = mark
   const server = (suffrage: number) => (each: string) => ({ Suffrage: suffrage, ID: each, Address: each })
   return {

@@ -7,15 +7,15 @@ import { readBucket } from '../../src/bolt/read.ts'
 import type { BucketEntries } from '../../src/bolt/write.ts'
 import { BoltFile } from '../../src/bolt/write.ts'
 import { decodeEntry, encodeEntry } from '../../src/storage/log-codec.ts'
-import { removeFolder, temporaryFolder } from '../../../runtime/test/helpers/temp-folder.ts'
+import { removeDirectory, temporaryDirectory } from '../../../runtime/test/helpers/temp-directory.ts'
 
 const wire = new URL('../../../core/test/fixtures/wire/', import.meta.url)
-let folder = ''
+let directory = ''
 
 beforeAll(async () => {
-  folder = await temporaryFolder()
+  directory = await temporaryDirectory()
 })
-afterAll(() => removeFolder(folder))
+afterAll(() => removeDirectory(directory))
 
 async function entriesOf(path: string, bucket: string): Promise<[string, string][]> {
   const entries: [string, string][] = []
@@ -29,8 +29,8 @@ const hex = (entries: BucketEntries): string[][] =>
 describe('the file of a Go peer', () => {
   let path = ''
   beforeAll(async () => {
-    await unpackArchive(new URL('raft-running-2peers.tar.gz', wire), folder)
-    path = join(folder, 'raft/raft.db')
+    await unpackArchive(new URL('raft-running-2peers.tar.gz', wire), directory)
+    path = join(directory, 'raft/raft.db')
   })
 
   it('is read entry by entry', async () => {
@@ -52,7 +52,7 @@ describe('the file of a Go peer', () => {
     ['empty', () => Buffer.alloc(0)],
     ['overwritten', (bytes: Buffer) => Buffer.alloc(bytes.length, 0xff)]
   ])('is refused when it is %s', async (_, damage) => {
-    const damaged = join(folder, 'damaged.db')
+    const damaged = join(directory, 'damaged.db')
     writeFileSync(damaged, damage(readFileSync(path)))
     await expect(entriesOf(damaged, 'logs')).rejects.toThrow(/is damaged/)
   })
@@ -66,7 +66,7 @@ describe('a file that is updated', () => {
   ]
 
   it('has the new content after each transaction, and the old one without its meta page', async () => {
-    const [path, torn] = [join(folder, 'updated.db'), join(folder, 'torn.db')]
+    const [path, torn] = [join(directory, 'updated.db'), join(directory, 'torn.db')]
     const step = fc.record({ dropped: fc.constantFrom(0, 0, 0, 9), cut: fc.nat(8), added: fc.nat(40) })
     await fc.assert(
       fc.asyncProperty(fc.array(step, { maxLength: 6 }), async (steps) => {
@@ -90,14 +90,14 @@ describe('a file that is updated', () => {
   })
 
   it('reclaims the space of replaced pages', async () => {
-    const path = join(folder, 'bounded.db')
+    const path = join(directory, 'bounded.db')
     const file = new BoltFile(path)
     for (let i = 0; i < 20; i++) await file.write({ logs: [entry(i, 'x'.repeat(500_000))] })
     expect(statSync(path).size).toBeLessThan(7_000_000)
   })
 
   it('fails a write after it was deleted, and is complete after the next one', async () => {
-    const path = join(folder, 'deleted.db')
+    const path = join(directory, 'deleted.db')
     const file = new BoltFile(path)
     const logs = Array.from({ length: 30 }, (_, i) => entry(i))
     await file.write({ logs })
@@ -117,7 +117,7 @@ it('reads what it has written, whatever the sizes', async () => {
   const bucket = fc
     .uniqueArray(fc.tuple(bytes, value), { selector: ([key]) => Buffer.from(key).toString('hex'), maxLength: 300 })
     .map((entries): BucketEntries => entries.sort(([a], [b]) => Buffer.compare(a, b)))
-  const path = join(folder, 'written.db')
+  const path = join(directory, 'written.db')
   await fc.assert(
     fc.asyncProperty(bucket, bucket, async (conf, logs) => {
       await new BoltFile(path).write({ conf, logs })

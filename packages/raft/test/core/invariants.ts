@@ -1,4 +1,4 @@
-import type { Effect, Entry, ServerId, SnapshotMark } from '../../src/core/types.ts'
+import type { Effect, Entry, ServerId, SnapshotPosition } from '../../src/core/types.ts'
 import { commandOf } from './simulated-server.ts'
 import type { SimulatedServer } from './simulated-server.ts'
 
@@ -62,7 +62,7 @@ export class Invariants {
   }
 
   /** State machine safety: a snapshot equals the result of its entries. */
-  #checkRestored({ id, registers }: SimulatedServer, { last }: SnapshotMark): void {
+  #checkRestored({ id, registers }: SimulatedServer, { last }: SnapshotPosition): void {
     const expected = new Map<string, string>()
     for (const committed of this.#committed.slice(0, last.index + 1)) {
       const command = committed && commandOf(committed.entry)

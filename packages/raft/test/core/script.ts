@@ -8,7 +8,7 @@ import type {
   RaftEvent,
   Request,
   ServerId,
-  SnapshotMark
+  SnapshotPosition
 } from '../../src/core/types.ts'
 
 const TIMEOUTS = { heartbeat: 1000, election: 1000, lease: 500, maxEntries: 64, trailing: 2 }
@@ -59,7 +59,7 @@ function configurationOf(letters: string): Configuration {
   return { voters: [...letters], learners: [] }
 }
 
-function snapshotOf(text: string, servers: string): SnapshotMark {
+function snapshotOf(text: string, servers: string): SnapshotPosition {
   return { last: positionOf(text), configuration: configurationOf(servers), configurationIndex: 1 }
 }
 

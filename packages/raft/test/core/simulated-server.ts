@@ -11,7 +11,7 @@ import type {
   Request,
   Response,
   ServerId,
-  SnapshotMark
+  SnapshotPosition
 } from '../../src/core/types.ts'
 import type { Timeline } from './simulated-network.ts'
 
@@ -29,7 +29,7 @@ export interface Command {
 
 /** A snapshot with the values of the registers. */
 export interface StoredSnapshot {
-  readonly mark: SnapshotMark
+  readonly mark: SnapshotPosition
   readonly registers: ReadonlyMap<string, string>
 }
 
@@ -178,7 +178,7 @@ export class SimulatedServer {
 
   #appliedEntries: Entry[] = []
 
-  #markAt(index: number): SnapshotMark | undefined {
+  #markAt(index: number): SnapshotPosition | undefined {
     const last = this.#appliedEntries.find((entry) => entry.index === index)
     if (last === undefined) return undefined
     const known = this.#appliedEntries.findLast((entry) => entry.configuration !== undefined && entry.index <= index)

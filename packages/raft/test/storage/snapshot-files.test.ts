@@ -2,16 +2,16 @@ import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, it } from '@jest/globals'
 import { startChild } from '../../../runtime/test/helpers/child.ts'
-import { removeFolder, temporaryFolder } from '../../../runtime/test/helpers/temp-folder.ts'
+import { removeDirectory, temporaryDirectory } from '../../../runtime/test/helpers/temp-directory.ts'
 
 it('a snapshot is not kept if the disk has room for a part of its last piece', async () => {
-  const folder = await temporaryFolder()
+  const directory = await temporaryDirectory()
   try {
     // A file size limit simulates a full disk.
-    const child = startChild(new URL('snapshot-writer.ts', import.meta.url), [folder], "trap '' XFSZ; ulimit -f 100")
+    const child = startChild(new URL('snapshot-writer.ts', import.meta.url), [directory], "trap '' XFSZ; ulimit -f 100")
     expect(await Array.fromAsync(child.lines)).toEqual(['EFBIG'])
-    expect(await readdir(join(folder, 'snapshots'))).toEqual([])
+    expect(await readdir(join(directory, 'snapshots'))).toEqual([])
   } finally {
-    await removeFolder(folder)
+    await removeDirectory(directory)
   }
 })

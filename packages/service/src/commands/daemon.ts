@@ -42,7 +42,9 @@ export class Daemon extends ServiceCommand {
     const bootstraps = readBootstraps(flags.bootstrap)
     const lock = await this.lock()
     try {
-      const loaded = await during('loading configurations', () => loadPeerConfig(this.folder, this.context.env, stop))
+      const loaded = await during('loading configurations', () =>
+        loadPeerConfig(this.directory, this.context.env, stop)
+      )
       this.#logNotices(loaded, logger)
       applyFlags(loaded, flags, bootstraps)
       const bootstrap = await withoutOwnAddress(bootstraps, loaded, log)

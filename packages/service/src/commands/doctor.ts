@@ -20,7 +20,7 @@ The exit status is 1 if a check fails.
     // Loads libp2p, which the help of the program does not need.
     const { runChecks } = await import('../doctor/run-checks.ts')
     const findings: Finding[] = []
-    for await (const finding of runChecks(this.folder, this.context.env)) {
+    for await (const finding of runChecks(this.directory, this.context.env)) {
       findings.push(finding)
       if (flags.enc === 'text') this.context.stdout.write(lineOf(finding))
     }

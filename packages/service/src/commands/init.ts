@@ -10,7 +10,7 @@ import {
   formatServiceConfig,
   formatSource,
   IPFS_NODE_PROFILES,
-  makeFolder,
+  makeDirectory,
   overrideIdentity,
   parseByteSize,
   saveIdentity,
@@ -78,8 +78,11 @@ identity.json first.
   async run(): Promise<void> {
     const { flags, args } = this.input(Init)
     const kind = readKind(flags)
-    const existed = { config: await mayExist(this.folder.service), identity: await mayExist(this.folder.identity) }
-    // A peer may be running in an existing folder.
+    const existed = {
+      config: await mayExist(this.directory.service),
+      identity: await mayExist(this.directory.identity)
+    }
+    // A peer may be running in an existing directory.
     const lock = existed.config || existed.identity ? await this.lock() : undefined
     try {
       using prompt = new Prompt(this.context)
@@ -142,9 +145,9 @@ identity.json first.
     }
     const text = source === '' ? formatServiceConfig(config) : formatSource(source)
     log.forComponent('config').info('Saving configuration')
-    await makeFolder(this.folder.path)
-    await writeFileAtomic(this.folder.service, text, 0o600)
-    this.#print(`configuration written to ${this.folder.service}.`)
+    await makeDirectory(this.directory.path)
+    await writeFileAtomic(this.directory.service, text, 0o600)
+    this.#print(`configuration written to ${this.directory.service}.`)
   }
 
   async #saveIdentity(log: ComponentLogger): Promise<void> {
@@ -153,8 +156,8 @@ identity.json first.
       overrideIdentity(created, this.context.env)
     )
     log.forComponent('config').info('Saving identity')
-    await during('saving identity.json', () => saveIdentity(this.folder.identity, identity))
-    this.#print(`new identity written to ${this.folder.identity}`)
+    await during('saving identity.json', () => saveIdentity(this.directory.identity, identity))
+    this.#print(`new identity written to ${this.directory.identity}`)
   }
 
   async #savePeerstore(peers: readonly PeerAddress[]): Promise<void> {
@@ -162,11 +165,11 @@ identity.json first.
       throw failure('getting AddrInfos from peer multiaddresses', new Error('invalid p2p multiaddr'))
     }
     const text = peers.map(({ address }) => `${address}\n`).join('')
-    await during('saving peers to peerstore', () => writeFileAtomic(this.folder.peerstore, text, 0o644))
+    await during('saving peers to peerstore', () => writeFileAtomic(this.directory.peerstore, text, 0o644))
     this.#print(
       peers.length > 0
-        ? `peerstore written to ${this.folder.peerstore} with ${peers.length} entries.`
-        : `new empty peerstore written to ${this.folder.peerstore}.`
+        ? `peerstore written to ${this.directory.peerstore} with ${peers.length} entries.`
+        : `new empty peerstore written to ${this.directory.peerstore}.`
     )
   }
 

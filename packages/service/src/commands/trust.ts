@@ -28,11 +28,11 @@ mutual: use "doctor" to see which peers trust each other.
   async run(): Promise<void> {
     const { argv } = this.input(Trust)
     const peers = await during('reading the peers to trust', () => readPeers(argv))
-    const { service } = this.folder
+    const { service } = this.directory
     // Do not edit a file that the daemon would refuse.
-    const loaded = await during('loading configurations', () => loadPeerConfig(this.folder, this.context.env))
-    await using _lock = await during('waiting for other changes of trust', () => lockTrust(this.folder))
-    const revoked = await during('reading the revoked peers', () => loadRevokedPeers(this.folder))
+    const loaded = await during('loading configurations', () => loadPeerConfig(this.directory, this.context.env))
+    await using _lock = await during('waiting for other changes of trust', () => lockTrust(this.directory))
+    const revoked = await during('reading the revoked peers', () => loadRevokedPeers(this.directory))
     const kept = revoked.filter((peer) => peers === '*' || !peers.includes(peer))
     const isRestoring = kept.length < revoked.length
     const hasOwnList = loaded.source === undefined && loaded.config.consensus.crdt !== undefined
@@ -40,8 +40,8 @@ mutual: use "doctor" to see which peers trust each other.
     const isListed =
       (hasOwnList || !isRestoring) &&
       (await during('changing trusted_peers', () => editConfig(service, (text) => trustMore(text, peers, service))))
-    if (isRestoring) await during('saving the revoked peers', () => saveRevokedPeers(this.folder, kept))
-    const changed = [...(isListed ? [service] : []), ...(isRestoring ? [this.folder.revoked] : [])]
+    if (isRestoring) await during('saving the revoked peers', () => saveRevokedPeers(this.directory, kept))
+    const changed = [...(isListed ? [service] : []), ...(isRestoring ? [this.directory.revoked] : [])]
     if (changed.length > 0) this.#print(`changed ${changed.join(' and ')}; a running peer applies this at once`)
     else this.#print(`${loaded.document.name} trusts ${peers === '*' ? 'all' : 'them'} already; nothing was changed`)
     if (peers === '*' && kept.length > 0) this.#print(`still revoked, until you name them: ${kept.join(' ')}`)

@@ -29,18 +29,18 @@ Raft, it can return with a new identity until you replace the secret.
   async run(): Promise<void> {
     const { argv } = this.input(Untrust)
     const peers = await during('reading the peers to revoke', () => readPeers(argv))
-    const loaded = await during('loading configurations', () => loadPeerConfig(this.folder, this.context.env))
+    const loaded = await during('loading configurations', () => loadPeerConfig(this.directory, this.context.env))
     if (peers.includes(loaded.identity.id)) {
       throw new ExitError(`error : ${loaded.identity.id} is this peer. Run "untrust" on the other peers instead`)
     }
-    await using _lock = await during('waiting for other changes of trust', () => lockTrust(this.folder))
-    const before = await during('reading the revoked peers', () => loadRevokedPeers(this.folder))
+    await using _lock = await during('waiting for other changes of trust', () => lockTrust(this.directory))
+    const before = await during('reading the revoked peers', () => loadRevokedPeers(this.directory))
     if (peers.every((peer) => before.includes(peer))) {
-      this.#print(`${this.folder.revoked} lists them already`)
+      this.#print(`${this.directory.revoked} lists them already`)
     } else {
       const all = [...new Set([...before, ...peers])]
-      await during('saving the revoked peers', () => saveRevokedPeers(this.folder, all))
-      this.#print(`changed ${this.folder.revoked}; a running peer applies this at once`)
+      await during('saving the revoked peers', () => saveRevokedPeers(this.directory, all))
+      this.#print(`changed ${this.directory.revoked}; a running peer applies this at once`)
     }
     await this.#removeFromTrusted(peers)
     this.#print(nextSteps(loaded))
@@ -48,7 +48,7 @@ Raft, it can return with a new identity until you replace the secret.
 
   /** For the Go release, which ignores the revoked peers. A failure is no error: service.json may be read-only. */
   async #removeFromTrusted(peers: readonly PeerId[]): Promise<void> {
-    const { service } = this.folder
+    const { service } = this.directory
     try {
       if (await editConfig(service, (text) => trustLess(text, peers, service))) this.#print(`changed ${service}`)
     } catch (err) {

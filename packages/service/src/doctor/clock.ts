@@ -14,10 +14,10 @@ const ADVICE = 'Set the clock and synchronize it, e.g. with NTP: other peers use
  * Checks that the clock is plausible, without asking a time server: it must not be earlier than the files of this
  * program and of the peer.
  */
-export async function checkClock({ folder }: CheckContext): Promise<Finding[]> {
+export async function checkClock({ directory }: CheckContext): Promise<Finding[]> {
   const now = Date.now()
   const program = fileURLToPath(import.meta.url)
-  for (const path of [program, folder.service, folder.identity, folder.peerstore]) {
+  for (const path of [program, directory.service, directory.identity, directory.peerstore]) {
     const written = (await stat(path).catch(() => undefined))?.mtimeMs ?? 0
     if (written <= now + TOLERANCE) continue
     return [fail('clock', `the time is ${new Date(now).toISOString()}, but ${path} was written later`, ADVICE)]

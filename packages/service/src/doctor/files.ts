@@ -14,8 +14,8 @@ const NO_SPACE = 64 * MIB
 const OTHERS = 0o077
 
 /** Checks that only the owner can read the secret and the private key of the peer. */
-export async function checkModes({ folder }: CheckContext): Promise<Finding[]> {
-  const findings = [folder.service, folder.identity].map(async (path): Promise<Finding[]> => {
+export async function checkModes({ directory }: CheckContext): Promise<Finding[]> {
+  const findings = [directory.service, directory.identity].map(async (path): Promise<Finding[]> => {
     const mode = (await stat(path).catch(() => undefined))?.mode ?? 0
     if ((mode & OTHERS) === 0) return []
     return [
@@ -27,16 +27,16 @@ export async function checkModes({ folder }: CheckContext): Promise<Finding[]> {
 }
 
 /** Checks that the pinset can grow. */
-export async function checkDisk({ folder }: CheckContext): Promise<Finding[]> {
+export async function checkDisk({ directory }: CheckContext): Promise<Finding[]> {
   try {
-    const { bavail, bsize } = await statfs(folder.path)
+    const { bavail, bsize } = await statfs(directory.path)
     const free = bavail * bsize
-    const message = `${Math.floor(free / MIB)} MiB are free for ${folder.path}`
+    const message = `${Math.floor(free / MIB)} MiB are free for ${directory.path}`
     if (free < NO_SPACE) return [fail('disk', message, 'Free some space: the peer cannot store pins.')]
     if (free < MIN_FREE_DISK) return [warn('disk', message, `Free some space: ${PEER_CHECKS.disk.text('the peer')}.`)]
     return [ok('disk', message)]
   } catch (err) {
-    return [fail('disk', messageOf(err), 'Check that the folder exists and can be read.')]
+    return [fail('disk', messageOf(err), 'Check that the directory exists and can be read.')]
   }
 }
 

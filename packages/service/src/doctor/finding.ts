@@ -1,4 +1,4 @@
-import type { PeerConfig, PeerFolder } from '@ipfs-cluster/config'
+import type { PeerConfig, PeerDirectory } from '@ipfs-cluster/config'
 
 /** Severity of a finding: all is well, a likely mistake, or a problem that keeps the peer from working. */
 export type Level = 'ok' | 'warn' | 'fail'
@@ -15,7 +15,7 @@ export interface Finding {
 
 /** The peer that is checked. */
 export interface CheckContext {
-  readonly folder: PeerFolder
+  readonly directory: PeerDirectory
   readonly loaded: PeerConfig
   /** True if the peer is running. */
   readonly isRunning: boolean

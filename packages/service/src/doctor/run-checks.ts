@@ -1,7 +1,7 @@
 import { access, constants } from 'node:fs/promises'
 import { ClusterError, formatGoDuration } from '@ipfs-cluster/api'
-import { loadPeerConfig, lockFolder, NO_SECRET } from '@ipfs-cluster/config'
-import type { Environment, PeerConfig, PeerFolder } from '@ipfs-cluster/config'
+import { loadPeerConfig, lockDirectory, NO_SECRET } from '@ipfs-cluster/config'
+import type { Environment, PeerConfig, PeerDirectory } from '@ipfs-cluster/config'
 import { adviceFor } from '@ipfs-cluster/daemon'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { PROGRAM } from '../globals.ts'
@@ -28,10 +28,10 @@ const CHECKS: readonly Check[] = [
 ]
 
 /** Runs all checks, one after the other. */
-export async function* runChecks(folder: PeerFolder, env: Environment): AsyncGenerator<Finding> {
+export async function* runChecks(directory: PeerDirectory, env: Environment): AsyncGenerator<Finding> {
   let loaded: PeerConfig
   try {
-    loaded = await loadPeerConfig(folder, env)
+    loaded = await loadPeerConfig(directory, env)
   } catch (err) {
     yield fail('config', messageOf(err), adviceFor(err))
     return
@@ -41,9 +41,9 @@ export async function* runChecks(folder: PeerFolder, env: Environment): AsyncGen
   for (const notice of loaded.notices.filter((text) => text !== NO_SECRET)) {
     yield warn('config', notice, 'Correct it, or remove it.')
   }
-  const { finding, isRunning } = await checkFolder(folder)
+  const { finding, isRunning } = await checkDirectory(directory)
   yield finding
-  for (const check of CHECKS) yield* await check({ folder, loaded, isRunning })
+  for (const check of CHECKS) yield* await check({ directory, loaded, isRunning })
 }
 
 function checkSecret({ config: { cluster, consensus }, identity }: PeerConfig): Finding[] {
@@ -67,17 +67,17 @@ function checkRepair({ config: { cluster } }: PeerConfig): Finding[] {
   return [ok('repair', text)]
 }
 
-/** Checks that the folder is writable, and finds out if a peer is running in it. */
-async function checkFolder(folder: PeerFolder): Promise<{ finding: Finding; isRunning: boolean }> {
+/** Checks that the directory is writable, and finds out if a peer is running in it. */
+async function checkDirectory(directory: PeerDirectory): Promise<{ finding: Finding; isRunning: boolean }> {
   try {
-    await access(folder.path, constants.W_OK)
-    const lock = await lockFolder(folder, PROGRAM)
+    await access(directory.path, constants.W_OK)
+    const lock = await lockDirectory(directory, PROGRAM)
     await lock.release()
-    return { finding: ok('folder', `${folder.path}; the peer is not running`), isRunning: false }
+    return { finding: ok('directory', `${directory.path}; the peer is not running`), isRunning: false }
   } catch (err) {
     const isRunning = err instanceof ClusterError && err.message.includes('someone else has the lock')
-    if (isRunning) return { finding: ok('folder', `${folder.path}; the peer is running`), isRunning }
-    const advice = `Make the user who runs the peer the owner of ${folder.path} and its content.`
-    return { finding: fail('folder', messageOf(err), advice), isRunning }
+    if (isRunning) return { finding: ok('directory', `${directory.path}; the peer is running`), isRunning }
+    const advice = `Make the user who runs the peer the owner of ${directory.path} and its content.`
+    return { finding: fail('directory', messageOf(err), advice), isRunning }
   }
 }

@@ -14,7 +14,7 @@ export abstract class StateCommand extends ServiceCommand {
   /** Log of the command. */
   protected readonly logger: ComponentLogger = this.openLog()
 
-  /** Holds the lock of the folder during the work. */
+  /** Holds the lock of the directory during the work. */
   protected async whileLocked(work: () => Promise<void>): Promise<void> {
     const lock = await this.lock()
     try {
@@ -25,7 +25,7 @@ export abstract class StateCommand extends ServiceCommand {
   }
 
   protected async load(): Promise<PeerConfig> {
-    const loaded = await during('loading configurations', () => loadPeerConfig(this.folder, this.context.env))
+    const loaded = await during('loading configurations', () => loadPeerConfig(this.directory, this.context.env))
     await during('creating state manager', () => consensusOf(loaded.config))
     return loaded
   }

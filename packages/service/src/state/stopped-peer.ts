@@ -3,7 +3,7 @@ import type { PeerConfig } from '@ipfs-cluster/config'
 import { crdt } from '@ipfs-cluster/core/consensus/crdt'
 import type { CrdtConsensus } from '@ipfs-cluster/core/consensus/crdt'
 import type { RaftConsensus } from '@ipfs-cluster/core/consensus/raft'
-import { lockRaftFolder, prepareDatastore } from '@ipfs-cluster/daemon'
+import { lockRaftDirectory, prepareDatastore } from '@ipfs-cluster/daemon'
 import { isDamage, levelDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { messageOf } from '@ipfs-cluster/runtime'
@@ -40,7 +40,7 @@ const BULK_WRITE = { writeBufferSize: 64 * MIB, maxNativeGarbage: 128 * MIB }
 // Hooks are not needed: the peer compares its whole pinset with its IPFS node when it starts.
 const NO_HOOKS = { onPut: (): void => {}, onDelete: (): void => {} }
 
-/** Opens the state of a peer. The folder must be locked. */
+/** Opens the state of a peer. The directory must be locked. */
 export async function openStoppedPeer(
   loaded: PeerConfig,
   logger: ComponentLogger,
@@ -86,15 +86,15 @@ export async function openStoppedRaft(
   // Few peers need it, and it would take a tenth of the start of a short command.
   const { raft, raftInitFromConfig } = await import('@ipfs-cluster/core/consensus/raft')
   const { parsePeerstore } = await import('@ipfs-cluster/core/network')
-  const { config, identity, folder } = loaded
+  const { config, identity, directory } = loaded
   const importPeerset = parsePeerstore(await storedAddresses(loaded)).map(({ peer }) => peer)
-  const init = { ...raftInitFromConfig(config.consensus.raft, { folder: folder.path }), importPeerset }
+  const init = { ...raftInitFromConfig(config.consensus.raft, { directory: directory.path }), importPeerset }
   const { datastore, confirm } = await openDatastore(loaded, logger, options)
   const consensus = raft(init)({ peerId: identity.id, datastore, logger, hooks: NO_HOOKS })
   let lock: AsyncDisposable | undefined
   const close = (): Promise<void> => datastore.close().finally(() => lock?.[Symbol.asyncDispose]())
   try {
-    lock = await lockRaftFolder(loaded)
+    lock = await lockRaftDirectory(loaded)
     await consensus.open()
   } catch (err) {
     if (!isDamage(err) || options?.ignoreMissingPinset !== true) {

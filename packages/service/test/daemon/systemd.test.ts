@@ -5,10 +5,10 @@ import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import type { Logger } from '@ipfs-cluster/runtime'
 import { notifySystemd } from '../../src/daemon/systemd.ts'
 
-let folder: string
+let directory: string
 
-beforeEach(async () => (folder = await mkdtemp(join(tmpdir(), 'service-systemd-'))))
-afterEach(() => rm(folder, { recursive: true }))
+beforeEach(async () => (directory = await mkdtemp(join(tmpdir(), 'service-systemd-'))))
+afterEach(() => rm(directory, { recursive: true }))
 
 /** First log message; `nothing` without a socket. */
 function loggedMessage(env: Record<string, string>): Promise<string> {
@@ -20,7 +20,7 @@ function loggedMessage(env: Record<string, string>): Promise<string> {
 }
 
 async function program(script: string): Promise<void> {
-  const path = join(folder, 'systemd-notify')
+  const path = join(directory, 'systemd-notify')
   await writeFile(path, `#!/bin/sh\n${script}\n`)
   await chmod(path, 0o755)
 }
@@ -28,15 +28,15 @@ async function program(script: string): Promise<void> {
 describe('notifySystemd', () => {
   it('runs systemd-notify, only if there is a socket', async () => {
     await program('[ "$1" = --ready ] && [ "$NOTIFY_SOCKET" = /run/x ]')
-    expect(await loggedMessage({ PATH: `${folder}:/bin:/usr/bin` })).toBe('nothing')
-    expect(await loggedMessage({ PATH: `${folder}:/bin:/usr/bin`, NOTIFY_SOCKET: '/run/x' })).toBe(
+    expect(await loggedMessage({ PATH: `${directory}:/bin:/usr/bin` })).toBe('nothing')
+    expect(await loggedMessage({ PATH: `${directory}:/bin:/usr/bin`, NOTIFY_SOCKET: '/run/x' })).toBe(
       'notified systemd that the peer is ready'
     )
   })
 
   it('logs a failure, with what to do', async () => {
     await program('echo no such socket >&2; exit 1')
-    expect(await loggedMessage({ PATH: `${folder}:/bin:/usr/bin`, NOTIFY_SOCKET: '/run/x' })).toBe(
+    expect(await loggedMessage({ PATH: `${directory}:/bin:/usr/bin`, NOTIFY_SOCKET: '/run/x' })).toBe(
       'cannot notify systemd that the peer is ready (no such socket): set Type=exec in its unit'
     )
     expect(await loggedMessage({ PATH: '/nonexistent', NOTIFY_SOCKET: '/run/x' })).toContain('is not installed')

@@ -10,7 +10,7 @@ import type { CheckContext, Finding } from '../../src/doctor/finding.ts'
 const text = 'node2 is gone, last seen 2026-11-20T09:36:40Z'
 const advice = 'start node2 again'
 const CHECKS = [
-  { name: 'copies', state: 'critical', text: '1 pin has no copy left', advice },
+  { name: 'replicas', state: 'critical', text: '1 pin has no copy left', advice },
   { name: 'trust', state: 'warning', text: 'examined by the doctor itself' },
   { name: 'peers', state: 'warning', text },
   { name: 'shards', state: 'unknown', text: 'not known yet' },
@@ -39,7 +39,7 @@ describe('the health checks of a running peer', () => {
   it('are findings if they fail, unless the doctor has made them itself', async () => {
     for (const password of ['', 'secret']) {
       expect(await findings(JSON.stringify(CHECKS), { password })).toEqual([
-        { check: 'copies', level: 'fail', message: '1 pin has no copy left', advice },
+        { check: 'replicas', level: 'fail', message: '1 pin has no copy left', advice },
         { check: 'peers', level: 'warn', message: text, advice: 'The cluster solves this by itself.' }
       ])
     }

@@ -33,7 +33,7 @@ export class CarSession implements EntrySession {
   /**
    * Yields one output per root once all blocks have been passed on.
    *
-   * @throws ClusterError `ERR_BAD_CAR`; `ERR_BAD_REQUEST` if the entry is no file, or is to be wrapped in a folder
+   * @throws ClusterError `ERR_BAD_CAR`; `ERR_BAD_REQUEST` if the entry is no file, or is to be wrapped in a directory
    */
   async *add(entry: AddEntry): AsyncGenerator<AddedOutput, void, undefined> {
     if (this.#init.wrap) throw new ClusterError('ERR_BAD_REQUEST', 'cannot wrap a CAR file upload')

@@ -1,4 +1,4 @@
-import { whyCopies } from '@ipfs-cluster/erasure'
+import { whyReplicas } from '@ipfs-cluster/erasure'
 import { blockKey, sizeOf } from '@ipfs-cluster/dag'
 import type { AddedOutput, PeerId } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
@@ -14,7 +14,7 @@ export interface DeferredTargetInit {
   openReplicated(size: number): Promise<AddTarget>
 }
 
-/** Buffers content until it is large enough for an erasure code. Small content is stored in copies. */
+/** Buffers content until it is large enough for an erasure code. Small content is stored in replicas. */
 export class DeferredTarget implements AddTarget {
   readonly #init: DeferredTargetInit
   readonly #failed = new AbortController()
@@ -41,7 +41,7 @@ export class DeferredTarget implements AddTarget {
     if (this.#buffered.has(key)) return undefined
     this.#buffered.set(key, { block, isRoot: false })
     this.#size += sizeOf(block)
-    return whyCopies(this.#init.code, this.#size) === undefined ? this.#flushTo(this.#init.openCoded()) : undefined
+    return whyReplicas(this.#init.code, this.#size) === undefined ? this.#flushTo(this.#init.openCoded()) : undefined
   }
 
   markRoot(cid: CID): void {

@@ -179,14 +179,14 @@ export class ErasureTarget implements AddTarget {
     if (index === undefined) return
     const holders = new Set(group.flatMap(({ sink }) => sink.allocations))
     for (const peer of this.#failedPeers.keys()) holders.delete(peer)
-    const copies = index.sink.allocations.length
-    const allocations = [...new Set(index.sink.allocations).intersection(holders).union(holders)].slice(0, copies)
-    await this.#pins.pinShard({ ...index, allocations, copies, reference: null }, { ...options, isAnchor: true })
+    const replicas = index.sink.allocations.length
+    const allocations = [...new Set(index.sink.allocations).intersection(holders).union(holders)].slice(0, replicas)
+    await this.#pins.pinShard({ ...index, allocations, replicas, reference: null }, { ...options, isAnchor: true })
     const reference = index.cid
     const lost = shards.filter(({ sink }) => sink.failed.aborted)
     for (const shard of shards) {
       if (lost.includes(shard)) continue
-      await this.#pins.pinShard({ ...shard, allocations: shard.sink.allocations, copies: 1, reference }, options)
+      await this.#pins.pinShard({ ...shard, allocations: shard.sink.allocations, replicas: 1, reference }, options)
     }
     for (const shard of lost) {
       const exclude = [...this.#failedPeers.keys()]
@@ -194,7 +194,7 @@ export class ErasureTarget implements AddTarget {
       for (const peer of peers) holders.add(peer)
       // Without another peer, the shard waits for its own one to recover.
       const allocations = peers.length > 0 ? peers : shard.sink.allocations
-      await this.#pins.pinShard({ ...shard, allocations, copies: 1, reference }, options)
+      await this.#pins.pinShard({ ...shard, allocations, replicas: 1, reference }, options)
     }
     this.#relocated += lost.length
   }

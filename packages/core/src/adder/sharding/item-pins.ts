@@ -22,11 +22,11 @@ export interface PlacedShard extends StoredShard {
   /** The shard by which this one is found. */
   reference: CID | null
   /**
-   * Number of copies.
+   * Number of replicas.
    *
    * @default that of the other parts
    */
-  copies?: number
+  replicas?: number
 }
 
 /** The pin of a part, and whether this add created it. */
@@ -78,12 +78,12 @@ export class ItemPins {
   }
 
   async pinShard(
-    { index, cid, size, allocations, reference, copies }: PlacedShard,
+    { index, cid, size, allocations, reference, replicas }: PlacedShard,
     options: PinPartOptions
   ): Promise<void> {
     const pinOptions: PinOptions = {
       ...this.#partOptions,
-      ...(copies !== undefined && { replicationFactorMin: copies, replicationFactorMax: copies }),
+      ...(replicas !== undefined && { replicationFactorMin: replicas, replicationFactorMax: replicas }),
       name: `${this.#params.name}-shard-${index}`,
       shardSize: size
     }

@@ -1,6 +1,6 @@
 import { access, link, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { messageOf, RepeatingTask, syncFolder } from '@ipfs-cluster/runtime'
+import { messageOf, RepeatingTask, syncDirectory } from '@ipfs-cluster/runtime'
 import {
   findDamage,
   isDamage,
@@ -18,7 +18,7 @@ import { CHECK_SHARE, MIN_REBUILD_INTERVAL } from './defaults.ts'
 
 /** What a {@link DatastoreRecovery} needs. */
 export interface DatastoreRecoveryInit {
-  /** Folder of the datastore. */
+  /** Directory of the datastore. */
   location: string
   datastore: FileDatastore
   replica: CrdtConsensus
@@ -30,8 +30,8 @@ export interface DatastoreRecoveryInit {
 }
 
 /**
- * Rebuilds a damaged datastore from its intact entries, at the start and while the peer runs. The damaged folder is kept;
- * missing changes are fetched from other peers. The new folder replaces the old one only when it is complete, so that a
+ * Rebuilds a damaged datastore from its intact entries, at the start and while the peer runs. The damaged directory is kept;
+ * missing changes are fetched from other peers. The new directory replaces the old one only when it is complete, so that a
  * process killed during a rebuild starts it again.
  */
 export class DatastoreRecovery {
@@ -158,10 +158,10 @@ export class DatastoreRecovery {
     else await rename(location, aside)
     await this.#moveIntoPlace(aside)
     await rm(this.#request, { force: true })
-    log.error(`rebuilt the datastore; the damaged one is kept as ${aside}. Check the disk, then delete that folder`)
+    log.error(`rebuilt the datastore; the damaged one is kept as ${aside}. Check the disk, then delete that directory`)
   }
 
-  /** Folder of the new datastore until it is complete. */
+  /** Directory of the new datastore until it is complete. */
   get #next(): string {
     return rebuiltLocation(this.#init.location)
   }
@@ -177,7 +177,7 @@ export class DatastoreRecovery {
     for (const name of (await readdir(complete)).filter(isDatabaseFile))
       await link(join(complete, name), join(location, name))
     await rename(complete, this.#next)
-    await syncFolder(location)
+    await syncDirectory(location)
     await rm(this.#next, { recursive: true })
   }
 }

@@ -29,7 +29,7 @@ export const FIRST_SYNC_REMINDER = 60_000
 export const CHECK_SHARE = 0.1
 
 /**
- * Minimum time between two rebuilds of the datastore of a running peer. Each keeps a copy of the damaged folder, so a
+ * Minimum time between two rebuilds of the datastore of a running peer. Each keeps a copy of the damaged directory, so a
  * failing disk would fill itself with them.
  */
 export const MIN_REBUILD_INTERVAL = 60 * 60_000

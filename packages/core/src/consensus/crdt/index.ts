@@ -2,7 +2,7 @@
  * @packageDocumentation
  *
  * The CRDT consensus: the pinset is a replicated set (`merkle-crdt`), which every peer changes without coordination. This
- * folder adds what concerns pins: conditions on changes, the index of the pinset, reallocations that give way to changes
+ * directory adds what concerns pins: conditions on changes, the index of the pinset, reallocations that give way to changes
  * of users, batching with its journal, members and trust. Bytes on the wire and on disk are those of the Go release
  * v1.1.6.
  *

@@ -3,7 +3,7 @@ import { copyFile, rename, rm, rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
-import { messageOf, syncFolder } from '@ipfs-cluster/runtime'
+import { messageOf, syncDirectory } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import type { StoredPin } from '../../state/index.ts'
 import {
@@ -20,7 +20,7 @@ import {
   SnapshotFiles,
   SNAPSHOTS
 } from '@ipfs-cluster/raft'
-import type { RaftLog, SnapshotFile, SnapshotMark } from '@ipfs-cluster/raft'
+import type { RaftLog, SnapshotFile, SnapshotPosition } from '@ipfs-cluster/raft'
 import { ImportId } from './import-id.ts'
 import type { RaftComponents, RaftInit } from './interface.ts'
 import { RaftState } from './raft-state.ts'
@@ -98,7 +98,7 @@ export class RaftDisk {
     const before = this.state.applied.configuration.voters
     const draft = join(dataFolder, 'import.tmp')
     await rm(draft, { recursive: true, force: true })
-    const mark: SnapshotMark = {
+    const mark: SnapshotPosition = {
       last: { index: IMPORT_INDEX, term: 1 },
       configuration: this.#firstServers(await this.#peersAfterImport()),
       configurationIndex: 1
@@ -114,7 +114,7 @@ export class RaftDisk {
       await new SnapshotFiles(draft, this.#log, verifyStatePins).write(mark, pieces())
       await this.clean()
       await rename(join(draft, SNAPSHOTS), join(dataFolder, SNAPSHOTS))
-      await syncFolder(dataFolder)
+      await syncDirectory(dataFolder)
     } finally {
       await rm(draft, { recursive: true, force: true })
       // Only succeeds if a failed import has created the directory.

@@ -7,7 +7,7 @@ import { datastorePinState, INDEX_VERSION, IndexGrowth, pageCompaction, PinIndex
 import { decodePin, encodePin, pinKey, pinKeyToCid } from '../../codec/index.ts'
 import type { ConsensusHooks } from '../interface.ts'
 import { AppliedWatch } from './applied-watch.ts'
-import type { Entry, Position, SnapshotFile, SnapshotFiles, SnapshotMark, StateMachine } from '@ipfs-cluster/raft'
+import type { Entry, Position, SnapshotFile, SnapshotFiles, SnapshotPosition, StateMachine } from '@ipfs-cluster/raft'
 import type { LogOp } from './log-op.ts'
 import { decodeLogOp } from './log-op.ts'
 import { decodeStatePins, encodeStatePins } from './state-file.ts'
@@ -21,7 +21,7 @@ const RUN_ID = `${PREFIX}run-id`
 const BATCH_SIZE = 1000
 
 /** Progress of the state, written in the same batch. */
-interface Applied extends SnapshotMark {
+interface Applied extends SnapshotPosition {
   readonly pins: number
   /** {@link INDEX_VERSION} of the program that wrote it. */
   readonly indexVersion?: number
@@ -69,7 +69,7 @@ export class RaftState implements StateMachine {
   }
 
   /** The last applied entry, with the configuration at that point. */
-  get applied(): SnapshotMark {
+  get applied(): SnapshotPosition {
     return this.#applied
   }
 
@@ -198,7 +198,7 @@ export class RaftState implements StateMachine {
     }
   }
 
-  async #change(values: ReadonlyMap<string, Uint8Array | undefined>, mark: SnapshotMark): Promise<void> {
+  async #change(values: ReadonlyMap<string, Uint8Array | undefined>, mark: SnapshotPosition): Promise<void> {
     const keys = [...values.keys()]
     const before = await this.#datastore.getMany(keys.map((key) => PINS + key))
     const changes = keys
@@ -213,7 +213,7 @@ export class RaftState implements StateMachine {
     this.#callHooks(changes)
   }
 
-  async #write(writes: readonly Write[], pins: number, mark: SnapshotMark): Promise<void> {
+  async #write(writes: readonly Write[], pins: number, mark: SnapshotPosition): Promise<void> {
     const { last, configuration, configurationIndex } = mark
     const applied: Applied = { last, configuration, configurationIndex, pins, indexVersion: INDEX_VERSION }
     const value = Buffer.from(JSON.stringify(applied))

@@ -311,7 +311,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
     await this.#server?.withdraw()
   }
 
-  /** Deletes all data, and keeps a snapshot of the pins in the renamed folder. */
+  /** Deletes all data, and keeps a snapshot of the pins in the renamed directory. */
   async clean(): Promise<void> {
     await this.#disk.clean()
   }

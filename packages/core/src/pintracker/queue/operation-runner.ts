@@ -4,7 +4,7 @@ import type { PeerId, Pin, TrackerStatus } from '@ipfs-cluster/api'
 import { BurstLog, messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, EventBus, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { isNodeAway } from '../../ipfs/index.ts'
+import { isNodeUnreachable } from '../../ipfs/index.ts'
 import { isPinnedAs } from '../../ipfs/pin-status.ts'
 import type { IpfsConnector } from '../../ipfs/interface.ts'
 import type { PinState } from '../../state/interface.ts'
@@ -234,7 +234,7 @@ export class OperationRunner {
     const abort = new AbortController()
     const done = this.#call(operation, abort.signal).then(
       (reason) => this.#settled(operation, reason === undefined ? undefined : { error: reason, isRetained: true }),
-      (err: unknown) => this.#settled(operation, { error: messageOf(err), isOutage: isNodeAway(err) })
+      (err: unknown) => this.#settled(operation, { error: messageOf(err), isOutage: isNodeUnreachable(err) })
     )
     this.#calls.set(operation, { abort, done, stall: undefined })
   }
@@ -302,7 +302,7 @@ export class OperationRunner {
     try {
       await ipfs.pin(pin, { signal, onProgress, onStall })
     } catch (err) {
-      if (lost === undefined || signal.aborted || isNodeAway(err)) throw err
+      if (lost === undefined || signal.aborted || isNodeUnreachable(err)) throw err
       throw lost
     }
   }

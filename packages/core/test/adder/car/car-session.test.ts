@@ -74,7 +74,7 @@ it('a CAR need not contain its root', async () => {
 it.each([
   ['blocks', carOf([], [blockOf('x').cid]), {}, 'the CAR has no blocks'],
   ['roots', carOf([blockOf('x')], []), {}, 'empty car, no roots'],
-  ['a folder around it', carOf([blockOf('x')]), { wrap: true }, 'cannot wrap a CAR file upload'],
+  ['a directory around it', carOf([blockOf('x')]), { wrap: true }, 'cannot wrap a CAR file upload'],
   [
     'a single root for its shards',
     carOf([blockOf('x'), blockOf('y')], [blockOf('x').cid, blockOf('y').cid]),

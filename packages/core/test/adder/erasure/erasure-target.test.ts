@@ -18,7 +18,7 @@ interface Result {
   /** Sinks of the shards, by group. */
   groups: MemorySink[][]
   loads: Record<string, number>[]
-  /** Sinks of content in copies, with the replication factors. */
+  /** Sinks of content in replicas, with the replication factors. */
   replicated: { sink: MemorySink; factors: [number, number]; roots: string[] }[]
   pins: Pin[]
   unpinned: Pin[]
@@ -213,7 +213,7 @@ describe('an erasure-coded add', () => {
   })
 })
 
-describe('content is stored in copies that tolerate the same losses', () => {
+describe('content is stored in replicas that tolerate the same losses', () => {
   it('if it is small', async () => {
     const { replicated, groups, outputs, error } = await run([file('d/f', noise(MIB - 1000)), file('d/g', 'text')])
     expect(error).toBeUndefined()
@@ -223,7 +223,7 @@ describe('content is stored in copies that tolerate the same losses', () => {
     expect(outputs.map(({ name, allocations }) => [name, allocations])).toEqual(
       plain.outputs.map(({ name }) => [name, ['a']])
     )
-    expect(outputs.at(-1)!.redundancy).toContain('stored in 3 copies')
+    expect(outputs.at(-1)!.redundancy).toContain('stored in 3 replicas')
     expect(replicated[0]!.sink.blocks.map(({ cid }) => cid)).toEqual(plain.sink.blocks.map(({ cid }) => cid))
   })
 

@@ -1,7 +1,7 @@
 import { readdir, rm, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterEach, expect, it, jest } from '@jest/globals'
-import type { Entry, Request, SnapshotMark } from '../../../../raft/src/core/types.ts'
+import type { Entry, Request, SnapshotPosition } from '../../../../raft/src/core/types.ts'
 import { SnapshotFiles } from '../../../../raft/src/storage/snapshot-files.ts'
 import { encodeStatePins, verifyStatePins } from '../../../src/consensus/raft/state-file.ts'
 import { until } from '../../../../runtime/test/helpers/until.ts'
@@ -15,31 +15,34 @@ afterEach(async () => {
   cluster = new Cluster()
 })
 
-const cutOff = async ({ folder }: Server): Promise<void> => truncate(join(folder, 'raft', 'raft.db'), 10_000)
+const cutOff = async ({ directory }: Server): Promise<void> => truncate(join(directory, 'raft', 'raft.db'), 10_000)
 
 /** Corrupts the checksums of all snapshots. */
-async function damageSnapshots({ folder }: Server): Promise<void> {
-  const snapshots = join(folder, 'raft', 'snapshots')
+async function damageSnapshots({ directory }: Server): Promise<void> {
+  const snapshots = join(directory, 'raft', 'snapshots')
   for (const name of await readdir(snapshots)) await writeFile(join(snapshots, name, 'state.bin'), 'x', { flag: 'a' })
 }
 
 /** Leaves only the files that a Go peer would have written. */
-async function forgetOwn({ folder }: Server): Promise<void> {
-  await rm(join(folder, 'leveldb'), { recursive: true })
+async function forgetOwn({ directory }: Server): Promise<void> {
+  await rm(join(directory, 'leveldb'), { recursive: true })
 }
 
-it.each([false, true])('does not restore an old Go log after a crash, with the folder moved: %s', async (isMoved) => {
-  const alone = await cluster.add('a')
-  await alone.raft.ready()
-  await alone.raft.logPin(pin(1))
-  await cluster.stop('a')
-  await forgetOwn(alone)
-  const again = await cluster.restart(alone)
-  await again.raft.ready()
-  await again.raft.logPin(pin(2))
-  const crashed = await cluster.crash(again, { isMoved })
-  expect(await crashed.names()).toBe('pin 1,pin 2')
-})
+it.each([false, true])(
+  'does not restore an old Go log after a crash, with the directory moved: %s',
+  async (isMoved) => {
+    const alone = await cluster.add('a')
+    await alone.raft.ready()
+    await alone.raft.logPin(pin(1))
+    await cluster.stop('a')
+    await forgetOwn(alone)
+    const again = await cluster.restart(alone)
+    await again.raft.ready()
+    await again.raft.logPin(pin(2))
+    const crashed = await cluster.crash(again, { isMoved })
+    expect(await crashed.names()).toBe('pin 1,pin 2')
+  }
+)
 
 it('a truncated log of a Go peer is completed by the other members', async () => {
   const [a, b, c] = await cluster.three()
@@ -64,7 +67,7 @@ it('a truncated log of a Go peer prevents the start of a single peer, with advic
   await cluster.stop('a')
   await cutOff(alone)
   await expect(cluster.restart(alone)).rejects.toThrow(/is damaged.* restore it from a backup, or remove .*raft\.db/)
-  await rm(join(alone.folder, 'raft', 'raft.db'))
+  await rm(join(alone.directory, 'raft', 'raft.db'))
   const again = await cluster.restart(alone)
   expect(await again.names()).toBe('pin 1')
 })
@@ -87,8 +90,8 @@ it('a snapshot without valid pins is refused, and the state stays', async () => 
   const alone = await cluster.add('a')
   await alone.raft.ready()
   await alone.raft.logPin(pin(1))
-  const files = new SnapshotFiles(join(alone.folder, 'raft'), { error: () => {} } as never, verifyStatePins)
-  const mark: SnapshotMark = {
+  const files = new SnapshotFiles(join(alone.directory, 'raft'), { error: () => {} } as never, verifyStatePins)
+  const mark: SnapshotPosition = {
     last: { index: 9, term: 9 },
     configuration: { voters: ['a'], learners: [] },
     configurationIndex: 1

@@ -13,7 +13,7 @@ import type { SnapshotFile } from '../../../../raft/src/storage/snapshot-files.t
 import { RaftTransport } from '../../../../raft/src/transport.ts'
 import { memoryLogger } from '../../../../runtime/test/helpers/memory-logger.ts'
 import { MemoryNetwork } from '../../../../p2p/test/helpers/memory-streams.ts'
-import { removeFolder, temporaryFolder } from '../../../../runtime/test/helpers/temp-folder.ts'
+import { removeDirectory, temporaryDirectory } from '../../../../runtime/test/helpers/temp-directory.ts'
 import { until } from '../../../../runtime/test/helpers/until.ts'
 import { collect, testCid, testPin } from '../../pintracker/fakes.ts'
 
@@ -27,12 +27,12 @@ export class Cluster implements AsyncDisposable {
   /** Peers that do not respond to calls yet. */
   readonly starting = new Set<PeerId>()
   readonly #network = new MemoryNetwork()
-  readonly #folders: string[] = []
+  readonly #directories: string[] = []
 
   async add(peerId: PeerId, init: Partial<RaftInit> = {}): Promise<Server> {
-    const folder = await temporaryFolder()
-    this.#folders.push(folder)
-    return this.#start(peerId, folder, init)
+    const directory = await temporaryDirectory()
+    this.#directories.push(directory)
+    return this.#start(peerId, directory, init)
   }
 
   /** Starts the peers `a`, `b` and `c`, and waits until they are ready. */
@@ -43,9 +43,9 @@ export class Cluster implements AsyncDisposable {
     return made as [Server, Server, Server]
   }
 
-  async restart({ peerId, folder, init }: Server, { isStaging = false }: Partial<RaftInit> = {}): Promise<Server> {
+  async restart({ peerId, directory, init }: Server, { isStaging = false }: Partial<RaftInit> = {}): Promise<Server> {
     await this.stop(peerId)
-    return this.#start(peerId, folder, { ...init, isStaging })
+    return this.#start(peerId, directory, { ...init, isStaging })
   }
 
   /** Restarts a server with an empty disk. */
@@ -55,10 +55,10 @@ export class Cluster implements AsyncDisposable {
   }
 
   /** Restarts a server with the current content of its disk, as after a crash. */
-  async crash({ peerId, folder, init }: Server, { isMoved = false } = {}): Promise<Server> {
-    const copy = await temporaryFolder()
-    this.#folders.push(copy)
-    await cp(folder, copy, { recursive: true, preserveTimestamps: !isMoved })
+  async crash({ peerId, directory, init }: Server, { isMoved = false } = {}): Promise<Server> {
+    const copy = await temporaryDirectory()
+    this.#directories.push(copy)
+    await cp(directory, copy, { recursive: true, preserveTimestamps: !isMoved })
     await this.stop(peerId)
     return this.#start(peerId, copy, init)
   }
@@ -99,12 +99,12 @@ export class Cluster implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     for (const peerId of [...this.servers.keys()]) await this.stop(peerId)
-    for (const folder of this.#folders) await removeFolder(folder)
+    for (const directory of this.#directories) await removeDirectory(directory)
   }
 
-  async #start(peerId: PeerId, folder: string, init: Partial<RaftInit>): Promise<Server> {
+  async #start(peerId: PeerId, directory: string, init: Partial<RaftInit>): Promise<Server> {
     const { logger, lines } = memoryLogger()
-    const datastore = levelDatastore({ location: join(folder, 'leveldb') })
+    const datastore = levelDatastore({ location: join(directory, 'leveldb') })
     const metrics = new PrometheusMetrics()
     const told: string[] = []
     const peerOf = (id: PeerId): RaftConsensus => {
@@ -137,7 +137,7 @@ export class Cluster implements AsyncDisposable {
           change: async (leader, change) => (this.hasGoLeader ? undefined : peerOf(leader).commitForwarded(change))
         }
       },
-      { dataFolder: join(folder, 'raft'), ...QUICK, ...init }
+      { dataFolder: join(directory, 'raft'), ...QUICK, ...init }
     )
     await startAll([datastore, raft])
     const names = async (): Promise<string> =>
@@ -145,7 +145,7 @@ export class Cluster implements AsyncDisposable {
         .map(({ name }) => name)
         .sort()
         .join()
-    const server = { peerId, folder, init, datastore, raft, metrics, lines, told, names }
+    const server = { peerId, directory, init, datastore, raft, metrics, lines, told, names }
     this.servers.set(peerId, server)
     return server
   }
@@ -153,7 +153,7 @@ export class Cluster implements AsyncDisposable {
 
 export interface Server {
   peerId: PeerId
-  folder: string
+  directory: string
   init: Partial<RaftInit>
   datastore: Datastore
   raft: RaftConsensus

@@ -5,7 +5,7 @@ import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { nullLogger } from '@ipfs-cluster/runtime'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
-import { removeFolder, temporaryFolder } from '../../../../runtime/test/helpers/temp-folder.ts'
+import { removeDirectory, temporaryDirectory } from '../../../../runtime/test/helpers/temp-directory.ts'
 import { until } from '../../../../runtime/test/helpers/until.ts'
 import type { RaftInit } from '../../../src/consensus/raft/interface.ts'
 import { encodeLogOp } from '../../../src/consensus/raft/log-op.ts'
@@ -19,13 +19,13 @@ let datastore: Datastore
 let unpinned: string[]
 
 beforeEach(async () => {
-  root = await temporaryFolder()
+  root = await temporaryDirectory()
   unpinned = []
   await loseCache()
 })
 afterEach(async () => {
   jest.restoreAllMocks()
-  await removeFolder(root)
+  await removeDirectory(root)
 })
 
 async function loseCache(): Promise<void> {
@@ -196,6 +196,6 @@ it('the log is not compacted while snapshots fail', async () => {
   for (const n of [1, 2, 3]) await server.raft.logPin(pin(n))
   await until('it is logged', () => server.lines.some((line) => line.includes('the log keeps growing')))
   await cluster.stop('a')
-  rmSync(join(server.folder, 'leveldb'), { recursive: true })
+  rmSync(join(server.directory, 'leveldb'), { recursive: true })
   expect(await (await cluster.restart(server)).names()).toBe('pin 1,pin 2,pin 3')
 })

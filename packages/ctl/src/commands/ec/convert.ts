@@ -47,7 +47,7 @@ Small content is replicated to tolerate the same losses.
       }
       if (item === undefined) return
       output.print(addedPrinter, item)
-      stderr.write(`${item.redundancy ?? 'stored in copies'}\n`)
+      stderr.write(`${item.redundancy ?? 'stored in replicas'}\n`)
     })
   }
 }

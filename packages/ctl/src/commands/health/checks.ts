@@ -12,7 +12,7 @@ const SEVERITY = Object.keys(STATUSES) as State[]
 export class HealthChecksCommand extends CtlCommand {
   static override summary = 'Check the cluster for problems'
   static override description = `
-Runs named checks: lost copies of pins, peers that are gone, full disks, wrong clocks and others.
+Runs named checks: lost replicas of pins, peers that are gone, full disks, wrong clocks and others.
 Each has its state, since when, and what to do. The first line is a summary.
 
 The exit status is that of Nagios plugins: 0 if all is well, 1 for warnings, 2 for critical

@@ -22,7 +22,7 @@ that were moved stay where they are.
 `
   static override usage = '<peer>'
   static override flags = {
-    'to-minimum': bool({ summary: 'let pins go down to their minimum of copies if there are too few peers' }),
+    'to-minimum': bool({ summary: 'let pins go down to their minimum of replicas if there are too few peers' }),
     status: bool({ summary: 'only show the progress' }),
     stop: bool({ summary: 'end the drain' }),
     wait: bool({ char: 'w', summary: 'wait until no pins are left' })

@@ -52,7 +52,7 @@ allocated to pin it on their IPFS nodes, and retry if that fails.
 
 Prints the status on each peer. --no-status prints the pin itself at once.
 
-The replication factors set the number of copies: -1 is a copy on every peer, 0 the default
+The replication factors set the number of replicas: -1 is a copy on every peer, 0 the default
 of the cluster. Peers in --allocations are preferred to those that the cluster would choose.
 
 If the item is pinned already, the given options replace all others, such as its name,

@@ -33,8 +33,8 @@ export class PinSetCommand extends CtlCommand {
   static override summary = 'Change some options of pins'
   static override description = `
 Changes the given options and keeps all others: "pin set --all --rmin 2 --rmax 3" changes the
-number of copies of all pins, but not their names. The allocations change only if there are
-too few copies, or too many.
+number of replicas of all pins, but not their names. The allocations change only if there are
+too few replicas, or too many.
 
 Prints the changed pins. If a pin cannot be changed, the command prints the reason, changes
 the others and exits with status 2.

@@ -41,14 +41,14 @@ const HASHED_NAME = /-[0-9A-Z]{8}\.\w+$/
 const IMMUTABLE = 'max-age=31536000, immutable'
 
 /** Sends a file of the console, compressed as it was built if the browser accepts that. */
-export async function pageFile(folder: string, name: string, headers: IncomingHttpHeaders): Promise<Reply> {
+export async function pageFile(directory: string, name: string, headers: IncomingHttpHeaders): Promise<Reply> {
   const [, extension = ''] = /^[\w-]+\.(\w+)$/.exec(name) ?? []
   const contentType = TYPES.get(extension)
   if (contentType === undefined) return failure(restErrorBody, 404, 'not found')
   const isCompressed = /\bbr\b/.test(String(headers['accept-encoding']))
   let bytes: Buffer
   try {
-    bytes = await readFile(join(folder, isCompressed ? `${name}.br` : name))
+    bytes = await readFile(join(directory, isCompressed ? `${name}.br` : name))
   } catch {
     return failure(restErrorBody, 404, 'not found')
   }

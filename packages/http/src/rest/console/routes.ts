@@ -16,9 +16,9 @@ const FILE = { status: 200, doc: 'The file', contentType: 'text/html' }
 /**
  * Routes of the web console. They are no part of the API, nor of its OpenAPI document.
  *
- * @param folder - folder with the built console
+ * @param directory - directory with the built console
  */
-export function consoleRoutes(folder: string): readonly Route<unknown>[] {
+export function consoleRoutes(directory: string): readonly Route<unknown>[] {
   return [
     route<unknown>()({
       ...COMMON,
@@ -27,7 +27,7 @@ export function consoleRoutes(folder: string): readonly Route<unknown>[] {
       summary: 'Sends the page of the web console',
       responses: [FILE],
       errors: {},
-      handle: (_context, _values, { raw }) => pageFile(folder, 'index.html', raw.headers)
+      handle: (_context, _values, { raw }) => pageFile(directory, 'index.html', raw.headers)
     }),
     route<unknown>()({
       ...COMMON,
@@ -37,7 +37,7 @@ export function consoleRoutes(folder: string): readonly Route<unknown>[] {
       params: { file: { type: 'string', doc: 'Name of the file', read: String } },
       responses: [FILE],
       errors: { 404: 'There is no such file' },
-      handle: (_context, { file }, { raw }) => pageFile(folder, file, raw.headers)
+      handle: (_context, { file }, { raw }) => pageFile(directory, file, raw.headers)
     }),
     route<unknown>()({
       ...COMMON,

@@ -1,5 +1,5 @@
 import type { Cluster } from '@ipfs-cluster/core/peer'
-import { listByCopies } from '@ipfs-cluster/core/replicas'
+import { listByReplicas } from '@ipfs-cluster/core/replicas'
 import type { CreationPlace, ListOptions, StoredPin } from '@ipfs-cluster/core/state'
 import { compareNewest, compareOldest, TopK } from '../../pinset/creation-order.ts'
 import { scan } from '../../pinset/scan.ts'
@@ -59,12 +59,12 @@ export async function* listSelected(
 /** Scans the pinset. */
 async function* search(
   { holdings, state }: PinSource,
-  { copies: states, ...filter }: SelectionFilter,
+  { replicas: states, ...filter }: SelectionFilter,
   options: ListOptions
 ): AsyncIterable<readonly FoundPin[]> {
   if (states === undefined) return yield* scan(state, filter, options)
   const holders = await holdings.refresh(options)
-  yield* scan({ listLines: (range) => listByCopies(state, { states, holders }, range) }, filter, options)
+  yield* scan({ listLines: (range) => listByReplicas(state, { states, holders }, range) }, filter, options)
 }
 
 /** Reads only as many pins as it returns, if there is no predicate. */

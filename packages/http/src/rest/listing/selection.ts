@@ -1,5 +1,5 @@
-import { ClusterError, COPY_STATES, getInteger, getText } from '@ipfs-cluster/api'
-import type { CopyState, QueryParams } from '@ipfs-cluster/api'
+import { ClusterError, REPLICATION_STATES, getInteger, getText } from '@ipfs-cluster/api'
+import type { ReplicationState, QueryParams } from '@ipfs-cluster/api'
 import { MATCHES } from '../../pinset/pin-predicate.ts'
 import type { PinFilter } from '../../pinset/pin-predicate.ts'
 import type { QueryGroup } from '../../routing/route.ts'
@@ -22,8 +22,8 @@ export interface Selection {
 
 /** Selects pins in a scan of the pinset. */
 export interface SelectionFilter extends PinFilter {
-  /** @default any number of copies */
-  readonly copies?: ReadonlySet<CopyState>
+  /** @default any number of replicas */
+  readonly replicas?: ReadonlySet<ReplicationState>
 }
 
 /** Query parameters that the Go release does not have; undefined if there are none. */
@@ -46,10 +46,10 @@ export const selection: QueryGroup<Selection | undefined> = {
     },
     { name: 'meta-<key>', type: 'string', doc: 'Metadata entry of the pins' },
     {
-      name: 'copies',
+      name: 'replicas',
       type: 'string',
       list: true,
-      choices: COPY_STATES,
+      choices: REPLICATION_STATES,
       doc: 'Only pins that lack replicas, or may, as `GET /safety` counts them'
     },
     {
@@ -57,7 +57,7 @@ export const selection: QueryGroup<Selection | undefined> = {
       type: 'string',
       choices: ORDERS,
       default: 'key',
-      doc: 'By key, or by creation time, which needs a `limit`. With `name`, `meta-<key>` or `copies` each page scans the whole pinset'
+      doc: 'By key, or by creation time, which needs a `limit`. With `name`, `meta-<key>` or `replicas` each page scans the whole pinset'
     }
   ],
   read: readSelection
@@ -96,18 +96,18 @@ function readFilter(query: QueryParams): SelectionFilter | undefined {
   for (const each of query.keys()) {
     if (each.startsWith('meta-') && each !== 'meta-') metadata.set(each.slice('meta-'.length), getText(query, each))
   }
-  const copies = readCopies(query)
-  if (name === '' && metadata.size === 0 && copies === undefined) return undefined
-  return { name, match, metadata, before: Infinity, after: -Infinity, ...(copies && { copies }) }
+  const replicas = readReplicas(query)
+  if (name === '' && metadata.size === 0 && replicas === undefined) return undefined
+  return { name, match, metadata, before: Infinity, after: -Infinity, ...(replicas && { replicas }) }
 }
 
-function readCopies(query: QueryParams): ReadonlySet<CopyState> | undefined {
-  const text = getText(query, 'copies')
+function readReplicas(query: QueryParams): ReadonlySet<ReplicationState> | undefined {
+  const text = getText(query, 'replicas')
   if (text === '') return undefined
   const words = text.split(',')
-  const states = new Set(COPY_STATES.filter((state) => words.includes(state)))
+  const states = new Set(REPLICATION_STATES.filter((state) => words.includes(state)))
   if (states.size === new Set(words).size) return states
-  throw new ClusterError('ERR_BAD_REQUEST', `parameter copies must be some of ${COPY_STATES.join(', ')}`)
+  throw new ClusterError('ERR_BAD_REQUEST', `parameter replicas must be some of ${REPLICATION_STATES.join(', ')}`)
 }
 
 /** Reads one of several values, of which the first is the default. */

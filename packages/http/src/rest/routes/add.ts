@@ -37,7 +37,7 @@ export const addRoutes: readonly Route<Cluster>[] = [
     query: { params: addParams },
     body: {
       contentType: 'multipart/form-data',
-      doc: 'Files, folders and symlinks, one part each; names percent-encoded'
+      doc: 'Files, directories and symlinks, one part each; names percent-encoded'
     },
     responses: [
       { status: 200, doc: 'An object on each line, the root last', type: AddedOutput, form: 'lines' },

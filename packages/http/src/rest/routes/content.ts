@@ -33,7 +33,7 @@ const contentForm: QueryGroup<ContentForm> = {
       name: 'format',
       type: 'string',
       choices: ['tar', 'list'],
-      doc: '`tar`: an archive of a file or folder; `list`: the entries of a folder, and an error for a file. By default the content of a file, or the entries of a folder'
+      doc: '`tar`: an archive of a file or directory; `list`: the entries of a directory, and an error for a file. By default the content of a file, or the entries of a directory'
     },
     {
       name: 'filename',
@@ -72,7 +72,7 @@ export const contentRoute: Route<Cluster> = clusterRoute({
   isExtension: true,
   supportsHead: true,
   headers: HEADERS,
-  summary: 'Sends a file or the entries of a folder, whichever peers have it; HEAD sends the headers alone',
+  summary: 'Sends a file or the entries of a directory, whichever peers have it; HEAD sends the headers alone',
   params: { path: contentPath },
   query: { form: contentForm },
   responses: [
@@ -88,9 +88,9 @@ export const contentRoute: Route<Cluster> = clusterRoute({
       type: ContentEntry,
       form: 'lines',
       contentType: 'application/x-ndjson',
-      doc: 'An entry of the folder on each line'
+      doc: 'An entry of the directory on each line'
     },
-    { status: 204, doc: 'The folder is empty' },
+    { status: 204, doc: 'The directory is empty' },
     {
       status: 206,
       type: schemas.bytes,
@@ -101,8 +101,8 @@ export const contentRoute: Route<Cluster> = clusterRoute({
     { status: 304, doc: 'The client has the content: `If-None-Match` matches its ETag' }
   ],
   errors: {
-    400: `${BAD_ARGUMENT}; or it is neither a file nor a folder`,
-    404: `${NOT_FOUND}; or the folder has no such entry, or the name cannot be resolved`,
+    400: `${BAD_ARGUMENT}; or it is neither a file nor a directory`,
+    404: `${NOT_FOUND}; or the directory has no such entry, or the name cannot be resolved`,
     416: 'The range is beyond the end of the file',
     500: FAILED,
     504: TIMED_OUT
@@ -132,10 +132,10 @@ export const ecgetRoute: Route<Cluster> = clusterRoute({
   summary: 'Alias of `/content/{cid}?format=tar`',
   params: { cid: cidParameter },
   responses: [
-    { status: 200, type: schemas.bytes, contentType: 'application/x-tar', doc: 'The file or folder as an archive' }
+    { status: 200, type: schemas.bytes, contentType: 'application/x-tar', doc: 'The file or directory as an archive' }
   ],
   errors: {
-    400: `${BAD_ARGUMENT}; or it is neither a file nor a folder`,
+    400: `${BAD_ARGUMENT}; or it is neither a file nor a directory`,
     404: NOT_FOUND,
     500: FAILED,
     504: TIMED_OUT

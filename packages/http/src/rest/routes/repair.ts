@@ -32,7 +32,7 @@ const maintenanceTime = durationParameter('for', 'Duration, such as `2h`; by def
 
 const toMinimumFlag = flag(
   'to-minimum',
-  'Let pins go down to their smallest number of copies if there are too few peers'
+  'Let pins go down to their smallest number of replicas if there are too few peers'
 )
 
 const releasedCid = optional('cid', cidParameter, 'Only this pin; by default all that the peer retains')
@@ -46,7 +46,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     method: 'GET',
     path: '/repair',
     isExtension: true,
-    summary: 'Shows how this peer replaces the copies of peers that are down',
+    summary: 'Shows how this peer replaces the replicas of peers that are down',
     responses: [{ status: 200, doc: 'The progress', type: RepairProgressInfo }],
     errors: {},
     handle: ({ repair }) => document(RepairProgressInfo.toText(repair.progress()))

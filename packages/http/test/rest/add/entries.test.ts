@@ -53,7 +53,7 @@ describe('toEntries', () => {
     expect((await readEntry(headers)).source).toBe(source)
   })
 
-  it('distinguishes folders and symlinks by their content type', async () => {
+  it('distinguishes directories and symlinks by their content type', async () => {
     expect(await entryOf({ 'content-type': 'application/x-directory' })).toEqual({
       path: '',
       kind: 'directory',

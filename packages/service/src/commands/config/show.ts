@@ -26,7 +26,7 @@ not behave as its file says.
   async run(): Promise<void> {
     const { flags } = this.input(ConfigShow)
     if (flags.enc !== 'text' && flags.enc !== 'json') throw new ExitError('error reading --enc: it is "text" or "json"')
-    const loaded = await during('loading configurations', () => loadPeerConfig(this.folder, this.context.env))
+    const loaded = await during('loading configurations', () => loadPeerConfig(this.directory, this.context.env))
     const { stdout } = this.context
     if (!flags.origin) {
       stdout.write(`${(flags.secrets ? formatServiceConfig : displayServiceConfig)(loaded.config)}\n`)

@@ -13,7 +13,7 @@ duplicate keys, are warnings; the exit status is 0.
 
   async run(): Promise<void> {
     const { notices, document } = await during('loading configurations', () =>
-      loadPeerConfig(this.folder, this.context.env)
+      loadPeerConfig(this.directory, this.context.env)
     )
     for (const notice of notices) this.context.stdout.write(`warning: ${notice}\n`)
     this.context.stdout.write(`${document.name} is valid\n`)

@@ -1,6 +1,6 @@
 import { ERRORS } from '@ipfs-cluster/api'
 import { ExitError, string } from '@ipfs-cluster/cli-kit'
-import type { FolderLock } from '@ipfs-cluster/config'
+import type { DirectoryLock } from '@ipfs-cluster/config'
 import { keyToText } from '@ipfs-cluster/core/codec'
 import { exportState } from '@ipfs-cluster/core/state'
 import { during } from '@ipfs-cluster/daemon'
@@ -31,12 +31,12 @@ writes the same file.
 `
 
   /** Adds to the error of a running peer how to export its state without stopping it. */
-  protected override async lock(): Promise<FolderLock> {
+  protected override async lock(): Promise<DirectoryLock> {
     try {
       return await super.lock()
     } catch (err) {
       if (!(err instanceof ExitError) || !err.message.includes('someone else has the lock')) throw err
-      const message = err.message.replace(ERRORS.ERR_FOLDER_LOCKED.next, WHILE_RUNNING)
+      const message = err.message.replace(ERRORS.ERR_DIRECTORY_LOCKED.next, WHILE_RUNNING)
       throw new ExitError(message, err.exitCode, { cause: err })
     }
   }

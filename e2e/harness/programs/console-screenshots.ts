@@ -1,0 +1,111 @@
+/** `npm run console-screenshots`, see scripts/console-screenshots.ts. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { pathOf } from '../../../scripts/lib/testing/prerequisites.ts'
+import { ConsolePage } from '../console-page.ts'
+import { exampleCluster, TEXT_PIN } from '../example-cluster.ts'
+
+const DIRECTORY = join(import.meta.dirname, '../../../docs/images/console')
+const DESKTOP = { width: 1200, height: 720 }
+const PHONE = { width: 360, height: 720 }
+
+/** Compresses a picture; only the browser can write WebP. */
+const ENCODE = `async (url) => {
+  const image = await createImageBitmap(await (await fetch(url)).blob())
+  const canvas = new OffscreenCanvas(image.width, image.height)
+  canvas.getContext('2d').drawImage(image, 0, 0)
+  const blob = await canvas.convertToBlob({ type: 'image/webp', quality: 0.85 })
+  const reader = new FileReader()
+  await new Promise((resolve) => {
+    reader.onload = resolve
+    reader.readAsDataURL(blob)
+  })
+  return reader.result.split(',')[1]
+}`
+
+/** Screens to take; none: all. */
+const wanted = process.argv.slice(2)
+
+const chromium = pathOf('chromium')
+await using cluster = await exampleCluster()
+await using browser = await ConsolePage.open(chromium, `${cluster.at(0).rest}/`)
+const { page } = browser
+const encoder = await page.context().newPage()
+
+await take('add', async () => {
+  await browser.goTo('Add')
+  const files = ['minutes-2026-12.md', 'budget-2027.csv'].map((name) => ({
+    name,
+    mimeType: 'text/plain',
+    buffer: Buffer.from(name.repeat(400))
+  }))
+  await page.getByLabel('Choose files').setInputFiles(files)
+  await page.getByRole('cell', { name: '2 of 2' }).nth(1).waitFor()
+})
+await take('moves', async () => {
+  await browser.goTo('Moves')
+  await page.getByRole('button', { name: 'Make a plan' }).click()
+  await page.getByRole('button', { name: 'Start moving' }).waitFor()
+})
+await take('drain', async () => {
+  await browser.goTo('Peers')
+  await page.getByRole('button', { name: 'Manage oslo' }).click()
+  await page.getByRole('radio', { name: 'Drain' }).check()
+  await page.getByText('will move to').waitFor()
+})
+await page.keyboard.press('Escape')
+await cluster.at(2).kill()
+await take('overview', async () => {
+  await browser.goTo('Overview')
+  await page.getByText('pins have too few replicas').first().waitFor()
+})
+await take('problems', async () => {
+  await browser.goTo('Problems')
+  await page.getByRole('cell', { name: '1 of 2' }).first().waitFor()
+})
+await take('pins', async () => {
+  await browser.goTo('Pins')
+  await page.getByRole('link', { name: TEXT_PIN }).waitFor()
+})
+await take('pin', async () => {
+  await browser.goTo('Pins')
+  await page.getByRole('link', { name: TEXT_PIN }).click()
+  await page.locator('summary', { hasText: 'Content' }).click()
+  await page.getByText('Bergen').waitFor()
+})
+for (const [name, screen] of [
+  ['peers', 'Peers'],
+  ['logs', 'Logs'],
+  ['settings', 'Settings']
+] as const) {
+  await take(name, async () => {
+    await browser.goTo(screen)
+    await page.getByRole('row').nth(2).waitFor()
+  })
+}
+
+/** Saves a picture of the page as WebP, a third of its PNG. */
+async function save(name: string): Promise<void> {
+  const png = (await page.screenshot()).toString('base64')
+  const webp = await encoder.evaluate<string>(`(${ENCODE})('data:image/png;base64,${png}')`)
+  writeFileSync(join(DIRECTORY, `${name}.webp`), Buffer.from(webp, 'base64'))
+}
+
+/** Takes three pictures of a screen: light, dark, and on a phone. */
+async function take(name: string, open: () => Promise<void>): Promise<void> {
+  if (wanted.length > 0 && !wanted.includes(name)) return
+  await page.setViewportSize(DESKTOP)
+  await open()
+  // Messages about what was done are shown for some seconds.
+  const messages = page.getByRole('status').getByRole('button', { name: 'Close' })
+  while ((await messages.count()) > 0) await messages.first().click()
+  await page.mouse.move(DESKTOP.width - 1, DESKTOP.height - 1)
+  for (const colorScheme of ['light', 'dark'] as const) {
+    await page.emulateMedia({ colorScheme })
+    await save(`${name}-${colorScheme}`)
+  }
+  await page.emulateMedia({ colorScheme: 'light' })
+  await page.setViewportSize(PHONE)
+  await save(`${name}-phone`)
+  process.stdout.write(`${name}\n`)
+}

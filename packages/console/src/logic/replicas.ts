@@ -1,0 +1,64 @@
+import { plainReason } from '@ipfs-cluster/api'
+import type { GlobalPinInfo, PeerId, TrackerStatus } from '@ipfs-cluster/api'
+
+/** Condition of a copy of a pin on one peer. */
+type ReplicationCondition = 'there' | 'busy' | 'failed' | 'missing'
+
+const CONDITIONS: Readonly<Record<TrackerStatus, ReplicationCondition | undefined>> = {
+  undefined: 'missing',
+  cluster_error: 'missing',
+  pin_error: 'failed',
+  unpin_error: undefined,
+  pinned: 'there',
+  pinning: 'busy',
+  unpinning: undefined,
+  unpinned: 'missing',
+  remote: undefined,
+  pin_queued: 'busy',
+  unpin_queued: undefined,
+  sharded: 'there',
+  unexpectedly_unpinned: 'failed'
+}
+
+export interface Copy {
+  readonly peer: PeerId
+  readonly peername: string
+  readonly state: ReplicationCondition
+}
+
+/** State of an erasure-coded item that is not healthy, with which the error of its status begins on every peer. */
+export function codedStateOf({ peerMap }: GlobalPinInfo): 'degraded' | 'unreadable' | undefined {
+  const [first] = Object.values(peerMap)
+  return (['degraded', 'unreadable'] as const).find((state) => first?.error.startsWith(`${state}: `))
+}
+
+/** Copies that a pin should have, one for each peer that it is allocated to. Peers without a copy are left out. */
+export function replicasOf({ allocations, peerMap }: GlobalPinInfo): readonly Copy[] {
+  const allocated = new Set(allocations)
+  const replicas = Object.entries(peerMap).flatMap(([peer, { peername, status }]): Copy[] => {
+    const state = CONDITIONS[status]
+    // A peer that does not respond may also be one without a copy.
+    if (state === undefined || (allocated.size > 0 && !allocated.has(peer) && state !== 'there')) return []
+    return [{ peer, peername, state }]
+  })
+  // Lists have no entry for peers that are gone.
+  const gone = [...allocated].filter((peer) => !(peer in peerMap))
+  return [...replicas, ...gone.map((peer): Copy => ({ peer, peername: '', state: 'missing' }))]
+}
+
+/** True if a copy is lost or has failed, not if it is on its way. */
+export function lacksReplicas(info: GlobalPinInfo): boolean {
+  return replicasOf(info).some(({ state }) => state === 'missing' || state === 'failed')
+}
+
+/** Peers that should have a copy and do not respond. Lists have no entry for those that are gone. */
+export function silentPeersOf({ allocations, peerMap }: GlobalPinInfo): readonly PeerId[] {
+  const entries = new Map(Object.entries(peerMap))
+  return (allocations ?? []).filter((peer) => (entries.get(peer)?.status ?? 'cluster_error') === 'cluster_error')
+}
+
+/** The first error of a peer that responds; empty without one. */
+export function errorOf({ peerMap }: GlobalPinInfo): string {
+  const failed = Object.values(peerMap).find(({ status, error }) => status !== 'cluster_error' && error !== '')
+  return plainReason(failed?.error ?? '')
+}
