@@ -108,7 +108,7 @@ A lower ratio is better, and the target is an upper limit.
 
 ${table(true)}
 
-These are the only performance targets. [Decision 29](decisions/0029-own-code-or-library.md) explains when speed justifies our own
+These are the only performance targets. [Decision 29](decisions/0029-dependency-policy.md) explains when speed justifies our own
 code instead of a library.
 
 ## Run the benchmarks

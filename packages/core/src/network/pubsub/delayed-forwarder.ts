@@ -9,7 +9,7 @@ export interface ForwardableMessage {
  * Forwards the messages of a topic to the mesh a random time after they arrive, together. A neighbour that sends a
  * message meanwhile does not get it back: of two neighbours that both have it, only one sends it to the other. Messages
  * that are forwarded together share a packet, which costs more than a message in it
- * (docs/decisions/0044-metrics-at-rest.md).
+ * (docs/decisions/0044-idle-metrics-gossip.md).
  */
 export class DelayedForwarder {
   readonly #forward: (message: ForwardableMessage) => void
