@@ -78,7 +78,7 @@ export function parseExamples(page: string, text: string): Example[] {
   return tokens.flatMap(({ type, info, content, map }, index) => {
     const isBlock = type === 'fence' || type === 'code_block' || (type === 'html_block' && content.includes('<pre'))
     const isText = info === 'text' && (COMMAND_REFERENCE.test(page) || !CODE.some((line) => line.test(content)))
-    if (!isBlock || isText) return []
+    if (!isBlock || isText || info === 'mermaid') return []
     const line = (map?.[0] ?? 0) + 1
     const place = `${page}:${line}`
     const language = LANGUAGES.find((known) => known === info)
