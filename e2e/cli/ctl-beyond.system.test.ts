@@ -158,7 +158,7 @@ describe('ipfs-cluster-ctl beyond the Go release', () => {
     const gone = new RegExp(`^${leaving.id} \\| peer2 \\| Gone, last seen: .* \\| Pins: 0 \\| drained$`, 'm')
     await until(async () => gone.test((await ctl('peers', 'ls', '--all')).stdout))
     expect((await ctl('peers', 'ls')).stdout).not.toContain(leaving.id)
-    expect((await ctl('--enc', 'table', 'peers', 'ls')).stdout).toMatch(/^peer2 +gone .*, drained +0 /m)
+    expect((await ctl('--enc', 'table', 'peers', 'ls')).stdout).toMatch(/^peer2 +down .*, drained +0 /m)
     // Its name is still good for commands.
     expect(await ctl('peers', 'uncordon', 'peer2')).toMatchObject({ code: 0 })
     expect((await ctl('peers', 'maintenance')).stdout).toBe('')

@@ -114,19 +114,21 @@ describe('three daemons and clients of the API', () => {
     const third = cluster.at(2).id
     await client(0).peerMaintenance(third, { for: 3_600_000 })
     await until(async () =>
-      (await client(1).peerMarks()).some((mark) => mark.peer === third && mark.kind === 'maintenance')
+      (await client(1).schedulingStates()).some(
+        (schedulingState) => schedulingState.peer === third && schedulingState.kind === 'maintenance'
+      )
     )
-    await client(1).peerUnmark(third)
-    await until(async () => (await client(0).peerMarks()).length === 0)
+    await client(1).peerUncordon(third)
+    await until(async () => (await client(0).schedulingStates()).length === 0)
     await client(0).peerDrain(third, { toMinimum: true })
-    await until(async () => (await client(1).peerMarks()).some(({ kind }) => kind === 'drain'))
+    await until(async () => (await client(1).schedulingStates()).some(({ kind }) => kind === 'drain'))
     expect(await client(0).peerDrainProgress(third)).toMatchObject({ peer: third })
-    await client(0).peerUnmark(third)
+    await client(0).peerUncordon(third)
     const plan = await client(0).rebalancePlan()
     expect(Array.isArray(plan.moves)).toBe(true)
     expect(await client(0).rebalance({ ...plan, moves: [] })).toMatchObject({ total: 0 })
     await until(async () => (await client(0).rebalanceProgress()).state === 'idle')
-    expect(await client(0).repairProgress()).toMatchObject({ gone: [] })
+    expect(await client(0).repairProgress()).toMatchObject({ down: [] })
   })
 
   needs('linux').it('answer a fast client whatever 200 slow ones do, in bounded memory', async () => {

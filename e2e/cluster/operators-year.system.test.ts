@@ -59,7 +59,7 @@ needs('namespaces').describe("an operator's year", () => {
   it('loses a machine, whose pins go to others, and gets it back with an empty disk', async () => {
     const lost = at(2)
     await lost.killWithNode()
-    await until(async () => /peer2 +gone/.test((await at(0).ctl('--enc', 'table', 'peers', 'ls')).stdout))
+    await until(async () => /peer2 +down/.test((await at(0).ctl('--enc', 'table', 'peers', 'ls')).stdout))
     await succeeds(at(0), 'peers', 'drain', '--wait', 'peer2')
     await haveReplicas(2)
     await rm(join(lost.directory, 'peer'), { recursive: true })

@@ -41,7 +41,7 @@ describe('an overview of three peers with embedded IPFS nodes', () => {
   })
 
   it('has every copy while all are there, as the IPFS nodes say', async () => {
-    const overview = await when(({ peers }) => peers.every(({ underWay }) => underWay === 0))
+    const overview = await when(({ peers }) => peers.every(({ inProgress }) => inProgress === 0))
     expect(overview.peers.map(({ peername, state, allocated }) => [peername, state, allocated])).toEqual([
       ['peer0', 'up', 3],
       ['peer1', 'up', 3],
@@ -57,16 +57,16 @@ describe('an overview of three peers with embedded IPFS nodes', () => {
     // Its name comes with its pings, and later with the alert.
     await until(async () => (await client.metrics('ping')).some(({ peer }) => peer === cluster.at(1).id))
     await cluster.at(1).kill()
-    const overview = await when(({ peers }) => peers.some((peer) => peer.state === 'gone' && peer.peername !== ''))
+    const overview = await when(({ peers }) => peers.some((peer) => peer.state === 'down' && peer.peername !== ''))
     expect(overview.pins).toMatchObject({ total: 4, complete: 1, underReplicated: 3, byReplicas: { 1: 3, 2: 1 } })
-    expect(overview.peers[1]).toMatchObject({ peername: 'peer1', state: 'gone', allocated: 3 })
+    expect(overview.peers[1]).toMatchObject({ peername: 'peer1', state: 'down', allocated: 3 })
     expect(overview.next.map(({ reason }) => reason)).toEqual(['replicas'])
     expect(await liveReplicas()).toEqual([1, 1, 1, 2])
     const listed = await cluster.at(0).ctl('pin', 'ls', '--replicas', 'under_replicated', '--count')
     expect(listed.stdout).toBe('3\n')
     const { stdout } = await cluster.at(0).ctl('overview')
     expect(stdout).toContain('2 of 3 peers up')
-    expect(stdout).toMatch(/^peer1 +gone \d+ s/m)
+    expect(stdout).toMatch(/^peer1 +down \d+ s/m)
     expect(stdout).toContain('Next: start peer1 again')
   })
 

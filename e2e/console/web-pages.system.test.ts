@@ -118,7 +118,7 @@ needs('chromium').describe('a page of another site in a browser on the machine o
     const read = async (url: string, method = 'GET'): Promise<string> => (await fetch(url, { method })).text()
     return {
       pinset: await read(`${peer.rest}/allocations`),
-      marks: await read(`${peer.rest}/peers/marks`),
+      schedulingStates: await read(`${peer.rest}/peers/scheduling`),
       rebalance: await read(`${peer.rest}/rebalance`),
       pins: await read(`${peer.ipfsRpc}/pin/ls`, 'POST'),
       blocks: (await read(`${peer.ipfsRpc}/refs/local`, 'POST')).split('\n').sort()

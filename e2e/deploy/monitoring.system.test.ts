@@ -43,7 +43,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
   IpfsClusterErasureItemsLost: { series: { 'ipfscluster_erasure_items{state="lost"}': '0x10 1x900' }, since: 11 },
   IpfsClusterErasureItemsAtRisk: {
     series: {
-      'ipfscluster_erasure_items{state="whole"}': '5x900',
+      'ipfscluster_erasure_items{state="healthy"}': '5x900',
       'ipfscluster_erasure_items{state="reduced"}': '0x10 1x900'
     },
     since: 11

@@ -58,7 +58,7 @@ describe('a file that outlives any two of five peers', () => {
     const list = await cluster.at(1).ctl('ec', 'ls')
     expect(list).toMatchObject({
       code: 0,
-      stdout: expect.stringMatching(/^\S+ \| file \| 3\+2 \| .* whole, 2 to spare\n$/)
+      stdout: expect.stringMatching(/^\S+ \| file \| 3\+2 \| .* healthy, 2 to spare\n$/)
     })
     const check = await cluster.at(1).ctl('ec', 'check', root)
     expect(check).toMatchObject({
@@ -84,7 +84,7 @@ describe('a file that outlives any two of five peers', () => {
       expect(pins.flatMap(({ allocations }) => allocations)).not.toContain(id)
       const status = await cluster.at(0).ctl('ec', 'status', root)
       expect(status).toMatchObject({ code: 2, stdout: expect.stringContaining('crowded, tolerates 1 of 2 lost peers') })
-      expect(status.stdout.match(/ whole /g)).toHaveLength(6)
+      expect(status.stdout.match(/ healthy /g)).toHaveLength(6)
     }
   )
 

@@ -194,7 +194,7 @@ class Run {
     const { repair } = cluster
     if (action.kind === 'drain' || action.kind === 'undrain') {
       const { id } = this.#machines.all[action.target]!.identity
-      await (action.kind === 'drain' ? repair.drain(id, options) : repair.clearMark(id, options))
+      await (action.kind === 'drain' ? repair.drain(id, options) : repair.uncordon(id, options))
     } else if (action.kind === 'rebalance') {
       await repair.startRebalance(await repair.planRebalance(options))
     } else if (action.kind === 'add-coded') {

@@ -239,7 +239,7 @@ export function replicaHealthScenario({ lastBins, pins, intervals }: ReplicaHeal
   function reportsFor({ unavailable, underReplicated, lostShards }: Census, intact: string): Record<string, unknown> {
     const counts = { unavailable: unavailable.length, underReplicated: underReplicated.length, uncertain: 0 }
     const codedState = lostShards === 0 ? intact : 'endangered'
-    const isAtRisk = codedState !== 'whole'
+    const isAtRisk = codedState !== 'healthy'
     return {
       overview: counts,
       safety: counts,
@@ -296,7 +296,7 @@ export function replicaHealthScenario({ lastBins, pins, intervals }: ReplicaHeal
   }
 
   /** @param intact - state of the erasure-coded item while none of its shards is lost */
-  async function untilReportsAgree(expected: Census, intact = 'whole'): Promise<void> {
+  async function untilReportsAgree(expected: Census, intact = 'healthy'): Promise<void> {
     const wanted = { nodes: expected, ...reportsFor(expected, intact) }
     let found: Record<string, unknown> = {}
     const agree = async (): Promise<boolean> => {

@@ -18,7 +18,7 @@ async function blockFiles(repo: string): Promise<Map<string, string>> {
 }
 
 needs('kubo').describe('a shard in a Kubo', () => {
-  it('has its rotten and missing blocks replaced', async () => {
+  it('has its corrupt and missing blocks replaced', async () => {
     const cluster = new CodedCluster()
     const [shard, index] = [cluster.shards[1]!, cluster.shards[6]!]
     const { api, repo, stop } = await startKubo(pathOf('kubo'))
@@ -45,7 +45,7 @@ needs('kubo').describe('a shard in a Kubo', () => {
       const own = { ...components, ipfs, readBlock }
       const shards = new LocalShards(own, new ShardFinder(own))
       const { damaged } = await shards.check(shard)
-      expect(damaged.map(({ state }) => state)).toEqual(['rotten', 'missing', 'rotten'])
+      expect(damaged.map(({ state }) => state)).toEqual(['corrupt', 'missing', 'corrupt'])
       expect(await shards.repair(shard)).toBe(3)
       expect(await shards.check(shard)).toMatchObject({ damaged: [] })
       expect(await shards.check(index)).toMatchObject({ damaged: [] })

@@ -179,7 +179,7 @@ export const ERRORS = {
     next: 'Check that the peer runs, that it has the same secret, and that its address is in the peerstore.'
   },
   ERR_PIN_CONFLICT: { status: 500, next: 'Unpin the CID first, then pin it as you want it.' },
-  ERR_PIN_PART: { status: 500, next: 'Unpin the CID that the add gave as its root; its parts go with it.' },
+  ERR_SHARD_PIN: { status: 500, next: 'Unpin the CID that the add gave as its root; its parts go with it.' },
   ERR_PIN_QUEUE_FULL: {
     status: 500,
     next: 'It is tried again by itself when there is room. To let more pins wait, raise `pin_tracker.stateless.max_pin_queue_size`.'
@@ -207,7 +207,7 @@ export const ERRORS = {
     status: 500,
     next: 'The connection to the other peer broke: ask again; if it happens often, look at the logs of both.'
   },
-  ERR_TOO_MANY_MARKS: { status: 500, next: 'Take away marks of peers that are no more, then set this one.' },
+  ERR_SCHEDULING_LIMIT: { status: 500, next: 'Take away marks of peers that are no more, then set this one.' },
   ERR_TIMEOUT: { status: 0, next: 'Give it more time, or look at what keeps the peer busy.' },
   ERR_TLS: {
     status: 0,

@@ -22,7 +22,7 @@ import {
   LogLine,
   Metric,
   Overview,
-  PeerMarkInfo,
+  SchedulingStateInfo,
   Pin,
   pinChangesToJSON,
   PinCountsInfo,
@@ -502,8 +502,8 @@ export class ClusterClient {
   }
 
   /** Peers that are under maintenance, cordoned, drained or lost. */
-  async peerMarks(options: AbortOptions = {}): Promise<PeerMarkInfo[]> {
-    return this.#requester.document('GET', '/peers/marks', answers.listOf(PeerMarkInfo), options)
+  async schedulingStates(options: AbortOptions = {}): Promise<SchedulingStateInfo[]> {
+    return this.#requester.document('GET', '/peers/scheduling', answers.listOf(SchedulingStateInfo), options)
   }
 
   /**
@@ -511,14 +511,14 @@ export class ClusterClient {
    *
    * @param options - `for`: milliseconds until the maintenance expires; absent: never
    */
-  async peerMaintenance(peer: PeerId, options: AbortOptions & { for?: number } = {}): Promise<PeerMarkInfo> {
+  async peerMaintenance(peer: PeerId, options: AbortOptions & { for?: number } = {}): Promise<SchedulingStateInfo> {
     const query = options.for === undefined ? '' : `?for=${formatGoDuration(options.for)}`
-    return this.#requester.document('POST', `${peerPath(peer)}/maintenance${query}`, PeerMarkInfo, options)
+    return this.#requester.document('POST', `${peerPath(peer)}/maintenance${query}`, SchedulingStateInfo, options)
   }
 
   /** Cordons a peer: it keeps its pins and gets no new ones. */
-  async peerCordon(peer: PeerId, options: AbortOptions = {}): Promise<PeerMarkInfo> {
-    return this.#requester.document('POST', `${peerPath(peer)}/cordon`, PeerMarkInfo, options)
+  async peerCordon(peer: PeerId, options: AbortOptions = {}): Promise<SchedulingStateInfo> {
+    return this.#requester.document('POST', `${peerPath(peer)}/cordon`, SchedulingStateInfo, options)
   }
 
   /**
@@ -526,9 +526,9 @@ export class ClusterClient {
    *
    * @param options - `toMinimum`: with too few other peers, leave pins with their minimum of replicas
    */
-  async peerDrain(peer: PeerId, options: AbortOptions & { toMinimum?: boolean } = {}): Promise<PeerMarkInfo> {
+  async peerDrain(peer: PeerId, options: AbortOptions & { toMinimum?: boolean } = {}): Promise<SchedulingStateInfo> {
     const query = `?to-minimum=${options.toMinimum === true}`
-    return this.#requester.document('POST', `${peerPath(peer)}/drain${query}`, PeerMarkInfo, options)
+    return this.#requester.document('POST', `${peerPath(peer)}/drain${query}`, SchedulingStateInfo, options)
   }
 
   /** Progress of a drain. */
@@ -558,8 +558,8 @@ export class ClusterClient {
   }
 
   /** Ends the maintenance or cordon of a peer, or stops its drain. */
-  async peerUnmark(peer: PeerId, options: AbortOptions = {}): Promise<void> {
-    await this.#requester.document('DELETE', `${peerPath(peer)}/mark`, answers.nothing, options)
+  async peerUncordon(peer: PeerId, options: AbortOptions = {}): Promise<void> {
+    await this.#requester.document('DELETE', `${peerPath(peer)}/scheduling`, answers.nothing, options)
   }
 
   /** Progress of the repair of pins that lost replicas with peers that are gone. */

@@ -27,7 +27,7 @@ export interface EventData {
   /** An erasure-coded item has lost its last spare shard. */
   'erasure:critical': CodedItemEvent
   /** An item with an earlier `erasure:critical` has all of its shards again. */
-  'erasure:whole': CodedItemEvent
+  'erasure:healthy': CodedItemEvent
   /** Events were missed: reload whatever state you keep. */
   reset: ResetEvent
 }
@@ -61,7 +61,7 @@ const READERS: { readonly [T in EventName]: (data: JsonValue) => EventData[T] } 
   'peer:left': PeerEvent.fromJSON,
   alert: (data) => ({ alert: Alert.fromJSON(data) }),
   'erasure:critical': CodedItemEvent.fromJSON,
-  'erasure:whole': CodedItemEvent.fromJSON,
+  'erasure:healthy': CodedItemEvent.fromJSON,
   reset: ResetEvent.fromJSON
 }
 

@@ -74,7 +74,7 @@ describe('a pin update', () => {
 })
 
 describe('the calls of operators', () => {
-  const mark = { peer: PEER, kind: 'drain', at: '2026-01-02T03:04:05Z', to_minimum: true }
+  const schedulingState = { peer: PEER, kind: 'drain', at: '2026-01-02T03:04:05Z', to_minimum: true }
   const plan = { moves: [{ cid: TEXT, from: PEER, to: PEER }], before: { [PEER]: 1 }, after: {}, is_complete: true }
   const progress = { state: 'running', total: 3, done: 1, moving: 1, failed: 0, reasons: [] }
   const at = Time.parse('2026-01-02T03:04:05Z')
@@ -83,9 +83,9 @@ describe('the calls of operators', () => {
 
   it.each<[string, (client: ClusterClient) => Promise<unknown>, unknown, unknown]>([
     [
-      'GET /peers/marks',
-      (c) => c.peerMarks(),
-      [mark],
+      'GET /peers/scheduling',
+      (c) => c.schedulingStates(),
+      [schedulingState],
       [{ peer: PEER, kind: 'drain', at, until: Time.ZERO, toMinimum: true }]
     ],
     [
@@ -97,14 +97,24 @@ describe('the calls of operators', () => {
     [
       'GET /peers/known',
       (c) => c.knownPeers(),
-      [{ id: PEER, peername: 'a', gone: true, last_seen: '2026-01-02T03:04:05Z', pins: 5 }],
-      [{ id: PEER, peername: 'a', isGone: true, lastSeen: at, mark: '', pins: 5 }]
+      [{ id: PEER, peername: 'a', down: true, last_seen: '2026-01-02T03:04:05Z', pins: 5 }],
+      [{ id: PEER, peername: 'a', isDown: true, lastSeen: at, schedulingState: '', pins: 5 }]
     ],
-    [`POST /peers/${PEER}/cordon`, (c) => c.peerCordon(PEER), { ...mark, kind: 'cordon' }, { kind: 'cordon' }],
-    [`POST /peers/${PEER}/maintenance`, (c) => c.peerMaintenance(PEER), mark, { peer: PEER }],
-    [`POST /peers/${PEER}/maintenance?for=1h30m0s`, (c) => c.peerMaintenance(PEER, { for: 5_400_000 }), mark, { at }],
-    [`POST /peers/${PEER}/drain?to-minimum=false`, (c) => c.peerDrain(PEER), mark, { toMinimum: true }],
-    [`POST /peers/${PEER}/drain?to-minimum=true`, (c) => c.peerDrain(PEER, { toMinimum: true }), mark, {}],
+    [
+      `POST /peers/${PEER}/cordon`,
+      (c) => c.peerCordon(PEER),
+      { ...schedulingState, kind: 'cordon' },
+      { kind: 'cordon' }
+    ],
+    [`POST /peers/${PEER}/maintenance`, (c) => c.peerMaintenance(PEER), schedulingState, { peer: PEER }],
+    [
+      `POST /peers/${PEER}/maintenance?for=1h30m0s`,
+      (c) => c.peerMaintenance(PEER, { for: 5_400_000 }),
+      schedulingState,
+      { at }
+    ],
+    [`POST /peers/${PEER}/drain?to-minimum=false`, (c) => c.peerDrain(PEER), schedulingState, { toMinimum: true }],
+    [`POST /peers/${PEER}/drain?to-minimum=true`, (c) => c.peerDrain(PEER, { toMinimum: true }), schedulingState, {}],
     [`GET /peers/${PEER}/drain`, (c) => c.peerDrainProgress(PEER), { peer: PEER, left: 3 }, { left: 3, moving: 0 }],
     [
       `GET /peers/${PEER}/drain`,
@@ -127,8 +137,8 @@ describe('the calls of operators', () => {
       { peer: PEER, already_unavailable: 1, possibly_unavailable: 2, pins: { retained: 3, allocated_everywhere: 4 } },
       { alreadyUnavailable: 1, possiblyUnavailable: 2, pins: { retained: 3, allocatedEverywhere: 4 } }
     ],
-    [`DELETE /peers/${PEER}/mark`, (c) => c.peerUnmark(PEER), undefined, undefined],
-    ['GET /repair', (c) => c.repairProgress(), { gone: [PEER], placed: 2 }, { gone: [PEER], placed: 2, reasons: [] }],
+    [`DELETE /peers/${PEER}/scheduling`, (c) => c.peerUncordon(PEER), undefined, undefined],
+    ['GET /repair', (c) => c.repairProgress(), { down: [PEER], placed: 2 }, { down: [PEER], placed: 2, reasons: [] }],
     ['GET /rebalance/plan', (c) => c.rebalancePlan(), plan, planned],
     ['POST /rebalance', (c) => c.rebalance(), progress, progress],
     [`POST /rebalance ${JSON.stringify(plan)}`, (c) => c.rebalance(planned), progress, progress],
@@ -151,8 +161,8 @@ describe('the calls of operators', () => {
     [
       'GET /overview',
       (c) => c.overview(),
-      { peer: PEER, peers: [{ id: PEER, state: 'gone', last_seen: '2026-01-02T03:04:05Z' }], next: [{ text: 'rest' }] },
-      { peer: PEER, peers: [{ id: PEER, state: 'gone', lastSeen: at, distrusts: [] }], next: [{ text: 'rest' }] }
+      { peer: PEER, peers: [{ id: PEER, state: 'down', last_seen: '2026-01-02T03:04:05Z' }], next: [{ text: 'rest' }] },
+      { peer: PEER, peers: [{ id: PEER, state: 'down', lastSeen: at, distrusts: [] }], next: [{ text: 'rest' }] }
     ],
     [
       'GET /safety',

@@ -3,7 +3,7 @@ import type { DrainProgressInfo, Overview, PeerOverview } from '@ipfs-cluster/ap
 import { forecastDrain } from '../src/logic/drain-forecast.ts'
 
 function peer(id: string, changes: Partial<PeerOverview> = {}): Partial<PeerOverview> {
-  return { id, state: 'up', mark: '', repoSize: 30n, storageMax: 100n, ...changes }
+  return { id, state: 'up', schedulingState: '', repoSize: 30n, storageMax: 100n, ...changes }
 }
 
 function forecast(
@@ -15,7 +15,13 @@ function forecast(
 }
 
 it('forecasts where the pins of a drained peer can go', () => {
-  const peers = [peer('a'), peer('b'), peer('c'), peer('d', { mark: 'cordon' }), peer('e', { state: 'gone' })]
+  const peers = [
+    peer('a'),
+    peer('b'),
+    peer('c'),
+    peer('d', { schedulingState: 'cordon' }),
+    peer('e', { state: 'down' })
+  ]
   expect(forecast(peers, { 2: 9 })).toEqual({ pins: 5, receivers: 2, free: 140, used: 30, stuck: 0 })
 })
 

@@ -13,7 +13,7 @@ export async function listMembers(client: ClusterClient): Promise<Member[]> {
   const knownById = new Map(known.map((peer) => [peer.id, peer]))
   const freeById = new Map(free.map(({ peer, weight }: Metric) => [peer, weight]))
   const present = ids.map((id): Member => ({ id, known: knownById.get(id.id), free: freeById.get(id.id) }))
-  return [...present.sort(byName), ...known.filter(({ isGone }) => isGone).map((peer) => ({ known: peer }))]
+  return [...present.sort(byName), ...known.filter(({ isDown }) => isDown).map((peer) => ({ known: peer }))]
 }
 
 function byName(a: Member, b: Member): number {

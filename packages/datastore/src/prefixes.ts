@@ -8,7 +8,7 @@
  * | `/dht` | Go release | DHT records |
  * | `/ts/crdt` | ours | bookkeeping of the CRDT consensus: number of pins, index by creation time and peer, pages of the pinset, missing blocks, journal, reallocations that met concurrent changes |
  * | `/ts/added` | ours | `/ts/added/<CID>`: recently added content, until its pin arrives |
- * | `/ts/marks` | ours | `/ts/marks/<peer>`: peers that are cordoned, drained, under maintenance or lost |
+ * | `/ts/scheduling` | ours | `/ts/scheduling/<peer>`: peers that are cordoned, drained, under maintenance or lost |
  * | `/ts/members` | ours | known members, so that missing ones are noticed |
  * | `/ts/index` | ours, reserved | `/ts/index/<field>/<value>/<KEY>`: pins by name, metadata, expiry |
  * | `/ts/status` | ours | `/ts/status/<KEY>`: pending unpins, and failed operations with attempts and retry time |

@@ -62,7 +62,7 @@ const REQUESTS: Record<Api, Row[]> = {
     [`POST /peers/${PEER}/maintenance`, 'maintenance'],
     [`POST /peers/${PEER}/cordon`, 'cordon'],
     [`POST /peers/${PEER}/drain`, 'drain'],
-    [`DELETE /peers/${PEER}/mark`, 'uncordon'],
+    [`DELETE /peers/${PEER}/scheduling`, 'uncordon'],
     [`DELETE /peers/${PEER}/retained`, 'release'],
     ['POST /rebalance', 'start-rebalance'],
     ['DELETE /rebalance', 'stop-rebalance'],
@@ -183,7 +183,7 @@ it.each(APIS.flatMap((api) => REQUESTS[api].map(([request, kind, body]) => ({ ap
     expect(text).toContain(REFUSED)
     if (api !== 'ipfsproxy') expect(status).toBe(request.endsWith('/batch') ? 200 : 403)
     expect(await Array.fromAsync(peer.cluster.state.list())).toEqual(pinset)
-    expect(peer.cluster.repair.marks()).toEqual([])
+    expect(peer.cluster.repair.schedulingStates()).toEqual([])
   }
 )
 

@@ -117,7 +117,7 @@ export class FakeCluster implements Cluster {
   retained: RetainedPinInfo[] = []
   alertList: Alert[] = []
   metricList: Metric[] = []
-  gone: DownMember[] = []
+  down: DownMember[] = []
 
   constructor() {
     this.state = {
@@ -153,7 +153,7 @@ export class FakeCluster implements Cluster {
     this.retained = []
     this.alertList = []
     this.metricList = []
-    this.gone = []
+    this.down = []
     this.notReadyReason = undefined
   }
 
@@ -198,7 +198,7 @@ export class FakeCluster implements Cluster {
     bandwidthByProtocol: () => ({ '': { totalIn: 1n, totalOut: 2n, rateIn: 0.5, rateOut: 0 } })
   }
   readonly members: Cluster['members'] = {
-    gone: () => this.gone,
+    down: () => this.down,
     add: async (peer) => {
       this.#called(`peerAdd ${peer}`)
       return this.#id(peer)
@@ -449,11 +449,11 @@ export class FakeCluster implements Cluster {
           ipfsAgent: 'kubo/0.44.0',
           ipfsError: '',
           allocated: 0,
-          underWay: 0,
+          inProgress: 0,
           failed: 0,
           repoSize: 100n,
           storageMax: 10_000_000_000n,
-          mark: '',
+          schedulingState: '',
           distrusts: [],
           problems: {}
         }

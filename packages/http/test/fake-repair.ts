@@ -2,7 +2,7 @@ import type { PeerId } from '@ipfs-cluster/api'
 import type {
   ClusterRepair,
   DrainProgress,
-  PeerMark,
+  SchedulingState,
   RebalancePlan,
   RebalanceProgress,
   RepairProgress
@@ -10,7 +10,7 @@ import type {
 
 /** Stores marks and plans without acting on them. */
 export class FakeRepair implements ClusterRepair {
-  readonly marked = new Map<PeerId, PeerMark>()
+  readonly marked = new Map<PeerId, SchedulingState>()
   readonly started: RebalancePlan[] = []
   plan: RebalancePlan = { moves: [], before: new Map(), after: new Map(), capacity: new Map(), isComplete: true }
   drained: Pick<DrainProgress, 'blocking' | 'neverHeld'> = { blocking: [], neverHeld: [] }
@@ -21,23 +21,23 @@ export class FakeRepair implements ClusterRepair {
     this.#called = called
   }
 
-  marks(): PeerMark[] {
+  schedulingStates(): SchedulingState[] {
     return [...this.marked.values()]
   }
 
-  async setMaintenance(peer: PeerId, { until = 0 }: { until?: number } = {}): Promise<PeerMark> {
+  async setMaintenance(peer: PeerId, { until = 0 }: { until?: number } = {}): Promise<SchedulingState> {
     this.#called(`setMaintenance ${peer}`)
-    return this.#mark({ peer, kind: 'maintenance', at: Date.now(), until, toMinimum: false })
+    return this.#schedulingState({ peer, kind: 'maintenance', at: Date.now(), until, toMinimum: false })
   }
 
-  async cordon(peer: PeerId): Promise<PeerMark> {
+  async cordon(peer: PeerId): Promise<SchedulingState> {
     this.#called(`cordon ${peer}`)
-    return this.#mark({ peer, kind: 'cordon', at: Date.now(), until: 0, toMinimum: false })
+    return this.#schedulingState({ peer, kind: 'cordon', at: Date.now(), until: 0, toMinimum: false })
   }
 
-  async drain(peer: PeerId, { toMinimum = false }: { toMinimum?: boolean } = {}): Promise<PeerMark> {
+  async drain(peer: PeerId, { toMinimum = false }: { toMinimum?: boolean } = {}): Promise<SchedulingState> {
     this.#called(`drain ${peer}`)
-    return this.#mark({ peer, kind: 'drain', at: Date.now(), until: 0, toMinimum })
+    return this.#schedulingState({ peer, kind: 'drain', at: Date.now(), until: 0, toMinimum })
   }
 
   async drainProgress(peer: PeerId): Promise<DrainProgress> {
@@ -45,13 +45,13 @@ export class FakeRepair implements ClusterRepair {
     return { peer, total: 5, left: 3, moving: 2, everywhere: 1, reasons: [], ...this.drained }
   }
 
-  async clearMark(peer: PeerId): Promise<void> {
-    this.#called(`clearMark ${peer}`)
+  async uncordon(peer: PeerId): Promise<void> {
+    this.#called(`uncordon ${peer}`)
     this.marked.delete(peer)
   }
 
   progress(): RepairProgress {
-    return { gone: [], placed: 1, trimmed: 2, waiting: 3, failed: 4, reasons: ['no room'] }
+    return { down: [], placed: 1, trimmed: 2, waiting: 3, failed: 4, reasons: ['no room'] }
   }
 
   async planRebalance(): Promise<RebalancePlan> {
@@ -74,8 +74,8 @@ export class FakeRepair implements ClusterRepair {
     this.started.length = 0
   }
 
-  #mark(mark: PeerMark): PeerMark {
-    this.marked.set(mark.peer, mark)
-    return mark
+  #schedulingState(schedulingState: SchedulingState): SchedulingState {
+    this.marked.set(schedulingState.peer, schedulingState)
+    return schedulingState
   }
 }

@@ -41,7 +41,7 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
     ipfscluster_erasure_items: {
       type: 'gauge',
       labels: ['state'],
-      help: 'Erasure-coded items by redundancy: whole, reduced, critical (no peer may be lost), lost or unknown.'
+      help: 'Erasure-coded items by redundancy: healthy, reduced, critical (no peer may be lost), lost or unknown.'
     },
     ipfscluster_pins_retained: {
       type: 'gauge',
@@ -106,7 +106,7 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
     ipfscluster_peers: {
       type: 'gauge',
       labels: ['state'],
-      help: 'Members as this peer sees them: marked (maintenance, cordon, drain), and otherwise present or away.'
+      help: 'Members as this peer sees them: marked (maintenance, cordon, drain), and otherwise up or down.'
     },
     ipfscluster_peer_last_seen_timestamp_seconds: {
       type: 'gauge',

@@ -187,15 +187,15 @@ describe('state import on a peer that the pins do not name', () => {
       join(root, 'fix', 'pins.json')
     )
     expect(imported).toMatchObject({ status: 0, stdout: '' })
-    return marksIn(name)
+    return statesIn(name)
   }
 
-  async function marksIn(name: string): Promise<string[]> {
+  async function statesIn(name: string): Promise<string[]> {
     const datastore = levelDatastore({ location: join(root, name, 'leveldb') })
     await datastore.open()
-    const keys = (await Array.fromAsync(datastore.keys({ prefix: '/ts/marks/' }))).flat()
+    const keys = (await Array.fromAsync(datastore.keys({ prefix: '/ts/scheduling/' }))).flat()
     await datastore.close()
-    return keys.map((key) => key.slice('/ts/marks/'.length))
+    return keys.map((key) => key.slice('/ts/scheduling/'.length))
   }
 
   it('marks their peers as lost, unless the command line sets allocations', async () => {
@@ -215,7 +215,7 @@ describe('state import on a peer that the pins do not name', () => {
     )
     expect(pins).toContain(id)
     expect(await runWith(pins, '-c', directory, 'state', 'import', '-f')).toMatchObject({ status: 0 })
-    expect(await marksIn('holder')).toEqual([])
+    expect(await statesIn('holder')).toEqual([])
   })
 
   it('does not mark peers whose addresses this one knows', async () => {

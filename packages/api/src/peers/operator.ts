@@ -6,7 +6,7 @@ import { ExplainedPinInfoShort, GlobalPinInfo } from '../pins/pin-info.ts'
 import { Pin } from '../pins/pin.ts'
 import { ErrorBody } from '../responses.ts'
 
-const markKind = word('maintenance', 'cordon', 'drain', 'lost')
+const schedulingKind = word('maintenance', 'cordon', 'drain', 'lost')
 
 /** A current or former member of the cluster, as the contacted peer knows it, without calls to other peers. */
 export interface KnownPeerInfo extends Infer<typeof KnownPeerInfo> {}
@@ -14,17 +14,17 @@ export const KnownPeerInfo = struct('KnownPeer', {
   id: field('id', peerId),
   peername: field('peername', text),
   /** True if its metrics have expired. */
-  isGone: field('gone', boolean),
+  isDown: field('down', boolean),
   /** Time of its last metric. */
   lastSeen: field('last_seen', time),
-  /** Kind of its {@link PeerMarkInfo}; empty if it has none. */
-  mark: optional('mark', markKind),
+  /** Kind of its {@link SchedulingStateInfo}; empty if it has none. */
+  schedulingState: optional('scheduling_state', schedulingKind),
   /** Number of pins allocated to it, without those that every peer holds. */
   pins: field('pins', integer)
 })
 
 /** Descriptions of marked peers, by the kind of the mark. */
-export const MARK_WORDS: Readonly<Record<string, string>> = {
+export const SCHEDULING_LABELS: Readonly<Record<string, string>> = {
   maintenance: 'under maintenance',
   cordon: 'cordoned',
   drain: 'drained',
@@ -35,11 +35,11 @@ export const MARK_WORDS: Readonly<Record<string, string>> = {
  * State that an operator gave a peer: under maintenance, cordoned, drained; or `lost`, for a peer that an imported
  * pinset names and nobody has seen.
  */
-export interface PeerMarkInfo extends Infer<typeof PeerMarkInfo> {}
-export const PeerMarkInfo = struct('PeerMark', {
+export interface SchedulingStateInfo extends Infer<typeof SchedulingStateInfo> {}
+export const SchedulingStateInfo = struct('SchedulingState', {
   peer: field('peer', peerId),
   /** `maintenance`, `cordon`, `drain` or `lost`. */
-  kind: field('kind', markKind),
+  kind: field('kind', schedulingKind),
   at: field('at', time),
   /** When the mark expires; zero: never. */
   until: optional('until', time),
@@ -91,7 +91,7 @@ export const ReplacementInfo = struct('Replacement', {
 /** Progress of the repair of pins that lost replicas with peers that are gone. */
 export interface RepairProgressInfo extends Infer<typeof RepairProgressInfo> {}
 export const RepairProgressInfo = struct('RepairProgress', {
-  gone: field('gone', list(peerId)),
+  down: field('down', list(peerId)),
   placed: field('placed', integer),
   trimmed: field('trimmed', integer),
   waiting: field('waiting', integer),

@@ -55,8 +55,8 @@ export const PeerOverview = struct('PeerOverview', {
   id: field('id', peerId),
   /** Empty if unknown. */
   peername: field('peername', text),
-  /** `up`; `silent`: its metrics are valid, but it does not respond; or `gone`. */
-  state: field('state', word('up', 'silent', 'gone')),
+  /** `up`; `unreachable`: its metrics are valid, but it does not respond; or `down`. */
+  state: field('state', word('up', 'unreachable', 'down')),
   /** For a peer that is gone, the time of its last metric; zero if unknown. */
   lastSeen: optional('last_seen', time),
   /** Why the peer does not respond; empty if it does. */
@@ -69,7 +69,7 @@ export const PeerOverview = struct('PeerOverview', {
   /** Number of data pins allocated to it, without those allocated to every peer. */
   allocated: field('allocated', integer),
   /** Number of pins and unpins in progress or queued. */
-  underWay: optional('under_way', absentable(integer)),
+  inProgress: optional('in_progress', absentable(integer)),
   /** Number of pins and unpins that failed and will be retried. */
   failed: optional('failed', absentable(integer)),
   /** Number of pins that it keeps until the peers that they are allocated to have confirmed their replicas. */
@@ -78,8 +78,8 @@ export const PeerOverview = struct('PeerOverview', {
   repoSize: optional('repo_size', absentable(bigInteger)),
   /** Storage limit of its IPFS node in bytes. */
   storageMax: optional('storage_max', absentable(bigInteger)),
-  /** Kind of its {@link PeerMarkInfo}; empty if it has none. */
-  mark: optional('mark', text),
+  /** Kind of its {@link SchedulingStateInfo}; empty if it has none. */
+  schedulingState: optional('scheduling_state', text),
   /** Members that it does not trust. */
   distrusts: field('distrusts', list(peerId)),
   /** Height of the highest change that it has merged. */

@@ -23,7 +23,7 @@ export const CodedItemInfo = struct('CodedItem', {
   /** The same number when the item was added. */
   promisedPeers: field('promised_peers', integer),
   /**
-   * - `whole`: all shards are held, and the item tolerates the promised losses;
+   * - `healthy`: all shards are held, and the item tolerates the promised losses;
    * - `crowded`: all shards are held, but some share a peer, so that it tolerates fewer losses;
    * - `repairing`: all missing shards are allocated to peers that are up, which fetch or rebuild them;
    * - `endangered`: shards are lost, but the item can be read;
@@ -31,7 +31,7 @@ export const CodedItemInfo = struct('CodedItem', {
    * - `unknown`: the list of shards cannot be read, or the holdings of some peers are unknown. The numbers count only
    *   the shards that are known to be held.
    */
-  state: field('state', word('whole', 'crowded', 'repairing', 'endangered', 'lost', 'unknown'))
+  state: field('state', word('healthy', 'crowded', 'repairing', 'endangered', 'lost', 'unknown'))
 })
 
 /** Position of a shard in its item. */
@@ -53,7 +53,7 @@ export const ShardHolderInfo = struct('ShardHolder', {
   peername: field('peername', text),
   /** Tags of the peer, such as `region=eu`; empty if it has none. */
   domain: optional('domain', text),
-  /** Status of the pin on the peer, such as `pinned`; `gone` if the peer is down; `retained`. */
+  /** Status of the pin on the peer, such as `pinned`; `down` if the peer is down; `retained`. */
   status: field('status', text),
   /** Progress, or the reason for waiting or failure; empty if the peer has the shard. */
   detail: optional('detail', text),
@@ -68,8 +68,8 @@ export const CodedShardInfo = struct('CodedShard', {
   kind: field('kind', word('data', 'parity', 'index')),
   /** Total size of its blocks in bytes. */
   size: field('size', integer),
-  /** `whole`, `repairing`, `lost`, or `suspect`: its peer is up, but does not report the shard as pinned. */
-  state: field('state', word('whole', 'repairing', 'suspect', 'reduced', 'lost')),
+  /** `healthy`, `repairing`, `lost`, or `suspect`: its peer is up, but does not report the shard as pinned. */
+  state: field('state', word('healthy', 'repairing', 'suspect', 'reduced', 'lost')),
   holders: field('holders', list(ShardHolderInfo))
 })
 
@@ -86,8 +86,8 @@ export const CodedStatusInfo = struct('CodedStatus', {
 export interface DamagedBlockInfo extends Infer<typeof DamagedBlockInfo> {}
 export const DamagedBlockInfo = struct('DamagedBlock', {
   cid: field('cid', cid),
-  /** `rotten` if its content does not match its CID, or `missing`. */
-  state: field('state', word('missing', 'rotten'))
+  /** `corrupt` if its content does not match its CID, or `missing`. */
+  state: field('state', word('missing', 'corrupt'))
 })
 
 /** Result of verifying a shard on a peer. */

@@ -16,7 +16,9 @@ export interface DrainForecast {
 
 /** @param progress - of a drain that has not begun: it counts the pins */
 export function forecastDrain({ peers, pins }: Overview, { peer, left }: DrainProgressInfo): DrainForecast {
-  const receivers = peers.filter(({ id, state, mark }) => id !== peer && state === 'up' && mark === '')
+  const receivers = peers.filter(
+    ({ id, state, schedulingState }) => id !== peer && state === 'up' && schedulingState === ''
+  )
   const stuck = Object.entries(pins.byReplicas)
     .filter(([replicas]) => Number(replicas) > receivers.length)
     .reduce((sum, [, count]) => sum + count, 0)

@@ -42,8 +42,8 @@ export function replicasOf({ allocations, peerMap }: GlobalPinInfo): readonly Co
     return [{ peer, peername, state }]
   })
   // Lists have no entry for peers that are gone.
-  const gone = [...allocated].filter((peer) => !(peer in peerMap))
-  return [...replicas, ...gone.map((peer): Copy => ({ peer, peername: '', state: 'missing' }))]
+  const down = [...allocated].filter((peer) => !(peer in peerMap))
+  return [...replicas, ...down.map((peer): Copy => ({ peer, peername: '', state: 'missing' }))]
 }
 
 /** True if a copy is lost or has failed, not if it is on its way. */

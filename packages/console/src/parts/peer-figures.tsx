@@ -11,7 +11,7 @@ export function PeerFigureHeadings(): JSX.Element {
     <>
       <th>{peers.space}</th>
       <th class="number">{peers.pins}</th>
-      <th class="number">{peers.underWay}</th>
+      <th class="number">{peers.inProgress}</th>
       <th class="number">{peers.failed}</th>
     </>
   )
@@ -34,8 +34,8 @@ export function PeerFigures({ peer, everywhere }: PeerFiguresProps): JSX.Element
       <td data-label={peers.pins} class="number">
         {formatCount(peer.allocated + everywhere)}
       </td>
-      <td data-label={peers.underWay} class="number">
-        {peer.underWay === undefined ? '–' : formatCount(peer.underWay)}
+      <td data-label={peers.inProgress} class="number">
+        {peer.inProgress === undefined ? '–' : formatCount(peer.inProgress)}
       </td>
       <td data-label={peers.failed} class="number">
         {peer.failed === undefined ? '–' : formatCount(peer.failed)}

@@ -21,7 +21,7 @@ export function Drains({ names }: { names: ReadonlyMap<PeerId, string> }): JSX.E
           <p class="buttons">
             <PeerName id={peer} name={names.get(peer) ?? ''} /> <Bar used={total - left} total={total} />
             {left === 0 ? t.drained : t.left(left)}
-            <button type="button" onClick={() => void perform(() => client.value.peerUnmark(peer), t.stopped)}>
+            <button type="button" onClick={() => void perform(() => client.value.peerUncordon(peer), t.stopped)}>
               {t.stop}
             </button>
           </p>
@@ -37,7 +37,7 @@ export function Drains({ names }: { names: ReadonlyMap<PeerId, string> }): JSX.E
 }
 
 async function loadDrains(signal: AbortSignal): Promise<readonly DrainProgressInfo[]> {
-  const marks = await client.value.peerMarks({ signal })
-  const drained = marks.filter(({ kind }) => kind === 'drain')
+  const schedulingStates = await client.value.schedulingStates({ signal })
+  const drained = schedulingStates.filter(({ kind }) => kind === 'drain')
   return Promise.all(drained.map(({ peer }) => client.value.peerDrainProgress(peer, { signal })))
 }

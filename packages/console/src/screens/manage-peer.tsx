@@ -8,14 +8,16 @@ import { client } from '../state/api.ts'
 import { texts } from '../texts/index.ts'
 import { DrainEffect, MaintenanceEffect } from './effects.tsx'
 
-const CHOICES = ['maintenance', 'cordon', 'drain', 'unmark'] as const
+const CHOICES = ['maintenance', 'cordon', 'drain', 'uncordon'] as const
 type Choice = (typeof CHOICES)[number]
 
 /** Takes a peer out of service, or back, after saying what that means. */
 export function ManagePeer({ peer, onClose }: { peer: PeerOverview; onClose: () => void }): JSX.Element {
   const t = texts.value.manage
-  const choices = CHOICES.filter((choice) => (choice === 'unmark' ? peer.mark !== '' : choice !== peer.mark))
-  const [choice, setChoice] = useState<Choice>(peer.mark === '' ? 'maintenance' : 'unmark')
+  const choices = CHOICES.filter((choice) =>
+    choice === 'uncordon' ? peer.schedulingState !== '' : choice !== peer.schedulingState
+  )
+  const [choice, setChoice] = useState<Choice>(peer.schedulingState === '' ? 'maintenance' : 'uncordon')
   return (
     <Dialog
       title={t.title(peer.peername)}
@@ -58,7 +60,7 @@ async function apply(peer: string, choice: Choice, duration: string): Promise<un
       return api.peerCordon(peer)
     case 'drain':
       return api.peerDrain(peer)
-    case 'unmark':
-      return api.peerUnmark(peer)
+    case 'uncordon':
+      return api.peerUncordon(peer)
   }
 }

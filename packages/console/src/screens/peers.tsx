@@ -56,8 +56,8 @@ function PeerTable({ overview: { peers, pins }, onManage }: PeerTableProps): JSX
             <td data-label={t.peers.state}>
               <State tone={peerTone(peer)}>
                 {t.peerState(peer.state)}
-                {peer.mark !== '' && `, ${t.marks(peer.mark)}`}
-                {peer.state === 'gone' && !peer.lastSeen.isZero && ` ${ageInCluster(peer.lastSeen.toMilliseconds())}`}
+                {peer.schedulingState !== '' && `, ${t.schedulingStates(peer.schedulingState)}`}
+                {peer.state === 'down' && !peer.lastSeen.isZero && ` ${ageInCluster(peer.lastSeen.toMilliseconds())}`}
               </State>
               <Trouble peer={peer} peers={peers} />
             </td>

@@ -41,7 +41,7 @@ async function loadProgress(signal: AbortSignal): Promise<Progress> {
 }
 
 function pinWork(peers: readonly PeerOverview[]): string[] {
-  const count = peers.reduce((sum, { underWay = 0 }) => sum + underWay, 0)
+  const count = peers.reduce((sum, { inProgress = 0 }) => sum + inProgress, 0)
   return count === 0 ? [] : [texts.value.work.pins(count)]
 }
 

@@ -9,9 +9,9 @@ function pins(number: number): string {
   return count(number, 'Pin', 'Pins')
 }
 
-const PEER_STATES: Readonly<Record<string, string>> = { up: 'läuft', silent: 'antwortet nicht', gone: 'fehlt' }
+const PEER_STATES: Readonly<Record<string, string>> = { up: 'läuft', unreachable: 'antwortet nicht', down: 'fehlt' }
 
-const MARKS: Readonly<Record<string, string>> = {
+const SCHEDULING_LABELS: Readonly<Record<string, string>> = {
   maintenance: 'in Wartung',
   cordon: 'gesperrt',
   drain: 'geräumt',
@@ -46,7 +46,7 @@ export const de: Texts = {
     unexpectedly_unpinned: 'vom IPFS-Knoten verloren'
   },
   peerState: (state) => PEER_STATES[state] ?? state,
-  marks: (mark) => MARKS[mark] ?? mark,
+  schedulingStates: (schedulingState) => SCHEDULING_LABELS[schedulingState] ?? schedulingState,
   logOut: 'Abmelden',
   screens: {
     overview: 'Übersicht',
@@ -109,7 +109,7 @@ export const de: Texts = {
     state: 'Zustand',
     space: 'Belegt',
     pins: 'Pins',
-    underWay: 'Wartend',
+    inProgress: 'Wartend',
     failed: 'Fehler',
     version: 'Version',
     ipfs: 'IPFS-Knoten',
@@ -133,19 +133,19 @@ export const de: Texts = {
       maintenance: 'Wartung beginnen',
       cordon: 'Sperren',
       drain: 'Räumen',
-      unmark: 'Zurück in Betrieb'
+      uncordon: 'Zurück in Betrieb'
     },
     meanings: {
       maintenance: (number) => `Er ist eine Weile aus: seine ${pins(number)} werden nicht anderswohin kopiert.`,
       cordon: (number) => `Er behält seine ${pins(number)} und bekommt keine neuen.`,
       drain: (number) => `Seine ${pins(number)} ziehen auf andere Peers um, damit er entfernt werden kann.`,
-      unmark: () => 'Er bekommt wieder Pins. Umgezogene bleiben, wo sie sind.'
+      uncordon: () => 'Er bekommt wieder Pins. Umgezogene bleiben, wo sie sind.'
     },
     done: {
       maintenance: (name) => `${name} ist in Wartung.`,
       cordon: (name) => `${name} bekommt keine neuen Pins.`,
       drain: (name) => `${name} wird geräumt. Der Fortschritt steht unter Umzüge.`,
-      unmark: (name) => `${name} ist wieder in Betrieb.`
+      uncordon: (name) => `${name} ist wieder in Betrieb.`
     }
   },
   effects: {

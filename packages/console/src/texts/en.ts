@@ -26,9 +26,9 @@ const statuses: Record<TrackerStatus, string> = {
   unexpectedly_unpinned: 'lost by its IPFS node'
 }
 
-const PEER_STATES: Readonly<Record<string, string>> = { up: 'up', silent: 'does not respond', gone: 'gone' }
+const PEER_STATES: Readonly<Record<string, string>> = { up: 'up', unreachable: 'does not respond', down: 'down' }
 
-const MARKS: Readonly<Record<string, string>> = {
+const SCHEDULING_LABELS: Readonly<Record<string, string>> = {
   maintenance: 'under maintenance',
   cordon: 'cordoned',
   drain: 'drained',
@@ -49,7 +49,7 @@ export const en = {
   replicasOf: (there: number, wanted: number) => `${there} of ${wanted}`,
   statuses,
   peerState: (state: string) => PEER_STATES[state] ?? state,
-  marks: (mark: string) => MARKS[mark] ?? mark,
+  schedulingStates: (schedulingState: string) => SCHEDULING_LABELS[schedulingState] ?? schedulingState,
   logOut: 'Log out',
   screens: {
     overview: 'Overview',
@@ -115,7 +115,7 @@ export const en = {
     state: 'State',
     space: 'Used space',
     pins: 'Pins',
-    underWay: 'Queue',
+    inProgress: 'Queue',
     failed: 'Failed',
     version: 'Version',
     ipfs: 'IPFS node',
@@ -139,19 +139,19 @@ export const en = {
       maintenance: 'Start maintenance',
       cordon: 'Cordon',
       drain: 'Drain',
-      unmark: 'Back to service'
+      uncordon: 'Back to service'
     },
     meanings: {
       maintenance: (number: number) => `It will be offline for a while: its ${pins(number)} are not copied elsewhere.`,
       cordon: (number: number) => `It keeps its ${pins(number)}, and gets no new ones.`,
       drain: (number: number) => `Its ${pins(number)} move to other peers, so that it can be removed.`,
-      unmark: () => 'It gets pins again. Pins that were moved stay where they are.'
+      uncordon: () => 'It gets pins again. Pins that were moved stay where they are.'
     },
     done: {
       maintenance: (name: string) => `${name} is under maintenance.`,
       cordon: (name: string) => `${name} gets no new pins.`,
       drain: (name: string) => `${name} is being drained. See Moves for the progress.`,
-      unmark: (name: string) => `${name} is back in service.`
+      uncordon: (name: string) => `${name} is back in service.`
     }
   },
   effects: {

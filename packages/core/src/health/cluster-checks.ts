@@ -14,17 +14,18 @@ const MAX_LAG = 100
 const MAX_COUNTS = 5
 
 /** With Raft, changes need a majority of the members. */
-const majority: Check = {
-  name: 'majority',
+const quorumCheck: Check = {
+  name: 'quorum',
   ok: 'enough peers are up to change the pinset',
   find({ peers, quorum = 0 }) {
-    const silent = peers.filter(({ state }) => state === 'silent')
+    const unreachable = peers.filter(({ state }) => state === 'unreachable')
     const up = peers.filter(({ state }) => state === 'up')
     const stalled = up.filter(({ problems }) => Object.hasOwn(problems, 'consensus'))
     const spare = up.length - stalled.length - quorum
-    const lost = idsOf([...silent, ...stalled])
+    const lost = idsOf([...unreachable, ...stalled])
     if (lost.length === 0 || spare > 0) return undefined
-    const advice = silent.length > 0 ? `start ${namesOf(silent)}` : `restore the replication to ${namesOf(stalled)}`
+    const advice =
+      unreachable.length > 0 ? `start ${namesOf(unreachable)}` : `restore the replication to ${namesOf(stalled)}`
     if (spare === 0) {
       const text = 'if one more peer fails, nothing can be changed'
       return { state: 'warning', text, advice: `${advice} soon`, peers: lost }
@@ -75,19 +76,19 @@ const shards: Check = {
   find({ erasure, peers, rebuildsShards }) {
     if (erasure === undefined) return 'unknown'
     const { lost, critical, reduced, unknown } = erasure
-    const gone = peers.filter(({ state }) => state === 'gone')
-    const common = { peers: idsOf(gone) }
+    const down = peers.filter(({ state }) => state === 'down')
+    const common = { peers: idsOf(down) }
     if (lost > 0) {
       const text = `${counted(lost, 'erasure-coded item')} cannot be read`
-      const advice = gone.length === 0 ? 'start the peers and IPFS nodes that have its shards again' : restart(gone)
+      const advice = down.length === 0 ? 'start the peers and IPFS nodes that have its shards again' : restart(down)
       return { state: 'critical', text, advice, ...common }
     }
     const count = critical + reduced
     if (count === 0) return unknown > 0 ? 'unknown' : undefined
     const text = `${counted(count, 'erasure-coded item')} ${has(count)} lost redundancy`
     const inspect = 'list them with "ipfs-cluster-ctl ec ls --at-risk"; crowded ones need another peer'
-    const rebuild = `${restart(gone)}, or rebuild the shards with "ipfs-cluster-ctl ec repair --all"`
-    return { state: 'warning', text, advice: gone.length === 0 || rebuildsShards ? inspect : rebuild, ...common }
+    const rebuild = `${restart(down)}, or rebuild the shards with "ipfs-cluster-ctl ec repair --all"`
+    return { state: 'warning', text, advice: down.length === 0 || rebuildsShards ? inspect : rebuild, ...common }
   }
 }
 
@@ -115,19 +116,27 @@ const members: Check = {
   name: 'peers',
   ok: 'every peer is up',
   find({ peers, repinning }) {
-    const silent = peers.filter(({ state }) => state === 'silent')
-    if (silent.length > 0) {
-      const names = namesOf(silent)
-      const text = `${names} ${silent.length === 1 ? 'does' : 'do'} not respond`
-      return { state: 'warning', text, advice: `check that the daemon of ${names} is running`, peers: idsOf(silent) }
+    const unreachable = peers.filter(({ state }) => state === 'unreachable')
+    if (unreachable.length > 0) {
+      const names = namesOf(unreachable)
+      const text = `${names} ${unreachable.length === 1 ? 'does' : 'do'} not respond`
+      return {
+        state: 'warning',
+        text,
+        advice: `check that the daemon of ${names} is running`,
+        peers: idsOf(unreachable)
+      }
     }
     // Peers under maintenance are expected back, and drained ones are not.
-    const gone = peers.filter(({ state, mark }) => state === 'gone' && mark !== 'maintenance' && mark !== 'drain')
-    const [first] = gone
+    const down = peers.filter(
+      ({ state, schedulingState }) =>
+        state === 'down' && schedulingState !== 'maintenance' && schedulingState !== 'drain'
+    )
+    const [first] = down
     if (first === undefined) return undefined
-    const seen = gone.length > 1 || first.lastSeen.isZero ? '' : `, last seen ${first.lastSeen.toString()}`
-    const text = `${namesOf(gone)} ${gone.length === 1 ? 'is' : 'are'} gone${seen}`
-    return { state: 'warning', text, advice: repinning ? '' : restartOrDrain(gone), peers: idsOf(gone) }
+    const seen = down.length > 1 || first.lastSeen.isZero ? '' : `, last seen ${first.lastSeen.toString()}`
+    const text = `${namesOf(down)} ${down.length === 1 ? 'is' : 'are'} gone${seen}`
+    return { state: 'warning', text, advice: repinning ? '' : restartOrDrain(down), peers: idsOf(down) }
   }
 }
 
@@ -186,7 +195,7 @@ const versions: Check = {
 }
 
 /** Checks of the cluster as a whole that a peer can make without asking others. */
-export const clusterChecks: readonly Check[] = [majority, replicas, untrusted, shards, members, repair]
+export const clusterChecks: readonly Check[] = [quorumCheck, replicas, untrusted, shards, members, repair]
 
 /** Checks that compare the peers with each other. */
 export const comparisons: readonly Check[] = [trust, height, clock, versions]
@@ -194,7 +203,8 @@ export const comparisons: readonly Check[] = [trust, height, clock, versions]
 /** A peer that was drained can be stopped. No problem, but something to do. */
 export function drainedPeers({ peers }: Pick<ClusterState, 'peers'>): PeerOverview[] {
   return peers.filter(
-    ({ state, mark, allocated, retained = 0 }) => state === 'up' && mark === 'drain' && allocated + retained === 0
+    ({ state, schedulingState, allocated, retained = 0 }) =>
+      state === 'up' && schedulingState === 'drain' && allocated + retained === 0
   )
 }
 

@@ -38,7 +38,7 @@ export interface LocalPeer extends Pick<Member, 'id' | 'peers' | 'status' | 'lis
 /** The peers of a cluster. */
 export interface ClusterMembers {
   /** Former members that are offline, latest first. Forgotten after 30 days, or once they have been drained. */
-  gone(): readonly DownMember[]
+  down(): readonly DownMember[]
   /** @returns the ID of the new member */
   add(peer: PeerId, options?: AbortOptions): Promise<Id>
   /** Removes a member. With repinning enabled, its pins are reallocated before. */

@@ -4,7 +4,7 @@ import { OWN_PREFIX } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { Logger, Startable } from '@ipfs-cluster/runtime'
-import type { PeerMarks } from '../repair/index.ts'
+import type { SchedulingStates } from '../repair/index.ts'
 import type { ClusterMetrics } from './metrics.ts'
 import { parsePing } from './metrics.ts'
 
@@ -20,7 +20,7 @@ export interface DownMember {
 export interface KnownMembersComponents {
   log: Logger
   metrics: Pick<ClusterMetrics, 'latest'>
-  marks: Pick<PeerMarks, 'hasLeft'>
+  schedulingStates: Pick<SchedulingStates, 'hasLeft'>
   /** Absent: all peers are trusted. */
   isTrusted?(peer: PeerId): boolean
   /** Has to be open from start to stop. */
@@ -85,11 +85,11 @@ export class KnownMembers implements Startable {
   }
 
   /** Members that are offline, latest first. */
-  gone(): DownMember[] {
+  down(): DownMember[] {
     if (this.#now() < this.#startedAt + this.#settleTime) return []
     const online = new Set(this.#components.metrics.latest('ping').map(({ peer }) => peer))
-    const gone = [...this.#known.values()].filter((member) => !online.has(member.id) && !this.#isForgotten(member))
-    return gone.sort((a, b) => b.lastSeen - a.lastSeen)
+    const down = [...this.#known.values()].filter((member) => !online.has(member.id) && !this.#isForgotten(member))
+    return down.sort((a, b) => b.lastSeen - a.lastSeen)
   }
 
   /**
@@ -128,7 +128,7 @@ export class KnownMembers implements Startable {
   }
 
   #isForgotten({ id, lastSeen }: DownMember): boolean {
-    return lastSeen + FORGET_AFTER < this.#now() || this.#components.marks.hasLeft(id, lastSeen)
+    return lastSeen + FORGET_AFTER < this.#now() || this.#components.schedulingStates.hasLeft(id, lastSeen)
   }
 
   async #load(): Promise<void> {

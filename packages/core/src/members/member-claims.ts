@@ -66,6 +66,6 @@ export function claimedId(id: Id): Id {
 
 /** @param maxPins - upper bound of its counts, which are added to those of other members */
 export function claimedReport({ stalled: _others, ipfsAgent, ...own }: PeerReport, maxPins: number): PeerReport {
-  for (const key of ['underWay', 'failed', 'retained'] as const) own[key] &&= Math.max(0, Math.min(own[key], maxPins))
+  for (const key of ['inProgress', 'failed', 'retained'] as const) own[key] &&= Math.max(0, Math.min(own[key], maxPins))
   return { ...own, ipfsAgent: ipfsAgent && clip(ipfsAgent) }
 }

@@ -8,7 +8,7 @@ import type { Member } from './member.ts'
 import type { PeerReport } from './peer-report.ts'
 
 /** The part of a {@link PeerOverview} that the peer reports itself. */
-export type ReportedPeer = Omit<PeerOverview, 'allocated' | 'mark'>
+export type ReportedPeer = Omit<PeerOverview, 'allocated' | 'schedulingState'>
 
 /** A peer that reported nothing. */
 export function emptyReport(peer: Pick<ReportedPeer, 'id' | 'peername' | 'state'>): ReportedPeer {
@@ -35,7 +35,7 @@ export interface MemberReply {
   readonly isRefusing: boolean
 }
 
-/** Queries a member for an overview. Never throws: a member that does not respond has the state `silent`. */
+/** Queries a member for an overview. Never throws: a member that does not respond has the state `unreachable`. */
 export async function queryMember(
   peer: PeerId,
   member: Pick<Member, 'id' | 'report'>,
@@ -43,8 +43,8 @@ export async function queryMember(
 ): Promise<MemberReply> {
   const [id, report] = await Promise.allSettled([member.id(options), member.report(options)])
   if (id.status === 'rejected') {
-    const silent = emptyReport({ id: peer, peername: '', state: 'silent' })
-    return { peer: { ...silent, error: messageOf(id.reason) }, isRefusing: false }
+    const unreachable = emptyReport({ id: peer, peername: '', state: 'unreachable' })
+    return { peer: { ...unreachable, error: messageOf(id.reason) }, isRefusing: false }
   }
   const { peername, version, ipfs, distrusts }: Id = id.value
   const up = { ...emptyReport({ id: peer, peername, state: 'up' }), version, ipfsError: ipfs.error }
@@ -62,7 +62,7 @@ export async function queryMember(
 
 /** What this peer knows of a member without asking it. */
 export function presumedReply(peer: PeerId, isOnline: boolean): MemberReply {
-  return { peer: emptyReport({ id: peer, peername: '', state: isOnline ? 'up' : 'silent' }), isRefusing: false }
+  return { peer: emptyReport({ id: peer, peername: '', state: isOnline ? 'up' : 'unreachable' }), isRefusing: false }
 }
 
 /** The report of this peer as its reply. */

@@ -31,14 +31,14 @@ import { overviewOf, readState } from './overview.ts'
 import { assessSafety } from '../health/safety.ts'
 import type { SafetyOptions } from '../health/safety.ts'
 
-export interface MembersComponents extends Omit<OverviewComponents, 'gone' | 'isSettled'> {
+export interface MembersComponents extends Omit<OverviewComponents, 'down' | 'isSettled'> {
   log: Logger
   consensus: Pick<
     Consensus,
     'state' | 'peers' | 'addPeer' | 'removePeer' | 'isTrusted' | 'quorum' | 'progress' | 'fault'
   >
   /** Absent: former members are not remembered. */
-  known?: Pick<KnownMembers, 'gone'> | undefined
+  known?: Pick<KnownMembers, 'down'> | undefined
   member: (peer: PeerId) => Member
   /** Reallocates the pins of a peer that is about to be removed. */
   reallocateFrom(peer: PeerId, options: AbortOptions): Promise<void>
@@ -71,8 +71,8 @@ export class Members implements ClusterMembers, Startable {
     await this.#health.stop()
   }
 
-  gone(): readonly DownMember[] {
-    return this.#components.known?.gone() ?? []
+  down(): readonly DownMember[] {
+    return this.#components.known?.down() ?? []
   }
 
   async add(peer: PeerId, options?: AbortOptions): Promise<Id> {
@@ -149,7 +149,7 @@ export class Members implements ClusterMembers, Startable {
   }
 
   #readState(options?: StateOptions): Promise<ClusterState> {
-    const health = { gone: this.gone(), isSettled: () => this.#health.isSettled }
+    const health = { down: this.down(), isSettled: () => this.#health.isSettled }
     return readState({ ...this.#components, ...health }, this.#init, options)
   }
 

@@ -2,7 +2,7 @@ import { isPeerId } from '@ipfs-cluster/api'
 import type { Alert, Metric, Multiaddr, PeerId } from '@ipfs-cluster/api'
 import { plainLine } from '@ipfs-cluster/runtime'
 import { multiaddrToBytes } from '@ipfs-cluster/p2p/multiaddr'
-import type { PeerMarks } from '../repair/index.ts'
+import type { SchedulingStates } from '../repair/index.ts'
 import { clip } from './member-claims.ts'
 
 /** Metrics of all members, this peer included. */
@@ -88,19 +88,23 @@ interface NamedPeer {
  *
  * @param gone - former members, which send no pings
  */
-export function peernameOf(metrics: ClusterMetrics, peer: PeerId, gone: readonly NamedPeer[] = []): string {
-  return pingOf(metrics, peer).peername || (gone.find(({ id }) => id === peer)?.peername ?? '')
+export function peernameOf(metrics: ClusterMetrics, peer: PeerId, down: readonly NamedPeer[] = []): string {
+  return pingOf(metrics, peer).peername || (down.find(({ id }) => id === peer)?.peername ?? '')
 }
 
 /** Name and ID of a peer for log lines and errors, or the ID alone. Parameters as for {@link peernameOf}. */
-export function labelOf(metrics: ClusterMetrics, peer: PeerId, gone?: readonly NamedPeer[]): string {
-  const peername = peernameOf(metrics, peer, gone)
+export function labelOf(metrics: ClusterMetrics, peer: PeerId, down?: readonly NamedPeer[]): string {
+  const peername = peernameOf(metrics, peer, down)
   return peername === '' ? peer : `${plainLine(peername)} (${peer})`
 }
 
 /** Hides alerts about peers that were drained and removed on purpose. */
-export function withoutRemovedPeers(metrics: ClusterMetrics, marks: Pick<PeerMarks, 'hasLeft'>): ClusterMetrics {
-  const hasLeft = ({ peer, triggeredAt }: Alert): boolean => marks.hasLeft(peer, triggeredAt.toMilliseconds())
+export function withoutRemovedPeers(
+  metrics: ClusterMetrics,
+  schedulingStates: Pick<SchedulingStates, 'hasLeft'>
+): ClusterMetrics {
+  const hasLeft = ({ peer, triggeredAt }: Alert): boolean =>
+    schedulingStates.hasLeft(peer, triggeredAt.toMilliseconds())
   return {
     latest: (name) => metrics.latest(name),
     names: () => metrics.names(),

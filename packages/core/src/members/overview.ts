@@ -5,7 +5,7 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { Consensus } from '../consensus/interface.ts'
 import { nextSteps } from '../health/index.ts'
 import type { ClusterState } from '../health/index.ts'
-import type { ClusterRepair, PeerMarks } from '../repair/index.ts'
+import type { ClusterRepair, SchedulingStates } from '../repair/index.ts'
 import { MAX_DOWN_PEERS, OVERVIEW_TIMEOUT } from './defaults.ts'
 import type { DownMember } from './known-members.ts'
 import type { Member } from './member.ts'
@@ -28,10 +28,10 @@ export interface OverviewComponents {
   peerId: PeerId
   consensus: Pick<Consensus, 'peers' | 'quorum' | 'state' | 'progress' | 'isTrusted'>
   metrics: ClusterMetrics
-  marks: Pick<PeerMarks, 'get'>
+  schedulingStates: Pick<SchedulingStates, 'get'>
   member: (peer: PeerId) => Pick<Member, 'id' | 'report'>
   /** Former members. */
-  gone: readonly DownMember[]
+  down: readonly DownMember[]
   erasure: SafetyComponents['erasure']
   holdings: SafetyComponents['holdings']
   repair: Pick<ClusterRepair, 'progress'>
@@ -63,7 +63,7 @@ export async function readState(
   { clusterName, isRepinning, rebuildsShards, isFollower }: OverviewInit,
   { isLocal = false, ...options }: StateOptions = {}
 ): Promise<ClusterState> {
-  const { peerId, consensus, metrics, marks, gone } = components
+  const { peerId, consensus, metrics, schedulingStates, down } = components
   const members = await consensus.peers(options)
   const [{ pins, erasure }, allocated, replies] = await Promise.all([
     assessSafety({ ...components, state: consensus.state }, { ...options, isCached: isLocal }),
@@ -72,12 +72,12 @@ export async function readState(
   ])
   const isTrusted = (peer: PeerId): boolean => peer === peerId || consensus.isTrusted(peer)
   const online = withDistrust(withStalled(withTrustedHeights(replies, isTrusted)), { peerId, isFollower })
-  const peers = [...online, ...downPeers(gone, members, allocated)]
+  const peers = [...online, ...downPeers(down, members, allocated)]
     .map((peer) => ({
       ...peer,
       peername: peer.peername || pingOf(metrics, peer.id).peername,
       allocated: allocated.get(peer.id) ?? 0,
-      mark: marks.get(peer.id)?.kind ?? ''
+      schedulingState: schedulingStates.get(peer.id)?.kind ?? ''
     }))
     .sort((a, b) => compareText(a.peername, b.peername) || compareText(a.id, b.id))
   return {
@@ -139,7 +139,7 @@ function downPeers(
   const former = known
     .filter(({ id }) => !members.includes(id))
     .map(({ id, peername, lastSeen }): ReportedPeer => ({
-      ...emptyReport({ id, peername, state: 'gone' }),
+      ...emptyReport({ id, peername, state: 'down' }),
       lastSeen: Time.fromDate(new Date(lastSeen))
     }))
   const knownIds = new Set([...members, ...former.map(({ id }) => id)])
@@ -147,6 +147,6 @@ function downPeers(
     .filter(([id]) => !knownIds.has(id) && isPeerId(id))
     .sort(([, a], [, b]) => b - a)
     .slice(0, MAX_DOWN_PEERS)
-    .map(([id]) => emptyReport({ id, peername: '', state: 'gone' }))
+    .map(([id]) => emptyReport({ id, peername: '', state: 'down' }))
   return [...former, ...unknown]
 }

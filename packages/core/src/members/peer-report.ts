@@ -21,7 +21,7 @@ const { absentable, int, ipfsRepoStatMsgpack, list, optional, record, struct, te
 export const peerReportMsgpack: msgpack.MsgpackCodec<PeerReport> = struct<PeerReport>({
   ipfsAgent: optional('a', absentable(text)),
   repoStat: optional('r', absentable(ipfsRepoStatMsgpack)),
-  underWay: optional('u', absentable(int)),
+  inProgress: optional('u', absentable(int)),
   failed: optional('f', absentable(int)),
   retained: optional('rt', absentable(int)),
   height: optional('h', absentable(int)),

@@ -155,7 +155,7 @@ function localView({ local }: UseCases, { call, stream }: Gate): Cluster['local'
 
 function membersView({ members }: UseCases, { call }: Gate): Cluster['members'] {
   return {
-    ...reads(members, 'gone', 'overview', 'healthChecks', 'safety', 'retained', 'connectGraph', 'repoStat'),
+    ...reads(members, 'down', 'overview', 'healthChecks', 'safety', 'retained', 'connectGraph', 'repoStat'),
     add: (peer, options) => call({ kind: 'add-peer', peer }, options, () => members.add(peer, options)),
     remove: (peer, options) => call({ kind: 'remove-peer', peer }, options, () => members.remove(peer, options)),
     release: (peer, cid, options) =>
@@ -166,12 +166,12 @@ function membersView({ members }: UseCases, { call }: Gate): Cluster['members'] 
 
 function repairView({ repair }: UseCases, { call }: Gate): Cluster['repair'] {
   return {
-    ...reads(repair, 'marks', 'progress', 'drainProgress', 'planRebalance', 'rebalanceProgress'),
+    ...reads(repair, 'schedulingStates', 'progress', 'drainProgress', 'planRebalance', 'rebalanceProgress'),
     setMaintenance: (peer, options) =>
       call({ kind: 'maintenance', peer }, options, () => repair.setMaintenance(peer, options)),
     cordon: (peer, options) => call({ kind: 'cordon', peer }, options, () => repair.cordon(peer, options)),
     drain: (peer, options) => call({ kind: 'drain', peer }, options, () => repair.drain(peer, options)),
-    clearMark: (peer, options) => call({ kind: 'uncordon', peer }, options, () => repair.clearMark(peer, options)),
+    uncordon: (peer, options) => call({ kind: 'uncordon', peer }, options, () => repair.uncordon(peer, options)),
     startRebalance: (plan, options) => call({ kind: 'start-rebalance' }, options, () => repair.startRebalance(plan)),
     stopRebalance: (options) => call({ kind: 'stop-rebalance' }, options, () => repair.stopRebalance(options))
   }

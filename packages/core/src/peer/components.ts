@@ -7,7 +7,7 @@ import type { Consensus } from '../consensus/interface.ts'
 import type { Capacity } from '../ipfs/index.ts'
 import type { IpfsConnector } from '../ipfs/interface.ts'
 import type { PinTracker } from '../pintracker/index.ts'
-import type { PeerMarks } from '../repair/index.ts'
+import type { SchedulingStates } from '../repair/index.ts'
 import type { DiskUsage } from '../members/disk-usage.ts'
 import type { ClusterEvents } from '../events/index.ts'
 import type { KnownMembers } from '../members/known-members.ts'
@@ -28,8 +28,8 @@ export interface PeerComponents {
   adder(components: AdderComponents): Adder
   metrics: ClusterMetrics
   network: ClusterNetwork
-  marks: PeerMarks
-  known: Pick<KnownMembers, 'gone' | 'isForgotten'>
+  schedulingStates: SchedulingStates
+  known: Pick<KnownMembers, 'down' | 'isForgotten'>
   /** Stores added blocks in the IPFS node, protected from garbage collection. */
   blockWriter: Pick<IpfsConnector, 'putBlocks'>
   /** True if the IPFS node cannot connect to that of a trusted peer. Absent: that is not checked. */

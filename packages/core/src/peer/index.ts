@@ -38,9 +38,9 @@ export { createPeer } from './peer.ts'
 export type {
   ClusterRepair,
   DrainProgress,
-  MarkKind,
+  SchedulingKind,
   Move,
-  PeerMark,
+  SchedulingState,
   RebalancePlan,
   RebalanceProgress,
   RepairInit,

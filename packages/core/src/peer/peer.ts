@@ -14,7 +14,7 @@ import type { PinTracker } from '../pintracker/index.ts'
 import { pinTracker } from '../pintracker/index.ts'
 import type { Network } from '../network/index.ts'
 import { DEFAULT_PING_INTERVAL, monitor, pingTtl } from '../monitor/index.ts'
-import { PeerMarks } from '../repair/index.ts'
+import { SchedulingStates } from '../repair/index.ts'
 import { clusterFor } from './cluster.ts'
 import { Lifecycle } from './lifecycle.ts'
 import { createUseCases } from './use-cases.ts'
@@ -170,15 +170,15 @@ export function createPeer(init: PeerInit): Peer {
     (parts.allocator ?? metricsAllocator(init.balanced))({ logger, metrics, isTrusted }),
     () => knowsOthers(init)
   )
-  const marks = new PeerMarks({
+  const schedulingStates = new SchedulingStates({
     logger,
     datastore,
     isTrusted,
-    ...(connections && !followerMode && { topic: connections.marksTopic })
+    ...(connections && !followerMode && { topic: connections.schedulingTopic })
   })
   const peerWatchInterval = init.cluster.peerWatchInterval ?? DEFAULT_PEER_WATCH_INTERVAL
   const known = new KnownMembers(
-    { log: logger.forComponent('cluster'), metrics, marks, datastore, isTrusted },
+    { log: logger.forComponent('cluster'), metrics, schedulingStates, datastore, isTrusted },
     { interval: peerWatchInterval, pingTtl: pingTtl(init.cluster.monitorPingInterval) }
   )
   const blockWriter: ProvisionalPins = new ProvisionalPins({
@@ -202,7 +202,7 @@ export function createPeer(init: PeerInit): Peer {
       tracker,
       allocator,
       metrics,
-      marks,
+      schedulingStates,
       known,
       datastore,
       hasUnconnectedMembers: () => ipfsSwarm.hasUnconnectedMembers,
@@ -250,7 +250,7 @@ export function createPeer(init: PeerInit): Peer {
     metrics,
     tracker,
     ...(traces ? [traces] : []),
-    marks,
+    schedulingStates,
     known,
     allocator,
     lifecycle,

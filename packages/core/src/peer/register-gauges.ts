@@ -62,7 +62,7 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
   gauges('erasure_items', async () => {
     const { total = 0, ...atRisk } = (await safety()).erasure ?? {}
     if (Object.keys(atRisk).length === 0) return {}
-    return { whole: Object.values<number>(atRisk).reduce((left, count) => left - count, total), ...atRisk }
+    return { healthy: Object.values<number>(atRisk).reduce((left, count) => left - count, total), ...atRisk }
   })
   gauge('pins_oldest_queued_timestamp_seconds', () => (useCases.local.queuedSince()?.toMilliseconds() ?? 0) / 1000)
   gauges('repair_pins', () => {
@@ -79,7 +79,7 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
     const present = useCases.metrics.latest('ping').map(({ peer, value, receivedAt }) => {
       return { id: peer, peername: parsePing(value).peername, lastSeen: Number(receivedAt / 1_000_000n) }
     })
-    const members = [...useCases.members.gone(), ...present]
+    const members = [...useCases.members.down(), ...present]
     return Object.fromEntries(members.map((member) => [`${member.id} ${member.peername}`, member.lastSeen / 1000]))
   })
   counters('network_bytes_total', () => {
@@ -99,7 +99,7 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
       const heights = [...((await consensus.announcedHeights?.()) ?? [])]
       return Object.fromEntries(
         heights.map(([peer, height]) => [
-          `${peer} ${peernameOf(useCases.metrics, peer, useCases.members.gone())}`,
+          `${peer} ${peernameOf(useCases.metrics, peer, useCases.members.down())}`,
           height
         ])
       )
@@ -119,13 +119,13 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
 
 /** Number of members by their mark, and of the others by whether they are present. */
 function membersByState({ metrics, members, repair }: UseCases): Record<string, number> {
-  const marks = new Map<PeerId, string>(repair.marks().map(({ peer, kind }) => [peer, kind]))
-  const counts: Record<string, number> = { present: 0, away: 0 }
+  const schedulingStates = new Map<PeerId, string>(repair.schedulingStates().map(({ peer, kind }) => [peer, kind]))
+  const counts: Record<string, number> = { up: 0, down: 0 }
   const count = (peer: PeerId, state: string): void => {
-    const shown = marks.get(peer) ?? state
+    const shown = schedulingStates.get(peer) ?? state
     counts[shown] = (counts[shown] ?? 0) + 1
   }
-  for (const { peer } of metrics.latest('ping')) count(peer, 'present')
-  for (const { id } of members.gone()) count(id, 'away')
+  for (const { peer } of metrics.latest('ping')) count(peer, 'up')
+  for (const { id } of members.down()) count(id, 'down')
   return counts
 }

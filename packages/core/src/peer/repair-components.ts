@@ -13,7 +13,14 @@ import { labelOf } from '../members/metrics.ts'
 
 export interface RepairSources extends Pick<
   RepairComponents,
-  'logger' | 'peerId' | 'allocator' | 'isTrustedToStore' | 'marks' | 'holdings' | 'canRebuild' | 'requestScan'
+  | 'logger'
+  | 'peerId'
+  | 'allocator'
+  | 'isTrustedToStore'
+  | 'schedulingStates'
+  | 'holdings'
+  | 'canRebuild'
+  | 'requestScan'
 > {
   consensus: PeerComponents['consensus']
   metrics: PeerComponents['metrics']

@@ -6,7 +6,7 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { pinKey } from '../codec/index.ts'
 import type { IpfsConnector } from '../ipfs/interface.ts'
-import type { PeerMarks } from '../repair/index.ts'
+import type { SchedulingStates } from '../repair/index.ts'
 import { failureDomainsOf } from '../repair/index.ts'
 import type { ClusterHoldings } from '../replicas/index.ts'
 import type { ErasureComponents, ShardsComponents } from '../shards/index.ts'
@@ -19,14 +19,14 @@ export interface ShardSources extends Pick<
   PeerComponents,
   'logger' | 'peerId' | 'consensus' | 'ipfs' | 'metrics' | 'known'
 > {
-  marks: Pick<PeerMarks, 'subscribers' | 'kindOf'>
+  schedulingStates: Pick<SchedulingStates, 'subscribers' | 'kindOf'>
   holdings: ClusterHoldings
   member: (peer: PeerId) => Member
 }
 
 /** Connects the search for shards, and their reconstruction, with the members of the cluster. */
 export function shardsComponents(sources: ShardSources): ShardsComponents {
-  const { logger, peerId, consensus, ipfs, metrics, known, marks, member } = sources
+  const { logger, peerId, consensus, ipfs, metrics, known, schedulingStates, member } = sources
   return {
     logger,
     peerId,
@@ -34,9 +34,9 @@ export function shardsComponents(sources: ShardSources): ShardsComponents {
     ipfs,
     livePeers: () => livePeers(metrics, peerId),
     retainersOf: (shard) => sources.holdings.retainersOf(pinKey(shard)),
-    canRebuild: (peer) => peer === peerId || marks.subscribers().includes(peer),
-    isMaintained: (peer) => marks.kindOf(peer) === 'maintenance',
-    label: (peer) => labelOf(metrics, peer, known.gone()),
+    canRebuild: (peer) => peer === peerId || schedulingStates.subscribers().includes(peer),
+    isMaintained: (peer) => schedulingStates.kindOf(peer) === 'maintenance',
+    label: (peer) => labelOf(metrics, peer, known.down()),
     hasContent: async (peer, cid, { timeout = MEMBER_TIMEOUT, signal }) => {
       try {
         return isPinned(await member(peer).status(cid, { signal: withTimeout(timeout, signal) }))
@@ -57,7 +57,7 @@ export function erasureComponents(
   return {
     holdings: sources.holdings,
     holder: member,
-    peername: (peer) => peernameOf(metrics, peer, known.gone()),
+    peername: (peer) => peernameOf(metrics, peer, known.down()),
     domain: (peer) => {
       const domains = failureDomainsOf(metrics)(peer).filter((domain) => !domain.endsWith('='))
       return domains.join(', ').replaceAll('tag:', '')

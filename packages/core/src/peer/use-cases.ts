@@ -62,7 +62,7 @@ export interface UseCases extends Pick<PeerComponents, 'peerId' | 'events' | 'co
 
 /** The second step of `createPeer`: builds the use cases on the components. Starts nothing. */
 export function createUseCases(components: PeerComponents, init: ClusterInit): UseCases {
-  const { peerId, events, consensus, ipfs, metrics, marks, known } = components
+  const { peerId, events, consensus, ipfs, metrics, schedulingStates, known } = components
   const { state } = consensus
   const { followerMode = false, peerWatchInterval: interval = DEFAULT_PEER_WATCH_INTERVAL } = init
   const log = components.logger.forComponent('cluster')
@@ -73,7 +73,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
   const remote = limitUntrusted({ ...components, onCutOff }, limits)
   const member = (peer: PeerId): Member => (peer === peerId ? local : remote(peer))
   const isTrustedToStore = storageTrust((peer) => peer === peerId || consensus.isTrusted(peer), init)
-  const nameOf = (peer: PeerId): string => plainLine(peernameOf(metrics, peer, known.gone())) || peer
+  const nameOf = (peer: PeerId): string => plainLine(peernameOf(metrics, peer, known.down())) || peer
   const peers = {
     state,
     livePeers: () => livePeers(metrics, peerId),
@@ -203,7 +203,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     log,
     events,
     consensus,
-    metrics: withoutRemovedPeers(metrics, marks),
+    metrics: withoutRemovedPeers(metrics, schedulingStates),
     local,
     member,
     members,

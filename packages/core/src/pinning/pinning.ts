@@ -3,7 +3,7 @@ import {
   ClusterError,
   defaultPinOptions,
   emptyPin,
-  MARK_WORDS,
+  SCHEDULING_LABELS,
   pinWithOptions,
   Time,
   withPinChanges
@@ -18,7 +18,7 @@ import type { AllocationExplanation, Allocator, PeerVerdict, StorageTrust } from
 import { encodePin } from '../codec/index.ts'
 import type { ChangeOptions, Consensus, PutOptions, UnpinOptions } from '../consensus/interface.ts'
 import type { IpfsConnector } from '../ipfs/interface.ts'
-import type { PeerMarks } from '../repair/index.ts'
+import type { SchedulingStates } from '../repair/index.ts'
 import { isBefore, isCodedItem, isPinnedEverywhere, neverExpires, unreadablePin } from '../state/index.ts'
 import type { ChangePinOptions } from './interface.ts'
 import type { ItemParts } from './sharded/item-parts.ts'
@@ -42,7 +42,7 @@ export interface PinningComponents {
   /** Resolves when these pins are pinned on their peers. */
   untilPinned(pins: AsyncIterable<Pin>, options: AbortOptions): Promise<void>
   /** Absent: no peer is marked. */
-  marks?: Pick<PeerMarks, 'list'>
+  schedulingStates?: Pick<SchedulingStates, 'list'>
   log: Logger
 }
 
@@ -250,7 +250,7 @@ export class Pinning {
     const pin = withReplicationFactors(existing ?? pinWithOptions(cid, defaultPinOptions()), this.#init)
     if (pin.type === 'meta-pin' || isPinnedEverywhere(pin)) return undefined
     const explanation = await allocator.explain?.(
-      { pin, ...(existing !== undefined && { existing }), exclude: this.#markedPeers(existing) },
+      { pin, ...(existing !== undefined && { existing }), exclude: this.#unschedulablePeers(existing) },
       options
     )
     return explanation && { ...explanation, peers: explanation.peers.map((verdict) => this.#withMark(verdict)) }
@@ -258,8 +258,8 @@ export class Pinning {
 
   /** Adds the mark of an excluded peer as the reason. */
   #withMark(verdict: PeerVerdict): PeerVerdict {
-    const mark = this.#components.marks?.list().find(({ peer }) => peer === verdict.peer)
-    const cause = MARK_WORDS[mark?.kind ?? '']
+    const state = this.#components.schedulingStates?.list().find(({ peer }) => peer === verdict.peer)
+    const cause = SCHEDULING_LABELS[state?.kind ?? '']
     return verdict.reason === 'excluded' && cause !== undefined ? { ...verdict, because: cause } : verdict
   }
 
@@ -351,7 +351,7 @@ export class Pinning {
     if (existing !== undefined && exclude.length === 0 && this.#isOnMaintainedPeer(pin, existing)) {
       return [...(existing.allocations ?? [])]
     }
-    const excluded = [...exclude, ...this.#markedPeers(existing)]
+    const excluded = [...exclude, ...this.#unschedulablePeers(existing)]
     return this.#components.allocator.allocate(
       { pin, ...(existing !== undefined && { existing }), ...(excluded.length > 0 && { exclude: excluded }) },
       options
@@ -363,7 +363,7 @@ export class Pinning {
    */
   #isOnMaintainedPeer(pin: Pin, existing: Pin): boolean {
     const allocations = existing.allocations ?? []
-    const kinds = (this.#components.marks?.list() ?? [])
+    const kinds = (this.#components.schedulingStates?.list() ?? [])
       .filter(({ peer }) => allocations.includes(peer))
       .map(({ kind }) => kind)
     const isComplete = allocations.length >= pin.replicationFactorMin && allocations.length <= pin.replicationFactorMax
@@ -371,10 +371,10 @@ export class Pinning {
   }
 
   /** Peers that a pin must not be allocated to. Marked peers get no new pins, and drained ones keep none. */
-  #markedPeers(existing: Pin | undefined): PeerId[] {
+  #unschedulablePeers(existing: Pin | undefined): PeerId[] {
     const isAllocated = (peer: PeerId): boolean => existing?.allocations?.includes(peer) === true
-    const marks = this.#components.marks?.list() ?? []
-    return marks.filter(({ peer, kind }) => kind === 'drain' || !isAllocated(peer)).map(({ peer }) => peer)
+    const schedulingStates = this.#components.schedulingStates?.list() ?? []
+    return schedulingStates.filter(({ peer, kind }) => kind === 'drain' || !isAllocated(peer)).map(({ peer }) => peer)
   }
 
   /** Pins a CID with the options and allocations of another pin, except for name and expiry. */
@@ -439,9 +439,9 @@ function checkUnpin({ type }: Pin): void {
     case 'bad-type':
       return
     case 'shard-pin':
-      throw new ClusterError('ERR_PIN_PART', 'cannot unpin a shard directly. Unpin content root CID instead')
+      throw new ClusterError('ERR_SHARD_PIN', 'cannot unpin a shard directly. Unpin content root CID instead')
     case 'clusterdag-pin':
-      throw new ClusterError('ERR_PIN_PART', 'cannot unpin a Cluster DAG directly. Unpin content root CID instead')
+      throw new ClusterError('ERR_SHARD_PIN', 'cannot unpin a Cluster DAG directly. Unpin content root CID instead')
     case 'all':
       throw new ClusterError('ERR_BAD_PIN', 'unrecognized pin type')
   }

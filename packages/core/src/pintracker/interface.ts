@@ -20,7 +20,7 @@ export interface StatusCounts {
 /** Number of pins and unpins that this peer has to do. */
 export interface OperationTotals {
   /** Queued or running. */
-  underWay: number
+  inProgress: number
   /** Failed, and waiting for a retry. */
   failed: number
   /** Allocated to other peers, and kept until these have confirmed their replicas. */

@@ -202,8 +202,8 @@ export class StatelessTracker implements PinTracker {
   operationTotals(): OperationTotals {
     const { counts, retained } = this.#runner.operations
     const { pin, unpin } = counts
-    const underWay = pin.queued + pin.running + unpin.queued + unpin.running
-    return { underWay, failed: pin.error + unpin.error, retained: retained.size }
+    const inProgress = pin.queued + pin.running + unpin.queued + unpin.running
+    return { inProgress, failed: pin.error + unpin.error, retained: retained.size }
   }
 
   async holdings({ isNodeNew = false, ...options }: AbortOptions & { isNodeNew?: boolean } = {}): Promise<Holdings> {

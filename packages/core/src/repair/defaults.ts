@@ -37,10 +37,10 @@ export const SETTLE_TIME = 60 * 60 * 1000
 export const OVERDUE_AFTER = 60 * 1000
 
 /** Maximum number of marks, including cleared ones. */
-export const MAX_MARKS = 1000
+export const MAX_SCHEDULING_STATES = 1000
 
 /** Time for which cleared marks are kept. */
-export const CLEARED_MARK_TTL = 30 * 24 * 60 * 60 * 1000
+export const CLEARED_STATE_TTL = 30 * 24 * 60 * 60 * 1000
 
 /**
  * Time until a drained peer that is offline, and that no pin is allocated to, counts as removed. Longer than a restart
@@ -52,10 +52,10 @@ export const REMOVED_AFTER = 60 * 60 * 1000
 export const MAX_IMPORTED_PEERS = 10_000
 
 /** Maximum number of peers of an imported pinset that are marked as lost. */
-export const MAX_LOST = MAX_MARKS / 2
+export const MAX_LOST = MAX_SCHEDULING_STATES / 2
 
 /** Time for which peers of an imported pinset are marked as lost. */
-export const LOST_MARK_TTL = 30 * 24 * 60 * 60 * 1000
+export const LOST_STATE_TTL = 30 * 24 * 60 * 60 * 1000
 
 /**
  * Time after an import in which pins wait for peers that have not started yet, before they settle for their minimum.
@@ -63,7 +63,7 @@ export const LOST_MARK_TTL = 30 * 24 * 60 * 60 * 1000
 export const LATECOMER_TIME = 60 * 60 * 1000
 
 /** Marks per message. */
-export const MARKS_IN_MESSAGE = 100
+export const STATES_PER_MESSAGE = 100
 
 /** Minimum time between two messages with all marks. Peers that join together receive the same message. */
 export const PUBLISH_DELAY = 200

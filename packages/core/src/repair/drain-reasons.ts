@@ -5,7 +5,7 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { RepairComponents } from './interface.ts'
 import type { PeerStates } from './peer-states.ts'
 
-type Components = Pick<RepairComponents, 'label' | 'marks' | 'statusOn' | 'isTrustedToStore'> & {
+type Components = Pick<RepairComponents, 'label' | 'schedulingStates' | 'statusOn' | 'isTrustedToStore'> & {
   states: Pick<PeerStates, 'isOnline'>
 }
 
@@ -16,8 +16,8 @@ export async function whyBlocking(
   drained: PeerId,
   options: AbortOptions
 ): Promise<string> {
-  const { marks, states, label, isTrustedToStore } = components
-  const others = (pin.allocations ?? []).filter((peer) => peer !== drained && marks.kindOf(peer) !== 'drain')
+  const { schedulingStates, states, label, isTrustedToStore } = components
+  const others = (pin.allocations ?? []).filter((peer) => peer !== drained && schedulingStates.kindOf(peer) !== 'drain')
   if (others.length > 0 && isTrustedToStore(drained, pin) && !others.some((peer) => isTrustedToStore(peer, pin))) {
     return 'this is its last trusted replica, and no other trusted peer has been allocated to it'
   }

@@ -2,8 +2,8 @@ import { peerIdFromBytes } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { nullLogger } from '@ipfs-cluster/runtime'
-import { MAX_LOST, MAX_IMPORTED_PEERS, LOST_MARK_TTL } from './defaults.ts'
-import { PeerMarks } from './peer-marks.ts'
+import { MAX_LOST, MAX_IMPORTED_PEERS, LOST_STATE_TTL } from './defaults.ts'
+import { SchedulingStates } from './scheduling-states.ts'
 
 /** Adds the peers of an imported pin, up to {@link MAX_IMPORTED_PEERS}. */
 export function addAllocated(peers: Set<PeerId>, allocations: readonly Uint8Array[]): void {
@@ -15,11 +15,12 @@ export function addAllocated(peers: Set<PeerId>, allocations: readonly Uint8Arra
  * those that do not come online are reallocated. Existing marks are kept.
  */
 export async function markLost(peers: Iterable<PeerId>, datastore: Datastore): Promise<void> {
-  const marks = new PeerMarks({ logger: nullLogger, isTrusted: () => true, datastore })
-  await marks.afterStart()
-  const until = Date.now() + LOST_MARK_TTL
+  const schedulingStates = new SchedulingStates({ logger: nullLogger, isTrusted: () => true, datastore })
+  await schedulingStates.afterStart()
+  const until = Date.now() + LOST_STATE_TTL
   for (const peer of [...peers].slice(0, MAX_LOST)) {
-    if (marks.kindOf(peer) === 'none') await marks.set({ peer, kind: 'lost', until, toMinimum: false })
+    if (schedulingStates.kindOf(peer) === 'none')
+      await schedulingStates.set({ peer, kind: 'lost', until, toMinimum: false })
   }
-  await marks.stop()
+  await schedulingStates.stop()
 }

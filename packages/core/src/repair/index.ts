@@ -6,7 +6,7 @@
  * of the peers and their marks, so a scan of the pinset resumes work that was interrupted.
  *
  * @example
- * const marks = new PeerMarks({ logger, isTrusted, datastore, topic: pubsub.topic(marksTopic('my-cluster')) })
+ * const marks = new SchedulingStates({ logger, isTrusted, datastore, topic: pubsub.topic(schedulingTopic('my-cluster')) })
  * const repair = new Repair({ logger, peerId, consensus, allocator, marks, hasContent, ... }, { disableRepinning: false })
  * await repair.drain(peer)
  * console.log((await repair.drainProgress(peer)).left)
@@ -21,9 +21,9 @@ export type {
   RepairInit,
   RepairProgress
 } from './interface.ts'
-export type { MarkKind, PeerMark } from './mark.ts'
-export type { PeerMarksComponents } from './peer-marks.ts'
-export { marksTopic, PeerMarks } from './peer-marks.ts'
+export type { SchedulingKind, SchedulingState } from './scheduling-state.ts'
+export type { SchedulingStatesComponents } from './scheduling-states.ts'
+export { schedulingTopic, SchedulingStates } from './scheduling-states.ts'
 export type { Move, PeerLoad, RebalancePlan } from './rebalance-planner.ts'
 export type { Replicas } from './plan.ts'
 export { Repair } from './repair.ts'

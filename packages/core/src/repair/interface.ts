@@ -6,8 +6,8 @@ import type { Consensus } from '../consensus/interface.ts'
 import type { ClusterHoldings } from '../replicas/index.ts'
 import type { ShardNeighbours } from '../shards/index.ts'
 import type { TagSource } from './failure-domains.ts'
-import type { PeerMark } from './mark.ts'
-import type { PeerMarks } from './peer-marks.ts'
+import type { SchedulingState } from './scheduling-state.ts'
+import type { SchedulingStates } from './scheduling-states.ts'
 import type { RebalancePlan } from './rebalance-planner.ts'
 
 /** Settings of the repair: `cluster.disable_repinning` and the group `cluster.repair` of service.json. */
@@ -71,7 +71,7 @@ export interface RepairComponents extends TagSource {
   consensus: Pick<Consensus, 'state' | 'peers' | 'isTrusted' | 'logPin' | 'leader' | 'fault'>
   allocator: Allocator
   isTrustedToStore: StorageTrust
-  marks: PeerMarks
+  schedulingStates: SchedulingStates
   holdings: Pick<ClusterHoldings, 'fullPeers' | 'lastMissing' | 'nodeDownFor' | 'refresh' | 'retainersOf'>
   /** Name and ID of a peer, for log lines. */
   label: (peer: PeerId) => string
@@ -103,7 +103,7 @@ export interface RepairComponents extends TagSource {
 /** Reallocations by this peer since its start. The other peers do their share. */
 export interface RepairProgress {
   /** Peers that have been offline for too long. */
-  gone: PeerId[]
+  down: PeerId[]
   /** Number of pins that were allocated to other peers. */
   placed: number
   /** Number of pins with surplus replicas that were removed. */
@@ -154,32 +154,32 @@ export interface RebalanceProgress {
  */
 export interface ClusterRepair {
   /** Peers that are under maintenance, cordoned, drained or lost. */
-  marks(): PeerMark[]
+  schedulingStates(): SchedulingState[]
   /**
    * Lets a peer be offline without a reallocation of its pins.
    *
-   * @param options.until - Unix milliseconds at which the maintenance ends. Absent: it lasts until {@link clearMark}
-   * @throws ClusterError `ERR_TOO_MANY_MARKS`, `ERR_BAD_PEER_ID`
+   * @param options.until - Unix milliseconds at which the maintenance ends. Absent: it lasts until {@link uncordon}
+   * @throws ClusterError `ERR_SCHEDULING_LIMIT`, `ERR_BAD_PEER_ID`
    */
-  setMaintenance(peer: PeerId, options?: AbortOptions & { until?: number }): Promise<PeerMark>
+  setMaintenance(peer: PeerId, options?: AbortOptions & { until?: number }): Promise<SchedulingState>
   /**
    * Excludes a peer from new allocations. It keeps its pins.
    *
-   * @throws ClusterError `ERR_TOO_MANY_MARKS`, `ERR_BAD_PEER_ID`
+   * @throws ClusterError `ERR_SCHEDULING_LIMIT`, `ERR_BAD_PEER_ID`
    */
-  cordon(peer: PeerId, options?: AbortOptions): Promise<PeerMark>
+  cordon(peer: PeerId, options?: AbortOptions): Promise<SchedulingState>
   /**
    * Moves all pins of a peer to others, each only once another peer has its content, and excludes it from new
    * allocations. A drained peer that was stopped counts as removed after an hour.
    *
    * @param options.toMinimum - if there are too few other peers, reduce pins to their minimum number of replicas
-   * @throws ClusterError `ERR_TOO_MANY_MARKS`, `ERR_BAD_PEER_ID`
+   * @throws ClusterError `ERR_SCHEDULING_LIMIT`, `ERR_BAD_PEER_ID`
    */
-  drain(peer: PeerId, options?: AbortOptions & { toMinimum?: boolean }): Promise<PeerMark>
+  drain(peer: PeerId, options?: AbortOptions & { toMinimum?: boolean }): Promise<SchedulingState>
   /** Scans the pinset. */
   drainProgress(peer: PeerId, options?: AbortOptions): Promise<DrainProgress>
   /** Ends maintenance, cordon or drain. Pins that were moved already stay on their new peers. */
-  clearMark(peer: PeerId, options?: AbortOptions): Promise<void>
+  uncordon(peer: PeerId, options?: AbortOptions): Promise<void>
   progress(): RepairProgress
 
   /** Plans moves that make the peers equally full. Changes nothing. */

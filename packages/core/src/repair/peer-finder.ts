@@ -124,9 +124,9 @@ export class PeerFinder {
     options: AbortOptions,
     excluded: readonly PeerId[] = []
   ): Promise<PeerId[]> {
-    const { allocator, marks, states } = this.#components
+    const { allocator, schedulingStates, states } = this.#components
     const refusing = this.#components.refusing()
-    const marked = marks.list().map(({ peer }) => peer)
+    const marked = schedulingStates.list().map(({ peer }) => peer)
     // A peer that refuses calls would never report the content, so the pin would wait forever. The metrics of an
     // offline peer may not have expired yet.
     const exclude = [...new Set([...(pin.allocations ?? []), ...marked, ...refusing, ...states.offline(), ...excluded])]

@@ -1,6 +1,6 @@
 import type { PeerId } from '@ipfs-cluster/api'
 import { SETTLE_TIME } from './defaults.ts'
-import type { MarkKind } from './mark.ts'
+import type { SchedulingKind } from './scheduling-state.ts'
 import type { PeerState } from './plan.ts'
 
 /**
@@ -30,7 +30,7 @@ interface OfflinePeer {
 /** Tracks which peers are online, and how long the others have been offline. The caller provides time and marks. */
 export class PeerStates {
   readonly #init: PeerStatesInit
-  readonly #kindOf: (peer: PeerId) => MarkKind
+  readonly #kindOf: (peer: PeerId) => SchedulingKind
   readonly #isTrusted: (peer: PeerId) => boolean
   #online = new Set<PeerId>()
   readonly #offline = new Map<PeerId, OfflinePeer>()
@@ -41,7 +41,7 @@ export class PeerStates {
 
   constructor(
     init: PeerStatesInit,
-    kindOf: (peer: PeerId) => MarkKind,
+    kindOf: (peer: PeerId) => SchedulingKind,
     isTrusted: (peer: PeerId) => boolean = () => true
   ) {
     this.#isTrusted = isTrusted
@@ -79,10 +79,10 @@ export class PeerStates {
   get(peer: PeerId, now: number, forShards = false): PeerState {
     const kind = this.#kindOf(peer)
     if (this.#online.has(peer)) return kind === 'drain' ? 'leaving' : 'online'
-    if (kind === 'maintenance') return 'away'
-    if (!this.#isGone(this.#offline.get(peer) ?? this.#addOffline(peer, now, false), kind, now, forShards))
-      return 'away'
-    return kind === 'drain' || kind === 'lost' ? 'leaving' : 'gone'
+    if (kind === 'maintenance') return 'expected'
+    if (!this.#isDown(this.#offline.get(peer) ?? this.#addOffline(peer, now, false), kind, now, forShards))
+      return 'expected'
+    return kind === 'drain' || kind === 'lost' ? 'leaving' : 'down'
   }
 
   /** Peers that are online, this one included. */
@@ -109,8 +109,8 @@ export class PeerStates {
   }
 
   /** Offline peers that are not expected back. */
-  gone(now: number, forShards = false): PeerId[] {
-    return [...this.#offline.keys()].filter((peer) => this.get(peer, now, forShards) !== 'away')
+  down(now: number, forShards = false): PeerId[] {
+    return [...this.#offline.keys()].filter((peer) => this.get(peer, now, forShards) !== 'expected')
   }
 
   /** Milliseconds for which a peer has been offline; 0 if it is online. */
@@ -118,10 +118,10 @@ export class PeerStates {
     return now - (this.#offline.get(peer)?.since ?? now)
   }
 
-  /** Milliseconds for which a peer has been `gone`; 0 in any other state. */
-  goneFor(peer: PeerId, now: number): number {
+  /** Milliseconds for which a peer has been `down`; 0 in any other state. */
+  downFor(peer: PeerId, now: number): number {
     const entry = this.#offline.get(peer)
-    if (entry === undefined || this.get(peer, now) !== 'gone') return 0
+    if (entry === undefined || this.get(peer, now) !== 'down') return 0
     return now - entry.since - this.#gracePeriod(entry, 'none')
   }
 
@@ -141,12 +141,12 @@ export class PeerStates {
    * While this peer has not seen any other, it is more likely offline itself, so no peer counts as gone, unless an
    * operator has marked it.
    */
-  #isGone(entry: OfflinePeer, kind: MarkKind, now: number, forShards: boolean): boolean {
+  #isDown(entry: OfflinePeer, kind: SchedulingKind, now: number, forShards: boolean): boolean {
     const isReliable = entry.wasOnline || this.#hasSeenOthers || kind !== 'none'
     return isReliable && now - entry.since >= this.#gracePeriod(entry, kind, forShards)
   }
 
-  #gracePeriod({ wasOnline }: OfflinePeer, kind: MarkKind, forShards = false): number {
+  #gracePeriod({ wasOnline }: OfflinePeer, kind: SchedulingKind, forShards = false): number {
     const { shardsAfter = this.#init.after, unseenAfter, lostAfter } = this.#init
     // An operator who drains a peer does not expect it back.
     const after = kind === 'drain' ? 0 : forShards ? shardsAfter : this.#init.after

@@ -4,11 +4,11 @@ import type { PeerId, Pin } from '@ipfs-cluster/api'
  * State of a peer that a pin is allocated to:
  *
  * - `online`: its copy counts, and stays;
- * - `away`: offline, but expected back, so its copy counts;
- * - `gone`: offline for too long, so its copy does not count;
+ * - `expected`: offline, but expected back, so its copy counts;
+ * - `down`: offline for too long, so its copy does not count;
  * - `leaving`: drained or marked as lost, so its pins are reallocated, whether it is online or not.
  */
-export type PeerState = 'online' | 'away' | 'gone' | 'leaving'
+export type PeerState = 'online' | 'expected' | 'down' | 'leaving'
 
 /** The fields of a pin that determine its replicas. */
 export type Replicas = Pick<Pin, 'replicationFactorMin' | 'replicationFactorMax' | 'allocations' | 'type'>
@@ -46,18 +46,18 @@ export function planPin(pin: Replicas, rules: PlanRules): PinPlan {
   if (min < 1 || max < min || pin.type === 'meta-pin' || allocations.length === 0) return NONE
   const states = allocations.map((peer) => rules.stateOf(peer))
   const count = (state: PeerState): number => states.filter((each) => each === state).length
-  const staying = count('online') + count('away')
+  const staying = count('online') + count('expected')
   const leaving = count('leaving')
   const replicas = leaving > 0 ? (rules.replicas ?? replicasToKeep(pin, staying + leaving)) : 0
   if (staying < replicas) return { action: 'allocate', needed: replicas - staying, wanted: replicas - staying }
   if (rules.repairs && staying < min) return { action: 'allocate', needed: min - staying, wanted: max - staying }
   const trusted = states.filter((_, i) => rules.isTrusted?.(allocations[i] ?? '') ?? true)
-  const isLastTrustedLost = !trusted.includes('online') && !trusted.includes('away')
+  const isLastTrustedLost = !trusted.includes('online') && !trusted.includes('expected')
   if (isLastTrustedLost && (trusted.includes('leaving') || (rules.repairs && trusted.length > 0))) {
     return { action: 'allocate', needed: 1, wanted: 1 }
   }
   if (leaving > 0) return { action: 'trim' }
-  const hasSurplus = allocations.length > max && (rules.trims || (rules.repairs && count('gone') > 0))
+  const hasSurplus = allocations.length > max && (rules.trims || (rules.repairs && count('down') > 0))
   return hasSurplus ? { action: 'trim' } : NONE
 }
 
@@ -110,7 +110,7 @@ export function trim(pin: Replicas, holders: readonly Holder[], replicas: number
 /** Peers with smaller numbers are removed first. Peers that are away are assumed to have the content. */
 function removalOrder({ state, isPinned }: Holder): number {
   if (state === 'leaving') return 0
-  if (state === 'gone') return 1
-  if (state === 'away') return 3
+  if (state === 'down') return 1
+  if (state === 'expected') return 3
   return isPinned ? 4 : 2
 }

@@ -23,7 +23,7 @@ import {
   STALL_TIMEOUT
 } from './defaults.ts'
 import type { RepairComponents, RepairInit, RepairProgress } from './interface.ts'
-import type { PeerMark } from './mark.ts'
+import type { SchedulingState } from './scheduling-state.ts'
 import type { PeerFinder } from './peer-finder.ts'
 import type { PeerStates } from './peer-states.ts'
 import type { Replicas, Holder, PeerState, PinPlan, PlanRules } from './plan.ts'
@@ -104,7 +104,7 @@ export class Reallocator {
 
   progress(): RepairProgress {
     return {
-      gone: this.#components.states.gone(performance.now()),
+      down: this.#components.states.down(performance.now()),
       placed: this.#placed,
       trimmed: this.#trimmed,
       waiting: this.#waiting.size,
@@ -120,13 +120,13 @@ export class Reallocator {
 
   /** Distributes the responsibility for pins over the peers that are online (docs/spec/wire.md#95-repinning). */
   assignPins(members: readonly PeerId[]): void {
-    const { peerId, consensus, marks, states } = this.#components
+    const { peerId, consensus, schedulingStates, states } = this.#components
     const now = performance.now()
     const others = members.filter((peer) => {
       if (peer === peerId || !consensus.isTrusted(peer)) return false
       return states.get(peer, now) === 'online' || states.get(peer, now) === 'leaving'
     })
-    const subscribers = new Set(marks.subscribers())
+    const subscribers = new Set(schedulingStates.subscribers())
     const ours = others.filter((peer) => subscribers.has(peer))
     const closest = closestOf([peerId, ...others], consensus.leader)
     // The others take over from a peer whose IPFS node is down.
@@ -141,22 +141,22 @@ export class Reallocator {
    * @returns the new peers; with `isDryRun`, nothing is changed
    */
   async reallocateLost(cid: CID, { isDryRun = false, avoid = [], ...options }: ReallocateOptions): Promise<PeerId[]> {
-    const { consensus, marks, states, holdings } = this.#components
+    const { consensus, schedulingStates, states, holdings } = this.#components
     const pin = await consensus.state.get(cid, options)
     if (pin === undefined) return []
     const stateOf = (peer: PeerId): PeerState => {
       const state = states.get(peer, performance.now())
-      const isDown = state === 'away' || holdings.nodeDownFor(peer) > 0
-      return isDown && marks.kindOf(peer) !== 'maintenance' ? 'gone' : state
+      const isDown = state === 'expected' || holdings.nodeDownFor(peer) > 0
+      return isDown && schedulingStates.kindOf(peer) !== 'maintenance' ? 'down' : state
     }
     const plan = planPin(pin, { stateOf, isTrusted: this.#trustFor(pin), repairs: true, trims: false })
     if (plan.action === 'none') return []
     if (!isDryRun) await this.#waitForCapacity(options)
-    const staying = [...(pin.allocations ?? []).filter((peer) => stateOf(peer) !== 'gone'), ...avoid]
+    const staying = [...(pin.allocations ?? []).filter((peer) => stateOf(peer) !== 'down'), ...avoid]
     const found = plan.action === 'allocate' ? await this.#finder.find(pin, plan.wanted, staying, options) : []
     if (isDryRun) return found
     const replicas = this.#replicas(pin)
-    if (found.length > 0) await this.#place(pin, found, (peer) => stateOf(peer) !== 'gone', options)
+    if (found.length > 0) await this.#place(pin, found, (peer) => stateOf(peer) !== 'down', options)
     this.#wait(cid, replicas, true)
     return found
   }
@@ -312,8 +312,8 @@ export class Reallocator {
     // Only this peer knows of its moves: one that has become responsible since would keep both replicas for an hour.
     if (plan.action === 'trim' && this.#leaving.has(key)) return true
     const now = performance.now()
-    const gone = (pin.allocations ?? []).map((peer) => states.goneFor(peer, now)).filter((time) => time > 0)
-    const isRecent = plan.action === 'allocate' && gone.length > 0 && gone.every((time) => time < OVERDUE_AFTER)
+    const down = (pin.allocations ?? []).map((peer) => states.downFor(peer, now)).filter((time) => time > 0)
+    const isRecent = plan.action === 'allocate' && down.length > 0 && down.every((time) => time < OVERDUE_AFTER)
     // A Go peer repairs only with repinning, and never for an IPFS node that is down.
     const isLeftToGo =
       isRecent &&
@@ -433,7 +433,7 @@ export class Reallocator {
 
   #stays(pin: Pin, peer: PeerId): boolean {
     const state = this.#stateOf(pin, peer)
-    return state === 'online' || state === 'away'
+    return state === 'online' || state === 'expected'
   }
 
   #stateOf(pin: Pin, peer: PeerId): PeerState {
@@ -450,18 +450,18 @@ export class Reallocator {
     const before = this.#waiting.get(keyOfCid(pin.cid))?.replicas ?? 0
     if (before > 0) return before
     const states = (pin.allocations ?? []).map((peer) => this.#stateOf(pin, peer))
-    return states.includes('leaving') ? replicasToKeep(pin, states.filter((state) => state !== 'gone').length) : 0
+    return states.includes('leaving') ? replicasToKeep(pin, states.filter((state) => state !== 'down').length) : 0
   }
 
   #mayGoToMinimum({ allocations }: Pin): boolean {
-    const { marks, states } = this.#components
+    const { schedulingStates, states } = this.#components
     const leaving = (allocations ?? []).filter((peer) => states.get(peer, performance.now()) === 'leaving')
-    return leaving.length > 0 && leaving.every((peer) => allowsMinimum(marks.get(peer)))
+    return leaving.length > 0 && leaving.every((peer) => allowsMinimum(schedulingStates.get(peer)))
   }
 
   /** True if an imported pin is still allocated to peers that have not come online. */
   #isRestored({ allocations }: Pin): boolean {
-    return (allocations ?? []).some((peer) => this.#components.marks.kindOf(peer) === 'lost')
+    return (allocations ?? []).some((peer) => this.#components.schedulingStates.kindOf(peer) === 'lost')
   }
 
   #fail(cid: CID, reason: string): void {
@@ -490,8 +490,11 @@ function isDue(waiting: WaitingPin): boolean {
 }
 
 /** After a restore, pins wait only for a limited time for peers that have not started yet. */
-function allowsMinimum(mark: PeerMark | undefined): boolean {
-  return mark?.toMinimum === true || (mark?.kind === 'lost' && Date.now() - mark.at > LATECOMER_TIME)
+function allowsMinimum(schedulingState: SchedulingState | undefined): boolean {
+  return (
+    schedulingState?.toMinimum === true ||
+    (schedulingState?.kind === 'lost' && Date.now() - schedulingState.at > LATECOMER_TIME)
+  )
 }
 
 /** One peer handles all shards of a group, which are identified by their index shard. */

@@ -26,7 +26,7 @@ import type {
   RepairInit,
   RepairProgress
 } from './interface.ts'
-import type { PeerMark } from './mark.ts'
+import type { SchedulingState } from './scheduling-state.ts'
 import { PeerFinder } from './peer-finder.ts'
 import { PeerStates } from './peer-states.ts'
 import type { Replicas } from './plan.ts'
@@ -77,7 +77,7 @@ export class Repair implements ClusterRepair {
   readonly #rebalancer: Rebalancer
   readonly #tasks: readonly RepeatingTask[]
   readonly #removedAfter: number
-  #gone: readonly PeerId[] = []
+  #down: readonly PeerId[] = []
   #downForShards: readonly PeerId[] = []
   /** Pins that each full peer lacked at the last check. */
   #overload = new Map<PeerId, ReadonlySet<string>>()
@@ -93,7 +93,7 @@ export class Repair implements ClusterRepair {
   #failedScans = 0
 
   constructor(components: RepairComponents, init: RepairInit & RepairTimes = {}) {
-    const { logger, marks } = components
+    const { logger, schedulingStates } = components
     const ping = init.monitorPingInterval ?? DEFAULT_PING_INTERVAL
     this.#components = components
     this.#log = logger.forComponent('repair')
@@ -104,7 +104,7 @@ export class Repair implements ClusterRepair {
     } = init.repair ?? {}
     this.#states = new PeerStates(
       { after: after ?? 0, shardsAfter, unseenAfter: UNSEEN_PINGS * ping, lostAfter: LOST_PINGS * ping },
-      (peer) => marks.kindOf(peer),
+      (peer) => schedulingStates.kindOf(peer),
       (peer) => components.isTrustedToStore(peer)
     )
     const withStates = { ...components, states: this.#states }
@@ -125,7 +125,7 @@ export class Repair implements ClusterRepair {
   }
 
   async start(): Promise<void> {
-    this.#unsubscribe ??= this.#components.marks.on('mark', () => {
+    this.#unsubscribe ??= this.#components.schedulingStates.on('state', () => {
       this.#recordDrains()
       this.#components.requestScan()
     })
@@ -151,7 +151,7 @@ export class Repair implements ClusterRepair {
     if (this.#rebuildsShards) await this.#relocateShards(options)
     await this.#completeDrains(options)
     // The metric of a peer may have expired for a moment, and the next regular scan is minutes away.
-    const isDraining = this.#components.marks.list().some(({ kind }) => kind === 'drain')
+    const isDraining = this.#components.schedulingStates.list().some(({ kind }) => kind === 'drain')
     this.#failedScans = isDraining && this.#reallocator.failures.length > 0 ? this.#failedScans + 1 : 0
     if (this.#failedScans > 0 && this.#failedScans <= MAX_DRAIN_RETRIES) this.#scheduleScan()
   }
@@ -186,31 +186,31 @@ export class Repair implements ClusterRepair {
     return this.#reallocator.reallocateLost(...args)
   }
 
-  marks(): PeerMark[] {
-    return this.#components.marks.list()
+  schedulingStates(): SchedulingState[] {
+    return this.#components.schedulingStates.list()
   }
 
   async setMaintenance(
     peer: PeerId,
     { until = 0, ...options }: AbortOptions & { until?: number } = {}
-  ): Promise<PeerMark> {
+  ): Promise<SchedulingState> {
     this.#checkMark(peer)
-    return this.#components.marks.set({ peer, kind: 'maintenance', until, toMinimum: false }, options)
+    return this.#components.schedulingStates.set({ peer, kind: 'maintenance', until, toMinimum: false }, options)
   }
 
-  async cordon(peer: PeerId, options: AbortOptions = {}): Promise<PeerMark> {
+  async cordon(peer: PeerId, options: AbortOptions = {}): Promise<SchedulingState> {
     this.#checkMark(peer)
-    return this.#components.marks.set({ peer, kind: 'cordon', until: 0, toMinimum: false }, options)
+    return this.#components.schedulingStates.set({ peer, kind: 'cordon', until: 0, toMinimum: false }, options)
   }
 
   async drain(
     peer: PeerId,
     { toMinimum = false, ...options }: AbortOptions & { toMinimum?: boolean } = {}
-  ): Promise<PeerMark> {
+  ): Promise<SchedulingState> {
     this.#checkMark(peer)
     const { total, left } = await this.drainProgress(peer, options)
     const pins = Math.max(total, left)
-    return this.#components.marks.set({ peer, kind: 'drain', until: 0, toMinimum, pins }, options)
+    return this.#components.schedulingStates.set({ peer, kind: 'drain', until: 0, toMinimum, pins }, options)
   }
 
   /** Other peers obey a mark even if this one is no longer in their cluster. */
@@ -219,15 +219,16 @@ export class Repair implements ClusterRepair {
     checkFault(this.#components.consensus)
   }
 
-  async clearMark(peer: PeerId, options: AbortOptions = {}): Promise<void> {
-    const { marks } = this.#components
-    if (marks.get(peer) !== undefined) await marks.set({ peer, kind: 'none', until: 0, toMinimum: false }, options)
+  async uncordon(peer: PeerId, options: AbortOptions = {}): Promise<void> {
+    const { schedulingStates } = this.#components
+    if (schedulingStates.get(peer) !== undefined)
+      await schedulingStates.set({ peer, kind: 'none', until: 0, toMinimum: false }, options)
   }
 
   async drainProgress(peer: PeerId, options: AbortOptions = {}): Promise<DrainProgress> {
     checkFault(this.#components.consensus)
-    const mark = this.#components.marks.get(peer)
-    const counts = { peer, total: mark?.pins ?? 0, left: 0, moving: 0, everywhere: 0 }
+    const schedulingState = this.#components.schedulingStates.get(peer)
+    const counts = { peer, total: schedulingState?.pins ?? 0, left: 0, moving: 0, everywhere: 0 }
     const otherHolders = new Set<PeerId>()
     const lacked = this.#lackedAtDrain.get(peer) ?? new Set()
     const waiting: Pin[] = []
@@ -241,7 +242,7 @@ export class Repair implements ClusterRepair {
         continue
       }
       counts.left++
-      if (mark?.kind === 'drain' && waiting.length < MAX_NAMED_PINS) waiting.push(pin)
+      if (schedulingState?.kind === 'drain' && waiting.length < MAX_NAMED_PINS) waiting.push(pin)
       for (const each of allocations) if (each !== peer) otherHolders.add(each)
       // The new peers are allocated in addition, until one of them has the content.
       if (allocations.length > pin.replicationFactorMax) counts.moving++
@@ -257,8 +258,8 @@ export class Repair implements ClusterRepair {
 
   /** A peer without allocations may still retain the last replica of a pin. */
   async #stillHeld(peer: PeerId, options: AbortOptions): Promise<Pick<DrainProgress, 'left' | 'reasons' | 'blocking'>> {
-    const { holdings, label, marks } = this.#components
-    const isAsked = marks.kindOf(peer) === 'drain' && this.#states.isOnline(peer)
+    const { holdings, label, schedulingStates } = this.#components
+    const isAsked = schedulingStates.kindOf(peer) === 'drain' && this.#states.isOnline(peer)
     const state = isAsked ? (await holdings.refresh(options)).peers.get(peer) : undefined
     if (state?.node === 'unknown') {
       return { left: 1, reasons: [`${label(peer)} has not reported yet whether it retains any content`], blocking: [] }
@@ -284,9 +285,10 @@ export class Repair implements ClusterRepair {
 
   /** Remembers what drained peers lack, since they no longer report a pin once it has been moved. */
   #recordDrains(): void {
-    const { marks, holdings } = this.#components
-    for (const peer of this.#lackedAtDrain.keys()) if (marks.kindOf(peer) !== 'drain') this.#lackedAtDrain.delete(peer)
-    for (const { peer, kind } of marks.list()) {
+    const { schedulingStates, holdings } = this.#components
+    for (const peer of this.#lackedAtDrain.keys())
+      if (schedulingStates.kindOf(peer) !== 'drain') this.#lackedAtDrain.delete(peer)
+    for (const { peer, kind } of schedulingStates.list()) {
       if (kind === 'drain' && !this.#lackedAtDrain.has(peer)) this.#lackedAtDrain.set(peer, holdings.lastMissing(peer))
     }
   }
@@ -321,8 +323,8 @@ export class Repair implements ClusterRepair {
    * reply only to peers that they trust.
    */
   async #findDistrust(holders: ReadonlySet<PeerId>, options: AbortOptions): Promise<string[]> {
-    const { peerId, marks, label } = this.#components
-    const drainingPeers = [peerId, ...marks.subscribers()]
+    const { peerId, schedulingStates, label } = this.#components
+    const drainingPeers = [peerId, ...schedulingStates.subscribers()]
     const reasons: string[] = []
     for await (const { id, distrusts = [] } of this.#components.ids(options)) {
       const distrusted = drainingPeers.filter((peer) => distrusts.includes(peer))
@@ -337,17 +339,17 @@ export class Repair implements ClusterRepair {
 
   async #checkPeers(options: AbortOptions): Promise<void> {
     const returned = await this.#updateStates(options)
-    const gone = this.#states.gone(performance.now())
-    const newlyDown = gone.filter((peer) => !this.#gone.includes(peer))
-    this.#gone = gone
-    const lost = newlyDown.filter((peer) => this.#components.marks.kindOf(peer) === 'lost')
+    const down = this.#states.down(performance.now())
+    const newlyDown = down.filter((peer) => !this.#down.includes(peer))
+    this.#down = down
+    const lost = newlyDown.filter((peer) => this.#components.schedulingStates.kindOf(peer) === 'lost')
     for (const peer of newlyDown) {
       const subject = this.#components.holdings.nodeDownFor(peer) > 0 ? `the IPFS node of ${peer}` : peer
       if (!lost.includes(peer)) this.#log.warn(`${subject} is down: ${this.#reallocator.lossConsequence}`)
     }
     if (lost.length > 0) await this.#logRestore(lost, options)
     for (const peer of returned) this.#log.info(`${peer} is back online: its replicas count again`)
-    const downForShards = this.#rebuildsShards ? this.#states.gone(performance.now(), true) : []
+    const downForShards = this.#rebuildsShards ? this.#states.down(performance.now(), true) : []
     const hasLostShards = downForShards.some((peer) => !this.#downForShards.includes(peer))
     this.#downForShards = downForShards
     const changes = [newlyDown.length + returned.length > 0, hasLostShards, this.#hasNewOverload()]
@@ -395,11 +397,11 @@ export class Repair implements ClusterRepair {
 
   /** Marks drained peers as removed once they have been offline for a while. */
   async #completeDrains(options: AbortOptions): Promise<void> {
-    const { marks } = this.#components
-    for (const { peer, kind } of marks.list()) {
+    const { schedulingStates } = this.#components
+    for (const { peer, kind } of schedulingStates.list()) {
       if (kind !== 'drain' || this.#states.offlineFor(peer, performance.now()) < this.#removedAfter) continue
       const { left } = await this.drainProgress(peer, options)
-      if (left === 0) await marks.set({ peer, kind: 'left', until: 0, toMinimum: false }, options)
+      if (left === 0) await schedulingStates.set({ peer, kind: 'left', until: 0, toMinimum: false }, options)
     }
   }
 
@@ -408,14 +410,14 @@ export class Repair implements ClusterRepair {
    * repeated.
    */
   async #recheck(options: AbortOptions): Promise<void> {
-    const { holdings, marks } = this.#components
+    const { holdings, schedulingStates } = this.#components
     const allocatable = this.#peersWithNewMetrics()
     // A peer reports its free space only while its IPFS node is up.
     const isNodeBack = allocatable.some((peer) => holdings.nodeDownFor(peer) > 0)
     if (isNodeBack) await holdings.refresh(options)
     if (isNodeBack || this.#reallocator.isWaiting) await this.#checkPeers(options)
     // The scan at the return of a peer may have come before its metrics. Restored pins wait for any peer.
-    const isRestoring = marks.list().some(({ kind }) => kind === 'lost')
+    const isRestoring = schedulingStates.list().some(({ kind }) => kind === 'lost')
     const isAwaited = (peer: PeerId): boolean => isRestoring || this.#returned.has(peer)
     if (allocatable.some(isAwaited)) this.#components.requestScan()
     await this.#reallocator.recheck(options)
@@ -423,16 +425,16 @@ export class Repair implements ClusterRepair {
 
   /** @returns peers that have come back online */
   async #updateStates(options: AbortOptions): Promise<PeerId[]> {
-    const { peerId, consensus, marks, holdings } = this.#components
+    const { peerId, consensus, schedulingStates, holdings } = this.#components
     const hasNode = (peer: PeerId): boolean => holdings.nodeDownFor(peer) < this.#nodeTimeout
     const members = (await (this.#components.livePeers?.(options) ?? consensus.peers(options))).filter(hasNode)
     const now = performance.now()
     const returned = this.#states.update(peerId, members, now, hasNode(peerId))
     for (const peer of returned) this.#finder.onReturn(peer)
     this.#returned = new Set([...this.#returned, ...returned].filter((peer) => this.#states.isOnline(peer)))
-    for (const { peer, kind } of marks.list()) {
+    for (const { peer, kind } of schedulingStates.list()) {
       if (kind !== 'lost') continue
-      if (this.#states.isKnown(peer)) await this.clearMark(peer, options)
+      if (this.#states.isKnown(peer)) await this.uncordon(peer, options)
       // Starts the time until it counts as gone.
       else this.#states.get(peer, now)
     }
@@ -442,12 +444,12 @@ export class Repair implements ClusterRepair {
 
   /** Storage of the peers that report it, except for marked ones. */
   async #loads(options: AbortOptions): Promise<Map<PeerId, PeerLoad>> {
-    const { consensus, marks } = this.#components
+    const { consensus, schedulingStates } = this.#components
     const loads = new Map<PeerId, PeerLoad>()
     const domainsOf = failureDomainsOf(this.#components)
     await Promise.all(
       (await consensus.peers(options)).map(async (peer) => {
-        if (marks.kindOf(peer) !== 'none') return
+        if (schedulingStates.kindOf(peer) !== 'none') return
         try {
           const { repoSize, storageMax } = await this.#components.repoStat(peer, options)
           loads.set(peer, {

@@ -72,13 +72,13 @@ export class ShardSurvey {
    */
   async endangered(options: AbortOptions): Promise<CID[]> {
     const { consensus, states } = this.#components
-    const gone = new Set(states.gone(performance.now(), true))
+    const down = new Set(states.down(performance.now(), true))
     const lost = new Map<CidKey, CidKey[]>()
-    if (gone.size < 2) return []
+    if (down.size < 2) return []
     const shards = consensus.state.list({ ...options, types: PinTypeBits['shard-pin'] })
     for await (const { cid, reference, allocations } of paced(shards, options)) {
       // A shard that is being rebuilt on another peer is still allocated to the gone one.
-      if (reference === null || allocations?.some((peer) => gone.has(peer)) !== true) continue
+      if (reference === null || allocations?.some((peer) => down.has(peer)) !== true) continue
       const key = keyOfCid(reference)
       const ofGroup = lost.get(key) ?? []
       ofGroup.push(keyOfCid(cid))
@@ -157,7 +157,7 @@ export class ShardSurvey {
         if (pin === undefined || !isCodedShard(pin) || pin.allocations?.includes(peer) !== true) continue
         // A peer that is away is expected back with the shard.
         const peerStates = pin.allocations.map((each) => states.get(each, performance.now(), true))
-        if (peerStates.includes('away')) continue
+        if (peerStates.includes('expected')) continue
         const hasCopy = pin.allocations.some((each) => each !== peer && states.isOnline(each))
         if (!hasCopy && !(await this.#canBeRebuilt(pin, options))) continue
         if (hasCopy || this.#components.canRebuild(peer)) this.#finder.onFailure(peer)

@@ -63,7 +63,7 @@ export async function* repairItem(
     }
     const { state } = shardHealth(pinned, holders, true)
     // A peer that lacks its own shard has just been asked to rebuild it.
-    if (state === 'whole' || (state === 'repairing' && damage.has(cidToText(place.shard)))) continue
+    if (state === 'healthy' || (state === 'repairing' && damage.has(cidToText(place.shard)))) continue
     const avoid = isIndex ? [] : (allocated[place.group] ?? [])
     for (const change of await reallocateShard(components, { ...pinned, state, holders }, avoid, {
       isDryRun,

@@ -114,7 +114,7 @@ export class ItemRisks {
 
 export function riskOf({ state, toleratedPeers }: Pick<AssessedItem, 'state' | 'toleratedPeers'>): Risk {
   if (state === 'lost' || state === 'unknown') return state
-  if (state === 'whole') return 'none'
+  if (state === 'healthy') return 'none'
   return toleratedPeers === 0 ? 'critical' : 'reduced'
 }
 

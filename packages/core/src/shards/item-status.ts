@@ -60,7 +60,7 @@ async function holdersOf(
 ): Promise<Omit<ShardHolderInfo, 'damaged'>[]> {
   const allocations = pin?.allocations ?? []
   const statusOn = async (peer: PeerId): Promise<Pick<ShardHolderInfo, 'status' | 'detail'>> => {
-    if (!up.has(peer)) return { status: 'gone', detail: '' }
+    if (!up.has(peer)) return { status: 'down', detail: '' }
     return allocations.includes(peer) ? pinStatusOn(components, peer, cid, options) : { status: 'retained', detail: '' }
   }
   return Promise.all(
@@ -91,7 +91,7 @@ function pinnedHolders({ holders }: Pick<CodedShardInfo, 'holders'>): ShardHolde
 
 /** State of a shard according to its peers, which may not have pinned it yet. */
 function stateOf(shard: PinnedShard, holders: ShardHolderInfo[], holdings: Holders): string {
-  if (pinnedHolders({ holders }).length >= Math.max(1, shard.pin?.replicationFactorMin ?? 1)) return 'whole'
+  if (pinnedHolders({ holders }).length >= Math.max(1, shard.pin?.replicationFactorMin ?? 1)) return 'healthy'
   if (holders.some(({ status }) => status === 'pinning' || status === 'pin_queued')) return 'repairing'
   const { state } = shardHealth(shard, holdings, true)
   return state === 'lost' || state === 'reduced' ? state : 'suspect'
@@ -99,6 +99,6 @@ function stateOf(shard: PinnedShard, holders: ShardHolderInfo[], holdings: Holde
 
 function healthOf(shard: CodedShardInfo): ShardHealth {
   const holders = pinnedHolders(shard).map(({ peer }) => peer)
-  if (shard.state === 'whole' || shard.state === 'repairing') return { holders, state: shard.state }
+  if (shard.state === 'healthy' || shard.state === 'repairing') return { holders, state: shard.state }
   return { holders, state: holders.length > 0 ? 'reduced' : 'lost' }
 }

@@ -32,7 +32,7 @@ export interface ErasureEvents {
   /** The redundancy of an item is used up: it may be lost with the next peer, or is lost already. */
   'erasure:critical': CodedItemChange
   /** An item that was reported as critical has all of its shards again. */
-  'erasure:whole': CodedItemChange
+  'erasure:healthy': CodedItemChange
 }
 
 export interface ItemWatchComponents {
@@ -201,16 +201,16 @@ export class ItemWatch implements Startable {
 
   /** Finds items that were added or removed without an event. */
   async #scan(options: AbortOptions): Promise<void> {
-    const gone = new Set([...this.#risks.keys(), ...this.#unreadable])
+    const stale = new Set([...this.#risks.keys(), ...this.#unreadable])
     this.#risks.clearAllocations()
     const pins = this.#components.state.list({ ...options, types: PinTypeBits['meta-pin'] })
     for await (const pin of paced(pins, options)) {
       if (!isCodedItem(pin)) continue
       const key = pinKey(pin.cid)
-      gone.delete(key)
+      stale.delete(key)
       this.#changed.add(key)
     }
-    for (const key of gone) this.#forget(key)
+    for (const key of stale) this.#forget(key)
   }
 
   async #read(key: string, options: AbortOptions): Promise<void> {
@@ -261,9 +261,9 @@ export class ItemWatch implements Startable {
     const { events } = this.#components
     const change = { cid: pinKeyToCid(key), margin, state }
     const cid = cidToText(change.cid)
-    if (state === 'whole') {
+    if (state === 'healthy') {
       this.#burst.info('erasure-coded items are whole again', `${cid} has all of its shards again`)
-      events.emit('erasure:whole', change)
+      events.emit('erasure:healthy', change)
     } else {
       this.#burst.warn('erasure-coded items have no shard to spare', `${cid} has no shard to spare`)
       events.emit('erasure:critical', change)

@@ -113,7 +113,7 @@ export class LocalShards {
     }
     // Missing blocks are stored first: to replace a block the shard is pinned again, and the IPFS node waits for all
     // its blocks.
-    const toReplace = new Set(keysOf('rotten'))
+    const toReplace = new Set(keysOf('corrupt'))
     for await (const blocks of rebuild(new Set(keysOf('missing')))) {
       await this.#components.ipfs.putBlocks(blocks, options)
       for (const { cid } of blocks) {
@@ -146,7 +146,7 @@ export class LocalShards {
   }
 
   /** @returns the verified bytes, or the kind of damage */
-  async #readBlock(cid: CID, options: AbortOptions): Promise<Uint8Array | 'rotten' | 'missing'> {
+  async #readBlock(cid: CID, options: AbortOptions): Promise<Uint8Array | 'corrupt' | 'missing'> {
     let data: Uint8Array
     try {
       data = await this.#components.readBlock(this.#components.peerId, cid, options)
@@ -159,7 +159,7 @@ export class LocalShards {
       verifyBlock({ cid, data })
       return data
     } catch {
-      return 'rotten'
+      return 'corrupt'
     }
   }
 

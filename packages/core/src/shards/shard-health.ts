@@ -8,10 +8,10 @@ import type { Placement } from '../state/index.ts'
 export interface ShardHealth {
   readonly holders: readonly PeerId[]
   /**
-   * `whole`, `repairing` and `lost` as in {@link CodedItemInfo}. `reduced`: replicas are lost, which is possible for index
+   * `healthy`, `repairing` and `lost` as in {@link CodedItemInfo}. `reduced`: replicas are lost, which is possible for index
    * shards only.
    */
-  readonly state: 'whole' | 'repairing' | 'reduced' | 'lost'
+  readonly state: 'healthy' | 'repairing' | 'reduced' | 'lost'
 }
 
 /** A shard by its key in the pinset. */
@@ -48,7 +48,7 @@ export function shardHealth({ key, pin }: KeyedShard, holders: Holders, isOptimi
     return state?.node === 'up' && state.unlisted === 0
   }
   const found = isOptimistic ? [...held, ...presumed, ...unknown] : [...held, ...presumed.filter(isListed)]
-  if (found.length >= min) return { holders: found, state: 'whole' }
+  if (found.length >= min) return { holders: found, state: 'healthy' }
   const working = (pin.allocations ?? []).filter((peer) => holders.peers.get(peer)?.node === 'up')
   if (new Set([...found, ...working]).size >= min) return { holders: found, state: 'repairing' }
   return { holders: found, state: found.length > 0 ? 'reduced' : 'lost' }
@@ -62,7 +62,7 @@ export function assessItem(layout: ItemLayout, holders: Holders): AssessedItem {
       layout.groups.map((group) => group.map((shard) => shardHealth(shard, holders, isOptimistic)))
     )
   const known = conditionWith(false)
-  if (known.state === 'whole') return { ...known, mayBeReadable: true }
+  if (known.state === 'healthy') return { ...known, mayBeReadable: true }
   const best = conditionWith(true)
   return { ...known, state: best.state === known.state ? known.state : 'unknown', mayBeReadable: best.margin >= 0 }
 }
@@ -85,7 +85,7 @@ export function itemCondition(
   if (margin < 0) return { ...figures, state: 'lost' }
   if (states.has('lost') || states.has('reduced')) return { ...figures, state: 'endangered' }
   if (states.has('repairing')) return { ...figures, state: 'repairing' }
-  return { ...figures, state: toleratedPeers < promisedPeers ? 'crowded' : 'whole' }
+  return { ...figures, state: toleratedPeers < promisedPeers ? 'crowded' : 'healthy' }
 }
 
 /** Number of further shards of a group that may be lost, whichever they are. Negative if the group cannot be read. */

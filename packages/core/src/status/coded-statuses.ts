@@ -14,7 +14,7 @@ export type CodedStatus = Pick<PinInfo, 'status' | 'error'>
  * release: `pinned` would confirm a replica.
  */
 export function codedStatusOf({ state, margin, toleratedPeers }: AssessedItem): CodedStatus {
-  if (state === 'whole') return { status: 'pinned', error: '' }
+  if (state === 'healthy') return { status: 'pinned', error: '' }
   if (state === 'lost') return { status: 'pin_error', error: 'unreadable: too many shards are lost; see "ec status"' }
   if (margin < 0) return { status: 'cluster_error', error: 'unknown whether enough shards are held; see "ec status"' }
   const peers = toleratedPeers === 1 ? '1 peer' : `${toleratedPeers} peers`

@@ -8,18 +8,18 @@ import type { AddingComponents } from '../../src/adding/adding.ts'
 import { NO_NETWORK } from '../../src/members/member.ts'
 import { Pinning } from '../../src/pinning/pinning.ts'
 import type { PinningComponents } from '../../src/pinning/pinning.ts'
-import type { MarkKind, PeerMark } from '../../src/repair/index.ts'
+import type { SchedulingKind, SchedulingState } from '../../src/repair/index.ts'
 import { range } from '../../../erasure/test/shards.ts'
 
 const CODE = { data: 4, parity: 2 }
 
 /** Tags of each peer. Free space decreases from one peer to the next. */
 let tags: Record<PeerId, Record<string, string>>
-let marks: Record<PeerId, MarkKind>
+let schedulingStates: Record<PeerId, SchedulingKind>
 
 beforeEach(() => {
   tags = {}
-  marks = {}
+  schedulingStates = {}
 })
 
 /** A cluster with the default allocator, which only uses the tag `group`. */
@@ -39,7 +39,9 @@ function cluster(): AddingComponents {
   const pinning = new Pinning(
     {
       allocator: metricsAllocator()({ metrics }),
-      marks: { list: () => Object.entries(marks).map(([peer, kind]) => ({ peer, kind }) as PeerMark) },
+      schedulingStates: {
+        list: () => Object.entries(schedulingStates).map(([peer, kind]) => ({ peer, kind }) as SchedulingState)
+      },
       log: nullLogger.forComponent('cluster')
     } as unknown as PinningComponents,
     { followerMode: false, replicationFactorMin: 1, replicationFactorMax: 1 }
@@ -108,7 +110,7 @@ describe('added shards', () => {
 
   it('are not allocated to peers that are cordoned, drained or under maintenance', async () => {
     peersIn({ eu: 'abcdefghi' })
-    marks = { b: 'cordon', d: 'drain', e: 'maintenance' }
+    schedulingStates = { b: 'cordon', d: 'drain', e: 'maintenance' }
     for (const { shards } of await place(3)) expect(shards).toEqual([...'acfghi'])
   })
 

@@ -19,9 +19,9 @@ function peer(peername: string, change: Partial<PeerOverview> = {}): PeerOvervie
     ipfsAgent: 'kubo/0.44.0',
     ipfsError: '',
     allocated: 5,
-    mark: '',
+    schedulingState: '',
     distrusts: [],
-    underWay: 0,
+    inProgress: 0,
     failed: 0,
     repoSize: 1000n,
     storageMax: 10_000n,
@@ -58,19 +58,19 @@ function state(peers: readonly PeerOverview[], pins: Partial<PinsOverview> = {},
 const since = new Time(1_766_000_000)
 const node1 = peer('node1')
 const node2 = peer('node2')
-const gone = peer('node2', { state: 'gone' })
+const down = peer('node2', { state: 'down' })
 
 describe('nextSteps', () => {
   it.each<[string, ClusterState, string[]]>([
     ['nothing if there are no problems', state([node1, peer('node2')], { complete: 10 }), []],
     [
       'nothing about a peer that is gone and had no pins',
-      state([node1, peer('node2', { state: 'gone', allocated: 0, mark: 'drain' })]),
+      state([node1, peer('node2', { state: 'down', allocated: 0, schedulingState: 'drain' })]),
       []
     ],
     [
       'first, a peer that has the only replicas',
-      state([node1, gone, peer('node3', { problems: { pins: since } })], { unavailable: 1, underReplicated: 3 }),
+      state([node1, down, peer('node3', { problems: { pins: since } })], { unavailable: 1, underReplicated: 3 }),
       [
         'start node2 again: 1 pin has no replica',
         'start node2 again, or move the pins with "ipfs-cluster-ctl peers drain node2": node2 is gone',
@@ -79,7 +79,10 @@ describe('nextSteps', () => {
     ],
     [
       'members that are missing for a majority',
-      { ...state([node1, peer('node2', { state: 'silent' }), peer('node3', { state: 'silent' })]), quorum: 2 },
+      {
+        ...state([node1, peer('node2', { state: 'unreachable' }), peer('node3', { state: 'unreachable' })]),
+        quorum: 2
+      },
       [
         'start node2 and node3: nothing can be changed before 2 peers are up',
         'check that the daemon of node2 and node3 is running: node2 and node3 do not respond'
@@ -87,7 +90,7 @@ describe('nextSteps', () => {
     ],
     [
       'a member whose absence leaves a bare majority',
-      { ...state([node1, peer('node2'), peer('node3', { state: 'silent' })]), quorum: 2 },
+      { ...state([node1, peer('node2'), peer('node3', { state: 'unreachable' })]), quorum: 2 },
       [
         'start node3 soon: if one more peer fails, nothing can be changed',
         'check that the daemon of node3 is running: node3 does not respond'
@@ -95,13 +98,13 @@ describe('nextSteps', () => {
     ],
     [
       'items that cannot be read without an offline peer',
-      { ...state([node1, gone], {}, true), erasure: { total: 9, reduced: 1, critical: 1, lost: 2, unknown: 0 } },
+      { ...state([node1, down], {}, true), erasure: { total: 9, reduced: 1, critical: 1, lost: 2, unknown: 0 } },
       ['start node2 again: 2 erasure-coded items cannot be read']
     ],
     [
       'lost shards that are not rebuilt automatically',
       {
-        ...state([node1, gone]),
+        ...state([node1, down]),
         rebuildsShards: false,
         erasure: { total: 9, reduced: 0, critical: 1, lost: 0, unknown: 0 }
       },
@@ -112,7 +115,7 @@ describe('nextSteps', () => {
     ],
     [
       'lost shards that are rebuilt automatically',
-      { ...state([node1, gone], {}, true), erasure: { total: 9, reduced: 1, critical: 0, lost: 0, unknown: 0 } },
+      { ...state([node1, down], {}, true), erasure: { total: 9, reduced: 1, critical: 0, lost: 0, unknown: 0 } },
       [`${LIST_AT_RISK}: 1 erasure-coded item has lost redundancy`]
     ],
     [
@@ -148,12 +151,12 @@ describe('nextSteps', () => {
     ],
     [
       'nothing about a drained peer that still retains content',
-      state([node1, peer('node2', { mark: 'drain', allocated: 0, retained: 1 })]),
+      state([node1, peer('node2', { schedulingState: 'drain', allocated: 0, retained: 1 })]),
       []
     ],
     [
       'under-replicated pins that wait for repair',
-      state([node1, gone], { underReplicated: 3 }, true),
+      state([node1, down], { underReplicated: 3 }, true),
       ['start node2 again, or wait until repair moves the pins (repair.after): 3 pins are under-replicated']
     ],
     [
@@ -184,12 +187,16 @@ describe('nextSteps', () => {
     ],
     [
       'a peer that was drained',
-      state([node1, peer('node2', { mark: 'drain', allocated: 0 }), peer('node3', { mark: 'drain' })]),
+      state([
+        node1,
+        peer('node2', { schedulingState: 'drain', allocated: 0 }),
+        peer('node3', { schedulingState: 'drain' })
+      ]),
       ['stop the daemon of node2: other peers have its pins']
     ],
     [
       'a peer without a name that does not respond',
-      state([node1, peer('', { id: '12D3KooWMAWNNLgRRsWu5Ah4hd6ecno', state: 'silent' })]),
+      state([node1, peer('', { id: '12D3KooWMAWNNLgRRsWu5Ah4hd6ecno', state: 'unreachable' })]),
       ['check that the daemon of 12D3KooWMAWNNLgR is running: 12D3KooWMAWNNLgR does not respond']
     ]
   ])('%s', (_, current, steps) => {
@@ -210,15 +217,15 @@ describe('healthChecks', () => {
   })
 
   it('names the loss, and how many pins have how many replicas left', () => {
-    const lost = state([node1, { ...gone, lastSeen: since }], { underReplicated: 3, byReplicas: { 1: 3, 2: 7 } }, true)
+    const lost = state([node1, { ...down, lastSeen: since }], { underReplicated: 3, byReplicas: { 1: 3, 2: 7 } }, true)
     expect(failing(lost)).toMatchObject([
       {
         name: 'replicas',
         state: 'warning',
         text: '3 pins are under-replicated; replicas left: 3 pins have 1, 7 pins have 2',
-        peers: [gone.id]
+        peers: [down.id]
       },
-      { name: 'peers', state: 'warning', text: `node2 is gone, last seen ${since.toString()}`, peers: [gone.id] }
+      { name: 'peers', state: 'warning', text: `node2 is gone, last seen ${since.toString()}`, peers: [down.id] }
     ])
   })
 
@@ -266,12 +273,14 @@ describe('healthChecks', () => {
 
   it('accepts peers of the Go release beside those of this one, and peers that are away on purpose', () => {
     const ours = peer('node3', { version: '1.1.6+ts.0.1.0' })
-    const away = ['drain', 'maintenance'].map((mark) => peer(mark, { state: 'gone', mark }))
+    const away = ['drain', 'maintenance'].map((schedulingState) =>
+      peer(schedulingState, { state: 'down', schedulingState })
+    )
     expect(failing(state([node1, ours, ...away]))).toEqual([])
   })
 
   it('does not take others for lost before it can know them, or guess what it has not asked', () => {
-    const starting = { ...state([node1, gone], { unavailable: 3 }), isSettled: false }
+    const starting = { ...state([node1, down], { unavailable: 3 }), isSettled: false }
     expect(failing(starting).map(({ name, state: result }) => [name, result])).toEqual([
       ['replicas', 'unknown'],
       ['peers', 'unknown']

@@ -24,7 +24,7 @@ class Cluster {
       {
         log: { ...nullLogger.forComponent('cluster'), warn },
         metrics: { latest: () => [...this.names].map(([peer, name]) => this.#ping(peer, name)) },
-        marks: { hasLeft: (peer) => this.left.has(peer) },
+        schedulingStates: { hasLeft: (peer) => this.left.has(peer) },
         isTrusted: (peer) => peer === PEER,
         datastore,
         now: () => this.time
@@ -62,7 +62,7 @@ describe('KnownMembers', () => {
     for (let n = 0; n < 1500; n++) cluster.names.set(`follower ${n}`, 'follower')
     await until('they are stored', isStored(datastore, 'follower'))
     await members.stop()
-    expect(members.gone().map(({ id }) => id)).toEqual([PEER])
+    expect(members.down().map(({ id }) => id)).toEqual([PEER])
   })
 
   it('notices a new member within the lifetime of its ping, whatever the interval', async () => {
@@ -80,17 +80,17 @@ describe('KnownMembers', () => {
     cluster.names.set(PEER, 'node1').set(OTHER_PEER, 'node2')
     const first = await cluster.start(datastore)
     await until('both are stored', isStored(datastore, 'node2'))
-    expect(first.gone()).toEqual([])
+    expect(first.down()).toEqual([])
     const lastSeen = cluster.time
     cluster.names.delete(OTHER_PEER)
-    expect(first.gone()).toEqual([{ id: OTHER_PEER, peername: 'node2', lastSeen }])
+    expect(first.down()).toEqual([{ id: OTHER_PEER, peername: 'node2', lastSeen }])
     await first.stop()
 
     cluster.time += DAY
     const again = await cluster.start(datastore)
-    expect(again.gone()).toEqual([{ id: OTHER_PEER, peername: 'node2', lastSeen }])
+    expect(again.down()).toEqual([{ id: OTHER_PEER, peername: 'node2', lastSeen }])
     cluster.names.set(OTHER_PEER, 'renamed')
-    expect(again.gone()).toEqual([])
+    expect(again.down()).toEqual([])
     await again.stop()
   })
 
@@ -104,10 +104,10 @@ describe('KnownMembers', () => {
     expect(forgotten()).toEqual(['never seen'])
     cluster.names.clear()
     cluster.left.add(PEER)
-    expect(members.gone().map(({ id }) => id)).toEqual([OTHER_PEER])
+    expect(members.down().map(({ id }) => id)).toEqual([OTHER_PEER])
     expect(forgotten()).toEqual([PEER, 'never seen'])
     cluster.time += 31 * DAY
-    expect(members.gone()).toEqual([])
+    expect(members.down()).toEqual([])
     await until('they are deleted from the datastore', isStored(datastore, '[]'))
     await members.stop()
   })
@@ -117,9 +117,9 @@ describe('KnownMembers', () => {
     const stored = [{ id: OTHER_PEER, peername: 'node2', lastSeen: cluster.time }]
     await datastore.put('/ts/members', new TextEncoder().encode(JSON.stringify(stored)))
     const members = await cluster.start(datastore, 1000)
-    expect(members.gone()).toEqual([])
+    expect(members.down()).toEqual([])
     cluster.time += 1000
-    expect(members.gone()).toEqual(stored)
+    expect(members.down()).toEqual(stored)
     await members.stop()
   })
 
@@ -129,7 +129,7 @@ describe('KnownMembers', () => {
       const [cluster, datastore] = [new Cluster(), await store()]
       await datastore.put('/ts/members', new TextEncoder().encode(text))
       const members = await cluster.start(datastore)
-      expect(members.gone()).toEqual([])
+      expect(members.down()).toEqual([])
       expect(cluster.warnings).toHaveLength(1)
       await members.stop()
     }

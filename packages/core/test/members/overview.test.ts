@@ -29,7 +29,7 @@ function componentsOf(replies: Record<PeerId, Replies>, allocated: Record<PeerId
     peerId: PEER,
     consensus: { peers: async () => members, state, isTrusted: () => true },
     metrics: { latest: () => members.map(pingFrom), names: () => [], alerts: () => [] },
-    marks: {
+    schedulingStates: {
       get: (peer) => (peer === PEER_A ? { peer, kind: 'drain', at: 1, until: 0, toMinimum: false } : undefined)
     },
     member: (peer) => ({
@@ -44,13 +44,13 @@ function componentsOf(replies: Record<PeerId, Replies>, allocated: Record<PeerId
         return report
       }
     }),
-    gone: [
+    down: [
       { id: PEER_B, peername: 'b', lastSeen: 1_700_000_000_000 },
       { id: PEER_A, peername: 'a', lastSeen: 1 }
     ],
     erasure: { refresh: async () => holders, counts: async () => undefined },
     holdings: { latest: () => holders },
-    repair: { progress: () => ({ gone: [], placed: 0, trimmed: 0, waiting: 0, failed: 0, reasons: [] }) },
+    repair: { progress: () => ({ down: [], placed: 0, trimmed: 0, waiting: 0, failed: 0, reasons: [] }) },
     isSettled: () => true
   }
 }
@@ -63,7 +63,7 @@ async function createOverview(components: OverviewComponents, options = init): P
 
 describe('an overview', () => {
   it('contains the replies of all members, and the former members', async () => {
-    const report = { ipfsAgent: 'kubo/0.44.0', repoStat: { repoSize: 1n, storageMax: 3n }, underWay: 2, failed: 0 }
+    const report = { ipfsAgent: 'kubo/0.44.0', repoStat: { repoSize: 1n, storageMax: 3n }, inProgress: 2, failed: 0 }
     const components = componentsOf(
       { [PEER_A]: { id: { peername: 'a' }, report } },
       { [PEER_A]: 3, [PEER_B]: 1, garbage: 9 }
@@ -84,15 +84,30 @@ describe('an overview', () => {
       byReplicas: { '1': 1, '2': 3 }
     })
     expect(peers).toMatchObject([
-      { peername: 'a', state: 'up', allocated: 3, mark: 'drain', repoSize: 1n, storageMax: 3n, underWay: 2, failed: 0 },
-      { peername: 'b', state: 'gone', allocated: 1, mark: '', lastSeen: Time.fromDate(new Date(1_700_000_000_000)) },
+      {
+        peername: 'a',
+        state: 'up',
+        allocated: 3,
+        schedulingState: 'drain',
+        repoSize: 1n,
+        storageMax: 3n,
+        inProgress: 2,
+        failed: 0
+      },
+      {
+        peername: 'b',
+        state: 'down',
+        allocated: 1,
+        schedulingState: '',
+        lastSeen: Time.fromDate(new Date(1_700_000_000_000))
+      },
       { peername: 'self', state: 'up', allocated: 0 }
     ])
   })
 
   it('contains the error of a member that does not respond', async () => {
     const { peers } = await createOverview(componentsOf({ [PEER_A]: {} }), init)
-    expect(peers).toMatchObject([{ id: PEER_A, state: 'silent', error: 'offline' }, { id: PEER_B }, { id: PEER }])
+    expect(peers).toMatchObject([{ id: PEER_A, state: 'unreachable', error: 'offline' }, { id: PEER_B }, { id: PEER }])
   })
 
   it('has the problems that peers report, and those that the replies of Go peers show', async () => {

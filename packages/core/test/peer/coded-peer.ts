@@ -12,7 +12,7 @@ import type { Member } from '../../src/members/member.ts'
 import { pinKey } from '../../src/codec/index.ts'
 import { blockKey } from '@ipfs-cluster/dag'
 import type { Block } from '../../src/ipfs/interface.ts'
-import { PeerMarks } from '../../src/repair/index.ts'
+import { SchedulingStates } from '../../src/repair/index.ts'
 import { toAsync } from '../adder/support.ts'
 import { until } from '../../../runtime/test/helpers/until.ts'
 import { PEER } from '../pintracker/fakes.ts'
@@ -41,10 +41,10 @@ export class CodedPeer extends TestPeer {
     super({
       adder: adder(),
       init: { stateSyncInterval: 20, repair: { releaseAfter: 20 }, ...init },
-      marks: Object.assign(new PeerMarks({ logger: nullLogger, isTrusted: () => true }), {
+      schedulingStates: Object.assign(new SchedulingStates({ logger: nullLogger, isTrusted: () => true }), {
         subscribers: () => HOLDERS
       }),
-      known: { gone: () => [], isForgotten: (peer) => peer === FORGOTTEN },
+      known: { down: () => [], isForgotten: (peer) => peer === FORGOTTEN },
       metrics: { latest, names: () => ['ping', 'freespace', 'tag:group'], alerts: () => [] },
       network: { member: (peer) => this.#member(peer) }
     })

@@ -13,7 +13,7 @@ import { clusterFor } from '../../src/peer/cluster.ts'
 import { Lifecycle } from '../../src/peer/lifecycle.ts'
 import { createUseCases } from '../../src/peer/use-cases.ts'
 import type { UseCases } from '../../src/peer/use-cases.ts'
-import { PeerMarks } from '../../src/repair/index.ts'
+import { SchedulingStates } from '../../src/repair/index.ts'
 import type { PeerComponents } from '../../src/peer/components.ts'
 import { IpfsIdentity } from '../../src/members/ipfs-identity.ts'
 import { informersOf } from '../../src/informer/informers.ts'
@@ -193,7 +193,7 @@ export interface TestPeerOptions {
   metrics?: ClusterMetrics
   adder?: (components: AdderComponents) => Adder
   known?: PeerComponents['known']
-  marks?: PeerComponents['marks']
+  schedulingStates?: PeerComponents['schedulingStates']
 }
 
 /** A peer with a simulated consensus and IPFS node. Its other components are real. */
@@ -249,8 +249,8 @@ export class TestPeer {
       allocator: metricsAllocator()({ metrics }),
       adder,
       blockWriter: ipfs,
-      known: options.known ?? { gone: () => [], isForgotten: () => false },
-      marks: options.marks ?? new PeerMarks({ logger, isTrusted: () => true }),
+      known: options.known ?? { down: () => [], isForgotten: () => false },
+      schedulingStates: options.schedulingStates ?? new SchedulingStates({ logger, isTrusted: () => true }),
       metrics,
       network: { ...NO_NETWORK, ...options.network }
     }

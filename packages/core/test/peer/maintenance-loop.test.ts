@@ -126,7 +126,7 @@ it('allocates no new pins to a peer that is drained or in maintenance; only drai
   await expect(peer.cluster.pin(testCid(2), once)).rejects.toMatchObject(refusal)
   await peer.cluster.repair.drain(own)
   await expect(peer.cluster.pin(testCid(1), once)).rejects.toMatchObject(refusal)
-  await peer.cluster.repair.clearMark(own)
+  await peer.cluster.repair.uncordon(own)
   expect((await peer.cluster.pin(testCid(2), once)).allocations).toEqual([own])
 })
 
@@ -149,13 +149,13 @@ it('respects pins that are removed or changed while they are reallocated', async
   const removal = peer.cluster.members.remove(OTHER_PEER)
   await until('the maximum number of reallocations has begun', () => waiting.length === MAX_PARALLEL_CHANGES)
   const later = cids.filter((cid) => !waiting.includes(cid.toString()))
-  const [gone, renamed] = later
-  if (gone === undefined || renamed === undefined) throw new Error('all reallocations have begun')
-  state.delete(gone)
+  const [down, renamed] = later
+  if (down === undefined || renamed === undefined) throw new Error('all reallocations have begun')
+  state.delete(down)
   state.put(testPin(renamed, { ...once, allocations: [OTHER_PEER], name: 'new' }))
   isReleased.resolve()
   await expect(removal).rejects.toThrow('cannot remove peers')
-  expect(await state.has(gone)).toBe(false)
+  expect(await state.has(down)).toBe(false)
   expect(await state.get(renamed)).toMatchObject({ name: 'new', allocations: [peer.cluster.peerId] })
   expect(waiting).toHaveLength(cids.length - 1)
 })

@@ -192,7 +192,7 @@ describe('a pin', () => {
     await statusBecomes(2, 'pinned')
     expect((await tracker.status(testCid(1))).status).toBe('pin_queued')
     carriedOut.resolve()
-    await until('all operations are done', () => tracker.operationTotals().underWay === 0)
+    await until('all operations are done', () => tracker.operationTotals().inProgress === 0)
     expect((await tracker.status(testCid(1))).status).toBe('pinned')
   })
 
@@ -212,7 +212,7 @@ describe('a pin', () => {
         attemptCount
       })
       expect(await list('pin_error')).toEqual({ 1: 'pin_error' })
-      expect(tracker.operationTotals()).toEqual({ underWay: 0, failed: 1, retained: 0 })
+      expect(tracker.operationTotals()).toEqual({ inProgress: 0, failed: 1, retained: 0 })
     }
     expect([...heard]).toEqual(['pin_error'])
     ipfs.progress(testCid(1), 1)
@@ -871,7 +871,7 @@ describe('content that is reallocated to other peers', () => {
     expect(await list()).toEqual({ 1: 'remote' })
     expect(await list('pin_error', 'unpin_error', 'unpin_queued')).toEqual({})
     expect((await tracker.counts()).statuses).toEqual({ remote: 1 })
-    expect(tracker.operationTotals()).toEqual({ underWay: 0, failed: 0, retained: 1 })
+    expect(tracker.operationTotals()).toEqual({ inProgress: 0, failed: 0, retained: 1 })
     expect(await tracker.explain(testCid(1))).toMatchObject({
       reason: `retained until the allocated peers have confirmed their replicas: ${UNCONFIRMED}`,
       lastError: ''
@@ -945,7 +945,7 @@ describe('content that is reallocated to other peers', () => {
     await statusBecomes(1, 'remote')
     expect([1, 2, 3].map(isHeld)).toEqual([false, true, true])
     expect(tracker.release(undefined)).toBe(2)
-    await until('all are released', () => tracker.operationTotals().underWay === 0)
+    await until('all are released', () => tracker.operationTotals().inProgress === 0)
     expect([...ipfs.held.keys()]).toEqual([testCid(4).toString()])
     expect(await list()).toEqual({ 1: 'remote', 2: 'remote', 3: 'remote', 4: 'pinned' })
     expect(await records()).toEqual([])

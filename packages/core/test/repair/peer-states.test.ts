@@ -1,9 +1,9 @@
 import { describe, expect, it } from '@jest/globals'
-import type { MarkKind } from '../../src/repair/index.ts'
+import type { SchedulingKind } from '../../src/repair/index.ts'
 import { PeerStates } from '../../src/repair/peer-states.ts'
 
-function createStates(marks: Record<string, MarkKind> = {}): PeerStates {
-  return new PeerStates({ after: 100, unseenAfter: 500, lostAfter: 200 }, (peer) => marks[peer] ?? 'none')
+function createStates(schedulingStates: Record<string, SchedulingKind> = {}): PeerStates {
+  return new PeerStates({ after: 100, unseenAfter: 500, lostAfter: 200 }, (peer) => schedulingStates[peer] ?? 'none')
 }
 
 describe('PeerStates', () => {
@@ -12,9 +12,9 @@ describe('PeerStates', () => {
     states.update('me', ['a', 'b'], 0)
     expect(states.get('a', 0)).toBe('online')
     states.update('me', ['b'], 10)
-    expect([states.get('a', 109), states.get('a', 110)]).toEqual(['away', 'gone'])
-    expect(states.gone(110)).toEqual(['a'])
-    expect(states.goneFor('a', 150)).toBe(40)
+    expect([states.get('a', 109), states.get('a', 110)]).toEqual(['expected', 'down'])
+    expect(states.down(110)).toEqual(['a'])
+    expect(states.downFor('a', 150)).toBe(40)
     expect(states.update('me', ['a', 'b'], 200)).toEqual(['a'])
     expect(states.get('a', 200)).toBe('online')
     expect(['a', 'b', 'me'].map((peer) => states.hasReturned(peer, 250, 210))).toEqual([true, false, true])
@@ -26,13 +26,13 @@ describe('PeerStates', () => {
   it('gives a peer that was never seen more time, without a limit while no peer is online', () => {
     const states = createStates()
     states.update('me', [], 0)
-    expect([states.get('a', 0), states.get('a', 10_000)]).toEqual(['away', 'away'])
+    expect([states.get('a', 0), states.get('a', 10_000)]).toEqual(['expected', 'expected'])
     states.update('me', ['b'], 10_000)
-    expect(states.get('a', 10_000)).toBe('gone')
+    expect(states.get('a', 10_000)).toBe('down')
     expect([states.get('c', 10_000), states.get('c', 10_499), states.get('c', 10_500)]).toEqual([
-      'away',
-      'away',
-      'gone'
+      'expected',
+      'expected',
+      'down'
     ])
   })
 
@@ -41,15 +41,19 @@ describe('PeerStates', () => {
     states.update('me', ['a', 'b'], 0)
     expect([states.get('a', 0), states.get('b', 0)]).toEqual(['online', 'leaving'])
     states.update('me', [], 0)
-    expect([states.get('a', 10_000), states.get('b', 10_000)]).toEqual(['away', 'leaving'])
-    expect(states.gone(10_000)).toEqual(['b'])
+    expect([states.get('a', 10_000), states.get('b', 10_000)]).toEqual(['expected', 'leaving'])
+    expect(states.down(10_000)).toEqual(['b'])
   })
 
   it('counts a peer marked as lost as leaving soon, even if no peer is online', () => {
     const states = createStates({ a: 'lost', b: 'lost' })
     states.update('me', [], 0)
-    expect([states.get('a', 0), states.get('b', 0)]).toEqual(['away', 'away'])
+    expect([states.get('a', 0), states.get('b', 0)]).toEqual(['expected', 'expected'])
     states.update('me', ['b'], 100)
-    expect([states.get('a', 199), states.get('a', 200), states.get('b', 200)]).toEqual(['away', 'leaving', 'online'])
+    expect([states.get('a', 199), states.get('a', 200), states.get('b', 200)]).toEqual([
+      'expected',
+      'leaving',
+      'online'
+    ])
   })
 })

@@ -15,14 +15,14 @@ function rules(states: Record<string, PeerState> = {}, more: { repairs?: boolean
 describe('planPin', () => {
   it.each([
     ['does nothing if all peers are online', pin('abc'), {}, { action: 'none' }],
-    ['does nothing if there are enough replicas without the gone ones', pin('abc'), { a: 'gone' }, { action: 'none' }],
-    ['replaces replicas up to the maximum if there are too few', pin('abc'), { a: 'gone', b: 'gone' }, allocate(1, 2)],
-    ['replaces all replicas if all are lost', pin('ab'), { a: 'gone', b: 'gone' }, allocate(2, 3)],
-    ['waits for peers that are expected back', pin('ab'), { a: 'away', b: 'away' }, { action: 'none' }],
+    ['does nothing if there are enough replicas without the gone ones', pin('abc'), { a: 'down' }, { action: 'none' }],
+    ['replaces replicas up to the maximum if there are too few', pin('abc'), { a: 'down', b: 'down' }, allocate(1, 2)],
+    ['replaces all replicas if all are lost', pin('ab'), { a: 'down', b: 'down' }, allocate(2, 3)],
+    ['waits for peers that are expected back', pin('ab'), { a: 'expected', b: 'expected' }, { action: 'none' }],
     ['adds replicas to a pin that never had enough', pin('a'), {}, allocate(1, 2)],
     ['replaces a leaving peer by one other', pin('ab'), { a: 'leaving' }, allocate(1, 1)],
     ['removes a leaving peer that was replaced', pin('bcda'), { a: 'leaving' }, { action: 'trim' }],
-    ['removes a gone peer that was replaced', pin('bcda'), { a: 'gone' }, { action: 'trim' }],
+    ['removes a gone peer that was replaced', pin('bcda'), { a: 'down' }, { action: 'trim' }],
     ['keeps surplus replicas that may be intended', pin('abcd'), {}, { action: 'none' }],
     ['does nothing for a pin on all peers', pin('', -1, -1), {}, { action: 'none' }]
   ] as const)('%s', (_, each, states, plan) => {
@@ -31,9 +31,9 @@ describe('planPin', () => {
 
   it('replaces only the replicas of leaving peers if repinning is disabled', () => {
     const off = { repairs: false }
-    expect(planPin(pin('ab'), rules({ a: 'gone', b: 'gone' }, off))).toEqual({ action: 'none' })
+    expect(planPin(pin('ab'), rules({ a: 'down', b: 'down' }, off))).toEqual({ action: 'none' })
     expect(planPin(pin('ab'), rules({ a: 'leaving' }, off))).toEqual(allocate(1, 1))
-    expect(planPin(pin('bca', 1, 2), rules({ a: 'gone' }, off))).toEqual({ action: 'none' })
+    expect(planPin(pin('bca', 1, 2), rules({ a: 'down' }, off))).toEqual({ action: 'none' })
   })
 
   it('removes surplus replicas with `trims`', () => {
@@ -58,7 +58,7 @@ describe('trim', () => {
     expect(trim(listed, list, 3).join('')).toBe(kept.replaceAll(' ', ''))
   })
 
-  const state = fc.constantFrom<PeerState>('online', 'away', 'gone', 'leaving')
+  const state = fc.constantFrom<PeerState>('online', 'expected', 'down', 'leaving')
   const list = fc.array(fc.record({ state, isPinned: fc.boolean() }), { minLength: 1, maxLength: 8 }).map((all) =>
     all.map((each, n): Holder => {
       const responds = each.state === 'online' || each.state === 'leaving'
@@ -92,7 +92,7 @@ describe('trim', () => {
 describe('trim with incomplete replies', () => {
   const peers = fc.array(
     fc.record({
-      state: fc.constantFrom<PeerState>('online', 'away', 'gone', 'leaving'),
+      state: fc.constantFrom<PeerState>('online', 'expected', 'down', 'leaving'),
       isPinned: fc.boolean(),
       isAssumed: fc.boolean()
     }),
@@ -137,7 +137,7 @@ describe('successive plans', () => {
 
     /** @returns false if there was nothing to do */
     step(): boolean {
-      const stateOf = (peer: string): PeerState => this.states.get(peer) ?? 'gone'
+      const stateOf = (peer: string): PeerState => this.states.get(peer) ?? 'down'
       const plan = planPin(this.pin, {
         stateOf,
         repairs: true,
@@ -149,10 +149,10 @@ describe('successive plans', () => {
       if (plan.action === 'allocate') {
         const found = PEERS.filter((peer) => stateOf(peer) === 'online' && !listed.includes(peer)).slice(0, plan.wanted)
         if (found.length === 0) return false
-        const staying = listed.filter((peer) => ['online', 'away'].includes(stateOf(peer)))
+        const staying = listed.filter((peer) => ['online', 'expected'].includes(stateOf(peer)))
         const isLeft = listed.some((peer) => stateOf(peer) === 'leaving')
         if (isLeft && this.replicas === 0) {
-          this.replicas = replicasToKeep(this.pin, listed.filter((peer) => stateOf(peer) !== 'gone').length)
+          this.replicas = replicasToKeep(this.pin, listed.filter((peer) => stateOf(peer) !== 'down').length)
         }
         this.set([...staying, ...found, ...listed.filter((peer) => !staying.includes(peer))])
         return true
@@ -189,7 +189,7 @@ describe('successive plans', () => {
 
   const event = fc.tuple(
     fc.constantFrom(...PEERS),
-    fc.constantFrom<PeerState>('online', 'online', 'gone', 'leaving', 'away')
+    fc.constantFrom<PeerState>('online', 'online', 'down', 'leaving', 'expected')
   )
 
   it('restore all possible replicas, and lose none meanwhile', () => {
@@ -211,7 +211,7 @@ describe('successive plans', () => {
 
   /** Copies that are expected back count. */
   function expected(model: Model): number {
-    return (model.pin.allocations ?? []).filter((peer) => model.states.get(peer) === 'away').length
+    return (model.pin.allocations ?? []).filter((peer) => model.states.get(peer) === 'expected').length
   }
 
   function stepWithoutLoss(model: Model): boolean {
@@ -230,7 +230,7 @@ function allocate(needed: number, wanted: number): unknown {
 function holders(text: string): Holder[] {
   return text.split(' ').map((word): Holder => {
     const peer = word.charAt(0)
-    const states: Record<string, PeerState> = { G: 'gone', W: 'away', L: 'leaving' }
+    const states: Record<string, PeerState> = { G: 'down', W: 'expected', L: 'leaving' }
     const state = states[word.charAt(1)] ?? 'online'
     const responds = state === 'online' || state === 'leaving'
     return { peer, state, isPinned: responds && peer === peer.toUpperCase() }

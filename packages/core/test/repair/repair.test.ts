@@ -70,7 +70,7 @@ describe('Repair', () => {
     cluster.pin(5, [A, B])
     await cluster.start()
     await cluster.kill(A, B)
-    await until('the peers are gone', () => cluster.of(C).progress().gone.length === 2)
+    await until('the peers are gone', () => cluster.of(C).progress().down.length === 2)
     await new Promise((resolve) => setTimeout(resolve, 60))
     expect(cluster.writes).toBe(0)
   })
@@ -100,7 +100,7 @@ describe('Repair', () => {
       cluster.state.put(pin)
       const { writes } = cluster
       await until('all peers have detected its return', () =>
-        [B, C, D, E].every((peer) => cluster.of(peer).progress().gone.length === 0)
+        [B, C, D, E].every((peer) => cluster.of(peer).progress().down.length === 0)
       )
       expect([cluster.writes, await cluster.allocations(cid!)]).toEqual([writes, [A]])
     }
@@ -130,7 +130,7 @@ describe('Repair', () => {
       peer = cluster.of(B).progress().failed > 0 ? B : C
       return cluster.of(peer).progress().reasons[0]?.includes('not enough peers: 2 more are needed') === true
     })
-    expect(cluster.of(peer).progress()).toMatchObject({ gone: [A], placed: 0, waiting: 0, failed: 1 })
+    expect(cluster.of(peer).progress()).toMatchObject({ down: [A], placed: 0, waiting: 0, failed: 1 })
     expect(cluster.lines).toContain('reallocated 0 pins; 0 are waiting for their content, 1 are still under-replicated')
   })
 })
@@ -147,7 +147,7 @@ describe('a peer whose IPFS node is down', () => {
     const line = `the IPFS node of ${A} is down: reallocating its pins that have too few replicas`
     await until('it is logged', () => cluster.lines.includes(line))
     cluster.startNode(A)
-    await until('its replicas count again', () => cluster.of(B).progress().gone.length === 0)
+    await until('its replicas count again', () => cluster.of(B).progress().down.length === 0)
   })
 
   it.each([
@@ -220,8 +220,8 @@ describe('maintenance', () => {
     await cluster.kill(A)
     await new Promise((resolve) => setTimeout(resolve, 80))
     expect(cluster.writes).toBe(0)
-    expect(cluster.of(D).marks()).toMatchObject([{ peer: A, kind: 'maintenance' }])
-    await cluster.of(D).clearMark(A)
+    expect(cluster.of(D).schedulingStates()).toMatchObject([{ peer: A, kind: 'maintenance' }])
+    await cluster.of(D).uncordon(A)
     await until('the pins are reallocated', () => cluster.isSettled(cids, 3))
   })
 
@@ -312,12 +312,12 @@ describe('a drain', () => {
     await cluster.of(B).drain(A)
     await until('no pins are left', () => cluster.isSettled(cids, 2))
     await new Promise((resolve) => setTimeout(resolve, 100))
-    expect(cluster.of(B).marks()).toMatchObject([{ peer: A, kind: 'drain', pins: 3 }])
+    expect(cluster.of(B).schedulingStates()).toMatchObject([{ peer: A, kind: 'drain', pins: 3 }])
     await cluster.kill(A)
-    await until('the peer is removed from the allocations', () => cluster.of(B).marks().length === 0)
+    await until('the peer is removed from the allocations', () => cluster.of(B).schedulingStates().length === 0)
     expect(cluster.lines).toContain(`${A} was drained and has been removed`)
     await cluster.startOne(A)
-    expect(cluster.of(B).marks()).toEqual([])
+    expect(cluster.of(B).schedulingStates()).toEqual([])
   })
 
   it('continues while pins are allocated to an offline peer', async () => {
@@ -329,7 +329,7 @@ describe('a drain', () => {
     await cluster.kill(A)
     await new Promise((resolve) => setTimeout(resolve, 150))
     expect(await cluster.allocations(cid!)).toContain(A)
-    expect(cluster.of(B).marks()).toMatchObject([{ peer: A, kind: 'drain' }])
+    expect(cluster.of(B).schedulingStates()).toMatchObject([{ peer: A, kind: 'drain' }])
   })
 
   it('reports a peer that holds it up because it does not trust others, and continues once it does', async () => {
@@ -370,7 +370,7 @@ describe('a drain', () => {
     await cluster.start()
     await cluster.of(B).drain(A)
     await until('the pin is allocated to another peer', async () => (await cluster.allocations(cid!)).length === 3)
-    await cluster.of(B).clearMark(A)
+    await cluster.of(B).uncordon(A)
     cluster.addContent((await cluster.allocations(cid!))[1]!, cid!)
     await new Promise((resolve) => setTimeout(resolve, 50))
     expect(await cluster.isSettled([cid!], 3)).toBe(true)
@@ -418,9 +418,9 @@ describe('an imported pinset', () => {
     await cluster.markLost(...OLD)
     await cluster.startOne(A)
     await cluster.start(OLD)
-    await until('the marks are cleared', () => cluster.of(A).marks().length === 0)
+    await until('the marks are cleared', () => cluster.of(A).schedulingStates().length === 0)
     await cluster.kill(...OLD)
-    await until('the peers are gone', () => cluster.of(A).progress().gone.length === 2)
+    await until('the peers are gone', () => cluster.of(A).progress().down.length === 2)
     await new Promise((resolve) => setTimeout(resolve, 60))
     expect(cluster.writes).toBe(0)
   })
@@ -431,14 +431,14 @@ describe('an imported pinset', () => {
     await cluster.kill(E)
     await cluster.start([A, D])
     const miss = (count: number) => (): boolean =>
-      [A, D].every((peer) => cluster.of(peer).progress().gone.length === count)
+      [A, D].every((peer) => cluster.of(peer).progress().down.length === count)
     await until('one peer is gone', miss(1))
     await cluster.startOne(E)
     await until('the others have detected its return', miss(0))
     await cluster.kill(E)
     await until('it is gone again', miss(1))
     await cluster.markLost(...OLD)
-    await until('the marks are cleared', () => cluster.of(A).marks().length === 0)
+    await until('the marks are cleared', () => cluster.of(A).schedulingStates().length === 0)
     await new Promise((resolve) => setTimeout(resolve, 60))
     expect(cluster.writes).toBe(0)
   })

@@ -226,7 +226,7 @@ describe('shards on the same peer', () => {
     cluster.stopNode(C)
     cluster.withoutMetrics.add(C)
     await until('the shard is rebuilt', async () => !(await settledPeers(shards)).includes(C))
-    await until('all peers have noticed', () => [A, B, C].every((peer) => cluster.of(peer).progress().gone.includes(C)))
+    await until('all peers have noticed', () => [A, B, C].every((peer) => cluster.of(peer).progress().down.includes(C)))
     cluster.startNode(C)
     await cluster.scanAll()
     cluster.withoutMetrics.delete(C)

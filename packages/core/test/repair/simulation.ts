@@ -6,8 +6,8 @@ import type { ComponentLogger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { pinKey } from '../../src/codec/index.ts'
 import type { RepairTimes } from '../../src/repair/repair.ts'
-import type { PeerMarks as Marks, RepairInit } from '../../src/repair/index.ts'
-import { PeerMarks, Repair } from '../../src/repair/index.ts'
+import type { SchedulingStates as Marks, RepairInit } from '../../src/repair/index.ts'
+import { SchedulingStates, Repair } from '../../src/repair/index.ts'
 import type { HolderState } from '../../src/replicas/holders.ts'
 import { Holders } from '../../src/replicas/index.ts'
 import { codedShardMetadata } from '../../src/state/index.ts'
@@ -40,7 +40,7 @@ export class Simulation {
   /** Peers that retain content, by the key of its pin. */
   readonly #retainers = new Map<string, string[]>()
   readonly #scanTasks = new Map<string, RepeatingTask>()
-  readonly #marks: Marks
+  readonly #schedulingStates: Marks
   readonly #init: RepairInit & RepairTimes
   /** Smallest number of online replicas that any pin has had. */
   fewestReplicas = Infinity
@@ -73,7 +73,7 @@ export class Simulation {
   constructor(init: RepairInit & RepairTimes = {}, scanInterval = 20) {
     this.#scanInterval = scanInterval
     this.#init = { disableRepinning: false, monitorPingInterval: 10, peerWatchInterval: 5, ...init }
-    this.#marks = new PeerMarks({ logger: this.#logger, isTrusted: () => true })
+    this.#schedulingStates = new SchedulingStates({ logger: this.#logger, isTrusted: () => true })
   }
 
   /** Stores pins whose peers have the content. */
@@ -105,7 +105,7 @@ export class Simulation {
 
   /** Marks peers like an import of pins that are allocated to them. */
   async markLost(...peers: string[]): Promise<void> {
-    for (const peer of peers) await this.#marks.set({ peer, kind: 'lost', until: 0, toMinimum: false })
+    for (const peer of peers) await this.#schedulingStates.set({ peer, kind: 'lost', until: 0, toMinimum: false })
   }
 
   /** Starts or restarts a peer. */
@@ -254,12 +254,12 @@ export class Simulation {
       peerId,
       isTrustedToStore: (peer) => !this.untrusted.has(peer),
       logger: this.#logger,
-      marks: {
-        list: () => this.#marks.list(),
-        kindOf: (peer: string) => this.#marks.kindOf(peer),
-        get: (peer: string) => this.#marks.get(peer),
-        on: this.#marks.on,
-        set: async (mark: Parameters<Marks['set']>[0]) => this.#marks.set(mark),
+      schedulingStates: {
+        list: () => this.#schedulingStates.list(),
+        kindOf: (peer: string) => this.#schedulingStates.kindOf(peer),
+        get: (peer: string) => this.#schedulingStates.get(peer),
+        on: this.#schedulingStates.on,
+        set: async (schedulingState: Parameters<Marks['set']>[0]) => this.#schedulingStates.set(schedulingState),
         subscribers: () => [...this.online].filter((peer) => peer !== peerId && !this.goPeers.has(peer))
       } as unknown as Marks,
       consensus: {

@@ -78,7 +78,7 @@ describe('coded items', () => {
     const data = cluster.shards.slice(0, 4).map((cid) => cluster.state.now(cid)!.shardSize)
     const size = data.reduce((sum, each) => sum + each, 0)
     const item = { cid: ROOT, name: 'film', data: 4, parity: 2, size, promisedPeers: 2 }
-    const whole = { ...item, margin: 2, toleratedPeers: 2, state: 'whole' }
+    const whole = { ...item, margin: 2, toleratedPeers: 2, state: 'healthy' }
     expect(await Array.fromAsync(erasure.items())).toEqual([whole])
     cluster.live.delete('e')
     expect(await Array.fromAsync(erasure.items())).toEqual([
@@ -100,7 +100,7 @@ describe('coded items', () => {
 describe('the status of an item', () => {
   it('has the peers of each shard, and the tolerated losses', async () => {
     const status = await erasure.status(ROOT)
-    expect(status).toMatchObject({ state: 'whole', margin: 2, toleratedPeers: 2, toleratedDomains: 0 })
+    expect(status).toMatchObject({ state: 'healthy', margin: 2, toleratedPeers: 2, toleratedDomains: 0 })
     expect(status.shards.map(({ kind }) => kind).join()).toBe('data,data,data,data,parity,parity,index')
     expect(status.shards[1]!.holders).toMatchObject([
       { peer: 'b', peername: 'peer-b', domain: 'region=eu', status: 'pinned' }
@@ -111,7 +111,7 @@ describe('the status of an item', () => {
     const pin = cluster.state.now(cluster.shards[4]!)!
     cluster.state.put({ ...pin, allocations: [SPARE] })
     const { state, margin, shards } = await erasure.status(ROOT)
-    expect({ state, margin }).toEqual({ state: 'whole', margin: 2 })
+    expect({ state, margin }).toEqual({ state: 'healthy', margin: 2 })
     expect(shards[4]!.holders).toMatchObject([
       { peer: SPARE, status: 'pinning' },
       { peer: 'e', status: 'retained' }
@@ -123,7 +123,7 @@ describe('the status of an item', () => {
     cluster.pinned.delete(`b ${cluster.shards[1]!.toString()}`)
     const { state, margin, shards } = await erasure.status(ROOT)
     expect({ state, margin }).toEqual({ state: 'endangered', margin: 0 })
-    expect(shards.map((shard) => shard.state).join()).toBe('whole,repairing,whole,whole,lost,whole,whole')
+    expect(shards.map((shard) => shard.state).join()).toBe('healthy,repairing,healthy,healthy,lost,healthy,healthy')
   })
 
   it('is not available for other pins', async () => {
@@ -191,7 +191,7 @@ describe('the overview', () => {
   beforeEach(async () => {
     reported.length = 0
     events.on('erasure:critical', ({ margin }) => reported.push(`critical ${margin}`))
-    events.on('erasure:whole', ({ margin }) => reported.push(`whole ${margin}`))
+    events.on('erasure:healthy', ({ margin }) => reported.push(`healthy ${margin}`))
     erasure.start()
     await assessed()
   })
@@ -211,7 +211,7 @@ describe('the overview', () => {
     for (const peer of ['d', 'e', 'f']) cluster.live.add(peer)
     await assessed()
     expect(await overview()).toEqual(HEALTHY)
-    expect(reported).toEqual(['critical 0', 'whole 2'])
+    expect(reported).toEqual(['critical 0', 'healthy 2'])
   })
 
   it('assesses the loss of further peers', async () => {

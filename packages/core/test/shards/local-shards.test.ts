@@ -23,11 +23,11 @@ function shardsOf(peer: string): LocalShards {
 function damage(
   peer: string,
   index: number,
-  { rotten = [], missing = [] }: { rotten?: number[]; missing?: number[] }
+  { corrupt = [], missing = [] }: { corrupt?: number[]; missing?: number[] }
 ): void {
   const blocks = cluster.blocksOf(peer)
   const keys = [...cluster.item.groups[0]![index]!.keys()]
-  for (const i of rotten) blocks.set(keys[i]!, Buffer.from(blocks.get(keys[i]!)!).fill(7, 10, 11))
+  for (const i of corrupt) blocks.set(keys[i]!, Buffer.from(blocks.get(keys[i]!)!).fill(7, 10, 11))
   for (const i of missing) blocks.delete(keys[i]!)
 }
 
@@ -45,10 +45,10 @@ describe('a check of a shard', () => {
     expect(cluster.read).toBe(0)
   })
 
-  it('reports rotten and missing blocks, and lists the shard as damaged until it is repaired', async () => {
-    damage('b', 1, { rotten: [2], missing: [4, 5] })
+  it('reports corrupt and missing blocks, and lists the shard as damaged until it is repaired', async () => {
+    damage('b', 1, { corrupt: [2], missing: [4, 5] })
     const { damaged } = await shards.check(shard)
-    expect(damaged.map(({ state }) => state)).toEqual(['rotten', 'missing', 'missing'])
+    expect(damaged.map(({ state }) => state)).toEqual(['corrupt', 'missing', 'missing'])
     expect(shards.damaged).toMatchObject([{ shard, blocks: 3 }])
     await shards.repair(shard)
     expect(shards.damaged).toEqual([])
@@ -62,8 +62,8 @@ describe('a check of a shard', () => {
 })
 
 describe('a repair of a shard', () => {
-  it('rebuilds only damaged blocks, even if the IPFS node keeps a rotten one because it is pinned', async () => {
-    damage('b', 1, { rotten: [2, 7], missing: [4, 5] })
+  it('rebuilds only damaged blocks, even if the IPFS node keeps a corrupt one because it is pinned', async () => {
+    damage('b', 1, { corrupt: [2, 7], missing: [4, 5] })
     const before = new Map(cluster.blocksOf('b'))
     expect(await shards.repair(shard)).toBe(4)
     expect(isWhole('b', 1)).toBe(true)
@@ -73,7 +73,7 @@ describe('a repair of a shard', () => {
   })
 
   it('works in batches, and pins the shard again once all blocks are stored', async () => {
-    damage('b', 1, { rotten: [2, 7], missing: [4, 8] })
+    damage('b', 1, { corrupt: [2, 7], missing: [4, 8] })
     const components = cluster.components('b')
     const small = new LocalShards(components, new ShardFinder(components), { batchBytes: 1 })
     expect(await small.repair(shard)).toBe(4)
@@ -81,21 +81,21 @@ describe('a repair of a shard', () => {
   })
 
   it('reads the other shards only at the offsets of the damaged blocks', async () => {
-    damage('b', 1, { rotten: [2] })
+    damage('b', 1, { corrupt: [2] })
     await shards.repair(shard)
     // One or two blocks of four shards, and the lists of all, which are large compared to these shards.
     expect(cluster.read).toBeLessThan(2 * cluster.state.now(shard)!.shardSize)
   })
 
-  it('reads the list of blocks from the index shard if it is rotten', async () => {
+  it('reads the list of blocks from the index shard if it is corrupt', async () => {
     const last = cluster.item.groups[0]![1]!.size - 1
-    damage('b', 1, { rotten: [last, 0] })
+    damage('b', 1, { corrupt: [last, 0] })
     expect(await shards.repair(shard)).toBe(2)
     expect(isWhole('b', 1)).toBe(true)
   })
 
   it('reads blocks of the index shard from its replicas', async () => {
-    damage('b', 6, { rotten: [1], missing: [2] })
+    damage('b', 6, { corrupt: [1], missing: [2] })
     expect(await shards.repair(cluster.shards[6]!)).toBe(2)
     expect(isWhole('b', 6)).toBe(true)
   })
@@ -108,7 +108,7 @@ describe('a repair of a shard', () => {
   })
 
   it('does not change the shard while too many others are lost', async () => {
-    damage('b', 1, { rotten: [2] })
+    damage('b', 1, { corrupt: [2] })
     for (const peer of ['d', 'e', 'f']) cluster.live.delete(peer)
     await expect(shards.repair(shard)).rejects.toMatchObject({ code: 'ERR_SHARDS_LOST' })
     expect(cluster.pinned).toContain(`b ${shard.toString()}`)

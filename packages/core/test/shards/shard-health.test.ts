@@ -26,16 +26,16 @@ function lacking(...keys: string[]): HolderState {
 
 describe('a shard', () => {
   it.each<[string, string, number, Nodes, string, string]>([
-    ['on a peer that is up', 'a', 1, { a: UP, b: UP }, 'a', 'whole'],
+    ['on a peer that is up', 'a', 1, { a: UP, b: UP }, 'a', 'healthy'],
     ['on a peer that is down', 'a', 1, { b: UP }, '', 'lost'],
     ['on an IPFS node that is down', 'a', 1, { a: DOWN }, '', 'lost'],
     ['on an IPFS node that has lost it', 'a', 1, { a: lacking('s') }, '', 'repairing'],
     ['on a peer that cannot list what it lacks', 'a', 1, { a: nodeUp({ unlisted: 1 }) }, '', 'repairing'],
-    ['on a peer whose pinset lags', 'a', 1, { a: nodeUp({ lag: 1 }) }, 'a', 'whole'],
+    ['on a peer whose pinset lags', 'a', 1, { a: nodeUp({ lag: 1 }) }, 'a', 'healthy'],
     ['reallocated to a peer that lacks it', 'ba', 1, { b: lacking('s') }, '', 'repairing'],
-    ['reallocated to a peer that has rebuilt it', 'ba', 1, { b: UP }, 'b', 'whole'],
-    ['drained, while the old peer is up', 'ba', 1, { a: UP, b: lacking('s') }, 'a', 'whole'],
-    ['retained by its old peer', 'b', 1, { a: nodeUp({ retained: new Set('s') }), b: DOWN }, 'a', 'whole'],
+    ['reallocated to a peer that has rebuilt it', 'ba', 1, { b: UP }, 'b', 'healthy'],
+    ['drained, while the old peer is up', 'ba', 1, { a: UP, b: lacking('s') }, 'a', 'healthy'],
+    ['retained by its old peer', 'b', 1, { a: nodeUp({ retained: new Set('s') }), b: DOWN }, 'a', 'healthy'],
     ['that is under-replicated', 'abc', 3, { a: UP, b: UP }, 'ab', 'reduced'],
     ['with a replica that is being created', 'abdc', 3, { a: UP, b: UP, d: lacking('s') }, 'ab', 'repairing']
   ])('%s', (_, allocations, replicas, nodes, holders, state) => {
@@ -60,7 +60,7 @@ describe('an item of 4 + 2 shards', () => {
   }
 
   it.each([
-    [0, 2, 'whole'],
+    [0, 2, 'healthy'],
     [1, 1, 'endangered'],
     [2, 0, 'endangered'],
     [3, -1, 'lost']
@@ -83,7 +83,7 @@ describe('an item of 4 + 2 shards', () => {
     expect(assess({}, { peers: 'aacdef' })).toMatchObject({ margin: 2, toleratedPeers: 1, state: 'crowded' })
     expect(assess({}, { peers: 'aaadef' })).toMatchObject({ margin: 2, toleratedPeers: 0, state: 'crowded' })
     expect(assess({}, { index: 'xy' })).toMatchObject({ toleratedPeers: 1, state: 'crowded' })
-    expect(assess({}, { peers: 'aabbcc', promisedPeers: 1 })).toMatchObject({ toleratedPeers: 1, state: 'whole' })
+    expect(assess({}, { peers: 'aabbcc', promisedPeers: 1 })).toMatchObject({ toleratedPeers: 1, state: 'healthy' })
   })
 
   it('is unknown if its state depends on peers that do not respond', () => {

@@ -8,7 +8,7 @@ import type { Paint } from './text/paint.ts'
 import type { Printer } from './printer.ts'
 
 const TONES: Readonly<Record<string, keyof Paint>> = {
-  whole: 'good',
+  healthy: 'good',
   pinned: 'good',
   repairing: 'busy',
   crowded: 'busy',
@@ -161,8 +161,8 @@ function withoutDomains(shard: CodedShardInfo): CodedShardInfo {
 
 function nextStep({ cid, state, shards }: CodedStatusInfo): string[] {
   const holders = shards.flatMap((shard) => shard.holders)
-  const gone = [...new Set(holders.filter(({ status }) => status === 'gone').map(nameOf))]
-  const start = gone.length === 0 ? '' : `start ${gone.join(', ')} again`
+  const down = [...new Set(holders.filter(({ status }) => status === 'down').map(nameOf))]
+  const start = down.length === 0 ? '' : `start ${down.join(', ')} again`
   if (state === 'lost') return start === '' ? [] : [`Next: ${start}: too many shards are lost to rebuild the others`]
   if (state === 'crowded') return ['Next: add a peer; the shards are then spread again']
   if (state !== 'endangered' && holders.every(({ damaged }) => damaged === 0)) return []

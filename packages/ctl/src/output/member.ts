@@ -1,4 +1,4 @@
-import { Id, KnownPeerInfo, MARK_WORDS, Time } from '@ipfs-cluster/api'
+import { Id, KnownPeerInfo, SCHEDULING_LABELS, Time } from '@ipfs-cluster/api'
 import { oneLine } from './text/sanitize.ts'
 import { humanSize, humanTime } from './text/humanize.ts'
 import { connectionsOf, idPrinter } from './id.ts'
@@ -19,7 +19,7 @@ export function memberPrinter(now: Time = Time.now()): Printer<Member> {
   return {
     text: ({ id, known }, paint) => {
       if (id !== undefined) return idPrinter.text(id, paint)
-      return known === undefined ? '' : `${known.id} | ${oneLine(known.peername)} | ${goneText(known)}\n`
+      return known === undefined ? '' : `${known.id} | ${oneLine(known.peername)} | ${downText(known)}\n`
     },
     json: ({ id, known }) => {
       if (id !== undefined) return Id.toJSON(id)
@@ -47,20 +47,20 @@ function memberRow({ id, known, free }: Member, now: Time): string[] {
 }
 
 function stateOf({ id, known }: { id: Id | undefined; known: KnownPeerInfo | undefined }, now: Time): string {
-  const mark = MARK_WORDS[known?.mark ?? '']
-  return [presenceOf(id, known, now), ...(mark === undefined ? [] : [mark])].join(', ')
+  const schedulingState = SCHEDULING_LABELS[known?.schedulingState ?? '']
+  return [presenceOf(id, known, now), ...(schedulingState === undefined ? [] : [schedulingState])].join(', ')
 }
 
 function presenceOf(id: Id | undefined, known: KnownPeerInfo | undefined, now: Time): string {
   if (id === undefined) {
     const seen = known === undefined ? '' : humanTime(known.lastSeen.toUnixNanoseconds(), now.toUnixNanoseconds())
-    return `gone ${seen.replace(/ ago$/, '')}`
+    return `down ${seen.replace(/ ago$/, '')}`
   }
   if (id.error !== '') return 'does not respond'
   return id.ipfs.error === '' ? 'up' : 'up, IPFS down'
 }
 
-function goneText({ lastSeen, mark, pins }: KnownPeerInfo): string {
-  const word = MARK_WORDS[mark]
+function downText({ lastSeen, schedulingState, pins }: KnownPeerInfo): string {
+  const word = SCHEDULING_LABELS[schedulingState]
   return `Gone, last seen: ${lastSeen.toString()} | Pins: ${pins}${word === undefined ? '' : ` | ${word}`}`
 }

@@ -1,24 +1,26 @@
-import { BatchResult, PeerMarkInfo } from '@ipfs-cluster/api'
+import { BatchResult, SchedulingStateInfo } from '@ipfs-cluster/api'
 import type { NameOf } from '../peer-names.ts'
 import { pinPrinter } from './pin.ts'
 import type { Printer } from './printer.ts'
 
 /** Prints the mark of a peer. */
-export function markPrinter(nameOf: NameOf): Printer<PeerMarkInfo> {
+export function schedulingPrinter(nameOf: NameOf): Printer<SchedulingStateInfo> {
   return {
-    text: (mark) => {
-      const { peer, kind, at } = mark
-      return `${nameOf(peer)} | ${kind} | Since: ${at.toString()} | Until: ${untilOf(mark)}\n`
+    text: (schedulingState) => {
+      const { peer, kind, at } = schedulingState
+      return `${nameOf(peer)} | ${kind} | Since: ${at.toString()} | Until: ${untilOf(schedulingState)}\n`
     },
-    json: PeerMarkInfo.toJSON,
+    json: SchedulingStateInfo.toJSON,
     table: {
-      head: ['PEER', 'MARK', 'SINCE', 'UNTIL'],
-      rows: (mark) => [[nameOf(mark.peer), mark.kind, mark.at.toString(), untilOf(mark)]]
+      head: ['PEER', 'STATE', 'SINCE', 'UNTIL'],
+      rows: (schedulingState) => [
+        [nameOf(schedulingState.peer), schedulingState.kind, schedulingState.at.toString(), untilOf(schedulingState)]
+      ]
     }
   }
 }
 
-function untilOf({ kind, until }: PeerMarkInfo): string {
+function untilOf({ kind, until }: SchedulingStateInfo): string {
   if (!until.isZero) return until.toString()
   return kind === 'drain' ? 'an hour after its daemon was stopped' : 'it is ended'
 }

@@ -54,14 +54,14 @@ function overviewText(overview: Overview, now: number, paint: Paint = PLAIN): st
 }
 
 function workOf(peers: readonly PeerOverview[]): string {
-  const sum = (key: 'underWay' | 'failed'): number => peers.reduce((total, peer) => total + (peer[key] ?? 0), 0)
-  const [underWay, failed] = [sum('underWay'), sum('failed')]
-  return `${underWay > 0 ? `, ${countOf(underWay)} under way` : ''}${failed > 0 ? `, ${failed} failed` : ''}`
+  const sum = (key: 'inProgress' | 'failed'): number => peers.reduce((total, peer) => total + (peer[key] ?? 0), 0)
+  const [inProgress, failed] = [sum('inProgress'), sum('failed')]
+  return `${inProgress > 0 ? `, ${countOf(inProgress)} under way` : ''}${failed > 0 ? `, ${failed} failed` : ''}`
 }
 
 function rowOf(peer: PeerOverview, { pins }: Overview, now: number): string[] {
   const name = oneLine(peer.peername) || peer.id.slice(0, SHORT_ID)
-  if (peer.state === 'gone') return [name, `gone${ageOf(peer.lastSeen, now)}`, '-', String(peer.allocated), '-', '-']
+  if (peer.state === 'down') return [name, `down${ageOf(peer.lastSeen, now)}`, '-', String(peer.allocated), '-', '-']
   return [
     name,
     peer.state,
@@ -99,13 +99,13 @@ function ageOf(time: Time, now: number): string {
 
 /** Problems and marks of a peer. */
 function notesOf(
-  { id, mark, distrusts, error, ipfsError, retained = 0 }: PeerOverview,
+  { id, schedulingState, distrusts, error, ipfsError, retained = 0 }: PeerOverview,
   peers: readonly PeerOverview[]
 ): string[] {
   const nameOf = (other: string): string =>
     oneLine(peers.find((peer) => peer.id === other)?.peername ?? '') || other.slice(0, SHORT_ID)
   return [
-    mark === '' ? '' : `marked: ${mark}`,
+    schedulingState === '' ? '' : `marked: ${schedulingState}`,
     retained === 0 ? '' : `retains ${countOf(retained)}`,
     distrusts.length === 0 ? '' : `does not take the pins of ${distrusts.map(nameOf).join(', ')}`,
     oneLine(error).replaceAll(id, nameOf(id)),

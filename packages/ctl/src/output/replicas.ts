@@ -31,9 +31,9 @@ function untrustedText({ untrusted: { replicas, only, counted } }: PinsOverview)
 /** Number of erasure-coded items by their state; empty if there are none. */
 export function codedItemsText({ total, reduced, critical, lost, unknown }: CodedOverview = NO_ITEMS): string {
   if (total === 0) return ''
-  const whole = total - reduced - critical - lost - unknown
+  const healthy = total - reduced - critical - lost - unknown
   const counts = partsOf([
-    [whole, 'whole'],
+    [healthy, 'healthy'],
     [reduced, 'with reduced redundancy'],
     [critical, 'that cannot lose a peer'],
     [lost, 'that cannot be read'],

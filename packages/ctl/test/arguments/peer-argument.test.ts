@@ -81,14 +81,14 @@ describe('commands with a peer as argument', () => {
     async (...words) => {
       await using peer = await cannedPeer(answers(true))
       expect(await run(['--host', peer.host, 'peers', ...words, '12D3KooWHV'])).toMatchObject({ status: 0 })
-      expect(peer.requests).toEqual(['GET /peers/known', `DELETE /peers/${B}/mark`])
+      expect(peer.requests).toEqual(['GET /peers/known', `DELETE /peers/${B}/scheduling`])
     }
   )
 
   it('send no request for a complete ID', async () => {
     await using peer = await cannedPeer(answers(true))
     await run(['--host', peer.host, 'peers', 'uncordon', A])
-    expect(peer.requests).toEqual([`DELETE /peers/${A}/mark`])
+    expect(peer.requests).toEqual([`DELETE /peers/${A}/scheduling`])
   })
 
   it('print the error of the Go release first', async () => {

@@ -3,7 +3,7 @@ import { cannedPeer } from '../canned-peer.ts'
 import type { CannedPeer } from '../canned-peer.ts'
 import { run } from '../run.ts'
 
-const gone = {
+const down = {
   name: 'replicas',
   state: 'critical',
   text: '1 pin has no copy left; replicas left: 1 pin has 0, 12 pins have 1, 900 pins have 2',
@@ -25,9 +25,9 @@ async function peerWith(checks: readonly object[], version = '1.1.6+ts.0.1.0'): 
 
 describe('health checks', () => {
   it('begins with a line for monitoring programs, and says what to do', async () => {
-    await using peer = await peerWith([gone, disk, fine])
+    await using peer = await peerWith([down, disk, fine])
     const { status, stdout } = await run(['--host', peer.host, 'health', 'checks'])
-    expect(stdout).toBe(`CRITICAL: ${gone.text}; ${disk.text}
+    expect(stdout).toBe(`CRITICAL: ${down.text}; ${disk.text}
 critical  replicas  1 pin has no copy left; replicas left: 1 pin has 0, 12 pins
                     have 1, 900 pins have 2 (since 2026-12-20T10:00:00Z)
                     Next: start node5 again
@@ -42,7 +42,7 @@ ok        clock     the clocks of the peers agree
     [[fine], [], 0, 'OK: 1 checks'],
     [[unknown, fine], [], 3, 'UNKNOWN: 1 of 2 checks'],
     [[disk, unknown, fine], [], 1, 'WARNING: the IPFS'],
-    [[gone, disk, fine], ['--ignore', 'replicas,storage'], 0, 'OK: 1 checks'],
+    [[down, disk, fine], ['--ignore', 'replicas,storage'], 0, 'OK: 1 checks'],
     [[{ ...fine, state: 'new' }], [], 3, 'UNKNOWN: 1 of 1']
   ])('has the exit status of a plugin for the worst of %j %j', async (checks, flags, expected, summary) => {
     await using peer = await peerWith(checks)

@@ -35,7 +35,7 @@ describe('ec ls', () => {
   })
 
   it.each([
-    [{ state: 'whole', margin: 2 }, '4+2 | 6.0 MB | whole, 2 to spare'],
+    [{ state: 'healthy', margin: 2 }, '4+2 | 6.0 MB | healthy, 2 to spare'],
     [
       { state: 'crowded', tolerated_peers: 1, promised_peers: 2 },
       '4+2 | 6.0 MB | crowded, tolerates 1 of 2 lost peers'
@@ -58,9 +58,9 @@ it('ec status shows each shard, the tolerated losses and the next step', async (
   const shard = { shard: SHARD, group: 0, size: 1_500_000 }
   const holder = { peer: PEER, peername: 'node1', domain: 'region=eu', status: 'pinned' }
   const shards = [
-    { ...shard, index: 0, kind: 'data', state: 'whole', holders: [holder] },
-    { ...shard, index: 4, kind: 'parity', state: 'lost', holders: [{ ...holder, peername: 'node2', status: 'gone' }] },
-    { ...shard, index: 6, kind: 'index', state: 'whole', holders: [{ ...holder, damaged: 2 }] }
+    { ...shard, index: 0, kind: 'data', state: 'healthy', holders: [holder] },
+    { ...shard, index: 4, kind: 'parity', state: 'lost', holders: [{ ...holder, peername: 'node2', status: 'down' }] },
+    { ...shard, index: 6, kind: 'index', state: 'healthy', holders: [{ ...holder, damaged: 2 }] }
   ]
   const document = { ...item, tolerated_peers: 1, tolerated_domains: 0, shards }
   const { status, stdout } = await ask({ [`GET /erasure/${CID}`]: { document } }, 'status', CID)
@@ -68,9 +68,9 @@ it('ec status shows each shard, the tolerated losses and the next step', async (
   expect(stdout).toBe(`${CID} | film
 4+2 | 6.0 MB | endangered, 1 to spare
 Any one peer may be lost, but no failure domain as a whole
-  0 data      1.5 MB  whole      node1 (region=eu)
+  0 data      1.5 MB  healthy    node1 (region=eu)
   4 parity    1.5 MB  lost       node2 (region=eu): gone
-  6 index     1.5 MB  whole      node1 (region=eu): 2 damaged blocks
+  6 index     1.5 MB  healthy    node1 (region=eu): 2 damaged blocks
 Next: start node2 again, or ipfs-cluster-ctl ec repair ${CID}
 `)
 })
@@ -79,14 +79,14 @@ it('ec check lists damaged blocks with their peer', async () => {
   const check = { ...place, blocks: 10, size: 2_000_000, damaged: [] }
   const checks = [
     check,
-    { ...check, damaged: [{ cid: BLOCK, state: 'rotten' }] },
+    { ...check, damaged: [{ cid: BLOCK, state: 'corrupt' }] },
     { ...check, blocks: 0, size: 0, error: 'the peer does not answer' }
   ]
   const { status, stdout, stderr } = await ask({ 'POST /erasure/check': { stream: checks } }, 'check', '--all')
   expect({ status, stdout }).toEqual({
     status: 2,
     stdout:
-      `rotten: ${BLOCK} in shard 0.2 of ${CID} on node3\n` +
+      `corrupt: ${BLOCK} in shard 0.2 of ${CID} on node3\n` +
       `not checked: shard 0.2 of ${CID} on node3: the peer does not answer\n`
   })
   expect(stderr).toBe('2 shards read, 4.0 MB: 1 damaged block, 1 shards could not be checked\n')

@@ -86,7 +86,7 @@ describe('peers drain', () => {
   it('is stopped by --stop', async () => {
     await using peer = await cannedPeer(() => (_, response) => response.writeHead(204).end())
     expect(await run(['--host', peer.host, 'peers', 'drain', '--stop', PEER])).toMatchObject({ status: 0, stdout: '' })
-    expect(peer.requests).toEqual([`DELETE /peers/${PEER}/mark`])
+    expect(peer.requests).toEqual([`DELETE /peers/${PEER}/scheduling`])
   })
 
   it('explains that a peer of the Go release cannot do it', async () => {
@@ -181,13 +181,13 @@ describe('peers rm', () => {
 })
 
 describe('marks on peers', () => {
-  const mark = { peer: PEER, kind: 'maintenance', at: '2026-11-21T09:36:40Z', until: '2026-11-21T11:36:40Z' }
+  const schedulingState = { peer: PEER, kind: 'maintenance', at: '2026-11-21T09:36:40Z', until: '2026-11-21T11:36:40Z' }
 
   it('are set for a time, listed and removed', async () => {
     await using peer = await cannedPeer(
       named((request) => {
         if (request.startsWith('DELETE')) return (_, response) => response.writeHead(204).end()
-        return { document: request.endsWith('/marks') ? [mark] : mark }
+        return { document: request.endsWith('/scheduling') ? [schedulingState] : schedulingState }
       })
     )
     const host = ['--host', peer.host, 'peers', 'maintenance']
@@ -197,13 +197,15 @@ describe('marks on peers', () => {
     expect((await run([...host, '--end', PEER])).stdout).toBe('')
     expect(peer.requests.filter((request) => request !== 'GET /peers/known')).toEqual([
       `POST /peers/${PEER}/maintenance?for=2h0m0s`,
-      'GET /peers/marks',
-      `DELETE /peers/${PEER}/mark`
+      'GET /peers/scheduling',
+      `DELETE /peers/${PEER}/scheduling`
     ])
   })
 
   it('exclude a peer from new allocations', async () => {
-    await using peer = await cannedPeer(named(() => ({ document: { ...mark, kind: 'cordon', until: undefined } })))
+    await using peer = await cannedPeer(
+      named(() => ({ document: { ...schedulingState, kind: 'cordon', until: undefined } }))
+    )
     const { stdout } = await run(['--host', peer.host, 'peers', 'cordon', 'node2'])
     expect(stdout).toBe('node2 | cordon | Since: 2026-11-21T09:36:40Z | Until: it is ended\n')
     expect(peer.requests).toContain(`POST /peers/${PEER}/cordon`)
@@ -213,8 +215,8 @@ describe('marks on peers', () => {
 describe('peers ls', () => {
   const seen = { last_seen: '2026-11-21T09:36:40Z' }
   const known = [
-    { id: OTHER, peername: 'node1', gone: false, pins: 63, ...seen },
-    { id: PEER, peername: 'node2', gone: true, mark: 'drain', pins: 5, ...seen }
+    { id: OTHER, peername: 'node1', down: false, pins: 63, ...seen },
+    { id: PEER, peername: 'node2', down: true, scheduling_state: 'drain', pins: 5, ...seen }
   ]
   const id = {
     id: OTHER,
@@ -240,7 +242,7 @@ describe('peers ls', () => {
     expect((await run(all ?? [])).stdout).toBe(
       `${stdout}${PEER} | node2 | Gone, last seen: 2026-11-21T09:36:40Z | Pins: 5 | drained\n`
     )
-    expect((await run(['--enc', 'json', ...(all ?? [])])).stdout).toContain('"gone": true')
+    expect((await run(['--enc', 'json', ...(all ?? [])])).stdout).toContain('"down": true')
   })
 
   it('prints a table that fits the terminal, with peers that are gone', async () => {
@@ -251,7 +253,7 @@ describe('peers ls', () => {
     expect(lines.map((line) => line.split(/ {2,}/).slice(0, 3))).toEqual([
       ['NAME', 'STATE', 'PINS'],
       ['node1', 'up', '63'],
-      ['node2', expect.stringMatching(/^gone .*drained$/), '5']
+      ['node2', expect.stringMatching(/^down .*drained$/), '5']
     ])
     for (const line of lines) expect(line.length).toBeLessThanOrEqual(80)
     for (const form of ['wide', 'table']) {

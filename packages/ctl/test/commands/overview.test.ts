@@ -12,16 +12,16 @@ const ID = {
 const node = { version: '1.1.6+ts.0.1.0', state: 'up', repo_size: 100_000_000, storage_max: 10_000_000_000 }
 const peers = [
   { ...node, id: ID.node1, peername: 'node1', ipfs_agent: 'kubo/0.44.0/abc', allocated: 60 },
-  { id: ID.node2, state: 'gone', last_seen: '2026-12-19T10:00:00Z', peername: 'node2', allocated: 3 },
+  { id: ID.node2, state: 'down', last_seen: '2026-12-19T10:00:00Z', peername: 'node2', allocated: 3 },
   {
     ...node,
     id: ID.node3,
     peername: 'node3-with-a-name-that-is-long',
     ipfs_agent: 'ipfs-cluster-node/0.1.0',
     allocated: 63,
-    mark: 'maintenance',
+    scheduling_state: 'maintenance',
     distrusts: [ID.node1, ID.node2],
-    under_way: 2,
+    in_progress: 2,
     failed: 1
   }
 ]
@@ -55,7 +55,7 @@ describe('overview', () => {
 Repair is off (cluster.disable_repinning): lost replicas are not replaced
 NAME                      STATE       IPFS      PINS  FREE        VERSION
 node1                     up          kubo        63  9.9 GB 99%  1.1.6+ts.0.1.0
-node2                     gone 2 min  -            3  -           -
+node2                     down 2 min  -            3  -           -
 node3-with-a-name-that-…  up          built in    66  9.9 GB 99%  1.1.6+ts.0.1.0
     marked: maintenance
     does not take the pins of node1, node2

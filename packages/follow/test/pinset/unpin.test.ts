@@ -11,28 +11,28 @@ async function* pins(count: number): AsyncGenerator<Pin, void, undefined> {
 
 describe('unpinning everything', () => {
   it('limits the number of concurrent unpins', async () => {
-    let [underWay, most] = [0, 0]
+    let [inProgress, most] = [0, 0]
     const unpin = async (): Promise<void> => {
-      most = Math.max(most, ++underWay)
+      most = Math.max(most, ++inProgress)
       await new Promise((resolve) => setImmediate(resolve))
-      underWay--
+      inProgress--
     }
     expect(await unpinAll(pins(100), { unpin })).toBe(100)
-    expect([underWay, most]).toEqual([0, 8])
+    expect([inProgress, most]).toEqual([0, 8])
   })
 
   it('rejects on the first error, after the active unpins have finished', async () => {
-    let underWay = 0
+    let inProgress = 0
     let calls = 0
     const unpin = async (): Promise<void> => {
-      underWay++
+      inProgress++
       const mine = ++calls
       await new Promise((resolve) => setImmediate(resolve))
-      underWay--
+      inProgress--
       if (mine === 20) throw new Error('no such luck')
     }
     await expect(unpinAll(pins(100), { unpin })).rejects.toThrow('no such luck')
-    expect(underWay).toBe(0)
+    expect(inProgress).toBe(0)
     expect(calls).toBeLessThan(40)
   })
 

@@ -1,25 +1,25 @@
 import { ClusterError, isDefined, parseJSON, RebalancePlanInfo, Time } from '@ipfs-cluster/api'
-import type { KnownPeerInfo, PeerId, PeerMarkInfo } from '@ipfs-cluster/api'
+import type { KnownPeerInfo, PeerId, SchedulingStateInfo } from '@ipfs-cluster/api'
 import { parsePing } from '@ipfs-cluster/core/peer'
-import type { Cluster, PeerMark, RebalancePlan } from '@ipfs-cluster/core/peer'
+import type { Cluster, SchedulingState, RebalancePlan } from '@ipfs-cluster/core/peer'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { parseArgument } from '../routing/parse-argument.ts'
 
 /** Peers that are up, followed by those that are down. Uses only data of this peer. */
 export async function knownPeers(cluster: Cluster, options?: AbortOptions): Promise<KnownPeerInfo[]> {
   const pins = await cluster.state.pinsPerPeer(options)
-  const marks = new Map(cluster.repair.marks().map(({ peer, kind }) => [peer, kind]))
-  const common = (id: PeerId): Pick<KnownPeerInfo, 'id' | 'mark' | 'pins'> => {
-    return { id, mark: marks.get(id) ?? '', pins: pins.get(id) ?? 0 }
+  const schedulingStates = new Map(cluster.repair.schedulingStates().map(({ peer, kind }) => [peer, kind]))
+  const common = (id: PeerId): Pick<KnownPeerInfo, 'id' | 'schedulingState' | 'pins'> => {
+    return { id, schedulingState: schedulingStates.get(id) ?? '', pins: pins.get(id) ?? 0 }
   }
   const present = cluster.metrics.latest('ping').map(({ peer, value, receivedAt }): KnownPeerInfo => {
     const lastSeen = Time.fromUnixNanoseconds(receivedAt)
-    return { ...common(peer), peername: parsePing(value).peername, isGone: false, lastSeen }
+    return { ...common(peer), peername: parsePing(value).peername, isDown: false, lastSeen }
   })
-  const gone = cluster.members.gone().map(({ id, peername, lastSeen }): KnownPeerInfo => {
-    return { ...common(id), peername, isGone: true, lastSeen: Time.fromDate(new Date(lastSeen)) }
+  const down = cluster.members.down().map(({ id, peername, lastSeen }): KnownPeerInfo => {
+    return { ...common(id), peername, isDown: true, lastSeen: Time.fromDate(new Date(lastSeen)) }
   })
-  return [...present, ...gone]
+  return [...present, ...down]
 }
 
 /**
@@ -32,13 +32,13 @@ export async function aboutPeer<T>(cluster: Cluster, peer: PeerId | undefined, r
     return await request
   } catch (cause) {
     const present = cluster.metrics.latest('ping').map((ping) => ping.peer)
-    const known = [cluster.peerId, ...present, ...cluster.members.gone().map(({ id }) => id)]
+    const known = [cluster.peerId, ...present, ...cluster.members.down().map(({ id }) => id)]
     if (peer === undefined || known.includes(peer)) throw cause
     throw new ClusterError('ERR_UNKNOWN_PEER', `${peer} is not a peer of this cluster`, { cause })
   }
 }
 
-export function markInfo({ peer, kind, at, until, toMinimum }: PeerMark): PeerMarkInfo {
+export function schedulingInfo({ peer, kind, at, until, toMinimum }: SchedulingState): SchedulingStateInfo {
   const end = until === 0 ? Time.ZERO : Time.fromDate(new Date(until))
   return { peer, kind, at: Time.fromDate(new Date(at)), until: end, toMinimum }
 }

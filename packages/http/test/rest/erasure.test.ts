@@ -12,7 +12,7 @@ const TEXTS = { ...PLACE, cid: ITEM.toString(), shard: SHARD.toString() }
 
 function item(name: string, state: string): CodedStatusInfo {
   const holder = { peer: PEER, peername: 'peer0', domain: '', status: 'pinned', detail: '', damaged: 0 }
-  const shard = { shard: SHARD, group: 0, index: 0, kind: 'data', size: 5, state: 'whole', holders: [holder] }
+  const shard = { shard: SHARD, group: 0, index: 0, kind: 'data', size: 5, state: 'healthy', holders: [holder] }
   const code = { data: 4, parity: 2, size: 20, margin: 1 }
   return { cid: ITEM, name, ...code, state, toleratedPeers: 1, promisedPeers: 2, shards: [shard] }
 }
@@ -26,7 +26,7 @@ async function lines(served: Served, method: string, path: string): Promise<unkn
 describe('erasure-coded items', () => {
   it('are listed, all or only those at risk', async () => {
     await using served = await serve()
-    served.cluster.erasure.known.push(item('a', 'whole'), item('b', 'endangered'))
+    served.cluster.erasure.known.push(item('a', 'healthy'), item('b', 'endangered'))
     const first = {
       cid: ITEM.toString(),
       name: 'a',
@@ -36,7 +36,7 @@ describe('erasure-coded items', () => {
       margin: 1,
       tolerated_peers: 1,
       promised_peers: 2,
-      state: 'whole'
+      state: 'healthy'
     }
     expect(await lines(served, 'GET', '/erasure')).toEqual([first, { ...first, name: 'b', state: 'endangered' }])
     expect(await lines(served, 'GET', '/erasure?at-risk=true')).toMatchObject([{ name: 'b' }])
@@ -44,7 +44,7 @@ describe('erasure-coded items', () => {
 
   it.each(['crowded', 'repairing', 'lost', 'unknown'])('are at risk in the state %s', async (state) => {
     await using served = await serve()
-    served.cluster.erasure.known.push(item('a', 'whole'), item('b', state))
+    served.cluster.erasure.known.push(item('a', 'healthy'), item('b', state))
     expect(await lines(served, 'GET', '/erasure?at-risk=true')).toMatchObject([{ name: 'b', state }])
   })
 
@@ -52,7 +52,7 @@ describe('erasure-coded items', () => {
     await using served = await serve()
     const path = `/erasure/${ITEM.toString()}`
     expect(await served.send({ method: 'GET', path })).toMatchObject({ status: 404 })
-    served.cluster.erasure.known.push(item('a', 'whole'))
+    served.cluster.erasure.known.push(item('a', 'healthy'))
     const { body } = await served.send({ method: 'GET', path })
     expect(JSON.parse(body)).toMatchObject({
       tolerated_peers: 1,
@@ -63,10 +63,10 @@ describe('erasure-coded items', () => {
   it('are checked and repaired, one or all', async () => {
     await using served = await serve()
     const { erasure } = served.cluster
-    const damaged = [{ cid: SHARD, state: 'rotten' }]
+    const damaged = [{ cid: SHARD, state: 'corrupt' }]
     erasure.checks.push({ ...PLACE, blocks: 3, size: 10, damaged, error: '' })
     erasure.repairs.push({ ...PLACE, reason: 'damaged', read: 20, written: 5, state: 'planned', error: '' })
-    const found = { ...TEXTS, blocks: 3, size: 10, damaged: [{ cid: SHARD.toString(), state: 'rotten' }] }
+    const found = { ...TEXTS, blocks: 3, size: 10, damaged: [{ cid: SHARD.toString(), state: 'corrupt' }] }
     const done = { ...TEXTS, reason: 'damaged', read: 20, written: 5, state: 'planned' }
     const one = `/erasure/${ITEM.toString()}`
     expect(await lines(served, 'POST', `${one}/check`)).toEqual([found])

@@ -112,7 +112,7 @@ describe('the API of a real peer', () => {
       peer_map: { [PEER]: { detail: { reason: expect.stringMatching(/./) } } }
     })
     expect(await json(`/peers/${OTHER}/maintenance?for=1h`, 'POST')).toMatchObject({ peer: OTHER, kind: 'maintenance' })
-    expect(await json('/peers/marks')).toMatchObject([{ peer: OTHER }])
+    expect(await json('/peers/scheduling')).toMatchObject([{ peer: OTHER }])
     expect(await json(`/peers/${OTHER}/drain`, 'POST')).toMatchObject({ peer: OTHER, kind: 'drain' })
     expect(await json(`/peers/${OTHER}/drain`)).toEqual({
       peer: OTHER,
@@ -121,9 +121,9 @@ describe('the API of a real peer', () => {
       moving: 0,
       everywhere: COUNT
     })
-    expect((await sendToApi({ method: 'DELETE', path: `/peers/${OTHER}/mark` })).status).toBe(204)
-    expect(await json('/peers/marks')).toEqual([])
-    expect(await json('/repair')).toMatchObject({ gone: [], failed: 0 })
+    expect((await sendToApi({ method: 'DELETE', path: `/peers/${OTHER}/scheduling` })).status).toBe(204)
+    expect(await json('/peers/scheduling')).toEqual([])
+    expect(await json('/repair')).toMatchObject({ down: [], failed: 0 })
     expect(await json('/rebalance')).toMatchObject({ state: 'idle' })
     expect(await json('/sync')).toMatchObject({ state: 'complete' })
     expect(await json('/pins/counts')).toMatchObject({ peer: PEER, compared_at: expect.any(String) })

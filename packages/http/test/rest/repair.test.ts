@@ -18,7 +18,7 @@ async function json(served: Served, method: string, path: string, body = ''): Pr
 describe('marks on peers', () => {
   it('are set, listed and removed', async () => {
     await using served = await serve()
-    expect(await json(served, 'GET', '/peers/marks')).toEqual([200, []])
+    expect(await json(served, 'GET', '/peers/scheduling')).toEqual([200, []])
     const before = Date.now()
     const [, maintenance] = await json(served, 'POST', `/peers/${OTHER}/maintenance?for=2h`)
     expect(maintenance).toMatchObject({ peer: OTHER, kind: 'maintenance' })
@@ -29,13 +29,13 @@ describe('marks on peers', () => {
     expect(endless).not.toHaveProperty('until')
     const [, drain] = await json(served, 'POST', `/peers/${PEER}/drain?to-minimum=true`)
     expect(drain).toMatchObject({ peer: PEER, kind: 'drain', to_minimum: true })
-    expect((await json(served, 'GET', '/peers/marks'))[1]).toEqual([endless, drain])
+    expect((await json(served, 'GET', '/peers/scheduling'))[1]).toEqual([endless, drain])
     expect(await json(served, 'GET', `/peers/${PEER}/drain`)).toEqual([
       200,
       { peer: PEER, total: 5, left: 3, moving: 2, everywhere: 1 }
     ])
-    expect(await json(served, 'DELETE', `/peers/${PEER}/mark`)).toEqual([204, undefined])
-    expect((await json(served, 'GET', '/peers/marks'))[1]).toEqual([endless])
+    expect(await json(served, 'DELETE', `/peers/${PEER}/scheduling`)).toEqual([204, undefined])
+    expect((await json(served, 'GET', '/peers/scheduling'))[1]).toEqual([endless])
     const cordon = await json(served, 'POST', `/peers/${PEER}/cordon`)
     expect(cordon).toMatchObject([200, { peer: PEER, kind: 'cordon' }])
   })
@@ -47,15 +47,15 @@ describe('marks on peers', () => {
     const ping = { name: 'ping', expire: 0n, valid: true, weight: 0n, partitionable: false }
     const receivedAt = BigInt(lastSeen) * 1_000_000n
     cluster.metricList = [{ ...ping, peer: PEER, value: '{"peer_name":"node1"}', receivedAt }]
-    cluster.gone = [{ id: OTHER, peername: 'node2', lastSeen }]
+    cluster.down = [{ id: OTHER, peername: 'node2', lastSeen }]
     cluster.put({ ...emptyPin(HELLO), allocations: [OTHER] })
     await cluster.repair.drain(OTHER)
     const seen = { last_seen: '2026-01-02T03:04:05Z' }
     expect(await json(served, 'GET', '/peers/known')).toEqual([
       200,
       [
-        { id: PEER, peername: 'node1', gone: false, pins: 0, ...seen },
-        { id: OTHER, peername: 'node2', gone: true, mark: 'drain', pins: 1, ...seen }
+        { id: PEER, peername: 'node1', down: false, pins: 0, ...seen },
+        { id: OTHER, peername: 'node2', down: true, scheduling_state: 'drain', pins: 1, ...seen }
       ]
     ])
   })
@@ -64,7 +64,7 @@ describe('marks on peers', () => {
     ['POST', '/peers/xyz/drain'],
     ['POST', `/peers/${OTHER}/maintenance?for=soon`],
     ['POST', `/peers/${OTHER}/maintenance?for=1ms`],
-    ['DELETE', '/peers/xyz/mark']
+    ['DELETE', '/peers/xyz/scheduling']
   ])('%s %s is refused', async (method, path) => {
     await using served = await serve()
     expect((await json(served, method, path))[0]).toBe(400)
@@ -222,7 +222,7 @@ describe('explanations', () => {
     await using served = await serve()
     expect(await json(served, 'GET', '/repair')).toEqual([
       200,
-      { gone: [], placed: 1, trimmed: 2, waiting: 3, failed: 4, reasons: ['no room'] }
+      { down: [], placed: 1, trimmed: 2, waiting: 3, failed: 4, reasons: ['no room'] }
     ])
   })
 })

@@ -84,7 +84,7 @@ describe('GET /overview', () => {
           version: '1.1.6',
           ipfs_agent: 'kubo/0.44.0',
           allocated: 0,
-          under_way: 0,
+          in_progress: 0,
           failed: 0,
           repo_size: 100,
           storage_max: 10_000_000_000,

@@ -38,7 +38,7 @@ describe('DatastoreBlocks', () => {
     await datastore.put(`/c/b/blocks${id}`, bytes)
     expect(Buffer.from((await blocks.get(cid))!).toString('hex')).toBe(hex)
     expect(await blocks.has(cid.toV0())).toBe(true)
-    await datastore.put(`/c/b/blocks${id}`, Buffer.from('rotten'))
+    await datastore.put(`/c/b/blocks${id}`, Buffer.from('corrupt'))
     await expect(blocks.get(cid)).rejects.toMatchObject({ code: 'ERR_DATASTORE_CORRUPT' })
     expect([matches(cid, bytes), matches(cid, bytes.subarray(1))]).toEqual([true, false])
     await datastore.close()

@@ -12,7 +12,7 @@ import { knownAddresses } from '../known-addresses.ts'
 import { isOwnAddress } from '../own-address.ts'
 import { fail, ok, warn } from './finding.ts'
 import type { Finding, CheckContext } from './finding.ts'
-import { majorityFindings } from './majority.ts'
+import { quorumFindings } from './quorum.ts'
 import { trustFindings } from './trust.ts'
 
 /** Milliseconds after which a call to a peer fails. */
@@ -47,7 +47,7 @@ async function callPeers(net: Network, context: CheckContext): Promise<Finding[]
   const peers = await knownPeers(context, seen)
   if (peers.length === 0 && unreached.length === 0) {
     const message = 'no other peer is known; others can connect to this one, or be given with --bootstrap'
-    return [ok('peers', message), ...majorityFindings({ loaded, self, ids: [] })]
+    return [ok('peers', message), ...quorumFindings({ loaded, self, ids: [] })]
   }
   const calls = await Promise.all(peers.slice(0, MAX_PEERS).map((peer) => callPeer(net, rpc, peer)))
   const findings = [...calls.map(({ finding }) => finding), ...unreached]
@@ -59,7 +59,7 @@ async function callPeers(net: Network, context: CheckContext): Promise<Finding[]
   const refusing = isRunning ? (self?.refusedBy ?? []) : await refusingPeers(rpc, ids)
   return [
     ...findings,
-    ...majorityFindings({ loaded, self, ids }),
+    ...quorumFindings({ loaded, self, ids }),
     ...trustFindings({ loaded, self, known: peers.map(({ peer }) => peer), ids, refusing })
   ]
 }

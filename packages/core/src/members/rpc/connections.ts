@@ -5,7 +5,7 @@ import type { ComponentLogger, Metrics, Tracer } from '@ipfs-cluster/runtime'
 import type { PrivateKey } from '@libp2p/interface'
 import type { Network, NetworkComponents, NetworkInit, Topic } from '../../network/index.ts'
 import { network } from '../../network/index.ts'
-import { marksTopic } from '../../repair/index.ts'
+import { schedulingTopic } from '../../repair/index.ts'
 import { measuredClient } from '../../rpc/measured-calls.ts'
 import { MAX_UNTRUSTED_REPLY, MAX_UNTRUSTED_STREAM } from '../defaults.ts'
 import type { ClusterNetwork } from '../member.ts'
@@ -35,7 +35,7 @@ export interface ConnectionsComponents {
 export interface Connections {
   readonly network: Network
   /** Topic for the marks of peers. */
-  readonly marksTopic: Topic
+  readonly schedulingTopic: Topic
   /** The network for RPC clients and servers. */
   readonly rpcNetwork: RpcNetwork
   readonly rpc: RpcClient
@@ -74,7 +74,7 @@ export function openConnections(
   const suspects = new Set<PeerId>()
   return {
     network: net,
-    marksTopic: net.pubsub.topic(marksTopic(init.clusterName)),
+    schedulingTopic: net.pubsub.topic(schedulingTopic(init.clusterName)),
     rpcNetwork,
     rpc,
     extensions,

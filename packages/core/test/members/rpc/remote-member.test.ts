@@ -183,7 +183,7 @@ describe('the extension protocol', () => {
 
   it('is not needed for the repository size, but for the operations of a member', async () => {
     const repoStat = { repoSize: 1000n, storageMax: 5000n }
-    const operations = { underWay: 1, failed: 0, retained: 0 }
+    const operations = { inProgress: 1, failed: 0, retained: 0 }
     expect(await extended.report()).toEqual({ ...operations, repoStat, ipfsAgent: undefined, problems: {} })
     isOffered = false
     expect(await extended.report()).toEqual({ repoStat })

@@ -9,7 +9,7 @@ export class EcCheckCommand extends CtlCommand {
   static override summary = 'Verify the shards of an item'
   static override description = `
 Makes all peers read their shards and verify the hash of each block. Lists damaged blocks
-with their peer: rotten ones have wrong bytes, others are missing. The peer rebuilds them
+with their peer: corrupt ones have wrong bytes, others are missing. The peer rebuilds them
 within minutes, "ec repair" does so at once.
 
 The exit status is 2 if there is damage, or a shard could not be checked.

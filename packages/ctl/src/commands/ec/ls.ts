@@ -10,7 +10,7 @@ export class EcLsCommand extends CtlCommand {
 Shows the code of each item (data and parity shards), its size, and how many further shards
 may be lost, according to the shards that the IPFS nodes hold. States:
 
-  - whole: all shards are held, and the item tolerates the losses that its add promised
+  - healthy: all shards are held, and the item tolerates the losses that its add promised
   - crowded: all shards are held, but on too few peers for that
   - repairing: missing shards are being rebuilt on other peers
   - endangered: shards are lost, but the item can be read

@@ -21,7 +21,7 @@ domains may be lost at once. The exit status is 2 unless the item is whole.
       await requireExtended(client, 'show erasure-coded items')
       const status = await client.codedStatus(cid)
       output.print(codedStatusPrinter, status)
-      return status.state === 'whole' ? 0 : EXIT.refused
+      return status.state === 'healthy' ? 0 : EXIT.refused
     })
   }
 }

@@ -1,6 +1,6 @@
 import { CtlCommand } from '../../command.ts'
 import { peerArg } from '../../arguments/flags.ts'
-import { markPrinter } from '../../output/operator.ts'
+import { schedulingPrinter } from '../../output/operator.ts'
 import { resolvePeer } from '../../arguments/peer-argument.ts'
 import { namesFor } from '../../peer-names.ts'
 
@@ -15,8 +15,8 @@ The peer keeps its pins, and gets no new ones until "peers uncordon".
   async run(): Promise<number> {
     const { args } = this.exactInput(PeersCordonCommand)
     return this.ask(async (client, output) => {
-      const mark = await client.peerCordon(await resolvePeer(client, args.peer))
-      output.print(markPrinter(await namesFor(client, output)), mark)
+      const schedulingState = await client.peerCordon(await resolvePeer(client, args.peer))
+      output.print(schedulingPrinter(await namesFor(client, output)), schedulingState)
     })
   }
 }

@@ -35,7 +35,7 @@ that were moved stay where they are.
       if (flags.stop && (flags.status || flags.wait))
         throw new ExitError('error : --stop cannot be combined with other options')
       const peer = await resolvePeer(client, args.peer)
-      if (flags.stop) return client.peerUnmark(peer)
+      if (flags.stop) return client.peerUncordon(peer)
       if (!flags.status) await client.peerDrain(peer, { toMinimum: flags['to-minimum'] })
       const nameOf = await namesFor(client, output)
       const watch = {

@@ -22,7 +22,7 @@ always includes these.
       if (!flags.all) return
       const known = await ifOffered(client.knownPeers())
       if (known === undefined) this.context.stderr.write('warning: this peer does not list peers that are down\n')
-      for (const peer of known ?? []) if (peer.isGone) output.print(memberPrinter(), { known: peer })
+      for (const peer of known ?? []) if (peer.isDown) output.print(memberPrinter(), { known: peer })
     })
   }
 }

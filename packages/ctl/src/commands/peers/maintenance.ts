@@ -1,7 +1,7 @@
 import { bool, duration } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
 import { optionalPeerArg } from '../../arguments/flags.ts'
-import { markPrinter } from '../../output/operator.ts'
+import { schedulingPrinter } from '../../output/operator.ts'
 import { resolvePeer } from '../../arguments/peer-argument.ts'
 import { namesFor } from '../../peer-names.ts'
 
@@ -23,13 +23,13 @@ maintenance, cordoned or drained.
     const { args, flags } = this.exactInput(PeersMaintenanceCommand)
     return this.ask(async (client, output) => {
       if (args.peer === undefined) {
-        const marks = await client.peerMarks()
-        return output.printAll(markPrinter(await namesFor(client, output)), marks)
+        const schedulingStates = await client.schedulingStates()
+        return output.printAll(schedulingPrinter(await namesFor(client, output)), schedulingStates)
       }
       const peer = await resolvePeer(client, args.peer)
-      if (flags.end) return client.peerUnmark(peer)
-      const mark = await client.peerMaintenance(peer, flags.for > 0 ? { for: flags.for } : {})
-      output.print(markPrinter(await namesFor(client, output)), mark)
+      if (flags.end) return client.peerUncordon(peer)
+      const schedulingState = await client.peerMaintenance(peer, flags.for > 0 ? { for: flags.for } : {})
+      output.print(schedulingPrinter(await namesFor(client, output)), schedulingState)
     })
   }
 }

@@ -12,6 +12,6 @@ Reverts "peers cordon". Also ends a maintenance or a drain.
 
   async run(): Promise<number> {
     const { args } = this.exactInput(PeersUncordonCommand)
-    return this.ask(async (client) => client.peerUnmark(await resolvePeer(client, args.peer)))
+    return this.ask(async (client) => client.peerUncordon(await resolvePeer(client, args.peer)))
   }
 }

@@ -168,7 +168,7 @@ export class EventFeed {
       events.on('pin:status', (event) => this.#push('pin:status', event)),
       events.on('alert', (event) => this.#push('alert', event)),
       events.on('erasure:critical', (event) => this.#push('erasure:critical', event)),
-      events.on('erasure:whole', (event) => this.#push('erasure:whole', event))
+      events.on('erasure:healthy', (event) => this.#push('erasure:healthy', event))
     ]
     this.#stop = () => {
       clearInterval(timer)

@@ -24,7 +24,7 @@ const ENCODERS: { readonly [T in EventType]: (event: FeedEvents[T]) => string } 
   'peer:left': PeerEvent.toText,
   alert: Alert.toText,
   'erasure:critical': CodedItemEvent.toText,
-  'erasure:whole': CodedItemEvent.toText
+  'erasure:healthy': CodedItemEvent.toText
 }
 
 export const EVENT_TYPES: readonly EventType[] = Object.keys(ENCODERS) as EventType[]

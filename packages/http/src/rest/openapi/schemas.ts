@@ -79,7 +79,7 @@ export const event = named('Event', (define) => ({
     { ...PinStatusEvent.schema(define), description: 'pin:status' },
     { ...PeerEvent.schema(define), description: 'peer:joined, peer:left' },
     { ...Alert.schema(define), description: 'alert' },
-    { ...CodedItemEvent.schema(define), description: 'erasure:critical, erasure:whole' },
+    { ...CodedItemEvent.schema(define), description: 'erasure:critical, erasure:healthy' },
     { ...ResetEvent.schema(define), description: 'reset' }
   ]
 }))

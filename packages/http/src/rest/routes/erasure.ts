@@ -108,5 +108,5 @@ function repairAll(doc: Pick<RouteDoc, 'name' | 'path' | 'summary'>): Route<Clus
 }
 
 async function* withoutWhole(items: AsyncIterable<CodedItemInfo>): AsyncGenerator<CodedItemInfo, void, undefined> {
-  for await (const item of items) if (item.state !== 'whole') yield item
+  for await (const item of items) if (item.state !== 'healthy') yield item
 }

@@ -1,7 +1,7 @@
 import {
   DrainProgressInfo,
   KnownPeerInfo,
-  PeerMarkInfo,
+  SchedulingStateInfo,
   RebalancePlanInfo,
   RebalanceProgressInfo,
   Released,
@@ -9,7 +9,7 @@ import {
   RetainedPinInfo,
   stringify
 } from '@ipfs-cluster/api'
-import type { Cluster, PeerMark } from '@ipfs-cluster/core/peer'
+import type { Cluster, SchedulingState } from '@ipfs-cluster/core/peer'
 import { document, empty } from '../../reply/reply.ts'
 import type { Reply } from '../../reply/reply.ts'
 import { readText } from '../../routing/body.ts'
@@ -17,7 +17,7 @@ import { durationParameter } from '../../routing/duration-parameter.ts'
 import { flag, optional } from '../../routing/route.ts'
 import type { Route } from '../../routing/route.ts'
 import { cidParameter, peerParameter } from '../parameters.ts'
-import { aboutPeer, knownPeers, markInfo, planInfo, readPlan } from '../repair.ts'
+import { aboutPeer, knownPeers, schedulingInfo, planInfo, readPlan } from '../repair.ts'
 import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
 import * as schemas from '../openapi/schemas.ts'
 
@@ -63,14 +63,21 @@ export const repairRoutes: readonly Route<Cluster>[] = [
       document(stringify((await knownPeers(cluster, { signal })).map(KnownPeerInfo.toJSON)))
   }),
   clusterRoute({
-    name: 'peerMarks',
+    name: 'schedulingStates',
     method: 'GET',
-    path: '/peers/marks',
+    path: '/peers/scheduling',
     isExtension: true,
     summary: 'Lists the peers that are under maintenance, cordoned, drained or lost',
-    responses: [{ status: 200, doc: 'The marks', type: PeerMarkInfo, form: 'list' }],
+    responses: [{ status: 200, doc: 'The marks', type: SchedulingStateInfo, form: 'list' }],
     errors: {},
-    handle: ({ repair }) => document(stringify(repair.marks().map((mark) => PeerMarkInfo.toJSON(markInfo(mark)))))
+    handle: ({ repair }) =>
+      document(
+        stringify(
+          repair
+            .schedulingStates()
+            .map((schedulingState) => SchedulingStateInfo.toJSON(schedulingInfo(schedulingState)))
+        )
+      )
   }),
   clusterRoute({
     name: 'peerMaintenance',
@@ -80,11 +87,11 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     summary: 'Puts a peer under maintenance: its pins are not moved while it is down. It need not be up for that',
     params: { peer: peerParameter },
     query: { time: maintenanceTime },
-    responses: [{ status: 200, doc: 'The mark', type: PeerMarkInfo }],
+    responses: [{ status: 200, doc: 'The mark', type: SchedulingStateInfo }],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
     handle: async ({ repair }, { peer, time }, { signal }) => {
       const until = time === undefined ? {} : { until: Date.now() + Math.round(time) }
-      return markReply(await repair.setMaintenance(peer, { signal, ...until }))
+      return schedulingReply(await repair.setMaintenance(peer, { signal, ...until }))
     }
   }),
   clusterRoute({
@@ -94,9 +101,9 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     isExtension: true,
     summary: 'Cordons a peer: it keeps its pins and gets no new ones. It need not be up for that',
     params: { peer: peerParameter },
-    responses: [{ status: 200, doc: 'The mark', type: PeerMarkInfo }],
+    responses: [{ status: 200, doc: 'The mark', type: SchedulingStateInfo }],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
-    handle: async ({ repair }, { peer }, { signal }) => markReply(await repair.cordon(peer, { signal }))
+    handle: async ({ repair }, { peer }, { signal }) => schedulingReply(await repair.cordon(peer, { signal }))
   }),
   clusterRoute({
     name: 'peerDrain',
@@ -106,10 +113,10 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     summary: 'Drains a peer: its pins move to other peers, so that it can be removed. It need not be up for that',
     params: { peer: peerParameter },
     query: { toMinimum: toMinimumFlag },
-    responses: [{ status: 200, doc: 'The mark', type: PeerMarkInfo }],
+    responses: [{ status: 200, doc: 'The mark', type: SchedulingStateInfo }],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
     handle: async ({ repair }, { peer, toMinimum }, { signal }) =>
-      markReply(await repair.drain(peer, { signal, toMinimum }))
+      schedulingReply(await repair.drain(peer, { signal, toMinimum }))
   }),
   clusterRoute({
     name: 'peerDrainProgress',
@@ -124,16 +131,16 @@ export const repairRoutes: readonly Route<Cluster>[] = [
       document(DrainProgressInfo.toText(await repair.drainProgress(peer, { signal })))
   }),
   clusterRoute({
-    name: 'peerUnmark',
+    name: 'peerUncordon',
     method: 'DELETE',
-    path: '/peers/{peer}/mark',
+    path: '/peers/{peer}/scheduling',
     isExtension: true,
     summary: 'Ends the maintenance, cordon or drain of a peer; pins that were moved stay where they are',
     params: { peer: peerParameter },
     responses: [{ status: 204, doc: 'The peer has no mark' }],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
     handle: async ({ repair }, { peer }, { signal }) => {
-      await repair.clearMark(peer, { signal })
+      await repair.uncordon(peer, { signal })
       return empty()
     }
   }),
@@ -219,6 +226,6 @@ export const repairRoutes: readonly Route<Cluster>[] = [
   })
 ]
 
-function markReply(mark: PeerMark): Reply {
-  return document(PeerMarkInfo.toText(markInfo(mark)))
+function schedulingReply(schedulingState: SchedulingState): Reply {
+  return document(SchedulingStateInfo.toText(schedulingInfo(schedulingState)))
 }

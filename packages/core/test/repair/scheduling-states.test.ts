@@ -4,9 +4,9 @@ import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { nullLogger, stopAll } from '@ipfs-cluster/runtime'
 import type { PubsubMessage, Topic } from '../../src/network/index.ts'
-import { parseMark, replaces, encodeMark } from '../../src/repair/mark.ts'
-import type { PeerMark } from '../../src/repair/index.ts'
-import { PeerMarks } from '../../src/repair/index.ts'
+import { parseSchedulingState, replaces, encodeSchedulingState } from '../../src/repair/scheduling-state.ts'
+import type { SchedulingState } from '../../src/repair/index.ts'
+import { SchedulingStates } from '../../src/repair/index.ts'
 import { until } from '../../../runtime/test/helpers/until.ts'
 import { OTHER_PEER, PEER } from '../pintracker/fakes.ts'
 
@@ -17,7 +17,7 @@ class TestTopic {
 
   topic(self: string): Topic {
     return {
-      name: 'marks',
+      name: 'schedulingStates',
       publish: async (data) => {
         for (const [peer, end] of this.#ends) if (peer !== self) this.#deliver(end, self, data)
       },
@@ -43,24 +43,24 @@ class TestTopic {
   }
 }
 
-const running: PeerMarks[] = []
+const running: SchedulingStates[] = []
 
 async function start(
   pubsub: TestTopic,
   self: string,
   { datastore, trusted, now }: { datastore?: Datastore; trusted?: string[]; now?(): number } = {}
-): Promise<PeerMarks> {
+): Promise<SchedulingStates> {
   const isTrusted = (peer: string): boolean => trusted?.includes(peer) ?? true
-  const marks = new PeerMarks({
+  const schedulingStates = new SchedulingStates({
     logger: nullLogger,
     isTrusted,
     topic: pubsub.topic(self),
     ...(datastore && { datastore }),
     ...(now && { now })
   })
-  running.push(marks)
-  await marks.afterStart()
-  return marks
+  running.push(schedulingStates)
+  await schedulingStates.afterStart()
+  return schedulingStates
 }
 
 afterEach(async () => {
@@ -69,7 +69,7 @@ afterEach(async () => {
 
 const MAINTENANCE = { peer: PEER, kind: 'maintenance', until: 0, toMinimum: false } as const
 
-describe('PeerMarks', () => {
+describe('SchedulingStates', () => {
   it('sends marks to all peers, including those that join later', async () => {
     const pubsub = new TestTopic()
     const first = await start(pubsub, 'first')
@@ -102,27 +102,31 @@ describe('PeerMarks', () => {
 
   it('ends marks when they expire or are cleared', async () => {
     let time = 1000
-    const marks = await start(new TestTopic(), 'first', { now: () => time })
-    await marks.set({ ...MAINTENANCE, until: 2000 })
-    expect(marks.kindOf(PEER)).toBe('maintenance')
+    const schedulingStates = await start(new TestTopic(), 'first', { now: () => time })
+    await schedulingStates.set({ ...MAINTENANCE, until: 2000 })
+    expect(schedulingStates.kindOf(PEER)).toBe('maintenance')
     time = 2000
-    expect(marks.kindOf(PEER)).toBe('none')
-    await marks.set(MAINTENANCE)
-    await marks.set({ ...MAINTENANCE, kind: 'none' })
-    expect([marks.kindOf(PEER), marks.get(PEER), marks.list()]).toEqual(['none', undefined, []])
+    expect(schedulingStates.kindOf(PEER)).toBe('none')
+    await schedulingStates.set(MAINTENANCE)
+    await schedulingStates.set({ ...MAINTENANCE, kind: 'none' })
+    expect([schedulingStates.kindOf(PEER), schedulingStates.get(PEER), schedulingStates.list()]).toEqual([
+      'none',
+      undefined,
+      []
+    ])
   })
 
   it('ignores malformed marks, and those of peers that are not trusted', async () => {
     const pubsub = new TestTopic()
-    const marks = await start(pubsub, 'first', { trusted: ['trusted'] })
-    const text = encodeMark({ ...MAINTENANCE, at: 1 })
+    const schedulingStates = await start(pubsub, 'first', { trusted: ['trusted'] })
+    const text = encodeSchedulingState({ ...MAINTENANCE, at: 1 })
     await pubsub.topic('untrusted').publish(new TextEncoder().encode(text))
     for (const bad of ['', '{', '[]', 'null', text.replace(PEER, 'x'), text.replace('maintenance', 'other')]) {
       await pubsub.topic('trusted').publish(new TextEncoder().encode(bad))
     }
-    expect(marks.list()).toEqual([])
+    expect(schedulingStates.list()).toEqual([])
     await pubsub.topic('trusted').publish(new TextEncoder().encode(text))
-    expect(marks.kindOf(PEER)).toBe('maintenance')
+    expect(schedulingStates.kindOf(PEER)).toBe('maintenance')
   })
 
   it('ignores marks from the future, which could not be cleared, but not the others in a message', async () => {
@@ -130,75 +134,79 @@ describe('PeerMarks', () => {
     const datastore = memoryDatastore()
     await datastore.open()
     const now = Date.now()
-    const marks = await start(pubsub, 'first', { datastore, now: () => now })
+    const schedulingStates = await start(pubsub, 'first', { datastore, now: () => now })
     const trusted = pubsub.topic('trusted')
-    const line = (peer: string, at: number): string => encodeMark({ ...MAINTENANCE, peer, at })
+    const line = (peer: string, at: number): string => encodeSchedulingState({ ...MAINTENANCE, peer, at })
     for (const at of [Number.MAX_SAFE_INTEGER, Date.parse('9999-12-31'), now + 3_600_000]) {
       const other = fakePeer(at % 100)
       await trusted.publish(new TextEncoder().encode([line(PEER, at), line(other, now)].join('\n')))
-      expect([marks.kindOf(PEER), marks.kindOf(other)]).toEqual(['none', 'maintenance'])
+      expect([schedulingStates.kindOf(PEER), schedulingStates.kindOf(other)]).toEqual(['none', 'maintenance'])
     }
     await trusted.publish(new TextEncoder().encode(line(PEER, now + 60_000)))
-    expect(marks.kindOf(PEER)).toBe('maintenance')
-    await marks.set({ ...MAINTENANCE, kind: 'none' })
-    expect(marks.kindOf(PEER)).toBe('none')
-    await marks.stop()
+    expect(schedulingStates.kindOf(PEER)).toBe('maintenance')
+    await schedulingStates.set({ ...MAINTENANCE, kind: 'none' })
+    expect(schedulingStates.kindOf(PEER)).toBe('none')
+    await schedulingStates.stop()
     const hourAgo = await start(new TestTopic(), 'first', { datastore, now: () => now - 3_600_000 })
     expect(hourAgo.list()).toEqual([])
   })
 
   it('ignores marks of unknown kinds, but not the others in a message', async () => {
     const pubsub = new TestTopic()
-    const marks = await start(pubsub, 'first')
-    const unknown = encodeMark({ ...MAINTENANCE, at: 1 }).replace('maintenance', 'of-tomorrow')
-    const known = encodeMark({ ...MAINTENANCE, peer: OTHER_PEER, kind: 'cordon', at: 1 })
+    const schedulingStates = await start(pubsub, 'first')
+    const unknown = encodeSchedulingState({ ...MAINTENANCE, at: 1 }).replace('maintenance', 'of-tomorrow')
+    const known = encodeSchedulingState({ ...MAINTENANCE, peer: OTHER_PEER, kind: 'cordon', at: 1 })
     await pubsub.topic('trusted').publish(new TextEncoder().encode(`${unknown}\n${known}`))
-    expect(marks.list()).toMatchObject([{ peer: OTHER_PEER, kind: 'cordon' }])
+    expect(schedulingStates.list()).toMatchObject([{ peer: OTHER_PEER, kind: 'cordon' }])
   })
 
   it('does not apply the mark of a removed peer that is back online', async () => {
-    const marks = await start(new TestTopic(), 'first', { now: () => 1000 })
-    await marks.set({ ...MAINTENANCE, kind: 'drain', pins: 5 })
-    expect([marks.hasLeft(PEER, 0), marks.get(PEER)?.pins]).toEqual([false, 5])
-    await marks.set({ ...MAINTENANCE, kind: 'left' })
-    expect([marks.kindOf(PEER), marks.list()]).toEqual(['none', []])
-    expect([marks.hasLeft(PEER, 1000), marks.hasLeft(PEER, 1002)]).toEqual([true, false])
+    const schedulingStates = await start(new TestTopic(), 'first', { now: () => 1000 })
+    await schedulingStates.set({ ...MAINTENANCE, kind: 'drain', pins: 5 })
+    expect([schedulingStates.hasLeft(PEER, 0), schedulingStates.get(PEER)?.pins]).toEqual([false, 5])
+    await schedulingStates.set({ ...MAINTENANCE, kind: 'left' })
+    expect([schedulingStates.kindOf(PEER), schedulingStates.list()]).toEqual(['none', []])
+    expect([schedulingStates.hasLeft(PEER, 1000), schedulingStates.hasLeft(PEER, 1002)]).toEqual([true, false])
   })
 
   it('limits the number of marks', async () => {
     const pubsub = new TestTopic()
-    const marks = await start(pubsub, 'first')
+    const schedulingStates = await start(pubsub, 'first')
     const trusted = pubsub.topic('trusted')
     for (let n = 0; n < 1100; n += 100) {
       const peers = Array.from({ length: 100 }, (_, i) => fakePeer(n + i))
       await trusted.publish(
-        new TextEncoder().encode(peers.map((peer) => encodeMark({ ...MAINTENANCE, peer, at: 1 })).join('\n'))
+        new TextEncoder().encode(peers.map((peer) => encodeSchedulingState({ ...MAINTENANCE, peer, at: 1 })).join('\n'))
       )
     }
-    expect(marks.list()).toHaveLength(1000)
-    await expect(marks.set({ ...MAINTENANCE, peer: OTHER_PEER })).rejects.toMatchObject({ code: 'ERR_TOO_MANY_MARKS' })
+    expect(schedulingStates.list()).toHaveLength(1000)
+    await expect(schedulingStates.set({ ...MAINTENANCE, peer: OTHER_PEER })).rejects.toMatchObject({
+      code: 'ERR_SCHEDULING_LIMIT'
+    })
   })
 })
 
-describe('PeerMark', () => {
-  const mark = fc.record({
+describe('SchedulingState', () => {
+  const schedulingState = fc.record({
     peer: fc.constant(PEER),
-    kind: fc.constantFrom<PeerMark['kind']>('maintenance', 'cordon', 'drain', 'left', 'none'),
+    kind: fc.constantFrom<SchedulingState['kind']>('maintenance', 'cordon', 'drain', 'left', 'none'),
     at: fc.nat(3),
     until: fc.nat(2),
     toMinimum: fc.boolean()
   })
 
   it('is decoded from its encoding', () => {
-    fc.assert(fc.property(mark, (each) => expect(parseMark(encodeMark(each))).toEqual(each)))
+    fc.assert(
+      fc.property(schedulingState, (each) => expect(parseSchedulingState(encodeSchedulingState(each))).toEqual(each))
+    )
   })
 
   it('replaces others independently of their order', () => {
     fc.assert(
-      fc.property(fc.array(mark, { minLength: 1 }), (marks) => {
-        const last = (all: readonly PeerMark[]): PeerMark | undefined =>
-          all.reduce<PeerMark | undefined>((best, each) => (replaces(each, best) ? each : best), undefined)
-        expect(last([...marks].reverse())).toEqual(last(marks))
+      fc.property(fc.array(schedulingState, { minLength: 1 }), (schedulingStates) => {
+        const last = (all: readonly SchedulingState[]): SchedulingState | undefined =>
+          all.reduce<SchedulingState | undefined>((best, each) => (replaces(each, best) ? each : best), undefined)
+        expect(last([...schedulingStates].reverse())).toEqual(last(schedulingStates))
       })
     )
   })

@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import type { Id } from '@ipfs-cluster/api'
 import type { PeerConfig } from '@ipfs-cluster/config'
-import { majorityFindings } from '../../src/doctor/majority.ts'
+import { quorumFindings } from '../../src/doctor/quorum.ts'
 
 const [A, B, C, D] = ['A', 'B', 'C', 'D']
 
@@ -39,11 +39,11 @@ it.each([
     'warn this peer was removed from the cluster'
   ]
 ])('when %s', (_, self, ids, expected) => {
-  const [finding] = majorityFindings({ loaded: loaded(), self, ids })
+  const [finding] = quorumFindings({ loaded: loaded(), self, ids })
   expect(`${finding?.level} ${finding?.message}`).toBe(expected)
 })
 
 it('reports nothing for CRDT clusters', () => {
   const crdt = { config: { consensus: { crdt: {} } }, identity: { id: A } } as never
-  expect(majorityFindings({ loaded: crdt, self: undefined, ids: [] })).toEqual([])
+  expect(quorumFindings({ loaded: crdt, self: undefined, ids: [] })).toEqual([])
 })

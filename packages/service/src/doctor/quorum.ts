@@ -4,7 +4,7 @@ import { fail, ok, warn } from './finding.ts'
 import type { Finding } from './finding.ts'
 
 /** Configuration and responses that show which members of a Raft cluster run. */
-export interface MajoritySources {
+export interface QuorumSources {
   readonly loaded: Pick<PeerConfig, 'config' | 'identity'>
   /** The ID document of this peer; undefined if it is not running. */
   readonly self: Id | undefined
@@ -13,31 +13,31 @@ export interface MajoritySources {
 }
 
 /** Checks that a majority of the members is running, and reports how many more may fail. */
-export function majorityFindings({ loaded: { config, identity }, self, ids }: MajoritySources): Finding[] {
+export function quorumFindings({ loaded: { config, identity }, self, ids }: QuorumSources): Finding[] {
   const { raft } = config.consensus
   if (raft === undefined) return []
   const members = self?.clusterPeers ?? mostNamed(ids) ?? [...new Set([...raft.initPeerset, identity.id])]
   if (members.length === 0)
-    return [warn('majority', 'this peer is not a member of a cluster yet', 'Start it with --bootstrap ADDRESS.')]
+    return [warn('quorum', 'this peer is not a member of a cluster yet', 'Start it with --bootstrap ADDRESS.')]
   if (!members.includes(identity.id)) {
     const advice = 'Start it with --bootstrap ADDRESS to add it again; its old state is moved aside.'
-    return [warn('majority', 'this peer was removed from the cluster', advice)]
+    return [warn('quorum', 'this peer was removed from the cluster', advice)]
   }
   const running = new Set([...ids.map(({ id }) => id), ...(self === undefined ? [] : [self.id])])
   const missing = members.filter((member) => !running.has(member))
   const needed = Math.floor(members.length / 2) + 1
   const spare = members.length - missing.length - needed
   const state = `${members.length - missing.length} of ${members.length} members run, and changes need ${needed}`
-  if (missing.length === 0) return [ok('majority', `${state}: ${spare === 0 ? 'none' : spare} may fail`)]
+  if (missing.length === 0) return [ok('quorum', `${state}: ${spare === 0 ? 'none' : spare} may fail`)]
   const message = `${state}; missing: ${missing.map((id) => (id === identity.id ? 'this peer' : id)).join(', ')}`
   if (spare < 0) {
     const advice =
       'Start them: the pinset cannot be changed before. If they are lost for good, see `ipfs-cluster-service state raft force-new-cluster --help`.'
-    return [fail('majority', message, advice)]
+    return [fail('quorum', message, advice)]
   }
   const left = spare === 0 ? 'if one more fails, the pinset cannot be changed' : `${spare} more may fail`
   const advice = `Start them, or remove those that are lost for good with \`ipfs-cluster-ctl peers rm\`: ${left}.`
-  return [warn('majority', message, advice)]
+  return [warn('quorum', message, advice)]
 }
 
 /** The member list that most peers agree on: a peer that was down may have an old one. */

@@ -14,12 +14,12 @@ import { ClusterError, comparePeerIds, peerIdToBytes } from '@ipfs-cluster/api'
  *
  * Peers ignore marks of a kind that they do not know.
  */
-export type MarkKind = 'maintenance' | 'cordon' | 'drain' | 'left' | 'lost' | 'none'
+export type SchedulingKind = 'maintenance' | 'cordon' | 'drain' | 'left' | 'lost' | 'none'
 
 /** A mark on a peer, replicated to all peers. Times are Unix milliseconds. */
-export interface PeerMark {
+export interface SchedulingState {
   readonly peer: PeerId
-  readonly kind: MarkKind
+  readonly kind: SchedulingKind
   /** Time at which it was set, by the clock of the peer that set it. */
   readonly at: number
   /** Time at which it ends; 0 if it does not. */
@@ -33,21 +33,21 @@ export interface PeerMark {
 /** The latest time with an RFC 3339 form, in which marks are shown. */
 const MAX_TIME = Date.parse('9999-12-31T23:59:59.999Z')
 
-const KINDS: readonly string[] = ['maintenance', 'cordon', 'drain', 'left', 'lost', 'none'] satisfies MarkKind[]
+const KINDS: readonly string[] = ['maintenance', 'cordon', 'drain', 'left', 'lost', 'none'] satisfies SchedulingKind[]
 
 /** True if a mark replaces another one on the same peer: the latest wins, with the same result on every peer. */
-export function replaces(mark: PeerMark, other: PeerMark | undefined): boolean {
+export function replaces(state: SchedulingState, other: SchedulingState | undefined): boolean {
   if (other === undefined) return true
-  return mark.at === other.at ? encodeMark(mark) > encodeMark(other) : mark.at > other.at
+  return state.at === other.at ? encodeSchedulingState(state) > encodeSchedulingState(other) : state.at > other.at
 }
 
 /** Effect of a mark on a peer that is online or expected back. */
-export function kindAt({ kind, until }: PeerMark, now: number): MarkKind {
+export function kindAt({ kind, until }: SchedulingState, now: number): SchedulingKind {
   return kind === 'left' || (until !== 0 && until <= now) ? 'none' : kind
 }
 
 /** Encodes a mark as JSON, for messages and the datastore. */
-export function encodeMark({ peer, kind, at, until, toMinimum, pins }: PeerMark): string {
+export function encodeSchedulingState({ peer, kind, at, until, toMinimum, pins }: SchedulingState): string {
   return JSON.stringify({ peer, kind, at, until, toMinimum, pins })
 }
 
@@ -56,17 +56,17 @@ export function encodeMark({ peer, kind, at, until, toMinimum, pins }: PeerMark)
  *
  * @throws ClusterError `ERR_BAD_ENCODING`
  */
-export function parseMark(text: string): PeerMark {
+export function parseSchedulingState(text: string): SchedulingState {
   const value = parseObject(text)
   const { peer, kind, at, until, toMinimum, pins } = value
-  const isMark = typeof peer === 'string' && isKind(kind) && isTime(at) && isTime(until)
-  if (!isMark) throw new ClusterError('ERR_BAD_ENCODING', 'malformed mark')
+  const isValid = typeof peer === 'string' && isKind(kind) && isTime(at) && isTime(until)
+  if (!isValid) throw new ClusterError('ERR_BAD_ENCODING', 'malformed mark')
   peerIdToBytes(peer)
   return { peer, kind, at, until, toMinimum: toMinimum === true, ...(isCount(pins) && { pins }) }
 }
 
 /** Sorts marks by peer ID. */
-export function compareMarks(a: PeerMark, b: PeerMark): number {
+export function compareSchedulingStates(a: SchedulingState, b: SchedulingState): number {
   return comparePeerIds(a.peer, b.peer)
 }
 
@@ -80,7 +80,7 @@ function parseObject(text: string): Record<string, unknown> {
   throw new ClusterError('ERR_BAD_ENCODING', 'malformed mark: not a JSON object')
 }
 
-function isKind(value: unknown): value is MarkKind {
+function isKind(value: unknown): value is SchedulingKind {
   return typeof value === 'string' && KINDS.includes(value)
 }
 

@@ -6,24 +6,30 @@ import { EventBus, limitedLogger, messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, ComponentLogger, EventSource, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { PubsubMessage, Topic } from '../network/index.ts'
 import {
-  CLEARED_MARK_TTL,
-  MARKS_IN_MESSAGE,
+  CLEARED_STATE_TTL,
+  STATES_PER_MESSAGE,
   MAX_CLOCK_LEAD,
-  MAX_MARKS,
+  MAX_SCHEDULING_STATES,
   MAX_WARNINGS,
   PUBLISH_DELAY
 } from './defaults.ts'
-import type { MarkKind, PeerMark } from './mark.ts'
-import { compareMarks, kindAt, parseMark, replaces, encodeMark } from './mark.ts'
+import type { SchedulingKind, SchedulingState } from './scheduling-state.ts'
+import {
+  compareSchedulingStates,
+  kindAt,
+  parseSchedulingState,
+  replaces,
+  encodeSchedulingState
+} from './scheduling-state.ts'
 
-const KEY_PREFIX = `${OWN_PREFIX}/marks/`
+const KEY_PREFIX = `${OWN_PREFIX}/scheduling/`
 
 /** Pubsub topic for the marks of a cluster. Go peers do not subscribe to it. */
-export function marksTopic(clusterName: string): string {
-  return `ipfs-cluster-ts/marks/1/${clusterName}`
+export function schedulingTopic(clusterName: string): string {
+  return `ipfs-cluster-ts/scheduling/1/${clusterName}`
 }
 
-export interface PeerMarksComponents {
+export interface SchedulingStatesComponents {
   logger: ComponentLogger
   isTrusted(peer: PeerId): boolean
   /** Has to be open from start to stop. Absent: marks are not stored. */
@@ -34,34 +40,34 @@ export interface PeerMarksComponents {
   now?(): number
 }
 
-export interface PeerMarksEvents {
+export interface SchedulingStatesEvents {
   /** A mark was set or cleared, by any peer. */
-  mark: PeerMark
+  state: SchedulingState
 }
 
 /**
  * The marks on the peers of the cluster. Every peer stores all marks, and sends them to peers that join, so that they
  * survive the loss of any peer, including the marked one. The latest mark on a peer wins.
  */
-export class PeerMarks implements Startable, EventSource<PeerMarksEvents> {
-  readonly #components: PeerMarksComponents
+export class SchedulingStates implements Startable, EventSource<SchedulingStatesEvents> {
+  readonly #components: SchedulingStatesComponents
   readonly #log: Logger
   /** Limits warnings about marks of other peers, which may send any number of messages. */
   readonly #warnings: Logger
-  readonly #events: EventBus<PeerMarksEvents>
-  readonly #marks = new Map<PeerId, PeerMark>()
+  readonly #events: EventBus<SchedulingStatesEvents>
+  readonly #states = new Map<PeerId, SchedulingState>()
   #unsubscribe: (() => void)[] = []
   #publishTimer: NodeJS.Timeout | undefined
   #writing: Promise<void> = Promise.resolve()
 
-  constructor(components: PeerMarksComponents) {
+  constructor(components: SchedulingStatesComponents) {
     this.#components = components
     this.#log = components.logger.forComponent('repair')
     this.#warnings = limitedLogger(this.#log, MAX_WARNINGS, () => performance.now())
     this.#events = new EventBus((err) => this.#log.error(messageOf(err)))
   }
 
-  on: EventSource<PeerMarksEvents>['on'] = (name, listener) => this.#events.on(name, listener)
+  on: EventSource<SchedulingStatesEvents>['on'] = (name, listener) => this.#events.on(name, listener)
 
   async afterStart(): Promise<void> {
     await this.#load()
@@ -84,23 +90,23 @@ export class PeerMarks implements Startable, EventSource<PeerMarksEvents> {
   }
 
   /** Marks in effect, sorted by peer ID. */
-  list(): PeerMark[] {
-    return [...this.#marks.values()].filter(({ peer }) => this.kindOf(peer) !== 'none').sort(compareMarks)
+  list(): SchedulingState[] {
+    return [...this.#states.values()].filter(({ peer }) => this.kindOf(peer) !== 'none').sort(compareSchedulingStates)
   }
 
-  kindOf(peer: PeerId): MarkKind {
-    const mark = this.#marks.get(peer)
-    return mark === undefined ? 'none' : kindAt(mark, this.#now())
+  kindOf(peer: PeerId): SchedulingKind {
+    const state = this.#states.get(peer)
+    return state === undefined ? 'none' : kindAt(state, this.#now())
   }
 
-  get(peer: PeerId): PeerMark | undefined {
-    return this.kindOf(peer) === 'none' ? undefined : this.#marks.get(peer)
+  get(peer: PeerId): SchedulingState | undefined {
+    return this.kindOf(peer) === 'none' ? undefined : this.#states.get(peer)
   }
 
   /** True if a peer has been removed since a time in Unix milliseconds. */
   hasLeft(peer: PeerId, since: number): boolean {
-    const mark = this.#marks.get(peer)
-    return mark?.kind === 'left' && mark.at >= since
+    const state = this.#states.get(peer)
+    return state?.kind === 'left' && state.at >= since
   }
 
   /** Other peers that exchange marks, which are those of this implementation. */
@@ -111,15 +117,18 @@ export class PeerMarks implements Startable, EventSource<PeerMarksEvents> {
   /**
    * Sets a mark. Resolves when it is stored on this peer; other peers receive it at once if they are online.
    *
-   * @throws ClusterError `ERR_TOO_MANY_MARKS`
+   * @throws ClusterError `ERR_SCHEDULING_LIMIT`
    */
-  async set(mark: Omit<PeerMark, 'at'>, options: AbortOptions = {}): Promise<PeerMark> {
+  async set(state: Omit<SchedulingState, 'at'>, options: AbortOptions = {}): Promise<SchedulingState> {
     options.signal?.throwIfAborted()
     // Later than the mark that it replaces, which another peer may have set with another clock.
-    const at = Math.max(this.#now(), (this.#marks.get(mark.peer)?.at ?? 0) + 1)
-    const replacement: PeerMark = { ...mark, at }
-    if (!this.#hasCapacity(mark.peer)) {
-      throw new ClusterError('ERR_TOO_MANY_MARKS', `${this.#marks.size} peers are marked already: clear a mark first`)
+    const at = Math.max(this.#now(), (this.#states.get(state.peer)?.at ?? 0) + 1)
+    const replacement: SchedulingState = { ...state, at }
+    if (!this.#hasCapacity(state.peer)) {
+      throw new ClusterError(
+        'ERR_SCHEDULING_LIMIT',
+        `${this.#states.size} peers are marked already: clear a mark first`
+      )
     }
     await this.#store(replacement)
     await this.#publish([replacement])
@@ -128,18 +137,19 @@ export class PeerMarks implements Startable, EventSource<PeerMarksEvents> {
 
   /** Sends all marks to all peers, which may have missed some. */
   async publishAll(): Promise<void> {
-    const marks = [...this.#marks.values()]
-    for (let i = 0; i < marks.length; i += MARKS_IN_MESSAGE) await this.#publish(marks.slice(i, i + MARKS_IN_MESSAGE))
+    const states = [...this.#states.values()]
+    for (let i = 0; i < states.length; i += STATES_PER_MESSAGE)
+      await this.#publish(states.slice(i, i + STATES_PER_MESSAGE))
   }
 
-  async #publish(marks: readonly PeerMark[]): Promise<void> {
+  async #publish(states: readonly SchedulingState[]): Promise<void> {
     await this.#components.topic
-      ?.publish(new TextEncoder().encode(marks.map(encodeMark).join('\n')))
+      ?.publish(new TextEncoder().encode(states.map(encodeSchedulingState).join('\n')))
       .catch((err: unknown) => this.#log.debug(`could not publish marks: ${messageOf(err)}`))
   }
 
   #receive({ from, data }: PubsubMessage): void {
-    for (const line of new TextDecoder().decode(data).split('\n', MARKS_IN_MESSAGE)) {
+    for (const line of new TextDecoder().decode(data).split('\n', STATES_PER_MESSAGE)) {
       try {
         this.#merge(this.#decode(line))
       } catch (err) {
@@ -149,29 +159,29 @@ export class PeerMarks implements Startable, EventSource<PeerMarksEvents> {
   }
 
   /** @throws ClusterError `ERR_BAD_ENCODING`, also for a mark from the future */
-  #decode(text: string): PeerMark {
-    const mark = parseMark(text)
-    if (mark.at <= this.#now() + MAX_CLOCK_LEAD) return mark
-    const time = new Date(mark.at).toISOString()
+  #decode(text: string): SchedulingState {
+    const state = parseSchedulingState(text)
+    if (state.at <= this.#now() + MAX_CLOCK_LEAD) return state
+    const time = new Date(state.at).toISOString()
     throw new ClusterError('ERR_BAD_ENCODING', `its time ${time} is in the future: check the clocks of the peers`)
   }
 
-  #merge(mark: PeerMark): void {
-    const known = this.#marks.get(mark.peer)
-    if (replaces(mark, known)) {
-      if (this.#hasCapacity(mark.peer)) this.#store(mark).catch((err: unknown) => this.#log.error(messageOf(err)))
-    } else if (known !== undefined && replaces(known, mark)) {
+  #merge(state: SchedulingState): void {
+    const known = this.#states.get(state.peer)
+    if (replaces(state, known)) {
+      if (this.#hasCapacity(state.peer)) this.#store(state).catch((err: unknown) => this.#log.error(messageOf(err)))
+    } else if (known !== undefined && replaces(known, state)) {
       this.#schedulePublish()
     }
   }
 
   /** Applies a mark at once, and writes it to disk in order. */
-  async #store(mark: PeerMark): Promise<void> {
-    this.#marks.set(mark.peer, mark)
-    this.#log.info(describeMark(mark))
-    this.#events.emit('mark', mark)
+  async #store(state: SchedulingState): Promise<void> {
+    this.#states.set(state.peer, state)
+    this.#log.info(describeSchedulingState(state))
+    this.#events.emit('state', state)
     const write = async (): Promise<void> =>
-      this.#components.datastore?.put(KEY_PREFIX + mark.peer, new TextEncoder().encode(encodeMark(mark)), {
+      this.#components.datastore?.put(KEY_PREFIX + state.peer, new TextEncoder().encode(encodeSchedulingState(state)), {
         sync: true
       })
     const written = this.#writing.then(write)
@@ -182,28 +192,28 @@ export class PeerMarks implements Startable, EventSource<PeerMarksEvents> {
   async #load(): Promise<void> {
     const { datastore } = this.#components
     if (datastore === undefined) return
-    for await (const entries of datastore.entries({ prefix: KEY_PREFIX, limit: MAX_MARKS })) {
+    for await (const entries of datastore.entries({ prefix: KEY_PREFIX, limit: MAX_SCHEDULING_STATES })) {
       for (const { key, value } of entries) await this.#loadOne(datastore, key, value)
     }
   }
 
   async #loadOne(datastore: Pick<Datastore, 'delete'>, key: string, value: Uint8Array): Promise<void> {
     try {
-      const mark = this.#decode(new TextDecoder().decode(value))
-      const isObsolete = kindAt(mark, this.#now()) === 'none' && mark.at + CLEARED_MARK_TTL < this.#now()
+      const state = this.#decode(new TextDecoder().decode(value))
+      const isObsolete = kindAt(state, this.#now()) === 'none' && state.at + CLEARED_STATE_TTL < this.#now()
       if (isObsolete) await datastore.delete(key)
-      else if (replaces(mark, this.#marks.get(mark.peer))) this.#marks.set(mark.peer, mark)
+      else if (replaces(state, this.#states.get(state.peer))) this.#states.set(state.peer, state)
     } catch (err) {
       this.#log.warn(`${key}: ${messageOf(err)}`)
     }
   }
 
   #hasCapacity(peer: PeerId): boolean {
-    return this.#marks.has(peer) || this.#marks.size < MAX_MARKS
+    return this.#states.has(peer) || this.#states.size < MAX_SCHEDULING_STATES
   }
 
   #schedulePublish(): void {
-    if (this.#publishTimer !== undefined || this.#marks.size === 0) return
+    if (this.#publishTimer !== undefined || this.#states.size === 0) return
     this.#publishTimer = setTimeout(() => {
       this.#publishTimer = undefined
       void this.publishAll()
@@ -216,7 +226,7 @@ export class PeerMarks implements Startable, EventSource<PeerMarksEvents> {
   }
 }
 
-function describeMark({ peer, kind, until }: PeerMark): string {
+function describeSchedulingState({ peer, kind, until }: SchedulingState): string {
   const end = until === 0 ? '' : ` until ${new Date(until).toISOString()}`
   switch (kind) {
     case 'maintenance':
