@@ -50,9 +50,9 @@ describe('a peer that trusts only one of the others', () => {
 
     const { stdout } = await untrusted.ctl('status', '--why', cid)
     expect(stdout).toMatch(/> peer3:\n +- it does not trust peer1, .*ipfs-cluster-service trust 12D3/)
-    expect(stdout).toMatch(/peer1 chosen: holds it already/)
-    expect(stdout).toMatch(/peer3 chosen: allocated already/)
-    expect(stdout).toMatch(/> peer0:\n +- held by peer1\n/)
+    expect(stdout).toMatch(/peer1 chosen: already has a replica/)
+    expect(stdout).toMatch(/peer3 chosen: already allocated/)
+    expect(stdout).toMatch(/> peer0:\n +- pinned on peer1\n/)
     expect(stdout).not.toMatch(/waits:|See logs/)
   })
 
@@ -65,7 +65,7 @@ describe('a peer that trusts only one of the others', () => {
     const { stdout } = await careful.ctl('status', '--why', cid)
     // It may have heard of it in the meantime, from a peer that it trusts.
     if (!(await pinnedCids(careful)).has(cid)) {
-      expect(stdout).toMatch(/> peer3:\n.*not in the pinset of this peer, but in that of peer0, .*does not trust peer1/)
+      expect(stdout).toMatch(/> peer3:\n.*in the pinset on peer0, .*but not on this peer.*does not trust peer1/)
     }
   })
 

@@ -67,15 +67,15 @@ describe('an overview of three peers with embedded IPFS nodes', () => {
     const { stdout } = await cluster.at(0).ctl('overview')
     expect(stdout).toContain('2 of 3 peers up')
     expect(stdout).toMatch(/^peer1 +down \d+ s/m)
-    expect(stdout).toContain('Next: start peer1 again')
+    expect(stdout).toMatch(/Restart\s+peer1/)
   })
 
   it('has checks that name the loss, and end when it is repaired', async () => {
     const lost = await cluster.at(0).ctl('health', 'checks')
     expect(lost.stdout).toMatch(
-      /^WARNING: 3 pins are under-replicated; replicas left: 3 pins have 1, 1 pin has 2; peer1 is gone/
+      /^WARNING: 3 pins are under-replicated \(3 pins have 1 replica, 1 pin has 2 replicas\); peer1 is down/
     )
-    expect(lost.stdout).toMatch(/^warning +peers +peer1 is gone, last seen \d{4}-/m)
+    expect(lost.stdout).toMatch(/^warning +peers +peer1 is down, last seen \d{4}-/m)
     expect(lost.code).toBe(1)
     await cluster.at(0).daemon.waitFor(/health check replicas is warning: 3 pins are under-replicated/)
     expect((await cluster.at(0).ctl('safety')).code).toBe(0)

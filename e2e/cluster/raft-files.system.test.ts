@@ -24,7 +24,7 @@ it('a peer that cannot leave keeps its pins', async () => {
   const peer = await cluster.add(OUR_BINS, RAFT)
   const cids = await pinMany(peer, 'kept', 3)
   expect(await peer.stop()).toBe(0)
-  expect(peer.daemon.stderr).toContain('could not leave, so it keeps its data')
+  expect(peer.daemon.stderr).toContain('could not leave the cluster, so its data was kept')
   await peer.start()
   expect(await pinnedCids(peer)).toEqual(new Set(cids))
 })

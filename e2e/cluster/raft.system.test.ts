@@ -58,7 +58,7 @@ describe('three peers that follow a leader', () => {
   )
 
   it('take changes again soon after their leader was killed', async () => {
-    const leader = peers.find(({ daemon }) => /this peer leads/.test(lastRole(daemon.stderr)))
+    const leader = peers.find(({ daemon }) => /this peer is the leader/.test(lastRole(daemon.stderr)))
     const [other] = peers.filter((peer) => peer !== leader)
     await leader?.kill()
     const cid = rawCid('after the leader').toString()
@@ -70,5 +70,5 @@ describe('three peers that follow a leader', () => {
 
 /** The last line that says who leads. */
 function lastRole(log: string): string {
-  return log.split('\n').findLast((line) => / leads, in term /.test(line)) ?? ''
+  return log.split('\n').findLast((line) => / is the leader in term /.test(line)) ?? ''
 }

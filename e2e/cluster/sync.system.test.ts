@@ -58,7 +58,7 @@ describe('a peer that has much to catch up with', () => {
     await pin(full, PINS, PINS + MORE)
     await fresh.start('rest', ['--bootstrap', full.swarmAddress])
     await until(async () => (await count(fresh)) === PINS + MORE)
-    await fresh.daemon.waitFor(/merged \d+ changes of other peers .* nothing is missing: 4000 pins/)
+    await fresh.daemon.waitFor(/merged \d+ changes from other peers .* nothing is missing: 4000 pins/)
   })
 })
 

@@ -207,7 +207,7 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     killed = cluster.peers.find((peer) => peer !== cluster.at(0) && allocations.includes(peer.id)) ?? cluster.at(1)
     await killed.kill()
     await shows(/(1 pin has|2 pins have) too few replicas\./)
-    await shows(/start peer\d again/)
+    await shows(/restart peer\d/i)
     await page.getByRole('link', { name: 'Show the problems' }).click()
     await page
       .getByRole('cell', { name: /1 of 2 peer\d does not respond/ })

@@ -89,7 +89,7 @@ describe('content stored in replicas', () => {
     expect(coded).toMatchObject({
       name: 'n',
       cid: root,
-      redundancy: expect.stringContaining('any 2 peers may be lost')
+      redundancy: expect.stringContaining('tolerates the loss of any 2 peers')
     })
     const kept = { name: 'n', metadata: { erasure: '0', pending: 'x' }, expireAt, replicationFactorMin: 2 }
     expect(await peer.cluster.pinGet(root)).toMatchObject({ type: 'meta-pin', allocations: [], ...kept })
@@ -165,12 +165,12 @@ describe('small content', () => {
   it('is stored in as many replicas as tolerate the same losses', async () => {
     const added = await peer.add([file('f', noise(MIB / 2))])
     const { redundancy, allocations } = await peer.convert(added.cid!, 'strong')
-    expect(redundancy).toContain('stored in 4 replicas: less than')
+    expect(redundancy).toContain('stored as 4 replicas: content under')
     expect(allocations).toEqual(expect.arrayContaining(added.allocations))
     expect(allocations).toHaveLength(4)
     expect(await peer.convert(added.cid!, 'standard')).toMatchObject({
       allocations,
-      redundancy: /stored in 4 replicas/
+      redundancy: /stored as 4 replicas/
     })
   })
 })
@@ -178,10 +178,10 @@ describe('small content', () => {
 describe('a conversion', () => {
   it('does nothing if the item is stored that way already', async () => {
     await peer.add(big())
-    expect(await peer.convert(root, 'none')).toMatchObject({ redundancy: 'as before: stored in replicas' })
+    expect(await peer.convert(root, 'none')).toMatchObject({ redundancy: 'unchanged: stored as replicas' })
     await peer.convert(root, 'max')
     const { timestamp } = await peer.cluster.pinGet(root)
-    expect((await peer.convert(root, 'max')).redundancy).toContain('as before: 3 data and 4 parity shards')
+    expect((await peer.convert(root, 'max')).redundancy).toContain('unchanged: 3 data and 4 parity shards')
     expect((await peer.cluster.pinGet(root)).timestamp).toEqual(timestamp)
   })
 
@@ -639,9 +639,9 @@ describe('the status of an erasure-coded item', () => {
 
   it.each([
     [0, 'pinned', pinned],
-    [1, 'pinned degraded: tolerates the loss of 1 peer; see "ec status"', pinned],
-    [2, 'pinned degraded: tolerates the loss of 0 peers; see "ec status"', pinned],
-    [3, 'pin_error unreadable: too many shards are lost; see "ec status"', pinError]
+    [1, 'pinned degraded: tolerates the loss of 1 peer. Run "ipfs-cluster-ctl ec status CID"', pinned],
+    [2, 'pinned degraded: tolerates the loss of 0 peers. Run "ipfs-cluster-ctl ec status CID"', pinned],
+    [3, 'pin_error unreadable: too many shards are lost. Run "ipfs-cluster-ctl ec status CID"', pinError]
   ])('without %i shards is the same on all members, and selects it in listings', async (lost, expected, filter) => {
     await lose(lost)
     expect(statusesOf(await peer.cluster.status(root))).toEqual([expected])

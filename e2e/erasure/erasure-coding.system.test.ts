@@ -44,7 +44,7 @@ describe('a file that outlives any two of five peers', () => {
     const { code, stdout, stderr } = await cluster
       .at(0)
       .ctl('add', '--quieter', '--name=file', '--redundancy=standard', path)
-    expect({ code, stderr }).toEqual({ code: 0, stderr: expect.stringContaining('any 2 peers may be lost') })
+    expect({ code, stderr }).toEqual({ code: 0, stderr: expect.stringContaining('tolerates the loss of any 2 peers') })
     root = stdout.trim()
     const pins = await shardPins(cluster.at(0))
     const single = pins.filter(({ allocations }) => allocations.length === 1)
@@ -95,7 +95,7 @@ describe('a file that outlives any two of five peers', () => {
 
   it('is lost with two of the three peers that are left, which readers hear soon', async () => {
     for (const index of [1, 2]) await cluster.at(index).kill()
-    const told = /can be read, and 3 are needed: start \w+ of these peers again: .*peer[12] /
+    const told = /can be read, and 3 are needed: restart \w+ of these peers: .*peer[12] /
     const begun = performance.now()
     const { code, stdout } = await cluster.at(0).ctl('get', root, '-o', `${copy}2`)
     expect([code, stdout]).toEqual([2, expect.stringMatching(told)])

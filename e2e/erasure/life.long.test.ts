@@ -131,7 +131,7 @@ describe('items of a cluster of four peers', () => {
     root = added.stdout.trim()
     await nodesAgree()
 
-    expect(await convert('standard')).toContain('any 2 peers may be lost')
+    expect(await convert('standard')).toContain('tolerates the loss of any 2 peers')
     const coded = [...(await pinsetOf(cluster.at(1))).values()]
     expect(coded.map(({ type }) => type).toSorted()).toEqual([
       'clusterdag-pin',

@@ -19,7 +19,7 @@ const PAIRS = PEERS.flatMap((first) => PEERS.slice(first + 1).map((second) => [f
 const OWN_BYTES = 256 * 1024
 
 /** What readers hear when too many peers are lost. */
-const LOST = 'start one of these peers again: '
+const LOST = 'restart one of these peers: '
 
 /** `limit`: what a file may take on all peers, as a multiple of its size. */
 const KINDS = [

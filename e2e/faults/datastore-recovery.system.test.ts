@@ -141,7 +141,7 @@ describe('a peer whose datastore is damaged', () => {
     for (const path of await filesOf(damaged, /^MANIFEST/)) await corrupt(path)
     await damaged.start([address])
     await damaged.hasPins(40)
-    expect(damaged.lines.some((line) => line.includes('took over'))).toBe(true)
+    expect(damaged.lines.some((line) => line.includes('intact changes from the damaged datastore'))).toBe(true)
     await damaged.pin(40, 41)
     await damaged.hasPins(41)
   })

@@ -20,7 +20,7 @@ beforeAll(async () => {
   member = await cluster.make()
   await giveEntries(member)
   await cluster.join(member)
-  await host.daemon.waitFor(/\tWARN\tcrdt\t-\tignored an entry that is no pin, ".*forged/)
+  await host.daemon.waitFor(/\tWARN\tcrdt\t-\tignored the invalid pinset entry ".*forged/)
   await untilPinsetsMatch([host, member], pins, 20_000)
 })
 

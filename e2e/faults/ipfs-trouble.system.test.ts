@@ -213,7 +213,7 @@ describe('a peer whose IPFS node is in trouble', () => {
     await until('none but those that nobody provides are left', 60, () => ipfs.running === 20)
     expect(ipfs.mostRunning).toBeLessThanOrEqual(40)
     expect(await statusOf('first7')).toMatchObject({ status: 'pinning', error: '' })
-    expect((await statusOf('first7')).detail?.reason).toContain('no block has come')
+    expect((await statusOf('first7')).detail?.reason).toContain('no block received')
   })
 
   it.each<[string, (response: ServerResponse) => void, string]>([

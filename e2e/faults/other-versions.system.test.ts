@@ -26,8 +26,8 @@ describe('a peer whose way into the cluster is no way', () => {
   it('says that the secret is another one, as does the peer it calls, and both go on', async () => {
     const peer = await cluster.make(undefined, { env: { CLUSTER_SECRET: 'ab'.repeat(32) } })
     await peer.start('ready', ['--bootstrap', host.swarmAddress])
-    await peer.daemon.waitFor(/\tERROR\t.*bootstrap to .* failed: .* has another cluster secret\n/)
-    await host.daemon.waitFor(/\tWARN\t.*was turned away: it has another cluster secret\n/)
+    await peer.daemon.waitFor(/\tERROR\t.*bootstrap to .* failed: .* has a different cluster secret\n/)
+    await host.daemon.waitFor(/\tWARN\t.*rejected a peer at .*: it has a different cluster secret\n/)
     expect(warnings(peer, /secret/)).toHaveLength(1)
     for (const each of [peer, host]) await goesOn(each)
     expect(await peer.stop()).toBe(0)
@@ -49,9 +49,9 @@ describe('a peer whose way into the cluster is no way', () => {
     const [, , , , port] = host.swarmAddress.split('/')
     const wrong = {
       '/ip4/1.2.3.4': 'none of its addresses is TCP or WebSocket',
-      '/ip4/127.0.0.1/tcp/1': 'nothing listens there',
-      [`/ip4/127.0.0.1/tcp/1/p2p/${NOBODY}`]: 'nothing listens there',
-      [`/ip4/127.0.0.1/tcp/${port}/p2p/${NOBODY_ELSE}`]: 'another peer answers there'
+      '/ip4/127.0.0.1/tcp/1': 'connection refused',
+      [`/ip4/127.0.0.1/tcp/1/p2p/${NOBODY}`]: 'connection refused',
+      [`/ip4/127.0.0.1/tcp/${port}/p2p/${NOBODY_ELSE}`]: 'the address belongs to a different peer'
     }
     const peer = await cluster.make()
     await peer.start('ready', ['--bootstrap', Object.keys(wrong).join(',')])
@@ -109,11 +109,11 @@ describe('a clock that is an hour wrong', () => {
   ])('is logged once when it is %s ours', async (word, skew) => {
     await using outsider = await SwarmMember.join(host, OUR_PROTOCOL)
     for (let count = 0; count < 3; count++) await outsider.ping(skew + 30)
-    const line = new RegExp(`\\tWARN\\t.*the clock of ${outsider.id} is about 60 min ${word} ours: .*`)
+    const line = new RegExp(`\\tWARN\\t.*clock skew: ${outsider.id} is about 60 min ${word} this peer\\. .*`)
     await host.daemon.waitFor(line)
     await outsider.ping(skew + 30)
     expect((await members()).some(({ id }) => id === outsider.id)).toBe(skew > 0)
-    expect(warnings(host, new RegExp(`clock of ${outsider.id}`))).toHaveLength(1)
+    expect(warnings(host, new RegExp(`clock skew: ${outsider.id}`))).toHaveLength(1)
     await goesOn(host)
   })
 

@@ -13,7 +13,7 @@ it('a peer whose old datastore cannot be read is ready when it has the pinset of
   writeFileSync(join(directory, 'pebble', '000001.sst'), 'data')
 
   await peer.start('rest')
-  await peer.daemon.waitFor(/NOT READY, waiting for the pinset of another peer/)
+  await peer.daemon.waitFor(/NOT READY, waiting to sync the pinset from another peer/)
   expect(peer.daemon.stderr).not.toContain('is READY')
   await peer.stop()
 

@@ -116,7 +116,7 @@ export class DamageTrials implements AsyncDisposable {
 
 /** Number of lost pins in the latest report of the peer. */
 function reportedLoss(peer: Peer): number {
-  const lines = `${peer.daemon.stdout}${peer.daemon.stderr}`.matchAll(/(\d+) pins are missing since/g)
+  const lines = `${peer.daemon.stdout}${peer.daemon.stderr}`.matchAll(/(\d+) pins were lost when/g)
   return Number([...lines].at(-1)?.[1] ?? 0)
 }
 

@@ -8,7 +8,7 @@ import type { Terminal, Transcript } from './terminal.ts'
 export const GUIDE: string = join(root, 'docs')
 
 /** Advice that `overview` adds after 15 seconds, since the machines of a test have no uplink. */
-const NO_UPLINK = /\nNext: check the uplink .*(\n {6}.*)*/
+const NO_UPLINK = /\nNext: the IPFS node on .* is not connected.*(\n {6}.*)*/
 
 /** A code block with commands. */
 export interface Step {

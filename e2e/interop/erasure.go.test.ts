@@ -101,7 +101,10 @@ needs('go-release').describe('files in an erasure code on three peers of ours an
       const path = join(directory.path, 'file')
       writeFileSync(path, content)
       const { code, stdout, stderr } = await at(0).ctl('add', '--quieter', '--redundancy=standard', path)
-      expect({ code, stderr }).toEqual({ code: 0, stderr: expect.stringContaining('any 2 peers may be lost') })
+      expect({ code, stderr }).toEqual({
+        code: 0,
+        stderr: expect.stringContaining('tolerates the loss of any 2 peers')
+      })
       return stdout.trim()
     }
 

@@ -33,7 +33,7 @@ needs('kubo', 'nftables').describe('an online node', () => {
     const cid = await addBytes(host.peer.ipfsRpc, randomBytes(1000))
     await untilFailing(host.peer, 'network')
     expect((await host.peer.service(['doctor'])).stdout).toMatch(
-      /IPFS node of \w+ is not connected to the public network/
+      /IPFS node on \w+ is not connected to the public network/
     )
     host.plug(true)
     await untilFailing(host.peer, 'network', false)

@@ -15,14 +15,14 @@ describe('plainReason', () => {
       'Post "http+unix://ipfs/api/v0/id": dial unix /run/ipfs.sock: connect: no such file or directory',
       'the IPFS node is down (nothing listens at /run/ipfs.sock)'
     ],
-    [`Post "${PIN}": no answer within 300s (pin_timeout)`, 'no provider sent a block for 300s (pin_timeout)'],
+    [`Post "${PIN}": no response within 300s (pin_timeout)`, 'no provider sent a block for 300s (pin_timeout)'],
     [
-      `Post "${PIN}": no answer within 9s (pin_timeout: time without progress): no provider found`,
+      `Post "${PIN}": no response within 9s (pin_timeout: time without progress): no provider found`,
       'no provider sent a block for 9s (pin_timeout): no provider found'
     ],
     [
-      `Post "${PIN}": no answer within 300s (ipfs_request_timeout)`,
-      'the IPFS node at 127.0.0.1:5001: no answer within 300s (ipfs_request_timeout)'
+      `Post "${PIN}": no response within 300s (ipfs_request_timeout)`,
+      'the IPFS node at 127.0.0.1:5001: no response within 300s (ipfs_request_timeout)'
     ],
     [
       `Post "http://10.0.0.1:9094/pins/ipfs/${CID}?name=": dial tcp 10.0.0.1:9094: connect: connection refused`,

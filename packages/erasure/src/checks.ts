@@ -49,7 +49,8 @@ export function checkCode(code: ErasureCode): void {
   const { data, parity } = code as ErasureCode
   throw new ClusterError(
     'ERR_ADD_OPTION',
-    `no code has ${data} data and ${parity} parity shards: use one or more of each, and up to ${MAX_SHARDS} in total`
+    `invalid erasure code with ${data} data and ${parity} parity shards: use at ` +
+      `least one of each, and at most ${MAX_SHARDS} in total`
   )
 }
 
@@ -63,5 +64,5 @@ export function checkBlock(block: Block): void {
 }
 
 export function badNode(reason: string, options?: ErrorOptions): ClusterError {
-  return new ClusterError('ERR_BAD_ENCODING', `unreadable node of an erasure-coded item: ${reason}`, options)
+  return new ClusterError('ERR_BAD_ENCODING', `unreadable node in erasure-coded content: ${reason}`, options)
 }

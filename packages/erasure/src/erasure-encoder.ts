@@ -57,7 +57,10 @@ export class ErasureEncoder {
     const size = sizeOf(block)
     const limit = Math.min(this.#shardSize, MAX_BLOCK_BYTES)
     if (size > limit) {
-      throw new ClusterError('ERR_ADD_OPTION', `a block of ${size} bytes does not fit in a shard, which takes ${limit}`)
+      throw new ClusterError(
+        'ERR_ADD_OPTION',
+        `a block of ${size} bytes does not fit in a shard: the limit is ${limit}`
+      )
     }
     const blocks = this.#group.put(block, isRoot)
     if (blocks !== undefined) {

@@ -54,11 +54,11 @@ export async function readLists(
   const first = list.cids.length - shards.length
   const nodes = await Promise.all(shards.map((cid, i) => readShard(cid, getBlock, options, list.sizeOf(first + i))))
   if (nodes.some((node, i) => node.index !== i || !equals(node.group, group) || !isSameCode(node.code, code))) {
-    throw badNode('it belongs to another group than the index shard that lists it')
+    throw badNode('its group does not match the group of its index shard')
   }
   const lists = nodes.map((node) => node.list)
   const length = Math.max(...lists.slice(0, code.data).map(({ size }) => size))
-  if (lists.slice(code.data).some(({ size }) => size !== length)) throw badNode('its parity is not as long as its data')
+  if (lists.slice(code.data).some(({ size }) => size !== length)) throw badNode('its parity and data lengths differ')
   return lists
 }
 
@@ -76,7 +76,7 @@ export async function readShard(
 ): Promise<ShardPosition & { list: ShardList }> {
   const data = await getBlock(cid, options)
   checkBlock({ cid, data })
-  if (size !== undefined && data.length !== size) throw badNode(`${data.length} bytes are listed as ${size}`)
+  if (size !== undefined && data.length !== size) throw badNode(`expected ${size} bytes, got ${data.length}`)
   return parseShardNode(data)
 }
 

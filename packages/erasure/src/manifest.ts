@@ -35,14 +35,15 @@ export function decodeManifest(bytes: Uint8Array): Manifest | undefined {
   const code = parseCode(erasure)
   const shards = Object.keys(links).map((_, i) => shardAt(links, i))
   const width = code.data + code.parity + 1
-  if (shards.length === 0 || shards.length % width !== 0) throw badNode(`${shards.length} shards make no groups`)
+  if (shards.length === 0 || shards.length % width !== 0)
+    throw badNode(`${shards.length} shards cannot be divided into groups`)
   if (new Set(shards.map(String)).size < shards.length) throw badNode('a shard is listed twice')
   const groups = Array.from({ length: shards.length / width }, (_, i) => shards.slice(i * width, (i + 1) * width))
   return { code, groups }
 }
 
 function parseCode(value: unknown): ErasureCode {
-  if (!isMap(value) || value.version !== VERSION) throw badNode('it is of another version')
+  if (!isMap(value) || value.version !== VERSION) throw badNode('its version is not supported')
   const { data, parity } = value
   const code = { data, parity }
   if (!isCode(code)) throw badNode('the numbers of data and parity shards are invalid')

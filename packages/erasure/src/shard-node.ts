@@ -48,7 +48,7 @@ export function parseShardNode(data: Uint8Array): ShardPosition & { list: ShardL
   const list = new ShardList()
   for (const [i, cid] of blocks.entries()) {
     const size: unknown = sizes[i]
-    if (!isLink(cid, raw.code)) throw badNode('it has a link to another codec than raw')
+    if (!isLink(cid, raw.code)) throw badNode('it has a link whose codec is not raw')
     if (!isCount(size, 0, MAX_BLOCK_BYTES)) throw badNode('it has a block with an invalid size')
     list.add(cid, size)
   }

@@ -46,7 +46,7 @@ export class ShardReader {
       const data = await this.#readBlock(this.#shard, cid, options)
       checkBlock({ cid, data })
       if (data.length === size) return data
-      throw badNode(`a block of ${data.length} bytes is listed with ${size}`)
+      throw badNode(`expected a block of ${size} bytes, got ${data.length}`)
     } catch (cause) {
       options.signal?.throwIfAborted()
       throw new ShardError(this.#shard, cause)

@@ -32,7 +32,7 @@ describe('a manifest', () => {
   })
 
   it.each([
-    ['another version', { ...links, erasure: { version: 2, data: 4, parity: 2 } }],
+    ['version is not supported', { ...links, erasure: { version: 2, data: 4, parity: 2 } }],
     ['an invalid code', { ...links, erasure: { version: 1, data: 254, parity: 3 } }],
     ['a code with a text as a number', { ...links, erasure: { version: 1, data: '4', parity: 2 } }],
     ['no shards', { erasure: { version: 1, data: 4, parity: 2 } }],
@@ -98,19 +98,23 @@ describe('the lists of a group', () => {
     const lists = range(0, 6).map(() => [link])
 
     it.each<[string, ForgedGroup, string]>([
-      ['parity is shorter than data', forgeGroup(CODE, lists.with(5, [])), 'its parity is not as long as its data'],
-      ['parity is longer than data', forgeGroup(CODE, lists.with(4, [link, link])), 'its parity is not as long'],
+      ['parity is shorter than data', forgeGroup(CODE, lists.with(5, [])), 'its parity and data lengths differ'],
+      [
+        'parity is longer than data',
+        forgeGroup(CODE, lists.with(4, [link, link])),
+        'its parity and data lengths differ'
+      ],
       [
         'a shard is of another code',
         forgeGroup(CODE, lists, (position) =>
           position.index === 2 ? { ...position, code: { data: 3, parity: 3 } } : position
         ),
-        'it belongs to another group'
+        'its group does not match'
       ],
       [
         'shards are in another order',
         forgeGroup(CODE, lists, (position) => ({ ...position, index: 5 - position.index })),
-        'it belongs to another group'
+        'its group does not match'
       ]
     ])('are rejected if %s', async (_, { nodes, index }, reason) => {
       const get = async (cid: CID): Promise<Uint8Array> =>

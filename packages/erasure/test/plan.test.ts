@@ -19,22 +19,22 @@ function sites(regions: readonly number[]): ShardSite[] {
 
 describe('redundancy by name', () => {
   it.each([
-    ['standard', [3], '3 replicas: any 2 peers may be lost'],
-    ['standard', [4], '2 data and 2 parity shards, 2 times the size: any 2 peers may be lost'],
-    ['standard', [5], '3 data and 2 parity shards, 1.67 times the size: any 2 peers may be lost'],
-    ['standard', [6], '4 data and 2 parity shards, 1.5 times the size: any 2 peers may be lost'],
-    ['standard', [40], '4 data and 2 parity shards, 1.5 times the size: any 2 peers may be lost'],
-    ['strong', [9], '6 data and 3 parity shards, 1.5 times the size: any 3 peers may be lost'],
-    ['max', [14], '10 data and 4 parity shards, 1.4 times the size: any 4 peers may be lost'],
+    ['standard', [3], '3 replicas: tolerates the loss of any 2 peers'],
+    ['standard', [4], '2 data and 2 parity shards, 2 times the size: tolerates the loss of any 2 peers'],
+    ['standard', [5], '3 data and 2 parity shards, 1.67 times the size: tolerates the loss of any 2 peers'],
+    ['standard', [6], '4 data and 2 parity shards, 1.5 times the size: tolerates the loss of any 2 peers'],
+    ['standard', [40], '4 data and 2 parity shards, 1.5 times the size: tolerates the loss of any 2 peers'],
+    ['strong', [9], '6 data and 3 parity shards, 1.5 times the size: tolerates the loss of any 3 peers'],
+    ['max', [14], '10 data and 4 parity shards, 1.4 times the size: tolerates the loss of any 4 peers'],
     [
       'standard',
       [2, 2, 2],
-      '4 data and 2 parity shards, 1.5 times the size: any 2 peers may be lost, or any 1 of 3 failure domains'
+      '4 data and 2 parity shards, 1.5 times the size: tolerates the loss of any 2 peers, or any 1 of 3 failure domains'
     ],
     [
       'standard',
       [3, 3],
-      '2 data and 2 parity shards, 2 times the size: any 2 peers may be lost, or any 1 of 2 failure domains'
+      '2 data and 2 parity shards, 2 times the size: tolerates the loss of any 2 peers, or any 1 of 2 failure domains'
     ]
   ] as const)('%s on peers %j: %s', (name, domains, text) => {
     expect(planRedundancy(name, sites(domains))?.text).toBe(text)
@@ -48,7 +48,7 @@ describe('redundancy by name', () => {
     expect(() => planRedundancy('strong', sites([3]))).toThrow(
       expect.objectContaining({
         code: 'ERR_NOT_ENOUGH_PEERS',
-        message: 'redundancy strong tolerates the loss of any 3 peers and needs at least 4; there are 3'
+        message: 'redundancy strong needs at least 4 peers to tolerate the loss of 3, but found 3'
       })
     )
   })
@@ -68,7 +68,7 @@ describe('a code that the user has chosen', () => {
 
   it('may tolerate the loss of peers, and not that of a region', () => {
     expect(planRedundancy(code, sites([3, 3]))?.text).toMatch(
-      /any 2 peers may be lost, but no failure domain as a whole$/
+      /any 2 peers may be lost, but not of an entire failure domain$/
     )
     expect(planRedundancy(code, sites([3]))?.text).toMatch(/any peer may be lost$/)
   })
@@ -176,9 +176,9 @@ describe('small content', () => {
   it('is stored in replicas', () => {
     expect(whyReplicas(code, 1024 * 1024)).toBeUndefined()
     expect(whyReplicas(code, 1024 * 1024 - 1)).toBe(
-      'stored in 3 replicas: less than 1024 KiB are not worth the 9 pins of a code'
+      'stored as 3 replicas: content under 1024 KiB is too small for erasure coding, which needs 9 pins'
     )
-    expect(whyReplicas({ data: 1, parity: 2 }, 1e9)).toMatch(/^stored in 3 replicas: there are too few peers/)
+    expect(whyReplicas({ data: 1, parity: 2 }, 1e9)).toMatch(/^stored as 3 replicas: there are too few peers/)
   })
 })
 

@@ -95,7 +95,7 @@ export class StreamRpcClient implements RpcClient {
       if (isSent && isAnswered) {
         void stream.close()
       } else {
-        const reason = new Error('the caller has cancelled the call')
+        const reason = new Error('the caller canceled the call')
         sending.abort(reason)
         stream.abort(reason)
       }

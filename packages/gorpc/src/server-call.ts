@@ -216,7 +216,7 @@ export class ServerCall {
   }
 
   async #write(bytes: Uint8Array): Promise<void> {
-    const onTimeout = (): void => this.abort(new Error('the caller does not read its reply'))
+    const onTimeout = (): void => this.abort(new Error('the caller is not reading the response'))
     const timeout = setTimeout(onTimeout, this.#components.settings.replyTimeout)
     try {
       await this.#stream.write(bytes)

@@ -66,7 +66,7 @@ export class RpcServer implements Startable {
 
   async stop(): Promise<void> {
     await this.beforeStop()
-    const reason = new Error('the peer stops')
+    const reason = new Error('the peer is shutting down')
     for (const call of this.#running.keys()) call.abort(reason)
     await Promise.all(this.#running.values())
   }
@@ -81,7 +81,7 @@ export class RpcServer implements Startable {
     const { maxCalls, maxCallsPerPeer } = this.#settings
     const ofPeer = this.#callsOf.get(peer) ?? 0
     if (this.#running.size >= maxCalls || ofPeer >= maxCallsPerPeer) {
-      this.#warnings.warn(`too many concurrent calls: reset one of ${peer}`)
+      this.#warnings.warn(`too many concurrent calls: reset a call from ${peer}`)
       stream.abort(new Error('too many concurrent calls'))
       return
     }
@@ -97,7 +97,7 @@ export class RpcServer implements Startable {
     try {
       await call.run()
     } catch (err) {
-      this.#call.log.error(`a call of ${peer}: ${messageOf(err)}`)
+      this.#call.log.error(`a call from ${peer} failed: ${messageOf(err)}`)
     }
     this.#running.delete(call)
     const left = (this.#callsOf.get(peer) ?? 1) - 1

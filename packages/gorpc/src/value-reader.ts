@@ -51,7 +51,7 @@ export class ValueReader {
     const position = this.#position
     this.#position += bytes.length
     if (this.#position > this.#maxTotal)
-      throw new ClusterError('ERR_BAD_ENCODING', `it sent more than ${this.#maxTotal} bytes`)
+      throw new ClusterError('ERR_BAD_ENCODING', `the peer sent more than ${this.#maxTotal} bytes`)
     return { bytes, position }
   }
 

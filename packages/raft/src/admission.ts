@@ -55,8 +55,8 @@ export class Admission {
     if (!this.#logged.has(peer) && this.#logged.size < MAX_PEERS) {
       this.#logged.add(peer)
       this.#init.log.warn(
-        `ignoring Raft requests of ${peer}, which is not a member. If it is one and this peer does not catch up, ` +
-          'restart this peer with --bootstrap and the address of a current member'
+        `ignoring Raft requests from ${peer}, which is not a member. If it should be a member and this peer does ` +
+          'not catch up, restart this peer with --bootstrap and the address of a current member'
       )
     }
     return false
@@ -74,7 +74,7 @@ export class Admission {
     if (outage !== undefined && cluster !== undefined && cluster === core.ballot.cluster) return true
     const { responses } = this.#currentPoll()
     const confirmations = responses.map(async (members) => {
-      if (!(await members).includes(peer)) throw new Error('not a member there')
+      if (!(await members).includes(peer)) throw new Error('the polled peer does not list this member')
       return true
     })
     if (await Promise.any(confirmations).catch(() => false)) return true

@@ -33,7 +33,8 @@ export class Divergence {
 
 export function divergenceText(peer: PeerId): string {
   return (
-    `${peer} is in another cluster, whose log has diverged from that of this peer. Choose the cluster to keep. ` +
-    'Stop each peer of the other, run `ipfs-cluster-service state cleanup`, and start it with --bootstrap ADDRESS'
+    `${peer} is in another cluster, whose Raft log has diverged from the local log. Choose the ` +
+    'cluster to keep. On each peer of the other cluster, stop the daemon, run ' +
+    '"ipfs-cluster-service state cleanup", and restart with --bootstrap ADDRESS'
   )
 }

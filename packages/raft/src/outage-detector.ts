@@ -46,17 +46,17 @@ export class OutageDetector {
   get reason(): string {
     const voters = this.#voters
     if (voters.length === 0) return 'this peer has not been added to a cluster yet'
-    if (!voters.includes(this.#init.peerId)) return 'this peer is no member of the cluster'
+    if (!voters.includes(this.#init.peerId)) return 'this peer is not a member of the cluster'
     const missing = this.#missing()
     const needed = Math.floor(voters.length / 2) + 1
-    const there = `changes need ${needed} of ${voters.length} peers, and ${voters.length - missing.length} can be reached`
+    const there = `quorum requires ${needed} of ${voters.length} peers, and ${voters.length - missing.length} can be reached`
     if (this.mayEnd && this.#core.ballot.isNew === true) {
-      return `${there}. This peer started with an empty disk, and may not vote before a leader has brought it up to date`
+      return `${there}. This peer started without Raft data and cannot vote until it has caught up with a leader`
     }
-    if (this.mayEnd) return `${there}, but they have not elected one of them yet; try again`
+    if (this.mayEnd) return `${there}, but they have not elected a leader yet. Try again`
     return (
-      `${there}. Missing: ${missing.join(', ')}. Start them; if they are lost for good, ` +
-      'stop this peer and run `ipfs-cluster-service state raft force-new-cluster`'
+      `${there}. Missing: ${missing.join(', ')}. Start the missing peers. If they are permanently lost, ` +
+      'stop this peer and run "ipfs-cluster-service state raft force-new-cluster"'
     )
   }
 

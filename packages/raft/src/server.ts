@@ -46,7 +46,7 @@ interface Proposal {
 const REFUSALS: Readonly<Record<Refusal, string>> = {
   notLeader: 'node is not the leader',
   transferring: 'leadership transfer in progress',
-  changing: 'another change of the peers is under way',
+  changing: 'another membership change is in progress',
   lastVoter: 'cannot remove ourselves from a 1-peer cluster'
 }
 
@@ -213,7 +213,7 @@ export class RaftServer {
    */
   async withdraw(): Promise<void> {
     if (this.#isStopped) return
-    const reason = 'the identity of this peer is in use elsewhere. Stop the other process, then start this one again'
+    const reason = 'the identity of this peer is in use elsewhere. Stop the other process, then restart this peer'
     this.#suspend(reason)
     try {
       while (this.#writing !== undefined) await this.#writing
@@ -249,14 +249,14 @@ export class RaftServer {
     this.#isStopped = true
     clearTimeout(this.#timer)
     this.#outageDetector.stop()
-    this.#failProposals('the peer stops')
+    this.#failProposals('the peer is shutting down')
     while (this.#writing !== undefined) await this.#writing
     await this.#applying
     await this.#snapshotting
   }
 
   #expectReply(): { id: RequestId; answer: Promise<Response> } {
-    if (this.#isStopped) throw new ClusterError('ERR_NOT_RUNNING', 'this peer takes no part now')
+    if (this.#isStopped) throw new ClusterError('ERR_NOT_RUNNING', 'Raft is not running on this peer')
     const id = this.#requests++
     const answer = Promise.withResolvers<Response>()
     this.#replies.set(id, answer)
@@ -284,7 +284,7 @@ export class RaftServer {
     }
     const accepted = effects.find((effect) => effect.type === 'accepted')
     if (accepted === undefined)
-      throw new ClusterError('ERR_NOT_RUNNING', 'the consensus accepts no changes while the peer stops')
+      throw new ClusterError('ERR_NOT_RUNNING', 'cannot accept changes while the peer is shutting down')
     const { first, count } = accepted
     const proposal = { term: first.term, last: first.index + count - 1, applied: Promise.withResolvers<void>() }
     this.#proposals.add(proposal)
@@ -544,6 +544,6 @@ function lost(reason: string): ClusterError {
 }
 
 function roleText(role: string, leader: PeerId | undefined, term: number): string {
-  if (role === 'leader') return `this peer leads, in term ${term}`
-  return leader === undefined ? `there is no leader, in term ${term}` : `${leader} leads, in term ${term}`
+  if (role === 'leader') return `this peer is the leader in term ${term}`
+  return leader === undefined ? `there is no leader in term ${term}` : `${leader} is the leader in term ${term}`
 }

@@ -146,7 +146,7 @@ export class RaftTransport implements Startable {
       await this.#handleRequests(stream, from)
       await stream.close()
     } catch (err) {
-      this.#init.log.debug(`requests of ${from}: ${messageOf(err)}`)
+      this.#init.log.debug(`could not serve requests from ${from}: ${messageOf(err)}`)
       stream.abort(err instanceof Error ? err : new Error(messageOf(err)))
     }
   }
@@ -221,7 +221,7 @@ class Link {
 
   close(): void {
     const stream = this.#stream
-    if (stream !== undefined) this.#fail(stream, new ClusterError('ERR_NOT_RUNNING', 'the peer stops'))
+    if (stream !== undefined) this.#fail(stream, new ClusterError('ERR_NOT_RUNNING', 'the peer is shutting down'))
   }
 
   async #connect(): Promise<ByteStream> {
@@ -260,7 +260,7 @@ class Link {
     if (first === undefined) return
     const left = first.since + this.#timeout - performance.now()
     this.#timer = setTimeout(
-      () => this.#fail(this.#stream, new ClusterError('ERR_STREAM', 'no response in time')),
+      () => this.#fail(this.#stream, new ClusterError('ERR_STREAM', 'the request timed out')),
       left
     )
     this.#timer.unref()
@@ -276,7 +276,8 @@ async function* responsesIn(
   for (let error = await input.next(MAX_RESPONSE); error !== undefined; error = await input.next(MAX_RESPONSE)) {
     const body = await input.next(MAX_RESPONSE)
     const type = typeOf()
-    if (body === undefined || type === undefined) throw new ClusterError('ERR_STREAM', 'a response without a request')
+    if (body === undefined || type === undefined)
+      throw new ClusterError('ERR_STREAM', 'received a response without a request')
     const reason = msgpack.decodeMsgpack(msgpack.text, error.bytes)
     if (reason !== '') throw new ClusterError('ERR_RPC_REMOTE', reason)
     yield decodeResponse(type, body.bytes)

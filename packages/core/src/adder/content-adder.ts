@@ -138,7 +138,7 @@ class AddRun {
       code,
       openReplicated,
       openCoded: () => {
-        this.#redundancy = this.#params.noPin ? `${text}, until garbage collection removes what is not pinned` : text
+        this.#redundancy = this.#params.noPin ? `${text}, until garbage collection removes the unpinned content` : text
         return new ErasureTarget({ code, tolerates }, this.#components.shards, this.#params, this.#signal)
       }
     })

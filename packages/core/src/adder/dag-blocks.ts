@@ -91,7 +91,7 @@ function linksOf({ cid, data }: Block): CID[] {
     throw new ClusterError('ERR_BAD_ENCODING', `unreadable node ${cidToText(cid)}: ${messageOf(cause)}`, { cause })
   }
   const codec = `0x${cid.code.toString(16)}`
-  throw new ClusterError('ERR_BAD_REQUEST', `the links of ${cidToText(cid)} cannot be read: its codec is ${codec}`)
+  throw new ClusterError('ERR_BAD_REQUEST', `cannot read the links of ${cidToText(cid)}: unsupported codec ${codec}`)
 }
 
 /** True for a UnixFS directory. The first field of a UnixFS node is its type: 1 is a directory, 5 a shard of a HAMT. */

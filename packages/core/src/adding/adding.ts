@@ -125,7 +125,9 @@ async function allocateTrusted(
     const all = { ...options, exclude: [...exclude, ...untrusted] }
     const peers = await pinning.allocate(params, UNDEFINED_CID, all).catch((cause: unknown) => {
       if (!isShortage(cause) || untrusted.size === 0) throw cause
-      const reason = `Untrusted peers (${untrusted.size}) cannot store the only replicas of added content. Add a trusted peer, or name the peers with --allocations.`
+      const reason =
+        `Added content needs a replica on a trusted peer, so untrusted peers (${untrusted.size}) were ` +
+        'excluded. Add a trusted peer, or select peers with --allocations.'
       throw new ClusterError(cause.code, `${cause.message} ${reason}`, { cause })
     })
     // The allocator may have waited for metrics.

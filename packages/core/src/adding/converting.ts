@@ -97,9 +97,9 @@ async function findReasonToKeep(
     if (plan === undefined || pin.reference === null) return undefined
     const code = decodeManifest(await ipfs.getBlock(pin.reference, options))?.code
     const isSame = code?.data === plan.code.data && code.parity === plan.code.parity
-    return isSame ? `as before: ${plan.text}` : undefined
+    return isSame ? `unchanged: ${plan.text}` : undefined
   }
-  if (plan === undefined) return 'as before: stored in replicas'
+  if (plan === undefined) return 'unchanged: stored as replicas'
   const { code } = plan
   const size = await sizeOfFirstBlocks(pin.cid, code, readBlock, options)
   if (whyReplicas(code, size) === undefined) return undefined
@@ -155,8 +155,8 @@ export async function openReader(
 /** @throws ClusterError `ERR_PIN_CONFLICT` */
 function checkConvertible({ type, maxDepth }: Pin): void {
   if (type === 'meta-pin' || (type === 'pin' && maxDepth !== 0)) return
-  const reason = type === 'pin' ? 'this pin is not recursive' : 'this is a shard of an item'
-  throw new ClusterError('ERR_PIN_CONFLICT', `only whole items can be converted: ${reason}`)
+  const reason = type === 'pin' ? 'this pin is not recursive' : 'this pin is a shard of other content'
+  throw new ClusterError('ERR_PIN_CONFLICT', `only the root of a recursive pin can be converted: ${reason}`)
 }
 
 /** Parameters for adding the item again with the options of its pin. */

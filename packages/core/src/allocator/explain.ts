@@ -91,7 +91,7 @@ export function verdictText(verdict: PeerVerdict): string {
 export function verdictReason(verdict: PeerVerdict, isHolder: boolean = false): string {
   const values = Object.entries(verdict.values).map(([name, value]) => `${name}=${value}`)
   const measured = values.length === 0 ? '' : ` (${values.join(', ')})`
-  return `${reasonText(verdict, isHolder ? 'holds it already' : 'allocated already')}${measured}`
+  return `${reasonText(verdict, isHolder ? 'already has a replica' : 'already allocated')}${measured}`
 }
 
 function candidacyOf(peer: PeerId, { current, preferred, candidates }: Placement): Candidacy {
@@ -112,9 +112,9 @@ function reasonText(verdict: PeerVerdict, allocated: string): string {
     case 'candidate':
       return `ranked ${verdict.rank} of ${verdict.of}`
     case 'not-needed':
-      return 'not needed, there are enough peers'
+      return 'not needed, because the pin has enough peers'
     default:
-      return verdict.chosen ? `${allocated} and stays, though ${obstacleText(verdict)}` : obstacleText(verdict)
+      return verdict.chosen ? `${allocated}, and is kept although ${obstacleText(verdict)}` : obstacleText(verdict)
   }
 }
 
@@ -127,13 +127,13 @@ function obstacleText(obstacle: Obstacle): string {
     case 'trusted':
       return 'it is a trusted peer, and pin_only_on_untrusted_peers is set'
     case 'metric-missing':
-      return `it has published no metric ${obstacle.metric}`
+      return `it has not published the metric ${obstacle.metric}`
     case 'metric-expired':
       return `its metric ${obstacle.metric} has expired`
     case 'metric-invalid':
       return `its metric ${obstacle.metric} is invalid`
     case 'metric-named-twice':
-      return `allocate_by names ${obstacle.metric} twice`
+      return `allocate_by lists ${obstacle.metric} twice`
   }
 }
 

@@ -93,7 +93,7 @@ function makeAllocator(
   } catch (err) {
     throw pluginError(plugin, err)
   }
-  if (!isAllocator(made)) throw pluginError(plugin, 'its factory returned no object with a method "allocate"')
+  if (!isAllocator(made)) throw pluginError(plugin, 'its factory must return an object with an "allocate" method')
   return made
 }
 

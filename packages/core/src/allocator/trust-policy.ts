@@ -21,10 +21,7 @@ export function trustPolicy(init: AllocatorInit, { isTrusted }: AllocatorCompone
     )
   }
   if (isTrusted === undefined) {
-    throw new ClusterError(
-      'ERR_MISSING_COMPONENT',
-      'an allocator that looks at trust cannot be built without: isTrusted'
-    )
+    throw new ClusterError('ERR_MISSING_COMPONENT', 'an allocator with a trust policy requires the component isTrusted')
   }
   const reason = pinOnlyOnTrustedPeers ? 'untrusted' : 'trusted'
   return (peer) => (isTrusted(peer) === pinOnlyOnTrustedPeers ? undefined : { reason })

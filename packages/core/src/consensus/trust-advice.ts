@@ -1,14 +1,16 @@
 import type { PeerId } from '@ipfs-cluster/api'
 
-/** Peer IDs in one suggested command; nobody types a longer list. */
+/** Maximum number of peer IDs in a suggested command. */
 const MAX_NAMED = 10
 
 /**
  * Instructions for making a peer trust others, worded as the end of a sentence.
  *
  * @param peer - name of the peer that has to trust them
+ * @param quorum - `Consensus.quorum`. Only Raft has one, and Raft trusts its members instead of `trusted_peers`.
  */
-export function trustAdvice(peer: string, others: readonly PeerId[]): string {
-  const ids = others.slice(0, MAX_NAMED).join(' ')
-  return `on ${peer} run "ipfs-cluster-service trust ${ids}", or, for the Go release, add that to trusted_peers and restart it`
+export function trustAdvice(peer: string, others: readonly PeerId[], quorum?: number): string {
+  if (quorum !== undefined) return `check the log of ${peer} for a diverged Raft log or a revoked peer`
+  const command = `ipfs-cluster-service trust ${others.slice(0, MAX_NAMED).join(' ')}`
+  return `on ${peer} run "${command}" (with the Go release, edit trusted_peers and restart the peer)`
 }

@@ -20,7 +20,7 @@ export function healthChecks(state: ClusterState): HealthCheck[] {
   return evaluate(state).map(({ name, state: result, text, detail, advice, peers = [] }) => ({
     name,
     state: result,
-    text: detail === undefined ? text : `${text}; ${detail}`,
+    text: detail === undefined ? text : `${text} (${detail})`,
     advice,
     since: failingSince(name, state.peers) ?? Time.ZERO,
     peers: [...peers]
@@ -31,11 +31,12 @@ export function healthChecks(state: ClusterState): HealthCheck[] {
 export function nextSteps(state: ClusterState): NextStep[] {
   const steps = new Map<string, NextStep>()
   for (const { name, text, advice } of evaluate(state)) {
-    if (advice !== '' && !steps.has(advice)) steps.set(advice, { reason: name, text: `${advice}: ${text}` })
+    if (advice !== '' && !steps.has(advice))
+      steps.set(advice, { reason: name, text: `${text}. ${advice.charAt(0).toUpperCase()}${advice.slice(1)}` })
   }
   const drained = drainedPeers(state)
   if (drained.length === 0) return [...steps.values()]
-  const text = `stop the daemon of ${namesOf(drained)}: other peers have its pins`
+  const text = `the drain of ${namesOf(drained)} is complete. You can now stop the daemon`
   return [...steps.values(), { reason: 'drained', text }]
 }
 
@@ -46,7 +47,7 @@ function evaluate(state: ClusterState): Result[] {
     if (problem === undefined) return { name, ...NO_PROBLEM, text: ok }
     // A peer that does not know yet which others are online takes them for lost.
     const isPremature = !state.isSettled && clusterChecks.includes(check)
-    if (problem === 'unknown' || isPremature) return { name, ...UNKNOWN, text: `unknown whether ${ok}` }
+    if (problem === 'unknown' || isPremature) return { name, ...UNKNOWN, text: `cannot determine whether ${ok}` }
     return { name, ...problem }
   })
   return results.toSorted((a, b) => URGENCY.indexOf(a.state) - URGENCY.indexOf(b.state))

@@ -25,39 +25,44 @@ const quorumCheck: Check = {
     const lost = idsOf([...unreachable, ...stalled])
     if (lost.length === 0 || spare > 0) return undefined
     const advice =
-      unreachable.length > 0 ? `start ${namesOf(unreachable)}` : `restore the replication to ${namesOf(stalled)}`
+      unreachable.length > 0 ? `start ${namesOf(unreachable)}` : `restore Raft replication to ${namesOf(stalled)}`
     if (spare === 0) {
-      const text = 'if one more peer fails, nothing can be changed'
-      return { state: 'warning', text, advice: `${advice} soon`, peers: lost }
+      const text = 'the cluster will lose quorum if one more peer fails'
+      return { state: 'warning', text, advice: `${advice} as soon as possible`, peers: lost }
     }
-    return { state: 'critical', text: `nothing can be changed before ${quorum} peers are up`, advice, peers: lost }
+    return {
+      state: 'critical',
+      text: `quorum is lost, so the pinset is read-only until ${quorum} peers are up`,
+      advice,
+      peers: lost
+    }
   }
 }
 
 const replicas: Check = {
   name: 'replicas',
-  ok: 'every pin has at least its minimum of replicas',
+  ok: 'every pin has its minimum number of replicas',
   find({ pins, peers, repinning }) {
     const { unavailable, underReplicated, uncertain } = pins
     if (unavailable + underReplicated === 0) return uncertain > 0 ? 'unknown' : undefined
     const lost = peers.filter(({ state, allocated }) => state !== 'up' && allocated > 0)
     const common = { detail: replicasLeft(pins), peers: idsOf(lost) }
     const inspect = (state: string): string =>
-      `list them with "ipfs-cluster-ctl pin ls --replicas ${state}", and see why with "status --why CID"`
+      `list the pins with "ipfs-cluster-ctl pin ls --replicas ${state}", then run "ipfs-cluster-ctl status --why CID"`
     if (unavailable > 0) {
       const text = `${counted(unavailable, 'pin')} ${has(unavailable)} no replica`
       return { state: 'critical', text, advice: lost.length === 0 ? inspect('unavailable') : restart(lost), ...common }
     }
     const text = `${counted(underReplicated, 'pin')} ${underReplicated === 1 ? 'is' : 'are'} under-replicated`
     if (lost.length === 0) return { state: 'warning', text, advice: inspect('under_replicated'), ...common }
-    const wait = `${restart(lost)}, or wait until repair moves the pins (repair.after)`
+    const wait = `${restart(lost)}, or wait for automatic repair to reallocate the pins (see repair.after)`
     return { state: 'warning', text, advice: repinning ? wait : restartOrDrain(lost), ...common }
   }
 }
 
 const untrusted: Check = {
   name: 'untrusted',
-  ok: 'no pin depends on untrusted peers alone, unless that is configured',
+  ok: 'no pin unexpectedly depends on untrusted peers',
   find({
     pins: {
       untrusted: { only, counted: isConfigured }
@@ -65,28 +70,31 @@ const untrusted: Check = {
   }) {
     if (only === 0 || isConfigured) return undefined
     const advice =
-      'list them with "ipfs-cluster-ctl pin ls --replicas uncertain", set cluster.pin_only_on_trusted_peers, and pin them again'
+      'list the pins with "ipfs-cluster-ctl pin ls --replicas uncertain", set ' +
+      'cluster.pin_only_on_trusted_peers, and pin them again'
     return { state: 'warning', text: `${counted(only, 'pin')} ${has(only)} no replica on a trusted peer`, advice }
   }
 }
 
 const shards: Check = {
   name: 'shards',
-  ok: 'every erasure-coded item has its full redundancy',
+  ok: 'every erasure-coded pin has full redundancy',
   find({ erasure, peers, rebuildsShards }) {
     if (erasure === undefined) return 'unknown'
     const { lost, critical, reduced, unknown } = erasure
     const down = peers.filter(({ state }) => state === 'down')
     const common = { peers: idsOf(down) }
     if (lost > 0) {
-      const text = `${counted(lost, 'erasure-coded item')} cannot be read`
-      const advice = down.length === 0 ? 'start the peers and IPFS nodes that have its shards again' : restart(down)
+      const text = `${counted(lost, 'erasure-coded pin')} cannot be read`
+      const advice =
+        down.length === 0 ? 'restart the peers and IPFS nodes that store the missing shards' : restart(down)
       return { state: 'critical', text, advice, ...common }
     }
     const count = critical + reduced
     if (count === 0) return unknown > 0 ? 'unknown' : undefined
-    const text = `${counted(count, 'erasure-coded item')} ${has(count)} lost redundancy`
-    const inspect = 'list them with "ipfs-cluster-ctl ec ls --at-risk"; crowded ones need another peer'
+    const text = `${counted(count, 'erasure-coded pin')} ${has(count)} reduced redundancy`
+    const inspect =
+      'list the pins with "ipfs-cluster-ctl ec ls --at-risk", and add a peer if several shards share one peer'
     const rebuild = `${restart(down)}, or rebuild the shards with "ipfs-cluster-ctl ec repair --all"`
     return { state: 'warning', text, advice: down.length === 0 || rebuildsShards ? inspect : rebuild, ...common }
   }
@@ -100,14 +108,10 @@ const trust: Check = {
     const distrusting = peers.filter(({ distrusts }) => distrusts.length > 0)
     const sentences = distrusting.slice(0, MAX_SENTENCES).map((peer) => {
       const others = peer.distrusts.map((id) => peers.find((other) => other.id === id) ?? { id, peername: '' })
-      return `${nameOf(peer)} does not take the pins of ${namesOf(others)}`
+      return `${nameOf(peer)} does not trust ${namesOf(others)}`
     })
     if (distrusting.length === 0) return undefined
-    // Raft trusts its members, and has no list of trusted peers.
-    const advice =
-      quorum === undefined
-        ? distrusting.slice(0, MAX_SENTENCES).map((peer) => trustAdvice(nameOf(peer), peer.distrusts))
-        : [`check the log of ${namesOf(distrusting)} for a diverged Raft log or a revoked peer`]
+    const advice = distrusting.slice(0, MAX_SENTENCES).map((peer) => trustAdvice(nameOf(peer), peer.distrusts, quorum))
     return { state: 'warning', text: sentences.join('; '), advice: advice.join('; '), peers: idsOf(distrusting) }
   }
 }
@@ -119,11 +123,11 @@ const members: Check = {
     const unreachable = peers.filter(({ state }) => state === 'unreachable')
     if (unreachable.length > 0) {
       const names = namesOf(unreachable)
-      const text = `${names} ${unreachable.length === 1 ? 'does' : 'do'} not respond`
+      const text = `${names} ${unreachable.length === 1 ? 'is' : 'are'} unreachable`
       return {
         state: 'warning',
         text,
-        advice: `check that the daemon of ${names} is running`,
+        advice: `check that the daemon is running on ${names}`,
         peers: idsOf(unreachable)
       }
     }
@@ -135,44 +139,49 @@ const members: Check = {
     const [first] = down
     if (first === undefined) return undefined
     const seen = down.length > 1 || first.lastSeen.isZero ? '' : `, last seen ${first.lastSeen.toString()}`
-    const text = `${namesOf(down)} ${down.length === 1 ? 'is' : 'are'} gone${seen}`
+    const text = `${namesOf(down)} ${down.length === 1 ? 'is' : 'are'} down${seen}`
     return { state: 'warning', text, advice: repinning ? '' : restartOrDrain(down), peers: idsOf(down) }
   }
 }
 
 const repair: Check = {
   name: 'repair',
-  ok: 'no pin waits for a peer that can take a copy',
+  ok: 'no repair is blocked',
   find({ repair: { failed, reasons } }) {
     if (failed === 0) return undefined
-    const text = `no peer can take a further copy of ${counted(failed, 'pin')}`
+    const text = `cannot repair ${counted(failed, 'pin')}, because no peer is available for a new replica`
     const [detail] = reasons
-    return { state: 'warning', text, ...(detail && { detail }), advice: 'add a peer, or free space on the others' }
+    return {
+      state: 'warning',
+      text,
+      ...(detail && { detail }),
+      advice: 'add a peer, or free disk space on the existing peers'
+    }
   }
 }
 
 /** A peer that misses announcements does not know that it lacks changes. */
 const height: Check = {
   name: 'height',
-  ok: 'the peers have the latest changes',
+  ok: 'all peers are up to date',
   find({ peers, isComplete }) {
     if (!isComplete) return 'unknown'
     const highest = Math.max(0, ...peers.map((peer) => peer.height ?? 0))
     const behind = peers.filter((peer) => peer.height !== undefined && highest - peer.height > MAX_LAG)
     if (behind.length === 0) return undefined
-    const text = `${namesOf(behind)} ${behind.length === 1 ? 'lacks' : 'lack'} more than ${MAX_LAG} changes of the others`
-    const advice = 'check the connections of the peers with "ipfs-cluster-ctl health graph"'
+    const text = `${namesOf(behind)} ${behind.length === 1 ? 'is' : 'are'} more than ${MAX_LAG} changes behind the other peers`
+    const advice = 'check the connections between peers with "ipfs-cluster-ctl health graph"'
     return { state: 'warning', text, advice, peers: idsOf(behind) }
   }
 }
 
 const clock: Check = {
   name: 'clock',
-  ok: 'the clocks of the peers agree',
+  ok: 'no peer has clock skew',
   find({ clocks }) {
     if (clocks.size === 0) return undefined
     const text = [...clocks.values()].slice(0, MAX_SENTENCES).join('; ')
-    return { state: 'warning', text, advice: 'synchronize the clocks, e.g. with NTP', peers: [...clocks.keys()] }
+    return { state: 'warning', text, advice: 'synchronize the clocks, for example with NTP', peers: [...clocks.keys()] }
   }
 }
 
@@ -190,7 +199,7 @@ const versions: Check = {
     if (others.length === 0) return undefined
     const running = others.slice(0, MAX_SENTENCES).map((peer) => `${nameOf(peer)} runs ${plainLine(peer.version)}`)
     const text = `the peers run different releases: ${running.join(', ')}`
-    return { state: 'warning', text, advice: 'bring all peers to the same release', peers: idsOf(others) }
+    return { state: 'warning', text, advice: 'upgrade all peers to the same release', peers: idsOf(others) }
   }
 }
 
@@ -217,7 +226,7 @@ function has(count: number): string {
 }
 
 function restart(peers: readonly PeerOverview[]): string {
-  return `start ${namesOf(peers)} again`
+  return `restart ${namesOf(peers)}`
 }
 
 function restartOrDrain(peers: readonly PeerOverview[]): string {
@@ -228,6 +237,8 @@ function restartOrDrain(peers: readonly PeerOverview[]): string {
 /** Number of pins by replicas, the fewest first. */
 function replicasLeft({ byReplicas }: PinsOverview): string {
   const fewest = Object.entries(byReplicas).slice(0, MAX_COUNTS)
-  const counts = fewest.map(([number, pins]) => `${counted(pins, 'pin')} ${has(pins)} ${number}`)
-  return `replicas left: ${counts.join(', ')}`
+  const counts = fewest.map(
+    ([number, pins]) => `${counted(pins, 'pin')} ${has(pins)} ${counted(Number(number), 'replica')}`
+  )
+  return counts.join(', ')
 }

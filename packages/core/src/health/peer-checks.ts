@@ -33,118 +33,127 @@ interface PeerCheck {
 export const PEER_CHECKS = {
   ipfs: {
     severity: 'critical',
-    ok: 'the IPFS nodes respond',
+    ok: 'all IPFS nodes are responding',
     isFailing: ({ ipfsError = '' }) => ipfsError !== '',
-    text: (names) => `no IPFS node responds on ${names}, so that pins wait there`,
-    advice: (names) => `start the IPFS node of ${names}`
+    text: (names) => `the IPFS node on ${names} is not responding, so pinning is paused there`,
+    advice: (names) => `start the IPFS node on ${names}`
   },
   consensus: {
     severity: 'critical',
-    ok: 'no running peer is excluded from the consensus',
+    ok: 'all running peers participate in consensus',
     isFailing: ({ isStalled = false }) => isStalled,
     text: (names) => `the Raft log is not replicated to ${names}, so the cluster tolerates fewer failures`,
     advice: (names) => `check the log of ${names} for a diverged Raft log or a lost connection to the leader`
   },
   disk: {
     severity: 'critical',
-    ok: 'the peers have room for further pins',
+    ok: 'all peers have enough disk space for the pinset',
     isFailing: ({ diskFree = Infinity }) => diskFree < MIN_FREE_DISK,
-    text: (names) => `less than 1 GiB of disk space is free for the pinset of ${names}`,
-    advice: (names) => `free disk space for the datastore of ${names}, and under Raft for its data_folder`
+    text: (names) => `the datastore on ${names} has less than 1 GiB of free disk space`,
+    advice: (names) => `free disk space for the datastore on ${names} (with Raft, also for data_folder)`
   },
   capacity: {
     needsNode: true,
     severity: 'critical',
     ok: 'no IPFS node is full',
     isFailing: ({ isFull = false }) => isFull,
-    text: (names) => `the IPFS node of ${names} is full, and writes are failing`,
-    advice: (names) => `free disk space on ${names}, raise limits.storage there, or add a peer`
+    text: (names) => `the IPFS node on ${names} is full, and writes are failing`,
+    advice: (names) => `free disk space or raise limits.storage on ${names}, or add a peer`
   },
   storage: {
     needsNode: true,
     severity: 'warning',
-    ok: 'the IPFS nodes have room for further content',
+    ok: 'all IPFS nodes have enough free storage',
     isFailing: ({ repoSize = 0n, storageMax = 0n, isFull = false }) =>
       !isFull && storageMax > 0n && 1 - Number(repoSize) / Number(storageMax) < MIN_FREE_STORAGE,
-    text: (names) => `the IPFS storage of ${names} is nearly full`,
-    advice: (names) => `free space on ${names} with "ipfs-cluster-ctl ipfs gc", then "ipfs-cluster-ctl rebalance"`
+    text: (names) => `the IPFS storage on ${names} is nearly full`,
+    advice: (names) => `run "ipfs-cluster-ctl ipfs gc" to free space on ${names}, then run "ipfs-cluster-ctl rebalance"`
   },
   swarm_key: {
     needsNode: true,
     severity: 'critical',
     ok: 'no swarm.key is malformed',
     isFailing: ({ ipfsNetwork }) => ipfsNetwork?.swarmKey !== undefined,
-    text: (names) => `the IPFS node of ${names} cannot use its swarm.key, and makes no connections`,
-    advice: (names) => `fix the file that the log of ${names} names, and restart the peer`
+    text: (names) => `the IPFS node on ${names} has an invalid swarm.key and cannot connect to other nodes`,
+    advice: (names) => `fix the swarm.key file on ${names} (the log shows its path), then restart the peer`
   },
   swarm: {
     needsNode: true,
     severity: 'warning',
-    ok: 'the IPFS nodes of the cluster reach each other',
+    ok: 'the IPFS nodes can connect to each other',
     isFailing: ({ hasUnconnectedMembers = false }) => hasUnconnectedMembers,
-    text: (names) => `the IPFS node of ${names} cannot connect to that of another peer, so replication can stall`,
-    advice: (names) => `open the IPFS swarm port (4001) of the peer that the log of ${names} names`
+    text: (names) =>
+      `the IPFS node on ${names} cannot connect to another IPFS node in the cluster, so replication can stall`,
+    advice: (names) =>
+      `find the unreachable node in the log of ${names}, then open its IPFS swarm port (4001 by default)`
   },
   network: {
     needsNode: true,
     severity: 'warning',
     ok: 'no IPFS node is isolated',
     isFailing: ({ ipfsNetwork }) => ipfsNetwork?.isolated !== undefined,
-    text: (names) => `the IPFS node of ${names} is not connected to the public network`,
-    advice: (names) => `check the uplink and ipfs_node.bootstrap of ${names}, or set ipfs_node.profile to "private"`
+    text: (names) => `the IPFS node on ${names} is not connected to the public network`,
+    advice: (names) =>
+      `check the internet connection and ipfs_node.bootstrap on ${names}, or set ipfs_node.profile to "private"`
   },
   reachable: {
     needsNode: true,
     severity: 'warning',
-    ok: 'no IPFS node is hidden behind a firewall',
+    ok: 'no IPFS node is blocked by a firewall',
     isFailing: ({ ipfsNetwork }) => ipfsNetwork?.unreachable !== undefined,
-    text: (names) => `the IPFS node of ${names} is unreachable from the public network, so nobody can fetch from it`,
-    advice: (names) => `open or forward the IPFS swarm port (4001) of ${names}`
+    text: (names) =>
+      `the IPFS node on ${names} is unreachable from the public network, so public nodes cannot fetch its content`,
+    advice: (names) => `open or forward the IPFS swarm port (4001 by default) on ${names}`
   },
   address: {
     needsNode: true,
     severity: 'warning',
     ok: 'no IPFS node announces a wrong address',
     isFailing: ({ ipfsNetwork }) => ipfsNetwork?.address !== undefined,
-    text: (names) => `the IPFS node of ${names} announces an address at which no other node has seen it`,
-    advice: (names) => `correct ipfs_node.announce_multiaddress of ${names}; its log shows the observed address`
+    text: (names) =>
+      `the IPFS node on ${names} announces an address that differs from the address that other nodes observe`,
+    advice: (names) => `set ipfs_node.announce_multiaddress on ${names} to the observed address, which the log shows`
   },
   announce: {
     needsNode: true,
     severity: 'warning',
-    ok: 'no provider records expire',
+    ok: 'provider records are renewed in time',
     isFailing: ({ ipfsNetwork }) => ipfsNetwork?.announcing !== undefined,
-    text: (names) => `the IPFS node of ${names} cannot announce its pins before their provider records expire`,
-    advice: (names) => `check the uplink of ${names}, or set ipfs_node.announce_strategy to "roots"`
+    text: (names) => `the IPFS node on ${names} cannot announce its pins before their provider records expire`,
+    advice: (names) => `check the internet connection on ${names}, or set ipfs_node.announce_strategy to "roots"`
   },
   sync: {
     severity: 'warning',
     after: 15 * MINUTE,
-    ok: 'the peers have the changes of the others',
+    ok: 'no peer is missing pinset changes',
     isFailing: ({ lacksChanges = false }) => lacksChanges,
-    text: (names) => `${names} cannot get some changes of other peers`,
-    advice: () => 'start the peers that are gone; GET /sync shows what is missing, DELETE /sync/missing gives it up'
+    text: (names) => `${names} cannot fetch some pinset changes from other peers`,
+    advice: () =>
+      'start the peers that are down. If they are permanently lost, skip their changes with DELETE /sync/missing'
   },
   pins: {
     severity: 'warning',
-    ok: 'no pin fails',
+    ok: 'no pins are failing',
     isFailing: ({ failed = 0 }) => failed > 0,
-    text: (names) => `pins or unpins fail on ${names}`,
-    advice: () => 'see what failed with "ipfs-cluster-ctl status --filter error"'
+    text: (names) => `pins or unpins are failing on ${names}`,
+    advice: () => 'list the failures with "ipfs-cluster-ctl status --filter error"'
   },
   queue: {
     severity: 'warning',
-    ok: 'no pin waits for long',
+    ok: 'no pin is stuck in the queue',
     isFailing: ({ queuedSince }, now) => queuedSince !== undefined && now - queuedSince.toMilliseconds() > MAX_WAIT,
     text: (names) => `a pin has been queued on ${names} for more than 6 hours`,
-    advice: () => 'see what waits with "ipfs-cluster-ctl status --filter queued", and why with "status --why CID"'
+    advice: () =>
+      'list the queued pins with "ipfs-cluster-ctl status --filter queued", ' +
+      'then run "ipfs-cluster-ctl status --why CID"'
   },
   api: {
     severity: 'warning',
     ok: 'the APIs are protected',
     isFailing: ({ hasOpenApi = false }) => hasOpenApi,
-    text: (names) => `whoever reaches an API of ${names} can change all pins`,
-    advice: (names) => `set basic_auth_credentials for the APIs of ${names}, or let them listen on 127.0.0.1 only`
+    text: (names) =>
+      `an API on ${names} is exposed without authentication, so anyone who can reach it can change all pins`,
+    advice: (names) => `set basic_auth_credentials for the APIs on ${names}, or bind them to 127.0.0.1`
   }
 } as const satisfies Record<string, PeerCheck>
 

@@ -31,13 +31,13 @@ function readingOf(value: unknown): Reading | string {
   if (typeof value !== 'object' || value === null) return 'a reading is not an object'
   const { name, value: text, weight: given = 0n, partitionable = false } = value as Record<string, unknown>
   if (typeof name !== 'string' || name === '' || name.length > MAX_NAME_LENGTH) return 'a reading has no usable name'
-  if (name === 'ping') return 'the metric ping is not for plugins'
+  if (name === 'ping') return 'the metric name ping is reserved'
   if (typeof text !== 'string' || text.length > MAX_VALUE_LENGTH) {
-    return `the value of ${name} is not a text of up to ${MAX_VALUE_LENGTH} characters`
+    return `the value of ${name} must be a string of at most ${MAX_VALUE_LENGTH} characters`
   }
-  if (typeof partitionable !== 'boolean') return `partitionable of ${name} is not true or false`
+  if (typeof partitionable !== 'boolean') return `the partitionable field of ${name} must be a boolean`
   const weight = weightOf(given)
-  if (weight === undefined) return `the weight of ${name}, ${String(given)}, is not a whole number that fits in 64 bits`
+  if (weight === undefined) return `the weight of ${name} must be a 64-bit integer, but is ${String(given)}`
   return { name, value: text, weight, partitionable }
 }
 

@@ -48,7 +48,8 @@ function freeSpace({ repoSize, storageMax }: IpfsRepoStat): Reading {
   if (free <= 0n) {
     throw new ClusterError(
       'ERR_IPFS',
-      `the IPFS node is full: ${repoSize} of ${storageMax} bytes are used; free disk space, or raise limits.storage (and Datastore.StorageMax of a Kubo)`
+      `the IPFS node is full: ${repoSize} of ${storageMax} bytes are used. Free disk space, ` +
+        'or raise limits.storage (with Kubo, also Datastore.StorageMax)'
     )
   }
   if (!isInt64(free)) throw impossible(`${free} bytes free`)
@@ -61,5 +62,5 @@ function repoSize({ repoSize: size }: IpfsRepoStat): Reading {
 }
 
 function impossible(what: string): ClusterError {
-  return new ClusterError('ERR_IPFS', `the IPFS node says that it has ${what}, which cannot be`)
+  return new ClusterError('ERR_IPFS', `the IPFS node reported an invalid value: ${what}`)
 }

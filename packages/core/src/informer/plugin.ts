@@ -52,7 +52,7 @@ class PluginInformer implements Informer {
 
   async read({ signal }: AbortOptions = {}): Promise<Reading[]> {
     const { plugin, timeout } = this.#init
-    if (this.#isReading) throw pluginError(plugin, 'the last reading has not ended')
+    if (this.#isReading) throw pluginError(plugin, 'the previous reading is still in progress')
     try {
       const answer = await callPlugin((limit) => this.#readOnce(limit), { signal, timeout })
       const { readings, faults } = checkReadings(answer)

@@ -195,8 +195,8 @@ export class Capacity implements Startable {
     const reason = this.fullReason
     if ((reason !== undefined) === this.#wasFull) return
     this.#wasFull = reason !== undefined
-    if (reason === undefined) log.info('the IPFS node has space again')
-    else log.warn(`the IPFS node is full, so this peer takes no further pins: ${reason}`)
+    if (reason === undefined) log.info('the IPFS node has free space again')
+    else log.warn(`the IPFS node is full, so this peer is not accepting new pins: ${reason}`)
     this.#components.onChange(this.#wasFull)
   }
 }

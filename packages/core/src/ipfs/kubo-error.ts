@@ -70,7 +70,7 @@ export function invalidResponse(path: string, reason: string): ClusterError {
  */
 export function parseResponseCid(path: string, text: string | undefined): CID {
   const cid = tryParseCid(text ?? '')
-  if (cid === undefined) throw invalidResponse(path, `${text ?? 'nothing'} in place of a CID`)
+  if (cid === undefined) throw invalidResponse(path, `expected a CID, got ${text ?? 'nothing'}`)
   return cid
 }
 

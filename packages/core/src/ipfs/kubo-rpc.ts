@@ -103,7 +103,7 @@ export class KuboRpc {
   startTimeout(path: string, { signal, ...options }: AbortOptions & Partial<TimeoutOptions>): CallTimeout {
     const { kind = 'total', milliseconds = this.requestTimeout, setting = 'ipfs_request_timeout' } = options
     return new CallTimeout(kind, milliseconds, signal, () => {
-      const message = `Post "${this.endpoint.apiUrl}/${path}": no answer within ${milliseconds / 1000}s (${setting})`
+      const message = `Post "${this.endpoint.apiUrl}/${path}": no response within ${milliseconds / 1000}s (${setting})`
       return new ClusterError('ERR_IPFS_TIMEOUT', message)
     })
   }

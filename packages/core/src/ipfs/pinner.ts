@@ -60,7 +60,7 @@ export class Pinner {
     } finally {
       timeout.dispose()
     }
-    if (!isPinned) throw invalidResponse(path, 'it does not confirm the pin')
+    if (!isPinned) throw invalidResponse(path, 'the response does not confirm the pin')
   }
 
   /**

@@ -71,7 +71,7 @@ export class IpfsSwarm implements Startable {
       delay,
       interval,
       run: (signal) => this.connect({ signal }),
-      onError: (err) => components.log.debug(`connecting the IPFS nodes to one another: ${messageOf(err)}`)
+      onError: (err) => components.log.debug(`could not connect the IPFS nodes to each other: ${messageOf(err)}`)
     })
   }
 
@@ -155,12 +155,12 @@ export class IpfsSwarm implements Startable {
       addresses = nodeAddresses(node.addresses ?? [], connectedAddresses(link.peer))
       await ipfs.swarmConnect(addresses, { signal: withTimeout(MEMBER_TIMEOUT, signal) })
       if (await this.#isRelayedOnly(node.id, { signal }))
-        throw new Error('only a relay connects them, which carries no blocks')
+        throw new Error('the only connection is through a relay, which does not transfer blocks')
       link.failures = 0
-      log.debug(`asked the IPFS node to connect to that of ${link.peer}`)
+      log.debug(`requested a connection to the IPFS node of ${link.peer}`)
     } catch (err) {
       signal?.throwIfAborted()
-      const message = `the IPFS node could not connect to that of ${link.peer}: ${plainReason(messageOf(err))}`
+      const message = `the local IPFS node could not connect to the IPFS node of ${link.peer}: ${plainReason(messageOf(err))}`
       const isNew = addresses !== undefined && ++link.failures === SWARM_FAILURES && isTrusted(link.peer)
       if (isNew)
         log.warn(`${message}. Tried: ${addresses?.map((each) => each.replace(/\/p2p\/[^/]+$/, '')).join(', ')}`)

@@ -111,7 +111,7 @@ export class Members implements ClusterMembers, Startable {
     if (only !== undefined && peers.get(only)?.node !== 'up') {
       throw new ClusterError(
         'ERR_PEER_UNREACHABLE',
-        `unknown what ${only} retains: the peer or its IPFS node has not reported it`
+        `cannot list the retained pins of ${only}: the peer or its IPFS node has not reported them`
       )
     }
     return [...peers]

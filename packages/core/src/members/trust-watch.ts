@@ -18,7 +18,7 @@ export interface TrustWatchInit {
 export interface TrustWatchComponents {
   log: Logger
   peerId: PeerId
-  consensus: Pick<Consensus, 'peers' | 'isTrusted' | 'isRevoked'>
+  consensus: Pick<Consensus, 'peers' | 'isTrusted' | 'isRevoked' | 'quorum'>
   member(peer: PeerId): Pick<Member, 'status'>
   /** Name and ID of a peer for log lines. */
   label: (peer: PeerId) => string
@@ -116,19 +116,19 @@ export class TrustWatch implements Startable {
   }
 
   #report(others: readonly PeerId[]): void {
-    const { log, peerId, label } = this.#components
+    const { log, peerId, label, consensus } = this.#components
     const distrusted = takeUnreported(this.#reported.distrusted, this.distrusted(others) ?? [])
     if (distrusted.length > 0) {
       log.warn(
         `this peer does not trust ${distrusted.map(label).join(', ')}, so it ignores their changes. ` +
-          `If it should: ${trustAdvice('this peer', distrusted)}`
+          `If this is unintended, ${trustAdvice('this peer', distrusted, consensus.quorum)}`
       )
     }
     const refusing = takeUnreported(this.#reported.refusing, this.refusing)
     if (refusing.length > 0) {
       log.warn(
         `this peer is not trusted by ${refusing.map(label).join(', ')}: changes made here may not reach them, and they do ` +
-          `not report their pins. To fix that, ${trustAdvice('each of them', [peerId])}`
+          `not report their pins. To fix that, ${trustAdvice('each of them', [peerId], consensus.quorum)}`
       )
     }
   }

@@ -187,7 +187,10 @@ export class UntrustedMember implements Member {
   ): AsyncGenerator<T, void, undefined> {
     const { backoff: streams } = this.#components
     if (streams.isPaused)
-      throw new ClusterError('ERR_PEER_UNREACHABLE', 'skipped: its recent replies were too slow or too large')
+      throw new ClusterError(
+        'ERR_PEER_UNREACHABLE',
+        'skipped: recent responses from this peer were too slow or too large'
+      )
     using deadline = new Deadline(signal)
     let { items, time } = allowance
     try {
@@ -195,7 +198,8 @@ export class UntrustedMember implements Member {
       for await (const item of open({ signal: deadline.signal })) {
         time -= deadline.pause()
         items -= Array.isArray(item) ? Math.max(1, item.length) : 1
-        if (items < 0) throw new ClusterError('ERR_BAD_ENCODING', `it sent more than ${allowance.items} replies`)
+        if (items < 0)
+          throw new ClusterError('ERR_BAD_ENCODING', `the peer sent more than ${allowance.items} responses`)
         if (time < 0) throw timeoutError()
         yield item
         deadline.resume(time)
@@ -252,7 +256,7 @@ class Deadline implements Disposable {
 }
 
 export function timeoutError(): DOMException {
-  return new DOMException('it did not respond in time', 'TimeoutError')
+  return new DOMException('the peer did not respond in time', 'TimeoutError')
 }
 
 export interface LimitUntrustedComponents {

@@ -55,8 +55,10 @@ export class ClockCheck {
     if (suspicion === undefined || suspicion.warning !== undefined || mayBeTheWay) return undefined
     suspicion.warning =
       late >= 0n
-        ? `the clock of ${peer} is ${minutes(late + this.#ttl)} behind ours: its metrics have expired when they arrive, so it does not count as a member; set both clocks`
-        : `the clock of ${peer} is ${minutes(early)} ahead of ours: it can count as a member after it is down; set both clocks`
+        ? `clock skew: ${peer} is ${minutes(late + this.#ttl)} behind this peer. Its metrics expire ` +
+          'before they arrive, so it appears to be down. Synchronize both clocks'
+        : `clock skew: ${peer} is ${minutes(early)} ahead of this peer. If it fails, the ` +
+          'failure may be detected late. Synchronize both clocks'
     return suspicion.warning
   }
 

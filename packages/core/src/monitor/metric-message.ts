@@ -27,9 +27,9 @@ export function decodeMetric(message: Uint8Array): Metric {
   const reader = new msgpack.MsgpackReader(isOld ? message.subarray(OLD_PREFIX.length) : message)
   const metric = msgpack.readValue(msgpack.metricMsgpack, reader)
   if (metric.name === '' || metric.peer === '')
-    throw new ClusterError('ERR_BAD_ENCODING', 'a metric without a name or a peer')
+    throw new ClusterError('ERR_BAD_ENCODING', 'the metric has no name or no peer')
   if (metric.name.length > MAX_NAME || metric.value.length > MAX_VALUE) {
-    throw new ClusterError('ERR_BAD_ENCODING', 'a metric that is too long')
+    throw new ClusterError('ERR_BAD_ENCODING', 'the metric is too long')
   }
   return metric
 }

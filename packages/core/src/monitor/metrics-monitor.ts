@@ -194,7 +194,7 @@ export class MetricsMonitor implements Monitor {
     try {
       const metric = decodeMetric(data)
       if (from === this.#components.peerId) return
-      if (metric.peer !== from) throw new Error(`it is about ${metric.peer}`)
+      if (metric.peer !== from) throw new Error(`the metric describes another peer, ${metric.peer}`)
       this.#addMetric({ ...metric, expire: this.#cappedExpiry(metric), receivedAt: now() })
       if (metric.name === PING) this.#checkClock(metric)
     } catch (err) {

@@ -42,7 +42,7 @@ export class Bootstrapper implements Startable {
 
   constructor(init: BootstrapperInit) {
     this.#init = init
-    const onError = (err: unknown): void => init.log.error(`dialling known peers: ${messageOf(err)}`)
+    const onError = (err: unknown): void => init.log.error(`could not dial known peers: ${messageOf(err)}`)
     const { book, lowWater } = init
     let rounds = 0
     const usual = async (signal: AbortSignal): Promise<void> => {

@@ -16,18 +16,18 @@ export interface FailedDial {
 
 /** Error patterns and their meaning: first those that rule out a wrong secret. */
 const CONNECTION_CAUSES: readonly Cause[] = [
-  [/ECONNREFUSED/, 'nothing listens there'],
+  [/ECONNREFUSED/, 'connection refused'],
   [/EHOSTUNREACH|ENETUNREACH/, 'the network is unreachable'],
   [/ENOTFOUND|EAI_AGAIN/, 'the name cannot be resolved'],
   [/No transport available|no valid addresses|NoValidAddresses/i, 'none of its addresses is TCP or WebSocket'],
-  [/dial self|dial to self/i, 'it is the address of this peer'],
-  [/ETIMEDOUT|timed? ?out|TimeoutError|aborted due to timeout/i, 'no answer in time']
+  [/dial self|dial to self/i, 'the address belongs to this peer'],
+  [/ETIMEDOUT|timed? ?out|TimeoutError|aborted due to timeout/i, 'connection timed out']
 ]
 
 /** Causes that do not rule it out. */
 const OTHER_CAUSES: readonly Cause[] = [
-  [/operation was aborted/, 'no answer in time'],
-  [/does not match expected remote|Payload identity key|UnexpectedPeer/i, 'another peer answers there']
+  [/operation was aborted/, 'connection timed out'],
+  [/does not match expected remote|Payload identity key|UnexpectedPeer/i, 'the address belongs to a different peer']
 ]
 
 type Cause = readonly [RegExp, string]
@@ -36,7 +36,7 @@ type Cause = readonly [RegExp, string]
 export function dialFailure(cause: unknown, { target, addresses, hasWrongSecret, self }: FailedDial): ClusterError {
   const errors: unknown[] = cause instanceof AggregateError && cause.errors.length > 0 ? cause.errors : [cause]
   if (hasWrongSecret && errors.some((error) => meaningOf(error, CONNECTION_CAUSES) === undefined)) {
-    return new ClusterError('ERR_WRONG_SECRET', `${target} answers, but has another cluster secret`, { cause })
+    return new ClusterError('ERR_WRONG_SECRET', `${target} is reachable, but has a different cluster secret`, { cause })
   }
   const at = addresses.length === 0 ? '' : ` (${addresses.join(', ')})`
   // libp2p also dials the addresses in its own store, where the loopback address of a remote peer leads to this one.

@@ -19,7 +19,10 @@ const MAX_ADDRESSES = 4
 const MAX_MESSAGE = 512
 
 const REMEDY =
-  'Other peers cannot distinguish the two, so changes made by one of them may never reach the others. Stop the copy, run `ipfs-cluster-service --config NEW init`, replace its identity.json with NEW/identity.json, and start it again: it keeps its pinset, which then reaches the others.'
+  'Other peers cannot distinguish peers that share an identity, so changes may not be ' +
+  'replicated. To fix this, stop the duplicate peer and run "ipfs-cluster-service --config NEW ' +
+  'init". Replace the identity.json of the duplicate with NEW/identity.json, then restart it. ' +
+  'The peer keeps its pinset and syncs it with the cluster.'
 
 /** Options of a {@link DuplicateIdentityCheck}. */
 export interface DuplicateIdentityCheckInit {
@@ -59,7 +62,7 @@ export class DuplicateIdentityCheck implements Startable {
     this.#checking = new RepeatingTask({
       interval: DUPLICATE_CHECK_INTERVAL,
       run: (signal) => this.#check(signal),
-      onError: (err) => this.#log.debug(`checking for duplicate identities: ${messageOf(err)}`)
+      onError: (err) => this.#log.debug(`could not check for duplicate identities: ${messageOf(err)}`)
     })
     init.libp2p.addEventListener('peer:identify', ({ detail }) => this.#onIdentify(detail))
   }
@@ -103,12 +106,14 @@ export class DuplicateIdentityCheck implements Startable {
       for await (const address of readFrames(incoming, MAX_MESSAGE)) {
         this.report(
           this.#init.peerId,
-          `${plainLine(Buffer.from(address).toString())}, as ${remotePeer.toString()} sees`
+          `${plainLine(Buffer.from(address).toString())}, as reported by ${remotePeer.toString()}`
         )
         break
       }
     } catch (err) {
-      this.#log.debug(`${remotePeer.toString()} could not report where our identity is in use: ${messageOf(err)}`)
+      this.#log.debug(
+        `could not check with ${remotePeer.toString()} for duplicates of this identity: ${messageOf(err)}`
+      )
     }
     await incoming.close()
   }

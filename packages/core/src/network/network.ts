@@ -207,7 +207,7 @@ export class Libp2pNetwork implements Network {
     return new SecretCheck(secret, (address) => {
       const [, , host = ''] = address.split('/')
       if (!warnings.tryConsume(host, 1)) return
-      this.#log.warn(`a peer at ${address} was turned away: it has another cluster secret`)
+      this.#log.warn(`rejected a peer at ${address}: it has a different cluster secret`)
     })
   }
 

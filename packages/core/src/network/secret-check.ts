@@ -50,7 +50,10 @@ export class SecretCheck implements ConnectionProtector {
     const [, , host = ''] = address.split('/')
     const close = (reason: Error): void => connection.abort(reason)
     const release = this.#halfOpen.add(host, close)
-    const timeout = setTimeout(() => close(new Error('no valid message in time')), HANDSHAKE_TIMEOUT).unref()
+    const timeout = setTimeout(
+      () => close(new Error('timed out waiting for a valid message')),
+      HANDSHAKE_TIMEOUT
+    ).unref()
     const onDecided = (): void => {
       clearTimeout(timeout)
       release()

@@ -61,7 +61,8 @@ export class VersionCheck {
     const name = `peer ${peer} (${agent.slice(0, MAX_AGENT)})`
     if (others.length > 0) {
       this.#log.warn(
-        `${name} supports ${others.join(', ')}, but not ${missing.join(', ')}: it runs another version of IPFS Cluster, and can take part once both run the same`
+        `${name} supports ${others.join(', ')}, but not ${missing.join(', ')}: it runs an ` +
+          'incompatible version of IPFS Cluster. Run the same version on both peers'
       )
     } else {
       this.#log.info(`${name} has the secret, but does not support ${missing.join(', ')}: it is not a cluster peer`)

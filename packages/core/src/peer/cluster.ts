@@ -135,7 +135,7 @@ function statusMethods(
         pinning.explain(cid, options),
         Array.fromAsync(local.peers(options))
       ])
-      explainStatuses(info, ids)
+      explainStatuses(info, ids, consensus.quorum)
       return { info, ...(allocation !== undefined && { allocation }) }
     },
     recover: (cid, options) => call({ kind: 'recover', cid }, options, () => statuses.recover(cid, options)),

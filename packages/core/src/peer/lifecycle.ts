@@ -74,7 +74,11 @@ export class Lifecycle implements Startable {
       log.error(`leaving cluster: ${messageOf(err)}`)
       // CRDT has no membership: a peer leaves by stopping.
       if (err instanceof ClusterError && err.code === 'ERR_PEER_REMOVAL') this.#hasLeft = true
-      else log.warn('this peer could not leave, so it keeps its data. To delete that, run "state cleanup"')
+      else
+        log.warn(
+          'this peer could not leave the cluster, so its data was kept. To delete ' +
+            'the data, run "ipfs-cluster-service state cleanup"'
+        )
     }
   }
 }

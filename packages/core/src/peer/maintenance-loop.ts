@@ -105,7 +105,7 @@ export class MaintenanceLoop {
         this.#pinLog.info('re-allocated', `repinned ${cidToText(cid)} out of ${peer}`)
       } catch (err) {
         if (options.signal?.aborted === true) return
-        this.#pinLog.warn('failed to be re-allocated', `repinning ${cidToText(cid)}: ${messageOf(err)}`)
+        this.#pinLog.warn('failed to be re-allocated', `could not repin ${cidToText(cid)}: ${messageOf(err)}`)
       }
     }
     await using limiter = new TaskLimiter(MAX_PARALLEL_CHANGES)
@@ -198,7 +198,7 @@ export class MaintenanceLoop {
       await pinning.unpin(cid, { ...options, expiredBy: now })
     } catch (err) {
       if (options.signal?.aborted === true) return
-      this.#pinLog.warn('failed to be unpinned', `unpinning ${text}: ${messageOf(err)}`)
+      this.#pinLog.warn('failed to be unpinned', `could not unpin ${text}: ${messageOf(err)}`)
     }
   }
 }

@@ -43,7 +43,7 @@ function pluginOf(part: 'allocator' | 'informer', { module, options }: PluginCon
   if (origin.source !== undefined) {
     throw new ClusterError(
       'ERR_PLUGIN',
-      `${part} plugin ${module}: not loaded for a configuration from ${origin.source}`
+      `${part} plugin ${module}: plugins are not allowed in the remote configuration from ${origin.source}`
     )
   }
   return { part, module, options: options ?? {}, path: resolve(origin.directory, module) }

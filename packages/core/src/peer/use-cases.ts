@@ -68,7 +68,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
   const log = components.logger.forComponent('cluster')
   const warnOnce = peerWarnings(log)
   const onCutOff = (peer: PeerId, reason: string): void =>
-    warnOnce(peer, `cut off a call to the untrusted peer ${peer}: ${reason}`)
+    warnOnce(peer, `aborted a call to the untrusted peer ${peer}: ${reason}`)
   const limits = init.pinOnlyOnUntrustedPeers === true ? RELIED_ON_LIMITS : UNTRUSTED_LIMITS
   const remote = limitUntrusted({ ...components, onCutOff }, limits)
   const member = (peer: PeerId): Member => (peer === peerId ? local : remote(peer))

@@ -73,7 +73,7 @@ export class Confirmations {
       const isTrusted = asked.some(
         (peer, i) => answers[i] === undefined && this.#components.isTrustedToStore(peer, pin)
       )
-      return isTrusted ? undefined : summarize('only untrusted peers claim to have it', [...down, ...obstacles])
+      return isTrusted ? undefined : summarize('only untrusted peers report a replica', [...down, ...obstacles])
     }
     const count =
       asked.length === 0 ? `${needed} needed, ${peers.length - down.length} up` : `${confirmed} of ${needed}`
@@ -87,7 +87,7 @@ export class Confirmations {
       if (obstacle === undefined) return undefined
       obstacles.push(obstacle)
     }
-    return summarize('no trusted peer has it', obstacles)
+    return summarize('no trusted peer has a replica', obstacles)
   }
 
   async #confirmParts({ cid, reference }: Pin, options: AbortOptions): Promise<Unconfirmed | undefined> {
@@ -148,6 +148,8 @@ export function releaseCheck(confirmations: Confirmations, gracePeriod: number |
     const unconfirmed = await confirmations.confirm(pin, options)
     if (unconfirmed?.isRefused !== true || gracePeriod === undefined) return unconfirmed?.reason
     const left = Math.ceil((gracePeriod - retainedFor) / 1000)
-    return left <= 0 ? undefined : `a follower may not ask them, and releases it in ${left} s or later`
+    return left <= 0
+      ? undefined
+      : `a follower cannot request confirmations, so it releases the content in ${left} s at the earliest`
   }
 }

@@ -77,7 +77,8 @@ export function checkCodedRepin({ replicationFactorMin, replicationFactorMax, us
   if (!hasReplication && mode === 'recursive') return
   throw new ClusterError(
     'ERR_BAD_REQUEST',
-    'this CID is stored in an erasure code, which has no replication options or mode: omit them to keep the code, or store it in replicas with "ec convert --redundancy none"'
+    'this CID is erasure-coded, so replication options and the pin mode do not apply. Omit them, or ' +
+      'convert it to replicas with "ipfs-cluster-ctl ec convert --redundancy none CID"'
   )
 }
 
@@ -88,12 +89,16 @@ export function checkCodedRepin({ replicationFactorMin, replicationFactorMax, us
  */
 export function checkChange({ type }: Pin, changes: PinChanges): void {
   if (type === 'shard-pin' || type === 'clusterdag-pin') {
-    throw new ClusterError('ERR_BAD_REQUEST', 'this is a part of a sharded item: change the item itself')
+    throw new ClusterError(
+      'ERR_BAD_REQUEST',
+      'this pin belongs to sharded content. Change the pin of the root CID instead'
+    )
   }
   if (type === 'meta-pin' && (changes.replicationFactorMin ?? changes.replicationFactorMax) !== undefined) {
     throw new ClusterError(
       'ERR_BAD_REQUEST',
-      'an item in shards has no replicas: add it anew, or store it in replicas with "ec convert --redundancy none"'
+      'cannot change the replication of sharded content. Add it again, or convert it to ' +
+        'replicas with "ipfs-cluster-ctl ec convert --redundancy none CID"'
     )
   }
 }

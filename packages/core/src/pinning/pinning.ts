@@ -287,7 +287,7 @@ export class Pinning {
     checkPinType(pin)
     const allocations = await this.#allocations(pin, existing, options)
     const where = isPinnedEverywhere(pin) ? 'everywhere' : `on ${allocations.join(', ')}`
-    this.#changeLog.debug('put into the pinset', `pinning ${cidToText(pin.cid)} ${where}`)
+    this.#changeLog.debug('added to the pinset', `pinning ${cidToText(pin.cid)} ${where}`)
     return withChosenPeers({ ...pin, allocations }, this.#components.isTrustedToStore)
   }
 

@@ -66,7 +66,7 @@ export class ProvisionalPins implements Startable {
       interval,
       delay: interval,
       run: (signal) => this.#checkAll({ signal }),
-      onError: (err) => components.log.warn(`checking provisional pins: ${messageOf(err)}`)
+      onError: (err) => components.log.warn(`could not check provisional pins: ${messageOf(err)}`)
     })
   }
 

@@ -82,7 +82,7 @@ export class Replacements implements Startable {
         try {
           this.#pending.set(key.slice(KEY_PREFIX.length), decodeRecord(value))
         } catch (err) {
-          log.warn(`ignored the damaged record ${key}; that pin stays: ${messageOf(err)}`)
+          log.warn(`ignored the damaged replacement record ${key}, so the old pin is kept: ${messageOf(err)}`)
         }
       }
     }
@@ -112,7 +112,7 @@ export class Replacements implements Startable {
   /** @throws ClusterError `ERR_BUSY` if too many replacements are pending */
   checkLimit(): void {
     if (this.#pending.size < MAX_REPLACEMENTS) return
-    throw new ClusterError('ERR_BUSY', `${MAX_REPLACEMENTS} pins wait to be replaced already`)
+    throw new ClusterError('ERR_BUSY', `too many pending replacements: the limit is ${MAX_REPLACEMENTS}`)
   }
 
   /** Resolves when the intent is on disk. It overrides an earlier one for the same old pin. */

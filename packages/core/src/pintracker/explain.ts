@@ -39,7 +39,7 @@ export function operationDetail(operation: Operation, circumstances: OperationCo
 /** Explains the state of an item without an operation. */
 export function settledDetail(status: TrackerStatus, error: string): PinDetail {
   return {
-    reason: SETTLED_REASONS[status] ?? 'its status is unknown',
+    reason: SETTLED_REASONS[status] ?? 'the status is unknown',
     queuePlace: 0,
     queueLength: 0,
     blocks: 0,
@@ -50,37 +50,38 @@ export function settledDetail(status: TrackerStatus, error: string): PinDetail {
 }
 
 const SETTLED_REASONS: Readonly<Partial<Record<TrackerStatus, string>>> = {
-  pinned: 'the IPFS node of this peer holds it',
-  remote: 'it is allocated to other peers',
-  sharded: 'its shards are pinned, each on its own',
-  unpinned: 'it is not in the pinset',
-  pin_queued: 'this peer has just started and will pin it soon',
-  unexpectedly_unpinned: 'the IPFS node of this peer does not hold it, though it should: the next recover pins it',
+  pinned: 'the content is pinned on the IPFS node of this peer',
+  remote: 'the pin is allocated to other peers',
+  sharded: 'the content is sharded, and each shard is pinned separately',
+  unpinned: 'the CID is not in the pinset',
+  pin_queued: 'this peer has just started and will pin the content soon',
+  unexpectedly_unpinned: 'the pin is missing from the IPFS node of this peer. The next recovery will pin it again',
   cluster_error: 'the IPFS node of this peer is unavailable'
 }
 
 const REASONS: Readonly<Record<Operation['phase'], (operation: Operation, circumstances: OperationContext) => string>> =
   {
     queued(operation, { outage, place, waiting }) {
-      const where = place === 0 ? `one of ${waiting} that wait` : `number ${place} of ${waiting} that wait`
+      const where = place === 0 ? `waiting in a queue of ${waiting}` : `at position ${place} of ${waiting} in the queue`
       if (outage !== undefined)
-        return `the IPFS node has been unavailable since ${outage.since.toString()}; ${where} until it is back`
-      if (operation.preemptions > 0) return `no block came for a while, so others go first; ${where}`
+        return `${where}, paused because the IPFS node has been unavailable since ${outage.since.toString()}`
+      if (operation.preemptions > 0) return `${where}, requeued because the download stalled`
       return where
     },
     running({ kind, blocks, progressAt, since }, { now, stall }) {
-      if (kind === 'remote') return 'it is allocated to other peers; checking whether this one has to release it'
-      if (kind !== 'pin') return 'the IPFS node is unpinning it'
+      if (kind === 'remote')
+        return 'the pin is allocated to other peers, and this peer is checking whether to release its replica'
+      if (kind !== 'pin') return 'the IPFS node is unpinning the content'
       if (stall !== undefined)
-        return `no block has come for ${seconds(progressAt.isZero ? since : progressAt, now)} s: ${stall}`
+        return `no block received for ${seconds(progressAt.isZero ? since : progressAt, now)} s: ${stall}`
       if (progressAt.isZero) {
-        return `no block has come for ${seconds(since, now)} s: the IPFS node may not find any peer with the content`
+        return `no block received for ${seconds(since, now)} s: the IPFS node may be unable to find a provider`
       }
-      return `${blocks} blocks so far, the last ${seconds(progressAt, now)} s ago`
+      return `fetched ${blocks} blocks, most recently ${seconds(progressAt, now)} s ago`
     },
     error({ attempts }, { retryIn }) {
       const tries = attempts === 1 ? 'failed once' : `failed ${attempts} times`
-      return `${tries}; next retry in ${Math.ceil(retryIn / 1000)} s, or at once by a recover`
+      return `${tries}; next retry in ${Math.ceil(retryIn / 1000)} s. To retry now, run "ipfs-cluster-ctl recover CID"`
     }
   }
 

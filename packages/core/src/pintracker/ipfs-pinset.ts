@@ -15,7 +15,7 @@ const HELD_AS: readonly IpfsPinStatus[] = ['unpinned', 'direct', 'recursive']
 const CHANGED = 3
 
 /** Shared by all snapshots: an error of its own, with its stack, takes a twentieth of a short listing. */
-const DISPOSED = new Error('the snapshot is disposed of')
+const DISPOSED = new Error('the snapshot has been disposed')
 
 /** A pin that the IPFS node should have. */
 export interface PinDemand {

@@ -19,15 +19,15 @@ export async function whyBlocking(
   const { schedulingStates, states, label, isTrustedToStore } = components
   const others = (pin.allocations ?? []).filter((peer) => peer !== drained && schedulingStates.kindOf(peer) !== 'drain')
   if (others.length > 0 && isTrustedToStore(drained, pin) && !others.some((peer) => isTrustedToStore(peer, pin))) {
-    return 'this is its last trusted replica, and no other trusted peer has been allocated to it'
+    return 'this is the last trusted replica, and the pin is not allocated to another trusted peer'
   }
   const obstacles = await Promise.all(others.map((peer) => obstacleOn(components, peer, pin, options)))
   const reasons = others.flatMap((peer, i) => (obstacles[i] === undefined ? [] : `${label(peer)}: ${obstacles[i]}`))
   if (reasons.length === 0) {
     const isPlaced = others.length >= pin.replicationFactorMax
     return isPlaced
-      ? 'its new replicas are complete'
-      : 'no further peer has been allocated to it yet; are there enough peers?'
+      ? 'the new replicas are complete'
+      : 'the pin has not been reallocated yet. Check that enough peers are available'
   }
   const isLast = reasons.length === others.length && !states.isOnline(drained)
   return `${isLast ? 'the drained peer is down and may have the only replica; ' : ''}${reasons.join('; ')}`

@@ -68,7 +68,7 @@ export interface RepairInit {
 export interface RepairComponents extends TagSource {
   logger: ComponentLogger
   peerId: PeerId
-  consensus: Pick<Consensus, 'state' | 'peers' | 'isTrusted' | 'logPin' | 'leader' | 'fault'>
+  consensus: Pick<Consensus, 'state' | 'peers' | 'isTrusted' | 'logPin' | 'leader' | 'fault' | 'quorum'>
   allocator: Allocator
   isTrustedToStore: StorageTrust
   schedulingStates: SchedulingStates

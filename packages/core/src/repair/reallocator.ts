@@ -93,7 +93,7 @@ export class Reallocator {
 
   /** Human-readable consequence of the loss of a peer. */
   get lossConsequence(): string {
-    if (this.#repairs) return 'reallocating its pins that have too few replicas'
+    if (this.#repairs) return 'reallocating its under-replicated pins'
     return 'repinning is disabled, so its pins are not reallocated. If it does not return, run "ipfs-cluster-ctl peers drain"'
   }
 
@@ -418,7 +418,7 @@ export class Reallocator {
     return [...this.#refusing].map(
       (peer) =>
         `${label(peer)} does not trust this peer, so it does not report which pins it has. ` +
-        `To fix that, ${trustAdvice('that peer', [peerId])}`
+        `To fix that, ${trustAdvice('that peer', [peerId], this.#components.consensus.quorum)}`
     )
   }
 

@@ -51,7 +51,7 @@ export class Rebalancer {
     if (this.#state !== 'idle') {
       throw new ClusterError(
         'ERR_BUSY',
-        `a rebalancing is running already: ${this.#done} of ${this.#total} moves are done`
+        `rebalancing is already in progress: ${this.#done} of ${this.#total} moves are done`
       )
     }
     // Moves are taken from the end.
@@ -148,7 +148,7 @@ export class Rebalancer {
       }
     }
     const isStalled = performance.now() - (this.#moving.get(move) ?? 0) > STALL_TIMEOUT
-    return { hasContent: false, ...(isStalled && { obstacle: `${to} did not get the content in time` }) }
+    return { hasContent: false, ...(isStalled && { obstacle: `${to} did not fetch the content in time` }) }
   }
 
   #pin({ cid }: Move, options: AbortOptions): Promise<Pin | undefined> {
@@ -163,7 +163,7 @@ export class Rebalancer {
 
   #end(): void {
     this.#state = 'idle'
-    this.#log.info(`rebalancing has ended: ${this.#done} of ${this.#total} moves are done, ${this.#failed} failed`)
+    this.#log.info(`rebalancing finished: ${this.#done} of ${this.#total} moves are done, ${this.#failed} failed`)
     this.#ended.resolve()
     // Not awaited, since the task itself calls this.
     void this.#task.stop()

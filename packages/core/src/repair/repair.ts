@@ -266,7 +266,7 @@ export class Repair implements ClusterRepair {
     }
     if (state?.node !== 'up') return { left: 0, reasons: [], blocking: [] }
     const reason =
-      'retained until its allocated peers confirm their replicas; run "ipfs-cluster-ctl status --why" for it'
+      'retained until the allocated peers confirm their replicas. For details, run "ipfs-cluster-ctl status --why CID"'
     const named = state.retained.values().take(MAX_NAMED_PINS)
     return {
       left: state.retained.size + state.unlistedRetained,
@@ -331,7 +331,7 @@ export class Repair implements ClusterRepair {
       if (!holders.has(id) || distrusted.length === 0) continue
       reasons.push(
         `${label(id)} does not trust ${distrusted.map(label).join(', ')}, so it does not report its pins to them. ` +
-          `To fix that, ${trustAdvice('that peer', distrusted)}`
+          `To fix that, ${trustAdvice('that peer', distrusted, this.#components.consensus.quorum)}`
       )
     }
     return reasons.sort()
@@ -348,7 +348,7 @@ export class Repair implements ClusterRepair {
       if (!lost.includes(peer)) this.#log.warn(`${subject} is down: ${this.#reallocator.lossConsequence}`)
     }
     if (lost.length > 0) await this.#logRestore(lost, options)
-    for (const peer of returned) this.#log.info(`${peer} is back online: its replicas count again`)
+    for (const peer of returned) this.#log.info(`${peer} is back online, and its replicas are counted again`)
     const downForShards = this.#rebuildsShards ? this.#states.down(performance.now(), true) : []
     const hasLostShards = downForShards.some((peer) => !this.#downForShards.includes(peer))
     this.#downForShards = downForShards

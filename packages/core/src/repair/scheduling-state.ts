@@ -60,7 +60,7 @@ export function parseSchedulingState(text: string): SchedulingState {
   const value = parseObject(text)
   const { peer, kind, at, until, toMinimum, pins } = value
   const isValid = typeof peer === 'string' && isKind(kind) && isTime(at) && isTime(until)
-  if (!isValid) throw new ClusterError('ERR_BAD_ENCODING', 'malformed mark')
+  if (!isValid) throw new ClusterError('ERR_BAD_ENCODING', 'malformed scheduling state')
   peerIdToBytes(peer)
   return { peer, kind, at, until, toMinimum: toMinimum === true, ...(isCount(pins) && { pins }) }
 }
@@ -77,7 +77,7 @@ function parseObject(text: string): Record<string, unknown> {
   } catch {
     // Reported below.
   }
-  throw new ClusterError('ERR_BAD_ENCODING', 'malformed mark: not a JSON object')
+  throw new ClusterError('ERR_BAD_ENCODING', 'malformed scheduling state: not a JSON object')
 }
 
 function isKind(value: unknown): value is SchedulingKind {

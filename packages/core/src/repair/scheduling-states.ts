@@ -127,7 +127,8 @@ export class SchedulingStates implements Startable, EventSource<SchedulingStates
     if (!this.#hasCapacity(state.peer)) {
       throw new ClusterError(
         'ERR_SCHEDULING_LIMIT',
-        `${this.#states.size} peers are marked already: clear a mark first`
+        `too many peers have a scheduling state (${this.#states.size}). Clear ` +
+          'one with "ipfs-cluster-ctl peers uncordon PEER"'
       )
     }
     await this.#store(replacement)
@@ -145,7 +146,7 @@ export class SchedulingStates implements Startable, EventSource<SchedulingStates
   async #publish(states: readonly SchedulingState[]): Promise<void> {
     await this.#components.topic
       ?.publish(new TextEncoder().encode(states.map(encodeSchedulingState).join('\n')))
-      .catch((err: unknown) => this.#log.debug(`could not publish marks: ${messageOf(err)}`))
+      .catch((err: unknown) => this.#log.debug(`could not publish scheduling states: ${messageOf(err)}`))
   }
 
   #receive({ from, data }: PubsubMessage): void {
@@ -153,7 +154,7 @@ export class SchedulingStates implements Startable, EventSource<SchedulingStates
       try {
         this.#merge(this.#decode(line))
       } catch (err) {
-        this.#warnings.warn(`ignored a mark sent by ${from}: ${messageOf(err)}`)
+        this.#warnings.warn(`ignored a scheduling state sent by ${from}: ${messageOf(err)}`)
       }
     }
   }
@@ -163,7 +164,7 @@ export class SchedulingStates implements Startable, EventSource<SchedulingStates
     const state = parseSchedulingState(text)
     if (state.at <= this.#now() + MAX_CLOCK_LEAD) return state
     const time = new Date(state.at).toISOString()
-    throw new ClusterError('ERR_BAD_ENCODING', `its time ${time} is in the future: check the clocks of the peers`)
+    throw new ClusterError('ERR_BAD_ENCODING', `its timestamp ${time} is in the future. Check the peers for clock skew`)
   }
 
   #merge(state: SchedulingState): void {
@@ -232,14 +233,14 @@ function describeSchedulingState({ peer, kind, until }: SchedulingState): string
     case 'maintenance':
       return `${peer} is under maintenance${end}: its pins are not reallocated while it is offline`
     case 'cordon':
-      return `${peer} is cordoned: it keeps its pins and gets no new ones`
+      return `${peer} is cordoned: it keeps its pins, but receives no new allocations`
     case 'drain':
-      return `${peer} is drained${end}: its pins are moved to other peers`
+      return `${peer} is being drained${end}: its pins are moving to other peers`
     case 'left':
       return `${peer} was drained and has been removed`
     case 'lost':
-      return `${peer} is named by an imported pinset: if it does not come online, its pins are reallocated`
+      return `an imported pinset has allocations to ${peer}. If that peer does not come online, its pins will be reallocated`
     case 'none':
-      return `${peer} has no mark any more`
+      return `${peer} is back in service`
   }
 }

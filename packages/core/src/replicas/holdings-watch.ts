@@ -88,7 +88,7 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     this.#task = new RepeatingTask({
       interval: init.interval,
       run: async (signal) => void (await this.#pollAll({ signal })),
-      onError: (err) => components.log.error(`could not poll the holdings of the peers: ${messageOf(err)}`)
+      onError: (err) => components.log.error(`could not poll the peers for their replicas: ${messageOf(err)}`)
     })
   }
 
@@ -247,7 +247,7 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     if (datastore === undefined) return
     this.#writing = this.#writing
       .then(() => write(datastore))
-      .catch((err: unknown) => log.debug(`could not store the holdings of a peer: ${messageOf(err)}`))
+      .catch((err: unknown) => log.debug(`could not save the replica report of a peer: ${messageOf(err)}`))
   }
 
   #onPut({ cid }: Pin): void {

@@ -113,7 +113,8 @@ export class PeerPoll {
 
   #onFailure(err: unknown): undefined {
     if (isRefusal(err)) this.#refusedAt = performance.now()
-    if (!this.#stopped.signal.aborted) this.#components.log.debug(`could not poll holdings: ${messageOf(err)}`)
+    if (!this.#stopped.signal.aborted)
+      this.#components.log.debug(`could not poll a peer for its replicas: ${messageOf(err)}`)
     return undefined
   }
 }

@@ -143,7 +143,7 @@ export class Erasure implements ClusterErasure, Startable {
     }
     if (unreadable.length === 0) return
     const [first = ''] = unreadable
-    const message = `skipped ${unreadable.length} items whose list of shards cannot be read, such as ${first}`
+    const message = `skipped ${unreadable.length} pins whose list of shards cannot be read, such as ${first}`
     throw new ClusterError('ERR_CONTENT_UNAVAILABLE', message)
   }
 
@@ -152,6 +152,6 @@ export class Erasure implements ClusterErasure, Startable {
     if (pin === undefined) throw new ClusterError('ERR_NOT_PINNED', 'pin is not part of the pinset')
     const item = await this.#items.read(pin, options)
     if (item !== undefined) return item
-    throw new ClusterError('ERR_NOT_CODED', `${cidToText(root)} is pinned, but not in an erasure code`)
+    throw new ClusterError('ERR_NOT_CODED', `${cidToText(root)} is pinned, but is not erasure-coded`)
   }
 }

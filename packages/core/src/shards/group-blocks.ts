@@ -96,7 +96,7 @@ export class GroupBlocks {
     options: AbortOptions
   ): Promise<GroupBlocks> {
     const index = shards.at(-1)
-    if (index === undefined) throw new RangeError('a group without shards')
+    if (index === undefined) throw new RangeError('the group has no shards')
     const limited = { ...options, timeout: LOCATE_TIMEOUT }
     const [group, ...locations] = await Promise.all([
       finder.group(index, limited).catch((err: unknown) => ({ err })),

@@ -100,7 +100,8 @@ async function reallocateShard(
   avoid: readonly PeerId[],
   { isDryRun = false, ...options }: AbortOptions & { isDryRun?: boolean }
 ): Promise<(Outcome & Pick<ShardRepairInfo, 'peer'>)[]> {
-  if (pin === undefined) return [{ peer: '', state: 'failed', error: 'its pin is missing: add the content again' }]
+  if (pin === undefined)
+    return [{ peer: '', state: 'failed', error: 'the shard is missing from the pinset. Add the content again' }]
   const up = new Set([...holders.peers].flatMap(([peer, { node }]) => (node === 'down' ? [] : peer)))
   const listed = pin.allocations ?? []
   // Reallocation puts new peers in front of the ones that they replace.
@@ -109,6 +110,6 @@ async function reallocateShard(
   const maintained = listed.find((peer) => !up.has(peer) && isMaintained(peer))
   if (maintained !== undefined) return [{ peer: maintained, state: 'waiting', error: '' }]
   const peers = await reallocateLost(pin.cid, { isDryRun, avoid, ...options })
-  if (peers.length === 0) return [{ peer: '', state: 'failed', error: 'no other peer can store it' }]
+  if (peers.length === 0) return [{ peer: '', state: 'failed', error: 'no other peer can store the shard' }]
   return peers.map((peer) => ({ peer, state: isDryRun ? 'planned' : 'started', error: '' }))
 }

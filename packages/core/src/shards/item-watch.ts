@@ -83,7 +83,7 @@ export class ItemWatch implements Startable {
         await this.#readChanges()
         await this.#reportChanges()
       },
-      onError: (err) => components.log.error(`checking erasure-coded items: ${messageOf(err)}`)
+      onError: (err) => components.log.error(`could not check erasure-coded pins: ${messageOf(err)}`)
     })
   }
 
@@ -262,10 +262,10 @@ export class ItemWatch implements Startable {
     const change = { cid: pinKeyToCid(key), margin, state }
     const cid = cidToText(change.cid)
     if (state === 'healthy') {
-      this.#burst.info('erasure-coded items are whole again', `${cid} has all of its shards again`)
+      this.#burst.info('erasure-coded pins are healthy again', `${cid} has all of its shards again`)
       events.emit('erasure:healthy', change)
     } else {
-      this.#burst.warn('erasure-coded items have no shard to spare', `${cid} has no shard to spare`)
+      this.#burst.warn('erasure-coded pins have no redundancy left', `${cid} has no redundancy left`)
       events.emit('erasure:critical', change)
     }
   }

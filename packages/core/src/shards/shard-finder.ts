@@ -112,7 +112,7 @@ export class ShardFinder {
 
   #adviceFor(missing: number, away: readonly PeerId[]): string {
     const peers = [...new Set(away)].map((peer) => this.#components.label(peer)).join(', ')
-    return `start ${missing === 1 ? 'one' : missing} of these peers again: ${peers}`
+    return `restart ${missing === 1 ? 'one' : missing} of these peers: ${peers}`
   }
 
   /**

@@ -69,7 +69,7 @@ export class ShardScrub implements Startable {
       interval: CHECK_INTERVAL,
       delay: CHECK_INTERVAL,
       run: (signal) => this.run({ signal }),
-      onError: (err) => components.log.warn(`verifying shards: ${messageOf(err)}`)
+      onError: (err) => components.log.warn(`could not verify shards: ${messageOf(err)}`)
     })
   }
 

@@ -15,10 +15,15 @@ export type CodedStatus = Pick<PinInfo, 'status' | 'error'>
  */
 export function codedStatusOf({ state, margin, toleratedPeers }: AssessedItem): CodedStatus {
   if (state === 'healthy') return { status: 'pinned', error: '' }
-  if (state === 'lost') return { status: 'pin_error', error: 'unreadable: too many shards are lost; see "ec status"' }
-  if (margin < 0) return { status: 'cluster_error', error: 'unknown whether enough shards are held; see "ec status"' }
+  if (state === 'lost')
+    return { status: 'pin_error', error: 'unreadable: too many shards are lost. Run "ipfs-cluster-ctl ec status CID"' }
+  if (margin < 0)
+    return {
+      status: 'cluster_error',
+      error: 'cannot determine whether enough shards are available. Run "ipfs-cluster-ctl ec status CID"'
+    }
   const peers = toleratedPeers === 1 ? '1 peer' : `${toleratedPeers} peers`
-  return { status: 'pinned', error: `degraded: tolerates the loss of ${peers}; see "ec status"` }
+  return { status: 'pinned', error: `degraded: tolerates the loss of ${peers}. Run "ipfs-cluster-ctl ec status CID"` }
 }
 
 /** True if a listing with this filter has to include or leave out erasure-coded items by their status. */

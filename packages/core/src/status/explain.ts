@@ -11,9 +11,10 @@ const IN_PINSET: readonly TrackerStatus[] = ['pinned', 'remote', 'sharded', ...U
  *
  * @param info - replies of all members
  * @param ids - IDs of all members
+ * @param quorum - `Consensus.quorum`
  */
-export function explainStatuses(info: GlobalPinInfo, ids: readonly Id[]): void {
-  const explainer = new StatusExplainer(info, ids)
+export function explainStatuses(info: GlobalPinInfo, ids: readonly Id[], quorum?: number): void {
+  const explainer = new StatusExplainer(info, ids, quorum)
   for (const [peer, entry] of Object.entries(info.peerMap)) {
     if (entry.detail !== undefined) continue
     const detail = settledDetail(entry.status, entry.error)
@@ -24,9 +25,11 @@ export function explainStatuses(info: GlobalPinInfo, ids: readonly Id[]): void {
 class StatusExplainer {
   readonly #info: GlobalPinInfo
   readonly #ids: ReadonlyMap<PeerId, Id>
+  readonly #quorum: number | undefined
 
-  constructor(info: GlobalPinInfo, ids: readonly Id[]) {
+  constructor(info: GlobalPinInfo, ids: readonly Id[], quorum?: number) {
     this.#info = info
+    this.#quorum = quorum
     this.#ids = new Map(ids.map((id) => [id.id, id]))
   }
 
@@ -38,20 +41,20 @@ class StatusExplainer {
 
   #explainRemote(): string {
     const holders = this.#peersWith(['pinned'])
-    if (holders.length > 0) return `held by ${this.#names(holders)}`
+    if (holders.length > 0) return `pinned on ${this.#names(holders)}`
     const future = this.#peersWith(UNFINISHED)
-    if (future.length > 0) return `allocated to ${this.#names(future)}, none of which has it yet`
-    return `allocated to ${this.#names(this.#info.allocations ?? [])}, none of which is known to have it`
+    if (future.length > 0) return `allocated to ${this.#names(future)}, but not pinned there yet`
+    return `allocated to ${this.#names(this.#info.allocations ?? [])}, but no replica is confirmed`
   }
 
   #explainUnpinned(peer: PeerId): string | undefined {
     const others = this.#peersWith(IN_PINSET)
     if (others.length === 0) return undefined
-    const fact = `not in the pinset of this peer, but in that of ${this.#names(others)}`
+    const fact = `the pin is in the pinset on ${this.#names(others)}, but not on this peer`
     const distrusted = others.filter((other) => this.#ids.get(peer)?.distrusts?.includes(other))
     if (distrusted.length === 0) return `${fact}: the change may not have arrived yet`
-    const advice = trustAdvice(this.#name(peer), distrusted)
-    return `${fact}: it does not trust ${this.#names(distrusted)}. To fix that, ${advice}`
+    const advice = trustAdvice(this.#name(peer), distrusted, this.#quorum)
+    return `${fact}, which does not trust ${this.#names(distrusted)}. To fix that, ${advice}`
   }
 
   #peersWith(statuses: readonly TrackerStatus[]): PeerId[] {

@@ -42,7 +42,7 @@ export interface StatusesComponents {
   peerId: PeerId
   state: PinState
   metrics: ClusterMetrics
-  consensus: Pick<Consensus, 'peers' | 'isTrusted'>
+  consensus: Pick<Consensus, 'peers' | 'isTrusted' | 'quorum'>
   erasure: Pick<Erasure, 'conditions' | 'conditionOf'>
   member(peer: PeerId): Member
   /** Logs once that a call to an untrusted member was cut off. */
@@ -144,7 +144,7 @@ export class Statuses {
   async #codedStatus(pin: Pin, options: AbortOptions): Promise<GlobalPinInfo | undefined> {
     if (this.#followerMode || !isCodedItem(pin)) return undefined
     const status = codedStatusOf(await this.#components.erasure.conditionOf(pin, options))
-    const reason = status.error || 'healthy: all of its shards are held'
+    const reason = status.error || 'healthy: all shards are available'
     const global = emptyGlobalPinInfo(pin.cid, pin.name)
     for (const info of this.#codedInfos(pin, await this.#members(options), status)) {
       addPinInfo(global, { ...info, detail: { ...settledDetail(status.status, ''), reason } })
@@ -366,13 +366,13 @@ export class Statuses {
   #refusal(pin: Pin, peer: PeerId): PinInfo {
     const info = this.#assumed(pin, peer, 'cluster_error', Time.now())
     const { peerId, metrics } = this.#components
-    const advice = trustAdvice(info.peername || peer, [peerId])
+    const advice = trustAdvice(info.peername || peer, [peerId], this.#components.consensus.quorum)
     const reason =
-      `it does not trust ${pingOf(metrics, peerId).peername || peerId}, so it does not report whether it has the content. ` +
-      `Pins made there may not reach it. To fix that, ${advice}`
+      `the peer does not trust ${pingOf(metrics, peerId).peername || peerId}, so it does not report its ` +
+      `pin status and may ignore changes from that peer. To fix that, ${advice}`
     return {
       ...info,
-      error: 'permission denied: it does not trust this peer',
+      error: 'permission denied: the remote peer does not trust this peer',
       detail: { ...settledDetail('cluster_error', ''), reason }
     }
   }

@@ -163,7 +163,7 @@ describe('planAdd', () => {
 
   it('selects a code by the number of peers and their tags', async () => {
     expect(await plan({}, 'none')).toBeUndefined()
-    expect(await plan({}, 'standard')).toMatch(/^3 data and 2 parity shards, .*: any 2 peers may be lost$/)
+    expect(await plan({}, 'standard')).toMatch(/^3 data and 2 parity shards, .*: tolerates the loss of any 2 peers$/)
     expect(await plan(tags, 'standard')).toMatch(/any 2 peers may be lost, or any 1 of 3 failure domains$/)
   })
 
@@ -233,7 +233,7 @@ describe('with untrusted peers that rank first', () => {
 
   it('refuses an add that no trusted peer can store', async () => {
     untrusted = new Set(PEERS)
-    await expect(allocationsOf({})).rejects.toThrow('Untrusted peers (5) cannot store the only replicas')
+    await expect(allocationsOf({})).rejects.toThrow('untrusted peers (5) were excluded')
   })
 
   it('places erasure-coded shards on trusted peers', async () => {

@@ -39,11 +39,11 @@ describe('the reason of a verdict', () => {
   it('is that there are enough peers already', async () => {
     const existing = testPin(testCid(1), { allocations: [B, F, A] })
     expect(await explain({ pin, existing })).toEqual([
-      'B chosen: allocated already (freespace=10)',
-      'F chosen: allocated already and stays, though its metric freespace is invalid',
-      'A chosen: allocated already (freespace=0)',
-      'C not chosen: not needed, there are enough peers (freespace=20)',
-      'D not chosen: not needed, there are enough peers (freespace=30)',
+      'B chosen: already allocated (freespace=10)',
+      'F chosen: already allocated, and is kept although its metric freespace is invalid',
+      'A chosen: already allocated (freespace=0)',
+      'C not chosen: not needed, because the pin has enough peers (freespace=20)',
+      'D not chosen: not needed, because the pin has enough peers (freespace=30)',
       'E not chosen: its metric freespace has expired'
     ])
   })
@@ -52,8 +52,8 @@ describe('the reason of a verdict', () => {
     const existing = testPin(testCid(1), { allocations: [A, B, C] })
     const one = { ...pin, replicationFactorMin: 1, replicationFactorMax: 1 }
     expect((await explain({ pin: one, existing })).slice(0, 2)).toEqual([
-      'A chosen: allocated already (freespace=0)',
-      'B not chosen: allocated already, but exceeds the maximum number of replicas (freespace=10)'
+      'A chosen: already allocated (freespace=0)',
+      'B not chosen: already allocated, but exceeds the maximum number of replicas (freespace=10)'
     ])
   })
 
@@ -84,6 +84,6 @@ describe('the reason of a verdict', () => {
     const twice = metricsAllocator({ allocateBy: ['freespace', 'freespace'] })({ metrics })
     expect(await explain({ pin }, twice)).toContain('A not chosen: allocate_by names freespace twice (freespace=0)')
     const none = metricsAllocator({ allocateBy: ['none'] })({ metrics })
-    expect(await explain({ pin }, none)).toContain('E not chosen: it has published no metric none')
+    expect(await explain({ pin }, none)).toContain('E not chosen: it has not published the metric none')
   })
 })

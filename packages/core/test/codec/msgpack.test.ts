@@ -259,7 +259,13 @@ const PEER = '12D3KooWMAWNNLgRRsWu5Ah4hd6ecnoWGg78kCGpHaY7UAAJiLrF'
 
 describe('what a status says beside what Go knows', () => {
   const detail = {
-    ...{ reason: 'number 2 of 7 that wait', queuePlace: 2, queueLength: 7, blocks: 120, lastError: 'no provider' },
+    ...{
+      reason: 'at position 2 of 7 in the queue',
+      queuePlace: 2,
+      queueLength: 7,
+      blocks: 120,
+      lastError: 'no provider'
+    },
     ...{ lastProgress: new Time(1_700_000_000, 0, 0), nextTry: Time.ZERO }
   }
   const info = { ...decodeMsgpack(msgpack.pinInfoMsgpack, Uint8Array.of(0x80)), status: 'pin_queued' as const }
@@ -284,7 +290,12 @@ describe('what a status says beside what Go knows', () => {
     expect(api.GlobalPinInfo.toJSON(explained)).not.toHaveProperty(['peer_map', PEER, 'detail'])
     expect(api.ExplainedPinInfo.toJSON(explained)).toHaveProperty(
       ['peer_map', PEER, 'detail'],
-      expect.objectContaining({ reason: 'number 2 of 7 that wait', queue_place: 2, queue_length: 7, blocks: 120 })
+      expect.objectContaining({
+        reason: 'at position 2 of 7 in the queue',
+        queue_place: 2,
+        queue_length: 7,
+        blocks: 120
+      })
     )
   })
 })

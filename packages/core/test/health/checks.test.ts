@@ -6,7 +6,8 @@ import type { ClusterState } from '../../src/health/index.ts'
 import { PEER_CHECKS } from '../../src/health/peer-checks.ts'
 
 const NO_ITEMS = { total: 0, reduced: 0, critical: 0, lost: 0, unknown: 0 }
-const LIST_AT_RISK = 'list them with "ipfs-cluster-ctl ec ls --at-risk"; crowded ones need another peer'
+const LIST_AT_RISK =
+  'List the pins with "ipfs-cluster-ctl ec ls --at-risk", and add a peer if several shards share one peer'
 
 function peer(peername: string, change: Partial<PeerOverview> = {}): PeerOverview {
   return {
@@ -72,9 +73,9 @@ describe('nextSteps', () => {
       'first, a peer that has the only replicas',
       state([node1, down, peer('node3', { problems: { pins: since } })], { unavailable: 1, underReplicated: 3 }),
       [
-        'start node2 again: 1 pin has no replica',
-        'start node2 again, or move the pins with "ipfs-cluster-ctl peers drain node2": node2 is gone',
-        'see what failed with "ipfs-cluster-ctl status --filter error": pins or unpins fail on node3'
+        '1 pin has no replica. Restart node2',
+        'node2 is down. Restart node2, or move the pins with "ipfs-cluster-ctl peers drain node2"',
+        'pins or unpins are failing on node3. List the failures with "ipfs-cluster-ctl status --filter error"'
       ]
     ],
     [
@@ -84,22 +85,22 @@ describe('nextSteps', () => {
         quorum: 2
       },
       [
-        'start node2 and node3: nothing can be changed before 2 peers are up',
-        'check that the daemon of node2 and node3 is running: node2 and node3 do not respond'
+        'quorum is lost, so the pinset is read-only until 2 peers are up. Start node2 and node3',
+        'node2 and node3 are unreachable. Check that the daemon is running on node2 and node3'
       ]
     ],
     [
       'a member whose absence leaves a bare majority',
       { ...state([node1, peer('node2'), peer('node3', { state: 'unreachable' })]), quorum: 2 },
       [
-        'start node3 soon: if one more peer fails, nothing can be changed',
-        'check that the daemon of node3 is running: node3 does not respond'
+        'the cluster will lose quorum if one more peer fails. Start node3 as soon as possible',
+        'node3 is unreachable. Check that the daemon is running on node3'
       ]
     ],
     [
       'items that cannot be read without an offline peer',
       { ...state([node1, down], {}, true), erasure: { total: 9, reduced: 1, critical: 1, lost: 2, unknown: 0 } },
-      ['start node2 again: 2 erasure-coded items cannot be read']
+      ['2 erasure-coded pins cannot be read. Restart node2']
     ],
     [
       'lost shards that are not rebuilt automatically',
@@ -109,44 +110,44 @@ describe('nextSteps', () => {
         erasure: { total: 9, reduced: 0, critical: 1, lost: 0, unknown: 0 }
       },
       [
-        'start node2 again, or rebuild the shards with "ipfs-cluster-ctl ec repair --all": 1 erasure-coded item has lost redundancy',
-        'start node2 again, or move the pins with "ipfs-cluster-ctl peers drain node2": node2 is gone'
+        '1 erasure-coded pin has reduced redundancy. Restart node2, or rebuild the shards with "ipfs-cluster-ctl ec repair --all"',
+        'node2 is down. Restart node2, or move the pins with "ipfs-cluster-ctl peers drain node2"'
       ]
     ],
     [
       'lost shards that are rebuilt automatically',
       { ...state([node1, down], {}, true), erasure: { total: 9, reduced: 1, critical: 0, lost: 0, unknown: 0 } },
-      [`${LIST_AT_RISK}: 1 erasure-coded item has lost redundancy`]
+      [`1 erasure-coded pin has reduced redundancy. ${LIST_AT_RISK}`]
     ],
     [
       'crowded items, while all peers are up',
       { ...state([node1, node2]), rebuildsShards: false, erasure: { ...NO_ITEMS, total: 9, reduced: 1, critical: 1 } },
-      [`${LIST_AT_RISK}: 2 erasure-coded items have lost redundancy`]
+      [`2 erasure-coded pins have reduced redundancy. ${LIST_AT_RISK}`]
     ],
     [
       'items that cannot be read, while all peers are up',
       { ...state([node1, node2]), erasure: { ...NO_ITEMS, total: 9, lost: 1 } },
-      ['start the peers and IPFS nodes that have its shards again: 1 erasure-coded item cannot be read']
+      ['1 erasure-coded pin cannot be read. Restart the peers and IPFS nodes that store the missing shards']
     ],
     [
       'pins without a replica, while all peers are up',
       state([node1, node2], { unavailable: 2 }),
       [
-        'list them with "ipfs-cluster-ctl pin ls --replicas unavailable", and see why with "status --why CID": 2 pins have no replica'
+        '2 pins have no replica. List the pins with "ipfs-cluster-ctl pin ls --replicas unavailable", then run "ipfs-cluster-ctl status --why CID"'
       ]
     ],
     [
       'under-replicated pins while all peers are up, even with repinning',
       state([node1, node2], { underReplicated: 1 }, true),
       [
-        'list them with "ipfs-cluster-ctl pin ls --replicas under_replicated", and see why with "status --why CID": 1 pin is under-replicated'
+        '1 pin is under-replicated. List the pins with "ipfs-cluster-ctl pin ls --replicas under_replicated", then run "ipfs-cluster-ctl status --why CID"'
       ]
     ],
     [
       'an IPFS node that is full',
       state([node1, peer('node2', { problems: { capacity: since } })]),
       [
-        'free disk space on node2, raise limits.storage there, or add a peer: the IPFS node of node2 is full, and writes are failing'
+        'the IPFS node on node2 is full, and writes are failing. Free disk space or raise limits.storage on node2, or add a peer'
       ]
     ],
     [
@@ -157,32 +158,34 @@ describe('nextSteps', () => {
     [
       'under-replicated pins that wait for repair',
       state([node1, down], { underReplicated: 3 }, true),
-      ['start node2 again, or wait until repair moves the pins (repair.after): 3 pins are under-replicated']
+      [
+        '3 pins are under-replicated. Restart node2, or wait for automatic repair to reallocate the pins (see repair.after)'
+      ]
     ],
     [
       'a Raft member that does not trust another',
       { ...state([node1, peer('node2', { distrusts: [node1.id] })]), quorum: 2 },
-      ['check the log of node2 for a diverged Raft log or a revoked peer: node2 does not take the pins of node1']
+      ['node2 does not trust node1. Check the log of node2 for a diverged Raft log or a revoked peer']
     ],
     [
       'a peer that does not trust others',
       state([node1, peer('node3'), peer('node4', { distrusts: [node1.id, '12D3KooWnode3'] })]),
       [
-        `on node4 run "ipfs-cluster-service trust ${node1.id} 12D3KooWnode3", or, for the Go release, add that to trusted_peers and restart it: node4 does not take the pins of node1 and node3`
+        `node4 does not trust node1 and node3. On node4 run "ipfs-cluster-service trust ${node1.id} 12D3KooWnode3" (with the Go release, edit trusted_peers and restart the peer)`
       ]
     ],
     [
       'IPFS nodes that are down',
       state(['a', 'b', 'c', 'd', 'e'].map((name) => peer(name, { problems: { ipfs: since } }))),
       [
-        'start the IPFS node of a, b, c and 2 more: no IPFS node responds on a, b, c and 2 more, so that pins wait there'
+        'the IPFS node on a, b, c and 2 more is not responding, so pinning is paused there. Start the IPFS node on a, b, c and 2 more'
       ]
     ],
     [
       'disks that are nearly full',
       state([node1, peer('node2', { problems: { storage: since } })]),
       [
-        'free space on node2 with "ipfs-cluster-ctl ipfs gc", then "ipfs-cluster-ctl rebalance": the IPFS storage of node2 is nearly full'
+        'the IPFS storage on node2 is nearly full. Run "ipfs-cluster-ctl ipfs gc" to free space on node2, then run "ipfs-cluster-ctl rebalance"'
       ]
     ],
     [
@@ -192,12 +195,12 @@ describe('nextSteps', () => {
         peer('node2', { schedulingState: 'drain', allocated: 0 }),
         peer('node3', { schedulingState: 'drain' })
       ]),
-      ['stop the daemon of node2: other peers have its pins']
+      ['the drain of node2 is complete. You can now stop the daemon']
     ],
     [
-      'a peer without a name that does not respond',
+      'a peer without a name that is unreachable',
       state([node1, peer('', { id: '12D3KooWMAWNNLgRRsWu5Ah4hd6ecno', state: 'unreachable' })]),
-      ['check that the daemon of 12D3KooWMAWNNLgR is running: 12D3KooWMAWNNLgR does not respond']
+      ['12D3KooWMAWNNLgR is unreachable. Check that the daemon is running on 12D3KooWMAWNNLgR']
     ]
   ])('%s', (_, current, steps) => {
     expect(nextSteps(current).map(({ text }) => text)).toEqual(steps)
@@ -222,10 +225,10 @@ describe('healthChecks', () => {
       {
         name: 'replicas',
         state: 'warning',
-        text: '3 pins are under-replicated; replicas left: 3 pins have 1, 7 pins have 2',
+        text: '3 pins are under-replicated (3 pins have 1 replica, 7 pins have 2 replicas)',
         peers: [down.id]
       },
-      { name: 'peers', state: 'warning', text: `node2 is gone, last seen ${since.toString()}`, peers: [down.id] }
+      { name: 'peers', state: 'warning', text: `node2 is down, last seen ${since.toString()}`, peers: [down.id] }
     ])
   })
 
@@ -261,10 +264,14 @@ describe('healthChecks', () => {
   })
 
   it.each<[string, Partial<ClusterState>, string]>([
-    ['height', { peers: [peer('a', { height: 500 }), peer('b', { height: 399 }), peer('c')] }, 'b lacks more than 100'],
+    ['height', { peers: [peer('a', { height: 500 }), peer('b', { height: 399 }), peer('c')] }, 'b is more than 100'],
     ['versions', { peers: [peer('a'), peer('b'), peer('c', { version: '1.1.5' })] }, 'c runs 1.1.5'],
     ['clock', { clocks: new Map([['b', 'the clock of b is wrong']]) }, 'the clock of b is wrong'],
-    ['repair', { repair: { failed: 2, reasons: ['all are full'] } }, 'further copy of 2 pins; all are full']
+    [
+      'repair',
+      { repair: { failed: 2, reasons: ['all are full'] } },
+      'cannot repair 2 pins, because no peer is available for a new replica (all are full)'
+    ]
   ])('reports a problem with the %s', (name, change, text) => {
     expect(failing({ ...state([node1, node2]), ...change })).toMatchObject([
       { name, state: 'warning', text: expect.stringContaining(text) }

@@ -16,8 +16,8 @@ describe('informers', () => {
     ['full', 100n, 100n, 'the IPFS node is full: 100 of 100 bytes are used'],
     ['more than full', 101n, 100n, 'the IPFS node is full: 101 of 100 bytes are used'],
     ['without room at all', 0n, 0n, 'the IPFS node is full'],
-    ['larger than can be', 0n, 2n ** 63n, 'which cannot be'],
-    ['of a negative size', -1n - 2n ** 63n, 0n, 'which cannot be']
+    ['larger than can be', 0n, 2n ** 63n, 'reported an invalid value'],
+    ['of a negative size', -1n - 2n ** 63n, 0n, 'reported an invalid value']
   ])('tell nothing of a disk that is %s', async (_, repoSize, storageMax, words) => {
     const stat = { repoStat: async () => ({ repoSize, storageMax }) }
     await expect(diskInformer()({ ipfs: stat }).read()).rejects.toThrow(words)
@@ -25,7 +25,9 @@ describe('informers', () => {
 
   it.each([[-1n], [2n ** 63n]])('tell nothing of a repository of %s bytes', async (repoSize) => {
     const stat = { repoStat: async () => ({ repoSize, storageMax: 10n }) }
-    await expect(diskInformer({ metricType: 'reposize' })({ ipfs: stat }).read()).rejects.toThrow('which cannot be')
+    await expect(diskInformer({ metricType: 'reposize' })({ ipfs: stat }).read()).rejects.toThrow(
+      'reported an invalid value'
+    )
   })
 
   it('take a disk without a limit for a large one, of which many add up', async () => {

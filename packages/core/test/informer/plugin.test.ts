@@ -33,12 +33,12 @@ describe('an informer of the user', () => {
     ['NaN', { weight: NaN }, 'weight of load, NaN'],
     ['half a number', { weight: 0.5 }, 'weight of load, 0.5'],
     ['a number beyond int64', { weight: 2n ** 63n }, 'weight of load, 9223372036854775808'],
-    ['a number that is not exact', { weight: 2 ** 60 }, 'fits in 64 bits'],
-    ['no text', { value: 1 }, 'the value of load is not a text'],
-    ['a book', { value: 'x'.repeat(20_000) }, 'the value of load is not a text of up to 16384'],
+    ['a number that is not exact', { weight: 2 ** 60 }, 'must be a 64-bit integer'],
+    ['no text', { value: 1 }, 'the value of load must be a string'],
+    ['a book', { value: 'x'.repeat(20_000) }, 'the value of load must be a string of at most 16384'],
     ['no word', { partitionable: 'yes' }, 'partitionable of load'],
     ['no name', { name: '' }, 'no usable name'],
-    ['the life of the peer', { name: 'ping' }, 'ping is not for plugins']
+    ['the life of the peer', { name: 'ping' }, 'ping is reserved']
   ])('leaves out %s, and says so', async (_, wrong, words) => {
     const lines: string[] = []
     const good = { name: 'good', value: '1', weight: 1n, partitionable: false }
@@ -82,7 +82,7 @@ describe('an informer of the user', () => {
     const answer = Promise.withResolvers<unknown[]>()
     const informer = withPlugin({ name: 'mine', ttl: 1000, read: () => answer.promise }, [], 1)
     await expect(informer.read()).rejects.toThrow('./mine.mjs: no answer within 0.001 s')
-    await expect(informer.read()).rejects.toThrow('the last reading has not ended')
+    await expect(informer.read()).rejects.toThrow('the previous reading is still in progress')
     answer.resolve([])
     await answer.promise
     await new Promise((resolve) => setImmediate(resolve))

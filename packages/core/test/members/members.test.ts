@@ -213,9 +213,9 @@ describe('a cluster with three members', () => {
     })
     expect(info.peerMap[PEER]?.detail?.reason).toBe('held by other')
     expect(info.peerMap[THIRD_PEER]).toMatchObject({
-      error: 'permission denied: it does not trust this peer',
+      error: 'permission denied: the remote peer does not trust this peer',
       detail: {
-        reason: expect.stringMatching(`it does not trust .* on peer2 run "ipfs-cluster-service trust ${PEER}"`)
+        reason: expect.stringMatching(`the peer does not trust .* on peer2 run "ipfs-cluster-service trust ${PEER}"`)
       }
     })
   })
@@ -225,7 +225,7 @@ describe('a cluster with three members', () => {
     third.status_ = 'unpinned'
     const { info } = await peer.cluster.explain(testCid(1))
     expect(statuses(info.peerMap)).toEqual({ [PEER]: 'unpinned', [OTHER_PEER]: 'pinned', [THIRD_PEER]: 'unpinned' })
-    expect(info.peerMap[PEER]?.detail?.reason).toContain('but in that of other')
+    expect(info.peerMap[PEER]?.detail?.reason).toContain('in the pinset on other, but not on this peer')
   })
 
   it('merges the listings of all members, with the error of a failed one in each pin', async () => {

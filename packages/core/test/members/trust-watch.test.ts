@@ -26,7 +26,7 @@ beforeEach(() => {
   watch = newWatch()
 })
 
-function newWatch(followerMode = false): TrustWatch {
+function newWatch(followerMode = false, raft: { quorum?: number } = {}): TrustWatch {
   const memory = memoryLogger()
   lines = memory.lines
   const status = async (peer: PeerId): Promise<PinInfo> => {
@@ -35,7 +35,7 @@ function newWatch(followerMode = false): TrustWatch {
     if (failure !== undefined) throw failure
     return {} as PinInfo
   }
-  const consensus = { peers: async () => members, isTrusted: (peer: PeerId) => trusted.has(peer) }
+  const consensus = { peers: async () => members, isTrusted: (peer: PeerId) => trusted.has(peer), ...raft }
   return new TrustWatch(
     {
       log: memory.logger.forComponent('cluster'),
@@ -69,6 +69,18 @@ describe('TrustWatch', () => {
     ])
     expect(watch.distrusted(members)).toEqual([OTHER_PEER, THIRD_PEER])
     expect(watch.refusing).toEqual([THIRD_PEER])
+  })
+
+  it('does not suggest editing the trusted peers under Raft', async () => {
+    watch = newWatch(false, { quorum: 2 })
+    trusted.delete(OTHER_PEER)
+    failures.set(THIRD_PEER, REFUSED)
+    await watch.check()
+    expect(lines).toEqual([
+      expect.stringMatching(`not trust <${OTHER_PEER}>.* a diverged Raft log or a revoked peer`),
+      expect.stringMatching(`not trusted by <${THIRD_PEER}>.* a diverged Raft log or a revoked peer`)
+    ])
+    expect(lines.join()).not.toMatch(/trusted_peers|ipfs-cluster-service trust/)
   })
 
   it('ignores other errors, and detects when a peer is trusted again', async () => {

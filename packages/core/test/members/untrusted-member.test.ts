@@ -148,7 +148,7 @@ it('ends a stream of large replies at its byte budget', async () => {
 
 it('skips the streams of a member that was cut off twice in a row', async () => {
   const member = await responding(emptyReplies())
-  for (const message of ['it sent more than', 'it sent more than', 'skipped']) {
+  for (const message of ['the peer sent more than', 'the peer sent more than', 'skipped']) {
     await expect(collect(member.statusAll(0))).rejects.toThrow(message)
   }
   await expect(member.repoStat()).resolves.toBeDefined()
@@ -164,7 +164,7 @@ describe('a member that lies', () => {
 
   it('cannot answer with the status of another CID', async () => {
     const member = await responding(reply(pinInfoMsgpack, FORGED))
-    await expect(member.status(testCid(2))).rejects.toThrow('another CID')
+    await expect(member.status(testCid(2))).rejects.toThrow('a different CID')
   })
 
   it.each([false, true])('cannot list the status of another peer, as a Go peer: %s', async (isGo) => {

@@ -56,7 +56,7 @@ describe('ClockCheck', () => {
   it('reports a trusted peer after any number of untrusted suspects', () => {
     const check = new ClockCheck(30_000, (peer) => peer === 'peer 299')
     const told = Array.from({ length: 300 }, (_, n) => check.check({ ...ping(NOW - HOUR), peer: `peer ${n}` }, NOW))
-    expect(told.at(-1)).toContain('behind ours')
+    expect(told.at(-1)).toContain('behind this peer')
   })
 })
 

@@ -61,13 +61,13 @@ describe('Bootstrapper', () => {
       dial: async ({ peer }) => {
         const count = (dials.get(peer) ?? 0) + 1
         dials.set(peer, count)
-        if (peer === 'peer7' && count < 3) throw new Error('nothing listens there')
+        if (peer === 'peer7' && count < 3) throw new Error('connection refused')
       }
     })
     await until('it has reached all', () => connected.size === PEERS.length)
     expect(dials.get('peer7')).toBe(3)
     expect(dials.get('peer8')).toBe(1)
-    expect(lines.filter((line) => line.includes('nothing listens there'))).toHaveLength(1)
+    expect(lines.filter((line) => line.includes('connection refused'))).toHaveLength(1)
   })
 
   it('does not log failures of a peer that it joins through, until the join is done', async () => {

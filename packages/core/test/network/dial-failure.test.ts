@@ -9,7 +9,7 @@ describe('dialFailure', () => {
     const many = new AggregateError([refused, refused, new Error('The operation was aborted due to timeout')])
     const { code, message } = dialFailure(many, call)
     expect(code).toBe('ERR_PEER_UNREACHABLE')
-    expect(message).toBe('failed to dial peer X (/ip4/127.0.0.1/tcp/1): nothing listens there; no answer in time')
+    expect(message).toBe('failed to dial peer X (/ip4/127.0.0.1/tcp/1): connection refused; connection timed out')
   })
 
   it('reports a different secret, unless there was no response', () => {
@@ -22,7 +22,7 @@ describe('dialFailure', () => {
     const self = new Error('Payload identity key SELF does not match expected remote identity key X')
     const many = new AggregateError([new Error('The operation was aborted'), new Error('Can not dial self'), self])
     expect(dialFailure(many, { ...call, self: 'SELF' }).message).toMatch(/\): no answer in time$/)
-    expect(dialFailure(self, { ...call, self: 'SELF' }).message).toContain('another peer answers there')
+    expect(dialFailure(self, { ...call, self: 'SELF' }).message).toContain('the address belongs to a different peer')
   })
 
   it('keeps the message of unknown causes', () => {

@@ -25,7 +25,7 @@ describe('an identity that runs twice', () => {
     ])
     for (const each of [original, copy]) {
       expect(errorsOf(each)).toEqual([expect.stringContaining('of this peer is also in use at /ip4/127.0.0.1/tcp/')])
-      expect(errorsOf(each)[0]).toContain('replace its identity.json with NEW/identity.json')
+      expect(errorsOf(each)[0]).toContain('Replace the identity.json of the duplicate with NEW/identity.json')
     }
     expect(events).toEqual([copy.net.peerId])
   })

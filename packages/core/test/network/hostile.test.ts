@@ -40,7 +40,7 @@ it('rejects a connection that sends noise at once, with a log line', async () =>
   socket.resume()
   socket.write(new Uint8Array(64))
   await new Promise((resolve) => socket.on('close', resolve))
-  expect(a.lines.some((line) => line.includes('has another cluster secret'))).toBe(true)
+  expect(a.lines.some((line) => line.includes('has a different cluster secret'))).toBe(true)
 })
 
 interface StreamVector {

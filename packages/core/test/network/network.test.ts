@@ -206,7 +206,7 @@ describe('failures', () => {
     const a = await networks.start()
     const outsider = await networks.start({ secret: new Uint8Array(32).fill(8) })
     await expect(outsider.net.connect(a.address)).rejects.toMatchObject({ code: 'ERR_WRONG_SECRET' })
-    await until('the other side logs it', () => a.lines.some((line) => line.includes('another cluster secret')))
+    await until('the other side logs it', () => a.lines.some((line) => line.includes('a different cluster secret')))
     expect(a.net.connectedPeers()).toEqual([])
   })
 
@@ -256,16 +256,16 @@ describe('failures', () => {
     const a = await networks.start()
     const open = await networks.start({ secret: undefined })
     await expect(open.net.connect(a.address)).rejects.toMatchObject({ code: 'ERR_PEER_UNREACHABLE' })
-    await until('the warning is logged', () => a.lines.some((line) => line.includes('another cluster secret')))
+    await until('the warning is logged', () => a.lines.some((line) => line.includes('a different cluster secret')))
   })
 
   it('reports what is wrong with an address', async () => {
     const a = await networks.start()
     const b = await networks.start()
     const wrongPeer = a.address.replace(a.net.peerId, NOBODY)
-    await expect(b.net.connect(wrongPeer)).rejects.toThrow('another peer answers there')
+    await expect(b.net.connect(wrongPeer)).rejects.toThrow('the address belongs to a different peer')
     await stopAll([a.net])
-    await expect(b.net.connect(a.address)).rejects.toThrow('nothing listens there')
+    await expect(b.net.connect(a.address)).rejects.toThrow('connection refused')
     await expect(b.net.connect(`/ip4/127.0.0.1/udp/1/quic/p2p/${NOBODY}`)).rejects.toThrow('TCP or WebSocket')
     await expect(b.net.open(NOBODY, PROTOCOL)).rejects.toMatchObject({ code: 'ERR_PEER_UNREACHABLE' })
   })
@@ -277,7 +277,7 @@ describe('failures', () => {
     // Such addresses belong to peers that listen on the same port of other machines.
     const own = b.address.replace(b.net.peerId, a.net.peerId)
     for (const address of [a.address, own]) await expect(b.net.connect(address)).rejects.toThrow()
-    await expect(b.net.open(a.net.peerId, PROTOCOL)).rejects.toThrow(/: nothing listens there$/)
+    await expect(b.net.open(a.net.peerId, PROTOCOL)).rejects.toThrow(/: connection refused$/)
   })
 
   it('reports that no address of a peer is known', async () => {
@@ -317,7 +317,7 @@ describe('failures', () => {
     const gone = await networks.start()
     await stopAll([gone.net])
     const { lines } = await networks.start({ peerAddresses: [gone.address] })
-    await until('the failure is logged', () => lines.some((line) => line.includes('nothing listens there')))
+    await until('the failure is logged', () => lines.some((line) => line.includes('connection refused')))
   })
 
   it('can be stopped before it was started, and started again', async () => {

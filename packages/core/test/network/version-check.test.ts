@@ -35,8 +35,8 @@ it('ignores peers of this version, and disconnected ones', async () => {
 
 it('logs a peer of another version once', async () => {
   expect(await linesAbout(['/ipfscluster/2.0/rpc'])).toEqual([
-    'peer 12D3KooW (a b) supports /ipfscluster/2.0/rpc, but not /ipfscluster/1.0/rpc: it runs another version of ' +
-      'IPFS Cluster, and can take part once both run the same'
+    'peer 12D3KooW (a b) supports /ipfscluster/2.0/rpc, but not /ipfscluster/1.0/rpc: it runs an incompatible version of ' +
+      'IPFS Cluster. Run the same version on both peers'
   ])
 })
 

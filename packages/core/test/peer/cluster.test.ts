@@ -231,8 +231,8 @@ describe('changePin', () => {
     const shard = testPin(testCid(1), { type: 'shard-pin', maxDepth: 1 })
     const item = testPin(testCid(2), { type: 'meta-pin', reference: testCid(3) })
     for (const pin of [shard, item]) peer.consensus.state.put(pin)
-    await expect(peer.cluster.changePin(testCid(1), { name: 'a' })).rejects.toThrow('change the item itself')
-    await expect(peer.cluster.changePin(testCid(2), { replicationFactorMax: 3 })).rejects.toThrow('add it anew')
+    await expect(peer.cluster.changePin(testCid(1), { name: 'a' })).rejects.toThrow('Change the pin of the root CID')
+    await expect(peer.cluster.changePin(testCid(2), { replicationFactorMax: 3 })).rejects.toThrow('Add it again')
     expect(await peer.cluster.changePin(testCid(2), { name: 'a' })).toMatchObject({ type: 'meta-pin', name: 'a' })
   })
 })
@@ -501,7 +501,7 @@ describe('explain', () => {
     await peer.cluster.pin(testCid(1), pinOptions({ replicationFactorMin: 1, replicationFactorMax: 1 }))
     await statusBecomes(testCid(1), 'pinned')
     const { info, allocation } = await peer.cluster.explain(testCid(1))
-    expect(info.peerMap[PEER]?.detail?.reason).toBe('the IPFS node of this peer holds it')
+    expect(info.peerMap[PEER]?.detail?.reason).toBe('the content is pinned on the IPFS node of this peer')
     expect(allocation).toMatchObject({
       outcome: 'kept',
       allocations: [PEER],
@@ -514,7 +514,7 @@ describe('explain', () => {
     peer = await new TestPeer({ init: { replicationFactorMin: 1, replicationFactorMax: 1 } }).start()
     await until('all metrics have arrived', () => peer.cluster.metrics.names().length === 4)
     const { info, allocation } = await peer.cluster.explain(testCid(1))
-    expect(info.peerMap[PEER]).toMatchObject({ status: 'unpinned', detail: { reason: 'it is not in the pinset' } })
+    expect(info.peerMap[PEER]).toMatchObject({ status: 'unpinned', detail: { reason: 'the CID is not in the pinset' } })
     expect(allocation).toMatchObject({ outcome: 'extended', allocations: [PEER] })
     await peer.cluster.repair.cordon(PEER)
     expect((await peer.cluster.explain(testCid(1))).allocation).toMatchObject({

@@ -90,7 +90,8 @@ describe('plugins in service.json', () => {
     const place = { directory, source: 'http://127.0.0.1/service.json' }
     await expect(loadPlugins(config, place)).rejects.toMatchObject({
       code: 'ERR_PLUGIN',
-      message: 'informer plugin any.mjs: not loaded for a configuration from http://127.0.0.1/service.json'
+      message:
+        'informer plugin any.mjs: plugins are not allowed in the remote configuration from http://127.0.0.1/service.json'
     })
   })
 

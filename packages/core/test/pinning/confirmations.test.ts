@@ -81,14 +81,14 @@ describe('an allocated pin', () => {
   it('is not confirmed by untrusted peers alone', async () => {
     expect(await reasonOf(allocated(2, ['a', 'follower']))).toBeUndefined()
     answers.a = { status: 'pinning' }
-    expect(await reasonOf(allocated(1, ['a', 'follower']))).toBe('only untrusted peers claim to have it (A: pinning)')
+    expect(await reasonOf(allocated(1, ['a', 'follower']))).toBe('only untrusted peers report a replica (A: pinning)')
   })
 
   it('is confirmed by an untrusted peer only if the user has chosen that one', async () => {
     const chosen = (userAllocations: PeerId[]): Pin =>
       withChosenPeers({ ...allocated(1, ['follower']), userAllocations }, (peer) => peer !== 'follower')
     expect(await reasonOf(chosen(['follower']))).toBeUndefined()
-    expect(await reasonOf(chosen(['offline']))).toBe('only untrusted peers claim to have it')
+    expect(await reasonOf(chosen(['offline']))).toBe('only untrusted peers report a replica')
   })
 
   it('counts a peer once, and needs at least one replica', async () => {
@@ -117,7 +117,7 @@ it('confirms a pin for every peer by one replica on a trusted peer', async () =>
   expect(await reasonOf(pin)).toBeUndefined()
   expect(asked).toEqual(['a', 'b'])
   live = ['a', 'follower']
-  expect(await reasonOf(pin)).toBe('no trusted peer has it (A: pinning)')
+  expect(await reasonOf(pin)).toBe('no trusted peer has a replica (A: pinning)')
 })
 
 describe('a sharded item', () => {
@@ -160,7 +160,7 @@ describe('a sharded item', () => {
       })
     }
     live = ['follower']
-    expect(await reasonOf(item)).toBe('no trusted peer has it')
+    expect(await reasonOf(item)).toBe('no trusted peer has a replica')
   })
 
   it('is not confirmed if its cluster DAG is unreadable or not pinned', async () => {

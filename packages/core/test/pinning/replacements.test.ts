@@ -154,7 +154,7 @@ describe('a replacement', () => {
   it('is ignored if its record is damaged', async () => {
     await restart(() => datastore.put(`/ts/replacing/${cidToText(A)}`, Uint8Array.of(0xff)))
     expect(replacements.list()).toEqual([])
-    expect(lines).toEqual([expect.stringContaining('damaged record')])
+    expect(lines).toEqual([expect.stringContaining('damaged replacement record')])
   })
 })
 

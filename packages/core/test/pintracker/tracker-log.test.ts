@@ -68,7 +68,7 @@ describe('the log of the tracker', () => {
     await until('pinned', () => ipfs.held.size === 3000)
     await tracker.stop()
     expect(lines.length).toBeLessThan(15)
-    expect(lines.at(-1)).toBe('info 3,000 pinned in the last minute, none is left')
+    expect(lines.at(-1)).toBe('info 3,000 pinned in the last minute, none remaining')
   })
 
   it('has one line for a recover of any size', async () => {

@@ -654,16 +654,16 @@ describe('explain', () => {
     ipfs.immediate = false
     for (const n of [1, 2, 3]) pin(n)
     await until('the call has been made', () => ipfs.isWaiting('pin', testCid(1)))
-    expect(await tracker.explain(testCid(1))).toMatchObject({ reason: expect.stringContaining('no block has come') })
+    expect(await tracker.explain(testCid(1))).toMatchObject({ reason: expect.stringContaining('no block received') })
     ipfs.progress(testCid(1), 7)
     expect(await tracker.explain(testCid(1))).toMatchObject({
-      reason: expect.stringContaining('7 blocks so far'),
+      reason: expect.stringContaining('fetched 7 blocks'),
       blocks: 7
     })
     expect(await tracker.explain(testCid(3))).toMatchObject({
       queuePlace: 2,
       queueLength: 2,
-      reason: 'number 2 of 2 that wait'
+      reason: 'at position 2 of 2 in the queue'
     })
     ipfs.finish('pin', testCid(1), new Error('no space left on device'))
     await statusBecomes(1, 'pin_error')
@@ -677,10 +677,10 @@ describe('explain', () => {
 
   it('explains settled pins', async () => {
     state.put(testPin(testCid(1)))
-    expect((await tracker.explain(testCid(1))).reason).toContain('does not hold it')
+    expect((await tracker.explain(testCid(1))).reason).toContain('is missing from the IPFS node')
     ipfs.held.set(testCid(1).toString(), 'recursive')
-    expect((await tracker.explain(testCid(1))).reason).toBe('the IPFS node of this peer holds it')
-    expect((await tracker.explain(testCid(2))).reason).toBe('it is not in the pinset')
+    expect((await tracker.explain(testCid(1))).reason).toBe('the content is pinned on the IPFS node of this peer')
+    expect((await tracker.explain(testCid(2))).reason).toBe('the CID is not in the pinset')
     expect((await tracker.status(testCid(1))).detail).toBeUndefined()
   })
 })

@@ -144,7 +144,7 @@ describe('a peer whose IPFS node is down', () => {
     cluster.stopNode(A)
     await until('all pins have two replicas', () => cluster.isSettled(cids, 2))
     for (const cid of cids) expect(await cluster.allocations(cid)).toEqual([B, C])
-    const line = `the IPFS node of ${A} is down: reallocating its pins that have too few replicas`
+    const line = `the IPFS node of ${A} is down: reallocating its under-replicated pins`
     await until('it is logged', () => cluster.lines.includes(line))
     cluster.startNode(A)
     await until('its replicas count again', () => cluster.of(B).progress().down.length === 0)
@@ -591,7 +591,9 @@ describe('rebalancing', () => {
     expect(plan.moves).toHaveLength(6)
     expect(cluster.writes).toBe(0)
     cluster.of(A).startRebalance(plan)
-    expect(() => cluster.of(A).startRebalance(plan)).toThrow('a rebalancing is running already: 0 of 6 moves are done')
+    expect(() => cluster.of(A).startRebalance(plan)).toThrow(
+      'rebalancing is already in progress: 0 of 6 moves are done'
+    )
     await until('all moves are done', () => cluster.of(A).rebalanceProgress().state === 'idle')
     expect(cluster.of(A).rebalanceProgress()).toMatchObject({ total: 6, done: 6, moving: 0, failed: 0 })
     expect(cluster.fewestReplicas).toBe(1)

@@ -145,7 +145,7 @@ describe('a hostile caller', () => {
       if (!stream.broken.aborted) left--
       await new Promise((resolve) => setImmediate(resolve))
     }
-    expect(peers.lines.splice(0)).toEqual(['too many concurrent calls: reset one of hostile'])
+    expect(peers.lines.splice(0)).toEqual(['too many concurrent calls: reset a call from hostile'])
   })
 
   it('has fewer concurrent calls if it is not trusted', async () => {

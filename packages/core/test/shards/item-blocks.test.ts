@@ -51,7 +51,7 @@ describe('the blocks of a coded item', () => {
     const item = await openItem(cluster)
     await expect(item!.getBlock(cluster.blocks[1]!.cid)).rejects.toMatchObject({
       code: 'ERR_SHARDS_LOST',
-      message: '3 of 6 shards can be read, and 4 are needed: start one of these peers again: peer b, peer c, peer d'
+      message: '3 of 6 shards can be read, and 4 are needed: restart one of these peers: peer b, peer c, peer d'
     })
     // Some blocks are left, but concurrent requests fail together.
     const [first, second] = cluster.blocks
@@ -65,7 +65,7 @@ describe('the blocks of a coded item', () => {
     for (const peer of ['a', 'b', 'c']) cluster.live.delete(peer)
     await expect((await openItem(cluster))!.getBlock(cluster.blocks[3]!.cid)).rejects.toMatchObject({
       code: 'ERR_SHARDS_LOST',
-      message: '3 of 6 shards can be read, and 4 are needed: start one of these peers again: peer a, peer b, peer c'
+      message: '3 of 6 shards can be read, and 4 are needed: restart one of these peers: peer a, peer b, peer c'
     })
   })
 

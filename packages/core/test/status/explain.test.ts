@@ -28,20 +28,20 @@ describe('the reason for "remote"', () => {
   })
 
   it('names the allocated peers if none of them has the pin', () => {
-    expect(reasons({ a: 'remote', b: 'pinning' })['a']).toBe('allocated to b, none of which has it yet')
+    expect(reasons({ a: 'remote', b: 'pinning' })['a']).toBe('allocated to b, but not pinned there yet')
     const lost = reasons({ a: 'remote', b: 'remote' }, { allocations: ['x', 'y'] })
-    expect(lost['a']).toBe('allocated to x, y, none of which is known to have it')
+    expect(lost['a']).toBe('allocated to x, y, but no replica is confirmed')
   })
 })
 
 describe('the reason for "unpinned"', () => {
   it('is short if no peer has the pin', () => {
-    expect(reasons({ a: 'unpinned', b: 'unpinned' })['a']).toBe('it is not in the pinset')
+    expect(reasons({ a: 'unpinned', b: 'unpinned' })['a']).toBe('the CID is not in the pinset')
   })
 
   it('names the peers that have the pin, and those that this peer does not trust', () => {
     const statuses = { a: 'unpinned', b: 'pinned', c: 'remote' } as const
-    const fact = 'not in the pinset of this peer, but in that of b, c'
+    const fact = 'the pin is in the pinset on b, c, but not on this peer'
     expect(reasons(statuses)['a']).toBe(`${fact}: the change may not have arrived yet`)
     expect(reasons(statuses, { distrusts: { a: ['c', 'd'] } })['a']).toMatch(
       new RegExp(`^${fact}: it does not trust c\\. .* on a run "ipfs-cluster-service trust c"`)

@@ -46,7 +46,8 @@ function cheapestCode(name: keyof typeof REDUNDANCY_CODES, sites: readonly Shard
   if (code !== undefined) return code
   throw new ClusterError(
     'ERR_NOT_ENOUGH_PEERS',
-    `redundancy ${name} tolerates the loss of any ${parity} peers and needs at least ${parity + 1}; there are ${sites.length}`
+    `redundancy ${name} needs at least ${parity + 1} peers to tolerate the ` +
+      `loss of ${parity}, but found ${sites.length}`
   )
 }
 
@@ -56,7 +57,7 @@ function checkedCode(code: ErasureCode, peers: number): ErasureCode {
   if (peers >= needed) return code
   throw new ClusterError(
     'ERR_NOT_ENOUGH_PEERS',
-    `${shardsText(code)} tolerate the loss of a peer on ${needed} peers or more; there are ${peers}`
+    `${shardsText(code)} need at least ${needed} peers to tolerate the loss of a peer, but found ${peers}`
   )
 }
 
@@ -64,12 +65,12 @@ function textOf(code: ErasureCode, tolerates: Tolerance, domains: number): strin
   const ratio = Number(((code.data + code.parity) / code.data).toFixed(2))
   const stored = code.data === 1 ? `${ratio} replicas` : `${shardsText(code)}, ${ratio} times the size`
   const lost = tolerates.peers === 1 ? 'any peer' : `any ${tolerates.peers} peers`
-  return `${stored}: ${lost} may be lost${domainsText(tolerates, domains)}`
+  return `${stored}: tolerates the loss of ${lost}${domainsText(tolerates, domains)}`
 }
 
 function domainsText(tolerates: Tolerance, domains: number): string {
   if (domains === 0) return ''
-  if (tolerates.domains === 0) return ', but no failure domain as a whole'
+  if (tolerates.domains === 0) return ', but not of an entire failure domain'
   return `, or any ${tolerates.domains} of ${domains} failure domains`
 }
 
@@ -85,9 +86,12 @@ function shardsText({ data, parity }: ErasureCode): string {
  * @returns undefined if the content is erasure-coded
  */
 export function whyReplicas({ data, parity }: ErasureCode, size: number, replicas = parity + 1): string | undefined {
-  const stored = replicas < 0 ? 'stored on every peer' : `stored in ${replicas} replicas`
-  if (data === 1) return `${stored}: there are too few peers, or failure domains, for a code that takes less space`
+  const stored = replicas < 0 ? 'stored on every peer' : `stored as ${replicas} replicas`
+  if (data === 1) return `${stored}: there are too few peers or failure domains for erasure coding to save space`
   const least = data * PARITY_BLOCK_BYTES
   if (size >= least) return undefined
-  return `${stored}: less than ${least / 1024} KiB are not worth the ${data + parity + 3} pins of a code`
+  return (
+    `${stored}: content under ${least / 1024} KiB is too small for erasure ` +
+    `coding, which needs ${data + parity + 3} pins`
+  )
 }

@@ -83,7 +83,7 @@ function writeTime(writer: MsgpackWriter, time: Time): void {
 function readTime(reader: MsgpackReader): Time {
   const extension = reader.tryExtension()
   if (extension !== undefined && extension.type !== TIMESTAMP)
-    throw reader.fail(`extension ${extension.type} is no time`)
+    throw reader.fail(`extension ${extension.type} is not a timestamp`)
   const bytes = extension?.data ?? reader.bytes()
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   switch (bytes.length) {
@@ -104,5 +104,5 @@ function readTime(reader: MsgpackReader): Time {
 
 function checkFraction(reader: MsgpackReader, nanoseconds: number): number {
   if (nanoseconds < 1e9) return nanoseconds
-  throw reader.fail(`a fraction of ${nanoseconds} nanoseconds is a second or more`)
+  throw reader.fail(`${nanoseconds} nanoseconds is out of range for a fraction of a second`)
 }

@@ -87,7 +87,7 @@ export class PersistentStream {
   }
 
   #receiveEnd(): void {
-    if (!this.#isReceiving) throw new ClusterError('ERR_BAD_ENCODING', 'an end without an exchange')
+    if (!this.#isReceiving) throw new ClusterError('ERR_BAD_ENCODING', 'received an end frame outside an exchange')
     this.#isReceiving = false
     if (this.#exchange === undefined) this.#init.onIdle?.()
     else this.#exchange.receiveEnd()
@@ -97,7 +97,7 @@ export class PersistentStream {
   #accept(): void {
     const { onExchange } = this.#init
     if (onExchange === undefined || this.#exchange !== undefined)
-      throw new ClusterError('ERR_BAD_ENCODING', 'an exchange that begins before the last one is over')
+      throw new ClusterError('ERR_BAD_ENCODING', 'an exchange began before the previous exchange ended')
     onExchange(this.begin())
   }
 

@@ -23,7 +23,7 @@ export class ServedStreams {
     const persistent = new PersistentStream(stream, {
       idleTimeout: SERVED_IDLE_TIMEOUT,
       onExchange: (exchange) => {
-        if (this.#isClosed) exchange.abort(new Error('the peer stops'))
+        if (this.#isClosed) exchange.abort(new Error('the peer is shutting down'))
         else this.#handler(exchange, peer)
       },
       onClosed: () => {

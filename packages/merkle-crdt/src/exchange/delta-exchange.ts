@@ -118,7 +118,7 @@ export class PeerDeltaExchange implements DeltaExchange {
   }
 
   async #open(peer: PeerId, signal: AbortSignal): Promise<ByteStream> {
-    if (this.#peers === undefined) throw new Error('our own protocol is disabled')
+    if (this.#peers === undefined) throw new Error('the delta exchange protocol is disabled')
     const { stream } = await this.#peers.open(peer, { signal: withTimeout(STALL_TIMEOUT, signal) })
     return stream
   }

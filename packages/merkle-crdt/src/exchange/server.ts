@@ -49,7 +49,7 @@ export class DeltaServer {
       else await this.#serveRequest(request, stream, peer)
       await stream.close()
     } catch (err) {
-      this.#init.log.debug(`a request of ${peer} failed: ${messageOf(err)}`)
+      this.#init.log.debug(`a request from ${peer} failed: ${messageOf(err)}`)
       stream.abort(toError(err))
     }
   }
@@ -73,7 +73,7 @@ export class DeltaServer {
     using lease = this.#untrusted.lease(peer, (reason) => void (hasSlot && stream.abort(reason)))
     this.#requests += slots
     hasSlot = lease.resize(1) && (slots === 0 || this.#requests <= MAX_REQUESTS)
-    if (!hasSlot && slots > 0) this.#warnings.warn(`too many requests for changes: ${peer} has to ask another peer`)
+    if (!hasSlot && slots > 0) this.#warnings.warn(`too many requests for changes: rejected a request from ${peer}`)
     try {
       for await (const answer of hasSlot ? this.#respond(request, stream.broken) : [{ end: EndStatus.BUSY }]) {
         await stream.write(frame(encodeResponse(answer)))

@@ -19,13 +19,13 @@ export async function loadHeads(datastore: DatastoreReader, keys: CrdtKeys, log:
       const id = key.slice(keys.heads.length)
       const head = readHead(id, value) ?? headOfBlock(id, await datastore.get(keys.blocks + id))
       if (head !== undefined) heads.push(head)
-      else log.error(`ignored the head ${id}, which cannot be read: the disk has damaged the datastore`)
+      else log.error(`ignored the unreadable head ${id}: the datastore is damaged`)
     }
   }
   if (heads.length > 0) return new Heads(heads)
   const highest = await highestBlock(datastore, keys)
   if (highest === undefined) return new Heads()
-  log.error(`the datastore has lost its heads, probably by a failure of the disk: continuing from the highest change`)
+  log.error('the datastore has lost its heads, probably because of a disk failure. Continuing from the highest change')
   return new Heads([highest])
 }
 

@@ -65,7 +65,7 @@ export class LossDetector {
     const left = replica.size
     if (left >= size && !isCutOff) return
     log.error(
-      `the datastore has lost changes: ${left} of ${size} ${texts.entries} are left. Fetching the others from other peers`
+      `the datastore has lost changes: ${left} of ${size} ${texts.entries} are left. Fetching the rest from other peers`
     )
   }
 
@@ -78,8 +78,8 @@ export class LossDetector {
       return
     }
     log.error(
-      `${lost} ${texts.entries} are missing since the datastore was damaged: no connected peer has them. ` +
-        `Add them again, or ${texts.restore}`
+      `${lost} ${texts.entries} were lost when the datastore was damaged, and no ` +
+        `connected peer has them. Add them again, or ${texts.restore}`
     )
   }
 }

@@ -27,7 +27,7 @@ export async function migrate(
   if (version > VERSION) {
     throw new ClusterError(
       'ERR_DATASTORE_VERSION',
-      `the datastore has version ${version}, this program knows ${VERSION}`
+      `the datastore has version ${version}, but this program supports version ${VERSION}`
     )
   }
   if (version === VERSION) return

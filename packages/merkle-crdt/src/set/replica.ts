@@ -140,10 +140,10 @@ export class Replica implements MergeState {
   /** Loads the state that is kept in memory. The datastore must be open. */
   async open(): Promise<void> {
     if (await this.#datastore.has(this.keys.replacing)) {
-      this.#log.warn('the replacement of the set was interrupted: finishing it')
+      this.#log.warn('resuming an interrupted state import')
       await this.#replaceByStaged()
     } else if (await this.#datastore.has(this.keys.cleaning)) {
-      this.#log.warn('the cleanup of the set, or its import into an empty one, was interrupted: it is empty now')
+      this.#log.warn('a state cleanup or initial import was interrupted, so the state is now empty')
       await this.clean()
     }
     await this.#staged.drop()

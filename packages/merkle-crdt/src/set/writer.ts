@@ -65,7 +65,7 @@ export class Writer {
    */
   async add(change: Change, { sync = true, ...options }: ChangeOptions = {}): Promise<void> {
     if (!this.#isOpen) {
-      throw new ClusterError('ERR_NOT_RUNNING', 'the replica accepts no changes while the peer starts or stops')
+      throw new ClusterError('ERR_NOT_RUNNING', 'cannot accept changes while the peer is starting or shutting down')
     }
     await this.#group.add({ change, sync }, options)
   }

@@ -132,7 +132,7 @@ export class BlockFetcher {
   giveUp(ids: Iterable<BlockId>): void {
     for (const id of ids) {
       this.#wanted.delete(id)
-      this.#fetches.get(id)?.abort.abort(new Error('the block was given up'))
+      this.#fetches.get(id)?.abort.abort(new Error('the block was skipped'))
     }
   }
 
@@ -198,7 +198,7 @@ export class BlockFetcher {
   /** Ends the request for the block, if there is one. */
   #receiveUnrequested(arrival: Arrival): void {
     this.#receive(arrival)
-    this.#fetches.get(arrival.block.id)?.abort.abort(new Error('the block came from elsewhere'))
+    this.#fetches.get(arrival.block.id)?.abort.abort(new Error('the block was received from another source'))
   }
 
   /**

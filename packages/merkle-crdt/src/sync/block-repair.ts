@@ -82,7 +82,7 @@ export class BlockRepair {
   }
 
   async stop(): Promise<void> {
-    this.#abort.abort(new Error('the replica stops'))
+    this.#abort.abort(new Error('the replica is shutting down'))
     await this.#running
   }
 
@@ -103,9 +103,7 @@ export class BlockRepair {
     let restored = 0
     let failure: unknown
     const ids = this.#dequeueAll()
-    log.error(
-      `the disk has damaged or lost delta blocks of the datastore: fetching them from other peers. Check the disk`
-    )
+    log.error('delta blocks in the datastore are damaged or missing. Fetching them from other peers. Check the disk')
     const worker = async (): Promise<void> => {
       for (const id of ids) {
         if (this.#abort.signal.aborted) return
@@ -119,7 +117,7 @@ export class BlockRepair {
     this.#running = undefined
     if (restored > 0) log.info(`restored ${restored} delta blocks that were damaged or lost`)
     if (failure === undefined || this.#abort.signal.aborted) return
-    log.error(`${messageOf(failure)}. It will be retried; if no peer has it, ${texts.restore}`)
+    log.error(`${messageOf(failure)}. Retrying later. If no peer has the block, ${texts.restore}`)
   }
 
   /** Yields each block once, including those that are queued meanwhile. */

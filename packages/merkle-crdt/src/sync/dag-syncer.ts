@@ -102,7 +102,7 @@ export class DagSyncer {
     await this.#init.replica.forgetMissing(ids)
     this.#fetcher.giveUp(ids)
     this.#isUnavailableLogged = false
-    if (ids.length > 0) this.#log.warn(`gave up ${ids.length} missing changes that no connected peer has`)
+    if (ids.length > 0) this.#log.warn(`skipped ${ids.length} missing changes that no connected peer has`)
   }
 
   /** Resolves when there is nothing left to sync, or nothing that is available. */
@@ -140,7 +140,7 @@ export class DagSyncer {
     } catch (err) {
       this.#hasFailed = true
       this.#fetcher.clear()
-      if (!this.#isStopped) this.#log.error(`stopped merging changes of other peers: ${messageOf(err)}`)
+      if (!this.#isStopped) this.#log.error(`stopped merging changes from other peers: ${messageOf(err)}`)
     } finally {
       meter.end()
       this.#running = undefined
@@ -167,7 +167,7 @@ export class DagSyncer {
     this.#hasFailed = false
     if (this.#isUnavailableLogged && replica.missing.size === 0) {
       this.#isUnavailableLogged = false
-      this.#log.info('no change is missing any more')
+      this.#log.info('no changes are missing anymore')
     }
   }
 

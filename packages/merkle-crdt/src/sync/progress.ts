@@ -134,8 +134,8 @@ export class ProgressMeter {
     walk.loggedAt = now
     const left = Math.max(0, walk.reached - 1 - walk.base)
     this.#init.log.info(
-      `merging changes of other peers: ${walk.merged} so far, about ${left} left ` +
-        `(from height ${this.#init.replica.heads.maxHeight} down to ${walk.reached}, ${this.#rate(walk)}/s)`
+      `merging changes from other peers: ${walk.merged} so far, about ${left} left (from height ` +
+        `${this.#init.replica.heads.maxHeight} down to ${walk.reached}, ${this.#rate(walk)}/s)`
     )
   }
 
@@ -151,7 +151,7 @@ export class ProgressMeter {
     const { missing, size, heads } = replica
     const rest = missing.size === 0 ? 'nothing is missing' : `${missing.size} are unavailable for now`
     log.info(
-      `merged ${walk.merged} changes of other peers (${this.#rate(walk)}/s), ${rest}: ` +
+      `merged ${walk.merged} changes from other peers (${this.#rate(walk)}/s), ${rest}: ` +
         `${size} ${texts.entries}, at height ${heads.maxHeight}`
     )
   }

@@ -144,7 +144,7 @@ export class Replication {
       this.#headBroadcaster?.markSeen(heads)
       this.#syncFrom(heads, from)
     } catch (err) {
-      this.#limitedLog.warn(`ignored a malformed message of ${from}: ${messageOf(err)}`)
+      this.#limitedLog.warn(`ignored a malformed message from ${from}: ${messageOf(err)}`)
     }
   }
 

@@ -78,9 +78,9 @@ describe('ProgressMeter', () => {
     replica.missing.clear()
     meter.end()
     expect(lines).toEqual([
-      'merging changes of other peers: 417 so far, about 583 left (from height 1000 down to 584, 83/s)',
-      'merging changes of other peers: 834 so far, about 166 left (from height 1000 down to 167, 83/s)',
-      'merged 1000 changes of other peers (83/s), nothing is missing: 7 pins, at height 1000'
+      'merging changes from other peers: 417 so far, about 583 left (from height 1000 down to 584, 83/s)',
+      'merging changes from other peers: 834 so far, about 166 left (from height 1000 down to 167, 83/s)',
+      'merged 1000 changes from other peers (83/s), nothing is missing: 7 pins, at height 1000'
     ])
   })
 

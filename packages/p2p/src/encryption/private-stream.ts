@@ -121,6 +121,6 @@ class PrivateStream extends AbstractMultiaddrConnection {
     const isValid = isGreeting(this.#greeting)
     this.#greeting = undefined
     this.#components.onGreeting(isValid)
-    if (!isValid) throw new Error('the other side has another secret')
+    if (!isValid) throw new Error('the other side has a different secret')
   }
 }

@@ -51,7 +51,7 @@ function parse(address: Multiaddr | Uint8Array): ParsedMultiaddr {
   limitMultiaddrValues()
   const parsed = multiaddr(address)
   for (const { name, value = '' } of parsed.getComponents()) {
-    if (HOST_PROTOCOLS.has(name) && !isHostName(value)) throw new Error(`${goQuote(value)} is no host name`)
+    if (HOST_PROTOCOLS.has(name) && !isHostName(value)) throw new Error(`${goQuote(value)} is not a host name`)
   }
   return parsed
 }

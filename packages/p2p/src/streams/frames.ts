@@ -69,7 +69,7 @@ export class FrameReader {
     if (this.#headerBytes === 0) this.#length = 0
     this.#length += (byte & 0x7f) * 128 ** this.#headerBytes++
     if (this.#length > this.#maxSize) {
-      throw malformed(`message too large: ${this.#length} bytes or more, where ${this.#maxSize} are taken at most`)
+      throw malformed(`message too large: at least ${this.#length} bytes, but the limit is ${this.#maxSize}`)
     }
     if (byte < 0x80) {
       this.#headerBytes = 0

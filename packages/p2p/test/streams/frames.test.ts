@@ -39,7 +39,7 @@ describe('frames', () => {
   })
 
   it('are rejected before they arrive if they are too large', async () => {
-    await expect(read(inPieces(Uint8Array.of(0xff, 0xff, 0x7f), []))).rejects.toThrow('are taken at most')
+    await expect(read(inPieces(Uint8Array.of(0xff, 0xff, 0x7f), []))).rejects.toThrow('but the limit is')
     await expect(read(inPieces(new Uint8Array(10).fill(0x80), []))).rejects.toThrow('five bytes')
     expect(await read(inPieces(frame(new Uint8Array(100)), []), 100)).toHaveLength(1)
   })

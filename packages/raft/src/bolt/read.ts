@@ -98,13 +98,13 @@ class BoltReader {
     if (bytes.length < PAGE_HEADER) throw this.#fault('a page is truncated')
     const page = { type: bytes.readUInt16LE(8), count: bytes.readUInt16LE(10), bytes: bytes.subarray(PAGE_HEADER) }
     const isTree = page.type === PageType.branch || page.type === PageType.leaf
-    if (!isTree || page.count * ELEMENT > page.bytes.length) throw this.#fault('a page is no part of the tree')
+    if (!isTree || page.count * ELEMENT > page.bytes.length) throw this.#fault('a page does not belong to the tree')
     return page
   }
 
   async #read(position: number, size: number): Promise<Buffer> {
     const { bytesRead, buffer } = await this.#file.read(Buffer.alloc(size), 0, size, position)
-    if (bytesRead < size) throw this.#fault('it ends too early')
+    if (bytesRead < size) throw this.#fault('the file is truncated')
     return buffer
   }
 

@@ -117,7 +117,7 @@ export function decodeConfiguration(bytes: Uint8Array): Configuration {
 export function configurationOf(servers: readonly Pick<Server, 'id' | 'suffrage'>[]): Configuration {
   const ids = new Set(servers.map(({ id }) => id))
   if (ids.has('') || ids.size !== servers.length) {
-    throw new ClusterError('ERR_BAD_ENCODING', 'the configuration of the cluster names a server twice, or none')
+    throw new ClusterError('ERR_BAD_ENCODING', 'the Raft configuration has a duplicate or empty server ID')
   }
   const idsOf = (isVoter: boolean): PeerId[] =>
     servers.filter(({ suffrage }) => (suffrage === 0) === isVoter).map(({ id }) => id)

@@ -159,7 +159,7 @@ async function writeState(
     await file.writeFile(piece)
   }
   if (expected !== undefined && size !== expected) {
-    throw new ClusterError('ERR_BAD_ENCODING', `a snapshot of ${expected} bytes came with ${size} or more`)
+    throw new ClusterError('ERR_BAD_ENCODING', `expected a snapshot of ${expected} bytes, but received ${size} or more`)
   }
   await file.sync()
   return { size, crc: crc.digest().toString('base64') }

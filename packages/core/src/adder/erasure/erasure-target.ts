@@ -70,14 +70,14 @@ export class ErasureTarget implements AddTarget {
   get #shortfall(): string | undefined {
     const { planned, placed } = this.#tolerance
     if (placed === planned) return undefined
-    return `but only ${placed} of these losses can be tolerated for now, since peers became unavailable during the add`
+    return `but only ${placed} of these losses can currently be tolerated, because peers became unavailable during the add`
   }
 
   get #relocation(): string | undefined {
     if (this.#relocated === 0) return undefined
     const shards = this.#relocated === 1 ? '1 shard is' : `${this.#relocated} shards are`
-    const reasons = Array.from(this.#failedPeers, ([peer, reason]) => `${peer} took no more blocks (${reason})`)
-    return `${shards} being rebuilt on other peers, since ${reasons.join(', ')}`
+    const reasons = Array.from(this.#failedPeers, ([peer, reason]) => `${peer} stopped accepting blocks (${reason})`)
+    return `${shards} being rebuilt on other peers because ${reasons.join(', ')}`
   }
 
   put(block: Block): Promise<void> | undefined {

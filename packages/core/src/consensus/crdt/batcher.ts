@@ -73,7 +73,7 @@ export class Batcher {
    */
   async add(change: LocalChange, options: AbortOptions): Promise<void> {
     if (!this.#isOpen) {
-      throw new ClusterError('ERR_NOT_RUNNING', 'the consensus accepts no changes while the peer starts or stops')
+      throw new ClusterError('ERR_NOT_RUNNING', 'cannot change the pinset while the peer is starting or shutting down')
     }
     await this.#group.add(change, options)
   }

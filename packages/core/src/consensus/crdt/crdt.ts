@@ -31,8 +31,8 @@ import { Reconciler } from './reconciler.ts'
 
 const LOG_TEXTS: LogTexts = {
   entries: 'pins',
-  restore: 'import an export of the state',
-  unavailable: 'GET /sync shows how many are left, DELETE /sync/missing gives them up'
+  restore: 'restore a backup with "ipfs-cluster-service state import"',
+  unavailable: 'Use GET /sync to count the missing changes, or DELETE /sync/missing to skip them'
 }
 
 /** CRDT consensus: the pinset is a replicated set, in which the key of a pin is its CID. */
@@ -359,11 +359,11 @@ export class CrdtConsensus implements Consensus, ImportTarget {
         } catch (err) {
           invalid.push({ key: effect.key, reason: messageOf(err) })
         }
-      } else if (effect.value !== undefined) invalid.push({ key: effect.key, reason: 'its key is no CID' })
+      } else if (effect.value !== undefined) invalid.push({ key: effect.key, reason: 'its key is not a CID' })
     }
     // A delta may contain tens of thousands of them.
     for (const { key, reason } of invalid.slice(0, MAX_WARNINGS_PER_MINUTE)) {
-      this.#limitedLog.warn(`ignored an entry that is no pin, ${keyToText(key)}: ${reason}`)
+      this.#limitedLog.warn(`ignored the invalid pinset entry ${keyToText(key)}: ${reason}`)
     }
     this.#reconciler?.schedule()
     this.#firstSync?.onMerge()

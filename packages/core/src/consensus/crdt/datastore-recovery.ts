@@ -143,7 +143,7 @@ export class DatastoreRecovery {
         (key, value) => replica.isIntactBlock(key, value),
         (store) => adopter.importStore(store)
       )
-      log.info(`took over ${count} intact changes of the damaged datastore: ${await adopter.state.count()} pins`)
+      log.info(`recovered ${count} intact changes from the damaged datastore: ${await adopter.state.count()} pins`)
       // Of the old datastore, so that the loss is noticed.
       next.highWaterMark.write(datastore.highWaterMark.read() ?? '')
     } finally {
@@ -158,7 +158,9 @@ export class DatastoreRecovery {
     else await rename(location, aside)
     await this.#moveIntoPlace(aside)
     await rm(this.#request, { force: true })
-    log.error(`rebuilt the datastore; the damaged one is kept as ${aside}. Check the disk, then delete that directory`)
+    log.error(
+      `rebuilt the datastore and moved the damaged files to ${aside}. Check the disk, then delete that directory`
+    )
   }
 
   /** Directory of the new datastore until it is complete. */

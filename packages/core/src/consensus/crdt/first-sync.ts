@@ -32,7 +32,7 @@ export class FirstSync {
     this.#init = init
     this.#reminder = new RepeatingTask({
       interval: FIRST_SYNC_REMINDER,
-      run: async () => log.error(`NOT READY, waiting for the pinset of another peer: ${reason}`),
+      run: async () => log.error(`NOT READY, waiting to sync the pinset from another peer: ${reason}`),
       onError: (err) => log.error(messageOf(err))
     })
   }
@@ -74,7 +74,10 @@ export class FirstSync {
   requireDone(): void {
     if (this.#isDone) return
     const { reason } = this.#init
-    throw new ClusterError('ERR_DATASTORE_UNREADABLE', `this peer waits for the pinset of another one: ${reason}`)
+    throw new ClusterError(
+      'ERR_DATASTORE_UNREADABLE',
+      `this peer is waiting to sync the pinset from another peer: ${reason}`
+    )
   }
 
   /** Resolves when the pinset is complete. */

@@ -97,9 +97,9 @@ export class Reconciler {
     const { log } = this.#init
     try {
       const corrected = await this.reconcile()
-      if (corrected > 0) log.info(`merged concurrent changes of ${corrected} pins`)
+      if (corrected > 0) log.info(`merged concurrent changes to ${corrected} pins`)
     } catch (err) {
-      log.error(`could not merge concurrent changes of pins: ${messageOf(err)}`)
+      log.error(`could not merge concurrent changes to pins: ${messageOf(err)}`)
     }
   }
 }

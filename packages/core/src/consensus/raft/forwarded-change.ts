@@ -62,8 +62,8 @@ export const forwardedChangeMsgpack: msgpack.MsgpackCodec<ForwardedChange> = {
   read(reader) {
     const { command, term, id, hasCondition, expiredBy, value } = fields.read(reader)
     const op = decodeLogOp(command)
-    if (op === undefined) throw reader.fail('a change of an unknown type')
-    if (id === '' || id.length > MAX_ID_LENGTH) throw reader.fail('a change without a valid ID')
+    if (op === undefined) throw reader.fail('the change has an unknown type')
+    if (id === '' || id.length > MAX_ID_LENGTH) throw reader.fail('the change has no valid ID')
     if (!hasCondition) return { op, term, id }
     if (!expiredBy.isZero) return { op, term, id, condition: { type: 'expired', by: expiredBy } }
     return { op, term, id, condition: { type: 'is', value: value.length === 0 ? undefined : value } }

@@ -100,7 +100,7 @@ export class Forwarder {
     const call = new AbortController()
     let timer: NodeJS.Timeout | undefined
     const end = (): void => {
-      const text = 'the leader was lost before it confirmed the change, which may still be committed; try again'
+      const text = 'the leader was lost before it confirmed the change, which may still be committed. Try again'
       if (isFenced) call.abort(new ClusterError('ERR_NO_LEADER', text))
       else timer = setTimeout(() => call.abort(new UnconfirmedChangeError(text)), this.#init.gracePeriod)
     }

@@ -140,8 +140,8 @@ export class RaftDisk {
     const dropped = before.filter((peer) => !members.includes(peer))
     if (dropped.length > 0) {
       this.#log.warn(
-        `no longer members, because the peerstore file does not list them: ${dropped.join(', ')}. Start them with ` +
-          '--bootstrap, or add their addresses to that file and import again'
+        `removed members that the peerstore file does not list: ${dropped.join(', ')}. Start them ` +
+          'with --bootstrap, or add their addresses to that file and import again'
       )
     }
     this.#log.info(
@@ -168,7 +168,7 @@ export class RaftDisk {
     if (!voters.includes(peerId)) {
       throw new ClusterError(
         'ERR_NOT_SUPPORTED',
-        'this peer has no vote in a cluster, so there is nothing to continue from'
+        'cannot force a new cluster: this peer is not a voting member of an existing cluster'
       )
     }
     const { isNew: _, ...kept } = ballot
@@ -278,7 +278,10 @@ export class RaftDisk {
     const ballot = header.ballot.term < term ? { ...header.ballot, term, vote: undefined } : header.ballot
     this.store.reset({ ...header, ballot, snapshot, entries })
     if (!isComplete()) {
-      throw new ClusterError('ERR_DATASTORE_CORRUPT', `the snapshot before the log in ${dataFolder} is gone or damaged`)
+      throw new ClusterError(
+        'ERR_DATASTORE_CORRUPT',
+        `the snapshot that precedes the log in ${dataFolder} is missing or damaged`
+      )
     }
   }
 
@@ -293,14 +296,18 @@ export class RaftDisk {
     const database = join(dataFolder, DATABASE)
     const known = this.state.applied.last.index > 0 ? this.state.applied : this.#snapshot?.mark
     if ((known?.configuration.voters ?? initPeerset).every((voter) => voter === this.#peerId)) {
-      const salvage = `run "state export" and "state import" to keep the ${this.state.size} pins that were last applied, `
-      const advice = `restore it from a backup, or remove ${database} to continue with the remaining data`
+      const salvage =
+        'run "ipfs-cluster-service state export" and then "state import" to keep the ' +
+        `${this.state.size} pins that were last applied, `
+      const advice = `restore the Raft data from a backup, or remove ${database} to continue with the remaining data`
       throw new ClusterError(
         'ERR_DATASTORE_CORRUPT',
-        `${messageOf(err)}, and no other peer has what was in it: ${this.state.size > 0 ? salvage : ''}${advice}`
+        `${messageOf(err)}, and no other peer has this data. To recover, ${this.state.size > 0 ? salvage : ''}${advice}`
       )
     }
-    this.#log.error(`${messageOf(err)}. This peer continues without it, and gets the missing entries from the others`)
+    this.#log.error(
+      `${messageOf(err)}. This peer continues without the damaged data and fetches the missing entries from other peers`
+    )
     // Copied, because a directory without a log would found a new cluster after a crash.
     if ((await namesIn(dataFolder)).includes(DATABASE)) await copyFile(database, join(dataFolder, DAMAGED_DATABASE))
     const { ballot } = await this.store.load()
@@ -323,8 +330,8 @@ export class RaftDisk {
     const { size, applied } = this.state
     if (size > 0 && applied.last.index > log.last.index) {
       this.#log.warn(
-        `${dataFolder} was removed or replaced: discarding the ${size} pins of the last run, whose content stays on the ` +
-          'IPFS node. If that is a mistake, stop the peer, and check data_folder and its volume'
+        `${dataFolder} was removed or replaced: discarding the ${size} pins of the previous run. Their content ` +
+          'stays on the IPFS node. If this is unexpected, stop the peer and check data_folder and its volume'
       )
     } else if (log.last.index > 1) this.#log.info(`loading the pinset from ${dataFolder}`)
     await this.state.clean()

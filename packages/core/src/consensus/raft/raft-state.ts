@@ -183,7 +183,7 @@ export class RaftState implements StateMachine {
       return decodeLogOp(entry.data)
     } catch (err) {
       // The entry is equally invalid on all peers, so skipping it keeps them consistent.
-      this.#log.error(`ignored entry ${entry.index} of the log, which is no change of a pin: ${messageOf(err)}`)
+      this.#log.error(`ignored log entry ${entry.index}, which is not a valid pin or unpin: ${messageOf(err)}`)
       return undefined
     }
   }

@@ -324,7 +324,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
 
   /** Makes this peer the only member of its cluster, see {@link RaftDisk.forceNewCluster}. Works only while stopped. */
   async forceNewCluster(): Promise<PeerId[]> {
-    this.#checkStopped('the members of a running peer are changed by adding and removing them')
+    this.#checkStopped('cannot force a new cluster while the peer is running. Add or remove members instead')
     return this.#disk.forceNewCluster()
   }
 
@@ -389,7 +389,11 @@ export class RaftConsensus implements Consensus, ImportTarget {
       try {
         if (leader === this.#components.peerId) await way.here(this.#running)
         else if (this.#forwarder !== undefined) await way.there(this.#forwarder, leader)
-        else throw new ClusterError('ERR_NO_LEADER', `${leader} leads, and there is no way to it`)
+        else
+          throw new ClusterError(
+            'ERR_NO_LEADER',
+            `cannot forward the request to the leader ${leader}: this peer has no network`
+          )
         return
       } catch (err) {
         signal?.throwIfAborted()
@@ -474,7 +478,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
 
   async #isJoined(): Promise<boolean> {
     const known = await this.#disk.load().catch((err: unknown) => {
-      this.#log.error(`${messageOf(err)}. It is discarded, because this peer joins another cluster`)
+      this.#log.error(`${messageOf(err)}. Discarding this data, because this peer is joining another cluster`)
       return undefined
     })
     if (known === undefined) return false
@@ -524,9 +528,10 @@ export class RaftConsensus implements Consensus, ImportTarget {
 }
 
 const ALONE = {
-  request: async (): Promise<never> => Promise.reject(new ClusterError('ERR_PEER_UNREACHABLE', 'this peer is alone')),
+  request: async (): Promise<never> =>
+    Promise.reject(new ClusterError('ERR_PEER_UNREACHABLE', 'this peer has no network')),
   sendSnapshot: async (): Promise<never> =>
-    Promise.reject(new ClusterError('ERR_PEER_UNREACHABLE', 'this peer is alone'))
+    Promise.reject(new ClusterError('ERR_PEER_UNREACHABLE', 'this peer has no network'))
 }
 
 /** True if a change failed because the leader has changed. Other peers report that as text only. */

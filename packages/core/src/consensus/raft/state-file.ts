@@ -37,7 +37,7 @@ export async function* decodeStatePins(bytes: AsyncIterable<Uint8Array>): AsyncG
     }
     if (pins.length > 0) yield pins
   }
-  if (framer.pending > 0) throw new Error('the snapshot ends within a pin')
+  if (framer.pending > 0) throw new Error('the snapshot is truncated in the middle of a pin')
 }
 
 /** @throws ClusterError `ERR_BAD_ENCODING` if the state does not consist of pins */

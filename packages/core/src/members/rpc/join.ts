@@ -90,7 +90,7 @@ async function connectToMembers(
         await network.connect(address, options)
       } catch (err) {
         options.signal?.throwIfAborted()
-        log.debug(`a member is not at ${address}: ${messageOf(err)}`)
+        log.debug(`could not connect to a member at ${address}: ${messageOf(err)}`)
       }
     })
   )

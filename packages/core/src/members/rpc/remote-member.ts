@@ -143,7 +143,8 @@ export class RemoteMember implements Member {
 
   /** @throws ClusterError `ERR_BAD_ENCODING` if the status is that of another CID */
   #statusOf(cid: CID, info: PinInfo): PinInfo {
-    if (!info.cid.equals(cid)) throw new ClusterError('ERR_BAD_ENCODING', 'it sent the status of another CID')
+    if (!info.cid.equals(cid))
+      throw new ClusterError('ERR_BAD_ENCODING', 'the peer returned the status of a different CID')
     return { ...info, peer: this.#peer }
   }
 

@@ -40,7 +40,7 @@ export class AddressDiscovery implements Startable {
         rounds++
         await Promise.all(init.addresses.map((address) => this.#dialAll(address, signal)))
       },
-      onError: (err) => init.log.error(`looking for peers: ${messageOf(err)}`)
+      onError: (err) => init.log.error(`peer discovery failed: ${messageOf(err)}`)
     })
   }
 
@@ -79,7 +79,7 @@ export class AddressDiscovery implements Startable {
     const message = messageOf(failure)
     if (this.#failures.get(address) === message) return
     this.#failures.set(address, message)
-    this.#init.log.warn(`looking for peers at ${address}: ${message}. Trying again`)
+    this.#init.log.warn(`peer discovery at ${address} failed: ${message}. Retrying`)
   }
 }
 

@@ -55,7 +55,7 @@ export class Peerstore implements Startable {
         rounds++
         await this.#save()
       },
-      onError: (err) => init.log.error(`saving peer addresses: ${messageOf(err)}`)
+      onError: (err) => init.log.error(`could not save peer addresses: ${messageOf(err)}`)
     })
   }
 

@@ -17,7 +17,7 @@ export class HalfOpenConnections {
     for (const oldest of ofHost) {
       if (ofHost.size <= MAX_HALF_OPEN_PER_HOST) break
       ofHost.delete(oldest)
-      oldest(new Error('too many silent connections from its host'))
+      oldest(new Error('too many half-open connections from this host'))
     }
     return () => {
       ofHost.delete(close)

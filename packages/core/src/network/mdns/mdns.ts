@@ -36,7 +36,7 @@ export class Mdns implements Startable {
     this.#querying = new RepeatingTask({
       interval: init.interval,
       run: async () => this.#query(),
-      onError: (err) => init.log.debug(`querying the local network by mDNS: ${messageOf(err)}`)
+      onError: (err) => init.log.debug(`mDNS query failed: ${messageOf(err)}`)
     })
   }
 

@@ -56,7 +56,7 @@ export function gossipOptions(
     ...NO_SCORES,
     globalSignaturePolicy: 'StrictSign',
     msgIdFn: (message) => {
-      if (message.type !== 'signed') throw new Error('an unsigned message has no identity')
+      if (message.type !== 'signed') throw new Error('an unsigned message has no message ID')
       return messageId(message.from.toMultihash().bytes, message.sequenceNumber)
     },
     msgIdToStrFn: textOfId,

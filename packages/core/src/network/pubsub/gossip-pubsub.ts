@@ -177,7 +177,7 @@ export class GossipPubsub implements Pubsub {
     const from = message.from.toString()
     const isAccepted = [...subscriptions].some(({ accept }) => accept?.(from) ?? true)
     if (!isAccepted) {
-      this.#log.debug(`refused a message of ${from}, which is not trusted`)
+      this.#log.debug(`rejected a message from ${from}, which is not trusted`)
       return TopicValidatorResult.Reject
     }
     // Separate limits, because a message that is ignored once is ignored from all neighbours.
@@ -186,7 +186,7 @@ export class GossipPubsub implements Pubsub {
       ? this.#flow.tryConsume(neighbour, message.data.length + MESSAGE_OVERHEAD)
       : this.#chargeUntrusted(from, message.data)
     if (isWithinLimit) return TopicValidatorResult.Accept
-    this.#warnings.warn(`too many pubsub messages: ignoring some of ${isTrusted ? neighbour : from}`)
+    this.#warnings.warn(`too many pubsub messages: dropping some from ${isTrusted ? neighbour : from}`)
     return TopicValidatorResult.Ignore
   }
 
@@ -213,7 +213,7 @@ export class GossipPubsub implements Pubsub {
       try {
         handler({ from, data: message.data })
       } catch (err) {
-        this.#log.error(`a message of ${from} on ${message.topic} could not be handled: ${messageOf(err)}`)
+        this.#log.error(`could not handle a message from ${from} on ${message.topic}: ${messageOf(err)}`)
       }
     }
   }

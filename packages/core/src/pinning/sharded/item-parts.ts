@@ -82,7 +82,10 @@ export class ItemParts {
       while (!(await this.#sources.state.has(part, options))) {
         if (performance.now() > end) {
           const reason = 'another add of the same content failed and removed them'
-          throw new ClusterError('ERR_SHARDS_LOST', `shards of the added content are gone: ${reason}. Add it again`)
+          throw new ClusterError(
+            'ERR_SHARDS_LOST',
+            `shards of the added content are missing: ${reason}. Add the content again`
+          )
         }
         await sleep(STATE_CHECK_INTERVAL, undefined, options)
       }
@@ -95,7 +98,7 @@ export class ItemParts {
   async complete(items: readonly Pin[], anchors: readonly CID[]): Promise<void> {
     const { log } = this.#components
     const logError = (err: unknown): void =>
-      log.debug(`could not clear the marks of a pinned item, retrying later: ${messageOf(err)}`)
+      log.debug(`could not finalize a sharded pin, retrying later: ${messageOf(err)}`)
     await this.#unmark(anchors, () => true).catch(logError)
     this.#adding.delete(anchors)
     // If an item was removed meanwhile, the removal has left its parts to this add: mark them for the next sweep.
@@ -200,9 +203,7 @@ export class ItemParts {
         parts.set(cidToText(cid), cid)
       } catch (err) {
         options.signal?.throwIfAborted()
-        this.#components.log.warn(
-          `could not remove the shards of an item that is not pinned, retrying later: ${messageOf(err)}`
-        )
+        this.#components.log.warn(`could not remove orphaned shards, retrying later: ${messageOf(err)}`)
       }
     }
     const failedPeers = orphans.flatMap((pin) => pendingOn(pin) ?? [])
@@ -212,7 +213,7 @@ export class ItemParts {
     const { anchors: marked, mark, count } = await this.#remove(parts, failedPeers, options, select)
     const staying = marked.filter((cid) => !parts.has(cidToText(cid)))
     await this.#unmark(staying, (pin) => removalOf(pin) === mark)
-    if (count > 0) this.#components.log.info(`removed ${count} shards of items that are not pinned`)
+    if (count > 0) this.#components.log.info(`removed ${count} orphaned shards`)
   }
 
   /**

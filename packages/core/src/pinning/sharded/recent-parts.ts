@@ -62,7 +62,7 @@ export class RecentParts {
         if (!isPinned || isReplicated) this.#recent.delete(recent)
       } catch (err) {
         options.signal?.throwIfAborted()
-        this.#components.log.warn(`failed to restore pins of shards of a new item: ${messageOf(err)}`)
+        this.#components.log.warn(`could not restore the shard pins of newly added content: ${messageOf(err)}`)
       }
     }
   }
@@ -95,6 +95,6 @@ export class RecentParts {
       await this.#components.parts.complete(items, marked)
     }
     const names = items.map(({ cid }) => cidToText(cid)).join(', ')
-    log.warn(`restored ${lost.size} pins of shards of ${names}, which another peer had removed`)
+    log.warn(`restored ${lost.size} shard pins of ${names}, which another peer had removed`)
   }
 }

@@ -190,7 +190,7 @@ export class OperationRunner {
   #remaining(): string {
     const { pin, unpin } = this.operations.counts
     const left = pin.queued + pin.running + unpin.queued + unpin.running
-    return left === 0 ? 'none is left' : `${left.toLocaleString('en')} ${left === 1 ? 'is' : 'are'} left`
+    return left === 0 ? 'none remaining' : `${left.toLocaleString('en')} remaining`
   }
 
   #onForgotten(operation: Operation): void {
@@ -199,7 +199,7 @@ export class OperationRunner {
   }
 
   #onOutage({ delay, error }: Extract<OperationEffect, { type: 'probe' }>): void {
-    this.#components.log.warn(`pins and unpins wait until the IPFS node is back: ${plainReason(error)}`)
+    this.#components.log.warn(`pins and unpins are paused until the IPFS node is available: ${plainReason(error)}`)
     this.#startProbe(delay)
   }
 
@@ -207,7 +207,7 @@ export class OperationRunner {
     const { signal } = this.#stopped
     const probe = this.#probeNode(delay, signal).then(
       () => {
-        this.#components.log.info('the IPFS node is back')
+        this.#components.log.info('the IPFS node is available again')
         this.#probe = undefined
         this.step({ type: 'answering' })
       },

@@ -89,7 +89,7 @@ export class Requeue implements Startable {
 
   async #scan(signal: AbortSignal): Promise<void> {
     const { log } = this.#components
-    log.info('queuing the pins that the IPFS node lacks')
+    log.info('queuing the pins that are missing from the IPFS node')
     try {
       using held = this.#components.ipfsPinset.openSnapshot({ isAutomatic: true })
       await held.load({ signal })
@@ -100,7 +100,7 @@ export class Requeue implements Startable {
       } while (after !== undefined)
     } catch (err) {
       signal.throwIfAborted()
-      log.warn(`could not queue the pins that the IPFS node lacks, retrying later: ${messageOf(err)}`)
+      log.warn(`could not queue the pins that are missing from the IPFS node, retrying later: ${messageOf(err)}`)
       this.#isWanted = true
     }
   }

@@ -179,7 +179,7 @@ export class RetryStore {
       .batch(writes)
       .catch((err: unknown) =>
         this.#log.warn(
-          `could not store failed operations, whose attempts are forgotten at a restart: ${messageOf(err)}`
+          `could not save failed operations, so their attempt counts will reset on restart: ${messageOf(err)}`
         )
       )
     this.#writing = this.#writing.then(() => written)

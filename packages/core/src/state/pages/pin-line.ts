@@ -181,7 +181,7 @@ export function searchTextOf(lines: Buffer): Buffer {
 }
 
 function unknownForm(): ClusterError {
-  return new ClusterError('ERR_INTERNAL', 'the line of a pin has an unknown form')
+  return new ClusterError('ERR_INTERNAL', 'a stored pin line has an unknown format')
 }
 
 /** Inverse of {@link splitPinLines}. */

@@ -97,7 +97,7 @@ async function run(entries: AddEntry[], { params = {}, code = CODE, onGroup, fai
 describe('an erasure-coded add', () => {
   it('reports a lower tolerance than planned if two shards share a peer', async () => {
     const { outputs } = await run([file('f', noise(3 * MIB))], { onGroup: (sinks) => (sinks[5] = sinkOf('peer0')) })
-    expect(outputs.at(-1)?.redundancy).toContain('only 1 of these losses can be tolerated')
+    expect(outputs.at(-1)?.redundancy).toContain('only 1 of these losses can currently be tolerated')
   })
 
   it('stores each block with one shard, and pins the shards on their peers', async () => {
@@ -149,7 +149,7 @@ describe('an erasure-coded add', () => {
 
   it('pins nothing with noPin', async () => {
     const { groups, pins, outputs, error } = await run([file('f', noise(2 * MIB))], { params: { noPin: true } })
-    expect(outputs.at(-1)!.redundancy).toContain('until garbage collection removes what is not pinned')
+    expect(outputs.at(-1)!.redundancy).toContain('until garbage collection removes the unpinned content')
     expect(error).toBeUndefined()
     expect(pins).toEqual([])
     expect(groups.flat().flatMap(({ blocks }) => blocks.filter(({ pin }) => pin))).toEqual([])
@@ -201,8 +201,8 @@ describe('an erasure-coded add', () => {
     )
     expect(allocations.get(indexShard.toString())).toEqual(['peer0', 'peer2', 'peer3'])
     expect(outputs.at(-1)!.redundancy).toBe(
-      'coded; 2 shards are being rebuilt on other peers, since peer1 took no more blocks (disk full), ' +
-        'peer5 took no more blocks (disk full)'
+      'coded; 2 shards are being rebuilt on other peers because peer1 stopped accepting blocks (disk full), ' +
+        'peer5 stopped accepting blocks (disk full)'
     )
   })
 
@@ -223,7 +223,7 @@ describe('content is stored in replicas that tolerate the same losses', () => {
     expect(outputs.map(({ name, allocations }) => [name, allocations])).toEqual(
       plain.outputs.map(({ name }) => [name, ['a']])
     )
-    expect(outputs.at(-1)!.redundancy).toContain('stored in 3 replicas')
+    expect(outputs.at(-1)!.redundancy).toContain('stored as 3 replicas')
     expect(replicated[0]!.sink.blocks.map(({ cid }) => cid)).toEqual(plain.sink.blocks.map(({ cid }) => cid))
   })
 

@@ -86,7 +86,9 @@ describe('a datastore that the disk has damaged', () => {
     await datastore.delete(first)
     others.bytes.clear()
     const replica = await start(20)
-    await until(async () => lines.some((line) => line.includes('import an export of the state')))
+    await until(async () =>
+      lines.some((line) => line.includes('restore a backup with "ipfs-cluster-service state import"'))
+    )
     await replica.consensus.logPin(pinOf(someCid('another')))
     expect(await replica.consensus.state.count()).toBe(41)
   })

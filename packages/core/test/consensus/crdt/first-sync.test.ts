@@ -72,7 +72,7 @@ it('heads merged during the check count only once everything below them is merge
   sync.onHeads([cidOf(1), cidOf(1)])
   set.isComplete = false
   await look()
-  expect(() => sync.requireDone()).toThrow('waits for the pinset of another one')
+  expect(() => sync.requireDone()).toThrow('is waiting to sync the pinset from another peer')
   set.isComplete = true
   sync.onMerge()
   await look()

@@ -55,7 +55,7 @@ it('a truncated log of a Go peer is completed by the other members', async () =>
   const again = await cluster.restart(c)
   await again.raft.ready()
   await cluster.agree(['pin 1', 'pin 2'])
-  expect(again.lines.join('\n')).toMatch(/raft\.db.* is damaged.* gets the missing entries from the others/)
+  expect(again.lines.join('\n')).toMatch(/raft\.db.* is damaged.* fetches the missing entries from other peers/)
   await cluster.restart(again)
   await cluster.agree(['pin 1', 'pin 2'])
 })
@@ -117,7 +117,7 @@ it('entries of an unknown type and invalid commands are skipped', async () => {
   const response = await cluster.send('z', 'a', request)
   expect(response).toMatchObject({ success: true, last: 4 })
   await until('they are applied', () => follower.raft.progress.height === 4)
-  expect(follower.lines.join('\n')).toContain('ignored entry 3 of the log, which is no change of a pin')
+  expect(follower.lines.join('\n')).toContain('ignored log entry 3, which is not a valid pin or unpin')
 })
 
 it('a jump of the clock neither changes the leader nor loses anything', async () => {

@@ -151,7 +151,7 @@ describe('a damaged directory', () => {
     copy()
     await start()
     await loseCache()
-    await expect(start('copy')).rejects.toThrow('is gone or damaged')
+    await expect(start('copy')).rejects.toThrow('is missing or damaged')
     expect(await pinsOf(await start())).toBe('1')
   })
 
@@ -159,7 +159,7 @@ describe('a damaged directory', () => {
     await commit(await start(), 1)
     const path = join(root, 'raft/raft.db')
     writeFileSync(path, readFileSync(path, 'latin1').replaceAll('pin 1', 'pin 7'), 'latin1')
-    await expect(start()).rejects.toThrow(/does not match its checksum.*"state export"/)
+    await expect(start()).rejects.toThrow(/does not match its checksum.*"ipfs-cluster-service state export"/)
     const stopped = diskOf()
     await stopped.open()
     expect(await pinsOf(stopped)).toBe('1')

@@ -302,7 +302,7 @@ describe('three peers', () => {
     const wiped = await cluster.wipe(b)
     const behind = await cluster.restart(c)
     await until('they have had the time for an election', () => [wiped, behind].every(({ raft }) => raft.outage))
-    expect(wiped.lines.at(-1)).toContain('This peer started with an empty disk')
+    expect(wiped.lines.at(-1)).toContain('This peer started without Raft data')
     await cluster.restart(a)
     await cluster.agree(['pin 1'])
   })
@@ -332,7 +332,7 @@ describe('three peers', () => {
     await lost.raft.logPin(pin(3))
     await until('it is told', () => first.lines.some((line) => line.includes('log has diverged')))
     await first.raft.logPin(pin(4))
-    expect(first.lines.filter((line) => / leads, in term /.test(line))).toHaveLength(1)
+    expect(first.lines.filter((line) => / is the leader in term /.test(line))).toHaveLength(1)
     expect(await first.names()).toBe('pin 1,pin 2,pin 4')
     expect(first.raft.fault).toBeUndefined()
 

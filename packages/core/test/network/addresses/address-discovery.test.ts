@@ -26,7 +26,7 @@ describe('addresses without a peer ID', () => {
       log: logger.forComponent('cluster'),
       isReached: () => reached.length > 0,
       dial: async () => {
-        if (++calls < 3) throw new Error('nothing listens there')
+        if (++calls < 3) throw new Error('connection refused')
         return 'peer0'
       },
       onReached: (peer) => reached.push(peer)
@@ -35,7 +35,7 @@ describe('addresses without a peer ID', () => {
     await until('it is found', () => reached.length > 0)
     await discovery.stop()
     expect(lines).toEqual([
-      'looking for peers at /ip4/10.0.0.1/tcp/9096: nothing listens there. Trying again',
+      'peer discovery at /ip4/10.0.0.1/tcp/9096 failed: connection refused. Retrying',
       'found peer0 at /ip4/10.0.0.1/tcp/9096'
     ])
   })

@@ -174,7 +174,7 @@ export class Bitswap implements Startable {
       for await (const message of messages) this.#receive(decodeMessage(message), peer)
       await stream.close()
     } catch (err) {
-      this.#log.debug(`the stream of ${peer} broke: ${messageOf(err)}`)
+      this.#log.debug(`the stream from ${peer} failed: ${messageOf(err)}`)
       stream.abort(toError(err))
     }
   }
