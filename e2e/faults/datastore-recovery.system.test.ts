@@ -46,7 +46,7 @@ class TestPeer {
     this.lines = lines
     const ipfs = new FakeIpfsNode()
     ipfs.up()
-    this.peer = createPeer({ ...init, logger, parts: { ipfs: () => ipfs } })
+    this.peer = createPeer({ ...init, logger, overrides: { ipfs: () => ipfs } })
     await this.peer.start()
   }
 

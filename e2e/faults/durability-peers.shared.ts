@@ -153,7 +153,7 @@ export class Machines {
       crdt,
       connections,
       logger: this.#loggerOf(name),
-      parts: {
+      overrides: {
         ipfs: () => node,
         network: (components) => (network = createNetwork(connections)(components))
       }

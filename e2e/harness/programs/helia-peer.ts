@@ -31,7 +31,7 @@ const helia = await createHelia({ blockstore, datastore, libp2p }).start()
 
 const peer = createPeer({
   ...peerInitFromConfig(config, { identity, directory, location: join(directory, 'leveldb'), bootstrap }),
-  parts: { ipfs: heliaConnector(helia, { blockstore }) }
+  overrides: { ipfs: heliaConnector(helia, { blockstore }) }
 })
 const httpListenMultiaddress = config.api.restapi?.httpListenMultiaddress ?? []
 await peer.start()

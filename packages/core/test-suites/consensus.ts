@@ -71,7 +71,7 @@ export function consensusSuite(name: string, make: (setup: ConsensusSetup) => Co
       expect(await names()).toEqual([])
     })
 
-    it('removes what is not there without an error', async () => {
+    it('ignores the removal of a missing pin', async () => {
       await consensus.logUnpin(pin(1))
       expect(hookCalls).toEqual([])
     })
@@ -107,7 +107,7 @@ export function consensusSuite(name: string, make: (setup: ConsensusSetup) => Co
       expect(await names()).toEqual(['pin 2'])
     })
 
-    it('writes what goes out with a change in the same batch', async () => {
+    it('writes the outbox in the same batch as the change', async () => {
       await consensus.logPin(pin(1))
       const written: string[] = []
       for await (const keys of datastore.keys({ prefix: '/test/' })) written.push(...keys)

@@ -126,7 +126,7 @@ export function ipfsConnectorSuite(name: string, setup: () => Promise<IpfsConnec
       expect(await connector.pinStatus(emptyPin(block.cid))).toBe('recursive')
     })
 
-    it('removes blocks, but not those of pins', async () => {
+    it('removes only unpinned blocks', async () => {
       const blocks = Array.from({ length: 150 }, (_, i) => blockOf(`to be deleted ${i}`))
       await connector.putBlocks(blocks)
       await connector.removeBlocks([...blocks, blockOf('never stored')].map(({ cid }) => cid))

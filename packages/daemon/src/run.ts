@@ -97,7 +97,7 @@ async function makeParts(init: DaemonInit): Promise<Parts> {
       logger,
       metrics: metrics?.registry,
       tracer: logger.tracer,
-      parts: plugins
+      overrides: plugins
     })
   )
   const removed = new Promise<void>((resolve) => peer.cluster.events.on('removed', () => resolve()))

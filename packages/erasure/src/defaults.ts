@@ -26,4 +26,4 @@ export const MIN_INDEX_BYTES = 256 * 1024
 export const DATA_PER_INDEX_BYTE = 64
 
 /** Maximum number of shards of an item, as many as a manifest of 2 MiB can list. */
-export const MAX_PARTS = 40_000
+export const MAX_CHILD_PINS = 40_000

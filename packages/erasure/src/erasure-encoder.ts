@@ -4,7 +4,7 @@ import type { CID } from 'multiformats/cid'
 import { sizeOf } from '@ipfs-cluster/dag'
 import type { Block } from '@ipfs-cluster/dag'
 import { checkCode } from './checks.ts'
-import { DEFAULT_SHARD_SIZE, MAX_BLOCK_BYTES, MAX_PARTS } from './defaults.ts'
+import { DEFAULT_SHARD_SIZE, MAX_BLOCK_BYTES, MAX_CHILD_PINS } from './defaults.ts'
 import { GroupEncoder } from './group-encoder.ts'
 import type { ErasureCode, ItemBlock, ShardBlock } from './interface.ts'
 import { encodeManifest } from './manifest.ts'
@@ -88,8 +88,8 @@ export class ErasureEncoder {
 
   *#closeGroup(): Generator<ItemBlock, void, undefined> {
     const width = this.#code.data + this.#code.parity + 1
-    if ((this.#groups.length + 1) * width > MAX_PARTS) {
-      throw new ClusterError('ERR_ADD_OPTION', `more than ${MAX_PARTS} shards: shard size too small?`)
+    if ((this.#groups.length + 1) * width > MAX_CHILD_PINS) {
+      throw new ClusterError('ERR_ADD_OPTION', `more than ${MAX_CHILD_PINS} shards: shard size too small?`)
     }
     const blocks = this.#group.close(Buffer.concat([this.#salt, Buffer.from(String(this.#groups.length))]))
     let next = blocks.next()

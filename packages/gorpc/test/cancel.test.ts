@@ -13,8 +13,8 @@ let seen: string[]
 let produced: number
 let peers: TwoPeers
 
-/** A handler that runs until its caller has gone. */
-function untilGone(_: unknown, context: { signal: AbortSignal }): Promise<never> {
+/** A handler that runs until its caller disconnects. */
+function untilCanceled(_: unknown, context: { signal: AbortSignal }): Promise<never> {
   signal = context.signal
   return new Promise((_, reject) => {
     context.signal.addEventListener('abort', () => reject(context.signal.reason as Error), { once: true })
@@ -28,7 +28,7 @@ async function* stream(args: AsyncIterable<string>, context: { signal: AbortSign
       seen.push(arg)
       if (arg === 'fail') throw new ClusterError('ERR_IPFS', 'ipfs request unsuccessful')
       if (arg === 'forever') for (;;) yield (produced++, BIG)
-      if (arg === 'hang') await untilGone(undefined, context)
+      if (arg === 'hang') await untilCanceled(undefined, context)
       yield arg
     }
   } finally {
@@ -44,7 +44,7 @@ describe.each([
     signal = undefined
     seen = []
     produced = 0
-    peers = await new TwoPeers([serve(Slow, { Do: untilGone, St: stream })], { isPersistent }).start()
+    peers = await new TwoPeers([serve(Slow, { Do: untilCanceled, St: stream })], { isPersistent }).start()
   })
 
   afterEach(async () => {
@@ -123,7 +123,7 @@ describe.each([
   })
 
   describe('a source of arguments that fails', () => {
-    it('is what the caller hears, and the handler is cancelled', async () => {
+    it('is reported to the caller, and cancels the handler', async () => {
       async function* source(): AsyncGenerator<string> {
         yield 'a'
         await until('the other side has noticed', () => seen.includes('a'))

@@ -2,7 +2,7 @@
  * @packageDocumentation
  *
  * IPFS connector that stores the content of a cluster peer in a Helia node. Create the node with a
- * {@link ClusterBlockstore}, and pass {@link heliaConnector} to `createPeer` as `parts.ipfs`.
+ * {@link ClusterBlockstore}, and pass {@link heliaConnector} to `createPeer` as `overrides.ipfs`.
  */
 import type { IpfsConnector, IpfsHttpComponents } from '@ipfs-cluster/core/ipfs'
 import { HeliaConnector } from './connector.ts'

@@ -115,7 +115,7 @@ beforeAll(async () => {
     peerId: PEER,
     cluster: { peername: 'peer0' },
     ipfsHttp: { nodeMultiaddress: node.apiMultiaddr },
-    parts: { datastore: () => memoryDatastore(), admission: [check] }
+    overrides: { datastore: () => memoryDatastore(), admission: [check] }
   })
   const init = { httpListenMultiaddress: [anyPort], basicAuthCredentials: { alice: 'secret', bob: 'secret' } }
   const components = { cluster: peer.cluster, logger: nullLogger }

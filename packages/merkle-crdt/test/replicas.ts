@@ -58,10 +58,10 @@ export class TestBlocks {
   /** IDs of the requested blocks. */
   readonly asked: string[] = []
   /** Called for each request; true if the block is unavailable. */
-  isAway: () => boolean = () => false
+  isUnavailable: () => boolean = () => false
 
   async getBlock(id: BlockId): Promise<ReceivedBlock> {
-    if (this.isAway()) throw new Error(`nobody has ${id} now`)
+    if (this.isUnavailable()) throw new Error(`nobody has ${id} now`)
     this.asked.push(id)
     const known = this.bytes.get(id)
     if (known !== undefined) return { block: readBlock(known), from: PEER_B }

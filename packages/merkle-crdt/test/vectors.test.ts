@@ -154,7 +154,7 @@ describe('messages', () => {
     hex: string
   }
 
-  it('are those of the Go release', async () => {
+  it('match the Go release', async () => {
     const vectors = await readVector<Message[]>('crdt_messages.json')
     for (const { name, json_value, hex: expected } of vectors) {
       const bytes = Buffer.from(expected, 'hex')

@@ -34,7 +34,7 @@ export function describeByteStream(name: string, fixture: ByteStreamFixture): vo
     beforeAll(async () => fixture.start?.())
     afterAll(async () => fixture.stop?.())
 
-    it('carries bytes both ways, each direction ended for itself', async () => {
+    it('transfers bytes in both directions, and supports half-close', async () => {
       const [a, b] = await fixture.open()
       await a.write(bytes('question'))
       await a.closeWrite()
@@ -47,7 +47,7 @@ export function describeByteStream(name: string, fixture: ByteStreamFixture): vo
       expect([a.broken.aborted, b.broken.aborted]).toEqual([false, false])
     })
 
-    it('tells of an end that came before anybody read', async () => {
+    it('reports an EOF that arrived before the first read', async () => {
       const [a, b] = await fixture.open()
       await a.write(bytes('early'))
       await a.closeWrite()
@@ -61,7 +61,7 @@ export function describeByteStream(name: string, fixture: ByteStreamFixture): vo
       for (const stream of [a, b, c, d]) await stream.close()
     })
 
-    it('goes on with a later loop where an earlier one was left', async () => {
+    it('resumes reading where an earlier loop stopped', async () => {
       const [a, b] = await fixture.open()
       await a.write(bytes('one'))
       for await (const chunk of b) {
@@ -74,7 +74,7 @@ export function describeByteStream(name: string, fixture: ByteStreamFixture): vo
       await b.close()
     })
 
-    it('holds the writer while nobody reads, and loses nothing', async () => {
+    it('applies backpressure to the writer without losing data', async () => {
       const [a, b] = await fixture.open()
       const chunk = new Uint8Array(1024 * 1024).fill(7)
       const total = 64
@@ -92,7 +92,7 @@ export function describeByteStream(name: string, fixture: ByteStreamFixture): vo
       await b.close()
     })
 
-    it('a reset ends what waits on the other side with an error', async () => {
+    it('a reset fails pending operations on the other side', async () => {
       const [a, b] = await fixture.open()
       await a.write(bytes('x'))
       const reading = readText(b)
@@ -104,7 +104,7 @@ export function describeByteStream(name: string, fixture: ByteStreamFixture): vo
       expect(a.broken.reason).toMatchObject({ message: 'enough' })
     })
 
-    it('a reset lets go of a writer that waits', async () => {
+    it('a reset unblocks a waiting writer', async () => {
       const [a, b] = await fixture.open()
       const writing = (async () => {
         for (;;) await a.write(new Uint8Array(1024 * 1024))
@@ -115,7 +115,7 @@ export function describeByteStream(name: string, fixture: ByteStreamFixture): vo
       await failing
     })
 
-    it('close throws away what still comes', async () => {
+    it('close discards further incoming data', async () => {
       const [a, b] = await fixture.open()
       await b.close()
       await a.write(bytes('too late'))

@@ -438,7 +438,7 @@ export class RaftServer {
     this.#snapshotAttempt = state.applied.last.index
     this.#snapshotting = state
       .save(snapshots)
-      .then(({ mark }) => void this.#step({ type: 'snapshotSaved', snapshot: mark }))
+      .then(({ position }) => void this.#step({ type: 'snapshotSaved', snapshot: position }))
       .catch((err: unknown) => log.error(`could not save a snapshot, so the log keeps growing: ${messageOf(err)}`))
       .finally(() => {
         this.#snapshotting = undefined
@@ -456,9 +456,9 @@ export class RaftServer {
     const newest = await snapshots.newest().catch(() => undefined)
     let request: Request = { type: 'snapshot', term, snapshot: state.applied }
     try {
-      const isRecent = newest !== undefined && newest.mark.last.index >= this.#core.snapshotIndex
+      const isRecent = newest !== undefined && newest.position.last.index >= this.#core.snapshotIndex
       const file = isRecent ? newest : await state.save(snapshots)
-      request = { type: 'snapshot', term, snapshot: file.mark, cluster: this.#core.ballot.cluster }
+      request = { type: 'snapshot', term, snapshot: file.position, cluster: this.#core.ballot.cluster }
       log.info(`sending a snapshot of ${file.size} bytes to ${to}, which is far behind`)
       const response = await peers.sendSnapshot(to, request, file)
       this.#step({ type: 'response', from: to, request, response })
@@ -471,13 +471,13 @@ export class RaftServer {
   async #receiveSnapshot(id: RequestId, snapshot: SnapshotPosition): Promise<void> {
     const { snapshots, log } = this.#init
     const incoming = this.#incoming.get(id)
-    let mark: SnapshotPosition | undefined
+    let position: SnapshotPosition | undefined
     try {
-      if (incoming !== undefined) mark = (await snapshots.write(snapshot, incoming.state, incoming.size)).mark
+      if (incoming !== undefined) position = (await snapshots.write(snapshot, incoming.state, incoming.size)).position
     } catch (err) {
       log.error(`could not receive a snapshot: ${messageOf(err)}`)
     }
-    this.#step({ type: 'snapshotReceived', id, snapshot: mark })
+    this.#step({ type: 'snapshotReceived', id, snapshot: position })
   }
 
   /** A failed write may be on disk in part. Only a restart, which reads the disk again, can safely continue. */
@@ -522,9 +522,9 @@ export function isFromNewerCluster(err: unknown): boolean {
 }
 
 /** Can be repeated, because the snapshot stays on disk until there is a newer one. */
-async function restoreState(mark: SnapshotPosition, { state, snapshots }: RaftServerInit): Promise<void> {
+async function restoreState(position: SnapshotPosition, { state, snapshots }: RaftServerInit): Promise<void> {
   const file = await snapshots.newest()
-  if (file === undefined || file.mark.last.index < mark.last.index) {
+  if (file === undefined || file.position.last.index < position.last.index) {
     throw new ClusterError('ERR_DATASTORE_CORRUPT', 'the snapshot from which to restore the state is missing')
   }
   await state.restore(file)

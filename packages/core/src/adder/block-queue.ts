@@ -11,7 +11,7 @@ export class BlockQueue implements AsyncIterable<Block> {
   #bytes = 0
   #ended = false
   #error: Error | undefined
-  #room = Promise.withResolvers<void>()
+  #drained = Promise.withResolvers<void>()
   #arrival = Promise.withResolvers<void>()
 
   /** @param limit - maximum bytes of queued blocks; the last block may exceed it */
@@ -25,7 +25,7 @@ export class BlockQueue implements AsyncIterable<Block> {
     this.#blocks.push(block)
     this.#bytes += sizeOf(block) + OVERHEAD_BYTES
     this.#arrival.resolve()
-    return this.#bytes > this.#limit ? this.#room.promise : undefined
+    return this.#bytes > this.#limit ? this.#drained.promise : undefined
   }
 
   /** Ends the iteration after the queued blocks. */
@@ -39,9 +39,9 @@ export class BlockQueue implements AsyncIterable<Block> {
     this.#error ??= error instanceof Error ? error : new Error(String(error))
     this.#blocks = []
     this.#bytes = 0
-    this.#room.reject(this.#error)
+    this.#drained.reject(this.#error)
     // Avoids an unhandled rejection while the producer is not waiting.
-    this.#room.promise.catch(() => {})
+    this.#drained.promise.catch(() => {})
     this.#arrival.resolve()
   }
 
@@ -62,8 +62,8 @@ export class BlockQueue implements AsyncIterable<Block> {
     const blocks = this.#blocks
     this.#blocks = []
     if (this.#bytes > this.#limit) {
-      this.#room.resolve()
-      this.#room = Promise.withResolvers<void>()
+      this.#drained.resolve()
+      this.#drained = Promise.withResolvers<void>()
     }
     this.#bytes = 0
     return blocks

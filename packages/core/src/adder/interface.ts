@@ -56,10 +56,10 @@ export interface EntrySession {
 /** Converts files, directories and CARs to blocks, stores these and pins the roots. */
 export interface Adder {
   /**
-   * Adds content. Yields an output for each file, symlink and directory in the order in which they are built: a directory
-   * follows its entries, and the root comes last. The last output is yielded when all blocks are stored and, unless
-   * `params.noPin` is set, the root is pinned. If anything fails before, or the caller ends the iteration, nothing
-   * stays pinned.
+   * Adds content. Yields an output for each file, symlink and directory in the order in which they are built: a
+   * directory follows its entries, and the root comes last. The last output is yielded when all blocks are stored and,
+   * unless `params.noPin` is set, the root is pinned. If anything fails before, or the caller ends the iteration,
+   * nothing stays pinned.
    *
    * Entries without a common directory are separate roots, each of which is pinned, as are all roots of a CAR. With
    * `params.shard` there are outputs for the shards and, at the end, for the cluster DAG.
@@ -118,20 +118,20 @@ export interface RelocateOptions extends AbortOptions {
   held: readonly PeerId[]
 }
 
-export interface PinPartOptions extends AbortOptions {
+export interface PinChildOptions extends AbortOptions {
   /**
-   * Set for an anchor, a part by which other parts are found. Until the item is pinned an anchor is marked, so that its
-   * parts can be removed if this peer stops before.
+   * Set for an anchor, a child pin by which other child pins are found. Until the item is pinned an anchor is marked,
+   * so that its child pins can be removed if this peer stops before.
    *
    * @default false
    */
   isAnchor?: boolean
 }
 
-/** The pin of a part, as an add created it. */
-export interface ItemPart {
+/** The pin of a child pin, as an add created it. */
+export interface ChildPin {
   readonly pin: Pin
-  /** See {@link PinPartOptions}. */
+  /** See {@link PinChildOptions}. */
   readonly isAnchor: boolean
 }
 
@@ -155,18 +155,18 @@ export interface ShardComponents {
    */
   pinLocal?(pin: Pin, block: Block, options: AbortOptions): Promise<void>
   /** Pins a shard or a cluster DAG before its item. @returns true if it was not pinned before */
-  pinPart(pin: Pin, options: PinPartOptions): Promise<boolean>
+  pinChild(pin: Pin, options: PinChildOptions): Promise<boolean>
   /**
-   * Pins items whose parts are all pinned, and replaces any other pins of their CIDs.
+   * Pins items whose child pins are all pinned, and replaces any other pins of their CIDs.
    *
    * @throws ClusterError `ERR_SHARDS_LOST` if an anchor is no longer pinned
    */
-  pinItems(items: readonly Pin[], parts: readonly ItemPart[], options: PinAddedOptions): Promise<void>
+  pinItems(items: readonly Pin[], childPins: readonly ChildPin[], options: PinAddedOptions): Promise<void>
   /**
-   * Removes the parts of a failed add.
+   * Removes the child pins of a failed add.
    *
-   * @param pins - parts that were not pinned before
+   * @param pins - child pins that were not pinned before
    * @param anchors - all anchors of the add, new or not
    */
-  unpinParts(pins: readonly Pin[], anchors: readonly CID[]): Promise<void>
+  unpinChildren(pins: readonly Pin[], anchors: readonly CID[]): Promise<void>
 }

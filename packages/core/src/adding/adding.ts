@@ -152,8 +152,8 @@ async function withTrustedPeer(
 }
 
 /**
- * Opens a sink to `peers` for content that is pinned on `allocations`. Beside a trusted peer, untrusted ones can neither
- * complete the add nor hold it up.
+ * Opens a sink to `peers` for content that is pinned on `allocations`. Beside a trusted peer, untrusted ones can
+ * neither complete the add nor hold it up.
  */
 function sinkTo(components: AddingComponents, peers: readonly PeerId[], allocations: readonly PeerId[]): BlockSink {
   const { log, isTrustedToStore, onCutOff } = components
@@ -230,8 +230,8 @@ export async function allocateReplicas(
 type Allocate = (options: SinkOptions) => Promise<PeerId[]>
 
 /**
- * Allocates a part of an add, preferring peers with few other parts of it: the allocator relies on metrics, which do
- * not include them yet.
+ * Allocates a child pin of an add, preferring peers with few other child pins of it: the allocator relies on metrics,
+ * which do not include them yet.
  */
 async function allocateSpread(
   choose: Allocate,

@@ -12,7 +12,7 @@ import type { AddingComponents } from './adding.ts'
 import { allocateReplicas, openGroup, openSink, planAdd, relocate } from './adding.ts'
 import { convert, openReader } from './converting.ts'
 import type { ClusterContent } from './interface.ts'
-import type { ItemParts } from '../pinning/sharded/item-parts.ts'
+import type { ChildPins } from '../pinning/sharded/child-pins.ts'
 import type { Pinning } from '../pinning/pinning.ts'
 
 /** First output of an add, which only reports its redundancy. */
@@ -24,7 +24,7 @@ export interface ClusterAdderComponents extends Omit<AddingComponents, 'pinning'
   /** Stores blocks in the IPFS node of this peer. */
   blockWriter: Pick<IpfsConnector, 'putBlocks'>
   pinning: Pinning
-  parts: ItemParts
+  childPins: ChildPins
   finder: ShardFinder
   content: Pick<ClusterContent, 'open'>
 }
@@ -35,7 +35,7 @@ export class ClusterAdder {
   readonly #adder: Adder
 
   constructor(components: ClusterAdderComponents) {
-    const { pinning, parts, ipfs, blockWriter } = components
+    const { pinning, childPins, ipfs, blockWriter } = components
     this.#components = components
     this.#adder = components.adder({
       openSink: (params, options) => openSink(components, params, options),
@@ -53,9 +53,9 @@ export class ClusterAdder {
             if ((await ipfs.pinStatus({ cid: pin.cid, maxDepth: -1 }, options)) !== 'recursive') throw err
           }
         },
-        pinPart: (pin, options) => pinning.pinPart(pin, options),
-        pinItems: (items, itemParts, options) => pinning.pinItems(items, itemParts, options),
-        unpinParts: (pins, anchors) => parts.rollBack(pins, anchors)
+        pinChild: (pin, options) => pinning.pinChild(pin, options),
+        pinItems: (items, itemChildPins, options) => pinning.pinItems(items, itemChildPins, options),
+        unpinChildren: (pins, anchors) => childPins.rollBack(pins, anchors)
       }
     })
   }

@@ -58,16 +58,17 @@ export async function* convert(
 }
 
 /**
- * Waits until the parts of an item are pinned. A cluster DAG is allocated to every peer, but two replicas are sufficient.
+ * Waits until the child pins of an item are pinned. A cluster DAG is allocated to every peer, but two replicas are
+ * sufficient.
  *
  * @throws ClusterError `ERR_SHARDS_LOST` after a timeout
  */
 export async function untilPinned(
   status: (cid: CID, options: AbortOptions) => Promise<GlobalPinInfo>,
-  parts: AsyncIterable<Pin>,
+  childPins: AsyncIterable<Pin>,
   options: AbortOptions
 ): Promise<void> {
-  for await (const { cid, replicationFactorMin: replicas } of parts) {
+  for await (const { cid, replicationFactorMin: replicas } of childPins) {
     const since = performance.now()
     for (;;) {
       const peers = Object.values((await status(cid, options)).peerMap)
@@ -132,8 +133,8 @@ async function sizeOfFirstBlocks(
 }
 
 /**
- * Opens an item for reading. Replicas are read from the IPFS nodes that have them, so that the node of this peer does not
- * store them.
+ * Opens an item for reading. Replicas are read from the IPFS nodes that have them, so that the node of this peer does
+ * not store them.
  */
 export async function openReader(
   { cid: root, type }: Pin,

@@ -85,7 +85,7 @@ export class LineBuffer {
     return bytes
   }
 
-  /** Makes room behind all that was appended. */
+  /** Reserves space at the end of the buffer. */
   #reserve(size: number): void {
     this.#flush()
     this.#grow(this.#length + size)

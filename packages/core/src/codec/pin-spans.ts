@@ -136,7 +136,7 @@ function readOptions(reader: ProtobufReader, view: PinSpans): void {
   view.metadata = deprecated?.concat(metadata ?? []) ?? metadata ?? view.metadata
 }
 
-/** Adds an entry of the metadata. The first one makes a literal, since V8 reserves room for many on a push to an empty array. */
+/** Adds a metadata entry. The first uses a literal, because V8 over-allocates on a push to an empty array. */
 function withEntry(entries: MetadataSpans[] | undefined, reader: ProtobufReader): MetadataSpans[] {
   const entry = { key: NOWHERE, value: NOWHERE }
   reader.message(readEntry, entry)

@@ -61,8 +61,8 @@ export interface Consensus extends Startable {
   readonly progress?: SyncProgress
 
   /**
-   * Height of the last heads that each trusted peer announced since the start; absent where peers announce none. A lower
-   * bound: a peer that has merged the changes of others since need not have announced that.
+   * Height of the last heads that each trusted peer announced since the start; absent where peers announce none. A
+   * lower bound: a peer that has merged the changes of others since need not have announced that.
    */
   announcedHeights?(options?: AbortOptions): Promise<ReadonlyMap<PeerId, number>>
 
@@ -95,7 +95,7 @@ export interface Consensus extends Startable {
   removePeer(peer: PeerId, options?: AbortOptions): Promise<void>
 
   /**
-   * True if the cluster has removed this peer for good, so that it no longer needs the pinset. Absent where peers
+   * True if the cluster has removed this peer permanently, so that it no longer needs the pinset. Absent where peers
    * cannot be removed.
    */
   isRemoved?(options?: AbortOptions): Promise<boolean>

@@ -2,7 +2,7 @@
  * @packageDocumentation
  *
  * Named checks of a cluster. Each problem has one text and one advice, which the REST API, overviews, the log and the
- * doctor show. A peer checks itself and reports its problems to whoever asks; the others follow from its metrics, from
+ * doctor show. A peer checks itself and reports its problems on request; the others follow from its metrics, from
  * the pinset and from the versions and the trust of the peers.
  *
  * @example

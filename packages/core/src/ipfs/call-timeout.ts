@@ -42,7 +42,7 @@ export class CallTimeout {
     this.#controller.abort(reason)
   }
 
-  /** Starts the timeout anew, after progress. */
+  /** Restarts the timeout after progress. */
   restart(): void {
     this.#timer?.refresh()
   }

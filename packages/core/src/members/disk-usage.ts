@@ -5,7 +5,7 @@ import type { Datastore } from '@ipfs-cluster/datastore'
 export interface DiskUsage {
   /** Approximate size of the datastore, possibly without recent writes. */
   readonly datastore: number
-  /** Room on its disk for this user. */
+  /** Disk space that is available to this user. */
   readonly free: number
   /** Size of its disk. */
   readonly total: number

@@ -29,7 +29,7 @@ export interface LocalPeer extends Pick<Member, 'id' | 'peers' | 'status' | 'lis
   queuedSince(): Time | undefined
   /** True if the IPFS node cannot store further content. */
   isFull(): boolean
-  /** Room that the datastore takes and has; undefined for one in memory. */
+  /** Used and free disk space of the datastore; undefined for an in-memory datastore. */
   diskUsage(): Promise<DiskUsage | undefined>
   /** Traffic with other peers by libp2p protocol. */
   bandwidthByProtocol(): Record<string, Bandwidth>
@@ -48,8 +48,8 @@ export interface ClusterMembers {
   /** Results of all checks, the most urgent first. */
   healthChecks(options?: AbortOptions): Promise<HealthCheck[]>
   /**
-   * Number of pins by the replicas that exist, now or after the loss of further peers. Polls the peers for their holdings,
-   * and does not scan the pinset.
+   * Number of pins by the replicas that exist, now or after the loss of further peers. Polls the peers for their
+   * holdings, and does not scan the pinset.
    */
   safety(options?: SafetyOptions): Promise<Safety>
   /**

@@ -86,7 +86,7 @@ interface NamedPeer {
 /**
  * Name of a peer; empty if it is not known.
  *
- * @param gone - former members, which send no pings
+ * @param down - former members, which send no pings
  */
 export function peernameOf(metrics: ClusterMetrics, peer: PeerId, down: readonly NamedPeer[] = []): string {
   return pingOf(metrics, peer).peername || (down.find(({ id }) => id === peer)?.peername ?? '')

@@ -73,7 +73,7 @@ export class MetricStore {
    * @returns false if it exceeds a limit
    */
   add(metric: Metric, now: bigint): boolean {
-    if (!this.#makeRoom(metric, now)) return false
+    if (!this.#evictIfFull(metric, now)) return false
     const series = this.#seriesOf(metric) ?? this.#newSeries(metric)
     series.push(metric)
     this.#count(metric, 1)
@@ -155,7 +155,7 @@ export class MetricStore {
    *
    * @returns false if the metric still does not fit
    */
-  #makeRoom(metric: Metric, now: bigint): boolean {
+  #evictIfFull(metric: Metric, now: bigint): boolean {
     const isTrusted = this.#isTrusted(metric.peer)
     const { sender, store } = isTrusted ? TRUSTED : UNTRUSTED
     if (!this.#fitsQuota(metric, sender)) this.#compact(metric.peer, now)

@@ -36,11 +36,11 @@ export interface PeerComponents {
   hasUnconnectedMembers?: () => boolean
   /** Absent: the IPFS node never counts as full. */
   capacity?: Pick<Capacity, 'fullReason'>
-  /** Room that the datastore takes and has. Absent: it is not known. */
+  /** Used and free disk space of the datastore. Absent if unknown. */
   diskUsage?: () => Promise<DiskUsage>
   /** Peers whose clocks are wrong, each with a sentence about it. Absent: it is not known. */
   clocks?: () => ReadonlyMap<PeerId, string>
-  /** Stores the progress of shard verification. Absent: verification begins anew after a restart. */
+  /** Stores the progress of shard verification. Absent: verification begins again after a restart. */
   datastore?: Pick<Datastore, 'entries' | 'get' | 'put' | 'delete'>
   /** Absent: changes of pins are not traced. */
   traces?: Pick<PinTraces, 'ofChanges'>

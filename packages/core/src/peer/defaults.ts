@@ -72,7 +72,7 @@ export const DEFAULT_PEER_WATCH_INTERVAL = 5000
 export const DEFAULT_RELEASE_AFTER = 10 * 60_000
 
 /** Orphaned parts of items that are collected in one scan of the pinset. */
-export const MAX_ORPHANED_PARTS = 1000
+export const MAX_ORPHANED_PINS = 1000
 
 /** Part of the pubsub topic of the CRDT, which separates clusters with the same secret. */
 export const DEFAULT_CLUSTER_NAME = 'ipfs-cluster'

@@ -11,7 +11,7 @@
  * await peer.stop()
  */
 export type { AdmissionCheck, Caller, Change } from '../admission/index.ts'
-export type { ConsensusComponents, ConsensusParts } from './consensus-parts.ts'
+export type { ConsensusComponents, ConsensusSetup } from './consensus-setup.ts'
 export type { Connections, ConnectionsInit } from '../members/rpc/connections.ts'
 export type { ClusterInit } from './defaults.ts'
 export type { DiskUsage } from '../members/disk-usage.ts'
@@ -32,7 +32,7 @@ export type { SafetyOptions } from '../health/safety.ts'
 export { parsePing } from '../members/metrics.ts'
 export type { ConfigOrigin } from './plugins.ts'
 export { loadPlugins } from './plugins.ts'
-export type { PeerInit, PeerParts } from './init.ts'
+export type { PeerInit, PeerOverrides } from './init.ts'
 export type { Peer } from './peer.ts'
 export { createPeer } from './peer.ts'
 export type {

@@ -14,13 +14,13 @@ import type { MonitorInit } from '../monitor/index.ts'
 import type { ClusterInit } from './defaults.ts'
 import type { ConnectionsInit } from '../members/rpc/connections.ts'
 import type { InformersInit } from '../informer/informers.ts'
-import type { ConsensusComponents, ConsensusParts } from './consensus-parts.ts'
+import type { ConsensusComponents, ConsensusSetup } from './consensus-setup.ts'
 
-/** Settings of the parts of a peer, named like the sections of service.json. */
+/** Settings of the components of a peer, named like the sections of service.json. */
 export interface PeerInit {
   peerId: PeerId
   cluster: ClusterInit & { monitorPingInterval?: number }
-  /** Required, unless `parts.datastore` replaces it. */
+  /** Required, unless `overrides.datastore` replaces it. */
   datastore?: LevelDatastoreInit
   crdt?: CrdtInit
   /** If set, the consensus is Raft, and `crdt` is ignored. */
@@ -47,16 +47,16 @@ export interface PeerInit {
   /** Absent: requests are not traced. */
   tracer?: Tracer | undefined
   /** Custom components that replace the default ones. */
-  parts?: PeerParts
+  overrides?: PeerOverrides
 }
 
 /** Custom components. The peer calls each factory once, and starts and stops the result. See docs/how-to/embedding.md. */
-export interface PeerParts {
+export interface PeerOverrides {
   /** Replaces LevelDB. The peer neither repairs a custom datastore nor monitors its disk space. */
   datastore?: (components: { logger: ComponentLogger; metrics?: Metrics | undefined }) => Datastore
   /** Replaces the libp2p host. Requires `connections`, which has the private key. */
   network?: (components: NetworkComponents) => Network
-  consensus?: (components: ConsensusComponents) => ConsensusParts
+  consensus?: (components: ConsensusComponents) => ConsensusSetup
   tracker?: (components: PinTrackerComponents) => PinTracker
   ipfs?: (components: IpfsHttpComponents) => IpfsConnector
   allocator?: (components: AllocatorComponents) => Allocator

@@ -21,7 +21,7 @@ export class Lifecycle implements Startable {
     useCases.events.on('removed', () => (this.#hasLeft = true))
   }
 
-  /** True if the peer has left the cluster for good, and no longer needs the pinset. */
+  /** True if the peer has left the cluster permanently, and no longer needs the pinset. */
   get hasLeft(): boolean {
     return this.#hasLeft
   }

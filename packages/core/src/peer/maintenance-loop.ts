@@ -5,29 +5,29 @@ import type { AbortOptions, EventBus, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Consensus } from '../consensus/interface.ts'
 import type { PinTracker } from '../pintracker/index.ts'
-import { isPart, pendingOn } from '../adder/sharding/part-marks.ts'
+import { isChildPin, pendingOn } from '../adder/sharding/child-pin-metadata.ts'
 import { closestPeer } from '../repair/index.ts'
 import type { Repair } from '../repair/index.ts'
 import { isExpired } from '../state/index.ts'
 import type { ClusterInit } from './defaults.ts'
-import { DEFAULT_PIN_RECOVER_INTERVAL, DEFAULT_STATE_SYNC_INTERVAL, MAX_ORPHANED_PARTS } from './defaults.ts'
+import { DEFAULT_PIN_RECOVER_INTERVAL, DEFAULT_STATE_SYNC_INTERVAL, MAX_ORPHANED_PINS } from './defaults.ts'
 import { MAX_PARALLEL_CHANGES } from '../pinning/defaults.ts'
 import type { ClusterEvents } from '../events/index.ts'
 import { Expiry } from '../pinning/expiry.ts'
 import type { FormCollector } from '../pinning/sharded/form-collector.ts'
-import type { ItemParts } from '../pinning/sharded/item-parts.ts'
+import type { ChildPins } from '../pinning/sharded/child-pins.ts'
 import type { Pinning } from '../pinning/pinning.ts'
-import { restingPins } from '../pinning/resting-pins.ts'
+import { settledPins } from '../pinning/settled-pins.ts'
 
 export interface MaintenanceLoopComponents {
   log: Logger
   peerId: PeerId
   consensus: Pick<Consensus, 'state' | 'peers' | 'isTrusted' | 'leader' | 'progress'>
   tracker: Pick<PinTracker, 'recoverAll'>
-  pinning: Pick<Pinning, 'unpin' | 'put' | 'restoreParts'>
+  pinning: Pick<Pinning, 'unpin' | 'put' | 'restoreChildPins'>
   events: EventBus<ClusterEvents>
   repair: Pick<Repair, 'start' | 'stop' | 'scan' | 'onPin' | 'needsNoRepair' | 'isResponsibleFor'>
-  parts: Pick<ItemParts, 'isActive' | 'sweep'>
+  childPins: Pick<ChildPins, 'isActive' | 'sweep'>
   forms: Pick<FormCollector, 'start' | 'stop' | 'consider'>
   /** True if a peer has not been seen since that time, and is not expected back. */
   isForgotten: (peer: PeerId, since: Time) => boolean
@@ -66,7 +66,7 @@ export class MaintenanceLoop {
     void startAll(this.#tasks)
     if (this.#init.followerMode === true) return
     this.#unsubscribe ??= this.#components.events.on('pin:put', ({ pin }) => {
-      if (!isPart(pin)) this.#expiry.add(pin)
+      if (!isChildPin(pin)) this.#expiry.add(pin)
       this.#components.repair.onPin(pin)
     })
     this.#expiry.start()
@@ -127,27 +127,27 @@ export class MaintenanceLoop {
       this.#isScanRequested = false
       const orphans: Pin[] = []
       await this.#components.repair.scan(this.#unexpiredPins(orphans, signal), { signal })
-      // The item of a part may be in a change that has not been merged yet.
+      // The item of a child pin may be in a change that has not been merged yet.
       if ((this.#components.consensus.progress?.missing ?? 0) === 0)
-        await this.#components.parts.sweep(orphans, { signal })
-      await this.#components.pinning.restoreParts({ signal })
+        await this.#components.childPins.sweep(orphans, { signal })
+      await this.#components.pinning.restoreChildPins({ signal })
     } while (this.#isScanRequested)
   }
 
   /**
    * Yields the pins that have not expired and may need a repair, and removes expired ones.
    *
-   * @param orphans - receives parts of items whose add or removal was interrupted
+   * @param orphans - receives child pins of items whose add or removal was interrupted
    */
   async *#unexpiredPins(orphans: Pin[], signal: AbortSignal): AsyncGenerator<Pin, void, undefined> {
     const { consensus, repair } = this.#components
     const isOurs = await this.#isOurs({ signal })
     const now = Time.now()
-    const skips = restingPins((replicas) => repair.needsNoRepair(replicas))
+    const skips = settledPins((replicas) => repair.needsNoRepair(replicas))
     await using limiter = new TaskLimiter(MAX_PARALLEL_CHANGES)
     for await (const pin of paced(consensus.state.list({ signal, skips }), { signal })) {
-      if (isPart(pin)) {
-        if (orphans.length < MAX_ORPHANED_PARTS && this.#isOrphan(pin)) orphans.push(pin)
+      if (isChildPin(pin)) {
+        if (orphans.length < MAX_ORPHANED_PINS && this.#isOrphan(pin)) orphans.push(pin)
         if (pin.type === 'clusterdag-pin') await this.#components.forms.consider(pin, { signal })
         yield pin
       } else if (!isExpired(pin, now)) {
@@ -160,11 +160,11 @@ export class MaintenanceLoop {
   }
 
   /** True if the peer that was adding or removing the item of this part has failed, and this peer has to clean up. */
-  #isOrphan(part: Pin): boolean {
-    const { peerId, parts, repair, isForgotten } = this.#components
-    const peer = pendingOn(part)
-    if (peer === peerId) return !parts.isActive(part.cid)
-    return peer !== undefined && repair.isResponsibleFor(part.cid) && isForgotten(peer, part.timestamp)
+  #isOrphan(childPin: Pin): boolean {
+    const { peerId, childPins, repair, isForgotten } = this.#components
+    const peer = pendingOn(childPin)
+    if (peer === peerId) return !childPins.isActive(childPin.cid)
+    return peer !== undefined && repair.isResponsibleFor(childPin.cid) && isForgotten(peer, childPin.timestamp)
   }
 
   /** Distributes the removal of expired pins: of the peers that trust each other, one removes each pin. */

@@ -30,8 +30,8 @@ import { IpfsIdentity } from '../members/ipfs-identity.ts'
 import { IpfsSwarm } from '../members/ipfs-swarm.ts'
 import { openConnections } from '../members/rpc/connections.ts'
 import { informersOf } from '../informer/informers.ts'
-import type { ConsensusComponents, ConsensusParts, DatastoreFiles } from './consensus-parts.ts'
-import { crdtParts, raftParts } from './consensus-parts.ts'
+import type { ConsensusComponents, ConsensusSetup, DatastoreFiles } from './consensus-setup.ts'
+import { crdtSetup, raftSetup } from './consensus-setup.ts'
 import { KnownMembers } from '../members/known-members.ts'
 import { NO_NETWORK } from '../members/member.ts'
 import { formatPing } from '../members/metrics.ts'
@@ -40,7 +40,7 @@ import { ProvisionalPins } from '../pinning/provisional-pins.ts'
 import { registerGauges } from './register-gauges.ts'
 import { StartupAllocator } from '../allocator/startup-allocator.ts'
 
-/** A peer with all of its parts. */
+/** A peer with all of its components. */
 export interface Peer {
   /** Usable once started, also while the IPFS node is unavailable. */
   readonly cluster: Cluster
@@ -48,12 +48,12 @@ export interface Peer {
   readonly apiHost?: Pick<Network, 'addresses' | 'handle'>
   /** Replaces the trusted and revoked peers, before the start or while the peer runs. */
   setTrust(trust: Trust): void
-  /** Starts all parts, without waiting until the peer is READY. If one fails, the others are stopped again. */
+  /** Starts all components, without waiting until the peer is READY. If one fails, the others are stopped again. */
   start(options?: AbortOptions): Promise<void>
   /**
-   * Stops all parts, in the reverse order of their start.
+   * Stops all components, in the reverse order of their start.
    *
-   * @throws AggregateError with the errors of all parts that failed to stop
+   * @throws AggregateError with the errors of all components that failed to stop
    */
   stop(): Promise<void>
 }
@@ -67,22 +67,29 @@ export interface Peer {
  * @throws ClusterError if a setting is invalid
  */
 export function createPeer(init: PeerInit): Peer {
-  const { peerId, logger = nullLogger, metrics: registry, tracer, parts = {} } = init
+  const { peerId, logger = nullLogger, metrics: registry, tracer, overrides = {} } = init
   const { peername, followerMode = false } = init.cluster
   const events = new EventBus<ClusterEvents>((err) =>
     logger.forComponent('cluster').error(`an event listener failed: ${messageOf(err)}`)
   )
   const isTrusted = (peer: PeerId): boolean => consensus.isTrusted(peer)
   const pinCount = (): Promise<number> => consensus.state.count()
-  if (parts.network !== undefined && init.connections === undefined) {
-    throw new ClusterError('ERR_MISSING_COMPONENT', 'parts.network needs the private key of the peer: set connections')
+  if (overrides.network !== undefined && init.connections === undefined) {
+    throw new ClusterError(
+      'ERR_MISSING_COMPONENT',
+      'overrides.network needs the private key of the peer: set connections'
+    )
   }
   const connections =
     init.connections &&
-    openConnections(init.connections, { logger, metrics: registry, peerId, tracer, isTrusted, pinCount }, parts.network)
+    openConnections(
+      init.connections,
+      { logger, metrics: registry, peerId, tracer, isTrusted, pinCount },
+      overrides.network
+    )
   for (const peer of configuredPeers(init)) connections?.network.protect(peer)
-  const { datastore, files } = createDatastore(init, (reason) => consensusParts.onDamage?.(reason))
-  const consensusParts: ConsensusParts = (parts.consensus ?? defaultConsensus(init, files))({
+  const { datastore, files } = createDatastore(init, (reason) => consensusSetup.onDamage?.(reason))
+  const consensusSetup: ConsensusSetup = (overrides.consensus ?? defaultConsensus(init, files))({
     datastore,
     peerId,
     logger,
@@ -102,8 +109,8 @@ export function createPeer(init: PeerInit): Peer {
     members: (metric) => metrics.latest(metric).map(({ peer }) => peer),
     ...(connections && { connections })
   })
-  const { consensus, store = datastore, helpers = [], peerset, services = [], onStartFailure } = consensusParts
-  const connector = (parts.ipfs ?? ipfsHttp(init.ipfsHttp))({
+  const { consensus, store = datastore, helpers = [], peerset, services = [], onStartFailure } = consensusSetup
+  const connector = (overrides.ipfs ?? ipfsHttp(init.ipfsHttp))({
     logger,
     metrics: registry,
     tracer,
@@ -138,7 +145,7 @@ export function createPeer(init: PeerInit): Peer {
     ...init.stateless,
     recoversAtStart: true
   }
-  const tracker: PinTracker = (parts.tracker ?? pinTracker(trackerInit))({
+  const tracker: PinTracker = (overrides.tracker ?? pinTracker(trackerInit))({
     logger,
     peerId,
     peername,
@@ -160,14 +167,14 @@ export function createPeer(init: PeerInit): Peer {
     ping: (options) => readPing(peername, ipfsIdentity, pingTimeout, options),
     informers: [
       ...informersOf(init.informers, { ipfs, tracker }),
-      ...(parts.informers ?? []).map((make) => make({ ipfs, tracker, log: logger.forComponent('informer') }))
+      ...(overrides.informers ?? []).map((make) => make({ ipfs, tracker, log: logger.forComponent('informer') }))
     ]
   })
   // Metrics measured before the IPFS node was available are invalid, and the next pin needs valid ones.
   events.on('ready', () => metrics.measureNow())
   metrics.on('alert', (alert) => events.emit('alert', alert))
   const allocator = new StartupAllocator(
-    (parts.allocator ?? metricsAllocator(init.balanced))({ logger, metrics, isTrusted }),
+    (overrides.allocator ?? metricsAllocator(init.balanced))({ logger, metrics, isTrusted }),
     () => knowsOthers(init)
   )
   const schedulingStates = new SchedulingStates({
@@ -208,7 +215,7 @@ export function createPeer(init: PeerInit): Peer {
       hasUnconnectedMembers: () => ipfsSwarm.hasUnconnectedMembers,
       clocks: () => metrics.clockWarnings(),
       diskUsage: files && (() => diskUsageOf(datastore, files.location, init.raft?.dataFolder)),
-      adder: parts.adder ?? adder(),
+      adder: overrides.adder ?? adder(),
       network: connections?.members ?? NO_NETWORK,
       ...(traces && { traces })
     },
@@ -236,7 +243,7 @@ export function createPeer(init: PeerInit): Peer {
   )
 
   const lifecycle = new Lifecycle(useCases, init.cluster)
-  // Deletes the pinset of a peer that has left: after all parts that write have stopped, while the store is still open.
+  // Deletes the pinset of a peer that has left: after all components that write have stopped, before the store closes.
   const cleaner: Startable = { stop: () => (lifecycle.hasLeft ? consensus.clean() : undefined) }
   const all: readonly Startable[] = [
     ...(connections ? [connections.network] : []),
@@ -278,7 +285,7 @@ export function createPeer(init: PeerInit): Peer {
     }
   }
   return {
-    cluster: clusterFor(useCases, parts.admission ?? [], { api: 'library' }),
+    cluster: clusterFor(useCases, overrides.admission ?? [], { api: 'library' }),
     // With CRDT, followers know the secret as well, and must not use the API.
     ...(init.raft !== undefined && connections && { apiHost: connections.network }),
     setTrust: (trust) => consensus.setTrust?.(trust),
@@ -306,12 +313,12 @@ async function knowsOthers(init: PeerInit): Promise<boolean> {
 }
 
 function createDatastore(
-  { datastore: settings, parts, logger = nullLogger, metrics }: PeerInit,
+  { datastore: settings, overrides, logger = nullLogger, metrics }: PeerInit,
   onDamage: (reason: string) => void
 ): { datastore: Datastore; files?: DatastoreFiles } {
-  if (parts?.datastore !== undefined) return { datastore: parts.datastore({ logger, metrics }) }
+  if (overrides?.datastore !== undefined) return { datastore: overrides.datastore({ logger, metrics }) }
   if (settings === undefined) {
-    throw new ClusterError('ERR_MISSING_COMPONENT', 'the peer has no datastore: set datastore or parts.datastore')
+    throw new ClusterError('ERR_MISSING_COMPONENT', 'the peer has no datastore: set datastore or overrides.datastore')
   }
   const datastore = levelDatastore({
     compactsLargeTables: true,
@@ -328,10 +335,10 @@ function createDatastore(
 function defaultConsensus(
   { raft, crdt, cluster: { followerMode = false }, connections }: PeerInit,
   files: DatastoreFiles | undefined
-): (components: ConsensusComponents) => ConsensusParts {
+): (components: ConsensusComponents) => ConsensusSetup {
   const { clusterName = DEFAULT_CLUSTER_NAME, bootstrap } = connections ?? {}
-  if (raft !== undefined) return (components) => raftParts({ raft, bootstrap, files }, components)
-  return (components) => crdtParts({ crdt: { ...crdt, followerMode }, clusterName, files }, components)
+  if (raft !== undefined) return (components) => raftSetup({ raft, bootstrap, files }, components)
+  return (components) => crdtSetup({ crdt: { ...crdt, followerMode }, clusterName, files }, components)
 }
 
 /**

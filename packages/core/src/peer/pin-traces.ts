@@ -57,9 +57,9 @@ export interface PinTracesComponents {
 }
 
 /**
- * Adds the work that a change of a pin causes to the trace of the request: the queue and the calls to the IPFS nodes, on
- * all peers. A delta and a Raft log have no room for a trace, so the peer that was asked announces it separately, before
- * the change reaches the others.
+ * Adds the work that a change of a pin causes to the trace of the request: the queue and the calls to the IPFS nodes,
+ * on all peers. Deltas and Raft entries cannot carry a trace, so the contacted peer announces it separately, before the
+ * change reaches the others.
  */
 export class PinTraces implements Startable {
   readonly #components: PinTracesComponents
@@ -122,7 +122,7 @@ export class PinTraces implements Startable {
   }
 
   #continue<T>(cid: CID, call: () => T): T {
-    // The active span is that of whoever made the queue advance.
+    // The active span belongs to the caller that advanced the queue.
     const span = this.#changes.get(cidToText(cid))?.span
     return span === undefined ? this.#components.tracer.detach(call) : span.run(call)
   }

@@ -6,7 +6,7 @@ import { resolve } from 'node:path'
 import { pluginAllocator } from '../allocator/index.ts'
 import { pluginInformer } from '../informer/index.ts'
 import { allocatorInitFromConfig } from './from-config.ts'
-import type { PeerParts } from './init.ts'
+import type { PeerOverrides } from './init.ts'
 
 /** Origin of a configuration. */
 export interface ConfigOrigin {
@@ -25,18 +25,18 @@ export interface ConfigOrigin {
 export async function loadPlugins(
   config: ServiceConfig,
   origin: ConfigOrigin
-): Promise<Pick<PeerParts, 'allocator' | 'informers'>> {
-  const parts: Pick<PeerParts, 'allocator' | 'informers'> = {}
+): Promise<Pick<PeerOverrides, 'allocator' | 'informers'>> {
+  const overrides: Pick<PeerOverrides, 'allocator' | 'informers'> = {}
   if (config.allocator.plugin !== undefined) {
     const plugin = pluginOf('allocator', config.allocator.plugin, origin)
     const make = await loadPlugin(plugin)
-    parts.allocator = pluginAllocator({ ...allocatorInitFromConfig(config), plugin, make })
+    overrides.allocator = pluginAllocator({ ...allocatorInitFromConfig(config), plugin, make })
   }
   if (config.informer.plugin !== undefined) {
     const plugin = pluginOf('informer', config.informer.plugin, origin)
-    parts.informers = [pluginInformer({ plugin, make: await loadPlugin(plugin) })]
+    overrides.informers = [pluginInformer({ plugin, make: await loadPlugin(plugin) })]
   }
-  return parts
+  return overrides
 }
 
 function pluginOf(part: 'allocator' | 'informer', { module, options }: PluginConfig, origin: ConfigOrigin): PluginInit {

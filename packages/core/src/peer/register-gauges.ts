@@ -117,7 +117,7 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
   gauge('datastore_free_bytes', async () => (await useCases.local.diskUsage())?.free ?? NaN)
 }
 
-/** Number of members by their mark, and of the others by whether they are present. */
+/** Number of members by scheduling state. Members without one are counted as up or down. */
 function membersByState({ metrics, members, repair }: UseCases): Record<string, number> {
   const schedulingStates = new Map<PeerId, string>(repair.schedulingStates().map(({ peer, kind }) => [peer, kind]))
   const counts: Record<string, number> = { up: 0, down: 0 }

@@ -14,7 +14,7 @@ import type { ClusterMembers } from '../members/interface.ts'
 import { encodeListing } from '../members/rpc/listing-messages.ts'
 import type { Member } from '../members/member.ts'
 
-/** The parts of a peer that other peers call. */
+/** The components of a peer that other peers call. */
 export interface RpcServicesComponents {
   local: Member
   members: Pick<ClusterMembers, 'add' | 'remove'>

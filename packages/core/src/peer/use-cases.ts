@@ -18,7 +18,7 @@ import { DEFAULT_PEER_WATCH_INTERVAL, DEFAULT_RELEASE_AFTER, DEFAULT_REPLICATION
 import { RELIED_ON_LIMITS, UNTRUSTED_LIMITS } from '../members/defaults.ts'
 import { FormCollector } from '../pinning/sharded/form-collector.ts'
 import type { Cluster } from './interface.ts'
-import { ItemParts } from '../pinning/sharded/item-parts.ts'
+import { ChildPins } from '../pinning/sharded/child-pins.ts'
 import { LocalMember } from '../members/local-member.ts'
 import { MaintenanceLoop } from './maintenance-loop.ts'
 import type { Member } from '../members/member.ts'
@@ -112,12 +112,12 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
   const local = new LocalMember({ ...common, shards: localShards, trust, peername, hasOpenApi })
   const content = new Content(shards, finder)
 
-  const parts = new ItemParts(common)
+  const childPins = new ChildPins(common)
   const pinning: Pinning = new Pinning(
     {
       ...common,
       consensus: components.traces?.ofChanges(consensus) ?? consensus,
-      parts,
+      childPins,
       untilPinned: (pins, options) => untilPinned((cid, each) => statuses.status(cid, each), pins, options)
     },
     {
@@ -131,7 +131,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
   const adder = new ClusterAdder({
     ...common,
     pinning,
-    parts,
+    childPins,
     finder,
     content,
     canRebuild
@@ -168,8 +168,8 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
   const maintenance = new MaintenanceLoop(
     {
       ...common,
-      parts,
-      forms: new FormCollector({ ...common, parts, isOurs }, releaseAfter),
+      childPins,
+      forms: new FormCollector({ ...common, childPins, isOurs }, releaseAfter),
       pinning,
       repair,
       isForgotten: (peer, since) => known.isForgotten(peer, since)
@@ -192,7 +192,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     }
   )
   const recoverLocal: UseCases['recoverLocal'] = async (cid, options) => {
-    for await (const part of pinning.partsOf(cid, options)) await local.recover(part, options)
+    for await (const childPin of pinning.childPinsOf(cid, options)) await local.recover(childPin, options)
     const info = await local.recover(cid, options)
     if (info.status === 'unpinned') await pinning.get(cid, options)
     return info

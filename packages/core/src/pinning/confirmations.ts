@@ -5,7 +5,7 @@ import { messageOf, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { pMapIterable } from 'p-map'
-import { removalOf, replacedItemsOf } from '../adder/sharding/part-marks.ts'
+import { removalOf, replacedItemsOf } from '../adder/sharding/child-pin-metadata.ts'
 import type { StorageTrust } from '../allocator/index.ts'
 import type { ReleaseCheck } from '../pintracker/index.ts'
 import { isPinnedEverywhere } from '../state/index.ts'
@@ -39,8 +39,8 @@ export interface ConfirmationsComponents extends MetaPinSources {
  * (docs/decisions/0047-safe-release.md).
  *
  * A confirmation is the status `pinned`, requested now. A peer of either implementation returns that only if its own
- * pinset allocates the CID to it, no operation is pending, and its IPFS node has the pin. So a peer that waits to release
- * the content never confirms, and two peers cannot release it by relying on each other.
+ * pinset allocates the CID to it, no operation is pending, and its IPFS node has the pin. So a peer that waits to
+ * release the content never confirms, and two peers cannot release it by relying on each other.
  */
 export class Confirmations {
   readonly #components: ConfirmationsComponents
@@ -50,13 +50,13 @@ export class Confirmations {
   }
 
   /**
-   * Checks that a pin has its minimum of replicas, at least one of them on a trusted peer. A pin for every peer needs only
-   * that one, and a sharded item needs every shard.
+   * Checks that a pin has its minimum of replicas, at least one of them on a trusted peer. A pin for every peer needs
+   * only that one, and a sharded item needs every shard.
    *
    * @returns undefined if that is confirmed
    */
   async confirm(pin: Pin, options: AbortOptions = {}): Promise<Unconfirmed | undefined> {
-    if (pin.type === 'meta-pin') return this.#confirmParts(pin, options)
+    if (pin.type === 'meta-pin') return this.#confirmShards(pin, options)
     return isPinnedEverywhere(pin) ? this.#confirmAny(pin.cid, options) : this.#confirmAllocated(pin, options)
   }
 
@@ -90,7 +90,7 @@ export class Confirmations {
     return summarize('no trusted peer has a replica', obstacles)
   }
 
-  async #confirmParts({ cid, reference }: Pin, options: AbortOptions): Promise<Unconfirmed | undefined> {
+  async #confirmShards({ cid, reference }: Pin, options: AbortOptions): Promise<Unconfirmed | undefined> {
     const { state } = this.#components
     const clusterDag = reference === null ? undefined : await state.get(reference, options)
     if (clusterDag === undefined) return summarize('its list of shards is not pinned')

@@ -12,7 +12,7 @@ import type { PeerId, Pin, PinChanges, PinOptions } from '@ipfs-cluster/api'
 import { BurstLog } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import type { ItemPart, PinAddedOptions, PinPartOptions } from '../adder/interface.ts'
+import type { ChildPin, PinAddedOptions, PinChildOptions } from '../adder/interface.ts'
 import { withChosenPeers } from '../allocator/index.ts'
 import type { AllocationExplanation, Allocator, PeerVerdict, StorageTrust } from '../allocator/index.ts'
 import { encodePin } from '../codec/index.ts'
@@ -21,7 +21,7 @@ import type { IpfsConnector } from '../ipfs/interface.ts'
 import type { SchedulingStates } from '../repair/index.ts'
 import { isBefore, isCodedItem, isPinnedEverywhere, neverExpires, unreadablePin } from '../state/index.ts'
 import type { ChangePinOptions } from './interface.ts'
-import type { ItemParts } from './sharded/item-parts.ts'
+import type { ChildPins } from './sharded/child-pins.ts'
 import type { ReplicationDefaults } from './pin-checks.ts'
 import {
   checkChange,
@@ -31,14 +31,14 @@ import {
   checkRepin,
   withReplicationFactors
 } from './pin-checks.ts'
-import { RecentParts } from './sharded/recent-parts.ts'
+import { RecentShards } from './sharded/recent-shards.ts'
 
 export interface PinningComponents {
   consensus: Pick<Consensus, 'state' | 'logPin' | 'swapPin' | 'logUnpin'>
   ipfs: Pick<IpfsConnector, 'resolve' | 'getBlock'>
   allocator: Allocator
   isTrustedToStore: StorageTrust
-  parts: ItemParts
+  childPins: ChildPins
   /** Resolves when these pins are pinned on their peers. */
   untilPinned(pins: AsyncIterable<Pin>, options: AbortOptions): Promise<void>
   /** Absent: no peer is marked. */
@@ -59,18 +59,18 @@ export interface PinRequestOptions extends PutOptions {
 /** Changes the pinset: checks and allocates pins, and passes them to the consensus. */
 export class Pinning {
   readonly #components: PinningComponents
-  readonly #parts: ItemParts
-  readonly #recentParts: RecentParts
+  readonly #childPins: ChildPins
+  readonly #recentShards: RecentShards
   readonly #init: PinningInit
   readonly #changeLog: BurstLog
 
   constructor(components: PinningComponents, init: PinningInit) {
     this.#components = components
-    this.#parts = components.parts
-    this.#recentParts = new RecentParts({
+    this.#childPins = components.childPins
+    this.#recentShards = new RecentShards({
       consensus: components.consensus,
-      parts: components.parts,
-      pinPart: ({ pin, isAnchor }, options) => this.pinPart(pin, { ...options, isAnchor }),
+      childPins: components.childPins,
+      pinChild: ({ pin, isAnchor }, options) => this.pinChild(pin, { ...options, isAnchor }),
       log: components.log
     })
     this.#init = init
@@ -163,18 +163,18 @@ export class Pinning {
     checkUnpin(pin)
     const unpin = async (): Promise<Pin | undefined> => {
       await consensus.logUnpin(pin, options)
-      // Its expiry may have been extended meanwhile, and then it keeps its parts.
+      // Its expiry may have been extended meanwhile, and then it keeps its child pins.
       return options.expiredBy && consensus.state.get(cid, options)
     }
-    if (pin.type === 'meta-pin') await this.#parts.remove(pin, unpin, options)
+    if (pin.type === 'meta-pin') await this.#childPins.remove(pin, unpin, options)
     else await unpin()
     this.#changeLog.debug('removed from the pinset', `removed ${cidToText(cid)} from the pinset`)
     return pin
   }
 
   /** The shards and the cluster DAG of a sharded item; empty for any other CID. */
-  async *partsOf(cid: CID, options: AbortOptions = {}): AsyncIterable<CID> {
-    yield* this.#parts.of(await this.#components.consensus.state.get(cid, options), options)
+  async *childPinsOf(cid: CID, options: AbortOptions = {}): AsyncIterable<CID> {
+    yield* this.#childPins.of(await this.#components.consensus.state.get(cid, options), options)
   }
 
   /** Pins added content on the peers that have its blocks, see {@link pinItems}. */
@@ -192,32 +192,32 @@ export class Pinning {
   }
 
   /**
-   * Pins a part of a sharded item, before the item itself.
+   * Pins a child pin of a sharded item, before the item itself.
    *
    * @returns false if the CID was pinned already
    */
-  async pinPart(pin: Pin, { isAnchor = false, ...options }: PinPartOptions = {}): Promise<boolean> {
+  async pinChild(pin: Pin, { isAnchor = false, ...options }: PinChildOptions = {}): Promise<boolean> {
     const isNew = !(await this.#components.consensus.state.has(pin.cid, options))
-    await this.put(isAnchor ? this.#parts.asPending(pin) : pin, options)
+    await this.put(isAnchor ? this.#childPins.asPending(pin) : pin, options)
     return isNew
   }
 
-  /** Pins sharded items after all of their parts. */
-  async pinItems(items: readonly Pin[], parts: readonly ItemPart[], options: PinAddedOptions): Promise<void> {
-    const anchors = parts.filter(({ isAnchor }) => isAnchor).map(({ pin }) => pin.cid)
-    await this.#parts.check(anchors, options)
+  /** Pins sharded items after all of their child pins. */
+  async pinItems(items: readonly Pin[], childPins: readonly ChildPin[], options: PinAddedOptions): Promise<void> {
+    const anchors = childPins.filter(({ isAnchor }) => isAnchor).map(({ pin }) => pin.cid)
+    await this.#childPins.check(anchors, options)
     // A conversion reports success only when the new shards are complete.
     const replaced = options.isConversion === true ? items : []
-    for (const item of replaced) await this.#components.untilPinned(this.#parts.pinsOf(item, options), options)
+    for (const item of replaced) await this.#components.untilPinned(this.#childPins.pinsOf(item, options), options)
     await this.#putItems(items, options)
-    await this.#parts.complete(items, anchors)
+    await this.#childPins.complete(items, anchors)
     // Only items without an erasure code share parts with other adds.
-    if (!items.some(isCodedItem)) this.#recentParts.add(items, parts)
+    if (!items.some(isCodedItem)) this.#recentShards.add(items, childPins)
   }
 
-  /** Pins parts of new items again that another peer has removed, see {@link RecentParts}. */
-  async restoreParts(options: AbortOptions): Promise<void> {
-    await this.#recentParts.restore(options)
+  /** Pins child pins of new items again that another peer has removed, see {@link RecentShards}. */
+  async restoreChildPins(options: AbortOptions): Promise<void> {
+    await this.#recentShards.restore(options)
   }
 
   /** @throws ClusterError `ERR_BAD_PATH`, or the error of the IPFS node */
@@ -253,11 +253,13 @@ export class Pinning {
       { pin, ...(existing !== undefined && { existing }), exclude: this.#unschedulablePeers(existing) },
       options
     )
-    return explanation && { ...explanation, peers: explanation.peers.map((verdict) => this.#withMark(verdict)) }
+    return (
+      explanation && { ...explanation, peers: explanation.peers.map((verdict) => this.#withSchedulingState(verdict)) }
+    )
   }
 
   /** Adds the mark of an excluded peer as the reason. */
-  #withMark(verdict: PeerVerdict): PeerVerdict {
+  #withSchedulingState(verdict: PeerVerdict): PeerVerdict {
     const state = this.#components.schedulingStates?.list().find(({ peer }) => peer === verdict.peer)
     const cause = SCHEDULING_LABELS[state?.kind ?? '']
     return verdict.reason === 'excluded' && cause !== undefined ? { ...verdict, because: cause } : verdict
@@ -335,7 +337,7 @@ export class Pinning {
     })
     for (const group of Map.groupBy(replaced, ({ clusterDag }) => cidToText(clusterDag)).values()) {
       const items = group.map(({ item }) => item)
-      if (group[0] !== undefined) await this.#parts.markReplaced(group[0].clusterDag, items)
+      if (group[0] !== undefined) await this.#childPins.markReplaced(group[0].clusterDag, items)
     }
   }
 

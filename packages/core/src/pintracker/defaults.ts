@@ -78,8 +78,8 @@ export const AUDIT_SIZE = 500
 export const MAX_LISTED_HOLDINGS = 10_000
 
 /**
- * Delay of queued pins while more arrive. When 32 clients pin 1,000 CIDs on one of three peers that share a machine, their
- * answers take half the processor time and half as long.
+ * Delay of queued pins while more arrive. When 32 clients pin 1,000 CIDs on one of three peers that share a machine,
+ * their answers take half the processor time and half as long.
  */
 export const BURST_DELAY: BurstDelayInit = { pause: 100, max: 2000 }
 
@@ -100,13 +100,14 @@ export const MIN_STALL_TIMEOUT = 100
 export const PROGRESS_TIMEOUT = 10_000
 
 /**
- * A stalled pin frees its slot and lets this many more pins start, up to {@link MAX_OVERCOMMIT} × `concurrentPins` calls.
+ * A stalled pin frees its slot and lets this many more pins start, up to {@link MAX_OVERCOMMIT} × `concurrentPins`
+ * calls.
  */
 export const STARTS_PER_STALLED_PIN = 2
 export const MAX_OVERCOMMIT = 4
 
 /**
- * Milliseconds without a block after which a stalled pin is preempted if there is no room for a waiting one, and the
+ * Milliseconds without a block after which a stalled pin is preempted if a waiting pin has no free slot, and the
  * factor by which each preemption of a pin lengthens its next turn: finding providers may take long.
  */
 export const PREEMPTION_TIMEOUT = 2000

@@ -24,7 +24,7 @@ export const RECHECK_INTERVAL = 2000
 /** Maximum backoff of a pin whose content does not arrive, in checks. */
 export const MAX_RECHECK_PAUSE = 16
 
-/** Time until a pin whose content does not arrive makes room for others. A later scan finds it again. */
+/** Time until a pin whose content does not arrive gives up its slot. A later scan finds it again. */
 export const STALL_TIMEOUT = 5 * 60 * 1000
 
 /** Failures that are logged with their reasons after a scan. The others are only counted. */
@@ -36,10 +36,10 @@ export const SETTLE_TIME = 60 * 60 * 1000
 /** Time after which this peer handles a loss that a Go peer should have handled. */
 export const OVERDUE_AFTER = 60 * 1000
 
-/** Maximum number of marks, including cleared ones. */
+/** Maximum number of scheduling states, including cleared ones. */
 export const MAX_SCHEDULING_STATES = 1000
 
-/** Time for which cleared marks are kept. */
+/** Time for which cleared scheduling states are kept. */
 export const CLEARED_STATE_TTL = 30 * 24 * 60 * 60 * 1000
 
 /**
@@ -62,10 +62,10 @@ export const LOST_STATE_TTL = 30 * 24 * 60 * 60 * 1000
  */
 export const LATECOMER_TIME = 60 * 60 * 1000
 
-/** Marks per message. */
+/** Scheduling states per message. */
 export const STATES_PER_MESSAGE = 100
 
-/** Minimum time between two messages with all marks. Peers that join together receive the same message. */
+/** Minimum time between two messages with all scheduling states. Peers that join together receive the same message. */
 export const PUBLISH_DELAY = 200
 
 /** Maximum number of moves in a plan. The next plan contains the others. */
@@ -77,12 +77,12 @@ export const SCAN_DELAY = 2000
 export const MAX_DRAIN_RETRIES = 3
 
 /**
- * Maximum time by which a mark may be ahead of the clock of this peer. The latest mark wins, so one from the far future
+ * Maximum time by which a state may be ahead of the local clock. The latest state wins, so one from the far future
  * could never be cleared.
  */
 export const MAX_CLOCK_LEAD = 10 * 60_000
 
-/** Maximum number of warnings per minute about marks of other peers. */
+/** Maximum number of warnings per minute about scheduling states of other peers. */
 export const MAX_WARNINGS = 20
 
 /** Time for which a peer that failed to pin a shard gets no others, unless no other peer can store them. */
@@ -92,7 +92,7 @@ export const FAILURE_TTL = 60 * 60 * 1000
 export const MAX_GROUPS = 5000
 
 /**
- * Erasure-coded groups with lost shards that are compared if several peers are gone. They take some tens of megabytes.
+ * Erasure-coded groups with lost shards that are compared if several peers are down. They take some tens of megabytes.
  */
 export const MAX_DAMAGED_GROUPS = 100_000
 

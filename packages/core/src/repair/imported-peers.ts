@@ -12,7 +12,7 @@ export function addAllocated(peers: Set<PeerId>, allocations: readonly Uint8Arra
 
 /**
  * Marks peers of an imported pinset as lost, in the datastore of a stopped peer. When the cluster runs, the pins of
- * those that do not come online are reallocated. Existing marks are kept.
+ * those that do not come online are reallocated. Existing scheduling states are kept.
  */
 export async function markLost(peers: Iterable<PeerId>, datastore: Datastore): Promise<void> {
   const schedulingStates = new SchedulingStates({ logger: nullLogger, isTrusted: () => true, datastore })

@@ -149,7 +149,7 @@ export interface RebalanceProgress {
 }
 
 /**
- * Operations for peers and their pins. Marks apply to the whole cluster, and survive restarts. Go peers do not know
+ * Operations for peers and their pins. Scheduling states are cluster-wide and survive restarts. Go peers ignore
  * them.
  */
 export interface ClusterRepair {

@@ -4,12 +4,12 @@ import type { SchedulingKind } from './scheduling-state.ts'
 import type { PeerState } from './plan.ts'
 
 /**
- * Maximum number of offline peers, half of which is reserved for trusted ones. Pins may name any number of others, which
- * count as away.
+ * Maximum number of offline peers, half of which is reserved for trusted ones. Pins may name any number of others,
+ * which count as `expected`.
  */
 const MAX_PEERS = 10_000
 
-/** Times until an offline peer counts as gone, in milliseconds. */
+/** Times until an offline peer counts as down, in milliseconds. */
 export interface PeerStatesInit {
   /** Since it went offline, which is when the alert is raised. */
   after: number
@@ -27,7 +27,7 @@ interface OfflinePeer {
   wasOnline: boolean
 }
 
-/** Tracks which peers are online, and how long the others have been offline. The caller provides time and marks. */
+/** Tracks which peers are online, and how long the others have been offline. The caller provides the time. */
 export class PeerStates {
   readonly #init: PeerStatesInit
   readonly #kindOf: (peer: PeerId) => SchedulingKind
@@ -72,7 +72,7 @@ export class PeerStates {
   }
 
   /**
-   * State of a peer. For a peer that was never seen, the first call starts the time until it counts as gone.
+   * State of a peer. For a peer that was never seen, the first call starts the time until it counts as down.
    *
    * @param forShards - applies the grace period of erasure-coded shards
    */
@@ -138,8 +138,8 @@ export class PeerStates {
   }
 
   /**
-   * While this peer has not seen any other, it is more likely offline itself, so no peer counts as gone, unless an
-   * operator has marked it.
+   * While this peer has not seen any other, it is more likely offline itself, so no peer counts as down, unless an
+   * operator has set its scheduling state.
    */
   #isDown(entry: OfflinePeer, kind: SchedulingKind, now: number, forShards: boolean): boolean {
     const isReliable = entry.wasOnline || this.#hasSeenOthers || kind !== 'none'

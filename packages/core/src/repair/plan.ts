@@ -3,9 +3,9 @@ import type { PeerId, Pin } from '@ipfs-cluster/api'
 /**
  * State of a peer that a pin is allocated to:
  *
- * - `online`: its copy counts, and stays;
- * - `expected`: offline, but expected back, so its copy counts;
- * - `down`: offline for too long, so its copy does not count;
+ * - `online`: its replica counts, and stays;
+ * - `expected`: offline, but expected back, so its replica counts;
+ * - `down`: offline for too long, so its replica does not count;
  * - `leaving`: drained or marked as lost, so its pins are reallocated, whether it is online or not.
  */
 export type PeerState = 'online' | 'expected' | 'down' | 'leaving'
@@ -30,7 +30,7 @@ export interface PlanRules {
   isTrusted?(peer: PeerId): boolean
   /** Replace lost replicas. Those of leaving peers are always replaced. */
   repairs: boolean
-  /** Remove surplus peers even if none of them is gone or leaving. */
+  /** Remove surplus peers even if none of them is down or leaving. */
   trims: boolean
   /** Number of replicas to keep while peers are leaving. Absent: the current number. */
   replicas?: number
@@ -38,7 +38,8 @@ export interface PlanRules {
 
 /**
  * Plans the next step for a pin. A pin with too few replicas gets its maximum, like a new pin; each leaving peer is
- * replaced by one other, and so is the last trusted one. Peers are removed only in a later step, once there are enough other replicas.
+ * replaced by one other, and so is the last trusted one. Peers are removed only in a later step, once there are enough
+ * other replicas.
  */
 export function planPin(pin: Replicas, rules: PlanRules): PinPlan {
   const { replicationFactorMin: min, replicationFactorMax: max } = pin
@@ -80,9 +81,9 @@ export interface Holder {
 
 /**
  * Removes the peers that are not needed any more, and returns the others: leaving peers once `replicas` others have the
- * content, or at once if they lack it themselves; and while there are more than the maximum, first gone peers, then those without the content, then those
- * allocated last. At least the minimum of replicas on other peers remains after each removal. A trusted peer is removed only once
- * another trusted one has the content.
+ * content, or at once if they lack it themselves; and while there are more than the maximum, first peers that are down,
+ * then those without the content, then those allocated last. At least the minimum of replicas on other peers remains
+ * after each removal. A trusted peer is removed only once another trusted one has the content.
  *
  * @param replicas - see {@link replicasToKeep}
  */
@@ -107,7 +108,7 @@ export function trim(pin: Replicas, holders: readonly Holder[], replicas: number
   return kept.map(({ peer }) => peer)
 }
 
-/** Peers with smaller numbers are removed first. Peers that are away are assumed to have the content. */
+/** Peers with smaller numbers are removed first. Peers that are expected back are assumed to have the content. */
 function removalOrder({ state, isPinned }: Holder): number {
   if (state === 'leaving') return 0
   if (state === 'down') return 1

@@ -50,9 +50,9 @@ const DUE_NEXT = { dueIn: 1, pause: 1 } as const
 const MAX_COUNTED = 10_000
 
 /**
- * Reallocates pins with missing replicas, and removes surplus ones, for the pins that this peer is responsible for. Every
- * decision is derived from the pinset, the states of the peers and their marks, so the next scan, here or on another
- * peer, resumes work that was interrupted.
+ * Reallocates pins with missing replicas, and removes surplus ones, for the pins that this peer is responsible for.
+ * Every decision is derived from the pinset and the states of the peers, so the next scan, here or on another peer,
+ * resumes work that was interrupted.
  */
 export class Reallocator {
   readonly #components: RepairComponents & { states: PeerStates }
@@ -197,7 +197,7 @@ export class Reallocator {
       for await (const pin of pins) {
         const { action } = this.#plan(pin)
         if (this.#waiting.has(keyOfCid(pin.cid)) || action === 'none') continue
-        // No member may have the content of a restored pin, so it must not take the room of others.
+        // The content of a restored pin may be on no member, so the pin must not take the slot of another.
         const isRestored = this.#isRestored(pin)
         if (!isRestored) await this.#waitForCapacity(options)
         const queue = isRestored && action === 'allocate' ? restoring : limiter
@@ -365,7 +365,7 @@ export class Reallocator {
     if (!this.#waiting.has(key)) this.#wait(pin.cid, replicas)
   }
 
-  /** Without room, which only happens for restored pins, the next scan processes the pin again. */
+  /** Without capacity, which only happens for restored pins, the next scan processes the pin again. */
   #wait(cid: CID, replicas: number, isRequested = this.#waiting.get(keyOfCid(cid))?.isRequested ?? false): void {
     const key = keyOfCid(cid)
     if (this.#waiting.size >= this.#concurrency + MAX_PARALLEL_PINS && !this.#waiting.has(key)) return
@@ -399,7 +399,7 @@ export class Reallocator {
     return !states.isOnline(peer) || !(await this.#hasContent(peer, cid, options))
   }
 
-  /** False as well for a peer that refuses to reply, so that a copy that may be the last one is not removed. */
+  /** False as well for a peer that refuses to reply, so that a replica that may be the last one is not removed. */
   async #hasContent(peer: PeerId, cid: CID, options: AbortOptions): Promise<boolean> {
     try {
       const hasContent = await this.#components.hasContent(peer, cid, options)

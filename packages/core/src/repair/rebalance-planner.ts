@@ -11,7 +11,7 @@ export interface PeerLoad {
   readonly group: string
 }
 
-/** Move of one copy of a pin. */
+/** Move of one replica of a pin. */
 export interface Move {
   readonly cid: CID
   readonly from: PeerId

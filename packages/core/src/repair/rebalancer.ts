@@ -11,7 +11,7 @@ import type { Move, RebalancePlan } from './rebalance-planner.ts'
 /** Moves in progress, including those that wait for their content. */
 const MAX_PARALLEL_MOVES = 100
 
-/** Executes the moves of one plan at a time. While a pin is moved, it has one more copy, and never one less. */
+/** Executes the moves of one plan at a time. While a pin is moved, it has one more replica, and never one less. */
 export class Rebalancer {
   readonly #components: Pick<RepairComponents, 'consensus' | 'hasContent'>
   readonly #log: Logger
@@ -74,7 +74,7 @@ export class Rebalancer {
     await abortable(this.#ended.promise, options)
   }
 
-  /** Stops without reverting moves in progress, which leaves their pins with an additional copy. */
+  /** Stops without reverting moves in progress, which leaves their pins with an additional replica. */
   async close(): Promise<void> {
     await this.#task.stop()
   }

@@ -55,7 +55,7 @@ export interface RepairTimes {
 /** Milliseconds, as in the Go release. */
 const DEFAULT_WATCH_INTERVAL = 5000
 
-/** Missed pings until a peer that has not been seen since the start counts as gone. */
+/** Missed pings until a peer that has not been seen since the start counts as down. */
 const UNSEEN_PINGS = 4
 /** The same for a peer that is marked as lost. */
 const LOST_PINGS = 2
@@ -142,7 +142,7 @@ export class Repair implements ClusterRepair {
   }
 
   /**
-   * Repairs pins while the caller scans the pinset, which may leave out data pins that are at rest. Must not be called
+   * Repairs pins while the caller scans the pinset, which may skip settled data pins. Must not be called
    * concurrently.
    */
   async scan(pins: AsyncIterable<Pin>, options: AbortOptions = {}): Promise<void> {
@@ -194,12 +194,12 @@ export class Repair implements ClusterRepair {
     peer: PeerId,
     { until = 0, ...options }: AbortOptions & { until?: number } = {}
   ): Promise<SchedulingState> {
-    this.#checkMark(peer)
+    this.#checkSchedulingChange(peer)
     return this.#components.schedulingStates.set({ peer, kind: 'maintenance', until, toMinimum: false }, options)
   }
 
   async cordon(peer: PeerId, options: AbortOptions = {}): Promise<SchedulingState> {
-    this.#checkMark(peer)
+    this.#checkSchedulingChange(peer)
     return this.#components.schedulingStates.set({ peer, kind: 'cordon', until: 0, toMinimum: false }, options)
   }
 
@@ -207,14 +207,14 @@ export class Repair implements ClusterRepair {
     peer: PeerId,
     { toMinimum = false, ...options }: AbortOptions & { toMinimum?: boolean } = {}
   ): Promise<SchedulingState> {
-    this.#checkMark(peer)
+    this.#checkSchedulingChange(peer)
     const { total, left } = await this.drainProgress(peer, options)
     const pins = Math.max(total, left)
     return this.#components.schedulingStates.set({ peer, kind: 'drain', until: 0, toMinimum, pins }, options)
   }
 
-  /** Other peers obey a mark even if this one is no longer in their cluster. */
-  #checkMark(peer: PeerId): void {
+  /** Other peers obey a scheduling state even if this one is no longer in their cluster. */
+  #checkSchedulingChange(peer: PeerId): void {
     peerIdToBytes(peer)
     checkFault(this.#components.consensus)
   }
@@ -319,8 +319,8 @@ export class Repair implements ClusterRepair {
   }
 
   /**
-   * Reports peers that hold up a drain: a copy is removed only once the other holders have confirmed theirs, and they
-   * reply only to peers that they trust.
+   * Reports peers that hold up a drain: a replica is removed only once the other holders have confirmed theirs, and
+   * they reply only to peers that they trust.
    */
   async #findDistrust(holders: ReadonlySet<PeerId>, options: AbortOptions): Promise<string[]> {
     const { peerId, schedulingStates, label } = this.#components
@@ -435,14 +435,14 @@ export class Repair implements ClusterRepair {
     for (const { peer, kind } of schedulingStates.list()) {
       if (kind !== 'lost') continue
       if (this.#states.isKnown(peer)) await this.uncordon(peer, options)
-      // Starts the time until it counts as gone.
+      // Starts the time until it counts as down.
       else this.#states.get(peer, now)
     }
     this.#reallocator.assignPins(members)
     return returned
   }
 
-  /** Storage of the peers that report it, except for marked ones. */
+  /** Storage of the schedulable peers that report it. */
   async #loads(options: AbortOptions): Promise<Map<PeerId, PeerLoad>> {
     const { consensus, schedulingStates } = this.#components
     const loads = new Map<PeerId, PeerLoad>()

@@ -2,7 +2,7 @@ import type { PeerId } from '@ipfs-cluster/api'
 import { ClusterError, comparePeerIds, peerIdToBytes } from '@ipfs-cluster/api'
 
 /**
- * Kind of a mark:
+ * Kind of a scheduling state:
  *
  * - `maintenance`: the peer may be offline without a reallocation of its pins;
  * - `cordon`: it keeps its pins, and gets no new ones;
@@ -10,13 +10,13 @@ import { ClusterError, comparePeerIds, peerIdToBytes } from '@ipfs-cluster/api'
  * - `left`: it was drained and has been removed, so nobody misses it; without effect once it is back online;
  * - `lost`: an imported pinset names it, but it has not been online since: its pins are reallocated if it does not
  * return;
- * - `none`: the mark was cleared; kept for a while, so that a peer that was offline does not restore an old mark.
+ * - `none`: the state was cleared; kept for a while, so that a peer that was offline does not restore an old state.
  *
- * Peers ignore marks of a kind that they do not know.
+ * Peers ignore scheduling states of a kind that they do not know.
  */
 export type SchedulingKind = 'maintenance' | 'cordon' | 'drain' | 'left' | 'lost' | 'none'
 
-/** A mark on a peer, replicated to all peers. Times are Unix milliseconds. */
+/** Scheduling state of a peer, replicated to all peers. Times are Unix milliseconds. */
 export interface SchedulingState {
   readonly peer: PeerId
   readonly kind: SchedulingKind
@@ -30,29 +30,29 @@ export interface SchedulingState {
   readonly pins?: number
 }
 
-/** The latest time with an RFC 3339 form, in which marks are shown. */
+/** The latest time with an RFC 3339 form, in which scheduling states are shown. */
 const MAX_TIME = Date.parse('9999-12-31T23:59:59.999Z')
 
 const KINDS: readonly string[] = ['maintenance', 'cordon', 'drain', 'left', 'lost', 'none'] satisfies SchedulingKind[]
 
-/** True if a mark replaces another one on the same peer: the latest wins, with the same result on every peer. */
+/** True if a state replaces another state of the same peer. The latest wins, with the same result on every peer. */
 export function replaces(state: SchedulingState, other: SchedulingState | undefined): boolean {
   if (other === undefined) return true
   return state.at === other.at ? encodeSchedulingState(state) > encodeSchedulingState(other) : state.at > other.at
 }
 
-/** Effect of a mark on a peer that is online or expected back. */
+/** Effect of a scheduling state on a peer that is online or expected back. */
 export function kindAt({ kind, until }: SchedulingState, now: number): SchedulingKind {
   return kind === 'left' || (until !== 0 && until <= now) ? 'none' : kind
 }
 
-/** Encodes a mark as JSON, for messages and the datastore. */
+/** Encodes a scheduling state as JSON, for messages and the datastore. */
 export function encodeSchedulingState({ peer, kind, at, until, toMinimum, pins }: SchedulingState): string {
   return JSON.stringify({ peer, kind, at, until, toMinimum, pins })
 }
 
 /**
- * Decodes a mark.
+ * Decodes a scheduling state.
  *
  * @throws ClusterError `ERR_BAD_ENCODING`
  */
@@ -65,7 +65,7 @@ export function parseSchedulingState(text: string): SchedulingState {
   return { peer, kind, at, until, toMinimum: toMinimum === true, ...(isCount(pins) && { pins }) }
 }
 
-/** Sorts marks by peer ID. */
+/** Sorts scheduling states by peer ID. */
 export function compareSchedulingStates(a: SchedulingState, b: SchedulingState): number {
   return comparePeerIds(a.peer, b.peer)
 }

@@ -24,7 +24,7 @@ import {
 
 const KEY_PREFIX = `${OWN_PREFIX}/scheduling/`
 
-/** Pubsub topic for the marks of a cluster. Go peers do not subscribe to it. */
+/** Pubsub topic for the scheduling states of a cluster. Go peers do not subscribe to it. */
 export function schedulingTopic(clusterName: string): string {
   return `ipfs-cluster-ts/scheduling/1/${clusterName}`
 }
@@ -32,27 +32,27 @@ export function schedulingTopic(clusterName: string): string {
 export interface SchedulingStatesComponents {
   logger: ComponentLogger
   isTrusted(peer: PeerId): boolean
-  /** Has to be open from start to stop. Absent: marks are not stored. */
+  /** Has to be open from start to stop. Absent: scheduling states are not stored. */
   datastore?: Pick<Datastore, 'entries' | 'put' | 'delete'>
-  /** Absent: marks are not sent to other peers. */
+  /** Absent: scheduling states are not sent to other peers. */
   topic?: Topic
   /** Unix milliseconds. */
   now?(): number
 }
 
 export interface SchedulingStatesEvents {
-  /** A mark was set or cleared, by any peer. */
+  /** A scheduling state was set or cleared, by any peer. */
   state: SchedulingState
 }
 
 /**
- * The marks on the peers of the cluster. Every peer stores all marks, and sends them to peers that join, so that they
- * survive the loss of any peer, including the marked one. The latest mark on a peer wins.
+ * The scheduling states of the peers. Every peer stores all states, and sends them to peers that join, so that they
+ * survive the loss of any peer. The latest state of a peer wins.
  */
 export class SchedulingStates implements Startable, EventSource<SchedulingStatesEvents> {
   readonly #components: SchedulingStatesComponents
   readonly #log: Logger
-  /** Limits warnings about marks of other peers, which may send any number of messages. */
+  /** Limits warnings about scheduling states of other peers, which may send any number of messages. */
   readonly #warnings: Logger
   readonly #events: EventBus<SchedulingStatesEvents>
   readonly #states = new Map<PeerId, SchedulingState>()
@@ -89,7 +89,7 @@ export class SchedulingStates implements Startable, EventSource<SchedulingStates
     await this.#writing
   }
 
-  /** Marks in effect, sorted by peer ID. */
+  /** Scheduling states in effect, sorted by peer ID. */
   list(): SchedulingState[] {
     return [...this.#states.values()].filter(({ peer }) => this.kindOf(peer) !== 'none').sort(compareSchedulingStates)
   }
@@ -109,19 +109,20 @@ export class SchedulingStates implements Startable, EventSource<SchedulingStates
     return state?.kind === 'left' && state.at >= since
   }
 
-  /** Other peers that exchange marks, which are those of this implementation. */
+  /** Other peers that exchange scheduling states, which are those of this implementation. */
   subscribers(): PeerId[] {
     return this.#components.topic?.subscribers() ?? []
   }
 
   /**
-   * Sets a mark. Resolves when it is stored on this peer; other peers receive it at once if they are online.
+   * Sets a scheduling state. Resolves when it is stored on this peer; other peers receive it at once if they are
+   * online.
    *
    * @throws ClusterError `ERR_SCHEDULING_LIMIT`
    */
   async set(state: Omit<SchedulingState, 'at'>, options: AbortOptions = {}): Promise<SchedulingState> {
     options.signal?.throwIfAborted()
-    // Later than the mark that it replaces, which another peer may have set with another clock.
+    // Later than the scheduling state that it replaces, which another peer may have set with another clock.
     const at = Math.max(this.#now(), (this.#states.get(state.peer)?.at ?? 0) + 1)
     const replacement: SchedulingState = { ...state, at }
     if (!this.#hasCapacity(state.peer)) {
@@ -136,7 +137,7 @@ export class SchedulingStates implements Startable, EventSource<SchedulingStates
     return replacement
   }
 
-  /** Sends all marks to all peers, which may have missed some. */
+  /** Sends all scheduling states to all peers, which may have missed some. */
   async publishAll(): Promise<void> {
     const states = [...this.#states.values()]
     for (let i = 0; i < states.length; i += STATES_PER_MESSAGE)
@@ -159,7 +160,7 @@ export class SchedulingStates implements Startable, EventSource<SchedulingStates
     }
   }
 
-  /** @throws ClusterError `ERR_BAD_ENCODING`, also for a mark from the future */
+  /** @throws ClusterError `ERR_BAD_ENCODING`, also for a scheduling state from the future */
   #decode(text: string): SchedulingState {
     const state = parseSchedulingState(text)
     if (state.at <= this.#now() + MAX_CLOCK_LEAD) return state
@@ -176,7 +177,7 @@ export class SchedulingStates implements Startable, EventSource<SchedulingStates
     }
   }
 
-  /** Applies a mark at once, and writes it to disk in order. */
+  /** Applies a scheduling state at once, and writes it to disk in order. */
   async #store(state: SchedulingState): Promise<void> {
     this.#states.set(state.peer, state)
     this.#log.info(describeSchedulingState(state))

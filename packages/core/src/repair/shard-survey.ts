@@ -77,7 +77,7 @@ export class ShardSurvey {
     if (down.size < 2) return []
     const shards = consensus.state.list({ ...options, types: PinTypeBits['shard-pin'] })
     for await (const { cid, reference, allocations } of paced(shards, options)) {
-      // A shard that is being rebuilt on another peer is still allocated to the gone one.
+      // A shard that is being rebuilt on another peer is still allocated to the peer that is down.
       if (reference === null || allocations?.some((peer) => down.has(peer)) !== true) continue
       const key = keyOfCid(reference)
       const ofGroup = lost.get(key) ?? []
@@ -155,7 +155,7 @@ export class ShardSurvey {
         if (left-- === 0) return
         const pin = await consensus.state.get(cid, options)
         if (pin === undefined || !isCodedShard(pin) || pin.allocations?.includes(peer) !== true) continue
-        // A peer that is away is expected back with the shard.
+        // The peer is expected back with the shard.
         const peerStates = pin.allocations.map((each) => states.get(each, performance.now(), true))
         if (peerStates.includes('expected')) continue
         const hasCopy = pin.allocations.some((each) => each !== peer && states.isOnline(each))

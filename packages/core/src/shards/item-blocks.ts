@@ -54,7 +54,7 @@ export class ItemBlocks {
   }
 
   /** True if all data shards are on peers that are up, so that IPFS nodes can read the item without rebuilt blocks. */
-  async isWhole(): Promise<boolean> {
+  async isIntact(): Promise<boolean> {
     const { code, groups } = this.#manifest
     const shards = groups.flatMap((group) => [...group.slice(0, code.data), ...group.slice(-1)])
     return this.#components.finder.areAvailable(shards, { ...this.#options, timeout: LOCATE_TIMEOUT })

@@ -31,7 +31,7 @@ export async function incompleteContent(
   options: AbortOptions = {}
 ): Promise<ContentSource | undefined> {
   const item = await ItemBlocks.open(components, root, { ...options, usesNode: true })
-  if (item === undefined || (await item.isWhole())) return undefined
+  if (item === undefined || (await item.isIntact())) return undefined
   return new ItemContent(components.ipfs, async () => item)
 }
 

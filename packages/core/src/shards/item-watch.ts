@@ -47,8 +47,8 @@ export interface ItemWatchComponents {
 export const UNKNOWN_ITEM: AssessedItem = { state: 'unknown', margin: -1, toleratedPeers: 0, mayBeReadable: true }
 
 /**
- * Tracks the remaining redundancy of all erasure-coded items, by their keys in the pinset. An item is read again when one
- * of its pins changes.
+ * Tracks the remaining redundancy of all erasure-coded items, by their keys in the pinset. An item is read again when
+ * one of its pins changes.
  */
 export class ItemWatch implements Startable {
   readonly #components: ItemWatchComponents
@@ -232,7 +232,7 @@ export class ItemWatch implements Startable {
     this.#counted = undefined
   }
 
-  /** Emits an event for each item that has become critical, or is whole after that. */
+  /** Emits an event for each item that has become critical, or is healthy after that. */
   async #reportChanges(): Promise<void> {
     if (this.#risks.size === 0) {
       this.#hasAssessed = true

@@ -14,7 +14,7 @@ export interface ShardLocation {
   /** Peers that respond. Those that have pinned the shard come first. */
   readonly holders: readonly PeerId[]
   /** Peers that are down or do not respond. */
-  readonly away: readonly PeerId[]
+  readonly unreachable: readonly PeerId[]
 }
 
 /** The index shard of a group, and a function that reads its blocks from the peers that have it. */
@@ -58,10 +58,10 @@ export class ShardFinder {
    * @throws ClusterError `ERR_SHARDS_LOST` if no peer has the index shard, `ERR_BAD_ENCODING` if it is no index shard
    */
   async group(indexShard: CID, { timeout, ...options }: AskOptions): Promise<FoundGroup> {
-    const { holders, away } = await this.locate(indexShard, { ...options, timeout })
+    const { holders, unreachable } = await this.locate(indexShard, { ...options, timeout })
     if (holders.length === 0) {
       const reason = `all peers with index shard ${cidToText(indexShard)} are down`
-      throw new ClusterError('ERR_SHARDS_LOST', `${reason}: ${this.#adviceFor(1, away)}`)
+      throw new ClusterError('ERR_SHARDS_LOST', `${reason}: ${this.#adviceFor(1, unreachable)}`)
     }
     const getNode: GetBlock = (cid, each) => this.read(holders, cid, each)
     return { ...(await readIndex(indexShard, getNode, options)), getNode }
@@ -79,7 +79,7 @@ export class ShardFinder {
     const pinned = [...answering(true), ...retaining]
     const shardState = pinned.length > 0 ? 'healthy' : listed.length > 0 ? 'suspect' : 'lost'
     const holders = [...pinned, ...answering(false)]
-    return { state: shardState, holders, away: allocations.filter((peer) => !holders.includes(peer)) }
+    return { state: shardState, holders, unreachable: allocations.filter((peer) => !holders.includes(peer)) }
   }
 
   /** True if all shards are on peers that are up. Each peer is asked for one of its shards only. */
@@ -102,16 +102,16 @@ export class ShardFinder {
    * @throws ClusterError `ERR_SHARDS_LOST` with the names of the peers to start
    */
   checkEnough({ data }: ErasureCode, locations: readonly ShardLocation[], options?: ErrorOptions): void {
-    const away = locations.filter(({ holders }) => holders.length === 0)
-    const readable = locations.length - away.length
+    const unreachable = locations.filter(({ holders }) => holders.length === 0)
+    const readable = locations.length - unreachable.length
     if (readable >= data) return
     const counts = `${readable} of ${locations.length} shards can be read, and ${data} are needed`
-    const peers = away.flatMap((location) => location.away)
+    const peers = unreachable.flatMap((location) => location.unreachable)
     throw new ClusterError('ERR_SHARDS_LOST', `${counts}: ${this.#adviceFor(data - readable, peers)}`, options)
   }
 
-  #adviceFor(missing: number, away: readonly PeerId[]): string {
-    const peers = [...new Set(away)].map((peer) => this.#components.label(peer)).join(', ')
+  #adviceFor(missing: number, unreachable: readonly PeerId[]): string {
+    const peers = [...new Set(unreachable)].map((peer) => this.#components.label(peer)).join(', ')
     return `restart ${missing === 1 ? 'one' : missing} of these peers: ${peers}`
   }
 
@@ -124,9 +124,9 @@ export class ShardFinder {
     holders: readonly PeerId[],
     cid: CID,
     {
-      onAway,
+      onUnreachable,
       ...options
-    }: AbortOptions & { /** Called for peers that do not respond. */ onAway?: (peer: PeerId) => void }
+    }: AbortOptions & { /** Called for peers that do not respond. */ onUnreachable?: (peer: PeerId) => void }
   ): Promise<Uint8Array> {
     const reasons: string[] = []
     for (const peer of holders) {
@@ -136,7 +136,7 @@ export class ShardFinder {
         return data
       } catch (err) {
         options.signal?.throwIfAborted()
-        if (!isResponse(err)) onAway?.(peer)
+        if (!isResponse(err)) onUnreachable?.(peer)
         reasons.push(`${peer}: ${messageOf(err)}`)
       }
     }

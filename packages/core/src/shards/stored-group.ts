@@ -7,7 +7,7 @@ import type { BlockRange, ReadBlock, RepairPlan, ShardBlock, ShardList } from '@
 import { planRepair, readLists, rebuildBlocks } from '@ipfs-cluster/erasure'
 import type { FoundGroup, ShardFinder, ShardLocation } from './shard-finder.ts'
 
-const LOST: ShardLocation = { state: 'lost', holders: [], away: [] }
+const LOST: ShardLocation = { state: 'lost', holders: [], unreachable: [] }
 
 interface StoredGroupComponents {
   finder: ShardFinder
@@ -21,7 +21,7 @@ export class StoredGroup {
   readonly #group: FoundGroup
   readonly #locations: readonly ShardLocation[]
   /** Peers that have stopped responding since. */
-  readonly #away = new Set<PeerId>()
+  readonly #unreachable = new Set<PeerId>()
   /** Shards with blocks that could not be read. Other shards are preferred to them. */
   readonly #failed = new Set<number>()
   #lists: Promise<readonly ShardList[]> | undefined
@@ -72,7 +72,10 @@ export class StoredGroup {
    * @throws ClusterError `ERR_SHARDS_LOST` if no peer has it
    */
   async read(shard: number, cid: CID, options: AbortOptions): Promise<Uint8Array> {
-    return this.#finder.read(this.#holders(shard), cid, { ...options, onAway: (peer) => this.#away.add(peer) })
+    return this.#finder.read(this.#holders(shard), cid, {
+      ...options,
+      onUnreachable: (peer) => this.#unreachable.add(peer)
+    })
   }
 
   /**
@@ -112,7 +115,7 @@ export class StoredGroup {
   }
 
   #holders(shard: number): PeerId[] {
-    return (this.#locations[shard]?.holders ?? []).filter((peer) => !this.#away.has(peer))
+    return (this.#locations[shard]?.holders ?? []).filter((peer) => !this.#unreachable.has(peer))
   }
 
   /** Available shards, in order of preference. */
@@ -128,7 +131,7 @@ export class StoredGroup {
       return {
         ...location,
         holders,
-        away: holders.length > 0 ? location.away : [...location.away, ...location.holders]
+        unreachable: holders.length > 0 ? location.unreachable : [...location.unreachable, ...location.holders]
       }
     })
   }

@@ -24,7 +24,7 @@ async function read(blocks: readonly Block[], root: CID): Promise<{ cids: string
 }
 
 describe('the blocks of a DAG', () => {
-  it('follow those that they link to, and are read ahead', async () => {
+  it('are ordered children first, and are read ahead', async () => {
     const leaves = Array.from({ length: 40 }, (_, i) => rawBlock(Buffer.from([i])))
     const inner = [leaves.slice(0, 30), leaves.slice(30)].map((some) => cborBlock(some.map(({ cid }) => cid)))
     const root = cborBlock({ a: inner[0]!.cid, b: [inner[1]!.cid, 5] })

@@ -42,9 +42,9 @@ export const NO_SHARDS: ShardComponents = {
   openGroup: async () => [],
   putLocal: async () => {},
   relocate: async () => [],
-  pinPart: async () => true,
+  pinChild: async () => true,
   pinItems: async () => {},
-  unpinParts: async () => {}
+  unpinChildren: async () => {}
 }
 
 export interface AddResult {
@@ -102,8 +102,8 @@ export function noise(length: number, seed: number = 1): Uint8Array {
 /** Converts a recorded multipart body with the boundary `XXcapXX` to entries, like the HTTP server does. */
 export async function* multipartEntries(body: string): AsyncGenerator<AddEntry> {
   const parts = body.split('--XXcapXX')
-  const isWhole = parts.at(-1) === '--\r\n'
-  for (const part of isWhole ? parts.slice(1, -1) : parts.slice(1)) {
+  const isIntact = parts.at(-1) === '--\r\n'
+  for (const part of isIntact ? parts.slice(1, -1) : parts.slice(1)) {
     const split = part.indexOf('\r\n\r\n')
     const head = part.slice(0, split)
     const content = part.slice(split + 4).replace(/\r\n$/, '')
@@ -113,5 +113,5 @@ export async function* multipartEntries(body: string): AsyncGenerator<AddEntry> 
     else if (type === 'application/symlink') yield { ...file(path, content), kind: 'symlink' }
     else yield file(path, content)
   }
-  if (!isWhole) throw new Error('multipart: NextPart: EOF')
+  if (!isIntact) throw new Error('multipart: NextPart: EOF')
 }

@@ -38,7 +38,7 @@ describe('placePin', () => {
     expect(extended).toMatchObject({ outcome: 'extended', numbers: [2, 1, 4, 3] })
   })
 
-  it('removes peers above the maximum, and those that are gone', () => {
+  it('removes peers above the maximum, and those that are down', () => {
     const input = { able: [1, 2, 3, 4], stored: [3, 8, 1, 2] }
     expect(place({ factors: [1, 2], ...input })).toMatchObject({ outcome: 'reduced', numbers: [3, 1] })
   })

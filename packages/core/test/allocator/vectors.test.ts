@@ -4,7 +4,7 @@ import type { Metric, PeerId, Pin } from '@ipfs-cluster/api'
 import { nullLogger } from '@ipfs-cluster/runtime'
 import { readFile } from 'node:fs/promises'
 import { metricsAllocator } from '../../src/allocator/index.ts'
-import { ItemParts } from '../../src/pinning/sharded/item-parts.ts'
+import { ChildPins } from '../../src/pinning/sharded/child-pins.ts'
 import { Pinning } from '../../src/pinning/pinning.ts'
 import { withReplicationFactors } from '../../src/pinning/pin-checks.ts'
 import { MetricStore } from '../../src/monitor/index.ts'
@@ -96,7 +96,7 @@ async function run(test: Case): Promise<readonly PeerId[]> {
   const consensus = { state, logPin: done, logUnpin: done, swapPin: async () => Promise.resolve(true) }
   const log = nullLogger.forComponent('cluster')
   const components = { consensus, ipfs: { resolve: never, getBlock: never }, log }
-  const parts = new ItemParts({ ...components, peerId: 'a' })
+  const parts = new ChildPins({ ...components, peerId: 'a' })
   const marks = { list: () => [] }
   const pinning = new Pinning(
     { ...components, allocator, parts, marks, untilPinned: done, isTrustedToStore: () => true },

@@ -20,7 +20,7 @@ describe('a buffer of lines', () => {
     )
   })
 
-  it('quotes bytes that are no text as they are read elsewhere', () => {
+  it('quotes invalid UTF-8 consistently with the decoder', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 20 }), (bytes) => {
         const line = new LineBuffer()
@@ -31,7 +31,7 @@ describe('a buffer of lines', () => {
     )
   })
 
-  it('puts pieces of any length together', () => {
+  it('concatenates chunks of any length', () => {
     const pieces = fc.array(fc.oneof(texts, fc.string({ minLength: 2000, maxLength: 5000 })), { maxLength: 30 })
     fc.assert(
       fc.property(pieces, fc.infiniteStream(fc.nat(2)), (all, kinds) => {

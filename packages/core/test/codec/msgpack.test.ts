@@ -152,7 +152,7 @@ describe('msgpack of the Go release', () => {
   })
 })
 
-describe('what the Go decoder takes', () => {
+describe('input that the Go decoder accepts', () => {
   const cases = readVectors('msgpack_decode_acceptance.json')
 
   it.each(cases.map((vector) => [vector.name, vector] as const))('%s', (name, { go_type = '', hex = '', extra }) => {
@@ -167,7 +167,7 @@ describe('what the Go decoder takes', () => {
 })
 
 describe('msgpack against hostile input', () => {
-  it('throws an error of its own wherever a message is cut', () => {
+  it('throws a decoding error for any truncated message', () => {
     for (const { go_type = '', hex = '' } of vectors) {
       const codec = TYPES[go_type]?.codec
       if (codec === undefined) throw new Error(`no codec for ${go_type}`)
@@ -179,7 +179,7 @@ describe('msgpack against hostile input', () => {
     }
   })
 
-  it('never fails in another way on any bytes', () => {
+  it('throws only decoding errors for arbitrary bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), fc.constantFrom(...Object.values(TYPES)), (bytes, { codec }) => {
         try {
@@ -214,7 +214,7 @@ describe('msgpack against hostile input', () => {
     expect(decodeMsgpack(msgpack.versionMsgpack, nested)).toEqual({ version: '1' })
   })
 
-  it('refuses negative numbers where there can be none', () => {
+  it('rejects negative numbers in unsigned fields', () => {
     for (const codec of [msgpack.uint, msgpack.uint64] as MsgpackCodec<unknown>[]) {
       expect(() => decodeMsgpack(codec, fromHex('ff'))).toThrow('expected an unsigned integer, not -1')
     }
@@ -246,7 +246,7 @@ describe('msgpack codecs', () => {
     )
   })
 
-  it('name every key when asked to, with nil for nothing', () => {
+  it('include every key on request, with nil for empty values', () => {
     const codec = struct<api.Pin>(msgpack.everyKey(msgpack.pinMsgpackFields))
     const pin = decodeMsgpack(msgpack.pinMsgpack, fromHex('80'))
     const hex = toHex(encodeMsgpack(codec, pin))
@@ -257,7 +257,7 @@ describe('msgpack codecs', () => {
 
 const PEER = '12D3KooWMAWNNLgRRsWu5Ah4hd6ecnoWGg78kCGpHaY7UAAJiLrF'
 
-describe('what a status says beside what Go knows', () => {
+describe('a status extension that the Go release lacks', () => {
   const detail = {
     ...{
       reason: 'at position 2 of 7 in the queue',
@@ -270,13 +270,13 @@ describe('what a status says beside what Go knows', () => {
   }
   const info = { ...decodeMsgpack(msgpack.pinInfoMsgpack, Uint8Array.of(0x80)), status: 'pin_queued' as const }
 
-  it('travels under a key of its own', () => {
+  it('is encoded under a separate key', () => {
     expect(
       decodeMsgpack(msgpack.pinInfoMsgpack, encodeMsgpack(msgpack.pinInfoMsgpack, { ...info, detail })).detail
     ).toEqual(detail)
   })
 
-  it('is left out where there is nothing to say', () => {
+  it('is omitted if it is empty', () => {
     const bytes = encodeMsgpack(msgpack.pinInfoMsgpack, info)
     expect(Buffer.from(bytes).includes(Buffer.from([0xa1, 0x78]))).toBe(false)
     expect(api.PinInfo.toJSON(info)).not.toHaveProperty('detail')
@@ -284,7 +284,7 @@ describe('what a status says beside what Go knows', () => {
     expect(api.ExplainedPinInfo.toJSON(explained)).not.toHaveProperty(['peer_map', PEER, 'detail'])
   })
 
-  it('is told as JSON only to those who ask for it', () => {
+  it('is included in JSON only on request', () => {
     const explained = { ...info, peerMap: { [PEER]: { ...info, detail } }, allocation: undefined }
     expect(api.PinInfo.toJSON({ ...info, detail })).not.toHaveProperty('detail')
     expect(api.GlobalPinInfo.toJSON(explained)).not.toHaveProperty(['peer_map', PEER, 'detail'])

@@ -23,7 +23,7 @@ const isKeyOfSomeCid = (key: string): boolean => {
 }
 
 describe('keys of pins', () => {
-  it('are those of CIDs', () => {
+  it('match the keys of CIDs', () => {
     fc.assert(
       fc.property(cids, (bytes) => {
         const cid = cidFromBytes(bytes)
@@ -34,7 +34,7 @@ describe('keys of pins', () => {
     )
   })
 
-  it('are no others, however alike', () => {
+  it('exclude similar keys that encode no CID', () => {
     const digit = fc.constantFrom(...'ABIQZ27abc018="\n/')
     const changed = fc.tuple(cids, fc.nat(200), digit).map(([bytes, at, character]) => {
       const key = encodeBase32Upper(bytes)
@@ -47,7 +47,7 @@ describe('keys of pins', () => {
     )
   })
 
-  it('are named without what could tamper with a line when they are none', () => {
+  it('are sanitized for logging if they are invalid', () => {
     expect(keyToText('a"b\n{}\u001b[31m')).toBe(String.raw`"a\"b\n{}\u001b[31m"`)
   })
 })

@@ -30,7 +30,7 @@ describe('pins in protobuf', () => {
     }
   })
 
-  it('reads back what it writes', () => {
+  it('survives a round trip', () => {
     fc.assert(fc.property(storedPins, (pin) => expect(decodePin(encodePin(pin))).toEqual(pin)))
   })
 
@@ -42,7 +42,7 @@ describe('pins in protobuf', () => {
     expect(isDefined(decodePin(fromHex('0a03ffffff')).cid)).toBe(false)
   })
 
-  it('throws an error of its own, or reads a pin, wherever the bytes are cut', () => {
+  it('returns a pin or throws a decoding error for any truncated input', () => {
     for (const { hex = '' } of vectors) {
       for (let end = 0; end < hex.length / 2; end++) {
         try {
@@ -54,7 +54,7 @@ describe('pins in protobuf', () => {
     }
   })
 
-  it('never fails in another way on any bytes', () => {
+  it('throws only decoding errors for arbitrary bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => {
         try {
@@ -103,7 +103,7 @@ describe('keys of pins', () => {
     fc.assert(fc.property(cids, (cid) => expect(pinKeyToCid(pinKey(cid)).equals(cid)).toBe(true)))
   })
 
-  it('refuses what is no key', () => {
+  it('rejects invalid keys', () => {
     for (const key of ['', 'A', 'AFYBE!', 'CIQ']) expect(() => pinKeyToCid(key)).toThrow()
   })
 })

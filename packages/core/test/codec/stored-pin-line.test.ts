@@ -14,7 +14,7 @@ function lineOf(key: string, value: Uint8Array): string {
 }
 
 describe('lines of stored pins', () => {
-  it('are those of the decoded pins', () => {
+  it('match the decoded pins', () => {
     fc.assert(
       fc.property(storedPins, (pin) => {
         expect(lineOf(pinKey(pin.cid), encodePin(pin))).toBe(Pin.toLine(pin))
@@ -23,7 +23,7 @@ describe('lines of stored pins', () => {
     )
   })
 
-  it('are those of the decoded pins for what Go wrote, whatever key it is under', () => {
+  it('match the decoded pins for values written by Go, under any key', () => {
     for (const { hex = '' } of readVectors('pins_protobuf.json')) {
       fc.assert(
         fc.property(cids, (cid) => {
@@ -35,7 +35,7 @@ describe('lines of stored pins', () => {
     }
   })
 
-  it('are those of an export', () => {
+  it('match an export', () => {
     for (const line of readFixture('state_export.ndjson').trim().split('\n')) {
       const stored = readVectors('pins_protobuf.json').find(
         ({ extra }) => JSON.stringify(extra?.['json_after_decode']) === line
@@ -45,7 +45,7 @@ describe('lines of stored pins', () => {
     }
   })
 
-  it('fail on any bytes as decoding does, or agree with it', () => {
+  it('agree with the decoder on arbitrary bytes, including its errors', () => {
     const key = pinKey(decodePin(fromHex(readVectors('pins_protobuf.json')[0]?.hex ?? '')).cid)
     const mutated = fc
       .tuple(storedPins, fc.nat(), fc.nat(255))

@@ -50,7 +50,7 @@ describe('a history is not linearizable', () => {
     expect(isLinearizable(operations)).toBe(false)
   })
 
-  it('and says which register that was', () => {
+  it('and reports the affected register', () => {
     const history = new History()
     history.add('x', write('a', 0, 1))
     history.add('y', write('b', 0, 1))

@@ -213,7 +213,7 @@ function failing(current: ClusterState): HealthCheck[] {
 }
 
 describe('healthChecks', () => {
-  it('has each check once, and says what is well', () => {
+  it('reports each check once, with a text for the ok state', () => {
     const checks = healthChecks(state([node1, node2]))
     expect(new Set(checks.map(({ name }) => name)).size).toBe(checks.length)
     expect(checks.every((check) => check.state === 'ok' && check.text !== '' && check.advice === '')).toBe(true)
@@ -244,7 +244,7 @@ describe('healthChecks', () => {
     expect(failing(current).map(({ name, state: result }) => `${name} ${result}`)).toEqual([expected])
   })
 
-  it('begins with critical problems, since the first peer that had one', () => {
+  it('lists critical problems first, with their earliest start time', () => {
     const later = new Time(since.seconds + 9)
     const peers: Record<string, Time>[] = [
       { pins: since },
@@ -278,7 +278,7 @@ describe('healthChecks', () => {
     ])
   })
 
-  it('accepts peers of the Go release beside those of this one, and peers that are away on purpose', () => {
+  it('accepts mixed Go and TypeScript peers, and peers that are down on purpose', () => {
     const ours = peer('node3', { version: '1.1.6+ts.0.1.0' })
     const away = ['drain', 'maintenance'].map((schedulingState) =>
       peer(schedulingState, { state: 'down', schedulingState })
@@ -286,7 +286,7 @@ describe('healthChecks', () => {
     expect(failing(state([node1, ours, ...away]))).toEqual([])
   })
 
-  it('does not take others for lost before it can know them, or guess what it has not asked', () => {
+  it('reports unknown during startup and for peers that it has not queried', () => {
     const starting = { ...state([node1, down], { unavailable: 3 }), isSettled: false }
     expect(failing(starting).map(({ name, state: result }) => [name, result])).toEqual([
       ['replicas', 'unknown'],

@@ -37,7 +37,7 @@ const watch = new HealthWatch(
 afterEach(async () => watch.stop())
 
 describe('HealthWatch', () => {
-  it('logs when a check changes its state, once, and tells since when', async () => {
+  it('logs each state change once, and reports its time', async () => {
     const sinceOf = (state: ClusterState): Time | undefined =>
       watch.check(state).find(({ name }) => name === 'replicas')?.since
     watch.afterStart()

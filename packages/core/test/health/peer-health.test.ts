@@ -23,7 +23,7 @@ describe('the checks of a peer', () => {
     expect(failedChecks(state, START)).toEqual(expected)
   })
 
-  it('have the time since which a problem lasts, and wait for some to last', () => {
+  it('record when a problem started, and respect its hold time', () => {
     const health = new PeerHealth()
     const at = (minutes: number): Time => Time.fromDate(new Date(START + minutes * MINUTE))
     const update = (minutes: number, state: PeerState): Record<string, Time> =>

@@ -48,7 +48,7 @@ describe('assessSafety', () => {
     })
   })
 
-  it('adds up what is not available if peers were lost, with the erasure-coded items', async () => {
+  it('counts the pins that would be unavailable without some peers, including erasure-coded pins', async () => {
     expect(await assessSafety(components, { without: [B, B] })).toMatchObject({
       without: [B],
       unavailable: 0,

@@ -43,7 +43,7 @@ async function realPeer(identity: Identity, trustedPeers: '*' | PeerId[], bootst
   Object.assign(config.consensus.crdt ?? {}, { trustedPeers, clusterName: CLUSTER_NAME })
   const init = peerInitFromConfig(config, { identity, location: join(directory, 'leveldb'), directory, bootstrap })
   const { logger, lines } = memoryLogger()
-  const peer = createPeer({ ...init, logger, parts: { ipfs: () => ipfs } })
+  const peer = createPeer({ ...init, logger, overrides: { ipfs: () => ipfs } })
   await peer.start()
   await peer.cluster.ready()
   const stop = async (): Promise<void> => {

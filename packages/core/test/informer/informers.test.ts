@@ -5,7 +5,7 @@ const ipfs = { repoStat: async () => ({ repoSize: 30n, storageMax: 100n }) }
 const queueOf = (size: number): { tracker: { queueSize(): number } } => ({ tracker: { queueSize: () => size } })
 
 describe('informers', () => {
-  it('tell the room that is left, or used', async () => {
+  it('report free or used space', async () => {
     expect(await diskInformer()({ ipfs }).read()).toEqual([{ name: 'freespace', value: '70', weight: 70n }])
     expect(await diskInformer({ metricType: 'reposize' })({ ipfs }).read()).toEqual([
       { name: 'reposize', value: '30', weight: -30n }
@@ -18,19 +18,19 @@ describe('informers', () => {
     ['without room at all', 0n, 0n, 'the IPFS node is full'],
     ['larger than can be', 0n, 2n ** 63n, 'reported an invalid value'],
     ['of a negative size', -1n - 2n ** 63n, 0n, 'reported an invalid value']
-  ])('tell nothing of a disk that is %s', async (_, repoSize, storageMax, words) => {
+  ])('report no metric for a disk that is %s', async (_, repoSize, storageMax, words) => {
     const stat = { repoStat: async () => ({ repoSize, storageMax }) }
     await expect(diskInformer()({ ipfs: stat }).read()).rejects.toThrow(words)
   })
 
-  it.each([[-1n], [2n ** 63n]])('tell nothing of a repository of %s bytes', async (repoSize) => {
+  it.each([[-1n], [2n ** 63n]])('report no metric for a repository of %s bytes', async (repoSize) => {
     const stat = { repoStat: async () => ({ repoSize, storageMax: 10n }) }
     await expect(diskInformer({ metricType: 'reposize' })({ ipfs: stat }).read()).rejects.toThrow(
       'reported an invalid value'
     )
   })
 
-  it('take a disk without a limit for a large one, of which many add up', async () => {
+  it('report an unlimited disk as a large value that can be summed', async () => {
     const stat = { repoStat: async () => ({ repoSize: 5n, storageMax: 2n ** 64n - 1n }) }
     const [reading] = await diskInformer()({ ipfs: stat }).read()
     expect(reading).toMatchObject({ name: 'freespace', value: '18446744073709551610' })
@@ -49,7 +49,7 @@ describe('informers', () => {
     expect(asked).toEqual([['recursive', 'direct']])
   })
 
-  it('tell the queue, in buckets for the comparison', async () => {
+  it('report the queue length, with a bucketed weight', async () => {
     const read = async (size: number, weightBucketSize?: number): Promise<unknown> => {
       const init = weightBucketSize === undefined ? {} : { weightBucketSize }
       const [reading] = await pinqueueInformer(init)(queueOf(size)).read()
@@ -60,7 +60,7 @@ describe('informers', () => {
     expect(await read(7, 0)).toEqual(['7', -7n])
   })
 
-  it('tell tags as groups', async () => {
+  it('report tags as groups', async () => {
     const { ttl, read } = tagsInformer({ metricTtl: 5, tags: { region: 'eu', rack: '1' } })()
     expect(ttl).toBe(5)
     expect(await read()).toEqual([

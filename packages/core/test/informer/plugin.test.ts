@@ -16,8 +16,8 @@ function reading(answer: unknown, lines: string[] = []): Informer {
   return withPlugin({ name: 'mine', ttl: 10_000, read: () => answer }, lines)
 }
 
-describe('an informer of the user', () => {
-  it('tells what it reads', async () => {
+describe('an informer plugin', () => {
+  it('reports its readings', async () => {
     const informer = reading([
       { name: 'load', value: '0.5', weight: -5 },
       { name: 'tag:rack', value: 'r1', partitionable: true }
@@ -39,7 +39,7 @@ describe('an informer of the user', () => {
     ['no word', { partitionable: 'yes' }, 'partitionable of load'],
     ['no name', { name: '' }, 'no usable name'],
     ['the life of the peer', { name: 'ping' }, 'ping is reserved']
-  ])('leaves out %s, and says so', async (_, wrong, words) => {
+  ])('drops and logs %s', async (_, wrong, words) => {
     const lines: string[] = []
     const good = { name: 'good', value: '1', weight: 1n, partitionable: false }
     const informer = reading([{ name: 'load', value: '1', weight: 1, ...wrong }, good, null], lines)
@@ -50,7 +50,7 @@ describe('an informer of the user', () => {
     expect(lines[0]).toContain('a reading is not an object')
   })
 
-  it('never tells a weight that others cannot read', async () => {
+  it('never reports a weight that other peers cannot decode', async () => {
     await fc.assert(
       fc.asyncProperty(fc.oneof(fc.bigInt(), fc.double(), fc.integer()), async (weight) => {
         const [told] = await reading([{ name: 'load', value: '', weight }]).read()
@@ -96,7 +96,7 @@ describe('an informer of the user', () => {
     [{ name: 'mine', ttl: 10, read: (): void => {} }],
     [{ name: 'mine', ttl: Infinity, read: (): void => {} }],
     [{ name: 'mine', ttl: 1000 }]
-  ])('must be one: %j is not', (made) => {
+  ])('rejects the invalid informer %j', (made) => {
     expect(() => withPlugin(made)).toThrow('informer plugin ./mine.mjs: its result must have "name", "ttl"')
   })
 })

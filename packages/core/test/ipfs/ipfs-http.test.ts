@@ -68,7 +68,7 @@ describe('IpfsHttp', () => {
     ])
   })
 
-  it('does not pin again what is pinned', async () => {
+  it('skips content that is already pinned', async () => {
     node.pins.set(text, 'recursive')
     await connect().pin(pin)
     expect(node.calls.filter((call) => call.startsWith('pin/add'))).toEqual([])

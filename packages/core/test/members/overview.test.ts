@@ -127,7 +127,7 @@ describe('an overview', () => {
     expect(next.map(({ reason }) => reason)).toEqual(['ipfs', 'replicas', 'storage', 'drained'])
   })
 
-  it('asks no other peer for a local state', async () => {
+  it('queries no other peer for the local state', async () => {
     const components = componentsOf({ [PEER_A]: { id: { peername: 'a' }, report: { failed: 3 } } })
     const asked: PeerId[] = []
     const member: OverviewComponents['member'] = (peer) => {

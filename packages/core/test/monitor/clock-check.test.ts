@@ -16,7 +16,7 @@ describe('ClockCheck', () => {
     expect(check.check(ping(NOW + TTL + 10n * 60n * SECOND), NOW)).toBeUndefined()
   })
 
-  it('reports a wrong clock once, and again if it was right in between', () => {
+  it('reports clock skew once, and again if it recurs', () => {
     const check = new ClockCheck(30_000)
     for (const [skew, words] of [
       [-HOUR, /about 60 min behind/],
@@ -30,7 +30,7 @@ describe('ClockCheck', () => {
     }
   })
 
-  it('remembers whose clock is wrong, until it is right or the peer sends nothing any more', () => {
+  it('tracks clock skew until it is fixed or the peer stops sending', () => {
     const check = new ClockCheck(30_000)
     const warning = check.check(ping(NOW + TTL + HOUR), NOW)
     expect([...check.warnings(NOW).values()]).toEqual([warning])

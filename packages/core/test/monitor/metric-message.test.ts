@@ -17,7 +17,7 @@ const metric: Metric = {
 }
 
 describe('messages of metrics', () => {
-  it('are those of Go peers, read and written', () => {
+  it('are encoded and decoded as by Go peers', () => {
     const messages = readVectors('metrics_pubsub.json').filter(({ extra }) => extra?.['topic'] === 'monitor.metrics')
     expect(messages.length).toBeGreaterThan(1)
     for (const { hex = '' } of messages) {
@@ -31,11 +31,11 @@ describe('messages of metrics', () => {
     }
   })
 
-  it('do not say when this peer received them', () => {
+  it('omit the time of receipt', () => {
     expect(toHex(encodeMetric(metric))).toBe(toHex(encodeMetric({ ...metric, receivedAt: 9n })))
   })
 
-  it('are refused when they are about nothing, or too long', () => {
+  it('are rejected if they are incomplete or too long', () => {
     for (const bad of [{ name: '' }, { peer: '' }, { name: 'x'.repeat(300) }, { value: 'x'.repeat(100_000) }]) {
       expect(() => decodeMetric(encodeMetric({ ...metric, ...bad }))).toThrow(ClusterError)
     }

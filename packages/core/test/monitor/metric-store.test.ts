@@ -20,7 +20,7 @@ describe('MetricStore', () => {
     expect(store.latest('nothing', 0n)).toEqual([])
   })
 
-  it('hides earlier metrics behind one that may not be gone by', () => {
+  it('hides earlier metrics if the latest is unusable', () => {
     const store = new MetricStore()
     store.add(metricOf({ value: 'good' }), 0n)
     store.add(metricOf({ value: 'bad', valid: false }), 0n)
@@ -68,7 +68,7 @@ describe('MetricStore', () => {
     expect(values(store.history('ping', PEERS[1]))).toEqual(['expired'])
   })
 
-  it('holds no more text than it may: histories go before the newest', () => {
+  it('evicts old metrics first to stay within its size limit', () => {
     const store = new MetricStore()
     const value = 'x'.repeat(60_000)
     const far = 10n ** 18n

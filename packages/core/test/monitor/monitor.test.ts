@@ -95,8 +95,8 @@ function informer(read: () => Promise<string>): Informer {
   return { name: 'disk', ttl: 30_000, read: async () => [{ name: 'freespace', value: await read(), weight: 5n }] }
 }
 
-describe('what a peer tells of itself', () => {
-  it('is a ping at once and in every interval, good for twice that time', async () => {
+describe('the local metrics', () => {
+  it('include a ping at startup and in every interval, with twice that TTL', async () => {
     const begin = now()
     const { pubsub } = await start({ pingInterval: 10_000 })
     expect(pubsub.names()).toEqual(['ping'])
@@ -106,7 +106,7 @@ describe('what a peer tells of itself', () => {
     expect(pubsub.names()).toHaveLength(3)
   })
 
-  it('is what its informers read, twice in the time that it is good for', async () => {
+  it('are read from the informers twice per TTL', async () => {
     let reads = 0
     const { metrics, pubsub } = await start({}, { informers: [informer(async () => String(++reads))] })
     await pass(31)
@@ -114,7 +114,7 @@ describe('what a peer tells of itself', () => {
     expect(metrics.latest('freespace')).toMatchObject([{ peer: SELF, value: '3', weight: 5n }])
   })
 
-  it('leaves together, also when one informer takes longer than another', async () => {
+  it('are published together even if one informer is slower', async () => {
     const slow = async (): Promise<string> => {
       await new Promise((resolve) => setTimeout(resolve, PUBLISH_DELAY / 2))
       return '1'
@@ -125,7 +125,7 @@ describe('what a peer tells of itself', () => {
     expect(new Set(pubsub.sentAt).size).toBe(241)
   })
 
-  it('leaves at about the same time as that of other peers, whenever they were started', async () => {
+  it('are published in step with other peers, regardless of start time', async () => {
     const first = await start()
     await pass(7.3)
     const second = await start()
@@ -134,7 +134,7 @@ describe('what a peer tells of itself', () => {
     expect(Math.abs(a - b)).toBeLessThanOrEqual(SPREAD_PER_MEMBER + 1)
   })
 
-  it('does not wait for an informer that hangs', async () => {
+  it('do not wait for an informer that hangs', async () => {
     const hanging: Informer = {
       ...informer(async () => ''),
       read: ({ signal } = {}) => new Promise((resolve) => signal?.addEventListener('abort', () => resolve([])))
@@ -144,7 +144,7 @@ describe('what a peer tells of itself', () => {
     expect(pubsub.names()).toEqual(['ping', 'ping', 'ping'])
   })
 
-  it('is retried sooner after a failure, which is not logged each time', async () => {
+  it('are retried sooner after a failure, with rate-limited logging', async () => {
     let reads = 0
     const fail = async (): Promise<string> => {
       reads++
@@ -157,14 +157,14 @@ describe('what a peer tells of itself', () => {
     expect(metrics.latest('freespace')).toEqual([])
   })
 
-  it('is stored locally even if it cannot be published', async () => {
+  it('are stored locally even if they cannot be published', async () => {
     const { metrics, pubsub } = await start()
     pubsub.isDown = true
     await pass(60)
     expect(metrics.latest('ping')).toHaveLength(1)
   })
 
-  it('is measured at once when asked', async () => {
+  it('are measured immediately on request', async () => {
     let reads = 0
     const { metrics } = await start({}, { informers: [informer(async () => String(++reads))] })
     metrics.measureNow()
@@ -172,7 +172,7 @@ describe('what a peer tells of itself', () => {
     expect(reads).toBe(2)
   })
 
-  it('is republished soon after a peer joins a small cluster', async () => {
+  it('are republished soon after a peer joins a small cluster', async () => {
     const { pubsub } = await start({}, { informers: [informer(async () => '1')] })
     pubsub.sent.splice(0)
     for (let i = 0; i < 3; i++) {
@@ -182,7 +182,7 @@ describe('what a peer tells of itself', () => {
     }
   })
 
-  it('is republished for new peers, but not for each of many', async () => {
+  it('are republished once for a burst of new peers', async () => {
     const { pubsub } = await start({}, { informers: [informer(async () => '1')] })
     for (let n = 0; n < 100; n++) pubsub.tell({ name: 'ping', peer: peerIdFromBytes(member(n)) })
     pubsub.sent.splice(0)
@@ -209,7 +209,7 @@ describe('what a peer tells of itself', () => {
   })
 })
 
-describe('what others tell', () => {
+describe('a metric from another peer', () => {
   it('counts until it expires', async () => {
     const { metrics, pubsub } = await start()
     pubsub.tell({ value: 'here' })
@@ -230,13 +230,13 @@ describe('what others tell', () => {
     expect(metrics.latest('ping').map(({ value }) => value)).toEqual(['{"peer_name":"self"}', 'fine'])
   })
 
-  it('counts for members alone where there is a list of them', async () => {
+  it('counts only for members if there is a peerset', async () => {
     const { metrics, pubsub } = await start({}, { peerset: () => [SELF] })
     pubsub.tell({})
     expect(metrics.latest('ping').map(({ peer }) => peer)).toEqual([SELF])
   })
 
-  it('is assumed of a peer that was just reached', async () => {
+  it('is assumed for a peer that has just connected', async () => {
     const { metrics, pubsub } = await start({ pingInterval: 5000 })
     metrics.assumeAlive(OTHER)
     expect(metrics.latest('ping')).toMatchObject([{ peer: SELF }, { peer: OTHER, value: '' }])
@@ -245,7 +245,7 @@ describe('what others tell', () => {
     expect(metrics.latest('ping').map(({ peer }) => peer)).toEqual([SELF])
   })
 
-  it('keeps what a peer has told, when that is reached again', async () => {
+  it('is kept when the peer reconnects', async () => {
     const { metrics, pubsub } = await start({ pingInterval: 5000 })
     pubsub.tell({ name: 'ping', value: 'its name' })
     metrics.assumeAlive(OTHER)
@@ -283,7 +283,7 @@ describe('alerts', () => {
     expect(lines).toEqual([`metric alert for freespace: Peer: ${OTHER}.`])
   })
 
-  it('may be raised by others than metrics', async () => {
+  it('can be raised by sources other than metrics', async () => {
     const { metrics } = await start()
     metrics.raiseAlert(OTHER, 'duplicate_identity', '/ip4/10.0.0.1/tcp/1')
     expect(metrics.alerts()).toMatchObject([{ peer: OTHER, name: 'duplicate_identity', value: '/ip4/10.0.0.1/tcp/1' }])
@@ -297,7 +297,7 @@ describe('alerts', () => {
     expect(metrics.alerts()).toEqual([])
   })
 
-  it('are never more than a list may hold', async () => {
+  it('are limited in number', async () => {
     const { metrics } = await start()
     for (let i = 0; i < 1500; i++) metrics.raiseAlert(OTHER, `n${i}`, '')
     expect(metrics.alerts()).toHaveLength(1500 - 1001)

@@ -24,7 +24,7 @@ async function startMonitor({ net }: TestNetwork): Promise<Monitor> {
   return metrics
 }
 
-it('lets peers know of one another soon after they have connected', async () => {
+it('lets peers discover each other soon after they connect', async () => {
   const all: TestNetwork[] = []
   for (let i = 0; i < 3; i++) all.push(await networks.start())
   const metrics: Monitor[] = []

@@ -12,7 +12,7 @@ interface Published {
 }
 
 describe('messageId', () => {
-  it('is what Go peers work out for their messages', () => {
+  it('matches the ID that Go peers compute', () => {
     const published = readVectors('metrics_pubsub.json').flatMap(({ extra }) =>
       extra?.['message_id_hex'] === undefined ? [] : [extra as unknown as Published]
     )

@@ -40,7 +40,7 @@ it('logs a peer of another version once', async () => {
   ])
 })
 
-it('logs a host that is no cluster peer once', async () => {
+it('logs once that a host is not a cluster peer', async () => {
   const [line = '', ...more] = await linesAbout(['/ipfs/id/1.0.0'])
   expect(line).toContain('is not a cluster peer')
   expect(more).toEqual([])

@@ -4,7 +4,7 @@ import type { PinOptions, TrackerStatus } from '@ipfs-cluster/api'
 import * as dagCbor from '@ipld/dag-cbor'
 import type { CID } from 'multiformats/cid'
 import { collect, IPFS_ID, OTHER_PEER, PEER, testCid, testPin } from '../pintracker/fakes.ts'
-import { removalOf } from '../../src/adder/sharding/part-marks.ts'
+import { removalOf } from '../../src/adder/sharding/child-pin-metadata.ts'
 import { cborBlock } from '@ipfs-cluster/dag'
 import { TestPeer } from './fakes.ts'
 import { until } from '../../../runtime/test/helpers/until.ts'
@@ -247,7 +247,7 @@ describe('unpin', () => {
     await expect(peer.cluster.pinGet(testCid(1))).rejects.toThrow('pin is not part of the pinset')
   })
 
-  it('does not unpin single parts of a sharded item', async () => {
+  it('does not unpin single child pins of a sharded item', async () => {
     peer.consensus.state.put(testPin(testCid(1), { type: 'shard-pin', maxDepth: 1 }))
     peer.consensus.state.put(testPin(testCid(2), { type: 'clusterdag-pin', maxDepth: 0 }))
     await expect(peer.cluster.unpin(testCid(1))).rejects.toThrow(
@@ -258,7 +258,7 @@ describe('unpin', () => {
     )
   })
 
-  it('unpins all parts of a sharded item, including shards that are linked indirectly', async () => {
+  it('unpins all child pins of a sharded item, including shards that are linked indirectly', async () => {
     const root = testCid(1)
     const shards = [testCid(10), testCid(11), testCid(12)]
     const clusterDag = putNode([shards[0], putNode([shards[1], shards[2]]), testCid(77)])
@@ -286,17 +286,20 @@ describe('unpin', () => {
   it.each([
     ['missing', undefined],
     ['damaged', dagCbor.encode({ 0: testCid(11) })]
-  ])('unpins a sharded item, but none of its parts, while the cluster DAG of another one is %s', async (_, block) => {
-    peer.consensus.state.put(testPin(testCid(10), { type: 'shard-pin', maxDepth: 1 }))
-    const own = putSharded(testCid(1), [testCid(10)])
-    const other = putSharded(testCid(2), [testCid(10), testCid(12)]).toString()
-    if (block === undefined) peer.ipfs.blocks.delete(other)
-    else peer.ipfs.blocks.set(other, block)
-    await peer.cluster.unpin(testCid(1))
-    const left = (await collect(peer.cluster.state.list())).map(({ cid }) => cid.toString())
-    expect(new Set(left)).toEqual(new Set([testCid(10), own, testCid(2), other].map(String)))
-    expect(removalOf(await peer.cluster.pinGet(own))).toBeDefined()
-  })
+  ])(
+    'unpins a sharded item, but none of its child pins, while the cluster DAG of another one is %s',
+    async (_, block) => {
+      peer.consensus.state.put(testPin(testCid(10), { type: 'shard-pin', maxDepth: 1 }))
+      const own = putSharded(testCid(1), [testCid(10)])
+      const other = putSharded(testCid(2), [testCid(10), testCid(12)]).toString()
+      if (block === undefined) peer.ipfs.blocks.delete(other)
+      else peer.ipfs.blocks.set(other, block)
+      await peer.cluster.unpin(testCid(1))
+      const left = (await collect(peer.cluster.state.list())).map(({ cid }) => cid.toString())
+      expect(new Set(left)).toEqual(new Set([testCid(10), own, testCid(2), other].map(String)))
+      expect(removalOf(await peer.cluster.pinGet(own))).toBeDefined()
+    }
+  )
 
   /** @returns the cluster DAG */
   function putSharded(root: CID, shards: readonly (CID | undefined)[]): CID {
@@ -315,7 +318,7 @@ describe('unpin', () => {
     expect(await collect(peer.cluster.state.list())).toEqual([])
   })
 
-  it('removes a sharded item whose cluster DAG is unreadable, and marks its parts for a later scan', async () => {
+  it('removes a sharded item whose cluster DAG is unreadable, and marks its child pins for a later scan', async () => {
     peer.consensus.state.put(testPin(testCid(10), { type: 'shard-pin', maxDepth: 1 }))
     const clusterDag = putSharded(testCid(1), [testCid(10)])
     peer.ipfs.blocks.clear()
@@ -569,7 +572,7 @@ describe('recover', () => {
     await expect(peer.cluster.recoverLocal(testCid(3))).rejects.toThrow(full)
   })
 
-  it('recovers the parts of a sharded item', async () => {
+  it('recovers the child pins of a sharded item', async () => {
     const shard = testCid(3)
     const clusterDag = putNode([shard])
     peer.consensus.state.put(testPin(testCid(1), { type: 'meta-pin', maxDepth: 0, reference: clusterDag }))
@@ -683,7 +686,7 @@ describe('a follower', () => {
   })
 })
 
-describe('the parts of a cluster', () => {
+describe('the components of a cluster', () => {
   it('return the ID of the peer', async () => {
     const id = {
       id: PEER,

@@ -5,7 +5,7 @@ import { nullLogger } from '@ipfs-cluster/runtime'
 import { base58btc } from 'multiformats/bases/base58'
 import type { CID } from 'multiformats/cid'
 import type { AddEntry } from '../../src/adder/interface.ts'
-import { isPart } from '../../src/adder/sharding/part-marks.ts'
+import { isChildPin } from '../../src/adder/sharding/child-pin-metadata.ts'
 import type { ClusterInit } from '../../src/peer/index.ts'
 import { NO_NETWORK } from '../../src/members/member.ts'
 import type { Member } from '../../src/members/member.ts'
@@ -57,11 +57,11 @@ export class CodedPeer extends TestPeer {
   /** Adds content, and returns the output of its last root. */
   async add(entries: readonly AddEntry[], params: Partial<AddParams> = {}): Promise<AddedOutput> {
     const outputs = this.cluster.add(toAsync(entries), { ...defaultAddParams(), ...FACTORS, ...params })
-    const isOfPart = ({ cid }: AddedOutput): boolean => {
+    const isOfChildPin = ({ cid }: AddedOutput): boolean => {
       const pin = cid === null ? undefined : this.consensus.state.now(cid)
-      return pin !== undefined && isPart(pin)
+      return pin !== undefined && isChildPin(pin)
     }
-    return (await Array.fromAsync(outputs)).findLast((output) => !isOfPart(output))!
+    return (await Array.fromAsync(outputs)).findLast((output) => !isOfChildPin(output))!
   }
 
   async convert(root: CID, redundancy: Redundancy): Promise<AddedOutput> {

@@ -206,7 +206,7 @@ export class TestPeer {
   readonly useCases: UseCases
   readonly lifecycle: Lifecycle
   readonly tracker: PinTracker
-  readonly #parts: Startable[]
+  readonly #components: Startable[]
 
   constructor(options: TestPeerOptions = {}) {
     const { logger, lines } = memoryLogger()
@@ -257,7 +257,7 @@ export class TestPeer {
     this.useCases = createUseCases(components, init)
     this.lifecycle = new Lifecycle(this.useCases, init)
     this.cluster = clusterFor(this.useCases, [], { api: 'library' })
-    this.#parts = [local, tracker, this.lifecycle]
+    this.#components = [local, tracker, this.lifecycle]
   }
 
   /** Emits an event for each change of the pinset, as a real peer does. */
@@ -277,11 +277,11 @@ export class TestPeer {
   }
 
   async start(): Promise<this> {
-    await startAll(this.#parts)
+    await startAll(this.#components)
     return this
   }
 
   async stop(): Promise<void> {
-    await stopAll(this.#parts)
+    await stopAll(this.#components)
   }
 }

@@ -31,7 +31,7 @@ function newPeer(fields: Partial<PeerInit['cluster']> = {}): Peer {
     ...init,
     cluster: { ...init.cluster, peername: 'peer0', ...fields },
     logger: log.logger,
-    parts: { ipfs: () => ipfs }
+    overrides: { ipfs: () => ipfs }
   })
 }
 
@@ -88,7 +88,7 @@ describe('createPeer', () => {
     expect(await collect(peer.cluster.state.list())).toEqual([])
   })
 
-  it('pins after a restart what it had not pinned before', async () => {
+  it('resumes unfinished pins after a restart', async () => {
     ipfs.immediate = false
     for (const n of [1, 2, 3]) await peer.cluster.pin(testCid(n), defaultPinOptions())
     await peer.stop()

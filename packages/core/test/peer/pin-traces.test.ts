@@ -127,7 +127,7 @@ describe('PinTraces', () => {
     expect(spans).toHaveLength(4)
   })
 
-  it('does not add a call to the trace of whoever made the queue advance', () => {
+  it('does not add a call to the trace of the caller that advanced the queue', () => {
     active = spanOf(REQUEST)
     expect(spanOfCall()).toBeUndefined()
     expect(active.traceparent).toBe(REQUEST)

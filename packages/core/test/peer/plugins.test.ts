@@ -44,7 +44,7 @@ async function startWith(config: ServiceConfig): Promise<Peer> {
     directory,
     location: join(directory, 'leveldb')
   })
-  peer = createPeer({ ...init, parts: await loadPlugins(config, { directory }) })
+  peer = createPeer({ ...init, overrides: await loadPlugins(config, { directory }) })
   await peer.start()
   return peer
 }

@@ -5,8 +5,8 @@ import { nullLogger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { encodeBroadcast } from '../../../merkle-crdt/src/sync/broadcast.ts'
 import { ItemPins } from '../../src/adder/sharding/item-pins.ts'
-import { isPart, pendingOn } from '../../src/adder/sharding/part-marks.ts'
-import { ItemParts } from '../../src/pinning/sharded/item-parts.ts'
+import { isChildPin, pendingOn } from '../../src/adder/sharding/child-pin-metadata.ts'
+import { ChildPins } from '../../src/pinning/sharded/child-pins.ts'
 import { Pinning } from '../../src/pinning/pinning.ts'
 import type { CrdtConsensus } from '../../src/consensus/crdt/index.ts'
 import { cborBlock } from '@ipfs-cluster/dag'
@@ -44,7 +44,7 @@ export class ItemPeer {
   readonly #replica: TestReplica
   readonly #topic = new TestTopic()
   readonly #pinning: Pinning
-  readonly #parts: ItemParts
+  readonly #childPins: ChildPins
 
   constructor(peerId: PeerId, deltas: TestBlocks) {
     this.peerId = peerId
@@ -54,13 +54,13 @@ export class ItemPeer {
     deltas.peers.push(consensus.set)
     this.ipfs.up()
     const log = nullLogger.forComponent('cluster')
-    this.#parts = new ItemParts({ peerId, consensus, ipfs: this.ipfs, log })
+    this.#childPins = new ChildPins({ peerId, consensus, ipfs: this.ipfs, log })
     this.#pinning = new Pinning(
       {
         consensus,
         ipfs: this.ipfs,
         allocator: { allocate: async () => [] },
-        parts: this.#parts,
+        childPins: this.#childPins,
         isTrustedToStore: () => true,
         untilPinned: async () => {},
         log
@@ -82,9 +82,9 @@ export class ItemPeer {
     const pins = new ItemPins(
       {
         putLocal: (blocks) => this.ipfs.putBlocks(blocks),
-        pinPart: (pin, options) => pinning.pinPart(pin, options),
-        pinItems: (items, parts, options) => pinning.pinItems(items, parts, options),
-        unpinParts: (created, anchors) => this.#parts.rollBack(created, anchors)
+        pinChild: (pin, options) => pinning.pinChild(pin, options),
+        pinItems: (items, childPins, options) => pinning.pinItems(items, childPins, options),
+        unpinChildren: (created, anchors) => this.#childPins.rollBack(created, anchors)
       },
       defaultAddParams()
     )
@@ -116,23 +116,23 @@ export class ItemPeer {
   /** Does with items what a walk over the pinset does. */
   async walk(): Promise<void> {
     const pins = await this.pins()
-    const left = pins.filter((pin) => pendingOn(pin) === this.peerId && !this.#parts.isActive(pin.cid))
-    await this.#parts.sweep(left, {})
-    await this.#pinning.restoreParts({})
+    const left = pins.filter((pin) => pendingOn(pin) === this.peerId && !this.#childPins.isActive(pin.cid))
+    await this.#childPins.sweep(left, {})
+    await this.#pinning.restoreChildPins({})
   }
 
   pins(): Promise<Pin[]> {
     return Array.fromAsync(this.consensus.state.list())
   }
 
-  /** Parts of pinned items that are not pinned, and parts that no item needs. */
+  /** Child pins of pinned items that are not pinned, and child pins that no item needs. */
   async faults(items: readonly (readonly number[])[]): Promise<string[]> {
     const pins = new Map((await this.pins()).map((pin) => [cidToText(pin.cid), pin]))
     const pinned = items.filter((groups) => pins.has(cidToText(itemOf(groups))))
     const needed = pinned.flatMap((groups) => [...groups.flatMap(shardsOf), clusterDagOf(groups).cid]).map(cidToText)
-    const lost = needed.filter((part) => !pins.has(part)).map((part) => `lost: ${part}`)
+    const lost = needed.filter((childPin) => !pins.has(childPin)).map((childPin) => `lost: ${childPin}`)
     const unused = Array.from(pins.values())
-      .filter((pin) => isPart(pin) && !needed.includes(cidToText(pin.cid)))
+      .filter((pin) => isChildPin(pin) && !needed.includes(cidToText(pin.cid)))
       .map((pin) => `unused: ${cidToText(pin.cid)} ${JSON.stringify(pin.metadata)}`)
     return [...lost, ...unused]
   }

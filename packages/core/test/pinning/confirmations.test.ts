@@ -2,7 +2,7 @@ import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import type { PeerId, Pin, PinInfo } from '@ipfs-cluster/api'
 import { beforeEach, describe, expect, it } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
-import { asRemoved, removalMark, withReplacedItems } from '../../src/adder/sharding/part-marks.ts'
+import { asRemoved, removalToken, withReplacedItems } from '../../src/adder/sharding/child-pin-metadata.ts'
 import { storageTrust, withChosenPeers } from '../../src/allocator/index.ts'
 import { Confirmations, releaseCheck } from '../../src/pinning/confirmations.ts'
 import { cborBlock } from '@ipfs-cluster/dag'
@@ -172,7 +172,7 @@ describe('a sharded item', () => {
 
   it.each([
     ['replaced', withReplacedItems(clusterDag, [item.cid])],
-    ['being removed', asRemoved(clusterDag, removalMark('a'))]
+    ['being removed', asRemoved(clusterDag, removalToken('a'))]
   ])('is not confirmed by a form that is marked as %s', async (_, marked) => {
     state.put(marked)
     expect(await reasonOf(item)).toBe('its shards are marked for removal')

@@ -64,7 +64,7 @@ it('a set takes many CIDs that differ in only a few characters', () => {
 })
 
 describe('a CID as key', () => {
-  it('comes back as it was', () => {
+  it('survives a round trip', () => {
     fc.assert(fc.property(cids, (cid) => expect(cidOfKey(keyOfCid(cid)).toString()).toBe(cid.toString())))
   })
 })

@@ -53,7 +53,7 @@ class Model {
   readonly retained = new Set<string>()
   /** Failed pins without a request or a new block since. */
   readonly failing = new Set<string>()
-  isAway = false
+  isUnavailable = false
   isOpen = false
   ms = 0
   readonly #chance: number
@@ -65,15 +65,18 @@ class Model {
 
   step(event: OperationEvent): void {
     this.isOpen = event.type === 'opened' || (this.isOpen && event.type !== 'closed')
-    if (event.type === 'answering') this.isAway = false
+    if (event.type === 'answering') this.isUnavailable = false
     this.ms++
     const time = new Time(1_700_000_000 + Math.floor(this.ms / 1000))
     for (const effect of this.operations.step(event, { time, ms: this.ms, random: this.#chance })) {
       if (effect.type === 'probe') {
-        expect(this.isAway).toBe(false)
-        this.isAway = true
+        expect(this.isUnavailable).toBe(false)
+        this.isUnavailable = true
       } else if (effect.type === 'start') {
-        expect({ isAway: this.isAway, isOpen: this.isOpen }).toEqual({ isAway: false, isOpen: true })
+        expect({ isUnavailable: this.isUnavailable, isOpen: this.isOpen }).toEqual({
+          isUnavailable: false,
+          isOpen: true
+        })
         this.calls.add(effect.operation)
       } else if (effect.type === 'abort') {
         expect(this.calls.has(effect.operation)).toBe(true)
@@ -108,7 +111,7 @@ class Model {
     } else if ('restart' in each) {
       this.step({ type: 'closed' })
       this.step({ type: 'opened' })
-    } else if (this.isAway) {
+    } else if (this.isUnavailable) {
       this.step({ type: 'answering' })
     }
   }
@@ -152,7 +155,7 @@ class Model {
     for (const operation of operations.retained) expect(this.#isCurrent(operation)).toBe(true)
     for (const key of this.failing) expect(operations.statusOf(operations.get(key)!)).toBe('pin_error')
     // Queued operations have a reason: no free slot, the tracker is paused, or an earlier call for the same CID.
-    if (this.isAway || !this.isOpen) return
+    if (this.isUnavailable || !this.isOpen) return
     const slots = { pin: LIMITS.concurrentPins, unpin: LIMITS.concurrentUnpins, remote: LIMITS.concurrentReleases }
     for (const { key, kind, phase } of all) {
       if (phase === 'queued' && callsOf(kind) < slots[kind])
@@ -161,7 +164,7 @@ class Model {
   }
 }
 
-it('does not lose, double, overload or forget anything, whatever comes', () => {
+it('never loses or duplicates operations or exceeds its limits, for any history', () => {
   fc.assert(
     fc.property(
       fc.array(command, { maxLength: 80 }),
@@ -170,7 +173,7 @@ it('does not lose, double, overload or forget anything, whatever comes', () => {
         const model = new Model(chance)
         for (const each of commands) model.run(each)
         // With a working node, all operations finish without further events.
-        if (model.isAway) model.step({ type: 'answering' })
+        if (model.isUnavailable) model.step({ type: 'answering' })
         for (let i = 0; model.operations.values().next().done === false; i++) {
           expect(i).toBeLessThan(1000)
           if (model.calls.size > 0) model.settle(0, 'well')

@@ -185,7 +185,7 @@ const datastore = memoryDatastore()
 beforeAll(async () => datastore.open())
 afterAll(async () => datastore.close())
 
-it('the IPFS node ends up with what the pinset wants and with what others pinned there, whatever is restarted', async () => {
+it('the IPFS node converges on the pinset and keeps foreign pins across any restarts', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(command, { maxLength: 40, size: 'max' }), async (commands) => {
       await datastore.deleteRange({ prefix: '/' })

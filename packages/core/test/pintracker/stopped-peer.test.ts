@@ -33,7 +33,7 @@ async function* imported(...numbers: number[]): AsyncGenerator<readonly StoredPi
 const records = (...numbers: number[]): string[] => numbers.map((n) => unpinRecord(pinKey(testCid(n))).key)
 const stored = async (): Promise<string[]> => (await collect(datastore.keys({ prefix: '/' }))).flat()
 
-it('what an import takes from the peer is recorded once the whole import has been read', async () => {
+it('pins that an import removes from the peer are recorded after the import has been read', async () => {
   for (const n of [1, 2, 3, 4]) state.put(testPin(testCid(n)))
   state.put(testPin(testCid(5), ELSEWHERE))
   const pins = recordUnpins(imported(1, -2, 6), components)
@@ -69,7 +69,7 @@ it('an import that fails records nothing', async () => {
   expect(await stored()).toEqual([])
 })
 
-it('of all records only those of unpins that have not been carried out are kept', async () => {
+it('only the records of pending unpins are kept', async () => {
   state.put(testPin(testCid(1)))
   state.put(testPin(testCid(2), ELSEWHERE))
   await datastore.batch([1, 2, 3].map((n) => unpinRecord(pinKey(testCid(n)))))

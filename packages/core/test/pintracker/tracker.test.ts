@@ -356,7 +356,7 @@ describe('statusAll', () => {
     expect(await list(...filter)).toEqual(expected)
   })
 
-  it('lists the same operations beside many pins at rest', async () => {
+  it('lists the same operations among many settled pins', async () => {
     for (let n = 100; n < 200; n++) state.put(testPin(testCid(n), { type: 'meta-pin' }))
     expect(await list('pinning', 'unpinning', 'pin_error')).toEqual({ 6: 'pinning', 7: 'pin_error', 9: 'unpinning' })
     expect(await list('unpin_error')).toEqual({ 8: 'unpin_error' })
@@ -443,7 +443,7 @@ describe('recover', () => {
     expect(await statuses(TrackerStatusBits.unexpectedly_unpinned)).toHaveLength(2)
   })
 
-  it('lists what is queued after the start even if the IPFS node does not tell which pins are missing', async () => {
+  it('lists queued pins after startup even if the IPFS node does not report missing pins', async () => {
     await tracker.stop()
     tracker = newTracker({ recoversAtStart: true })
     await tracker.start()
@@ -536,7 +536,7 @@ describe('recover', () => {
   })
 })
 
-describe('what the queue has no place for', () => {
+describe('a pin that does not fit in the queue', () => {
   const COUNT = 60
   const CIDS = Array.from({ length: COUNT }, (_, n) => testCid(n))
 
@@ -556,7 +556,7 @@ describe('what the queue has no place for', () => {
     expect(ipfs.held.size).toBe(count)
   }
 
-  it('is pinned when there is room, after a single listing of the pins in the IPFS node', async () => {
+  it('is pinned when there is capacity, after a single listing of the pins in the IPFS node', async () => {
     ipfs.immediate = false
     const listed = jest.spyOn(state, 'listStored')
     for (let n = 0; n < COUNT; n++) pin(n)
@@ -1047,7 +1047,7 @@ describe('holdings', () => {
     expect(await tracker.holdings()).toEqual({ ...NONE, pinsetSize: 3, missing: keysOf(2), retained: keysOf(3) })
   })
 
-  it('list edited pins as unverified if they are too many to ask for', async () => {
+  it('list edited pins as unverified if there are too many to query', async () => {
     await replaceTracker({ concurrentPins: 1, auditInterval: 0 })
     ipfs.immediate = false
     const numbers = Array.from({ length: AUDIT_SIZE + 1 }, (_, n) => n)

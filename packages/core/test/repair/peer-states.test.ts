@@ -7,7 +7,7 @@ function createStates(schedulingStates: Record<string, SchedulingKind> = {}): Pe
 }
 
 describe('PeerStates', () => {
-  it('counts a peer as gone once it has been offline for too long, and as online at once', () => {
+  it('counts a peer as down once it has been offline for too long, and as online at once', () => {
     const states = createStates()
     states.update('me', ['a', 'b'], 0)
     expect(states.get('a', 0)).toBe('online')
@@ -36,7 +36,7 @@ describe('PeerStates', () => {
     ])
   })
 
-  it('respects marks: a peer under maintenance is never gone, and a drained one is leaving, even if it is offline', () => {
+  it('never counts a peer under maintenance as down, and counts a drained peer as leaving even if offline', () => {
     const states = createStates({ a: 'maintenance', b: 'drain' })
     states.update('me', ['a', 'b'], 0)
     expect([states.get('a', 0), states.get('b', 0)]).toEqual(['online', 'leaving'])

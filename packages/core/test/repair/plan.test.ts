@@ -226,7 +226,7 @@ function allocate(needed: number, wanted: number): unknown {
   return { action: 'allocate', needed, wanted }
 }
 
-/** `A`: online with the content, `a?`: online without it, `aG`: gone, `aW`: away, `AL`: leaving. */
+/** `A`: online with the content, `a?`: online without it, `aG`: down, `aW`: expected back, `AL`: leaving. */
 function holders(text: string): Holder[] {
   return text.split(' ').map((word): Holder => {
     const peer = word.charAt(0)

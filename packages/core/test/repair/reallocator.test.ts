@@ -15,7 +15,7 @@ let needsScan: boolean[]
 let onAllocate: () => void
 let onWrite: () => void
 
-/** B is responsible for all pins. A is gone, C and D are online. */
+/** B is responsible for all pins. A is down, C and D are online. */
 beforeEach(() => {
   cluster = new Simulation()
   cluster.isFast = false
@@ -45,7 +45,7 @@ beforeEach(() => {
 
 async function* noPins(): AsyncGenerator<never> {}
 
-it('pins are at rest while all their peers are there, and none is surplus', () => {
+it('pins are settled while all their peers are up and none is surplus', () => {
   const replicas = { replicationFactorMin: 2, replicationFactorMax: 2, type: 'pin' } as const
   expect(reallocator.needsNoRepair({ ...replicas, allocations: [B, C] })).toBe(true)
   expect(reallocator.needsNoRepair({ ...replicas, allocations: [A, B] })).toBe(false)

@@ -267,7 +267,7 @@ describe('a drain', () => {
     await until('the later pins have moved', () => cluster.isSettled(late, 2))
   })
 
-  it('keeps the copy on the peer until another one has the content', async () => {
+  it('keeps the replica on the peer until another one has the content', async () => {
     cluster = new Simulation()
     cluster.isFast = false
     const [cid] = cluster.pin(1, [A, B])
@@ -378,7 +378,7 @@ describe('a drain', () => {
 })
 
 describe('a cordon', () => {
-  it('excludes a peer from new allocations only, and does not prevent repair once it is gone', async () => {
+  it('excludes a peer from new allocations only, and does not prevent repair once it is down', async () => {
     cluster = new Simulation()
     const cids = cluster.pin(3, [A, B, C], { replicationFactorMin: 3 })
     await cluster.start()
@@ -582,7 +582,7 @@ describe('rebalancing', () => {
     return cids.filter((_, i) => allocations[i]?.includes(peer))
   }
 
-  it('moves pins to a new peer, with one additional copy meanwhile', async () => {
+  it('moves pins to a new peer, with one additional replica meanwhile', async () => {
     cluster = new Simulation({ disableRepinning: true })
     cluster.pin(12, [A], { replicationFactorMin: 1, replicationFactorMax: 1 })
     await cluster.kill(C, D, E)

@@ -70,7 +70,7 @@ afterEach(async () => {
 const MAINTENANCE = { peer: PEER, kind: 'maintenance', until: 0, toMinimum: false } as const
 
 describe('SchedulingStates', () => {
-  it('sends marks to all peers, including those that join later', async () => {
+  it('sends scheduling states to all peers, including those that join later', async () => {
     const pubsub = new TestTopic()
     const first = await start(pubsub, 'first')
     const second = await start(pubsub, 'second')
@@ -83,7 +83,7 @@ describe('SchedulingStates', () => {
     expect(third.subscribers()).toEqual(['second'])
   })
 
-  it('stores marks on every peer, and replaces outdated ones', async () => {
+  it('stores scheduling states on every peer, and replaces outdated ones', async () => {
     const pubsub = new TestTopic()
     const datastore = memoryDatastore()
     await datastore.open()
@@ -100,7 +100,7 @@ describe('SchedulingStates', () => {
     expect(second.kindOf(PEER)).toBe('drain')
   })
 
-  it('ends marks when they expire or are cleared', async () => {
+  it('ends scheduling states when they expire or are cleared', async () => {
     let time = 1000
     const schedulingStates = await start(new TestTopic(), 'first', { now: () => time })
     await schedulingStates.set({ ...MAINTENANCE, until: 2000 })
@@ -116,7 +116,7 @@ describe('SchedulingStates', () => {
     ])
   })
 
-  it('ignores malformed marks, and those of peers that are not trusted', async () => {
+  it('ignores malformed scheduling states, and those of peers that are not trusted', async () => {
     const pubsub = new TestTopic()
     const schedulingStates = await start(pubsub, 'first', { trusted: ['trusted'] })
     const text = encodeSchedulingState({ ...MAINTENANCE, at: 1 })
@@ -129,7 +129,7 @@ describe('SchedulingStates', () => {
     expect(schedulingStates.kindOf(PEER)).toBe('maintenance')
   })
 
-  it('ignores marks from the future, which could not be cleared, but not the others in a message', async () => {
+  it('ignores scheduling states from the future, which could not be cleared, but not the others in a message', async () => {
     const pubsub = new TestTopic()
     const datastore = memoryDatastore()
     await datastore.open()
@@ -151,7 +151,7 @@ describe('SchedulingStates', () => {
     expect(hourAgo.list()).toEqual([])
   })
 
-  it('ignores marks of unknown kinds, but not the others in a message', async () => {
+  it('ignores scheduling states of unknown kinds, but not the others in a message', async () => {
     const pubsub = new TestTopic()
     const schedulingStates = await start(pubsub, 'first')
     const unknown = encodeSchedulingState({ ...MAINTENANCE, at: 1 }).replace('maintenance', 'of-tomorrow')
@@ -160,7 +160,7 @@ describe('SchedulingStates', () => {
     expect(schedulingStates.list()).toMatchObject([{ peer: OTHER_PEER, kind: 'cordon' }])
   })
 
-  it('does not apply the mark of a removed peer that is back online', async () => {
+  it('does not apply the scheduling state of a removed peer that is back online', async () => {
     const schedulingStates = await start(new TestTopic(), 'first', { now: () => 1000 })
     await schedulingStates.set({ ...MAINTENANCE, kind: 'drain', pins: 5 })
     expect([schedulingStates.hasLeft(PEER, 0), schedulingStates.get(PEER)?.pins]).toEqual([false, 5])
@@ -169,7 +169,7 @@ describe('SchedulingStates', () => {
     expect([schedulingStates.hasLeft(PEER, 1000), schedulingStates.hasLeft(PEER, 1002)]).toEqual([true, false])
   })
 
-  it('limits the number of marks', async () => {
+  it('limits the number of scheduling states', async () => {
     const pubsub = new TestTopic()
     const schedulingStates = await start(pubsub, 'first')
     const trusted = pubsub.topic('trusted')

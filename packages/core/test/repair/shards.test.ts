@@ -176,7 +176,7 @@ describe('the rebuilding of shards', () => {
 })
 
 describe('shards on the same peer', () => {
-  it('are spread once when other peers join, with one additional copy meanwhile', async () => {
+  it('are spread once when other peers join, with one additional replica meanwhile', async () => {
     const groups = Array.from({ length: 5 }, () => cluster.shards(A, B, A, B))
     await startOnly(A, B)
     await cluster.startOne(C)
@@ -188,7 +188,7 @@ describe('shards on the same peer', () => {
     expect(await writesWhenSettled(groups.flat())).toBe(0)
   })
 
-  it('lose their additional copy also if a peer joins during the move, and becomes responsible for them', async () => {
+  it('lose their additional replica also if a peer joins during the move, and becomes responsible for them', async () => {
     cluster.isFast = false
     const groups = Array.from({ length: 10 }, () => cluster.shards(A, A, B))
     const shards = groups.flat()

@@ -91,7 +91,7 @@ async function refreshed(peer: PeerId = B): Promise<unknown> {
 }
 
 describe('the holdings of a peer', () => {
-  it('are those of its last report', async () => {
+  it('match its last report', async () => {
     for (const n of [1, 2, 3]) pin(n)
     report(B, { missing: [keyOf(1)], retained: [keyOf(2)], isFull: true, pinsetSize: 2 })
     await start()

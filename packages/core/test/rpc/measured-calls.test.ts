@@ -47,7 +47,7 @@ it('calls are measured by side, method and result', async () => {
   ])
 })
 
-it('calls cost nothing more without metrics', () => {
+it('calls have no overhead if metrics are disabled', () => {
   const services = [serve(Echo, { One: (text) => text, All: (texts) => texts })]
   expect(measuredServices(services, undefined)).toBe(services)
 })

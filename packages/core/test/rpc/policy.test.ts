@@ -81,8 +81,8 @@ function ask(client: TwoPeers['client'], peer: string, method: RpcMethod): Promi
   return collect(client.stream(peer, method as StreamingMethod<unknown, unknown>, [argument]))
 }
 
-describe('who may call what', () => {
-  it('is what the Go release says, for every method that there is', () => {
+describe('the RPC authorization policy', () => {
+  it('matches the Go release for every method', () => {
     for (const policy of ['open', 'trusted', 'closed'] as const) {
       const ours = methods.filter((method) => method.policy === policy).map(nameOf)
       expect(ours.sort()).toEqual([...POLICY[policy]].sort())

@@ -84,7 +84,7 @@ function recordedService(call: Call): ServedService[] {
   return [endpoints]
 }
 
-describe('a server of ours, asked what Go clients asked', () => {
+describe('the server, with requests recorded from Go clients', () => {
   it.each(calls)('$name: answers with the same bytes', async (call) => {
     const peers = await new TwoPeers(recordedService(call)).start()
     // This error was recorded for a trusted method; closed methods reject all peers.
@@ -143,7 +143,7 @@ const sendable = calls.filter((call) => {
   return method !== undefined && !args.includes(undefined)
 })
 
-describe('a client of ours, at a Go server', () => {
+describe('the client, with responses recorded from a Go server', () => {
   it.each(sendable)('$name: sends the same bytes, in the same order of events, and understands', async (call) => {
     const { method, args, replies } = takeApart(call)
     const [here, there] = MemoryStream.pair()

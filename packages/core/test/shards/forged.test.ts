@@ -82,8 +82,8 @@ describe('a forged group', () => {
         await orDocumentedError(cluster.rebuildLost(cid))
         const stored = cluster.blocksOf(SPARE)
         for (const [key, data] of stored) expect(blockKey(rawBlock(data).cid)).toBe(key)
-        const isWhole = lists[shard]!.every((link) => stored.has(blockKey(link.cid)))
-        if (cluster.pinned.has(`${SPARE} ${cid.toString()}`)) expect(isWhole).toBe(true)
+        const isIntact = lists[shard]!.every((link) => stored.has(blockKey(link.cid)))
+        if (cluster.pinned.has(`${SPARE} ${cid.toString()}`)) expect(isIntact).toBe(true)
       }),
       { numRuns: 60 }
     )

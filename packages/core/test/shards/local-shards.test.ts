@@ -32,7 +32,7 @@ function damage(
 }
 
 /** True if a peer has all blocks of a shard. */
-function isWhole(peer: string, index: number): boolean {
+function isIntact(peer: string, index: number): boolean {
   const blocks = [...cluster.item.groups[0]![index]!]
   return blocks.every(([key, data]) => Buffer.compare(cluster.blocksOf(peer).get(key) ?? new Uint8Array(), data) === 0)
 }
@@ -66,7 +66,7 @@ describe('a repair of a shard', () => {
     damage('b', 1, { corrupt: [2, 7], missing: [4, 5] })
     const before = new Map(cluster.blocksOf('b'))
     expect(await shards.repair(shard)).toBe(4)
-    expect(isWhole('b', 1)).toBe(true)
+    expect(isIntact('b', 1)).toBe(true)
     const untouched = [...before].filter(([key, data]) => cluster.blocksOf('b').get(key) === data)
     expect(untouched).toHaveLength(before.size - 2)
     expect(cluster.pinned).toContain(`b ${shard.toString()}`)
@@ -77,7 +77,7 @@ describe('a repair of a shard', () => {
     const components = cluster.components('b')
     const small = new LocalShards(components, new ShardFinder(components), { batchBytes: 1 })
     expect(await small.repair(shard)).toBe(4)
-    expect(isWhole('b', 1)).toBe(true)
+    expect(isIntact('b', 1)).toBe(true)
   })
 
   it('reads the other shards only at the offsets of the damaged blocks', async () => {
@@ -91,13 +91,13 @@ describe('a repair of a shard', () => {
     const last = cluster.item.groups[0]![1]!.size - 1
     damage('b', 1, { corrupt: [last, 0] })
     expect(await shards.repair(shard)).toBe(2)
-    expect(isWhole('b', 1)).toBe(true)
+    expect(isIntact('b', 1)).toBe(true)
   })
 
   it('reads blocks of the index shard from its replicas', async () => {
     damage('b', 6, { corrupt: [1], missing: [2] })
     expect(await shards.repair(cluster.shards[6]!)).toBe(2)
-    expect(isWhole('b', 6)).toBe(true)
+    expect(isIntact('b', 6)).toBe(true)
   })
 
   it('is left to the pin tracker if the IPFS node has unpinned the shard', async () => {

@@ -9,7 +9,7 @@ beforeEach(() => {
 })
 
 /** True if the spare peer has all blocks of a shard. */
-function isWhole(shard: number): boolean {
+function isIntact(shard: number): boolean {
   const found = cluster.blocksOf(SPARE)
   const lost = [...cluster.item.groups[0]![shard]!]
   return lost.every(([key, data]) => Buffer.compare(found.get(key) ?? new Uint8Array(), data) === 0)
@@ -20,7 +20,7 @@ describe('a lost shard', () => {
     const cid = cluster.lose('b')
     const progress: number[] = []
     await cluster.rebuildLost(cid, { onProgress: (blocks) => progress.push(blocks) })
-    expect(isWhole(1)).toBe(true)
+    expect(isIntact(1)).toBe(true)
     expect(cluster.pinned).toContain(`${SPARE} ${cid.toString()}`)
     const size = [...cluster.item.groups[0]![1]!.values()].reduce((sum, { length }) => sum + length, 0)
     // It also reads the lists of the shards, which are large compared to these shards.
@@ -32,16 +32,16 @@ describe('a lost shard', () => {
   it.each([
     [['a', 'f'], 0],
     [['e', 'a'], 4]
-  ])('is rebuilt when %j are gone', async (gone, shard) => {
+  ])('is rebuilt when %j are missing', async (gone, shard) => {
     await cluster.rebuildLost(cluster.lose(...gone))
-    expect(isWhole(shard)).toBe(true)
+    expect(isIntact(shard)).toBe(true)
   })
 
   it('is rebuilt although a holder has damaged bytes', async () => {
     const [key = '', data = new Uint8Array()] = [...cluster.stored.get('d')!][2]!
     cluster.blocksOf('d', [[key, Buffer.from(data).fill(7, 10, 11)]])
     await cluster.rebuildLost(cluster.lose('b'))
-    expect(isWhole(1)).toBe(true)
+    expect(isIntact(1)).toBe(true)
     expect(cluster.lines.join()).toContain(`failed to read a block of shard ${cluster.shards[3]!.toString()}`)
   })
 
@@ -55,7 +55,7 @@ describe('a lost shard', () => {
     expect(before).toBeGreaterThan(0)
     let rebuilt = 0
     await cluster.rebuildLost(cid, { onProgress: (blocks) => (rebuilt = blocks) })
-    expect(isWhole(1)).toBe(true)
+    expect(isIntact(1)).toBe(true)
     expect(rebuilt + before).toBe(cluster.item.groups[0]![1]!.size - 1)
   })
 
@@ -80,7 +80,7 @@ describe('nothing is rebuilt', () => {
     expect(cluster.blocksOf(SPARE).size).toBe(0)
     cluster.maintained.clear()
     await cluster.rebuildLost(cid)
-    expect(isWhole(1)).toBe(true)
+    expect(isIntact(1)).toBe(true)
   })
 
   it('for a shard that is pinned already', async () => {

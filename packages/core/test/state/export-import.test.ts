@@ -109,7 +109,7 @@ describe('an export file', () => {
 
   afterEach(() => replica.stop())
 
-  it('that is imported gives the keys and values that it gives a Go peer', async () => {
+  it('produces the same keys and values as a Go import', async () => {
     const file = await readVectorText('state_export.ndjson')
     const count = await importState(pieces(file), replica.consensus)
     expect(count).toBe(pinsIn(file).length)
@@ -155,7 +155,7 @@ describe('an export file', () => {
     expect([found?.replicationFactorMin, found?.replicationFactorMax, found?.allocations?.length]).toEqual(expected)
   })
 
-  it('replaces what was there, with the options that are given', async () => {
+  it('replaces the pinset and applies the given options', async () => {
     const [first = '', second = ''] = (await readVectorText('state_export.ndjson')).split('\n')
     await importState(pieces(first), replica.consensus)
     const options = {
@@ -203,7 +203,7 @@ describe('an export file', () => {
     expect(await dump(replica.datastore, '/')).toEqual(before)
   })
 
-  it('is imported as a whole although the process is killed in between', async () => {
+  it('is imported atomically even if the process is killed', async () => {
     const file = await readVectorText('state_export.ndjson')
     const [first = ''] = file.split('\n')
     await importState(pieces(first), replica.consensus)
@@ -228,7 +228,7 @@ describe('an export file', () => {
   it.each([
     ['each once', longFile(300)],
     ['one of them twice', longFile(1) + longFile(300)]
-  ])('of many deltas, with CIDs %s, is imported as a whole although the process is killed', async (_, file) => {
+  ])('of many deltas, with CIDs %s, is imported atomically even if the process is killed', async (_, file) => {
     const [first = ''] = (await readVectorText('state_export.ndjson')).split('\n')
     await importState(pieces(first), replica.consensus)
     const stores = await storesOfEachMoment(replica.datastore, () =>
@@ -248,7 +248,7 @@ describe('an export file', () => {
     expect(new Set(counts)).toEqual(new Set([1, 300]))
   })
 
-  it('of more times than are counted in memory is counted as a whole', async () => {
+  it('is counted correctly if its timestamps exceed the in-memory limit', async () => {
     const count = 11_000
     const lines = Array.from({ length: count }, (_, i) => {
       const digest = createHash('sha256').update(`pin ${i}`).digest()
@@ -264,7 +264,7 @@ describe('an export file', () => {
     }
   })
 
-  it('gives one store, whether it has each CID once or not', async () => {
+  it('produces the same store with or without duplicate CIDs', async () => {
     const file = longFile(300)
     await importState(pieces(file, 1 << 16), replica.consensus)
     const filled = await dump(replica.datastore, '/')
@@ -280,7 +280,7 @@ describe('an export file', () => {
   it.each([
     ['in their order', (lines: string[]) => lines],
     ['in another order', (lines: string[]) => lines.toReversed()]
-  ])('of many deltas, with CIDs %s and one that comes again, has the last of each', async (_, order) => {
+  ])('of many deltas, with CIDs %s and a duplicate, keeps the last pin of each CID', async (_, order) => {
     const lines = order(longFile(300).trim().split('\n').toSorted(byCid))
     const again = lines[5]!.replace(/"name":"[^"]*"/, '"name":"again"')
     await importState(pieces([...lines, again].join('\n'), 1 << 16), replica.consensus)
@@ -292,7 +292,7 @@ describe('an export file', () => {
     expect(names.filter((name) => name === 'again')).toHaveLength(1)
   })
 
-  it('in any order, with a CID that stands twice, gives the last of each', async () => {
+  it('keeps the last pin of a duplicate CID, in any order', async () => {
     const lines = (await readVectorText('state_export.ndjson')).trim().split('\n')
     const again = lines[0]!.replace(/"name":"[^"]*"/, '"name":"again"')
     await importState(pieces([...lines.toReversed(), again].join('\n')), replica.consensus)
@@ -366,7 +366,7 @@ describe('an export of whatever is stored', () => {
     )
   })
 
-  it('can be imported, also when members have stored what no peer would', async () => {
+  it('can be imported even if members stored invalid pins', async () => {
     const values = fc.oneof(
       anyFields,
       fc.tuple(anyFields, storedPins).map(([fields, pin]) => Buffer.concat([encodePin(pin), fields])),

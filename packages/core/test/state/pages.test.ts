@@ -145,7 +145,7 @@ beforeEach(async () => {
 afterEach(() => datastore.close())
 
 describe('the pages of a pinset', () => {
-  it('have every pin as it is, whatever changes, and wherever the process or the log ends', async () => {
+  it('stay consistent after any changes, crashes or log truncation', async () => {
     await fc.assert(
       fc.asyncProperty(steps, fc.double({ min: 0, max: 1, noNaN: true }), async (all, share) => {
         const store = memoryDatastore()
@@ -175,7 +175,7 @@ describe('the pages of a pinset', () => {
     )
   })
 
-  it('give any part of a list', async () => {
+  it('return any range of a list', async () => {
     const keys = range(31).map(({ n }) => pinKey(someCid(String(n))))
     const options = fc.record(
       {
@@ -197,7 +197,7 @@ describe('the pages of a pinset', () => {
     )
   })
 
-  it('are read instead of the pins, but for those that have changed', async () => {
+  it('are read instead of the pins, except for changed pins', async () => {
     await pins.change(range(25))
     await pins.compact()
     expect((await pins.entries()).changes).toEqual([])
@@ -263,7 +263,7 @@ describe('the pages of a pinset', () => {
     )
   })
 
-  it('do not matter when they are damaged or missing, and are made again', async () => {
+  it('are rebuilt if they are damaged or missing', async () => {
     await pins.change(range(25))
     await pins.compact()
     const { pages } = await pins.entries()

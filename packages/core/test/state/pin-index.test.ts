@@ -278,7 +278,7 @@ describe('the counts of replicas', () => {
 })
 
 describe('the index of a pinset', () => {
-  it('lists and counts what the pinset has, whatever became of it', async () => {
+  it('lists and counts the pinset correctly after any changes', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(fc.array(change, { maxLength: 8 }), { maxLength: 12 }),
@@ -339,7 +339,7 @@ describe('the index of a pinset', () => {
     await pins.datastore.close()
   })
 
-  it('reads no more than is asked for', async () => {
+  it('reads no more than requested', async () => {
     const pins = new IndexedPins()
     await pins.datastore.open()
     await pins.change(...Array.from({ length: 500 }, (_, n) => [n, pin(n, n * HOUR)] as const))

@@ -118,7 +118,7 @@ describe('a pinset over a datastore', () => {
     expect(listed.map((pin) => encodePin(pin))).toEqual(shards.map((pin) => encodePin(pin)))
   })
 
-  it('lists what was there when the listing began', async () => {
+  it('lists a snapshot from the start of the listing', async () => {
     await store(2000)
     let seen = 0
     for await (const batch of state.listStored()) {
@@ -129,7 +129,7 @@ describe('a pinset over a datastore', () => {
     expect(await keysOf()).toEqual([])
   })
 
-  it('stops when it is told to', async () => {
+  it('stops when aborted', async () => {
     await store(2000)
     await expect(keysOf({ signal: AbortSignal.abort(new Error('enough')) })).rejects.toThrow('enough')
   })

@@ -28,7 +28,7 @@ export interface MsgpackFramerInit {
 export class MsgpackFramer {
   readonly #maxBytes: number
   readonly #header = new Header()
-  /** The last chunk as received, or a buffer of our own with spare room. */
+  /** The last chunk as received, or a buffer of our own with spare capacity. */
   #buffer: Uint8Array = NOTHING
   /** Start of the current value. */
   #start = 0

@@ -46,7 +46,7 @@ describe('MsgpackFramer', () => {
     expect(frame(cut(stream, new Array<number>(stream.length).fill(1)))).toEqual({ values, pending: 0 })
   })
 
-  it('says that a value is incomplete wherever the stream ends', () => {
+  it('reports an incomplete value wherever the stream ends', () => {
     for (const hex of values) {
       const bytes = fromHex(hex)
       for (let end = 1; end < bytes.length; end++) {
@@ -99,7 +99,7 @@ describe('MsgpackFramer', () => {
     expect(() => framer.next()).toThrow('invalid byte descriptor 0xc1')
   })
 
-  it('takes time in proportion to a large value, not to its square', () => {
+  it('frames a large value in linear time', () => {
     const framer = new MsgpackFramer()
     const chunk = new Uint8Array(1024)
     const before = process.cpuUsage()

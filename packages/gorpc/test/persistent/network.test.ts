@@ -68,7 +68,7 @@ describe('calls between peers with persistent streams', () => {
     expect(opened()).toBe(2)
   })
 
-  it('take one message to ask', async () => {
+  it('send the request in one message', async () => {
     await client.call(PEER, Slow.Do, 'first')
     const [here] = network.streams[0]!
     expect(here.written).toHaveLength(1)

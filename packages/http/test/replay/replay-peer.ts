@@ -73,7 +73,7 @@ export async function replayPeer({ makeNode, raft, ...init }: ReplayPeerInit): P
   const proxy = ipfsProxy({
     listenMultiaddress: settings.httpListenMultiaddress,
     // Fake IPFS nodes of some transcripts have no RPC API.
-    nodeMultiaddress: init.parts?.ipfs === undefined ? node.apiMultiaddr : '/ip4/127.0.0.1/tcp/1'
+    nodeMultiaddress: init.overrides?.ipfs === undefined ? node.apiMultiaddr : '/ip4/127.0.0.1/tcp/1'
   })(components)
   const surfaces = [rest, pinsvc, proxy]
   for (const surface of surfaces) await surface.start()

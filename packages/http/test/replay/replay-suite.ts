@@ -84,7 +84,7 @@ export function replayTranscript(name: keyof typeof TRANSCRIPTS, makeNode?: () =
 /** Starts a cluster, and waits until each peer has the metrics of all others. */
 export async function joinedPeers(
   count: number,
-  { makeNode, raft, parts }: Pick<ReplayPeerInit, 'makeNode' | 'parts'> & Pick<ReplayOptions, 'raft'>
+  { makeNode, raft, overrides }: Pick<ReplayPeerInit, 'makeNode' | 'overrides'> & Pick<ReplayOptions, 'raft'>
 ): Promise<ReplayPeers> {
   const bootstrap: string[] = []
   const join = async (): Promise<ReplayPeer> => {
@@ -92,7 +92,7 @@ export async function joinedPeers(
     const peer = await replayPeer({
       peerId,
       makeNode,
-      ...(parts && { parts }),
+      ...(overrides && { overrides }),
       cluster: {
         peername: `peer${bootstrap.length}`,
         disableRepinning: true,
@@ -115,7 +115,7 @@ export async function joinedPeers(
   }
   const peers: [ReplayPeer, ...ReplayPeer[]] = [await join()]
   while (peers.length < count) peers.push(await join())
-  if (parts?.ipfs === undefined) for (const peer of peers.slice(1)) await peer.connectNode(peers[0])
+  if (overrides?.ipfs === undefined) for (const peer of peers.slice(1)) await peer.connectNode(peers[0])
   for (const { target } of peers) {
     for (const metric of ['ping', 'freespace', 'tag:group']) await until(() => hasMetrics(target, metric, count))
   }

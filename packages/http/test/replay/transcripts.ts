@@ -66,11 +66,11 @@ export const TRANSCRIPTS = {
     // Keeps the leader on a busy machine.
     raft: { heartbeatTimeout: 2000, electionTimeout: 2000, leaderLeaseTimeout: 1500, waitForLeaderTimeout: 20_000 },
     // The recorded peers shared a fake node that accepted any CID.
-    init: (ipfsPeerId) => ({ parts: { ipfs: () => new SlowIpfs(ipfsPeerId, 0) } })
+    init: (ipfsPeerId) => ({ overrides: { ipfs: () => new SlowIpfs(ipfsPeerId, 0) } })
   },
   'states-mock': {
     init: (ipfsPeerId) => ({
-      parts: { ipfs: () => new SlowIpfs(ipfsPeerId, 4000) },
+      overrides: { ipfs: () => new SlowIpfs(ipfsPeerId, 4000) },
       stateless: { concurrentPins: 1, maxPinQueueSize: 2 }
     })
   },

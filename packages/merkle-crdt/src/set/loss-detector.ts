@@ -35,7 +35,7 @@ export class LossDetector {
     this.#init = init
   }
 
-  /** The recorded state. Read it before the replica is opened, which records its state anew. */
+  /** The recorded state. Read it before the replica is opened, which records its state again. */
   read(): RecordedState | undefined {
     const text = this.#init.mark?.read()
     if (text === undefined) return undefined

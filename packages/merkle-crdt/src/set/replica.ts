@@ -27,7 +27,7 @@ import { Transaction } from './transaction.ts'
 import type { Effect } from './transaction.ts'
 
 const EMPTY = new Uint8Array(0)
-const OWN_DIRTY_MARK = Uint8Array.of(1)
+const OWN_DIRTY_FLAG = Uint8Array.of(1)
 
 /** Options of a {@link Replica}. */
 export interface ReplicaInit {
@@ -377,7 +377,7 @@ export class Replica implements MergeState {
     const writes = tx.writes(await this.filterMerged(tx.blocksToLookUp()))
     writes.push(...tx.heads.writesSince(this.#heads, this.keys))
     writes.push(...this.#missingWrites(found, settled))
-    if (isDirty !== this.#isDirty) writes.push(dirtyMark(this.keys, isDirty))
+    if (isDirty !== this.#isDirty) writes.push(dirtyFlag(this.keys, isDirty))
     if (writes.length === 0) return
     const effects = tx.effects()
     const indexed = effects.filter(({ key }) => this.#index.includes(key))
@@ -440,8 +440,8 @@ function growthOf(effects: readonly Effect[]): number {
 }
 
 /** Go's mark is empty. Ours is not: missing blocks are recorded, so no search is needed. */
-function dirtyMark(keys: CrdtKeys, isDirty: boolean): Write {
-  return isDirty ? { type: 'put', key: keys.dirty, value: OWN_DIRTY_MARK } : { type: 'del', key: keys.dirty }
+function dirtyFlag(keys: CrdtKeys, isDirty: boolean): Write {
+  return isDirty ? { type: 'put', key: keys.dirty, value: OWN_DIRTY_FLAG } : { type: 'del', key: keys.dirty }
 }
 
 function presence(key: string, isPresent: boolean): Write {

@@ -69,7 +69,7 @@ export class Arrivals {
   }
 
   /** Resolves when the buffer is not full. */
-  async room(options: AbortOptions): Promise<void> {
+  async waitForCapacity(options: AbortOptions): Promise<void> {
     while (this.isFull) await abortable(this.#removed.promise, options)
   }
 }

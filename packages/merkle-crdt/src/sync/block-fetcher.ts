@@ -104,7 +104,7 @@ export class BlockFetcher {
     if (!this.#isComing(head.id)) this.#wanted.addHead(head)
   }
 
-  /** Adds blocks that a peer pushed, the lowest first. If there is no room, they are fetched later. */
+  /** Adds blocks that a peer pushed, the lowest first. If there is no capacity, they are fetched later. */
   addPushed(blocks: readonly DeltaBlock[], from: PeerId): void {
     if (this.#arrivals.isFull) for (const { id } of blocks.slice(-1)) this.addHead({ id, from })
     else for (const block of blocks) this.#receiveUnrequested({ block, from })
@@ -206,7 +206,7 @@ export class BlockFetcher {
    * nobody has.
    */
   #startFetches(kind: WantKind): void {
-    // The links will be part of the range, and those below wait for room.
+    // The links will be part of the range, and those below wait for capacity.
     if (kind === 'link' && (this.#range?.isRequested === false || this.#arrivals.isFull)) return
     const now = performance.now()
     const active = [...this.#fetches.values()].filter((fetch) => fetch.kind === kind)
@@ -326,7 +326,7 @@ export class BlockFetcher {
         }
         // The peer would go on with blocks that this replica has.
         if (!this.#wanted.isRangeExpected && !(range.isShared && this.#isFetchingLinks)) break
-        await this.#arrivals.room(abort)
+        await this.#arrivals.waitForCapacity(abort)
       }
     } catch (err) {
       hasFailed = !abort.signal.aborted
@@ -336,7 +336,7 @@ export class BlockFetcher {
     else this.#providers.onRange(peer, received, performance.now())
   }
 
-  /** The way to the peer may be gone: fetches its blocks one by one as well. */
+  /** The connection to the peer may be lost: fetches its blocks one by one as well. */
   #onStall(range: RangeFetch): void {
     range.isStalled = true
     range.isShared = true
@@ -350,7 +350,7 @@ export class BlockFetcher {
    * @returns the blocks that were missing
    */
   async #addRange(blocks: readonly DeltaBlock[]): Promise<DeltaBlock[]> {
-    // Blocks that are being merged may look missing in the store, and be gone from the buffer afterwards.
+    // Blocks that are being merged may look missing in the store, and be missing from the buffer afterwards.
     const buffered = new Set(blocks.filter(({ id }) => this.#arrivals.has(id)))
     const { replica } = this.#init
     const merged = await replica.filterMerged([...new Set(blocks.flatMap(({ id, links }) => [id, ...links]))])

@@ -7,7 +7,7 @@ import { CrdtKeys } from '../../src/set/keys.ts'
 import { readVector } from '../../../core/test/helpers/vectors.ts'
 
 describe('IDs of blocks and keys in the datastore', () => {
-  it('are those of the Go release', async () => {
+  it('match the Go release', async () => {
     const keys = new CrdtKeys('/c')
     for (const { json_value: vector } of await readVector<{ json_value: Record<string, string> }[]>(
       'dsstate_keys.json'

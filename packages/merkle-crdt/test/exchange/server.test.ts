@@ -51,7 +51,7 @@ describe('DeltaServer', () => {
     for (let i = 0; i < 100; i++) if (await isServed(`follower ${i}`)) served++
     expect(served).toBe(UNTRUSTED_REQUESTS.total)
     for (let i = 0; i < MAX_REQUESTS; i++) expect(await isServed('trusted')).toBe(true)
-    // Those that never finish make room for another follower.
+    // Requests that never finish give up their slot to another follower.
     jest.advanceTimersByTime(STALL_TIMEOUT / 2)
     expect(await isServed('honest follower')).toBe(true)
   })

@@ -42,7 +42,7 @@ describe('Arrivals', () => {
     expect(arrivals.next()).toHaveLength(MAX_MERGED_BLOCKS)
   })
 
-  it('is full when its blocks have too many bytes, and has room again once they are merged', async () => {
+  it('is full when its blocks have too many bytes, and has capacity again once they are merged', async () => {
     const arrivals = new Arrivals()
     const size = MAX_BUFFERED_SIZE / 4
     const add = (label: string): void => arrivals.add({ block: blockUpon([], label, size), from: undefined })
@@ -50,9 +50,9 @@ describe('Arrivals', () => {
     expect(arrivals.isFull).toBe(false)
     add('d')
     expect(arrivals.isFull).toBe(true)
-    const room = arrivals.room({})
+    const waitForCapacity = arrivals.waitForCapacity({})
     arrivals.remove(arrivals.next())
-    await room
+    await waitForCapacity
     expect(arrivals.isFull).toBe(false)
   })
 })

@@ -292,7 +292,7 @@ describe('BlockFetcher', () => {
     expect([merger.merged.size, merger.largest]).toEqual([2000, MAX_MERGED_BLOCKS])
   })
 
-  it('fetches pushed blocks later when there is no room for them', async () => {
+  it('fetches pushed blocks later when there is no capacity for them', async () => {
     const blocks = chainOf(MAX_BUFFERED_BLOCKS + 100)
     const merger = new Merger(blocks)
     for (const block of blocks) merger.fetcher.addPushed([block], 'maker')

@@ -7,7 +7,7 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 export interface ByteStream extends AsyncIterable<Uint8Array> {
   /**
    * Aborts when the stream breaks: the other side reset it, the connection was lost, or {@link abort} was called. An
-   * orderly end by the other side does not abort it.
+   * EOF from the other side does not abort it.
    */
   readonly broken: AbortSignal
 

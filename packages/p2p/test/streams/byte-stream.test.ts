@@ -58,7 +58,7 @@ describe('a libp2p stream that the other side ended while it was negotiated', ()
   })
 })
 
-describe('a libp2p stream whose connection goes', () => {
+describe('a libp2p stream that loses its connection', () => {
   it('fails instead of looking like a complete response', async () => {
     const hosts = new TwoHosts()
     await hosts.start()

@@ -55,7 +55,7 @@ class BoltReader {
     const isSize = this.#pageSize >= 1024 && this.#pageSize <= 65_536 && Number.isInteger(Math.log2(this.#pageSize))
     // The first meta page may be the damaged one.
     if (!isSize) this.#pageSize = 4096
-    const metas = [first, await this.#read(this.#pageSize, PAGE_HEADER + META)].filter(isWholeMeta)
+    const metas = [first, await this.#read(this.#pageSize, PAGE_HEADER + META)].filter(isIntactMeta)
     const [newest] = metas.sort((a, b) => Number(transactionOf(b) - transactionOf(a)))
     if (newest === undefined) throw this.#fault('both meta pages are damaged')
     return newest.readBigUInt64LE(PAGE_HEADER + 16)
@@ -113,7 +113,7 @@ class BoltReader {
   }
 }
 
-function isWholeMeta(page: Buffer): boolean {
+function isIntactMeta(page: Buffer): boolean {
   const meta = page.subarray(PAGE_HEADER, PAGE_HEADER + META)
   const isKnown = meta.readUInt32LE(0) === MAGIC && meta.readUInt32LE(4) === VERSION
   return isKnown && meta.readBigUInt64LE(META - 8) === checksum(meta.subarray(0, META - 8))

@@ -29,7 +29,7 @@ interface Meta {
 
 /** A snapshot on disk. */
 export interface SnapshotFile {
-  readonly mark: SnapshotPosition
+  readonly position: SnapshotPosition
   /** Size of the state in bytes. */
   readonly size: number
   /** Reads the state. */
@@ -70,8 +70,8 @@ export class SnapshotFiles {
    * @param size - expected number of bytes; absent: any
    * @throws ClusterError `ERR_BAD_ENCODING` if the number differs
    */
-  async write(mark: SnapshotPosition, state: AsyncIterable<Uint8Array>, size?: number): Promise<SnapshotFile> {
-    const { index, term } = mark.last
+  async write(position: SnapshotPosition, state: AsyncIterable<Uint8Array>, size?: number): Promise<SnapshotFile> {
+    const { index, term } = position.last
     const name = `${term}-${index}-${Date.now()}`
     const draft = join(this.#directory, name + UNFINISHED)
     await rm(draft, { recursive: true, force: true })
@@ -82,7 +82,7 @@ export class SnapshotFiles {
       const written = await writeState(path, state, size)
       // Validates a snapshot from another peer, because it will replace the whole state.
       if (size !== undefined) await this.#verify(createReadStream(path))
-      await writeWhole(join(draft, 'meta.json'), `${JSON.stringify(metaOf(name, mark, written))}\n`)
+      await writeFully(join(draft, 'meta.json'), `${JSON.stringify(metaOf(name, position, written))}\n`)
       await syncDirectory(draft)
       await rename(draft, join(this.#directory, name))
       // Synced, because the log before the snapshot is deleted next. All of these directories may be new.
@@ -134,12 +134,12 @@ export class SnapshotFiles {
       throw new ClusterError('ERR_DATASTORE_CORRUPT', 'its state does not match its checksum')
     }
     const servers = meta.Configuration.Servers.map(({ ID, Suffrage }) => ({ id: ID, suffrage: Suffrage }))
-    const mark: SnapshotPosition = {
+    const position: SnapshotPosition = {
       last: { index: meta.Index, term: meta.Term },
       configuration: configurationOf(servers),
       configurationIndex: meta.ConfigurationIndex
     }
-    return { mark, size, read }
+    return { position, size, read }
   }
 }
 
@@ -165,14 +165,14 @@ async function writeState(
   return { size, crc: crc.digest().toString('base64') }
 }
 
-async function writeWhole(path: string, text: string): Promise<void> {
+async function writeFully(path: string, text: string): Promise<void> {
   await using file = await open(path, 'w', 0o644)
   await file.writeFile(text)
   await file.sync()
 }
 
-function metaOf(id: string, mark: SnapshotPosition, { size, crc }: { size: number; crc: string }): Meta {
-  const { last, configuration, configurationIndex } = mark
+function metaOf(id: string, position: SnapshotPosition, { size, crc }: { size: number; crc: string }): Meta {
+  const { last, configuration, configurationIndex } = position
   const server = (suffrage: number) => (each: string) => ({ Suffrage: suffrage, ID: each, Address: each })
   return {
     Version: 1,

@@ -108,7 +108,7 @@ describe('a file that is updated', () => {
   })
 })
 
-it('reads what it has written, whatever the sizes', async () => {
+it('round-trips entries of any size', async () => {
   const bytes = fc.uint8Array({ minLength: 1, maxLength: 40 })
   const value = fc.oneof(
     fc.uint8Array({ maxLength: 400 }),

@@ -29,7 +29,7 @@ export interface Command {
 
 /** A snapshot with the values of the registers. */
 export interface StoredSnapshot {
-  readonly mark: SnapshotPosition
+  readonly position: SnapshotPosition
   readonly registers: ReadonlyMap<string, string>
 }
 
@@ -118,10 +118,10 @@ export class SimulatedServer {
   start(): void {
     const { timeline, random } = this.#init
     const { ballot, entries, snapshot } = this.#disk
-    this.#log = new RaftLog(snapshot?.mark, entries)
+    this.#log = new RaftLog(snapshot?.position, entries)
     this.#newest = snapshot
     this.#registers = new Map(snapshot?.registers)
-    this.appliedTo = snapshot?.mark.last.index ?? 0
+    this.appliedTo = snapshot?.position.last.index ?? 0
     const now = timeline.now
     this.#core = new RaftCore({ id: this.id, timeouts: TIMEOUTS, random, ballot, log: this.#log, now })
     this.#scheduleTick()
@@ -168,21 +168,22 @@ export class SimulatedServer {
   saveSnapshot(): void {
     const core = this.#core
     const { snapshot } = this.#disk
-    if (core === undefined || snapshot !== this.#newest || this.appliedTo <= (snapshot?.mark.last.index ?? 0)) return
-    const mark = this.#markAt(this.appliedTo)
-    if (mark === undefined) return
-    this.#newest = { mark, registers: new Map(this.#registers) }
+    if (core === undefined || snapshot !== this.#newest || this.appliedTo <= (snapshot?.position.last.index ?? 0))
+      return
+    const position = this.#positionAt(this.appliedTo)
+    if (position === undefined) return
+    this.#newest = { position, registers: new Map(this.#registers) }
     this.#disk.snapshot = this.#newest
-    this.step({ type: 'snapshotSaved', snapshot: mark })
+    this.step({ type: 'snapshotSaved', snapshot: position })
   }
 
   #appliedEntries: Entry[] = []
 
-  #markAt(index: number): SnapshotPosition | undefined {
+  #positionAt(index: number): SnapshotPosition | undefined {
     const last = this.#appliedEntries.find((entry) => entry.index === index)
     if (last === undefined) return undefined
     const known = this.#appliedEntries.findLast((entry) => entry.configuration !== undefined && entry.index <= index)
-    const before = this.#disk.snapshot?.mark
+    const before = this.#disk.snapshot?.position
     const configuration = known?.configuration ?? before?.configuration
     const configurationIndex = known?.configuration === undefined ? before?.configurationIndex : known.index
     if (configuration === undefined || configurationIndex === undefined) return undefined
@@ -196,7 +197,11 @@ export class SimulatedServer {
       case 'sendSnapshot': {
         const snapshot = this.#newest
         if (snapshot === undefined) throw new Error(`${this.id} has no snapshot to send`)
-        return this.#init.send(effect.to, { type: 'snapshot', term: effect.term, snapshot: snapshot.mark }, snapshot)
+        return this.#init.send(
+          effect.to,
+          { type: 'snapshot', term: effect.term, snapshot: snapshot.position },
+          snapshot
+        )
       }
       case 'apply':
         for (const entry of effect.entries) this.#apply(entry)
@@ -236,9 +241,9 @@ export class SimulatedServer {
       if (life !== this.#life) return
       const snapshot = random() < 0.1 ? undefined : this.#received.get(id)
       this.#received.delete(id)
-      const isNewer = (snapshot?.mark.last.index ?? 0) > (this.#newest?.mark.last.index ?? 0)
+      const isNewer = (snapshot?.position.last.index ?? 0) > (this.#newest?.position.last.index ?? 0)
       if (snapshot !== undefined && isNewer) this.#newest = snapshot
-      this.step({ type: 'snapshotReceived', id, snapshot: snapshot?.mark })
+      this.step({ type: 'snapshotReceived', id, snapshot: snapshot?.position })
     })
   }
 

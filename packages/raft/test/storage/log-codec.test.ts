@@ -28,7 +28,7 @@ const stored = await readVector<Vector[]>('raft_storage.json')
 const forms = await readVector<AcceptanceVector[]>('raft_decode_acceptance.json')
 const ofType = (type: string | undefined): AcceptanceVector[] => forms.filter(({ go_type }) => go_type === type)
 
-describe('what a Go peer stores', () => {
+describe('entries stored by a Go peer', () => {
   const named = (name: string): Vector[] => stored.filter((vector) => vector.name.startsWith(name))
 
   it.each(named('configuration'))('is read and written: $name', ({ hex, json_value }) => {
@@ -56,7 +56,7 @@ describe('what a Go peer stores', () => {
   })
 })
 
-describe('what a Go peer would understand', () => {
+describe('compatibility with Go peers', () => {
   /** Times in other formats are ignored, as they are not used. */
   const withoutTime = (hex: string): Entry => {
     const { appendedAt: _, ...entry } = decodeEntry(Buffer.from(hex, 'hex'))
@@ -72,7 +72,7 @@ describe('what a Go peer would understand', () => {
     expect(() => decodeRequest(1, Buffer.from(hex, 'hex'))).toThrow('not supported with current protocol version: 0')
   })
 
-  it.each(ofType('string'))('is understood in front of an answer: $name', ({ hex, extra }) => {
+  it.each(ofType('string'))('is decoded before a response: $name', ({ hex, extra }) => {
     const value = msgpack.decodeMsgpack(msgpack.text, Buffer.from(hex, 'hex'))
     expect(value).toBe(extra?.wire_go_msgpack_v2.value)
   })

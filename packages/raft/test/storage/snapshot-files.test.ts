@@ -4,7 +4,7 @@ import { expect, it } from '@jest/globals'
 import { startChild } from '../../../runtime/test/helpers/child.ts'
 import { removeDirectory, temporaryDirectory } from '../../../runtime/test/helpers/temp-directory.ts'
 
-it('a snapshot is not kept if the disk has room for a part of its last piece', async () => {
+it('a snapshot is discarded if the disk fills up during the last write', async () => {
   const directory = await temporaryDirectory()
   try {
     // A file size limit simulates a full disk.

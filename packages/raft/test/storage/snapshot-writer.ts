@@ -4,7 +4,7 @@ import { nullLogger } from '@ipfs-cluster/runtime'
 import { SnapshotFiles } from '../../src/storage/snapshot-files.ts'
 
 const [directory = ''] = process.argv.slice(2)
-const mark = { last: { index: 9, term: 9 }, configuration: { voters: [], learners: [] }, configurationIndex: 1 }
+const position = { last: { index: 9, term: 9 }, configuration: { voters: [], learners: [] }, configurationIndex: 1 }
 await new SnapshotFiles(directory, nullLogger.forComponent('raft'), async () => {})
-  .write(mark, Readable.from([Buffer.alloc(1_000_000)]))
+  .write(position, Readable.from([Buffer.alloc(1_000_000)]))
   .catch((err: unknown) => console.log((err as { code: string }).code))

@@ -4,9 +4,9 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { pinOptionsOf } from '../pin-options.ts'
 import { codedShardMetadata } from '../../state/index.ts'
-import { withOwnParts } from './part-marks.ts'
+import { withOwnShards } from './child-pin-metadata.ts'
 import type { Block } from '../../ipfs/interface.ts'
-import type { ItemPart, PinAddedOptions, PinPartOptions, ShardComponents } from '../interface.ts'
+import type { ChildPin, PinAddedOptions, PinChildOptions, ShardComponents } from '../interface.ts'
 
 /** A shard whose blocks are all stored. */
 export interface StoredShard {
@@ -24,13 +24,13 @@ export interface PlacedShard extends StoredShard {
   /**
    * Number of replicas.
    *
-   * @default that of the other parts
+   * @default that of the other child pins
    */
   replicas?: number
 }
 
-/** The pin of a part, and whether this add created it. */
-interface AddedPart extends ItemPart {
+/** The pin of a child pin, and whether this add created it. */
+interface AddedChildPin extends ChildPin {
   isNew: boolean
 }
 
@@ -41,15 +41,15 @@ interface AddedPart extends ItemPart {
 export class ItemPins {
   readonly #components: Omit<ShardComponents, 'openGroup' | 'relocate'>
   readonly #params: AddParams
-  readonly #partOptions: PinOptions
+  readonly #childOptions: PinOptions
   readonly #isCoded: boolean
   /** In the order in which they were added. */
   readonly shards: CID[] = []
-  #parts: AddedPart[] = []
+  #childPins: AddedChildPin[] = []
   #outputs: AddedOutput[] = []
   #size = 0
 
-  /** @param coded - set for an erasure-coded item, whose parts do not get the options of the add */
+  /** @param coded - set for an erasure-coded item, whose child pins do not get the options of the add */
   constructor(
     components: Omit<ShardComponents, 'openGroup' | 'relocate'>,
     params: AddParams,
@@ -58,7 +58,7 @@ export class ItemPins {
     this.#components = components
     this.#params = params
     this.#isCoded = coded !== undefined
-    this.#partOptions = coded
+    this.#childOptions = coded
       ? { ...defaultPinOptions(), metadata: codedShardMetadata(coded.toleratedPeers) }
       : pinOptionsOf(params)
   }
@@ -79,10 +79,10 @@ export class ItemPins {
 
   async pinShard(
     { index, cid, size, allocations, reference, replicas }: PlacedShard,
-    options: PinPartOptions
+    options: PinChildOptions
   ): Promise<void> {
     const pinOptions: PinOptions = {
-      ...this.#partOptions,
+      ...this.#childOptions,
       ...(replicas !== undefined && { replicationFactorMin: replicas, replicationFactorMax: replicas }),
       name: `${this.#params.name}-shard-${index}`,
       shardSize: size
@@ -100,10 +100,10 @@ export class ItemPins {
     this.#addOutput(name, clusterDag.cid, this.#size, [])
     if (this.#params.noPin) return
     const everywhere = { replicationFactorMin: -1, replicationFactorMax: -1, mode: 'direct' } as const
-    const dagPin = pinWithOptions(clusterDag.cid, { ...this.#partOptions, ...everywhere, name })
+    const dagPin = pinWithOptions(clusterDag.cid, { ...this.#childOptions, ...everywhere, name })
     const dag: Pin = { ...dagPin, type: 'clusterdag-pin', reference: last }
     const unique = new Map(roots.map((root) => [cidToText(root), root]))
-    await this.#pin(this.#isCoded ? withOwnParts(dag, unique.size) : dag, { ...options, isAnchor: true })
+    await this.#pin(this.#isCoded ? withOwnShards(dag, unique.size) : dag, { ...options, isAnchor: true })
     // Garbage collection may delete the block until it is pinned, and the shards cannot be found without it.
     await this.#components.pinLocal?.(dag, clusterDag, options)
     // The mode marks an item as erasure-coded, see `isCodedItem`.
@@ -111,24 +111,24 @@ export class ItemPins {
     const items = Array.from(unique.values(), (root): Pin => {
       return { ...pinWithOptions(root, itemOptions), type: 'meta-pin', reference: clusterDag.cid }
     })
-    await this.#components.pinItems(items, this.#parts, options)
-    this.#parts = []
+    await this.#components.pinItems(items, this.#childPins, options)
+    this.#childPins = []
   }
 
   /** Removes the pins that were created. Has no effect after `complete` has resolved. */
   async revert(): Promise<void> {
-    const parts = this.#parts.reverse()
-    this.#parts = []
-    const created = parts.filter(({ isNew }) => isNew).map(({ pin }) => pin)
-    const anchors = parts.filter(({ isAnchor }) => isAnchor).map(({ pin }) => pin.cid)
-    if (created.length + anchors.length > 0) await this.#components.unpinParts(created, anchors)
+    const childPins = this.#childPins.reverse()
+    this.#childPins = []
+    const created = childPins.filter(({ isNew }) => isNew).map(({ pin }) => pin)
+    const anchors = childPins.filter(({ isAnchor }) => isAnchor).map(({ pin }) => pin.cid)
+    if (created.length + anchors.length > 0) await this.#components.unpinChildren(created, anchors)
   }
 
-  async #pin(pin: Pin, options: PinPartOptions): Promise<void> {
+  async #pin(pin: Pin, options: PinChildOptions): Promise<void> {
     if (this.#params.noPin) return
-    const part = { pin, isAnchor: options.isAnchor === true, isNew: false }
-    this.#parts.push(part)
-    part.isNew = await this.#components.pinPart(pin, options)
+    const childPin = { pin, isAnchor: options.isAnchor === true, isNew: false }
+    this.#childPins.push(childPin)
+    childPin.isNew = await this.#components.pinChild(pin, options)
   }
 
   #addOutput(name: string, cid: CID, size: number, allocations: readonly PeerId[]): void {

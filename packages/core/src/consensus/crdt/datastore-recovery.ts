@@ -30,9 +30,9 @@ export interface DatastoreRecoveryInit {
 }
 
 /**
- * Rebuilds a damaged datastore from its intact entries, at the start and while the peer runs. The damaged directory is kept;
- * missing changes are fetched from other peers. The new directory replaces the old one only when it is complete, so that a
- * process killed during a rebuild starts it again.
+ * Rebuilds a damaged datastore from its intact entries, at the start and while the peer runs. The damaged directory is
+ * kept; missing changes are fetched from other peers. The new directory replaces the old one only when it is complete,
+ * so that a process killed during a rebuild starts it again.
  */
 export class DatastoreRecovery {
   readonly #init: DatastoreRecoveryInit
@@ -86,7 +86,8 @@ export class DatastoreRecovery {
   }
 
   /**
-   * Starts a rebuild of the datastore in use, unless one is running. Reads and writes wait while the files are replaced.
+   * Starts a rebuild of the datastore in use, unless one is running. Reads and writes wait while the files are
+   * replaced.
    */
   onDamage(reason: string): void {
     if (!this.#isRunning || this.#rebuilding !== undefined) return
@@ -168,7 +169,7 @@ export class DatastoreRecovery {
     return rebuiltLocation(this.#init.location)
   }
 
-  /** Moves the new datastore into place. It is complete if the old one is gone, also after a kill between the two moves. */
+  /** Moves the new datastore into place. If the old one is missing, the new one is complete, even after a crash. */
   async #moveIntoPlace(aside = asideLocation(this.#init.location)): Promise<void> {
     const { location } = this.#init
     if (!(await isThere(location)) && (await isThere(this.#next))) await rename(this.#next, location)

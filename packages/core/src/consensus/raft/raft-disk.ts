@@ -98,7 +98,7 @@ export class RaftDisk {
     const before = this.state.applied.configuration.voters
     const draft = join(dataFolder, 'import.tmp')
     await rm(draft, { recursive: true, force: true })
-    const mark: SnapshotPosition = {
+    const position: SnapshotPosition = {
       last: { index: IMPORT_INDEX, term: 1 },
       configuration: this.#firstServers(await this.#peersAfterImport()),
       configurationIndex: 1
@@ -111,7 +111,7 @@ export class RaftDisk {
       }
     }
     try {
-      await new SnapshotFiles(draft, this.#log, verifyStatePins).write(mark, pieces())
+      await new SnapshotFiles(draft, this.#log, verifyStatePins).write(position, pieces())
       await this.clean()
       await rename(join(draft, SNAPSHOTS), join(dataFolder, SNAPSHOTS))
       await syncDirectory(dataFolder)
@@ -123,7 +123,7 @@ export class RaftDisk {
     const { ballot } = await this.load()
     await this.store.write([{ type: 'saveBallot', ballot: { ...ballot, cluster: id.toString() } }])
     await this.openState()
-    this.#logImportedMembers(mark.configuration.voters, before)
+    this.#logImportedMembers(position.configuration.voters, before)
   }
 
   /** The peerstore file also lists peers that were removed or never joined, which would count for the quorum. */
@@ -154,7 +154,7 @@ export class RaftDisk {
 
   /**
    * Makes this peer the only member of its cluster, with all changes in its log: the last resort when most other
-   * members are lost for good. Remaining ones must delete their data and be added again.
+   * members are lost permanently. Remaining ones must delete their data and be added again.
    *
    * @returns the previous members besides this one
    * @throws ClusterError `ERR_NOT_SUPPORTED` if this peer was not a member of a cluster
@@ -221,7 +221,7 @@ export class RaftDisk {
 
   async #saveSnapshot(): Promise<void> {
     try {
-      const saved = (await this.snapshots.newest())?.mark.last.index ?? 0
+      const saved = (await this.snapshots.newest())?.position.last.index ?? 0
       if (saved === 0 && this.state.size === 0) return
       if (saved < this.state.applied.last.index) await this.state.save(this.snapshots)
     } catch (err) {
@@ -250,7 +250,7 @@ export class RaftDisk {
   async #readFiles(): Promise<void> {
     const { dataFolder } = this.#init
     this.#snapshot = await this.snapshots.newest()
-    const snapshot = this.#snapshot?.mark
+    const snapshot = this.#snapshot?.position
     const { index = 0, term = 0 } = snapshot?.last ?? {}
     // Only an import leaves a snapshot without a log. Otherwise, votes and entries were lost.
     const ballot = index === IMPORT_INDEX ? { term, vote: undefined } : { ...EMPTY_LOG.ballot, term }
@@ -266,14 +266,14 @@ export class RaftDisk {
     const { dataFolder } = this.#init
     const { header, entries } = await readRecords(join(dataFolder, DATABASE))
     const base = entries[0] === undefined ? header.base : entries[0].index - 1
-    const isComplete = (): boolean => (this.#snapshot?.mark.last.index ?? 0) >= base
+    const isComplete = (): boolean => (this.#snapshot?.position.last.index ?? 0) >= base
     const { last } = this.state.applied
     const isInLog = last.index === base || entries[last.index - base - 1]?.term === last.term
     if (!isComplete() && isInLog && (await this.state.isFrom(header.runId))) {
       this.#snapshot = await this.state.save(this.snapshots)
       this.#log.warn(`replaced a missing or damaged snapshot in ${dataFolder} with the applied pinset. Check the disk`)
     }
-    const snapshot = this.#snapshot?.mark
+    const snapshot = this.#snapshot?.position
     const term = snapshot?.last.term ?? 0
     const ballot = header.ballot.term < term ? { ...header.ballot, term, vote: undefined } : header.ballot
     this.store.reset({ ...header, ballot, snapshot, entries })
@@ -294,7 +294,7 @@ export class RaftDisk {
   async #continueWithoutLog(err: ClusterError): Promise<void> {
     const { dataFolder, initPeerset = [] } = this.#init
     const database = join(dataFolder, DATABASE)
-    const known = this.state.applied.last.index > 0 ? this.state.applied : this.#snapshot?.mark
+    const known = this.state.applied.last.index > 0 ? this.state.applied : this.#snapshot?.position
     if ((known?.configuration.voters ?? initPeerset).every((voter) => voter === this.#peerId)) {
       const salvage =
         'run "ipfs-cluster-service state export" and then "state import" to keep the ' +
@@ -339,7 +339,7 @@ export class RaftDisk {
 
   async #applyUpTo(log: RaftLog, index: number): Promise<void> {
     if (this.state.applied.last.index < log.snapshot.last.index) {
-      const isCurrent = this.#snapshot?.mark.last.index === log.snapshot.last.index
+      const isCurrent = this.#snapshot?.position.last.index === log.snapshot.last.index
       const file = isCurrent ? this.#snapshot : await this.snapshots.newest()
       if (file !== undefined) await this.state.restore(file)
     }

@@ -111,7 +111,7 @@ export class RaftState implements StateMachine {
   }
 
   /** Replaces the state by that of a snapshot. Can be repeated after a crash. */
-  async restore({ mark, read }: SnapshotFile): Promise<void> {
+  async restore({ position, read }: SnapshotFile): Promise<void> {
     this.#isRestoring = true
     const hadPins = this.size > 0
     await this.#datastore.deleteRange({ prefix: NEXT })
@@ -120,7 +120,7 @@ export class RaftState implements StateMachine {
       await this.#change(new Map(pins.map(({ key, value }) => [key, value])), this.#applied)
     }
     if (hadPins) await this.#removeOthers()
-    await this.#write([], this.#applied.pins, mark)
+    await this.#write([], this.#applied.pins, position)
     this.#isRestoring = false
     await this.#datastore.deleteRange({ prefix: NEXT })
     this.appliedWatch.onRestored()
@@ -130,13 +130,13 @@ export class RaftState implements StateMachine {
   async save(snapshots: SnapshotFiles): Promise<SnapshotFile> {
     if (this.#isRestoring) throw new Error('the state is being restored from a snapshot')
     await using view = this.#datastore.snapshot()
-    const mark = parse(await view.get(APPLIED))
+    const position = parse(await view.get(APPLIED))
     async function* pieces(): AsyncGenerator<Uint8Array> {
       for await (const entries of view.entries({ prefix: PINS })) {
         yield encodeStatePins(entries.map(({ key, value }) => ({ key: key.slice(PINS.length), value })))
       }
     }
-    return await snapshots.write(mark, pieces())
+    return await snapshots.write(position, pieces())
   }
 
   /** Deletes the pins without calling hooks, so their content stays on the IPFS node. */
@@ -198,7 +198,7 @@ export class RaftState implements StateMachine {
     }
   }
 
-  async #change(values: ReadonlyMap<string, Uint8Array | undefined>, mark: SnapshotPosition): Promise<void> {
+  async #change(values: ReadonlyMap<string, Uint8Array | undefined>, position: SnapshotPosition): Promise<void> {
     const keys = [...values.keys()]
     const before = await this.#datastore.getMany(keys.map((key) => PINS + key))
     const changes = keys
@@ -209,12 +209,12 @@ export class RaftState implements StateMachine {
       after === undefined ? { type: 'del', key: PINS + key } : { type: 'put', key: PINS + key, value: after }
     )
     writes.push(...(await this.#index.writesFor(changes, this.#datastore)), ...(this.#hooks.outbox?.(changes) ?? []))
-    await this.#write(writes, this.#applied.pins + growth, mark)
+    await this.#write(writes, this.#applied.pins + growth, position)
     this.#callHooks(changes)
   }
 
-  async #write(writes: readonly Write[], pins: number, mark: SnapshotPosition): Promise<void> {
-    const { last, configuration, configurationIndex } = mark
+  async #write(writes: readonly Write[], pins: number, position: SnapshotPosition): Promise<void> {
+    const { last, configuration, configurationIndex } = position
     const applied: Applied = { last, configuration, configurationIndex, pins, indexVersion: INDEX_VERSION }
     const value = Buffer.from(JSON.stringify(applied))
     await this.#datastore.batch([...writes, { type: 'put', key: APPLIED, value }])

@@ -34,7 +34,7 @@ export interface ConnectionsComponents {
 /** Connections to the other peers. */
 export interface Connections {
   readonly network: Network
-  /** Topic for the marks of peers. */
+  /** Topic for the scheduling states of peers. */
   readonly schedulingTopic: Topic
   /** The network for RPC clients and servers. */
   readonly rpcNetwork: RpcNetwork

@@ -28,8 +28,8 @@ export const TRAVERSAL_INTERVAL = 10_000
 export const GATEWAY_SEARCH_INTERVAL = 300_000
 
 /**
- * Limits of our relay in a cluster with a secret. go-libp2p's defaults, 2 minutes and 128 KiB, are meant for strangers,
- * and would cut off the status of a few hundred pins. Pubsub and blocks avoid every connection that has limits.
+ * Limits of our relay in a cluster with a secret. go-libp2p's defaults, 2 minutes and 128 KiB, are meant for untrusted
+ * peers, and would cut off the status of a few hundred pins. Pubsub and blocks avoid every connection that has limits.
  */
 export const MEMBER_RELAY_LIMITS = { defaultDurationLimit: 3_600_000, defaultDataLimit: 1n << 32n }
 

@@ -3,11 +3,11 @@ import type { Pin } from '@ipfs-cluster/api'
 import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { AbortOptions, EventSource, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { hasOwnParts, isOfOneItem, pendingOn, replacedItemsOf } from '../../adder/sharding/part-marks.ts'
+import { hasOwnShards, isOfOneItem, pendingOn, replacedItemsOf } from '../../adder/sharding/child-pin-metadata.ts'
 import type { Consensus } from '../../consensus/interface.ts'
 import type { Confirmations } from '../confirmations.ts'
 import type { ClusterEvents } from '../../events/index.ts'
-import type { ItemParts } from './item-parts.ts'
+import type { ChildPins } from './child-pins.ts'
 
 /** Cluster DAGs that wait for their grace period. A later scan of the pinset finds further ones. */
 const MAX_WAITING = 10_000
@@ -20,7 +20,7 @@ export interface FormCollectorComponents {
   log: Logger
   consensus: Pick<Consensus, 'state' | 'progress'>
   events: EventSource<ClusterEvents>
-  parts: Pick<ItemParts, 'sweep' | 'unmarkReplaced' | 'isNeeded'>
+  childPins: Pick<ChildPins, 'sweep' | 'unmarkReplaced' | 'isNeeded'>
   confirmations: Pick<Confirmations, 'confirm'>
   /** True if this peer is the one that removes a cluster DAG. */
   isOurs: (clusterDag: CID) => boolean
@@ -35,12 +35,12 @@ interface Waiting {
 }
 
 /**
- * Removes the parts of forms that items no longer have: after a conversion or a second add, and after a conversion that
- * lost against a concurrent change.
+ * Removes the child pins of forms that items no longer have: after a conversion or a second add, and after a conversion
+ * that lost against a concurrent change.
  *
- * A change by a peer that has not seen the new form may bring the old one back. So the parts stay for a grace period, and
- * until the current form is confirmed. They go at once when the item is unpinned. Only cluster DAGs with a mark of this
- * implementation are considered, and none of a running add.
+ * A change by a peer that has not seen the new form may bring the old one back. So the child pins stay for a grace
+ * period, and until the current form is confirmed. They go at once when the item is unpinned. Only cluster DAGs with a
+ * mark of this implementation are considered, and none of a running add.
  */
 export class FormCollector implements Startable {
   readonly #components: FormCollectorComponents
@@ -77,7 +77,7 @@ export class FormCollector implements Startable {
   async consider(clusterDag: Pin, options: AbortOptions): Promise<void> {
     const replaced = replacedItemsOf(clusterDag)
     if (replaced.length > 0) return this.#add(clusterDag.cid, replaced)
-    if (!hasOwnParts(clusterDag) || clusterDag.reference === null) return
+    if (!hasOwnShards(clusterDag) || clusterDag.reference === null) return
     const item = await this.#components.consensus.state.get(clusterDag.reference, options)
     const isUsed = item?.reference?.equals(clusterDag.cid) === true
     if (!isUsed && pendingOn(clusterDag) === undefined) this.#add(clusterDag.cid, [clusterDag.reference])
@@ -96,13 +96,13 @@ export class FormCollector implements Startable {
   }
 
   async #collect(options: AbortOptions): Promise<void> {
-    const { consensus, parts } = this.#components
+    const { consensus, childPins } = this.#components
     const unused: Pin[] = []
     const released: CID[] = []
     for (const [key, waiting] of this.#waiting) {
       const clusterDag = await consensus.state.get(waiting.clusterDag, options)
       const isCandidate =
-        clusterDag !== undefined && (replacedItemsOf(clusterDag).length > 0 || hasOwnParts(clusterDag))
+        clusterDag !== undefined && (replacedItemsOf(clusterDag).length > 0 || hasOwnShards(clusterDag))
       // An add or a removal is responsible for a cluster DAG with its mark.
       if (!isCandidate || pendingOn(clusterDag) !== undefined) this.#waiting.delete(key)
       else if (await this.#isUnused(clusterDag, waiting, options)) {
@@ -110,11 +110,11 @@ export class FormCollector implements Startable {
         released.push(...waiting.items.values())
       }
     }
-    await parts.sweep(unused, { ...options, released })
+    await childPins.sweep(unused, { ...options, released })
   }
 
   async #isUnused(clusterDag: Pin, waiting: Waiting, options: AbortOptions): Promise<boolean> {
-    const { consensus, parts, confirmations, isOurs } = this.#components
+    const { consensus, childPins, confirmations, isOurs } = this.#components
     // The item may be in a change that has not been merged yet.
     if ((consensus.progress?.missing ?? 0) > 0 || !isOurs(clusterDag.cid)) return false
     const isReplaced = replacedItemsOf(clusterDag).length > 0
@@ -128,12 +128,12 @@ export class FormCollector implements Startable {
       else if (item === undefined || (await confirmations.confirm(item, options)) !== undefined) return false
     }
     const released = [...waiting.items.values()]
-    isUsed ||= !isOfOneItem(clusterDag) && (await parts.isNeeded(clusterDag.cid, { ...options, released }))
+    isUsed ||= !isOfOneItem(clusterDag) && (await childPins.isNeeded(clusterDag.cid, { ...options, released }))
     // A root that was converted meanwhile has its own grace period.
     if (this.#waiting.get(cidToText(clusterDag.cid)) !== waiting) return false
     if (!isUsed) return true
     this.#waiting.delete(cidToText(clusterDag.cid))
-    await parts.unmarkReplaced(clusterDag.cid, released)
+    await childPins.unmarkReplaced(clusterDag.cid, released)
     return false
   }
 }

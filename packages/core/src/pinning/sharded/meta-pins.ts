@@ -10,7 +10,7 @@ import { getVerified } from '../../ipfs/ipfs-content.ts'
 import type { PinState } from '../../state/interface.ts'
 import { CLUSTER_DAG_TIMEOUT } from '../defaults.ts'
 
-/** Sources for finding the parts of a sharded item. */
+/** Sources for finding the child pins of a sharded item. */
 export interface MetaPinSources {
   state: Pick<PinState, 'get' | 'has' | 'list'>
   ipfs: Pick<IpfsConnector, 'getBlock'>
@@ -20,9 +20,13 @@ export interface MetaPinSources {
  * Yields the shards of a sharded item, then its cluster DAG. A cluster DAG with more shards than one block can link has
  * a second level of blocks, which are not pinned themselves.
  *
- * @throws ClusterError `ERR_BAD_PIN` if the parts cannot be found
+ * @throws ClusterError `ERR_BAD_PIN` if the child pins cannot be found
  */
-export async function* partsOfMetaPin(sources: MetaPinSources, pin: Pin, options: AbortOptions): AsyncIterable<CID> {
+export async function* childPinsOfMetaPin(
+  sources: MetaPinSources,
+  pin: Pin,
+  options: AbortOptions
+): AsyncIterable<CID> {
   if (pin.reference === null) throw new ClusterError('ERR_BAD_PIN', 'metaPin.Reference is unset')
   const { state } = sources
   if (!(await state.has(pin.reference, options))) {
@@ -31,11 +35,11 @@ export async function* partsOfMetaPin(sources: MetaPinSources, pin: Pin, options
       'could not get clusterDAG pin from state. Malformed pin?: pin is not part of the pinset'
     )
   }
-  yield* partsOfClusterDag(sources, pin.reference, options)
+  yield* childPinsOfClusterDag(sources, pin.reference, options)
 }
 
 /** Yields the pinned shards of a cluster DAG, then the cluster DAG. */
-export async function* partsOfClusterDag(
+export async function* childPinsOfClusterDag(
   sources: MetaPinSources,
   clusterDag: CID,
   options: AbortOptions
@@ -48,7 +52,7 @@ export async function* partsOfClusterDag(
       yield link
       continue
     }
-    // This may also be a shard that an interrupted unpin has removed, whose block is gone.
+    // This may also be a shard that an interrupted unpin has removed, whose block is missing.
     const shards = await linksOf(sources, link, limited).catch(() => [])
     options.signal?.throwIfAborted()
     for (const shard of shards) if (await state.has(shard, options)) yield shard

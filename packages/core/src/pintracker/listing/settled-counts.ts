@@ -71,17 +71,22 @@ export class SettledCounts {
    * Adds the active operations.
    *
    * @param total - items of the pinset
-   * @param isAway - the IPFS node is unavailable, so the status of its pins is unknown
+   * @param isUnavailable - the IPFS node is unavailable, so the status of its pins is unknown
    * @param isCatchingUp - missing pins are about to be requested, and count as queued
    */
-  combine(total: number, operations: Readonly<OperationCounts>, isAway: boolean, isCatchingUp = false): StatusCounts {
+  combine(
+    total: number,
+    operations: Readonly<OperationCounts>,
+    isUnavailable: boolean,
+    isCatchingUp = false
+  ): StatusCounts {
     const counts = new Map<TrackerStatus, number>()
     const add = (status: TrackerStatus, number: number): void => {
       if (number > 0) counts.set(status, (counts.get(status) ?? 0) + number)
     }
     for (const kind of ['pin', 'unpin'] as const) {
       const { queued, running, error } = operations[kind]
-      add(isAway ? STATUSES[kind].error : STATUSES[kind].queued, queued)
+      add(isUnavailable ? STATUSES[kind].error : STATUSES[kind].queued, queued)
       add(STATUSES[kind].running, running)
       add(STATUSES[kind].error, error)
     }
@@ -92,7 +97,7 @@ export class SettledCounts {
       add(isCatchingUp && status === 'unexpectedly_unpinned' ? 'pin_queued' : status, number)
       left -= number
     }
-    add(isAway || this.#comparedAt.isZero ? 'cluster_error' : 'pinned', left)
+    add(isUnavailable || this.#comparedAt.isZero ? 'cluster_error' : 'pinned', left)
     return { statuses: Object.fromEntries(counts), comparedAt: this.#comparedAt }
   }
 }

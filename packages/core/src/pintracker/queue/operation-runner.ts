@@ -86,7 +86,7 @@ export class OperationRunner {
   #timer: NodeJS.Timeout | undefined
   /** Time of the timer on the clock of {@link StepContext.ms}; Infinity without a timer. */
   #wakesAt = Infinity
-  /** True if the store contains unpins for which memory had no room. */
+  /** True if the store contains unpins that did not fit in memory. */
   #hasStoredUnpins = false
 
   constructor(components: OperationRunnerComponents, limits: OperationLimits) {
@@ -115,7 +115,7 @@ export class OperationRunner {
     await this.#components.retryStore?.close()
   }
 
-  /** Requeues unpins for which memory had no room. */
+  /** Requeues unpins that did not fit in memory. */
   async requeue(options: AbortOptions = {}): Promise<void> {
     if (this.#hasStoredUnpins) await this.#resumeStored(options)
   }
@@ -275,8 +275,8 @@ export class OperationRunner {
   }
 
   /**
-   * An unpin that was sent is not aborted when a newer operation replaces it. The IPFS node could still carry it out after
-   * that operation has found the CID pinned.
+   * An unpin that was sent is not aborted when a newer operation replaces it. The IPFS node could still carry it out
+   * after that operation has found the CID pinned.
    */
   async #unpin(cid: CID, signal: AbortSignal): Promise<void> {
     await this.#components.retryStore?.sync()

@@ -157,7 +157,7 @@ export class Operations {
     return times.toSorted((a, b) => a.toMilliseconds() - b.toMilliseconds())[0]
   }
 
-  /** True if the queue has room for another pin. */
+  /** True if the queue has capacity for another pin. */
   get hasPlace(): boolean {
     return this.#waitingPins < this.#limits.maxPinQueueSize
   }
@@ -255,8 +255,8 @@ export class Operations {
   }
 
   /**
-   * Time at which the next call stalls or is preempted; Infinity if no pin waits for its slot. Kept while no call changes,
-   * since a recover may request a million pins in a row.
+   * Time at which the next call stalls or is preempted; Infinity if no pin waits for its slot. Kept while no call
+   * changes, since a recover may request a million pins in a row.
    */
   get #nextTimeout(): number {
     if (!this.#isWaitedFor) return Infinity
@@ -269,7 +269,7 @@ export class Operations {
     return this.#timeout.at
   }
 
-  /** True if more pins wait than there is room for. */
+  /** True if there are more waiting pins than free slots. */
   get #isCrowded(): boolean {
     const { queue, running } = this.#pins
     return queue.size > this.#slotsOf(this.#pins) - running + this.#preempting
@@ -420,7 +420,7 @@ export class Operations {
     }
   }
 
-  /** Time at which a call is preempted if it stays stalled; Infinity if there is room for all that wait. */
+  /** Time at which a call is preempted if it stays stalled; Infinity if all waiting pins have a slot. */
   #preemptedAt({ operation, isPreempted, hasProgress, progressAt }: Call): number {
     if (operation.kind !== 'pin' || isPreempted) return Infinity
     if (this.#operations.get(operation.key) !== operation) return Infinity

@@ -11,7 +11,7 @@ import type { PinPages } from './pin-pages.ts'
 const MIN_CHANGES = 1000
 const MIN_CHANGED_SHARE = 1 / 16
 
-/** Milliseconds between two compactions, so that a flood of changes does not write the same pages again and again. */
+/** Milliseconds between two compactions, so that a burst of changes does not write the same pages again and again. */
 const INTERVAL = 60_000
 
 /** Bytes of lines in a batch. */
@@ -43,8 +43,8 @@ export function pageCompaction(init: CompactionInit & { count(): number; log: Lo
 }
 
 /**
- * Writes missing pages, and those with changed pins. What changes meanwhile stays recorded. An interruption at any point
- * leaves pages that are right: a record is deleted only when the page is stored.
+ * Writes missing pages, and those with changed pins. What changes meanwhile stays recorded. An interruption at any
+ * point leaves pages that are right: a record is deleted only when the page is stored.
  */
 export async function compactPages({ datastore, pins, pages }: CompactionInit, signal?: AbortSignal): Promise<void> {
   await using snapshot = datastore.snapshot()

@@ -10,8 +10,9 @@ const VERSION = 2
 export const END = '~'
 
 /**
- * Bytes of lines after which a new page begins: some 200 pins. Each page passes a dozen steps on its way to a socket, which
- * took half of a list with 32 KiB. Pages have up to 1.5 times this size, and from 128 KiB on each would be mapped anew.
+ * Bytes of lines after which a new page begins: some 200 pins. Each page passes a dozen steps on its way to a socket,
+ * which took half of a list with 32 KiB. Pages have up to 1.5 times this size, and from 128 KiB on each would be mapped
+ * again.
  */
 export const PAGE_SIZE = 80 * 1024
 
@@ -47,8 +48,8 @@ export function behind(key: string): string {
 }
 
 /**
- * Encodes pages and checks them: a page that does not match its checksum does not exist. The checksum includes what else
- * a page depends on, such as the local time zone, in which its lines have their times.
+ * Encodes pages and checks them: a page that does not match its checksum does not exist. The checksum includes what
+ * else a page depends on, such as the local time zone, in which its lines have their times.
  */
 export class PageCodec {
   readonly #seed: number
@@ -84,8 +85,8 @@ export class PageCodec {
 }
 
 /**
- * UTC offsets of the local time zone, one for each week. Unlike its name, they change with its rules, which a release of
- * Node may correct. To ask `Intl` for the name takes a hundred times as long.
+ * UTC offsets of the local time zone, one for each week. Unlike its name, they change with its rules, which a release
+ * of Node may correct. To ask `Intl` for the name takes a hundred times as long.
  */
 function localOffsets(): string {
   let offsets = ''

@@ -71,13 +71,13 @@ async function run(entries: AddEntry[], { params = {}, code = CODE, onGroup, fai
         return [`spare${result.relocated.length}`]
       },
       putLocal: async (blocks) => void result.local.push(...blocks),
-      pinPart: async (pin) => {
+      pinChild: async (pin) => {
         fail?.(pin)
         result.pins.push(pin)
         return true
       },
       pinItems: async (items) => void result.pins.push(...items),
-      unpinParts: async (pins) => void result.unpinned.push(...pins)
+      unpinChildren: async (pins) => void result.unpinned.push(...pins)
     }
   })
   try {

@@ -68,12 +68,12 @@ async function addCoded(holders: ReadonlyMap<PeerId, Holder>): Promise<Manifest>
       openGroup: (params, options) => openGroup(cluster, params, options),
       relocate: async () => [],
       putLocal: async ([block]) => void (manifest = decodeManifest(block!.data)),
-      pinPart: async (pin) => {
+      pinChild: async (pin) => {
         if (pin.type === 'shard-pin') for (const peer of pin.allocations ?? []) await ipfsOf(peer).pin(pin)
         return true
       },
       pinItems: async () => {},
-      unpinParts: async () => {}
+      unpinChildren: async () => {}
     }
   })
   await Array.fromAsync(

@@ -40,7 +40,7 @@ async function run(
       openGroup: async () => [],
       relocate: async () => [],
       putLocal: async (blocks) => void result.local.push(...blocks),
-      pinPart: async (pin) => {
+      pinChild: async (pin) => {
         fail?.(pin)
         result.pins.push(pin)
         return !known(pin)
@@ -49,7 +49,7 @@ async function run(
         for (const item of items) fail?.(item)
         result.pins.push(...items)
       },
-      unpinParts: async (pins) => void result.unpinned.push(...pins)
+      unpinChildren: async (pins) => void result.unpinned.push(...pins)
     }
   })
   try {

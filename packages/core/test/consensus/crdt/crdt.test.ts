@@ -65,7 +65,7 @@ describe('crdt', () => {
     expect(await consensus.state.get(second!)).toBeUndefined()
   })
 
-  it('splits a flood of changes into deltas of one MiB', async () => {
+  it('splits a burst of changes into deltas of one MiB', async () => {
     const { consensus } = await start()
     const long = 'x'.repeat(1000)
     await Promise.all(Array.from({ length: 3000 }, (_, i) => consensus.logPin(pinOf(cidOf(`${i}`), long))))
@@ -156,7 +156,7 @@ describe('crdt', () => {
     }
   })
 
-  it('lists what a Go peer has changed, whatever its pages have', async () => {
+  it('lists changes made by a Go peer even if the pages are stale', async () => {
     const { consensus } = await start()
     const cid = cidOf('a')
     await consensus.logPin(pinOf(cid, 'old'))

@@ -31,12 +31,12 @@ it('a replica that has lost its pinset becomes ready with that of a trusted one'
   const data = encodeBroadcast(other.consensus.heads)
   topic.deliver({ from: PEER_A.replace('K99', 'K98'), data })
   await replica.consensus.set.settled()
-  blocks.isAway = () => true
+  blocks.isUnavailable = () => true
   topic.deliver({ from: PEER_B, data })
   await replica.consensus.set.settled()
   expect(isReady).toBe(false)
 
-  blocks.isAway = () => false
+  blocks.isUnavailable = () => false
   topic.deliver({ from: PEER_B, data })
   await ready
   await replica.consensus.logPin(pinOf(cidOf(9)))

@@ -222,7 +222,7 @@ describe('a revision', () => {
     expect(covers(revisionOf(old), revisionOf(merged))).toBe(false)
   })
 
-  it('of a value that is no pin is merged without an error', () => {
+  it('of an invalid pin is merged without an error', () => {
     const value = Buffer.from([0x08, 0x01, 0x0a, 0x01, 0xff])
     expect(mergeValues([{ value, priority: 1 }])).toEqual(revised(value, value, {}))
   })

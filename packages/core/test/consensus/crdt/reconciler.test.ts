@@ -165,7 +165,7 @@ async function agree(all: readonly Peer[]): Promise<void> {
 }
 
 describe('a repair', () => {
-  it('does not bring back what was removed meanwhile', async () => {
+  it('does not restore concurrently removed pins', async () => {
     const [east, west] = (await peers(2)) as [Peer, Peer]
     await east.pin(0, { name: 'x' })
     await west.mergeFrom(east)
@@ -179,7 +179,7 @@ describe('a repair', () => {
     expect(await west.dump('/ts/crdt/c/contested/')).toEqual({})
   })
 
-  it('does not bring back what was removed meanwhile, even if its peer is offline', async () => {
+  it('does not restore concurrently removed pins, even if the peer is offline', async () => {
     const [east, west, third] = (await peers(3)) as [Peer, Peer, Peer]
     await east.pin(0, { name: 'x' })
     await west.mergeFrom(east)

@@ -148,9 +148,9 @@ describe('replicas', () => {
           )
           const draw = (): number => chance.next().value
           const shuffled = ids.map((id) => [draw(), id] as const).sort(([a], [b]) => a - b)
-          all.blocks.isAway = () => draw() % 3 === 0
+          all.blocks.isUnavailable = () => draw() % 3 === 0
           for (const [, id] of shuffled) await all.tell(3, [cidOfBlockId(id)])
-          all.blocks.isAway = () => false
+          all.blocks.isUnavailable = () => false
           // Unavailable blocks are requested again after a while and at each start.
           await fresh!.stop()
           await fresh!.start()
@@ -245,7 +245,7 @@ describe('replicas', () => {
     const datastore = memoryDatastore()
     const late = testReplica({}, { datastore, deltas: blocks, broadcaster: topic.broadcaster('self') })
     let given = 0
-    blocks.isAway = () => given++ >= 7
+    blocks.isUnavailable = () => given++ >= 7
     await late.start()
     topic.deliver({ from: PEER_B, data: encodeBroadcast(await headsOf(writer!)) })
     await late.consensus.set.settled()
@@ -253,14 +253,14 @@ describe('replicas', () => {
     expect(Object.keys(await dump(datastore, '/c/h/'))).toEqual(Object.keys(await dump(writer!.datastore, '/c/h/')))
     await late.stop()
 
-    blocks.isAway = () => false
+    blocks.isUnavailable = () => false
     const again = await run(testReplica({ repairInterval: 3_600_000 }, { datastore, deltas: blocks }))
     await until(async () => (await dump(datastore, '/c/d'))['/c/d'] === undefined)
     expect(await contents(again)).toEqual(await contents(writer!))
     expect(new Set(blocks.asked).size).toBe(20)
   })
 
-  it('find blocks that a Go peer has missed, if it left its mark', async () => {
+  it('find blocks that a Go peer missed if it set the dirty flag', async () => {
     const { replicas, blocks } = await cluster(1)
     const [writer] = replicas
     for (let i = 0; i < 10; i++) await writer!.consensus.logPin(pinOf(CIDS[i % 3]!, `pin ${i}`))
@@ -343,12 +343,12 @@ it('an unpin stays in effect when the original of the pin arrives after it', asy
   const [removed, pinnedAgain] = CIDS.map((cid) => pinOf(cid, 'old')) as [Pin, Pin]
   for (const pin of [removed, pinnedAgain]) await author.consensus.logPin(pin)
   for (const pin of [removed, pinnedAgain]) await author.consensus.swapPin(pin, { ...pin, name: 'new' })
-  blocks.isAway = () => blocks.asked.length >= 2
+  blocks.isUnavailable = () => blocks.asked.length >= 2
   await exchange(0, 1)
   expect([await joiner.consensus.state.count(), joiner.consensus.set.isComplete]).toEqual([2, false])
   for (const pin of [removed, pinnedAgain]) await joiner.consensus.logUnpin(pin)
   await joiner.consensus.logPin({ ...pinnedAgain, name: 'again' })
-  blocks.isAway = () => false
+  blocks.isUnavailable = () => false
   await exchange(0, 1)
   await until(
     'the unpin is finished',
@@ -371,7 +371,7 @@ describe('a replica that has an edit of a pin, but not its original', () => {
     const [author, joiner] = peers.replicas as [TestReplica, TestReplica]
     await author.consensus.logPin(original)
     await author.consensus.swapPin(original, edited)
-    peers.blocks.isAway = () => peers.blocks.asked.length >= 1
+    peers.blocks.isUnavailable = () => peers.blocks.asked.length >= 1
     await peers.exchange(0, 1)
     expect(joiner.consensus.set.isComplete).toBe(false)
     return { ...peers, joiner }
@@ -388,7 +388,7 @@ describe('a replica that has an edit of a pin, but not its original', () => {
   it('keeps the pin when an outdated expiry is refused', async () => {
     const { joiner, blocks, exchange } = await withoutOriginal()
     await joiner.consensus.logUnpin(original, { expiredBy: new Time(EXPIRY + 50) })
-    blocks.isAway = () => false
+    blocks.isUnavailable = () => false
     await exchange(0, 1)
     expect(await nameOnceReconciled(joiner)).toBe('new')
   })
@@ -400,7 +400,7 @@ it('keeps a changed pin whose original is in changes that are given up', async (
   const pin = pinOf(CIDS[0]!, 'old')
   await author.consensus.logPin(pin)
   await author.consensus.swapPin(pin, { ...pin, name: 'new' })
-  blocks.isAway = () => blocks.asked.length >= 1
+  blocks.isUnavailable = () => blocks.asked.length >= 1
   await exchange(0, 1)
   expect(joiner.consensus.set.isComplete).toBe(false)
   await joiner.consensus.giveUpUnavailable()

@@ -91,7 +91,7 @@ it('a snapshot without valid pins is refused, and the state stays', async () => 
   await alone.raft.ready()
   await alone.raft.logPin(pin(1))
   const files = new SnapshotFiles(join(alone.directory, 'raft'), { error: () => {} } as never, verifyStatePins)
-  const mark: SnapshotPosition = {
+  const position: SnapshotPosition = {
     last: { index: 9, term: 9 },
     configuration: { voters: ['a'], learners: [] },
     configurationIndex: 1
@@ -100,7 +100,7 @@ it('a snapshot without valid pins is refused, and the state stays', async () => 
     async function* pieces(): AsyncGenerator<Uint8Array> {
       yield state
     }
-    await expect(files.write(mark, pieces(), state.length)).rejects.toThrow()
+    await expect(files.write(position, pieces(), state.length)).rejects.toThrow()
   }
   expect(await files.newest()).toBeUndefined()
 })

@@ -65,8 +65,8 @@ async function commit(disk: RaftDisk, ...changes: number[]): Promise<RaftDisk> {
 }
 
 async function compact({ state, snapshots, store }: RaftDisk): Promise<void> {
-  const { mark } = await state.save(snapshots)
-  await store.write([{ type: 'compact', to: mark.last.index, snapshot: mark }])
+  const { position } = await state.save(snapshots)
+  await store.write([{ type: 'compact', to: position.last.index, snapshot: position }])
 }
 
 async function pinsOf({ state }: RaftDisk): Promise<string> {
@@ -95,7 +95,7 @@ describe('the cached pinset', () => {
     expect(unpinned).toEqual([testCid(1).toString()])
   })
 
-  it('is discarded without unpins if it is newer than the log, or the log is gone', async () => {
+  it('is discarded without unpins if it is newer than the log, or the log is missing', async () => {
     const disk = await commit(await start(), 1)
     copy()
     await commit(disk, 2)
@@ -114,9 +114,9 @@ describe('the cached pinset', () => {
 
   it('catches up with a snapshot whose restore was interrupted', async () => {
     const other = await commit(await start('other'), 1, 2, -1, 3)
-    const { mark, read } = await other.state.save(other.snapshots)
+    const { position, read } = await other.state.save(other.snapshots)
     const disk = await commit(await start(), 1, 2)
-    const file = await disk.snapshots.write(mark, read())
+    const file = await disk.snapshots.write(position, read())
     async function* failing(): AsyncGenerator<Uint8Array> {
       yield* read()
       throw new Error('interrupted')
@@ -180,7 +180,7 @@ it.each([
   ['the peerstore of a new peer', [], ['b', 'c'], 'a,b,c'],
   ['no other peers of the peerstore than members', ['b'], ['b', 'stranger'], 'a,b'],
   ['only this peer after the peerstore was emptied', ['b'], [], 'a']
-])('an import takes as members %s', async (_, initPeerset, importPeerset, members) => {
+])('an import sets the members to %s', async (_, initPeerset, importPeerset, members) => {
   await start('raft', { initPeerset })
   const stopped = diskOf('raft', { importPeerset })
   await stopped.open()

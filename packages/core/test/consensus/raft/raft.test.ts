@@ -80,13 +80,13 @@ describe('three peers', () => {
 
   it('apply what follows a snapshot after it, however slow the disk is', async () => {
     const server = await cluster.add('a', { isStaging: true })
-    const mark = {
+    const position = {
       last: { index: 9, term: 5 },
       configuration: { voters: ['a', 'z'], learners: [] },
       configurationIndex: 1
     }
     const state = encodeStatePins([{ key: pinKey(testCid(1)), value: encodePin(pin(1)) }])
-    const file = { mark, size: state.length, read: () => Readable.from([state]) }
+    const file = { position, size: state.length, read: () => Readable.from([state]) }
     const disk = Promise.withResolvers<void>()
     const written = jest.spyOn(BoltFile.prototype, 'write').mockImplementationOnce(async function (
       this: BoltFile,
@@ -95,13 +95,13 @@ describe('three peers', () => {
       await disk.promise
       await this.write(buckets)
     })
-    const installed = cluster.send('z', 'a', { type: 'snapshot', term: 5, snapshot: mark }, file)
+    const installed = cluster.send('z', 'a', { type: 'snapshot', term: 5, snapshot: position }, file)
     await until('the snapshot is there', () => server.raft.progress.highestHeight === 9)
     const command = encodeLogOp({ type: 'pin', pin: pin(2) })
     const appended = cluster.send('z', 'a', {
       type: 'append',
       term: 5,
-      previous: mark.last,
+      previous: position.last,
       commit: 10,
       entries: [{ index: 10, term: 5, type: 0, data: command }]
     })

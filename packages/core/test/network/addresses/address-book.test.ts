@@ -90,7 +90,7 @@ describe('AddressBook', () => {
     expect(book.addressesOf('peer0')).toEqual([])
   })
 
-  it('has a new revision after each change that a copy of it would show, and after nothing else', () => {
+  it('increments its revision only on visible changes', () => {
     const book = bookAt({ time: 0 })
     const changes = (change: () => void): boolean => {
       const before = book.revision

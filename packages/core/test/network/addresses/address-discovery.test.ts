@@ -8,7 +8,7 @@ const networks = new TestNetworks()
 afterEach(() => networks.stop())
 
 describe('addresses without a peer ID', () => {
-  it('lead to any peer there', async () => {
+  it('connect to any peer at the address', async () => {
     const a = await networks.start()
     const [, , , , port] = a.address.split('/')
     const b = await networks.start({ peerAddresses: [`/dns4/localhost/tcp/${port}`] })

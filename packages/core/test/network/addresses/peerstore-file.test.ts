@@ -13,7 +13,7 @@ describe('the peerstore file', () => {
     ])
   })
 
-  it('reports lines that are no address of a peer and goes on', () => {
+  it('reports and skips invalid lines', () => {
     const bad: string[] = []
     const text = `/ip4/10.0.0.2/tcp/9096\n/what/1\n/ip4/10.0.0.2/tcp/9096/p2p/${A}`
     expect(parsePeerstore(text, (line) => bad.push(line))).toEqual([{ peer: A, addresses: ['/ip4/10.0.0.2/tcp/9096'] }])
@@ -28,7 +28,7 @@ describe('the peerstore file', () => {
     expect(formatPeerstore(peers)).toBe(`/dns4/a.example/tcp/9096/p2p/${A}\n/ip4/10.0.0.2/tcp/9096/p2p/${B}\n`)
   })
 
-  it('reads what it writes', () => {
+  it('survives a round trip', () => {
     const peers = [{ peer: A, addresses: ['/ip4/10.0.0.1/tcp/9096', '/ip6/::1/tcp/1'] }]
     expect(parsePeerstore(formatPeerstore(peers))).toEqual(peers)
   })

@@ -54,47 +54,44 @@ function randomOf(seed: number): () => number {
   return () => (state = (state * 48271 + 11) % 2147483647) / 2147483647
 }
 
-it.each([1, 2, 3, 12])(
-  'keeps all items whole while one peer unpins items and another adds some, seed %i',
-  async (seed) => {
-    const random = randomOf(seed)
-    const pause = async (turns: number): Promise<void> => {
-      for (let left = random() * turns; left > 1; left--) await nextTurn()
-    }
-    const [one, other] = peers as [ItemPeer, ItemPeer]
-    const items = [[1], [1, 2], [1, 2, 3], [2, 3], [4, 1]]
-    for (const { ipfs } of peers) {
-      await ipfs.putBlocks(items.map(clusterDagOf))
-      const getBlock = ipfs.getBlock.bind(ipfs)
-      ipfs.getBlock = async (cid) => {
-        await pause(100)
-        return getBlock(cid)
-      }
-    }
-    for (let round = 0; round < 8; round++) {
-      await one.pull(other)
-      await other.pull(one)
-      for (let i = 0; i < 20; i++) await one.consensus.logPin(pinOf(testCid(i)))
-      // Fails if the item is not pinned.
-      const removed = one.unpin(items[Math.floor(random() * items.length)]!).catch(() => {})
-      await pause(20)
-      const added = other.add(items[Math.floor(random() * items.length)]!)
-      for (let i = 0; i < 4; i++) {
-        await pause(60)
-        await one.pull(other)
-      }
-      await Promise.all([removed, added])
-    }
-    for (let round = 0; round < 2; round++) {
-      for (const [to, from] of [
-        [one, other],
-        [other, one]
-      ] as const) {
-        await to.pull(from)
-        await to.walk()
-      }
-    }
-    await one.pull(other)
-    for (const peer of [one, other]) expect(await peer.faults(items)).toEqual([])
+it.each([1, 2, 3, 12])('keeps all items intact while one peer unpins and another adds, seed %i', async (seed) => {
+  const random = randomOf(seed)
+  const pause = async (turns: number): Promise<void> => {
+    for (let left = random() * turns; left > 1; left--) await nextTurn()
   }
-)
+  const [one, other] = peers as [ItemPeer, ItemPeer]
+  const items = [[1], [1, 2], [1, 2, 3], [2, 3], [4, 1]]
+  for (const { ipfs } of peers) {
+    await ipfs.putBlocks(items.map(clusterDagOf))
+    const getBlock = ipfs.getBlock.bind(ipfs)
+    ipfs.getBlock = async (cid) => {
+      await pause(100)
+      return getBlock(cid)
+    }
+  }
+  for (let round = 0; round < 8; round++) {
+    await one.pull(other)
+    await other.pull(one)
+    for (let i = 0; i < 20; i++) await one.consensus.logPin(pinOf(testCid(i)))
+    // Fails if the item is not pinned.
+    const removed = one.unpin(items[Math.floor(random() * items.length)]!).catch(() => {})
+    await pause(20)
+    const added = other.add(items[Math.floor(random() * items.length)]!)
+    for (let i = 0; i < 4; i++) {
+      await pause(60)
+      await one.pull(other)
+    }
+    await Promise.all([removed, added])
+  }
+  for (let round = 0; round < 2; round++) {
+    for (const [to, from] of [
+      [one, other],
+      [other, one]
+    ] as const) {
+      await to.pull(from)
+      await to.walk()
+    }
+  }
+  await one.pull(other)
+  for (const peer of [one, other]) expect(await peer.faults(items)).toEqual([])
+})

@@ -2,10 +2,10 @@ import type { Pin } from '@ipfs-cluster/api'
 import { EventBus, nullLogger } from '@ipfs-cluster/runtime'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
-import { asPending, replacedItemsOf, withOwnParts } from '../../../src/adder/sharding/part-marks.ts'
+import { asPending, replacedItemsOf, withOwnShards } from '../../../src/adder/sharding/child-pin-metadata.ts'
 import { FormCollector } from '../../../src/pinning/sharded/form-collector.ts'
 import type { ClusterEvents } from '../../../src/peer/index.ts'
-import { ItemParts } from '../../../src/pinning/sharded/item-parts.ts'
+import { ChildPins } from '../../../src/pinning/sharded/child-pins.ts'
 import { cborBlock } from '@ipfs-cluster/dag'
 import { until } from '../../../../runtime/test/helpers/until.ts'
 import { OTHER_PEER, PEER, testCid, testPin } from '../../pintracker/fakes.ts'
@@ -16,10 +16,10 @@ const GRACE_PERIOD = 20
 const [ITEM, SECOND_ROOT] = [testCid(1), testCid(2)]
 const SHARDS = [testCid(11), testCid(12)] as const
 const BLOCK = cborBlock({ ...SHARDS })
-const PARTS = [...SHARDS, BLOCK.cid]
+const CHILD_PINS = [...SHARDS, BLOCK.cid]
 
 let consensus: SyncingConsensus
-let parts: ItemParts
+let childPins: ChildPins
 let collector: FormCollector
 let now: number
 let rounds: number
@@ -41,14 +41,14 @@ beforeEach(async () => {
   await ipfs.putBlocks([BLOCK])
   consensus = new SyncingConsensus()
   consensus.hooks.onPut = (pin) => void events.emit('pin:put', { pin })
-  parts = new ItemParts({ peerId: PEER, consensus, ipfs, log })
-  const sweep = parts.sweep.bind(parts)
-  parts.sweep = (...args) => sweep(...args).then(() => void rounds++)
+  childPins = new ChildPins({ peerId: PEER, consensus, ipfs, log })
+  const sweep = childPins.sweep.bind(childPins)
+  childPins.sweep = (...args) => sweep(...args).then(() => void rounds++)
   const confirm = async (pin: Pin): Promise<{ reason: string; isRefused: boolean } | undefined> => {
     checked.push(pin)
     return isConfirmed ? undefined : { reason: '0 of 1', isRefused: false }
   }
-  const components = { log, consensus, events, parts, confirmations: { confirm }, isOurs: () => isOurs }
+  const components = { log, consensus, events, childPins, confirmations: { confirm }, isOurs: () => isOurs }
   collector = new FormCollector(components, GRACE_PERIOD)
   collector.start()
 })
@@ -64,29 +64,29 @@ function putForm(roots: readonly CID[] = [ITEM]): Pin {
   state.put(testPin(SHARDS[0], { type: 'shard-pin' }))
   state.put(testPin(SHARDS[1], { type: 'shard-pin', reference: SHARDS[0] }))
   for (const root of roots) state.put(testPin(root, { type: 'meta-pin', reference: BLOCK.cid }))
-  return state.put(withOwnParts(testPin(BLOCK.cid, { type: 'clusterdag-pin', reference: ITEM }), roots.length))
+  return state.put(withOwnShards(testPin(BLOCK.cid, { type: 'clusterdag-pin', reference: ITEM }), roots.length))
 }
 
 /** Stores an item in replicas, as a conversion does. */
 async function convert(root = ITEM): Promise<Pin> {
-  await parts.markReplaced(BLOCK.cid, [root])
+  await childPins.markReplaced(BLOCK.cid, [root])
   return consensus.state.put(testPin(root))
 }
 
-/** Advances the clock, waits for a complete round of checks, and returns the number of pinned parts. */
-async function partsAfter(milliseconds: number): Promise<number> {
+/** Advances the clock, waits for a complete round of checks, and returns the number of pinned child pins. */
+async function childPinsAfter(milliseconds: number): Promise<number> {
   now += milliseconds
   const first = rounds
   await until('a round of checks has ended', () => rounds > first)
-  return PARTS.filter((cid) => consensus.state.now(cid) !== undefined).length
+  return CHILD_PINS.filter((cid) => consensus.state.now(cid) !== undefined).length
 }
 
 describe('a replaced form', () => {
   it('is removed after the grace period', async () => {
     putForm()
     const current = await convert()
-    expect(await partsAfter(GRACE_PERIOD - 1)).toBe(3)
-    expect(await partsAfter(1)).toBe(0)
+    expect(await childPinsAfter(GRACE_PERIOD - 1)).toBe(3)
+    expect(await childPinsAfter(1)).toBe(0)
     expect(consensus.state.now(ITEM)).toEqual(current)
   })
 
@@ -94,18 +94,18 @@ describe('a replaced form', () => {
     isConfirmed = false
     putForm()
     const current = await convert()
-    expect(await partsAfter(100 * GRACE_PERIOD)).toBe(3)
+    expect(await childPinsAfter(100 * GRACE_PERIOD)).toBe(3)
     expect(checked).toEqual([current])
     isConfirmed = true
-    expect(await partsAfter(GRACE_PERIOD)).toBe(0)
+    expect(await childPinsAfter(GRACE_PERIOD)).toBe(0)
   })
 
-  it('keeps its parts and loses its mark if a concurrent change restores it', async () => {
+  it('keeps its child pins and loses its mark if a concurrent change restores it', async () => {
     const clusterDag = putForm()
     const item = consensus.state.now(ITEM)!
     await convert()
     consensus.state.put(item)
-    expect(await partsAfter(GRACE_PERIOD)).toBe(3)
+    expect(await childPinsAfter(GRACE_PERIOD)).toBe(3)
     expect(consensus.state.now(BLOCK.cid)).toEqual(clusterDag)
   })
 
@@ -114,7 +114,7 @@ describe('a replaced form', () => {
     putForm()
     await convert()
     consensus.state.delete(ITEM)
-    expect(await partsAfter(0)).toBe(0)
+    expect(await childPinsAfter(0)).toBe(0)
   })
 
   it('stays while changes are missing, or another peer is responsible', async () => {
@@ -122,12 +122,12 @@ describe('a replaced form', () => {
     await convert()
     consensus.state.delete(ITEM)
     consensus.progress.missing = 1
-    expect(await partsAfter(GRACE_PERIOD)).toBe(3)
+    expect(await childPinsAfter(GRACE_PERIOD)).toBe(3)
     consensus.progress.missing = 0
     isOurs = false
-    expect(await partsAfter(GRACE_PERIOD)).toBe(3)
+    expect(await childPinsAfter(GRACE_PERIOD)).toBe(3)
     isOurs = true
-    expect(await partsAfter(0)).toBe(0)
+    expect(await childPinsAfter(0)).toBe(0)
   })
 
   it('is found by a scan after a restart, with a new grace period', async () => {
@@ -137,15 +137,15 @@ describe('a replaced form', () => {
     now += 100 * GRACE_PERIOD
     collector.start()
     await collector.consider(consensus.state.now(BLOCK.cid)!, {})
-    expect(await partsAfter(0)).toBe(3)
-    expect(await partsAfter(GRACE_PERIOD)).toBe(0)
+    expect(await childPinsAfter(0)).toBe(3)
+    expect(await childPinsAfter(GRACE_PERIOD)).toBe(0)
   })
 
   it('stays if an add has begun to use it again', async () => {
     putForm()
     await convert()
     consensus.state.put(asPending(consensus.state.now(BLOCK.cid)!, OTHER_PEER))
-    expect(await partsAfter(GRACE_PERIOD)).toBe(3)
+    expect(await childPinsAfter(GRACE_PERIOD)).toBe(3)
   })
 })
 
@@ -154,8 +154,8 @@ describe('an unmarked form', () => {
     const clusterDag = putForm()
     const current = consensus.state.put(testPin(ITEM))
     await collector.consider(clusterDag, {})
-    expect(await partsAfter(GRACE_PERIOD - 1)).toBe(3)
-    expect(await partsAfter(1)).toBe(0)
+    expect(await childPinsAfter(GRACE_PERIOD - 1)).toBe(3)
+    expect(await childPinsAfter(1)).toBe(0)
     expect(checked).toEqual([current])
   })
 
@@ -163,8 +163,8 @@ describe('an unmarked form', () => {
     const clusterDag = putForm()
     consensus.state.delete(ITEM)
     await collector.consider(clusterDag, {})
-    expect(await partsAfter(GRACE_PERIOD - 1)).toBe(3)
-    expect(await partsAfter(1)).toBe(0)
+    expect(await childPinsAfter(GRACE_PERIOD - 1)).toBe(3)
+    expect(await childPinsAfter(1)).toBe(0)
   })
 
   it('stays if its item arrives within the grace period', async () => {
@@ -172,19 +172,19 @@ describe('an unmarked form', () => {
     consensus.state.delete(ITEM)
     await collector.consider(clusterDag, {})
     putForm()
-    expect(await partsAfter(GRACE_PERIOD)).toBe(3)
+    expect(await childPinsAfter(GRACE_PERIOD)).toBe(3)
   })
 
   it.each<[string, (clusterDag: Pin) => Pin]>([
-    ['is being added by this peer', (pin) => parts.asPending(pin)],
+    ['is being added by this peer', (pin) => childPins.asPending(pin)],
     ['is being added by another peer', (pin) => asPending(pin, OTHER_PEER)],
     ['was added by a Go peer', (pin) => ({ ...pin, metadata: null })],
-    ['only has similar metadata of a user', (pin) => ({ ...pin, metadata: { 'own-parts': 'yes', replaced: 'yes' } })]
+    ['only has similar metadata of a user', (pin) => ({ ...pin, metadata: { 'own-shards': 'yes', replaced: 'yes' } })]
   ])('stays without an item if it %s', async (_, change) => {
     const clusterDag = consensus.state.put(change(putForm()))
     consensus.state.delete(ITEM)
     await collector.consider(clusterDag, {})
-    expect(await partsAfter(100 * GRACE_PERIOD)).toBe(3)
+    expect(await childPinsAfter(100 * GRACE_PERIOD)).toBe(3)
   })
 })
 
@@ -193,26 +193,26 @@ describe('a form with several roots', () => {
     const clusterDag = putForm([ITEM, SECOND_ROOT])
     consensus.state.delete(ITEM)
     await collector.consider(clusterDag, {})
-    expect(await partsAfter(GRACE_PERIOD)).toBe(3)
+    expect(await childPinsAfter(GRACE_PERIOD)).toBe(3)
   })
 
   it('stays until its last root is converted', async () => {
     putForm([ITEM, SECOND_ROOT])
     await convert()
-    expect(await partsAfter(GRACE_PERIOD)).toBe(3)
+    expect(await childPinsAfter(GRACE_PERIOD)).toBe(3)
     expect(replacedItemsOf(consensus.state.now(BLOCK.cid)!)).toEqual([])
     await convert(SECOND_ROOT)
-    expect(await partsAfter(GRACE_PERIOD - 1)).toBe(3)
-    expect(await partsAfter(1)).toBe(0)
+    expect(await childPinsAfter(GRACE_PERIOD - 1)).toBe(3)
+    expect(await childPinsAfter(1)).toBe(0)
   })
 
   it('waits for each root that was converted within the grace period', async () => {
     putForm([ITEM, SECOND_ROOT])
     await convert()
-    expect(await partsAfter(GRACE_PERIOD - 1)).toBe(3)
+    expect(await childPinsAfter(GRACE_PERIOD - 1)).toBe(3)
     await convert(SECOND_ROOT)
-    expect(await partsAfter(GRACE_PERIOD - 1)).toBe(3)
-    expect(await partsAfter(1)).toBe(0)
+    expect(await childPinsAfter(GRACE_PERIOD - 1)).toBe(3)
+    expect(await childPinsAfter(1)).toBe(0)
     expect(checked.map(({ cid }) => cid)).toEqual([ITEM, SECOND_ROOT])
   })
 
@@ -223,7 +223,7 @@ describe('a form with several roots', () => {
     await convert(SECOND_ROOT)
     collector.start()
     await collector.consider(consensus.state.now(BLOCK.cid)!, {})
-    expect(await partsAfter(GRACE_PERIOD)).toBe(0)
+    expect(await childPinsAfter(GRACE_PERIOD)).toBe(0)
     expect(checked.map(({ cid }) => cid)).toEqual([ITEM, SECOND_ROOT])
   })
 
@@ -231,12 +231,12 @@ describe('a form with several roots', () => {
     isConfirmed = false
     putForm([ITEM, SECOND_ROOT])
     await convert()
-    expect(await partsAfter(GRACE_PERIOD)).toBe(3)
-    await parts.remove(consensus.state.now(SECOND_ROOT)!, async () => void consensus.state.delete(SECOND_ROOT), {})
-    await parts.sweep([consensus.state.now(SHARDS[0])!, consensus.state.now(BLOCK.cid)!], {})
-    expect(await partsAfter(GRACE_PERIOD)).toBe(3)
+    expect(await childPinsAfter(GRACE_PERIOD)).toBe(3)
+    await childPins.remove(consensus.state.now(SECOND_ROOT)!, async () => void consensus.state.delete(SECOND_ROOT), {})
+    await childPins.sweep([consensus.state.now(SHARDS[0])!, consensus.state.now(BLOCK.cid)!], {})
+    expect(await childPinsAfter(GRACE_PERIOD)).toBe(3)
     isConfirmed = true
-    expect(await partsAfter(GRACE_PERIOD)).toBe(0)
+    expect(await childPinsAfter(GRACE_PERIOD)).toBe(0)
   })
 
   it('stays for a converted root when another one is unpinned', async () => {
@@ -245,8 +245,8 @@ describe('a form with several roots', () => {
     await convert()
     await convert(SECOND_ROOT)
     consensus.state.delete(ITEM)
-    expect(await partsAfter(GRACE_PERIOD)).toBe(3)
+    expect(await childPinsAfter(GRACE_PERIOD)).toBe(3)
     consensus.state.delete(SECOND_ROOT)
-    expect(await partsAfter(0)).toBe(0)
+    expect(await childPinsAfter(0)).toBe(0)
   })
 })

@@ -9,7 +9,7 @@ function inSeconds(seconds: number): Time {
   return Time.fromUnixNanoseconds(Time.now().toUnixNanoseconds() + BigInt(seconds) * 1_000_000_000n)
 }
 
-describe('counts of what is at rest', () => {
+describe('counts of settled pins', () => {
   it('are outdated until the first comparison, and some time after a change', () => {
     const counts = new SettledCounts()
     expect(counts.isOutdated(Time.now())).toBe(true)

@@ -137,7 +137,7 @@ describe('Operations', () => {
     expect(operations.view(operations.get('b')!).status).toBe('unpin_queued')
   })
 
-  it('fails operations beyond the queue size, and accepts them when there is room', () => {
+  it('fails operations beyond the queue size, and accepts them when there is capacity', () => {
     const script = new Script().ask('pin', 'a', 'b', 'c', 'd')
     expect(script.operations.get('d')).toMatchObject({ phase: 'error', error: FULL_QUEUE, attempts: 0, priority: true })
     expect(script.takeLog().slice(-2)).toEqual(['d pin_error', 'refused pin d'])
@@ -145,7 +145,7 @@ describe('Operations', () => {
     expect(script.statuses()).toEqual({ b: 'pinning', c: 'pin_queued', d: 'pin_queued' })
   })
 
-  it('reports whether the queue has room, and when it is half empty', () => {
+  it('reports whether the queue has capacity, and when it is half empty', () => {
     const script = new Script({ maxPinQueueSize: 4 })
     const room = (): boolean[] => [script.operations.hasPlace, script.operations.isHalfFree]
     expect(room()).toEqual([true, true])
@@ -156,7 +156,7 @@ describe('Operations', () => {
     expect([script.settle('pin c', 'away', true), room()][1]).toEqual([true, false])
   })
 
-  it('tells since when the oldest queued pin waits, of whatever priority', () => {
+  it('reports when the oldest pin was queued, regardless of priority', () => {
     const script = new Script({ isOneByOne: true }).ask('pin', 'running').ask('unpin', 'other')
     expect(script.operations.queuedSince).toBeUndefined()
     script.pass(1000).step({ type: 'requested', kind: 'pin', key: 'old', pinnedAt: 0 })
@@ -482,7 +482,7 @@ describe('a failure', () => {
   })
 })
 
-describe('while the IPFS node is away', () => {
+describe('while the IPFS node is down', () => {
   it('nothing is started, queued operations show the reason, and continue when it is back', () => {
     const script = new Script({ maxPinQueueSize: 10 }).ask('pin', 'a', 'b').ask('unpin', 'c')
     script.takeLog()

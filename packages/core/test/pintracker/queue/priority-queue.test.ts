@@ -36,7 +36,7 @@ describe('FifoSet', () => {
     fc.record({ do: fc.constant('shift' as const) })
   )
 
-  it('is a list without duplicates, whatever is taken out of its middle', () => {
+  it('behaves like a list without duplicates under arbitrary removals', () => {
     fc.assert(
       fc.property(fc.array(command, { maxLength: 200 }), (commands) => {
         const set = new FifoSet<number>()
@@ -60,7 +60,7 @@ describe('FifoSet', () => {
     )
   })
 
-  it('knows all places when it has given out all of its numbers more than once', () => {
+  it('reports correct positions after its sequence numbers wrap around', () => {
     const set = new FifoSet<number>()
     for (let i = 0; i < 10_000; i++) {
       set.push(i)
@@ -70,7 +70,7 @@ describe('FifoSet', () => {
     expect(items.map((item) => set.placeOf(item))).toEqual(items.map((_, i) => i + 1))
   })
 
-  it('holds nothing that was taken out of it, though nothing is ever taken from its front', async () => {
+  it('releases removed items even if it is never dequeued', async () => {
     const set = new FifoSet<object>()
     const items = Array.from({ length: 1000 }, () => new WeakRef({}))
     for (const item of items) set.push(item.deref() ?? {})
@@ -86,7 +86,7 @@ describe('FifoSet', () => {
     expect(items.filter((item) => item.deref() !== undefined)).toHaveLength(0)
   })
 
-  it('takes half a million items in and out in well under a minute', () => {
+  it('enqueues and dequeues half a million items in well under a minute', () => {
     const set = new FifoSet<number>()
     for (let i = 0; i < 500_000; i++) set.push(i)
     let sum = 0

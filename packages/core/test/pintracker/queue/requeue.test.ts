@@ -114,7 +114,7 @@ it('an unavailable IPFS node is retried until the requeue is stopped', async () 
   expect(scene.looks).toBe(asked)
 })
 
-it('can be stopped while it waits for room', async () => {
+it('can be stopped while it waits for capacity', async () => {
   const scene = new Scene(2, 1)
   scene.requeue.start()
   scene.requeue.schedule()

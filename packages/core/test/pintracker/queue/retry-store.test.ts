@@ -60,7 +60,7 @@ describe('the outbox', () => {
     expect(await recorded()).toEqual(kinds)
   })
 
-  it('skips keys that are no CID', async () => {
+  it('skips keys that are not CIDs', async () => {
     await write({ ...change(HERE, undefined), key: 'nonsense' })
     expect(await recorded()).toEqual([])
   })
@@ -82,7 +82,7 @@ describe('the record of an unpin', () => {
     expect(await recorded()).toEqual([])
   })
 
-  it('outlives the end of an operation before it, whenever that comes', async () => {
+  it('survives the completion of an earlier operation at any time', async () => {
     store.delete(KEY)
     // The pin was added again, and is removed again.
     await write(change(HERE, undefined))
@@ -99,7 +99,7 @@ describe('the record of an unpin', () => {
     expect(await recorded()).toEqual(['unpin'])
   })
 
-  it('is not replaced by a failed pin of before', async () => {
+  it('is not overwritten by an earlier failed pin', async () => {
     const failure = { key: KEY, kind: 'pin' as const, attempts: 1, error: 'no', since: testPin(CID).timestamp }
     store.recordFailure({ ...failure, pinnedAt: 0 }, 1000)
     await write(change(HERE, undefined))

@@ -4,7 +4,7 @@ import { cidToText, tryParseCid } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 
 /**
- * Keys in the metadata of anchors: the peer that is adding the item, and the mark of a peer that is removing it. Both
+ * Keys in the metadata of anchors: the peer that is adding the item, and the token of a peer that is removing it. Both
  * are absent while the item is pinned.
  */
 const ADDING = 'pending'
@@ -14,24 +14,24 @@ const REMOVING = 'removing'
  * Keys in the metadata of a cluster DAG whose shards are parts of no other cluster DAG. The first value is its own CID,
  * unlike that of any metadata of users. The second is the number of items that were added with it.
  */
-const OWN_PARTS = 'own-parts'
+const OWN_SHARDS = 'own-shards'
 const ITEMS = 'items'
 
 /**
- * Key in the metadata of a cluster DAG. The value lists the items that have been stored in another form since, separated
- * by spaces. The list is limited so that the pin stays small.
+ * Key in the metadata of a cluster DAG. The value lists the items that have been stored in another form since,
+ * separated by spaces. The list is limited so that the pin stays small.
  */
 const REPLACED = 'replaced'
 const MAX_REPLACED = 1000
 
-/** True for a shard or cluster DAG: its pin exists only as a part of a sharded item. */
-export function isPart({ type }: Pin): boolean {
+/** True for a child pin: a shard or cluster DAG, which is pinned only on behalf of a sharded item. */
+export function isChildPin({ type }: Pin): boolean {
   return type === 'shard-pin' || type === 'clusterdag-pin'
 }
 
 /**
- * True for a part by which others are found: a cluster DAG, an index shard, or a shard of an item without an erasure
- * code while that is being added or removed.
+ * True for a child pin by which others are found: a cluster DAG, an index shard, or a shard of an item without an
+ * erasure code while that is being added or removed.
  */
 export function isAnchor(pin: Pin): boolean {
   return pin.type === 'clusterdag-pin' || pin.reference === null || pendingOn(pin) !== undefined
@@ -42,17 +42,17 @@ export function asPending(pin: Pin, peer: PeerId): Pin {
   return { ...pin, metadata: { ...withoutPending(pin).metadata, [ADDING]: peer } }
 }
 
-/** Creates a mark for one removal by a peer. Each removal has its own. */
-export function removalMark(peer: PeerId): string {
+/** Creates a token for one removal by a peer. Each removal has its own. */
+export function removalToken(peer: PeerId): string {
   return `${peer} ${randomUUID()}`
 }
 
 /** Marks an anchor whose item is being removed. */
-export function asRemoved(pin: Pin, mark: string): Pin {
-  return { ...pin, metadata: { ...withoutPending(pin).metadata, [REMOVING]: mark } }
+export function asRemoved(pin: Pin, token: string): Pin {
+  return { ...pin, metadata: { ...withoutPending(pin).metadata, [REMOVING]: token } }
 }
 
-/** Removes both marks. */
+/** Removes the pending add or removal. */
 export function withoutPending(pin: Pin): Pin {
   const { [ADDING]: _adding, [REMOVING]: _removing, ...metadata } = pin.metadata ?? {}
   return { ...pin, metadata }
@@ -60,12 +60,12 @@ export function withoutPending(pin: Pin): Pin {
 
 /** The peer that is adding the item of an anchor, see {@link asPending}. */
 export function addingPeer(pin: Pin): PeerId | undefined {
-  return isPart(pin) ? pin.metadata?.[ADDING] : undefined
+  return isChildPin(pin) ? pin.metadata?.[ADDING] : undefined
 }
 
-/** The mark of {@link asRemoved}. */
+/** The token of {@link asRemoved}. */
 export function removalOf(pin: Pin): string | undefined {
-  return isPart(pin) ? pin.metadata?.[REMOVING] : undefined
+  return isChildPin(pin) ? pin.metadata?.[REMOVING] : undefined
 }
 
 /** The peer that is adding or removing the item of an anchor; undefined if neither is the case. */
@@ -74,22 +74,22 @@ export function pendingOn(pin: Pin): PeerId | undefined {
 }
 
 /**
- * Marks a cluster DAG whose shards cannot be parts of any other cluster DAG.
+ * Marks a cluster DAG whose shards cannot be child pins of any other cluster DAG.
  *
  * @param items - number of items that refer to it
  */
-export function withOwnParts(pin: Pin, items: number): Pin {
-  return { ...pin, metadata: { [OWN_PARTS]: cidToText(pin.cid), [ITEMS]: String(items) } }
+export function withOwnShards(pin: Pin, items: number): Pin {
+  return { ...pin, metadata: { [OWN_SHARDS]: cidToText(pin.cid), [ITEMS]: String(items) } }
 }
 
-/** True for a cluster DAG with the mark of {@link withOwnParts}. */
-export function hasOwnParts(pin: Pin | undefined): boolean {
-  return pin !== undefined && pin.metadata?.[OWN_PARTS] === cidToText(pin.cid)
+/** True for a cluster DAG with the mark of {@link withOwnShards}. */
+export function hasOwnShards(pin: Pin | undefined): boolean {
+  return pin !== undefined && pin.metadata?.[OWN_SHARDS] === cidToText(pin.cid)
 }
 
-/** True for a cluster DAG of which no part belongs to a second item. */
+/** True for a cluster DAG of which no child pin belongs to a second item. */
 export function isOfOneItem(pin: Pin | undefined): boolean {
-  return hasOwnParts(pin) && pin?.metadata?.[ITEMS] === '1'
+  return hasOwnShards(pin) && pin?.metadata?.[ITEMS] === '1'
 }
 
 /** Lists the items of a cluster DAG that are about to be stored in another form. An empty list removes that mark. */

@@ -11,21 +11,21 @@ import {
   isAnchor,
   isOfOneItem,
   pendingOn,
-  removalMark,
+  removalToken,
   removalOf,
   replacedItemsOf,
   withoutPending,
   withReplacedItems
-} from '../../adder/sharding/part-marks.ts'
+} from '../../adder/sharding/child-pin-metadata.ts'
 import type { Consensus } from '../../consensus/interface.ts'
 import type { IpfsConnector } from '../../ipfs/interface.ts'
 import { MAX_PARALLEL_CHANGES, MAX_STATE_LAG, STATE_CHECK_INTERVAL } from '../defaults.ts'
 import type { MetaPinSources } from './meta-pins.ts'
-import { partsOfClusterDag, partsOfMetaPin } from './meta-pins.ts'
-import type { ReleaseOptions } from './shared-parts.ts'
-import { SharedParts } from './shared-parts.ts'
+import { childPinsOfClusterDag, childPinsOfMetaPin } from './meta-pins.ts'
+import type { ReleaseOptions } from './shared-shards.ts'
+import { SharedShards } from './shared-shards.ts'
 
-export interface ItemPartsComponents {
+export interface ChildPinsComponents {
   peerId: PeerId
   consensus: Pick<Consensus, 'state' | 'swapPin' | 'logUnpin'>
   ipfs: Pick<IpfsConnector, 'getBlock'>
@@ -33,38 +33,38 @@ export interface ItemPartsComponents {
 }
 
 /**
- * Manages the pins of the parts of sharded items: their shards and cluster DAGs. Parts are pinned one by one before the
- * item, and unpinned after it, so a pinned item always has all of its parts.
+ * Manages the child pins of sharded items: their shards and cluster DAGs. Child pins are pinned one by one before the
+ * item, and unpinned after it, so a pinned item always has all of its child pins.
  *
- * A peer may fail in between. While an item is added or removed, the parts that lead to the others (its anchors) name
- * the peer that does it in their metadata. {@link sweep} removes what failed peers have left.
+ * A peer may fail in between. While an item is added or removed, the child pins that lead to the others (its anchors)
+ * name the peer that does it in their metadata. {@link sweep} removes what failed peers have left.
  *
  * Items share parts, and content may be added while it is removed. An add replaces the marks of others on the anchors
- * by its own, and clears them at the end; a removal deletes only parts whose anchor still has its mark.
+ * by its own, and clears them at the end; a removal deletes only child pins whose anchor still has its mark.
  */
-export class ItemParts {
-  readonly #components: ItemPartsComponents
+export class ChildPins {
+  readonly #components: ChildPinsComponents
   readonly #sources: MetaPinSources
-  readonly #shared: SharedParts
+  readonly #shared: SharedShards
   /** Anchors of items that this process is currently adding or removing. */
   readonly #adding = new CidCounts()
   readonly #removing = new CidCounts()
 
-  constructor(components: ItemPartsComponents) {
+  constructor(components: ChildPinsComponents) {
     this.#components = components
     this.#sources = { state: components.consensus.state, ipfs: components.ipfs }
-    this.#shared = new SharedParts(this.#sources)
+    this.#shared = new SharedShards(this.#sources)
   }
 
-  /** The parts of an item, with its cluster DAG last; empty for any other pin. */
+  /** The child pins of an item, with its cluster DAG last; empty for any other pin. */
   async *of(pin: Pin | undefined, options: AbortOptions): AsyncIterable<CID> {
-    if (pin?.type === 'meta-pin') yield* partsOfMetaPin(this.#sources, pin, options)
+    if (pin?.type === 'meta-pin') yield* childPinsOfMetaPin(this.#sources, pin, options)
   }
 
-  /** The pins of the parts of an item. */
+  /** The pins of the child pins of an item. */
   async *pinsOf(item: Pin, options: AbortOptions): AsyncIterable<Pin> {
-    for await (const part of this.of(item, options)) {
-      const pin = await this.#sources.state.get(part, options)
+    for await (const childPin of this.of(item, options)) {
+      const pin = await this.#sources.state.get(childPin, options)
       if (pin !== undefined) yield pin
     }
   }
@@ -75,11 +75,11 @@ export class ItemParts {
     return markPending(anchor, this.#components.peerId)
   }
 
-  /** @throws ClusterError `ERR_SHARDS_LOST` if one of the parts is no longer pinned */
-  async check(parts: readonly CID[], options: AbortOptions): Promise<void> {
+  /** @throws ClusterError `ERR_SHARDS_LOST` if one of the child pins is no longer pinned */
+  async check(childPins: readonly CID[], options: AbortOptions): Promise<void> {
     const end = performance.now() + MAX_STATE_LAG
-    for (const part of parts) {
-      while (!(await this.#sources.state.has(part, options))) {
+    for (const childPin of childPins) {
+      while (!(await this.#sources.state.has(childPin, options))) {
         if (performance.now() > end) {
           const reason = 'another add of the same content failed and removed them'
           throw new ClusterError(
@@ -101,65 +101,66 @@ export class ItemParts {
       log.debug(`could not finalize a sharded pin, retrying later: ${messageOf(err)}`)
     await this.#unmark(anchors, () => true).catch(logError)
     this.#adding.delete(anchors)
-    // If an item was removed meanwhile, the removal has left its parts to this add: mark them for the next sweep.
+    // If an item was removed meanwhile, the removal has left its child pins to this add: mark them for the next sweep.
     const arePinned = await Promise.all(items.map(({ cid }) => this.#sources.state.has(cid)))
-    if (arePinned.includes(false)) await this.#mark(anchors, this.#newMark(), {}).catch(logError)
+    if (arePinned.includes(false)) await this.#token(anchors, this.#newToken(), {}).catch(logError)
   }
 
   /**
-   * Removes the parts of a failed add, except for those that others need by now.
+   * Removes the child pins of a failed add, except for those that others need by now.
    *
-   * @param pins - parts that were pinned for it
+   * @param pins - child pins that were pinned for it
    * @param anchors - see {@link asPending}
    */
   async rollBack(pins: readonly Pin[], anchors: readonly CID[]): Promise<void> {
     const { log, peerId } = this.#components
-    // The cluster DAG is the last part: the item may have been pinned, even if that reported an error.
+    // The cluster DAG is the last child pin: the item may have been pinned, even if that reported an error.
     const isComplete = pins.some(({ type }) => type === 'clusterdag-pin')
     if (isComplete) await sleep(MAX_STATE_LAG)
     this.#adding.delete(anchors)
-    const parts = new Map(pins.map(({ cid }) => [cidToText(cid), cid]))
+    const childPins = new Map(pins.map(({ cid }) => [cidToText(cid), cid]))
     try {
-      if (isComplete) await this.#shared.exclude(parts, {})
-      await this.#unpinParts(parts.values(), (anchor) => addingPeer(anchor) === peerId, {})
+      if (isComplete) await this.#shared.exclude(childPins, {})
+      await this.#unpinChildren(childPins.values(), (anchor) => addingPeer(anchor) === peerId, {})
     } catch (err) {
       log.warn(`could not remove the shards of a failed add, retrying later: ${messageOf(err)}`)
     }
   }
 
   /**
-   * Removes an item, and then the parts that no other item needs. Anchors that stay are marked until {@link sweep}, since
-   * the item that needs them may be removed concurrently. Parts that cannot be found now are left to that as well.
+   * Removes an item, and then the child pins that no other item needs. Anchors that stay are marked until
+   * {@link sweep}, since the item that needs them may be removed concurrently. Child pins that cannot be found now are
+   * left to that as well.
    *
    * @param unpin - removes the item, and returns its pin if it was kept after all
    */
   async remove(item: Pin, unpin: () => Promise<Pin | undefined>, options: AbortOptions): Promise<void> {
     const { reference } = item
-    const parts = new Map<string, CID>()
-    const leaveParts = (err: unknown): void => {
+    const childPins = new Map<string, CID>()
+    const leaveChildPins = (err: unknown): void => {
       options.signal?.throwIfAborted()
       this.#components.log.warn(
         `could not remove the shards of ${cidToText(item.cid)}, retrying later: ${messageOf(err)}`
       )
-      parts.clear()
+      childPins.clear()
     }
     const clusterDag = reference === null ? undefined : await this.#sources.state.get(reference, options)
     try {
-      for await (const part of reference === null ? [] : partsOfClusterDag(this.#sources, reference, options)) {
-        parts.set(cidToText(part), part)
+      for await (const childPin of reference === null ? [] : childPinsOfClusterDag(this.#sources, reference, options)) {
+        childPins.set(cidToText(childPin), childPin)
       }
     } catch (err) {
-      leaveParts(err)
-      if (clusterDag !== undefined) await this.#mark([clusterDag.cid], this.#newMark(), options)
+      leaveChildPins(err)
+      if (clusterDag !== undefined) await this.#token([clusterDag.cid], this.#newToken(), options)
     }
-    await this.#remove(parts, [], options, async () => {
+    await this.#remove(childPins, [], options, async () => {
       if (!isOfOneItem(clusterDag))
-        await this.#shared.exclude(parts, { ...options, except: item.cid }).catch(leaveParts)
-      if ((await unpin())?.reference?.equals(reference) === true) parts.clear()
+        await this.#shared.exclude(childPins, { ...options, except: item.cid }).catch(leaveChildPins)
+      if ((await unpin())?.reference?.equals(reference) === true) childPins.clear()
     })
   }
 
-  /** Marks the parts of items that are about to be stored in another form. `FormCollector` removes them later. */
+  /** Marks the child pins of items that are about to be stored in another form. `FormCollector` removes them later. */
   async markReplaced(clusterDag: CID, items: readonly CID[]): Promise<void> {
     await this.#swap(clusterDag, (pin) => withReplacedItems(pin, [...replacedItemsOf(pin), ...items]), {})
   }
@@ -173,9 +174,9 @@ export class ItemParts {
 
   /** True if a pinned item needs a cluster DAG, as its current form or a replaced one. */
   async isNeeded(clusterDag: CID, options: ReleaseOptions): Promise<boolean> {
-    const parts = new Map([[cidToText(clusterDag), clusterDag]])
-    await this.#shared.exclude(parts, options)
-    return parts.size === 0
+    const childPins = new Map([[cidToText(clusterDag), clusterDag]])
+    await this.#shared.exclude(childPins, options)
+    return childPins.size === 0
   }
 
   /** True while this process is adding or removing the item of this anchor. */
@@ -184,23 +185,24 @@ export class ItemParts {
   }
 
   /**
-   * Removes the parts that failed peers have left, or those of a former form of an item.
+   * Removes the child pins that failed peers have left, or those of a former form of an item.
    *
    * @param anchors - pins with the mark of such a peer, or cluster DAGs
    */
   async sweep(anchors: readonly Pin[], { released, ...options }: ReleaseOptions): Promise<void> {
     const orphans = anchors.filter(({ cid }) => !this.isActive(cid))
     if (orphans.length === 0) return
-    const parts = new Map<string, CID>()
+    const childPins = new Map<string, CID>()
     const keys = new Set(orphans.map(({ cid }) => cidToText(cid)))
     for await (const shard of this.#sources.state.list({ ...options, types: PinTypeBits['shard-pin'] })) {
-      if (shard.reference !== null && keys.has(cidToText(shard.reference))) parts.set(cidToText(shard.cid), shard.cid)
+      if (shard.reference !== null && keys.has(cidToText(shard.reference)))
+        childPins.set(cidToText(shard.cid), shard.cid)
     }
     for (const { cid, type } of orphans) {
       try {
-        const listed = type === 'clusterdag-pin' ? partsOfClusterDag(this.#sources, cid, options) : []
-        for await (const part of listed) parts.set(cidToText(part), part)
-        parts.set(cidToText(cid), cid)
+        const listed = type === 'clusterdag-pin' ? childPinsOfClusterDag(this.#sources, cid, options) : []
+        for await (const childPin of listed) childPins.set(cidToText(childPin), childPin)
+        childPins.set(cidToText(cid), cid)
       } catch (err) {
         options.signal?.throwIfAborted()
         this.#components.log.warn(`could not remove orphaned shards, retrying later: ${messageOf(err)}`)
@@ -209,59 +211,59 @@ export class ItemParts {
     const failedPeers = orphans.flatMap((pin) => pendingOn(pin) ?? [])
     // The mark of a shard may outlive its add: after a crash, or when a concurrent reallocation restores it.
     const hasLooseShards = orphans.some(({ type }) => type !== 'clusterdag-pin')
-    const select = (): Promise<void> => this.#shared.exclude(parts, { ...options, released, hasLooseShards })
-    const { anchors: marked, mark, count } = await this.#remove(parts, failedPeers, options, select)
-    const staying = marked.filter((cid) => !parts.has(cidToText(cid)))
-    await this.#unmark(staying, (pin) => removalOf(pin) === mark)
+    const select = (): Promise<void> => this.#shared.exclude(childPins, { ...options, released, hasLooseShards })
+    const { anchors: marked, token, count } = await this.#remove(childPins, failedPeers, options, select)
+    const staying = marked.filter((cid) => !childPins.has(cidToText(cid)))
+    await this.#unmark(staying, (pin) => removalOf(pin) === token)
     if (count > 0) this.#components.log.info(`removed ${count} orphaned shards`)
   }
 
   /**
-   * Removes parts that no item needs. Their anchors are marked before the items are checked: an add that needs one of
-   * them later replaces the mark, and keeps the parts.
+   * Removes child pins that no item needs. Their anchors are marked before the items are checked: an add that needs one
+   * of them later replaces the mark, and keeps the child pins.
    *
    * @param failedPeers - peers whose adds are abandoned
-   * @param select - removes the parts that are needed from the map
-   * @returns the marked anchors, their mark, and the number of removed parts
+   * @param select - removes the child pins that are needed from the map
+   * @returns the marked anchors, their mark, and the number of removed child pins
    */
   async #remove(
-    parts: Map<string, CID>,
+    childPins: Map<string, CID>,
     failedPeers: readonly PeerId[],
     options: AbortOptions,
     select: () => Promise<void>
-  ): Promise<{ anchors: readonly CID[]; mark: string; count: number }> {
+  ): Promise<{ anchors: readonly CID[]; token: string; count: number }> {
     const { state } = this.#sources
     const anchors: CID[] = []
-    for (const part of parts.values()) {
-      const pin = await state.get(part, options)
-      if (pin !== undefined && isAnchor(pin)) anchors.push(part)
+    for (const childPin of childPins.values()) {
+      const pin = await state.get(childPin, options)
+      if (pin !== undefined && isAnchor(pin)) anchors.push(childPin)
     }
-    const mark = this.#newMark()
+    const token = this.#newToken()
     this.#removing.add(anchors)
     try {
-      await this.#mark(anchors, mark, { ...options, failedPeers })
+      await this.#token(anchors, token, { ...options, failedPeers })
       await select()
-      const kept = await this.#unpinParts(parts.values(), (anchor) => removalOf(anchor) === mark, options)
-      // The item that a part was kept for may have been removed by now, which the next sweep checks.
-      await this.#mark(
+      const kept = await this.#unpinChildren(childPins.values(), (anchor) => removalOf(anchor) === token, options)
+      // The item that a child pin was kept for may have been removed by now, which the next sweep checks.
+      await this.#token(
         anchors.filter((anchor) => kept.has(cidToText(anchor))),
-        this.#newMark(),
+        this.#newToken(),
         options
       )
-      return { anchors, mark, count: parts.size - kept.size }
+      return { anchors, token, count: childPins.size - kept.size }
     } finally {
       this.#removing.delete(anchors)
     }
   }
 
-  #newMark(): string {
-    return removalMark(this.#components.peerId)
+  #newToken(): string {
+    return removalToken(this.#components.peerId)
   }
 
   /** Marks anchors as being removed, except for those that are being added. */
-  async #mark(
+  async #token(
     anchors: readonly CID[],
-    mark: string,
+    token: string,
     { failedPeers = [], ...options }: AbortOptions & { failedPeers?: readonly PeerId[] }
   ): Promise<void> {
     const isAdded = (pin: Pin): boolean => {
@@ -269,7 +271,7 @@ export class ItemParts {
       return this.#adding.has(pin.cid) || (peer !== undefined && !failedPeers.includes(peer))
     }
     await changeAll(anchors, (anchor) =>
-      this.#swap(anchor, (pin) => (isAdded(pin) || removalOf(pin) === mark ? pin : asRemoved(pin, mark)), options)
+      this.#swap(anchor, (pin) => (isAdded(pin) || removalOf(pin) === token ? pin : asRemoved(pin, token)), options)
     )
     const end = performance.now() + MAX_STATE_LAG
     for (const anchor of anchors) {
@@ -287,29 +289,29 @@ export class ItemParts {
   }
 
   /**
-   * Unpins parts. Anchors are last, so that the others can be found again after an interruption.
+   * Unpins child pins. Anchors are last, so that the others can be found again after an interruption.
    *
-   * @param isOurs - true if the parts of an anchor may be removed
-   * @returns parts that stay
+   * @param isOurs - true if the child pins of an anchor may be removed
+   * @returns child pins that stay
    */
-  async #unpinParts(
-    parts: Iterable<CID>,
+  async #unpinChildren(
+    childPins: Iterable<CID>,
     isOurs: (anchor: Pin) => boolean,
     options: AbortOptions
   ): Promise<ReadonlySet<string>> {
     const { consensus } = this.#components
     const anchors: CID[] = []
     const kept = new Set<string>()
-    const unpin = async (part: CID, anchor: CID | null): Promise<void> => {
+    const unpin = async (childPin: CID, anchor: CID | null): Promise<void> => {
       const pin = anchor === null ? undefined : await consensus.state.get(anchor, options)
       const isRemovable = pin === undefined || !isAnchor(pin) || (isOurs(pin) && !this.#adding.has(pin.cid))
-      if (isRemovable) await consensus.logUnpin(emptyPin(part), options)
-      else kept.add(cidToText(part))
+      if (isRemovable) await consensus.logUnpin(emptyPin(childPin), options)
+      else kept.add(cidToText(childPin))
     }
-    await changeAll(parts, async (part) => {
-      const pin = await consensus.state.get(part, options)
-      if (pin !== undefined && isAnchor(pin)) anchors.push(part)
-      else await unpin(part, pin?.reference ?? null)
+    await changeAll(childPins, async (childPin) => {
+      const pin = await consensus.state.get(childPin, options)
+      if (pin !== undefined && isAnchor(pin)) anchors.push(childPin)
+      else await unpin(childPin, pin?.reference ?? null)
     })
     await changeAll(anchors, (anchor) => unpin(anchor, anchor))
     return kept

@@ -1,19 +1,19 @@
 import { describe, expect, it, jest } from '@jest/globals'
 import { Time } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
-import { restingPins } from '../../src/pinning/resting-pins.ts'
+import { settledPins } from '../../src/pinning/settled-pins.ts'
 import { encodePin, pinKey } from '../../src/codec/index.ts'
 import type { Replicas } from '../../src/repair/index.ts'
 import { viewOf, OTHER_PEER, PEER, testCid, testPin } from '../pintracker/fakes.ts'
 
-function isSkipped(skips: ReturnType<typeof restingPins>, fields: Partial<Pin>): boolean {
+function isSkipped(skips: ReturnType<typeof settledPins>, fields: Partial<Pin>): boolean {
   const pin = testPin(testCid(1), fields)
   return skips(viewOf({ key: pinKey(pin.cid), value: encodePin(pin) }))
 }
 
 describe('pins that a scan skips', () => {
   it('are data pins that never expire and whose replicas need no repair', () => {
-    const skips = restingPins(({ allocations }) => !allocations?.includes(OTHER_PEER))
+    const skips = settledPins(({ allocations }) => !allocations?.includes(OTHER_PEER))
     const replicas = { replicationFactorMin: 1, replicationFactorMax: 2 }
     expect(isSkipped(skips, {})).toBe(true)
     expect(isSkipped(skips, { ...replicas, allocations: [PEER] })).toBe(true)
@@ -26,7 +26,7 @@ describe('pins that a scan skips', () => {
 
   it('are checked once for all with the same replicas', () => {
     const needsNoRepair = jest.fn((_replicas: Replicas) => true)
-    const skips = restingPins(needsNoRepair)
+    const skips = settledPins(needsNoRepair)
     const replicas = { replicationFactorMin: 2, replicationFactorMax: 3, allocations: [PEER, OTHER_PEER] }
     for (let i = 0; i < 3; i++) expect(isSkipped(skips, { ...replicas, name: String(i) })).toBe(true)
     expect(isSkipped(skips, {})).toBe(true)

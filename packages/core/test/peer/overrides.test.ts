@@ -23,7 +23,7 @@ afterEach(async () => {
 
 /** Starts a peer whose datastore and IPFS node are in memory. */
 async function start({
-  parts,
+  overrides,
   ...init
 }: Partial<PeerInit>): Promise<{ peer: Peer; untilHeld: () => Promise<unknown> }> {
   const { id: peerId, privateKey } = await createIdentity()
@@ -33,9 +33,9 @@ async function start({
     peerId,
     cluster: { peername: 'custom' },
     crdt: { trustedPeers: ['*'], rebroadcastInterval: 500 },
-    ...(parts?.network && { connections: { privateKey, clusterName: 'custom' } }),
+    ...(overrides?.network && { connections: { privateKey, clusterName: 'custom' } }),
     ...init,
-    parts: { datastore: () => memoryDatastore(), ipfs: () => ipfs, ...parts }
+    overrides: { datastore: () => memoryDatastore(), ipfs: () => ipfs, ...overrides }
   })
   peers.push(peer)
   await peer.start()
@@ -49,7 +49,7 @@ it.each(['crdt', 'raft'])('keeps the pinset of %s in a custom datastore', async 
   const raft = { dataFolder: directory, heartbeatTimeout: 20, electionTimeout: 20 }
   const { peer, untilHeld } = await start({
     ...(consensus === 'raft' && { raft }),
-    parts: { datastore: () => datastore }
+    overrides: { datastore: () => datastore }
   })
   await peer.cluster.pin(CID, { ...defaultPinOptions(), name: 'stored here' })
   await untilHeld()
@@ -61,7 +61,7 @@ it.each(['crdt', 'raft'])('keeps the pinset of %s in a custom datastore', async 
 it('connects a custom consensus to a custom pin tracker', async () => {
   const consensus = new FakeConsensus()
   const { peer, untilHeld } = await start({
-    parts: {
+    overrides: {
       consensus: ({ hooks }) => ({ consensus: Object.assign(consensus, { hooks }) }),
       tracker: (components) => pinTracker()({ ...components, peername: 'replaced' })
     }
@@ -74,7 +74,7 @@ it('connects a custom consensus to a custom pin tracker', async () => {
 
 it('replicates over a custom network', async () => {
   const networks: Network[] = []
-  const parts: PeerInit['parts'] = {
+  const overrides: PeerInit['overrides'] = {
     network: (components) => {
       const init = {
         listenMultiaddress: ['/ip4/127.0.0.1/tcp/0'],
@@ -85,8 +85,8 @@ it('replicates over a custom network', async () => {
       return networks[0]!
     }
   }
-  const a = await start({ parts })
-  const b = await start({ parts })
+  const a = await start({ overrides })
+  const b = await start({ overrides })
   await networks[0]!.connect(networks[1]!.addresses()[0]!)
   await a.peer.cluster.pin(CID, defaultPinOptions())
   await b.untilHeld()
@@ -94,6 +94,6 @@ it('replicates over a custom network', async () => {
 
 it('names the setting that a peer lacks', () => {
   const init = { peerId: 'peer', cluster: { peername: 'custom' } }
-  expect(() => createPeer(init)).toThrow('set datastore or parts.datastore')
-  expect(() => createPeer({ ...init, parts: { network: network() } })).toThrow('set connections')
+  expect(() => createPeer(init)).toThrow('set datastore or overrides.datastore')
+  expect(() => createPeer({ ...init, overrides: { network: network() } })).toThrow('set connections')
 })

@@ -8,7 +8,7 @@ import type { PinView } from '../state/index.ts'
  *
  * @param needsNoRepair - true if data pins with these replicas need no repair
  */
-export function restingPins(needsNoRepair: (replicas: Replicas) => boolean): (pin: PinView) => boolean {
+export function settledPins(needsNoRepair: (replicas: Replicas) => boolean): (pin: PinView) => boolean {
   const isSettled = byPlacement((placement) => needsNoRepair({ ...placement, type: 'pin' }))
   return (pin) => pin.type === 'pin' && !pin.expires && isSettled(pin)
 }

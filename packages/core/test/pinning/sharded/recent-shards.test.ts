@@ -5,7 +5,7 @@ import { file, noise } from '../../adder/support.ts'
 import { until } from '../../../../runtime/test/helpers/until.ts'
 import { CodedPeer } from '../../peer/coded-peer.ts'
 
-const PARTS = ['shard-pin', 'clusterdag-pin'] as const
+const CHILD_PINS = ['shard-pin', 'clusterdag-pin'] as const
 
 let peer: CodedPeer
 let root: CID
@@ -21,17 +21,17 @@ afterEach(async () => {
   await peer.stop()
 })
 
-it('pins parts of a new item again that another peer removes', async () => {
-  const before = await peer.pinsOf(...PARTS)
-  const parts = [...before.values()]
-  const first = parts.find(({ type, reference }) => type === 'shard-pin' && reference === null)!
-  const second = parts.find(({ reference }) => reference?.equals(first.cid))!
-  const clusterDag = parts.find(({ type }) => type === 'clusterdag-pin')!
-  for (const lost of [[second], [first], [clusterDag], parts]) {
+it('restores child pins of a new item that another peer removes', async () => {
+  const before = await peer.pinsOf(...CHILD_PINS)
+  const childPins = [...before.values()]
+  const first = childPins.find(({ type, reference }) => type === 'shard-pin' && reference === null)!
+  const second = childPins.find(({ reference }) => reference?.equals(first.cid))!
+  const clusterDag = childPins.find(({ type }) => type === 'clusterdag-pin')!
+  for (const lost of [[second], [first], [clusterDag], childPins]) {
     for (const { cid } of lost) peer.consensus.state.delete(cid)
     await until('all are pinned as before', async () => {
-      const now = await peer.pinsOf(...PARTS)
-      return parts.every(({ cid, allocations, metadata }) => {
+      const now = await peer.pinsOf(...CHILD_PINS)
+      return childPins.every(({ cid, allocations, metadata }) => {
         const pin = now.get(cidToText(cid))
         return pin?.allocations?.join() === allocations?.join() && pin?.metadata?.pending === metadata?.pending
       })
@@ -39,7 +39,7 @@ it('pins parts of a new item again that another peer removes', async () => {
   }
 })
 
-it('leaves those of an item alone that is unpinned', async () => {
+it('does not restore the child pins of an unpinned item', async () => {
   await peer.cluster.unpin(root)
   await peer.scanned()
   expect((await peer.pinsOf()).size).toBe(0)

@@ -4,7 +4,7 @@ import { GroupCommit, withTimeout } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { pMapIterable } from 'p-map'
-import { hasOwnParts, replacedItemsOf } from '../../adder/sharding/part-marks.ts'
+import { hasOwnShards, replacedItemsOf } from '../../adder/sharding/child-pin-metadata.ts'
 import { CLUSTER_DAG_TIMEOUT } from '../defaults.ts'
 import type { MetaPinSources } from './meta-pins.ts'
 import { linksOf } from './meta-pins.ts'
@@ -19,8 +19,8 @@ const MAX_CACHED_SHARDS = 200_000
 const CACHE_TIME = 60_000
 
 interface Search {
-  /** Parts by their CIDs as text. The search deletes those that an item needs. */
-  readonly parts: Map<string, CID>
+  /** Child pins by their CIDs as text. The search deletes those that an item needs. */
+  readonly childPins: Map<string, CID>
   /** An item that is ignored. */
   readonly except: CID | undefined
   /** CIDs as text. */
@@ -28,7 +28,7 @@ interface Search {
   readonly hasLooseShards: boolean
 }
 
-/** A pinned item that needs the parts of a cluster DAG. */
+/** A pinned item that needs the child pins of a cluster DAG. */
 interface Use {
   readonly item: CID
   readonly isReplaced: boolean
@@ -36,7 +36,7 @@ interface Use {
 
 export interface ReleaseOptions extends AbortOptions {
   /**
-   * Items whose current form is confirmed. Any other item still needs the parts of its replaced forms.
+   * Items whose current form is confirmed. Any other item still needs the child pins of its replaced forms.
    *
    * @default none
    */
@@ -47,8 +47,8 @@ export interface ExcludeOptions extends ReleaseOptions {
   /** An item that is ignored. */
   except?: CID
   /**
-   * Set if there may be shards without their cluster DAG among the parts. The cluster DAGs of erasure-coded items are read
-   * then as well.
+   * Set if there may be shards without their cluster DAG among the child pins. The cluster DAGs of erasure-coded items
+   * are read then as well.
    *
    * @default false
    */
@@ -56,13 +56,13 @@ export interface ExcludeOptions extends ReleaseOptions {
 }
 
 /**
- * Finds the parts that pinned items share. Shards are named by their content, so items that begin alike have some in
- * common, and only their cluster DAGs tell which.
+ * Finds the child pins that pinned items share. Shards are named by their content, so items that begin alike have some
+ * in common, and only their cluster DAGs tell which.
  *
  * Searches that are requested at the same time share one scan of the pinset, and those of a burst read each cluster
  * DAG once.
  */
-export class SharedParts {
+export class SharedShards {
   readonly #sources: MetaPinSources
   readonly #searches = new GroupCommit<Search>({
     commit: (searches) => this.#search(searches),
@@ -80,25 +80,25 @@ export class SharedParts {
   }
 
   /**
-   * Deletes from a map the parts that any pinned item needs, at the time of the call or later.
+   * Deletes from a map the child pins that any pinned item needs, at the time of the call or later.
    *
-   * @param parts - by their CIDs as text
+   * @param childPins - by their CIDs as text
    * @throws ClusterError `ERR_IPFS` if the cluster DAG of another item cannot be read
    */
   async exclude(
-    parts: Map<string, CID>,
+    childPins: Map<string, CID>,
     { except, released = [], hasLooseShards = false, ...options }: ExcludeOptions
   ): Promise<void> {
-    if (parts.size === 0) return
-    await this.#searches.add({ parts, except, released: new Set(released.map(cidToText)), hasLooseShards }, options)
+    if (childPins.size === 0) return
+    await this.#searches.add({ childPins, except, released: new Set(released.map(cidToText)), hasLooseShards }, options)
   }
 
   async #search(searches: readonly Search[]): Promise<void> {
     const wanted = new Map<string, Search[]>()
     for (const search of searches) {
-      for (const part of search.parts.keys()) {
-        const others = wanted.get(part)
-        if (others === undefined) wanted.set(part, [search])
+      for (const childPin of search.childPins.keys()) {
+        const others = wanted.get(childPin)
+        if (others === undefined) wanted.set(childPin, [search])
         else others.push(search)
       }
     }
@@ -112,13 +112,13 @@ export class SharedParts {
           const uses = await this.#usesOf(pin)
           const clusterDag = pin.type === 'meta-pin' ? pin.reference : pin.cid
           const isUsed = clusterDag !== null && uses.length > 0
-          return { uses, parts: isUsed ? await this.#partsOf(clusterDag, wanted, readsAll) : [] }
+          return { uses, childPins: isUsed ? await this.#childPinsOf(clusterDag, wanted, readsAll) : [] }
         },
         { concurrency: READS_AT_ONCE }
       )
-      for await (const { uses, parts } of forms) {
-        for (const part of parts) excludePart(part, uses, wanted)
-        if (searches.every((search) => search.parts.size === 0)) return
+      for await (const { uses, childPins } of forms) {
+        for (const childPin of childPins) excludeChild(childPin, uses, wanted)
+        if (searches.every((search) => search.childPins.size === 0)) return
       }
     } finally {
       this.#timer = setTimeout(() => this.#clearCache(), CACHE_TIME).unref()
@@ -134,23 +134,27 @@ export class SharedParts {
   }
 
   /** Returns a cluster DAG and its shards; an empty list if none of them can be wanted. */
-  async #partsOf(clusterDag: CID, wanted: ReadonlyMap<string, unknown>, readsAll: boolean): Promise<readonly string[]> {
+  async #childPinsOf(
+    clusterDag: CID,
+    wanted: ReadonlyMap<string, unknown>,
+    readsAll: boolean
+  ): Promise<readonly string[]> {
     const { state } = this.#sources
     const key = cidToText(clusterDag)
     const cached = this.#lists.get(key)
     if (cached !== undefined) return cached
-    // An item with its own parts can share its whole cluster DAG with others, but no single shards.
-    if (!readsAll && !wanted.has(key) && hasOwnParts(await state.get(clusterDag))) return []
+    // An item with its own child pins can share its whole cluster DAG with others, but no single shards.
+    if (!readsAll && !wanted.has(key) && hasOwnShards(await state.get(clusterDag))) return []
     const options = { signal: withTimeout(CLUSTER_DAG_TIMEOUT) }
-    const parts = [clusterDag, ...(await linksOf(this.#sources, clusterDag, options))]
+    const childPins = [clusterDag, ...(await linksOf(this.#sources, clusterDag, options))]
     let isComplete = true
-    for (const link of parts.slice(1)) {
+    for (const link of childPins.slice(1)) {
       if (await state.has(link, options)) continue
-      // It lists shards on a second level, or is a shard that is being removed, whose block may be gone.
+      // It lists shards on a second level, or is a shard that is being removed, whose block may be missing.
       isComplete = false
-      parts.push(...(await linksOf(this.#sources, link, options).catch(() => [])))
+      childPins.push(...(await linksOf(this.#sources, link, options).catch(() => [])))
     }
-    const list = parts.map(cidToText)
+    const list = childPins.map(cidToText)
     if (isComplete) this.#cache(key, list)
     return list
   }
@@ -169,16 +173,16 @@ export class SharedParts {
   }
 }
 
-/** Deletes a part from the searches for which one of its uses counts. */
-function excludePart(part: string, uses: readonly Use[], wanted: Map<string, Search[]>): void {
-  const searches = wanted.get(part)
+/** Deletes a child pin from the searches for which one of its uses counts. */
+function excludeChild(childPin: string, uses: readonly Use[], wanted: Map<string, Search[]>): void {
+  const searches = wanted.get(childPin)
   if (searches === undefined) return
-  for (const { parts, except, released } of searches) {
+  for (const { childPins, except, released } of searches) {
     const counts = ({ item, isReplaced }: Use): boolean =>
       except?.equals(item) !== true && !(isReplaced && released.has(cidToText(item)))
-    if (uses.some(counts)) parts.delete(part)
+    if (uses.some(counts)) childPins.delete(childPin)
   }
-  // Thousands of searches may want a part, and each other item with it would go through them again.
-  const open = searches.filter(({ parts }) => parts.has(part))
-  wanted.set(part, open)
+  // Thousands of searches may want a child pin, and each other item with it would go through them again.
+  const open = searches.filter(({ childPins }) => childPins.has(childPin))
+  wanted.set(childPin, open)
 }

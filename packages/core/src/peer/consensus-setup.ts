@@ -30,7 +30,7 @@ export interface ConsensusComponents {
 }
 
 /** A consensus, and what the peer runs for it. */
-export interface ConsensusParts {
+export interface ConsensusSetup {
   readonly consensus: Consensus
   /** Opens and closes the datastore, and recovers from damage. Absent: the peer starts and stops the datastore. */
   readonly store?: Startable | undefined
@@ -53,10 +53,10 @@ export interface DatastoreFiles {
 }
 
 /** The CRDT consensus. It rebuilds damaged files of the datastore. */
-export function crdtParts(
+export function crdtSetup(
   init: { crdt: CrdtInit; clusterName: string; files: DatastoreFiles | undefined },
   { peerId, logger, metrics, hooks, datastore, connections, members }: ConsensusComponents
-): ConsensusParts {
+): ConsensusSetup {
   const makeReplica = crdt(init.crdt)
   // The exchange serves the delta blocks of the consensus, which fetches those of other peers through it.
   const deltas = connections && deltaExchange()({ network: connections.network, logger, dag: () => consensus.set })
@@ -94,10 +94,10 @@ export function crdtParts(
  *
  * @param init - `bootstrap`: addresses of peers that add this one to the cluster
  */
-export function raftParts(
+export function raftSetup(
   { files, ...init }: { raft: RaftInit; bootstrap?: readonly Multiaddr[]; files: DatastoreFiles | undefined },
   { peerId, logger, metrics, hooks, datastore, connections }: ConsensusComponents
-): ConsensusParts {
+): ConsensusSetup {
   const { Consensus: calls, Cluster } = SERVICES
   const consensus = raft(init.raft)({
     peerId,
