@@ -1,16 +1,16 @@
-# Image of a cluster peer, to be used like ipfs/ipfs-cluster: docker build -t ipfs-cluster .
-# docs/how-to/containers.md tells how to run it.
+# Builds a replacement for the ipfs/ipfs-cluster image: docker build -t ipfs-cluster .
+# See docs/how-to/containers.md for usage.
 
-# BASE may also be a Debian. NODE is a Node for the same C library; of Debian's kinds, one with a compiler.
+# BASE can be an Alpine or Debian image. NODE must use the same C library. On Debian, NODE must include a compiler.
 ARG BASE=alpine:3.22
 ARG NODE=node:24.21.0-alpine
 
-# The programs are JavaScript: they are built once, on the platform that builds.
+# The JavaScript bundles are platform-independent, so this stage runs on the build platform.
 FROM --platform=${BUILDPLATFORM:-linux/amd64} ${NODE} AS programs
 WORKDIR /source
 COPY . .
 ARG TARGETARCH
-# What is installed for the build, some 600 MB, is in no layer.
+# Cache mounts keep about 600 MB of build dependencies out of the layers.
 RUN --mount=type=cache,target=/root/.npm --mount=type=cache,target=/source/node_modules \
     npm ci --ignore-scripts --loglevel=error \
     && node --conditions=@ipfs-cluster/source scripts/copy-programs.ts /programs "${TARGETARCH}" \
@@ -20,10 +20,10 @@ RUN --mount=type=cache,target=/root/.npm --mount=type=cache,target=/source/node_
 FROM ${NODE} AS runtime
 RUN if command -v apk; then apk add --no-cache g++ make python3; fi
 WORKDIR /usr/local/lib/ipfs-cluster
-# With ctl as a program for Node: compiled, it would double the image to start a tenth of a second earlier.
+# ctl runs on Node here. The compiled executable starts 100 ms faster, but would double the image size.
 COPY --from=programs /programs .
 RUN strip -o bin/node "$(command -v node)"
-# Some platforms have no prebuilt addon, Alpine on arm64 for one.
+# Some platforms, such as Alpine on arm64, have no prebuilt LevelDB addon.
 COPY --from=programs /addon /addon/node_modules
 COPY deploy/docker/compile-addon.sh /addon/
 RUN node --eval 'require("classic-level")' || /addon/compile-addon.sh
@@ -47,7 +47,7 @@ RUN for program in service ctl follow; do \
       ln -s "../lib/ipfs-cluster/bin/ipfs-cluster-$program" /usr/local/bin/ || exit; \
     done
 
-# `container` tells programs where they run, see https://systemd.io/CONTAINER_INTERFACE
+# `container` lets the peer detect that it runs in a container. See https://systemd.io/CONTAINER_INTERFACE
 ENV container=oci \
     IPFS_CLUSTER_PATH=/data/ipfs-cluster \
     IPFS_CLUSTER_CONSENSUS=crdt
@@ -60,7 +60,7 @@ CMD ["daemon"]
 ARG VERSION=dev
 ARG REVISION=
 LABEL org.opencontainers.image.title="IPFS Cluster" \
-      org.opencontainers.image.description="One pinset over many IPFS nodes" \
+      org.opencontainers.image.description="Replicate and track pins across IPFS nodes" \
       org.opencontainers.image.licenses="MIT OR Apache-2.0" \
       org.opencontainers.image.version="${VERSION}" \
       org.opencontainers.image.revision="${REVISION}"

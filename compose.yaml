@@ -1,17 +1,17 @@
-# Three cluster peers on one machine, each with a Kubo of its own:
+# Runs three cluster peers on one machine, each with its own Kubo node:
 #
 #   echo "CLUSTER_SECRET=$(openssl rand -hex 32)" > .env
 #   docker compose up -d
 #   docker compose exec cluster0 ipfs-cluster-ctl peers ls
 #
-# deploy/docker/compose.embedded.yaml is the same without Kubo. docs/how-to/containers.md tells more.
+# To run without Kubo, use deploy/docker/compose.embedded.yaml. See docs/how-to/containers.md for details.
 
 x-peer: &peer
   image: ${IPFS_CLUSTER_IMAGE:-ipfs-cluster}
   build: .
   restart: unless-stopped
 
-# Without a secret anybody who reaches a peer could join; every peer that has it may change the pinset.
+# Keep the cluster secret private. Any peer that has the secret can join the cluster and change the pinset.
 x-settings: &settings
   CLUSTER_SECRET: ${CLUSTER_SECRET:?set it to 64 hexadecimal digits that all peers share}
   CLUSTER_CRDT_TRUSTEDPEERS: '*'
@@ -31,7 +31,7 @@ services:
       <<: *settings
       CLUSTER_PEERNAME: cluster0
       CLUSTER_IPFSHTTP_NODEMULTIADDRESS: /dns4/ipfs0/tcp/5001
-      # Also from outside the container; its port is published on this machine only.
+      # Listen on all container interfaces. The port is published only on the host's loopback address.
       CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS: /ip4/0.0.0.0/tcp/9094
     ports: ['127.0.0.1:9094:9094']
     volumes: ['cluster0:/data/ipfs-cluster']

@@ -37,7 +37,7 @@ const child = spawn(
     cwd: root,
     stdio: 'inherit',
     env: {
-      // Compiled code of scripts and tools: half of the processor time that a script takes to start.
+      // Compiled code of scripts and tools: half of the CPU time that a script takes to start.
       NODE_COMPILE_CACHE: join(root, 'node_modules', '.cache', 'node'),
       ...process.env,
       INIT_CWD: process.env.INIT_CWD || process.cwd()
@@ -62,7 +62,7 @@ function install() {
     .update(fs.readFileSync(join(root, 'package-lock.json')))
     .digest('hex')
   if (fs.existsSync(marker) && fs.readFileSync(marker, 'utf8') === lock) return
-  process.stderr.write('Installing dependencies: some 600 MB, a minute or two (npm ci) ...\n')
+  process.stderr.write('Installing dependencies with npm ci (about 600 MB, 1 to 2 minutes) ...\n')
   const npm = process.env.npm_execpath
   const [command, prefix] = npm !== undefined && /\.c?js$/.test(npm) ? [process.execPath, [npm]] : ['npm', []]
   // Flags override the configuration of the caller: NODE_ENV=production or omit=optional would skip needed packages.

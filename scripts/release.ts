@@ -21,7 +21,7 @@ const isDryRun = values['dry-run']
 const wanted = values.platform ?? PLATFORMS.map(({ name }) => name)
 const unknown = wanted.filter((name) => !PLATFORMS.some((platform) => platform.name === name))
 if (unknown.length > 0)
-  fail(`no such platform: ${unknown.join(', ')}; there are ${PLATFORMS.map(({ name }) => name).join(', ')}`)
+  fail(`unknown platform: ${unknown.join(', ')}. Use one of ${PLATFORMS.map(({ name }) => name).join(', ')}`)
 if (!isDryRun && wanted.length < PLATFORMS.length)
   fail('a release needs the archives of all platforms: use --platform only with --dry-run')
 
@@ -30,7 +30,7 @@ const notes = releaseNotes(version)
 const repository = process.env['GITHUB_REPOSITORY']
 if (!isDryRun) {
   if (notes === undefined) fail(`CHANGELOG.md has no section for ${version}: run npm run lerna -- version first`)
-  if (repository === undefined) fail('set GITHUB_REPOSITORY to OWNER/NAME of the repository on GitHub')
+  if (repository === undefined) fail('GITHUB_REPOSITORY is not set. Set it to the GitHub repository, in the form <owner>/<repository>')
   if (!git('tag', '--points-at', 'HEAD').split('\n').includes(`v${version}`))
     fail(`this commit does not have the tag v${version}`)
 }
@@ -49,7 +49,7 @@ await makeRelease(
 )
 
 const publication = {
-  repository: repository ?? 'OWNER/NAME',
+  repository: repository ?? '<owner>/<repository>',
   revision: git('rev-parse', 'HEAD'),
   notes: join(root, 'dist/release-notes.md')
 }

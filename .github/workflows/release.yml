@@ -1,5 +1,5 @@
 name: release
-# A tag of `lerna version` makes a draft release; docs/releasing.md tells the rest. All logic is in scripts/release.ts.
+# Creates a draft release when `lerna version` pushes a tag. See docs/releasing.md and scripts/release.ts.
 on:
   push:
     tags: ['v*']
@@ -46,8 +46,8 @@ jobs:
     timeout-minutes: 120
     environment: release
     permissions:
-      contents: write # the draft
-      packages: write # the image
+      contents: write # create the draft release
+      packages: write # push the image
       id-token: write # trusted publishing on npm, and signing of attestations
       attestations: write # provenance of the archives
     steps:

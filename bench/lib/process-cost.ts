@@ -34,7 +34,7 @@ export function cpuOf(processes: readonly { readonly pid: number }[]): number {
 }
 
 /**
- * Processor time of a program from its start to its end, in seconds for all runs together.
+ * CPU time of a program from its start to its end, in seconds for all runs together.
  *
  * @throws Error with its messages if it fails
  */

@@ -3,7 +3,7 @@ import type { Peer } from '../../e2e/harness/peer.ts'
 import { cpuSeconds } from './process-cost.ts'
 import type { ScenarioContext } from './scenario.ts'
 
-/** Share of a core that a peer may use and still be at rest. */
+/** Share of a core that a peer may use and still count as idle. */
 const REST = 0.05
 
 /** Seconds of rest in a row. */

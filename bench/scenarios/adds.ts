@@ -41,7 +41,7 @@ export const adds: Scenario = {
   }
 }
 
-/** @param nodeSeconds - processor time that the IPFS node has used */
+/** @param nodeSeconds - CPU time that the IPFS node has used */
 async function measure(peer: Peer, nodeSeconds: () => number, { scale }: ScenarioContext): Promise<Figure[]> {
   const size = (scale === 'small' ? 16 : 512) * MIB
   const files = scale === 'small' ? 200 : 2000
@@ -74,7 +74,7 @@ async function measure(peer: Peer, nodeSeconds: () => number, { scale }: Scenari
   ]
 }
 
-/** @returns processor time in seconds */
+/** @returns CPU time in seconds */
 async function addByCtl(peer: Peer, directory: string): Promise<{ ctl: number; peer: number }> {
   const before = cpuSeconds(peer.daemon.pid)
   const host = `/ip4/127.0.0.1/tcp/${peer.restPort}`

@@ -22,7 +22,7 @@ async function measure(peer: Peer, { scale }: ScenarioContext, { directory }: Pe
   const before = sizeOf(directory)
   const rounds = Math.ceil(cycles / paths.length)
   const tenth = Math.ceil(rounds / 10)
-  /** Processor time when so many rounds are over, in seconds. */
+  /** CPU time when so many rounds are over, in seconds. */
   const cpu = [cpuSeconds(peer.daemon.pid)]
   const start = performance.now()
   for (let round = 0; round < rounds; round++) {

@@ -10,7 +10,7 @@ const PEERS = 6
 
 interface Cost {
   seconds: number
-  /** Processor time of all peers and IPFS nodes. */
+  /** CPU time of all peers and IPFS nodes. */
   cpu: number
   /** Peak memory in MiB, of the peer that the file was sent to and of its IPFS node. */
   peer: number
@@ -42,7 +42,7 @@ function figuresOf(how: string, { seconds, cpu, peer, node }: Cost, size: number
   ]
 }
 
-/** On a cluster of its own: memory is compared from a fresh start, and the disk needs room for one of them only. */
+/** On a cluster of its own: memory is compared from a fresh start, and the disk needs space for one of them only. */
 async function measure(
   { bins, env }: ScenarioContext,
   size: number,

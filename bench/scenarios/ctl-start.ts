@@ -44,7 +44,7 @@ export const ctlStart: Scenario = {
 
 /**
  * Copies an executable, so that programs that are compared are cached alike: a short command takes up to a quarter more
- * processor time if the file was read from disk on demand. The shell script of ctl, used without Bun, runs in place.
+ * CPU time if the file was read from disk on demand. The shell script of ctl, used without Bun, runs in place.
  */
 function freshCopy(program: string, directory: string): string {
   const file = realpathSync(program)

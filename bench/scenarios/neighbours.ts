@@ -11,7 +11,7 @@ const SIZES = {
   full: { peers: 12, simulated: 50, seconds: 45 }
 }
 
-/** Seconds until a cluster that has just formed is at rest. */
+/** Seconds until a cluster that has just formed is idle. */
 const SETTLING = 20
 
 /** Seconds until the second measurement. V8 compiles the code for metrics in the first two minutes of a cluster. */
@@ -22,7 +22,7 @@ export const neighbours: Scenario = {
   name: 'neighbours',
   async run(context) {
     const { peers, simulated, seconds } = SIZES[context.scale === 'small' ? 'small' : 'full']
-    const atRest = async (pids: readonly number[], others: string, delay = SETTLING): Promise<Figure> => {
+    const idleShare = async (pids: readonly number[], others: string, delay = SETTLING): Promise<Figure> => {
       if (context.scale !== 'small') await sleep(delay * 1000)
       const before = pids.map((pid) => cpuSeconds(pid))
       await sleep(seconds * 1000)
@@ -31,16 +31,16 @@ export const neighbours: Scenario = {
     }
     const amongPeers = async (processes: readonly { pid: number }[]): Promise<Figure[]> => {
       const pids = processes.map(({ pid }) => pid)
-      const early = await atRest(pids, `of one of ${peers} peers`)
+      const early = await idleShare(pids, `of one of ${peers} peers`)
       return context.scale === 'small'
         ? [early]
-        : [early, await atRest(pids, `of one of ${peers} peers, after two minutes`, WARMING)]
+        : [early, await idleShare(pids, `of one of ${peers} peers, after two minutes`, WARMING)]
     }
     return [
       ...(await withPeers(peers, context, ({ daemons }) => amongPeers(daemons))),
       ...(await withPeers(1, context, async ({ first }) => {
         await using _ = await Neighbours.join(first, simulated)
-        return [await atRest([first.daemon.pid], `with ${simulated} simulated neighbours`)]
+        return [await idleShare([first.daemon.pid], `with ${simulated} simulated neighbours`)]
       }))
     ]
   }

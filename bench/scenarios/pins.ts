@@ -19,7 +19,7 @@ export const pins: Scenario = onePeer('pins', measure)
 
 async function measure(peer: Peer, { scale, hasBatches }: ScenarioContext, { ipfs }: PeerSetting): Promise<Figure[]> {
   const count = scale === 'small' ? 500 : 20_000
-  const many = await flood(peer.restPort, peer.daemon.pid, ipfs, count)
+  const many = await bulkLoad(peer.restPort, peer.daemon.pid, ipfs, count)
   // Work that is left, such as a compaction, would count as the cost of the next pins.
   await settled(peer.daemon)
   const figures = [
@@ -30,12 +30,12 @@ async function measure(peer: Peer, { scale, hasBatches }: ScenarioContext, { ipf
   return hasBatches ? [...figures, await batch(peer, count)] : figures
 }
 
-async function flood(port: number, pid: number, ipfs: MockIpfs, count: number): Promise<Figure[]> {
+async function bulkLoad(port: number, pid: number, ipfs: MockIpfs, count: number): Promise<Figure[]> {
   await pin(port, 'warm-up', WARM_UP_PINS, 8)
   const before = cpuSeconds(pid)
   const { perSecond, times } = await pin(port, 'many', count, 32)
   const answered = { at: performance.now(), cpu: cpuSeconds(pid) - before, pinned: ipfs.pinned - WARM_UP_PINS }
-  // A peer that pins less during the flood answers more requests, and has more to do afterwards.
+  // A peer that pins less during the bulk load answers more requests, and has more to do afterwards.
   const wanted = WARM_UP_PINS + count
   const start = answered.at - (1000 * count) / perSecond
   const seconds = ((await pinnedAt([ipfs], [wanted], start)) - start) / 1000

@@ -10,7 +10,7 @@ const MIB = 1 << 20
 const PEERS = 7
 /** Of each file that is added meanwhile. */
 const ADD_BYTES = 32 * MIB
-/** Adds leave little processor time for metrics, and a peer that is considered down would be repaired as well. */
+/** Adds leave little CPU time for metrics, and a peer that is considered down would be repaired as well. */
 const LONG_LIVED_METRICS = {
   CLUSTER_MONITORPINGINTERVAL: '15s',
   CLUSTER_DISK_METRICTTL: '30s',
@@ -39,12 +39,12 @@ export const repairs: Scenario = {
     const addOne = async (): Promise<number> =>
       add(first, largeFile(ADD_BYTES, (seed += 1000)), { redundancy: 'standard' })
     const replicasOfShard = (cid: string): Promise<Replicas> => replicasOf(cid, { peers: cluster.peers, asked: first })
-    const areWhole = async (): Promise<boolean> =>
+    const areHealthy = async (): Promise<boolean> =>
       (await Promise.all(shards.map(replicasOfShard))).every(({ live }) => live > 0)
     await until(async () => (await replicasOfShard(shards[0] ?? '')).allocations.some((peer) => peer !== victim.id))
     const begun = performance.now()
     const during: number[] = []
-    while (!(await areWhole())) during.push(await addOne())
+    while (!(await areHealthy())) during.push(await addOne())
     const seconds = (performance.now() - begun) / 1000
     const after: number[] = []
     for (const _ of during) after.push(await addOne())

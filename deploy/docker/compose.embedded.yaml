@@ -1,4 +1,4 @@
-# Three cluster peers on one machine, each with its embedded IPFS node. In the root of the checkout:
+# Runs three cluster peers on one machine, each with an embedded IPFS node. From the repository root:
 #
 #   echo "CLUSTER_SECRET=$(openssl rand -hex 32)" > .env
 #   docker compose --env-file .env -f deploy/docker/compose.embedded.yaml up -d
@@ -8,7 +8,7 @@ x-peer: &peer
   build: ../..
   restart: unless-stopped
 
-# Without a secret anybody who reaches a peer could join; every peer that has it may change the pinset.
+# Keep the cluster secret private. Any peer that has the secret can join the cluster and change the pinset.
 x-settings: &settings
   CLUSTER_SECRET: ${CLUSTER_SECRET:?set it to 64 hexadecimal digits that all peers share}
   CLUSTER_CRDT_TRUSTEDPEERS: '*'
@@ -23,7 +23,7 @@ services:
     environment:
       <<: *settings
       CLUSTER_PEERNAME: cluster0
-      # Also from outside the container; its port is published on this machine only.
+      # Listen on all container interfaces. The port is published only on the host's loopback address.
       CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS: /ip4/0.0.0.0/tcp/9094
     ports: ['127.0.0.1:9094:9094']
     volumes: ['cluster0:/data/ipfs-cluster']

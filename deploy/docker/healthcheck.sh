@@ -1,17 +1,17 @@
 #!/bin/sh
-# Succeeds if the peer answers GET /health where its REST API listens: the environment says that, else service.json.
+# Succeeds if the peer responds to GET /health. Reads the REST API address from the environment or service.json.
 listen='s/.*"restapi":{[^}]*"http_listen_multiaddress":\[*"\([^"]*\)".*/\1/p'
 address=${CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS:-$(tr -d ' \n' 2>/dev/null <"$IPFS_CLUSTER_PATH/service.json" | sed -n "$listen")}
-# There may be several, which are all of one API.
+# Use the first address if there are several.
 address=${address%%,*}
 
 # /ip4/HOST/tcp/PORT
 IFS=/
-# shellcheck disable=SC2086 # to be split
+# shellcheck disable=SC2086 # word splitting is intended
 set -f -- $address
 case $2/$4 in
   ip4/tcp | ip6/tcp) ;;
-  # Nothing can be asked here: a follower, an API on a socket of its own, a configuration from elsewhere.
+  # Skip the check without a known TCP address, as with a follower, a Unix socket or a remote configuration.
   *) exit 0 ;;
 esac
 case $3 in

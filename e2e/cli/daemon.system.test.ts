@@ -46,8 +46,8 @@ describe('a daemon', () => {
     const address = '/ip4/127.0.0.1/tcp/0'
     const other = `${address}/p2p/12D3KooWJWoaqZhDaoEFshF7Rh1bpY9ohihFhzcW6d69Lr2NASuq`
     await using daemon = start('daemon', '--bootstrap', `${other},${address}`)
-    await daemon.logged(/--bootstrap \/ip4\/127\.0\.0\.1\/tcp\/0 is the address of this peer/)
-    expect(daemon.stderr).not.toContain(`${other} is the address of this peer`)
+    await daemon.logged(/--bootstrap \/ip4\/127\.0\.0\.1\/tcp\/0: the address belongs to this peer/)
+    expect(daemon.stderr).not.toContain(`${other}: the address belongs to this peer`)
   })
 
   it('becomes ready, serves requests, locks its directory, and shuts down', async () => {
@@ -71,7 +71,7 @@ describe('a daemon', () => {
     const backup = start('state', 'export')
     expect(await backup.exited).toBe(1)
     expect(backup.stderr).toContain(held)
-    expect(backup.stderr).toContain('\n  While the peer runs, "ipfs-cluster-ctl state export" writes the same file')
+    expect(backup.stderr).toContain('\n  To export the pinset of a running peer, run "ipfs-cluster-ctl state export"')
     const init2 = start('init', '-f')
     expect(await init2.exited).toBe(1)
     expect(init2.stderr).toContain(held)
@@ -162,9 +162,7 @@ describe('a daemon', () => {
     for (const _start of ['first', 'second']) {
       await using daemon = start()
       await daemon.restUrl()
-      await daemon.logged(
-        /NOT READY, waiting to sync the pinset from another peer: cannot read .*no file names its manifest/
-      )
+      await daemon.logged(/NOT READY, waiting to sync the pinset from another peer: cannot read .*no file points to the current manifest/)
       expect(daemon.stderr).toContain(`ipfs-cluster-service -c ${directory} state export -f ${directory}/pinset.json`)
       expect(daemon.stderr).not.toContain('is READY')
       expect(await daemon.end('SIGTERM')).toBe(0)

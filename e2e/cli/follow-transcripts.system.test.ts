@@ -31,7 +31,7 @@ const CHANGED: Readonly<Record<string, (recorded: Transcript) => Partial<Transcr
   }),
   // A configuration for Raft is refused.
   'run-raft': ({ match }) => ({
-    stderr: 'this configuration is for Raft, which has no followers\n',
+    stderr: 'this configuration uses Raft consensus, which does not support follower peers\n',
     match: { ...match, stderr: 'last-line' },
     exit_code: 1,
     signals: undefined,

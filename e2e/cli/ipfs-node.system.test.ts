@@ -119,7 +119,7 @@ describe('ipfsNode', () => {
     const config = JSON.parse(await readFile(file, 'utf8')) as { Identity: { PeerID: string } }
     config.Identity.PeerID = '12D3KooWAk2z2zZL2UeA69uzy7WHGC9JFJ4LHuJy27BhWwGppLXw'
     await writeFile(file, JSON.stringify(config))
-    await expect(startNode({ repo })).rejects.toThrow('correct one of them')
+    await expect(startNode({ repo })).rejects.toThrow('correct the config file')
   })
 
   it('listens for other nodes unless it is offline', async () => {

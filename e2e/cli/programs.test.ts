@@ -149,7 +149,7 @@ describe.each(PROGRAMS)('%s on Alpine', (name) => {
       env: { PATH: `${directory.path}:/usr/bin:/bin` }
     })
     expect(outcome).toMatchObject({ code: 1, stdout: '' })
-    expect(outcome.stderr).toContain('needs Node 22.19 or newer, and the one on PATH is v22.3.0')
+    expect(outcome.stderr).toContain('requires Node 22.19 or newer, but the version on PATH is v22.3.0')
   })
 })
 

@@ -67,7 +67,7 @@ describe('a collaborative cluster', () => {
   it('is not joined by way of a web page, which is said in few words, with what to do', async () => {
     writeFileSync(join(directory.path, 'published/page.html'), `<!doctype html>${'<p>Welcome</p>'.repeat(1000)}`)
     const run = await alone.command('run', '--embedded-ipfs', '--init', `${publisher.url}/page.html`)
-    expect(run.stdout).toContain(`An IPFS node is run beside the peer, in ${alone.home}/ipfs.`)
+    expect(run.stdout).toContain(`Using an embedded IPFS node in ${alone.home}/ipfs.`)
     expect(run.stdout).not.toContain('Remember to start your IPFS daemon')
     for (const { code, stderr } of [run, await alone.command('info')]) {
       expect(code).toBe(1)
@@ -90,7 +90,7 @@ describe('a collaborative cluster', () => {
     for (const follower of [beside, alone, byIpfs]) {
       await until(async () => (await follower.pinned()).join() === cids.join())
     }
-    await alone.program.waitFor(/3 of 3 items are pinned/)
+    await alone.program.waitFor(/3 of 3 CIDs are pinned/)
     const answer = await fetch(`${gatewayOf(alone)}/ipfs/${templateCid}`)
     expect(await answer.text()).toBe(readFileSync(join(directory.path, 'published/service.json'), 'utf8'))
   })
@@ -133,10 +133,10 @@ describe('a collaborative cluster', () => {
     expect(existsSync(join(beside.home, 'api-socket'))).toBe(false)
     const { stdout, stderr } = await beside.command('info')
     expect(stdout).toContain(`failed retrieving configuration source (${url})`)
-    expect(stderr).toContain('using the copy of the configuration of 2')
+    expect(stderr).toContain('using the cached configuration from 2')
     expect((await beside.command('list')).stdout.match(/^offline +\S+ /gm)).toHaveLength(cids.length)
     await beside.run()
-    expect(beside.program.stderr).toContain('using the copy of the configuration of 2')
+    expect(beside.program.stderr).toContain('using the cached configuration from 2')
     await until(async () => (await beside.pinned()).join() === cids.join())
   })
 
@@ -149,10 +149,10 @@ describe('a collaborative cluster', () => {
     const settings = JSON.parse(readFileSync(path, 'utf8')) as { source: string }
     writeFileSync(path, JSON.stringify({ ...settings, source: `127.0.0.1:8080/ipfs/${templateCid}` }))
     await alone.run()
-    expect(alone.program.stdout).not.toContain('An IPFS node is run')
+    expect(alone.program.stdout).not.toContain('Using an embedded IPFS node')
     expect(addressesIn(alone)).toEqual(addresses)
     expect(alone.program.stderr).toContain(`loading configuration from ${gateway}/ipfs/${templateCid}`)
-    expect(alone.program.stderr).not.toContain('using the copy')
+    expect(alone.program.stderr).not.toContain('using the cached')
     await until(async () => (await alone.pinned()).join() === cids.join())
   })
 
@@ -162,10 +162,10 @@ describe('a collaborative cluster', () => {
     await beside.stop()
     expect(await beside.command('leave', '--unpin')).toMatchObject({
       code: 1,
-      stderr: expect.stringContaining('nothing was done')
+      stderr: expect.stringContaining('confirmation required')
     })
     expect(await pinnedBy(node)).toBe(cids.length)
-    expect((await beside.command('leave', '--unpin', '--yes')).stdout).toContain(`Unpinned ${cids.length} items.`)
+    expect((await beside.command('leave', '--unpin', '--yes')).stdout).toContain(`Removed ${cids.length} pins from the IPFS node.`)
     expect(await pinnedBy(node)).toBe(0)
     expect(existsSync(beside.home)).toBe(false)
     await alone.stop()
@@ -180,7 +180,7 @@ describe('a collaborative cluster', () => {
     const { code, stderr } = await follower.command('run', '--init', raft)
     expect([code, stderr]).toEqual([
       1,
-      expect.stringContaining('this configuration is for Raft, which has no followers')
+      expect.stringContaining('this configuration uses Raft consensus, which does not support follower peers')
     ])
   })
 

@@ -54,7 +54,7 @@ needs('root').describe('a peer on a disk that gets full', () => {
     const acknowledged = await pinUntilRefused(peer)
     const refused = await peer.ctl('pin', 'add', rawCid(`pin ${number++}`).toString())
     expect(refused).toMatchObject({ code: 2, stderr: '' })
-    expect(refused.stdout).toMatch(/Code: 507\n {2}Message: no room left for the datastore .*No space left on device/)
+    expect(refused.stdout).toMatch(/Code: 507\n {2}Message: no disk space left for the datastore .*No space left on device/)
     await expectAddRefused(peer)
 
     const listed = await peer.ctl('pin', 'ls')
@@ -151,7 +151,7 @@ needs('root').describe('a peer on a disk that has no room for a copy of its old 
     disk.fill(COPY_HEADROOM)
     const refused = await peer.service(['state', 'export'])
     expect(refused).toMatchObject({ code: 1, stdout: '' })
-    expect(refused.stderr).toMatch(/no room left for the datastore .*No space left on device/)
+    expect(refused.stderr).toMatch(/no disk space left for the datastore .*No space left on device/)
     expect(readdirSync(join(root, 'peer'))).toEqual(before)
 
     disk.free()

@@ -45,7 +45,7 @@ needs('kubo', 'nftables', 'openssl').describe('an online node', () => {
     network.index(good, { ID: NOBODY, Addrs: [network.serve(good, Buffer.from('good'))] })
     network.index(bad, { ID: NOBODY, Addrs: [network.serve(bad, Buffer.from('evil'))] })
     await expectFetch(open, good)
-    await expectReason(open, bad, /the gateway sent a wrong block/)
+    await expectReason(open, bad, /the gateway sent an invalid block/)
   })
 
   it('explains whether no provider was found, or dialing failed', async () => {

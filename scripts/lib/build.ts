@@ -152,7 +152,7 @@ function buildCtl(recipe: string, log: (text: string) => void): void {
  */
 export function compileCtl(executable: CtlExecutable): void {
   const bun = findBun()
-  if (bun === undefined) throw new Error(`there is no Bun for ${process.platform}-${process.arch}`)
+  if (bun === undefined) throw new Error(`Bun is not available for ${process.platform}-${process.arch}`)
   const script = join(import.meta.dirname, 'compile-ctl.ts')
   const { status, stderr } = spawnSync(bun, [script, JSON.stringify(executable)], { encoding: 'utf8' })
   if (status !== 0) throw new Error(`Bun could not compile ipfs-cluster-ctl: ${stderr}`)

@@ -6,7 +6,7 @@ import { root } from './project.ts'
 
 /**
  * Takes the modules of Node from `process.getBuiltinModule`, and only the exports that are used. An `import` evaluates all
- * getters of a module, and these load further ones: undici for `node:http` (70 ms of processor time and some megabytes),
+ * getters of a module, and these load further ones: undici for `node:http` (70 ms of CPU time and some megabytes),
  * workers and more for `node:util` and others (8 ms and 1.5 MiB together).
  */
 export const lazyBuiltins: Plugin = {

@@ -22,7 +22,7 @@ export function licensesOf(directories: Iterable<string>): string {
     packagesByText.set(text, [...(packagesByText.get(text) ?? []), name])
   }
   const sections = [...packagesByText].map(([text, names]) => `${names.join('\n')}\n\n${text}\n`)
-  return `This program contains code of the following packages.\n\n${sections.join(`\n${'-'.repeat(80)}\n\n`)}`
+  return `This program contains code from the following packages.\n\n${sections.join(`\n${'-'.repeat(80)}\n\n`)}`
 }
 
 function licenseOf(directory: string): { name: string; text: string } {
@@ -34,6 +34,6 @@ function licenseOf(directory: string): { name: string; text: string } {
   const files = existsSync(directory) ? readdirSync(directory).filter((file) => LICENSE_FILE.test(file)) : []
   const texts = files.sort().map((file) => readFileSync(join(directory, file), 'utf8').trim())
   const text =
-    texts.length > 0 ? texts.join('\n\n') : `License: ${typeof license === 'string' ? license : 'see its page'}`
+    texts.length > 0 ? texts.join('\n\n') : `License: ${typeof license === 'string' ? license : 'see the package documentation'}`
   return { name: `${name} ${version}`, text }
 }

@@ -50,7 +50,7 @@ function officialBases(): Bases {
 async function makeBases(): Promise<Bases> {
   const bases = { BASE: 'localhost/ipfs-cluster-test-debian', NODE: 'localhost/ipfs-cluster-test-node' }
   if (!exists(bases.BASE)) {
-    log('Creating a Debian base image with mmdebstrap, which takes some minutes')
+    log('Creating a Debian base image with mmdebstrap, which takes several minutes')
     await using directory = await mkdtempDisposable(join(tmpdir(), 'ipfs-cluster-image-'))
     const files = join(directory.path, 'debian.tar')
     await check('mmdebstrap', ['--variant=minbase', 'bookworm', files])

@@ -29,7 +29,7 @@ export const noForeignWrites = {
     ],
     messages: {
       write: '{{name}} is declared by a library: wrap the object, or use its public methods and options.',
-      cast: 'This cast reaches behind the public type of an object of a library, {{name}}.'
+      cast: 'This cast bypasses the public type of the library object {{name}}.'
     }
   },
 

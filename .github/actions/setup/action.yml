@@ -1,5 +1,5 @@
 name: Set up
-description: Installs Node, and micromamba, with which `npm run install-tools` installs Kubo and Helm.
+description: Installs Node and micromamba. `npm run install-tools` uses micromamba to install Kubo and Helm.
 runs:
   using: composite
   steps:

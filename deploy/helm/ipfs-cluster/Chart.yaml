@@ -1,6 +1,6 @@
 apiVersion: v2
 name: ipfs-cluster
-description: Peers of an IPFS Cluster, each with its IPFS node
+description: IPFS Cluster peers with Kubo sidecars or embedded IPFS nodes
 type: application
 version: 0.1.0
 appVersion: 0.1.0

@@ -1,53 +1,54 @@
-# Each option is explained here; `values.schema.json` has their types. There is no secret in this file: see
-# `existingSecret` and `api.existingSecret`.
+# Default values for the ipfs-cluster chart. Do not put secrets in this file. Use `existingSecret` and
+# `api.existingSecret` instead.
 
-# -- Number of peers.
+# -- Number of peers (pods). To set the number of replicas per pin, see `env`.
 replicas: 3
 
-# -- How the peers agree: `crdt` (any number of peers, no leader) or `raft` (a majority has to be up for changes).
+# -- Consensus protocol: `crdt` (leaderless) or `raft` (pinset changes require a quorum of peers).
 consensus: crdt
 
 raft:
-  # -- Pod that begins the cluster, and that adds the others to it. Name another one if the volume of this pod was lost.
+  # -- Ordinal of the pod that bootstraps the Raft cluster. If that pod loses its volume, set a different ordinal.
   firstPod: 0
 
 repair:
   # -- Replace the replicas of a peer that is down, or whose IPFS node is down. Lost erasure-coded shards are rebuilt either way.
   enabled: true
-  # -- Grace period before that. Keep it longer than a pod takes to be rescheduled.
+  # -- How long a peer must be down before repair starts. Allow enough time for a pod to be rescheduled.
   after: 10m
 
 limits:
-  # -- Share of the volume with the blocks that the IPFS node may fill, in percent. That volume is `ipfs.persistence`, or
+  # -- Percentage of its volume that the IPFS node can fill. The volume is `ipfs.persistence`, or
   # `persistence` with the embedded node. Sets `limits.storage` of the peer and `Datastore.StorageMax` of Kubo.
   storagePercent: 90
-  # -- A fixed limit instead, such as `450Gi`. Set it after you have expanded the volumes.
+  # -- Absolute limit, such as `450Gi`. Overrides `storagePercent`. Set this value after you expand the volumes.
   storage: ''
 
 # -- DNS domain of the Kubernetes cluster.
 clusterDomain: cluster.local
 
 image:
-  repository: ghcr.io/ipfs-cluster/ipfs-cluster
-  # -- The version that the chart was released with when empty.
+  # -- No image is published yet. Build the Dockerfile, push the image to your registry, and set its name here.
+  repository: ipfs-cluster
+  # -- Image tag. Defaults to the chart's `appVersion`.
   tag: ''
   pullPolicy: IfNotPresent
 
 imagePullSecrets: []
 
-# -- Secret with the key `cluster-secret`: 64 hexadecimal digits, the same for all peers of the cluster. When empty, one is
-# made at the first install, and kept by upgrades.
+# -- Name of a Secret that contains the cluster secret (64 hexadecimal digits) under the key `cluster-secret`. If empty,
+# the chart generates a secret on the first install and keeps it across upgrades.
 existingSecret: ''
 
 api:
   # -- Require a password for the REST API and the Pinning Service API. Without one, anyone who can reach the Service can
   # change the pinset, so the chart refuses an Ingress, a LoadBalancer and a NodePort.
   auth: true
-  # -- Secret with the key `credentials`, such as `alice:password,bob:other`. When empty, the first install generates a
-  # password for the user `admin`, and upgrades keep it.
+  # -- Name of a Secret that lists API users under the key `credentials`, such as `alice:password,bob:other`. If empty,
+  # the chart generates a password for the user `admin` on the first install and keeps it across upgrades.
   existingSecret: ''
 
-# -- Serve the pinning service API on port 9097.
+# -- Serve the Pinning Service API on port 9097.
 pinningService: false
 
 # -- Serve the IPFS proxy on port 9095. It has no password and gives full control of the pinset and the IPFS node, so it
@@ -58,12 +59,12 @@ ipfsProxy: false
 networkPolicy:
   # -- Restrict incoming connections. This has no effect unless your network plugin enforces NetworkPolicies.
   enabled: true
-  # -- Clients of the REST API and the Pinning Service API. When empty: anyone if `api.auth` is true, otherwise the pods of
-  # this namespace.
+  # -- Allowed clients of the REST API and the Pinning Service API. If empty, the policy allows all clients when
+  # `api.auth` is true, and only pods in this namespace otherwise.
   apiFrom: []
-  # -- Clients of the IPFS proxy.
+  # -- Allowed clients of the IPFS proxy.
   proxyFrom: []
-  # -- Clients of the metrics. When empty: the pods of all namespaces.
+  # -- Allowed clients of the metrics endpoint. If empty, the policy allows pods in all namespaces.
   metricsFrom: []
   # -- Cluster peers outside this release, such as followers.
   peersFrom: []
@@ -71,12 +72,12 @@ networkPolicy:
 metrics:
   # -- Serve metrics for Prometheus on port 8888 of each pod.
   enabled: false
-  # -- Make a ServiceMonitor and the alert rules of `monitoring/alerts.yml`, for the Prometheus Operator.
+  # -- Create a ServiceMonitor and a PrometheusRule for the Prometheus Operator. Requires `metrics.enabled`.
   operator: false
-  # -- Labels by which your Prometheus selects both, such as `{ release: prometheus }`.
+  # -- Extra labels for the ServiceMonitor and the PrometheusRule, such as `{ release: prometheus }`.
   labels: {}
 
-# -- More variables for the peers: any option of service.json, such as
+# -- Extra environment variables for the peers. Use them to override settings in service.json, for example
 # `{ name: CLUSTER_REPLICATIONFACTORMAX, value: '2' }`.
 env: []
 
@@ -86,26 +87,26 @@ resources:
     memory: 256Mi
 
 persistence:
-  # -- Volume of each peer: its identity and the pinset; with the embedded node also the content.
+  # -- Size of each peer's volume, which stores the identity and the pinset. The embedded IPFS node also stores content here.
   size: 10Gi
-  # -- The default class of the Kubernetes cluster when empty.
+  # -- StorageClass name. If empty, Kubernetes uses the default StorageClass.
   storageClass: ''
 
 ipfs:
-  # -- Run the IPFS node that comes with the peer, in place of a Kubo beside it.
+  # -- Use the embedded IPFS node instead of a Kubo sidecar.
   embedded: false
   image:
     repository: ipfs/kubo
     tag: v0.43.0
     pullPolicy: IfNotPresent
-  # -- Profile that the repository of the Kubo is made with, such as `server` or `pebbleds`.
+  # -- Kubo configuration profile to pass to `ipfs init`, such as `server` or `pebbleds`.
   profile: ''
   resources:
     requests:
       cpu: 250m
       memory: 1Gi
   persistence:
-    # -- Volume of each Kubo.
+    # -- Size of each Kubo sidecar's volume.
     size: 100Gi
     storageClass: ''
 
@@ -114,15 +115,15 @@ service:
   annotations: {}
 
 ingress:
-  # -- Make the REST API reachable from outside. Requires `api.auth`.
+  # -- Create an Ingress for the REST API. Requires `api.auth`.
   enabled: false
   className: ''
   annotations: {}
   host: ''
-  # -- Secret with a certificate for the host.
+  # -- Name of the TLS Secret for the host.
   tlsSecret: ''
 
-# -- Seconds that a pod is given to stop. Peers need two; a Kubo may be writing.
+# -- Time allowed for graceful shutdown. A peer usually stops within seconds, but Kubo may need longer to finish writes.
 terminationGracePeriodSeconds: 60
 
 podAnnotations: {}
@@ -130,7 +131,7 @@ nodeSelector: {}
 tolerations: []
 affinity: {}
 
-# -- Peers on different machines, as far as there are as many. The selector of the pods is added to each.
+# -- By default, spread the peers across nodes where possible. The chart adds a `labelSelector` to each constraint.
 topologySpreadConstraints:
   - maxSkew: 1
     topologyKey: kubernetes.io/hostname

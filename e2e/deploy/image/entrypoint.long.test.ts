@@ -86,7 +86,7 @@ needs('podman').describe('a container', () => {
     await using containers = await Containers.open()
     const { code, stderr } = await containers.run(['--cap-drop=ALL'], IMAGE)
     expect(code).toBe(1)
-    expect(stderr).toContain('start it with --user 1000:100')
+    expect(stderr).toContain('Start the container with --user 1000:100')
   })
 
   it.each([

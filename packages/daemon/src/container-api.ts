@@ -17,8 +17,6 @@ export function logContainerApiHint(
   const isHidden = addresses.length > 0 && addresses.every(([host]) => isLoopback(host?.value ?? ''))
   if ((env['container'] ?? '') === '' || !isHidden) return
   log.info(
-    'the REST API is reachable only from inside this container. To open it, set ' +
-      'CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS=/ip4/0.0.0.0/tcp/9094, and CLUSTER_RESTAPI_BASICAUTHCREDENTIALS=USER:PASSWORD ' +
-      'unless anybody who can reach the port may change the pinset'
+    'the REST API is reachable only from inside this container. To expose it, set ' + 'CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS=/ip4/0.0.0.0/tcp/9094. Also set ' + 'CLUSTER_RESTAPI_BASICAUTHCREDENTIALS=USER:PASSWORD, or anyone who can reach the port can change the ' + 'pinset'
   )
 }

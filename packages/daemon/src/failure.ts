@@ -25,7 +25,7 @@ export function adviceFor(err: unknown): string {
   if (err instanceof ConfigError) return err.hint
   if (!(err instanceof ClusterError)) return ''
   const holder = err.code === 'ERR_LISTEN' ? portHolder(portIn(err.message)) : undefined
-  return holder === undefined ? err.next : `${describeHolder(holder)} listens there. ${err.next}`
+  return holder === undefined ? err.next : `${describeHolder(holder)} is using the port. ${err.next}`
 }
 
 /** The port of an address in either form: `127.0.0.1:9094` or `/ip4/127.0.0.1/tcp/9094`. */

@@ -14,15 +14,15 @@ const IDLE_SHARE = 0.05
  */
 const MIN_GROWTH = 24 * 1024 * 1024
 
-/** Limits collections to a thousandth of the time: the pause after each is this many times its processor time. */
+/** Limits collections to a thousandth of the time: the pause after each is this many times its CPU time. */
 const PAUSE_FACTOR = 1000
 
 /** Access of an {@link IdleCollector} to the process. */
 export interface IdleCollectorComponents {
   /** Monotonic time in milliseconds. */
   readonly now: () => number
-  /** Processor time used so far, in milliseconds. */
-  readonly processorTime: () => number
+  /** CPU time used so far, in milliseconds. */
+  readonly cpuTime: () => number
   /** Size of the heap in bytes, including unused parts. */
   readonly heapSize: () => number
   /** Collects garbage, and returns unused memory to the system. */
@@ -57,27 +57,27 @@ export class IdleCollector implements Startable {
 
   /** Collects garbage if the process has been idle since the last check, and the heap has grown. */
   async check(): Promise<void> {
-    const { now, processorTime, heapSize, collect } = this.#components
+    const { now, cpuTime, heapSize, collect } = this.#components
     if (this.#wasIdle() && now() >= this.#pausedUntil && heapSize() - this.#sizeBefore >= MIN_GROWTH) {
-      const before = processorTime()
+      const before = cpuTime()
       await collect()
-      this.#pausedUntil = now() + PAUSE_FACTOR * (processorTime() - before)
+      this.#pausedUntil = now() + PAUSE_FACTOR * (cpuTime() - before)
       this.#sizeBefore = heapSize()
     }
     this.#checkedAt = now()
-    this.#usedBefore = processorTime()
+    this.#usedBefore = cpuTime()
   }
 
   #wasIdle(): boolean {
-    const { now, processorTime } = this.#components
+    const { now, cpuTime } = this.#components
     const elapsed = now() - this.#checkedAt
-    return this.#checkedAt > 0 && processorTime() - this.#usedBefore <= IDLE_SHARE * elapsed
+    return this.#checkedAt > 0 && cpuTime() - this.#usedBefore <= IDLE_SHARE * elapsed
   }
 }
 
 const ofThisProcess: IdleCollectorComponents = {
   now: () => performance.now(),
-  processorTime: () => {
+  cpuTime: () => {
     const { user, system } = process.cpuUsage()
     return (user + system) / 1000
   },

@@ -105,7 +105,7 @@ export class IpfsNodeProcess implements Startable {
     const child = this.#child
     child?.stdin?.end()
     const timer = setTimeout(() => {
-      this.#log.warn('the embedded IPFS node does not stop: killing it')
+      this.#log.warn('the embedded IPFS node did not shut down in time: killing it')
       child?.kill('SIGKILL')
     }, this.#init.stopTimeout ?? DEFAULT_STOP_TIMEOUT)
     await this.#supervision
@@ -129,10 +129,10 @@ export class IpfsNodeProcess implements Startable {
       const restartDelay = backoff(failures, this.#init.restartDelay ?? DEFAULT_RESTART_DELAY, Math.random())
       if (!this.#hasBeenReady && performance.now() + restartDelay > startDeadline) {
         const code = isDiskFullMessage(this.#lastLine) ? 'ERR_DATASTORE_FULL' : 'ERR_IPFS_NODE_START'
-        this.#ready.reject(new ClusterError(code, `it ended (${reason}): ${this.#lastLine}`))
+        this.#ready.reject(new ClusterError(code, `the process exited (${reason}): ${this.#lastLine}`))
         return
       }
-      this.#log.error(`the embedded IPFS node ended (${reason}); restarting it in ${restartDelay} ms`)
+      this.#log.error(`the embedded IPFS node exited (${reason}); restarting it in ${restartDelay} ms`)
       await delay(restartDelay, undefined, { signal }).catch(() => {})
     }
   }

@@ -6,10 +6,10 @@ import { adviceFor } from './failure.ts'
 
 /** The metrics of a peer. */
 interface PeerMetrics {
-  /** For the parts that count. */
+  /** Registry in which components record their metrics. */
   readonly registry: Metrics
   /** The endpoint, and the metrics of the process. */
-  readonly parts: readonly Startable[]
+  readonly services: readonly Startable[]
 }
 
 /** Loads the metrics on demand, since most peers run without them. */
@@ -24,7 +24,7 @@ export async function loadMetrics({
   const endpoint = new MetricsEndpoint(registry, prometheusEndpoint, allowedHosts)
   return {
     registry,
-    parts: [{ start: () => startEndpoint(endpoint), stop: () => endpoint.stop() }, new ProcessMetrics(registry)]
+    services: [{ start: () => startEndpoint(endpoint), stop: () => endpoint.stop() }, new ProcessMetrics(registry)]
   }
 }
 

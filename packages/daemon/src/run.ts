@@ -31,7 +31,7 @@ const STOP_TIMEOUT = 30_000
 
 /** Options of {@link runDaemon}. */
 export interface DaemonInit extends Pick<PeerConfig, 'config' | 'identity' | 'directory' | 'source'> {
-  /** Text of the configuration, to tell where each setting comes from. @default unknown */
+  /** Text of the configuration, used to report the source of each setting. @default unknown */
   readonly document?: PeerConfig['document']
   readonly logger: LineLog
   readonly stop: StopSignals
@@ -52,30 +52,30 @@ export async function runDaemon(init: DaemonInit): Promise<number> {
   const log = init.logger.forComponent('service')
   for (const line of ['Configuration:', ...displayServiceConfig(init.config).split('\n')]) log.debug(line)
   await using _lock = await during('locking the Raft directory', () => lockRaftDirectory(init))
-  const { parts, removed, halted } = await makeParts(init)
+  const { services, removed, halted } = await createServices(init)
   try {
-    await startAll(parts, init.stop)
+    await startAll(services, init.stop)
   } catch (err) {
     throw startFailure(err)
   }
   logContainerApiHint(init.config, init.io.env, log)
   warnOfOpenNodeRpc(init.config, log)
   const cause = await Promise.race([init.stop.received(), removed, halted])
-  const status = await stopParts(parts, init.io)
+  const status = await stopServices(services, init.io)
   if (cause instanceof ExitError) throw cause
   return status
 }
 
-interface Parts {
+interface Services {
   /** In the order of their start. */
-  readonly parts: readonly Startable[]
+  readonly services: readonly Startable[]
   /** Resolves when the peer was removed from its cluster. */
   readonly removed: Promise<void>
   /** Resolves when the consensus needs a restart, which a failing exit status requests from the service manager. */
   readonly halted: Promise<ExitError>
 }
 
-async function makeParts(init: DaemonInit): Promise<Parts> {
+async function createServices(init: DaemonInit): Promise<Services> {
   const { config, identity, directory, logger, io } = init
   const log = logger.forComponent('service')
   await during('creating state manager', () => consensusOf(config))
@@ -104,11 +104,11 @@ async function makeParts(init: DaemonInit): Promise<Parts> {
   const halted = new Promise<ExitError>((resolve) =>
     peer.cluster.events.on('halted', ({ reason }) => resolve(failure('running the consensus', new Error(reason))))
   )
-  const parts: Startable[] = [...(metrics?.parts ?? []), new IdleCollector(), ...tracing]
-  parts.push(new TrustReloader({ ...init, env: io.env, log, setTrust: (trust) => peer.setTrust(trust) }))
+  const services: Startable[] = [...(metrics?.services ?? []), new IdleCollector(), ...tracing]
+  services.push(new TrustReloader({ ...init, env: io.env, log, setTrust: (trust) => peer.setTrust(trust) }))
   if (config.ipfsNode?.enabled === true) {
     const { cluster } = peer
-    parts.push(
+    services.push(
       ipfsNodeProcess(
         config.ipfsNode,
         { directory, env: io.env, limits: config.limits },
@@ -116,12 +116,12 @@ async function makeParts(init: DaemonInit): Promise<Parts> {
       )
     )
   }
-  parts.push(asPart(peer, datastore, init))
+  services.push(peerService(peer, datastore, init))
   const { restapi, pinsvcapi, ipfsproxy } = config.api
   const components = { cluster: peer.cluster, logger, metrics: metrics?.registry, tracer: logger.tracer }
   if (restapi !== undefined) {
-    parts.push(
-      apiPart(
+    services.push(
+      apiService(
         'REST API',
         restApi({
           ...withAbsolutePaths(restapi, directory.path),
@@ -136,14 +136,14 @@ async function makeParts(init: DaemonInit): Promise<Parts> {
     )
   }
   if (pinsvcapi !== undefined) {
-    parts.push(apiPart('Pinning Service API', pinsvcApi(withAbsolutePaths(pinsvcapi, directory.path))(components)))
+    services.push(apiService('Pinning Service API', pinsvcApi(withAbsolutePaths(pinsvcapi, directory.path))(components)))
   }
   if (ipfsproxy !== undefined) {
     const logFile = absolute(ipfsproxy.logFile, directory.path)
     const nodeRequiresAuth = config.ipfsConnector.ipfshttp.authSecret !== ''
-    parts.push(apiPart('IPFS Proxy', ipfsProxy({ ...ipfsproxy, logFile, nodeRequiresAuth })(components)))
+    services.push(apiService('IPFS Proxy', ipfsProxy({ ...ipfsproxy, logFile, nodeRequiresAuth })(components)))
   }
-  return { parts, removed, halted }
+  return { services, removed, halted }
 }
 
 /** Settings of the peer without the values of secrets. */
@@ -159,7 +159,7 @@ async function startTracing({ config, identity, logger, io }: DaemonInit): Promi
   const { tracing } = config.observations
   if (!tracing.enableTracing) return []
   const { openTracer } = await import('./tracing/open.ts')
-  const { tracer, part } = openTracer({
+  const { tracer, service } = openTracer({
     ...tracing,
     peerId: identity.id,
     peername: config.cluster.peername,
@@ -167,10 +167,10 @@ async function startTracing({ config, identity, logger, io }: DaemonInit): Promi
     log: logger.forComponent('tracing')
   })
   logger.tracer = tracer
-  return [part]
+  return [service]
 }
 
-function asPart(peer: Peer, datastore: PreparedDatastore, init: DaemonInit): Startable {
+function peerService(peer: Peer, datastore: PreparedDatastore, init: DaemonInit): Startable {
   const log = init.logger.forComponent('service')
   const start = async (options?: AbortOptions): Promise<void> => {
     await peer.start(options)
@@ -178,7 +178,7 @@ function asPart(peer: Peer, datastore: PreparedDatastore, init: DaemonInit): Sta
     peer.cluster.ready(init.stop).then(
       () => {
         init.onReady?.()
-        datastore.confirm().catch((err: unknown) => log.warn(`could not confirm the new datastore: ${messageOf(err)}`))
+        datastore.confirm().catch((err: unknown) => log.warn(`could not record that the new datastore is complete: ${messageOf(err)}`))
       },
       () => {}
     )
@@ -187,7 +187,7 @@ function asPart(peer: Peer, datastore: PreparedDatastore, init: DaemonInit): Sta
 }
 
 /** An HTTP API, whose errors at the start have the messages that scripts match. */
-function apiPart(name: string, api: HttpApi): Startable {
+function apiService(name: string, api: HttpApi): Startable {
   const start = async (): Promise<void> => {
     try {
       await api.start()
@@ -223,12 +223,12 @@ function startFailure(err: unknown): ExitError {
   return failure('starting cluster', err)
 }
 
-async function stopParts(parts: readonly Startable[], { stderr }: Io): Promise<number> {
+async function stopServices(services: readonly Startable[], { stderr }: Io): Promise<number> {
   const timeout = delay(STOP_TIMEOUT, undefined, { ref: false }).then(() => {
-    throw new Error(`not everything has stopped after ${STOP_TIMEOUT / 1000} seconds`)
+    throw new Error(`graceful shutdown timed out after ${STOP_TIMEOUT / 1000} seconds`)
   })
   try {
-    await Promise.race([stopAll(parts), timeout])
+    await Promise.race([stopAll(services), timeout])
     return 0
   } catch (err) {
     const reasons = err instanceof AggregateError ? err.errors : [err]

@@ -53,7 +53,7 @@ export class StopSignals implements Disposable {
 
   readonly #onSignal = (): void => {
     this.#received++
-    if (this.#received === 1) this.#abort.abort(new Error('asked to stop'))
+    if (this.#received === 1) this.#abort.abort(new Error('shutdown requested'))
     else if (this.#received === 2) this.#stderr.write(SLOW_SHUTDOWN)
     else {
       this.#stderr.write('exiting cluster NOW')

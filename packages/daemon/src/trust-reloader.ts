@@ -54,7 +54,7 @@ export class TrustReloader implements Startable {
       this.#watcher = watch(this.#init.directory.path, { persistent: false }, () => this.#task.runNow())
       this.#watcher.on('error', () => {})
     } catch (err) {
-      this.#init.log.debug(`polling for changes of trust only: ${messageOf(err)}`)
+      this.#init.log.debug(`cannot watch the peer directory, polling for trust changes instead: ${messageOf(err)}`)
     }
   }
 

@@ -83,7 +83,7 @@ describe('the datastore of a Go peer', () => {
     expect(await namedEngines()).toEqual(['leveldb'])
     log.messages.length = 0
     await prepare('leveldb')
-    expect(log.messages[0]).toBe(`${theirs} is not used: the configuration names another datastore`)
+    expect(log.messages[0]).toBe(`${theirs} is not used: the configuration selects a different datastore`)
   })
 
   it('is copied again after an interruption', async () => {
@@ -106,7 +106,7 @@ describe('the datastore of a Go peer', () => {
     await rm(directory.service)
     const { location } = await prepare('pebble')
     expect(log.messages.join('\n')).toMatch(
-      /cannot change the datastore in .*Write "datastore": \{"leveldb":\{\}\} there/
+      /cannot change the datastore in .*Set "datastore": \{"leveldb":\{\}\} in the configuration/
     )
     const datastore = levelDatastore({ location })
     await datastore.open()
@@ -164,7 +164,7 @@ describe('the datastore of a Go peer', () => {
     const { location } = await prepare('pebble')
     expect(location).toBe(`${theirs}.leveldb`)
     expect(await pinsetIn(location)).toEqual(linesOf(pinset))
-    expect(log.messages[0]).toBe(`${stale} is not used: the configuration names another datastore`)
+    expect(log.messages[0]).toBe(`${stale} is not used: the configuration selects a different datastore`)
     await older.open()
     expect(await older.has('/older')).toBe(true)
     await older.close()
@@ -215,7 +215,7 @@ describe('the datastore of a new peer', () => {
   it('is empty if the configuration names none of the existing ones, with a warning', async () => {
     const { theirs } = await place('pebble-24')
     await prepare('leveldb')
-    expect(log.messages[0]).toMatch(`${theirs} is not used: the configuration names another datastore, which is empty`)
+    expect(log.messages[0]).toMatch(`${theirs} is not used: the configuration selects a different datastore, which is empty`)
     expect(log.messages[0]).toContain('write "datastore": {"pebble": {}}')
   })
 

@@ -12,7 +12,7 @@ class SimulatedProcess {
   collections = 0
   readonly collector = new IdleCollector({
     now: () => this.time,
-    processorTime: () => this.used,
+    cpuTime: () => this.used,
     heapSize: () => this.size,
     collect: async () => {
       this.collections++

@@ -110,14 +110,14 @@ describe('the process of the embedded IPFS node', () => {
     const { pid } = node
     await node.stop()
     expect(() => process.kill(pid!, 0)).toThrow('ESRCH')
-    await log.logged(/does not stop/)
+    await log.logged(/did not shut down in time/)
   })
 
   it('fails to start with the last log line of the node, after several attempts', async () => {
     const node = await nodeProcess(REFUSING)
     await expect(node.start()).rejects.toMatchObject({
       code: 'ERR_IPFS_NODE_START',
-      message: 'it ended (status 1): /ip4/127.0.0.1/tcp/5001: address in use'
+      message: 'the process exited (status 1): /ip4/127.0.0.1/tcp/5001: address in use'
     })
     expect(node.pid).toBeUndefined()
     await node.stop()

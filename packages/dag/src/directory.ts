@@ -98,5 +98,5 @@ function nextDirectory({ path, rest, children }: OpenDirectory, emptyDirs: boole
 }
 
 function pathConflict(path: readonly string[]): ClusterError {
-  return new ClusterError('ERR_BAD_REQUEST', `${JSON.stringify(path.join('/'))} is to be both a file and a directory`)
+  return new ClusterError('ERR_BAD_REQUEST', `${JSON.stringify(path.join('/'))} cannot be both a file and a directory`)
 }

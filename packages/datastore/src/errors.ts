@@ -13,7 +13,7 @@ export function toDatastoreError(error: unknown, location: string): Error {
     })
   }
   if (isDiskFullMessage(text) || codes.includes('ENOSPC')) {
-    return new ClusterError('ERR_DATASTORE_FULL', `no room left for the datastore ${location}: ${text}`, {
+    return new ClusterError('ERR_DATASTORE_FULL', `no disk space left for the datastore ${location}: ${text}`, {
       cause: error
     })
   }

@@ -82,7 +82,7 @@ export interface HighWaterMark {
  * (see `prefixes.ts`). Keys start with a slash, as in the Go release.
  *
  * Writes throw ClusterError `ERR_DATASTORE_FULL` if the disk is full. Acknowledged data is kept, and the store accepts
- * writes again as soon as there is room.
+ * writes again as soon as there is disk space.
  */
 export interface Datastore extends DatastoreReader, Startable {
   /** Absent for a store in memory. */
@@ -148,7 +148,7 @@ export interface LevelDatastoreInit {
   maxNativeGarbage?: number
   /**
    * Compacts the tables that a larger write buffer has left, in the background once the store is open, if the disk has
-   * room. Closing the store waits for that, so it is for a peer, not for a short command.
+   * disk space. Closing the store waits for that, so it is for a peer, not for a short command.
    *
    * @default false
    */

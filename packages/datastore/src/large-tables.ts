@@ -12,8 +12,8 @@ export interface CompactionLimits {
 }
 
 /**
- * True if level 0 has tables of an import, and the disk has room for a copy of all tables: a compaction that fills the disk
- * leaves its output behind, and the store cannot be opened until there is room again.
+ * True if level 0 has tables of an import, and the disk has space for a copy of all tables: a compaction that fills the disk
+ * leaves its output behind, and the store cannot be opened until there is disk space again.
  *
  * @param stats - the property `leveldb.stats`
  */

@@ -11,8 +11,8 @@ const IMPORTED = `${HEAD}  0        3       59         0        0         0\n  2
 
 it.each([
   ['tables of an import', IMPORTED, 1000, true],
-  ['them on a disk with room for all tables and some writes', IMPORTED, 99, true],
-  ['them on a disk with less room', IMPORTED, 98, false],
+  ['them on a disk with space for all tables and some writes', IMPORTED, 99, true],
+  ['them on a disk with less space', IMPORTED, 98, false],
   ['usual tables', `${HEAD}  0        3       10         0        0         0\n`, 1000, false],
   [
     'a large table that overlaps with no other',

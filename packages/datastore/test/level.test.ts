@@ -205,7 +205,7 @@ describe('levelDatastore on a disk that fails', () => {
     expect(await files()).toEqual(opened)
   })
 
-  it('keeps every acknowledged write when the disk is full, and continues when there is room', async () => {
+  it('keeps every acknowledged write when the disk is full, and continues when there is disk space', async () => {
     // A file size limit simulates a full disk: the log is truncated in the middle of a write.
     const child = startChild(new URL('limited-writer.ts', import.meta.url), [location], "trap '' XFSZ; ulimit -f 2000")
     const acknowledged: number[] = []

@@ -19,9 +19,7 @@ export async function clearSocket({ socket }: FollowerDirectory, env: Environmen
   const length = Buffer.byteLength(socket)
   if (length > MAX_PATH) {
     throw new ExitError(
-      `the path of the API socket ${socket} has ${length} bytes, and the system allows ${MAX_PATH}: ` +
-        `choose a shorter directory with --config, or set CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS\n` +
-        'creating REST API component'
+      `the API socket path ${socket} is too long (${length} bytes, maximum ${MAX_PATH}): choose a shorter ` + 'directory with --config, or set CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS\ncreating REST API component'
     )
   }
   if ((await exists(socket)) && !(await isServed(socket))) await rm(socket, { force: true })

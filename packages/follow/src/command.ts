@@ -54,7 +54,7 @@ export abstract class FollowCommand extends GoCommand<Globals> {
   protected printStale({ stale }: Template): void {
     if (stale === undefined) return
     const since = stale.since.toISOString()
-    this.context.stderr.write(`${messageOf(stale.reason)}\nusing the copy of the configuration of ${since}\n`)
+    this.context.stderr.write(`${messageOf(stale.reason)}\nusing the cached configuration from ${since}\n`)
   }
 }
 

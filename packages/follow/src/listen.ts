@@ -25,7 +25,7 @@ export async function listenOnFreePorts(
   const free = await ports.replaceBusy(wanted)
   const busy = wanted.filter((address, index) => address !== free[index])
   if (busy.length === 0) return
-  log.info(`the address ${busy.join(', ')} is in use: listening on ${free.join(', ')}, also in later runs`)
+  log.info(`the address ${busy.join(', ')} is in use: listening on ${free.join(', ')} from now on`)
   cluster.listenMultiaddress = free
   await writeSettings(directory, { listenMultiaddress: free })
 }

@@ -4,23 +4,27 @@ import { globals, PROGRAM } from './globals.ts'
 import type { Globals } from './globals.ts'
 
 const DESCRIPTION = `
-ipfs-cluster-follow runs peers that follow clusters of others.
+ipfs-cluster-follow helps you store content for a cluster that someone else
+operates.
 
-The trusted peers of a cluster maintain its pinset; a follower pins the same
-content in the IPFS node of this machine, and cannot change the pinset. You can
-follow several clusters, each under a NAME of your choice. Each has a directory in
-~/.ipfs-cluster-follow, or in the directory given with --config.
+It runs a read-only peer, called a follower. The cluster's trusted peers
+decide which content to pin, and the follower pins that content on your IPFS
+node.
 
-List the followed clusters:
+You can follow several clusters, each under a NAME of your choice. Each
+follower stores its data in ~/.ipfs-cluster-follow/NAME. Use --config to
+choose a different parent directory.
+
+To list the clusters that you follow:
 
   ipfs-cluster-follow
 
-Follow a cluster by the URL of its configuration:
+To follow a cluster, pass the URL of its published configuration:
 
   ipfs-cluster-follow NAME init URL
   ipfs-cluster-follow NAME run
 
-Show the state of the peer, and the pinset of the cluster:
+To show the follower's status and the cluster's pinset:
 
   ipfs-cluster-follow NAME info
   ipfs-cluster-follow NAME list

@@ -56,7 +56,7 @@ export async function writeSettings({ service }: PeerDirectory, settings: Partia
 
 async function readDocument(service: string): Promise<JsonObject> {
   const text = await readFile(service, 'utf8').catch((err: unknown) => {
-    const fault = { path: [], allowed: 'a file that `ipfs-cluster-follow NAME init` writes' }
+    const fault = { path: [], allowed: 'a file created by `ipfs-cluster-follow NAME init`' }
     throw new ConfigError(fileFailure('open', service, err), fault, { cause: err })
   })
   const document = parseDocument(text, service)

@@ -31,7 +31,7 @@ describe('the socket of the REST API', () => {
 
   it('needs a short path, unless the API has another address', async () => {
     const directory = followerDirectory(join('/', 'a'.repeat(100)), 'friends')
-    await expect(clearSocket(directory, {})).rejects.toThrow('has 120 bytes, and the system allows 107')
+    await expect(clearSocket(directory, {})).rejects.toThrow('too long (120 bytes, maximum 107')
     await clearSocket(directory, { CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS: '/ip4/127.0.0.1/tcp/1' })
   })
 })

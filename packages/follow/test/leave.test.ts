@@ -19,7 +19,7 @@ describe('leaving a cluster', () => {
     const asked = await runHere(['friends', 'leave'], env)
     expect(asked).toMatchObject({
       status: 1,
-      stderr: expect.stringContaining(`nothing was done: this deletes ${place.root}`)
+      stderr: expect.stringContaining(`confirmation required: this command deletes ${place.root}`)
     })
     expect(existsSync(place.directory.identity)).toBe(true)
     expect(await runHere(['friends', 'leave', '--yes', '--unpin'], env)).toMatchObject({ status: 0, stderr: '' })
@@ -39,6 +39,6 @@ describe('leaving a cluster', () => {
     })
     expect(existsSync(place.directory.identity)).toBe(true)
     const listed = await runHere(['friends', 'list'], env)
-    expect(listed).toMatchObject({ status: 0, stdout: '', stderr: expect.stringContaining('which migrates it') })
+    expect(listed).toMatchObject({ status: 0, stdout: '', stderr: expect.stringContaining('To migrate it') })
   })
 })

@@ -86,7 +86,7 @@ describe('help, versions and wrong command lines, as the Go release has them', (
   it.each(['a/b', '..', '.', ''])('refuses %j as the name of a cluster', async (name) => {
     expect(await runHere([name, 'list'], { HOME: root })).toMatchObject({
       status: 1,
-      stderr: expect.stringContaining('cannot be the name of a cluster')
+      stderr: expect.stringContaining('is not a valid cluster name')
     })
   })
 })

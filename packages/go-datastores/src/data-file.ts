@@ -23,7 +23,7 @@ export class DataFile implements Disposable {
       this.#file = openSync(path, 'r')
     } catch (err) {
       if ((err as NodeJS.ErrnoException).code !== 'ENOENT') throw err
-      damaged(this.name, 'it is missing')
+      damaged(this.name, 'the file is missing')
     }
     this.size = fstatSync(this.#file).size
   }
@@ -50,15 +50,15 @@ export class DataFile implements Disposable {
   }
 
   #require(offset: number, length: number): void {
-    if (offset < 0 || offset + length > this.size) damaged(this.name, `it is too short, with ${this.size} bytes`)
-    if (length > MAX_LENGTH) damaged(this.name, `a part of ${length} bytes at ${offset}`)
+    if (offset < 0 || offset + length > this.size) damaged(this.name, `the file is too short (${this.size} bytes)`)
+    if (length > MAX_LENGTH) damaged(this.name, `a section of ${length} bytes at offset ${offset}`)
   }
 
   #readExactly(offset: number, length: number): Buffer {
     const bytes = Buffer.allocUnsafe(length)
     for (let done = 0; done < length;) {
       const count = readSync(this.#file, bytes, done, length - done, offset + done)
-      if (count === 0) damaged(this.name, 'it became shorter')
+      if (count === 0) damaged(this.name, 'the file was truncated while it was being read')
       done += count
     }
     return bytes

@@ -22,7 +22,7 @@ export function damaged(file: string, problem: string): never {
 
 /** Throws an {@link UnreadableDatastoreError} for an unsupported feature. */
 export function unsupported(file: string, feature: string): never {
-  throw new UnreadableDatastoreError('unsupported', `${file}: ${feature}`)
+  throw new UnreadableDatastoreError('unsupported', `${file}: unsupported: ${feature}`)
 }
 
 /**

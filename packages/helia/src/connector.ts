@@ -324,7 +324,7 @@ export class HeliaConnector implements IpfsConnector {
     await this.#index.load()
     if (!(await this.#blockstore.isBehind(this.#helia.blockstore))) {
       const problem = 'Helia does not use the ClusterBlockstore, so helia.gc() would delete pinned content'
-      throw new ClusterError('ERR_CONFIG', `${problem}; pass the same one to createHelia and heliaConnector`)
+      throw new ClusterError('ERR_CONFIG', `${problem}; pass the same blockstore to createHelia and heliaConnector`)
     }
     for await (const { cid } of this.#roots.list({})) {
       if (isInline(cid) || (await blocks.has(cid))) continue

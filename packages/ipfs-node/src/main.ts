@@ -5,23 +5,23 @@ import type { IpfsNode, IpfsNodeInit } from './index.ts'
 import { rebuildViaParent } from './parent.ts'
 import { ANNOUNCE_STRATEGIES, PROFILES } from './repo/config.ts'
 
-const HELP = `Runs an IPFS node with the RPC API of Kubo.
+const HELP = `Runs an IPFS node with a Kubo-compatible RPC API.
 
-  --repo DIR             directory of the node, created if missing (required)
+  --repo DIR             repository directory, created if missing (required)
   --profile PROFILE      networks to connect to: offline (none), loopback (nodes on this machine; default for a
                          new repo), private (the nodes of the cluster) or online (the public IPFS network)
   --api MULTIADDR        address of the RPC API (default /ip4/127.0.0.1/tcp/5001); port 0 selects a free port
   --gateway MULTIADDR    address of the gateway (default /ip4/127.0.0.1/tcp/8080), or "none"
-  --swarm MADDR[,MADDR]  addresses for other nodes (default /ip4/127.0.0.1/tcp/4001)
-  --announce MADDR[,…]   addresses at which other nodes reach this one (default: those of --swarm)
+  --swarm MADDR[,MADDR]  libp2p listen addresses (default /ip4/127.0.0.1/tcp/4001)
+  --announce MADDR[,…]   addresses to advertise to other nodes (default: same as --swarm)
   --bootstrap MADDR[,…]  nodes to connect to first (default: Bootstrap in the configuration)
-  --routers URL[,URL]    delegated routers, or "" for none (default: those of the public network)
+  --routers URL[,URL]    delegated routers, or "" for none (default: the public routers)
   --strategy STRATEGY    content to announce: pinned (all blocks; default), roots or none
-  --storage BYTES        disk space that blocks may use (default 0: the file system, less a reserve)
-  --gc-watermark PERCENT share of that above which garbage is collected (default 90)
+  --storage BYTES        maximum disk space for blocks (default 0: all free space except a reserve)
+  --gc-watermark PERCENT storage usage that triggers garbage collection (default 90)
 
-When ready, it prints one line of JSON with its addresses. It stops on SIGTERM or SIGINT, and when its standard input
-ends, so that it never outlives its parent process.
+When the node is ready, it prints its addresses as one line of JSON. The node shuts down on SIGTERM or SIGINT, or when
+standard input closes.
 `
 
 const EXIT_FAILED = 1
@@ -75,7 +75,7 @@ function readArguments(args: string[]): IpfsNodeInit | undefined {
     process.stdout.write(HELP)
     return undefined
   }
-  if (values.repo === undefined) throw new StartError('--repo is missing: set it to the directory of the node')
+  if (values.repo === undefined) throw new StartError('--repo is missing: set it to the repository directory')
   return {
     repo: values.repo,
     profile: readChoice('--profile', values.profile, PROFILES),
@@ -96,7 +96,7 @@ function readArguments(args: string[]): IpfsNodeInit | undefined {
 function readNumber(flag: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined
   if (/^\d{1,16}$/.test(text)) return Number(text)
-  throw new StartError(`${flag} ${text}: give a whole number`)
+  throw new StartError(`${flag} ${text}: the value must be a non-negative integer`)
 }
 
 function readList(text: string | undefined): string[] | undefined {

@@ -19,7 +19,7 @@ export class ByteReader {
 
   byte(): number {
     const byte = this.#bytes[this.#at++]
-    if (byte === undefined) throw new RangeError('the bytes end too early')
+    if (byte === undefined) throw new RangeError('unexpected end of data')
     return byte
   }
 
@@ -31,20 +31,20 @@ export class ByteReader {
       value += (byte & 127) * factor
       if (byte < 128) return value
     }
-    throw new RangeError('a number has too many bytes')
+    throw new RangeError('a varint is too long')
   }
 
   /** A view of the next bytes, not a copy. */
   bytes(length: number): Uint8Array {
     const end = this.#at + length
-    if (end > this.#bytes.length) throw new RangeError(`${length} bytes are expected, fewer are there`)
+    if (end > this.#bytes.length) throw new RangeError(`unexpected end of data: expected ${length} bytes`)
     const bytes = this.#bytes.subarray(this.#at, end)
     this.#at = end
     return bytes
   }
 
   skip(length: number): void {
-    if (this.#at + length > this.#bytes.length) throw new RangeError(`${length} bytes are expected, fewer are there`)
+    if (this.#at + length > this.#bytes.length) throw new RangeError(`unexpected end of data: expected ${length} bytes`)
     this.#at += length
   }
 

@@ -78,7 +78,7 @@ async function readVersion(location: string): Promise<Version | (CheckedFile & {
   let size = 0
   try {
     const current = await readFile(join(location, name), 'latin1')
-    if (!/^MANIFEST-\d+\n$/.test(current)) throw new Error('it names no manifest')
+    if (!/^MANIFEST-\d+\n$/.test(current)) throw new Error('the file does not point to a manifest')
     name = current.trimEnd()
     const bytes = await readFile(join(location, name))
     size = bytes.length

@@ -2,9 +2,9 @@ import { readdir } from 'node:fs/promises'
 
 /** Error codes that mean damage. Others, such as missing permissions, are thrown. */
 const DAMAGE_CODES = new Map([
-  ['ENOENT', 'it is missing'],
-  ['EIO', 'the disk cannot read it'],
-  ['EUCLEAN', 'its file system is damaged']
+  ['ENOENT', 'the file is missing'],
+  ['EIO', 'an I/O error occurred while reading the file'],
+  ['EUCLEAN', 'the file system is damaged']
 ])
 
 /** Names in a directory; none if the directory does not exist. */

@@ -36,9 +36,9 @@ export function readLog(bytes: Uint8Array): LogContent {
   let damaged = 0
   /** Fragments of the current record. */
   let begun: Fragment[] = []
-  const end = (isWhole: boolean): void => {
+  const end = (isComplete: boolean): void => {
     if (begun.length > 0) {
-      const isIntact = isWhole && begun.every((fragment) => fragment.isIntact)
+      const isIntact = isComplete && begun.every((fragment) => fragment.isIntact)
       ;(isIntact ? records : doubtful).push(Buffer.concat(begun.map(({ payload }) => payload)))
     }
     begun = []

@@ -29,7 +29,7 @@ export interface Version {
 export function readManifest(bytes: Uint8Array): Version {
   const { records, damaged } = readLog(bytes)
   if (damaged > 0) throw new Error(`${damaged} bytes do not match their checksums`)
-  if (records.length === 0) throw new Error('it is empty')
+  if (records.length === 0) throw new Error('the manifest is empty')
   /** Keyed by `level/number`: one edit deletes and adds a table that moves to another level. */
   const tables = new Map<string, number>()
   let log = 0

@@ -32,7 +32,7 @@ interface Handle {
  * @returns description of the damage
  */
 export function checkTable(bytes: Uint8Array, size: number | undefined): string | undefined {
-  if (bytes.length !== size) return `it has ${bytes.length} bytes instead of ${size ?? 0}`
+  if (bytes.length !== size) return `the file has ${bytes.length} bytes instead of ${size ?? 0}`
   try {
     const { meta, index } = readFooter(bytes)
     const handles = [index, meta].flatMap((handle) => handlesOf(readBlock(bytes, handle)))
@@ -99,7 +99,7 @@ function hasEntries(bytes: Uint8Array, handle: Handle): boolean {
 
 function readFooter(bytes: Uint8Array): { meta: Handle; index: Handle } {
   const footer = bytes.subarray(-FOOTER_SIZE)
-  if (Buffer.compare(footer.subarray(-MAGIC.length), MAGIC) !== 0) throw new Error('its end is missing or damaged')
+  if (Buffer.compare(footer.subarray(-MAGIC.length), MAGIC) !== 0) throw new Error('the footer is missing or damaged')
   const reader = new ByteReader(footer)
   return { meta: nextHandle(reader), index: nextHandle(reader) }
 }
@@ -120,7 +120,7 @@ function isIntact(bytes: Uint8Array, { offset, size }: Handle): boolean {
 }
 
 function readBlock(bytes: Uint8Array, handle: Handle): Uint8Array {
-  if (!isIntact(bytes, handle)) throw new Error('its index does not match its checksum')
+  if (!isIntact(bytes, handle)) throw new Error('the index does not match its checksum')
   return uncompress(bytes, handle)
 }
 

@@ -113,12 +113,12 @@ describe('checkDirectory', () => {
   it.each([
     ['a table is cut', /\.ldb$/, (path: string) => truncate(path, 5000)],
     ['a table is empty', /\.ldb$/, (path: string) => truncate(path, 0)],
-    ['a table is gone', /\.ldb$/, (path: string) => rm(path)],
-    ['the log is gone', /\.log$/, (path: string) => rm(path)],
+    ['a table is missing', /\.ldb$/, (path: string) => rm(path)],
+    ['the log is missing', /\.log$/, (path: string) => rm(path)],
     ['the manifest is empty', /^MANIFEST/, (path: string) => truncate(path, 0)],
-    ['the manifest is gone', /^MANIFEST/, (path: string) => rm(path)],
+    ['the manifest is missing', /^MANIFEST/, (path: string) => rm(path)],
     ['CURRENT is empty', /^CURRENT/, (path: string) => truncate(path, 0)],
-    ['CURRENT is gone', /^CURRENT/, (path: string) => rm(path)]
+    ['CURRENT is missing', /^CURRENT/, (path: string) => rm(path)]
   ])('says so when %s', async (_, pattern, damage) => {
     await fill()
     for (const path of await filesOf(pattern)) await damage(path)

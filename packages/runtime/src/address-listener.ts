@@ -37,7 +37,7 @@ export class AddressListener implements Startable {
       interval,
       delay: interval,
       run: () => this.#retryMissing(),
-      onError: (err) => log.error(`${messageOf(err)}; it is tried again at the next start`)
+      onError: (err) => log.error(`${messageOf(err)}; skipping this address until the next restart`)
     })
   }
 
@@ -51,7 +51,7 @@ export class AddressListener implements Startable {
       } catch (err) {
         if (!isMissing(err) || warnings.length === addresses.length - 1) throw err
         this.#missing.add(address)
-        warnings.push(`${messageOf(err)}; it is left out until an interface has it`)
+        warnings.push(`${messageOf(err)}; skipping this address until it is assigned to a network interface`)
       }
     }
     for (const warning of warnings) log.warn(warning)
@@ -67,7 +67,7 @@ export class AddressListener implements Startable {
     for (const address of this.#missing) {
       try {
         await this.#init.listen(address)
-        this.#init.log.info(`listening on ${address} as well`)
+        this.#init.log.info(`now also listening on ${address}`)
       } catch (err) {
         if (isMissing(err)) continue
         this.#missing.delete(address)

@@ -81,7 +81,7 @@ export class BytesBuilder {
   }
 
   /**
-   * Reserves room for the length of the following bytes.
+   * Reserves space for the length of the following bytes.
    *
    * @returns argument for {@link endLength}
    */

@@ -47,7 +47,7 @@ export async function loadPlugin(init: PluginInit): Promise<(components: unknown
     }
     const factory = make(options)
     if (!isFunction(factory)) {
-      throw new TypeError(`"${part}" must be a function of the options that returns a function of the components`)
+      throw new TypeError(`"${part}" must be a factory of the form (options) => (components) => instance`)
     }
     return factory
   } catch (err) {
@@ -95,7 +95,7 @@ export async function callPlugin<T>(
       // The async wrapper turns a synchronous exception into a rejection.
       return await abortable((async (): Promise<T> => call(limit))(), { signal: limit })
     } catch (err) {
-      throw limit.aborted && !signal.aborted ? new Error(`no answer within ${timeout / 1000} s`, { cause: err }) : err
+      throw limit.aborted && !signal.aborted ? new Error(`no response within ${timeout / 1000} s`, { cause: err }) : err
     }
   })
 }

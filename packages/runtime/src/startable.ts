@@ -20,17 +20,17 @@ export interface AbortOptions {
 }
 
 /** Starts components in order, phase by phase; on failure stops the started ones in reverse. */
-export async function startAll(parts: readonly Startable[], options: AbortOptions = {}): Promise<void> {
+export async function startAll(components: readonly Startable[], options: AbortOptions = {}): Promise<void> {
   let begun = 0
   try {
-    for (const part of parts) {
+    for (const component of components) {
       options.signal?.throwIfAborted()
       begun++
-      await part.start?.(options)
+      await component.start?.(options)
     }
-    for (const part of parts) await part.afterStart?.()
+    for (const component of components) await component.afterStart?.()
   } catch (err) {
-    await stopAll(parts.slice(0, begun)).catch(() => {})
+    await stopAll(components.slice(0, begun)).catch(() => {})
     throw err
   }
 }
@@ -40,17 +40,17 @@ export async function startAll(parts: readonly Startable[], options: AbortOption
  *
  * @throws AggregateError with all failures
  */
-export async function stopAll(parts: readonly Startable[]): Promise<void> {
-  const reversed = [...parts].reverse()
+export async function stopAll(components: readonly Startable[]): Promise<void> {
+  const reversed = [...components].reverse()
   const errors: unknown[] = []
   for (const phase of ['beforeStop', 'stop'] as const) {
-    for (const part of reversed) {
+    for (const component of reversed) {
       try {
-        await part[phase]?.()
+        await component[phase]?.()
       } catch (err) {
         errors.push(err)
       }
     }
   }
-  if (errors.length > 0) throw new AggregateError(errors, 'some parts of the peer did not stop cleanly')
+  if (errors.length > 0) throw new AggregateError(errors, 'some components of the peer did not stop cleanly')
 }

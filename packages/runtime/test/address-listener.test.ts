@@ -31,7 +31,7 @@ describe('AddressListener', () => {
     const { listener, listening, lines } = listenerOn(states)
     await listener.start()
     expect(listening).toEqual(['lan'])
-    expect(lines).toEqual(['cannot listen on vpn; it is left out until an interface has it'])
+    expect(lines).toEqual(['cannot listen on vpn; skipping this address until it is assigned to a network interface'])
     states.vpn = 'free'
     await until(() => lines.length > 1)
     expect(listening).toEqual(['lan', 'vpn'])
@@ -52,7 +52,7 @@ describe('AddressListener', () => {
     await listener.start()
     states.vpn = 'EADDRINUSE'
     await until(() => lines.length > 1)
-    expect(lines[1]).toBe('cannot listen on vpn; it is tried again at the next start')
+    expect(lines[1]).toBe('cannot listen on vpn; skipping this address until the next restart')
     await listener.stop()
   })
 })

@@ -32,7 +32,7 @@ describe('loading a plugin', () => {
     ],
     [
       'export const allocator = () => ({ allocate() {} })',
-      '"allocator" must be a function of the options that returns'
+      '"allocator" must be a factory of the form'
     ],
     ['export const allocator = () => { throw new Error("no such option") }', 'no such option'],
     ['throw new Error("at the top")', 'at the top']
@@ -72,7 +72,7 @@ describe('calling a plugin', () => {
       given = signal
       return new Promise(() => {})
     }
-    await expect(callPlugin(never, { timeout: 5 })).rejects.toThrow('no answer within 0.005 s')
+    await expect(callPlugin(never, { timeout: 5 })).rejects.toThrow('no response within 0.005 s')
     expect(given?.aborted).toBe(true)
   })
 

@@ -12,12 +12,12 @@ export const globals = {
     env: 'IPFS_CLUSTER_PATH',
     summary: 'path to the configuration and data FOLDER (default: "$HOME/.ipfs-cluster")'
   }),
-  force: bool({ char: 'f', summary: 'has no effect; the commands have a --force of their own' }),
-  debug: bool({ char: 'd', summary: 'log everything' }),
+  force: bool({ char: 'f', summary: 'ignored here (pass --force after the command instead)' }),
+  debug: bool({ char: 'd', summary: 'enable debug logging for all components' }),
   loglevel: string({
     char: 'l',
     env: 'IPFS_CLUSTER_LOG_LEVEL',
-    summary: 'levels of the log: LEVEL or COMPONENT:LEVEL, separated by commas'
+    summary: 'comma-separated log levels, each in the form LEVEL or COMPONENT:LEVEL'
   })
 } satisfies FlagMap
 

@@ -44,7 +44,7 @@ function writtenGroups(file: FileHandle, pieces: AsyncIterable<Piece>): AsyncIte
       const buffers = group.map((piece) => (typeof piece === 'string' ? Buffer.from(piece) : piece.bytes))
       const size = buffers.reduce((sum, { length }) => sum + length, 0)
       const { bytesWritten } = await file.writev(buffers)
-      // A full disk has room for a part. Writing the rest fails with the reason.
+      // A full disk causes a short write. Writing the remainder surfaces the error.
       if (bytesWritten < size) await file.writeFile(Buffer.concat(buffers).subarray(bytesWritten))
       for (const piece of group) if (typeof piece !== 'string') piece.release()
       return size

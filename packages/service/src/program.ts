@@ -5,26 +5,28 @@ import { globals, PROGRAM } from './globals.ts'
 import type { Globals } from './globals.ts'
 
 const DESCRIPTION = `
-ipfs-cluster-service runs a peer of an IPFS cluster.
+ipfs-cluster-service runs an IPFS Cluster peer.
 
-The peers of a cluster share a pinset, and each pins its part of it in the IPFS
-node beside it. A peer is controlled over its HTTP API, for example with
-ipfs-cluster-ctl.
+The peers of a cluster share a list of pinned content, called the pinset.
+Each peer pins the content that is allocated to it on its own IPFS node.
+Manage a running peer with ipfs-cluster-ctl or through its REST API.
 
-A peer needs a directory with its configuration (service.json) and its identity
-(identity.json), which "init" creates. The default directory is ~/.ipfs-cluster.
+A peer stores its configuration (service.json) and its identity
+(identity.json) in the peer directory, which is ~/.ipfs-cluster by default.
+The "init" command creates both files.
 
-A first peer, with an IPFS node of its own:
+To start the first peer of a new cluster with the embedded IPFS node:
 
   ipfs-cluster-service init --embedded-ipfs
   ipfs-cluster-service daemon
 
-To join a cluster, set CLUSTER_SECRET to its secret before "init", and start the
-peer with the address of another one:
+To join an existing cluster, set CLUSTER_SECRET to the cluster's secret
+before you run "init". Then start the peer with the address of an existing
+peer:
 
   ipfs-cluster-service daemon --bootstrap /ip4/192.168.1.2/tcp/9096/p2p/12D3KooW...
 
-Log levels are debug, info, warn and error:
+To set the log level (debug, info, warn or error), globally or per component:
 
   ipfs-cluster-service --loglevel info,cluster:debug,pintracker:debug daemon
 `
@@ -79,7 +81,7 @@ export const program: Program<Globals> = {
     },
     {
       name: 'config',
-      summary: 'Shows and checks the configuration',
+      summary: 'Shows and validates the configuration',
       commands: [
         { name: 'show', load: async () => (await import('./commands/config/show.ts')).ConfigShow },
         { name: 'validate', load: async () => (await import('./commands/config/validate.ts')).ConfigValidate }

@@ -79,10 +79,10 @@ async function answeringPeer(peername: string, isTrusted: () => boolean): Promis
     ),
     serve({ SwarmPeers: SERVICES.IPFSConnector.SwarmPeers }, { SwarmPeers: () => [] })
   ]
-  const parts = [net, rpcServer()({ logger: nullLogger, network: net, services, isTrusted })]
-  await startAll(parts)
+  const components = [net, rpcServer()({ logger: nullLogger, network: net, services, isTrusted })]
+  await startAll(components)
   const [address = ''] = net.addresses()
-  return { id, address, [Symbol.asyncDispose]: () => stopAll(parts) }
+  return { id, address, [Symbol.asyncDispose]: () => stopAll(components) }
 }
 
 async function listeningPeer(secret: string): Promise<Network> {
@@ -144,8 +144,8 @@ describe('doctor', () => {
     expect(findings).toContainEqual({
       check: 'ports',
       level: 'fail',
-      message: expect.stringMatching(/: it is in use by (another program|process \d+ \(.*\))$/),
-      advice: 'Stop that program, or set another api.restapi.http_listen_multiaddress.'
+      message: expect.stringMatching(/: the port is in use by (another program|process \d+ \(.*\))$/),
+      advice: 'Stop that program, or change api.restapi.http_listen_multiaddress.'
     })
   })
 
@@ -159,9 +159,9 @@ describe('doctor', () => {
   })
 
   it('reports an IPFS node that does not respond', async () => {
-    const gone = await takenPort()
-    gone.close()
-    const { run, findings } = await examine({ CLUSTER_IPFSHTTP_NODEMULTIADDRESS: `/ip4/127.0.0.1/tcp/${gone.port}` })
+    const closed = await takenPort()
+    closed.close()
+    const { run, findings } = await examine({ CLUSTER_IPFSHTTP_NODEMULTIADDRESS: `/ip4/127.0.0.1/tcp/${closed.port}` })
     expect(run.status).toBe(1)
     expect(findings).toContainEqual(expect.objectContaining({ check: 'ipfs', level: 'fail' }))
   })
@@ -177,7 +177,7 @@ describe('doctor', () => {
       expect.arrayContaining([
         ['config', expect.anything()],
         ['secret', expect.stringContaining('openssl rand -hex 32')],
-        ['files', `Restrict it to its owner: chmod 600 ${directory}/identity.json`]
+        ['files', `Restrict the permissions: chmod 600 ${directory}/identity.json`]
       ])
     )
   })
@@ -196,22 +196,22 @@ describe('doctor', () => {
     await writeFile(join(directory, 'pebble', '000001.sst'), 'data')
     const { findings } = await examine()
     const finding = findings.find(({ check }) => check === 'datastore')
-    expect(finding).toMatchObject({ level: 'ok', message: expect.stringContaining('to be copied to LevelDB') })
+    expect(finding).toMatchObject({ level: 'ok', message: expect.stringContaining('will be migrated to LevelDB') })
     expect(await readdir(directory)).not.toContain('leveldb')
   })
 
   it('calls the known peers, and reports those with another secret', async () => {
     const [friend, stranger] = await Promise.all([SECRET, SECRET.replaceAll('5', '6')].map(listeningPeer))
-    const { id: away } = await createIdentity()
-    const gone = await takenPort()
-    gone.close()
-    const addresses = [...friend!.addresses(), ...stranger!.addresses(), `/ip4/127.0.0.1/tcp/${gone.port}/p2p/${away}`]
+    const { id: unreachable } = await createIdentity()
+    const closed = await takenPort()
+    closed.close()
+    const addresses = [...friend!.addresses(), ...stranger!.addresses(), `/ip4/127.0.0.1/tcp/${closed.port}/p2p/${unreachable}`]
     await writeFile(join(directory, 'peerstore'), addresses.join('\n'))
     const { run, findings } = await examine()
     await stopAll([friend!, stranger!])
     const about = (peer: string): string | undefined =>
       findings.find(({ check, message }) => check === 'peers' && message.startsWith(peer))?.level
-    expect([about(friend!.peerId), about(stranger!.peerId), about(away)]).toEqual(['ok', 'fail', 'warn'])
+    expect([about(friend!.peerId), about(stranger!.peerId), about(unreachable)]).toEqual(['ok', 'fail', 'warn'])
     expect(run.status).toBe(1)
   })
 
@@ -221,8 +221,8 @@ describe('doctor', () => {
     const { findings } = await examine({ CLUSTER_PEERADDRESSES: addresses.join(',') })
     await stopAll([friend!, stranger!])
     expect(findings.filter(({ check }) => check === 'peers').map(({ level, message }) => [level, message])).toEqual([
-      ['ok', `${friend!.peerId} answers at ${addresses[0]}`],
-      ['fail', `${addresses[1]} has another secret`]
+      ['ok', `${friend!.peerId} is reachable at ${addresses[0]}`],
+      ['fail', `${addresses[1]} uses a different cluster secret`]
     ])
   })
 
@@ -237,13 +237,13 @@ describe('doctor', () => {
       {
         check: 'trust',
         level: 'warn',
-        message: `this peer does not trust careful (${careful.id}): it ignores changes from there`,
+        message: `this peer does not trust careful (${careful.id}) (changes from untrusted peers are ignored)`,
         advice: expect.stringContaining(`ipfs-cluster-service trust ${careful.id}`)
       },
       {
         check: 'trust',
         level: 'warn',
-        message: `careful (${careful.id}) does not trust this peer: it ignores changes from there`,
+        message: `careful (${careful.id}) does not trust this peer (changes from untrusted peers are ignored)`,
         advice: expect.stringContaining(`ipfs-cluster-service trust ${own}`)
       }
     ])
@@ -271,8 +271,8 @@ describe('the repair check', () => {
 
   it.each<[Record<string, string>, string[]]>([
     [{}, ['repair is off: the replicas of a peer that is down are not replaced']],
-    [on, ['are replaced at once']],
-    [{ ...on, CLUSTER_REPAIR_AFTER: '10m' }, ['are replaced after 10m0s']],
+    [on, ['starts as soon as a peer goes down']],
+    [{ ...on, CLUSTER_REPAIR_AFTER: '10m' }, ['starts 10m0s after a peer goes down']],
     [{ CLUSTER_FOLLOWERMODE: 'true' }, []]
   ])('with %j reports %j, which is no failure', async (change, texts) => {
     const { findings } = await examine(change)

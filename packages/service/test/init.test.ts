@@ -138,7 +138,7 @@ describe('init', () => {
 
   it.each([
     [['plenty'], 'error parsing --storage: "plenty" is not a size such as 500GB or 2TiB'],
-    [['1GB', 'http://127.0.0.1:1/service.json'], 'set CLUSTER_LIMITS_STORAGE for the daemon']
+    [['1GB', 'http://127.0.0.1:1/service.json'], 'Set CLUSTER_LIMITS_STORAGE when you start the daemon']
   ])('refuses --storage %j, and creates nothing', async (words, message) => {
     const directory = join(root, 'refused')
     const run = await runHere(['-c', directory, 'init', '--storage', ...words], { HOME: home })

@@ -294,8 +294,8 @@ describe('entries that are not pins', () => {
     const file = join(root, 'entries.json')
     const exported = await run('-c', directory(), 'state', 'export', '-f', file)
     expect(exported).toMatchObject({ status: 2, stdout: '' })
-    expect(exported.stderr).toContain(`left out the pin of ${unreadable}, which cannot be read: `)
-    expect(exported.stderr).toMatch(/^state exported, but not all of it. Pins that cannot be read: 1\./m)
+    expect(exported.stderr).toContain(`skipped the unreadable pin ${unreadable}: `)
+    expect(exported.stderr).toMatch(/^the export is incomplete. Unreadable pins: 1\./m)
     expect((await readFile(file, 'utf8')).split('\n')).toHaveLength(4)
     await run('-c', join(root, 'restored'), 'init')
     expect(await run('-c', join(root, 'restored'), 'state', 'import', '-f', file)).toMatchObject({ status: 0 })
@@ -352,7 +352,7 @@ describe('a peer with the Raft consensus', () => {
     const words = ['-c', directory(), 'state', 'raft', 'force-new-cluster']
     expect(await runWith('n\n', ...words)).toMatchObject({ status: 0, stderr: expect.stringContaining('nothing was') })
     const done = await run(...words, '-f')
-    expect(done).toMatchObject({ status: 0, stderr: expect.stringContaining('the only member now, with 3 pins') })
+    expect(done).toMatchObject({ status: 0, stderr: expect.stringContaining('now the only member, with 3 pins') })
   })
 
   it('has commands that CRDT peers do not have', async () => {

@@ -35,7 +35,7 @@ describe('trust', () => {
   it('adds peers, and changes nothing else in the file', async () => {
     const before = await readFile(file, 'utf8')
     const run = await trust([OTHER, THIRD, FRIEND])
-    expect(run).toMatchObject({ status: 0, stdout: '', stderr: expect.stringContaining('applies this at once') })
+    expect(run).toMatchObject({ status: 0, stdout: '', stderr: expect.stringContaining('applies the change without a restart') })
     expect(await trustedPeers()).toEqual([FRIEND, OTHER, THIRD])
     const after = await readFile(file, 'utf8')
     const indent = ' '.repeat(8)
@@ -103,7 +103,7 @@ describe('untrust', () => {
     await trust(['all'])
     const before = await readFile(file, 'utf8')
     expect((await untrust([OTHER])).stderr).toContain('replace the cluster secret')
-    expect((await trust(['all'])).stderr).toContain(`still revoked, until you name them: ${OTHER}`)
+    expect((await trust(['all'])).stderr).toContain(`these peers remain revoked until you trust them by ID: ${OTHER}`)
     expect(await readFile(file, 'utf8')).toBe(before)
     expect(await revoked()).toBe(`${OTHER}\n`)
   })

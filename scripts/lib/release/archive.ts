@@ -26,11 +26,13 @@ import { sbom } from './sbom.ts'
 import type { BundledPackage } from './sbom.ts'
 import { strip } from './strip.ts'
 
-/** The npm package of Bun contains no licence texts. */
+/** The npm package of Bun contains no license texts. */
 const BUN_LICENSES = `
-Bun has JavaScriptCore in it, under the GNU Lesser General Public License 2.1, and other libraries. All are listed at
-https://github.com/oven-sh/bun/blob/main/LICENSE.md, with how to make a Bun with another JavaScriptCore; \`npm run build\` in
-the repository of this program makes the program anew with it.
+Bun includes JavaScriptCore, which is licensed under the GNU Lesser General
+Public License 2.1, and other libraries. For the full list, and for
+instructions to build Bun with a modified JavaScriptCore, see
+https://github.com/oven-sh/bun/blob/main/LICENSE.md. To rebuild this program
+with that Bun, run \`npm run build\` in the source repository.
 `
 
 /** Properties common to all archives of a release. */

@@ -30,17 +30,19 @@ async function documents<G extends FlagMap>(program: Program<G>, date: string): 
 function readme(bin: string, version: string): string {
   return `# ${bin} ${version}
 
-The program needs the other files in this directory, so do not move it alone. Link it from a directory on PATH:
+Keep the files in this directory together. To install the program, create a symbolic link in a directory on your PATH:
 
     ln -s "$PWD/${bin}" /usr/local/bin/
 
-\`${bin} help\` lists the commands. The manual page is ${bin}.1: open it with \`man ./${bin}.1\`, or link it from
-/usr/local/share/man/man1. The directory completions has shell completions:
+Run \`${bin} help\` to list the commands, or \`man ./${bin}.1\` to read the manual page.
+To install the manual page, create a link to it in /usr/local/share/man/man1.
+
+To enable shell completion, use the file for your shell in the completions directory:
 
     bash    link ${bin}.bash as /usr/local/share/bash-completion/completions/${bin}
-    zsh     link _${bin.replaceAll('-', '_')} from a directory in $fpath, /usr/local/share/zsh/site-functions for one
-    fish    link ${bin}.fish from ~/.config/fish/completions
+    zsh     link _${bin.replaceAll('-', '_')} into a directory in $fpath, such as /usr/local/share/zsh/site-functions
+    fish    link ${bin}.fish into ~/.config/fish/completions
 
-The licence is in LICENSE, and the licences of third-party packages are in LICENSES-THIRD-PARTY.txt.
+The license is in LICENSE, and the licenses of third-party packages are in LICENSES-THIRD-PARTY.txt.
 `
 }

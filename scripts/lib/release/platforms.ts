@@ -63,7 +63,7 @@ export const PLATFORMS: readonly Platform[] = [
 export function currentPlatform(): Platform {
   const name = `${process.platform}-${process.arch}`
   const platform = PLATFORMS.find(({ nodeName }) => nodeName === name)
-  if (platform === undefined) throw new Error(`no archives are made for ${name}`)
+  if (platform === undefined) throw new Error(`unsupported release platform: ${name}`)
   return platform
 }
 
@@ -85,7 +85,7 @@ export function fetchPackage({ name, version, integrity }: LockedPackage): strin
   const tarball = join(temporary, packed.filename)
   const hash = createHash('sha512').update(readFileSync(tarball)).digest('base64')
   if (integrity !== `sha512-${hash}`)
-    throw new Error(`unexpected content of ${name} ${version}: its hash is sha512-${hash}, not ${integrity}`)
+    throw new Error(`integrity check failed for ${name} ${version}: its hash is sha512-${hash}, not ${integrity}`)
   unpack(tarball, temporary)
   rmSync(tarball)
   mkdirSync(dirname(directory), { recursive: true })

@@ -31,7 +31,7 @@ export const LICENSES = ['LICENSE', 'LICENSE-APACHE', 'LICENSE-MIT']
 /** Files of a bundle that are needed only for the next build. */
 const BUILD_FILE = /\.map$|\.made-from\.json$/
 
-/** Files of a package that are not needed at run time, except for licences. */
+/** Files of a package that are not needed at run time, except for licenses. */
 const UNUSED = /^(deps|test|types)$|\.(cc|gyp|h|d\.ts)$|^(?!licen[cs]e).*\.md$/i
 
 /**

@@ -11,7 +11,7 @@ type Command = readonly [program: string, ...args: string[]]
 
 /** Destination and description of a release. */
 export interface Publication {
-  /** Repository on GitHub: `OWNER/NAME`. */
+  /** Repository on GitHub: `<owner>/<repository>`. */
   readonly repository: string
   /** Hash of the commit. */
   readonly revision: string

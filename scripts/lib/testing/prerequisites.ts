@@ -52,7 +52,7 @@ const PREREQUISITES = {
     locate: () =>
       process.getuid?.() === 0
         ? ''
-        : { problem: 'root is required', advice: 'repeat the command after: sudo -EH env "PATH=$PATH"' }
+        : { problem: 'root is required', advice: 'run the command again with this prefix: sudo -EH env "PATH=$PATH"' }
   },
   /** Network, mount and process namespaces. */
   namespaces: { isPossible: isLinux, implies: ['root'], locate: locateNamespaces },

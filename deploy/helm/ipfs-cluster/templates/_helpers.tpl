@@ -18,7 +18,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- end -}}
 
-{{/* DNS name of the headless Service: every peer is behind it. */}}
+{{/* DNS name of the headless Service, which resolves to all peers. */}}
 {{- define "ipfs-cluster.peers" -}}
 {{ include "ipfs-cluster.fullname" . }}-peers.{{ .Release.Namespace }}.svc
 {{- end -}}
@@ -81,7 +81,7 @@ resources:
 {{- define "ipfs-cluster.defaultEnv" -}}
 {{- $env := dict "CLUSTER_DISABLEREPINNING" (not .Values.repair.enabled) "CLUSTER_REPAIR_AFTER" .Values.repair.after -}}
 {{- $_ := set $env "CLUSTER_LIMITS_STORAGE" (include "ipfs-cluster.storageLimit" .) -}}
-{{- /* Also set while off, since the first start saves the variables in service.json. */ -}}
+{{- /* Set even when the API is disabled, because the first start saves the variables in service.json. */ -}}
 {{- $_ := set $env "CLUSTER_IPFSPROXY_LISTENMULTIADDRESS" (printf "/ip4/%s/tcp/9095" (ternary "0.0.0.0" "127.0.0.1" .Values.ipfsProxy)) -}}
 {{- $_ := set $env "CLUSTER_PINSVCAPI_HTTPLISTENMULTIADDRESS" (printf "/ip4/%s/tcp/9097" (ternary "0.0.0.0" "127.0.0.1" .Values.pinningService)) -}}
 {{- $credentials := list -}}
@@ -109,7 +109,7 @@ resources:
 {{- end }}
 {{- end -}}
 
-{{/* Of every container. */}}
+{{/* Security context for all containers. */}}
 {{- define "ipfs-cluster.securityContext" -}}
 allowPrivilegeEscalation: false
 readOnlyRootFilesystem: true

@@ -9,7 +9,7 @@ metadata:
   labels:
     {{- include "ipfs-cluster.labels" . | nindent 4 }}
   annotations:
-    # The volumes outlive the release as well, and are of no use without it.
+    # Keep the Secret on uninstall, because the retained volumes belong to this cluster.
     helm.sh/resource-policy: keep
 type: Opaque
 data:

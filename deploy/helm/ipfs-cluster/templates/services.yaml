@@ -1,4 +1,4 @@
-# By this name the peers find each other, also before they are ready.
+# Peers discover each other through this headless Service, even before they are ready.
 apiVersion: v1
 kind: Service
 metadata:

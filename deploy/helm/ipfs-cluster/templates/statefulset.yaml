@@ -10,7 +10,7 @@ metadata:
 spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ include "ipfs-cluster.fullname" . }}-peers
-  # Peers wait for no other one.
+  # Peers can start in any order.
   podManagementPolicy: Parallel
   selector:
     matchLabels:
@@ -29,7 +29,7 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
       automountServiceAccountToken: false
-      # Variables of Services would be taken for settings: both begin with CLUSTER_.
+      # Service link variables could start with CLUSTER_ and be mistaken for peer settings.
       enableServiceLinks: false
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
       securityContext:
@@ -48,7 +48,7 @@ spec:
             - daemon
             {{- if eq .Values.consensus "raft" }}
             - --bootstrap
-            # The whole name, by which the pod knows itself before others do.
+            # The pod can resolve its own fully qualified name before the DNS record exists.
             - {{ printf "/dns4/%s-%d.%s.%s/tcp/9096" (include "ipfs-cluster.fullname" .) (int .Values.raft.firstPod) $peers .Values.clusterDomain | quote }}
             {{- end }}
           env:
@@ -102,7 +102,7 @@ spec:
             - name: ipfs-swarm
               containerPort: 4001
             {{- end }}
-          # A large datastore of another release is taken over at the first start.
+          # Allow time to migrate a large datastore from the Go release on the first start.
           startupProbe:
             httpGet:
               path: /health
@@ -135,7 +135,7 @@ spec:
         - name: ipfs
           image: {{ printf "%s:%s" .Values.ipfs.image.repository .Values.ipfs.image.tag | quote }}
           imagePullPolicy: {{ .Values.ipfs.image.pullPolicy }}
-          # Not by the script of the image, which would open the RPC API to all pods.
+          # Bypass the image's entrypoint, which would expose the RPC API to all pods.
           # `ipfs config` fails on the repository of an older Kubo, so the migration comes first.
           command: [sh, -ec]
           args:

@@ -306,7 +306,7 @@ describe('failures', () => {
     const { net, lines } = await networks.start({ listenMultiaddress: [missing, '/ip4/127.0.0.1/tcp/0'] })
     expect(net.addresses()).toEqual([expect.stringMatching(/^\/ip4\/127\.0\.0\.1\/tcp\/[1-9]/)])
     const reason = `cannot listen on ${missing}: bind: cannot assign requested address`
-    expect(lines.join('\n')).toContain(`${reason}; it is left out until an interface has it`)
+    expect(lines.join('\n')).toContain(`${reason}; skipping this address until it is assigned to a network interface`)
     await expect(networks.start({ listenMultiaddress: [missing] })).rejects.toMatchObject({
       code: 'ERR_LISTEN',
       message: reason

@@ -56,9 +56,9 @@ export async function prepareDatastore(
 
 /** Logs an unused datastore; as a warning if the used one is empty, since that may be a mistake. */
 function logUnused(path: string, { exists, mustMigrate }: FoundDatastore, log: Logger): void {
-  const message = `${path} is not used: the configuration names another datastore`
+  const message = `${path} is not used: the configuration selects a different datastore`
   if (exists || mustMigrate) return log.info(message)
-  log.warn(`${message}, which is empty. To use it, write "datastore": {"${basename(path)}": {}}`)
+  log.warn(`${message}, which is empty. To use the existing data, set "datastore": {"${basename(path)}": {}}`)
 }
 
 /** @returns true if a provisional datastore has a pinset by now, and was moved to its final place */
@@ -93,8 +93,7 @@ async function migrate(
     const [peer, dump] = [`${SERVICE} -c ${directory.path}`, join(directory.path, 'pinset.json')]
     return new ClusterError(
       'ERR_DATASTORE_UNREADABLE',
-      `cannot read the ${from.engine} datastore of a Go peer, ${from.location}: ${err.message}. If this peer is alone, run ` +
-        `"${peer} state export -f ${dump}" with the Go release, then "${peer} state import -f ${dump}" with this one`,
+      `cannot read the ${from.engine} datastore of a Go peer, ${from.location}: ${err.message}. If no other ` + `peer has the pinset, run "${peer} state export -f ${dump}" with the Go release, then "${peer} state ` + `import -f ${dump}" with this release`,
       { cause: err }
     )
   }
@@ -108,18 +107,17 @@ async function renameEngine(
   log: Logger
 ): Promise<void> {
   if (source !== undefined && source !== '') {
-    log.info(`the configuration names the datastore ${engine}: using LevelDB in ${location} instead`)
+    log.info(`the remote configuration selects the datastore ${engine}: using LevelDB in ${location} instead`)
     return
   }
   try {
     const { mode } = await stat(service)
     await writeFileAtomic(service, withLeveldb(await readFile(service, 'utf8'), datastore), mode & 0o777)
-    log.info(`changed the datastore in ${service} from ${engine} to leveldb, which the Go release can use as well`)
+    log.info(`changed the datastore in ${service} from ${engine} to leveldb, which the Go release also supports`)
   } catch (err) {
     const wanted = JSON.stringify({ leveldb: datastore === 'leveldb' ? {} : { folder: datastore } })
     log.warn(
-      `cannot change the datastore in ${service} from ${engine} to leveldb: ${messageOf(err)}. Using LevelDB in ` +
-        `${location}. Write "datastore": ${wanted} there, or a Go peer in this directory would continue with old data`
+      `cannot change the datastore in ${service} from ${engine} to leveldb: ${messageOf(err)}. Using LevelDB ` + `in ${location}. Set "datastore": ${wanted} in the configuration. Otherwise, a rollback to the Go ` + 'release would use outdated data'
     )
   }
 }

@@ -112,5 +112,5 @@ export class LineLog implements ComponentLogger, PeerLog {
 }
 
 function unknown(what: string, name: string, known: readonly string[]): ClusterError {
-  return new ClusterError('ERR_BAD_REQUEST', `unknown ${what} ${JSON.stringify(name)}: there are ${known.join(', ')}`)
+  return new ClusterError('ERR_BAD_REQUEST', `unknown ${what} ${JSON.stringify(name)}: use one of ${known.join(', ')}`)
 }

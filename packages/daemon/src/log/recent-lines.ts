@@ -49,6 +49,6 @@ export class RecentLines {
 }
 
 function missed(count: number): LogLine {
-  const message = `lines left out, because the client reads too slowly: ${count}`
+  const message = `log lines dropped because the client is reading too slowly: ${count}`
   return { time: new Date().toISOString(), level: 'warn', component: 'log', message, traceId: '', spanId: '' }
 }

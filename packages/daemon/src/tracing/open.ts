@@ -33,7 +33,7 @@ export interface TracerInit extends Omit<TracingConfig, 'enableTracing'> {
  * Creates a tracer that sends its spans as OTLP over HTTP. The exporter also reads the variables `OTEL_EXPORTER_OTLP_…` of
  * this process: https://opentelemetry.io/docs/specs/otel/protocol/exporter/
  */
-export function openTracer(init: TracerInit): { readonly tracer: Tracer; readonly part: Startable } {
+export function openTracer(init: TracerInit): { readonly tracer: Tracer; readonly service: Startable } {
   const { env, log, otlpEndpoint } = init
   const isSetInEnv = ['OTEL_EXPORTER_OTLP_ENDPOINT', 'OTEL_EXPORTER_OTLP_TRACES_ENDPOINT'].some((name) => env[name])
   const collector = isSetInEnv || otlpEndpoint === '' ? {} : { url: `${otlpEndpoint.replace(/\/$/, '')}/v1/traces` }
@@ -56,7 +56,7 @@ export function openTracer(init: TracerInit): { readonly tracer: Tracer; readonl
   return {
     tracer: new OtelTracer(provider.getTracer('ipfs-cluster', VERSION), { isPublic: init.publicEndpoint }),
     // A failed export has been logged already.
-    part: {
+    service: {
       stop: () =>
         withDeadline(STOP_TIMEOUT, undefined, (signal) => abortable(provider.shutdown(), { signal })).catch(() => {})
     }
@@ -74,7 +74,6 @@ function warnOfAgent(agent: Multiaddr, log: Logger): void {
   if (agent === DEFAULT_AGENT) return
   const [host] = parseMultiaddr(agent)
   log.warn(
-    'jaeger_agent_endpoint is not used, since Jaeger takes OTLP: set observations.tracing.otlp_endpoint to ' +
-      `http://${host?.value ?? 'HOST'}:4318`
+    'jaeger_agent_endpoint is ignored because traces are exported over OTLP: set ' + `observations.tracing.otlp_endpoint to http://${host?.value ?? 'HOST'}:4318`
   )
 }

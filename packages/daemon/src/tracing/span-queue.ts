@@ -17,8 +17,8 @@ export function spanQueue(exporter: SpanExporter, log: Logger, delay: number): S
       exporter.export(spans, (result) => {
         const hasFailed = result.code !== ExportResultCode.SUCCESS
         if (hasFailed && !isFailing)
-          log.warn(`dropping traces until the collector takes them: ${messageOf(result.error)}`)
-        if (isFailing && !hasFailed) log.info('the collector takes traces again')
+          log.warn(`dropping traces until the collector is available: ${messageOf(result.error)}`)
+        if (isFailing && !hasFailed) log.info('the trace collector is available again')
         isFailing = hasFailed
         onResult(result)
       }),

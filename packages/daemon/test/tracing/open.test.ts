@@ -61,7 +61,7 @@ describe('the active span', () => {
 
 it('the agent of a Go peer is named in one warning, unless there is a collector', () => {
   const warning = expect.stringMatching(
-    /^jaeger_agent_endpoint is not used.*otlp_endpoint to http:\/\/10\.1\.2\.3:4318$/
+    /^jaeger_agent_endpoint is ignored.*otlp_endpoint to http:\/\/10\.1\.2\.3:4318$/
   )
   const warnings = (init: Partial<TracerInit>): string[] => open({ jaegerAgentEndpoint: AGENT, ...init }).lines
   expect(warnings({})).toContainEqual(warning)

@@ -33,11 +33,11 @@ describe('spanQueue', () => {
       queue.forceFlush().catch(() => {})
       await answer(new Error('connect ECONNREFUSED'))
     }
-    expect(lines).toEqual(['dropping traces until the collector takes them: connect ECONNREFUSED'])
+    expect(lines).toEqual(['dropping traces until the collector is available: connect ECONNREFUSED'])
     end(1)
     void queue.forceFlush()
     await answer()
-    expect(lines.slice(1)).toEqual(['the collector takes traces again'])
+    expect(lines.slice(1)).toEqual(['the trace collector is available again'])
   })
 
   it('holds a bounded number of spans for a slow collector, and sends them one batch at a time', async () => {

@@ -37,7 +37,7 @@ export async function parseCar(source: AsyncIterable<Uint8Array | readonly Uint8
     header = await readHeader(reader)
   }
   if (header.version !== 1) throw badCar(`invalid car version: ${String(header.version)}`)
-  if (!isRootList(header.roots)) throw badCar('invalid header: the roots are no list of CIDs')
+  if (!isRootList(header.roots)) throw badCar('invalid header: the roots are not a list of CIDs')
   for (const root of header.roots) checkDigest(root)
   return { roots: header.roots, blocks: readBlocks(reader) }
 }
@@ -49,7 +49,7 @@ interface Header {
 
 async function readHeader(reader: ByteReader): Promise<Header> {
   const size = await reader.readVarint()
-  if (size > MAX_CAR_HEADER_BYTES) throw badCar(`invalid header: ${size} bytes are too many`)
+  if (size > MAX_CAR_HEADER_BYTES) throw badCar(`invalid header: too large (${size} bytes)`)
   const bytes = await reader.read(size)
   let header: Header | null
   try {
@@ -58,7 +58,7 @@ async function readHeader(reader: ByteReader): Promise<Header> {
   } catch (cause) {
     throw badCar(`invalid header: ${messageOf(cause)}`, cause)
   }
-  if (header === null) throw badCar('invalid header: it is null')
+  if (header === null) throw badCar('invalid header: the header is null')
   return header
 }
 
@@ -68,8 +68,8 @@ async function skipToData(reader: ByteReader): Promise<void> {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   const offset = Number(view.getBigUint64(V2_DATA_OFFSET, true))
   const size = Number(view.getBigUint64(V2_DATA_SIZE, true))
-  if (offset < V2_PRAGMA_BYTES + V2_HEADER_BYTES) throw badCar('invalid header: the data begins within it')
-  if (size === 0) throw badCar('invalid header: the CAR was not finished')
+  if (offset < V2_PRAGMA_BYTES + V2_HEADER_BYTES) throw badCar('invalid header: the data offset is inside the header')
+  if (size === 0) throw badCar('invalid header: the CAR was not finalized')
   await reader.skip(offset - V2_PRAGMA_BYTES - V2_HEADER_BYTES)
   reader.endAfter(size)
 }
@@ -103,7 +103,7 @@ function splitSection(section: Uint8Array): Block {
     const [cid, data] = CID.decodeFirst(section)
     return { cid, data }
   } catch (cause) {
-    throw badCar(`malformed CAR: a section begins with no CID: ${messageOf(cause)}`, cause)
+    throw badCar(`malformed CAR: a section does not start with a valid CID: ${messageOf(cause)}`, cause)
   }
 }
 

@@ -111,7 +111,7 @@ async function piecesIn(
 
 function parsePiece({ cid, start, end }: Piece, bytes: Uint8Array): FileNode {
   const node = parseNode(cid, bytes)
-  if (node.type !== 'file') throw new KuboError(`${cid.toString()} is not a part of a file`)
+  if (node.type !== 'file') throw new KuboError(`${cid.toString()} is not a file block`)
   if (node.size === end - start) return node
   throw new KuboError(`malformed file: ${cid.toString()} has ${node.size} bytes instead of ${end - start}`)
 }

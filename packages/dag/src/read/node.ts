@@ -35,7 +35,7 @@ export function parseNode(cid: CID, bytes: Uint8Array): UnixfsNode {
   if (cid.code === RAW) {
     return { cid, type: 'file', size: blockSize, data: bytes, partSizes: [], links: [], blockSize }
   }
-  if (cid.code !== DAG_PB) throw new KuboError('operation not supported: the CID is not of a UnixFS file or directory')
+  if (cid.code !== DAG_PB) throw new KuboError('operation not supported: the CID is not a UnixFS file or directory')
   const unixfs = unmarshal(cid, pbData(cid, bytes))
   const links = { [Symbol.iterator]: () => linksOf(cid, bytes) }
   const common = { cid, links, blockSize, mode: unixfs.mode, mtime: unixfs.mtime }
@@ -56,7 +56,7 @@ function fileContent(unixfs: UnixFS, linkCount: number): { size: number; data: U
   const partSizes = unixfs.blockSizes.map(Number)
   const data = unixfs.data ?? new Uint8Array(0)
   const size = partSizes.reduce((sum, part) => sum + part, data.length)
-  if (!Number.isSafeInteger(size)) throw new KuboError('a file of more than 2^53 bytes')
+  if (!Number.isSafeInteger(size)) throw new KuboError('the file is larger than 2^53 bytes')
   return { data, partSizes, size }
 }
 

@@ -35,7 +35,7 @@ export async function* writeTar(
 
 function headerOf(node: UnixfsNode, name: string): TarHeader {
   if (name.length > MAX_PATH) {
-    throw new KuboError(`a path is longer than ${MAX_PATH} characters: get a directory at a lower level`)
+    throw new KuboError(`a path is longer than ${MAX_PATH} characters: download a subdirectory instead`)
   }
   const seconds = Math.min(Math.max(0, Number(node.mtime?.secs ?? Date.now() / 1000)), MAX_TIME)
   const header = (mode: number): TarHeader => ({

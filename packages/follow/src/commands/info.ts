@@ -29,11 +29,11 @@ interface Info {
 export class Information extends FollowCommand {
   static override summary = 'displays information for this peer'
   static override usage = ''
-  static override flags = { json: bool({ summary: 'print a JSON object, which also names the trusted peers' }) }
+  static override flags = { json: bool({ summary: 'print the information as JSON, including the list of trusted peers' }) }
   static override description = `
-Prints the directory of the peer and the URL of its configuration, whether the
-configuration is available, whether the peer and its IPFS node are running, and
-how much of the pinset is pinned.
+Prints the follower's directory and configuration URL, and checks that the
+URL is reachable. Also reports whether the peer and its IPFS node are
+running, and how much of the pinset is pinned.
 `
 
   async run(): Promise<void> {

@@ -7,24 +7,26 @@ import { DEFAULT_GATEWAY } from '../template/source.ts'
 export const gateway = string({
   default: DEFAULT_GATEWAY,
   env: 'IPFS_GATEWAY',
-  summary: 'gateway for configurations on IPFS',
+  summary: 'IPFS gateway from which to download the configuration',
   hidden: true
 })
 
 export class Init extends FollowCommand {
   static override summary = 'initializes the follower peer'
   static override usage = '<template_URL>'
-  static override args = { source: arg({ description: 'where the configuration of the cluster is published' }) }
+  static override args = { source: arg({ description: 'URL or IPFS path of the cluster\'s published configuration' }) }
   static override flags = { gateway }
   static override description = `
-Creates a peer that follows a cluster: a new identity, and a reference to the
-published configuration of the cluster, which is fetched when the peer runs.
+Creates a follower peer. The command generates an identity and saves the
+location of the cluster's published configuration. The peer downloads that
+configuration each time it starts.
 
-The configuration may be at a URL, or on IPFS: /ipfs/CID, a bare CID, /ipns/NAME,
-or a domain with a DNSLink. Content on IPFS is read through the gateway of the
-local IPFS node, or the one in IPFS_GATEWAY.
+The location can be a URL, a CID, /ipfs/CID, /ipns/NAME, or a domain with a
+DNSLink record. The peer downloads IPFS content through the local IPFS node's
+gateway. To use a different gateway, set IPFS_GATEWAY.
 
-An existing directory is not changed. To start over, delete it first.
+The command fails if the follower's directory already exists. To start over,
+delete the directory first.
 `
 
   async run(): Promise<void> {

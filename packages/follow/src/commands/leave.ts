@@ -17,16 +17,18 @@ export class Leave extends FollowCommand {
   static override summary = 'stops following the cluster'
   static override usage = ''
   static override flags = {
-    unpin: bool({ summary: 'unpin the content of the cluster from the IPFS node' }),
+    unpin: bool({ summary: 'also unpin the cluster\'s content from the IPFS node' }),
     yes: bool({ char: 'y', summary: 'confirm the deletion' })
   }
   static override description = `
-Deletes the directory of the peer: its identity, its pinset, and its embedded IPFS
-node if it has one. The peer must not be running.
+Deletes the follower's directory, including its identity, its copy of the
+pinset, and any content in its embedded IPFS node. Stop the peer before you
+run this command.
 
-Content that a Kubo has pinned for the cluster stays pinned unless --unpin is
-given. --unpin also unpins content that you or another followed cluster have
-pinned; the peer of that cluster pins it again.
+If the follower uses Kubo, the cluster's content stays pinned in Kubo unless
+you pass --unpin. That flag unpins a CID even if you also pinned the same CID
+yourself. If another cluster that you follow needs the CID, its follower pins
+the CID again.
 `
 
   async run(): Promise<number> {
@@ -35,7 +37,7 @@ pinned; the peer of that cluster pins it again.
     const { path } = this.directory
     if (!flags.yes) {
       throw new ExitError(
-        `nothing was done: this deletes ${path}; run "${PROGRAM} ${this.cluster} leave --yes" to do it`
+        `confirmation required: this command deletes ${path}. To confirm, run "${PROGRAM} ${this.cluster} ` + 'leave --yes"'
       )
     }
     using stop = new StopSignals(this.context.stderr)
@@ -43,7 +45,7 @@ pinned; the peer of that cluster pins it again.
     try {
       if (flags.unpin) await this.#unpin(stop.signal)
       await doing(`deleting ${path}`, () => rm(path, { recursive: true, maxRetries: 3 }))
-      this.print(`Cluster "${this.cluster}" is no longer followed: ${path} was deleted.`)
+      this.print(`Stopped following cluster "${this.cluster}" and deleted ${path}.`)
       return 0
     } finally {
       await lock.release()
@@ -68,7 +70,7 @@ pinned; the peer of that cluster pins it again.
     try {
       const pins = pinsOf(peerId, storedPinset(location, peerId))
       const unpinned = await doing('unpinning; nothing was deleted', () => unpinAll(pins, ipfs, { signal }))
-      this.print(`Unpinned ${unpinned} items.`)
+      this.print(`Removed ${unpinned} pins from the IPFS node.`)
     } finally {
       await ipfs.stop?.()
     }
@@ -82,7 +84,6 @@ async function* pinsOf(peerId: string, pins: AsyncIterable<Pin>): AsyncGenerator
 
 function notCopied(location: string): ExitError {
   return new ExitError(
-    `${location} is the datastore of a Go peer, which cannot be read: "run" the peer once, which migrates it, or ` +
-      'leave without --unpin\nunpinning; nothing was deleted'
+    `${location} is the datastore of a Go peer and has not been migrated yet. Start the follower once with ` + '"run" to migrate it, or omit --unpin\nunpinning; nothing was deleted'
   )
 }

@@ -15,11 +15,11 @@ import { lockedPinsetError } from '../pinset/locked.ts'
 export class List extends FollowCommand {
   static override summary = "list items in the peers' pinset"
   static override usage = ''
-  static override flags = { json: bool({ summary: 'print a JSON object for each item' }) }
+  static override flags = { json: bool({ summary: 'print one JSON object per pin' }) }
   static override description = `
-Lists the pinset of the cluster. While the peer is running, each item has its
-status on this peer, such as "pinning"; otherwise the list is read from disk, and
-the status is "offline".
+Lists the cluster's pinset. If the peer is running, the list shows the status
+of each pin on this peer, such as "pinning". If the peer is stopped, the
+command reads the pinset from disk and shows every status as "offline".
 `
 
   async run(): Promise<void> {
@@ -56,7 +56,7 @@ the status is "offline".
     if (location !== undefined) await this.#listStore(location, show, failure)
     if (goDatastore === undefined) return
     this.context.stderr.write(
-      `${goDatastore} is the datastore of a Go peer: run "${PROGRAM} ${this.cluster} run" once, which migrates it\n`
+      `${goDatastore} is the datastore of a Go peer. To migrate it, run "${PROGRAM} ${this.cluster} run" once\n`
     )
   }
 

@@ -38,7 +38,7 @@ import { gateway } from './init.ts'
 const IPFS_TIMEOUT = 120_000
 
 const TIMED_OUT = `timed out waiting for IPFS to be available
-  Start Kubo, or set its address in CLUSTER_IPFSHTTP_NODEMULTIADDRESS; with --embedded-ipfs no Kubo is needed.`
+  Start Kubo, or set its address in CLUSTER_IPFSHTTP_NODEMULTIADDRESS. To run without Kubo, pass --embedded-ipfs.`
 
 /** Without the access log of the REST API. */
 const LOG_LEVELS = 'info,restapilog:error'
@@ -49,23 +49,27 @@ export class Run extends FollowCommand {
   static override flags = {
     init: string({ summary: 'initialize cluster peer with the given URL before running' }),
     gateway,
-    'embedded-ipfs': bool({ summary: 'run an IPFS node beside the peer, even if there is a Kubo' }),
+    'embedded-ipfs': bool({ summary: 'use the embedded IPFS node even if Kubo is installed' }),
     'stop-with-stdin': bool({
       hidden: true,
-      summary: 'stop when standard input ends, so that the peer does not outlive the program that started it'
+      summary: 'shut down when standard input closes, so that the peer exits with its parent process'
     })
   }
   static override description = `
-Runs the peer until it is stopped. It fetches the configuration of the cluster,
-connects to its peers, and pins the content of its trusted peers in the IPFS node
-of this machine. It cannot change the pinset.
+Runs the follower peer until you stop it. The follower downloads the
+cluster's configuration, connects to the other peers, and pins the cluster's
+content on the local IPFS node. A follower cannot change the pinset.
 
-The peer must have been created by "init", or is created now with --init. Until a
-configuration has been fetched, --init with another URL replaces the first one.
+Create the follower first with "init", or pass --init to create and run it in
+one step. If you mistype the URL, pass --init again with the correct URL.
+After the first successful download, --init no longer changes the URL.
 
-The peer uses the Kubo of this machine, and waits two minutes for it. Without a
-Kubo it runs an IPFS node of its own, in the directory of the peer, also in later
-runs. If a configured port is in use, it chooses a free one and keeps it.
+If Kubo is set up on this machine, the follower waits up to two minutes for
+Kubo to respond. Otherwise, the follower starts an embedded IPFS node and
+continues to use that node in later runs.
+
+If a configured port is in use, the follower selects a free port and saves it
+for later runs.
 `
 
   async run(): Promise<number> {
@@ -119,7 +123,7 @@ runs. If a configured port is in use, it chooses a free one and keeps it.
     const { directory } = this
     const { env } = this.context
     if (choice.isNew)
-      this.print(`An IPFS node is run beside the peer, in ${resolve(directory.path, choice.node.repo)}.`)
+      this.print(`Using an embedded IPFS node in ${resolve(directory.path, choice.node.repo)}.`)
     const { limits } = await during('applying environment variables', () => applyEnvironment(baseConfig(), env))
     const node = ipfsNodeProcess(choice.node, { directory, env, limits }, { logger })
     try {
@@ -183,7 +187,7 @@ runs. If a configured port is in use, it chooses a free one and keeps it.
     const { identity: path } = this.directory
     const identity = await loadIdentity(path)
     if (identity !== undefined) return overrideIdentity(identity, this.context.env)
-    const allowed = `the identity.json of this peer from a backup; or delete the directory and run "${PROGRAM} NAME init" again`
+    const allowed = `a valid identity.json. Restore it from a backup, or delete the directory and run "${PROGRAM} NAME ` + 'init" again'
     throw new ConfigError(`error loading identity: ${path} is missing`, { path: [], allowed })
   }
 }

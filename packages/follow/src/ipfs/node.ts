@@ -69,7 +69,7 @@ function embedded(ipfsNode: IpfsNodeConfig, env: Environment, isNew: boolean): N
 async function onFreePorts(): Promise<IpfsNodeConfig> {
   await using ports = new FreePorts()
   const { ipfsNode: usual } = baseConfig()
-  if (usual === undefined) throw new TypeError('the defaults have an IPFS node')
+  if (usual === undefined) throw new TypeError('the default configuration has no ipfs_node section')
   return {
     ...usual,
     apiMultiaddress: await ports.replace(usual.apiMultiaddress),

@@ -8,10 +8,9 @@ import { PROGRAM } from '../globals.ts'
 /** File that LevelDB locks while a database is open. */
 const LOCK = 'LOCK'
 
-const TIMEOUT_ADVICE = 'It may be busy, or hang: try again later. If that does not help, restart the peer.'
+const TIMEOUT_ADVICE = 'The peer may be overloaded. Try again later, and restart the peer if the problem persists.'
 const OFFLINE_ADVICE =
-  'A peer does not answer while it starts or stops: try again in a moment. If it was started with variables ' +
-  'such as CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS, set them here too.'
+  'The peer may be starting or shutting down. Try again in a moment. If you started the peer with ' + 'CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS or other API variables, set the same variables for this ' + 'command.'
 
 /**
  * The error if the peer does not respond, and its datastore cannot be read because a process has it open.
@@ -23,8 +22,8 @@ export async function lockedPinsetError(location: string, failure: unknown): Pro
   const holder = (await lockHolder(join(location, LOCK))) ?? `another ${PROGRAM}`
   const isTimeout = failure instanceof TransportError && failure.code === 'ERR_TIMEOUT'
   const state = isTimeout
-    ? 'runs this peer and does not answer'
-    : 'uses the datastore of this peer, whose API does not answer'
+    ? 'is running this peer but is not responding'
+    : 'has locked the datastore, and the peer API is unreachable'
   const text = `${holder} ${state}: ${messageOf(failure)}\n${isTimeout ? TIMEOUT_ADVICE : OFFLINE_ADVICE}`
   return new ExitError(`${text}\nerror obtaining the pinset`, 1, { cause: failure })
 }

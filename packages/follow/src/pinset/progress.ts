@@ -26,8 +26,8 @@ export function progressOf({ statuses }: Pick<PinCountsInfo, 'statuses'>): Progr
 /** Formats the progress as a sentence, such as `3 of 120 items are pinned, 1 failed`. */
 export function formatProgress({ pinned, failed, total }: Progress): string {
   if (total === 0) return 'the cluster has nothing for this peer to pin yet'
-  const failures = failed === 0 ? '' : `, ${failed} failed and will be tried again`
-  return `${pinned} of ${total} items are pinned${failures}`
+  const failures = failed === 0 ? '' : `, ${failed} failed and will be retried`
+  return `${pinned} of ${total} CIDs are pinned${failures}`
 }
 
 /** Milliseconds between two requests for the counts. */

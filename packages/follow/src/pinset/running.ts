@@ -17,7 +17,7 @@ export async function* runningPinset(
   timeout: number = IDLE_TIMEOUT
 ): AsyncGenerator<Item, void, undefined> {
   const controller = new AbortController()
-  const abort = (): void => controller.abort(new TransportError('ERR_TIMEOUT', `no answer for ${timeout / 1000} s`))
+  const abort = (): void => controller.abort(new TransportError('ERR_TIMEOUT', `no response for ${timeout / 1000} s`))
   let timer = setTimeout(abort, timeout)
   try {
     for await (const { cid, name, peerMap } of client.statusAll(0, { local: true, signal: controller.signal })) {

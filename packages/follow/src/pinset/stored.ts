@@ -34,11 +34,11 @@ export async function* storedPinset(location: string, peerId: string): AsyncGene
   const datastore = levelDatastore({ location })
   const hooks = { onPut: () => {}, onDelete: () => {} }
   const consensus = crdt()({ peerId, datastore, hooks, logger: nullLogger })
-  const parts: Startable[] = [datastore, consensus]
-  await startAll(parts)
+  const components: Startable[] = [datastore, consensus]
+  await startAll(components)
   try {
     yield* consensus.state.list()
   } finally {
-    await stopAll(parts)
+    await stopAll(components)
   }
 }

@@ -18,10 +18,10 @@ import { baseConfig } from '../settings.ts'
 export function readTemplate(text: string, file: string): ServiceConfig {
   const config = parseServiceConfig(text, file)
   if (consensusOf(config) === 'crdt') return config
-  const error = new ConfigError('this configuration is for Raft, which has no followers', {
+  const error = new ConfigError('this configuration uses Raft consensus, which does not support follower peers', {
     path: ['consensus'],
     found: '"raft"',
-    allowed: '"crdt"; ask the publisher'
+    allowed: '"crdt". Contact the operator of the cluster'
   })
   error.file = file
   throw error
@@ -72,7 +72,7 @@ export function warningsOf({ cluster, consensus }: ServiceConfig): string[] {
   return [
     ...(cluster.secret === undefined ? ['Cluster secret is empty, cluster will start on unprotected network.'] : []),
     ...(consensus.crdt?.trustedPeers === '*'
-      ? ['this configuration trusts all peers ("trusted_peers": "*"): each of them can add pins to this one']
+      ? ['this configuration trusts all peers ("trusted_peers": "*"), so any peer can make this follower pin content']
       : [])
   ]
 }
@@ -86,7 +86,7 @@ export function variableWarnings(config: ServiceConfig, env: Environment): strin
   return [
     ...environmentNotices(config, env),
     ...enforced.map(
-      (name) => `environment variable ${name} is ignored: followers are read-only, without metrics and tracing`
+      (name) => `environment variable ${name} is ignored: followers are read-only and do not support metrics or tracing`
     )
   ]
 }

@@ -7,9 +7,9 @@ describe('the progress of a follower', () => {
   it.each([
     [{}, 'the cluster has nothing for this peer to pin yet'],
     [{ remote: 4, sharded: 1, unpin_queued: 2 }, 'the cluster has nothing for this peer to pin yet'],
-    [{ pinned: 3, pinning: 10, pin_queued: 107, remote: 5 }, '3 of 120 items are pinned'],
-    [{ pinned: 3, pin_error: 1 }, '3 of 4 items are pinned, 1 failed and will be tried again'],
-    [{ unexpectedly_unpinned: 2 }, '0 of 2 items are pinned']
+    [{ pinned: 3, pinning: 10, pin_queued: 107, remote: 5 }, '3 of 120 CIDs are pinned'],
+    [{ pinned: 3, pin_error: 1 }, '3 of 4 CIDs are pinned, 1 failed and will be retried'],
+    [{ unexpectedly_unpinned: 2 }, '0 of 2 CIDs are pinned']
   ])('counts what this peer is to pin: %j', (statuses, text) => {
     expect(formatProgress(progressOf({ statuses }))).toBe(text)
   })
@@ -54,12 +54,12 @@ describe('the progress of a follower', () => {
       return lines.splice(0)
     }
     expect(await after(0, {})).toEqual([])
-    expect(await after(5, { total: 2 })).toEqual(['0 of 2 items are pinned; the IPFS node holds 0.0 MB'])
+    expect(await after(5, { total: 2 })).toEqual(['0 of 2 CIDs are pinned; the IPFS node holds 0.0 MB'])
     expect(await after(5, { repoSize: 7_000_000n })).toEqual([])
-    expect(await after(60, {})).toEqual(['0 of 2 items are pinned; the IPFS node holds 7.0 MB'])
+    expect(await after(60, {})).toEqual(['0 of 2 CIDs are pinned; the IPFS node holds 7.0 MB'])
     expect(await after(60, {})).toEqual([])
     expect(await after(5, { pinned: 2, repoSize: 1_250_000_000n })).toEqual([
-      '2 of 2 items are pinned; the IPFS node holds 1.3 GB'
+      '2 of 2 CIDs are pinned; the IPFS node holds 1.3 GB'
     ])
     expect(await after(60, { repoSize: 2_000_000_000n })).toEqual([])
   })

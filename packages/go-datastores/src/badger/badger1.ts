@@ -23,10 +23,10 @@ export const badger1: BadgerFormat = { version: 4, logEnding: '.vlog', readTable
 
 function* readTable(file: DataFile, { sha256 }: Table): Generator<Version> {
   // The hash of the file replaces checksums of blocks, which this version does not have.
-  if (sha256 !== undefined && !hashOf(file).equals(sha256)) damaged(file.name, 'it does not match its hash')
+  if (sha256 !== undefined && !hashOf(file).equals(sha256)) damaged(file.name, 'the file does not match its hash')
   let start = 0
   for (const end of decoding(file.name, () => blockEnds(file))) {
-    if (end < start) damaged(file.name, 'its blocks overlap')
+    if (end < start) damaged(file.name, 'the table has overlapping blocks')
     const block = file.read(start, end - start)
     yield* decoding(file.name, () => [...versionsIn(block)])
     start = end

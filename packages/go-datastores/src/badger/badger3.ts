@@ -54,7 +54,7 @@ function fieldOf(buffer: Buffer, table: number, field: number): number | undefin
 
 function vectorOf(buffer: Buffer, table: number, field: number): number {
   const at = fieldOf(buffer, table, field)
-  if (at === undefined) throw new RangeError('its index is empty')
+  if (at === undefined) throw new RangeError('the table index is empty')
   return at + buffer.readUInt32LE(at)
 }
 

@@ -59,7 +59,7 @@ function* readBadger(location: string, format: BadgerFormat, readLogs: LogReader
   const moved = new MovedValues(sources)
   let batch: Change[] = []
   for (const [newest] of mergeVersions(sources)) {
-    if (newest === undefined || newest.key.startsWith(INTERNAL) || isGone(newest)) continue
+    if (newest === undefined || newest.key.startsWith(INTERNAL) || isDeletedOrExpired(newest)) continue
     batch.push({ key: decodeKey(Buffer.from(newest.key, 'latin1'), location), value: valueOf(newest, values, moved) })
     if (batch.length < BATCH) continue
     yield batch
@@ -68,7 +68,7 @@ function* readBadger(location: string, format: BadgerFormat, readLogs: LogReader
   yield batch
 }
 
-function isGone({ meta, expiresAt }: Version): boolean {
+function isDeletedOrExpired({ meta, expiresAt }: Version): boolean {
   return (meta & Meta.REMOVED) !== 0 || (expiresAt !== 0 && expiresAt <= Date.now() / 1000)
 }
 
@@ -85,11 +85,11 @@ function openTables(location: string, names: readonly string[], format: BadgerFo
   const nameOf = ({ number }: Table): string => `${String(number).padStart(6, '0')}.sst`
   const listed = new Set(tables.map(nameOf))
   const missing = [...listed].find((name) => !names.includes(name))
-  if (missing !== undefined) damaged(missing, 'it is missing')
+  if (missing !== undefined) damaged(missing, 'the file is missing')
   const other = names.find((name) => name.endsWith('.sst') && !listed.has(name))
   // A killed peer may leave an unfinished table, whose changes are also in a log.
   const mayHaveOther = !isTorn && names.some((name) => name.endsWith(format.logEnding))
-  if (other !== undefined && !mayHaveOther) damaged('MANIFEST', `it is cut off: it does not name ${other}`)
+  if (other !== undefined && !mayHaveOther) damaged('MANIFEST', `the manifest is truncated and does not list ${other}`)
   const sourceOf = (table: Table): Source => {
     const file = opened.open(join(location, nameOf(table)))
     return { [Symbol.iterator]: () => format.readTable(file, table) }

@@ -26,7 +26,7 @@ export interface LogOptions {
  * @returns the entries in table order
  */
 export function readLog(file: DataFile, { format, start, mayBeTorn }: LogOptions): Version[] {
-  if (start > file.size) damaged(file.name, `it ends at ${file.size}, before ${start}`)
+  if (start > file.size) damaged(file.name, `the file ends at offset ${file.size}, before offset ${start}`)
   const found: Version[] = []
   let transaction: Version[] = []
   let at = start

@@ -39,9 +39,9 @@ export interface Manifest {
  */
 export function readManifest(file: DataFile, format: number): Manifest {
   const header = file.read(0, HEADER_SIZE)
-  if (header.toString('latin1', 0, 4) !== MAGIC) damaged(file.name, 'its start is damaged')
+  if (header.toString('latin1', 0, 4) !== MAGIC) damaged(file.name, 'the header is damaged')
   const found = header.readUInt32BE(4)
-  if (found !== format) unsupported(file.name, `Badger format ${found}; known is ${format}`)
+  if (found !== format) unsupported(file.name, `Badger format ${found} (expected ${format})`)
   const tables = new Map<number, Table>()
   for (let at = HEADER_SIZE; at < file.size;) {
     if (at + HEADER_SIZE > file.size) return { tables: [...tables.values()], isTorn: true }

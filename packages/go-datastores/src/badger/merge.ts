@@ -41,7 +41,7 @@ class Cursor {
     if (taken === undefined) throw new RangeError('the source has ended')
     this.#current = this.#next()
     if (this.#current !== undefined && this.#current.key < taken.key) {
-      throw new UnreadableDatastoreError('damaged', `its keys are not in order: ${this.#current.key}`)
+      throw new UnreadableDatastoreError('damaged', `the keys are not in order: ${this.#current.key}`)
     }
     return taken
   }

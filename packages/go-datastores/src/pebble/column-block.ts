@@ -20,7 +20,7 @@ export class ColumnBlock {
 
   /** @param start - offset of the header */
   constructor(bytes: Buffer, start = 0) {
-    if (bytes.readUInt8(start) !== VERSION) throw new RangeError('a block of columns has another version')
+    if (bytes.readUInt8(start) !== VERSION) throw new RangeError('a columnar block has an unexpected version')
     this.rows = bytes.readUInt32LE(start + 3)
     // Limits the number of iterations: a row takes more than a bit.
     if (this.rows > 8 * bytes.length) throw new RangeError('a block has more rows than bytes')

@@ -33,6 +33,6 @@ function newestMarker(names: readonly string[], kind: string): string | undefine
 }
 
 function readCurrent(location: string, names: readonly string[]): string {
-  if (!names.includes('CURRENT')) damaged(location, 'no file names its manifest')
+  if (!names.includes('CURRENT')) damaged(location, 'no file points to the current manifest')
   return readFileSync(join(location, 'CURRENT'), 'utf8').replace(/\n$/, '')
 }

@@ -17,13 +17,13 @@ const NEWEST_FORMAT = 24
  */
 export function* readPebble(location: string): Generator<readonly Change[]> {
   const { format, manifest, names } = readDirectory(location)
-  if (format > NEWEST_FORMAT) unsupported(location, `Pebble format ${format}; known are those up to ${NEWEST_FORMAT}`)
+  if (format > NEWEST_FORMAT) unsupported(location, `Pebble format ${format} (the newest supported format is ${NEWEST_FORMAT})`)
   using manifestFile = new DataFile(join(location, manifest))
   const version = readManifest(manifestFile)
-  requireWhole(names, version, manifest)
+  requireComplete(names, version, manifest)
   for (const table of version.tables.toSorted(byAge)) {
     using file = new DataFile(join(location, tableName(table)))
-    if (file.size !== table.size) damaged(file.name, `it has ${file.size} bytes instead of ${table.size}`)
+    if (file.size !== table.size) damaged(file.name, `the file has ${file.size} bytes instead of ${table.size}`)
     yield* readTable(file)
   }
   const logs = names.filter((name) => /^\d+\.log$/.test(name) && numberOf(name) >= version.log)
@@ -34,11 +34,11 @@ export function* readPebble(location: string): Generator<readonly Change[]> {
 }
 
 /** Refuses a database whose truncated manifest does not list all tables. */
-function requireWhole(names: readonly string[], { tables, isTorn }: Version, manifest: string): void {
+function requireComplete(names: readonly string[], { tables, isTorn }: Version, manifest: string): void {
   if (!isTorn) return
   const listed = new Set(tables.map(tableName))
   const other = names.find((name) => name.endsWith('.sst') && !listed.has(name))
-  if (other !== undefined) damaged(manifest, `it is cut off, and does not name ${other}`)
+  if (other !== undefined) damaged(manifest, `the manifest is truncated and does not list ${other}`)
 }
 
 /** In level 0 later tables are newer; tables of another level do not overlap. */

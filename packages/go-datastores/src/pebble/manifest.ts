@@ -52,7 +52,7 @@ export function readManifest(file: DataFile): Version {
   const edits = readRecords(file, { mayBeTorn: true })
   const draft: Draft = { tables: new Map(), log: 0 }
   let edit = edits.next()
-  if (edit.done === true) damaged(file.name, 'it is empty')
+  if (edit.done === true) damaged(file.name, 'the manifest is empty')
   for (; ; edit = edits.next()) {
     if (edit.done === true) return { tables: [...draft.tables.values()], log: draft.log, isTorn: edit.value }
     const reader = new ByteReader(edit.value)
@@ -73,7 +73,7 @@ function applyField(reader: ByteReader, draft: Draft, file: string): void {
   switch (tag) {
     case Tag.COMPARER: {
       const name = Buffer.from(reader.prefixed()).toString()
-      return name === COMPARER ? undefined : unsupported(file, `its keys are in the order of ${name}`)
+      return name === COMPARER ? undefined : unsupported(file, `the key comparer ${name}`)
     }
     case Tag.LOG_NUMBER:
       draft.log = reader.varint()
@@ -91,7 +91,7 @@ function applyField(reader: ByteReader, draft: Draft, file: string): void {
       return
     case Tag.DELETED_TABLE: {
       const place = `${reader.varint()}/${reader.varint()}`
-      if (!draft.tables.delete(place)) damaged(file, `it removes table ${place}, which is not there`)
+      if (!draft.tables.delete(place)) damaged(file, `the manifest removes the unknown table ${place}`)
       return
     }
     case Tag.NEW_TABLE:

@@ -39,7 +39,7 @@ export function* readRecords(file: DataFile, options: RecordLogOptions): Generat
   let at = 0
   while (at < file.size) {
     const chunk = chunkAt(file, at, options.number)
-    if (chunk === 'end') return requireWhole(file, begun.length > 0, options)
+    if (chunk === 'end') return requireComplete(file, begun.length > 0, options)
     if (chunk === 'padding') {
       at = nextBlock(at)
       continue
@@ -53,7 +53,7 @@ export function* readRecords(file: DataFile, options: RecordLogOptions): Generat
     yield begun.length === 1 ? chunk.payload : Buffer.concat(begun)
     begun = []
   }
-  return requireWhole(file, begun.length > 0, options)
+  return requireComplete(file, begun.length > 0, options)
 }
 
 function nextBlock(at: number): number {
@@ -89,8 +89,8 @@ function intactChunk(bytes: Buffer): (Omit<Chunk, 'end'> & { log: number | undef
   return { part: ((type - 1) & 3) + 1, payload: bytes.subarray(header, length), log, length }
 }
 
-function requireWhole(file: DataFile, isTorn: boolean, { mayBeTorn }: RecordLogOptions): boolean {
-  if (isTorn && !mayBeTorn) damaged(file.name, 'its last record is cut off')
+function requireComplete(file: DataFile, isTorn: boolean, { mayBeTorn }: RecordLogOptions): boolean {
+  if (isTorn && !mayBeTorn) damaged(file.name, 'the last record is truncated')
   return isTorn
 }
 

@@ -20,7 +20,7 @@ export function* rowsOf(block: Buffer): Generator<Row> {
     const shared = reader.varint()
     const own = reader.varint()
     const length = reader.varint()
-    if (shared > key.length) throw new RangeError('a key shares more than there is')
+    if (shared > key.length) throw new RangeError('a shared key prefix is longer than the previous key')
     key = Buffer.concat([key.subarray(0, shared), reader.bytes(own)])
     yield { key, value: reader.bytes(length) as Buffer }
   }

@@ -51,7 +51,7 @@ export function* readTable(file: DataFile): Generator<readonly Change[]> {
   const { version } = footer
   const metaIndex = new Map(namedValues(readBlock(file, footer.metaIndex), version >= 6, file))
   const range = RANGES.find((name) => metaIndex.has(name))
-  if (range !== undefined) unsupported(file.name, `entries over ranges of keys (${range})`)
+  if (range !== undefined) unsupported(file.name, `key range entries (${range})`)
   const hasTwoLevels = footer.hasTwoLevels ?? isTwoLevelIndex(file, metaIndex.get(PROPERTIES))
   let previous: string | undefined
   let batch: Change[] = []
@@ -81,14 +81,14 @@ interface Footer {
 }
 
 function readFooter(file: DataFile): Footer {
-  if (file.size < ENDING_SIZE) damaged(file.name, 'its end is missing')
+  if (file.size < ENDING_SIZE) damaged(file.name, 'the footer is missing')
   const ending = file.readAt(file.size - ENDING_SIZE, ENDING_SIZE)
   const magic = ending.toString('hex', 4)
-  if (magic !== PEBBLE_MAGIC && magic !== ROCKSDB_MAGIC) damaged(file.name, 'its end is missing or damaged')
+  if (magic !== PEBBLE_MAGIC && magic !== ROCKSDB_MAGIC) damaged(file.name, 'the footer is missing or damaged')
   const version = magic === PEBBLE_MAGIC ? ending.readUInt32LE(0) : 0
   if (version > NEWEST_VERSION) unsupported(file.name, `a table of version ${version}`)
   const length = version >= 7 ? 61 : version === 6 ? 57 : 53
-  if (file.size < length) damaged(file.name, 'its end is missing')
+  if (file.size < length) damaged(file.name, 'the footer is missing')
   const footer = file.readAt(file.size - length, length)
   if (version >= 6) requireChecksum(footer, length - 16, file)
   if (footer[0] !== CRC32C) unsupported(file.name, `checksums of type ${footer[0]}`)
@@ -104,7 +104,7 @@ function readFooter(file: DataFile): Footer {
 /** Verifies the checksum of the footer, which covers all its other bytes. */
 function requireChecksum(footer: Buffer, at: number, file: DataFile): void {
   const covered = Buffer.concat([footer.subarray(0, at), footer.subarray(at + 4)])
-  if (mask(crc32c(covered)) !== footer.readUInt32LE(at)) damaged(file.name, 'its end does not match its checksum')
+  if (mask(crc32c(covered)) !== footer.readUInt32LE(at)) damaged(file.name, 'the footer does not match its checksum')
 }
 
 function isTwoLevelIndex(file: DataFile, properties: Buffer | undefined): boolean {

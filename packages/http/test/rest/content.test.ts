@@ -145,7 +145,7 @@ describe('GET /content', () => {
       [`${root}/page.html?format=list`, 400, 'is a file'],
       [UNKNOWN, 404, `block ${UNKNOWN} is not available`],
       [CBOR, 404, `block ${CBOR} is not available`],
-      ['bafyqaaa', 400, 'not of a UnixFS']
+      ['bafyqaaa', 400, 'not a UnixFS']
     ] as const) {
       const response = await get(path)
       expect([path, response.status]).toEqual([path, status])

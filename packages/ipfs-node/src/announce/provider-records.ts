@@ -52,7 +52,7 @@ export class ProviderRecords {
         if (event.name === 'FINAL_PEER') servers.push(event.peer.id)
       }
     })
-    if (servers.length === 0) throw new Error('no DHT server responds')
+    if (servers.length === 0) throw new Error('no DHT server responded')
     const positions = servers.map((id) => positionOf(id.toMultihash().bytes))
     // In a small network every server stores every record. In a large one, few servers mean that the lookup was poor.
     const ifFew = dht.routingTable.size < dht.k ? 0 : Infinity

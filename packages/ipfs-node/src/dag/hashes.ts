@@ -25,7 +25,7 @@ export function hashCode(name: string): number | undefined {
 export function digest(bytes: Uint8Array, code: number, length?: number): Digest<number, number> {
   const full = ALLOWED.has(code) ? digestByCode(code, bytes, length) : undefined
   if (full === undefined)
-    throw new KuboError(`unknown multihash code 0x${code.toString(16)}: blocks with it cannot be checked`)
+    throw new KuboError(`unknown multihash code 0x${code.toString(16)}: the block cannot be verified`)
   assertDigestSize(code, length ?? full.length)
   return createDigest(code, length === undefined ? full : full.subarray(0, length))
 }

@@ -14,7 +14,7 @@ export type FetchFirst = (cid: CID, signal: AbortSignal, onSlow: () => void) => 
 /** Milliseconds after which a request is repeated, in case a message was lost. */
 const RETRY_INTERVAL = 15_000
 /** Shared, as a new error with its stack for each block would cost more than the rest of a request. */
-const NO_WAITERS = new Error('the block is not wanted any more')
+const NO_WAITERS = new Error('the block is no longer needed')
 
 interface Want {
   result: PromiseWithResolvers<Uint8Array>

@@ -57,6 +57,6 @@ export async function sendAll(stream: Stream, bytes: Uint8ArrayList): Promise<vo
 }
 
 async function sendSome(stream: Stream): Promise<void> {
-  if (stream.status !== 'open') throw new Error('the stream broke')
+  if (stream.status !== 'open') throw new Error('the stream failed')
   await someSent(stream)
 }

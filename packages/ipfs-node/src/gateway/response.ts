@@ -152,7 +152,7 @@ export class GatewayResponse {
 
   async #sendFile(file: UnixfsNode, name: string, reads: GatewayReads): Promise<void> {
     if (file.type === 'symlink') return this.#sendSymlink(file.target)
-    if (file.type === 'directory') throw new Error('a directory is not a file')
+    if (file.type === 'directory') throw new Error('expected a file, but found a directory')
     const { node, response } = this.#request
     if (this.#isNotModified(`"${file.cid.toString()}"`)) return
     response.setHeader('Accept-Ranges', 'bytes')

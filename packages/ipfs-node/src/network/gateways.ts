@@ -113,8 +113,8 @@ export class Gateways {
         signal
       })
       if (!isBlock(cid.multihash.bytes, bytes)) {
-        this.#onFailure(key, 'the gateway sent a wrong block', true)
-        throw new Error('the gateway sent a wrong block')
+        this.#onFailure(key, 'the gateway sent an invalid block', true)
+        throw new Error('the gateway sent an invalid block')
       }
       this.#reputation.onDelivered(key, bytes.length)
       this.#proven.set(key, gateway)

@@ -47,7 +47,7 @@ const UNSUPPORTED = 'unsupported transport (use TCP; QUIC and WebSockets need th
 /** Causes of listen errors. The QUIC library reports the text of the system, without a code. */
 const LISTEN_CAUSES: readonly [RegExp, string][] = [
   [/EADDRINUSE|already in use/, 'address in use by another program'],
-  [/EADDRNOTAVAIL|assign requested address/, 'this machine has no such address'],
+  [/EADDRNOTAVAIL|assign requested address/, 'no network interface has this address'],
   [/EACCES|Permission denied/, 'permission denied'],
   [/UnsupportedListenAddressError/, UNSUPPORTED]
 ]

@@ -70,9 +70,9 @@ export class ProviderSearch {
     const [first] = providers
     if (first === undefined) return ['no provider found', ...outcome.routerErrors].join('; ')
     const connections = providers.flatMap(({ id }) => this.#components.libp2p.getConnections(id))
-    if (connections.some(({ limits }) => limits === undefined)) return 'a provider is connected, but does not send it'
+    if (connections.some(({ limits }) => limits === undefined)) return 'a provider is connected, but has not sent the block'
     if (connections.length > 0)
-      return 'providers found, but dialing failed: only a relay reaches them (NAT on both sides)'
+      return 'providers found, but dialing failed: they are reachable only through a relay (NAT on both sides)'
     const failed = providers.find(({ error }) => error !== undefined)
     if (failed === undefined) return 'providers found, dialing them'
     return `providers found, but dialing failed (${providers.length} tried): ${failed.id.toString()}: ${failed.error}`

@@ -173,7 +173,7 @@ export class PublicNetwork implements Startable {
       !isPublic && this.#joinedFor > UNREACHABLE_AFTER && !this.libp2p.getMultiaddrs().some(isRelayed)
     return {
       ...(isUnreachable && {
-        unreachable: 'no node of the public network can dial the node, and it has found no relay'
+        unreachable: 'the node is not reachable from the public network and has not found a relay'
       }),
       ...(addressMismatch !== undefined && { address: addressMismatch })
     }

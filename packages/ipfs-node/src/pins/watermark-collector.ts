@@ -81,7 +81,7 @@ export class WatermarkCollector implements Startable {
         })
       }
       if (removed > 0)
-        log(`removed ${removed} blocks that were not pinned: over ${this.#watermark} % of the capacity was used`)
+        log(`removed ${removed} unpinned blocks because storage usage exceeded ${this.#watermark}%`)
     } finally {
       const now = performance.now()
       this.#resumesAt = now + PAUSE_FACTOR * (now - startedAt)

@@ -40,7 +40,7 @@ export async function recoverDatabase({ path, aside, blocks, log }: RecoverDatab
   if (!existsSync(path) && existsSync(intact)) await rename(intact, path)
   const damage = await damageIn(path)
   if (damage === '') return
-  log(`the database at ${path} is damaged, recovering what is intact (${damage})`)
+  log(`the database at ${path} is damaged, recovering the intact data (${damage})`)
   await using _lock = await lock(path)
   try {
     await copyDatabase(path, intact, blocks)
@@ -48,12 +48,12 @@ export async function recoverDatabase({ path, aside, blocks, log }: RecoverDatab
     await rename(intact, path)
   } catch (err) {
     throw new StartError(
-      `cannot recover the database at ${path}: ${messageOf(err)}. Move it away and start again: blocks are indexed again, and the cluster adds its pins again`,
+      `cannot recover the database at ${path}: ${messageOf(err)}. Move the database to another location and ` + 'restart the peer. The node then rebuilds its block index, and the cluster restores the pins',
       { cause: err }
     )
   }
   log(
-    `recovered the database; pins may be missing until the cluster has added them again. The damaged one is kept at ${aside}`
+    'recovered the database. Some pins may be missing until the cluster restores them. The damaged ' + `database was moved to ${aside}`
   )
 }
 

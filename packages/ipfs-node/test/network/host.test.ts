@@ -101,7 +101,7 @@ describe('listen addresses', () => {
     const taken = (await startNode({ profile: 'loopback' })).node.swarmMultiaddrs[0]!.replace(/\/p2p\/.*/, '')
     const foreign = '/ip4/192.0.2.1/tcp/0'
     await expect(startNode({ profile: 'private', swarm: [TCP, taken, foreign] })).rejects.toMatchObject({
-      message: `cannot listen on ${taken}: address in use by another program; ${foreign}: this machine has no such address`
+      message: `cannot listen on ${taken}: address in use by another program; ${foreign}: no network interface has this address`
     })
   })
 

@@ -24,7 +24,7 @@ describe('Leases', () => {
     expect([0, 1, 2].map((i) => leases.protects(block(i)))).toEqual([false, false, false])
   })
 
-  it('protect blocks while a collection replicas those protected before', async () => {
+  it('protect blocks while a collection copies those protected before', async () => {
     const leases = new Leases()
     const lease = leases.acquire()
     for (let i = 0; i < 1000; i++) lease.protect(block(i))

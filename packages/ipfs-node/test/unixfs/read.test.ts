@@ -94,6 +94,6 @@ describe('a file', () => {
     for (let size = 1024; size < 2 ** 53; size *= 128) {
       part = dag.file(Array.from({ length: 128 }, () => [part, size] as const))
     }
-    await expect(read(dag, part, { length: 1 })).rejects.toThrow('more than 2^53 bytes')
+    await expect(read(dag, part, { length: 1 })).rejects.toThrow('larger than 2^53 bytes')
   })
 })

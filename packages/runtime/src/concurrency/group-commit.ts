@@ -9,7 +9,7 @@ export interface GroupCommitInit<T> {
   sizeOf(item: T): number
   /** Largest group, unless a single item is larger. */
   maxSize: number
-  /** Maximum number of waiting items; {@link GroupCommit.add} waits for room. */
+  /** Maximum number of waiting items; {@link GroupCommit.add} waits for capacity. */
   maxWaiting: number
   /**
    * Milliseconds that a group waits at most for the callers of the last one, if there were many: they usually have a next
@@ -31,13 +31,13 @@ interface Waiting<T> {
 
 /**
  * Collects items while a group is being committed, and commits them as the next group. A single item is committed at
- * once, a flood in large groups, without a configured delay.
+ * once, a burst in large groups, without a configured delay.
  */
 export class GroupCommit<T> {
   readonly #init: GroupCommitInit<T>
   readonly #waiting: Waiting<T>[] = []
   #running: Promise<void> | undefined
-  #room = Promise.withResolvers<void>()
+  #capacity = Promise.withResolvers<void>()
   /** Callers of the last group, and those that were waiting when it was committed. */
   #callers = 0
   #onAdded: (() => void) | undefined
@@ -47,12 +47,12 @@ export class GroupCommit<T> {
   }
 
   /**
-   * Resolves when the item is committed. Aborting ends the wait for room; later it only ends the wait for the commit,
+   * Resolves when the item is committed. Aborting ends the wait for capacity; later it only ends the wait for the commit,
    * which happens nevertheless.
    */
   async add(item: T, options: AbortOptions = {}): Promise<void> {
     options.signal?.throwIfAborted()
-    while (this.#waiting.length >= this.#init.maxWaiting) await abortable(this.#room.promise, options)
+    while (this.#waiting.length >= this.#init.maxWaiting) await abortable(this.#capacity.promise, options)
     const committed = new Promise<void>((resolve, reject) => {
       this.#waiting.push({ item, resolve, reject })
     })
@@ -100,8 +100,8 @@ export class GroupCommit<T> {
       count++
     }
     const group = this.#waiting.splice(0, count)
-    this.#room.resolve()
-    this.#room = Promise.withResolvers()
+    this.#capacity.resolve()
+    this.#capacity = Promise.withResolvers()
     return group
   }
 

@@ -62,7 +62,7 @@ export class Quota {
     this.#init = init
   }
 
-  /** @param onEvict - must end the work; called at most once, when the lease is refused or taken away */
+  /** @param onEvict - must end the work; called at most once, when the lease is refused or revoked */
   lease(peer: string, onEvict: (reason: Error) => void): Lease {
     const entry: Entry = { peer, onEvict, units: 0, since: 0, hasEnded: false }
     return { resize: (units) => this.#resize(entry, units), [Symbol.dispose]: () => this.#end(entry) }
@@ -100,7 +100,7 @@ export class Quota {
     this.#end(entry)
     if (performance.now() - this.#loggedAt >= LOG_INTERVAL) {
       this.#loggedAt = performance.now()
-      log.warn(`too many ${name}: limiting ${entry.peer}, at ${limit}. Trusted peers are not affected`)
+      log.warn(`too many ${name}: limiting ${entry.peer} (the limit is ${limit}). Trusted peers are not affected`)
     }
     entry.onEvict(new Error(`too many ${name}`))
   }

@@ -23,7 +23,7 @@ export function limitedLogger(log: Logger, perMinute: number, now: () => number)
     (write: (message: string) => void) =>
     (message: string): void => {
       if (now() - since >= MINUTE) {
-        if (left > 0) log.warn(`${left} more such lines were left out`)
+        if (left > 0) log.warn(`${left} similar lines were suppressed`)
         since = now()
         written = 0
         left = 0

@@ -25,7 +25,7 @@ export interface HeapGrowthComponents {
 /**
  * Limits the growth of the heap, and loosens the limit while content is received. Each read of a socket creates a buffer
  * of 64 KiB, which V8 counts as growth of the heap. With the usual limit it would collect the whole heap after every
- * 20 MiB of an upload, which takes a third of the processor time. Collecting the young objects frees the same buffers.
+ * 20 MiB of an upload, which takes a third of the CPU time. Collecting the young objects frees the same buffers.
  */
 export class HeapGrowth {
   readonly #components: HeapGrowthComponents

@@ -11,7 +11,7 @@ it('limits lines per minute, and logs how many were omitted', () => {
   expect(lines).toEqual(['a', 'b', 'of my own'])
   time = 60_000
   log.error('e')
-  expect(lines.slice(3)).toEqual(['2 more such lines were left out', 'e'])
+  expect(lines.slice(3)).toEqual(['2 similar lines were suppressed', 'e'])
 })
 
 it('removes control characters', () => {

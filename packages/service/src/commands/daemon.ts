@@ -13,7 +13,7 @@ import type { PeerAddress } from '../peer-address.ts'
 export class Daemon extends ServiceCommand {
   static override summary = 'Runs the IPFS Cluster peer (default)'
   static override flags = {
-    upgrade: bool({ char: 'u', summary: 'has no effect' }),
+    upgrade: bool({ char: 'u', summary: 'ignored (accepted for compatibility with the Go release)' }),
     bootstrap: string({
       char: 'j',
       summary: 'join a cluster providing a comma-separated list of existing peers multiaddress(es)'
@@ -21,14 +21,14 @@ export class Daemon extends ServiceCommand {
     leave: bool({
       char: 'x',
       hidden: true,
-      summary: 'leave the cluster when the peer stops, whatever service.json says'
+      summary: 'leave the cluster on shutdown (overrides leave_on_shutdown in service.json)'
     }),
     stats: bool({ summary: 'enable stats collection' }),
     tracing: bool({ summary: 'enable tracing collection' }),
     'no-trust': bool({ summary: 'do not trust bootstrap peers (only for "crdt" consensus)' }),
     'stop-with-stdin': bool({
       hidden: true,
-      summary: 'stop when standard input ends, so that the peer does not outlive the program that started it'
+      summary: 'shut down when standard input closes, so that the peer exits with its parent process'
     })
   }
 
@@ -89,7 +89,7 @@ async function withoutOwnAddress(
     // Compare IDs if possible: another peer may be behind a published port of this machine.
     const isOwn = peer === undefined ? isOwnAddress(address, config.cluster.listenMultiaddress) : peer === identity.id
     if (await isOwn) {
-      log.info(`--bootstrap ${address} is the address of this peer: ignoring it`)
+      log.info(`ignoring --bootstrap ${address}: the address belongs to this peer`)
     } else others.push(address)
   }
   return others

@@ -3,20 +3,21 @@ import { ServiceCommand } from '../command.ts'
 import type { Finding } from '../doctor/finding.ts'
 
 export class Doctor extends ServiceCommand {
-  static override summary = 'Checks a peer for problems'
-  static override flags = { enc: string({ default: 'text', summary: 'output: "text" or "json"' }) }
+  static override summary = 'Diagnoses problems with a peer'
+  static override flags = { enc: string({ default: 'text', summary: 'output format: "text" or "json"' }) }
   static override description = `
-Checks the configuration, the secret, the disk, the clock, the ports, the IPFS
-node, the other peers, and which of them trust each other, whether or not the
-peer is running. Each check prints a line with "ok", "warn" or "fail", and what to
-do about it; the last line counts the problems. Nothing is changed.
+Checks the peer's configuration, cluster secret, disk space, clock, ports and
+IPFS node. Also checks that the other peers are reachable and trust each
+other. You can run the command while the peer is running or stopped. It makes
+no changes.
 
+Each check prints "ok", "warn" or "fail", and suggests a fix for any problem.
 The exit status is 1 if a check fails.
 `
 
   async run(): Promise<number> {
     const { flags } = this.input(Doctor)
-    if (flags.enc !== 'text' && flags.enc !== 'json') throw new ExitError('error reading --enc: it is "text" or "json"')
+    if (flags.enc !== 'text' && flags.enc !== 'json') throw new ExitError('error reading --enc: the value must be "text" or "json"')
     // Loads libp2p, which the help of the program does not need.
     const { runChecks } = await import('../doctor/run-checks.ts')
     const findings: Finding[] = []

@@ -34,45 +34,49 @@ const DATASTORES = ['leveldb', 'badger', 'badger3', 'pebble'] as const
 export class Init extends ServiceCommand {
   static override summary = 'Creates a configuration and generates an identity'
   static override usage = '[http-source-url]'
-  static override args = { source: arg({ description: 'URL of a configuration to refer to' }) }
+  static override args = { source: arg({ description: 'URL of a remote configuration' }) }
   static override flags = {
     consensus: string({ default: 'crdt', summary: "select consensus: 'crdt' or 'raft'" }),
     datastore: string({
       default: 'leveldb',
       summary:
-        "select datastore: 'leveldb', which is the one this peer has; 'badger', 'badger3' or 'pebble' for a Go peer"
+        'select datastore: \'leveldb\' (use \'badger\', \'badger3\' or \'pebble\' only to configure a Go peer)'
     }),
     'custom-secret': bool({ char: 's', summary: 'prompt for the cluster secret (when no source specified)' }),
     peers: string({ summary: 'comma-separated list of multiaddresses to init with (see help)' }),
     force: bool({ char: 'f', summary: 'overwrite configuration without prompting' }),
     randomports: bool({ summary: 'configure random ports to listen on instead of defaults' }),
-    'embedded-ipfs': bool({ summary: 'run an IPFS node beside the peer, so that no other is needed' }),
-    'ipfs-profile': string({ summary: "network of that node: 'online' (default), 'private', 'loopback' or 'offline'" }),
-    storage: string({ summary: 'disk space that the IPFS node may use, such as 500GB' })
+    'embedded-ipfs': bool({ summary: 'use the embedded IPFS node instead of a separate Kubo daemon' }),
+    'ipfs-profile': string({ summary: 'network profile of the embedded IPFS node: \'online\' (default), \'private\', \'loopback\' or \'offline\'' }),
+    storage: string({ summary: 'maximum disk space for the IPFS node, such as 500GB' })
   }
   static override description = `
-Creates the configuration of a peer (service.json) with all options at their
-defaults, and its identity (identity.json) if there is none yet. Environment
-variables such as CLUSTER_PEERNAME are written into the file.
+Creates a configuration file (service.json) with default settings, and
+generates the peer's identity (identity.json). Settings from environment
+variables, such as CLUSTER_PEERNAME, are saved in service.json.
 
-With a URL, the file only refers to that URL: the configuration is fetched from
-there each time the peer starts.
+If you pass a URL, service.json contains only that URL. The peer then
+downloads its configuration each time it starts.
 
-All peers of a cluster share a secret. A new one is generated unless it is given
-in CLUSTER_SECRET or, with --custom-secret, typed in.
+All peers of a cluster must use the same secret. By default, this command
+generates a new secret. To use an existing secret, set CLUSTER_SECRET, or
+pass --custom-secret to enter it at a prompt.
 
---peers takes the addresses of other peers, each with its /p2p/ part. They are
-written to the file "peerstore", and their IDs become the trusted peers of crdt
-or the first members of raft.
+Use --peers to save the addresses of other peers in the "peerstore" file.
+Each address must end in /p2p/PEER_ID. With CRDT consensus, the new peer
+trusts these peers. With Raft, they are the initial members of the cluster.
 
---embedded-ipfs creates a peer that runs an IPFS node of its own, and that
-replaces the replicas of a peer that has been down for 10 minutes. The node
-may fill its file system, less a reserve, unless --storage sets a limit.
-It joins the public IPFS network, where anyone can fetch pinned content by its
-CID. With --ipfs-profile private, it connects only to the nodes of the cluster.
+Use --embedded-ipfs to run the embedded IPFS node instead of Kubo. This flag
+also enables automatic repair, which replaces the replicas of any peer that
+is down for 10 minutes. The node can use nearly all of the free disk space
+unless you set a limit with --storage.
 
-An existing identity is kept, even with --force. To get a new one, remove
-identity.json first.
+The embedded node joins the public IPFS network, where anyone who knows a CID
+can fetch its content. To keep content within the cluster, pass
+--ipfs-profile private.
+
+The command never overwrites an existing identity, even with --force. To
+generate a new identity, delete identity.json first.
 `
 
   async run(): Promise<void> {
@@ -208,10 +212,10 @@ function setProfile({ ipfsNode }: ServiceConfig, text: string, source: string): 
   const profile = IPFS_NODE_PROFILES.find((word) => word === text)
   if (profile === undefined)
     throw new ExitError(`error choosing --ipfs-profile: use one of ${IPFS_NODE_PROFILES.join(', ')}`)
-  if (ipfsNode === undefined) throw new ExitError('error: --ipfs-profile needs --embedded-ipfs')
+  if (ipfsNode === undefined) throw new ExitError('error: --ipfs-profile requires --embedded-ipfs')
   if (source !== '') {
     throw new ExitError(
-      'error: --ipfs-profile cannot be written into a remote configuration: set CLUSTER_IPFSNODE_PROFILE for the daemon'
+      'error: --ipfs-profile cannot be used with a remote configuration. Set CLUSTER_IPFSNODE_PROFILE when ' + 'you start the daemon'
     )
   }
   ipfsNode.profile = profile
@@ -220,7 +224,7 @@ function setProfile({ ipfsNode }: ServiceConfig, text: string, source: string): 
 function readStorage(text: string, source: string): number {
   if (source !== '') {
     throw new ExitError(
-      'error: --storage cannot be written into a remote configuration: set CLUSTER_LIMITS_STORAGE for the daemon'
+      'error: --storage cannot be used with a remote configuration. Set CLUSTER_LIMITS_STORAGE when you ' + 'start the daemon'
     )
   }
   if (/^\s*[1-9]\d{0,5}\s*$/.test(text))

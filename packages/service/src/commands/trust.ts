@@ -11,18 +11,20 @@ import { editConfig, lockTrust } from '../edit-config.ts'
 const ALL = 'all'
 
 export class Trust extends ServiceCommand {
-  static override summary = 'Makes the peer trust other peers'
+  static override summary = 'Adds peers to this peer\'s trusted peers'
   static override usage = '<peer ID>...|all'
   static override args = { peer: arg({ required: true, description: 'ID of a peer, or "all"' }) }
   static override description = `
-Adds peers to consensus.crdt.trusted_peers in service.json; with "all", every peer
-that has the secret of the cluster is trusted. The rest of the file stays as it
-is. Named peers are also removed from revoked_peers, which undoes "untrust".
-A running peer applies the change without a restart.
+Adds the given peers to consensus.crdt.trusted_peers in service.json. Pass
+"all" to trust every peer that has the cluster secret. A running peer applies
+the change without a restart.
 
-A peer accepts changes only from peers that it trusts, and reports its status only
-to them. A peer created with "init --peers" trusts those peers. Trust is not
-mutual: use "doctor" to see which peers trust each other.
+To undo "untrust", pass the ID of the revoked peer. Passing "all" does not
+restore revoked peers.
+
+A peer accepts pinset changes and status requests only from peers that it
+trusts. Trust is one-way, so configure it on each peer. Run "doctor" to see
+which peers do not trust each other.
 `
 
   async run(): Promise<void> {
@@ -31,7 +33,7 @@ mutual: use "doctor" to see which peers trust each other.
     const { service } = this.directory
     // Do not edit a file that the daemon would refuse.
     const loaded = await during('loading configurations', () => loadPeerConfig(this.directory, this.context.env))
-    await using _lock = await during('waiting for other changes of trust', () => lockTrust(this.directory))
+    await using _lock = await during('waiting for another trust or untrust command', () => lockTrust(this.directory))
     const revoked = await during('reading the revoked peers', () => loadRevokedPeers(this.directory))
     const kept = revoked.filter((peer) => peers === '*' || !peers.includes(peer))
     const isRestoring = kept.length < revoked.length
@@ -42,9 +44,9 @@ mutual: use "doctor" to see which peers trust each other.
       (await during('changing trusted_peers', () => editConfig(service, (text) => trustMore(text, peers, service))))
     if (isRestoring) await during('saving the revoked peers', () => saveRevokedPeers(this.directory, kept))
     const changed = [...(isListed ? [service] : []), ...(isRestoring ? [this.directory.revoked] : [])]
-    if (changed.length > 0) this.#print(`changed ${changed.join(' and ')}; a running peer applies this at once`)
-    else this.#print(`${loaded.document.name} trusts ${peers === '*' ? 'all' : 'them'} already; nothing was changed`)
-    if (peers === '*' && kept.length > 0) this.#print(`still revoked, until you name them: ${kept.join(' ')}`)
+    if (changed.length > 0) this.#print(`updated ${changed.join(' and ')}. A running peer applies the change without a restart`)
+    else this.#print(`${loaded.document.name} already trusts ${peers === '*' ? 'all' : 'these'} peers; nothing was changed`)
+    if (peers === '*' && kept.length > 0) this.#print(`these peers remain revoked until you trust them by ID: ${kept.join(' ')}`)
     this.#warnOfOverride(loaded)
   }
 
@@ -62,6 +64,6 @@ mutual: use "doctor" to see which peers trust each other.
 }
 
 function readPeers(words: readonly string[]): PeerId[] | '*' {
-  if (words.length === 0) throw new ExitError('error : name the peers to trust by their IDs, or all of them by "all"')
+  if (words.length === 0) throw new ExitError('error : no peers specified. Pass the IDs of the peers to trust, or "all"')
   return words.includes(ALL) ? '*' : words.map(parsePeerId)
 }

@@ -9,21 +9,24 @@ import { ServiceCommand } from '../command.ts'
 import { editConfig, lockTrust } from '../edit-config.ts'
 
 export class Untrust extends ServiceCommand {
-  static override summary = 'Revokes the trust of this peer in other peers'
+  static override summary = 'Revokes this peer\'s trust in other peers'
   static override usage = '<peer ID>...'
   static override args = { peer: arg({ required: true, description: 'ID of a peer' }) }
   static override description = `
-Adds peers to the file revoked_peers in the peer directory, and removes them from
-consensus.crdt.trusted_peers. A running peer applies the change without a restart.
-"trust" undoes it.
+Adds the given peers to the revoked_peers file in the peer directory, and
+removes them from consensus.crdt.trusted_peers. A running peer applies the
+change without a restart. To undo the change, run "trust".
 
-This peer refuses the changes and calls of a revoked peer, even if trusted_peers
-is "*", or comes from the environment or a remote configuration. With Raft, a
-revoked peer cannot vote, lead or join.
+This peer rejects pinset changes and requests from a revoked peer, regardless
+of the trusted_peers setting. With Raft, a revoked peer cannot vote, become
+the leader, or join the cluster.
 
-Run the command on every peer: changes still spread through peers that trust their
-author. A revoked peer keeps the cluster secret. If trusted_peers is "*", and with
-Raft, it can return with a new identity until you replace the secret.
+Run this command on every remaining peer. Otherwise, the revoked peer's
+changes can spread through a peer that still trusts it.
+
+A revoked peer still has the cluster secret. If you use Raft, or if
+trusted_peers is "*", replace the secret so that the peer cannot rejoin with
+a new identity.
 `
 
   async run(): Promise<void> {
@@ -33,14 +36,14 @@ Raft, it can return with a new identity until you replace the secret.
     if (peers.includes(loaded.identity.id)) {
       throw new ExitError(`error : ${loaded.identity.id} is this peer. Run "untrust" on the other peers instead`)
     }
-    await using _lock = await during('waiting for other changes of trust', () => lockTrust(this.directory))
+    await using _lock = await during('waiting for another trust or untrust command', () => lockTrust(this.directory))
     const before = await during('reading the revoked peers', () => loadRevokedPeers(this.directory))
     if (peers.every((peer) => before.includes(peer))) {
-      this.#print(`${this.directory.revoked} lists them already`)
+      this.#print(`${this.directory.revoked} already lists these peers`)
     } else {
       const all = [...new Set([...before, ...peers])]
       await during('saving the revoked peers', () => saveRevokedPeers(this.directory, all))
-      this.#print(`changed ${this.directory.revoked}; a running peer applies this at once`)
+      this.#print(`updated ${this.directory.revoked}. A running peer applies the change without a restart`)
     }
     await this.#removeFromTrusted(peers)
     this.#print(nextSteps(loaded))
@@ -50,7 +53,7 @@ Raft, it can return with a new identity until you replace the secret.
   async #removeFromTrusted(peers: readonly PeerId[]): Promise<void> {
     const { service } = this.directory
     try {
-      if (await editConfig(service, (text) => trustLess(text, peers, service))) this.#print(`changed ${service}`)
+      if (await editConfig(service, (text) => trustLess(text, peers, service))) this.#print(`updated ${service}`)
     } catch (err) {
       this.#print(`warning: the peers are revoked, but trusted_peers still lists them: ${messageOf(err)}`)
     }
@@ -62,13 +65,13 @@ Raft, it can return with a new identity until you replace the secret.
 }
 
 function readPeers(words: readonly string[]): PeerId[] {
-  if (words.length === 0) throw new ExitError('error : name the peers to revoke by their IDs')
+  if (words.length === 0) throw new ExitError('error : no peers specified. Pass the IDs of the peers to revoke')
   return words.map(parsePeerId)
 }
 
 function nextSteps({ config: { consensus } }: PeerConfig): string {
   const repeat = 'Next: run this command on every other peer'
-  const secret = 'replace the cluster secret, with which a revoked peer can return under a new identity'
-  if (consensus.raft !== undefined) return `${repeat}, run "ipfs-cluster-ctl peers rm" for each member, and ${secret}`
+  const secret = 'replace the cluster secret so that a revoked peer cannot rejoin with a new identity'
+  if (consensus.raft !== undefined) return `${repeat}, run "ipfs-cluster-ctl peers rm" for each revoked member, and ${secret}`
   return consensus.crdt?.trustedPeers === '*' ? `${repeat}, and ${secret}` : repeat
 }

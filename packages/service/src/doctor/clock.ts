@@ -8,7 +8,7 @@ import type { Finding, CheckContext } from './finding.ts'
 /** Milliseconds by which the time of a file may be in the future. */
 const TOLERANCE = 60_000
 
-const ADVICE = 'Set the clock and synchronize it, e.g. with NTP: other peers use its time to detect failures.'
+const ADVICE = 'Synchronize the clock, for example with NTP. Clock skew can make a peer appear to be down.'
 
 /**
  * Checks that the clock is plausible, without asking a time server: it must not be earlier than the files of this
@@ -20,7 +20,7 @@ export async function checkClock({ directory }: CheckContext): Promise<Finding[]
   for (const path of [program, directory.service, directory.identity, directory.peerstore]) {
     const written = (await stat(path).catch(() => undefined))?.mtimeMs ?? 0
     if (written <= now + TOLERANCE) continue
-    return [fail('clock', `the time is ${new Date(now).toISOString()}, but ${path} was written later`, ADVICE)]
+    return [fail('clock', `the clock may be behind: the time is ${new Date(now).toISOString()}, but ${path} was modified later`, ADVICE)]
   }
   if ((await isSynchronized()) === false) {
     return [warn('clock', `${new Date(now).toISOString()}; the clock is not synchronized`, ADVICE)]

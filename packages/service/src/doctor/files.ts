@@ -1,5 +1,5 @@
 import { stat, statfs } from 'node:fs/promises'
-import { MIN_FREE_DISK, PEER_CHECKS } from '@ipfs-cluster/core/health'
+import { MIN_FREE_DISK } from '@ipfs-cluster/core/health'
 import { adviceFor, findDatastore } from '@ipfs-cluster/daemon'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { fail, ok, warn } from './finding.ts'
@@ -19,11 +19,11 @@ export async function checkModes({ directory }: CheckContext): Promise<Finding[]
     const mode = (await stat(path).catch(() => undefined))?.mode ?? 0
     if ((mode & OTHERS) === 0) return []
     return [
-      warn('files', `other users of this machine can read ${path}`, `Restrict it to its owner: chmod 600 ${path}`)
+      warn('files', `other users of this machine can read ${path}`, `Restrict the permissions: chmod 600 ${path}`)
     ]
   })
   const found = (await Promise.all(findings)).flat()
-  return found.length > 0 ? found : [ok('files', 'only their owner can read service.json and identity.json')]
+  return found.length > 0 ? found : [ok('files', 'service.json and identity.json are readable only by their owner')]
 }
 
 /** Checks that the pinset can grow. */
@@ -31,9 +31,9 @@ export async function checkDisk({ directory }: CheckContext): Promise<Finding[]>
   try {
     const { bavail, bsize } = await statfs(directory.path)
     const free = bavail * bsize
-    const message = `${Math.floor(free / MIB)} MiB are free for ${directory.path}`
-    if (free < NO_SPACE) return [fail('disk', message, 'Free some space: the peer cannot store pins.')]
-    if (free < MIN_FREE_DISK) return [warn('disk', message, `Free some space: ${PEER_CHECKS.disk.text('the peer')}.`)]
+    const message = `${Math.floor(free / MIB)} MiB free in ${directory.path}`
+    if (free < NO_SPACE) return [fail('disk', message, 'Free disk space now. The peer cannot store pinset changes on a full disk.')]
+    if (free < MIN_FREE_DISK) return [warn('disk', message, 'Free disk space before the disk fills up.')]
     return [ok('disk', message)]
   } catch (err) {
     return [fail('disk', messageOf(err), 'Check that the directory exists and can be read.')]
@@ -45,7 +45,7 @@ export async function checkDatastore({ loaded }: CheckContext): Promise<Finding[
   try {
     const { location, named, mustMigrate } = await findDatastore(loaded)
     if (!mustMigrate || named === undefined) return [ok('datastore', `LevelDB in ${location}`)]
-    return [ok('datastore', `${named.engine} in ${named.location}, to be copied to LevelDB when the peer starts`)]
+    return [ok('datastore', `${named.engine} in ${named.location} (will be migrated to LevelDB when the peer starts)`)]
   } catch (err) {
     return [fail('datastore', messageOf(err), adviceFor(err))]
   }

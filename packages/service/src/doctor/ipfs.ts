@@ -11,16 +11,16 @@ const TIMEOUT = 5000
 export async function checkIpfs({ loaded: { config }, isRunning }: CheckContext): Promise<Finding[]> {
   const { ipfshttp } = config.ipfsConnector
   if (config.ipfsNode?.enabled === true && !isRunning) {
-    return [ok('ipfs', `the embedded node starts with the peer; its blocks are in ${config.ipfsNode.repo}`)]
+    return [ok('ipfs', `the embedded node starts with the peer and stores blocks in ${config.ipfsNode.repo}`)]
   }
   const connector = ipfsHttp(ipfshttp)({ logger: nullLogger })
   try {
     await startAll([connector])
     const { id } = await connector.id({ signal: withTimeout(TIMEOUT) })
-    return [ok('ipfs', `${id} answers at ${ipfshttp.nodeMultiaddress}`)]
+    return [ok('ipfs', `${id} is reachable at ${ipfshttp.nodeMultiaddress}`)]
   } catch (err) {
-    const advice = err instanceof ClusterError ? err.next : 'Check if the IPFS node is overloaded.'
-    return [fail('ipfs', `the node at ${ipfshttp.nodeMultiaddress} does not answer: ${messageOf(err)}`, advice)]
+    const advice = err instanceof ClusterError ? err.next : 'Check whether the IPFS node is overloaded.'
+    return [fail('ipfs', `the IPFS node at ${ipfshttp.nodeMultiaddress} is not responding: ${messageOf(err)}`, advice)]
   } finally {
     await stopAll([connector])
   }

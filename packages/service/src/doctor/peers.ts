@@ -33,7 +33,7 @@ export async function checkPeers(context: CheckContext): Promise<Finding[]> {
   try {
     return await withNetwork(context, (net) => callPeers(net, context))
   } catch (err) {
-    return [fail('peers', `cannot call them: ${messageOf(err)}`, adviceFor(err))]
+    return [fail('peers', `cannot contact the other peers: ${messageOf(err)}`, adviceFor(err))]
   }
 }
 
@@ -46,13 +46,13 @@ async function callPeers(net: Network, context: CheckContext): Promise<Finding[]
   const seen = [...(self?.clusterPeersAddresses ?? []), ...dials.flatMap(({ address }) => address ?? [])]
   const peers = await knownPeers(context, seen)
   if (peers.length === 0 && unreached.length === 0) {
-    const message = 'no other peer is known; others can connect to this one, or be given with --bootstrap'
+    const message = 'no other peers are known. To join a cluster, start the peer with --bootstrap'
     return [ok('peers', message), ...quorumFindings({ loaded, self, ids: [] })]
   }
   const calls = await Promise.all(peers.slice(0, MAX_PEERS).map((peer) => callPeer(net, rpc, peer)))
   const findings = [...calls.map(({ finding }) => finding), ...unreached]
   if (peers.length > MAX_PEERS) {
-    findings.push(ok('peers', `${peers.length - MAX_PEERS} more are known and were not called`))
+    findings.push(ok('peers', `${peers.length - MAX_PEERS} additional peers were not checked`))
   }
   const ids = calls.flatMap(({ id }) => id ?? [])
   // If the peer is not running, the doctor calls with its identity, so a refusal concerns the peer.
@@ -119,7 +119,7 @@ async function callPeer(net: Network, rpc: RpcClient, { peer, addresses }: Known
     try {
       await net.connect(`${address}/p2p/${peer}`, { signal })
       const id = await rpc.call(peer, SERVICES.Cluster.ID, {}, { signal }).catch(() => undefined)
-      return { finding: ok('peers', `${peer} answers at ${address}`), ...(id && { id }) }
+      return { finding: ok('peers', `${peer} is reachable at ${address}`), ...(id && { id }) }
     } catch (err) {
       failures.push(err)
     }
@@ -144,8 +144,8 @@ async function refusingPeers(rpc: RpcClient, ids: readonly Id[]): Promise<PeerId
 /** @param who - peer ID, or an address without one */
 function unreachable(who: string, failures: readonly unknown[]): Finding {
   const secret = failures.find((err) => err instanceof ClusterError && err.code === 'ERR_WRONG_SECRET')
-  if (secret instanceof ClusterError) return fail('peers', `${who} has another secret`, secret.next)
-  const reason = failures.length === 0 ? 'no address of it is known' : messageOf(failures[0])
-  const advice = 'Check that it is running, that its address is right, and that no firewall blocks it.'
-  return warn('peers', `${who} does not answer: ${reason}`, advice)
+  if (secret instanceof ClusterError) return fail('peers', `${who} uses a different cluster secret`, secret.next)
+  const reason = failures.length === 0 ? 'no known address' : messageOf(failures[0])
+  const advice = 'Check that the peer is running, that its address is correct, and that no firewall blocks the port.'
+  return warn('peers', `${who} is unreachable: ${reason}`, advice)
 }

@@ -34,7 +34,7 @@ async function checkFree(listener: Listener): Promise<Finding> {
     return ok('ports', `${name} can listen at ${address}`)
   } catch (err) {
     const holder = isInUse(err) ? portHolder(port) : undefined
-    const reason = holder === undefined ? reasonOf(err) : `it is in use by ${describeHolder(holder)}`
+    const reason = holder === undefined ? reasonOf(err) : `the port is in use by ${describeHolder(holder)}`
     return fail('ports', `${name} cannot listen at ${address}: ${reason}`, adviceFor(err, setting))
   } finally {
     server.close()
@@ -44,12 +44,12 @@ async function checkFree(listener: Listener): Promise<Finding> {
 async function checkListening({ name, setting, address, host, port }: Listener): Promise<Finding> {
   const socket = connect({ host: hostFromHere(host), port, timeout: TIMEOUT })
   try {
-    socket.once('timeout', () => socket.destroy(new Error('no answer')))
+    socket.once('timeout', () => socket.destroy(new Error('connection timed out')))
     await once(socket, 'connect')
-    return ok('ports', `${name} listens at ${address}`)
+    return ok('ports', `${name} is listening at ${address}`)
   } catch (err) {
-    const advice = `Check the log of the peer. It may have been started with another ${setting}.`
-    return fail('ports', `${name} does not answer at ${address}: ${messageOf(err)}`, advice)
+    const advice = `Check the peer's log. The peer may have been started with a different value for ${setting}.`
+    return fail('ports', `${name} is not responding at ${address}: ${messageOf(err)}`, advice)
   } finally {
     socket.destroy()
   }
@@ -59,7 +59,7 @@ function listenersOf({ cluster, api, ipfsNode }: ServiceConfig): Listener[] {
   const node = ipfsNode?.enabled === true ? ipfsNode : undefined
   const swarm = node?.profile === 'offline' ? [] : node?.swarmMultiaddress
   return [
-    ...at('the cluster', 'cluster.listen_multiaddress', cluster.listenMultiaddress),
+    ...at('the cluster peer', 'cluster.listen_multiaddress', cluster.listenMultiaddress),
     ...at('the REST API', 'api.restapi.http_listen_multiaddress', api.restapi?.httpListenMultiaddress),
     ...at('the Pinning Service API', 'api.pinsvcapi.http_listen_multiaddress', api.pinsvcapi?.httpListenMultiaddress),
     ...at('the IPFS proxy', 'api.ipfsproxy.listen_multiaddress', api.ipfsproxy?.listenMultiaddress),
@@ -85,9 +85,9 @@ export function hostFromHere(host: string): string {
 }
 
 const REASONS: Readonly<Record<string, string>> = {
-  EADDRINUSE: 'it is in use by another program',
-  EADDRNOTAVAIL: 'this machine has no such address',
-  EACCES: 'this user is not allowed to'
+  EADDRINUSE: 'the port is in use by another program',
+  EADDRNOTAVAIL: 'no network interface has this address',
+  EACCES: 'permission denied'
 }
 
 function reasonOf(err: unknown): string {
@@ -99,5 +99,5 @@ function isInUse(err: unknown): boolean {
 }
 
 function adviceFor(err: unknown, setting: string): string {
-  return isInUse(err) ? `Stop that program, or set another ${setting}.` : `Set another ${setting}.`
+  return isInUse(err) ? `Stop that program, or change ${setting}.` : `Change ${setting}.`
 }

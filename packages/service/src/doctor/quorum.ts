@@ -18,25 +18,25 @@ export function quorumFindings({ loaded: { config, identity }, self, ids }: Quor
   if (raft === undefined) return []
   const members = self?.clusterPeers ?? mostNamed(ids) ?? [...new Set([...raft.initPeerset, identity.id])]
   if (members.length === 0)
-    return [warn('quorum', 'this peer is not a member of a cluster yet', 'Start it with --bootstrap ADDRESS.')]
+    return [warn('quorum', 'this peer is not a member of a cluster yet', 'To join a cluster, start the peer with --bootstrap ADDRESS.')]
   if (!members.includes(identity.id)) {
-    const advice = 'Start it with --bootstrap ADDRESS to add it again; its old state is moved aside.'
+    const advice = 'To rejoin, start the peer with --bootstrap ADDRESS. The peer backs up its old Raft state first.'
     return [warn('quorum', 'this peer was removed from the cluster', advice)]
   }
   const running = new Set([...ids.map(({ id }) => id), ...(self === undefined ? [] : [self.id])])
   const missing = members.filter((member) => !running.has(member))
   const needed = Math.floor(members.length / 2) + 1
   const spare = members.length - missing.length - needed
-  const state = `${members.length - missing.length} of ${members.length} members run, and changes need ${needed}`
-  if (missing.length === 0) return [ok('quorum', `${state}: ${spare === 0 ? 'none' : spare} may fail`)]
-  const message = `${state}; missing: ${missing.map((id) => (id === identity.id ? 'this peer' : id)).join(', ')}`
+  const state = `${members.length - missing.length} of ${members.length} members are up, and quorum is ${needed}`
+  if (missing.length === 0) return [ok('quorum', `${state} (failure tolerance: ${spare})`)]
+  const message = `${state}; down: ${missing.map((id) => (id === identity.id ? 'this peer' : id)).join(', ')}`
   if (spare < 0) {
     const advice =
-      'Start them: the pinset cannot be changed before. If they are lost for good, see `ipfs-cluster-service state raft force-new-cluster --help`.'
+      'The pinset is read-only until quorum is restored. Start the members that are down. If they are ' + 'permanently lost, see `ipfs-cluster-service state raft force-new-cluster --help`.'
     return [fail('quorum', message, advice)]
   }
-  const left = spare === 0 ? 'if one more fails, the pinset cannot be changed' : `${spare} more may fail`
-  const advice = `Start them, or remove those that are lost for good with \`ipfs-cluster-ctl peers rm\`: ${left}.`
+  const left = spare === 0 ? 'One more failure will cause quorum loss' : `The remaining failure tolerance is ${spare}`
+  const advice = `${left}. Start the members that are down, or remove permanently lost members with \`ipfs-cluster-ctl ` + 'peers rm`.'
   return [warn('quorum', message, advice)]
 }
 

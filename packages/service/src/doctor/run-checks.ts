@@ -39,7 +39,7 @@ export async function* runChecks(directory: PeerDirectory, env: Environment): As
   yield ok('config', `${loaded.document.name} is valid`)
   // checkSecret reports a missing secret.
   for (const notice of loaded.notices.filter((text) => text !== NO_SECRET)) {
-    yield warn('config', notice, 'Correct it, or remove it.')
+    yield warn('config', notice, 'Correct or remove the setting.')
   }
   const { finding, isRunning } = await checkDirectory(directory)
   yield finding
@@ -49,11 +49,11 @@ export async function* runChecks(directory: PeerDirectory, env: Environment): As
 function checkSecret({ config: { cluster, consensus }, identity }: PeerConfig): Finding[] {
   const identified = ok('identity', identity.id)
   if (cluster.secret === undefined) {
-    const advice = 'Give all peers the same cluster.secret: 64 hexadecimal digits, e.g. from `openssl rand -hex 32`.'
-    return [identified, warn('secret', 'no secret is set: anybody who can reach this peer can join', advice)]
+    const advice = 'Generate a secret with `openssl rand -hex 32`, and set it as cluster.secret on every peer.'
+    return [identified, warn('secret', 'no secret is set: anyone who can reach this peer can join the cluster', advice)]
   }
   const isOpen = consensus.raft !== undefined || consensus.crdt?.trustedPeers === '*'
-  const access = isOpen ? 'every peer that has it can change the pinset' : 'only trusted peers can change the pinset'
+  const access = isOpen ? 'any peer with the secret can change the pinset' : 'only trusted peers can change the pinset'
   return [identified, ok('secret', `a secret is set; ${access}`)]
 }
 
@@ -63,7 +63,7 @@ function checkRepair({ config: { cluster } }: PeerConfig): Finding[] {
   const { after = 0 } = cluster.repair
   const text = cluster.disableRepinning
     ? 'repair is off: the replicas of a peer that is down are not replaced. To turn it on, set cluster.disable_repinning to false and cluster.repair.after to "10m"'
-    : `the replicas of a peer that is down are replaced ${after === 0 ? 'at once' : `after ${formatGoDuration(after)}`}`
+    : `automatic repair starts ${after === 0 ? 'as soon as' : `${formatGoDuration(after)} after`} a peer goes down`
   return [ok('repair', text)]
 }
 
@@ -77,7 +77,7 @@ async function checkDirectory(directory: PeerDirectory): Promise<{ finding: Find
   } catch (err) {
     const isRunning = err instanceof ClusterError && err.message.includes('someone else has the lock')
     if (isRunning) return { finding: ok('directory', `${directory.path}; the peer is running`), isRunning }
-    const advice = `Make the user who runs the peer the owner of ${directory.path} and its content.`
+    const advice = `Make sure that the user who runs the peer owns ${directory.path} and its contents.`
     return { finding: fail('directory', messageOf(err), advice), isRunning }
   }
 }

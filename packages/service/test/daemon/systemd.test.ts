@@ -37,7 +37,7 @@ describe('notifySystemd', () => {
   it('logs a failure, with what to do', async () => {
     await program('echo no such socket >&2; exit 1')
     expect(await loggedMessage({ PATH: `${directory}:/bin:/usr/bin`, NOTIFY_SOCKET: '/run/x' })).toBe(
-      'cannot notify systemd that the peer is ready (no such socket): set Type=exec in its unit'
+      'cannot notify systemd that the peer is ready (no such socket): set Type=exec in the unit file'
     )
     expect(await loggedMessage({ PATH: '/nonexistent', NOTIFY_SOCKET: '/run/x' })).toContain('is not installed')
   })

@@ -22,16 +22,16 @@ const loaded = (initPeerset: string[] = [A, B, C]): Pick<PeerConfig, 'config' | 
   ({ config: { consensus: { raft: { initPeerset } } }, identity: { id: A } }) as never
 
 it.each([
-  ['all members run', idOf(A), [idOf(B), idOf(C)], 'ok 3 of 3 members run, and changes need 2: 1 may fail'],
-  ['one is missing', idOf(A), [idOf(B)], 'warn 2 of 3 members run, and changes need 2; missing: C'],
-  ['most are missing', idOf(A), [], 'fail 1 of 3 members run, and changes need 2; missing: B, C'],
+  ['all members run', idOf(A), [idOf(B), idOf(C)], 'ok 3 of 3 members are up, and quorum is 2 (failure tolerance: 1)'],
+  ['one is missing', idOf(A), [idOf(B)], 'warn 2 of 3 members are up, and quorum is 2; down: C'],
+  ['most are missing', idOf(A), [], 'fail 1 of 3 members are up, and quorum is 2; down: B, C'],
   [
     'this peer does not run',
     undefined,
     [idOf(B), idOf(C)],
-    'warn 2 of 3 members run, and changes need 2; missing: this peer'
+    'warn 2 of 3 members are up, and quorum is 2; down: this peer'
   ],
-  ['nobody runs', undefined, [], 'fail 0 of 3 members run, and changes need 2; missing: this peer, B, C'],
+  ['nobody runs', undefined, [], 'fail 0 of 3 members are up, and quorum is 2; down: this peer, B, C'],
   [
     'this peer was removed',
     undefined,

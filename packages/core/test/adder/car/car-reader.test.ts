@@ -129,12 +129,12 @@ describe('rejected are', () => {
   })
 
   it('a header that is too long', async () => {
-    expect(await refusal(Buffer.from('ffffffff0f', 'hex'))).toMatch(/bytes are too many/)
+    expect(await refusal(Buffer.from('ffffffff0f', 'hex'))).toMatch(/too large \(\d+ bytes\)/)
   })
 
   it('an invalid header', async () => {
     expect(await refusal(Buffer.from('03ffffff', 'hex'))).toMatch(/^invalid header/)
-    expect(await refusal(Buffer.from('01f6', 'hex'))).toBe('invalid header: it is null')
+    expect(await refusal(Buffer.from('01f6', 'hex'))).toBe('invalid header: the header is null')
   })
 
   it('an unknown version', async () => {

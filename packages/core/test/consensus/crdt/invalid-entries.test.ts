@@ -9,7 +9,7 @@ import { dump, PEER_A, PEER_B, pinOf, TestBlocks, testReplica, TestTopic } from 
 const [good, unreadable] = [testCid(1), testCid(2)]
 const INVALID = Array.from({ length: 50 }, (_, i) => `no CID ${String(i).padStart(2, '0')}\n\u001b[2J`)
 
-it('entries that are no pins are replicated, but never treated as pins', async () => {
+it('invalid entries are replicated, but never treated as pins', async () => {
   const [topic, blocks, { logger, lines }] = [new TestTopic(), new TestBlocks(), memoryLogger()]
   const datastore = memoryDatastore()
   await datastore.open()

@@ -169,7 +169,7 @@ export class BitswapExchange implements BlockBroker {
         get: (cid, place) => recovery.get(cid, place, reputation.rankOf(id) === Rank.TRUSTED ? undefined : id)
       },
       onOverflow: () =>
-        log('wantlist', `node ${id} wants more than ${MAX_WANTS} blocks at once: dropping some of its wants`)
+        log('wantlist', `node ${id} requested more than ${MAX_WANTS} blocks at once: dropping some of its requests`)
     }
   }
 
@@ -197,7 +197,7 @@ export class BitswapExchange implements BlockBroker {
 
   /** Reads messages. Responses are sent on a stream of our own. */
   #onStream(stream: Stream, { remotePeer, status }: Connection): void {
-    if (status !== 'open') return stream.abort(new Error('the connection is lost'))
+    if (status !== 'open') return stream.abort(new Error('the connection was lost'))
     const peer = this.#peerOf(remotePeer)
     stream.addEventListener('remoteCloseWrite', () => {
       stream.close().catch((err: unknown) => stream.abort(err as Error))
@@ -211,7 +211,7 @@ export class BitswapExchange implements BlockBroker {
 
   #onMessage(peer: Peer, bytes: Uint8Array): void {
     const cost = Math.max(bytes.length, MIN_MESSAGE_COST)
-    if (!this.#components.reputation.spend(peer.id, cost)) throw new Error('the byte budget is used up')
+    if (!this.#components.reputation.spend(peer.id, cost)) throw new Error('the limit for unrequested data was exceeded')
     const { wants, isFull, presences, blocks } = decodeMessage(bytes)
     // Hashing takes time, so blocks that cannot be wanted are ignored.
     const hashes = blocks.length === 0 ? undefined : this.#wantManager.wantedHashes()

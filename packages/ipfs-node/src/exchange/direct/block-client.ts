@@ -163,7 +163,7 @@ export class BlockClient {
     if (want === undefined) throw new Error('response without a request')
     const { status, block } = decodeResponse(message)
     const padding = message.length - (status === Status.BLOCK ? block.length : 0)
-    if (padding > MAX_RESPONSE_FIELDS) throw new Error(`a response has ${padding} bytes besides the block`)
+    if (padding > MAX_RESPONSE_FIELDS) throw new Error(`a response contains ${padding} extra bytes`)
     if (status === Status.NOT_FOUND) want.result.resolve(undefined)
     else if (status !== Status.BLOCK) return this.#fail(new PeerBusyError('the peer is busy'))
     else if (matches(want.cid, block)) want.result.resolve(block)

@@ -56,7 +56,7 @@ export class BlockServer {
    * @param id - peer ID of the connection
    */
   async serve(stream: Stream, id: string): Promise<void> {
-    const isAdmitted = this.#makeRoom(id)
+    const isAdmitted = this.#freeSlot(id)
     const slot = { id, stream, session: new Session(stream, this.#components.store, !isAdmitted) }
     if (isAdmitted) this.#slots.add(slot)
     try {
@@ -70,13 +70,13 @@ export class BlockServer {
   }
 
   /** @returns false if the client gets no slot */
-  #makeRoom(id: string): boolean {
+  #freeSlot(id: string): boolean {
     const { members, log } = this.#components
     const slots = [...this.#slots]
     if (slots.filter((slot) => slot.id === id).length >= MAX_STREAMS_PER_PEER) {
       log(
         'block streams',
-        `node ${id} requests blocks on more than ${MAX_STREAMS_PER_PEER} streams: refusing further ones`
+        `node ${id} opened more than ${MAX_STREAMS_PER_PEER} block streams: refusing additional streams`
       )
       return false
     }

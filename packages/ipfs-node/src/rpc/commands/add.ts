@@ -156,7 +156,7 @@ async function* readEntries(context: RpcContext): AsyncGenerator<AddEntry> {
 function addSettings(options: Options): Request {
   for (const name of UNSUPPORTED) {
     if (options.has(name) && options.bool(name) !== false)
-      throw new KuboError(`this node does not have the option ${name}`)
+      throw new KuboError(`this node does not support the option ${name}`)
   }
   const onlyHash = options.bool('only-hash') === true
   const pin = !onlyHash && options.bool('pin') !== false

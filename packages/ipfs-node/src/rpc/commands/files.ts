@@ -102,7 +102,7 @@ export const ls: Command = {
         }
         links.push(link)
         collected += LINK_SIZE + link.Name.length + link.Target.length
-        if (collected > MAX_LISTING) throw new KuboError(`too many entries for one answer: list with stream=true`)
+        if (collected > MAX_LISTING) throw new KuboError('too many entries for one response: use stream=true')
       }
       links.sort((a, b) => (a.Name < b.Name ? -1 : a.Name > b.Name ? 1 : 0))
       objects.push({ Hash: path, Links: links })
@@ -117,7 +117,7 @@ export const filesStat: Command = {
   options: { hash: 'bool', size: 'bool', 'with-local': 'bool', format: 'string' },
   async run({ node: { blocks }, args: [path = ''], read, reply, encode }) {
     if (!path.startsWith('/ipfs/'))
-      throw new KuboError('this node has no mutable file system: give a path such as /ipfs/CID')
+      throw new KuboError('this node does not support the mutable file system (MFS): use a path such as /ipfs/CID')
     const { cid } = await resolve(blocks, parsePath(path), read)
     const node = await unixfsNode(blocks, cid, read)
     let [links, linkedSize] = [0, 0]

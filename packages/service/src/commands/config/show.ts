@@ -7,25 +7,26 @@ import { ServiceCommand } from '../../command.ts'
 const HIDDEN = '(hidden)'
 
 export class ConfigShow extends ServiceCommand {
-  static override summary = 'Shows the configuration that a peer would run with'
+  static override summary = 'Shows the effective configuration'
   static override flags = {
     origin: bool({
-      summary: 'list each setting with its origin: a line of the file, a variable or the default'
+      summary: 'show the source of each setting: service.json, an environment variable or the default'
     }),
-    secrets: bool({ summary: 'show secrets and passwords as well' }),
-    enc: string({ default: 'text', summary: 'output of --origin: "text" or "json"' })
+    secrets: bool({ summary: 'include secrets and passwords in the output' }),
+    enc: string({ default: 'text', summary: 'output format for --origin: "text" or "json"' })
   }
   static override description = `
-Shows the effective configuration in the format of service.json: the file, the
-environment and the defaults combined. Secrets are hidden.
+Prints the configuration that the peer would use if you started it now. The
+output combines service.json, environment variables and default values.
+Secrets are hidden unless you pass --secrets.
 
-With --origin it shows where each setting comes from, to find out why a peer does
-not behave as its file says.
+Use --origin to see where each value comes from. This helps you find an
+environment variable that overrides service.json.
 `
 
   async run(): Promise<void> {
     const { flags } = this.input(ConfigShow)
-    if (flags.enc !== 'text' && flags.enc !== 'json') throw new ExitError('error reading --enc: it is "text" or "json"')
+    if (flags.enc !== 'text' && flags.enc !== 'json') throw new ExitError('error reading --enc: the value must be "text" or "json"')
     const loaded = await during('loading configurations', () => loadPeerConfig(this.directory, this.context.env))
     const { stdout } = this.context
     if (!flags.origin) {

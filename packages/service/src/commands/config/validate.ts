@@ -3,12 +3,14 @@ import { during } from '@ipfs-cluster/daemon'
 import { ServiceCommand } from '../../command.ts'
 
 export class ConfigValidate extends ServiceCommand {
-  static override summary = 'Checks the configuration of a peer'
+  static override summary = 'Validates the configuration'
   static override description = `
-Reads service.json, identity.json and the environment as the daemon does. An
-error is reported with file, line, key, the value and the allowed values, and the
-exit status is 1. Likely mistakes that the daemon accepts, such as unknown or
-duplicate keys, are warnings; the exit status is 0.
+Validates service.json, identity.json and the environment variables without
+starting the peer. If a setting is invalid, the command prints its location
+and the allowed values, and exits with status 1.
+
+Likely mistakes, such as unknown or duplicate keys, produce warnings.
+Warnings do not change the exit status.
 `
 
   async run(): Promise<void> {

@@ -11,10 +11,12 @@ export class StateCleanup extends StateCommand {
   static override summary = 'remove persistent data'
   static override flags = { force: bool({ char: 'f', summary: 'skip confirmation prompt' }) }
   static override description = `
-Removes the pinset of this peer and everything else that it has stored about the
-cluster. Its configuration, its identity and the addresses of other peers stay:
-when it starts again it fetches the pinset from them. Pending unpins are kept, and
-still reach the IPFS node.
+Deletes this peer's copy of the pinset and its other cluster state. When the
+peer starts again, it downloads the pinset from the other peers.
+
+The command keeps the configuration, the identity and the addresses of other
+peers. It also keeps pending unpin operations, which the peer completes after
+it starts.
 `
 
   async run(): Promise<void> {

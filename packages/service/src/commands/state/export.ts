@@ -11,7 +11,7 @@ import { StateCommand } from '../../state/state-command.ts'
 /** Exit status if some pins are missing from an otherwise valid file. */
 const INCOMPLETE = 2
 
-const WHILE_RUNNING = 'While the peer runs, "ipfs-cluster-ctl state export" writes the same file: use that.'
+const WHILE_RUNNING = 'To export the pinset of a running peer, run "ipfs-cluster-ctl state export".'
 
 export class StateExport extends StateCommand {
   static override summary = 'save the state to a JSON file'
@@ -19,15 +19,15 @@ export class StateExport extends StateCommand {
     file: string({ char: 'f', summary: 'writes to an output file' })
   }
   static override description = `
-Writes the pinset of this peer to standard output or to a file, as one JSON
-object per line. This and other peers can import the file, also those of the Go
-release: use it as a backup, or to move a peer.
+Writes this peer's pinset to standard output or to a file, with one JSON
+object per line. Use the file as a backup or to migrate a peer. Any peer can
+import the file, including a peer that runs the Go release.
 
-Pins that cannot be decoded are skipped and named on standard error, and the exit
-status is 2. The file can still be imported.
+If a pin is corrupt, the command skips the pin, logs its CID to standard
+error, and exits with status 2. You can still import the resulting file.
 
-The peer must not be running. For a running peer, "ipfs-cluster-ctl state export"
-writes the same file.
+Stop the peer before you run this command. To export the pinset of a running
+peer, use "ipfs-cluster-ctl state export" instead.
 `
 
   /** Adds to the error of a running peer how to export its state without stopping it. */
@@ -51,14 +51,14 @@ writes the same file.
       await this.withPinset('exporting state', loaded, async (state) => {
         const onUnreadable = (key: string, cause: unknown): void => {
           leftOut++
-          log.error(`left out the pin of ${keyToText(key)}, which cannot be read: ${messageOf(cause)}`)
+          log.error(`skipped the unreadable pin ${keyToText(key)}: ${messageOf(cause)}`)
         }
         await output.write(exportState(state, { onUnreadable }))
       })
     })
     if (leftOut > 0) {
       throw new ExitError(
-        `state exported, but not all of it. Pins that cannot be read: ${leftOut}. Pin them anew, or unpin them`,
+        `the export is incomplete. Unreadable pins: ${leftOut}. Pin their CIDs again, or unpin them`,
         INCOMPLETE
       )
     }

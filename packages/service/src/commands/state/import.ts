@@ -23,7 +23,7 @@ const NONCE_SIZE = 16
 export class StateImport extends StateCommand {
   static override summary = "load the state from a file produced by 'export'"
   static override usage = '[file]'
-  static override args = { file: arg({ description: 'the file; standard input when it is not given' }) }
+  static override args = { file: arg({ description: 'file to import (default: standard input)' }) }
   static override flags = {
     force: bool({ char: 'f', summary: 'skips confirmation prompt' }),
     'replication-min': int({ aliases: ['rmin'], summary: 'Overwrite replication-factor-min for all pins on import' }),
@@ -34,17 +34,18 @@ export class StateImport extends StateCommand {
     })
   }
   static override description = `
-Replaces the pinset of this peer with that of an exported file. The whole file is
-checked before anything changes: an error is reported with its line, and the
-pinset stays as it is.
+Replaces this peer's pinset with the contents of an exported file. Stop the
+peer before you run this command. If the file contains an error, the command
+reports the line number and leaves the pinset unchanged.
 
-The peer must not be running. With CRDT, it merges its pinset with those of the
-other peers when it runs again. With Raft, the peers in its peerstore file stay
-members: import the same file on each of them.
+With CRDT consensus, the imported pins are merged into the cluster's pinset
+when the peer starts. With Raft, the peers listed in the peerstore file
+remain members of the cluster, and you must import the same file on each
+member.
 
-A backup can be restored to new peers: if this peer knows none of the peers in
-the allocations, the pins of those that do not appear soon after the start are
-moved to the peers that do.
+You can also restore a backup to a new cluster, where none of the original
+peers exist. Shortly after this peer starts, it reallocates the pins of the
+missing peers to the peers that are up.
 `
 
   async run(): Promise<void> {
@@ -71,7 +72,7 @@ moved to the peers that do.
         }
         const count = await importState(text, target, options).finally(() => line.clear())
         const log = this.logger.forComponent('state')
-        log.info(`the file has ${count} pins`)
+        log.info(`imported ${count} pins`)
         const isOwn = await knowsAnyPeer(loaded, named)
         named.delete(loaded.identity.id)
         if (named.size === 0 || options.allocations.length > 0) return
@@ -81,7 +82,7 @@ moved to the peers that do.
         }
         await markLost(named, datastore)
         log.info(
-          `none of the ${named.size} allocated peers is known here: the pins of those that do not appear are moved`
+          `the pins are allocated to ${named.size} unknown peers. Unless those peers come up, their pins will be ` + 'reallocated after this peer starts'
         )
       }
       await this.withState('importing state', loaded, work, { ignoreMissingPinset: true, isBulkWrite: true })

@@ -8,9 +8,11 @@ export class CrdtDot extends StateCommand {
   static override summary = 'Write the CRDT-DAG as DOT file'
   static override flags = { file: string({ char: 'f', summary: 'writes to file instead of stdout' }) }
   static override description = `
-Writes the DAG of changes in the DOT language of Graphviz: each change with its
-height, its parents, and the number of pins that it added and removed. Shows how
-many branches there are. A large DAG makes a large file.
+Writes the change history of the pinset (the CRDT DAG) as a graph in Graphviz
+DOT format. Use the graph to see where the history branches.
+
+Each node shows the height of a change and the number of pins that the change
+added and removed. A long history produces a large file.
 `
 
   async run(): Promise<void> {

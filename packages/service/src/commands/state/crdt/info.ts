@@ -3,8 +3,9 @@ import { StateCommand } from '../../../state/state-command.ts'
 export class CrdtInfo extends StateCommand {
   static override summary = 'Print information about the CRDT store'
   static override description = `
-Prints the heads of the DAG of changes, its height, and whether the datastore is
-dirty: changes below the heads may be missing.
+Prints the heads (latest changes) and the height of the CRDT DAG, which is
+the change history of the pinset. Also reports whether the datastore is
+dirty, which means that some earlier changes may be missing.
 `
 
   async run(): Promise<void> {

@@ -3,8 +3,8 @@ import { StateCommand } from '../../../state/state-command.ts'
 export class CrdtMarkClean extends StateCommand {
   static override summary = 'Marks the CRDT-store as clean'
   static override description = `
-Removes the dirty mark, so that the peer does not check its DAG of changes at the
-next start.
+Clears the datastore's dirty flag. The peer then skips the check for missing
+pinset changes the next time it starts.
 `
 
   async run(): Promise<void> {

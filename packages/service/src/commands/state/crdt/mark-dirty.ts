@@ -3,8 +3,9 @@ import { StateCommand } from '../../../state/state-command.ts'
 export class CrdtMarkDirty extends StateCommand {
   static override summary = 'Marks the CRDT-store as dirty'
   static override description = `
-Sets the dirty mark: at the next start the peer checks its whole DAG of changes,
-and fetches missing ones from other peers.
+Sets the datastore's dirty flag. The next time the peer starts, it checks the
+entire change history of the pinset and fetches any missing changes from
+other peers.
 `
 
   async run(): Promise<void> {

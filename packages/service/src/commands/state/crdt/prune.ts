@@ -3,16 +3,16 @@ import { bool, writeOut } from '@ipfs-cluster/cli-kit'
 import { StateCommand } from '../../../state/state-command.ts'
 
 export class CrdtPrune extends StateCommand {
-  static override summary = 'Removes entries that are no pins from the CRDT-store'
-  static override flags = { 'dry-run': bool({ char: 'n', summary: 'only list them' }) }
+  static override summary = 'Removes invalid entries from the CRDT store'
+  static override flags = { 'dry-run': bool({ char: 'n', summary: 'list the invalid entries without removing them' }) }
   static override description = `
-Removes entries of the replicated set whose key is not a CID, and lists their
-keys, one JSON string per line. No peer treats them as pins, but all peers have to
-store them until a trusted peer removes them. The removal is replicated when this
-peer next runs.
+Removes pinset entries whose key is not a valid CID, and prints each removed
+key as a JSON string. Peers ignore these entries, but must store them until a
+trusted peer removes them. The other peers receive the removal after you
+start this peer.
 
-Pins with a valid CID that cannot be decoded are kept: unpin them, or pin them
-again.
+The command keeps entries that have a valid CID but corrupt pin data. To fix
+such an entry, unpin the CID or pin it again.
 `
 
   async run(): Promise<void> {
@@ -27,7 +27,7 @@ again.
           count += keys.length
         }
       })
-      this.info(`${count} entries that are no pins ${flags['dry-run'] ? 'found' : 'removed'}`)
+      this.info(`${count} invalid entries ${flags['dry-run'] ? 'found' : 'removed'}`)
     })
   }
 }

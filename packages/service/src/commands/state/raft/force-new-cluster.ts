@@ -4,21 +4,23 @@ import { Prompt } from '../../../prompt.ts'
 import { StateCommand } from '../../../state/state-command.ts'
 import { openStoppedRaft } from '../../../state/stopped-peer.ts'
 
-const QUESTION = 'This peer will be the only member of its cluster. Are the others lost for good? [y/n]:'
+const QUESTION = 'This peer will become the only member of its cluster. Are the other members permanently lost? [y/n]:'
 
 export class RaftForceNewCluster extends StateCommand {
-  static override summary = 'Recovers a cluster that has lost most of its peers for good'
+  static override summary = 'Recovers a Raft cluster from permanent quorum loss'
   static override flags = { force: bool({ char: 'f', summary: 'skip confirmation prompt' }) }
   static override description = `
-Makes this peer the only member of its cluster, with all its pins. Run it on a
-single peer, the one with the newest pinset, and only if more than half of the
-peers are lost for good: without a majority the pinset cannot be changed.
+Makes this peer the only member of its Raft cluster, and keeps its pinset.
+Use this command only if so many members are permanently lost that the
+cluster cannot regain quorum. Run it on exactly one peer, and choose the peer
+with the most recent pinset.
 
-Then start this peer. Other peers join it with
+Afterward, start this peer. Then start each of the other peers with:
 
   ipfs-cluster-service daemon --bootstrap ADDRESS_OF_THIS_PEER
 
-which moves their old state aside. Do the same with a lost peer that comes back.
+Each joining peer moves its old Raft state to a backup directory. If you
+recover a lost peer later, add it to the cluster in the same way.
 `
 
   async run(): Promise<void> {
@@ -27,12 +29,12 @@ which moves their old state aside. Do the same with a lost peer that comes back.
     await this.whileLocked(async () => {
       if (!(await this.isConfirmed(QUESTION, flags.force, prompt))) return
       const loaded = await this.load()
-      await during('making a new cluster', async () => {
+      await during('creating a new cluster', async () => {
         await using peer = await openStoppedRaft(loaded, this.logger)
         const others = await peer.consensus.forceNewCluster()
         const count = await peer.consensus.state.count()
-        this.info(`this peer is the only member now, with ${count} pins`)
-        for (const other of others) this.info(`no member any more: ${other}`)
+        this.info(`this peer is now the only member, with ${count} pins`)
+        for (const other of others) this.info(`removed member: ${other}`)
       })
     })
   }
