@@ -26,7 +26,7 @@ async function makePeer(name: string, embedded = false): Promise<Peer> {
   return await Peer.init({ directory: join(directory.path, name), ...(!embedded && { ipfsPort: ipfs.port }) })
 }
 
-describe('ipfs-cluster-ctl, told what makes no sense', () => {
+describe('ipfs-cluster-ctl with invalid input', () => {
   const cases: [string[], number, Partial<Record<'stdout' | 'stderr', RegExp>>][] = [
     [['pin', 'add', 'xyz'], 1, { stderr: /^error : invalid path "\/ipfs\/xyz": invalid cid: / }],
     [['pin', 'rm', 'xyz'], 1, { stderr: /^error : invalid path "\/ipfs\/xyz": invalid cid: / }],
@@ -46,7 +46,7 @@ describe('ipfs-cluster-ctl, told what makes no sense', () => {
     port = (await freePorts(1))[0] ?? 0
   })
 
-  it.each(cases)('%j ends with %i', async (args, code, { stdout = /^$/, stderr = /^$/ }) => {
+  it.each(cases)('%j exits with status %i', async (args, code, { stdout = /^$/, stderr = /^$/ }) => {
     const outcome = await ctl(...args)
     expect(outcome).toEqual({
       code,
@@ -55,7 +55,7 @@ describe('ipfs-cluster-ctl, told what makes no sense', () => {
     })
   })
 
-  it('says where it looked for a peer that does not run', async () => {
+  it('prints the address of an unreachable peer', async () => {
     const refused = `Get "http://127.0.0.1:${port}/id": dial tcp 127.0.0.1:${port}: connect: connection refused`
     const text = await ctl('id')
     expect(text).toMatchObject({ code: 1, stdout: `An error occurred:\n  Code: 0\n  Message: ${refused}\n` })
@@ -70,7 +70,7 @@ describe('ipfs-cluster-ctl, told what makes no sense', () => {
   }
 })
 
-describe('a daemon with a directory that is not right', () => {
+describe('a daemon with an invalid peer directory', () => {
   let peer: Peer
   let service: string
   let identity: string
@@ -93,7 +93,7 @@ describe('a daemon with a directory that is not right', () => {
     ['a duration that is none', '"state_sync_interval": "', '$&x', /state_sync_interval is "x.*allowed: a duration/],
     ['a secret that is none', '"secret": "', '$&z', /cluster\.secret; allowed: 64 hexadecimal digits/],
     ['half of the file', /,[^,]*$/, '', /service\.json.*allowed: JSON/]
-  ])('names the place of %s in service.json', async (_what, search, replacement, message) => {
+  ])('reports the location of %s in service.json', async (_what, search, replacement, message) => {
     const wrong = service.replace(search, replacement)
     expect(wrong).not.toBe(service)
     await refused({ 'service.json': wrong, 'identity.json': identity }, message)
@@ -107,15 +107,15 @@ describe('a daemon with a directory that is not right', () => {
       '{"id": "QmXZrtE5jQwXNqCJMfHUTQkvhQ4ZAnqMnmzFMJfLewuabc", "private_key": ""}',
       /identity\.json/
     ]
-  ])('says so when the identity %s', async (_what, text, message) => {
+  ])('reports an error when the identity %s', async (_what, text, message) => {
     await refused({ 'service.json': service, 'identity.json': text }, message)
   })
 
-  it('says what to run when there is no configuration', async () => {
+  it('suggests init when the configuration is missing', async () => {
     await refused({ 'service.json': undefined, 'identity.json': identity }, /no such file.*\n.*service init/)
   })
 
-  it('takes the last of two equal keys and skips those it does not know, as the Go release', async () => {
+  it('uses the last duplicate key and ignores unknown keys, like the Go release', async () => {
     const text = service.replace('"peername": "', '"nobody_knows": [1], "peername": "first", $&')
     write({ 'service.json': text, 'identity.json': identity })
     await peer.start('rest')
@@ -123,7 +123,7 @@ describe('a daemon with a directory that is not right', () => {
     expect(await peer.stop()).toBe(0)
   })
 
-  it('says who else works in the directory', async () => {
+  it('reports which process has locked the directory', async () => {
     write({ 'service.json': service, 'identity.json': identity })
     await peer.start('rest')
     for (const args of [['daemon'], ['init', '--force']]) {
@@ -136,7 +136,7 @@ describe('a daemon with a directory that is not right', () => {
     expect(await peer.stop()).toBe(0)
   })
 
-  it('has its configuration overwritten only by a yes, and its identity not even then', async () => {
+  it('overwrites its configuration only after confirmation, and never its identity', async () => {
     const marked = `${service} `
     write({ 'service.json': marked, 'identity.json': identity })
     expect(await peer.service(['init'], 'n\n')).toMatchObject({ code: 0, stderr: 'nothing was changed\n' })
@@ -168,8 +168,8 @@ describe('a daemon with a directory that is not right', () => {
   }
 })
 
-describe('init in a place where nothing can be written', () => {
-  it('names the place and leaves nothing', async () => {
+describe('init in an unwritable location', () => {
+  it('reports the path and creates no files', async () => {
     const occupied = join(directory.path, 'occupied')
     writeFileSync(occupied, 'a file')
     const service = join(OUR_BINS, 'ipfs-cluster-service')
@@ -201,8 +201,8 @@ describe('a daemon in a read-only directory', () => {
   })
 })
 
-describe('a daemon whose addresses are taken', () => {
-  it('names that of its REST API and ends, with its IPFS node', async () => {
+describe('a daemon with a port conflict', () => {
+  it('reports the REST API address, stops its IPFS node and exits', async () => {
     const peer = await makePeer('rest taken', true)
     await using others = new FreePorts()
     await others.reserve(peer.restPort)
@@ -216,7 +216,7 @@ describe('a daemon whose addresses are taken', () => {
     expect(processesIn(peer.directory)).toEqual([])
   })
 
-  it('names that of its IPFS node and ends before anything else has begun', async () => {
+  it('reports the IPFS node address and exits before starting other components', async () => {
     await Promise.all(['API', 'GATEWAY', 'SWARM'].map(startWithTaken))
   })
 

@@ -16,7 +16,7 @@ interface Results {
 const SCENARIOS = ['ctl-start', 'pins', 'raft', 'adds']
 
 // It must run; figures of a machine that runs tests tell nothing.
-it('scenarios of the bench give figures', async () => {
+it('benchmark scenarios produce results', async () => {
   using directory = temporaryDirectory()
   const file = join(directory.path, 'results.json')
   const { code, stdout, stderr } = await runProgram(process.execPath, [...NODE_ARGS, '--json', file, ...SCENARIOS])
@@ -29,7 +29,7 @@ it('scenarios of the bench give figures', async () => {
   }
 }, 300_000)
 
-it('the bench gives the median of several runs, and compares figures of the same name', async () => {
+it('the benchmark reports the median of several runs and compares results by name', async () => {
   using directory = temporaryDirectory()
   const file = join(directory.path, 'results.json')
   const args = ['--runs', '2', '--against', `${OUR_BINS}/.`, '--json', file, 'ctl-start']
@@ -41,7 +41,7 @@ it('the bench gives the median of several runs, and compares figures of the same
   }
 }, 300_000)
 
-it('the bench names its scenarios when it is asked for another one', async () => {
+it('the benchmark lists the valid scenarios when given an unknown name', async () => {
   const { code, stderr } = await runProgram(process.execPath, [...NODE_ARGS, 'nothing'])
   expect(code).toBe(1)
   expect(stderr).toContain('no such scenario; there are: ctl-start, idle, ')

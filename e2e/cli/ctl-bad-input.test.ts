@@ -37,14 +37,14 @@ function chunk(text: string): string {
 const HEAD = 'HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\ntrailer: X-Stream-Error\r\n\r\n'
 
 describe('the built ipfs-cluster-ctl', () => {
-  it('gives up a host that accepts and never answers, when its time is up', async () => {
+  it('times out when a host accepts the connection but never responds', async () => {
     await using server = await serve((socket) => socket.resume())
     const { code, stdout } = await ctl('--host', server.host, '--timeout', '1', 'id')
     expect(code).toBe(1)
     expect(stdout).toMatch(/^An error occurred:\n {2}Code: 0\n {2}Message: Get ".*\/id": context deadline exceeded\n$/)
   })
 
-  it('gives up a list that never ends, when its time is up, after what it has of it', async () => {
+  it('prints partial results and times out on an endless list', async () => {
     await using server = await serve((socket) => {
       socket.once('data', () => socket.write(HEAD + chunk(`{"cid":"${CID}"}\n`)))
     })
@@ -54,7 +54,7 @@ describe('the built ipfs-cluster-ctl', () => {
     expect(stderr).toContain('context deadline exceeded')
   })
 
-  it('prints what it has of a list whose peer dies in the middle, and fails', async () => {
+  it('prints partial results and fails when the peer crashes mid-response', async () => {
     await using server = await serve((socket) => {
       socket.once('data', () => socket.write(HEAD + chunk(`{"cid":"${CID}"}\n{"cid":`), () => socket.destroy()))
     })
@@ -76,7 +76,7 @@ describe('the built ipfs-cluster-ctl', () => {
     expect(stderr.split('\n').length).toBeLessThan(4)
   })
 
-  it('says in a directory that was deleted what is wrong', async () => {
+  it('reports a useful error when the working directory was deleted', async () => {
     const gone = join(directory.path, 'gone')
     mkdirSync(gone)
     const script = `cd ${gone} && rmdir ${gone} && ${join(OUR_BINS, 'ipfs-cluster-ctl')} --version; echo $?`
@@ -85,7 +85,7 @@ describe('the built ipfs-cluster-ctl', () => {
     expect(isRun || /directory was deleted/.test(stderr)).toBe(true)
   })
 
-  it('reads nothing of the directory that it runs in', async () => {
+  it('ignores files in the working directory', async () => {
     for (const name of ['.env', 'bunfig.toml', 'package.json', 'tsconfig.json']) {
       writeFileSync(join(directory.path, name), 'CLUSTER_CREDENTIALS=a:b\n{ nonsense')
     }
@@ -94,7 +94,7 @@ describe('the built ipfs-cluster-ctl', () => {
     expect(stderr).not.toMatch(/SSL|nonsense/)
   })
 
-  it("keeps a user's own defaults", async () => {
+  it('saves per-user defaults', async () => {
     await using server = await serve((socket) => {
       socket.once('data', () => socket.end('HTTP/1.1 200 OK\r\ncontent-length: 16\r\n\r\n{"version":"v1"}'))
     })
@@ -103,7 +103,7 @@ describe('the built ipfs-cluster-ctl', () => {
     expect(readFileSync(join(directory.path, '.config/ipfs-cluster-ctl/config.json'), 'utf8')).toContain(server.host)
   })
 
-  it('lays out a table', async () => {
+  it('prints a table', async () => {
     await using server = await serve((socket) => {
       socket.once('data', () => socket.end('HTTP/1.1 200 OK\r\ncontent-length: 16\r\n\r\n{"version":"v1"}'))
     })

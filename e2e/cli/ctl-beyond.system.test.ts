@@ -27,7 +27,7 @@ const SLOW_READER = `
 `
 
 /** What `ipfs-cluster-ctl` has beyond the Go release, at peers that run. */
-describe('ipfs-cluster-ctl beyond the Go release', () => {
+describe('ipfs-cluster-ctl extensions to the Go release', () => {
   const directory = temporaryDirectory()
   const cluster = new TestCluster({
     env: { CLUSTER_REPLICATIONFACTORMIN: '1', CLUSTER_REPLICATIONFACTORMAX: '1', CLUSTER_STATESYNCINTERVAL: '30s' }
@@ -61,7 +61,7 @@ describe('ipfs-cluster-ctl beyond the Go release', () => {
     expect((await ctl('state', 'export')).stdout.split('\n').sort()).toEqual(exported.split('\n').sort())
   })
 
-  it('writes everything once into a pipe whose reader is slow', async () => {
+  it('writes its output exactly once to a slow pipe', async () => {
     const script = '"$0" "$@" | "$NODE" --eval "$READER"'
     const env = { NODE: process.execPath, READER: SLOW_READER }
     for (let run = 0; run < 8; run++) {
@@ -71,7 +71,7 @@ describe('ipfs-cluster-ctl beyond the Go release', () => {
     }
   })
 
-  it('tells why a pin is where it is', async () => {
+  it('explains the allocation of a pin', async () => {
     const { code, stdout } = await ctl('status', '--why', CIDS[0] ?? '')
     expect(code).toBe(0)
     expect(stdout).toContain('  > Allocation: a new allocation would choose the same peers\n')
@@ -92,7 +92,7 @@ describe('ipfs-cluster-ctl beyond the Go release', () => {
     expect(watching.stderr).toBe('')
   })
 
-  it('lays out the status as a table', async () => {
+  it('prints the status as a table', async () => {
     const { stdout } = await ctl('--enc', 'table', 'status', ...CIDS.slice(0, 2))
     const [head, ...rows] = stdout.trimEnd().split('\n')
     expect(head).toMatch(/^CID +NAME +PEER +STATUS +SINCE +ATTEMPTS +ERROR$/)
@@ -110,12 +110,12 @@ describe('ipfs-cluster-ctl beyond the Go release', () => {
     expect((await ctl('peers', 'maintenance')).stdout).toBe('')
   })
 
-  it('plans a rebalancing, and tells how far it is', async () => {
+  it('plans a rebalance and reports its progress', async () => {
     expect((await ctl('rebalance', '--plan')).stdout).toMatch(/^Moves: \d+$/m)
     expect((await ctl('rebalance')).stdout).toMatch(/^idle \| Done: \d+ of \d+ /)
   })
 
-  it('measures the peer, and leaves nothing behind', async () => {
+  it('benchmarks the peer and cleans up afterward', async () => {
     const before = (await ctl('pin', 'ls')).stdout
     const { code, stdout } = await ctl('bench', '--requests', '20', '--pins', '10')
     expect(code).toBe(0)
@@ -125,7 +125,7 @@ describe('ipfs-cluster-ctl beyond the Go release', () => {
     expect((await ctl('pin', 'ls')).stdout.length).toBe(before.length)
   })
 
-  it('changes the replicas of all pins, and keeps the rest', async () => {
+  it('changes the replication factor of all pins and preserves other options', async () => {
     const listed = async (): Promise<string> => (await ctl('pin', 'ls', '--name', 'listed', '--count')).stdout
     expect(await listed()).toBe(`${CIDS.length}\n`)
     expect((await ctl('pin', 'set', '--all', '-r', '3')).code).toBe(0)
@@ -135,7 +135,7 @@ describe('ipfs-cluster-ctl beyond the Go release', () => {
     }
   })
 
-  it('removes all that it is given, and names what it cannot', async () => {
+  it('removes all given pins and reports the failures', async () => {
     const unknown = rawCid('unknown').toString()
     const { code, stdout, stderr } = await ctl('pin', 'rm', unknown, ...CIDS)
     expect({ code, stderr }).toEqual({ code: 2, stderr: `error : ${unknown}: pin is not part of the pinset\n` })
@@ -145,7 +145,7 @@ describe('ipfs-cluster-ctl beyond the Go release', () => {
     }
   })
 
-  it('takes a peer away, and tells that it is gone', async () => {
+  it('decommissions a peer and reports it as down', async () => {
     const leaving = cluster.at(2)
     const path = join(directory.path, 'again')
     writeFileSync(path, CIDS.slice(0, 20).join('\n'))

@@ -92,7 +92,7 @@ function portOf({ env }: Peer): string {
   return env.CLUSTER_LISTENMULTIADDRESS?.split('/').at(-1) ?? ''
 }
 
-describe('ipfs-cluster-ctl at a host over libp2p', () => {
+describe('ipfs-cluster-ctl over libp2p', () => {
   const cluster = new TestCluster()
   let address: string
 
@@ -110,7 +110,7 @@ describe('ipfs-cluster-ctl at a host over libp2p', () => {
   })
   afterAll(async () => cluster[Symbol.asyncDispose]())
 
-  it('asks, adds and streams', async () => {
+  it('supports requests, uploads and streamed responses', async () => {
     expect(await ctl(['--https', 'version'])).toEqual({ code: 0, stdout: `${VERSION}\n`, stderr: '' })
     const added = await ctl(['add', '-Q', import.meta.filename])
     expect(added).toMatchObject({ code: 0, stderr: '' })
@@ -118,7 +118,7 @@ describe('ipfs-cluster-ctl at a host over libp2p', () => {
     expect((await ctl(['pin', 'ls', 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'])).code).toBe(2)
   })
 
-  it('reads standard input, and takes the next host when one does not answer', async () => {
+  it('reads standard input and fails over to the next host', async () => {
     const nobody = address.replace(/tcp\/\d+/, 'tcp/1')
     const outcome = await ctl(['pin', 'add', '-'], `${nobody},${address}`, 'bafkqaaa\n')
     expect(outcome).toMatchObject({ code: 0, stdout: expect.stringMatching(/^bafkqaaa \| /), stderr: '' })

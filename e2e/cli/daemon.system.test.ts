@@ -120,7 +120,7 @@ describe('a daemon', () => {
     other.close()
   })
 
-  it('waits for the IPFS node, and becomes ready when it is there', async () => {
+  it('becomes ready once the IPFS node is up', async () => {
     const port = await unusedPort()
     env['CLUSTER_IPFSHTTP_NODEMULTIADDRESS'] = `/ip4/127.0.0.1/tcp/${port}`
     await init()
@@ -172,7 +172,7 @@ describe('a daemon', () => {
 })
 
 describe('a daemon with an embedded IPFS node', () => {
-  it('becomes ready by itself, and the node ends with it even if it is killed', async () => {
+  it('becomes ready without Kubo, and its node exits when the daemon is killed', async () => {
     Object.assign(env, {
       CLUSTER_IPFSNODE_PROFILE: 'loopback',
       CLUSTER_IPFSNODE_GATEWAYMULTIADDRESS: '/ip4/127.0.0.1/tcp/0'
@@ -191,7 +191,7 @@ describe('a daemon with an embedded IPFS node', () => {
   })
 })
 
-describe('a directory given relative to the current one', () => {
+describe('a relative peer directory', () => {
   it('is made absolute', async () => {
     const service = new Service(['-c', 'rel', 'init'], { env, cwd: root })
     expect(await service.exited).toBe(0)

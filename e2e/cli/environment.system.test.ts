@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals'
 import { temporaryDirectory } from '../harness/directory.ts'
 import { Peer } from '../harness/peer.ts'
 
-it('reports a misspelt variable in the log, config validate, doctor and init', async () => {
+it('reports a misspelled variable in the log, config validate, doctor and init', async () => {
   using directory = temporaryDirectory()
   const peer = await Peer.init({
     directory: directory.path,

@@ -32,7 +32,7 @@ describe('the program', () => {
     expect(await child.exited).toBe(0)
   })
 
-  it('has lost blocks of erasure-coded items rebuilt by its parent process', async () => {
+  it('requests lost erasure-coded blocks from its parent process', async () => {
     const child = await startChild(await temporaryDirectory(), ['--profile', 'loopback'])
     const group = new CodedGroup()
     const [[lost, gone]] = group.shards as [CodedGroup['shards'][0]]

@@ -33,7 +33,7 @@ describe.each(PROGRAMS)('%s in node_modules/.bin', (name) => {
     expect(await runWithoutHome(path, ['--help'])).toMatchObject({ code: 0, stderr: '' })
   })
 
-  it('runs through links, whatever Node is first on PATH', async () => {
+  it('runs through symbolic links, regardless of the Node on PATH', async () => {
     using directory = temporaryDirectory()
     const bin = join(directory.path, 'a b')
     mkdirSync(bin)
@@ -47,7 +47,7 @@ describe.each(PROGRAMS)('%s in node_modules/.bin', (name) => {
     expect(outcome).toMatchObject({ code: 0 })
   })
 
-  it('takes nothing from the directory it is run in', async () => {
+  it('ignores files in the working directory', async () => {
     using directory = temporaryDirectory()
     writeFileSync(join(directory.path, '.env'), 'IPFS_CLUSTER_PATH=/nowhere\nCLUSTER_CREDENTIALS=a:b\n')
     writeFileSync(join(directory.path, 'bunfig.toml'), 'preload = ["./evil.js"]\n')
@@ -75,7 +75,7 @@ it('ctl runs commands for a user without a home directory', async () => {
   expect(outcome).toMatchObject({ code: 0, stderr: '', stdout: expect.stringContaining('# Completion of') })
 })
 
-it('ctl does not take the placeholder of HOME for a home directory', async () => {
+it('ctl does not treat the HOME placeholder as a home directory', async () => {
   const outcome = await runWithoutHome(join(OUR_BINS, 'ipfs-cluster-ctl'), ['config', 'set', 'timeout', '5'])
   expect(outcome).toMatchObject({ code: 1, stderr: expect.stringContaining('set HOME or XDG_CONFIG_HOME') })
 })
@@ -142,7 +142,7 @@ describe.each(PROGRAMS)('%s on Alpine', (name) => {
     expect(outcome).toMatchObject({ code: 0, stdout: 'it runs\n', stderr: '' })
   })
 
-  it('says which Node it needs where that is too old', async () => {
+  it('reports the required version when Node is too old', async () => {
     using directory = packageOnAlpine(name)
     writeFileSync(join(directory.path, 'node'), '#!/bin/sh\necho v22.3.0\n', { mode: 0o755 })
     const outcome = await runProgram(join(directory.path, 'bin', name), [], {
@@ -158,7 +158,7 @@ needs('linux', 'bun').it('ctl is the compiled executable', () => {
   expect(head).toBe('\x7fELF')
 })
 
-it('bundles come with the licences of all packages in them', () => {
+it('bundles include the licenses of all bundled packages', () => {
   const directory = join(import.meta.dirname, '../../packages/service/dist/bundle')
   const names = new Set<string>()
   for (const map of globSync(['ipfs-node.mjs.map', 'ipfs-node/*.map'], { cwd: directory })) {

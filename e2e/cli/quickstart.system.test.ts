@@ -36,7 +36,7 @@ afterAll(() => {
 describe('npm start --once', () => {
   afterEach(endRuns)
 
-  it('adds the docs on one of three peers, copies them to the others, reads them back and stops', async () => {
+  it('adds the docs, replicates them to three peers, reads them back and exits', async () => {
     const outcome = await start('--once')
     expect(outcome).toMatchObject({ code: 0, stderr: '' })
     expect(outcome.stdout).toMatch(/^Creating peer1, peer2 and peer3 in /)
@@ -47,7 +47,7 @@ describe('npm start --once', () => {
     expect(outcome.stdout).toMatch(/Stopped\.\n$/)
   })
 
-  it('finds its state again, also with more peers than before, and fewer', async () => {
+  it('reuses its state when the number of peers changes', async () => {
     const more = await start('--once', '--peers', '4')
     expect(more).toMatchObject({ code: 0, stderr: '' })
     expect(more.stdout).toMatch(/^Starting peer1, peer2 and peer3 of an earlier run in .*\nCreating peer4 in /m)
@@ -62,7 +62,7 @@ describe('npm start --once', () => {
     expect(fewer.stdout).toContain('to be held by 2 peers')
   })
 
-  it('adds names of every kind, and a single file beside what was pinned before', async () => {
+  it('adds unusual file names and a single file, and keeps existing pins', async () => {
     const odd = join(directory.path, 'odd – 100% #1?')
     const names = [
       'a b',
@@ -100,7 +100,7 @@ describe('npm start --once', () => {
     ['a crowd of peers', ['--peers', '50'], /--peers must be a number from 1 to 9, not "50"/],
     ['peers in words', ['--peers', 'x'], /--peers must be a number from 1 to 9, not "x"/],
     ['two paths', ['docs', 'e2e'], /pass one path[^]*Usage: npm start/]
-  ])('refuses %s before it makes anything', async (_what, args, message) => {
+  ])('rejects %s before creating any files', async (_what, args, message) => {
     const outcome = await runProgram(
       process.execPath,
       [...SCRIPT, '--directory', join(directory.path, 'unused'), ...args],
@@ -124,7 +124,7 @@ describe('npm start --once', () => {
     })
   })
 
-  it('takes another port when a default one is in use', async () => {
+  it('selects another port when a default port is in use', async () => {
     // Whether it is held here or by somebody else is all the same.
     await using others = new FreePorts()
     await others.reserve(9094).catch(() => {})
@@ -156,7 +156,7 @@ describe('npm start, interrupted', () => {
     ['while it adds', '2', /[1-9]\d? %/, 'SIGINT'],
     ['while it copies', '2', /CID/, 'SIGINT'],
     ['while it reads back', '1', /Pinned on/, 'SIGTERM']
-  ] as const)('%s: stops with 0 and leaves nothing running', async (_what, peers, moment, signal) => {
+  ] as const)('%s: exits with status 0 and leaves no processes running', async (_what, peers, moment, signal) => {
     const run = begin('--peers', peers, large)
     await run.waitFor(moment, LIMIT)
     expect(await run.stop(signal)).toBe(0)
@@ -164,7 +164,7 @@ describe('npm start, interrupted', () => {
     expect(run.stdout).not.toContain('Read back')
   })
 
-  it('takes the peers with it when it is killed, and starts again at once', async () => {
+  it('stops the peers when killed and can restart immediately', async () => {
     const run = begin(large)
     await run.waitFor(/[1-9]\d? %/, LIMIT)
     await run.stop('SIGKILL')
@@ -181,7 +181,7 @@ describe('npm start, while it runs', () => {
   })
   afterAll(endRuns)
 
-  it('has told commands that work, and every peer gives the bytes', async () => {
+  it('prints working commands, and every peer serves the content', async () => {
     const text = readFileSync(join(root, 'LICENSE'))
     const gateways = placesOf(run).map(({ gateway }) => `${gateway}/ipfs/${cidOf(run)}`)
     expect(gateways).toHaveLength(2)
@@ -196,13 +196,13 @@ describe('npm start, while it runs', () => {
     }
   })
 
-  it('is named by a second run in the same directory', async () => {
+  it('is detected by a second run in the same directory', async () => {
     const second = await start('--once', '--peers', '1')
     expect(second.code).toBe(1)
     expect(second.stderr).toMatch(/peer1 of an earlier run is still running in .*\n {2}kill \d+\n$/)
   })
 
-  it('stops with 1 when a peer dies, and says which', async () => {
+  it('exits with status 1 and names the peer that crashed', async () => {
     for (const pid of processesIn(join(peer, 'peer2'))) process.kill(pid, 'SIGKILL')
     expect(await run.exited).toBe(1)
     expect(run.stderr).toMatch(/^\npeer2 exited with SIGKILL: see .*peer2\/daemon\.log\n$/)

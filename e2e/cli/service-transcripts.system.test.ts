@@ -160,7 +160,7 @@ async function expectFiles({ name, files_after: recorded, argv }: Transcript): P
   )
 }
 
-describe('a daemon alone, as the Go release runs it', () => {
+describe('Go compatibility of a standalone daemon', () => {
   for (const [name, { waitFor, check }] of Object.entries({ ...ALONE, ...RAFT })) {
     it(name, async () => {
       const transcript = named(name)
@@ -220,7 +220,7 @@ describe('a daemon alone, as the Go release runs it', () => {
   })
 })
 
-describe('while a daemon runs, as with the Go release', () => {
+describe('Go compatibility of commands while a daemon is running', () => {
   let daemon: Service
   let ports: Record<string, string>
 

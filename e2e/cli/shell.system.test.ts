@@ -15,7 +15,7 @@ const PINS = 20_000
 /** What a shell gives for a program that wrote to a pipe whose reader had gone. */
 const SIGPIPE_STATUS = 141
 
-needs('bash').describe('ipfs-cluster-ctl in the scripts of a shell', () => {
+needs('bash').describe('ipfs-cluster-ctl in shell scripts', () => {
   const directory = temporaryDirectory()
   let ipfs: MockIpfs
   let peer: Peer
@@ -36,20 +36,20 @@ needs('bash').describe('ipfs-cluster-ctl in the scripts of a shell', () => {
     ['pin ls', /^baf\S+ \| .*\n$/],
     ['status', /^baf\S+:\n$/],
     ['--enc json pin ls', /^\{\n$/]
-  ])('%s ends without a word when its reader has gone', async (words, firstLine) => {
+  ])('%s exits silently on a broken pipe', async (words, firstLine) => {
     const outcome = await bash(`ctl ${words} | head -1; exit \${PIPESTATUS[0]}`)
     expect(outcome).toMatchObject({ stderr: '', code: SIGPIPE_STATUS })
     expect(outcome.stdout).toMatch(firstLine)
   })
 
-  it('lists every pin, as text and as JSON that a parser takes', async () => {
+  it('lists every pin as text and as valid JSON', async () => {
     expect((await bash('ctl pin ls | wc -l')).stdout.trim()).toBe(String(PINS))
     const { stdout, code } = await bash('ctl --enc json id')
     expect(code).toBe(0)
     expect(JSON.parse(stdout)).toMatchObject({ id: peer.id, peername: 'peer0' })
   })
 
-  it('leaves the input of a loop alone', async () => {
+  it('does not consume the standard input of a loop', async () => {
     const loop = `printf 'one\\ntwo\\nthree\\n' | while read line; do echo $line; ctl id >/dev/null; done`
     expect(await bash(loop)).toMatchObject({ stdout: 'one\ntwo\nthree\n', stderr: '', code: 0 })
   })
@@ -58,11 +58,11 @@ needs('bash').describe('ipfs-cluster-ctl in the scripts of a shell', () => {
     expect(await bash('ctl id >&-')).toMatchObject({ stdout: '', stderr: '', code: 0 })
   })
 
-  needs('linux').it('fails when what it prints cannot be written', async () => {
+  needs('linux').it('fails when its output cannot be written', async () => {
     expect((await bash('ctl id >/dev/full')).code).toBe(1)
   })
 
-  it('needs neither a home nor a directory that it may write', async () => {
+  it('runs without a home directory or a writable working directory', async () => {
     const readOnly = join(directory.path, 'read-only')
     mkdirSync(readOnly, { mode: 0o500 })
     const outcome = await runProgram(join(OUR_BINS, 'ipfs-cluster-ctl'), [...host(), 'id'], { cwd: readOnly, env: {} })
@@ -70,7 +70,7 @@ needs('bash').describe('ipfs-cluster-ctl in the scripts of a shell', () => {
     expect(outcome.stdout).toContain('peer0')
   })
 
-  it('writes completions that the shell takes', async () => {
+  it('generates valid shell completions', async () => {
     const { stdout } = await bash('ctl completion bash')
     expect(stdout).toContain('complete -o default -F _ipfs_cluster_ctl ipfs-cluster-ctl')
     expect(await runProgram('bash', ['-n'], { stdin: stdout })).toMatchObject({ code: 0, stderr: '' })

@@ -35,7 +35,7 @@ async function height(): Promise<number> {
   return ((await answer.json()) as { highest_height: number }).highest_height
 }
 
-it('files that are sent without a directory around them are pinned each, in one commit', async () => {
+it('pins unwrapped files individually in a single commit', async () => {
   const [, , , , proxyPort = ''] = (peer.env.CLUSTER_IPFSPROXY_LISTENMULTIADDRESS ?? '').split('/')
   const ways = [`${peer.rest}/add?name=many`, `http://127.0.0.1:${proxyPort}/api/v0/add?name=many`]
   for (const [i, url] of ways.entries()) {
@@ -51,7 +51,7 @@ it('files that are sent without a directory around them are pinned each, in one 
   }
 })
 
-it('a path may end in a slash, as it is copied from a browser', async () => {
+it('accepts a path with a trailing slash', async () => {
   for (const command of ['add', 'rm']) {
     expect(await peer.ctl('pin', command, '--no-status', `/ipfs/${HELLO}/`)).toMatchObject({ code: 0, stderr: '' })
   }

@@ -16,7 +16,7 @@ export function keepsWhatIsAdded(open: () => Promise<{ peers: readonly Peer[]; r
     ;({ peers, rpcs } = await open())
   })
 
-  it('keep what is being added when their garbage is collected, and what has just been added', async () => {
+  it('keep running and recent adds during garbage collection', async () => {
     let release = (): void => {}
     const halfSent = new Promise<void>((resolve) => (release = resolve))
     const adding = add(peers[0], async function* () {
@@ -34,7 +34,7 @@ export function keepsWhatIsAdded(open: () => Promise<{ peers: readonly Peer[]; r
     for (const rpc of rpcs) expect(CONTENT.equals(await read(rpc, root))).toBe(true)
   })
 
-  it('hold nothing of an add that was given up', async () => {
+  it('keep no blocks of an aborted add', async () => {
     const stop = new AbortController()
     const sent = randomBytes(3_000_000)
     const before = await Promise.all(rpcs.map(pinsOf))

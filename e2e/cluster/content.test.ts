@@ -43,7 +43,7 @@ describe('content', () => {
     directory[Symbol.dispose]()
   })
 
-  it('is saved by way of any peer, byte for byte', async () => {
+  it('can be downloaded intact through any peer', async () => {
     const target = join(directory.path, 'target')
     expect(await other.ctl('get', root, '-o', target)).toMatchObject({ code: 0, stdout: '', stderr: '' })
     for (const [name, content] of Object.entries(FILES)) {
@@ -54,7 +54,7 @@ describe('content', () => {
     expect(await other.ctl('get', `${root}/50 % of #1?.txt`, '-o', '-')).toMatchObject({ code: 0, stdout: 'percent' })
   })
 
-  it('is read in parts', async () => {
+  it('can be read by byte range', async () => {
     const answer = await fetch(`${other.rest}/content/${root}/sub/large%20file`, {
       headers: { range: 'bytes=1000000-3999999' }
     })
@@ -62,7 +62,7 @@ describe('content', () => {
     expect(LARGE.subarray(1_000_000, 4_000_000).equals(Buffer.from(await answer.arrayBuffer()))).toBe(true)
   })
 
-  it('that is unavailable fails soon, and leaves no file', async () => {
+  it('fails fast and leaves no file when unavailable', async () => {
     const begun = performance.now()
     for (const [path, reason] of [
       [UNKNOWN, 'is not available'],

@@ -20,7 +20,7 @@ describe('a peer with its embedded IPFS node', () => {
     directory[Symbol.dispose]()
   })
 
-  it('adds a file, pins it, and gives it back through the gateway', async () => {
+  it('adds a file, pins it, and serves it through the gateway', async () => {
     const { path, content } = makeFile('first', 3_000_000)
     const cid = await add(path)
     expect((await peer.ctl('pin', 'ls', cid)).stdout).toContain(cid)
@@ -28,7 +28,7 @@ describe('a peer with its embedded IPFS node', () => {
     expect((await download(cid)).equals(content)).toBe(true)
   })
 
-  it('has all that was acknowledged after its IPFS node is killed in the middle of an add', async () => {
+  it('keeps acknowledged content when its IPFS node is killed during an add', async () => {
     const kept = makeFile('kept', 1_000_000)
     const cid = await add(kept.path)
     const { path } = makeFile('large', 60_000_000)
@@ -44,7 +44,7 @@ describe('a peer with its embedded IPFS node', () => {
     await pinned(await add(path))
   })
 
-  it('is whole again after a kill of the daemon, which takes the IPFS node with it', async () => {
+  it('recovers after the daemon is killed along with its IPFS node', async () => {
     const { path, content } = makeFile('third', 2_000_000)
     const cid = await add(path)
     const ipfs = ipfsNodePid()
@@ -55,7 +55,7 @@ describe('a peer with its embedded IPFS node', () => {
     expect((await download(cid)).equals(content)).toBe(true)
   })
 
-  it('stops cleanly, and finds its state when it starts again', async () => {
+  it('shuts down gracefully and keeps its state across a restart', async () => {
     const { path } = makeFile('fourth', 1000)
     const cid = await add(path)
     const ipfs = ipfsNodePid()

@@ -64,7 +64,7 @@ describe('a collaborative cluster', () => {
     directory[Symbol.dispose]()
   })
 
-  it('is not joined by way of a web page, which is said in few words, with what to do', async () => {
+  it('rejects an HTML page as its configuration with a concise error and a fix', async () => {
     writeFileSync(join(directory.path, 'published/page.html'), `<!doctype html>${'<p>Welcome</p>'.repeat(1000)}`)
     const run = await alone.command('run', '--embedded-ipfs', '--init', `${publisher.url}/page.html`)
     expect(run.stdout).toContain(`Using an embedded IPFS node in ${alone.home}/ipfs.`)
@@ -77,7 +77,7 @@ describe('a collaborative cluster', () => {
     }
   })
 
-  it('is joined by those who know where its configuration is, at a URL or on IPFS', async () => {
+  it('can be joined with a configuration from a URL or from IPFS', async () => {
     expect((await beside.command('init', url)).code).toBe(0)
     const { stdout } = await byIpfs.command('init', '--gateway', trusted.gateway, templateCid)
     expect(stdout).toContain(`${templateCid} will be read from IPFS: /ipfs/${templateCid}.`)
@@ -86,7 +86,7 @@ describe('a collaborative cluster', () => {
     await until(async () => (await trusted.ctl('peers', 'ls')).stdout.match(/Sees [23] other peers/g)?.length === 4)
   })
 
-  it('has its followers pin what the trusted peer pins, also those without a Kubo', async () => {
+  it('replicates pins to followers with and without Kubo', async () => {
     for (const follower of [beside, alone, byIpfs]) {
       await until(async () => (await follower.pinned()).join() === cids.join())
     }
@@ -95,7 +95,7 @@ describe('a collaborative cluster', () => {
     expect(await answer.text()).toBe(readFileSync(join(directory.path, 'published/service.json'), 'utf8'))
   })
 
-  it('cannot be changed by them', async () => {
+  it('rejects pinset changes from followers', async () => {
     const refused = expect.stringContaining('this peer is configured to be in follower mode')
     const cid = rawCid('not wanted').toString()
     const [own = ''] = cids
@@ -111,14 +111,14 @@ describe('a collaborative cluster', () => {
     expect((await fetch(`${trusted.rest}/allocations/${own}`)).status).toBe(200)
   })
 
-  it('tells of each follower how it fares', async () => {
+  it('reports the status of each follower', async () => {
     expect((await alone.command('info')).stdout).toContain('Cluster Peer online: true\nIPFS peer online: true\n')
     const info = JSON.parse((await beside.command('info', '--json')).stdout) as Record<string, unknown>
     expect(info).toMatchObject({ id: beside.id, trusted_peers: [trusted.id], peer_online: true, config_source: url })
     expect((await trusted.ctl('status', cids[0] ?? '')).stdout.match(/: PINNED/g)).toHaveLength(4)
   })
 
-  it('has them unpin what it unpins', async () => {
+  it('propagates unpins to followers', async () => {
     const cid = cids.find((one) => one !== templateCid) ?? ''
     expect((await trusted.ctl('pin', 'rm', cid)).code).toBe(0)
     cids.splice(cids.indexOf(cid), 1)
@@ -127,7 +127,7 @@ describe('a collaborative cluster', () => {
     }
   })
 
-  it('goes on with them when the configuration cannot be had, and lists what they have when they are stopped', async () => {
+  it('lets followers use a cached configuration and list pins while stopped', async () => {
     await publisher[Symbol.asyncDispose]()
     expect(await beside.stop()).toBe(0)
     expect(existsSync(join(beside.home, 'api-socket'))).toBe(false)
@@ -140,7 +140,7 @@ describe('a collaborative cluster', () => {
     await until(async () => (await beside.pinned()).join() === cids.join())
   })
 
-  it('is followed again after a kill, by the same IPFS node, which gives the configuration itself', async () => {
+  it('lets a killed follower resume and load the configuration from its embedded node', async () => {
     const gateway = gatewayOf(alone)
     const addresses = addressesIn(alone)
     await alone.stop('SIGKILL')
@@ -156,7 +156,7 @@ describe('a collaborative cluster', () => {
     await until(async () => (await alone.pinned()).join() === cids.join())
   })
 
-  it('is left, with what was pinned for it', async () => {
+  it('lets a follower leave and unpin the content', async () => {
     const running = await beside.command('leave', '--yes')
     expect(running).toMatchObject({ code: 1, stderr: expect.stringContaining('the peer must be stopped') })
     await beside.stop()
@@ -173,7 +173,7 @@ describe('a collaborative cluster', () => {
     expect(existsSync(alone.home)).toBe(false)
   })
 
-  it('is not for Raft', async () => {
+  it('rejects a Raft configuration', async () => {
     await using again = await Publisher.start(join(directory.path, 'published'))
     const raft = again.publish('raft.json', { ...templateOf(trusted), consensus: { raft: {} } })
     const follower = new Follower({ directory: join(directory.path, 'raft'), ipfsPort: node.port })

@@ -8,7 +8,7 @@ import { until } from '../harness/until.ts'
 /** Pins before the one that makes the peer measure; each counts twice, when it begins and when it is there. */
 const PINS = 2
 
-describe('a peer that measures after every few changes of its IPFS node', () => {
+describe('a peer that refreshes its metrics after a number of IPFS operations', () => {
   let cluster: TestCluster
   let peer: Peer
 
@@ -19,7 +19,7 @@ describe('a peer that measures after every few changes of its IPFS node', () => 
   })
   afterAll(async () => cluster[Symbol.asyncDispose]())
 
-  it('tells of its free space then, long before the last measurement is an hour old', async () => {
+  it('publishes its free space before the metric expires', async () => {
     // It measures once more when it is ready.
     const [, ready = ''] = /(\S+)\t\S+\t\S+\t-\t\*\* IPFS Cluster is READY/.exec(peer.daemon.stderr) ?? []
     await until(async () => (await measuredAt()) >= 1e6 * Date.parse(ready))

@@ -24,14 +24,14 @@ describe('the IPFS nodes of the peers', () => {
     await until(async () => (await neighbours(at(0))).includes(await nodeOf(at(1))))
   })
 
-  it('give one another what only one of them has', async () => {
+  it('exchange blocks', async () => {
     const content = randomBytes(3_000_000)
     const cid = await addOnlyOn(at(0), 'first', content)
     expect(content.equals(await read(at(1), cid))).toBe(true)
     expect(await holders(cid)).toEqual([at(0).id])
   })
 
-  it('take in the node of a peer that joins later', async () => {
+  it('connect to the node of a peer that joins later', async () => {
     const late = await addPeer()
     for (const peer of [at(0), at(1)]) {
       await until(async () => (await neighbours(peer)).includes(await nodeOf(late)))
@@ -40,7 +40,7 @@ describe('the IPFS nodes of the peers', () => {
     expect(content.equals(await read(late, await addOnlyOn(at(1), 'second', content)))).toBe(true)
   })
 
-  it('find one another again when one was restarted', async () => {
+  it('reconnect after a restart', async () => {
     expect(await at(0).stop()).toBe(0)
     await at(0).start('ready', ['--bootstrap', at(1).swarmAddress])
     await until(async () => (await neighbours(at(0))).length === 2)

@@ -5,7 +5,7 @@ import { freePorts } from '../harness/ports.ts'
 import { ownHost, pinAndList } from './libp2p-api.shared.ts'
 
 describe('the REST API of a daemon over libp2p', () => {
-  it('is there under its own identity, as service.json says', async () => {
+  it('is served under the identity configured in service.json', async () => {
     await using cluster = new TestCluster()
     const [port = 0] = await freePorts(1)
     const { env, address } = await ownHost(port)
@@ -15,7 +15,7 @@ describe('the REST API of a daemon over libp2p', () => {
     expect(await peer.stop()).toBe(0)
   })
 
-  it('is not there on the host of a crdt peer, whose secret followers share', async () => {
+  it('is not served on the cluster host of a CRDT peer, because followers share its secret', async () => {
     await using cluster = new TestCluster()
     const peer = await cluster.add()
     const client = libp2pClient({ host: peer.swarmAddress, secret: Buffer.from(cluster.secret, 'hex') })

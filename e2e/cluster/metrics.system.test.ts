@@ -10,7 +10,7 @@ needs('prometheus').describe('the metrics of a peer', () => {
   // Some families have no samples until there is a pin.
   beforeAll(async () => void (await pin(cluster.at(0), rawCid('one'))))
 
-  it('are correct for promtool, but for names that are those of the Go release or of libp2p', async () => {
+  it('pass promtool checks, except for names inherited from the Go release or libp2p', async () => {
     const { stdout, stderr } = spawnSync('promtool', ['check', 'metrics'], {
       input: await scrape(cluster.at(0)),
       encoding: 'utf8'

@@ -10,7 +10,7 @@ import { GO_FAMILIES, scrape, useMonitoredCluster } from './metrics.shared.ts'
 describe('the metrics of a peer', () => {
   const { cluster } = useMonitoredCluster()
 
-  it('have the names and types of the Go release, and all that are declared', async () => {
+  it('include all declared metrics and match the names and types of the Go release', async () => {
     await pin(cluster.at(0), rawCid('one'))
     const text = await scrape(cluster.at(0))
     const types = Object.fromEntries([...text.matchAll(/^# TYPE (\w+) (\w+)$/gm)].map(([, name, type]) => [name, type]))
@@ -19,7 +19,7 @@ describe('the metrics of a peer', () => {
     expect(Object.keys(types)).toEqual(expect.arrayContaining(declared))
   })
 
-  it('count the same on each peer, whichever was asked to pin', async () => {
+  it('report the same counts regardless of which peer received the pin', async () => {
     const expected = ['pins', 'pins_pin_add', 'pins_ipfs_pins', 'ipfs_up', 'ready'].map(
       (name) => `ipfscluster_${name} 1`
     )
@@ -34,7 +34,7 @@ describe('the metrics of a peer', () => {
     )
   })
 
-  it('end the start with the message of the Go release if their port is taken', async () => {
+  it('fail startup with the error of the Go release if their port is in use', async () => {
     const port = metricsUrl(cluster.at(0)).split(/[:/]/).at(-2) ?? ''
     const other = await cluster.make(OUR_BINS, {
       env: { CLUSTER_METRICS_PROMETHEUSENDPOINT: `/ip4/127.0.0.1/tcp/${port}` }

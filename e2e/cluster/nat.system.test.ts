@@ -5,7 +5,7 @@ import { until } from '../harness/until.ts'
 import { addressesOf, expectStatusThroughRelay, WanCluster } from './nat.shared.ts'
 
 needs('namespaces', 'nftables').describe('a cluster with one public peer', () => {
-  it('relays calls between peers behind separate NATs, and not those to a peer with a forwarded port', async () => {
+  it('relays calls between peers behind separate NATs, but not to a peer with a forwarded port', async () => {
     await using cluster = await WanCluster.open()
     const { peer: relay } = await cluster.add('public')
     const [{ peer: a }, { peer: b }] = [await cluster.add('nat'), await cluster.add('nat')]

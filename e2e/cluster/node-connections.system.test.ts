@@ -38,7 +38,7 @@ needs('kubo', 'nftables').describe('embedded IPFS nodes without a DHT', () => {
     await expectReplica(second.peer, first.peer)
   })
 
-  it('with the profile private, replicate, contact no outsider and serve none', async () => {
+  it('replicate with the private profile without contacting or serving outside nodes', async () => {
     const outsider = await network.addKubo('public')
     const rules = (host: PublicPeer): void => {
       const others = 'oifname eth0 ip daddr != { 42.0.0.1, 43.0.0.1 } ct state new counter'

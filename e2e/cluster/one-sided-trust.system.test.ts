@@ -28,7 +28,7 @@ describe('a peer that trusts only one of the others', () => {
   })
   afterAll(async () => cluster[Symbol.asyncDispose]())
 
-  it('says so in its log when it meets them, and so do they, each once', async () => {
+  it('logs the missing trust once, as do the other peers', async () => {
     await careful.daemon.waitFor(new RegExp(`this peer does not trust .*${untrusted.id}`))
     for (const peer of [untrusted, leaving]) {
       await peer.daemon.waitFor(new RegExp(`not trusted by peer3 \\(${careful.id}\\).* trust ${peer.id}`))
@@ -37,7 +37,7 @@ describe('a peer that trusts only one of the others', () => {
     expect(friend.daemon.stderr).not.toContain('trusted by')
   })
 
-  it('is left out of a status, and named with the reason by --why, which says who holds the content', async () => {
+  it('is omitted from status, and --why shows the reason and the holders', async () => {
     const cid = rawCid('for two').toString()
     await pin(untrusted, cid, {
       ...{ 'replication-min': '2', 'replication-max': '2' },
@@ -56,7 +56,7 @@ describe('a peer that trusts only one of the others', () => {
     expect(stdout).not.toMatch(/waits:|See logs/)
   })
 
-  it('says of a pin that it has not heard of who has it, and why it has not', async () => {
+  it('explains why it lacks a pin and which peers have the pin', async () => {
     const cid = rawCid('unheard').toString()
     await careful.stop()
     await pin(untrusted, cid)
@@ -69,7 +69,7 @@ describe('a peer that trusts only one of the others', () => {
     }
   })
 
-  it('is found by the doctor of either side', async () => {
+  it('is reported by doctor on both sides', async () => {
     const own = await careful.service(['doctor'])
     expect(own.stdout).toMatch(new RegExp(`warn {2}trust +this peer does not trust .*${untrusted.id}`))
     expect(own.stdout).toMatch(/\n\d+ problems?: \d+ fail, \d+ warn\n$/)
@@ -77,7 +77,7 @@ describe('a peer that trusts only one of the others', () => {
     expect(other.stdout).toMatch(/warn {2}trust +peer3 \(12D3\w+\) does not trust this peer/)
   })
 
-  it('holds up a drain, which says why, until it trusts all', async () => {
+  it('blocks a drain with an explanation until it trusts all peers', async () => {
     const cids = Array.from({ length: 12 }, (_, n) => rawCid(`drained ${n}`).toString())
     for (const cid of cids) {
       await pin(friend, cid, {

@@ -16,7 +16,7 @@ const PINS = 150
 const MIB = 1024 * 1024
 
 /** What the REST API offers beyond the Go release, over the programs as they are built. */
-describe('three daemons and clients of the API', () => {
+describe('the REST API of a three-peer cluster', () => {
   const cluster = new TestCluster({
     env: { CLUSTER_REPLICATIONFACTORMIN: '2', CLUSTER_REPLICATIONFACTORMAX: '2' }
   })
@@ -35,7 +35,7 @@ describe('three daemons and clients of the API', () => {
     await cluster[Symbol.asyncDispose]()
   })
 
-  it('pin many at once, and tell of each on another peer', async () => {
+  it('pins a batch and reports each pin on another peer', async () => {
     const controller = new AbortController()
     const heard: ClusterEvent[] = []
     const listening = listen(client(1), heard, controller.signal)
@@ -64,7 +64,7 @@ describe('three daemons and clients of the API', () => {
     return false
   }
 
-  it('list in pages what was pinned, by name, metadata and age', async () => {
+  it('paginates pins and filters by name, metadata and age', async () => {
     const seen: string[] = []
     let cursor: string | undefined
     do {
@@ -89,7 +89,7 @@ describe('three daemons and clients of the API', () => {
     )
   })
 
-  it('count the states, and say why a pin is where it is', async () => {
+  it('counts statuses and explains allocations', async () => {
     const all = await countOf(client(0))
     await until(async () => {
       const counts = await Promise.all(clients.map((each) => each.pinCounts()))
@@ -102,7 +102,7 @@ describe('three daemons and clients of the API', () => {
     expect(allocation).toHaveLength(3)
   })
 
-  it('export the same pinset, and describe themselves', async () => {
+  it('exports the same pinset on each peer and describes itself', async () => {
     const [first, second] = await Promise.all([exported(client(0)), exported(client(1))])
     expect(second).toEqual(first)
     expect(first).toHaveLength(await countOf(client(0)))
@@ -110,7 +110,7 @@ describe('three daemons and clients of the API', () => {
     expect(await client(0).sync()).toMatchObject({ state: 'complete' })
   })
 
-  it('agree on the marks of peers, and plan moves', async () => {
+  it('reports consistent scheduling states and plans a rebalance', async () => {
     const third = cluster.at(2).id
     await client(0).peerMaintenance(third, { for: 3_600_000 })
     await until(async () =>
@@ -131,7 +131,7 @@ describe('three daemons and clients of the API', () => {
     expect(await client(0).repairProgress()).toMatchObject({ down: [] })
   })
 
-  needs('linux').it('answer a fast client whatever 200 slow ones do, in bounded memory', async () => {
+  needs('linux').it('serves a fast client alongside 200 slow clients in bounded memory', async () => {
     const before = residentBytes(cluster.at(0))
     const ways = [
       'GET /versi',
@@ -150,7 +150,7 @@ describe('three daemons and clients of the API', () => {
     expect((await client(0).version()).version).toMatch(/^1\.1\.6/)
   })
 
-  needs('linux').it('answer the same list again and again, and keep nothing of it', async () => {
+  needs('linux').it('does not leak memory on repeated list requests', async () => {
     const before = residentBytes(cluster.at(0))
     for (let n = 0; n < 2000; n++) await (await fetch(`${cluster.at(0).rest}/allocations`)).arrayBuffer()
     expect(residentBytes(cluster.at(0)) - before).toBeLessThan(100 * MIB)

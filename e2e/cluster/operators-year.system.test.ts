@@ -17,7 +17,7 @@ const FILES = 6
 const SOON = { CLUSTER_PEERWATCHINTERVAL: '1s', CLUSTER_REPLICATIONFACTORMIN: '2', CLUSTER_REPLICATIONFACTORMAX: '2' }
 
 /** All of it by commands that the help shows; whether it worked is for the IPFS nodes to say. */
-needs('namespaces').describe("an operator's year", () => {
+needs('namespaces').describe('the operational lifecycle of a cluster', () => {
   const directory = temporaryDirectory()
   const backup = join(directory.path, 'backup.json')
   const names = Array.from({ length: FILES }, (_, n) => `file ${n}`)
@@ -35,7 +35,7 @@ needs('namespaces').describe("an operator's year", () => {
     directory[Symbol.dispose]()
   })
 
-  it('begins with three machines that know a secret and an address', async () => {
+  it('bootstraps three peers from a secret and an address', async () => {
     for (let i = 0; i < 3; i++) await addMachine()
     await cluster.settled()
     cids = []
@@ -45,7 +45,7 @@ needs('namespaces').describe("an operator's year", () => {
     await haveReplicas(2)
   })
 
-  it('brings a fourth one, which takes new pins', async () => {
+  it('adds a fourth peer that receives new pins', async () => {
     const fourth = await addMachine()
     await cluster.settled()
     const path = join(directory.path, 'for the fourth')
@@ -56,7 +56,7 @@ needs('namespaces').describe("an operator's year", () => {
     expect((await fourth.ctl('peers', 'ls')).stdout.match(/ \| Sees 3 other peers/g)).toHaveLength(4)
   })
 
-  it('loses a machine, whose pins go to others, and gets it back with an empty disk', async () => {
+  it('reallocates the pins of a failed peer, which rejoins with an empty disk', async () => {
     const lost = at(2)
     await lost.killWithNode()
     await until(async () => /peer2 +down/.test((await at(0).ctl('--enc', 'table', 'peers', 'ls')).stdout))
@@ -68,20 +68,20 @@ needs('namespaces').describe("an operator's year", () => {
     await cluster.settled()
   })
 
-  it('drains a machine, and takes it away', async () => {
+  it('drains and removes a peer', async () => {
     await succeeds(at(0), 'peers', 'drain', '--wait', 'peer1')
     expect(await at(1).stop()).toBe(0)
     await haveReplicas(2)
   })
 
-  it('changes the replicas of everything, and of nothing else', async () => {
+  it('changes the replication factor of all pins and preserves other options', async () => {
     await succeeds(at(0), 'pin', 'set', '--all', '--rmin', '3', '--rmax', '3')
     await haveReplicas(3)
     const pins = (await pinset(at(3))).map((line) => (JSON.parse(line) as { name: string }).name)
     expect(pins.sort()).toEqual(names.toSorted())
   })
 
-  it('ends with a backup that is restored on new machines', async () => {
+  it('restores a backup on new machines', async () => {
     await succeeds(at(0), 'state', 'export', '--file', backup)
     await using others = new TestCluster({ env: SOON })
     for (let i = 0; i < 2; i++) {

@@ -40,7 +40,7 @@ describe('an overview of three peers with embedded IPFS nodes', () => {
     directory[Symbol.dispose]()
   })
 
-  it('has every copy while all are there, as the IPFS nodes say', async () => {
+  it('reports all replicas when all peers are up', async () => {
     const overview = await when(({ peers }) => peers.every(({ inProgress }) => inProgress === 0))
     expect(overview.peers.map(({ peername, state, allocated }) => [peername, state, allocated])).toEqual([
       ['peer0', 'up', 3],
@@ -53,7 +53,7 @@ describe('an overview of three peers with embedded IPFS nodes', () => {
     expect(await liveReplicas()).toEqual([2, 2, 2, 2])
   })
 
-  it('says what is missing when one is killed, and what to do', async () => {
+  it('reports missing replicas and a fix when a peer is killed', async () => {
     // Its name comes with its pings, and later with the alert.
     await until(async () => (await client.metrics('ping')).some(({ peer }) => peer === cluster.at(1).id))
     await cluster.at(1).kill()
@@ -70,7 +70,7 @@ describe('an overview of three peers with embedded IPFS nodes', () => {
     expect(stdout).toMatch(/Restart\s+peer1/)
   })
 
-  it('has checks that name the loss, and end when it is repaired', async () => {
+  it('fails health checks until the lost replicas are repaired', async () => {
     const lost = await cluster.at(0).ctl('health', 'checks')
     expect(lost.stdout).toMatch(
       /^WARNING: 3 pins are under-replicated \(3 pins have 1 replica, 1 pin has 2 replicas\); peer1 is down/

@@ -31,7 +31,7 @@ describe('the pinning service of three peers', () => {
     await cluster[Symbol.asyncDispose]()
   })
 
-  it('shows on every peer, in the same order, what one of them was asked to pin', async () => {
+  it('lists pins in the same order on every peer', async () => {
     for (const cid of cids) {
       const answer = await fetch(`${urlOf(at(0))}/pins`, { method: 'POST', body: JSON.stringify({ cid }) })
       expect(answer.status).toBe(202)
@@ -43,7 +43,7 @@ describe('the pinning service of three peers', () => {
     expect(await list(at(2), 'limit=1000')).toEqual(first)
   })
 
-  it('tells apart what is lost with a peer and what is not, and its lists agree with its pins', async () => {
+  it('reports which pins are lost with a peer, consistently in lists and lookups', async () => {
     const [kept, lost] = [await pinOn(at(0)), await pinOn(at(2))]
     await until(async () => (await list(at(0), 'status=pinned')).count === PINS + 2)
     await at(2).kill()

@@ -28,7 +28,7 @@ describe('a cluster whose IPFS node is the proxy of another cluster', () => {
     directory[Symbol.dispose]()
   })
 
-  it('adds through both, and each peer of the lower one has a copy', async () => {
+  it('replicates an add to every peer of the inner cluster', async () => {
     const content = randomBytes(3_000_000)
     const cid = await addFile('first', content)
     await hasStatus(top, cid, ['pinned'])
@@ -39,7 +39,7 @@ describe('a cluster whose IPFS node is the proxy of another cluster', () => {
     await lower.join(at(0))
   })
 
-  it('unpins through both, also what the lower one has lost', async () => {
+  it('unpins in both clusters, even if the inner cluster has lost the pin', async () => {
     const [cid, lost] = [await addFile('second', randomBytes(1000)), await addFile('lost', randomBytes(1000))]
     await hasStatus(top, lost, ['pinned'])
     expect((await at(1).ctl('pin', 'rm', lost)).code).toBe(0)
@@ -49,7 +49,7 @@ describe('a cluster whose IPFS node is the proxy of another cluster', () => {
     for (const each of [cid, lost]) await hasStatus(top, each, ['unpinned'])
   })
 
-  it('puts back what the lower one has lost', async () => {
+  it('restores pins that the inner cluster has lost', async () => {
     const cid = await addFile('third', randomBytes(1000))
     await hasStatus(top, cid, ['pinned'])
     expect((await at(1).ctl('pin', 'rm', cid)).code).toBe(0)
@@ -58,7 +58,7 @@ describe('a cluster whose IPFS node is the proxy of another cluster', () => {
     await hasStatus(at(0), cid, ['pinned', 'pinned'])
   })
 
-  it('takes a client of Kubo through both', async () => {
+  it('serves a Kubo client through both proxies', async () => {
     const client = create({ url: `http://127.0.0.1:${proxyPort(top)}` })
     const { cid } = await client.add('through two proxies')
     expect(await textOf(client.cat(cid))).toBe('through two proxies')
@@ -70,7 +70,7 @@ describe('a cluster whose IPFS node is the proxy of another cluster', () => {
     await until(async () => !(await hasPin(at(0), String(cid))))
   })
 
-  it('waits for the lower one when it is away', async () => {
+  it('waits while the inner cluster is down', async () => {
     await at(0).kill()
     const answer = await fetch(`http://127.0.0.1:${proxyPort(top)}/api/v0/id`, { method: 'POST' })
     expect(answer.status).toBe(502)

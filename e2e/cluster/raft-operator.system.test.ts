@@ -10,7 +10,7 @@ import { makeRaftPeers } from '../harness/raft.ts'
 import { until } from '../harness/until.ts'
 
 /** Tests build on each other: the cluster grows, shrinks, loses its majority, and is recovered. */
-describe('whoever runs peers that follow a leader', () => {
+describe('operating a Raft cluster', () => {
   const cluster = new TestCluster()
   let peers: Peer[]
   let cids: string[]
@@ -22,7 +22,7 @@ describe('whoever runs peers that follow a leader', () => {
   })
   afterAll(async () => cluster[Symbol.asyncDispose]())
 
-  it('adds a peer by --bootstrap, and takes it out with ctl, which ends it', async () => {
+  it('adds a peer with --bootstrap, and shuts it down with peers rm', async () => {
     const fourth = await cluster.make(OUR_BINS, { init: ['--consensus', 'raft'] })
     await fourth.start('ready', ['--bootstrap', at(0).swarmAddress])
     await untilPinsetsMatch([...peers, fourth], cids, 0)
@@ -32,7 +32,7 @@ describe('whoever runs peers that follow a leader', () => {
     expect(existsSync(join(fourth.directory, 'peer', 'raft.old.0'))).toBe(true)
   })
 
-  it('is told who is missing when most peers are gone, and reads on', async () => {
+  it('reports the down members and still serves reads after quorum loss', async () => {
     await at(1).kill()
     await at(2).kill()
     await until(async () => (await sync()).missing_peers?.length === 2)
@@ -55,7 +55,7 @@ describe('whoever runs peers that follow a leader', () => {
     for (const cid of cids) expect(stdout).toContain(cid)
   })
 
-  it('recovers the cluster on a peer that is left, and adds another one to it', async () => {
+  it('recovers the cluster from a surviving peer and adds a new member', async () => {
     await at(0).kill()
     expect(await at(0).service(['state', 'raft', 'force-new-cluster', '-f'])).toMatchObject({ code: 0 })
     delete at(0).env.CLUSTER_RAFT_INITPEERSET

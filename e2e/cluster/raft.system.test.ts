@@ -11,7 +11,7 @@ import { until } from '../harness/until.ts'
 /** More of them: `IPFS_CLUSTER_TEST_KILLS=20 npm test -- cluster/raft.test.ts`. */
 const KILLS = Number(process.env.IPFS_CLUSTER_TEST_KILLS ?? 3)
 
-describe('three peers that follow a leader', () => {
+describe('three Raft peers', () => {
   const cluster = new TestCluster()
   let peers: Peer[]
 
@@ -21,7 +21,7 @@ describe('three peers that follow a leader', () => {
   afterAll(async () => cluster[Symbol.asyncDispose]())
 
   it(
-    `keep every acknowledged pin, whichever of them is killed, ${KILLS} times`,
+    `keep every acknowledged pin across ${KILLS} kills of any member`,
     async () => {
       const acknowledged = new Set<string>()
       let next = 0
@@ -57,7 +57,7 @@ describe('three peers that follow a leader', () => {
     120_000 + KILLS * 60_000
   )
 
-  it('take changes again soon after their leader was killed', async () => {
+  it('accept writes soon after the leader is killed', async () => {
     const leader = peers.find(({ daemon }) => /this peer is the leader/.test(lastRole(daemon.stderr)))
     const [other] = peers.filter((peer) => peer !== leader)
     await leader?.kill()

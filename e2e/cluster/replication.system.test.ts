@@ -36,7 +36,7 @@ describe('pins with two to three replicas on five peers', () => {
     directory[Symbol.dispose]()
   })
 
-  it('have two live replicas again after two peers were killed, and three when these are back', async () => {
+  it('return to two replicas after two peers are killed, and to three when the peers restart', async () => {
     const dead = [at(3), at(4)]
     // Counted before, as the repair may be faster than the test on a busy machine.
     const endangered = (await Promise.all(cids.map(async (cid) => look(cid)))).filter(({ allocations }) =>
@@ -49,7 +49,7 @@ describe('pins with two to three replicas on five peers', () => {
     await everyPinIs(({ allocations, live, held }) => allocations.length === 3 && live === 3 && held === 3)
   })
 
-  it('leave a peer that is drained, and never have fewer replicas meanwhile', async () => {
+  it('move off a drained peer without losing replicas', async () => {
     operator = await startOperator(join(directory.path, 'operator'), cluster)
     const leaving = at(0)
     const before = (await Promise.all(cids.map(async (cid) => look(cid)))).filter(({ allocations }) =>

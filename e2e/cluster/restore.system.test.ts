@@ -10,7 +10,7 @@ const backup = join(directory.path, 'backup.json')
 
 afterAll(() => directory[Symbol.dispose]())
 
-it('a backup is restored to new peers, which are started one after the other', async () => {
+it('restores a backup to new peers that start sequentially', async () => {
   {
     await using old = new TestCluster({ env: TWO_REPLICAS })
     const first = await old.add()

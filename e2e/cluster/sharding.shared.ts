@@ -54,14 +54,14 @@ export function spreads(open: () => Promise<Setting>): void {
     await setting[Symbol.asyncDispose]()
   })
 
-  it('has two shards on each of them', async () => {
+  it('has two shards on each peer', async () => {
     expect(pins).toHaveLength(8)
     const counts = Map.groupBy(pins, ({ allocations }) => allocations.join())
     expect([...counts.values()].map((each) => each.length)).toEqual([2, 2, 2, 2])
     for (const { shard_size: size } of pins) expect(size).toBeLessThan(SHARD_SIZE)
   })
 
-  it('is on each of them as its shards and no more', async () => {
+  it('stores only the allocated shards on each peer', async () => {
     const sum = pins.reduce((total, { shard_size: size }) => total + size, 0)
     expect(sum).toBeLessThan(CONTENT.length * 1.01)
     await collectGarbage()
@@ -75,7 +75,7 @@ export function spreads(open: () => Promise<Setting>): void {
     expect(grown.reduce((total, bytes) => total + bytes, 0)).toBeLessThan(CONTENT.length * 1.05)
   })
 
-  it('can be read from a node that has nothing of it', async () => {
+  it('can be read from a node that holds none of its shards', async () => {
     const { outsider, nodes } = setting
     for (const node of nodes) {
       const { Addresses } = (await rpc(node, 'id')) as { Addresses: string[] }
@@ -85,7 +85,7 @@ export function spreads(open: () => Promise<Setting>): void {
     expect(CONTENT.equals(Buffer.from(await answer.arrayBuffer()))).toBe(true)
   })
 
-  it('is gone from all of them when it is unpinned', async () => {
+  it('is removed from all peers when unpinned', async () => {
     const parts = await pinsOf(at(0), 'all')
     const { status } = await fetch(`${at(0).rest}/pins/${root}`, { method: 'DELETE' })
     expect(status).toBe(200)

@@ -5,7 +5,7 @@ import { OUR_BINS } from '../harness/peer.ts'
 import { ENV, spreads } from './sharding.shared.ts'
 import type { Node } from './sharding.shared.ts'
 
-describe('a file that is spread over four peers', () => {
+describe('a file sharded across four peers', () => {
   spreads(async () => {
     const cluster = new TestCluster({ env: ENV })
     const apart = new TestCluster()

@@ -13,7 +13,7 @@ const PINS = 3000
 const MORE = 1000
 const CLIENTS = 4
 
-describe('a peer that has much to catch up with', () => {
+describe('a peer that is far behind', () => {
   const directories = Array.from({ length: 2 }, temporaryDirectory)
   const secret = randomBytes(32).toString('hex')
   let ipfs: MockIpfs
@@ -34,7 +34,7 @@ describe('a peer that has much to catch up with', () => {
     for (const directory of directories) directory[Symbol.dispose]()
   })
 
-  it('goes on where it was when it is killed in the middle, again and again', async () => {
+  it('resumes syncing after repeated kills', async () => {
     const join = (): Promise<void> => fresh.start('rest', ['--bootstrap', full.swarmAddress])
     let last = 0
     for (let kills = 0; kills < 3 && last < PINS; kills++) {
@@ -53,7 +53,7 @@ describe('a peer that has much to catch up with', () => {
     expect(await pinset(fresh)).toEqual(await pinset(full))
   })
 
-  it('has all that was pinned while it was away, and says so', async () => {
+  it('receives all pins added while it was down and logs the sync', async () => {
     await fresh.kill()
     await pin(full, PINS, PINS + MORE)
     await fresh.start('rest', ['--bootstrap', full.swarmAddress])

@@ -47,7 +47,7 @@ describe('three peers', () => {
     for (const directory of directories) directory[Symbol.dispose]()
   })
 
-  it('see one another', async () => {
+  it('discover each other', async () => {
     for (const peer of peers) {
       await until(async () => {
         const { stdout } = await peer.ctl('peers', 'ls')
@@ -56,7 +56,7 @@ describe('three peers', () => {
     }
   })
 
-  it('pin everywhere what is pinned on one, with its options, and unpin it', async () => {
+  it('replicate a pin with its options, and then its removal', async () => {
     const cid = rawCid('shared').toString()
     const added = await at(0).ctl('pin', 'add', '--ns', '--name', 'shared', '--metadata', 'a=b', cid)
     expect(added).toMatchObject({ code: 0, stderr: '' })
@@ -98,7 +98,7 @@ describe('three peers', () => {
     expect(stdout).toContain('INFO  cluster: ** IPFS Cluster is READY **\n')
   })
 
-  it('lets a peer that was killed catch up', async () => {
+  it('let a killed peer catch up', async () => {
     await at(2).kill()
     const cids = Array.from({ length: 50 }, (_, n) => rawCid(`missed ${n}`).toString())
     for (const cid of cids) expect((await fetch(`${at(0).rest}/pins/${cid}`, { method: 'POST' })).status).toBe(200)

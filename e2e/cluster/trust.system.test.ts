@@ -8,7 +8,7 @@ import { pin, pinnedCids } from '../harness/pins.ts'
 import { until } from '../harness/until.ts'
 
 /** A change of a peer that nobody has to trust is heard by all; one that is refused shows in nothing. */
-describe('a peer whose configuration trusts nobody', () => {
+describe('a peer with no trusted peers', () => {
   let cluster: TestCluster
   let writer: Peer
   let careful: Peer
@@ -23,14 +23,14 @@ describe('a peer whose configuration trusts nobody', () => {
   })
   afterAll(async () => cluster[Symbol.asyncDispose]())
 
-  it('takes no pins of a peer that it is told to join but not to trust', async () => {
+  it('ignores pins from a bootstrap peer with --no-trust', async () => {
     await careful.start('ready', ['--no-trust', '--bootstrap', writer.swarmAddress])
     await pinned(writer, 'unheard')
     await wasHeard('first')
     expect(await pinnedCids(careful)).toEqual(new Set([cid('first')]))
   })
 
-  it('takes those of a peer that it joins, for as long as it runs', async () => {
+  it('accepts pins from a bootstrap peer while running', async () => {
     expect(await careful.stop()).toBe(0)
     await careful.start('ready', ['--bootstrap', writer.swarmAddress])
     const all = new Set(['before', 'unheard', 'first'].map(cid))
@@ -39,7 +39,7 @@ describe('a peer whose configuration trusts nobody', () => {
     await until(async () => (await pinnedCids(careful)).has(cid('during')))
   })
 
-  it('has forgotten that when it is started again, and its configuration is as it was', async () => {
+  it('does not persist its trust in a bootstrap peer', async () => {
     expect(await careful.stop()).toBe(0)
     expect(readFileSync(join(careful.directory, 'peer/service.json'), 'utf8')).toBe(configuration)
     await careful.start()

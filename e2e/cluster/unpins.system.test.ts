@@ -6,7 +6,7 @@ import { Peer } from '../harness/peer.ts'
 import { pinMany, unpin } from '../harness/pins.ts'
 import { until } from '../harness/until.ts'
 
-describe('an IPFS node is rid of', () => {
+describe('an IPFS node eventually unpins', () => {
   const directory = temporaryDirectory()
   let ipfs: MockIpfs
   let peer: Peer
@@ -42,7 +42,7 @@ describe('an IPFS node is rid of', () => {
     await until(async () => (await statusOf(cids[0] ?? '')) === 'unpinned')
   })
 
-  it('pins that an import leaves out', async () => {
+  it('pins that an import omits', async () => {
     const [kept = ''] = await pinMany(peer, 'import', 50)
     await until(async () => ipfs.pinned === 50)
     await peer.stop()

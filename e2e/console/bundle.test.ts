@@ -8,12 +8,12 @@ describe('the built web console', () => {
     .filter((name) => name.endsWith('.br'))
     .map((name) => statSync(join(CONSOLE_DIRECTORY, name)).size)
 
-  it('is loaded with at most 60 kB', () => {
+  it('loads at most 60 kB', () => {
     expect(sizes.length).toBeGreaterThan(3)
     expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(60_000)
   })
 
-  it('refers to its own files, by relative addresses', () => {
+  it('uses relative URLs for its assets', () => {
     const page = readFileSync(join(CONSOLE_DIRECTORY, 'index.html'), 'utf8')
     const links = [...page.matchAll(/(?:src|href)="([^"]+)"/g)].map(([, link]) => link)
     expect(links).toHaveLength(3)

@@ -52,14 +52,14 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     await cluster[Symbol.asyncDispose]()
   })
 
-  it('says at once that nothing is there yet, and leads to adding a file', async () => {
+  it('shows an empty state that links to the upload page', async () => {
     await shows('Nothing is pinned yet.')
     await isAccessible()
     await page.getByRole('link', { name: 'Add a file' }).click()
     await shows('Drop files or directories here')
   })
 
-  it('adds files, also while another screen is open, until all replicas are there', async () => {
+  it('uploads files in the background until they are fully replicated', async () => {
     await page.getByLabel('Choose files').setInputFiles([
       { name: 'holiday.png', mimeType: 'image/png', buffer: IMAGE },
       { name: HOSTILE.html, mimeType: 'text/html', buffer: Buffer.from('<script>alert(1)</script>') }
@@ -76,7 +76,7 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
       .waitFor()
   })
 
-  it('finds a pin and changes it, by the keyboard alone', async () => {
+  it('finds and edits a pin using only the keyboard', async () => {
     await page.keyboard.press('/')
     await page.getByRole('searchbox').and(page.locator(':focus')).waitFor()
     await page.keyboard.type('HOLI')
@@ -106,7 +106,7 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     await isAccessible()
   })
 
-  it('keeps what somebody else has changed meanwhile, and what was typed', async () => {
+  it('preserves both concurrent changes and unsaved input', async () => {
     await browser.goTo('Pins')
     await page.getByRole('link', { name: 'summer.png' }).click()
     const cid = new URL(page.url()).hash.split('/').at(-1) ?? ''
@@ -148,7 +148,7 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     await fitsWidth()
   })
 
-  it('takes a peer out of service, and back', async () => {
+  it('takes a peer out of service and returns it to service', async () => {
     await browser.goTo('Peers')
     const peer = rowOf('peer2')
     await peer.getByRole('button').click()
@@ -164,7 +164,7 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     await isAccessible()
   })
 
-  it('plans moves, and says that there are none', async () => {
+  it('shows an empty rebalancing plan', async () => {
     await browser.goTo('Moves')
     await page.getByRole('button', { name: 'Make a plan' }).click()
     await shows('The peers are equally full')
@@ -201,7 +201,7 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     await isAccessible()
   })
 
-  it('says what is wrong when a peer is killed, and which pins are concerned', async () => {
+  it('shows the problem and the affected pins when a peer is killed', async () => {
     await browser.goTo('Overview')
     const { allocations } = (await (await fetch(`${cluster.at(0).rest}/allocations?limit=1`)).json()) as Pin
     killed = cluster.peers.find((peer) => peer !== cluster.at(0) && allocations.includes(peer.id)) ?? cluster.at(1)
@@ -216,7 +216,7 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     await isAccessible()
   })
 
-  it('removes a pin after a question', async () => {
+  it('removes a pin after confirmation', async () => {
     await browser.goTo('Pins')
     await page.getByRole('link', { name: HOSTILE.html }).click()
     await page.getByRole('button', { name: 'Unpin' }).click()
@@ -225,7 +225,7 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     await shows('summer.png')
   })
 
-  it('asks for a login itself if the peer has users', async () => {
+  it('shows a login form if the peer requires authentication', async () => {
     killed.env['CLUSTER_RESTAPI_BASICAUTHCREDENTIALS'] = 'ann:secret'
     await killed.start()
     await page.goto(`${killed.rest}/console/`)
@@ -241,7 +241,7 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     await page.getByLabel('User').waitFor()
   })
 
-  it('goes on with uploads after a login that expired in the middle of them', async () => {
+  it('resumes uploads after the login expires', async () => {
     using directory = temporaryDirectory()
     const [plan, draft] = ['plan.txt', 'draft.txt'].map((name) => join(directory.path, name)) as [string, string]
     for (const path of [plan, draft]) writeFileSync(path, path)
@@ -281,7 +281,7 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     await shows(plan)
   })
 
-  it('says that its peer has died, and goes on when it is back', async () => {
+  it('reports that its peer is down and reconnects', async () => {
     await browser.goTo('Overview')
     await shows(/peers up/)
     await killed.kill()
@@ -291,7 +291,7 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     await page.getByText('The peer of this page does not respond').waitFor({ state: 'detached' })
   })
 
-  it('tells times by the clock of the peer if that of the computer is wrong', async () => {
+  it('uses the peer\'s clock when the browser has clock skew', async () => {
     const late = await page.context().newPage()
     await late.addInitScript('{ const now = Date.now; Date.now = () => now() + 3_600_000 }')
     await late.goto(`${proxy.url}console/`)
@@ -304,7 +304,7 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     await late.close()
   })
 
-  it('ran no script of others, and sent no request elsewhere', () => {
+  it('runs no third-party scripts and sends no cross-origin requests', () => {
     expect(browser.faults).toEqual([])
   })
 

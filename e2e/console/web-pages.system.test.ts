@@ -14,7 +14,7 @@ interface Description {
   paths: Record<string, Record<string, unknown>>
 }
 
-needs('chromium').describe('a page of another site in a browser on the machine of a peer', () => {
+needs('chromium').describe('a cross-origin page in a browser on the peer\'s machine', () => {
   const chromium = pathOf('chromium')
   const directory = temporaryDirectory()
   let peer: Peer
@@ -34,7 +34,7 @@ needs('chromium').describe('a page of another site in a browser on the machine o
     directory[Symbol.dispose]()
   })
 
-  it('changes nothing by forms, fetch and pictures', async () => {
+  it('cannot make changes through forms, fetch or images', async () => {
     const targets = [...(await restRequests(peer.rest)), ...pinsvcRequests(), ...ipfsRequests()]
     await using site = await HostileSite.open(targets)
     await using _browser = new Browser(chromium, `http://evil.example:${site.port}/page`, {
@@ -48,7 +48,7 @@ needs('chromium').describe('a page of another site in a browser on the machine o
   })
 
   // Only Linux has 127.0.0.2 by default.
-  needs('linux').it('changes and reads nothing under a name that leads to the peer by now', async () => {
+  needs('linux').it('cannot read or change anything through DNS rebinding', async () => {
     const requests = [...(await restRequests('')), { method: 'GET', url: '/allocations' }]
     await using site = await HostileSite.open(requests, { host: '127.0.0.2', port: peer.restPort }, peer.restPort)
     await using _browser = new Browser(chromium, `http://evil.example:${peer.restPort}/page`, {
@@ -60,7 +60,7 @@ needs('chromium').describe('a page of another site in a browser on the machine o
     expect(await snapshot()).toEqual(before)
   })
 
-  it('could do all that if it were a program', async () => {
+  it('sends requests that would succeed from a non-browser client', async () => {
     for (const { method, url } of ipfsRequests().filter((request) => request.url.includes('pin/add'))) {
       expect([200, 405]).toContain((await fetch(url, { method })).status)
     }

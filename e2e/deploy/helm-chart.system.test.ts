@@ -97,13 +97,13 @@ function variables(values: readonly string[]): string[] {
   return containers.flatMap(({ env }) => env.map(({ name, value = '' }) => `${name}=${value}`))
 }
 
-it('the Helm chart runs the programs that it is released with', () => {
+it('the appVersion of the Helm chart matches the release', () => {
   const { version } = JSON.parse(readFileSync(join(CHART, '../../../lerna.json'), 'utf8')) as { version: string }
   expect(parse(readFileSync(join(CHART, 'Chart.yaml'), 'utf8'))).toMatchObject({ version, appVersion: version })
 })
 
 needs('helm').describe('the Helm chart', () => {
-  it('passes its linter', () => {
+  it('passes helm lint', () => {
     const { status, stdout } = spawnSync('helm', ['lint', '--strict', CHART], { encoding: 'utf8' })
     expect([status, stdout]).toEqual([0, expect.stringContaining('0 chart(s) failed')])
   })
@@ -147,7 +147,7 @@ needs('helm').describe('the Helm chart', () => {
     expect(variables(['ipfs.embedded=true'])).toContain(`CLUSTER_LIMITS_STORAGE=${9 * 2 ** 30}B`)
   })
 
-  it('has no secret in it, and makes one that no other installation has', () => {
+  it('generates a unique cluster secret for each installation', () => {
     const secretOf = (all: readonly Manifest[]): string => secretValue(all, 'films-ipfs-cluster', 'cluster-secret')
     const [one, other] = [secretOf(manifests([])), secretOf(manifests([]))]
     expect(one).toMatch(/^[0-9a-f]{64}$/)
@@ -189,7 +189,7 @@ needs('helm').describe('the Helm chart', () => {
     expect(() => render(values)).toThrow(message)
   })
 
-  it('allows connections only to the ports in use, and to open ones only from their clients', () => {
+  it('allows only the ports in use, and restricts unauthenticated ports to their clients', () => {
     const rules = (values: string[]): unknown =>
       manifests(values).find(({ kind }) => kind === 'NetworkPolicy')?.spec.ingress
     const release = { 'app.kubernetes.io/name': 'ipfs-cluster', 'app.kubernetes.io/instance': 'films' }
@@ -208,7 +208,7 @@ needs('helm').describe('the Helm chart', () => {
 })
 
 needs('helm').describe('the Helm chart with the Prometheus Operator', () => {
-  it('has the alert rules, and a monitor for the port of the metrics', () => {
+  it('creates the alert rules and a ServiceMonitor for the metrics port', () => {
     const all = manifests(['metrics.enabled=true', 'metrics.operator=true', 'metrics.labels.release=prometheus'])
     const { groups } = parse(readFileSync(join(CHART, 'monitoring/alerts.yml'), 'utf8')) as { groups: object[] }
     const metadata = expect.objectContaining({ labels: expect.objectContaining({ release: 'prometheus' }) })
@@ -252,7 +252,7 @@ async function makePods(all: readonly Manifest[], machines: Machines, directory:
 }
 
 needs('helm', 'namespaces').describe('the pods of the Helm chart', () => {
-  it.each(['crdt', 'raft'])('find each other, pin, and come back, with %s', async (consensus) => {
+  it.each(['crdt', 'raft'])('discover each other, pin, and survive a restart with %s', async (consensus) => {
     await using machines = await Machines.open()
     using directory = temporaryDirectory()
     const pods = await makePods(manifests(['ipfs.embedded=true', `consensus=${consensus}`]), machines, directory.path)

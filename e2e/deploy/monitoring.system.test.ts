@@ -71,7 +71,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
 }
 
 needs('prometheus').describe('the alerts', () => {
-  it('fire when the fault has lasted for their time, and not before', () => {
+  it('fire only after the fault has lasted for the configured duration', () => {
     const tests = rules.map(({ alert, for: duration = '0m' }) => {
       const { series, since } = FAULTS[alert] ?? { series: {}, since: 0 }
       const firesAt = since + minutes(duration)

@@ -33,7 +33,7 @@ needs('curl', 'tar').describe('a release', () => {
   }, 900_000)
   afterAll(() => machine[Symbol.dispose]())
 
-  it('has the hash of each file', () => {
+  it('includes a checksum for each file', () => {
     const files = readdirSync(RELEASE).filter((name) => name.startsWith('ipfs-cluster-'))
     const hash = (name: string): string =>
       createHash('sha256')
@@ -44,7 +44,7 @@ needs('curl', 'tar').describe('a release', () => {
   })
 
   /** What public roles for Ansible do with the archives of the Go release. */
-  it('is fetched, unpacked and linked as the Go release is, and runs a peer', async () => {
+  it('installs like the Go release and runs a peer', async () => {
     const [version = ''] = /v\d[^_]*/.exec(readdirSync(RELEASE).join('\n')) ?? []
     const opt = join(machine.path, 'opt', version)
     const bins = join(machine.path, 'bin')
@@ -74,7 +74,7 @@ needs('curl', 'tar').describe('a release', () => {
 
   // Releases are made on this platform: what Node compresses differs between kinds of processors.
   needs('linux-amd64').it(
-    'has the same bytes when it is made again in another directory',
+    'is reproducible in another directory',
     async () => {
       using copy = await copyOfCheckout()
       await makeRelease(copy.path)

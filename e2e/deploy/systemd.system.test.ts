@@ -30,13 +30,13 @@ needs('systemd', 'python').describe('the systemd units', () => {
     expect([status, stderr]).toEqual([0, ''])
   })
 
-  it('let the peer do little besides its work', () => {
+  it('sandbox the peer', () => {
     const unit = join(UNITS, 'ipfs-cluster-service.service')
     const report = execFileSync('systemd-analyze', ['security', '--offline=yes', unit], { encoding: 'utf8' })
     expect(Number(/Overall exposure level for .*: ([\d.]+)/.exec(report)?.[1])).toBeLessThan(2)
   })
 
-  it('are told when the peer is READY', async () => {
+  it('receive a readiness notification from the peer', async () => {
     using directory = temporaryDirectory()
     const socket = join(directory.path, 'notify')
     const listener = new Program('python3', ['-c', LISTEN, socket])

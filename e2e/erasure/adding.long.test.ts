@@ -11,8 +11,8 @@ interface Results {
   rows: { ours: { name: string; value: number; unit: string } }[]
 }
 
-describe('adding a large file in an erasure code', () => {
-  it('takes at most 50 MiB more memory than in two replicas, at 0.7 times the speed or more', async () => {
+describe('adding a large file with erasure coding', () => {
+  it('uses at most 50 MiB more memory than two replicas and reaches 70 percent of the speed', async () => {
     using directory = temporaryDirectory()
     const file = join(directory.path, 'results.json')
     const args = ['--conditions=@ipfs-cluster/source', BENCH, ...SCALE, '--json', file, 'coded-adds']

@@ -67,8 +67,8 @@ describe('the cluster DAG of an add', () => {
   })
 })
 
-describe('the shards of a coded item', () => {
-  it('stay when a reallocation by a partitioned peer restores the mark of their add', async () => {
+describe('the shards of an erasure-coded pin', () => {
+  it('are kept when a partitioned peer\'s reallocation restores their pending add', async () => {
     await peer.add(big(), { redundancy: 'standard' })
     const shards = await peer.pinsOf('shard-pin')
     const index = shards.values().find(({ reference }) => reference === null)!
@@ -162,7 +162,7 @@ describe('content stored in replicas', () => {
 })
 
 describe('small content', () => {
-  it('is stored in as many replicas as tolerate the same losses', async () => {
+  it('is replicated with equivalent fault tolerance', async () => {
     const added = await peer.add([file('f', noise(MIB / 2))])
     const { redundancy, allocations } = await peer.convert(added.cid!, 'strong')
     expect(redundancy).toContain('stored as 4 replicas: content under')
@@ -254,7 +254,7 @@ describe('adding a pinned item', () => {
     ['standard', 'strong', 9],
     ['none', 'standard', 8],
     ['standard', 'none', 0]
-  ] as const)('with redundancy %s, then %s, only keeps the pins of the last one', async (first, second, parts) => {
+  ] as const)('with redundancy %s, then %s, keeps only the pins of the second add', async (first, second, parts) => {
     await peer.add(big(), { redundancy: first, name: 'first' })
     await peer.add(big(), { redundancy: second, name: 'second' })
     expect(await peer.cluster.pinGet(root)).toMatchObject({ name: 'second' })
@@ -307,7 +307,7 @@ describe('an add of shards that are being removed', () => {
     return done.promise
   }
 
-  it('keeps shards that a scan would remove as the remains of another add', async () => {
+  it('keeps shards that a scan would remove as orphans of another add', async () => {
     await peer.add(big(), SHARDED)
     const before = await peer.pinsOf()
     const added = afterSearch(() => peer.add(big(), SHARDED))
@@ -372,7 +372,7 @@ describe('a lost item', () => {
 })
 
 describe('unpinning an erasure-coded item', () => {
-  it('keeps all shards of another one that begins alike', async () => {
+  it('keeps all shards of other content with the same prefix', async () => {
     const params = { redundancy: 'standard', shardSize: MIB } as const
     const start = noise(6 * MIB)
     const files = [noise(MIB, 2), noise(MIB, 3)].map((end) => file('f', Buffer.concat([start, end])))
@@ -385,7 +385,7 @@ describe('unpinning an erasure-coded item', () => {
     expect((await peer.pinsOf()).size).toBe(0)
   })
 
-  it('keeps all parts while another root references them', async () => {
+  it('keeps all shards while another root references them', async () => {
     const one = [file('a', noise(2 * MIB)), file('b', noise(2 * MIB, 2))]
     await peer.add(one, { redundancy: 'standard' })
     const roots = [...(await peer.pinsOf('meta-pin')).values()].map(({ cid }) => cid)
@@ -461,7 +461,7 @@ describe('a peer that is killed', () => {
     ['converting', 'replicas', async () => peer.convert(root, 'standard')],
     ['unpinning', 'code', async () => peer.cluster.unpin(root)],
     ['converting back', 'code', async () => peer.convert(root, 'none')]
-  ] as const)('while %s cleans up after its next start, whatever the moment was', async (_, before, work) => {
+  ] as const)('at any point while %s cleans up after a restart', async (_, before, work) => {
     if (before !== 'none') await peer.add(big(), { redundancy: before === 'code' ? 'standard' : 'none' })
     const moments = await momentsOf(async () => {
       await work()
@@ -484,7 +484,7 @@ describe('a peer that is killed', () => {
   })
 })
 
-describe('the remains of an operation of another peer', () => {
+describe('orphaned shards from another peer\'s operation', () => {
   it('are kept while that peer may continue', async () => {
     await peer.add(big(), { redundancy: 'standard' })
     const anchor = [...(await peer.pinsOf('shard-pin')).values()].find(({ reference }) => reference === null)!
@@ -520,14 +520,14 @@ describe('an unreadable list of shards', () => {
 describe('the expiry of an item', () => {
   const inSeconds = (seconds: number): Time => new Time(Math.floor(Date.now() / 1000) + seconds)
 
-  it('applies to all of its parts', async () => {
+  it('applies to all of its shards', async () => {
     await peer.add(big(), { redundancy: 'standard', expireAt: inSeconds(3600) })
     await peer.cluster.changePin(root, { expireAt: inSeconds(1) })
     expect((await peer.pinsOf()).size).toBe(9)
     await until('all parts are removed', async () => (await peer.pinsOf()).size === 0)
   })
 
-  it('can be extended, and then applies to all parts', async () => {
+  it('can be extended for all shards', async () => {
     // Parts that a Go peer has pinned have their own expiry.
     await peer.add(big(), { shard: true, shardSize: MIB, expireAt: inSeconds(1) })
     const { size } = await peer.pinsOf()

@@ -20,7 +20,7 @@ const SHARDS = 5
 const SOON = 10_000
 
 /** Each peer has an embedded IPFS node, and a shard: three of them are enough to read the file. */
-describe('a file that outlives any two of five peers', () => {
+describe('an erasure-coded file that tolerates losing two of five peers', () => {
   const directory = temporaryDirectory()
   const copy = join(directory.path, 'copy')
   const cluster = new TestCluster({ env: ENV })
@@ -38,7 +38,7 @@ describe('a file that outlives any two of five peers', () => {
     directory[Symbol.dispose]()
   })
 
-  it('is added in shards, one for each of them', async () => {
+  it('is added with one shard per peer', async () => {
     const path = join(directory.path, 'file')
     writeFileSync(path, CONTENT)
     const { code, stdout, stderr } = await cluster
@@ -54,7 +54,7 @@ describe('a file that outlives any two of five peers', () => {
     await until(async () => (await shardPins(cluster.at(4))).length === SHARDS + 1)
   })
 
-  it('is shown with what it has to spare, and verified by the peers that have it', async () => {
+  it('reports its fault tolerance and is verified by its peers', async () => {
     const list = await cluster.at(1).ctl('ec', 'ls')
     expect(list).toMatchObject({
       code: 0,
@@ -88,12 +88,12 @@ describe('a file that outlives any two of five peers', () => {
     }
   )
 
-  it('is read from the IPFS nodes that are left', async () => {
+  it('is readable from the surviving IPFS nodes', async () => {
     const answer = await fetch(`${cluster.at(0).ipfsRpc}/cat?arg=${root}`, { method: 'POST' })
     expect(CONTENT.equals(Buffer.from(await answer.arrayBuffer()))).toBe(true)
   })
 
-  it('is lost with two of the three peers that are left, which readers hear soon', async () => {
+  it('fails reads quickly after two of the three remaining peers are lost', async () => {
     for (const index of [1, 2]) await cluster.at(index).kill()
     const told = /can be read, and 3 are needed: restart \w+ of these peers: .*peer[12] /
     const begun = performance.now()

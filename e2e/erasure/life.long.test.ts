@@ -84,7 +84,7 @@ class Upload {
 }
 
 /** Peers with embedded IPFS nodes: two of their shards are enough to read an item. */
-describe('items of a cluster of four peers', () => {
+describe('erasure coding on four peers', () => {
   const directory = temporaryDirectory()
   const file = join(directory.path, 'file')
   const cluster = new TestCluster({ env: ENV })
@@ -125,7 +125,7 @@ describe('items of a cluster of four peers', () => {
     return stderr
   }
 
-  it('go from replicas into a code and back, in the IPFS nodes as well', async () => {
+  it('converts between replicas and shards, including on the IPFS nodes', async () => {
     writeFileSync(file, randomBytes(3 * MIB))
     const added = await cluster.at(0).ctl('add', '--quieter', '--name=n', '--metadata=k=v', file)
     root = added.stdout.trim()
@@ -146,7 +146,7 @@ describe('items of a cluster of four peers', () => {
     await nodesAgree()
   })
 
-  it('of which a killed peer had added a part are gone after its next start', async () => {
+  it('removes a partial add after the killed peer restarts', async () => {
     const [adder, other] = [cluster.at(2), cluster.at(0)]
     const { size } = await pinsetOf(other)
     const upload = new Upload(adder)
@@ -159,7 +159,7 @@ describe('items of a cluster of four peers', () => {
     await nodesAgree()
   })
 
-  it('are added also when a peer is killed that gets shards', async () => {
+  it('completes an add when a peer that receives shards is killed', async () => {
     const [adder, holder] = [cluster.at(0), cluster.at(3)]
     const upload = new Upload(adder)
     await until(async () => (await pinsetOf(adder)).size > 10)

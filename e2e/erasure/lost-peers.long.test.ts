@@ -29,7 +29,7 @@ const KINDS = [
 ] as const
 
 for (const { nodes, name, limit } of KINDS) {
-  needs('kubo').describe(`a coded file on six peers with ${name}`, () => {
+  needs('kubo').describe(`an erasure-coded file on six peers with ${name}`, () => {
     const directory = temporaryDirectory()
     const source = join(directory.path, 'source')
     const copy = join(directory.path, 'copy')
@@ -47,7 +47,7 @@ for (const { nodes, name, limit } of KINDS) {
       directory[Symbol.dispose]()
     })
 
-    it(`takes at most ${limit} times its size, and 0.3 times on any of them`, async () => {
+    it(`uses at most ${limit} times its size in total, and 0.3 times per peer`, async () => {
       const { peers: all } = peers.cluster
       const atFirst = await Promise.all(all.map(repositoryOf))
       const { code, stdout, stderr } = await at(0).ctl('add', '--quieter', '--redundancy=standard', source)
@@ -62,11 +62,11 @@ for (const { nodes, name, limit } of KINDS) {
       expect(Math.max(...used)).toBeLessThanOrEqual(0.3)
     }, 600_000)
 
-    it('is read by a Kubo that is no member', async () => {
+    it('is readable by a Kubo node outside the cluster', async () => {
       expect(await peers.readOutside(root)).toBe(digest)
     }, 600_000)
 
-    describe('while nothing is rebuilt', () => {
+    describe('without repair', () => {
       beforeAll(async () => {
         for (const { id } of peers.cluster.peers) await command('peers', 'maintenance', id)
       })
@@ -95,7 +95,7 @@ for (const { nodes, name, limit } of KINDS) {
         600_000
       )
 
-      it('is lost with three peers, which readers hear within five seconds', async () => {
+      it('fails reads within five seconds after three peers are lost', async () => {
         await without([1, 2, 3], async (reader) => {
           const begun = performance.now()
           const { code, stdout, stderr } = await reader.ctl('get', root, '-o', copy)
@@ -108,7 +108,7 @@ for (const { nodes, name, limit } of KINDS) {
       }, 300_000)
     })
 
-    it('is whole again when a peer is gone for good, out of four bytes for each', async () => {
+    it('is repaired after a permanent peer loss, reading four bytes per rebuilt byte', async () => {
       await peers.add(nodes)
       const gone = at(5)
       const before = await shardPins(at(0))
@@ -136,7 +136,7 @@ for (const { nodes, name, limit } of KINDS) {
       }
     }, 600_000)
 
-    it('is whole again when the next one is gone, for ordinary IPFS nodes too', async () => {
+    it('is repaired after a second loss and stays readable by ordinary IPFS nodes', async () => {
       await peers.kill([at(4)])
       await allWhole()
       expect(await readByCtl(at(0))).toBe(digest)

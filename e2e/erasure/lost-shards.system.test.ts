@@ -22,7 +22,7 @@ describe('an IPFS node that is not in the cluster', () => {
     directory[Symbol.dispose]()
   })
 
-  it('serves a file through its gateway of which two shards were lost just now', async () => {
+  it('serves a file through its gateway immediately after two shards are lost', async () => {
     await file.loseTwoPeers()
     const answer = await fetch(`${reader?.gateway}/ipfs/${file.root}`)
     expect(answer.status).toBe(200)

@@ -43,7 +43,7 @@ needs('root').describe('the shards of a file on five peers', () => {
     directory[Symbol.dispose]()
   })
 
-  it('stay with a peer that is away for maintenance, until that ends', async () => {
+  it('stay on a peer that is down until its maintenance ends', async () => {
     const away = at(4)
     expect(await at(0).ctl('peers', 'maintenance', '--for=1h', away.id)).toMatchObject({ code: 0 })
     await away.killWithNode()
@@ -54,7 +54,7 @@ needs('root').describe('the shards of a file on five peers', () => {
     await everyPin(shards, view(), ({ allocations, live }) => allocations.length === 1 && live === 1)
   })
 
-  it('move to peers that join, each to one of its own, but not to one whose disk is full', async () => {
+  it('spread to distinct new peers, skipping a peer with a full disk', async () => {
     expect(new Set([...(await holders()).values()].flat()).size).toBe(SHARDS - 1)
     const full = join(directory.path, 'full')
     disk = new SmallDisk(full, 200)

@@ -24,7 +24,7 @@ const QUEUED = 1100
 needs('prometheus', 'strace', 'prlimit').describe('the alerts', () => {
   const { cluster, nodes } = useMonitoredCluster()
 
-  it('become true in real faults, and false after them', async () => {
+  it('trigger on real faults and resolve afterward', async () => {
     const [first, second, third] = [cluster.at(0), cluster.at(1), cluster.at(2)]
     const alerts = new Map(readAlertRules().map(({ alert, expr }) => [alert, faster(expr, alert)]))
     expect(alerts.size).toBe(15)

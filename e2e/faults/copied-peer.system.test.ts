@@ -6,8 +6,8 @@ import { TestCluster } from '../harness/cluster.ts'
 import type { Peer } from '../harness/peer.ts'
 import { until } from '../harness/until.ts'
 
-describe('a peer with the identity of another one, as of a machine that was cloned', () => {
-  it('is reported by all, and brings its pins along once it has an identity of its own', async () => {
+describe('a cloned peer with a duplicate identity', () => {
+  it('is reported by all peers, and syncs its pins after it gets a new identity', async () => {
     await using cluster = new TestCluster()
     const witness = await cluster.add()
     const original = await cluster.add()

@@ -7,7 +7,7 @@ import type { Peer } from '../harness/peer.ts'
 import { ipfsPins } from '../harness/pins.ts'
 import { until } from '../harness/until.ts'
 
-describe('a peer whose disk flips a bit of its embedded IPFS node', () => {
+describe('a peer with a flipped bit in its embedded IPFS node', () => {
   const cluster = new TestCluster({ env: { CLUSTER_IPFSHTTP_CONNECTSWARMSDELAY: '10ms' } })
   const content = randomBytes(3_000_000)
   let hit: Peer
@@ -24,12 +24,12 @@ describe('a peer whose disk flips a bit of its embedded IPFS node', () => {
   })
   afterAll(async () => cluster[Symbol.asyncDispose]())
 
-  it('gives the right bytes, which the other peer still has', async () => {
+  it('serves the correct content from another replica', async () => {
     flipBit(hit)
     expect(content.equals(await download(hit))).toBe(true)
   })
 
-  it('says that it lacks the content while nobody has it, and is whole again after a recover', async () => {
+  it('reports missing content while no replica is available, and is healthy after recover', async () => {
     expect(await other.stop()).toBe(0)
     flipBit(hit)
     // Reads what is stored.

@@ -29,7 +29,7 @@ let number = 0
 
 afterAll(() => directory[Symbol.dispose]())
 
-needs('root').describe('a peer on a disk that gets full', () => {
+needs('root').describe('a peer whose disk fills up', () => {
   const root = join(directory.path, 'whole')
   let disk: SmallDisk
   let peer: Peer
@@ -46,7 +46,7 @@ needs('root').describe('a peer on a disk that gets full', () => {
     disk[Symbol.dispose]()
   })
 
-  it('refuses what it cannot keep, answers what it is asked, and goes on when there is room again', async () => {
+  it('rejects writes, serves reads, and recovers when disk space is freed', async () => {
     const content = 'kept'.repeat(1000)
     const cid = await add(peer, content)
     disk.fill()
@@ -67,7 +67,7 @@ needs('root').describe('a peer on a disk that gets full', () => {
     expect((await peer.ctl('pin', 'add', '--no-status', rawCid(`pin ${number++}`).toString())).code).toBe(0)
   })
 
-  it('has all that was acknowledged when it is killed on a full disk', async () => {
+  it('keeps acknowledged pins when it is killed on a full disk', async () => {
     const cid = await untilAdded(peer, 'acknowledged before the disk was full')
     disk.fill()
     const acknowledged = await pinUntilRefused(peer)
@@ -85,7 +85,7 @@ needs('root').describe('a peer on a disk that gets full', () => {
     await peer.start()
   })
 
-  it('keeps its pinset when an import finds no room, and takes the import when there is some', async () => {
+  it('keeps its pinset when an import runs out of disk space, and imports after space is freed', async () => {
     const before = (await pinset(peer)).map((line) => (JSON.parse(line) as { cid: string }).cid)
     expect(await peer.stop()).toBe(0)
     const file = join(directory.path, 'imported')
@@ -109,7 +109,7 @@ function cidsOf(lines: string): Set<string> {
   return new Set(lines.split('\n').flatMap((line) => (line === '' ? [] : (JSON.parse(line) as { cid: string }).cid)))
 }
 
-needs('root').describe('a peer whose IPFS node is on a disk that gets full', () => {
+needs('root').describe('a peer whose IPFS node runs out of disk space', () => {
   const root = join(directory.path, 'repo')
   let disk: SmallDisk
   let peer: Peer
@@ -124,7 +124,7 @@ needs('root').describe('a peer whose IPFS node is on a disk that gets full', () 
     disk[Symbol.dispose]()
   })
 
-  it('keeps its pinset, refuses to add, and goes on when there is room again', async () => {
+  it('keeps its pinset, rejects adds, and recovers when disk space is freed', async () => {
     const cid = await add(peer, 'before')
     disk.fill()
     await expectAddRefused(peer)
@@ -138,8 +138,8 @@ needs('root').describe('a peer whose IPFS node is on a disk that gets full', () 
   })
 })
 
-needs('root').describe('a peer on a disk that has no room for a copy of its old datastore', () => {
-  it('leaves nothing behind, and takes it over when there is room', async () => {
+needs('root').describe('a peer without enough disk space to migrate its datastore', () => {
+  it('removes the partial copy and migrates after space is freed', async () => {
     const root = join(directory.path, 'go-peer')
     using disk = new SmallDisk(root, MEGABYTES)
     using fixtures = await unpackFixtures('pebble-13')
@@ -174,7 +174,7 @@ needs('root').it('ctl get reports a full disk, and leaves no partial files', asy
 })
 
 needs('linux').describe('a peer whose log cannot be written', () => {
-  it('works all the same', async () => {
+  it('keeps working', async () => {
     const ipfs = await startMockIpfs()
     const peer = await Peer.init({ directory: join(directory.path, 'log'), ipfsPort: ipfs.port })
     const command = `exec ${join(OUR_BINS, 'ipfs-cluster-service')} daemon 2>/dev/full`

@@ -198,7 +198,7 @@ describe('hostile sources', () => {
     expect(streams).toEqual([])
   })
 
-  it('that turn silent after they have delivered let the block be fetched in another way, and are demoted', async () => {
+  it('that stall after a delivery are demoted, and the block is fetched elsewhere', async () => {
     const turncoat = servingHost()
     const host = await turncoat.start()
     const neighbors = new Neighbors()
@@ -221,7 +221,7 @@ describe('hostile sources', () => {
     expect(sent).toBeLessThan(CLIENT_WANTS)
   })
 
-  it('that send unwanted blocks by Bitswap without end are cut off', async () => {
+  it('that keep sending unwanted Bitswap blocks are cut off', async () => {
     const logged: string[] = []
     const node = await startNode({ profile: 'loopback', log: (line) => logged.push(line) })
     await using client = await BitswapClient.connect(node.node.swarmMultiaddrs[0] ?? '')
@@ -322,7 +322,7 @@ describe('a hostile client', () => {
     await expectHealthy(node, 0)
   })
 
-  it('that does not read costs the node only the memory of what it reads ahead', async () => {
+  it('that does not read uses only the read-ahead buffer', async () => {
     const node = await startNode({ profile: 'loopback' })
     const bytes = Buffer.alloc(1 << 20, 7)
     const { cid } = await node.client.add(bytes, { cidVersion: 1, rawLeaves: true, chunker: 'size-1048576' })

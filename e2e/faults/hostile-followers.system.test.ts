@@ -30,7 +30,7 @@ it('a block that is stored through the IPFS proxy gets a trusted replica', async
   await until(async () => (await ipfsPins(peer.ipfsRpc)).includes(Cid['/']))
 })
 
-it('a trusted peer releases its replica to a follower only if the user has chosen that one', async () => {
+it('a trusted peer releases its replica to a follower only if the user allocated that follower', async () => {
   await using cluster = new TestCluster()
   const writer = await cluster.make(OUR_BINS, { env: { CLUSTER_TAGS_TAGS: 'group:writers' } })
   const follower = await cluster.make(OUR_BINS, { env: { CLUSTER_FOLLOWERMODE: 'true' } })

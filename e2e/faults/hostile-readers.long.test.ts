@@ -15,8 +15,8 @@ const BLOCK_SIZE = 256 << 10
 /** MiB that the node may ever have had in memory. */
 const MAX_MEMORY = 200
 
-needs('linux').describe('an online node with six readers that ask for much and read nothing', () => {
-  it.each(['tcp/0', 'tcp/0/ws', 'udp/0/quic-v1'])('stays small and serves others, on %s', async (transport) => {
+needs('linux').describe('an online node with six clients that request many blocks and never read', () => {
+  it.each(['tcp/0', 'tcp/0/ws', 'udp/0/quic-v1'])('uses bounded memory and serves other clients on %s', async (transport) => {
     using directory = temporaryDirectory()
     const peer = await Peer.init({ directory: directory.path })
     await using stack = new AsyncDisposableStack()

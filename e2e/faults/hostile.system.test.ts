@@ -69,7 +69,7 @@ async function expectAlive(): Promise<void> {
   expect(status).toBe(200)
 }
 
-needs('linux').it(`a daemon is as it was after hostile inputs of seed ${SEED} on all of its protocols`, async () => {
+needs('linux').it(`a daemon is unaffected by hostile input on all protocols (seed ${SEED})`, async () => {
   const [pinset, before, lines] = [await pins(), memory(peer.daemon.pid), peer.daemon.stderr.split('\n').length]
   const target = { address: peer.swarmAddress, secret: Buffer.from(SECRET, 'hex'), clusterName: CLUSTER_NAME }
   for (const each of [...UNTRUSTED_ATTACKS, ...TRUSTED_ATTACKS]) {
@@ -85,7 +85,7 @@ needs('linux').it(`a daemon is as it was after hostile inputs of seed ${SEED} on
   expect(peer.daemon.running).toBe(true)
 })
 
-describe('an embedded IPFS node, whose port is open to everybody', () => {
+describe('a publicly reachable embedded IPFS node', () => {
   const home = temporaryDirectory()
   let host: Peer
 
@@ -98,7 +98,7 @@ describe('an embedded IPFS node, whose port is open to everybody', () => {
     home[Symbol.dispose]()
   })
 
-  needs('linux').it('stays small when peers ask for much and read nothing', async () => {
+  needs('linux').it('uses bounded memory when peers request many blocks and never read', async () => {
     const blocks = Array.from({ length: 100 }, (_, i) => Buffer.alloc(MIB, `block ${i} `))
     const cids = await put('raw', blocks)
     await using peers = new AsyncDisposableStack()
@@ -113,7 +113,7 @@ describe('an embedded IPFS node, whose port is open to everybody', () => {
     expect(memory(ipfsNode(), 'VmHWM')).toBeLessThan(MAX_IPFS_MEMORY)
   })
 
-  needs('linux').it('stays small when it pins blocks that are nothing but links', async () => {
+  needs('linux').it('uses bounded memory when it pins blocks that contain only links', async () => {
     const [root] = await put('dag-pb', [
       linksTo(
         await put(

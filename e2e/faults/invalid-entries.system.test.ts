@@ -26,7 +26,7 @@ beforeAll(async () => {
 
 afterAll(async () => cluster[Symbol.asyncDispose]())
 
-it('a member that brings entries which are no pins hides nothing, and they can be removed', async () => {
+it('invalid pinset entries do not hide valid pins and can be removed', async () => {
   for (const path of ['/allocations', '/pins', '/state/export']) {
     expect(await cidsOf(host, path)).toEqual([...pins].sort())
   }

@@ -116,7 +116,7 @@ interface Status {
   detail?: { reason: string; last_error?: string; next_try?: string }
 }
 
-describe('a peer whose IPFS node is in trouble', () => {
+describe('a peer with a faulty IPFS node', () => {
   const CONCURRENT = 500
   let directory: ReturnType<typeof temporaryDirectory>
   let ipfs: SlowIpfs
@@ -174,7 +174,7 @@ describe('a peer whose IPFS node is in trouble', () => {
   const names = (prefix: string, count: number): string[] => Array.from({ length: count }, (_, i) => `${prefix}${i}`)
 
   needs('linux').it(
-    'idles while the node is away with 500 pins running, and pins all of them when it is back',
+    'idles while the node is down with 500 pins in progress, and completes them afterward',
     async () => {
       await init(CONCURRENT)
       ipfs.pinMs = 600_000
@@ -199,7 +199,7 @@ describe('a peer whose IPFS node is in trouble', () => {
     }
   )
 
-  it('pins as many at once as without them when the first 20 are provided by nobody', async () => {
+  it('keeps its pin concurrency when the first 20 CIDs have no provider', async () => {
     await init(10)
     ipfs.pinMs = Infinity
     const first = names('first', 20)
@@ -222,7 +222,7 @@ describe('a peer whose IPFS node is in trouble', () => {
     ['HTML as if all were well', (response) => response.end('<html></html>'), 'invalid response from IPFS'],
     ['nothing', (response) => response.end(), 'does not confirm the pin'],
     ['half a line', (response) => response.end('{"Pins":["ba'), 'invalid response from IPFS']
-  ])('says so when a pin is answered with %s, and goes on', async (_, answer, words) => {
+  ])('reports an error and continues when a pin request returns %s', async (_, answer, words) => {
     await init(10)
     ipfs.onPin = answer
     await pinAll(['bad'])
@@ -236,7 +236,7 @@ describe('a peer whose IPFS node is in trouble', () => {
     await until('another is pinned', 60, async () => (await statusOf('good')).status === 'pinned')
   })
 
-  it('is not deceived by a node that says that it has pinned, or lists what nobody asked for', async () => {
+  it('is not misled by false pin confirmations or unexpected list entries', async () => {
     await init(10)
     ipfs.held.add(rawCid('of somebody else').toString())
     ipfs.onPin = (response) => json(response, { Pins: ['bafkqaaa'] })
@@ -247,7 +247,7 @@ describe('a peer whose IPFS node is in trouble', () => {
     expect(listing).toContain('unexpectedly_unpinned')
   })
 
-  it('remembers over a restart how often a pin has failed', async () => {
+  it('keeps the failure count of a pin across a restart', async () => {
     await init(10)
     ipfs.onPin = (response) => fail(response, 'no space left on device')
     await pinAll(['bad'])

@@ -9,7 +9,7 @@ import { until } from '../harness/until.ts'
 
 const KILLS = 20
 
-describe('a peer that is killed while pins come in', () => {
+describe('a peer that is killed while receiving pins', () => {
   const directory = temporaryDirectory()
   let ipfs: MockIpfs
   let peer: Peer

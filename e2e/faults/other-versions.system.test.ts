@@ -22,8 +22,8 @@ beforeAll(async () => {
 })
 afterAll(async () => cluster[Symbol.asyncDispose]())
 
-describe('a peer whose way into the cluster is no way', () => {
-  it('says that the secret is another one, as does the peer it calls, and both go on', async () => {
+describe('a peer with bootstrap problems', () => {
+  it('logs a secret mismatch on both sides and keeps running', async () => {
     const peer = await cluster.make(undefined, { env: { CLUSTER_SECRET: 'ab'.repeat(32) } })
     await peer.start('ready', ['--bootstrap', host.swarmAddress])
     await peer.daemon.waitFor(/\tERROR\t.*bootstrap to .* failed: .* has a different cluster secret\n/)
@@ -34,7 +34,7 @@ describe('a peer whose way into the cluster is no way', () => {
   })
 
   it.each(['nonsense', `/ip4/127.0.0.1/tcp/1/p2p/nobody`, ','])(
-    'ends with what is wrong when the address cannot be read: %s',
+    'exits with an error for a malformed address: %s',
     async (address) => {
       const peer = await cluster.make()
       const outcome = await peer.service(['daemon', '--bootstrap', address])
@@ -45,7 +45,7 @@ describe('a peer whose way into the cluster is no way', () => {
     }
   )
 
-  it('says what is wrong with each address that leads nowhere, and goes on', async () => {
+  it('logs the error for each unreachable address and keeps running', async () => {
     const [, , , , port] = host.swarmAddress.split('/')
     const wrong = {
       '/ip4/1.2.3.4': 'none of its addresses is TCP or WebSocket',
@@ -64,7 +64,7 @@ describe('a peer whose way into the cluster is no way', () => {
     expect(await peer.stop()).toBe(0)
   })
 
-  it('joins by an address that does not name the peer', async () => {
+  it('joins through an address without a peer ID', async () => {
     const peer = await cluster.make()
     await peer.start('ready', ['--bootstrap', host.swarmAddress.replace(/\/p2p\/.*/, '')])
     await peer.daemon.waitFor(/joined the cluster of peer0/)
@@ -72,8 +72,8 @@ describe('a peer whose way into the cluster is no way', () => {
   })
 })
 
-describe('a peer that speaks another version of the protocol', () => {
-  it('is listed with that as its error, and what concerns the others works', async () => {
+describe('a peer with an incompatible protocol version', () => {
+  it('is listed with a version error and does not affect other peers', async () => {
     await using outsider = await SwarmMember.join(host, NEWER_PROTOCOL)
     const { id } = outsider
     await until(async () => {
@@ -92,7 +92,7 @@ describe('a peer that speaks another version of the protocol', () => {
     expect(status.peer_map[host.id]?.status).toMatch(/pin/)
   })
 
-  it('is said to be one when it is to be joined', async () => {
+  it('is reported as incompatible during bootstrap', async () => {
     await using outsider = await SwarmMember.join(host, NEWER_PROTOCOL)
     const peer = await cluster.make(undefined, { env: { CLUSTER_SECRET: host.env.CLUSTER_SECRET ?? '' } })
     await peer.start('ready', ['--bootstrap', outsider.address])
@@ -102,7 +102,7 @@ describe('a peer that speaks another version of the protocol', () => {
   })
 })
 
-describe('a clock that is an hour wrong', () => {
+describe('a clock with one hour of skew', () => {
   it.each([
     ['behind', -HOUR],
     ['ahead of', HOUR]
@@ -117,7 +117,7 @@ describe('a clock that is an hour wrong', () => {
     await goesOn(host)
   })
 
-  it('does not matter to the pins that the peer makes, nor to their order', async () => {
+  it('does not affect pins or their order', async () => {
     await using outsider = await SwarmMember.join(host, OUR_PROTOCOL)
     const other = await cluster.add()
     const cids: string[] = []

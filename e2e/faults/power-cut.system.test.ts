@@ -4,7 +4,7 @@ import { TestCluster } from '../harness/cluster.ts'
 import { losePower } from './power-cut.shared.ts'
 
 describe('peers that lose power together', () => {
-  it('find one another again without mDNS and without --bootstrap, and pin at once', async () => {
+  it('reconnect without mDNS or --bootstrap and accept pins immediately', async () => {
     await using cluster = new TestCluster()
     const first = await cluster.add()
     for (let others = 0; others < 2; others++) {

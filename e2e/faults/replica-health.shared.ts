@@ -98,7 +98,7 @@ export function replicaHealthScenario({ lastBins, pins, intervals }: ReplicaHeal
   })
 
   it(
-    'reports CIDs that nobody provides as unavailable',
+    'reports CIDs without a provider as unavailable',
     async () => {
       await Array.fromAsync(
         client.add([{ type: 'file', name: 'coded', content: randomBytes(2 << 20) }], { redundancy: 'standard' })
@@ -121,7 +121,7 @@ export function replicaHealthScenario({ lastBins, pins, intervals }: ReplicaHeal
   )
 
   it(
-    'moves the pins that a full disk cannot take, and allocates no new ones to it',
+    'moves failed pins off a full disk and stops allocating to that peer',
     async () => {
       disk.fill()
       const provider = create({ url: asked.ipfsRpc })
@@ -141,7 +141,7 @@ export function replicaHealthScenario({ lastBins, pins, intervals }: ReplicaHeal
   )
 
   it(
-    'notices an emptied repository, and fills it again',
+    'detects an emptied repository and restores its pins',
     async () => {
       const node = create({ url: emptied.ipfsRpc })
       const held = await ipfsPins(emptied.ipfsRpc)

@@ -4,7 +4,7 @@ import { startChild } from '../../packages/runtime/test/helpers/child.ts'
 import { removeDirectory, temporaryDirectory } from '../../packages/runtime/test/helpers/temp-directory.ts'
 
 // `ulimit` counts in blocks, which are larger than the header.
-needs('prlimit').it('a segment is not created if the disk has room for a part of its header', async () => {
+needs('prlimit').it('a segment is not created if its header does not fit on the disk', async () => {
   const directory = await temporaryDirectory()
   try {
     // A file size limit simulates a full disk.

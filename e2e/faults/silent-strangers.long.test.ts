@@ -29,7 +29,7 @@ async function connectSilentHosts(node: Child): Promise<void> {
 it.each([
   ['a trusted member', true],
   ['unknown, like them', false]
-])('50 silent strangers at most double the time to copy 20 MB from a node that is %s', async (what, isMember) => {
+])('50 unresponsive nodes at most double the time to copy 20 MB from a node that is %s', async (what, isMember) => {
   const [source, alone, besieged] = [await start(), await start(), await start()]
   await connectSilentHosts(besieged)
   for (const { api } of [alone, besieged]) {

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { TestCluster } from '../harness/cluster.ts'
 import { untilPinsetsMatch, pinMany } from '../harness/pins.ts'
 
-it('a peer whose old datastore cannot be read is ready when it has the pinset of another one', async () => {
+it('a peer with an unreadable Go datastore becomes ready after syncing from another peer', async () => {
   await using cluster = new TestCluster()
   const other = await cluster.make()
   const peer = await cluster.make(undefined, { init: ['--datastore', 'pebble'] })

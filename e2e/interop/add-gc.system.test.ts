@@ -10,7 +10,7 @@ import { Namespace } from '../harness/namespace.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { keepsWhatIsAdded } from '../cluster/add-gc.shared.ts'
 
-needs('kubo').describe('Kubos', () => {
+needs('kubo').describe('Kubo nodes', () => {
   const kuboBin = pathOf('kubo')
   const directory = temporaryDirectory()
   const kubos: Kubo[] = []

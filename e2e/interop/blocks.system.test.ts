@@ -12,7 +12,7 @@ import { Peer } from '../harness/peer.ts'
 const STALL_TIMEOUT = 30_000
 const PIN_ATTEMPTS = 3
 
-needs('kubo').describe('an embedded IPFS node and a Kubo', () => {
+needs('kubo').describe('an embedded IPFS node and a Kubo node', () => {
   const kuboBin = pathOf('kubo')
   const directory = temporaryDirectory()
   let namespace: Namespace
@@ -34,7 +34,7 @@ needs('kubo').describe('an embedded IPFS node and a Kubo', () => {
     directory[Symbol.dispose]()
   })
 
-  it.each(['size-4096', 'size-262144', 'size-1048576'])('give one another files with blocks of %s', async (chunker) => {
+  it.each(['size-4096', 'size-262144', 'size-1048576'])('exchange files with blocks of %s', async (chunker) => {
     const rpcs = [kubo.rpc, peer.ipfsRpc] as const
     for (const [from, to] of [rpcs, rpcs.toReversed()]) {
       const content = randomBytes(5_000_000)
@@ -45,7 +45,7 @@ needs('kubo').describe('an embedded IPFS node and a Kubo', () => {
     }
   })
 
-  it('wait for what the other one has later', async () => {
+  it('wait for blocks that the other node adds later', async () => {
     const rpcs = [kubo.rpc, peer.ipfsRpc] as const
     for (const [from, to] of [rpcs, rpcs.toReversed()]) {
       const content = randomBytes(1000)

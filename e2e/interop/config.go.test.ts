@@ -36,7 +36,7 @@ needs('go-release').describe('the configuration of a peer', () => {
 
   const textOf = (place: string): string => readFileSync(join(place, 'service.json'), 'utf8')
 
-  it.each(KINDS)('made by the Go release is read without a notice, and written as it was: %s %s', async (...words) => {
+  it.each(KINDS)('from the Go release round-trips without warnings: %s %s', async (...words) => {
     const place = join(directory.path, `go-${words[1]}`)
     expect((await service(goBins, place, 'init', ...words)).code).toBe(0)
     expect(await service(OUR_BINS, place, 'config', 'validate')).toMatchObject({
@@ -47,7 +47,7 @@ needs('go-release').describe('the configuration of a peer', () => {
   })
 
   it.each([...KINDS, ['--embedded-ipfs', '--randomports']])(
-    'made here is taken by the Go release: %s %s',
+    'from this implementation is accepted by the Go release: %s %s',
     async (...words) => {
       const place = join(directory.path, `ours${words.join('')}`)
       expect((await service(OUR_BINS, place, 'init', ...words)).code).toBe(0)

@@ -38,7 +38,7 @@ needs('go-release').describe('a peer of the Go release', () => {
     return { consensus, address }
   }
 
-  it('that joins a quiet peer of ours has all pins within seconds', async () => {
+  it('syncs all pins within seconds of joining an idle TypeScript peer', async () => {
     const { address } = await ours(20)
     const go = await startGoPeer(SECRET, ['--bootstrap', address])
     cleanups.push(() => go.stop())

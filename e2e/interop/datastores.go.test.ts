@@ -12,9 +12,9 @@ import { until } from '../harness/until.ts'
 /** Makes datastores as the Go release does when it is not told otherwise. */
 const PEBBLE = { init: ['--datastore', 'pebble'] }
 
-needs('go-release').describe('Go peers with the datastore that they have by default', () => {
+needs('go-release').describe('migration from the default Go datastore', () => {
   const goBins = pathOf('go-release')
-  it('are replaced all at once by ours, in the same directories, and nothing is lost or pinned anew', async () => {
+  it('upgrades all peers in place without losing or repinning content', async () => {
     await using namespace = await Namespace.open()
     await using cluster = new TestCluster({ namespace })
     for (let index = 0; index < 3; index++) await cluster.add(goBins, PEBBLE)
@@ -49,7 +49,7 @@ needs('go-release').describe('Go peers with the datastore that they have by defa
     await haveAll(peers, [...cids, ...more])
   }, 300_000)
 
-  it('bring nothing back when one was away, and is ours when it returns', async () => {
+  it('does not restore removed pins when an offline Go peer is upgraded', async () => {
     await using namespace = await Namespace.open()
     await using cluster = new TestCluster({ namespace })
     for (let index = 0; index < 3; index++) await cluster.add(goBins, PEBBLE)

@@ -22,9 +22,9 @@ const ENV = {
 }
 const FILES = 4
 
-needs('go-release').describe('files in an erasure code on three peers of ours and three Go peers', () => {
+needs('go-release').describe('erasure-coded files on three TypeScript peers and three Go peers', () => {
   const goBins = pathOf('go-release')
-  needs('kubo').describe('which have Kubos', () => {
+  needs('kubo').describe('with Kubo nodes', () => {
     const kuboBin = pathOf('kubo')
     const directory = temporaryDirectory()
     const kubos: Kubo[] = []
@@ -54,7 +54,7 @@ needs('go-release').describe('files in an erasure code on three peers of ours an
       directory[Symbol.dispose]()
     })
 
-    it('are whole again after a peer was killed, with one shard on each that is left', async () => {
+    it('are repaired after a peer is killed, with one shard per surviving peer', async () => {
       const dead = at(2)
       await dead.killWithNode()
       const view = { peers: cluster.peers, asked: at(0) }
@@ -71,7 +71,7 @@ needs('go-release').describe('files in an erasure code on three peers of ours an
       }
     }, 300_000)
 
-    it('leave nothing behind when a Go peer unpins them', async () => {
+    it('are fully removed when a Go peer unpins them', async () => {
       for (const root of roots) await unpin(at(3), root)
       const running = cluster.peers.filter((peer) => peer.running)
       await until(async () => (await Promise.all(running.map(pinnedCids))).every(({ size }) => size === 0))

@@ -13,7 +13,7 @@ import { OUR_BINS } from '../harness/peer.ts'
 import { Publisher, templateOf } from '../harness/publisher.ts'
 import { until } from '../harness/until.ts'
 
-needs('go-release').describe('followers of this and of the Go release', () => {
+needs('go-release').describe('TypeScript and Go followers', () => {
   const goBins = pathOf('go-release')
   describe.each([
     ['a Go peer', goBins],
@@ -55,7 +55,7 @@ needs('go-release').describe('followers of this and of the Go release', () => {
       directory[Symbol.dispose]()
     })
 
-    it('pin and unpin what it does, and tell it', async () => {
+    it('mirror its pins and unpins and report their status', async () => {
       const [first, second, third] = ['a', 'b', 'c'].map((name) => rawCid(name).toString()).sort()
       for (const cid of [first, second]) await pin(cid)
       await everyoneHas(first, second)
@@ -65,7 +65,7 @@ needs('go-release').describe('followers of this and of the Go release', () => {
       await everyoneHas(second, third)
     })
 
-    it('list the same when they are stopped, and go on by the programs of the other', async () => {
+    it('list the same pins while stopped and can switch implementations', async () => {
       const lists = new Set<string>()
       for (const follower of followers) {
         expect(await follower.stop()).toBe(0)

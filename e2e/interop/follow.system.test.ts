@@ -12,7 +12,7 @@ import type { Peer } from '../harness/peer.ts'
 import { templateOf } from '../harness/publisher.ts'
 import { until } from '../harness/until.ts'
 
-needs('kubo').describe('a follower beside a Kubo', () => {
+needs('kubo').describe('a follower that uses Kubo', () => {
   const kuboBin = pathOf('kubo')
   const directory = temporaryDirectory()
   let namespace: Namespace
@@ -38,7 +38,7 @@ needs('kubo').describe('a follower beside a Kubo', () => {
     directory[Symbol.dispose]()
   })
 
-  it('has its configuration by an IPNS name, and the newer one when it runs again', async () => {
+  it('loads its configuration from IPNS and picks up updates on restart', async () => {
     const first = await publish('first')
     const { stdout } = await follower.command('init', '--gateway', `http://127.0.0.1:${kubo.gatewayPort}`, first.name)
     expect(stdout).toContain(`${first.name} will be read from IPFS: /ipns/${first.name}.`)
@@ -57,7 +57,7 @@ needs('kubo').describe('a follower beside a Kubo', () => {
     expect(readFileSync(join(follower.home, 'template.json'), 'utf8')).toContain('"second"')
   })
 
-  it('leaves nothing pinned in the Kubo when it is told to, but for what others have pinned there', async () => {
+  it('unpins only the cluster\'s content from Kubo when it leaves', async () => {
     await follower.stop()
     const own = await add('something of its user', '')
     expect(await follower.command('leave', '--unpin', '--yes')).toMatchObject({ code: 0, stderr: '' })

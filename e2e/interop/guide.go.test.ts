@@ -7,7 +7,7 @@ import { GUIDE, readSteps } from '../harness/guide.ts'
 const MACHINES = ['node1', 'node2', 'node3']
 
 needs('go-release', 'kubo', 'bash', 'curl', 'tar').describe('an operator with three peers of the Go release', () => {
-  it('moves them as the guide says, back and forth, and keeps every pin', async () => {
+  it('migrates and rolls back by following the guide, without losing pins', async () => {
     const [goBins, kubo] = [pathOf('go-release'), pathOf('kubo')]
     await using machines = await GuideMachines.open([goBins, dirname(kubo)])
     const terminals = await Promise.all(MACHINES.map((name) => machines.terminal(name)))

@@ -25,7 +25,7 @@ interface Member {
   read(cid: string): Promise<Buffer | undefined>
 }
 
-needs('kubo', 'namespaces').describe('a cluster with a Kubo, a Helia and an embedded node', () => {
+needs('kubo', 'namespaces').describe('a cluster with Kubo, Helia and embedded nodes', () => {
   const directory = temporaryDirectory()
   const files = new Map<string, Buffer>()
   let members: Record<(typeof KINDS)[number], Member>
@@ -76,7 +76,7 @@ needs('kubo', 'namespaces').describe('a cluster with a Kubo, a Helia and an embe
     await unpin(peer, cid)
   })
 
-  it.each(KINDS)('stores on all nodes what is added on the peer with %s', async (kind) => {
+  it.each(KINDS)('replicates content added on the peer with %s to all nodes', async (kind) => {
     const content = randomBytes(700_000)
     const { cid } = JSON.parse(String(await post(`${members[kind].peer.rest}/add`, formOf(content)))) as { cid: string }
     await untilPinned(cid)

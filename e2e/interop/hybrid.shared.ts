@@ -49,7 +49,7 @@ export function sharesContent(kuboBin: string, releases: readonly string[]): voi
     directory[Symbol.dispose]()
   })
 
-  it('has on all nodes what is added on any of them', async () => {
+  it('replicates content from any node to all nodes', async () => {
     for (const { peer } of places) {
       const { path, content } = makeFile(700_000)
       const cid = await add(peer, path)
@@ -58,7 +58,7 @@ export function sharesContent(kuboBin: string, releases: readonly string[]): voi
     }
   })
 
-  it('has what is meant for one node on that one, wherever it is added', async () => {
+  it('stores content on its allocated node regardless of where it is added', async () => {
     for (const [index, { peer }] of places.entries()) {
       const target = at((index + 1) % places.length)
       const { path, content } = makeFile(300_000)
@@ -70,7 +70,7 @@ export function sharesContent(kuboBin: string, releases: readonly string[]): voi
     }
   })
 
-  it('fetches from one another what only one node has', async () => {
+  it('fetches content that only one node holds', async () => {
     for (const [index, kubo] of kubos.entries()) {
       const content = randomBytes(400_000)
       const form = new FormData()

@@ -8,7 +8,7 @@ import { cidsIn, cidsOf, giveEntries } from '../faults/invalid-entries.shared.ts
 
 needs('go-release').describe('a Go peer', () => {
   const goBins = pathOf('go-release')
-  it('has the same pins as ours beside such entries, and loses them with ours', async () => {
+  it('agrees on the pinset despite invalid entries, and applies their removal', async () => {
     await using namespace = await Namespace.open()
     await using mixed = new TestCluster({ namespace })
     const ours = await mixed.make()

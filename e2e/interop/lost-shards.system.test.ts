@@ -6,7 +6,7 @@ import type { Kubo } from '../harness/ipfs.ts'
 import { startKubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
 
-needs('kubo').describe('a Kubo that is not in the cluster', () => {
+needs('kubo').describe('a Kubo node outside the cluster', () => {
   const kuboBin = pathOf('kubo')
   const directory = temporaryDirectory()
   let namespace: Namespace
@@ -26,7 +26,7 @@ needs('kubo').describe('a Kubo that is not in the cluster', () => {
     directory[Symbol.dispose]()
   })
 
-  it('reads a file of which two shards were lost just now', async () => {
+  it('reads a file immediately after two shards are lost', async () => {
     await file.loseTwoPeers()
     const answer = await fetch(`${kubo.rpc}/cat?arg=${file.root}`, { method: 'POST' })
     expect(file.content.equals(await answer.bytes())).toBe(true)

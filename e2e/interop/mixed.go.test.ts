@@ -25,7 +25,7 @@ interface Graph {
 
 const ORIGIN = '/ip4/127.0.0.1/tcp/4001/p2p/12D3KooWK99VoVxNE7XzyBwXEzW7xhK7Gpv85r9F3V3fyKSUKPH5'
 
-needs('go-release').describe('two Go peers and one of ours', () => {
+needs('go-release').describe('two Go peers and one TypeScript peer', () => {
   const goBins = pathOf('go-release')
   describe.each([
     ['first', 0],
@@ -46,7 +46,7 @@ needs('go-release').describe('two Go peers and one of ours', () => {
       await namespace[Symbol.asyncDispose]()
     })
 
-    it('list one another, by either ctl', async () => {
+    it('list each other with both ctl implementations', async () => {
       const ids = cluster.peers.map(({ id }) => id).sort()
       await eachWay(async (ask) => {
         await until(async () => {
@@ -59,7 +59,7 @@ needs('go-release').describe('two Go peers and one of ours', () => {
       })
     })
 
-    it('draw the same graph, by either ctl', async () => {
+    it('produce the same graph with both ctl implementations', async () => {
       const ids = cluster.peers.map(({ id }) => id)
       for (const peer of cluster.peers) {
         const graph = (await (await fetch(`${peer.rest}/health/graph`)).json()) as Graph
@@ -75,7 +75,7 @@ needs('go-release').describe('two Go peers and one of ours', () => {
       }
     })
 
-    it('store what is pinned on each with all its options, and forget what is unpinned on another', async () => {
+    it('replicate pins with all options, and unpins, from any peer', async () => {
       const expiry = new Date(Date.now() + 3_600_000).toISOString()
       const [anyone = '', , last = ''] = cluster.peers.map(({ id }) => id)
       const kinds = {
@@ -110,7 +110,7 @@ needs('go-release').describe('two Go peers and one of ours', () => {
       for (const other of others) expect(other).toEqual(first)
     })
 
-    it('say the same of where each pin is, by either ctl', async () => {
+    it('report the same pin status with both ctl implementations', async () => {
       const cids = ['plain', 'here', 'two', 'updated', 'origins', 'never pinned'].map((name) => `${name} 0`)
       for (const cid of cids.map((name) => rawCid(name).toString())) {
         const [asked] = cluster.peers

@@ -18,7 +18,7 @@ needs('go-release').describe('a peer of the Go release', () => {
   afterEach(() => networks.stop())
   afterAll(() => peer.stop())
 
-  it('is connected to, and speaks what a peer speaks', async () => {
+  it('accepts a connection and supports the cluster protocols', async () => {
     const { net } = await networks.start()
     const id = await net.connect(peer.address)
     // Identify is known to be supported before its response has arrived.
@@ -30,7 +30,7 @@ needs('go-release').describe('a peer of the Go release', () => {
     await stream.close()
   })
 
-  it('hears our metrics', async () => {
+  it('receives our metrics', async () => {
     const { net } = await networks.start()
     const { logger } = memoryLogger()
     const ping = async (): Promise<string> => '{"peer_name":"ours"}'
@@ -47,7 +47,7 @@ needs('go-release').describe('a peer of the Go release', () => {
     }
   })
 
-  it('rejects us with another secret, which we report', async () => {
+  it('rejects a different secret, and the mismatch is reported', async () => {
     const { net } = await networks.start({ secret: new Uint8Array(32).fill(1) })
     await expect(net.connect(peer.address)).rejects.toMatchObject({ code: 'ERR_WRONG_SECRET' })
   })

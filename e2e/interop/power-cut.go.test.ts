@@ -7,7 +7,7 @@ import { losePower } from '../faults/power-cut.shared.ts'
 
 needs('go-release').describe('two peers and a Go peer that lose power together', () => {
   const goBins = pathOf('go-release')
-  it('find one another again', async () => {
+  it('reconnect', async () => {
     await using namespace = await Namespace.open()
     await using cluster = new TestCluster({ namespace })
     for (const bins of [OUR_BINS, goBins, OUR_BINS]) await cluster.add(bins)

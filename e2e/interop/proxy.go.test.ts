@@ -7,7 +7,7 @@ import { OUR_BINS } from '../harness/peer.ts'
 import { until } from '../harness/until.ts'
 import { hasPin, hasStatus, proxyPort } from '../cluster/proxy.shared.ts'
 
-needs('go-release').describe('clusters of this and of the Go release over one another', () => {
+needs('go-release').describe('nested TypeScript and Go clusters', () => {
   const goBins = pathOf('go-release')
   let namespace: Namespace
   let cluster: TestCluster

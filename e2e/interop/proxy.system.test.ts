@@ -15,7 +15,7 @@ import type { Peer } from '../harness/peer.ts'
 import { runProgram } from '../harness/process.ts'
 import { hasPin, hasStatus, proxyPort } from '../cluster/proxy.shared.ts'
 
-needs('kubo').describe('the proxy before a Kubo', () => {
+needs('kubo').describe('the proxy in front of Kubo', () => {
   const kuboBin = pathOf('kubo')
   const directory = temporaryDirectory()
   let namespace: Namespace
@@ -43,7 +43,7 @@ needs('kubo').describe('the proxy before a Kubo', () => {
     directory[Symbol.dispose]()
   })
 
-  it('takes a client of Kubo', async () => {
+  it('serves a Kubo RPC client', async () => {
     const { cid } = await client.add({ path: 'a', content: randomBytes(600_000) }, { cidVersion: 1 })
     expect((await Array.fromAsync(client.cat(cid))).reduce((sum, chunk) => sum + chunk.length, 0)).toBe(600_000)
     await hasStatus(peer, String(cid), ['pinned'])
@@ -63,7 +63,7 @@ needs('kubo').describe('the proxy before a Kubo', () => {
     expect((await client.id()).agentVersion).toContain('kubo')
   })
 
-  it('takes the command line of Kubo', async () => {
+  it('serves the Kubo CLI', async () => {
     const ipfs = async (...args: string[]): Promise<string> => {
       const api = `/ip4/127.0.0.1/tcp/${proxyPort(peer)}`
       const env = { HOME: directory.path, IPFS_PATH: join(directory.path, 'client') }
@@ -88,7 +88,7 @@ needs('kubo').describe('the proxy before a Kubo', () => {
     ['a foreign origin', { Origin: 'http://example.org' }],
     ['a foreign referer', { Referer: 'http://example.org/page' }],
     ['a browser without a page', { 'User-Agent': 'Mozilla/5.0 (X11)' }]
-  ])('judges %s as the node does, by GET as well', async (_what, headers) => {
+  ])('handles %s like the node, including GET requests', async (_what, headers) => {
     const ask = async (base: string, method: string): Promise<number> =>
       (await fetch(`${base}/pin/ls`, { method, headers })).status
     const verdict = await ask(rpc, 'POST')

@@ -33,7 +33,7 @@ needs('go-release').describe('a Raft cluster with peers of both releases', () =>
     ['one', [go, go, OUR_BINS]],
     ['two', [OUR_BINS, go, OUR_BINS]]
   ])(
-    'agrees on the pinset with %s of ours, whichever peer leads',
+    'agrees on the pinset with %s TypeScript peers under any leader',
     async (_, bins) => {
       await using namespace = await Namespace.open()
       await using cluster = new TestCluster({ namespace })
@@ -56,7 +56,7 @@ needs('go-release').describe('a Raft cluster with peers of both releases', () =>
     300_000
   )
 
-  it('keeps all pins while Go peers are replaced one by one by ours, and back again', async () => {
+  it('keeps all pins during a rolling migration and rollback', async () => {
     await using namespace = await Namespace.open()
     await using cluster = new TestCluster({ namespace })
     const peers = await makeRaftPeers(cluster, [go, go, go])
@@ -74,7 +74,7 @@ needs('go-release').describe('a Raft cluster with peers of both releases', () =>
     }
   }, 300_000)
 
-  it('keeps all changes when the releases take over from each other after kills', async () => {
+  it('keeps all changes when killed peers restart with the other implementation', async () => {
     await using namespace = await Namespace.open()
     await using cluster = new TestCluster({ namespace })
     await makeRaftPeers(cluster, [OUR_BINS])
@@ -96,7 +96,7 @@ needs('go-release').describe('a Raft cluster with peers of both releases', () =>
   it.each([
     ['a Go peer takes a snapshot of ours', [OUR_BINS, OUR_BINS, go]],
     ['ours takes a snapshot of a Go peer', [go, go, OUR_BINS]]
-  ])('brings back a peer that is far behind: %s', async (_, bins) => {
+  ])('catches up a peer that is far behind: %s', async (_, bins) => {
     await using namespace = await Namespace.open()
     await using cluster = new TestCluster({ namespace, env: SHORT_LOG })
     const peers = await makeRaftPeers(cluster, bins)

@@ -11,7 +11,7 @@ import { untilPinsetsMatch, pin } from '../harness/pins.ts'
 import { until } from '../harness/until.ts'
 import { ENV, REPAIR_TIMEOUT, isComplete } from './replication.shared.ts'
 
-needs('go-release').describe('pins with two to three replicas on three peers of ours and two Go peers', () => {
+needs('go-release').describe('pins with two to three replicas on three TypeScript peers and two Go peers', () => {
   const goBins = pathOf('go-release')
   const PINS = 24
   let namespace: Namespace
@@ -30,12 +30,12 @@ needs('go-release').describe('pins with two to three replicas on three peers of 
     await namespace[Symbol.asyncDispose]()
   })
 
-  it('are on two live peers again after one of either kind was killed, as all that are left see it', async () => {
+  it('return to two replicas after one peer of each kind is killed', async () => {
     await lose(at(3), at(4))
     await repaired()
   }, 300_000)
 
-  it('have three replicas, and no more, when these are back', async () => {
+  it('have exactly three replicas after the peers restart', async () => {
     for (const peer of cluster.peers.slice(3)) await cluster.join(peer)
     // The Go peer that returns may keep a surplus replica (docs/upstream/recover-at-start.md).
     const others = cluster.peers.slice(0, 4)
@@ -47,7 +47,7 @@ needs('go-release').describe('pins with two to three replicas on three peers of 
     await untilPinsetsMatch(cluster.peers, cids, 60_000)
   }, 300_000)
 
-  it('are on two live peers again also when the Go peer that is left has missed the loss', async () => {
+  it('return to two replicas even if the surviving Go peer missed the failure', async () => {
     await cluster.settled()
     cids = await pinMost('later')
     // Without a ping of theirs since its start it raises no alert for them, and does nothing about its share.

@@ -12,7 +12,7 @@ import type { Peer } from '../harness/peer.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { ENV, REPAIR_TIMEOUT, isComplete } from './replication.shared.ts'
 
-needs('kubo').describe('pins with two to three replicas on embedded IPFS nodes and Kubos', () => {
+needs('kubo').describe('pins with two to three replicas on embedded IPFS nodes and Kubo nodes', () => {
   const kuboBin = pathOf('kubo')
   const PINS = 8
   const directory = temporaryDirectory()
@@ -48,7 +48,7 @@ needs('kubo').describe('pins with two to three replicas on embedded IPFS nodes a
     await everyPin(cids, view, ({ live }) => live >= 2, REPAIR_TIMEOUT)
   })
 
-  it('have three replicas, and no more, when these are back', async () => {
+  it('have exactly three replicas after the peers restart', async () => {
     for (const peer of [at(3), at(4)]) {
       await kubos.get(peer)?.start()
       await cluster.join(peer)

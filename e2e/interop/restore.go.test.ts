@@ -7,7 +7,7 @@ import { CIDS, TWO_REPLICAS, succeeds } from '../cluster/restore.shared.ts'
 
 needs('go-release').describe('restored pins', () => {
   const goBins = pathOf('go-release')
-  it('get a copy on a peer of the Go release as well', async () => {
+  it('are also replicated to a Go peer', async () => {
     const allocations = [
       '12D3KooWH3uVF6wv47WnArKHk5p6cvgCJEb74UTmxztmQDc298L3',
       '12D3KooWRN8KRjpyg9rsW2w7StbBRGper65psTZm68cjud9KAkaW'

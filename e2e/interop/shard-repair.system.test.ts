@@ -17,7 +17,7 @@ async function blockFiles(repo: string): Promise<Map<string, string>> {
   return new Map(await Promise.all(paths.map(async (path) => [(await readFile(path)).toString('hex'), path] as const)))
 }
 
-needs('kubo').describe('a shard in a Kubo', () => {
+needs('kubo').describe('a shard stored in Kubo', () => {
   it('has its corrupt and missing blocks replaced', async () => {
     const cluster = new CodedCluster()
     const [shard, index] = [cluster.shards[1]!, cluster.shards[6]!]

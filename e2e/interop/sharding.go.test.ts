@@ -10,8 +10,8 @@ import { Namespace } from '../harness/namespace.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { ENV, spreads } from '../cluster/sharding.shared.ts'
 
-needs('go-release', 'kubo').describe('a file that is spread over peers of ours and Go peers', () => {
-  describe('each with a Kubo', () => {
+needs('go-release', 'kubo').describe('a file sharded across TypeScript and Go peers', () => {
+  describe('with Kubo nodes', () => {
     spreads(async () => {
       const directory = temporaryDirectory()
       const namespace = await Namespace.open()

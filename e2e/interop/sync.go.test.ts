@@ -7,7 +7,7 @@ import { Namespace } from '../harness/namespace.ts'
 import type { Peer } from '../harness/peer.ts'
 import { untilPinsetsMatch, pinMany, pinset, unpin } from '../harness/pins.ts'
 
-needs('go-release').describe('a peer that starts from nothing', () => {
+needs('go-release').describe('initial sync of a new peer', () => {
   const goBins = pathOf('go-release')
   let namespace: Namespace
   let cluster: TestCluster
@@ -30,11 +30,11 @@ needs('go-release').describe('a peer that starts from nothing', () => {
     await namespace[Symbol.asyncDispose]()
   })
 
-  it('has all that the three wrote', async () => {
+  it('receives the changes of all three writers', async () => {
     await untilPinsetsMatch(cluster.peers, cids, 30_000)
   })
 
-  it('is brought up by ours alone when it is a Go peer', async () => {
+  it('works from a TypeScript peer to a Go peer', async () => {
     await otherGo.stop()
     await startOver(go)
     await untilPinsetsMatch([go, ours], cids, 60_000)
@@ -42,7 +42,7 @@ needs('go-release').describe('a peer that starts from nothing', () => {
     await untilPinsetsMatch(cluster.peers, cids, 30_000)
   })
 
-  it('is brought up by a Go peer alone when it is ours', async () => {
+  it('works from a Go peer to a TypeScript peer', async () => {
     await otherGo.stop()
     await startOver(ours)
     await untilPinsetsMatch([go, ours], cids, 60_000)
@@ -50,7 +50,7 @@ needs('go-release').describe('a peer that starts from nothing', () => {
     await untilPinsetsMatch(cluster.peers, cids, 30_000)
   })
 
-  it('gets back what was removed, when ours restores a backup', async () => {
+  it('receives removed pins again when a TypeScript peer restores a backup', async () => {
     const backup = join(ours.directory, 'backup.json')
     expect(await ours.ctl('state', 'export', '--file', backup)).toMatchObject({ code: 0 })
     const removed = cids.slice(0, 10)
@@ -70,12 +70,12 @@ needs('go-release').describe('a peer that starts from nothing', () => {
   }
 })
 
-needs('go-release').describe('a flood of pins', () => {
+needs('go-release').describe('a burst of pins', () => {
   const goBins = pathOf('go-release')
   it.each([
     ['ours', 2],
     ['a Go peer', 0]
-  ])('of which each peer has the last one soon, written by %s', async (_, writer) => {
+  ])('reaches every peer quickly when written by %s', async (_, writer) => {
     await using namespace = await Namespace.open()
     await using cluster = new TestCluster({ namespace })
     for (const bins of [goBins, goBins, undefined]) await cluster.add(bins)

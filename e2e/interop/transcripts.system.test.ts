@@ -9,7 +9,7 @@ import { startKubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
 
 /** What a Go peer beside a Kubo answered, asked of peers of ours beside Kubos. */
-needs('kubo').describe('beside Kubos', () => {
+needs('kubo').describe('with Kubo nodes', () => {
   const kuboBin = pathOf('kubo')
   const directory = temporaryDirectory()
   let namespace: Namespace

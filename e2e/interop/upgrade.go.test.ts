@@ -9,9 +9,9 @@ import { OUR_BINS } from '../harness/peer.ts'
 import { untilPinsetsMatch, pin, PinStream, pinMany, pinnedCids, unpin } from '../harness/pins.ts'
 import { until } from '../harness/until.ts'
 
-needs('go-release').describe('three Go peers, while pins come in', () => {
+needs('go-release').describe('three Go peers under write load', () => {
   const goBins = pathOf('go-release')
-  it('are replaced one by one by ours in the same directories, and back again, and nothing is lost', async () => {
+  it('lose no pins during an in-place rolling migration and rollback', async () => {
     await using namespace = await Namespace.open()
     await using cluster = new TestCluster({ namespace })
     for (let index = 0; index < 3; index++) await cluster.add(goBins)

@@ -35,7 +35,7 @@ describe('releaseNotes', () => {
     ['1.2.0', '**Note:** Version bump only'],
     ['1.3', undefined],
     ['2.0.0', undefined]
-  ])('gives the section of %s', (version, notes) => {
+  ])('returns the section for %s', (version, notes) => {
     expect(releaseNotes(version, CHANGELOG)).toBe(notes)
   })
 })
@@ -43,7 +43,7 @@ describe('releaseNotes', () => {
 describe('publishCommands', () => {
   const publication = { repository: 'Some/Name', revision: 'abc', notes: '/notes.md' }
 
-  it('makes a draft of all files, and publishes the packages that npm does not have last', () => {
+  it('creates a draft with all files, then publishes the missing npm packages', () => {
     const calls = callsFor('1.3.0', (name) => name !== 'ipfs-cluster-ctl')
     expect(calls.map(([program]) => program)).toEqual(['docker', 'gh', 'npm'])
     expect(calls[0]).toEqual(
@@ -56,7 +56,7 @@ describe('publishCommands', () => {
     )
   })
 
-  it('gives a trial version to nobody who does not ask for it', () => {
+  it('does not tag a prerelease as latest', () => {
     const [image = [], draft, ...packages] = callsFor('1.3.0-rc.1', () => false)
     expect(image).not.toContain('--tag=ghcr.io/some/name:latest')
     expect(draft).toContain('--prerelease')
@@ -88,7 +88,7 @@ describe('sbom', () => {
 })
 
 describe('strip', () => {
-  needs('linux').it('leaves a program that runs', () => {
+  needs('linux').it('produces a working executable', () => {
     const directory = mkdtempSync(join(tmpdir(), 'ipfs-cluster-strip-'))
     try {
       const original = readFileSync('/bin/echo')
@@ -101,7 +101,7 @@ describe('strip', () => {
     }
   })
 
-  it('leaves a signed program of macOS as it is', () => {
+  it('does not modify a signed macOS executable', () => {
     const file = Buffer.from('cffaedfe0c000001', 'hex')
     expect(strip(file)).toBe(file)
   })

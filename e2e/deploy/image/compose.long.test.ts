@@ -18,7 +18,7 @@ needs('podman', 'kubo', 'curl').describe('three peers with Kubo', () => {
     kubo = await buildKuboImage(await buildClusterImage(), pathOf('kubo'))
   }, BUILD_TIMEOUT)
 
-  it('run from the compose file of an installation of the Go release', async () => {
+  it('run from a compose file written for the Go release', async () => {
     await using containers = await Containers.open()
     const directory = containers.makeDirectory('installation')
     for (const [index, name] of PEERS.entries()) {

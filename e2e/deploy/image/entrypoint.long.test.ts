@@ -16,7 +16,7 @@ const CID = 'bafybeigdyrzt5sfp7udm7hu76uh7y26nf3efuylqabf3oclgtqy55fbzdi'
 needs('podman').describe('a container', () => {
   beforeAll(buildClusterImage, BUILD_TIMEOUT)
 
-  it('runs a peer as another user than root, and again on the same volume', async () => {
+  it('runs a peer as a non-root user and restarts on the same volume', async () => {
     await using containers = await Containers.open()
     const directory = containers.makeDirectory('peer', 0o755)
     const peer = await containers.start([`--volume=${directory}:${DATA}`, EMBEDDED], IMAGE)
@@ -68,7 +68,7 @@ needs('podman').describe('a container', () => {
     expect(ownerOf(join(directory, 'service.json')).uid).toBe(1000)
   })
 
-  it('takes over the pinset of the Go release, which has another datastore', async () => {
+  it('migrates the datastore of the Go release', async () => {
     using fixtures = await unpackFixtures('pebble-24-killed')
     const { location, pinset } = fixtures.get('pebble-24-killed')
     await using containers = await Containers.open()
@@ -82,7 +82,7 @@ needs('podman').describe('a container', () => {
     expect(cidsOf(listed)).toEqual(cidsOf(pinset))
   })
 
-  it('says what to do when it may not change its user', async () => {
+  it('suggests a fix when it cannot switch users', async () => {
     await using containers = await Containers.open()
     const { code, stderr } = await containers.run(['--cap-drop=ALL'], IMAGE)
     expect(code).toBe(1)
@@ -92,7 +92,7 @@ needs('podman').describe('a container', () => {
   it.each([
     ['to its user', ['--user=1000:100'], ''],
     ['to anybody', [], ':ro']
-  ])('ends with the reason when its volume is closed %s', async (_, options, mode) => {
+  ])('exits with an error when its volume is not writable %s', async (_, options, mode) => {
     await using containers = await Containers.open()
     const directory = containers.makeDirectory('closed', 0o755)
     const { code, stderr } = await containers.run([...options, `--volume=${directory}:${DATA}${mode}`], IMAGE)
@@ -100,7 +100,7 @@ needs('podman').describe('a container', () => {
     expect(stderr).toMatch(/permission denied|Read-only file system/)
   })
 
-  it('hands its command to the service as it is', async () => {
+  it('passes its arguments to the service unchanged', async () => {
     await using containers = await Containers.open()
     const directory = containers.makeDirectory('peer')
     const volume = `--volume=${directory}:${DATA}`
@@ -119,7 +119,7 @@ needs('podman').describe('a container', () => {
     expect(stderr).toContain('Cluster secret is empty')
   })
 
-  it('has the programs where charts and derived images look for them', async () => {
+  it('installs the programs at the paths that charts and derived images expect', async () => {
     await using containers = await Containers.open()
     const programs = [
       ...['ipfs-cluster-service', 'ipfs-cluster-ctl', 'ipfs-cluster-follow', 'entrypoint.sh'].map(
@@ -137,7 +137,7 @@ needs('podman').describe('a container', () => {
     expect(code).toBe(0)
   })
 
-  it('is healthy while its API answers, wherever that listens', async () => {
+  it('is healthy while its API responds on any configured address', async () => {
     await using containers = await Containers.open()
     const usual = await containers.start([EMBEDDED], IMAGE)
     await usual.ready()

@@ -12,7 +12,7 @@ it.each([
   [['/ip6/::/tcp/9094', '/ip4/0.0.0.0/tcp/9094'], '', 'http://[::1]:9094/health'],
   ['/ip4/127.0.0.1/tcp/9094', '/ip4/0.0.0.0/tcp/80,/ip6/::/tcp/80', 'http://127.0.0.1:80/health'],
   [undefined, '', '']
-])('with %j in service.json and "%s" as variable the health check asks %s', async (listen, variable, expected) => {
+])('with %j in service.json and "%s" in the environment, the health check requests %s', async (listen, variable, expected) => {
   using directory = temporaryDirectory()
   mkdirSync(join(directory.path, 'bin'))
   writeFileSync(join(directory.path, 'bin/wget'), '#!/bin/sh\nfor url; do :; done; echo "$url"\n', { mode: 0o755 })

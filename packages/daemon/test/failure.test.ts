@@ -11,7 +11,7 @@ needs('linux').describe('the advice for an address in use', () => {
   it.each([
     ['in Go\u2019s form', (port: number) => `listen tcp4 127.0.0.1:${port}: bind: address already in use`],
     ['as a multiaddress', (port: number) => `cannot listen on /ip4/0.0.0.0/tcp/${port}: bind: address already in use`]
-  ])('names the program that has it, %s', async (_form, message) => {
+  ])('names the process that uses the port, %s', async (_form, message) => {
     const server = createServer().listen(0, '127.0.0.1')
     await once(server, 'listening')
     const { port } = server.address() as AddressInfo

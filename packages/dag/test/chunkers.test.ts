@@ -48,7 +48,7 @@ describe('chunks', () => {
     )
   })
 
-  it('of buzhash do not either', () => {
+  it('of buzhash do not depend on input boundaries', () => {
     const content = noise(3_000_000)
     const whole = chunkSizes(parseChunker('buzhash'), content, [content.length])
     expect(chunkSizes(parseChunker('buzhash'), content, [65_536])).toEqual(whole)

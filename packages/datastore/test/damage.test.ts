@@ -49,7 +49,7 @@ describe('a store with damaged files', () => {
     await datastore.close()
   })
 
-  it('is found while it is open, at whatever pace', async () => {
+  it('is detected while open at any scan rate', async () => {
     await fill()
     const datastore = levelDatastore({ location })
     await datastore.open()

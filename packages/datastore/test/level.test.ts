@@ -22,11 +22,11 @@ datastoreSuite('levelDatastore', {
   remove: () => removeDirectory(directory)
 })
 
-describe('levelDatastore that is walked through', () => {
+describe('levelDatastore iteration', () => {
   it.each([
     ['one key', (store: Datastore, i: number) => store.get(`/k/${i}`)],
     ['a few keys', (store: Datastore, i: number) => store.getMany([`/k/${i}`, `/k/${i + 1}`])]
-  ])('leaves others a turn, though each step is a read of %s that is at hand', async (_, read) => {
+  ])('yields to the event loop during immediately available reads of %s', async (_, read) => {
     await using stack = new AsyncDisposableStack()
     const location = await temporaryDirectory()
     stack.defer(() => removeDirectory(location))

@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import { MAX_NATIVE_GARBAGE } from '../src/defaults.ts'
 import { NativeGarbage } from '../src/native-garbage.ts'
 
-describe('memory that V8 does not know of', () => {
+describe('native memory that V8 does not track', () => {
   it('is collected beyond a limit, and counted from zero again', () => {
     let collections = 0
     const garbage = new NativeGarbage(MAX_NATIVE_GARBAGE, { collect: () => collections++, count: () => 0 })

@@ -24,7 +24,7 @@ function withScheme(content: string): string {
   return content.replace('"source": "127.0.0.1', '"source": "http://127.0.0.1')
 }
 
-describe('command lines as the Go release takes them', () => {
+describe('Go compatibility of command lines', () => {
   for (const transcript of followTranscripts('follow-syntax')) {
     it(transcript.name, async () => {
       const placeholders = { $FOLLOW_PATH: directory }
@@ -54,7 +54,7 @@ function moved<T extends { stdout: string; content_after?: Readonly<Record<strin
   return { ...transcript, stdout: fix(transcript.stdout), content_after: Object.fromEntries(contents) }
 }
 
-describe('help, versions and wrong command lines, as the Go release has them', () => {
+describe('Go compatibility of help, versions and usage errors', () => {
   for (const transcript of followTranscripts('help')) {
     it(transcript.name, async () => {
       const outcome = await runHere(transcript.argv.slice(1), { HOME: join(root, 'nobody') })

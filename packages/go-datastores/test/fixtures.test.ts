@@ -61,7 +61,7 @@ describe('every key and value is read, and no file is changed', () => {
   })
 })
 
-it('names what no release of IPFS Cluster writes', () => {
+it('reports unsupported features', () => {
   const fixture = fixtures.get('pebble-24-minlz-refuse')
   expect(() => linesOf(fixture)).toThrow(
     expect.objectContaining({ reason: 'unsupported', message: expect.stringContaining('MinLZ') })

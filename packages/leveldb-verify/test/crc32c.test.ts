@@ -18,7 +18,7 @@ it('computes the checksums of RFC 3720, masked as LevelDB stores them', () => {
   expect(mask(0)).toBe(0xa282ead8)
 })
 
-it('is right for parts of any length', () => {
+it('is correct for slices of any length', () => {
   const bytes = Uint8Array.from({ length: 200_000 }, (_, i) => (i * i) >>> 5)
   const length = fc.oneof(fc.nat(2000), fc.integer({ min: 64 * 1024 - 20, max: 66 * 1024 }), fc.nat(190_000))
   fc.assert(

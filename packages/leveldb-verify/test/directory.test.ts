@@ -119,7 +119,7 @@ describe('checkDirectory', () => {
     ['the manifest is missing', /^MANIFEST/, (path: string) => rm(path)],
     ['CURRENT is empty', /^CURRENT/, (path: string) => truncate(path, 0)],
     ['CURRENT is missing', /^CURRENT/, (path: string) => rm(path)]
-  ])('says so when %s', async (_, pattern, damage) => {
+  ])('reports damage when %s', async (_, pattern, damage) => {
     await fill()
     for (const path of await filesOf(pattern)) await damage(path)
     expect(await damages()).toHaveLength(1)
@@ -187,7 +187,7 @@ describe('checkDirectory', () => {
   it.each([
     ['a table', /\.ldb$/],
     ['the log', /\.log$/]
-  ])('saves what proves itself beside a damaged place in %s', async (_, pattern) => {
+  ])('recovers verified entries next to damage in %s', async (_, pattern) => {
     const expected = await fill()
     const [path = ''] = await filesOf(pattern)
     await using file = await open(path, 'r+')

@@ -12,6 +12,6 @@ it.each([
   ['less than was announced', [9, 0x04, 0x61, 0x62]],
   ['more than was announced', [2, 0x04, 0x61, 0x62, 0x04, 0x61, 0x62]],
   ['half of a literal', [9, 0x04, 0x61, 0x62, 0x0c, 0x61]]
-])('gives what stands before %s', (_, bytes) => {
+])('returns the data before %s', (_, bytes) => {
   expect(Buffer.from(unsnappy(Uint8Array.from(bytes))).toString()).toBe('ab')
 })

@@ -38,7 +38,7 @@ describe('quoted-printable content', () => {
     ['=3d=3D', '=='],
     ['a=b', 'a=b'],
     ['\xe4', '\xe4']
-  ])('%j stands for %j', async (text, decoded) => {
+  ])('%j decodes to %j', async (text, decoded) => {
     expect(await decode(text)).toBe(decoded)
   })
 

@@ -22,7 +22,7 @@ async function* hanging(options: AbortOptions): AsyncGenerator<number> {
 }
 
 describe('dead-peer detection', () => {
-  it('ends a call to a peer that does not respond any more, after what it has sent', async () => {
+  it('yields the received data, then fails when the peer stops responding', async () => {
     const received: number[] = []
     const suspects = new Set<string>()
     const reading = (async () => {
@@ -33,7 +33,7 @@ describe('dead-peer detection', () => {
     expect([...suspects]).toEqual([PEER])
   })
 
-  it('lets a peer take its time that responds to pings', async () => {
+  it('waits for a slow peer that responds to pings', async () => {
     const slow = Promise.withResolvers<void>()
     const suspects = new Set([PEER])
     let pings = 0
@@ -49,7 +49,7 @@ describe('dead-peer detection', () => {
     expect(suspects.size).toBe(0)
   })
 
-  it('does not hold a late response against a peer', async () => {
+  it('tolerates a late response', async () => {
     const late = Promise.withResolvers<void>()
     const suspects = new Set<string>()
     await expect(Array.fromAsync(endIfDead(init({ ping: () => late.promise, suspects }), hanging))).rejects.toThrow()
@@ -59,7 +59,7 @@ describe('dead-peer detection', () => {
     expect(suspects.size).toBe(0)
   })
 
-  it('takes an error for a response', async () => {
+  it('treats an error as a response', async () => {
     const slow = Promise.withResolvers<void>()
     const ping = async (): Promise<never> => {
       slow.resolve()
@@ -85,7 +85,7 @@ describe('dead-peer detection', () => {
     }
   })
 
-  it('passes on that the caller has given up', async () => {
+  it('propagates cancellation by the caller', async () => {
     const controller = new AbortController()
     const reading = Array.fromAsync(endIfDead(init({ signal: controller.signal, pingAfter: 10_000 }), hanging))
     controller.abort(new Error('enough'))

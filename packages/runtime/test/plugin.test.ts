@@ -36,7 +36,7 @@ describe('loading a plugin', () => {
     ],
     ['export const allocator = () => { throw new Error("no such option") }', 'no such option'],
     ['throw new Error("at the top")', 'at the top']
-  ])('says what is wrong with %j', async (text, words) => {
+  ])('reports the problem with %j', async (text, words) => {
     const error = { code: 'ERR_PLUGIN', message: expect.stringContaining(words) }
     await expect(load(text)).rejects.toMatchObject(error)
     await expect(load(text)).rejects.toThrow('allocator plugin ./mine.mjs: ')
@@ -53,7 +53,7 @@ describe('loading a plugin', () => {
     )
   })
 
-  it('runs no text in place of a file', async () => {
+  it('does not execute inline code in place of a file', async () => {
     const module = 'data:text/javascript,export const allocator = () => () => {}'
     const path = join(directory, module)
     await expect(loadPlugin({ part: 'allocator', module, path, options: null })).rejects.toThrow(module)
@@ -61,12 +61,12 @@ describe('loading a plugin', () => {
 })
 
 describe('calling a plugin', () => {
-  it('gives its answer, whether or not it waits', async () => {
+  it('returns synchronous and asynchronous results', async () => {
     expect(await callPlugin(() => 1)).toBe(1)
     expect(await callPlugin(async () => 2)).toBe(2)
   })
 
-  it('ends in time, and says so to the plugin', async () => {
+  it('times out and aborts the plugin\'s signal', async () => {
     let given: AbortSignal | undefined
     const never = (signal: AbortSignal): Promise<void> => {
       given = signal
@@ -83,7 +83,7 @@ describe('calling a plugin', () => {
     await expect(called).rejects.toThrow('enough')
   })
 
-  it('passes on what the plugin throws, at once or later', async () => {
+  it('propagates synchronous and asynchronous errors', async () => {
     const fail = (): never => {
       throw new Error('broken')
     }
@@ -93,7 +93,7 @@ describe('calling a plugin', () => {
 })
 
 describe('the error of a plugin', () => {
-  it('names it, and what can be done', () => {
+  it('names the plugin and suggests a fix', () => {
     const error = pluginError({ part: 'informer', module: './a.mjs' }, 'no answer')
     expect(error.message).toBe('informer plugin ./a.mjs: no answer')
     expect(error.next).toContain('docs/how-to/plugins.md')

@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { PrefixSums } from '../src/prefix-sums.ts'
 
-it('sums up what stands before a place', () => {
+it('sums the values before an index', () => {
   const changes = fc.array(fc.record({ place: fc.nat(99), by: fc.integer({ min: -5, max: 5 }) }))
   fc.assert(
     fc.property(fc.nat(100), changes, (ones, all) => {

@@ -92,7 +92,7 @@ describe('config validate', () => {
       (text: string) => text.replace('"concurrent_pins": 10', '"concurrent_pins": -1'),
       /service\.json:\d+: stateless\.concurrent_pins is -1; allowed: a whole number, above 0/
     ]
-  ])('reports %s with its place', async (_what, damage, expected) => {
+  ])('reports %s with its location', async (_what, damage, expected) => {
     const text = damage(original)
     expect(text).not.toBe(original)
     await writeFile(file, text)

@@ -81,7 +81,7 @@ afterAll(async () => {
   await rm(root, { recursive: true })
 })
 
-describe('a daemon that cannot start, as the Go release reports it', () => {
+describe('Go compatibility of startup errors', () => {
   for (const transcript of transcripts) {
     if (ELSEWHERE.has(transcript.name)) continue
     it(transcript.name, async () => {
@@ -98,7 +98,7 @@ describe('a daemon that cannot start, as the Go release reports it', () => {
 })
 
 describe('a daemon that cannot start', () => {
-  it('reports the place of an invalid value and the allowed values', async () => {
+  it('reports the location of an invalid value and the allowed values', async () => {
     const directory = join(root, 'hint')
     await runHere(['-c', directory, 'init'], { HOME: root })
     await FAULTS['cfg-duration-bad']!(directory, '')

@@ -6,7 +6,7 @@ import { readTranscripts } from '../../cli-kit/test-suites/replay/transcript.ts'
 
 const transcripts = readTranscripts(import.meta.dirname, 'service-help')
 
-describe('help, versions and wrong command lines, as the Go release has them', () => {
+describe('Go compatibility of help, versions and usage errors', () => {
   it.each(transcripts.map((transcript) => [transcript.name, transcript] as const))('%s', async (_name, transcript) => {
     const run = await runHere(transcript.argv.slice(1), { HOME: '/nonexistent' })
     expect(differences(transcript, run, {})).toEqual([])

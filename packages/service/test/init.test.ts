@@ -71,7 +71,7 @@ function directoryOf({ argv, env, files_after: files = [] }: Transcript): string
     : fillIn(env['IPFS_CLUSTER_PATH'] ?? home, placeholders)
 }
 
-describe('init, as the Go release does it', () => {
+describe('Go compatibility of init', () => {
   for (const transcript of transcripts) {
     if (ELSEWHERE.has(transcript.name)) continue
     // Transcripts depend on earlier ones, so they run in order.

@@ -31,7 +31,7 @@ it('standard output without backpressure is not waited for', async () => {
   expect(pieces).toEqual(['1', '2'])
 })
 
-it('a file that is synced in parts has the whole document', async () => {
+it('an incrementally synced file contains the complete document', async () => {
   const directory = await temporaryDirectory()
   try {
     const path = join(directory, 'document')

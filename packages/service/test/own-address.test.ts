@@ -8,6 +8,6 @@ it.each([
   ['/ip4/127.0.1.1/tcp/9096', true],
   ['/ip4/127.0.0.1/tcp/9097', false],
   ['/ip4/192.0.2.1/tcp/9096', false]
-])('knows whether %s is where this peer listens', async (address, expected) => {
+])('detects whether %s is a listen address of this peer', async (address, expected) => {
   expect(await isOwnAddress(address, LISTEN)).toBe(expected)
 })

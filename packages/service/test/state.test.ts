@@ -87,7 +87,7 @@ async function filesOf(directory: string): Promise<string[]> {
   return (await Promise.all(lines)).sort()
 }
 
-describe('state, as the Go release does it', () => {
+describe('Go compatibility of the state commands', () => {
   for (const transcript of transcripts) {
     // Transcripts depend on earlier ones, so they run in order.
     it(transcript.name, async () => {
@@ -172,7 +172,7 @@ describe('state in the directory of a Go peer', () => {
   })
 })
 
-describe('state import on a peer that the pins do not name', () => {
+describe('state import on a peer without allocations', () => {
   const named = '12D3KooWRN8KRjpyg9rsW2w7StbBRGper65psTZm68cjud9KAkaW'
 
   /** Imports a pinset, and returns the peers that are then marked as lost. */

@@ -7,7 +7,7 @@ function passing(loglevel: string, debug = false): (component: string) => string
   return (component) => (['debug', 'info', 'warn', 'error'] as const).filter((level) => levels.passes(component, level))
 }
 
-describe('the levels of the log', () => {
+describe('log levels', () => {
   it('default to info, and to less for verbose components', () => {
     expect(passing('')('cluster')).toEqual(['info', 'warn', 'error'])
     expect(passing('')('swarm2')).toEqual(['error'])
@@ -33,7 +33,7 @@ describe('the levels of the log', () => {
   })
 })
 
-describe('a line of the log', () => {
+describe('a log line', () => {
   it('has five columns, as in the Go release', () => {
     const lines: string[] = []
     const log = new LineLog(readLogLevels({ debug: false, loglevel: '' }).levels, { write: (text) => lines.push(text) })

@@ -109,13 +109,13 @@ describe('the levels of a running peer', () => {
   })
 })
 
-describe('the last lines', () => {
+describe('recent log lines', () => {
   const read = async (log: LineLog): Promise<string[]> =>
     (await Array.fromAsync(log.lines({ follow: false, signal: new AbortController().signal }))).map(
       ({ message }) => message
     )
 
-  it('are kept, up to a number and a length', async () => {
+  it('are limited in number and length', async () => {
     const { log } = open()
     const { info, debug } = log.forComponent('crdt')
     info('x'.repeat(10_000))
@@ -125,7 +125,7 @@ describe('the last lines', () => {
     expect(await read(log)).toEqual(Array.from({ length: 1000 }, (_, i) => String(i + 1500)))
   })
 
-  it('can be followed, and a slow reader learns how many it has missed', async () => {
+  it('can be followed, with a count of dropped lines for slow readers', async () => {
     const { log } = open()
     const { info } = log.forComponent('crdt')
     info('before')
@@ -160,7 +160,7 @@ describe('the format of the log', () => {
     return text
   }
 
-  it('is JSON with the keys of the Go release if GOLOG_LOG_FMT says so', () => {
+  it('is JSON with the keys of the Go release if GOLOG_LOG_FMT is json', () => {
     const { ts, ...line } = JSON.parse(lineIn('json')) as Record<string, string>
     expect(Date.parse(ts ?? '')).not.toBeNaN()
     const ids = { trace_id: 'ab'.repeat(16), span_id: 'cd'.repeat(8) }

@@ -24,7 +24,7 @@ describe('the sampling of requests', () => {
   const isRecorded = (init: Partial<TracerInit>, client?: string): boolean =>
     open(init).tracer.startRequest('GET /id', client, {}).isRecorded
 
-  it('follows the setting, the variable, and before both the client', () => {
+  it('prefers the client\'s decision, then the variable, then the setting', () => {
     expect([0, 1].map((samplingProb) => isRecorded({ samplingProb }))).toEqual([false, true])
     expect(isRecorded({ samplingProb: 0, env: { OTEL_TRACES_SAMPLER_ARG: '1' } })).toBe(true)
     expect(isRecorded({ samplingProb: 0 }, SAMPLED)).toBe(true)
@@ -32,7 +32,7 @@ describe('the sampling of requests', () => {
     expect(isRecorded({ samplingProb: 1 }, 'no traceparent')).toBe(true)
   })
 
-  it('is not up to the clients of a public endpoint, whose traces are not continued', () => {
+  it('ignores the trace context of clients on a public endpoint', () => {
     const isPublic = { publicEndpoint: true }
     expect(isRecorded({ ...isPublic, samplingProb: 0 }, SAMPLED)).toBe(false)
     const ofClient = (init: Partial<TracerInit>): boolean =>
@@ -42,7 +42,7 @@ describe('the sampling of requests', () => {
 })
 
 describe('the active span', () => {
-  it('is the innermost one, in all that the work awaits, until it ends', async () => {
+  it('is the innermost span across awaits until it ends', async () => {
     const { tracer } = open()
     const request = tracer.startRequest('GET /id', SAMPLED, {})
     const later = await request.run(async () => {
@@ -59,7 +59,7 @@ describe('the active span', () => {
   })
 })
 
-it('the agent of a Go peer is named in one warning, unless there is a collector', () => {
+it('warns once about a Jaeger agent address unless a collector is configured', () => {
   const warning = expect.stringMatching(
     /^jaeger_agent_endpoint is ignored.*otlp_endpoint to http:\/\/10\.1\.2\.3:4318$/
   )

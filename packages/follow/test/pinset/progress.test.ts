@@ -10,7 +10,7 @@ describe('the progress of a follower', () => {
     [{ pinned: 3, pinning: 10, pin_queued: 107, remote: 5 }, '3 of 120 CIDs are pinned'],
     [{ pinned: 3, pin_error: 1 }, '3 of 4 CIDs are pinned, 1 failed and will be retried'],
     [{ unexpectedly_unpinned: 2 }, '0 of 2 CIDs are pinned']
-  ])('counts what this peer is to pin: %j', (statuses, text) => {
+  ])('counts the pins allocated to this peer: %j', (statuses, text) => {
     expect(formatProgress(progressOf({ statuses }))).toBe(text)
   })
 

@@ -38,7 +38,7 @@ describe('the published configuration', () => {
     ['is not JSON any more', 200, 'nope'],
     ['is for Raft now', 200, JSON.stringify({ ...(JSON.parse(GOOD) as object), consensus: { raft: {} } })],
     ['leads elsewhere', 200, '{"source": "http://127.0.0.1:1/"}']
-  ])('is replaced by its copy when it %s', async (_, status, text) => {
+  ])('falls back to the cache when it %s', async (_, status, text) => {
     await using place = await temporaryFollower()
     await using server = await serve({ status, text })
     await mkdir(place.directory.path)
@@ -67,7 +67,7 @@ describe('the published configuration', () => {
     expect(config.datastore.leveldb?.folder).toBe('leveldb')
   })
 
-  it('is replaced by its copy if the source is unreachable', async () => {
+  it('falls back to the cache if the source is unreachable', async () => {
     await using place = await temporaryFollower()
     await mkdir(place.directory.path)
     await writeFile(place.directory.template, GOOD)

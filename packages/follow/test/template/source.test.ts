@@ -48,7 +48,7 @@ describe('the source of a configuration', () => {
 })
 
 describe('the gateway of the embedded node', () => {
-  it('stands in for the usual one of this machine, for IPFS alone', () => {
+  it('replaces the default local gateway only for IPFS paths', () => {
     const gateway = 'http://127.0.0.1:9'
     expect(throughGateway('http://127.0.0.1:8080/ipfs/a/b', gateway)).toBe('http://127.0.0.1:9/ipfs/a/b')
     expect(throughGateway('http://127.0.0.1:8080/ipns/a', gateway)).toBe('http://127.0.0.1:9/ipns/a')

@@ -69,7 +69,7 @@ describe('HTTP gateways', () => {
     expect(sent).toBeLessThan(3 << 20)
   })
 
-  it('that are silent hold up no proven one, however many they are', async () => {
+  it('that are unresponsive do not delay a working gateway', async () => {
     const behaviors = { honest: respondWith(bytes), turncoat: respondWith(bytes) }
     const { gateways, signal } = setUp(behaviors, { timeout: 600_000, hedgeDelay: 10 })
     for (const name of Object.keys(behaviors)) await gateways.fetch(gateway(name), cid, signal)

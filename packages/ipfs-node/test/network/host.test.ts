@@ -173,7 +173,7 @@ describe('reachability', () => {
     await untilRelayed()
   })
 
-  it('does not take a hole punch for proof that the node is public', async () => {
+  it('does not treat a hole punch as proof that the node is public', async () => {
     const { host, reachability, untilRelayed } = await besideRelay()
     await untilRelayed()
     const reader = await openHost({ transports: [circuitRelayTransport()] })

@@ -15,7 +15,7 @@ const provider = (name: string): PeerInfo => ({
   multiaddrs: [multiaddr(`/dns4/${name}.example.org/tcp/443/https`)]
 })
 
-it('a provider search succeeds beside a silent router and one that lists false providers without end', async () => {
+it('a provider search succeeds despite an unresponsive router and endless false providers', async () => {
   const routers: Router['findProviders'][] = [
     async function* (_cid, { signal }) {
       await once(signal, 'abort')

@@ -69,7 +69,7 @@ describe('GroupCommit', () => {
     ])
   })
 
-  it('waits for many callers to be back', async () => {
+  it('waits for resolved callers to submit again', async () => {
     const { manual, group } = setUp({ maxCoalesceTime: 60_000, maxSize: 100_000 })
     const caller = async (index: number): Promise<void> => {
       for (let i = 0; i < 3; i++) {

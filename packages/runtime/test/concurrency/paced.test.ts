@@ -12,7 +12,7 @@ function work(milliseconds: number): void {
 }
 
 describe('paced', () => {
-  it('gives every item in order', async () => {
+  it('yields every item in order', async () => {
     const items: number[] = []
     for await (const n of paced(numbers(250), {})) items.push(n)
     expect(items).toEqual(Array.from({ length: 250 }, (_, n) => n))
@@ -29,7 +29,7 @@ describe('paced', () => {
     expect(turns).toBeGreaterThanOrEqual(5)
   })
 
-  it('stops when it is told to', async () => {
+  it('stops when aborted', async () => {
     const abort = new AbortController()
     const reading = (async () => {
       for await (const n of paced(numbers(Infinity), { signal: abort.signal })) {

@@ -23,7 +23,7 @@ function runsOf(init: { fail?: boolean; until: number }): {
 }
 
 describe('RepeatingTask', () => {
-  it('runs again and again until it is stopped', async () => {
+  it('repeats until stopped', async () => {
     const { task, done, runs } = runsOf({ until: 3 })
     task.start()
     await done
@@ -59,7 +59,7 @@ describe('RepeatingTask', () => {
     expect(errors).toEqual(['full', 'full', 'away'])
   })
 
-  it('aborts the run under way and waits for its end', async () => {
+  it('aborts the current run and waits for it to finish', async () => {
     let ended = false
     let begun = (): void => {}
     const started = new Promise<void>((resolve) => (begun = resolve))

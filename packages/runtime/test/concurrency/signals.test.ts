@@ -20,7 +20,7 @@ describe('abortable', () => {
     expect(unhandled).toEqual([])
   })
 
-  it('is the promise when nobody aborts', async () => {
+  it('settles like the promise without an abort', async () => {
     await expect(abortable(Promise.resolve(1), {})).resolves.toBe(1)
     const { signal } = new AbortController()
     await expect(abortable(Promise.resolve(2), { signal })).resolves.toBe(2)
@@ -29,7 +29,7 @@ describe('abortable', () => {
 })
 
 describe('withTimeout', () => {
-  it('aborts with the first that does', async () => {
+  it('aborts on the timeout or the signal, whichever comes first', async () => {
     const abort = new AbortController()
     const signal = withTimeout(60_000, undefined, abort.signal)
     expect(signal.aborted).toBe(false)

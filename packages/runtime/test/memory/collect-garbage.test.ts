@@ -3,7 +3,7 @@ import { collectGarbage, collectYoungGarbage, countFullCollections } from '../..
 import { until } from '../helpers/until.ts'
 
 describe('collectGarbage', () => {
-  it.each(['usual', 'thorough'] as const)('collects what nobody holds any more, as a %s one', async (thoroughness) => {
+  it.each(['usual', 'thorough'] as const)('frees unreachable objects in a %s collection', async (thoroughness) => {
     const held = new WeakRef(Buffer.alloc(1024))
     await collectGarbage(thoroughness)
     await collectGarbage(thoroughness)

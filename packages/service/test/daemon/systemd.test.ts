@@ -34,7 +34,7 @@ describe('notifySystemd', () => {
     )
   })
 
-  it('logs a failure, with what to do', async () => {
+  it('logs a failure with a fix', async () => {
     await program('echo no such socket >&2; exit 1')
     expect(await loggedMessage({ PATH: `${directory}:/bin:/usr/bin`, NOTIFY_SOCKET: '/run/x' })).toBe(
       'cannot notify systemd that the peer is ready (no such socket): set Type=exec in the unit file'

@@ -36,7 +36,7 @@ async function findings(answer: string, { isRunning = true, password = '' } = {}
 }
 
 describe('the health checks of a running peer', () => {
-  it('are findings if they fail, unless the doctor has made them itself', async () => {
+  it('are reported on failure unless doctor has its own check', async () => {
     for (const password of ['', 'secret']) {
       expect(await findings(JSON.stringify(CHECKS), { password })).toEqual([
         { check: 'replicas', level: 'fail', message: '1 pin has no copy left', advice },
@@ -45,7 +45,7 @@ describe('the health checks of a running peer', () => {
     }
   })
 
-  it('are not made if the peer is not running, or responds with something else', async () => {
+  it('are skipped if the peer is stopped or sends an invalid response', async () => {
     expect(await findings(JSON.stringify(CHECKS), { isRunning: false })).toEqual([])
     for (const answer of ['', '{}', '[null, 1, {"state": 5}]']) expect(await findings(answer)).toEqual([])
   })

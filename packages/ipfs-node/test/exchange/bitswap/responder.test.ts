@@ -71,7 +71,7 @@ describe('Responder', () => {
     expect({ sent, isWanted: responder.onBlockStored(key) }).toEqual({ sent: [], isWanted: false })
   })
 
-  it('sends a missing block once stored, also if the peer asks in the meantime whether it is', async () => {
+  it('sends a missing block once stored, even after a presence query', async () => {
     want('block')
     await store.finish()
     want('have')

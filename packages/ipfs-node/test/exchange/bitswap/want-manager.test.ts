@@ -47,7 +47,7 @@ beforeEach(() => void jest.useFakeTimers())
 afterEach(() => void jest.useRealTimers())
 
 describe('WantManager', () => {
-  it('asks all peers who has a block, one of those to send it, and that one alone for the next block', async () => {
+  it('broadcasts a want, fetches from one holder, and reuses that holder for the next block', async () => {
     const { manager, peers, notFound } = connectPeers(3)
     const [, second, third] = peers as [RecordingPeer, RecordingPeer, RecordingPeer]
     const received = manager.request(one.cid, never)
