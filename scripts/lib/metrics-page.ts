@@ -14,7 +14,7 @@ export interface AlertRule {
   /** Time for which the expression has to be true, such as `5m`. */
   readonly for?: string
   readonly labels: { readonly severity: string }
-  readonly annotations: { readonly summary: string; readonly action: string }
+  readonly annotations: { readonly summary: string; readonly action: string; readonly runbook: string }
 }
 
 interface AlertRules {

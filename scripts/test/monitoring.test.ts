@@ -1,5 +1,8 @@
 import { FAMILIES } from '@ipfs-cluster/metrics/families'
 import { describe, expect, it } from '@jest/globals'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { root } from '../lib/project.ts'
 import { queries, rules } from './monitoring.shared.ts'
 
 /** Labels that Prometheus adds, and that of the buckets of a histogram. */
@@ -19,4 +22,20 @@ describe('the alert rules and the dashboard', () => {
       }
     }
   )
+})
+
+describe('the runbook', () => {
+  const path = 'docs/how-to/runbook.md'
+  const [, ...entries] = readFileSync(join(root, path), 'utf8').split(/^### /m)
+
+  it('has exactly one entry for each alert', () => {
+    expect(entries.map((entry) => entry.replace(/\n.*/s, '')).sort()).toEqual(rules.map(({ alert }) => alert).sort())
+  })
+
+  it.each(rules)('has a complete entry that $alert points to', ({ alert, annotations }) => {
+    expect(annotations.runbook).toBe(`${path}#${alert.toLowerCase()}`)
+    expect(entries.find((entry) => entry.startsWith(`${alert}\n`))).toMatch(
+      /Meaning:.+Impact:.+Diagnosis:.+```sh.+Mitigation:/s
+    )
+  })
 })

@@ -1,5 +1,5 @@
-# Alert rules for Prometheus: `rule_files` of its configuration, or `metrics.operator=true` of the Helm chart. The first group
-# works with peers of the Go release as well. Each `job` that scrapes peers has `ipfs-cluster` in its name.
+# Prometheus alert rules. Add this file to `rule_files`, or set `metrics.operator=true` in the Helm chart.
+# The name of the scrape job must contain `ipfs-cluster`. The first group also works with peers that run the Go release.
 groups:
   - name: ipfs-cluster
     rules:
@@ -8,49 +8,56 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} does not answer'
-          action: 'Read its log. If it stays away for long: ipfs-cluster-ctl peers drain'
+          summary: 'Prometheus cannot reach {{ $labels.instance }}'
+          action: 'Check that the peer is running and that its metrics port is reachable.'
+          runbook: docs/how-to/runbook.md#ipfsclusterpeerdown
       - alert: IpfsClusterPeerRestarts
         expr: changes(process_start_time_seconds{job=~".*ipfs-cluster.*"}[30m]) > 2
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} restarted {{ $value }} times in 30 minutes'
-          action: 'Read the end of its log before each start'
+          summary: 'There were {{ $value }} restarts of {{ $labels.instance }} in 30 minutes'
+          action: 'Check the log for errors before each restart.'
+          runbook: docs/how-to/runbook.md#ipfsclusterpeerrestarts
       - alert: IpfsClusterPinErrors
         expr: ipfscluster_pins_pin_error > 0
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value }} pins fail on {{ $labels.instance }}'
-          action: 'ipfs-cluster-ctl status --filter error'
+          summary: '{{ $value }} pins have failed on {{ $labels.instance }}'
+          action: 'Run "ipfs-cluster-ctl status --filter error" to see the errors.'
+          runbook: docs/how-to/runbook.md#ipfsclusterpinerrors
       - alert: IpfsClusterPinsFailing
         expr: rate(ipfscluster_pins_pin_add_errors[15m]) / rate(ipfscluster_pins_pin_add[15m]) > 0.5
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: 'More than half of the pin requests of {{ $labels.instance }} fail'
-          action: 'ipfs-cluster-ctl status --filter error'
+          summary: 'More than half of the pin requests on {{ $labels.instance }} are failing'
+          action: 'Check that the IPFS node is running, connected, and not full.'
+          runbook: docs/how-to/runbook.md#ipfsclusterpinsfailing
       - alert: IpfsClusterQueueGrows
         expr: ipfscluster_pins_pin_queued > 1000 and deriv(ipfscluster_pins_pin_queued[1h]) > 0
         for: 2h
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value }} pins wait on {{ $labels.instance }}, and more are added than done'
-          action: 'Add peers, or raise concurrent_pins if the IPFS node is not busy'
+          summary: 'The pin queue on {{ $labels.instance }} has {{ $value }} pins and is growing'
+          action: 'Add peers, or raise concurrent_pins if the IPFS node has spare capacity.'
+          runbook: docs/how-to/runbook.md#ipfsclusterqueuegrows
       - alert: IpfsClusterStorageFullSoon
         expr: predict_linear(ipfscluster_informer_disk[6h], 3 * 86400) < 0 and ipfscluster_informer_disk > 0
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: 'The IPFS node of {{ $labels.instance }} is full within three days'
-          action: 'Collect garbage (ipfs-cluster-ctl ipfs gc), raise limits.storage (and StorageMax of a Kubo), or add peers'
+          summary: 'The IPFS node of {{ $labels.instance }} is predicted to be full within 3 days'
+          action: 'Run garbage collection, raise the storage limit, or add a peer.'
+          runbook: docs/how-to/runbook.md#ipfsclusterstoragefullsoon
       - alert: IpfsClusterFewFileDescriptors
         expr: process_open_fds{job=~".*ipfs-cluster.*"} / process_max_fds > 0.8
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors'
-          action: 'Raise its limit (LimitNOFILE, ulimit -n)'
+          summary: 'File descriptor usage on {{ $labels.instance }} is at {{ $value | humanizePercentage }} of the limit'
+          action: 'Raise the file descriptor limit, and restart the peer.'
+          runbook: docs/how-to/runbook.md#ipfsclusterfewfiledescriptors
   - name: ipfs-cluster-safety
     rules:
       - alert: IpfsClusterPinsUnavailable
@@ -58,96 +65,110 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $value }} pins are held by no IPFS node, or cannot be read'
-          action: 'Start the peers and IPFS nodes that are down. The pins: ipfs-cluster-ctl pin ls --replicas unavailable'
+          summary: '{{ $value }} pins are unavailable'
+          action: 'Start the peers and IPFS nodes that are down.'
+          runbook: docs/how-to/runbook.md#ipfsclusterpinsunavailable
       - alert: IpfsClusterPinsUnderReplicated
         expr: max by (job) (ipfscluster_pins_under_replicated) > 0
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value }} pins have fewer replicas than their minimum'
-          action: 'See ipfs-cluster-ctl overview. The pins: ipfs-cluster-ctl pin ls --replicas under_replicated'
+          summary: '{{ $value }} pins are under-replicated'
+          action: 'Start the peers that are down, or drain them to replace their replicas.'
+          runbook: docs/how-to/runbook.md#ipfsclusterpinsunderreplicated
       - alert: IpfsClusterPinsUncertain
         expr: min by (job) (ipfscluster_pins_uncertain) > 0
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: 'The replicas of {{ $value }} pins are unknown'
-          action: 'See ipfs-cluster-ctl overview for peers that do not respond, or have a long queue'
+          summary: 'The replica count of {{ $value }} pins is unknown'
+          action: 'Check for peers that are unreachable or have a long pin queue.'
+          runbook: docs/how-to/runbook.md#ipfsclusterpinsuncertain
       - alert: IpfsClusterErasureItemsLost
         expr: max by (job) (ipfscluster_erasure_items{state="lost"}) > 0
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $value }} erasure-coded items cannot be read'
-          action: 'Start the peers and IPFS nodes that are down. The items: ipfs-cluster-ctl ec ls --at-risk'
+          summary: '{{ $value }} erasure-coded pins are unreadable'
+          action: 'Start the peers and IPFS nodes that are down.'
+          runbook: docs/how-to/runbook.md#ipfsclustererasureitemslost
       - alert: IpfsClusterErasureItemsAtRisk
         expr: max by (job) (sum without (state) (ipfscluster_erasure_items{state=~"reduced|critical|unknown"})) > 0
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value }} erasure-coded items are not known to tolerate the promised losses'
-          action: 'ipfs-cluster-ctl ec ls --at-risk. Crowded items need another peer'
+          summary: '{{ $value }} erasure-coded pins have reduced or unknown redundancy'
+          action: 'Rebuild the missing shards, and add a peer if the cluster has too few.'
+          runbook: docs/how-to/runbook.md#ipfsclustererasureitemsatrisk
       - alert: IpfsClusterPinsRetained
         expr: ipfscluster_pins_retained > 0
         for: 6h
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} retains {{ $value }} pins that their allocated peers have not confirmed'
-          action: 'ipfs-cluster-ctl peers release PEER lists them, and status --why CID has the reason'
+          summary: '{{ $value }} moved pins are still retained on {{ $labels.instance }}'
+          action: 'Check why the new peers have not pinned the content.'
+          runbook: docs/how-to/runbook.md#ipfsclusterpinsretained
       - alert: IpfsClusterStorageFull
         expr: ipfscluster_ipfs_full == 1
         for: 5m
         labels: { severity: critical }
         annotations:
           summary: 'The IPFS node of {{ $labels.instance }} is full, and writes are failing'
-          action: 'Free disk space, raise limits.storage, or add a peer'
+          action: 'Free disk space, raise limits.storage, or add a peer.'
+          runbook: docs/how-to/runbook.md#ipfsclusterstoragefull
       - alert: IpfsClusterDatastoreDiskLow
         expr: ipfscluster_datastore_free_bytes < 512 * 1024 * 1024
         for: 10m
         labels: { severity: critical }
         annotations:
-          summary: 'The disk of the datastore of {{ $labels.instance }} has {{ $value | humanize1024 }}B free'
-          action: 'Free disk space: the peer cannot store changes of the pinset without it'
+          summary: 'The datastore disk of {{ $labels.instance }} has only {{ $value | humanize1024 }}B free'
+          action: 'Free disk space. The peer cannot store pinset changes on a full disk.'
+          runbook: docs/how-to/runbook.md#ipfsclusterdatastoredisklow
       - alert: IpfsClusterRepairStuck
         expr: max by (job) (ipfscluster_repair_pins{state="failed"}) > 0
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: 'No peer can take {{ $value }} pins that lost a copy'
-          action: 'Add peers or space'
+          summary: 'Repair cannot find a peer for {{ $value }} pins'
+          action: 'Add a peer, or free disk space on the existing peers.'
+          runbook: docs/how-to/runbook.md#ipfsclusterrepairstuck
       - alert: IpfsClusterPinStuck
         expr: ipfscluster_pins_oldest_queued_timestamp_seconds > 0 and time() - ipfscluster_pins_oldest_queued_timestamp_seconds > 6 * 3600
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: 'A pin has been waiting on {{ $labels.instance }} for more than six hours'
-          action: 'ipfs-cluster-ctl status --filter queued, then ipfs-cluster-ctl status --why CID'
+          summary: 'A pin has been queued on {{ $labels.instance }} for more than 6 hours'
+          action: 'Check that the IPFS node is up, and look for large pins that block the queue.'
+          runbook: docs/how-to/runbook.md#ipfsclusterpinstuck
       - alert: IpfsClusterPeerBehind
         expr: ipfscluster_crdt_highest_height - ipfscluster_crdt_height > 100
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} lacks changes of {{ $value }} heights'
-          action: 'Start the peer that made them, and see the log for the changes that no peer has'
+          summary: 'The pinset on {{ $labels.instance }} is at least {{ $value }} changes behind'
+          action: 'Start the peers that are down, and check the log for sync errors.'
+          runbook: docs/how-to/runbook.md#ipfsclusterpeerbehind
       - alert: IpfsClusterNotReady
         expr: ipfscluster_ready == 0
         for: 10m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} runs and is not ready'
-          action: 'ipfs-cluster-service doctor'
+          summary: 'The readiness check is failing on {{ $labels.instance }}'
+          action: 'Run "ipfs-cluster-ctl health ready" on the peer to see the reason.'
+          runbook: docs/how-to/runbook.md#ipfsclusternotready
       - alert: IpfsClusterSlowDisk
         expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(ipfscluster_datastore_commit_duration_seconds_bucket[5m]))) > 0.5
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: 'One in a hundred writes of {{ $labels.instance }} takes {{ $value }} s'
-          action: 'Move the directory of the peer to a faster disk'
+          summary: 'The p99 datastore write latency on {{ $labels.instance }} is {{ $value }} seconds'
+          action: 'Reduce the load on the disk, or move the peer directory to a faster disk.'
+          runbook: docs/how-to/runbook.md#ipfsclusterslowdisk
       - alert: IpfsClusterEventLoopBlocked
         expr: nodejs_eventloop_lag_p99_seconds{job=~".*ipfs-cluster.*"} > 0.5
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} answers late: its event loop is blocked for {{ $value }} s'
-          action: 'Give it more processor time'
+          summary: 'The p99 event loop lag on {{ $labels.instance }} is {{ $value }} seconds'
+          action: 'Give the peer more CPU, or reduce its API load.'
+          runbook: docs/how-to/runbook.md#ipfsclustereventloopblocked
