@@ -30,7 +30,7 @@ clusterDomain: cluster.local
 image:
   # -- No image is published yet. Build the Dockerfile, push the image to your registry, and set its name here.
   repository: ipfs-cluster
-  # -- Image tag. Defaults to the chart's `appVersion`.
+  # -- Image tag. Defaults to `v` followed by the chart's `appVersion`.
   tag: ''
   pullPolicy: IfNotPresent
 
