@@ -75,13 +75,13 @@ const { values, positionals } = parseArgs({
 const scale = values.small ? 'small' : values.large ? 'large' : 'full'
 const chosen = SCENARIOS.filter(({ name }) => positionals.length === 0 || positionals.includes(name))
 if (chosen.length === 0) {
-  process.stderr.write(`no such scenario; there are: ${SCENARIOS.map(({ name }) => name).join(', ')}\n`)
+  process.stderr.write(`unknown scenario. Use one of: ${SCENARIOS.map(({ name }) => name).join(', ')}\n`)
   process.exit(1)
 }
 
 const runCount = Number(values.runs)
 if (!Number.isInteger(runCount) || runCount < 1) {
-  process.stderr.write(`--runs is a number from 1 on, not ${values.runs}\n`)
+  process.stderr.write(`--runs must be a positive integer, not ${values.runs}\n`)
   process.exit(1)
 }
 

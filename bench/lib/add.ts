@@ -33,7 +33,7 @@ export async function add(
   const [answer] = await answered
   let text = ''
   for await (const chunk of answer) text += String(chunk)
-  if (answer.statusCode !== 200) throw new Error(`the add was answered with ${answer.statusCode}: ${text}`)
+  if (answer.statusCode !== 200) throw new Error(`the add failed with status ${answer.statusCode}: ${text}`)
   return (performance.now() - start) / 1000
 }
 

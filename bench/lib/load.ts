@@ -50,7 +50,7 @@ class Client implements Disposable {
     socket.setNoDelay()
     socket.setEncoding('latin1')
     socket.on('data', (text: string) => this.#onText(text))
-    socket.on('close', () => this.#settle?.reject(new Error('the connection was closed before the answer')))
+    socket.on('close', () => this.#settle?.reject(new Error('the connection closed before the response')))
     socket.on('error', (err) => this.#settle?.reject(err))
   }
 
@@ -81,7 +81,7 @@ class Client implements Disposable {
     const answer = this.#received
     this.#received = ''
     if (answer.startsWith('HTTP/1.1 200 ')) this.#settle?.resolve()
-    else this.#settle?.reject(new Error(`the answer is ${answer.slice(0, 500)}`))
+    else this.#settle?.reject(new Error(`unexpected response: ${answer.slice(0, 500)}`))
   }
 }
 

@@ -39,7 +39,7 @@ export async function withPeers(
     await cluster.settled()
     const { peers } = cluster
     const [first] = peers
-    if (first === undefined) throw new RangeError('a cluster has a peer')
+    if (first === undefined) throw new RangeError('the cluster has no peers')
     const figures = await measure({ first, peers, daemons: peers.map(({ daemon }) => daemon), nodes }, context)
     // A peer that is killed leaves no profile.
     await Promise.all(peers.map((peer) => peer.stop()))

@@ -61,7 +61,7 @@ class EmbeddedNode {
     const program = new Program(process.execPath, [NODE_BUNDLE, ...args], { env })
     while (!program.stdout.includes('\n')) {
       await Promise.race([new Promise((resolve) => program.child.stdout?.once('data', resolve)), program.exited])
-      if (program.child.exitCode !== null) throw new Error(`the IPFS node ended:\n${program.stderr}`)
+      if (program.child.exitCode !== null) throw new Error(`the IPFS node exited:\n${program.stderr}`)
     }
     return new EmbeddedNode(program, JSON.parse(program.stdout) as { api: string; swarm: string[] })
   }
@@ -69,7 +69,7 @@ class EmbeddedNode {
   async call(path: string, body?: FormData): Promise<string> {
     const response = await fetch(`${this.#api}/${path}`, { method: 'POST', ...(body !== undefined && { body }) })
     const text = await response.text()
-    if (!response.ok) throw new Error(`${path} was answered with ${response.status}: ${text}`)
+    if (!response.ok) throw new Error(`${path} failed with status ${response.status}: ${text}`)
     return text
   }
 

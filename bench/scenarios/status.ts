@@ -77,7 +77,7 @@ async function withPeers(size: number, count: number, { bins, env, hasBatches }:
 
 async function measure(peers: readonly Peer[], count: number): Promise<Figure[]> {
   const [first, ...others] = peers
-  if (first === undefined) throw new RangeError('a cluster has a peer')
+  if (first === undefined) throw new RangeError('the cluster has no peers')
   await readAll(first, '/pins', count)
   const cpu = (peer: Peer): number => cpuSeconds(peer.daemon.pid)
   const calm = cpu(first)
@@ -103,7 +103,7 @@ async function measure(peers: readonly Peer[], count: number): Promise<Figure[]>
 async function measurePage(peers: readonly Peer[], count: number): Promise<Figure[]> {
   const [first] = peers
   const last = peers.at(-1)
-  if (first === undefined || last?.daemon.pid === undefined) throw new RangeError('a cluster has a peer')
+  if (first === undefined || last?.daemon.pid === undefined) throw new RangeError('the cluster has no peers')
   // The whole list is measured after one that is not. The last pages come after as many pins.
   const pages: number[] = []
   for (let i = 0; i < count / 1000 + ROUNDS; i++) pages.push((await readLines(first.restPort, '/pins?limit=1000')).last)

@@ -90,9 +90,9 @@ describe('a daemon with an invalid peer directory', () => {
       /is a string; allowed/
     ],
     ['a value out of range', '"replication_factor_min": -1', '"replication_factor_min": 3', /larger than max/],
-    ['a duration that is none', '"state_sync_interval": "', '$&x', /state_sync_interval is "x.*allowed: a duration/],
-    ['a secret that is none', '"secret": "', '$&z', /cluster\.secret; allowed: 64 hexadecimal digits/],
-    ['half of the file', /,[^,]*$/, '', /service\.json.*allowed: JSON/]
+    ['an invalid duration', '"state_sync_interval": "', '$&x', /state_sync_interval is "x.*allowed: a duration/],
+    ['an invalid secret', '"secret": "', '$&z', /cluster\.secret; allowed: 64 hexadecimal digits/],
+    ['a truncation', /,[^,]*$/, '', /service\.json.*allowed: JSON/]
   ])('reports the location of %s in service.json', async (_what, search, replacement, message) => {
     const wrong = service.replace(search, replacement)
     expect(wrong).not.toBe(service)
@@ -101,7 +101,7 @@ describe('a daemon with an invalid peer directory', () => {
 
   it.each([
     ['is missing', undefined, /identity\.json is missing; allowed: .*backup.*init/],
-    ['is cut short', '{', /identity\.json; allowed: a JSON object/],
+    ['is truncated', '{', /identity\.json; allowed: a JSON object/],
     [
       'is of another key',
       '{"id": "QmXZrtE5jQwXNqCJMfHUTQkvhQ4ZAnqMnmzFMJfLewuabc", "private_key": ""}',

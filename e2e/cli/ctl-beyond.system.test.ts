@@ -14,7 +14,7 @@ import { until } from '../harness/until.ts'
 
 const CIDS = Array.from({ length: 300 }, (_, n) => rawCid(`listed ${n}`).toString())
 
-/** Copies standard input, with pauses that leave some room in the pipe. */
+/** Copies standard input, with pauses that leave the pipe partly full. */
 const SLOW_READER = `
   const { readSync, writeSync } = require('node:fs')
   const chunk = Buffer.alloc(4096)

@@ -12,7 +12,7 @@ import { runProgram } from '../harness/process.ts'
 
 const PINS = 20_000
 
-/** What a shell gives for a program that wrote to a pipe whose reader had gone. */
+/** Exit status of a program that wrote to a broken pipe. */
 const SIGPIPE_STATUS = 141
 
 needs('bash').describe('ipfs-cluster-ctl in shell scripts', () => {

@@ -48,7 +48,7 @@ describe('the REST API of a three-peer cluster', () => {
     await until(async () => cids.every((cid) => told().has(String(cid))))
     controller.abort()
     await listening
-    // Who was away hears what was missed.
+    // A client that reconnects receives the events that it missed.
     const since = heard.at(-10)?.id ?? ''
     const again: ClusterEvent[] = []
     const second = new AbortController()

@@ -67,7 +67,7 @@ describe('pins with two to three replicas on five peers', () => {
     })
     expect(fewest).toBe(3)
     await until(async () => (await operator.repair.drainProgress(leaving.id)).left === 0)
-    // New pins stay away from it.
+    // The peer receives no new pins.
     const cid = await add(at(1), PINS)
     expect((await look(cid)).allocations).not.toContain(leaving.id)
   })

@@ -9,7 +9,7 @@ import { until } from '../harness/until.ts'
 
 /** Pins that there are before anybody joins, and of those as many deltas as clients at a time allow. */
 const PINS = 3000
-/** Pins that are added while the other peer is away. */
+/** Pins that are added while the other peer is down. */
 const MORE = 1000
 const CLIENTS = 4
 

@@ -3,7 +3,7 @@ import type { Peer } from '../harness/peer.ts'
 /** Protocol of the calls that peers of the Go release do not know; one of them reads blocks of shards. */
 const EXTENSIONS = '/ipfscluster-ts/rpc/1.0.0'
 
-/** What the IPFS node of a peer stores when all is gone that no pin holds. */
+/** Size of a peer's IPFS repository after garbage collection. */
 export async function repositoryOf({ ipfsRpc }: Peer): Promise<{ objects: number; bytes: number }> {
   await (await fetch(`${ipfsRpc}/repo/gc?quiet=true`, { method: 'POST' })).text()
   const answer = await fetch(`${ipfsRpc}/repo/stat`, { method: 'POST' })

@@ -201,7 +201,7 @@ async function add(peer: Peer, content: string): Promise<string> {
   return outcome.stdout.trim()
 }
 
-/** The node takes a moment to find that there is room again. */
+/** The node takes a moment to detect that disk space is available. */
 async function untilAdded(peer: Peer, content: string): Promise<string> {
   const path = join(directory.path, 'again')
   writeFileSync(path, content)

@@ -93,7 +93,7 @@ export async function keepsChangesOfUsers({ east, west, all, cut, plugIn }: Halv
     const seen = await Promise.all(all.map(pinNames))
     return seen.find((one) => one !== seen[0]) ?? seen[0] ?? ''
   })
-  // Two replicas of what is left, and none of what is gone.
+  // Remaining pins have two replicas, and removed pins have none.
   const twice = cids.slice(50).flatMap((cid) => [cid, cid])
   await settles(twice.sort().join('\n'), async () => {
     const held = await Promise.all(all.map(({ ipfsRpc }) => ipfsPins(ipfsRpc)))
@@ -139,7 +139,7 @@ export async function livesThroughSplits(halves: Halves): Promise<void> {
     const shared = rawCid(`shared ${part.name}`)
     await pin(first, shared, { name: 'of the east' })
     await pin(last, shared, { name: 'of the west' })
-    // One half unpins what the other pins anew without having heard of that.
+    // One side unpins a CID that the other side concurrently pins again.
     const contested = cids.pop() ?? ''
     expect((await fetch(`${first.rest}/pins/${contested}`, { method: 'DELETE' })).status).toBe(200)
     await pin(last, contested, { name: 'still wanted' })
