@@ -30,7 +30,8 @@ const notes = releaseNotes(version)
 const repository = process.env['GITHUB_REPOSITORY']
 if (!isDryRun) {
   if (notes === undefined) fail(`CHANGELOG.md has no section for ${version}: run npm run lerna -- version first`)
-  if (repository === undefined) fail('GITHUB_REPOSITORY is not set. Set it to the GitHub repository, in the form <owner>/<repository>')
+  if (repository === undefined)
+    fail('GITHUB_REPOSITORY is not set. Set it to the GitHub repository, in the form <owner>/<repository>')
   if (!git('tag', '--points-at', 'HEAD').split('\n').includes(`v${version}`))
     fail(`this commit does not have the tag v${version}`)
 }

@@ -162,7 +162,9 @@ describe('a daemon', () => {
     for (const _start of ['first', 'second']) {
       await using daemon = start()
       await daemon.restUrl()
-      await daemon.logged(/NOT READY, waiting to sync the pinset from another peer: cannot read .*no file points to the current manifest/)
+      await daemon.logged(
+        /NOT READY, waiting to sync the pinset from another peer: cannot read .*no file points to the current manifest/
+      )
       expect(daemon.stderr).toContain(`ipfs-cluster-service -c ${directory} state export -f ${directory}/pinset.json`)
       expect(daemon.stderr).not.toContain('is READY')
       expect(await daemon.end('SIGTERM')).toBe(0)

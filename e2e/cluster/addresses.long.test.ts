@@ -38,10 +38,13 @@ const ANNOUNCE_SETTINGS = ['CLUSTER_ANNOUNCEMULTIADDRESS', 'CLUSTER_IPFSNODE_ANN
 needs('namespaces').describe('listen addresses', () => {
   const forms = Object.keys(LISTEN_FORMS) as ListenForm[]
 
-  it.each(Object.entries(LISTEN_SETTINGS))('work or produce an error that names the address in %s', async (variable, working) => {
-    const expected = Object.fromEntries(forms.map((form) => [form, working.includes(form) ? 'works' : 'refused']))
-    expect(await tryListening(variable, forms, OUR_BINS)).toEqual(expected)
-  })
+  it.each(Object.entries(LISTEN_SETTINGS))(
+    'work or produce an error that names the address in %s',
+    async (variable, working) => {
+      const expected = Object.fromEntries(forms.map((form) => [form, working.includes(form) ? 'works' : 'refused']))
+      expect(await tryListening(variable, forms, OUR_BINS)).toEqual(expected)
+    }
+  )
 })
 
 needs('namespaces').describe('other addresses', () => {

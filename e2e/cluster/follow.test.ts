@@ -165,7 +165,9 @@ describe('a collaborative cluster', () => {
       stderr: expect.stringContaining('confirmation required')
     })
     expect(await pinnedBy(node)).toBe(cids.length)
-    expect((await beside.command('leave', '--unpin', '--yes')).stdout).toContain(`Removed ${cids.length} pins from the IPFS node.`)
+    expect((await beside.command('leave', '--unpin', '--yes')).stdout).toContain(
+      `Removed ${cids.length} pins from the IPFS node.`
+    )
     expect(await pinnedBy(node)).toBe(0)
     expect(existsSync(beside.home)).toBe(false)
     await alone.stop()

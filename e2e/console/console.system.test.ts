@@ -291,7 +291,7 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     await page.getByText('The peer of this page does not respond').waitFor({ state: 'detached' })
   })
 
-  it('uses the peer\'s clock when the browser has clock skew', async () => {
+  it("uses the peer's clock when the browser has clock skew", async () => {
     const late = await page.context().newPage()
     await late.addInitScript('{ const now = Date.now; Date.now = () => now() + 3_600_000 }')
     await late.goto(`${proxy.url}console/`)

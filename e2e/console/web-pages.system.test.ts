@@ -14,7 +14,7 @@ interface Description {
   paths: Record<string, Record<string, unknown>>
 }
 
-needs('chromium').describe('a cross-origin page in a browser on the peer\'s machine', () => {
+needs('chromium').describe("a cross-origin page in a browser on the peer's machine", () => {
   const chromium = pathOf('chromium')
   const directory = temporaryDirectory()
   let peer: Peer

@@ -1,5 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
-import { findExamples, outputPattern, parseExamples } from './examples.ts'
+import { findExamples, isStep, outputPattern, parseExamples } from './examples.ts'
+import { MIGRATION_GUIDE, SCENARIOS } from './scenarios.ts'
 
 describe('findExamples', () => {
   it('searches all directories', () => {
@@ -8,7 +9,31 @@ describe('findExamples', () => {
   })
 })
 
+describe('SCENARIOS', () => {
+  it('includes every page with commands for simulated machines', () => {
+    const tested = [...Object.values(SCENARIOS).flat(), MIGRATION_GUIDE].map((guide) => `docs/${guide}.md`)
+    const steps = findExamples().filter(isStep)
+    expect(new Set(tested)).toEqual(new Set(steps.map(({ page }) => page)))
+  })
+})
+
 describe('parseExamples', () => {
+  it('reads the machines from the first line of a block, or from a comment in the page', () => {
+    const text = '## One\n~~~sh\n# node1 and node2\nls node3\n~~~\n## Two\n~~~sh\nls\n~~~\n'
+    expect(parseExamples('a.md', text)).toMatchObject([
+      { section: 'One', machines: ['node1', 'node2'] },
+      { section: 'Two', machines: [] }
+    ])
+    expect(parseExamples('a.md', `<!-- machine: node4 -->\n${text}`)).toMatchObject([
+      { machines: ['node1', 'node2'] },
+      { machines: ['node4'] }
+    ])
+  })
+
+  it('skips diagrams', () => {
+    expect(parseExamples('a.md', '~~~mermaid\nflowchart LR\n~~~')).toEqual([])
+  })
+
   it('finds blocks in lists and quotes', () => {
     expect(parseExamples('a.md', '- item\n\n  ```ts\n  one\n  ```\n\n> ~~~sh\n> two\n> ~~~')).toMatchObject([
       { place: 'a.md:3', language: 'ts', code: 'one\n' },

@@ -17,6 +17,10 @@ export interface Example {
   readonly line: number
   /** `page.md:line`, for test names. */
   readonly place: string
+  /** The closest heading above the example. */
+  readonly section: string
+  /** Simulated machines on which a shell example runs as a step of a guide. Empty for standalone examples. */
+  readonly machines: readonly string[]
   readonly language: Language
   readonly code: string
   /** Expected output, from a `text` block that follows directly or after the paragraph "Output:". */
@@ -34,8 +38,11 @@ const CODE = [
 /** Pages that are generated from the declarations of the commands. Their `text` blocks are synopses. */
 const COMMAND_REFERENCE = /^docs\/reference\/ipfs-cluster-\w+\.md$/
 
-/** Pages whose shell examples the tests of the guide run, on several machines. */
-const GUIDE = /\/(backup|data-safety|migrate-from-go|peers|three-machines|troubleshoot|upgrade)\.md$/
+/** First line of a shell example that names its machines, such as `# node1 and node2`. */
+const MACHINES = /^# node\d.*/
+
+/** Comment that names the machine for all other shell examples of its page. */
+const PAGE_MACHINE = /^<!-- machine: node\d -->$/m
 
 /** First line of the programs that the test of docs/how-to/embedding.md runs against the packed packages. */
 const EMBEDDING = /^\/\/ (single|member|client)\.ts\n/
@@ -46,14 +53,24 @@ const markdown = new MarkdownIt({ html: true })
 export function findExamples(...languages: readonly Language[]): Example[] {
   return globSync('**/*.md', { cwd: root, exclude: ['**/node_modules', '**/dist', '**/fixtures'] })
     .sort()
-    .flatMap((page) => parseExamples(page, readFileSync(join(root, page), 'utf8')))
+    .flatMap((page) => readExamples(page))
     .filter(({ language }) => languages.length === 0 || languages.includes(language))
 }
 
-/** False if the example is marked as `not run`, or if a test outside of this directory runs it. */
-export function isRunHere({ page, language, code, notRun }: Example): boolean {
-  if (notRun !== undefined) return false
-  return language === 'sh' ? !GUIDE.test(page) : !(page === 'docs/how-to/embedding.md' && EMBEDDING.test(code))
+/** Reads the examples of one Markdown file, whose path is relative to the repository. */
+export function readExamples(page: string): Example[] {
+  return parseExamples(page, readFileSync(join(root, page), 'utf8'))
+}
+
+/** True if the example is a step of a guide. The steps of a page run in order, and share their machines. */
+export function isStep({ machines, notRun }: Example): boolean {
+  return machines.length > 0 && notRun === undefined
+}
+
+/** False if the example is marked as `not run`, or if a guide test or the embedding test runs it. */
+export function isRunHere({ page, machines, code, notRun }: Example): boolean {
+  if (notRun !== undefined || machines.length > 0) return false
+  return !(page === 'docs/how-to/embedding.md' && EMBEDDING.test(code))
 }
 
 /** True for scripts that run in a network namespace without a peer: the reproductions, some of which use multicast. */
@@ -88,6 +105,12 @@ export function parseExamples(page: string, text: string): Example[] {
     const next = tokens[index + (tokens[index + 1]?.content === 'Output:' ? 2 : 1)]
     const output = next?.info === 'text' ? next.content : undefined
     const notRun = /^<!-- not run: (\S.*) -->$/.exec(tokens[index - 1]?.content.trim() ?? '')?.[1]
-    return [{ page, line, place, language, code: content, output, notRun }]
+    const section = tokens.findLast((_, at) => at < index && tokens[at - 1]?.type === 'heading_open')?.content ?? ''
+    const machines = language === 'sh' ? machinesOf(content, text) : []
+    return [{ page, line, place, section, machines, language, code: content, output, notRun }]
   })
+}
+
+function machinesOf(code: string, pageText: string): string[] {
+  return (MACHINES.exec(code) ?? PAGE_MACHINE.exec(pageText))?.[0].match(/node\d/g) ?? []
 }

@@ -1,133 +1,181 @@
-import { join } from 'node:path'
-import { afterAll, beforeAll, expect, it } from '@jest/globals'
-import { needs } from '../../scripts/jest/needs.ts'
+/** Runs the commands of the guides on simulated machines, and compares their output with the pages. */
+import { dirname } from 'node:path'
+import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
+import { needs, pathOf } from '../../scripts/jest/needs.ts'
+import { root } from '../../scripts/lib/project.ts'
 import { GuideMachines } from '../harness/guide-machines.ts'
-import { GUIDE, readSteps } from '../harness/guide.ts'
+import { readSteps } from '../harness/guide.ts'
 import { until } from '../harness/until.ts'
+import { readExamples } from './examples.ts'
+import { DEPLOYMENT_GUIDE, SCENARIOS } from './scenarios.ts'
 
-/** Lets through what belongs to connections that there are, and those of the machine with itself. */
+const NODES = ['node1', 'node2', 'node3']
+
+/** Allows only established connections and loopback traffic. */
 const CLOSED_FIREWALL = `
   nft add table inet filter
   nft add chain inet filter input '{ type filter hook input priority 0; policy drop; }'
   nft add rule inet filter input iif lo accept
   nft add rule inet filter input ct state established accept`
 
-/** Milliseconds for a page; it starts up to four peers. */
-const LIMIT = 240_000
+/** Provides a DNS name and a trusted certificate for the reverse proxy. */
+const PROXY_HOST = `
+  echo '127.0.0.1 cluster.example.org' >> /etc/hosts
+  openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=proxy -addext subjectAltName=DNS:cluster.example.org \\
+    -keyout /etc/nginx/cluster.key -out /etc/nginx/cluster.crt
+  export SSL_CERT_FILE=/etc/nginx/cluster.crt`
 
-/** Machines of an operator who does page after page what the guide says. */
-needs('namespaces', 'bash', 'curl', 'openssl', 'tar').describe('the guide', () => {
-  let machines: GuideMachines
+/** Timeout for one guide, in milliseconds. */
+const TIMEOUT = 240_000
 
-  beforeAll(async () => {
-    machines = await GuideMachines.open()
-  })
-  afterAll(async () => {
-    await machines[Symbol.asyncDispose]()
-  })
+let machines: GuideMachines
 
-  it(
-    'makes a cluster of three machines',
-    async () => {
-      await follow('get-started/three-machines.md')
+/** Prerequisites and faults that a guide describes only in prose, by the section before which they apply. */
+const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promise<unknown>>>>> = {
+  'get-started/one-machine': { 'Start your own peer': () => machines.run('node1', `ln -s ${root}/node_modules .`) },
+  'get-started/install': { 'Install the archives': () => machines.destroy('node1') },
+  'how-to/add-a-peer': { 'Start the new peer': () => install('node4') },
+  'how-to/cluster-of-clusters': { 'Create the parent peers': () => deploy('node4', withOtherSecret) },
+  'how-to/collaborative-cluster': { 'Publish the configuration': () => machines.run('node1', 'nginx') },
+  'how-to/cron': { 'Write the script': () => machines.run('node1', 'mkdir /srv/reports; date > /srv/reports/today') },
+  'how-to/disaster-recovery': { 'Import the pinset': replaceAllMachines },
+  'how-to/erasure-coding': { 'Add the content': () => machines.run('node1', 'head -c 2M /dev/urandom > backup.tar') },
+  'how-to/follow-a-cluster': { 'Start the follower': () => install('node4') },
+  'how-to/pinning-service': {
+    'Create a user': () => machines.run('node3', `ln -sf ${pathOf('kubo')} /usr/local/bin/ipfs; ipfs init -p test`)
+  },
+  'how-to/plugins': { 'Enable the plugins': () => Promise.all(NODES.map(installPlugins)) },
+  'how-to/private-network': { 'Install the key': () => copy('swarm.key', 'swarm.key') },
+  'how-to/quorum-loss': {
+    'Choose the most up-to-date survivor': () => Promise.all(['node2', 'node4'].map((name) => machines.destroy(name)))
+  },
+  'how-to/raft': {
+    'Create the peers': async () => {
+      await Promise.all(NODES.map(install))
+      await followDeployment('Generate the cluster secret', 'node1')
+    }
+  },
+  'how-to/replace-a-peer': {
+    'Identify the failed peer': () => machines.destroy('node2'),
+    'Verify the replicas': () => deploy('node2')
+  },
+  'how-to/replace-a-raft-member': {
+    'Remove the old member': () => machines.destroy('node3'),
+    'Add the new member': () => install('node4')
+  },
+  'how-to/restore': {
+    'Import the backup': async () => {
+      // Restore the file of the cron job, which runs with a short search path.
+      await machines.run(
+        'node3',
+        "sed -E 's/^(\\S+ ){5}root //' /etc/cron.d/ipfs-cluster | env -i PATH=/usr/bin:/bin sh"
+      )
+      await machines.write('node1', 'pinset.json', await machines.run('node3', 'cat /var/backups/pinset.json'))
+      await removePin()
+    }
+  },
+  'how-to/restore-raft': {
+    'Stop all members': async () => {
+      await copy('pinset.json', 'pinset.json')
+      await removePin()
+    }
+  },
+  'how-to/reverse-proxy': { 'Configure nginx': () => machines.run('node2', PROXY_HOST) },
+  'how-to/tls': { 'Verify the connection': () => copy('/etc/ipfs-cluster/api.crt', 'api.crt') },
+  'how-to/troubleshoot': {
+    'Check the cluster secret': () => deploy('node5', withOtherSecret),
+    'Check the firewall': async () => {
+      await untilUp('node5')
+      await Promise.all(NODES.map((name) => machines.run(name, CLOSED_FIREWALL)))
+      await machines.run('node5', 'systemctl restart ipfs-cluster-service')
     },
-    LIMIT
-  )
+    'Check for clock skew': async () => {
+      await untilUp('node5')
+      await machines.run(
+        'node5',
+        `faketime -m -f -1h env | grep -E "^(LD_PRELOAD|FAKETIME)=" > /etc/default/ipfs-cluster
+         systemctl restart ipfs-cluster-service`
+      )
+    }
+  }
+}
 
-  it(
-    'checks that a peer can be stopped',
-    async () => {
-      await follow('concepts/data-safety.md')
-    },
-    LIMIT
-  )
+needs('bash', 'curl', 'faketime', 'jq', 'kubo', 'nftables', 'nginx', 'openssl', 'tar').describe('guides', () => {
+  describe.each(Object.entries(SCENARIOS))('about %s', (_, guides) => {
+    beforeAll(async () => {
+      machines = await GuideMachines.open([dirname(pathOf('kubo'))])
+    })
+    afterAll(() => machines[Symbol.asyncDispose]())
 
-  it(
-    'adds a peer, takes it away, and replaces one that has burnt down',
-    async () => {
-      await follow('how-to/peers.md', {
-        'Add a peer': () => make('node4'),
-        'Replace a dead machine': () => machines.destroy('node2')
-      })
-      await make('node2')
-    },
-    LIMIT
-  )
-
-  it(
-    'makes backups and restores one',
-    async () => {
-      await follow('how-to/backup.md', { Restore: runCron })
-    },
-    LIMIT
-  )
-
-  it(
-    'upgrades one machine after the other',
-    async () => {
-      await follow('how-to/upgrade.md')
-    },
-    LIMIT
-  )
-
-  needs('nftables', 'faketime').it(
-    'finds out why a machine does not show up',
-    async () => {
-      await follow('how-to/troubleshoot.md', {
-        'The secret was mistyped': () =>
-          make('node5', (commands) => commands.replace(/(?<=CLUSTER_SECRET=).*/, '0123'.repeat(16))),
-        'A port is closed': async () => {
-          await showsUp('node5')
-          await Promise.all(['node1', 'node2', 'node3'].map((name) => run(name, CLOSED_FIREWALL)))
-          await run('node5', 'systemctl restart ipfs-cluster-service')
-        },
-        'A clock is wrong': async () => {
-          await showsUp('node5')
-          await run('node5', 'faketime -m -f -1h env | grep -E "^(LD_PRELOAD|FAKETIME)=" > /etc/default/ipfs-cluster')
-          await run('node5', 'systemctl restart ipfs-cluster-service')
+    it.each([...guides])(
+      'runs %s',
+      async (guide) => {
+        const pending = new Map(Object.entries(PREPARATIONS[guide] ?? {}))
+        for (const step of readSteps(guide)) {
+          await pending.get(step.section)?.()
+          pending.delete(step.section)
+          await machines.reader.follow(step)
         }
-      })
-      await showsUp('node5')
-    },
-    LIMIT
-  )
-
-  /** @param events - what happens before the commands of a section */
-  async function follow(page: string, events: Readonly<Record<string, () => Promise<void>>> = {}): Promise<void> {
-    let section = ''
-    for (const step of readSteps(join(GUIDE, page))) {
-      if (step.section !== section) await events[step.section]?.()
-      section = step.section
-      await machines.reader.follow(step)
-    }
-  }
-
-  /**
-   * Makes a peer as the first three.
-   *
-   * @param mistype - what becomes of the commands on the way to the keyboard
-   */
-  async function make(machine: string, mistype = (commands: string): string => commands): Promise<void> {
-    const steps = readSteps(join(GUIDE, 'get-started/three-machines.md')).filter((step) => step.machines.length === 3)
-    for (const step of steps) {
-      await machines.reader.follow({ ...step, machines: [machine], commands: mistype(step.commands) })
-    }
-  }
-
-  /** What cron does at night, with its short search path. */
-  async function runCron(): Promise<void> {
-    await run('node3', "sed -E 's/^(\\S+ ){5}root //' /etc/cron.d/ipfs-cluster | env -i PATH=/usr/bin:/bin sh")
-    expect(await run('node3', 'cat /var/backups/pinset.json')).toContain('"name":"hello"')
-  }
-
-  async function showsUp(machine: string): Promise<void> {
-    const line = new RegExp(`^${machine} +up `, 'm')
-    await until(async () => line.test(await run('node1', 'ipfs-cluster-ctl overview')))
-  }
-
-  async function run(machine: string, commands: string): Promise<string> {
-    const { output, failures } = await (await machines.terminal(machine)).run(commands)
-    expect({ output, failures }).toMatchObject({ failures: [] })
-    return output
-  }
+        // A renamed heading must not silently disable a preparation.
+        expect([...pending.keys()]).toEqual([])
+      },
+      TIMEOUT
+    )
+  })
 })
+
+/** Runs one section of the deployment guide on one machine, after `edit` has changed its commands. */
+async function followDeployment(section: string, machine: string, edit = (code: string) => code): Promise<void> {
+  const step = readSteps(DEPLOYMENT_GUIDE).find((each) => each.section === section)
+  if (step === undefined) throw new Error(`${DEPLOYMENT_GUIDE} has no section "${section}"`)
+  await machines.reader.follow({ ...step, machines: [machine], code: edit(step.code) })
+}
+
+async function install(machine: string): Promise<void> {
+  await followDeployment('Install the programs', machine)
+}
+
+async function deploy(machine: string, edit?: (code: string) => string): Promise<void> {
+  await install(machine)
+  await followDeployment('Start the peers', machine, edit)
+}
+
+function withOtherSecret(code: string): string {
+  return code.replace(/(?<=CLUSTER_SECRET=)\S+/, '0123'.repeat(16))
+}
+
+/** Copies a text file from node1 to the other two machines. */
+async function copy(source: string, destination: string): Promise<void> {
+  const text = await machines.run('node1', `cat ${source}`)
+  for (const name of NODES.slice(1)) await machines.write(name, destination, text)
+}
+
+async function removePin(): Promise<void> {
+  await machines.run('node1', "ipfs-cluster-ctl pin rm --wait $(ipfs-cluster-ctl pin ls --name hello | cut -d' ' -f1)")
+}
+
+/** Deploys a new cluster. Only the backup and the original of the pinned file survive. */
+async function replaceAllMachines(): Promise<void> {
+  const files = new Map<string, string>()
+  for (const path of ['pinset.json', 'hello.txt']) files.set(path, await machines.run('node1', `cat ${path}`))
+  await Promise.all(NODES.map((name) => machines.destroy(name)))
+  await Promise.all(NODES.map((name) => deploy(name, withOtherSecret)))
+  for (const name of NODES) await untilUp(name)
+  for (const [path, text] of files) await machines.write('node1', path, text)
+}
+
+/** Saves the modules of the plugin guide, and merges its settings into service.json. */
+async function installPlugins(machine: string): Promise<void> {
+  await machines.run(machine, 'cd /var/lib/ipfs-cluster')
+  for (const { language, code } of readExamples('docs/how-to/plugins.md')) {
+    if (language === 'js') await machines.write(machine, /\S+\.mjs/.exec(code)?.[0] ?? '', code)
+    if (language !== 'json') continue
+    await machines.write(machine, 'service.json', await machines.run(machine, `jq '. * ${code}' service.json`))
+  }
+  await machines.run(machine, 'cd')
+}
+
+async function untilUp(machine: string): Promise<void> {
+  const line = new RegExp(`^${machine} +up `, 'm')
+  await until(async () => line.test(await machines.run('node1', 'ipfs-cluster-ctl overview')))
+}

@@ -68,7 +68,7 @@ describe('the cluster DAG of an add', () => {
 })
 
 describe('the shards of an erasure-coded pin', () => {
-  it('are kept when a partitioned peer\'s reallocation restores their pending add', async () => {
+  it("are kept when a partitioned peer's reallocation restores their pending add", async () => {
     await peer.add(big(), { redundancy: 'standard' })
     const shards = await peer.pinsOf('shard-pin')
     const index = shards.values().find(({ reference }) => reference === null)!
@@ -484,7 +484,7 @@ describe('a peer that is killed', () => {
   })
 })
 
-describe('orphaned shards from another peer\'s operation', () => {
+describe("orphaned shards from another peer's operation", () => {
   it('are kept while that peer may continue', async () => {
     await peer.add(big(), { redundancy: 'standard' })
     const anchor = [...(await peer.pinsOf('shard-pin')).values()].find(({ reference }) => reference === null)!

@@ -54,7 +54,9 @@ needs('root').describe('a peer whose disk fills up', () => {
     const acknowledged = await pinUntilRefused(peer)
     const refused = await peer.ctl('pin', 'add', rawCid(`pin ${number++}`).toString())
     expect(refused).toMatchObject({ code: 2, stderr: '' })
-    expect(refused.stdout).toMatch(/Code: 507\n {2}Message: no disk space left for the datastore .*No space left on device/)
+    expect(refused.stdout).toMatch(
+      /Code: 507\n {2}Message: no disk space left for the datastore .*No space left on device/
+    )
     await expectAddRefused(peer)
 
     const listed = await peer.ctl('pin', 'ls')

@@ -13,7 +13,7 @@ import { Terminal } from './terminal.ts'
 /** Releases that the pages install. All of them are the programs of this repository. */
 const VERSIONS = ['v0.1.0', 'v0.2.0']
 
-const PROGRAMS = ['ipfs-cluster-service', 'ipfs-cluster-ctl']
+const PROGRAMS = ['ipfs-cluster-service', 'ipfs-cluster-ctl', 'ipfs-cluster-follow']
 
 interface GuideMachine {
   readonly machine: Machine
@@ -21,7 +21,8 @@ interface GuideMachine {
 }
 
 /**
- * The machines of the guide: `node1` has the address 10.0.0.1. A machine is created with an empty disk on first use.
+ * The machines of the guide: `node1` has the address 10.0.0.1. A machine is created on first use, with the release
+ * archives in `/root`.
  */
 export class GuideMachines implements AsyncDisposable {
   /** Runs the commands of the pages on these machines. */
@@ -37,8 +38,10 @@ export class GuideMachines implements AsyncDisposable {
     this.reader = new Reader({
       terminalOf: (name) => this.terminal(name),
       replacements: new Map([
-        // There is no network, and building a release takes long. It has tests of its own.
-        ['https://github.com/OWNER/NAME/releases/download', `file://${this.#directory.path}`],
+        // The machines have no DNS, and node1 is their web server.
+        ['https://example.org/', 'http://10.0.0.1/'],
+        // The mock of systemd does not support the unit of nginx.
+        ['systemctl reload nginx', 'nginx'],
         // The machines share the clock of the host. The guide sets a wrong one by a variable of the service.
         ['timedatectl set-ntp true', 'rm /etc/default/ipfs-cluster; systemctl restart ipfs-cluster-service']
       ])
@@ -60,6 +63,18 @@ export class GuideMachines implements AsyncDisposable {
     return (await made).terminal
   }
 
+  /** Runs commands on a machine, and returns their output. Throws if any of them fails. */
+  async run(name: string, commands: string): Promise<string> {
+    const { output, failures } = await (await this.terminal(name)).run(commands)
+    if (failures.length > 0) throw new Error(`failed on ${name}: ${failures.join('\n')}\n${output}`)
+    return output
+  }
+
+  /** Writes a text file on a machine. */
+  async write(name: string, path: string, text: string): Promise<void> {
+    await this.run(name, `cat > ${path} <<'END_OF_FILE'\n${text}\nEND_OF_FILE`)
+  }
+
   /** Destroys a machine. The next use of its name creates a new one. */
   async destroy(name: string): Promise<void> {
     const lost = await this.#made.get(name)
@@ -79,10 +94,11 @@ export class GuideMachines implements AsyncDisposable {
     const terminal = new Terminal(machine, { name, env: QUICK, shared: this.#shared })
     const systemd = join(import.meta.dirname, 'programs/systemctl.sh')
     await terminal.run(`for name in systemctl journalctl; do ln -s ${systemd} /usr/local/sbin/$name; done`)
+    await terminal.run(`cp ${this.#directory.path}/*/*.tar.gz .`)
     return { machine, terminal }
   }
 
-  /** Creates an archive like that of a release, with links to the programs instead of replicas. */
+  /** Creates an archive like that of a release, with links to the programs instead of copies. */
   async #pack(program: string, version: string): Promise<void> {
     const directory = join(this.#directory.path, version)
     mkdirSync(join(directory, program), { recursive: true })

@@ -1,32 +1,16 @@
-import { readFileSync } from 'node:fs'
-import { basename, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { root } from '../../scripts/lib/project.ts'
+import type { Example } from '../docs/examples.ts'
+import { isStep, readExamples } from '../docs/examples.ts'
 import type { Terminal, Transcript } from './terminal.ts'
-
-/** Directory of the guide. */
-export const GUIDE: string = join(root, 'docs')
 
 /** Advice that `overview` adds after 15 seconds, since the machines of a test have no uplink. */
 const NO_UPLINK = /\nNext: the IPFS node on .* is not connected.*(\n {6}.*)*/
 
-/** A code block with commands. */
-export interface Step {
-  /** `page.md:line`, for error messages. */
-  readonly place: string
-  /** The heading above it. */
-  readonly section: string
-  readonly machines: readonly string[]
-  /** True if the machines run the commands one after the other. */
-  readonly isInTurn: boolean
-  readonly commands: string
-  /** Expected output, from the code block that follows. */
-  readonly shown?: string
-}
-
 /** Read-only commands, which are repeated until they print the expected output. */
-const READ_ONLY =
-  /^(curl|journalctl|ls|runuser .* doctor|ipfs-cluster-ctl (health|overview|peers ls|pin ls|safety|status))\b/
+const READ_ONLY = [
+  /^(curl|journalctl|ls|runuser .* doctor|ipfs-cluster-follow \w+ list)\b/,
+  /^ipfs-cluster-ctl (--\w+ \S+ )*(ec status|health|id|overview|(ec|peers|pin) ls|safety|status)\b/
+]
 
 /** Milliseconds for which read-only commands are repeated. */
 const RETRY_TIMEOUT = 60_000
@@ -41,37 +25,15 @@ const VARIABLE: readonly (readonly [RegExp, string])[] = [
   [/\d+\.\d+\.\d+\+ts\S+/, '\\S+'],
   [/\d+(?:\.\d+)? (?:[kMGT]?B|MiB|s|min)\b/, '[\\d.]+ \\w+'],
   [/\d+%/, '\\d+%'],
-  [/ +/, ' +']
+  [/ +/, '[ \\t]+']
 ]
 const VARIABLES = new RegExp(
   `(${[ABBREVIATION, ...VARIABLE.map(([form]) => form)].map((form) => form.source).join('|')})`
 )
 
-/**
- * Reads the `sh` blocks of a page, each with the `text` block that follows, if any. The first line of an `sh` block
- * names the machines: `# node1 and node2`.
- *
- * @throws Error if a block names no machine
- */
-export function readSteps(path: string): Step[] {
-  const text = readFileSync(path, 'utf8')
-  const blocks = text.matchAll(/^```(?:sh|console)\n([^]*?)^```\n(?:\n```text\n([^]*?)\n```)?/gm)
-  return [...blocks].map(({ index, 1: commands = '', 2: shown }) => {
-    const before = text.slice(0, index)
-    const place = `${basename(path)}:${before.split('\n').length}`
-    const [first = ''] = /^# .*/.exec(commands) ?? []
-    const machines = first.match(/node\d/g) ?? []
-    if (machines.length === 0) throw new Error(`${place}: the first line of the block names no machine`)
-    const section = [...before.matchAll(/^##+ (.*)/gm)].at(-1)?.[1] ?? ''
-    return {
-      place,
-      section,
-      machines,
-      isInTurn: first.includes(' then '),
-      commands,
-      ...(shown !== undefined && { shown })
-    }
-  })
+/** Reads the steps of a guide, such as `how-to/backup`. */
+export function readSteps(guide: string): Example[] {
+  return readExamples(`docs/${guide}.md`).filter(isStep)
 }
 
 /** Dependencies of a {@link Reader}. */
@@ -97,13 +59,14 @@ export class Reader {
    *
    * @throws Error if the output differs from the page, or if commands without expected output fail
    */
-  async follow(step: Step): Promise<void> {
+  async follow(step: Example): Promise<void> {
     const run = async (name: string): Promise<void> => this.#run(await this.#init.terminalOf(name), step)
-    if (step.isInTurn) for (const name of step.machines) await run(name)
+    if (/^# .* then /.test(step.code)) for (const name of step.machines) await run(name)
     else await Promise.all(step.machines.map(run))
   }
 
-  async #run(terminal: Terminal, { place, commands, shown }: Step): Promise<void> {
+  async #run(terminal: Terminal, { place, code: commands, output }: Example): Promise<void> {
+    const shown = output?.trimEnd()
     let typed = commands.replaceAll(ABBREVIATION, (word) => {
       const copied = this.#copied.get(word)
       if (copied === undefined) throw new Error(`${place}: ${word} does not match any earlier output`)
@@ -111,7 +74,8 @@ export class Reader {
     })
     for (const [text, replacement] of this.#init.replacements) typed = typed.replaceAll(text, replacement)
     const lines = commands.split('\n').filter((line) => !/^(#|$)/.test(line))
-    const end = performance.now() + (lines.every((line) => READ_ONLY.test(line)) ? RETRY_TIMEOUT : 0)
+    const end =
+      performance.now() + (lines.every((line) => READ_ONLY.some((form) => form.test(line))) ? RETRY_TIMEOUT : 0)
     for (;;) {
       const transcript = await terminal.run(typed)
       if (shown === undefined ? transcript.failures.length === 0 : this.#isShown(transcript, shown)) return

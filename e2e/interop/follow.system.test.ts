@@ -57,7 +57,7 @@ needs('kubo').describe('a follower that uses Kubo', () => {
     expect(readFileSync(join(follower.home, 'template.json'), 'utf8')).toContain('"second"')
   })
 
-  it('unpins only the cluster\'s content from Kubo when it leaves', async () => {
+  it("unpins only the cluster's content from Kubo when it leaves", async () => {
     await follower.stop()
     const own = await add('something of its user', '')
     expect(await follower.command('leave', '--unpin', '--yes')).toMatchObject({ code: 0, stderr: '' })

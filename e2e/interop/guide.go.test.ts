@@ -1,8 +1,9 @@
-import { dirname, join } from 'node:path'
+import { dirname } from 'node:path'
 import { expect, it } from '@jest/globals'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
+import { MIGRATION_GUIDE } from '../docs/scenarios.ts'
 import { GuideMachines } from '../harness/guide-machines.ts'
-import { GUIDE, readSteps } from '../harness/guide.ts'
+import { readSteps } from '../harness/guide.ts'
 
 const MACHINES = ['node1', 'node2', 'node3']
 
@@ -21,13 +22,13 @@ needs('go-release', 'kubo', 'bash', 'curl', 'tar').describe('an operator with th
       systemctl start ipfs-cluster
       until ipfs-cluster-ctl id > /dev/null 2>&1; do sleep 0.2; done`)
     await terminals[0]?.run('echo precious > file; ipfs-cluster-ctl add --wait file')
-    for (const step of readSteps(join(GUIDE, 'get-started/migrate-from-go.md'))) await machines.reader.follow(step)
+    for (const step of readSteps(MIGRATION_GUIDE)) await machines.reader.follow(step)
     const pins = await onAll('ipfs-cluster-ctl pin ls; ls /var/lib/ipfs/.ipfs-cluster')
     for (const output of pins) expect(output).toMatch(/^Qm\w+ .*[^]*\npebble\n/)
   }, 400_000)
 })
 
-/** What these operators have: a Kubo, a peer with its default datastore, and a unit that they wrote themselves. */
+/** Installs Kubo, a Go peer with its default datastore, and a custom systemd unit. */
 function installation(goBins: string, kubo: string): string {
   return `
     useradd --system --home-dir /var/lib/ipfs ipfs

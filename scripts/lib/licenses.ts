@@ -34,6 +34,8 @@ function licenseOf(directory: string): { name: string; text: string } {
   const files = existsSync(directory) ? readdirSync(directory).filter((file) => LICENSE_FILE.test(file)) : []
   const texts = files.sort().map((file) => readFileSync(join(directory, file), 'utf8').trim())
   const text =
-    texts.length > 0 ? texts.join('\n\n') : `License: ${typeof license === 'string' ? license : 'see the package documentation'}`
+    texts.length > 0
+      ? texts.join('\n\n')
+      : `License: ${typeof license === 'string' ? license : 'see the package documentation'}`
   return { name: `${name} ${version}`, text }
 }

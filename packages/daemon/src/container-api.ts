@@ -17,6 +17,9 @@ export function logContainerApiHint(
   const isHidden = addresses.length > 0 && addresses.every(([host]) => isLoopback(host?.value ?? ''))
   if ((env['container'] ?? '') === '' || !isHidden) return
   log.info(
-    'the REST API is reachable only from inside this container. To expose it, set ' + 'CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS=/ip4/0.0.0.0/tcp/9094. Also set ' + 'CLUSTER_RESTAPI_BASICAUTHCREDENTIALS=USER:PASSWORD, or anyone who can reach the port can change the ' + 'pinset'
+    'the REST API is reachable only from inside this container. To expose it, set ' +
+      'CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS=/ip4/0.0.0.0/tcp/9094. Also set ' +
+      'CLUSTER_RESTAPI_BASICAUTHCREDENTIALS=USER:PASSWORD, or anyone who can reach the port can change the ' +
+      'pinset'
   )
 }

@@ -136,7 +136,9 @@ async function createServices(init: DaemonInit): Promise<Services> {
     )
   }
   if (pinsvcapi !== undefined) {
-    services.push(apiService('Pinning Service API', pinsvcApi(withAbsolutePaths(pinsvcapi, directory.path))(components)))
+    services.push(
+      apiService('Pinning Service API', pinsvcApi(withAbsolutePaths(pinsvcapi, directory.path))(components))
+    )
   }
   if (ipfsproxy !== undefined) {
     const logFile = absolute(ipfsproxy.logFile, directory.path)
@@ -178,7 +180,9 @@ function peerService(peer: Peer, datastore: PreparedDatastore, init: DaemonInit)
     peer.cluster.ready(init.stop).then(
       () => {
         init.onReady?.()
-        datastore.confirm().catch((err: unknown) => log.warn(`could not record that the new datastore is complete: ${messageOf(err)}`))
+        datastore
+          .confirm()
+          .catch((err: unknown) => log.warn(`could not record that the new datastore is complete: ${messageOf(err)}`))
       },
       () => {}
     )

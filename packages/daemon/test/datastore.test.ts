@@ -215,7 +215,9 @@ describe('the datastore of a new peer', () => {
   it('is empty if the configuration names none of the existing ones, with a warning', async () => {
     const { theirs } = await place('pebble-24')
     await prepare('leveldb')
-    expect(log.messages[0]).toMatch(`${theirs} is not used: the configuration selects a different datastore, which is empty`)
+    expect(log.messages[0]).toMatch(
+      `${theirs} is not used: the configuration selects a different datastore, which is empty`
+    )
     expect(log.messages[0]).toContain('write "datastore": {"pebble": {}}')
   })
 

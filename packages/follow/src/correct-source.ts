@@ -19,7 +19,9 @@ export async function correctSource({ directory, source, gateway, io }: Initiali
   if (settings.source === '' || withScheme(settings.source) === withScheme(url)) return false
   if (await hasRun(directory)) {
     io.stderr.write(
-      `${redactUrl(url)} is ignored because this follower already uses ${redactUrl(settings.source)}. To ` + 'follow a different cluster, use a different cluster name. If the configuration has moved, change ' + `"source" in ${directory.service}\n`
+      `${redactUrl(url)} is ignored because this follower already uses ${redactUrl(settings.source)}. To ` +
+        'follow a different cluster, use a different cluster name. If the configuration has moved, change ' +
+        `"source" in ${directory.service}\n`
     )
     return false
   }

@@ -30,10 +30,7 @@ describe('loading a plugin', () => {
       'export const Allocator = 1, other = 2',
       'must export a function "allocator"; it exports: Allocator (number), other (number)'
     ],
-    [
-      'export const allocator = () => ({ allocate() {} })',
-      '"allocator" must be a factory of the form'
-    ],
+    ['export const allocator = () => ({ allocate() {} })', '"allocator" must be a factory of the form'],
     ['export const allocator = () => { throw new Error("no such option") }', 'no such option'],
     ['throw new Error("at the top")', 'at the top']
   ])('reports the problem with %j', async (text, words) => {
@@ -66,7 +63,7 @@ describe('calling a plugin', () => {
     expect(await callPlugin(async () => 2)).toBe(2)
   })
 
-  it('times out and aborts the plugin\'s signal', async () => {
+  it("times out and aborts the plugin's signal", async () => {
     let given: AbortSignal | undefined
     const never = (signal: AbortSignal): Promise<void> => {
       given = signal

@@ -205,7 +205,11 @@ describe('doctor', () => {
     const { id: unreachable } = await createIdentity()
     const closed = await takenPort()
     closed.close()
-    const addresses = [...friend!.addresses(), ...stranger!.addresses(), `/ip4/127.0.0.1/tcp/${closed.port}/p2p/${unreachable}`]
+    const addresses = [
+      ...friend!.addresses(),
+      ...stranger!.addresses(),
+      `/ip4/127.0.0.1/tcp/${closed.port}/p2p/${unreachable}`
+    ]
     await writeFile(join(directory, 'peerstore'), addresses.join('\n'))
     const { run, findings } = await examine()
     await stopAll([friend!, stranger!])

@@ -35,7 +35,11 @@ describe('trust', () => {
   it('adds peers, and changes nothing else in the file', async () => {
     const before = await readFile(file, 'utf8')
     const run = await trust([OTHER, THIRD, FRIEND])
-    expect(run).toMatchObject({ status: 0, stdout: '', stderr: expect.stringContaining('applies the change without a restart') })
+    expect(run).toMatchObject({
+      status: 0,
+      stdout: '',
+      stderr: expect.stringContaining('applies the change without a restart')
+    })
     expect(await trustedPeers()).toEqual([FRIEND, OTHER, THIRD])
     const after = await readFile(file, 'utf8')
     const indent = ' '.repeat(8)

@@ -34,7 +34,8 @@ export async function migrateDatastore(
     await moveDatabase(partial, to)
     log.info(
       dirname(to) === from.location
-        ? `copied ${count} entries. Keep ${to}, which is the new datastore. The other files in ${from.location} ` + 'are no longer used'
+        ? `copied ${count} entries. Keep ${to}, which is the new datastore. The other files in ${from.location} ` +
+            'are no longer used'
         : `copied ${count} entries. ${from.location} is unchanged and no longer used: keep it as a backup`
     )
   } catch (err) {

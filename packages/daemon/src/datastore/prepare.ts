@@ -93,7 +93,9 @@ async function migrate(
     const [peer, dump] = [`${SERVICE} -c ${directory.path}`, join(directory.path, 'pinset.json')]
     return new ClusterError(
       'ERR_DATASTORE_UNREADABLE',
-      `cannot read the ${from.engine} datastore of a Go peer, ${from.location}: ${err.message}. If no other ` + `peer has the pinset, run "${peer} state export -f ${dump}" with the Go release, then "${peer} state ` + `import -f ${dump}" with this release`,
+      `cannot read the ${from.engine} datastore of a Go peer, ${from.location}: ${err.message}. If no other ` +
+        `peer has the pinset, run "${peer} state export -f ${dump}" with the Go release, then "${peer} state ` +
+        `import -f ${dump}" with this release`,
       { cause: err }
     )
   }
@@ -117,7 +119,9 @@ async function renameEngine(
   } catch (err) {
     const wanted = JSON.stringify({ leveldb: datastore === 'leveldb' ? {} : { folder: datastore } })
     log.warn(
-      `cannot change the datastore in ${service} from ${engine} to leveldb: ${messageOf(err)}. Using LevelDB ` + `in ${location}. Set "datastore": ${wanted} in the configuration. Otherwise, a rollback to the Go ` + 'release would use outdated data'
+      `cannot change the datastore in ${service} from ${engine} to leveldb: ${messageOf(err)}. Using LevelDB ` +
+        `in ${location}. Set "datastore": ${wanted} in the configuration. Otherwise, a rollback to the Go ` +
+        'release would use outdated data'
     )
   }
 }

@@ -74,6 +74,7 @@ function warnOfAgent(agent: Multiaddr, log: Logger): void {
   if (agent === DEFAULT_AGENT) return
   const [host] = parseMultiaddr(agent)
   log.warn(
-    'jaeger_agent_endpoint is ignored because traces are exported over OTLP: set ' + `observations.tracing.otlp_endpoint to http://${host?.value ?? 'HOST'}:4318`
+    'jaeger_agent_endpoint is ignored because traces are exported over OTLP: set ' +
+      `observations.tracing.otlp_endpoint to http://${host?.value ?? 'HOST'}:4318`
   )
 }

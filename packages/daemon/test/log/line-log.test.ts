@@ -137,7 +137,10 @@ describe('recent log lines', () => {
     info('after')
     expect(await waiting).toBe('after')
     for (let i = 0; i < 1500; i++) info(String(i))
-    expect([await next(), await next()]).toEqual(['log lines dropped because the client is reading too slowly: 500', '500'])
+    expect([await next(), await next()]).toEqual([
+      'log lines dropped because the client is reading too slowly: 500',
+      '500'
+    ])
     abort.abort()
     while ((await lines.next()).done !== true);
   })

@@ -24,7 +24,7 @@ describe('the sampling of requests', () => {
   const isRecorded = (init: Partial<TracerInit>, client?: string): boolean =>
     open(init).tracer.startRequest('GET /id', client, {}).isRecorded
 
-  it('prefers the client\'s decision, then the variable, then the setting', () => {
+  it("prefers the client's decision, then the variable, then the setting", () => {
     expect([0, 1].map((samplingProb) => isRecorded({ samplingProb }))).toEqual([false, true])
     expect(isRecorded({ samplingProb: 0, env: { OTEL_TRACES_SAMPLER_ARG: '1' } })).toBe(true)
     expect(isRecorded({ samplingProb: 0 }, SAMPLED)).toBe(true)

@@ -29,7 +29,9 @@ interface Info {
 export class Information extends FollowCommand {
   static override summary = 'displays information for this peer'
   static override usage = ''
-  static override flags = { json: bool({ summary: 'print the information as JSON, including the list of trusted peers' }) }
+  static override flags = {
+    json: bool({ summary: 'print the information as JSON, including the list of trusted peers' })
+  }
   static override description = `
 Prints the follower's directory and configuration URL, and checks that the
 URL is reachable. Also reports whether the peer and its IPFS node are

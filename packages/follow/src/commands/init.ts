@@ -14,7 +14,7 @@ export const gateway = string({
 export class Init extends FollowCommand {
   static override summary = 'initializes the follower peer'
   static override usage = '<template_URL>'
-  static override args = { source: arg({ description: 'URL or IPFS path of the cluster\'s published configuration' }) }
+  static override args = { source: arg({ description: "URL or IPFS path of the cluster's published configuration" }) }
   static override flags = { gateway }
   static override description = `
 Creates a follower peer. The command generates an identity and saves the

@@ -17,7 +17,7 @@ export class Leave extends FollowCommand {
   static override summary = 'stops following the cluster'
   static override usage = ''
   static override flags = {
-    unpin: bool({ summary: 'also unpin the cluster\'s content from the IPFS node' }),
+    unpin: bool({ summary: "also unpin the cluster's content from the IPFS node" }),
     yes: bool({ char: 'y', summary: 'confirm the deletion' })
   }
   static override description = `
@@ -37,7 +37,8 @@ the CID again.
     const { path } = this.directory
     if (!flags.yes) {
       throw new ExitError(
-        `confirmation required: this command deletes ${path}. To confirm, run "${PROGRAM} ${this.cluster} ` + 'leave --yes"'
+        `confirmation required: this command deletes ${path}. To confirm, run "${PROGRAM} ${this.cluster} ` +
+          'leave --yes"'
       )
     }
     using stop = new StopSignals(this.context.stderr)
@@ -84,6 +85,7 @@ async function* pinsOf(peerId: string, pins: AsyncIterable<Pin>): AsyncGenerator
 
 function notCopied(location: string): ExitError {
   return new ExitError(
-    `${location} is the datastore of a Go peer and has not been migrated yet. Start the follower once with ` + '"run" to migrate it, or omit --unpin\nunpinning; nothing was deleted'
+    `${location} is the datastore of a Go peer and has not been migrated yet. Start the follower once with ` +
+      '"run" to migrate it, or omit --unpin\nunpinning; nothing was deleted'
   )
 }

@@ -122,8 +122,7 @@ for later runs.
     if (choice.kind === 'kubo') return this.#runPeer(settings, choice, logger, stop)
     const { directory } = this
     const { env } = this.context
-    if (choice.isNew)
-      this.print(`Using an embedded IPFS node in ${resolve(directory.path, choice.node.repo)}.`)
+    if (choice.isNew) this.print(`Using an embedded IPFS node in ${resolve(directory.path, choice.node.repo)}.`)
     const { limits } = await during('applying environment variables', () => applyEnvironment(baseConfig(), env))
     const node = ipfsNodeProcess(choice.node, { directory, env, limits }, { logger })
     try {
@@ -187,7 +186,9 @@ for later runs.
     const { identity: path } = this.directory
     const identity = await loadIdentity(path)
     if (identity !== undefined) return overrideIdentity(identity, this.context.env)
-    const allowed = `a valid identity.json. Restore it from a backup, or delete the directory and run "${PROGRAM} NAME ` + 'init" again'
+    const allowed =
+      `a valid identity.json. Restore it from a backup, or delete the directory and run "${PROGRAM} NAME ` +
+      'init" again'
     throw new ConfigError(`error loading identity: ${path} is missing`, { path: [], allowed })
   }
 }

@@ -10,7 +10,9 @@ const LOCK = 'LOCK'
 
 const TIMEOUT_ADVICE = 'The peer may be overloaded. Try again later, and restart the peer if the problem persists.'
 const OFFLINE_ADVICE =
-  'The peer may be starting or shutting down. Try again in a moment. If you started the peer with ' + 'CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS or other API variables, set the same variables for this ' + 'command.'
+  'The peer may be starting or shutting down. Try again in a moment. If you started the peer with ' +
+  'CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS or other API variables, set the same variables for this ' +
+  'command.'
 
 /**
  * The error if the peer does not respond, and its datastore cannot be read because a process has it open.

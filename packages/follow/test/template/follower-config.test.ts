@@ -91,7 +91,9 @@ describe('the configuration of a follower', () => {
 describe('a published configuration', () => {
   it('is refused for Raft', () => {
     const text = JSON.stringify({ ...(JSON.parse(formatServiceConfig(template())) as object), consensus: { raft: {} } })
-    expect(() => readTemplate(text, 'http://a/b')).toThrow('this configuration uses Raft consensus, which does not support follower peers')
+    expect(() => readTemplate(text, 'http://a/b')).toThrow(
+      'this configuration uses Raft consensus, which does not support follower peers'
+    )
   })
 
   it('has warnings if it trusts all peers, or has no secret', () => {

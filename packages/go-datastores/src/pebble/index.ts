@@ -17,7 +17,8 @@ const NEWEST_FORMAT = 24
  */
 export function* readPebble(location: string): Generator<readonly Change[]> {
   const { format, manifest, names } = readDirectory(location)
-  if (format > NEWEST_FORMAT) unsupported(location, `Pebble format ${format} (the newest supported format is ${NEWEST_FORMAT})`)
+  if (format > NEWEST_FORMAT)
+    unsupported(location, `Pebble format ${format} (the newest supported format is ${NEWEST_FORMAT})`)
   using manifestFile = new DataFile(join(location, manifest))
   const version = readManifest(manifestFile)
   requireComplete(names, version, manifest)

@@ -265,7 +265,8 @@ function admittedPeers(init: SwarmInit, log: SwarmComponents['log']): Set<string
   const admitted = new Set(init.bootstrap.map((address) => parseAddress(address).id))
   if (init.profile === 'private' && init.swarmKey === undefined && admitted.size > 0) {
     log(
-      `bootstrap peers can fetch all content of this private node: ${[...admitted].join(', ')}. Remove any ` + 'untrusted peers from ipfs_node.bootstrap in service.json and from Bootstrap in the node\'s config file'
+      `bootstrap peers can fetch all content of this private node: ${[...admitted].join(', ')}. Remove any ` +
+        "untrusted peers from ipfs_node.bootstrap in service.json and from Bootstrap in the node's config file"
     )
   }
   return admitted

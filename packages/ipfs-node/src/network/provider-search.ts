@@ -70,7 +70,8 @@ export class ProviderSearch {
     const [first] = providers
     if (first === undefined) return ['no provider found', ...outcome.routerErrors].join('; ')
     const connections = providers.flatMap(({ id }) => this.#components.libp2p.getConnections(id))
-    if (connections.some(({ limits }) => limits === undefined)) return 'a provider is connected, but has not sent the block'
+    if (connections.some(({ limits }) => limits === undefined))
+      return 'a provider is connected, but has not sent the block'
     if (connections.length > 0)
       return 'providers found, but dialing failed: they are reachable only through a relay (NAT on both sides)'
     const failed = providers.find(({ error }) => error !== undefined)

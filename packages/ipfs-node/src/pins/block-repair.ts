@@ -123,7 +123,10 @@ export class BlockRepair {
     for await (const cid of pins.markIncomplete({ signal: this.#stopping.signal })) {
       if (count++ < LOGGED_CIDS) first.push(cid)
     }
-    if (count > 0) log(`pins with missing blocks are treated as unpinned until they are pinned again: ${count} (${summarize(first)})`)
+    if (count > 0)
+      log(
+        `pins with missing blocks are treated as unpinned until they are pinned again: ${count} (${summarize(first)})`
+      )
   }
 }
 

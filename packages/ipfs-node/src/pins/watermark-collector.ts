@@ -80,8 +80,7 @@ export class WatermarkCollector implements Startable {
           spares: (multihash, location) => recent.isWritten(multihash, location)
         })
       }
-      if (removed > 0)
-        log(`removed ${removed} unpinned blocks because storage usage exceeded ${this.#watermark}%`)
+      if (removed > 0) log(`removed ${removed} unpinned blocks because storage usage exceeded ${this.#watermark}%`)
     } finally {
       const now = performance.now()
       this.#resumesAt = now + PAUSE_FACTOR * (now - startedAt)

@@ -25,7 +25,9 @@ export function loadIdentity({ PeerID, PrivKey }: NodeConfig['Identity']): Ident
   const privateKey = readKey(PrivKey)
   const peerId = peerIdFromPrivateKey(privateKey).toString()
   if (PeerID !== peerId) {
-    throw new StartError(`Identity.PrivKey belongs to ${peerId}, but Identity.PeerID is ${PeerID}: correct the config file`)
+    throw new StartError(
+      `Identity.PrivKey belongs to ${peerId}, but Identity.PeerID is ${PeerID}: correct the config file`
+    )
   }
   return { peerId, privateKey, publicKey: Buffer.from(publicKeyToProtobuf(privateKey.publicKey)).toString('base64') }
 }

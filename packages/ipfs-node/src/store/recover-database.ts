@@ -48,12 +48,14 @@ export async function recoverDatabase({ path, aside, blocks, log }: RecoverDatab
     await rename(intact, path)
   } catch (err) {
     throw new StartError(
-      `cannot recover the database at ${path}: ${messageOf(err)}. Move the database to another location and ` + 'restart the peer. The node then rebuilds its block index, and the cluster restores the pins',
+      `cannot recover the database at ${path}: ${messageOf(err)}. Move the database to another location and ` +
+        'restart the peer. The node then rebuilds its block index, and the cluster restores the pins',
       { cause: err }
     )
   }
   log(
-    'recovered the database. Some pins may be missing until the cluster restores them. The damaged ' + `database was moved to ${aside}`
+    'recovered the database. Some pins may be missing until the cluster restores them. The damaged ' +
+      `database was moved to ${aside}`
   )
 }
 

@@ -39,15 +39,16 @@ export class Init extends ServiceCommand {
     consensus: string({ default: 'crdt', summary: "select consensus: 'crdt' or 'raft'" }),
     datastore: string({
       default: 'leveldb',
-      summary:
-        'select datastore: \'leveldb\' (use \'badger\', \'badger3\' or \'pebble\' only to configure a Go peer)'
+      summary: "select datastore: 'leveldb' (use 'badger', 'badger3' or 'pebble' only to configure a Go peer)"
     }),
     'custom-secret': bool({ char: 's', summary: 'prompt for the cluster secret (when no source specified)' }),
     peers: string({ summary: 'comma-separated list of multiaddresses to init with (see help)' }),
     force: bool({ char: 'f', summary: 'overwrite configuration without prompting' }),
     randomports: bool({ summary: 'configure random ports to listen on instead of defaults' }),
     'embedded-ipfs': bool({ summary: 'use the embedded IPFS node instead of a separate Kubo daemon' }),
-    'ipfs-profile': string({ summary: 'network profile of the embedded IPFS node: \'online\' (default), \'private\', \'loopback\' or \'offline\'' }),
+    'ipfs-profile': string({
+      summary: "network profile of the embedded IPFS node: 'online' (default), 'private', 'loopback' or 'offline'"
+    }),
     storage: string({ summary: 'maximum disk space for the IPFS node, such as 500GB' })
   }
   static override description = `
@@ -215,7 +216,8 @@ function setProfile({ ipfsNode }: ServiceConfig, text: string, source: string): 
   if (ipfsNode === undefined) throw new ExitError('error: --ipfs-profile requires --embedded-ipfs')
   if (source !== '') {
     throw new ExitError(
-      'error: --ipfs-profile cannot be used with a remote configuration. Set CLUSTER_IPFSNODE_PROFILE when ' + 'you start the daemon'
+      'error: --ipfs-profile cannot be used with a remote configuration. Set CLUSTER_IPFSNODE_PROFILE when ' +
+        'you start the daemon'
     )
   }
   ipfsNode.profile = profile
@@ -224,7 +226,8 @@ function setProfile({ ipfsNode }: ServiceConfig, text: string, source: string): 
 function readStorage(text: string, source: string): number {
   if (source !== '') {
     throw new ExitError(
-      'error: --storage cannot be used with a remote configuration. Set CLUSTER_LIMITS_STORAGE when you ' + 'start the daemon'
+      'error: --storage cannot be used with a remote configuration. Set CLUSTER_LIMITS_STORAGE when you ' +
+        'start the daemon'
     )
   }
   if (/^\s*[1-9]\d{0,5}\s*$/.test(text))

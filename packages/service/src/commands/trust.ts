@@ -11,7 +11,7 @@ import { editConfig, lockTrust } from '../edit-config.ts'
 const ALL = 'all'
 
 export class Trust extends ServiceCommand {
-  static override summary = 'Adds peers to this peer\'s trusted peers'
+  static override summary = "Adds peers to this peer's trusted peers"
   static override usage = '<peer ID>...|all'
   static override args = { peer: arg({ required: true, description: 'ID of a peer, or "all"' }) }
   static override description = `
@@ -44,9 +44,14 @@ which peers do not trust each other.
       (await during('changing trusted_peers', () => editConfig(service, (text) => trustMore(text, peers, service))))
     if (isRestoring) await during('saving the revoked peers', () => saveRevokedPeers(this.directory, kept))
     const changed = [...(isListed ? [service] : []), ...(isRestoring ? [this.directory.revoked] : [])]
-    if (changed.length > 0) this.#print(`updated ${changed.join(' and ')}. A running peer applies the change without a restart`)
-    else this.#print(`${loaded.document.name} already trusts ${peers === '*' ? 'all' : 'these'} peers; nothing was changed`)
-    if (peers === '*' && kept.length > 0) this.#print(`these peers remain revoked until you trust them by ID: ${kept.join(' ')}`)
+    if (changed.length > 0)
+      this.#print(`updated ${changed.join(' and ')}. A running peer applies the change without a restart`)
+    else
+      this.#print(
+        `${loaded.document.name} already trusts ${peers === '*' ? 'all' : 'these'} peers; nothing was changed`
+      )
+    if (peers === '*' && kept.length > 0)
+      this.#print(`these peers remain revoked until you trust them by ID: ${kept.join(' ')}`)
     this.#warnOfOverride(loaded)
   }
 
@@ -64,6 +69,7 @@ which peers do not trust each other.
 }
 
 function readPeers(words: readonly string[]): PeerId[] | '*' {
-  if (words.length === 0) throw new ExitError('error : no peers specified. Pass the IDs of the peers to trust, or "all"')
+  if (words.length === 0)
+    throw new ExitError('error : no peers specified. Pass the IDs of the peers to trust, or "all"')
   return words.includes(ALL) ? '*' : words.map(parsePeerId)
 }

@@ -9,7 +9,7 @@ import { ServiceCommand } from '../command.ts'
 import { editConfig, lockTrust } from '../edit-config.ts'
 
 export class Untrust extends ServiceCommand {
-  static override summary = 'Revokes this peer\'s trust in other peers'
+  static override summary = "Revokes this peer's trust in other peers"
   static override usage = '<peer ID>...'
   static override args = { peer: arg({ required: true, description: 'ID of a peer' }) }
   static override description = `
@@ -72,6 +72,7 @@ function readPeers(words: readonly string[]): PeerId[] {
 function nextSteps({ config: { consensus } }: PeerConfig): string {
   const repeat = 'Next: run this command on every other peer'
   const secret = 'replace the cluster secret so that a revoked peer cannot rejoin with a new identity'
-  if (consensus.raft !== undefined) return `${repeat}, run "ipfs-cluster-ctl peers rm" for each revoked member, and ${secret}`
+  if (consensus.raft !== undefined)
+    return `${repeat}, run "ipfs-cluster-ctl peers rm" for each revoked member, and ${secret}`
   return consensus.crdt?.trustedPeers === '*' ? `${repeat}, and ${secret}` : repeat
 }

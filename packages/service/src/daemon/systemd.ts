@@ -14,7 +14,10 @@ export function notifySystemd(env: Readonly<Record<string, string | undefined>>,
   if (socket === '') return
   execFile('systemd-notify', ['--ready'], { env: { ...env }, timeout: TIMEOUT }, (err, _stdout, stderr) => {
     if (err === null) log.debug('notified systemd that the peer is ready')
-    else log.warn(`cannot notify systemd that the peer is ready (${reasonOf(err, stderr)}): set Type=exec in the unit file`)
+    else
+      log.warn(
+        `cannot notify systemd that the peer is ready (${reasonOf(err, stderr)}): set Type=exec in the unit file`
+      )
   })
 }
 

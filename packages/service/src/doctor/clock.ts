@@ -20,7 +20,13 @@ export async function checkClock({ directory }: CheckContext): Promise<Finding[]
   for (const path of [program, directory.service, directory.identity, directory.peerstore]) {
     const written = (await stat(path).catch(() => undefined))?.mtimeMs ?? 0
     if (written <= now + TOLERANCE) continue
-    return [fail('clock', `the clock may be behind: the time is ${new Date(now).toISOString()}, but ${path} was modified later`, ADVICE)]
+    return [
+      fail(
+        'clock',
+        `the clock may be behind: the time is ${new Date(now).toISOString()}, but ${path} was modified later`,
+        ADVICE
+      )
+    ]
   }
   if ((await isSynchronized()) === false) {
     return [warn('clock', `${new Date(now).toISOString()}; the clock is not synchronized`, ADVICE)]

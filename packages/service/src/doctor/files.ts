@@ -32,7 +32,8 @@ export async function checkDisk({ directory }: CheckContext): Promise<Finding[]>
     const { bavail, bsize } = await statfs(directory.path)
     const free = bavail * bsize
     const message = `${Math.floor(free / MIB)} MiB free in ${directory.path}`
-    if (free < NO_SPACE) return [fail('disk', message, 'Free disk space now. The peer cannot store pinset changes on a full disk.')]
+    if (free < NO_SPACE)
+      return [fail('disk', message, 'Free disk space now. The peer cannot store pinset changes on a full disk.')]
     if (free < MIN_FREE_DISK) return [warn('disk', message, 'Free disk space before the disk fills up.')]
     return [ok('disk', message)]
   } catch (err) {

@@ -20,7 +20,13 @@ export async function checkHealth({ loaded: { config }, isRunning }: CheckContex
   return checks.flatMap(({ name, state, text, advice }) => {
     if (OWN_CHECKS.includes(name) || (state !== 'warning' && state !== 'critical')) return []
     const find = state === 'critical' ? fail : warn
-    return [find(plainLine(name), plainLine(text), plainLine(advice) || 'No action is needed. The cluster recovers automatically.')]
+    return [
+      find(
+        plainLine(name),
+        plainLine(text),
+        plainLine(advice) || 'No action is needed. The cluster recovers automatically.'
+      )
+    ]
   })
 }
 

@@ -18,7 +18,13 @@ export function quorumFindings({ loaded: { config, identity }, self, ids }: Quor
   if (raft === undefined) return []
   const members = self?.clusterPeers ?? mostNamed(ids) ?? [...new Set([...raft.initPeerset, identity.id])]
   if (members.length === 0)
-    return [warn('quorum', 'this peer is not a member of a cluster yet', 'To join a cluster, start the peer with --bootstrap ADDRESS.')]
+    return [
+      warn(
+        'quorum',
+        'this peer is not a member of a cluster yet',
+        'To join a cluster, start the peer with --bootstrap ADDRESS.'
+      )
+    ]
   if (!members.includes(identity.id)) {
     const advice = 'To rejoin, start the peer with --bootstrap ADDRESS. The peer backs up its old Raft state first.'
     return [warn('quorum', 'this peer was removed from the cluster', advice)]
@@ -32,11 +38,14 @@ export function quorumFindings({ loaded: { config, identity }, self, ids }: Quor
   const message = `${state}; down: ${missing.map((id) => (id === identity.id ? 'this peer' : id)).join(', ')}`
   if (spare < 0) {
     const advice =
-      'The pinset is read-only until quorum is restored. Start the members that are down. If they are ' + 'permanently lost, see `ipfs-cluster-service state raft force-new-cluster --help`.'
+      'The pinset is read-only until quorum is restored. Start the members that are down. If they are ' +
+      'permanently lost, see `ipfs-cluster-service state raft force-new-cluster --help`.'
     return [fail('quorum', message, advice)]
   }
   const left = spare === 0 ? 'One more failure will cause quorum loss' : `The remaining failure tolerance is ${spare}`
-  const advice = `${left}. Start the members that are down, or remove permanently lost members with \`ipfs-cluster-ctl ` + 'peers rm`.'
+  const advice =
+    `${left}. Start the members that are down, or remove permanently lost members with \`ipfs-cluster-ctl ` +
+    'peers rm`.'
   return [warn('quorum', message, advice)]
 }
 

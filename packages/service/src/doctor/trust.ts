@@ -30,7 +30,9 @@ export function trustFindings({ loaded, self, known, ids, refusing }: TrustSourc
   const distrusted = self?.distrusts ?? untrustedBy(loaded, known)
   if (distrusted.length > 0) {
     const message = `this peer does not trust ${distrusted.map(label).join(', ')} (changes from untrusted peers are ignored)`
-    findings.push(warn('trust', message, `This is expected for followers. Otherwise, ${trustAdvice('this peer', distrusted)}.`))
+    findings.push(
+      warn('trust', message, `This is expected for followers. Otherwise, ${trustAdvice('this peer', distrusted)}.`)
+    )
   }
   for (const id of ids) {
     const others = (id.distrusts ?? []).filter((peer) => peer !== own && names.has(peer))
@@ -39,7 +41,9 @@ export function trustFindings({ loaded, self, known, ids, refusing }: TrustSourc
     if (untrusted.length === 0) continue
     const whom = untrusted.map((peer) => (peer === own ? 'this peer' : label(peer))).join(', ')
     const message = `${label(id.id)} does not trust ${whom} (changes from untrusted peers are ignored)`
-    findings.push(warn('trust', message, `This is expected for followers. Otherwise, ${trustAdvice('that peer', untrusted)}.`))
+    findings.push(
+      warn('trust', message, `This is expected for followers. Otherwise, ${trustAdvice('that peer', untrusted)}.`)
+    )
   }
   if (findings.length > 0 || ids.length === 0) return findings
   return [ok('trust', 'no trust problems found among the reachable peers')]

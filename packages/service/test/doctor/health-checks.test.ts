@@ -40,7 +40,12 @@ describe('the health checks of a running peer', () => {
     for (const password of ['', 'secret']) {
       expect(await findings(JSON.stringify(CHECKS), { password })).toEqual([
         { check: 'replicas', level: 'fail', message: '1 pin has no copy left', advice },
-        { check: 'peers', level: 'warn', message: text, advice: 'No action is needed. The cluster recovers automatically.' }
+        {
+          check: 'peers',
+          level: 'warn',
+          message: text,
+          advice: 'No action is needed. The cluster recovers automatically.'
+        }
       ])
     }
   })

@@ -211,7 +211,8 @@ export class BitswapExchange implements BlockBroker {
 
   #onMessage(peer: Peer, bytes: Uint8Array): void {
     const cost = Math.max(bytes.length, MIN_MESSAGE_COST)
-    if (!this.#components.reputation.spend(peer.id, cost)) throw new Error('the limit for unrequested data was exceeded')
+    if (!this.#components.reputation.spend(peer.id, cost))
+      throw new Error('the limit for unrequested data was exceeded')
     const { wants, isFull, presences, blocks } = decodeMessage(bytes)
     // Hashing takes time, so blocks that cannot be wanted are ignored.
     const hashes = blocks.length === 0 ? undefined : this.#wantManager.wantedHashes()

@@ -26,7 +26,8 @@ environment variable that overrides service.json.
 
   async run(): Promise<void> {
     const { flags } = this.input(ConfigShow)
-    if (flags.enc !== 'text' && flags.enc !== 'json') throw new ExitError('error reading --enc: the value must be "text" or "json"')
+    if (flags.enc !== 'text' && flags.enc !== 'json')
+      throw new ExitError('error reading --enc: the value must be "text" or "json"')
     const loaded = await during('loading configurations', () => loadPeerConfig(this.directory, this.context.env))
     const { stdout } = this.context
     if (!flags.origin) {

@@ -82,7 +82,8 @@ missing peers to the peers that are up.
         }
         await markLost(named, datastore)
         log.info(
-          `the pins are allocated to ${named.size} unknown peers. Unless those peers come up, their pins will be ` + 'reallocated after this peer starts'
+          `the pins are allocated to ${named.size} unknown peers. Unless those peers come up, their pins will be ` +
+            'reallocated after this peer starts'
         )
       }
       await this.withState('importing state', loaded, work, { ignoreMissingPinset: true, isBulkWrite: true })

@@ -1,0 +1,35 @@
+/** The guide that `e2e/interop/guide.go.test.ts` runs, because it needs the Go release. */
+export const MIGRATION_GUIDE = 'get-started/migrate-from-go'
+
+/** The guide that most other guides build on. */
+export const DEPLOYMENT_GUIDE = 'get-started/three-machines'
+
+/**
+ * Sequences of guides for `guide.system.test.ts`. Each sequence starts on new machines. `examples.test.ts` fails if a
+ * page with steps is missing here.
+ */
+export const SCENARIOS: Readonly<Record<string, readonly string[]>> = {
+  'first steps': ['get-started/one-machine', 'get-started/install'],
+  content: [
+    DEPLOYMENT_GUIDE,
+    ...howTo('pin-content', 'check-replicas', 'troubleshoot-pins', 'release-retained-pins', 'cron', 'storage-limits'),
+    ...howTo('add-a-peer', 'erasure-coding', 'repair-shards', 'enable-repair', 'tracing')
+  ],
+  peers: [
+    DEPLOYMENT_GUIDE,
+    ...howTo('maintenance', 'add-a-peer', 'rebalance', 'remove-a-peer', 'replace-a-peer', 'upgrade', 'troubleshoot')
+  ],
+  backups: [DEPLOYMENT_GUIDE, ...howTo('backup', 'restore', 'disaster-recovery')],
+  security: [
+    DEPLOYMENT_GUIDE,
+    ...howTo('private-network', 'revoke-a-peer', 'rotate-the-secret', 'pinning-service', 'replace-an-identity'),
+    ...howTo('tls', 'reverse-proxy')
+  ],
+  followers: [DEPLOYMENT_GUIDE, ...howTo('collaborative-cluster', 'follow-a-cluster')],
+  topology: [DEPLOYMENT_GUIDE, ...howTo('cluster-of-clusters', 'plugins', 'nat')],
+  Raft: howTo('raft', 'troubleshoot-raft', 'restore-raft', 'replace-a-raft-member', 'quorum-loss')
+}
+
+function howTo(...names: readonly string[]): string[] {
+  return names.map((name) => `how-to/${name}`)
+}
