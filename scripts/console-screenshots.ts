@@ -1,5 +1,5 @@
 /**
- * `npm run console-screenshots [-- NAME ...]`: makes the pictures of the web console for docs/images/console, all or those of some
+ * `npm run console-screenshots [-- NAME ...]`: makes the screenshots of the web console for docs/images/console, all or those of some
  * screens. Needs a Chromium.
  */
 import { join } from 'node:path'

@@ -2,7 +2,6 @@
  * `npm run docs`: writes the generated pages, then checks the links in all pages and comments. With `--check`, reports
  * outdated pages instead of writing them.
  */
-import { ERRORS } from '@ipfs-cluster/api'
 import { referencePage } from '@ipfs-cluster/cli-kit'
 import { program as ctl } from 'ipfs-cluster-ctl'
 import { followProgram } from 'ipfs-cluster-follow'
@@ -10,6 +9,8 @@ import { program as service } from 'ipfs-cluster-service'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { configurationPage } from './lib/configuration-page.ts'
+import { endpointsPage } from './lib/endpoints-page.ts'
+import { errorsPage } from './lib/errors-page.ts'
 import { brokenLinks } from './lib/links.ts'
 import { metricsPage } from './lib/metrics-page.ts'
 import { performanceChart, performancePage } from './lib/performance-page.ts'
@@ -25,7 +26,9 @@ const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
   'docs/reference/ipfs-cluster-follow.md': async () => referencePage(followProgram('NAME')),
   'docs/reference/ipfs-cluster-service.md': async () => referencePage(service),
   'docs/reference/metrics.md': metricsPage,
-  'packages/http/src/rest/openapi/descriptions.generated.ts': schemaDescriptions
+  'packages/http/src/rest/openapi/descriptions.generated.ts': schemaDescriptions,
+  // Loads the descriptions, so it must follow them.
+  'docs/reference/rest-endpoints.md': endpointsPage
 }
 
 const check = process.argv.includes('--check')
@@ -43,23 +46,6 @@ for (const [path, page] of Object.entries(PAGES)) {
 for (const link of brokenLinks(root)) {
   process.stderr.write(`${link} leads nowhere: name an existing file and heading\n`)
   process.exitCode = 1
-}
-
-function errorsPage(): string {
-  const rows = Object.entries(ERRORS)
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([code, kind]) => `| \`${code}\` | ${kind.status} | ${kind.next.replaceAll('|', '\\|')} |`)
-  return [
-    '# Errors',
-    '',
-    'Generated from `packages/api/src/errors.ts` by `npm run docs`. The code is stable; the message that comes with it names',
-    'the cause. The status is what the REST API answers with.',
-    '',
-    '| code | status | what to do |',
-    '|---|---|---|',
-    ...rows,
-    ''
-  ].join('\n')
 }
 
 function readText(file: string): string {

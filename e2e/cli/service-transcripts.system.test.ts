@@ -253,7 +253,7 @@ describe('Go compatibility of commands while a daemon is running', () => {
     expect(await second.exited).toBe(1)
     const address = `/ip4/127.0.0.1/tcp/${ports['$SWARM']}`
     expect(second.stderr).toContain(`error starting cluster: cannot listen on ${address}: bind: address already in use`)
-    expect(second.stderr).toContain('Stop the program that holds the address')
+    expect(second.stderr).toContain('Stop the process that uses the address')
   })
 
   it('daemon-bootstrap-ok', async () => {

@@ -23,12 +23,13 @@ interface AlertRules {
 
 const HEADING = `# Metrics
 
-Generated from \`packages/metrics/src/families.ts\` and the alert rules by \`npm run docs\`.
+<!-- Generated from packages/metrics/src/families.ts and the alert rules by npm run docs. Do not edit. -->
 
-A peer serves metrics for Prometheus at \`http://127.0.0.1:8888/metrics\` if it is started with \`daemon --stats\`, or if
-\`observations.metrics.enable_stats\` is set in \`service.json\`; \`prometheus_endpoint\` is the address. There is no
-authentication. Metrics of the Go release have the same names here, which is why some counters have no \`_total\`. Those that
-begin with \`libp2p_\` come from js-libp2p.
+This reference lists the Prometheus metrics of a peer and the alerts that use them.
+
+To enable metrics, start the peer with \`daemon --stats\`, or set \`observations.metrics.enable_stats\` in \`service.json\`.
+The peer then serves them at \`http://127.0.0.1:8888/metrics\` without authentication. To scrape a peer from another
+machine, change \`observations.metrics.prometheus_endpoint\`.
 
 \`\`\`yaml
 scrape_configs:
@@ -37,23 +38,21 @@ scrape_configs:
       - targets: [peer1:8888, peer2:8888, peer3:8888]
 \`\`\`
 
-[Alert rules](../../${ALERTS}) and a
-[Grafana dashboard](../../deploy/helm/ipfs-cluster/monitoring/dashboard.json) are in the repository. The
-[Helm chart](../../deploy/helm/ipfs-cluster/README.md) installs the rules.
+Metrics that also exist in the Go release keep their names, so some counters have no \`_total\` suffix. Metrics that start
+with \`libp2p_\` come from js-libp2p and are not listed here.
+
+The repository includes [alert rules](../../${ALERTS}) and a
+[Grafana dashboard](../../deploy/helm/ipfs-cluster/monitoring/dashboard.json). The
+[Helm chart](../../deploy/helm/ipfs-cluster/README.md) can install the rules for you.
 `
 
 /** The reference page of the metrics and the alerts. */
 export function metricsPage(): string {
-  const groups = Object.entries(FAMILY_GROUPS).map(([question, families]) => {
-    const rows = Object.entries(families).map(([name, family]) => familyRow(name, family))
-    return `## ${question}\n\n| name | type | labels | meaning |\n|---|---|---|---|\n${rows.join('')}`
-  })
-  const alerts = readAlertRules().map(
-    ({ alert, annotations: { summary, action }, for: duration = 'at once', labels: { severity } }) =>
-      `| ${alert} | ${severity} | ${duration} | ${plain(summary)} | ${action} |\n`
-  )
-  const heading = '## Alerts\n\n| alert | severity | after | meaning | what to do |\n|---|---|---|---|---|\n'
-  return [HEADING, ...groups, heading + alerts.join('')].join('\n')
+  const groups = Object.entries(FAMILY_GROUPS).flatMap(([title, families]) => [
+    `## ${title}\n`,
+    ...Object.entries(families).map(([name, family]) => familyText(name, family))
+  ])
+  return [HEADING, ...groups, '## Alerts\n', ...readAlertRules().map(alertText)].join('\n')
 }
 
 export function readAlertRules(): readonly AlertRule[] {
@@ -61,9 +60,16 @@ export function readAlertRules(): readonly AlertRule[] {
   return groups.flatMap(({ rules }) => rules)
 }
 
-function familyRow(name: string, { type, labels = [], help, consensus }: Family): string {
-  const only = consensus === undefined ? '' : ` With ${consensus === 'raft' ? 'Raft' : 'CRDT'} only.`
-  return `| \`${name}\` | ${type} | ${labels.map((label) => `\`${label}\``).join(', ')} | ${help}${only} |\n`
+function familyText(name: string, { type, labels = [], help, consensus }: Family): string {
+  const only = consensus === undefined ? '' : ` Available only with ${consensus === 'raft' ? 'Raft' : 'CRDT'}.`
+  const labelLine = labels.length === 0 ? '' : `- Labels: ${labels.map((label) => `\`${label}\``).join(', ')}\n`
+  return `### \`${name}\`\n\n${help}${only}\n\n- Type: ${type}\n${labelLine}`
+}
+
+function alertText({ alert, annotations: { summary, action }, for: duration, labels }: AlertRule): string {
+  const meaning = plain(summary).replace(/^./, (first) => first.toUpperCase())
+  const delay = duration === undefined ? 'immediately' : `after ${duration}`
+  return `### ${alert}\n\n${meaning}\n\n- Severity: ${labels.severity}\n- Fires: ${delay}\n- Action: ${action}\n`
 }
 
 /** Replaces the templates of a summary: `{{ $labels.instance }}` by "a peer", values by "N". */

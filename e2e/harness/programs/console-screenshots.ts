@@ -9,7 +9,7 @@ const DIRECTORY = join(import.meta.dirname, '../../../docs/images/console')
 const DESKTOP = { width: 1200, height: 720 }
 const PHONE = { width: 360, height: 720 }
 
-/** Compresses a picture; only the browser can write WebP. */
+/** Compresses a screenshot; only the browser can write WebP. */
 const ENCODE = `async (url) => {
   const image = await createImageBitmap(await (await fetch(url)).blob())
   const canvas = new OffscreenCanvas(image.width, image.height)
@@ -42,10 +42,10 @@ await take('add', async () => {
   await page.getByLabel('Choose files').setInputFiles(files)
   await page.getByRole('cell', { name: '2 of 2' }).nth(1).waitFor()
 })
-await take('moves', async () => {
-  await browser.goTo('Moves')
-  await page.getByRole('button', { name: 'Make a plan' }).click()
-  await page.getByRole('button', { name: 'Start moving' }).waitFor()
+await take('rebalancing', async () => {
+  await browser.goTo('Rebalancing')
+  await page.getByRole('button', { name: 'Create plan' }).click()
+  await page.getByRole('button', { name: 'Start rebalancing' }).waitFor()
 })
 await take('drain', async () => {
   await browser.goTo('Peers')
@@ -57,7 +57,7 @@ await page.keyboard.press('Escape')
 await cluster.at(2).kill()
 await take('overview', async () => {
   await browser.goTo('Overview')
-  await page.getByText('pins have too few replicas').first().waitFor()
+  await page.getByText('pins are under-replicated').first().waitFor()
 })
 await take('problems', async () => {
   await browser.goTo('Problems')
@@ -84,14 +84,14 @@ for (const [name, screen] of [
   })
 }
 
-/** Saves a picture of the page as WebP, a third of its PNG. */
+/** Saves a screenshot of the page as WebP, a third of its PNG. */
 async function save(name: string): Promise<void> {
   const png = (await page.screenshot()).toString('base64')
   const webp = await encoder.evaluate<string>(`(${ENCODE})('data:image/png;base64,${png}')`)
   writeFileSync(join(DIRECTORY, `${name}.webp`), Buffer.from(webp, 'base64'))
 }
 
-/** Takes three pictures of a screen: light, dark, and on a phone. */
+/** Takes three screenshots of a screen: light, dark, and on a phone. */
 async function take(name: string, open: () => Promise<void>): Promise<void> {
   if (wanted.length > 0 && !wanted.includes(name)) return
   await page.setViewportSize(DESKTOP)

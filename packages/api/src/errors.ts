@@ -2,231 +2,319 @@
 export interface ErrorKind {
   /** HTTP status of the response; 0 if the failure happens in a client. */
   readonly status: number
-  /** What the user can do next, in one sentence. */
+  /** Suggested fix, which is printed after the error message. */
   readonly next: string
 }
 
 /**
- * Every failure that has a code. The code is stable: scripts and clients may match it. `docs/reference/errors.md` is generated
- * from this table, so an entry is the documentation.
+ * All error codes. The codes are stable, so scripts and clients can match them. `docs/reference/errors.md` is generated
+ * from this table. The meanings are docstrings, which keeps them out of the browser bundle.
  */
 export const ERRORS = {
+  /** The CID is not in the pinset. */
   ERR_NOT_PINNED: {
     status: 404,
-    next: 'Check the CID with `ipfs-cluster-ctl pin ls`; CIDv0 and CIDv1 of the same content are different pins.'
+    next: 'Check the CID with `ipfs-cluster-ctl pin ls`. The CIDv0 and CIDv1 of the same content are different pins.'
   },
+  /** The peer does not have the requested API endpoint. */
   ERR_NO_ROUTE: {
     status: 404,
-    next: 'This peer does not offer it: it may run the Go release. Select another peer with `--host`.'
+    next: 'The peer may run the Go release, which lacks this feature. Select another peer with `--host`.'
   },
-  ERR_BAD_PATH: { status: 400, next: 'Give a path such as `/ipfs/bafy.../directory/file` or `/ipns/name`.' },
+  /** An IPFS path is malformed. */
+  ERR_BAD_PATH: { status: 400, next: 'Use a path such as `/ipfs/bafy.../directory/file` or `/ipns/name`.' },
+  /** A pin has inconsistent fields, or refers to shards that cannot be listed. */
   ERR_BAD_PIN: {
     status: 500,
-    next: 'The parts of a pin contradict each other; pin the content anew, or correct the file that was imported.'
+    next: 'Pin the content again. If you imported the pin, correct it in the imported file.'
   },
+  /** The minimum and maximum replication factors are not a valid pair. */
   ERR_BAD_REPLICATION_FACTOR: {
     status: 500,
-    next: 'Give a minimum that is not above the maximum, both at least 1, or both -1 for every peer.'
+    next: 'Use a minimum of at least 1 that does not exceed the maximum. To pin on every peer, set both to -1.'
   },
-  ERR_ADD_OPTION: { status: 500, next: 'Correct the option of the add that the message names.' },
-  ERR_BAD_REQUEST: { status: 400, next: 'Correct the argument that the message names.' },
+  /** An option for adding content is invalid or conflicts with another option. */
+  ERR_ADD_OPTION: { status: 500, next: 'Correct the option, then add the content again.' },
+  /** An argument or the request body is invalid. */
+  ERR_BAD_REQUEST: { status: 400, next: 'Correct the invalid argument, then retry.' },
+  /** An uploaded CAR file is malformed or incomplete. */
   ERR_BAD_CAR: {
     status: 500,
-    next: 'Make the CAR again, e.g. with `ipfs dag export`, and see that it arrives whole; nothing of it was pinned.'
+    next: 'Nothing was pinned. Create the CAR file again, for example with `ipfs dag export`, then retry.'
   },
-  ERR_BAD_CID: { status: 400, next: 'Give a CID such as `bafy...` or `Qm...`.' },
+  /** A CID is malformed. */
+  ERR_BAD_CID: { status: 400, next: 'Use a CID such as `bafy...` or `Qm...`.' },
+  /** Data from the datastore or from another peer cannot be decoded. */
   ERR_BAD_ENCODING: {
     status: 500,
-    next: 'The bytes come from a damaged store or an incompatible peer; compare `ipfs-cluster-ctl version` on both sides.'
+    next: 'The data is corrupted or comes from an incompatible peer. Compare `ipfs-cluster-ctl version` on the peers.'
   },
-  ERR_BAD_JSON: { status: 400, next: 'Correct the member that the message names; the guide shows each document.' },
+  /** A JSON document is malformed, or one of its fields has the wrong type. */
+  ERR_BAD_JSON: { status: 400, next: 'Correct the JSON document. See `GET /openapi.json` for the schemas.' },
+  /** A pinset export is malformed or truncated. */
   ERR_BAD_EXPORT_FILE: {
     status: 400,
-    next: 'Correct the line that the message names, or take an export that is whole; nothing was changed.'
+    next: 'Nothing was changed. Correct the invalid line, or use a complete export.'
   },
-  ERR_BAD_MULTIADDR: { status: 400, next: 'Give a multiaddress such as `/ip4/10.1.2.3/tcp/4001/p2p/12D3KooW...`.' },
+  /** A multiaddress is malformed or uses an unsupported protocol. */
+  ERR_BAD_MULTIADDR: { status: 400, next: 'Use a multiaddress such as `/ip4/10.1.2.3/tcp/4001/p2p/12D3KooW...`.' },
+  /** A peer ID is malformed. */
   ERR_BAD_PEER_ID: {
     status: 400,
-    next: 'Give a peer ID such as `12D3KooW...`, as `ipfs-cluster-ctl peers ls` prints it.'
+    next: 'Use a peer ID such as `12D3KooW...`. List the peers with `ipfs-cluster-ctl peers ls`.'
   },
+  /** The client received a truncated response, or a response that did not come from the REST API. */
   ERR_BAD_RESPONSE: {
     status: 0,
-    next: 'What answered is no peer of this API, or the answer was cut short: check host and port, then the log of the peer.'
+    next: 'Check that the host and port belong to the REST API, then check the log of the peer.'
   },
-  ERR_BUSY: { status: 409, next: 'Wait until the work that the message names has ended, or stop it.' },
-  ERR_CONFIG: {
-    status: 500,
-    next: 'Correct the place that the message names in service.json, identity.json or the environment.'
-  },
+  /** A conflicting operation is in progress, or the peer has reached a limit on concurrent operations. */
+  ERR_BUSY: { status: 409, next: 'Wait for the running operation to finish, or stop it.' },
+  /** The configuration or identity of the peer is invalid. */
+  ERR_CONFIG: { status: 500, next: 'Correct the setting in service.json, identity.json or the environment.' },
+  /** Consensus has stopped on this peer, for example because its Raft log belongs to another cluster. */
   ERR_CONSENSUS_FAULT: {
     status: 503,
-    next: 'Send the request to another peer, and repair this one as the message describes.'
+    next: 'Send the request to another peer. To repair this peer, follow the steps in the error message.'
   },
-  ERR_EXPIRED: { status: 500, next: 'Give a time in the future, or none.' },
+  /** The expiration time of a pin is in the past. */
+  ERR_EXPIRED: { status: 500, next: 'Use an expiration time in the future, or omit it.' },
+  /** The program cannot read or write a file in the peer directory. */
   ERR_FILE_ACCESS: {
     status: 500,
-    next: 'Run the program as the user that owns the directory, or give it a directory of its own that it may write.'
+    next: 'Run the program as the user that owns the directory, or use a writable directory.'
   },
-  ERR_FOLLOWER_MODE: { status: 500, next: 'Ask a peer that may write, or one who runs such a peer.' },
+  /** A request to change the pinset was sent to a follower. */
+  ERR_FOLLOWER_MODE: { status: 500, next: 'Followers are read-only. Send the request to a trusted peer.' },
+  /** No peer sent the requested content in time. */
   ERR_CONTENT_UNAVAILABLE: {
     status: 504,
-    next: 'See with `ipfs-cluster-ctl status` which peers have the content, and start those that are down.'
+    next: 'Run `ipfs-cluster-ctl status` to find the peers that store the content, and start any that are down.'
   },
+  /** The operating system reported an error while the peer was accessing its datastore. */
   ERR_DATASTORE: {
     status: 500,
-    next: 'The message has the words of the system; check the disk and the rights of the directory, then start the peer again.'
+    next: 'Check the disk and the permissions of the peer directory, then restart the peer.'
   },
+  /**
+   * The datastore is corrupted. At the next start, the peer keeps a backup of the corrupted directory and rebuilds the
+   * datastore.
+   */
   ERR_DATASTORE_CORRUPT: {
     status: 500,
-    next: 'Check the disk, then start the peer: it puts the datastore together again from what is intact, keeps the damaged directory beside it, and gets the rest from the other peers. It says how many pins are lost; pin them again, or `ipfs-cluster-service state import` an export.'
+    next:
+      'Check the disk, then start the peer. It recovers the intact data and fetches the rest from other peers. If ' +
+      'it reports lost pins, pin them again or restore an export with `ipfs-cluster-service state import`.'
   },
+  /** The disk that contains the datastore is full. */
   ERR_DATASTORE_FULL: {
     status: 507,
-    next: 'Free disk space. A running peer then continues; repeat any other command. No acknowledged change is lost.'
+    next: 'Free up disk space, then retry. A running peer resumes automatically. No acknowledged change is lost.'
   },
+  /** Another process has the datastore open. */
   ERR_DATASTORE_LOCKED: {
     status: 503,
-    next: 'Another ipfs-cluster-service uses this directory: stop it, or give this one a directory of its own with `--config`.'
+    next: 'Stop the other ipfs-cluster-service process, or select a different peer directory with `--config`.'
   },
+  /** The peer cannot migrate a datastore that the Go release wrote. */
   ERR_DATASTORE_UNREADABLE: {
     status: 503,
-    next: 'Where other peers of the cluster run, start this one: it gets the pinset from them. For a peer that is alone, the message has the commands that move its pinset.'
+    next:
+      'If other peers are running, start this peer to fetch the pinset from them. Otherwise, run the commands in ' +
+      'the error message to migrate the pinset.'
   },
+  /** The datastore was written by a newer version of this program. */
   ERR_DATASTORE_VERSION: {
     status: 500,
-    next: 'Run the newer program that wrote this directory, or start with a new directory.'
+    next: 'Upgrade to the version that wrote the datastore, or use a new peer directory.'
   },
-  ERR_IPFS: { status: 500, next: 'The IPFS node refused: its own words are in the message. Look at its log.' },
+  /** The IPFS node returned an error. */
+  ERR_IPFS: { status: 500, next: 'Check the log of the IPFS node.' },
+  /** The IPFS node rejected the credentials of the peer. */
   ERR_IPFS_AUTH: {
     status: 500,
-    next: "Set `ipfs_connector.ipfshttp.auth_secret` to an `AuthSecret` in Kubo's `API.Authorizations` that allows `/api/v0`."
+    next:
+      "Set `ipfs_connector.ipfshttp.auth_secret` to an `AuthSecret` in Kubo's `API.Authorizations` that allows " +
+      '`/api/v0`.'
   },
+  /** The embedded IPFS node failed to start. */
   ERR_IPFS_NODE_START: {
     status: 500,
-    next: 'Free the address or directory that the message names, or set another one under `ipfs_node` in service.json.'
+    next: 'Check that no other process uses the address or directory, or change it under `ipfs_node` in service.json.'
   },
+  /** A request to the IPFS node timed out. */
   ERR_IPFS_TIMEOUT: {
     status: 500,
-    next: 'See whether the IPFS node is overloaded, or raise the setting that the message names.'
+    next: 'Check whether the IPFS node is overloaded, or increase the timeout under `ipfs_connector.ipfshttp`.'
   },
+  /** The peer cannot connect to its IPFS node. */
   ERR_IPFS_UNAVAILABLE: {
     status: 500,
     next: 'Start the IPFS node, or correct `ipfs_connector.ipfshttp.node_multiaddress` in service.json.'
   },
+  /** An IPFS node has a full disk or has reached its storage limit. */
   ERR_STORAGE_FULL: {
     status: 500,
-    next: 'Free disk space on that peer, raise its `limits.storage`, or add a peer.'
+    next: 'Free up disk space on the affected peer, increase its `limits.storage`, or add a peer.'
   },
+  /** The configuration of the peer forbids removing pins from its IPFS node. */
   ERR_UNPIN_DISABLED: {
     status: 500,
-    next: 'Set `ipfs_connector.ipfshttp.unpin_disable` to false if this peer may unpin.'
+    next: 'To allow unpinning, set `ipfs_connector.ipfshttp.unpin_disable` to false.'
   },
+  /** Uploaded blocks could not be stored on the IPFS nodes. */
   ERR_BLOCK_PUT: {
     status: 500,
-    next: 'See why the IPFS node does not take blocks: is it running, is its disk full? Then add again.'
+    next: 'Check that the IPFS node is running and has free disk space, then add the content again.'
   },
-  ERR_NOT_IMPLEMENTED: { status: 501, next: 'Leave the option away; the message says what is missing.' },
+  /** Another process has locked the peer directory. */
   ERR_DIRECTORY_LOCKED: {
     status: 503,
-    next: 'Stop the process that uses the directory, or give this one a directory of its own with `--config`.'
+    next: 'Stop the process that uses the directory, or select a different peer directory with `--config`.'
   },
+  /** The request failed for a reason that has no specific code. */
   ERR_INTERNAL: {
     status: 500,
-    next: 'Look at the log of the peer; if it says no more, this is a bug worth reporting.'
+    next: 'Check the log of the peer. If the log does not explain the error, report a bug.'
   },
+  /** The peer cannot listen on a configured address. */
   ERR_LISTEN: {
     status: 500,
-    next: 'Stop the program that holds the address (a second daemon?), or change the listen multiaddress in service.json.'
+    next:
+      'Stop the process that uses the address, such as another daemon, or change the listen address in ' +
+      'service.json.'
   },
+  /** The peer does not permit this change. */
   ERR_FORBIDDEN: { status: 403, next: 'Use credentials that permit this change, or ask an administrator.' },
-  ERR_MISSING_COMPONENT: { status: 500, next: 'Give the component that the message names when the peer is built.' },
-  ERR_NO_FILE: {
-    status: 404,
-    next: 'See what the directory has: `GET /content/{cid}` lists it.'
-  },
+  /** An application that embeds a peer did not provide a required component. */
+  ERR_MISSING_COMPONENT: { status: 500, next: 'Pass the missing component when you create the peer.' },
+  /** The requested file or path was not found. */
+  ERR_NO_FILE: { status: 404, next: 'Check the path. To list a directory, use `GET /content/{cid}`.' },
+  /** The Raft cluster has no leader, usually because it has lost quorum. You can still read the pinset. */
   ERR_NO_LEADER: {
     status: 500,
-    next: 'Start the peers that are missing: changes need more than half of them. Reading goes on meanwhile. If they are lost for good, see `ipfs-cluster-service state raft force-new-cluster --help`.'
+    next:
+      'Start the peers that are down. Changes require more than half of the peers. If they are permanently lost, ' +
+      'see `ipfs-cluster-service state raft force-new-cluster --help`.'
   },
+  /** The operation requires an erasure-coded pin, but this pin is not erasure-coded. */
   ERR_NOT_CODED: {
     status: 404,
-    next: 'List erasure-coded items with `ipfs-cluster-ctl ec ls`. For other pins, use `ipfs-cluster-ctl status`.'
+    next: 'List erasure-coded pins with `ipfs-cluster-ctl ec ls`. For other pins, use `ipfs-cluster-ctl status`.'
   },
+  /** Too few peers are available to store the requested number of replicas or shards. */
   ERR_NOT_ENOUGH_PEERS: {
     status: 500,
-    next: 'Lower `--replication-min`, start more peers, or see with `ipfs-cluster-ctl health metrics freespace` who can take pins.'
+    next:
+      'Lower `--replication-min`, or start more peers. To see which peers can accept pins, run `ipfs-cluster-ctl ' +
+      'health metrics freespace`.'
   },
-  ERR_NOT_RUNNING: { status: 503, next: 'The peer is starting or stopping: ask again when it is ready.' },
+  /** The request needs a component that is not running. */
+  ERR_NOT_RUNNING: { status: 503, next: 'The peer is starting or shutting down. Retry when it is ready.' },
+  /** The consensus component does not support the operation, or cannot perform it in its current state. */
   ERR_NOT_SUPPORTED: {
     status: 500,
-    next: 'The consensus of this cluster has no such operation; the guide says which one has.'
+    next: 'Check that the operation applies to the consensus mode (CRDT or Raft) and the current state of the peer.'
   },
+  /** A peer rejected a call because it does not trust the calling peer. */
   ERR_NOT_TRUSTED: {
     status: 500,
-    next: 'On the peer that refused, run `ipfs-cluster-service trust` with the ID of this one.'
+    next: 'On the peer that rejected the call, run `ipfs-cluster-service trust` with the ID of the calling peer.'
   },
+  /** The requested content is not a UnixFS file or directory. */
   ERR_NOT_UNIXFS: {
     status: 400,
-    next: 'Only files and directories can be had this way; ask an IPFS node for other data, e.g. with `ipfs dag get`.'
+    next: 'You can download only files and directories. To read other data, run `ipfs dag get` on an IPFS node.'
   },
-  ERR_NOT_UTF8: { status: 500, next: 'Send names and metadata as UTF-8, percent-encoded: `K%C3%B6ln`, not `K%F6ln`.' },
+  /** A pin name or metadata entry is not valid UTF-8. */
+  ERR_NOT_UTF8: {
+    status: 500,
+    next: 'Send names and metadata as percent-encoded UTF-8, such as `K%C3%B6ln` instead of `K%F6ln`.'
+  },
+  /** CRDT clusters do not support `peers rm`, because they have no fixed member list. */
   ERR_PEER_REMOVAL: {
     status: 500,
-    next: 'With CRDT a peer is taken away by stopping its daemon. Before that, `ipfs-cluster-ctl peers drain` has its pins go to other peers.'
+    next: 'To remove a CRDT peer, move its pins with `ipfs-cluster-ctl peers drain`, then stop its daemon.'
   },
+  /** The peer cannot connect to another peer. */
   ERR_PEER_UNREACHABLE: {
     status: 500,
-    next: 'Check that the peer runs, that it has the same secret, and that its address is in the peerstore.'
+    next: 'Check that the other peer is running, uses the same cluster secret, and is listed in the peerstore file.'
   },
-  ERR_PIN_CONFLICT: { status: 500, next: 'Unpin the CID first, then pin it as you want it.' },
-  ERR_SHARD_PIN: { status: 500, next: 'Unpin the CID that the add gave as its root; its parts go with it.' },
+  /** The CID is already pinned with a type or mode that does not allow the change. */
+  ERR_PIN_CONFLICT: { status: 500, next: 'Unpin the CID first, then pin it with the new options.' },
+  /** The pin belongs to sharded content and cannot be removed on its own. */
+  ERR_SHARD_PIN: { status: 500, next: 'Unpin the root CID of the content, which also removes its shards.' },
+  /** The pin queue of the peer is full. */
   ERR_PIN_QUEUE_FULL: {
     status: 500,
-    next: 'It is tried again by itself when there is room. To let more pins wait, raise `pin_tracker.stateless.max_pin_queue_size`.'
+    next:
+      'The peer retries automatically when the queue has space. To queue more pins, increase ' +
+      '`pin_tracker.stateless.max_pin_queue_size`.'
   },
-  ERR_PIN_UNREADABLE: { status: 500, next: 'Pin the CID anew, or unpin it: neither needs what is stored.' },
+  /** The stored record of a pin cannot be decoded. */
+  ERR_PIN_UNREADABLE: { status: 500, next: 'Pin the CID again to overwrite the corrupted record, or unpin it.' },
+  /** A plugin failed to load or does not implement the required interface. */
   ERR_PLUGIN: {
     status: 500,
-    next: 'Correct the module that the message names, or take it out of service.json, and start the peer again; docs/how-to/plugins.md says what a module must do.'
+    next: 'Fix the plugin or remove it from service.json, then restart the peer. See docs/how-to/plugins.md.'
   },
-  ERR_RPC_REMOTE: { status: 500, next: 'The other peer failed: its own words are in the message. Look at its log.' },
+  /** Another peer returned an error while it was handling a call. */
+  ERR_RPC_REMOTE: { status: 500, next: 'Check the log of the peer that returned the error.' },
+  /** Another peer does not support a call or cannot decode it. */
   ERR_RPC_SERVER: {
     status: 500,
-    next: 'The other peer does not know the call or cannot read it: compare `ipfs-cluster-ctl version` on both sides.'
+    next: 'The peers may be incompatible. Compare `ipfs-cluster-ctl version` on both peers.'
   },
-  ERR_SHARDS_LOST: {
-    status: 500,
-    next: 'Start the peers that hold the missing shards, until there are as many as the message says, or add the content again.'
-  },
+  /** Too few shards are available to read or rebuild erasure-coded content. */
+  ERR_SHARDS_LOST: { status: 500, next: 'Start the peers that store the missing shards, or add the content again.' },
+  /** A missing shard is not being rebuilt, because its peer is under maintenance. */
   ERR_SHARD_EXPECTED: {
     status: 500,
-    next: 'Wait for the peer to come back, or end its maintenance with `ipfs-cluster-ctl peers maintenance --end` to have the shard rebuilt.'
+    next:
+      'Wait until the peer is back up. To rebuild the shard instead, end the maintenance with `ipfs-cluster-ctl ' +
+      'peers maintenance --end`.'
   },
-  ERR_SHUTTING_DOWN: { status: 500, next: 'Start the peer again, or ask another one.' },
-  ERR_STREAM: {
+  /** The peer is shutting down. */
+  ERR_SHUTTING_DOWN: { status: 500, next: 'Restart the peer, or send the request to another peer.' },
+  /** The connection to another peer was interrupted during a call. */
+  ERR_STREAM: { status: 500, next: 'Retry the request. If the connection fails again, check the logs of both peers.' },
+  /** Too many peers are under maintenance, cordoned, drained or lost. */
+  ERR_SCHEDULING_LIMIT: {
     status: 500,
-    next: 'The connection to the other peer broke: ask again; if it happens often, look at the logs of both.'
+    next: 'Run `ipfs-cluster-ctl peers uncordon` for peers that no longer exist, then retry.'
   },
-  ERR_SCHEDULING_LIMIT: { status: 500, next: 'Take away marks of peers that are no more, then set this one.' },
-  ERR_TIMEOUT: { status: 0, next: 'Give it more time, or look at what keeps the peer busy.' },
+  /** The request did not finish within its timeout. */
+  ERR_TIMEOUT: { status: 0, next: 'Increase the timeout, or check whether the peer is overloaded.' },
+  /** The TLS handshake failed, or the client does not trust the server certificate. */
   ERR_TLS: {
     status: 0,
-    next: 'Check that the server speaks TLS on that port; `--no-check-certificate` takes any certificate, `--force-http` none.'
+    next:
+      'To trust a private CA, set `SSL_CERT_FILE` to its certificate. To skip verification, use ' +
+      '`--no-check-certificate`. If the server does not use TLS, use `--force-http`.'
   },
+  /** The peer cannot load its TLS certificate or private key. */
   ERR_TLS_FILES: {
     status: 500,
-    next: 'Set ssl_cert_file and ssl_key_file, both or none, to a certificate and its key in PEM that the peer may read.'
+    next: 'Set `ssl_cert_file` and `ssl_key_file` to a matching pair of PEM files that the peer can read.'
   },
-  ERR_UNAUTHORIZED: { status: 401, next: 'Give the credentials of the API: `--basic-auth user:password`.' },
+  /** The API credentials are missing or invalid. */
+  ERR_UNAUTHORIZED: { status: 401, next: 'Pass the API credentials with `--basic-auth user:password`.' },
+  /** The specified peer is not a member of the cluster. */
   ERR_UNKNOWN_PEER: { status: 404, next: 'List the peers with `ipfs-cluster-ctl peers ls`.' },
+  /** The client cannot connect to the REST API. */
   ERR_UNREACHABLE: {
     status: 0,
-    next: 'Check that the daemon runs, and that host and port are those of its REST API. A new daemon answers after some seconds.'
+    next:
+      'Check that the daemon is running and that the host and port belong to its REST API. The daemon takes a few ' +
+      'seconds to start.'
   },
-  ERR_UNREADABLE: { status: 0, next: 'Check that what is sent can be read to its end.' },
+  /** The client cannot read the data that it is uploading. */
+  ERR_UNREADABLE: { status: 0, next: 'Check that the files you are uploading exist and are readable.' },
+  /** Two peers cannot connect because their cluster secrets differ. */
   ERR_WRONG_SECRET: {
     status: 500,
-    next: 'Give all peers of the cluster the same `cluster.secret` in service.json, or CLUSTER_SECRET, and start them again.'
+    next: 'Set the same secret on all peers, in `cluster.secret` or `CLUSTER_SECRET`, then restart them.'
   }
 } as const satisfies Record<string, ErrorKind>
 
@@ -251,7 +339,7 @@ export class ClusterError extends Error {
     this.status = ERRORS[code].status
   }
 
-  /** What the user can do next. */
+  /** Suggested fix. */
   get next(): string {
     return ERRORS[this.code].next
   }

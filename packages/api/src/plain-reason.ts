@@ -14,7 +14,7 @@ const SYSTEM_REASON = /^(.*): (no space left on device|disk quota exceeded|read-
  *
  * @example
  * plainReason('Post "http://127.0.0.1:5001/api/v0/id": dial tcp 127.0.0.1:5001: connect: connection refused')
- * // 'the IPFS node is down (nothing listens at 127.0.0.1:5001)'
+ * // 'the IPFS node is down (nothing is listening on 127.0.0.1:5001)'
  */
 export function plainReason(message: string): string {
   const [, url, reason = ''] = CALL.exec(message) ?? []
@@ -22,7 +22,7 @@ export function plainReason(message: string): string {
   const isIpfs = url.includes(IPFS_PREFIX)
   const place = /^dial \S+ (\S+): /.exec(reason)?.[1] ?? /^[^:]*:\/\/([^/]*)/.exec(url)?.[1] ?? url
   if (NOT_LISTENING.test(reason)) {
-    return isIpfs ? `the IPFS node is down (nothing listens at ${place})` : `nothing listens at ${place}`
+    return isIpfs ? `the IPFS node is down (nothing is listening on ${place})` : `nothing is listening on ${place}`
   }
   const [, idle, diagnosis = ''] = NO_PROGRESS.exec(reason) ?? []
   if (idle !== undefined) return `no provider sent a block for ${idle} (pin_timeout)${diagnosis}`

@@ -40,7 +40,7 @@ describe('Go durations', () => {
     ['1d12h', 36],
     ['-0.5d', -12],
     ['3h', 3]
-  ])('reads %s as somebody types it', (text, hours) => {
+  ])('parses the user input %s', (text, hours) => {
     expect(parseDuration(text)).toBe(hours * 3_600_000)
   })
 
@@ -49,7 +49,7 @@ describe('Go durations', () => {
     ['1y', 'time: unknown unit "y" in duration "1y"'],
     ['d', 'time: invalid duration "d"'],
     ['20000w', 'time: invalid duration "20000w"']
-  ])('refuses %j, which nobody means', (text, message) => {
+  ])('rejects the invalid input %j', (text, message) => {
     expect(() => parseDuration(text)).toThrow(message)
   })
 

@@ -9,11 +9,11 @@ describe('plainReason', () => {
   it.each([
     [
       `Post "${PIN}": dial tcp 127.0.0.1:5001: connect: connection refused`,
-      'the IPFS node is down (nothing listens at 127.0.0.1:5001)'
+      'the IPFS node is down (nothing is listening on 127.0.0.1:5001)'
     ],
     [
       'Post "http+unix://ipfs/api/v0/id": dial unix /run/ipfs.sock: connect: no such file or directory',
-      'the IPFS node is down (nothing listens at /run/ipfs.sock)'
+      'the IPFS node is down (nothing is listening on /run/ipfs.sock)'
     ],
     [`Post "${PIN}": no response within 300s (pin_timeout)`, 'no provider sent a block for 300s (pin_timeout)'],
     [
@@ -26,7 +26,7 @@ describe('plainReason', () => {
     ],
     [
       `Post "http://10.0.0.1:9094/pins/ipfs/${CID}?name=": dial tcp 10.0.0.1:9094: connect: connection refused`,
-      'nothing listens at 10.0.0.1:9094'
+      'nothing is listening on 10.0.0.1:9094'
     ],
     [
       'Get "http://node:9094/id": dial tcp 10.0.0.1:9094: connect: no route to host',

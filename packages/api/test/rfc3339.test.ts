@@ -43,7 +43,7 @@ describe('RFC 3339', () => {
     ['2020-01-01T24:00:00Z', 'parsing time "2020-01-01T24:00:00Z": hour out of range'],
     ['2020-01-01T00:00:00Zx', 'parsing time "2020-01-01T00:00:00Zx": extra text: "x"'],
     ['2020-01-01T00:00:00+24:00', 'cannot parse "+24:00" as "Z07:00"']
-  ])('refuses %j in the words of Go', (text, message) => {
+  ])('rejects %j with the message of the Go release', (text, message) => {
     expect(() => Time.parse(text)).toThrow(message)
   })
 

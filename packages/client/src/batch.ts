@@ -30,7 +30,7 @@ export interface BatchRemoval {
 
 export type BatchChange = BatchPin | BatchKeep | BatchSet | BatchRemoval
 
-/** Most bytes that are joined. */
+/** Maximum size of a chunk of joined lines, in bytes. */
 const CHUNK = 64 * 1024
 
 /** Encodes each change as a line of JSON. Joins lines if the changes come from memory; otherwise sends each at once. */

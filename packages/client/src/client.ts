@@ -57,8 +57,8 @@ import type { CID } from 'multiformats/cid'
 import type { AbortOptions } from './abort-options.ts'
 import type { AddEntry } from './add/multipart.ts'
 import type { UploadProgress } from './add/upload.ts'
-import * as answers from './answers.ts'
-import type { Answer } from './answers.ts'
+import * as answers from './decoders.ts'
+import type { Decoder } from './decoders.ts'
 import type { BatchChange } from './batch.ts'
 import type { ClusterEvent, EventsOptions } from './events.ts'
 import { pageQuery } from './listing.ts'
@@ -81,7 +81,7 @@ export interface AddOptions extends AbortOptions {
   readonly onProgress?: (progress: UploadProgress) => void
 }
 
-/** Options of calls that concern all peers, or only the contacted one. */
+/** Options of calls that can apply to all peers or only to the contacted peer. */
 export interface LocalOptions extends AbortOptions {
   /** Restrict the call to the contacted peer. @default false */
   readonly local?: boolean
@@ -89,23 +89,26 @@ export interface LocalOptions extends AbortOptions {
 
 /** Range of a file. */
 export interface ContentOptions extends AbortOptions {
-  /** First byte. @default 0 */
+  /** Offset of the first byte to return. @default 0 */
   readonly offset?: number
-  /** Most bytes to return, at least 1. @default all bytes from `offset` */
+  /** Maximum number of bytes to return, at least 1. @default all bytes from `offset` */
   readonly length?: number
-  /** Called before the first byte. `isDirectory`: the bytes are the entries of a directory, not a file. */
+  /** Called before the first byte arrives. If `isDirectory` is true, the response is a directory listing. */
   readonly onOpen?: (content: { readonly isDirectory: boolean }) => void
 }
 
 /** Options of {@link ClusterClient.pin}. */
 export interface PinCallOptions extends AbortOptions {
   /**
-   * Keep options of an existing pin that are not given, instead of resetting them to their defaults. Go peers ignore
-   * this and reset them. @default false
+   * If the pin exists, keep the options that you omit instead of resetting them to their defaults. Go peers always
+   * reset them.
+   *
+   * @default false
    */
   readonly keep?: boolean
   /**
-   * Remove the pin named by `pinUpdate` once the new one has its minimum of replicas. Go peers ignore this and keep it.
+   * Remove the pin in `pinUpdate` when the new pin has its minimum number of replicas. Go peers always keep the old
+   * pin.
    *
    * @default false
    */
@@ -113,8 +116,8 @@ export interface PinCallOptions extends AbortOptions {
 }
 
 /**
- * Client of the REST API of a peer. Every method throws ApiError if the peer responds with an error, and TransportError
- * if there is no valid response. Streams can be iterated once; leaving the loop ends the request.
+ * Client for the REST API of a peer. Every method throws ApiError if the peer responds with an error, and
+ * TransportError if there is no valid response. You can iterate each stream once. Exiting the loop cancels the request.
  */
 export class ClusterClient {
   readonly #transport: Transport
@@ -130,7 +133,7 @@ export class ClusterClient {
     await this.#transport.close()
   }
 
-  /** Identity and addresses of the peer, and the members that it sees. */
+  /** Returns the identity and addresses of the peer, and its view of the cluster membership. */
   async id(options: AbortOptions = {}): Promise<Id> {
     return this.#requester.document('GET', '/id', Id, options)
   }
@@ -145,8 +148,8 @@ export class ClusterClient {
   }
 
   /**
-   * Resolves if the peer is ready for requests: it has started, and has merged the changes that others made while it
-   * was offline. Otherwise rejects with an ApiError of status 503 that names what it waits for. Needs no credentials.
+   * Resolves if the peer has started and caught up with the pinset. Otherwise, rejects with an ApiError that has status
+   * 503 and explains why the peer is not ready. Requires no credentials.
    */
   async healthReady(options: AbortOptions = {}): Promise<void> {
     await this.#requester.document('GET', '/health/ready', answers.nothing, options)
@@ -155,19 +158,19 @@ export class ClusterClient {
   /**
    * Creates a bearer token for the user of this client.
    *
-   * @param options - `for`: milliseconds until it expires; absent: never. Go peers ignore it
+   * @param options - `for` is the lifetime in milliseconds. By default, and on Go peers, the token never expires.
    */
   async token(options: AbortOptions & { for?: number } = {}): Promise<string> {
     const query = options.for === undefined ? '' : `?for=${formatGoDuration(options.for)}`
     return (await this.#requester.document('POST', `/token${query}`, Token, options)).token
   }
 
-  /** Members of the cluster. For a member that does not respond, only `id` and `error` are set. */
+  /** Lists the members of the cluster. If a member does not respond, only its `id` and `error` are set. */
   peers(options: AbortOptions = {}): AsyncIterable<Id> {
     return this.#requester.stream('GET', '/peers', Id, options)
   }
 
-  /** Adds a member (Raft), or returns the ID of a peer (CRDT). */
+  /** Adds a member to a Raft cluster. In a CRDT cluster, only returns the identity of the peer. */
   async peerAdd(peer: PeerId, options: AbortOptions = {}): Promise<Id> {
     return this.#requester.document('POST', '/peers', Id, { ...options, content: { peer_id: peer } })
   }
@@ -178,11 +181,11 @@ export class ClusterClient {
   }
 
   /**
-   * Adds content and pins it. Yields each file and directory as it is built, the root last. Reads the entries no faster
-   * than the peer. The error of an incomplete add says what has been stored, and how to continue.
+   * Adds content and pins it. Yields each file and directory as it is stored, ending with the root. Entries are read
+   * only as fast as the peer accepts them. If the upload fails, the error reports what was stored and how to continue.
    *
-   * With `streamChannels: false` the peer responds when it has everything, and an error has a status. Browsers need that
-   * for many files: they read no response before they have sent the whole request.
+   * With `streamChannels: false`, the peer responds only after the upload, so errors have an HTTP status. Use this
+   * option to add many files from a browser, because browsers do not read the response while they send the request.
    */
   async *add(
     entries: AsyncIterable<AddEntry> | Iterable<AddEntry>,
@@ -214,8 +217,8 @@ export class ClusterClient {
   }
 
   /**
-   * Converts a pinned item to an erasure code, or to replicas with `none`. Returns the number of bytes read so far, and
-   * at last the item with the result. An interrupted conversion leaves it unchanged.
+   * Converts a pin to erasure coding, or back to replication with `none`. Yields progress updates, followed by the
+   * result. An interrupted conversion leaves the pin unchanged.
    */
   convert(cid: CID, redundancy: Redundancy, options: AbortOptions = {}): AsyncIterable<AddedOutput> {
     const path = `/erasure/${cidToText(cid)}/convert?redundancy=${redundancy}`
@@ -223,22 +226,22 @@ export class ClusterClient {
   }
 
   /**
-   * Reads a file or a range of it, from whichever peers have it. Not available on Go peers.
+   * Reads a file or a byte range from any peers that store it. Not available on Go peers.
    *
-   * @param path - a CID, with a path below it: `bafy.../photos/cat.jpg`
+   * @param path - a CID with an optional path, such as `bafy.../photos/cat.jpg`
    */
   content(path: string, { offset = 0, length, signal, onOpen }: ContentOptions = {}): AsyncIterable<Uint8Array> {
-    const isWhole = offset === 0 && length === undefined
+    const isEntireFile = offset === 0 && length === undefined
     const range = `bytes=${offset}-${length === undefined ? '' : offset + length - 1}`
     return this.#requester.bytes(`/content/${escapePath(path)}`, {
       ...(signal && { signal }),
-      ...(!isWhole && { headers: { range } }),
+      ...(!isEntireFile && { headers: { range } }),
       // Only files have ranges.
       ...(onOpen && { onAnswer: (header) => onOpen({ isDirectory: header('accept-ranges') === undefined }) })
     })
   }
 
-  /** Reads a file or a whole directory as a tar archive, whose entries begin with the last name of the path. */
+  /** Reads a file or directory as a tar archive. Entry names start with the last segment of the path. */
   contentArchive(path: string, options: AbortOptions = {}): AsyncIterable<Uint8Array> {
     return this.#requester.bytes(`/content/${escapePath(path)}?format=tar`, options)
   }
@@ -249,7 +252,8 @@ export class ClusterClient {
   }
 
   /**
-   * Pins a CID. Resolves when the pinset has the pin; see {@link ClusterClient.status} for when the content is there.
+   * Pins a CID. Resolves as soon as the pin is in the pinset. Use {@link ClusterClient.status} to check whether the
+   * peers have fetched the content.
    */
   async pin(cid: CID, pinOptions: Partial<PinOptions> = {}, options: PinCallOptions = {}): Promise<Pin> {
     return this.pinPath(`/ipfs/${cidToText(cid)}`, pinOptions, options)
@@ -272,7 +276,9 @@ export class ClusterClient {
     )
   }
 
-  /** Pins that the peer removes once the pins that replace them have their replicas. Not available on Go peers. */
+  /**
+   * Lists the pins that the peer will remove when their replacements have enough replicas. Not available on Go peers.
+   */
   async replacements(options: AbortOptions = {}): Promise<ReplacementInfo[]> {
     return this.#requester.document('GET', '/replacements', answers.listOf(ReplacementInfo), options)
   }
@@ -298,32 +304,32 @@ export class ClusterClient {
     return this.#requester.stream('GET', `/allocations?filter=${encodeURIComponent(filter.join(','))}`, Pin, options)
   }
 
-  /** One pin. Throws ApiError with status 404 if it is not in the pinset. */
+  /** Returns one pin. Throws ApiError with status 404 if the CID is not in the pinset. */
   async allocation(cid: CID, options: AbortOptions = {}): Promise<Pin> {
     return this.#requester.document('GET', `/allocations/${cidToText(cid)}`, Pin, options)
   }
 
-  /** Status of a CID on the peers. A CID outside the pinset is `unpinned`. */
+  /** Returns the status of a CID on each peer. A CID that is not in the pinset is `unpinned`. */
   async status(cid: CID, options: LocalOptions = {}): Promise<GlobalPinInfo> {
     const path = `/pins/${cidToText(cid)}?local=${options.local === true}`
     return this.#requester.document('GET', path, GlobalPinInfo, options)
   }
 
-  /** Status of some CIDs, in any order. */
+  /** Yields the status of the given CIDs, in no particular order. */
   statusOf(cids: readonly CID[], options: LocalOptions = {}): AsyncIterable<GlobalPinInfo> {
     return this.#statusStream(0, cids, options)
   }
 
   /**
-   * Status of the whole pinset.
+   * Yields the status of every pin.
    *
-   * @param filter - only pins that have one of these statuses on some peer, with only those peers; 0: all
+   * @param filter - includes only the pins and peers that have one of these statuses. Use 0 to include all.
    */
   statusAll(filter: StatusFilter = 0, options: LocalOptions = {}): AsyncIterable<GlobalPinInfo> {
     return this.#statusStream(filter, [], options)
   }
 
-  /** Number of pins per status on the contacted peer. */
+  /** Returns the number of pins in each status on the contacted peer. */
   async pinCounts(options: AbortOptions = {}): Promise<PinCountsInfo> {
     return this.#requester.document('GET', '/pins/counts', PinCountsInfo, options)
   }
@@ -344,42 +350,42 @@ export class ClusterClient {
     return this.#requester.document('POST', `/ipfs/gc?local=${options.local === true}`, GlobalRepoGc, options)
   }
 
-  /** State of the whole cluster: peers, replicas of pins, recommended actions. */
+  /** Returns a summary of the peers, the replication of pins, and recommended actions. */
   async overview(options: AbortOptions = {}): Promise<Overview> {
     return this.#requester.document('GET', '/overview', Overview, options)
   }
 
   /**
-   * Number of pins by the replicas that the IPFS nodes hold.
+   * Counts the pins in each replication state.
    *
-   * @param options.without - peers to count as offline, to learn what their loss would mean
+   * @param options.without - peers to treat as down, to simulate their failure
    */
   async safety({ without = [], ...options }: AbortOptions & { without?: readonly PeerId[] } = {}): Promise<Safety> {
     const query = without.length === 0 ? '' : `?without=${without.join()}`
     return this.#requester.document('GET', `/safety${query}`, Safety, options)
   }
 
-  /** Results of all checks of the cluster, the most urgent first. */
+  /** Returns the results of all health checks, most urgent first. */
   async healthChecks(options: AbortOptions = {}): Promise<HealthCheck[]> {
     return this.#requester.document('GET', '/health/checks', answers.listOf(HealthCheck), options)
   }
 
-  /** Connections between peers. */
+  /** Returns the connections between peers and between their IPFS nodes. */
   async connectGraph(options: AbortOptions = {}): Promise<ConnectGraph> {
     return this.#requester.document('GET', '/health/graph', ConnectGraph, options)
   }
 
-  /** Expired metrics, newest first. */
+  /** Returns recent alerts, newest first. */
   async alerts(options: AbortOptions = {}): Promise<Alert[]> {
     return this.#requester.document('GET', '/health/alerts', answers.listOf(Alert), options)
   }
 
-  /** Traffic by protocol; the key `""` is traffic without one. */
+  /** Returns the traffic by protocol. The empty key counts traffic that belongs to no protocol. */
   async bandwidth(options: AbortOptions = {}): Promise<Record<string, Bandwidth>> {
     return this.#requester.document('GET', '/health/bandwidth', BandwidthByProtocol, options)
   }
 
-  /** Latest valid metric of each peer, by the name of the metric. */
+  /** Returns the latest valid value of the named metric from each peer. */
   async metrics(name: string, options: AbortOptions = {}): Promise<Metric[]> {
     const path = `/monitor/metrics/${encodeURIComponent(name)}`
     return this.#requester.document('GET', path, answers.listOf(Metric), options)
@@ -390,23 +396,23 @@ export class ClusterClient {
   }
 
   /**
-   * Last lines of the log of the peer, the oldest first. Not available on Go peers.
+   * Yields the recent log entries of the peer, oldest first. Not available on Go peers.
    *
-   * @param options - `follow` continues with new lines until the loop is left; the timeout does not apply then
+   * @param options - `follow` streams new entries until you exit the loop, and disables the timeout
    */
   logs({ follow = false, ...options }: AbortOptions & { readonly follow?: boolean } = {}): AsyncIterable<LogLine> {
     return this.#requester.stream('GET', `/logs?follow=${follow}`, LogLine, { ...options, isEndless: follow })
   }
 
-  /** Log level of each component of the peer. */
+  /** Returns the log level of each component of the peer. */
   async logLevels(options: AbortOptions = {}): Promise<Record<string, string>> {
     return this.#requester.document('GET', '/logs/levels', answers.textsByName, options)
   }
 
   /**
-   * Changes log levels of the peer until it stops, and returns those of all components.
+   * Changes log levels until the peer restarts. Returns the levels of all components.
    *
-   * @param levels - by component; `all` stands for all of them, and others keep theirs
+   * @param levels - new levels by component name. Use `all` to set every component.
    */
   async setLogLevels(
     levels: Readonly<Record<string, string>>,
@@ -415,16 +421,16 @@ export class ClusterClient {
     return this.#requester.document('PUT', '/logs/levels', answers.textsByName, { ...options, content: levels })
   }
 
-  /** One page of the pinset, or of some types of pins. */
+  /** Returns one page of the pinset, optionally filtered by pin type. */
   async allocationPage(filter: readonly PinType[] = ['all'], options: PageOptions = {}): Promise<Page<Pin>> {
     return this.#page(`/allocations?${pageQuery(options, { filter: filter.join(',') })}`, Pin, options)
   }
 
   /**
-   * Status of one page of the pinset.
+   * Returns the status of one page of the pinset.
    *
-   * @param filter - only pins that have one of these statuses; 0: all. Applied to each page, which may thus be empty
-   *   although there is a next one
+   * @param filter - includes only pins with one of these statuses, or all pins if 0. The filter is applied after
+   * pagination, so an empty page is not necessarily the last page.
    */
   async statusPage(filter: StatusFilter = 0, options: PageOptions & LocalOptions = {}): Promise<Page<GlobalPinInfo>> {
     const words = filter === 0 ? '' : statusFilterNames(filter)
@@ -432,15 +438,15 @@ export class ClusterClient {
     return this.#page(`/pins?${query}`, GlobalPinInfo, options)
   }
 
-  /** Status of a CID on each peer with the reasons for it, and why these peers were chosen. */
+  /** Returns the status of a CID on each peer, and explains both the status and the allocation. */
   async explain(cid: CID, options: AbortOptions = {}): Promise<ExplainedPinInfo> {
     return this.#requester.document('GET', `/pins/${cidToText(cid)}?explain=true`, ExplainedPinInfo, options)
   }
 
   /**
-   * Adds, changes or removes many pins. Yields the result of each change, in the order of the changes; a refused change
-   * does not affect the others. Changes are read while results arrive, no faster than the peer, and applied
-   * concurrently: the order of several changes of one CID is undefined.
+   * Adds, changes or removes many pins. Yields one result for each change, in input order. A rejected change does not
+   * affect the others. Changes are applied concurrently, so several changes to the same CID can take effect in any
+   * order.
    */
   pinBatch(
     changes: AsyncIterable<BatchChange> | Iterable<BatchChange>,
@@ -451,8 +457,8 @@ export class ClusterClient {
   }
 
   /**
-   * Subscribes to events. Throws a TransportError if the connection breaks: call it again with the `id` of the last
-   * event. The timeout of the client does not apply.
+   * Subscribes to events. Throws TransportError if the connection breaks. To resume, call the method again with the
+   * `id` of the last event. The timeout of the client does not apply.
    */
   async *events(options: EventsOptions = {}): AsyncGenerator<ClusterEvent, void, void> {
     const { types = [], lastEventId = '', signal, onOpen } = options
@@ -469,47 +475,47 @@ export class ClusterClient {
   }
 
   /**
-   * Exports the pinset in the format of `ipfs-cluster-service state export`. An ApiError after the content names pins
-   * that cannot be decoded; all others are in the export.
+   * Exports the pinset in the format of `ipfs-cluster-service state export`. If some pins cannot be decoded, the stream
+   * yields all other pins and then throws an ApiError that lists the skipped pins.
    */
   stateExport(options: AbortOptions = {}): AsyncIterable<Uint8Array> {
     return this.#requester.bytes('/state/export', options)
   }
 
-  /** Progress of replicating the changes of other peers. */
+  /** Returns the progress of the peer in synchronizing the pinset with other peers. */
   async sync(options: AbortOptions = {}): Promise<SyncProgressInfo> {
     return this.#requester.document('GET', '/sync', SyncProgressInfo, options)
   }
 
-  /** Gives up missing changes that no connected peer has. One that turns up later is still merged. */
+  /** Stops retrying missing changes that no connected peer has. A change that arrives later is still merged. */
   async syncGiveUp(options: AbortOptions = {}): Promise<SyncProgressInfo> {
     return this.#requester.document('DELETE', '/sync/missing', SyncProgressInfo, options)
   }
 
-  /** OpenAPI 3.1 description of the API. */
+  /** Returns the OpenAPI 3.1 document of the API. */
   async openApi(options: AbortOptions = {}): Promise<JsonValue> {
     return this.#requester.document('GET', '/openapi.json', answers.anything, options)
   }
 
-  /** Settings that the peer runs with, and where each comes from. */
+  /** Returns the effective settings of the peer and the source of each value. */
   async config(options: AbortOptions = {}): Promise<SettingInfo[]> {
     return this.#requester.document('GET', '/config', answers.listOf(SettingInfo), options)
   }
 
-  /** Current and former members of the cluster, as the contacted peer knows them, without calls to other peers. */
+  /** Lists current and former members from the local records of the contacted peer. */
   async knownPeers(options: AbortOptions = {}): Promise<KnownPeerInfo[]> {
     return this.#requester.document('GET', '/peers/known', answers.listOf(KnownPeerInfo), options)
   }
 
-  /** Peers that are under maintenance, cordoned, drained or lost. */
+  /** Lists the peers that are under maintenance, cordoned, drained or lost. */
   async schedulingStates(options: AbortOptions = {}): Promise<SchedulingStateInfo[]> {
     return this.#requester.document('GET', '/peers/scheduling', answers.listOf(SchedulingStateInfo), options)
   }
 
   /**
-   * Puts a peer under maintenance: while it is offline, its pins are not moved to other peers.
+   * Puts a peer under maintenance, so that its pins are not reallocated while it is down.
    *
-   * @param options - `for`: milliseconds until the maintenance expires; absent: never
+   * @param options - `for` is the duration in milliseconds. By default, maintenance lasts until you end it.
    */
   async peerMaintenance(peer: PeerId, options: AbortOptions & { for?: number } = {}): Promise<SchedulingStateInfo> {
     const query = options.for === undefined ? '' : `?for=${formatGoDuration(options.for)}`
@@ -522,24 +528,24 @@ export class ClusterClient {
   }
 
   /**
-   * Drains a peer: moves its pins to other peers.
+   * Drains a peer by moving its pins to other peers.
    *
-   * @param options - `toMinimum`: with too few other peers, leave pins with their minimum of replicas
+   * @param options - `toMinimum` lets pins drop to their minimum number of replicas if there are too few peers
    */
   async peerDrain(peer: PeerId, options: AbortOptions & { toMinimum?: boolean } = {}): Promise<SchedulingStateInfo> {
     const query = `?to-minimum=${options.toMinimum === true}`
     return this.#requester.document('POST', `${peerPath(peer)}/drain${query}`, SchedulingStateInfo, options)
   }
 
-  /** Progress of a drain. */
+  /** Returns the progress of a drain. */
   async peerDrainProgress(peer: PeerId, options: AbortOptions = {}): Promise<DrainProgressInfo> {
     return this.#requester.document('GET', `${peerPath(peer)}/drain`, DrainProgressInfo, options)
   }
 
   /**
-   * Content that peers keep until the peers that it is allocated to have confirmed their replicas.
+   * Lists the content that peers keep after a pin has moved, until the new replicas are confirmed.
    *
-   * @param options.peer - only this peer; the request then fails if it is down
+   * @param options.peer - restricts the list to one peer. The request fails if that peer is down.
    */
   async retained({ peer, ...options }: AbortOptions & { peer?: PeerId } = {}): Promise<RetainedPinInfo[]> {
     const query = peer === undefined ? '' : `?peer=${encodeURIComponent(peer)}`
@@ -547,10 +553,10 @@ export class ClusterClient {
   }
 
   /**
-   * Makes a peer unpin retained content without a confirmation. That may delete the last replica.
+   * Makes a peer unpin retained content without waiting for new replicas. This can delete the last replica.
    *
-   * @param options.cid - only this pin; by default all that the peer retains
-   * @returns number of released pins
+   * @param options.cid - the pin to release. By default, the peer releases all retained pins.
+   * @returns the number of released pins
    */
   async peerRelease(peer: PeerId, { cid, ...options }: AbortOptions & { cid?: CID | undefined } = {}): Promise<number> {
     const path = `${peerPath(peer)}/retained${cid === undefined ? '' : `?cid=${cidToText(cid)}`}`
@@ -562,39 +568,39 @@ export class ClusterClient {
     await this.#requester.document('DELETE', `${peerPath(peer)}/scheduling`, answers.nothing, options)
   }
 
-  /** Progress of the repair of pins that lost replicas with peers that are gone. */
+  /** Returns the progress of automatic repair, which replaces the replicas on peers that are down. */
   async repairProgress(options: AbortOptions = {}): Promise<RepairProgressInfo> {
     return this.#requester.document('GET', '/repair', RepairProgressInfo, options)
   }
 
   /**
-   * Lists erasure-coded items with their remaining redundancy.
+   * Lists erasure-coded pins with their remaining redundancy.
    *
-   * @param options - `atRisk`: only items with lost shards
+   * @param options - `atRisk` omits healthy pins
    */
   codedItems(options: AbortOptions & { atRisk?: boolean } = {}): AsyncIterable<CodedItemInfo> {
     return this.#requester.stream('GET', `/erasure?at-risk=${options.atRisk === true}`, CodedItemInfo, options)
   }
 
-  /** Returns the shards of an erasure-coded item with their peers, and the failures that it tolerates. */
+  /** Returns the location of each shard of an erasure-coded pin, and the failures that the pin tolerates. */
   async codedStatus(cid: CID, options: AbortOptions = {}): Promise<CodedStatusInfo> {
     return this.#requester.document('GET', `/erasure/${cidToText(cid)}`, CodedStatusInfo, options)
   }
 
   /**
-   * Verifies the shards of an erasure-coded item on all peers. Returns a result for each shard and peer.
+   * Verifies the shards of an erasure-coded pin on all peers. Yields a result for each shard and peer.
    *
-   * @param cid - root CID; undefined for all items
+   * @param cid - the root CID, or undefined for all erasure-coded pins
    */
   checkShards(cid: CID | undefined, options: AbortOptions = {}): AsyncIterable<ShardCheckInfo> {
     return this.#requester.stream('POST', `${itemPath(cid)}/check`, ShardCheckInfo, options)
   }
 
   /**
-   * Rebuilds lost and damaged shards of an erasure-coded item. Returns the progress of each.
+   * Rebuilds the lost and damaged shards of an erasure-coded pin. Yields the progress of each repair.
    *
-   * @param cid - root CID; undefined for all items
-   * @param options - `dryRun`: only returns the planned repairs
+   * @param cid - the root CID, or undefined for all erasure-coded pins
+   * @param options - `dryRun` lists the repairs without starting them
    */
   repairShards(
     cid: CID | undefined,
@@ -604,12 +610,12 @@ export class ClusterClient {
     return this.#requester.stream('POST', path, ShardRepairInfo, options)
   }
 
-  /** Plans moves that even out the used space of the peers. Changes nothing. */
+  /** Returns a plan that balances storage usage across peers, without moving any pins. */
   async rebalancePlan(options: AbortOptions = {}): Promise<RebalancePlanInfo> {
     return this.#requester.document('GET', '/rebalance/plan', RebalancePlanInfo, options)
   }
 
-  /** Executes a plan in the background; without one, plans anew. */
+  /** Starts rebalancing in the background. If you omit the plan, the peer computes a new plan. */
   async rebalance(plan?: RebalancePlanInfo, options: AbortOptions = {}): Promise<RebalanceProgressInfo> {
     if (plan === undefined) return this.#requester.document('POST', '/rebalance', RebalanceProgressInfo, options)
     const content = RebalancePlanInfo.toJSON(plan)
@@ -620,12 +626,12 @@ export class ClusterClient {
     return this.#requester.document('GET', '/rebalance', RebalanceProgressInfo, options)
   }
 
-  /** Stops a rebalancing; resolves when the active moves have finished or are reverted. */
+  /** Stops rebalancing. Resolves when the active moves have finished or been reverted. */
   async rebalanceStop(options: AbortOptions = {}): Promise<RebalanceProgressInfo> {
     return this.#requester.document('DELETE', '/rebalance', RebalanceProgressInfo, options)
   }
 
-  async #page<T>(path: string, answer: Answer<T>, { signal }: AbortOptions): Promise<Page<T>> {
+  async #page<T>(path: string, answer: Decoder<T>, { signal }: AbortOptions): Promise<Page<T>> {
     const { items, header } = await this.#requester.page(path, 'x-next-cursor', answer, signal && { signal })
     return { items, ...(header !== undefined && { next: header }) }
   }

@@ -42,7 +42,7 @@ export function parseEndpoint(address: string, options: EndpointOptions = {}): E
   if (first === undefined) throw unreachableBy(address)
   if (first.protocol === 'unix') return { scheme, host: 'restapi', unixPath: first.value, isName: false }
   if (multiaddrValue(parts, 'udp') !== undefined)
-    throw new ClusterError('ERR_BAD_MULTIADDR', `${address} leads to no HTTP API: it needs /tcp, not /udp`)
+    throw new ClusterError('ERR_BAD_MULTIADDR', `${address} is not an HTTP API address: use /tcp instead of /udp`)
   const port = multiaddrValue(parts, 'tcp')
   const at = port === undefined ? {} : { port: Number(port) }
   if (first.protocol === 'ip4' || first.protocol === 'ip6') return { scheme, host: first.value, ...at, isName: false }
@@ -88,6 +88,6 @@ export function portOrDefault(endpoint: Endpoint): number {
 function unreachableBy(address: string): ClusterError {
   return new ClusterError(
     'ERR_BAD_MULTIADDR',
-    `${address} leads to no HTTP API: it needs /ip4, /ip6, /dns, /dns4, /dns6 or /unix`
+    `${address} is not an HTTP API address: use /ip4, /ip6, /dns, /dns4, /dns6 or /unix`
   )
 }

@@ -2,7 +2,7 @@ import { ClusterError } from '@ipfs-cluster/api'
 import type { ErrorCode } from '@ipfs-cluster/api'
 
 interface AdviceOptions extends ErrorOptions {
-  /** What to do next in this case, in place of the general advice for the code. */
+  /** Suggested fix that overrides the general advice for the error code. */
   advice?: string
 }
 
@@ -10,7 +10,7 @@ interface AdviceOptions extends ErrorOptions {
 export class ApiError extends ClusterError {
   /** HTTP status of the response; 500 for an error at the end of a stream. */
   override readonly status: number
-  /** What to do next in this case, if more specific than the general advice for the code. */
+  /** Suggested fix that overrides the general advice for the error code. */
   readonly advice: string | undefined
 
   constructor(status: number, message: string, options: AdviceOptions = {}) {
@@ -44,9 +44,9 @@ export type TransportErrorCode =
 /** There was no valid response. The status is 0, as in the Go release. */
 export class TransportError extends ClusterError {
   declare readonly code: TransportErrorCode
-  /** True if the response had begun: the server may have done what was requested. */
+  /** True if the response had started, in which case the server may have carried out the request. */
   readonly answered: boolean
-  /** What to do next in this case, if more specific than the general advice for the code. */
+  /** Suggested fix that overrides the general advice for the error code. */
   readonly advice: string | undefined
 
   constructor(code: TransportErrorCode, message: string, options: AdviceOptions & { answered?: boolean } = {}) {

@@ -24,9 +24,9 @@ export interface EventData {
   'peer:joined': PeerEvent
   'peer:left': PeerEvent
   alert: { alert: Alert }
-  /** An erasure-coded item has lost its last spare shard. */
+  /** An erasure-coded pin has lost its last redundant shard. */
   'erasure:critical': CodedItemEvent
-  /** An item with an earlier `erasure:critical` has all of its shards again. */
+  /** A pin that was reported by `erasure:critical` has all of its shards again. */
   'erasure:healthy': CodedItemEvent
   /** Events were missed: reload whatever state you keep. */
   reset: ResetEvent

@@ -8,10 +8,10 @@ export interface FailoverInit {
 }
 
 /**
- * A transport that sends each request to the first peer, and to the next one if there is no response. Error responses
- * are responses. A request is not repeated once a part of its body has been sent.
+ * Creates a transport that tries the peers in order until one responds. An error response does not cause a failover. A
+ * request is not retried after any of its body has been sent.
  *
- * @param transports - in the order of preference
+ * @param transports - in order of preference
  */
 export function failover(transports: readonly [Transport, ...Transport[]], init: FailoverInit = {}): Transport {
   return {

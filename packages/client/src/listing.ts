@@ -5,11 +5,11 @@ import type { AbortOptions } from './abort-options.ts'
 /** Selects pins of a listing. */
 export interface PinSelection {
   readonly name?: string
-  /** Comparison of the name: whole or partial match, `i` ignores case. @default 'exact' */
+  /** How to match the name. `iexact` and `ipartial` ignore case. @default 'exact' */
   readonly match?: 'exact' | 'iexact' | 'partial' | 'ipartial'
   /** Metadata entries that the pins must have. */
   readonly metadata?: Readonly<Record<string, string>>
-  /** Only pins that lack replicas on peers that are up. @default pins with any number of replicas */
+  /** Includes only pins in one of these replication states. @default all pins */
   readonly replicas?: readonly ReplicationState[]
   /** Order by key, which reads only the page, or by time, which scans the whole pinset. @default 'key' */
   readonly order?: 'key' | 'newest' | 'oldest'
@@ -17,7 +17,7 @@ export interface PinSelection {
 
 /** Selects a page of a listing. */
 export interface PageOptions extends AbortOptions, PinSelection {
-  /** Most items per page, 1 to 1000. @default 100 */
+  /** Maximum number of pins per page, from 1 to 1000. @default 100 */
   readonly limit?: number
   /** `next` of the previous page. @default the first page */
   readonly cursor?: string

@@ -1,6 +1,6 @@
 import { FRAMED_STREAM_TYPE, parseJSON, stringify } from '@ipfs-cluster/api'
 import type { JsonValue } from '@ipfs-cluster/api'
-import type { Answer } from './answers.ts'
+import type { Decoder } from './decoders.ts'
 import { ApiError, TransportError } from './errors.ts'
 import { describe, parseNdjson } from './ndjson.ts'
 import type { Transport, TransportRequest, TransportResponse } from './transport/interface.ts'
@@ -81,7 +81,7 @@ export class Requester {
   async document<T>(
     method: TransportRequest['method'],
     path: string,
-    answer: Answer<T>,
+    answer: Decoder<T>,
     options: RequestOptions = {}
   ): Promise<T> {
     const response = await this.#send(method, path, options)
@@ -95,14 +95,14 @@ export class Requester {
   async *stream<T>(
     method: TransportRequest['method'],
     path: string,
-    answer: Answer<T>,
+    answer: Decoder<T>,
     options: RequestOptions = {}
   ): AsyncGenerator<T, void, void> {
     const response = await this.#send(method, path, framed(options))
     yield* this.#documents(response, answer)
   }
 
-  async *#documents<T>(response: TransportResponse, answer: Answer<T>): AsyncGenerator<T, void, void> {
+  async *#documents<T>(response: TransportResponse, answer: Decoder<T>): AsyncGenerator<T, void, void> {
     if (response.status >= 400) throw errorOf(response.status, await this.#readAll(response))
     if (response.status !== 200 && response.status !== 204) {
       await this.#readAll(response)
@@ -115,7 +115,7 @@ export class Requester {
   async page<T>(
     path: string,
     header: string,
-    answer: Answer<T>,
+    answer: Decoder<T>,
     options: RequestOptions = {}
   ): Promise<{ items: T[]; header: string | undefined }> {
     const response = await this.#send('GET', path, framed(options))
@@ -167,7 +167,7 @@ export class Requester {
     try {
       for await (const chunk of response.body) {
         size += chunk.length
-        if (size > limit) throw new ApiError(response.status, `the answer is longer than ${limit} bytes`)
+        if (size > limit) throw new ApiError(response.status, `the response is longer than ${limit} bytes`)
         text += decoder.decode(chunk, { stream: true })
       }
     } catch (error) {
@@ -196,7 +196,7 @@ async function* streamBody(response: TransportResponse): AsyncGenerator<Uint8Arr
 }
 
 /** Decodes a document. Errors have the status of the response, as in the Go release. */
-function readAnswer<T>(status: number, text: string, answer: Answer<T>): T {
+function readAnswer<T>(status: number, text: string, answer: Decoder<T>): T {
   let value
   try {
     value = parseJSON(text)
@@ -218,8 +218,8 @@ function errorOf(status: number, text: string): ApiError {
   } catch {
     const title = /<title>([^<]{1,200})<\/title>/i.exec(text)?.[1]?.trim()
     if (title === undefined) return new ApiError(status, text)
-    return new ApiError(status, `${title} (an HTML page, not a response of a peer)`, {
-      advice: 'Check the address, and the log and limits of the reverse proxy in front of the peer.'
+    return new ApiError(status, `${title} (received an HTML page instead of an API response)`, {
+      advice: 'Check the address. If the peer is behind a reverse proxy, check the log and the limits of the proxy.'
     })
   }
 }

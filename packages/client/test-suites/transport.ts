@@ -190,7 +190,7 @@ export function testTransport(name: string, traits: TransportTraits): void {
 
     it('closes the connection when the reader stops', async () => {
       let closed: (() => void) | undefined
-      const gone = new Promise<void>((resolve) => (closed = resolve))
+      const disconnected = new Promise<void>((resolve) => (closed = resolve))
       await using server = await serve((_, response) => {
         response.on('close', () => closed?.())
         response.write('x'.repeat(10))
@@ -198,7 +198,7 @@ export function testTransport(name: string, traits: TransportTraits): void {
       const transport = at(server.host)
       const response = await transport.request(GET)
       for await (const _ of response.body) break
-      await gone
+      await disconnected
       await transport.close()
     })
 
@@ -255,8 +255,8 @@ export function testTransport(name: string, traits: TransportTraits): void {
         const answer = transport.request({ method: 'POST', path: '/add', headers: {}, body: pieces(2, 10) })
         await expect(answer).rejects.toMatchObject({
           status: 307,
-          message: 'the upload was redirected to https://new.example.org/add, and not sent there',
-          next: 'Give the new address of the API: /dns/new.example.org/tcp/443/https'
+          message: 'the upload was redirected to https://new.example.org/add, but uploads do not follow redirects',
+          next: 'Use the new address of the API: /dns/new.example.org/tcp/443/https'
         })
         await transport.close()
       })

@@ -28,7 +28,7 @@ async function asked(answer: unknown, ask: (client: ClusterClient) => Promise<un
 }
 
 describe('content', () => {
-  it('can be requested whole, as a range, as an archive and as a list', async () => {
+  it('can be requested in full, as a range, as an archive or as a list', async () => {
     const seen: [string | undefined, string | undefined][] = []
     await using server = await serve((request, response) => {
       seen.push([request.url, request.headers.range])
@@ -54,7 +54,7 @@ describe('content', () => {
   it.each([
     ['a file', { 'accept-ranges': 'bytes' }, false],
     ['the entries of a directory', {}, true]
-  ])('says whether it is %s', async (_case, headers, isDirectory) => {
+  ])('reports whether the response is %s', async (_case, headers, isDirectory) => {
     await using server = await serve((_request, response) => response.writeHead(200, headers).end())
     const opened: unknown[] = []
     await all(open(server.host).content(TEXT, { onOpen: (content) => opened.push(content) }))
@@ -187,7 +187,7 @@ describe('the calls of operators', () => {
         allocation: { outcome: 'kept', error: '', peers: [{ peer: PEER, chosen: true, rank: 0, text: 'why' }] }
       }
     ]
-  ])('ask %s', async (request, ask, answer, expected) => {
+  ])('request %s', async (request, ask, answer, expected) => {
     const [seen, result] = await asked(answer, ask)
     expect(seen).toBe(request)
     if (expected === undefined) expect(result).toBeUndefined()
@@ -393,7 +393,7 @@ describe('the export', () => {
 })
 
 describe('several hosts', () => {
-  it('share the requests, and take over those of a stopped one', async () => {
+  it('share requests and fail over when a peer stops', async () => {
     const asked = [0, 0]
     await using first = await serve((_, response) => (asked[0]!++, sendJson(response, { version: 'a' })))
     await using second = await serve((_, response) => (asked[1]!++, sendJson(response, { version: 'b' })))

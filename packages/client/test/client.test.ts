@@ -59,7 +59,7 @@ describe('ClusterClient', () => {
     ['POST /ipfs/gc?local=false', (c) => c.repoGc(), { peer_map: {} }],
     ['GET /health/graph', (c) => c.connectGraph(), { cluster_id: PEER }],
     ['GET /health/bandwidth', (c) => c.bandwidth(), {}]
-  ])('asks %s', async (expected, ask, answer) => {
+  ])('requests %s', async (expected, ask, answer) => {
     const [request] = await asked(answer, ask)
     expect(request).toBe(expected)
   })
@@ -174,7 +174,7 @@ describe('ClusterClient', () => {
     await using server = await serve((_, response) => response.writeHead(502).end(page))
     await expect(open(server.host).id()).rejects.toMatchObject({
       status: 502,
-      message: '502 Bad Gateway (an HTML page, not a response of a peer)',
+      message: '502 Bad Gateway (received an HTML page instead of an API response)',
       next: expect.stringContaining('reverse proxy')
     })
   })
@@ -185,7 +185,7 @@ describe('ClusterClient', () => {
       else sendStream(response, ['x'.repeat(1000)])
     })
     const client = open(server.host, { maxAnswer: 100, maxDocument: 100 })
-    await expect(client.id()).rejects.toThrow('the answer is longer than 100 bytes')
+    await expect(client.id()).rejects.toThrow('the response is longer than 100 bytes')
     await expect(all(client.peers())).rejects.toThrow('longer than 100')
   })
 

@@ -32,7 +32,7 @@ describe('parseEndpoint', () => {
     ['/ip4/1.2.3/tcp/1', 'invalid value'],
     ['/ip4/127.0.0.1/tcp/99999', 'invalid value'],
     ['/nonsense/x', 'unknown protocol nonsense'],
-    [`/p2p/${PEER}`, 'leads to no HTTP API']
+    [`/p2p/${PEER}`, 'is not an HTTP API address']
   ])('refuses %s: %s', (address, reason) => {
     expect(() => parseEndpoint(address)).toThrow(reason)
   })

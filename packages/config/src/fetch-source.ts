@@ -39,7 +39,7 @@ export async function fetchSource(url: string, { signal }: AbortOptions = {}): P
     throw new ConfigError('a sourced configuration cannot point to another source', {
       path: ['source'],
       found: shown,
-      allowed: 'the URL of a whole configuration'
+      allowed: 'the URL of a complete configuration'
     })
   }
   return body

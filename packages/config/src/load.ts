@@ -107,7 +107,7 @@ async function readIdentity(
       {
         path: [],
         found: `${directory.identity} is missing`,
-        allowed: 'the identity.json of this peer from a backup, or a new one by `ipfs-cluster-service init`'
+        allowed: 'a backup of the identity.json of this peer, or a new identity from `ipfs-cluster-service init`'
       },
       { cause: err }
     )

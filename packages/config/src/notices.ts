@@ -26,7 +26,7 @@ export function noticesOf(text: string, file: string): string[] {
   for (const key of keysOf(text)) {
     const name = key.path.join('.')
     lines.set(name.toLowerCase(), key.line)
-    if (key.isRepeated) notices.push({ line: key.line, message: `${name} is a duplicate; the last one counts` })
+    if (key.isRepeated) notices.push({ line: key.line, message: `${name} is a duplicate; only the last value is used` })
     if (unknown !== undefined && name.startsWith(`${unknown}.`)) continue
     unknown = isKnown(key) ? undefined : name
     if (unknown !== undefined) notices.push({ line: key.line, message: `${name} is unknown and ignored` })

@@ -30,8 +30,10 @@ export function requireOwnPaths(config: ServiceConfig, directory: PeerDirectory)
   for (const { path, option, holder, name } of placesOf(config)) {
     for (const file of filesNamedBy(option.kind, holder[name])) {
       if (isFree(file, directory)) continue
-      const allowed = `a path in ${directory.path}; set others in the environment, or in a service.json of your own`
-      throw new ConfigError(`${path.join('.')} of a fetched configuration must stay in the directory of the peer`, {
+      const allowed =
+        `a path in ${directory.path}. To use another path, set it in an environment variable or a local ` +
+        'service.json'
+      throw new ConfigError(`${path.join('.')} of a remote configuration must be inside the peer directory`, {
         path,
         found: JSON.stringify(file),
         allowed

@@ -122,7 +122,7 @@ export function consensusOf({ consensus }: ServiceConfig): 'crdt' | 'raft' {
   if (only !== undefined && named.length === 1) return only
   throw new ConfigError('could not determine the consensus component', {
     path: ['consensus'],
-    found: named.length === 0 ? 'without a component' : `both ${named.join(' and ')}`,
+    found: named.length === 0 ? 'empty' : `both ${named.join(' and ')}`,
     allowed: 'exactly one of "crdt" and "raft"'
   })
 }
@@ -138,7 +138,7 @@ export function datastoreOf({ datastore }: ServiceConfig): ServiceConfigInit['da
   if (only !== undefined && named.length === 1) return only
   throw new ConfigError('unknown datastore', {
     path: ['datastore'],
-    found: named.length === 0 ? 'without a component' : named.join(' and '),
+    found: named.length === 0 ? 'empty' : named.join(' and '),
     allowed: 'exactly one of "leveldb", "pebble", "badger" and "badger3"'
   })
 }

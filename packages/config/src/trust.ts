@@ -21,15 +21,15 @@ const KEY = ['consensus', 'crdt', 'trusted_peers'] as const
 export function trustMore(text: string, peers: readonly PeerId[] | '*', file: string): string | undefined {
   const source = sourceOf(text)
   if (source !== undefined) {
-    throw new ConfigError('the configuration is not in this file', {
+    throw new ConfigError('this peer loads its configuration from a URL', {
       path: ['source'],
       found: redactUrl(source),
-      allowed: 'a configuration of its own; change trusted_peers at that address'
+      allowed: 'a local configuration. Change trusted_peers in the remote file instead'
     })
   }
   const config = parseServiceConfig(text, file)
   if (consensusOf(config) !== 'crdt') {
-    throw new ConfigError('only the consensus "crdt" has trusted peers', { path: ['consensus'] })
+    throw new ConfigError('trusted peers apply only to CRDT consensus', { path: ['consensus'] })
   }
   const trusted = config.consensus.crdt?.trustedPeers ?? []
   if (trusted === '*') return undefined

@@ -10,7 +10,7 @@ function fixture(name: string): string {
 
 describe('notices', () => {
   it.each(['init-default', 'init-raft', 'init-leveldb', 'init-badger', 'init-badger3', 'init-peers'])(
-    'there are none for the configuration of a Go peer (%s)',
+    'are not reported for the configuration of a Go peer (%s)',
     (name) => expect(noticesOf(fixture(name), name)).toEqual([])
   )
 
@@ -40,7 +40,7 @@ describe('notices', () => {
         "repair_interval": "often" } }
     }`
     expect(noticesOf(text, 'f')).toEqual([
-      'f:4: cluster.peername is a duplicate; the last one counts',
+      'f:4: cluster.peername is a duplicate; only the last value is used',
       expect.stringMatching(/^f:7: consensus\.crdt\.repair_interval is ignored: .*"often"/)
     ])
   })

@@ -45,7 +45,7 @@ describe('paths in a fetched configuration', () => {
         'cluster.lock'
       ]) {
         expect(() => requireOwnPaths(configWith(keys, file), DIRECTORY)).toThrow(
-          /must stay in the directory of the peer/
+          /must be inside the peer directory/
         )
       }
       for (const file of ['x', 'logs/x', '/peer/x']) requireOwnPaths(configWith(keys, file), DIRECTORY)

@@ -19,7 +19,7 @@ const sample = section({
     wait: option(duration, {
       default: 5000,
       check: (value) => (value > 0 ? undefined : 'sample.wait is invalid'),
-      range: 'above 0',
+      range: 'greater than 0',
       doc: 'must be above 0'
     }),
     silent_wait: option(duration, { default: 1000, unreadable: 'default', doc: 'nonsense is ignored' }),
@@ -122,7 +122,7 @@ describe('a section of the configuration', () => {
     [
       { wait: '0s' },
       'sample.wait is invalid',
-      'sample.wait is "0s"; allowed: a duration such as "1h30m", "5s" or "200ms", above 0'
+      'sample.wait is "0s"; allowed: a duration such as "1h30m", "5s" or "200ms", greater than 0'
     ],
     [
       { strict: 'yes' },

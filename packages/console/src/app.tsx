@@ -1,13 +1,13 @@
 import type { ComponentType, JSX } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { plainText } from './logic/plain-text.ts'
-import { Contact } from './parts/contact.tsx'
-import { Login, LoginAgain } from './parts/login.tsx'
-import { Notices } from './parts/notices.tsx'
-import { Shortcuts } from './parts/shortcuts.tsx'
+import { Contact } from './components/contact.tsx'
+import { Login, LoginAgain } from './components/login.tsx'
+import { Notices } from './components/notices.tsx'
+import { Shortcuts } from './components/shortcuts.tsx'
 import { AddScreen } from './screens/add.tsx'
 import { LogsScreen } from './screens/logs.tsx'
-import { MovesScreen } from './screens/moves.tsx'
+import { RebalancingScreen } from './screens/rebalancing.tsx'
 import { OverviewScreen } from './screens/overview.tsx'
 import { PeersScreen } from './screens/peers.tsx'
 import { PinScreen } from './screens/pin.tsx'
@@ -25,7 +25,7 @@ const SCREENS = {
   add: AddScreen,
   problems: ProblemsScreen,
   peers: PeersScreen,
-  moves: MovesScreen,
+  rebalancing: RebalancingScreen,
   logs: LogsScreen,
   settings: SettingsScreen
 }

@@ -25,6 +25,6 @@ it('forecasts where the pins of a drained peer can go', () => {
   expect(forecast(peers, { 2: 9 })).toEqual({ pins: 5, receivers: 2, free: 140, used: 30, stuck: 0 })
 })
 
-it('forecasts which pins have a copy on each of the other peers already', () => {
+it('forecasts which pins have a replica on each of the other peers already', () => {
   expect(forecast([peer('a'), peer('b')], { 1: 2, 2: 3 })).toMatchObject({ receivers: 1, stuck: 3 })
 })

@@ -14,7 +14,7 @@ describe('the form of a pin', () => {
     expect(changesOf(BEFORE, { ...BEFORE, metadata })).toEqual({ metadata: { year: null, owner: 'ann=bob' } })
   })
 
-  it('notices that somebody else has edited the same field', () => {
+  it('notices that another user has edited the same field', () => {
     const edited = { ...BEFORE, name: 'mine' }
     expect(clashOf(BEFORE, edited, { ...BEFORE, name: 'theirs' })).toBe('name')
     expect(clashOf(BEFORE, edited, { ...BEFORE, name: 'mine' })).toBeUndefined()

@@ -25,9 +25,9 @@ describe('replicas of a pin', () => {
   it.each<[string, GlobalPinInfo, string[]]>([
     ['are on its peers', info(['a', 'b'], { a: 'pinned', b: 'pinning', c: 'remote' }), ['there', 'busy']],
     ['are everywhere', info([], { a: 'pinned', b: 'pin_error' }), ['there', 'failed']],
-    ['of a peer that is gone are missing', info(['a', 'b'], { a: 'pinned', b: 'cluster_error' }), ['there', 'missing']],
+    ['of a peer that is down are missing', info(['a', 'b'], { a: 'pinned', b: 'cluster_error' }), ['there', 'missing']],
     ['of a peer that lists leave out are missing', info(['a', 'b'], { a: 'pinned' }), ['there', 'missing']],
-    ['are not expected of others that are gone', info(['a'], { a: 'pinned', b: 'cluster_error' }), ['there']]
+    ['are not expected of others that are down', info(['a'], { a: 'pinned', b: 'cluster_error' }), ['there']]
   ])('%s', (_case, pin, states) => expect(replicasOf(pin).map(({ state }) => state)).toEqual(states))
 
   it('are lacking if one is lost, not if it is on its way', () => {

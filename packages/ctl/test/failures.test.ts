@@ -14,7 +14,7 @@ describe('unreachable peers', () => {
       status: 1,
       stdout:
         'An error occurred:\n  Code: 0\n  Message: Get "http://127.0.0.1:1/id": dial tcp 127.0.0.1:1: connect: connection refused\n',
-      stderr: expect.stringMatching(/^error : nothing listens at 127\.0\.0\.1:1\nhint: Check that the daemon runs.*\n$/)
+      stderr: expect.stringMatching(/^error : nothing is listening on 127\.0\.0\.1:1\nhint: Check that the daemon is running.*\n$/)
     })
   })
 
@@ -87,7 +87,7 @@ describe('error responses', () => {
     const { stdout, stderr } = await run(['--host', peer.host, 'pin', 'add', CID])
     expect(stdout).toBe(`An error occurred:\n  Code: 500\n  Message: ${message}\n`)
     expect(stderr).toMatch(
-      /^error : the IPFS node is down \(nothing listens at 127.0.0.1:5001\)\nhint: Start the IPFS node/
+      /^error : the IPFS node is down \(nothing is listening on 127.0.0.1:5001\)\nhint: Start the IPFS node/
     )
   })
 
@@ -97,7 +97,7 @@ describe('error responses', () => {
     expect(status).toBe(2)
     expect(stdout).toBe(`added ${CID} one\nAn error occurred:\n  Code: 500\n  Message: disk is full\n`)
     expect(stderr).toMatch(
-      /^hint: Stored so far: 1, the last "one"; nothing was pinned\. When the cause is fixed, add the/
+      /^hint: Entries stored so far: 1, ending with "one"; nothing was pinned\. Fix the cause, then add the/
     )
   })
 

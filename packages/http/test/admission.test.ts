@@ -1,4 +1,4 @@
-/** Walks every route of the three APIs that can change something, on a real peer that refuses each change. */
+/** Calls every route of the three APIs that can change something, on a real peer that refuses each change. */
 import { afterAll, beforeAll, beforeEach, expect, it } from '@jest/globals'
 import { join } from 'node:path'
 import { ClusterError, defaultPinOptions, parseCid } from '@ipfs-cluster/api'

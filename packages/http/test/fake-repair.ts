@@ -8,9 +8,9 @@ import type {
   RepairProgress
 } from '@ipfs-cluster/core/peer'
 
-/** Stores marks and plans without acting on them. */
+/** Stores scheduling states and plans without acting on them. */
 export class FakeRepair implements ClusterRepair {
-  readonly marked = new Map<PeerId, SchedulingState>()
+  readonly states = new Map<PeerId, SchedulingState>()
   readonly started: RebalancePlan[] = []
   plan: RebalancePlan = { moves: [], before: new Map(), after: new Map(), capacity: new Map(), isComplete: true }
   drained: Pick<DrainProgress, 'blocking' | 'neverHeld'> = { blocking: [], neverHeld: [] }
@@ -22,7 +22,7 @@ export class FakeRepair implements ClusterRepair {
   }
 
   schedulingStates(): SchedulingState[] {
-    return [...this.marked.values()]
+    return [...this.states.values()]
   }
 
   async setMaintenance(peer: PeerId, { until = 0 }: { until?: number } = {}): Promise<SchedulingState> {
@@ -47,11 +47,11 @@ export class FakeRepair implements ClusterRepair {
 
   async uncordon(peer: PeerId): Promise<void> {
     this.#called(`uncordon ${peer}`)
-    this.marked.delete(peer)
+    this.states.delete(peer)
   }
 
   progress(): RepairProgress {
-    return { down: [], placed: 1, trimmed: 2, waiting: 3, failed: 4, reasons: ['no room'] }
+    return { down: [], placed: 1, trimmed: 2, waiting: 3, failed: 4, reasons: ['no space'] }
   }
 
   async planRebalance(): Promise<RebalancePlan> {
@@ -75,7 +75,7 @@ export class FakeRepair implements ClusterRepair {
   }
 
   #schedulingState(schedulingState: SchedulingState): SchedulingState {
-    this.marked.set(schedulingState.peer, schedulingState)
+    this.states.set(schedulingState.peer, schedulingState)
     return schedulingState
   }
 }

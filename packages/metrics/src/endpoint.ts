@@ -45,7 +45,7 @@ export class MetricsEndpoint implements Startable {
     if (tcp === undefined) {
       throw new ClusterError(
         'ERR_BAD_MULTIADDR',
-        `cannot listen at ${this.#address}: give /ip4, /ip6 or /dns4 with /tcp`
+        `cannot listen on ${this.#address}: use an /ip4, /ip6 or /dns4 address with /tcp`
       )
     }
     await new Promise<void>((resolve, reject) => {

@@ -14,7 +14,7 @@ export interface Family {
 /** Seconds, for work that takes between a millisecond and a minute. */
 const DURATIONS = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10, 60]
 
-/** Seconds, for content that may have to be fetched from far away. */
+/** Seconds, for content that may have to be fetched from distant providers. */
 const LONG_DURATIONS = [0.1, 1, 10, 60, 600, 3600, 86_400]
 
 /**
@@ -22,61 +22,72 @@ const LONG_DURATIONS = [0.1, 1, 10, 60, 600, 3600, 86_400]
  * `_total`, are a contract.
  */
 export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Family>>>> = {
-  'Are the pins safe?': {
-    ipfscluster_pins: { type: 'gauge', help: 'Items in the pinset of the cluster.' },
+  Replication: {
+    ipfscluster_pins: { type: 'gauge', help: 'Number of pins in the pinset.' },
     ipfscluster_pins_unavailable: {
       type: 'gauge',
-      help: 'Pins that no IPFS node holds, and erasure-coded items that cannot be read.'
+      help: 'Number of pins that have no replica, plus erasure-coded pins that cannot be read.'
     },
     ipfscluster_pins_under_replicated: {
       type: 'gauge',
-      help: 'Pins with fewer replicas than their minimum, and erasure-coded items that tolerate no lost peer.'
+      help:
+        'Number of pins with fewer replicas than their minimum, plus erasure-coded pins that cannot tolerate ' +
+        'another peer failure.'
     },
     ipfscluster_pins_uncertain: {
       type: 'gauge',
-      help: 'Pins that may be below their minimum of replicas, because the holdings of some peers are unknown.'
+      help:
+        'Number of pins that may be under-replicated. Their state is uncertain because some peers have not ' +
+        'reported what they store.'
     },
-    ipfscluster_pins_untrusted_only: { type: 'gauge', help: 'Pins that only untrusted peers hold, or may hold.' },
-    ipfscluster_replicas_untrusted: { type: 'gauge', help: 'Replicas that untrusted peers claim to hold.' },
+    ipfscluster_pins_untrusted_only: {
+      type: 'gauge',
+      help: 'Number of pins whose only possible replicas are on untrusted peers.'
+    },
+    ipfscluster_replicas_untrusted: { type: 'gauge', help: 'Number of replicas that untrusted peers report.' },
     ipfscluster_erasure_items: {
       type: 'gauge',
       labels: ['state'],
-      help: 'Erasure-coded items by redundancy: healthy, reduced, critical (no peer may be lost), lost or unknown.'
+      help: 'Number of erasure-coded pins that are healthy, reduced, critical (no redundancy left), lost or unknown.'
     },
     ipfscluster_pins_retained: {
       type: 'gauge',
-      help: 'Pins that this peer keeps until the peers that they are allocated to have confirmed their replicas.'
+      help:
+        'Number of pins that were moved to other peers and that this peer keeps until the new replicas are ' +
+        'confirmed.'
     },
     ipfscluster_pins_replacing: {
       type: 'gauge',
-      help: 'Pins that this peer removes once the pins that replace them have their replicas.'
+      help: 'Number of pins that this peer will remove when their replacements have enough replicas.'
     },
     ipfscluster_repair_pins: {
       type: 'gauge',
       labels: ['state'],
-      help: 'Items that lost a copy: allocated to another peer that does not have them yet (waiting), or to none (failed).'
+      help:
+        'Number of pins under repair. A waiting pin is being fetched by a new peer. A failed pin could not be ' +
+        'reallocated.'
     },
     ipfscluster_repair_moves_total: {
       type: 'counter',
       labels: ['kind'],
-      help: 'Items that this peer allocated to other peers (placed), or whose surplus copies it removed (trimmed).'
+      help: 'Total number of pins that this peer reallocated (placed) or removed surplus replicas from (trimmed).'
     }
   },
-  'What does this peer do?': {
-    ipfscluster_pins_by_status: { type: 'gauge', labels: ['status'], help: 'Items by their status on this peer.' },
+  Pinning: {
+    ipfscluster_pins_by_status: { type: 'gauge', labels: ['status'], help: 'Number of pins on this peer, by status.' },
     ipfscluster_pins_compared_timestamp_seconds: {
       type: 'gauge',
-      help: 'Time of the last comparison of the pinset with the IPFS node; 0 before the first.'
+      help: 'Time when the pinset was last compared with the pins on the IPFS node, or 0 before the first comparison.'
     },
-    ipfscluster_pins_pin_queued: { type: 'gauge', help: 'Items that are queued for pinning on this peer.' },
-    ipfscluster_pins_pinning: { type: 'gauge', help: 'Items that are being pinned on this peer.' },
-    ipfscluster_pins_pin_error: { type: 'gauge', help: 'Items that could not be pinned on this peer.' },
+    ipfscluster_pins_pin_queued: { type: 'gauge', help: 'Number of pins in the queue of this peer.' },
+    ipfscluster_pins_pinning: { type: 'gauge', help: 'Number of pin operations in progress on this peer.' },
+    ipfscluster_pins_pin_error: { type: 'gauge', help: 'Number of pins that have failed on this peer.' },
     ipfscluster_pins_oldest_queued_timestamp_seconds: {
       type: 'gauge',
-      help: 'Time since which the oldest queued pin has been waiting; 0 if none is queued.'
+      help: 'Time when the oldest pin in the queue was queued, or 0 if the queue is empty.'
     },
-    ipfscluster_pins_pin_add: { type: 'counter', help: 'Pin requests to the IPFS node.' },
-    ipfscluster_pins_pin_add_errors: { type: 'counter', help: 'Pin requests to the IPFS node that failed.' },
+    ipfscluster_pins_pin_add: { type: 'counter', help: 'Total number of pin requests sent to the IPFS node.' },
+    ipfscluster_pins_pin_add_errors: { type: 'counter', help: 'Total number of failed pin requests to the IPFS node.' },
     ipfscluster_pin_duration_seconds: {
       type: 'histogram',
       labels: ['result'],
@@ -86,97 +97,137 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
     ipfscluster_pin_failures_total: {
       type: 'counter',
       labels: ['reason'],
-      help: 'Failed pin requests by reason: timeout (no content arrived), unavailable (the IPFS node), refused or cancelled.'
+      help:
+        'Total number of failed pin requests, by reason: timeout (no content arrived), unavailable (the IPFS node ' +
+        'is down), refused or cancelled.'
     },
-    ipfscluster_blocks_put: { type: 'counter', help: 'Streams of added blocks to the IPFS node.' },
-    ipfscluster_blocks_put_errors: { type: 'counter', help: 'Streams of added blocks that failed.' },
-    ipfscluster_blocks_added: { type: 'counter', help: 'Added blocks that were sent to the IPFS node.' },
-    ipfscluster_blocks_added_size: { type: 'counter', help: 'Bytes of added blocks that were sent to the IPFS node.' }
+    ipfscluster_blocks_put: {
+      type: 'counter',
+      help: 'Total number of block upload requests sent to the IPFS node while adding content.'
+    },
+    ipfscluster_blocks_put_errors: {
+      type: 'counter',
+      help: 'Total number of failed block upload requests to the IPFS node.'
+    },
+    ipfscluster_blocks_added: {
+      type: 'counter',
+      help: 'Total number of blocks sent to the IPFS node while adding content.'
+    },
+    ipfscluster_blocks_added_size: {
+      type: 'counter',
+      help: 'Total number of bytes sent to the IPFS node while adding content.'
+    }
   },
-  'Who is there?': {
+  Peers: {
     ipfscluster_build_info: {
       type: 'gauge',
       labels: ['version', 'node', 'consensus', 'peer', 'peername'],
-      help: 'Versions and names of this peer. Always 1.'
+      help: 'Identifies this peer and its version in labels. The value is always 1.'
     },
     ipfscluster_ready: {
       type: 'gauge',
-      help: '1 if this peer can serve: consensus and IPFS node are available, and it has the changes that it missed.'
+      help: '1 if this peer has started, reached its IPFS node and caught up with the pinset, otherwise 0.'
     },
     ipfscluster_peers: {
       type: 'gauge',
       labels: ['state'],
-      help: 'Members as this peer sees them: marked (maintenance, cordon, drain), and otherwise up or down.'
+      help: 'Number of members in each state: maintenance, cordon or drain if set, otherwise up or down.'
     },
     ipfscluster_peer_last_seen_timestamp_seconds: {
       type: 'gauge',
       labels: ['peer', 'peername'],
-      help: 'Time of the last ping of a member.'
+      help: 'Time when this peer last received a ping from each member.'
     }
   },
-  'Are the peers in step?': {
+  Consensus: {
     ipfscluster_crdt_height: {
       type: 'gauge',
       consensus: 'crdt',
-      help: 'All changes up to this height are merged; 0 if that is unknown.'
+      help: 'Height in the change history up to which this peer has merged all changes, or 0 if unknown.'
     },
-    ipfscluster_crdt_highest_height: { type: 'gauge', consensus: 'crdt', help: 'Height of the highest known change.' },
+    ipfscluster_crdt_highest_height: {
+      type: 'gauge',
+      consensus: 'crdt',
+      help: 'Greatest height in the change history that this peer has seen.'
+    },
     ipfscluster_crdt_merged_total: {
       type: 'counter',
       consensus: 'crdt',
-      help: 'Changes that this peer has merged, its own included.'
+      help: 'Total number of changes that this peer has merged, including its own.'
     },
     ipfscluster_crdt_peer_height: {
       type: 'gauge',
       consensus: 'crdt',
       labels: ['peer', 'peername'],
-      help: 'Height of the last change that a member has announced.'
+      help: 'Height of the latest change that each member has announced.'
     },
-    ipfscluster_crdt_missing: { type: 'gauge', consensus: 'crdt', help: 'Changes that are known to be missing.' },
-    ipfscluster_raft_leader: { type: 'gauge', consensus: 'raft', help: '1 if this peer is the leader.' },
-    ipfscluster_raft_has_leader: { type: 'gauge', consensus: 'raft', help: '1 if this peer knows a leader.' },
-    ipfscluster_raft_term: { type: 'gauge', consensus: 'raft', help: 'Current term.' },
-    ipfscluster_raft_last_index: { type: 'gauge', consensus: 'raft', help: 'Index of the last entry of the log.' },
-    ipfscluster_raft_applied_index: { type: 'gauge', consensus: 'raft', help: 'Index of the last applied entry.' },
+    ipfscluster_crdt_missing: {
+      type: 'gauge',
+      consensus: 'crdt',
+      help: 'Number of known changes that this peer has not fetched yet.'
+    },
+    ipfscluster_raft_leader: { type: 'gauge', consensus: 'raft', help: '1 if this peer is the leader, otherwise 0.' },
+    ipfscluster_raft_has_leader: {
+      type: 'gauge',
+      consensus: 'raft',
+      help: '1 if this peer currently sees a leader, otherwise 0.'
+    },
+    ipfscluster_raft_term: { type: 'gauge', consensus: 'raft', help: 'Current election term.' },
+    ipfscluster_raft_last_index: { type: 'gauge', consensus: 'raft', help: 'Index of the last log entry.' },
+    ipfscluster_raft_applied_index: {
+      type: 'gauge',
+      consensus: 'raft',
+      help: 'Index of the last log entry that was applied to the pinset.'
+    },
     ipfscluster_raft_snapshot_index: {
       type: 'gauge',
       consensus: 'raft',
-      help: 'Index of the last entry of which the log has been compacted.'
+      help: 'Index of the last log entry that was compacted into a snapshot.'
     }
   },
-  'Is there room?': {
+  Storage: {
     ipfscluster_informer_disk: {
       type: 'gauge',
-      help: 'What the disk informer tells the allocator: free bytes, or the negative size of the repository; 0 if the IPFS node is full or does not answer.'
+      help:
+        'Value by which the allocator ranks this peer: its free space in bytes, or its negated repository size if ' +
+        'metric_type is reposize. The value is 0 if the IPFS node is full or down.'
     },
-    ipfscluster_ipfs_up: { type: 'gauge', help: '1 if the last request to the IPFS node was answered.' },
+    ipfscluster_ipfs_up: { type: 'gauge', help: '1 if the IPFS node responded to the last request, otherwise 0.' },
     ipfscluster_ipfs_full: {
       type: 'gauge',
-      help: '1 if the disk of the IPFS node is full, or its storage limit is reached.'
+      help: '1 if the IPFS node has a full disk or has reached its storage limit, otherwise 0.'
     },
-    ipfscluster_ipfs_repo_size_bytes: { type: 'gauge', help: 'Size of the repository of the IPFS node.' },
-    ipfscluster_ipfs_storage_max_bytes: { type: 'gauge', help: 'Bytes that the IPFS node may store.' },
-    ipfscluster_pins_ipfs_pins: { type: 'gauge', help: 'Pins of the IPFS node, whoever made them.' },
-    ipfscluster_datastore_size_bytes: { type: 'gauge', help: 'Size of the datastore.' },
-    ipfscluster_datastore_free_bytes: { type: 'gauge', help: 'Free bytes on the disk of the datastore.' }
+    ipfscluster_ipfs_repo_size_bytes: { type: 'gauge', help: 'Size of the IPFS repository in bytes.' },
+    ipfscluster_ipfs_storage_max_bytes: { type: 'gauge', help: 'Storage limit of the IPFS node in bytes.' },
+    ipfscluster_pins_ipfs_pins: {
+      type: 'gauge',
+      help: 'Number of pins on the IPFS node, including pins that the cluster does not manage.'
+    },
+    ipfscluster_datastore_size_bytes: { type: 'gauge', help: 'Size of the datastore in bytes.' },
+    ipfscluster_datastore_free_bytes: {
+      type: 'gauge',
+      help: 'Free space in bytes on the disk that contains the datastore.'
+    }
   },
-  'Is it fast?': {
+  'Requests and latency': {
     ipfscluster_http_requests_total: {
       type: 'counter',
       labels: ['api', 'route', 'code'],
-      help: 'Answered requests by API, route (none for other paths, such as those that the proxy relays) and status.'
+      help:
+        'Total number of HTTP requests, by API, route and status. The route is "none" for unmatched paths, such as ' +
+        'requests that the proxy relays.'
     },
     ipfscluster_http_request_duration_seconds: {
       type: 'histogram',
       labels: ['api', 'route'],
       buckets: DURATIONS,
-      help: 'Duration of requests until the last byte of the response.'
+      help: 'Duration of HTTP requests, up to the last byte of the response.'
     },
     ipfscluster_rpc_duration_seconds: {
       type: 'histogram',
       labels: ['side', 'method', 'result'],
       buckets: DURATIONS,
-      help: 'Duration of calls between peers by side (client or server), method and result: ok or failed.'
+      help: 'Duration of RPC calls between peers, by side (client or server), method and result (ok or failed).'
     },
     ipfscluster_datastore_commit_duration_seconds: {
       type: 'histogram',
@@ -186,29 +237,29 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
     ipfscluster_network_bytes_total: {
       type: 'counter',
       labels: ['direction', 'protocol'],
-      help: 'Traffic with other peers by direction (in or out) and libp2p protocol.'
+      help: 'Total number of bytes exchanged with other peers, by direction (in or out) and libp2p protocol.'
     }
   },
-  'Is the process healthy?': {
-    process_cpu_seconds_total: { type: 'counter', help: 'Processor time.' },
-    process_resident_memory_bytes: { type: 'gauge', help: 'Resident memory.' },
-    process_virtual_memory_bytes: { type: 'gauge', help: 'Virtual memory.' },
-    process_virtual_memory_max_bytes: { type: 'gauge', help: 'Limit of the virtual memory.' },
-    process_open_fds: { type: 'gauge', help: 'Open file descriptors.' },
-    process_max_fds: { type: 'gauge', help: 'Limit of the open file descriptors.' },
-    process_start_time_seconds: { type: 'gauge', help: 'Time of the start of the process.' },
+  Process: {
+    process_cpu_seconds_total: { type: 'counter', help: 'Total user and system CPU time in seconds.' },
+    process_resident_memory_bytes: { type: 'gauge', help: 'Resident memory size in bytes.' },
+    process_virtual_memory_bytes: { type: 'gauge', help: 'Virtual memory size in bytes.' },
+    process_virtual_memory_max_bytes: { type: 'gauge', help: 'Maximum virtual memory size in bytes.' },
+    process_open_fds: { type: 'gauge', help: 'Number of open file descriptors.' },
+    process_max_fds: { type: 'gauge', help: 'Maximum number of open file descriptors.' },
+    process_start_time_seconds: { type: 'gauge', help: 'Start time of the process in seconds since the Unix epoch.' },
     process_network_receive_bytes_total: {
       type: 'counter',
-      help: 'Bytes that the network namespace of the process has received.'
+      help: 'Total number of bytes received in the network namespace of the process.'
     },
     process_network_transmit_bytes_total: {
       type: 'counter',
-      help: 'Bytes that the network namespace of the process has sent.'
+      help: 'Total number of bytes sent in the network namespace of the process.'
     },
-    nodejs_heap_size_used_bytes: { type: 'gauge', help: 'Heap in use by JavaScript.' },
+    nodejs_heap_size_used_bytes: { type: 'gauge', help: 'Used JavaScript heap in bytes.' },
     nodejs_eventloop_lag_p99_seconds: {
       type: 'gauge',
-      help: '99th percentile of the delays of the event loop in the last minute.'
+      help: '99th percentile of the event loop delay over the last minute.'
     },
     nodejs_gc_duration_seconds: {
       type: 'histogram',

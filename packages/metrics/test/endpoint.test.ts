@@ -40,7 +40,7 @@ describe('the endpoint for metrics', () => {
     for (const path of ['/', '/metrics/', '/debug/vars', '/health']) expect((await fetch(url(path))).status).toBe(404)
   })
 
-  it('calculates once for all that ask at the same time', async () => {
+  it('collects once for concurrent scrapes', async () => {
     let calculations = 0
     const gate = Promise.withResolvers<void>()
     metrics.registerMetric('ipfscluster_pins', {
@@ -57,18 +57,18 @@ describe('the endpoint for metrics', () => {
     expect(calculations).toBeLessThan(3)
   })
 
-  it('names the address that is taken, and those at which it cannot listen', async () => {
+  it('reports addresses that are in use or unsupported', async () => {
     const taken = new MetricsEndpoint(metrics, `/ip4/127.0.0.1/tcp/${endpoint.port}`)
     await expect(taken.start()).rejects.toMatchObject({
       code: 'ERR_LISTEN',
       message: `listen tcp 127.0.0.1:${endpoint.port}: bind: address already in use`
     })
     for (const address of ['/unix/tmp/metrics', '/ip4/127.0.0.1/udp/8888', '/ip4/127.0.0.1/tcp/8888/ws']) {
-      await expect(new MetricsEndpoint(metrics, address).start()).rejects.toThrow(`cannot listen at ${address}`)
+      await expect(new MetricsEndpoint(metrics, address).start()).rejects.toThrow(`cannot listen on ${address}`)
     }
   })
 
-  it('tells for how long the event loop was blocked', async () => {
+  it('reports how long the event loop was blocked', async () => {
     let lag = 0
     while (lag < 0.2) {
       // The first timer after a scrape only starts the measurement.

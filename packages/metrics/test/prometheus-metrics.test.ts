@@ -15,10 +15,10 @@ describe('the metrics of a peer', () => {
     metrics.registerHistogramGroup('ipfscluster_pin_duration_seconds').observe({ pinned: 5 })
     expect(await metrics.text()).toBe(
       [
-        '# HELP ipfscluster_pins_pin_add Pin requests to the IPFS node.',
+        '# HELP ipfscluster_pins_pin_add Total number of pin requests sent to the IPFS node.',
         '# TYPE ipfscluster_pins_pin_add counter',
         'ipfscluster_pins_pin_add 2',
-        '# HELP ipfscluster_repair_pins Items that lost a copy: allocated to another peer that does not have them yet (waiting), or to none (failed).',
+        '# HELP ipfscluster_repair_pins Number of pins under repair. A waiting pin is being fetched by a new peer. A failed pin could not be reallocated.',
         '# TYPE ipfscluster_repair_pins gauge',
         'ipfscluster_repair_pins{state="waiting"} 3',
         'ipfscluster_repair_pins{state="failed"} 0',

@@ -76,7 +76,7 @@ describe('config validate', () => {
     const { status, stdout } = await run(['validate'])
     expect(status).toBe(0)
     expect(stdout).toContain(`warning: ${file}:3: cluster.peernam is unknown and ignored\n`)
-    expect(stdout).toContain(`warning: ${file}:5: cluster.peername is a duplicate; the last one counts\n`)
+    expect(stdout).toContain(`warning: ${file}:5: cluster.peername is a duplicate; only the last value is used\n`)
   })
 
   it.each([
@@ -90,7 +90,7 @@ describe('config validate', () => {
     [
       'a value that is not allowed',
       (text: string) => text.replace('"concurrent_pins": 10', '"concurrent_pins": -1'),
-      /service\.json:\d+: stateless\.concurrent_pins is -1; allowed: a whole number, above 0/
+      /service\.json:\d+: stateless\.concurrent_pins is -1; allowed: an integer, greater than 0/
     ]
   ])('reports %s with its location', async (_what, damage, expected) => {
     const text = damage(original)

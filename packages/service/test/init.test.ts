@@ -194,7 +194,7 @@ describe('init', () => {
     expect(run).toMatchObject({ status: 1, stdout: '' })
     expect(run.stderr).toBe(
       'error applying environment variables to configuration: error parsing cluster.state_sync_interval: time: invalid duration "often"\n' +
-        '  CLUSTER_STATESYNCINTERVAL is "often"; allowed: a duration such as "1h30m", "5s" or "200ms", above 0\n'
+        '  CLUSTER_STATESYNCINTERVAL is "often"; allowed: a duration such as "1h30m", "5s" or "200ms", greater than 0\n'
     )
     expect(existsSync(join(root, 'bad'))).toBe(false)
   })

@@ -5,20 +5,23 @@ import type { Infer } from '../json/struct.ts'
 import type { ImportOptions } from './import-options.ts'
 import type { PinOptions } from '../pins/pin.ts'
 
-/** A file, directory or block that was added, or the progress of one (then `cid` is null). */
+/** A file, directory or block that was added. An object whose `cid` is null reports progress. */
 export interface AddedOutput extends Infer<typeof AddedOutput> {}
 export const AddedOutput = struct('AddedOutput', {
+  /** Path of the file or directory. */
   name: field('name', text),
+  /** CID of the entry, or null in a progress update. */
   cid: field('cid', nullable(cid)),
-  /** Bytes read so far; 0 is not sent. */
+  /** Number of bytes read so far. Omitted if 0. */
   bytes: optional('bytes', unsigned),
-  /** Cumulative size of the DAG in bytes; 0 is not sent. */
+  /** Cumulative size of the DAG in bytes. Omitted if 0. */
   size: optional('size', unsigned),
-  /** Peers that hold the blocks; empty is not sent. */
+  /** Peers that store the blocks. Omitted if empty. */
   allocations: optional('allocations', list(peerId)),
   /**
-   * Which failures of peers the content survives, and how, in words. Only in the last object of an add with
-   * `redundancy`, and for a chosen code also in an object without a CID before anything is stored.
+   * Human-readable description of the peer failures that the content tolerates. Included in the last object if the
+   * request sets `redundancy`. If the request specifies shard counts, the description is also sent before any data is
+   * stored.
    */
   redundancy: optional('redundancy', absentable(text))
 })
@@ -56,7 +59,7 @@ export interface AddParams extends PinOptions, ImportOptions {
    * explicit code is used even if there are too few peers for all the losses that it could tolerate.
    */
   redundancy: Redundancy | ErasureCode
-  /** Streams results as they come; if false, sends one list at the end. */
+  /** If true, results are streamed. If false, they are sent as one array at the end. */
   streamChannels: boolean
   format: 'unixfs' | 'car'
   noPin: boolean

@@ -99,7 +99,7 @@ function multihashOfCid(text: string): Uint8Array {
   const bytes = cidTextToBytes(text)
   const [version = 0, codec = 0] = bytes
   if (version !== 1) throw badCid(`expected 1 as the cid version number, got: ${version}`)
-  if (codec !== LIBP2P_KEY) throw new SyntaxError("can't convert a CID of another type than libp2p-key to a peer ID")
+  if (codec !== LIBP2P_KEY) throw new SyntaxError("can't convert the CID to a peer ID: its codec is not libp2p-key")
   return bytes.subarray(2)
 }
 
@@ -114,6 +114,6 @@ function checkMultihash(bytes: Uint8Array): void {
     throw new ClusterError('ERR_BAD_PEER_ID', 'multihash length inconsistent')
   }
   if (code !== IDENTITY && code !== SHA2_256) {
-    throw new ClusterError('ERR_BAD_PEER_ID', `hash function ${code} makes no peer ID`)
+    throw new ClusterError('ERR_BAD_PEER_ID', `hash function ${code} is not valid for a peer ID`)
   }
 }

@@ -72,7 +72,7 @@ export const float: JsonCodec<number> = scalar('number', 0, formatNumber, (value
 /** A Go integer that is small in practice; one beyond 2^53 loses its last digits. */
 export const integer: JsonCodec<number> = scalar('integer', 0, formatNumber, (value, path) => {
   if (typeof value === 'bigint') return Number(value)
-  if (typeof value !== 'number' || !Number.isInteger(value)) throw badJson(path, 'a whole number', value)
+  if (typeof value !== 'number' || !Number.isInteger(value)) throw badJson(path, 'an integer', value)
   return value
 })
 
@@ -81,7 +81,7 @@ export const unsigned: JsonCodec<number> = {
   ...integer,
   fromJSON(value, path) {
     const number = integer.fromJSON(value, path)
-    if (number < 0) throw badJson(path, 'a whole number that is not negative', value)
+    if (number < 0) throw badJson(path, 'a non-negative integer', value)
     return number
   }
 }
@@ -92,7 +92,7 @@ export const bigInteger: JsonCodec<bigint> = {
   toText: String,
   fromJSON(value, path) {
     if (typeof value === 'bigint') return value
-    if (typeof value !== 'number' || !Number.isInteger(value)) throw badJson(path, 'a whole number', value)
+    if (typeof value !== 'number' || !Number.isInteger(value)) throw badJson(path, 'an integer', value)
     return BigInt(value)
   },
   schema: () => ({ type: 'integer' }),

@@ -24,7 +24,7 @@ export function pinChangesSchema(define: DefineSchema): JsonObject & { propertie
   )
   const metadata = {
     ...metadataChanges.schema(define),
-    description: 'Entries to set, or with null to remove; others stay'
+    description: 'Metadata entries to set. A null value removes an entry. Entries that you omit are unchanged.'
   }
   return { type: 'object', properties: { ...Object.fromEntries(options), metadata }, additionalProperties: false }
 }
@@ -51,7 +51,7 @@ export function pinChangesFromJSON({ metadata, ...document }: JsonObject): PinCh
     const name = NAMES.get(key)
     if (name !== undefined) return [name, options[name]] as const
     const keys = [...NAMES.keys()].join(', ')
-    throw new ClusterError('ERR_BAD_REQUEST', `${JSON.stringify(key)} cannot be changed; these can: ${keys}`)
+    throw new ClusterError('ERR_BAD_REQUEST', `${JSON.stringify(key)} cannot be changed. You can change: ${keys}`)
   })
   return {
     ...(Object.fromEntries(given) as PinChanges),

@@ -36,7 +36,7 @@ export function quote(text: string): string {
 
 /** A number as Go writes it. */
 export function formatNumber(value: number): string {
-  if (!Number.isFinite(value)) throw new TypeError(`${value} has no JSON form`)
+  if (!Number.isFinite(value)) throw new TypeError(`${value} cannot be encoded as JSON`)
   return Object.is(value, -0) ? '-0' : String(value)
 }
 

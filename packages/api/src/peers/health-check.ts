@@ -3,19 +3,19 @@ import { peerId, time } from '../json/kinds.ts'
 import { field, optional, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
 
-/** Result of a named check of the cluster, as seen by one peer. */
+/** Result of one health check. */
 export interface HealthCheck extends Infer<typeof HealthCheck> {}
 export const HealthCheck = struct('HealthCheck', {
-  /** Stable name, such as `replicas`. `GET /health/checks` has each check once. */
+  /** Stable, unique name of the check, such as `replicas`. */
   name: field('name', text),
-  /** `ok`, `warning`, `critical`, or `unknown` if this peer cannot tell yet. */
+  /** Outcome of the check. The state is `unknown` while the peer lacks the data to run the check. */
   state: field('state', word('ok', 'warning', 'critical', 'unknown')),
-  /** What is the matter, or what is well. */
+  /** Human-readable description of the result. */
   text: field('text', text),
-  /** What to do; empty if there is nothing to do. */
+  /** Suggested fix. Empty if no action is needed. */
   advice: optional('advice', text),
-  /** Time since which it has been in that state; zero if unknown. */
+  /** Time when the check entered its current state, if known. */
   since: optional('since', time),
-  /** Peers that have the problem. */
+  /** IDs of the affected peers. */
   peers: optional('peers', list(peerId))
 })

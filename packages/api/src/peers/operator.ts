@@ -8,173 +8,206 @@ import { ErrorBody } from '../responses.ts'
 
 const schedulingKind = word('maintenance', 'cordon', 'drain', 'lost')
 
-/** A current or former member of the cluster, as the contacted peer knows it, without calls to other peers. */
+/** A current or former member of the cluster, according to the local records of the contacted peer. */
 export interface KnownPeerInfo extends Infer<typeof KnownPeerInfo> {}
 export const KnownPeerInfo = struct('KnownPeer', {
+  /** ID of the peer. */
   id: field('id', peerId),
+  /** Name of the peer. */
   peername: field('peername', text),
-  /** True if its metrics have expired. */
+  /** True if the metrics of the peer have expired. */
   isDown: field('down', boolean),
-  /** Time of its last metric. */
+  /** Time when the last metric from the peer was received. */
   lastSeen: field('last_seen', time),
-  /** Kind of its {@link SchedulingStateInfo}; empty if it has none. */
+  /** Scheduling state of the peer. Empty if the peer is in normal service. */
   schedulingState: optional('scheduling_state', schedulingKind),
-  /** Number of pins allocated to it, without those that every peer holds. */
+  /** Number of pins allocated to the peer, excluding pins that are allocated to every peer. */
   pins: field('pins', integer)
 })
 
-/** Descriptions of marked peers, by the kind of the mark. */
+/** Human-readable labels of the scheduling states. */
 export const SCHEDULING_LABELS: Readonly<Record<string, string>> = {
   maintenance: 'under maintenance',
   cordon: 'cordoned',
   drain: 'drained',
-  lost: 'named by an imported pinset, and not seen'
+  lost: 'listed in an imported pinset but never seen'
 }
 
-/**
- * State that an operator gave a peer: under maintenance, cordoned, drained; or `lost`, for a peer that an imported
- * pinset names and nobody has seen.
- */
+/** The scheduling state of a peer, which controls whether pins are allocated to it or moved off it. */
 export interface SchedulingStateInfo extends Infer<typeof SchedulingStateInfo> {}
 export const SchedulingStateInfo = struct('SchedulingState', {
+  /** ID of the peer. */
   peer: field('peer', peerId),
-  /** `maintenance`, `cordon`, `drain` or `lost`. */
+  /** Name of the state. `lost` means that an imported pinset lists the peer, but the cluster has never seen it. */
   kind: field('kind', schedulingKind),
+  /** Time when the state was set. */
   at: field('at', time),
-  /** When the mark expires; zero: never. */
+  /** Time when the state expires. Unset if it does not expire. */
   until: optional('until', time),
-  /** For a drain: the peer may be left as soon as its pins have their minimum of replicas. */
+  /** True if the drain may reduce pins to their minimum number of replicas. */
   toMinimum: optional('to_minimum', boolean)
 })
 
-/** A pin that a drain waits for. */
+/** A pin that prevents a drain from finishing. */
 export interface BlockingPinInfo extends Infer<typeof BlockingPinInfo> {}
 export const BlockingPinInfo = struct('BlockingPin', {
+  /** CID of the pin. */
   cid: field('cid', cid),
+  /** Reason why the pin has not moved yet. */
   reason: field('reason', text)
 })
 
-/** Progress of a drain, over the whole pinset. */
+/** Progress of a drain. */
 export interface DrainProgressInfo extends Infer<typeof DrainProgressInfo> {}
 export const DrainProgressInfo = struct('DrainProgress', {
+  /** ID of the peer. */
   peer: field('peer', peerId),
-  /** Pins allocated to the peer when the drain began; 0 if unknown. */
+  /** Number of pins that were allocated to the peer when the drain started, or 0 if unknown. */
   total: field('total', integer),
-  /** Pins still allocated to the peer, and then those that it retains. At 0 it can be removed. */
+  /** Number of pins that the peer still has to hand over. When it reaches 0, you can remove the peer. */
   left: field('left', integer),
+  /** Number of pins that their new peers are still fetching. */
   moving: field('moving', integer),
+  /** Number of pins that are allocated to every peer and do not need to move. */
   everywhere: field('everywhere', integer),
-  /** Known reasons why pins have not moved yet, each with what to do about it. */
+  /** Reasons why pins have not moved yet, with suggested fixes. */
   reasons: optional('reasons', list(text)),
-  /** The first pins that are left, each with the reason. */
+  /** A sample of the remaining pins, each with the reason for its delay. */
   blocking: optional('blocking', list(BlockingPinInfo)),
-  /** The first pins that were moved without a confirmation, because no peer has their content. */
+  /**
+   * A sample of the pins that were reallocated without waiting for a new replica, because no peer has their content.
+   */
   neverHeld: optional('never_held', list(cid))
 })
 
-/** Content that a peer keeps until the peers that it is allocated to have confirmed their replicas. */
+/** A pin that was moved to other peers. The previous peer keeps the content until the new replicas are confirmed. */
 export interface RetainedPinInfo extends Infer<typeof RetainedPinInfo> {}
 export const RetainedPinInfo = struct('RetainedPin', {
+  /** CID of the pin. */
   cid: field('cid', cid),
+  /** ID of the peer. */
   peer: field('peer', peerId)
 })
 
-/** A pin that is removed once the pin that replaces it has its minimum of replicas. */
+/** A pending replacement. The old pin is removed when the new pin has its minimum number of replicas. */
 export interface ReplacementInfo extends Infer<typeof ReplacementInfo> {}
 export const ReplacementInfo = struct('Replacement', {
+  /** CID of the old pin. */
   from: field('from', cid),
+  /** CID of the new pin. */
   to: field('to', cid),
-  /** Why the new pin is not confirmed yet; empty before the first check. */
+  /** Reason why the replacement is still pending. Empty until the peer first checks the new pin. */
   reason: optional('reason', text)
 })
 
-/** Progress of the repair of pins that lost replicas with peers that are gone. */
+/** Progress of automatic repair, which replaces the replicas on peers that are down. */
 export interface RepairProgressInfo extends Infer<typeof RepairProgressInfo> {}
 export const RepairProgressInfo = struct('RepairProgress', {
+  /** Peers that have been down long enough to trigger repair. */
   down: field('down', list(peerId)),
+  /** Number of pins that were reallocated to other peers. */
   placed: field('placed', integer),
+  /** Number of pins whose surplus replicas were removed. */
   trimmed: field('trimmed', integer),
+  /** Number of pins that their new peers are still fetching. */
   waiting: field('waiting', integer),
+  /** Number of under-replicated pins for which the last scan found no eligible peer. */
   failed: field('failed', integer),
+  /** A sample of the reasons for failures. */
   reasons: field('reasons', list(text))
 })
 
 /** The move of a pin from one peer to another. */
 export interface MoveInfo extends Infer<typeof MoveInfo> {}
 export const MoveInfo = struct('Move', {
+  /** CID of the pin. */
   cid: field('cid', cid),
+  /** ID of the source peer. */
   from: field('from', peerId),
+  /** ID of the destination peer. */
   to: field('to', peerId)
 })
 
-/** Moves that even out the used space of the peers. */
+/** A plan of pin moves that balances storage usage across peers. */
 export interface RebalancePlanInfo extends Infer<typeof RebalancePlanInfo> {}
 export const RebalancePlanInfo = struct('RebalancePlan', {
+  /** The planned moves. */
   moves: field('moves', list(MoveInfo)),
-  /** Bytes used on each peer. */
+  /** Current storage usage in bytes, by peer ID. */
   before: field('before', record(float)),
-  /** Bytes used on each peer after the moves. */
+  /** Expected storage usage in bytes after the moves, by peer ID. */
   after: field('after', record(float)),
-  /** Capacity of each peer in bytes, where it is known. */
+  /** Storage capacity in bytes, by peer ID. Peers with an unknown capacity are omitted. */
   capacity: optional('capacity', absentable(record(float))),
-  /** False if more moves are needed than one plan holds. */
+  /** False if the plan reached its size limit, so that another run is needed to balance the cluster. */
   isComplete: field('is_complete', boolean)
 })
 
-/** Progress of a rebalancing. */
+/** Progress of a rebalancing run. */
 export interface RebalanceProgressInfo extends Infer<typeof RebalanceProgressInfo> {}
 export const RebalanceProgressInfo = struct('RebalanceProgress', {
-  /** `idle`, `running` or `stopping`. */
+  /** Current state of the run. */
   state: field('state', word('idle', 'running', 'stopping')),
+  /** Total number of moves. */
   total: field('total', integer),
+  /** Number of completed moves. */
   done: field('done', integer),
+  /** Number of pins that their new peers are still fetching. */
   moving: field('moving', integer),
+  /** Number of failed moves. */
   failed: field('failed', integer),
+  /** A sample of the reasons for failures. */
   reasons: field('reasons', list(text))
 })
 
-/** Progress of replicating the changes of other peers. */
+/** Progress of a peer in synchronizing the pinset with other peers. */
 export interface SyncProgressInfo extends Infer<typeof SyncProgressInfo> {}
 export const SyncProgressInfo = struct('SyncProgress', {
-  /** `complete`, `syncing`, `incomplete` or `repairing`. */
+  /** Current state of the synchronization. */
   state: field('state', word('complete', 'syncing', 'incomplete', 'repairing')),
+  /** Height (position in the change history) up to which all changes are merged, or 0 if unknown. */
   height: field('height', integer),
+  /** Height that the current synchronization has reached. It works backward from the latest change. */
   reached: field('reached', integer),
+  /** Height of the latest known change. */
   highestHeight: field('highest_height', integer),
+  /** Number of changes that the current synchronization has merged. */
   merged: field('merged', integer),
+  /** Number of known changes that the peer has not fetched yet. */
   missing: field('missing', integer),
-  /** Missing changes that no connected peer has. */
+  /** Number of missing changes that no connected peer can provide. */
   unavailable: field('unavailable', integer),
-  /** Changes merged per second. */
+  /** Number of changes merged per second. */
   rate: field('rate', float),
-  /** Since when the cluster has had no leader, so that the pinset cannot be changed; absent while there is one. */
+  /** Time when the Raft cluster lost its leader. Omitted if there is a leader. */
   noLeaderSince: optional('no_leader_since', absentable(time)),
-  /** Unreachable members without which no leader can be elected; absent while there is one. */
+  /** Unreachable members whose absence prevents a leader election. Omitted if there is a leader. */
   missingPeers: optional('missing_peers', absentable(list(peerId)))
 })
 
 /** A setting of a peer. */
 export interface SettingInfo extends Infer<typeof SettingInfo> {}
 export const SettingInfo = struct('Setting', {
-  /** Keys in service.json, separated by dots. */
+  /** Path of the setting in `service.json`, with keys separated by dots. */
   key: field('key', text),
-  /** Value in JSON; empty for secrets and passwords. */
+  /** JSON-encoded value. Empty for secrets and passwords. */
   value: optional('value', text),
-  /** `default`, the file or URL with the line, or the environment variable. */
+  /** Source of the value: `default`, an environment variable, or a file or URL with a line number. */
   origin: field('origin', text),
-  /** Meaning of the setting, in Markdown. */
+  /** Description of the setting in Markdown. */
   doc: field('doc', text)
 })
 
 /** Number of pins per status on one peer. */
 export interface PinCountsInfo extends Infer<typeof PinCountsInfo> {}
 export const PinCountsInfo = struct('PinCounts', {
+  /** ID of the peer. */
   peer: field('peer', peerId),
-  /** By the name of the status; statuses without pins are absent. */
+  /** Number of pins for each status. Statuses without pins are omitted. */
   statuses: field('statuses', record(integer)),
   /**
-   * When the peer last compared the pinset with the pins of its IPFS node. The counts are as of then, plus the changes
-   * since. Zero until the node has responded once.
+   * Time when the peer last compared the pinset with the pins on its IPFS node. The counts are based on that comparison
+   * and on later operations. The value is the zero time until the node first responds.
    */
   comparedAt: field('compared_at', time)
 })
@@ -182,36 +215,46 @@ export const PinCountsInfo = struct('PinCounts', {
 /** Decision of the allocator about one peer. */
 export interface PeerVerdictInfo extends Infer<typeof PeerVerdictInfo> {}
 export const PeerVerdictInfo = struct('PeerVerdict', {
+  /** ID of the peer. */
   peer: field('peer', peerId),
+  /** True if the allocator chose the peer. */
   chosen: field('chosen', boolean),
-  /** Stable identifier, e.g. `current`, `candidate`, `metric-expired`. */
+  /** Stable identifier of the reason, such as `current`, `candidate` or `metric-expired`. */
   reason: field('reason', text),
-  /** Rank among the `of` ranked peers, from 1; 0 if it was not ranked. */
+  /** Position of the peer in the ranking, starting at 1. Unset if the peer was not ranked. */
   rank: optional('rank', integer),
+  /** Number of peers that were ranked. */
   of: optional('of', integer),
-  /** Metric that the reason refers to; empty if none. */
+  /** Name of the metric that the reason refers to, if any. */
   metric: optional('metric', text),
+  /** Metric values of the peer that the allocator considered. */
   values: field('values', record(text)),
-  /** The reason as a sentence, with the values. */
+  /** Human-readable explanation of the decision. */
   text: field('text', text)
 })
 
-/** Allocations that a pin would get now, with the reasons. */
+/** The peers that the allocator would choose for a pin now, and the reasons for its choice. */
 export interface AllocationInfo extends Infer<typeof AllocationInfo> {}
 export const AllocationInfo = struct('Allocation', {
+  /** Result of the allocation. */
   outcome: field('outcome', word('kept', 'reduced', 'extended', 'short')),
+  /** IDs of the peers that would be chosen. */
   allocations: field('allocations', list(peerId)),
-  /** Error that pinning would fail with; empty if it would succeed. */
+  /** Error that a pin request would return. Empty if the request would succeed. */
   error: optional('error', text),
+  /** Metrics that the allocator uses. */
   allocateBy: field('allocate_by', list(text)),
+  /** Decision about each peer. */
   peers: field('peers', list(PeerVerdictInfo))
 })
 
-/** Status of a pin on all peers, with the reasons for it. */
+/** Status of a pin on all peers, with explanations. */
 export interface ExplainedPinInfo extends Infer<typeof ExplainedPinInfo> {}
 export const ExplainedPinInfo = struct('ExplainedPinInfo', {
   ...GlobalPinInfo.fields,
+  /** Status on each peer, by peer ID. */
   peerMap: field('peer_map', record(ExplainedPinInfoShort)),
+  /** The peers that the allocator would choose now, and why. */
   allocation: optional('allocation', absentable(AllocationInfo))
 })
 
@@ -220,11 +263,11 @@ export interface BatchResult extends Infer<typeof BatchResult> {}
 export const BatchResult = struct(
   'BatchResult',
   {
-    /** Line number, from 1. */
+    /** Number of the request line, starting at 1. */
     line: field('line', refine(integer, { minimum: 1 })),
-    /** The pin after the change; for an unpin, the pin that was removed. */
+    /** The pin after the change. For an `rm` operation, this is the removed pin. */
     pin: optional('pin', absentable(Pin)),
-    /** The previous pin, if options of one were overwritten. */
+    /** The previous version of the pin, if the change overwrote its options. */
     replaced: optional('replaced', absentable(Pin)),
     error: optional('error', absentable(ErrorBody))
   },
@@ -234,6 +277,6 @@ export const BatchResult = struct(
 /** Result of releasing retained pins. */
 export interface Released extends Infer<typeof Released> {}
 export const Released = struct('Released', {
-  /** Number of pins. */
+  /** Number of pins that were released. */
   released: field('released', integer)
 })

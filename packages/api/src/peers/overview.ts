@@ -4,115 +4,122 @@ import { field, optional, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
 import { CodedOverview } from '../pins/erasure.ts'
 
-/** Replicas that untrusted peers, such as followers, claim to hold. Pins for every peer have none. */
+/** Replicas reported by untrusted peers, such as followers. Pins allocated to every peer are not counted. */
 export interface UntrustedReplicas extends Infer<typeof UntrustedReplicas> {}
 export const UntrustedReplicas = struct('UntrustedReplicas', {
-  /** Number of claimed replicas. */
+  /** Number of replicas that untrusted peers report. */
   replicas: field('replicas', integer),
-  /** Pins that only untrusted peers hold, or may hold. */
+  /** Number of pins whose only possible replicas are on untrusted peers. */
   only: field('only', integer),
   /**
-   * True if the claims count as replicas in the other figures, because `cluster.pin_only_on_untrusted_peers` is set.
-   * Otherwise a pin that needs them for its minimum is uncertain.
+   * True if the other replica counts include untrusted replicas, because `cluster.pin_only_on_untrusted_peers` is set.
+   * If false, a pin that needs untrusted replicas to reach its minimum is counted as uncertain.
    */
   counted: field('counted', boolean)
 })
 
 /**
- * Number of pins by their replicas: data pins, and the shards of items without an erasure code. A replica counts only if
- * an IPFS node is up and holds it; queued, pinning and failed ones do not.
+ * Number of pins in each replication state, excluding erasure-coded pins. Each shard of sharded content counts as a
+ * pin. A replica is counted only if its IPFS node is up and has finished pinning it.
  */
 export interface PinsOverview extends Infer<typeof PinsOverview> {}
 export const PinsOverview = struct('PinsOverview', {
+  /** Total number of pins. */
   total: field('total', integer),
-  /** Pins that are allocated to every peer, whatever their replicas are. They are also part of the counts below. */
+  /** Number of pins allocated to every peer. These pins are also included in the other counts. */
   allocatedEverywhere: field('allocated_everywhere', integer),
-  /** Pins that are allocated to every peer, and held by all trusted peers that are up. */
+  /** Number of pins that are allocated to every peer and stored on all trusted peers that are up. */
   everywhere: field('everywhere', integer),
-  /** Other pins with all replicas. */
+  /** Number of pins that are allocated to specific peers and have all their replicas. */
   complete: field('complete', integer),
-  /** Pins with at least their minimum of replicas, but not known to have all. */
+  /** Number of pins that have at least their minimum number of replicas, but fewer than were allocated. */
   reduced: field('reduced', integer),
-  /** Pins with at least one replica, but fewer than their minimum. */
+  /** Number of pins that have at least one replica, but fewer than their minimum. */
   underReplicated: field('under_replicated', integer),
-  /** Pins without a replica. */
+  /** Number of pins that have no replica. */
   unavailable: field('unavailable', integer),
-  /** Pins that may have fewer replicas than their minimum, because the holdings of some peers are unknown. */
+  /** Number of pins that may be under-replicated, because some peers have not reported what they store. */
   uncertain: field('uncertain', integer),
-  /** Replicas that peers keep although the pin is allocated to others, until these have confirmed theirs. */
+  /** Number of old replicas that peers keep after a pin has moved, until the new replicas are confirmed. */
   retained: field('retained', integer),
-  /** Number of pins by number of replicas, without the uncertain ones and those that are everywhere. */
+  /** Map from a replica count to the number of pins with that count. Excludes `uncertain` and `everywhere` pins. */
   byReplicas: field('by_replicas', record(integer)),
+  /** Replicas that untrusted peers report. */
   untrusted: field('untrusted', UntrustedReplicas)
 })
 
-/**
- * A peer in an {@link Overview}. Optional fields are absent for peers that do not report them: those of the Go release,
- * and those that are gone.
- */
+/** Summary of one peer. Most optional fields are omitted if the peer is down or runs the Go release. */
 export interface PeerOverview extends Infer<typeof PeerOverview> {}
 export const PeerOverview = struct('PeerOverview', {
+  /** ID of the peer. */
   id: field('id', peerId),
-  /** Empty if unknown. */
+  /** Name of the peer. Empty if unknown. */
   peername: field('peername', text),
-  /** `up`; `unreachable`: its metrics are valid, but it does not respond; or `down`. */
+  /**
+   * A peer is `down` if its metrics have expired. It is `unreachable` if its metrics are valid but it does not respond.
+   */
   state: field('state', word('up', 'unreachable', 'down')),
-  /** For a peer that is gone, the time of its last metric; zero if unknown. */
+  /** Time when the last metric from the peer was received. Set only if the peer is down. */
   lastSeen: optional('last_seen', time),
-  /** Why the peer does not respond; empty if it does. */
+  /** Reason why the peer did not respond, if the request failed. */
   error: optional('error', text),
+  /** Version of the peer. */
   version: field('version', text),
-  /** Program and version of the IPFS node, e.g. `kubo/0.44.0`. */
+  /** Implementation and version of the IPFS node, such as `kubo/0.44.0`. */
   ipfsAgent: field('ipfs_agent', text),
-  /** Why the IPFS node does not respond; empty if it does. */
+  /** Reason why the IPFS node did not respond, if the request failed. */
   ipfsError: optional('ipfs_error', text),
-  /** Number of data pins allocated to it, without those allocated to every peer. */
+  /** Number of data pins allocated to the peer, excluding pins that are allocated to every peer. */
   allocated: field('allocated', integer),
   /** Number of pins and unpins in progress or queued. */
   inProgress: optional('in_progress', absentable(integer)),
   /** Number of pins and unpins that failed and will be retried. */
   failed: optional('failed', absentable(integer)),
-  /** Number of pins that it keeps until the peers that they are allocated to have confirmed their replicas. */
+  /** Number of pins that were moved to other peers and that this peer keeps until the new replicas are confirmed. */
   retained: optional('retained', absentable(integer)),
-  /** Bytes used by its IPFS node. */
+  /** Size of the IPFS repository in bytes. */
   repoSize: optional('repo_size', absentable(bigInteger)),
-  /** Storage limit of its IPFS node in bytes. */
+  /** Storage limit of the IPFS node in bytes. */
   storageMax: optional('storage_max', absentable(bigInteger)),
-  /** Kind of its {@link SchedulingStateInfo}; empty if it has none. */
+  /** Scheduling state of the peer. Empty if the peer is in normal service. */
   schedulingState: optional('scheduling_state', text),
-  /** Members that it does not trust. */
+  /** IDs of the members that the peer does not trust. */
   distrusts: field('distrusts', list(peerId)),
-  /** Height of the highest change that it has merged. */
+  /** Position in the change history of the latest change that the peer has merged. */
   height: optional('height', absentable(integer)),
-  /** Start of the problems that it has found in itself, by the name of the health check; zero if unknown. */
+  /**
+   * Map from each failing health check of the peer to the time when it started failing. An unknown time is the zero
+   * time.
+   */
   problems: optional('problems', record(time))
 })
 
 /** A recommended action. */
 export interface NextStep extends Infer<typeof NextStep> {}
 export const NextStep = struct('NextStep', {
-  /** Name of the health check that has found the problem, or `drained`. */
+  /** Name of the health check that found the problem, or `drained` if a peer is ready to be removed. */
   reason: field('reason', text),
-  /** The recommendation, with a command or a setting. */
+  /** The recommendation, including the command to run or the setting to change. */
   text: field('text', text)
 })
 
-/** State of the whole cluster, as seen by one peer. */
+/** Summary of the cluster, as seen by one peer. */
 export interface Overview extends Infer<typeof Overview> {}
 export const Overview = struct('Overview', {
-  /** The peer that made the overview. */
+  /** ID of the peer that produced the overview. */
   peer: field('peer', peerId),
-  /** Name of the cluster, `consensus.crdt.cluster_name`; empty if it has none. */
+  /** Name of the cluster from `consensus.crdt.cluster_name`. Empty if the cluster has no name. */
   cluster: field('cluster', text),
-  /** True if `peer` replaces lost replicas of pins; see `cluster.disable_repinning`. */
+  /** True if the contacted peer automatically replaces lost replicas. See `cluster.disable_repinning`. */
   repinning: field('repinning', boolean),
-  /** Number of members that must be up for changes of the pinset; absent if each member can change it alone. */
+  /** Number of members that must be up to change the pinset. Omitted with CRDT consensus, which needs no quorum. */
   quorum: optional('quorum', absentable(integer)),
+  /** Number of pins in each replication state. */
   pins: field('pins', PinsOverview),
-  /** Erasure-coded items, which are not among the pins above; absent until the peer has checked all of them. */
+  /** Counts of erasure-coded pins, which `pins` does not include. Omitted until the peer has checked all of them. */
   erasure: optional('erasure', absentable(CodedOverview)),
-  /** Sorted by name. */
+  /** All peers, sorted by name. */
   peers: field('peers', list(PeerOverview)),
-  /** Recommended actions, the most urgent first; empty if all is well. */
+  /** Recommended actions, most urgent first. Empty if the cluster is healthy. */
   next: field('next', list(NextStep))
 })

@@ -14,6 +14,7 @@ export function chooseRedundancy(level: Redundancy, code: ErasureCode): AddParam
   if (data === code.data && parity === code.parity) return level
   throw new ClusterError(
     'ERR_BAD_REQUEST',
-    `redundancy ${level} is the code of ${data} data and ${parity} parity shards, not ${code.data} and ${code.parity}: ask for one of them`
+    `redundancy ${level} uses ${data} data and ${parity} parity shards, not ${code.data} and ${code.parity}: ` +
+      'specify either a redundancy level or shard counts'
   )
 }

@@ -3,141 +3,157 @@ import { cid, peerId } from '../json/kinds.ts'
 import { field, optional, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
 
-/** State of an erasure-coded item, derived from the shards that the IPFS nodes hold. */
+/** Health of an erasure-coded pin, based on the shards that the IPFS nodes store. */
 export interface CodedItemInfo extends Infer<typeof CodedItemInfo> {}
 export const CodedItemInfo = struct('CodedItem', {
+  /** CID of the pin. */
   cid: field('cid', cid),
+  /** Name of the pin. */
   name: field('name', text),
-  /** Number of data shards per group; 0 if the list of shards cannot be read. */
+  /** Number of data shards per group, or 0 if the list of shards cannot be read. */
   data: field('data', integer),
   /** Number of parity shards per group. */
   parity: field('parity', integer),
   /** Size of the content in bytes. */
   size: field('size', integer),
-  /**
-   * Number of further shards that can be lost, in the worst group. If negative, the item cannot be read.
-   */
+  /** Number of additional shards that the most degraded group can lose. If negative, the content cannot be read. */
   margin: field('margin', integer),
-  /** Number of arbitrary peers that can be lost at once. */
+  /** Number of simultaneous peer failures that the content currently tolerates. */
   toleratedPeers: field('tolerated_peers', integer),
-  /** The same number when the item was added. */
+  /** Number of simultaneous peer failures that the content tolerated when it was added. */
   promisedPeers: field('promised_peers', integer),
   /**
-   * - `healthy`: all shards are held, and the item tolerates the promised losses;
-   * - `crowded`: all shards are held, but some share a peer, so that it tolerates fewer losses;
-   * - `repairing`: all missing shards are allocated to peers that are up, which fetch or rebuild them;
-   * - `endangered`: shards are lost, but the item can be read;
-   * - `lost`: the item cannot be read until peers come back;
-   * - `unknown`: the list of shards cannot be read, or the holdings of some peers are unknown. The numbers count only
-   *   the shards that are known to be held.
+   * Health of the pin.
+   * - `healthy`: All shards are stored, and the content has its original failure tolerance.
+   * - `crowded`: All shards are stored, but some share a peer, which lowers the failure tolerance.
+   * - `repairing`: Peers are fetching or rebuilding all missing shards.
+   * - `endangered`: Some shards are lost, but the content is still readable.
+   * - `lost`: The content cannot be read until peers are back up.
+   * - `unknown`: The list of shards cannot be read, or some peers have not reported what they store. The other fields
+   *   count only confirmed shards.
    */
   state: field('state', word('healthy', 'crowded', 'repairing', 'endangered', 'lost', 'unknown'))
 })
 
-/** Position of a shard in its item. */
+/** Position of a shard in erasure-coded content. */
 export interface ShardPlaceInfo extends Infer<typeof ShardPlaceInfo> {}
 export const ShardPlaceInfo = struct('ShardPlace', {
-  /** CID of the pin of the shard. */
+  /** CID of the shard. */
   shard: field('shard', cid),
-  /** Index of its group. */
+  /** Index of the group that the shard belongs to. */
   group: field('group', integer),
-  /** Index in the group: data shards, then parity shards, then the index shard, which lists the others. */
+  /** Position of the shard in its group. Data shards come first, followed by parity shards and the index shard. */
   index: field('index', integer)
 })
 
-/** A peer to which a shard is allocated, or that retains it. */
+/** A peer that a shard is allocated to, or that still keeps the shard after it was moved. */
 export interface ShardHolderInfo extends Infer<typeof ShardHolderInfo> {}
 export const ShardHolderInfo = struct('ShardHolder', {
+  /** ID of the peer. */
   peer: field('peer', peerId),
-  /** Empty if unknown. */
+  /** Name of the peer. Empty if unknown. */
   peername: field('peername', text),
-  /** Tags of the peer, such as `region=eu`; empty if it has none. */
+  /** Failure domain of the peer, such as `region=eu`. Empty if the peer has no tags. */
   domain: optional('domain', text),
-  /** Status of the pin on the peer, such as `pinned`; `down` if the peer is down; `retained`. */
+  /**
+   * Pin status of the shard on the peer, such as `pinned`. The value is `down` if the peer is down, and `retained` if
+   * the peer keeps a shard that was moved.
+   */
   status: field('status', text),
-  /** Progress, or the reason for waiting or failure; empty if the peer has the shard. */
+  /** Pinning progress, or the reason for a delay or failure. Empty if the peer has the shard. */
   detail: optional('detail', text),
-  /** Number of damaged blocks found by a check and not rebuilt yet. */
+  /** Number of damaged blocks that a check found and that have not been rebuilt yet. */
   damaged: optional('damaged', integer)
 })
 
+/** A shard of an erasure-coded pin. */
 export interface CodedShardInfo extends Infer<typeof CodedShardInfo> {}
 export const CodedShardInfo = struct('CodedShard', {
   ...ShardPlaceInfo.fields,
-  /** `data`, `parity` or `index`. */
+  /** Type of the shard. An `index` shard lists the blocks of the other shards in its group. */
   kind: field('kind', word('data', 'parity', 'index')),
-  /** Total size of its blocks in bytes. */
+  /** Total size of the blocks of the shard in bytes. */
   size: field('size', integer),
-  /** `healthy`, `repairing`, `lost`, or `suspect`: its peer is up, but does not report the shard as pinned. */
+  /** Health of the shard. `suspect` means that its peer is up but does not report the shard as pinned. */
   state: field('state', word('healthy', 'repairing', 'suspect', 'reduced', 'lost')),
+  /** Peers that store the shard or are expected to store it. */
   holders: field('holders', list(ShardHolderInfo))
 })
 
-/** Shards of an erasure-coded item, and the failures that it tolerates. */
+/** The shards of an erasure-coded pin, and the failures that the pin tolerates. */
 export interface CodedStatusInfo extends Infer<typeof CodedStatusInfo> {}
 export const CodedStatusInfo = struct('CodedStatus', {
   ...CodedItemInfo.fields,
-  /** Number of arbitrary failure domains that can be lost at once; absent if all peers are in one. */
+  /** Number of failure domains that can fail at the same time. Omitted if all peers are in the same domain. */
   toleratedDomains: optional('tolerated_domains', absentable(integer)),
+  /** All shards of the pin. */
   shards: field('shards', list(CodedShardInfo))
 })
 
 /** A damaged or missing block of a shard. */
 export interface DamagedBlockInfo extends Infer<typeof DamagedBlockInfo> {}
 export const DamagedBlockInfo = struct('DamagedBlock', {
+  /** CID of the block. */
   cid: field('cid', cid),
-  /** `corrupt` if its content does not match its CID, or `missing`. */
+  /** Type of damage. A block is `corrupt` if its content does not match its CID. */
   state: field('state', word('missing', 'corrupt'))
 })
 
 /** Result of verifying a shard on a peer. */
 export interface ShardCheckInfo extends Infer<typeof ShardCheckInfo> {}
 export const ShardCheckInfo = struct('ShardCheck', {
-  /** The item that the shard is of. */
+  /** Root CID of the content that the shard belongs to. */
   cid: field('cid', cid),
   ...ShardPlaceInfo.fields,
+  /** ID of the peer. */
   peer: field('peer', peerId),
+  /** Name of the peer. */
   peername: field('peername', text),
   /** Number of verified blocks. */
   blocks: field('blocks', integer),
   /** Total size of the verified blocks in bytes. */
   size: field('size', integer),
+  /** Blocks that are corrupt or missing. */
   damaged: field('damaged', list(DamagedBlockInfo)),
-  /** Reason why the shard could not be checked; empty if it was. */
+  /** Reason why the shard could not be checked. Empty if the check ran. */
   error: optional('error', text)
 })
 
 /** Repair of a shard, planned or executed. */
 export interface ShardRepairInfo extends Infer<typeof ShardRepairInfo> {}
 export const ShardRepairInfo = struct('ShardRepair', {
-  /** The item that the shard is of. */
+  /** Root CID of the content that the shard belongs to. */
   cid: field('cid', cid),
   ...ShardPlaceInfo.fields,
-  /** `lost` if no peer that is up has the shard, `damaged` if some of its blocks are. */
+  /**
+   * `lost` means that no running peer has the shard. `damaged` means that some of its blocks are corrupt or missing.
+   */
   reason: field('reason', word('lost', 'damaged')),
-  /** The peer that rebuilds it; empty if none can. */
+  /** ID of the peer that rebuilds the shard. Empty if no peer is eligible. */
   peer: field('peer', peerId),
+  /** Name of the peer. */
   peername: field('peername', text),
   /** Bytes to read from other peers. */
   read: field('read', integer),
   /** Bytes to rebuild and store. */
   written: field('written', integer),
-  /** `planned`, `started`, `repaired`, `failed`, or `waiting` for a peer under maintenance. */
+  /** State of the repair. `waiting` means that the shard is on a peer under maintenance. */
   state: field('state', word('planned', 'started', 'repaired', 'waiting', 'failed')),
-  /** Reason of a failure; otherwise empty. */
+  /** Error message if the repair failed. */
   error: optional('error', text)
 })
 
-/** Number of erasure-coded items by their remaining redundancy. */
+/** Number of erasure-coded pins at each level of remaining redundancy. */
 export interface CodedOverview extends Infer<typeof CodedOverview> {}
 export const CodedOverview = struct('CodedOverview', {
+  /** Total number of pins. */
   total: field('total', integer),
-  /** Items that have lost redundancy, but tolerate the loss of any further peer. */
+  /** Number of pins that have lost some redundancy but still tolerate another peer failure. */
   reduced: field('reduced', integer),
-  /** Items that can be read, but may be lost with the next peer. */
+  /** Number of pins that are readable now but might not survive another peer failure. */
   critical: field('critical', integer),
-  /** Items that cannot be read until peers come back. */
+  /** Number of pins that cannot be read until peers are back up. */
   lost: field('lost', integer),
-  /** Items whose list of shards could not be read, or whose state depends on peers with unknown holdings. */
+  /** Number of pins whose shards could not be listed, or are on peers that have not reported what they store. */
   unknown: field('unknown', integer)
 })

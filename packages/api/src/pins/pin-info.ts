@@ -3,56 +3,65 @@ import { cid, multiaddr, peerId, time, trackerStatus } from '../json/kinds.ts'
 import { field, optional, readOnly, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
 
-/**
- * Why a pin has its status, and what it waits for. Only pins with a queued, running or failed operation have it. Go
- * peers ignore the key.
- */
+/** Details of a queued, running or failed pin operation. Peers of the Go release do not report these details. */
 export interface PinDetail extends Infer<typeof PinDetail> {}
 export const PinDetail = struct('PinDetail', {
-  /** Human-readable. */
+  /** Human-readable explanation of the status. */
   reason: field('reason', text),
-  /** Position in the queue, from 1; 0 if it is not queued, or the position was not requested. */
+  /** Position in the queue, starting at 1. Unset if the pin is not queued or the position was not requested. */
   queuePlace: optional('queue_place', integer),
   /** Number of queued operations. */
   queueLength: optional('queue_length', integer),
-  /** Blocks that the IPFS node has fetched or found locally so far. */
+  /** Number of blocks that the IPFS node has fetched or found locally so far. */
   blocks: optional('blocks', integer),
-  /** Time of the last block; zero if there is none yet. */
+  /** Time when the last block arrived. Unset if no block has arrived yet. */
   lastProgress: optional('last_progress', time),
-  /** Error of the last failed attempt; empty if none failed. */
+  /** Error message of the last failed attempt, if any. */
   lastError: optional('last_error', text),
-  /** Time of the next automatic retry; zero if none is scheduled. */
+  /** Time of the next automatic retry. Unset if no retry is scheduled. */
   nextTry: optional('next_try', time)
 })
 
 /** Status of a pin on one peer, without the fields that are the same on all peers. */
 export interface PinInfoShort extends Infer<typeof PinInfoShort> {}
 export const PinInfoShort = struct('PinInfo', {
+  /** Name of the peer. */
   peername: field('peername', text),
-  /** The peer's IPFS node, empty when unknown. */
+  /** Peer ID of the IPFS node. Empty if unknown. */
   ipfsPeerId: optional('ipfs_peer_id', peerId),
+  /** Multiaddresses of the IPFS node. */
   ipfsPeerAddresses: optional('ipfs_peer_addresses', list(multiaddr)),
+  /** Status of the pin on the peer. */
   status: field('status', trackerStatus),
-  /** When the status was reached; for a pinned item the time of the pin. */
+  /** Time of the last status change. If the status is `pinned`, this is the creation time of the pin. */
   timestamp: field('timestamp', time),
+  /** Error message if the operation failed. */
   error: field('error', text),
   /** Number of attempts that were started. */
   attemptCount: field('attempt_count', integer),
   /** True if the pin is in the priority queue. */
   priorityPin: field('priority_pin', boolean),
   // Written only where a client asks for it: others get the keys of the Go release.
+  /** Details of the current operation, if any. */
   detail: readOnly('detail', absentable(PinDetail))
 })
 
 /** Status of a pin on one peer. */
 export interface PinInfo extends Infer<typeof PinInfo> {}
 export const PinInfo = struct('LocalPinInfo', {
+  /** CID of the pin. */
   cid: field('cid', cid),
+  /** Name of the pin. */
   name: field('name', text),
+  /** ID of the peer. */
   peer: field('peer', peerId),
+  /** IDs of the peers that the pin is allocated to. An empty list means every peer. */
   allocations: field('allocations', nullable(list(peerId))),
+  /** Multiaddresses of IPFS nodes that have the content. */
   origins: field('origins', nullable(list(multiaddr))),
+  /** Creation time of the pin. */
   created: field('created', time),
+  /** User-defined key-value pairs. */
   metadata: field('metadata', nullable(record(text))),
   ...PinInfoShort.fields
 })
@@ -60,18 +69,26 @@ export const PinInfo = struct('LocalPinInfo', {
 /** Status of a pin on all peers. */
 export interface GlobalPinInfo extends Infer<typeof GlobalPinInfo> {}
 export const GlobalPinInfo = struct('GlobalPinInfo', {
+  /** CID of the pin. */
   cid: field('cid', cid),
+  /** Name of the pin. */
   name: field('name', text),
+  /** IDs of the peers that the pin is allocated to. An empty list means every peer. */
   allocations: field('allocations', nullable(list(peerId))),
+  /** Multiaddresses of IPFS nodes that have the content. */
   origins: field('origins', nullable(list(multiaddr))),
+  /** Creation time of the pin. */
   created: field('created', time),
+  /** User-defined key-value pairs. */
   metadata: field('metadata', nullable(record(text))),
+  /** Status on each peer, by peer ID. */
   peerMap: field('peer_map', record(PinInfoShort))
 })
 
-/** Status of a pin on one peer, with the reason for it. */
+/** Status of a pin on one peer, with an explanation. */
 export interface ExplainedPinInfoShort extends Infer<typeof ExplainedPinInfoShort> {}
 export const ExplainedPinInfoShort = struct('ExplainedPeerPinInfo', {
   ...PinInfoShort.fields,
+  /** Details of the current operation, if any. */
   detail: optional('detail', absentable(PinDetail))
 })

@@ -7,8 +7,8 @@ import type { Infer } from '../json/struct.ts'
 export type PinMode = 'direct' | 'recursive'
 
 /**
- * Type of a pin. `pin` is ordinary data; the next three are parts of a sharded add
- * (docs/spec/wire.md#33-pin-types-and-sharding). Unknown types decode to `bad-type`; `all` exists in filters only.
+ * Type of a pin. `pin` is ordinary data. The next three types make up sharded content
+ * (docs/spec/wire.md#33-pin-types-and-sharding). Unknown types decode to `bad-type`, and `all` exists only in filters.
  */
 export type PinType = 'bad-type' | 'pin' | 'meta-pin' | 'clusterdag-pin' | 'shard-pin' | 'all'
 
@@ -30,41 +30,51 @@ const pinType = refine(parsed<PinType>('a pin type', 'bad-type', identity, parse
   enum: Object.keys(PinTypeBits).filter((type) => type !== 'all')
 })
 
-/** Options of a pin. `null` and an empty list differ in JSON, and clients see it, so both exist. */
+/** Options of a pin. As in the Go release, a list without entries can be either `null` or `[]`. */
 export interface PinOptions extends Infer<typeof PinOptions> {}
 export const PinOptions = struct('PinOptions', {
-  /** Fewest replicas, without which pinning fails; -1: every peer, 0: the peer's configured default. */
+  /**
+   * Minimum number of replicas. The request fails if fewer peers are available. Use -1 for every peer, or 0 for the
+   * configured default.
+   */
   replicationFactorMin: field('replication_factor_min', integer),
-  /** Number of replicas if there are enough peers; -1: every peer, 0: the peer's configured default. */
+  /**
+   * Desired number of replicas if enough peers are available. Use -1 for every peer, or 0 for the configured default.
+   */
   replicationFactorMax: field('replication_factor_max', integer),
+  /** Name of the pin. */
   name: field('name', text),
+  /** `recursive` pins the entire DAG, and `direct` pins only its root block. */
   mode: field('mode', pinMode),
-  /** Bytes per shard of a sharded add; 0 if not sharded. */
+  /** Maximum size of a shard in bytes. Applies only to sharded content. */
   shardSize: field('shard_size', unsigned),
-  /** Preferred peers. Not stored in the state. */
+  /** Peers that the allocator should prefer. This list is not stored in the pinset. */
   userAllocations: field('user_allocations', nullable(list(peerId))),
-  /** When the pin is removed; the zero time: never. */
+  /** Time when the pin expires and is removed. The zero time means that the pin never expires. */
   expireAt: field('expire_at', time),
+  /** User-defined key-value pairs. */
   metadata: field('metadata', nullable(record(text))),
-  /** Pin to copy options and allocations from. */
+  /** CID of an existing pin whose options and allocations are copied. */
   pinUpdate: field('pin_update', nullable(cid)),
-  /** Providers of the content, each address with `/p2p/`. */
+  /** Multiaddresses of IPFS nodes that have the content. Each address must include a `/p2p/` peer ID. */
   origins: field('origins', nullable(list(multiaddr)))
 })
 
-/** An item of the pinset. */
+/** An entry in the pinset. */
 export interface Pin extends Infer<typeof Pin> {}
 export const Pin = struct('Pin', {
   ...PinOptions.fields,
+  /** CID of the pin. */
   cid: field('cid', cid),
+  /** Type of the pin. Ordinary content has the type `pin`. */
   type: field('type', pinType),
-  /** Peers that hold the pin; empty: all. */
+  /** IDs of the peers that the pin is allocated to. An empty list means every peer. */
   allocations: field('allocations', nullable(list(peerId))),
-  /** -1: recursive, 0: the root block alone, 1: a shard. */
+  /** Depth to which the DAG is pinned: -1 for a recursive pin, 0 for the root block only, or 1 for a shard. */
   maxDepth: field('max_depth', integer),
-  /** Link between the parts of a sharded add. */
+  /** CID of a related pin. It links the internal pins that make up sharded content. */
   reference: field('reference', nullable(cid)),
-  /** Creation time, in whole seconds once read back from the state. */
+  /** Creation time of the pin. The pinset stores it with a precision of one second. */
   timestamp: field('timestamp', time)
 })
 

@@ -12,25 +12,26 @@ export type ReplicationState = (typeof REPLICATION_STATES)[number]
 /** Availability of the content of a cluster, as seen by one peer. */
 export interface Safety extends Infer<typeof Safety> {}
 export const Safety = struct('Safety', {
-  /** The peer that counted. */
+  /** ID of the peer that produced the report. */
   peer: field('peer', peerId),
-  /** Peers that were counted as offline on request, whether or not they are. */
+  /** Peers that the request asked to treat as down. */
   without: field('without', list(peerId)),
-  /** Number of pins without a replica, and of erasure-coded items that cannot be read. */
+  /** Number of pins that have no replica, plus erasure-coded pins that cannot be read. */
   unavailable: field('unavailable', integer),
-  /** Number of these that are unavailable with the peers of `without`, too. */
+  /** Number of pins that are unavailable even if the peers in `without` stay up. Included in `unavailable`. */
   alreadyUnavailable: field('already_unavailable', integer),
   /**
-   * Upper bound of the further pins and items that may be unavailable, because the holdings of some peers are unknown.
-   * With `without`, only of those that these peers may hold.
+   * Maximum number of additional pins that may be unavailable, because some peers have not reported what they store. If
+   * `without` is set, only pins that may be on the listed peers are counted.
    */
   possiblyUnavailable: field('possibly_unavailable', integer),
   /**
-   * Number of available pins with fewer replicas than their minimum, and of erasure-coded items that may be lost with the
-   * next peer.
+   * Number of available pins with fewer replicas than their minimum, plus erasure-coded pins that cannot tolerate
+   * another peer failure.
    */
   underReplicated: field('under_replicated', integer),
+  /** Number of pins in each replication state. */
   pins: field('pins', PinsOverview),
-  /** Erasure-coded items, which are not among the pins above; absent until the peer has checked all of them. */
+  /** Counts of erasure-coded pins, which `pins` does not include. Omitted until the peer has checked all of them. */
   erasure: optional('erasure', absentable(CodedOverview))
 })

@@ -33,7 +33,7 @@ describe('multibase', () => {
     )
   })
 
-  it.each(['', '?', 'a0', '\u0000', '__proto__'])('does not know the base of %j', (text) => {
+  it.each(['', '?', 'a0', '\u0000', '__proto__'])('finds no base for %j', (text) => {
     expect(decodeMultibase(text)).toBeUndefined()
   })
 

@@ -28,6 +28,6 @@ it.each([
   expect(parseIpfsPath(text).text).toBe(expected)
 })
 
-it.each([`${V0}/a`, `/ipns/${V0}`, `/other/${V0}`, `/ipfs/${V0}/..`, ''])('does not take %j for a CID', (text) => {
+it.each([`${V0}/a`, `/ipns/${V0}`, `/other/${V0}`, `/ipfs/${V0}/..`, ''])('does not parse %j as a CID', (text) => {
   expect(() => parseCidOrRootPath(text)).toThrow('invalid cid')
 })

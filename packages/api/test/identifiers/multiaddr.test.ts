@@ -21,7 +21,7 @@ describe('multiaddresses', () => {
     (host) => expect(parseMultiaddr(`/dns/${host}`)).toEqual([{ protocol: 'dns', value: host }])
   )
 
-  it('knows which hosts are this machine', () => {
+  it('recognizes local hosts', () => {
     const local = ['127.0.0.1', '127.1.2.3', '::ffff:127.0.0.1', '::1', 'localhost']
     const others = ['0.0.0.0', '::', '::12', '10.127.0.1', '127.0.0.1.example.org', 'localhost.example.org', '']
     expect([...local, ...others].filter(isLoopback)).toEqual(local)

@@ -93,16 +93,16 @@ describe('reading JSON as Go does', () => {
   it.each<[JsonValue, string]>([
     [[], 'the document must be an object, not a list'],
     [{ name: 1 }, 'name must be text, not a value of type number'],
-    [{ max_depth: 1.5 }, 'max_depth must be a whole number'],
-    [{ max_depth: '1' }, 'max_depth must be a whole number'],
-    [{ shard_size: -1 }, 'shard_size must be a whole number that is not negative'],
+    [{ max_depth: 1.5 }, 'max_depth must be an integer'],
+    [{ max_depth: '1' }, 'max_depth must be an integer'],
+    [{ shard_size: -1 }, 'shard_size must be a non-negative integer'],
     [{ allocations: {} }, 'allocations must be a list'],
     [{ allocations: ['12D3'] }, 'allocations[0]: failed to parse peer ID'],
     [{ metadata: { a: 1 } }, 'metadata.a must be text'],
     [{ cid: 'abc' }, 'cid: invalid cid: selected encoding not supported'],
     [{ expire_at: 'soon' }, 'expire_at: parsing time "soon"'],
     [{ origins: ['tcp/1'] }, 'origins[0]: failed to parse multiaddr "tcp/1": must begin with /']
-  ])('says where %j is wrong', (value, message) => {
+  ])('reports the location of the error in %j', (value, message) => {
     const error = expect.objectContaining({ code: 'ERR_BAD_JSON', message: expect.stringContaining(message) })
     expect(() => api.Pin.fromJSON(value)).toThrow(error)
   })

@@ -30,7 +30,7 @@ describe('struct', () => {
     expect(Tree.toJSON(tree)).toEqual({ leaves: null })
   })
 
-  it('accepts words that only newer peers have', () => {
+  it('accepts unknown enum values from newer peers', () => {
     expect(Leaf.fromJSON({ color: 'gold' })).toEqual({ color: 'gold' })
   })
 

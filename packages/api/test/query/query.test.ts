@@ -146,7 +146,7 @@ describe('options of an add in a query', () => {
     expect(addParamsFromQuery(parseQuery(''))).toEqual({ ...defaultAddParams(), shardSize: 0 })
   })
 
-  it('takes a level of redundancy, or a code', () => {
+  it('accepts a redundancy level or shard counts', () => {
     const read = (query: string): unknown => addParamsFromQuery(parseQuery(query)).redundancy
     expect(read('redundancy=strong')).toBe('strong')
     expect(read('data-shards=6')).toBe('none')

@@ -43,7 +43,10 @@ export class Upload {
   /** @throws ApiError if no object was stored. A Go peer reports the reason only in a trailer, which may be lost */
   requireOutput(): void {
     if (this.#stored > 0) return
-    throw new ApiError(500, 'the peer added nothing; a proxy may have dropped its error, so check the log of the peer')
+    throw new ApiError(
+      500,
+      'the peer reported no added files. A proxy may have dropped the error message, so check the log of the peer'
+    )
   }
 
   /** Adds to an error what has been stored so far, and how to continue. */
@@ -68,9 +71,11 @@ export class Upload {
 
   #advice(error: unknown): string {
     const stored =
-      this.#stored === 0 ? 'No file was stored as a whole' : `Stored so far: ${this.#stored}, the last "${this.#last}"`
+      this.#stored === 0
+        ? 'No file was stored completely'
+        : `Entries stored so far: ${this.#stored}, ending with "${this.#last}"`
     const pinned = error instanceof ApiError ? 'nothing was pinned' : 'most likely nothing was pinned'
-    const next = 'When the cause is fixed, add the same again: blocks that are there are not stored twice.'
+    const next = 'Fix the cause, then add the same content again. Existing blocks are not stored twice.'
     return `${stored}; ${pinned}. ${next}`
   }
 }

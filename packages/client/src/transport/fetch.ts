@@ -40,7 +40,7 @@ class FetchTransport implements Transport {
   constructor(init: FetchTransportInit) {
     const { endpoint } = init
     if (endpoint.unixPath !== undefined) {
-      throw new ClusterError('ERR_BAD_MULTIADDR', 'fetch cannot reach a socket in the file system')
+      throw new ClusterError('ERR_BAD_MULTIADDR', 'fetch does not support Unix sockets')
     }
     this.#endpoint = endpoint
     this.origin = originOf(endpoint)

@@ -71,7 +71,7 @@ function targetOf(response: TransportResponse, url: URL): URL | undefined {
   if (location === undefined) return undefined
   const target = URL.canParse(location, url.href) ? new URL(location, url) : undefined
   if (target?.protocol === 'http:' || target?.protocol === 'https:') return target
-  throw new RedirectError(`redirected to ${JSON.stringify(redactUrl(location))}, which is no HTTP URL`)
+  throw new RedirectError(`redirected to ${JSON.stringify(redactUrl(location))}, which is not an HTTP URL`)
 }
 
 function mayCarryCredentials(from: URL, to: URL): boolean {
@@ -84,8 +84,8 @@ function withoutCredentials(headers: TransportRequest['headers']): TransportRequ
 
 /** The error of a redirected upload. */
 function moved(target: URL, status: number): ApiError {
-  const message = `the upload was redirected to ${target.origin}${target.pathname}, and not sent there`
+  const message = `the upload was redirected to ${target.origin}${target.pathname}, but uploads do not follow redirects`
   return new ApiError(status, message, {
-    advice: `Give the new address of the API: ${multiaddrOf(endpointOf(target))}`
+    advice: `Use the new address of the API: ${multiaddrOf(endpointOf(target))}`
   })
 }

@@ -76,7 +76,7 @@ it('keeps the paths of files from a browser', async () => {
   expect(peer.body).toContain('filename="directory%2Fsub%2Fx.txt"')
 })
 
-it('adds what was stored, and how to continue, to an error of the peer', async () => {
+it('appends upload progress and a retry hint to an error from the peer', async () => {
   const peer = Object.assign(new Peer(), { lines: [OUTPUT, OUTPUT], trailer: 'disk is full' })
   const { error } = await add(peer, entries)
   expect(error).toBeInstanceOf(ApiError)
@@ -84,8 +84,8 @@ it('adds what was stored, and how to continue, to an error of the peer', async (
     status: 500,
     message: 'disk is full',
     next:
-      'Stored so far: 2, the last "d/a"; nothing was pinned. ' +
-      'When the cause is fixed, add the same again: blocks that are there are not stored twice.'
+      'Entries stored so far: 2, ending with "d/a"; nothing was pinned. ' +
+      'Fix the cause, then add the same content again. Existing blocks are not stored twice.'
   })
 })
 
@@ -96,7 +96,7 @@ it('does the same if the connection breaks', async () => {
   expect(error).toMatchObject({
     code: 'ERR_UNREACHABLE',
     answered: true,
-    next: expect.stringMatching(/^No file was stored as a whole; most likely nothing was pinned/) as unknown as string
+    next: expect.stringMatching(/^No file was stored completely; most likely nothing was pinned/) as unknown as string
   })
 })
 

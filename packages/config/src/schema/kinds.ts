@@ -27,7 +27,7 @@ export const text: Kind<string> = kind(
 )
 
 /** A file or directory, relative to the directory of the peer. */
-export const path: Kind<string> = { ...text, allowed: 'a path, relative to the directory of the peer' }
+export const path: Kind<string> = { ...text, allowed: 'a path, relative to the peer directory' }
 
 export const bool: Kind<boolean> = kind(
   goBool,
@@ -36,9 +36,9 @@ export const bool: Kind<boolean> = kind(
   (value) => value
 )
 
-export const int: Kind<number> = kind(goInt, 'a whole number', Number, (value) => value)
+export const int: Kind<number> = kind(goInt, 'an integer', Number, (value) => value)
 
-export const uint: Kind<number> = kind(goUint, 'a whole number, 0 or more', Number, (value) => value)
+export const uint: Kind<number> = kind(goUint, 'a non-negative integer', Number, (value) => value)
 
 export const float: Kind<number> = kind(goFloat, 'a number', Number, (value) => value)
 
@@ -84,7 +84,7 @@ export const address: Kind<Multiaddr> = kind(
 /** Multiaddresses; a single one is written as a string. */
 export const addresses: Kind<Multiaddr[]> = kind(
   goStrings,
-  'a multiaddress such as "/ip4/0.0.0.0/tcp/9096", or a list of them',
+  'one or more multiaddresses such as "/ip4/0.0.0.0/tcp/9096"',
   (json) => toList(json).map(readAddress),
   (value) => (value.length === 1 ? (value[0] ?? '') : value)
 )
@@ -107,7 +107,7 @@ export const list: Kind<string[]> = kind(
 /** Peer IDs, or `*` for all peers. */
 export const trustedPeers: Kind<PeerId[] | '*'> = kind(
   goList,
-  'a list of peer IDs, or ["*"] for all',
+  'a list of peer IDs, or ["*"] to trust all peers',
   (json) => ((json as string[]).includes('*') ? '*' : (json as string[]).map(parsePeerId)),
   (value) => (value === '*' ? ['*'] : value)
 )
@@ -137,7 +137,7 @@ export const mapOfLists: Kind<Record<string, string[]>> = kind(
 /** Secret of the private network, 32 bytes; undefined if the network is open. */
 export const secret: Kind<Uint8Array | undefined> = kind(
   goString,
-  '64 hexadecimal digits, or "" for a network without protection',
+  '64 hexadecimal digits, or "" for an unprotected network',
   (json) => decodeSecret(json as string),
   encodeSecret
 )

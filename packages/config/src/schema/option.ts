@@ -29,7 +29,7 @@ export interface OptionInit<T> {
   failure?(reason: string): string
   /** Returns Go's error message for a value that is not allowed; otherwise undefined. */
   check?(value: T): string | undefined
-  /** Description of the values that `check` allows, such as "above 0". */
+  /** Description of the values that `check` allows, such as "greater than 0". */
   range?: string
   /** One or two sentences for the reference: meaning, consequence, suggested value. */
   doc: string

@@ -6,5 +6,7 @@ export const allowedHosts = option(list, {
   default: [],
   absent: 'zero',
   written: 'filled',
-  doc: 'Host names that browsers may use while there is no authentication, besides `localhost` and IP addresses. Protects against DNS rebinding; `*` allows all names.'
+  doc:
+    'Host names that browsers may use to reach this server when authentication is disabled. `localhost` and IP ' +
+    'addresses are always allowed. The check protects against DNS rebinding. Use `*` to allow all names.'
 })

@@ -6,7 +6,9 @@ export const badger3Section = section({
   key: 'badger3',
   env: 'CLUSTER_BADGER3',
   goStruct: 'jsonConfig',
-  doc: 'A datastore of the Go release, which is copied to LevelDB when this peer first starts in its directory.',
+  doc:
+    'The Badger 3 datastore of the Go release. When the peer first starts in an existing peer directory, it ' +
+    'migrates the data to LevelDB.',
   options: {
     folder: badgerDirectory('badger3'),
     ...collection,

@@ -8,13 +8,15 @@ export const balancedSection = section({
   key: 'balanced',
   env: 'CLUSTER_BALANCED',
   goStruct: 'jsonConfig',
-  doc: 'Allocation of pins to peers.',
+  doc: 'Configures the default allocator, which chooses the peers that store each pin.',
   options: {
     allocate_by: option(list, {
       default: ['tag:group', 'freespace'],
       check: (value) => (value.length === 0 ? 'metricalloc.allocate_by is invalid' : undefined),
-      range: 'at least one',
-      doc: 'Metrics for choosing peers: the last one ranks them, the ones before it form groups over which replicas are spread.'
+      range: 'not empty',
+      doc:
+        'Metrics that the allocator uses to choose peers, in order of priority. Tag metrics divide the peers into ' +
+        'groups, and replicas are spread across the groups. The last metric ranks the peers within a group.'
     })
   }
 })

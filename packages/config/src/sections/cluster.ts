@@ -24,91 +24,108 @@ export const clusterSection = section({
   key: 'cluster',
   env: 'CLUSTER',
   goStruct: 'configJSON',
-  doc: 'The peer itself: name, private network, listen addresses, and the intervals of its periodic tasks.',
+  doc:
+    'General settings of the peer, including its name, the cluster secret, listen addresses and default ' +
+    'replication factors.',
   options: {
     id: option(text, {
       default: '',
       written: 'never',
-      doc: 'Peer ID, in configurations older than identity.json. Moved to that file.'
+      doc:
+        'Legacy location of the peer ID. If `identity.json` does not exist, the peer creates that file from this ' +
+        'value.'
     }),
-    peername: option(text, { default: hostname, doc: 'Human-readable name of this peer. Need not be unique.' }),
+    peername: option(text, {
+      default: hostname,
+      doc: 'Human-readable name of this peer. The name does not have to be unique.'
+    }),
     private_key: option(text, {
       default: '',
       written: 'never',
       hidden: true,
-      doc: 'Private key, in configurations older than identity.json. Moved to that file.'
+      doc:
+        'Legacy location of the private key. If `identity.json` does not exist, the peer creates that file from ' +
+        'this value.'
     }),
     secret: option(secret, {
       default: randomSecret,
       absent: 'zero',
       hidden: true,
       failure: (reason) => `error loading cluster secret from config: ${reason}`,
-      doc: 'Pre-shared key of the private network, the same on all peers. Empty: no private network, so any peer can connect.'
+      doc:
+        'Pre-shared key of the private network. All peers must use the same secret. If the secret is empty, any ' +
+        'host can connect.'
     }),
     leave_on_shutdown: option(bool, {
       default: false,
-      doc: 'Leave the cluster and delete the local pinset when the peer stops. Only for peers that never come back.'
+      doc:
+        'If true, the peer leaves the cluster and deletes its local pinset when it shuts down. Enable this only on ' +
+        'temporary peers.'
     }),
     listen_multiaddress: option(addresses, {
       default: ['/ip4/0.0.0.0/tcp/9096', '/ip4/0.0.0.0/udp/9096/quic'],
       absent: 'zero',
       failure: (reason) => `error parsing listen_multiaddress: ${reason}`,
       check: (value) => (value.length === 0 ? 'cluster.listen_multiaddress is undefined' : undefined),
-      range: 'at least one',
-      doc: 'Listen addresses for other peers. Only TCP and WebSocket are supported.'
+      range: 'not empty',
+      doc: 'Addresses on which the peer accepts connections from other peers. Only TCP and WebSocket are supported.'
     }),
     announce_multiaddress: option(addresses, {
       default: [],
       absent: 'zero',
       failure: (reason) => `error parsing announce: ${reason}`,
-      doc: 'Addresses announced to other peers instead of the detected ones. Set it behind a NAT.'
+      doc:
+        'Addresses to announce to other peers instead of the detected addresses. Set this option if the peer is ' +
+        'behind a NAT.'
     }),
     no_announce_multiaddress: option(addresses, {
       default: [],
       absent: 'zero',
       failure: (reason) => `error parsing no_announce: ${reason}`,
-      doc: 'Addresses that are never announced.'
+      doc: 'Addresses that the peer never announces to other peers.'
     }),
     enable_relay_hop: option(bool, {
       default: true,
       absent: 'zero',
-      doc: 'Relay connections between peers that cannot reach each other directly.'
+      doc: 'If true, this peer relays connections between peers that cannot reach each other directly.'
     }),
     connection_manager: group({
       high_water: option(int, {
         default: 400,
         absent: 'zero',
         ...above0('cluster.connection_manager.high_water is invalid'),
-        doc: 'Number of connections above which idle ones are closed.'
+        doc: 'Number of open connections above which the peer starts to close idle connections.'
       }),
       low_water: option(int, {
         default: 100,
         absent: 'zero',
         ...above0('cluster.connection_manager.low_water is invalid'),
-        doc: 'Number of connections left after closing idle ones.'
+        doc: 'Number of open connections at which the peer stops closing idle connections.'
       }),
       grace_period: option(duration, {
         default: 120_000,
         check: (value) => (value === 0 ? 'cluster.connection_manager.grace_period is invalid' : undefined),
         range: 'not 0',
-        doc: 'Minimum age of a connection that may be closed.'
+        doc: 'How long a new connection is protected from being closed as idle.'
       })
     }),
     resource_manager: group({
       enabled: option(bool, {
         default: true,
         absent: 'zero',
-        doc: 'Limit the memory and file descriptors of connections.'
+        doc: 'If true, the peer limits the memory and file descriptors that its connections use.'
       }),
       memory_limit_bytes: option(uint, {
         default: 0,
         absent: 'zero',
-        doc: 'Memory limit in bytes. 0: a quarter of the memory of the machine.'
+        doc: 'Memory limit for connections, in bytes. If 0, the limit is a quarter of the system memory.'
       }),
       file_descriptors_limit: option(uint, {
         default: 0,
         absent: 'zero',
-        doc: 'Limit of file descriptors. 0: half of the limit of the process.'
+        doc:
+          'File descriptor limit for connections. If 0, connections can use half of the file descriptors of the ' +
+          'process.'
       })
     }),
     pubsub: group({
@@ -126,7 +143,9 @@ export const clusterSection = section({
         default: 4,
         absent: 'zero',
         ...above0('cluster.pubsub.d_factor is invalid'),
-        doc: 'Multiplier of the Gossipsub mesh degree. Higher: messages spread faster and cause more traffic.'
+        doc:
+          'Multiplier for the number of peers in the Gossipsub mesh. Higher values spread messages faster but ' +
+          'cause more traffic.'
       }),
       history_gossip: option(int, {
         default: 2,
@@ -138,12 +157,14 @@ export const clusterSection = section({
         default: 6,
         absent: 'zero',
         ...above0('cluster.pubsub.history_length is invalid'),
-        doc: 'Number of heartbeats for which a message can be requested.'
+        doc: 'Number of heartbeats for which a message stays cached so that other peers can request it.'
       }),
       flood_publish: option(bool, {
         default: false,
         absent: 'zero',
-        doc: 'Send own messages to all connected subscribers, not only to the mesh.'
+        doc:
+          'If true, the peer sends its own messages to all connected subscribers instead of only to its Gossipsub ' +
+          'mesh.'
       })
     }),
     dial_peer_timeout: option(duration, {
@@ -154,103 +175,125 @@ export const clusterSection = section({
     state_sync_interval: option(duration, {
       default: 300_000,
       ...above0('cluster.state_sync_interval is invalid'),
-      doc: 'Interval at which the pinset is compared with the pin tracker and expired pins are removed.'
+      doc: 'How often the peer reconciles its pin tracker with the pinset and removes expired pins.'
     }),
     pin_recover_interval: option(duration, {
       default: 720_000,
       ...above0('cluster.pin_recover_interval is invalid'),
-      doc: 'Interval at which failed pins are retried.'
+      doc: 'How often the peer retries failed pins.'
     }),
     replication_factor_min: option(int, {
       default: -1,
-      doc: 'Default minimum number of replicas of a pin. -1: one on every peer.'
+      doc: 'Default minimum number of replicas for a pin. Use -1 to pin on every peer.'
     }),
     replication_factor_max: option(int, {
       default: -1,
-      doc: 'Default maximum number of replicas of a pin. -1: one on every peer.'
+      doc: 'Default maximum number of replicas for a pin. Use -1 to pin on every peer.'
     }),
     monitor_ping_interval: option(duration, {
       default: 15_000,
       ...above0('cluster.monitoring_interval is invalid'),
-      doc: 'Interval of the ping metric. Other peers consider this one down after twice that time without a ping.'
+      doc:
+        'How often the peer sends a ping. Other peers consider it down if they receive no ping for twice this ' +
+        'interval.'
     }),
     peer_watch_interval: option(duration, {
       default: 5000,
       ...above0('cluster.peer_watch_interval is invalid'),
-      doc: 'Interval at which the list of cluster members is refreshed.'
+      doc: 'How often the peer refreshes its list of cluster members.'
     }),
     mdns_interval: option(duration, {
       default: 10_000,
-      doc: 'Interval of mDNS discovery in the local network. 0: disabled.'
+      doc: 'How often the peer uses mDNS to discover peers on the local network. Use 0 to disable mDNS.'
     }),
     pin_only_on_trusted_peers: option(bool, {
       default: false,
       absent: 'zero',
-      doc: 'Allocate pins only to trusted peers.'
+      doc: 'If true, pins are allocated only to trusted peers.'
     }),
     pin_only_on_untrusted_peers: option(bool, {
       default: false,
       absent: 'zero',
-      doc: 'Allocate pins only to peers that are not trusted, and count their claims as replicas.'
+      doc:
+        'If true, pins are allocated only to untrusted peers. The replicas that untrusted peers report then count ' +
+        'toward the replication factor.'
     }),
     disable_repinning: option(bool, {
       default: true,
       absent: 'zero',
-      doc: 'Keep the allocations of a peer that is down. False: its pins are allocated to other peers. `init --embedded-ipfs` sets false.'
+      doc:
+        'Disables automatic repair. If true, pins stay allocated to a peer that is down. If false, they are ' +
+        'reallocated to other peers. `init --embedded-ipfs` sets this option to false.'
     }),
     repair: group({
       after: option(optionalDuration, {
         default: undefined,
         written: 'changed',
         ...unsetOrNotBelow0('cluster.repair.after is invalid'),
-        doc: 'How long a peer or its IPFS node must be down before its pins are allocated to other peers, if `disable_repinning` is false. Unset: no delay. `init --embedded-ipfs` sets 10 minutes.'
+        doc:
+          'How long a peer or its IPFS node must be down before its pins are reallocated. Applies only if ' +
+          '`disable_repinning` is false. By default there is no delay, but `init --embedded-ipfs` sets 10 minutes.'
       }),
       rebuild_shards: option(bool, {
         default: true,
         written: 'changed',
-        doc: 'Rebuild lost shards of erasure-coded items on other peers, whatever `disable_repinning` is.'
+        doc:
+          'If true, lost shards of erasure-coded content are rebuilt on other peers, even if `disable_repinning` ' +
+          'is true.'
       }),
       rebuild_shards_after: option(optionalDuration, {
         default: undefined,
         written: 'changed',
         ...unsetOrNotBelow0('cluster.repair.rebuild_shards_after is invalid'),
-        doc: 'How long a peer or its IPFS node must be down before its shards are rebuilt. Unset: `after` if that is set, otherwise 10 minutes.'
+        doc:
+          'How long a peer or its IPFS node must be down before its shards are rebuilt. Defaults to ' +
+          '`repair.after`, or to 10 minutes if neither option is set.'
       }),
       release_after: option(duration, {
         default: 600_000,
         written: 'changed',
         ...notBelow0('cluster.repair.release_after is invalid'),
-        doc: 'Grace period before the former shards of a converted item are removed, and before a follower unpins content that has moved to peers that it may not ask.'
+        doc:
+          'Grace period before data that is no longer needed is unpinned. It applies to the old shards of a pin ' +
+          'after `pin convert`. It also applies when a pin moves off a follower that is not permitted to verify ' +
+          'the new replicas.'
       }),
       concurrency: option(int, {
         default: 1000,
         written: 'changed',
         ...above0('cluster.repair.concurrency is invalid'),
-        doc: 'Number of pins that this peer reallocates at the same time. Further pins follow once the content of these is pinned.'
+        doc:
+          'Maximum number of pins that this peer repairs at a time. A repair is finished when the new replica is ' +
+          'pinned.'
       }),
       scrub_interval: option(duration, {
         default: 30 * 24 * 60 * 60_000,
         written: 'changed',
         ...notBelow0('cluster.repair.scrub_interval is invalid'),
-        doc: 'Interval at which the peer verifies its shards of erasure-coded items and rebuilds damaged blocks. 0: never. Not needed with the embedded IPFS node, which does so itself.'
+        doc:
+          'How often the peer verifies its erasure-coded shards and rebuilds corrupted blocks. Use 0 to disable ' +
+          'scrubbing. The embedded IPFS node verifies its own blocks and does not need this option.'
       })
     }),
     follower_mode: option(bool, {
       default: false,
       absent: 'zero',
       written: 'filled',
-      doc: 'Read-only peer: follows the pinset and cannot change it.'
+      doc: 'If true, the peer is a read-only follower. It replicates the pinset but rejects requests to change it.'
     }),
     peerstore_file: option(path, {
       default: '',
       written: 'filled',
-      doc: 'File with the addresses of known peers. Empty: `peerstore`.'
+      doc: 'File that stores the addresses of known peers. If empty, the file is named `peerstore`.'
     }),
     peer_addresses: option(addressList, {
       default: [],
       absent: 'zero',
       failure: (reason) => `error parsing peer_addresses: ${reason}`,
-      doc: 'Bootstrap addresses. Without a trailing `/p2p/…`, any peer at that address is accepted, and all addresses behind a DNS name are dialled.'
+      doc:
+        'Addresses of peers to connect to at startup. If an address does not end in `/p2p/PEER_ID`, any peer at ' +
+        'that address is accepted. If such an address contains a DNS name, the peer dials every IP address that ' +
+        'the name resolves to.'
     })
   },
   checks: [

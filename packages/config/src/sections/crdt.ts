@@ -9,58 +9,68 @@ export const crdtSection = section({
   key: 'crdt',
   env: 'CLUSTER_CRDT',
   goStruct: 'jsonConfig',
-  doc: 'Consensus without a leader: every trusted peer can change the pinset, and all peers converge.',
+  doc:
+    'Configures CRDT consensus, which has no leader. Every trusted peer can change the pinset, and all peers ' +
+    'eventually converge on the same state.',
   options: {
     cluster_name: option(text, {
       default: 'ipfs-cluster',
-      doc: 'Name of the cluster, which is its pubsub topic. The same on all peers.'
+      doc: 'Name of the cluster, which determines its pubsub topic. All peers must use the same name.'
     }),
     trusted_peers: option(trustedPeers, {
       default: '*' as const,
       absent: 'zero',
       failure: (reason) => `error parsing trusted peers: ${reason}`,
-      doc: 'Peer IDs that may change the pinset and call this peer. `*`: every peer with the secret.'
+      doc:
+        'IDs of the peers that may change the pinset and make privileged RPC calls to this peer. Use `*` to trust ' +
+        'every peer that has the cluster secret.'
     }),
     batching: group({
       max_batch_size: option(int, {
         default: 0,
         absent: 'zero',
-        doc: 'Number of changes that commits a batch. 0: no explicit batching. Leave at 0: changes under load are batched anyway.'
+        doc:
+          'Number of changes at which a batch is committed. The default, 0, is recommended, because the peer ' +
+          'already batches changes automatically under load.'
       }),
       max_batch_age: option(duration, {
         default: 0,
         unreadable: 'default',
-        doc: 'Age that commits a batch. 0: no explicit batching.'
+        doc:
+          'Maximum time that changes wait in a batch before they are committed. If 0, the peer only batches ' +
+          'automatically under load.'
       }),
       max_queue_size: option(int, {
         default: 50_000,
         written: 'changed',
         ...above0('crdt.batching.max_queue_size is invalid'),
-        doc: 'Maximum number of changes waiting for a batch. A full queue is committed at once.'
+        doc: 'Maximum number of changes that can wait for a batch. A full queue is committed immediately.'
       })
     }),
     repair_interval: option(duration, {
       default: 3_600_000,
       unreadable: 'default',
       ...notBelow0('crdt.repair_interval is invalid'),
-      doc: 'Interval at which the datastore is checked for damage and missing changes. 0: never.'
+      doc: 'How often the peer checks its datastore for corruption and missing changes. Use 0 to disable the check.'
     }),
     rebroadcast_interval: option(duration, {
       default: 60_000,
       written: 'changed',
       unreadable: 'default',
       ...above0('crdt.rebroadcast_interval is invalid'),
-      doc: 'Interval at which the heads are broadcast when nothing changes.'
+      doc:
+        'How often an idle peer announces its latest changes (the CRDT heads) again, so that other peers can catch ' +
+        'up.'
     }),
     peerset_metric: option(text, {
       default: 'ping',
       written: 'changed',
-      doc: 'Metric whose senders are the members of the cluster.'
+      doc: 'Name of the metric that determines cluster membership. Every peer that publishes this metric is a member.'
     }),
     datastore_namespace: option(text, {
       default: '/c',
       written: 'changed',
-      doc: 'Key prefix in the datastore.'
+      doc: 'Prefix of the CRDT keys in the datastore.'
     })
   }
 })

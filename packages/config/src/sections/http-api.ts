@@ -11,8 +11,16 @@ export type HttpApiConfig = ConfigOf<typeof restapiSection>
 
 const MIN_HEADER_BYTES = 4096
 
-export const restapiSection = httpApi('restapi', '/ip4/127.0.0.1/tcp/9094', 'The REST API, used by ipfs-cluster-ctl.')
-export const pinsvcapiSection = httpApi('pinsvcapi', '/ip4/127.0.0.1/tcp/9097', 'The IPFS Pinning Service API.')
+export const restapiSection = httpApi(
+  'restapi',
+  '/ip4/127.0.0.1/tcp/9094',
+  'Configures the REST API, which `ipfs-cluster-ctl` and the web console use.'
+)
+export const pinsvcapiSection = httpApi(
+  'pinsvcapi',
+  '/ip4/127.0.0.1/tcp/9097',
+  'Configures the IPFS Pinning Service API.'
+)
 
 function httpApi(key: string, listen: string, doc: string) {
   return section({
@@ -23,18 +31,20 @@ function httpApi(key: string, listen: string, doc: string) {
     options: {
       http_listen_multiaddress: option(addresses, {
         default: [listen],
-        doc: 'Listen addresses. `/unix/PATH` is a Unix socket.'
+        doc: 'Addresses on which the API listens. Use `/unix/PATH` for a Unix socket.'
       }),
       ssl_cert_file: option(path, {
         default: '',
         written: 'filled',
-        doc: 'TLS certificate file. With a certificate and a key, the API is served over HTTPS. Both files are reloaded when they change.'
+        doc:
+          'TLS certificate file. Set this option and `ssl_key_file` to serve the API over HTTPS. The peer reloads ' +
+          'both files when they change.'
       }),
-      ssl_key_file: option(path, { default: '', written: 'filled', doc: 'Private key file of the certificate.' }),
+      ssl_key_file: option(path, { default: '', written: 'filled', doc: 'Private key file for the TLS certificate.' }),
       read_timeout: option(duration, {
         default: 0,
         ...timeout('read_timeout is'),
-        doc: 'Timeout for reading a request. 0: none.'
+        doc: 'Timeout for reading a request. Use 0 for no timeout.'
       }),
       read_header_timeout: option(duration, {
         default: 5000,
@@ -44,7 +54,7 @@ function httpApi(key: string, listen: string, doc: string) {
       write_timeout: option(duration, {
         default: 0,
         ...timeout('write_timeout is'),
-        doc: 'Timeout for writing a response. 0: none.'
+        doc: 'Timeout for writing a response. Use 0 for no timeout.'
       }),
       idle_timeout: option(duration, {
         default: 120_000,
@@ -55,20 +65,24 @@ function httpApi(key: string, listen: string, doc: string) {
         default: MIN_HEADER_BYTES,
         check: (value) =>
           value < MIN_HEADER_BYTES ? `${key}.max_header_bytes must be not less then ${MIN_HEADER_BYTES}` : undefined,
-        range: `${MIN_HEADER_BYTES} or above`,
+        range: `at least ${MIN_HEADER_BYTES}`,
         doc: 'Maximum size of the request headers in bytes.'
       }),
       libp2p_listen_multiaddress: option(addresses, {
         default: [],
         written: 'filled',
-        doc: 'Listen addresses of a separate libp2p host for the API. Needs `id` and `private_key`.'
+        doc: 'Listen addresses of a dedicated libp2p host that serves the API. Requires `id` and `private_key`.'
       }),
-      id: option(text, { default: '', written: 'filled', doc: 'Peer ID of the separate libp2p host.' }),
+      id: option(text, {
+        default: '',
+        written: 'filled',
+        doc: 'Peer ID of the dedicated libp2p host that serves the API.'
+      }),
       private_key: option(text, {
         default: '',
         written: 'filled',
         hidden: true,
-        doc: 'Private key of the separate libp2p host.'
+        doc: 'Private key of the dedicated libp2p host that serves the API.'
       }),
       basic_auth_credentials: option(map, {
         default: null,
@@ -78,38 +92,44 @@ function httpApi(key: string, listen: string, doc: string) {
           value !== null && Object.keys(value).length === 0
             ? `${key}.basic_auth_creds should be null or have at least one entry`
             : undefined,
-        doc: 'Object of user names and passwords. null: no authentication.'
+        doc:
+          'Map of usernames to passwords for HTTP basic authentication. If null, the API requires no ' +
+          'authentication.'
       }),
       http_log_file: option(path, {
         default: '',
-        doc: 'Access log file. Empty: requests are written to the log of the peer.'
+        doc: 'Access log file. If empty, requests are written to the main log of the peer.'
       }),
       headers: option(mapOfLists, { default: {}, absent: 'zero', doc: 'Headers added to every response.' }),
-      cors_allowed_origins: option(list, { default: ['*'], absent: 'zero', doc: 'Allowed CORS origins.' }),
+      cors_allowed_origins: option(list, {
+        default: ['*'],
+        absent: 'zero',
+        doc: 'Origins that may send cross-origin (CORS) requests.'
+      }),
       cors_allowed_methods: option(list, {
         default: ['GET'],
         absent: 'zero',
-        doc: 'Methods allowed for other origins.'
+        doc: 'HTTP methods that cross-origin requests may use.'
       }),
       cors_allowed_headers: option(list, {
         default: [],
         absent: 'zero',
-        doc: 'Request headers allowed for other origins.'
+        doc: 'Headers that cross-origin requests may include.'
       }),
       cors_exposed_headers: option(list, {
         default: ['Content-Type', 'X-Stream-Output', 'X-Chunked-Output', 'X-Content-Length'],
         absent: 'zero',
-        doc: 'Response headers exposed to other origins.'
+        doc: 'Response headers that scripts from other origins may read.'
       }),
       cors_allow_credentials: option(bool, {
         default: true,
         absent: 'zero',
-        doc: 'Allow other origins to send credentials.'
+        doc: 'If true, cross-origin requests may include credentials.'
       }),
       cors_max_age: option(duration, {
         default: 0,
         ...timeout('cors_max_age is'),
-        doc: 'How long browsers may cache these CORS rules.'
+        doc: 'How long browsers may cache the response to a CORS preflight request.'
       }),
       allowed_hosts: allowedHosts
     },

@@ -21,13 +21,15 @@ export const diskSection = section({
       absent: 'zero',
       unreadable: 'zero',
       ...above0('disk.metric_ttl is invalid'),
-      doc: 'Validity of the metric, which is published twice in that time.'
+      doc: 'How long a published value stays valid. The peer publishes a new value after half of this time.'
     }),
     metric_type: option(choice(['freespace', 'reposize'], TYPE_FAILURE), {
       default: 'freespace',
       absent: 'zero',
       failure: (reason) => reason,
-      doc: '`freespace`: free space in the repository. `reposize`: size of the repository.'
+      doc:
+        'The metric to publish. `freespace` is the free space in the IPFS repository, and `reposize` is the size ' +
+        'of the repository.'
     })
   }
 })
@@ -37,14 +39,16 @@ export const numpinSection = section({
   env: 'CLUSTER_NUMPIN',
   goStruct: 'jsonConfig',
   byHand: true,
-  doc: 'Publishes the number of pins of the IPFS node, which has to list them all for it. A Go peer ignores this section.',
+  doc:
+    'Publishes the number of pins on the IPFS node. Each update lists all pins of the node, which is slow for ' +
+    'large pinsets. The Go release ignores this section.',
   options: {
     metric_ttl: option(duration, {
       default: 10_000,
       absent: 'zero',
       unreadable: 'zero',
       ...above0('numpin.metric_ttl is invalid'),
-      doc: 'Validity of the metric, which is published twice in that time.'
+      doc: 'How long a published value stays valid. The peer publishes a new value after half of this time.'
     })
   }
 })
@@ -60,13 +64,15 @@ export const pinqueueSection = section({
       absent: 'zero',
       unreadable: 'zero',
       ...above0('pinqueue.metric_ttl is invalid'),
-      doc: 'Validity of the metric, which is published twice in that time.'
+      doc: 'How long a published value stays valid. The peer publishes a new value after half of this time.'
     }),
     weight_bucket_size: option(int, {
       default: 100_000,
       absent: 'zero',
       ...notBelow0('pinqueue.WeightBucketSize is invalid'),
-      doc: 'The queue length is divided by this, so that peers with similar queues rank equal.'
+      doc:
+        'Granularity for comparing queue lengths. The length is divided by this number, so that peers with similar ' +
+        'queues have the same rank.'
     })
   }
 })
@@ -80,12 +86,14 @@ export const tagsSection = section({
     metric_ttl: option(duration, {
       default: 30_000,
       ...above0('tags.metric_ttl is invalid'),
-      doc: 'Validity of the metric, which is published twice in that time.'
+      doc: 'How long a published value stays valid. The peer publishes a new value after half of this time.'
     }),
     tags: option(map, {
       default: { group: 'default' },
       absent: 'zero',
-      doc: 'Object of names and values, such as a region or a rack. Each is published as the metric `tag:NAME`.'
+      doc:
+        'Map of tag names to values that describe this peer, such as its region or rack. Each tag is published as ' +
+        'the metric `tag:NAME`.'
     })
   }
 })

@@ -10,7 +10,7 @@ export const ipfshttpSection = section({
   key: 'ipfshttp',
   env: 'CLUSTER_IPFSHTTP',
   goStruct: 'jsonConfig',
-  doc: 'The IPFS node whose pins this peer manages.',
+  doc: 'Configures the connection to the IPFS node that stores content for this peer.',
   options: {
     node_multiaddress: option(address, {
       default: '/ip4/127.0.0.1/tcp/5001',
@@ -25,15 +25,18 @@ export const ipfshttpSection = section({
       shownIfEmpty: '(none: set this key or CLUSTER_IPFSHTTP_AUTHSECRET)',
       check: (value) =>
         value === '' || authorizationOf(value) !== undefined ? undefined : 'ipfshttp.auth_secret is invalid',
-      range: 'bearer:TOKEN or basic:USER:PASSWORD',
-      doc: "Credentials for the IPFS node: an `AuthSecret` in Kubo's `API.Authorizations` that allows `/api/v0`. Empty: none."
+      range: 'in the form bearer:TOKEN or basic:USER:PASSWORD',
+      doc:
+        'Credentials for the RPC API of the IPFS node, if it requires authentication. Use an `AuthSecret` from ' +
+        "Kubo's `API.Authorizations` that allows `/api/v0`."
     }),
     connect_swarms_delay: option(duration, {
       default: 30_000,
       ...notBelow0('ipfshttp.connect_swarms_delay is invalid'),
       doc:
-        'Delay after the start before the IPFS node is connected to those of the other peers. 0: never. A follower, and ' +
-        'a peer with an embedded IPFS node, connect at once.'
+        'How long the peer waits after startup before it connects its IPFS node to the other IPFS nodes in the ' +
+        'cluster. Use 0 to disable these connections. Followers and peers with an embedded IPFS node connect ' +
+        'immediately.'
     }),
     ipfs_request_timeout: option(duration, {
       default: 300_000,
@@ -43,29 +46,31 @@ export const ipfshttpSection = section({
     pin_timeout: option(duration, {
       default: 120_000,
       ...notBelow0('ipfshttp.pin_timeout invalid'),
-      doc: 'Time without progress after which a pin fails.'
+      doc: 'How long a pin operation can make no progress before it fails.'
     }),
     unpin_timeout: option(duration, {
       default: 10_800_000,
       ...notBelow0('ipfshttp.unpin_timeout invalid'),
-      doc: 'Timeout for an unpin.'
+      doc: 'Timeout for an unpin operation.'
     }),
     repogc_timeout: option(duration, {
       default: 86_400_000,
       ...notBelow0('ipfshttp.repogc_timeout invalid'),
-      doc: 'Timeout for a garbage collection.'
+      doc: 'Timeout for garbage collection on the IPFS node.'
     }),
     informer_trigger_interval: option(int, {
       default: 0,
       absent: 'zero',
       ...notBelow0('ipfshttp.informer_trigger_interval'),
-      doc: 'Number of pins and unpins after which metrics are published at once. 0: only at their interval.'
+      doc:
+        'Number of pin and unpin operations after which the peer publishes its informer metrics early. If 0, it ' +
+        'publishes them only at their regular interval.'
     }),
     unpin_disable: option(bool, {
       default: false,
       absent: 'zero',
       written: 'filled',
-      doc: 'Never remove pins from the IPFS node.'
+      doc: 'If true, the peer never removes pins from its IPFS node.'
     })
   }
 })

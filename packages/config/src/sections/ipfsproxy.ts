@@ -12,27 +12,31 @@ export const ipfsproxySection = section({
   key: 'ipfsproxy',
   env: 'CLUSTER_IPFSPROXY',
   goStruct: 'jsonConfig',
-  doc: 'The RPC API of the IPFS node, with pins that are cluster pins.',
+  doc: 'Configures the IPFS proxy. The proxy serves the Kubo RPC API and applies pin commands to the entire cluster.',
   options: {
     listen_multiaddress: option(addresses, {
       default: ['/ip4/127.0.0.1/tcp/9095'],
       failure: (reason) => `error parsing proxy listen_multiaddress: ${reason}`,
-      doc: 'Listen addresses.'
+      doc: 'Addresses on which the proxy listens.'
     }),
     node_multiaddress: option(address, {
       default: '/ip4/127.0.0.1/tcp/5001',
       failure: (reason) => `error parsing ipfs node_multiaddress: ${reason}`,
       doc: 'Address of the RPC API of the IPFS node.'
     }),
-    node_https: option(bool, { default: false, written: 'filled', doc: 'Use HTTPS for requests to the IPFS node.' }),
+    node_https: option(bool, {
+      default: false,
+      written: 'filled',
+      doc: 'If true, the proxy uses HTTPS for requests to the IPFS node.'
+    }),
     log_file: option(path, {
       default: '',
-      doc: 'Access log file. Empty: requests are written to the log of the peer.'
+      doc: 'Access log file. If empty, requests are written to the main log of the peer.'
     }),
     read_timeout: option(duration, {
       default: 0,
       ...notBelow0('ipfsproxy.read_timeout is invalid'),
-      doc: 'Timeout for reading a request. 0: none.'
+      doc: 'Timeout for reading a request. Use 0 for no timeout.'
     }),
     read_header_timeout: option(duration, {
       default: 5000,
@@ -42,7 +46,7 @@ export const ipfsproxySection = section({
     write_timeout: option(duration, {
       default: 0,
       ...notBelow0('ipfsproxy.write_timeout is invalid'),
-      doc: 'Timeout for writing a response. 0: none.'
+      doc: 'Timeout for writing a response. Use 0 for no timeout.'
     }),
     idle_timeout: option(duration, {
       default: 60_000,
@@ -55,24 +59,24 @@ export const ipfsproxySection = section({
         value < MIN_HEADER_BYTES
           ? `ipfsproxy.max_header_size must be greater or equal to ${MIN_HEADER_BYTES}`
           : undefined,
-      range: `${MIN_HEADER_BYTES} or above`,
+      range: `at least ${MIN_HEADER_BYTES}`,
       doc: 'Maximum size of the request headers in bytes.'
     }),
     extract_headers_extra: option(list, {
       default: [],
       written: 'filled',
-      doc: 'Further response headers to copy from the IPFS node.'
+      doc: 'Additional headers that the proxy copies from the IPFS node into its own responses.'
     }),
     extract_headers_path: option(text, {
       default: '/api/v0/version',
       written: 'changed',
-      doc: 'Path requested from the IPFS node to read its response headers.'
+      doc: 'Path that the proxy requests from the IPFS node to obtain the headers to copy.'
     }),
     extract_headers_ttl: option(duration, {
       default: 300_000,
       written: 'changed',
       ...notBelow0('ipfsproxy.extract_headers_ttl is invalid'),
-      doc: 'How long these headers are cached. 0: forever.'
+      doc: 'How long the proxy caches the headers that it copies from the IPFS node. Use 0 to cache them indefinitely.'
     }),
     allowed_hosts: allowedHosts
   }

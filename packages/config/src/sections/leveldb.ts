@@ -9,7 +9,7 @@ export const leveldbSection = section({
   key: 'leveldb',
   env: 'CLUSTER_LEVELDB',
   goStruct: 'jsonConfig',
-  doc: 'The datastore of the pinset, in the format of the Go release.',
+  doc: 'The LevelDB datastore, which stores the pinset in the same format as the Go release.',
   options: {
     folder: option(path, {
       default: 'leveldb',

@@ -8,12 +8,15 @@ export const limitsSection = section({
   key: 'limits',
   env: 'CLUSTER_LIMITS',
   goStruct: 'jsonConfig',
-  doc: 'Resources that this peer may use. A Go peer ignores this section.',
+  doc: 'Limits the resources that this peer uses. The Go release ignores this section.',
   options: {
     storage: option(byteSize, {
       default: 0,
       written: 'changed',
-      doc: 'Disk space that the IPFS node may use. Above it, the peer starts no pin and accepts no added content; nothing is deleted. 0: the embedded node uses its file system less a reserve, and Kubo reports its `Datastore.StorageMax`.'
+      doc:
+        'Maximum disk space that the IPFS node may use. At the limit, the peer stops pinning and accepting new ' +
+        'content, but deletes nothing. If 0, the embedded node can use all of its file system except for a ' +
+        'reserve, and the capacity of a Kubo node is its `Datastore.StorageMax`.'
     })
   }
 })

@@ -10,16 +10,19 @@ export const metricsSection = section({
   key: 'metrics',
   env: 'CLUSTER_METRICS',
   goStruct: 'jsonMetricsConfig',
-  doc: 'Prometheus metrics.',
+  doc: 'Configures the Prometheus metrics endpoint.',
   options: {
-    enable_stats: option(bool, { default: false, absent: 'zero', doc: 'Serve metrics.' }),
+    enable_stats: option(bool, { default: false, absent: 'zero', doc: 'If true, the peer serves Prometheus metrics.' }),
     prometheus_endpoint: option(address, {
       default: '/ip4/127.0.0.1/tcp/8888',
       absent: 'zero',
       failure: (reason) => `loadMetricsOptions: PrometheusEndpoint multiaddr: ${reason}`,
-      doc: 'Listen address. There is no authentication.'
+      doc: 'Address on which the peer serves metrics. The endpoint has no authentication.'
     }),
-    reporting_interval: option(duration, { default: 30_000, doc: 'Not used: metrics are as of the scrape.' }),
+    reporting_interval: option(duration, {
+      default: 30_000,
+      doc: 'Has no effect, because metrics are collected at each scrape.'
+    }),
     allowed_hosts: allowedHosts
   },
   checks: [
@@ -35,31 +38,41 @@ export const tracingSection = section({
   key: 'tracing',
   env: 'CLUSTER_TRACING',
   goStruct: 'jsonTracingConfig',
-  doc: 'Traces of requests, sent to a collector of OpenTelemetry.',
+  doc: 'Configures the export of request traces to an OpenTelemetry collector.',
   options: {
-    enable_tracing: option(bool, { default: false, absent: 'zero', doc: 'Record traces.' }),
+    enable_tracing: option(bool, {
+      default: false,
+      absent: 'zero',
+      doc: 'If true, the peer records and exports traces.'
+    }),
     jaeger_agent_endpoint: option(address, {
       default: '/ip4/0.0.0.0/udp/6831',
       absent: 'zero',
       failure: (reason) => `loadTracingOptions: JaegerAgentEndpoint multiaddr: ${reason}`,
-      doc: 'Address of a Jaeger agent, as in the Go release. Not used: set `otlp_endpoint`, since Jaeger takes OTLP on port 4318.'
+      doc: 'Has no effect. To send traces to Jaeger, set `otlp_endpoint` to its OTLP port, 4318.'
     }),
     otlp_endpoint: option(text, {
       default: '',
       written: 'filled',
       check: (value) => (value === '' || isHttpUrl(value) ? undefined : 'tracing.otlp_endpoint is invalid'),
       range: 'an HTTP URL without a password',
-      doc: 'URL of a collector that takes OTLP over HTTP, such as `http://127.0.0.1:4318`, which is also the default. The variables `OTEL_EXPORTER_OTLP_…` take precedence.'
+      doc:
+        'URL of a collector that accepts OTLP over HTTP. If empty, the peer uses `http://127.0.0.1:4318`. The ' +
+        '`OTEL_EXPORTER_OTLP_*` environment variables take precedence.'
     }),
     public_endpoint: option(bool, {
       default: false,
       written: 'filled',
-      doc: 'For an API that is open to strangers. Their traces are linked to those of the peer instead of continued, and do not decide which requests are traced.'
+      doc:
+        'Enable this option if untrusted clients can reach the API. The peer then makes its own sampling ' +
+        'decisions. It starts a new trace for each request and links that trace to the trace of the client.'
     }),
     sampling_prob: option(float, {
       default: 0.3,
       absent: 'zero',
-      doc: 'Fraction of requests that are traced, from 0 to 1. Requests with a `traceparent` header follow the decision of the client. `OTEL_TRACES_SAMPLER_ARG` takes precedence.'
+      doc:
+        'Fraction of requests to trace, from 0 to 1. If a request has a `traceparent` header, the peer follows the ' +
+        'sampling decision of the client. `OTEL_TRACES_SAMPLER_ARG` takes precedence.'
     }),
     service_name: option(text, {
       default: 'cluster-daemon',

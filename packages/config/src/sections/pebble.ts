@@ -9,7 +9,9 @@ export const pebbleSection = section({
   key: 'pebble',
   env: 'CLUSTER_PEBBLE',
   goStruct: 'jsonConfig',
-  doc: 'A datastore of the Go release, which is copied to LevelDB when this peer first starts in its directory.',
+  doc:
+    'The Pebble datastore of the Go release. When the peer first starts in an existing peer directory, it migrates ' +
+    'the data to LevelDB.',
   options: {
     folder: option(path, {
       default: 'pebble',

@@ -8,22 +8,25 @@ export type PluginConfig = ConfigOf<typeof allocatorPluginSection>
 const options = {
   module: option(text, {
     default: '',
-    doc: 'Path of an ECMAScript module, relative to the configuration directory.'
+    doc: 'Path of the ECMAScript module that implements the plugin, relative to the peer directory.'
   }),
   options: option(anything, {
     default: null,
     absent: 'zero',
     written: 'filled',
-    doc: 'Passed to the module.'
+    doc: 'Options that the peer passes to the plugin.'
   })
 }
 
 export const allocatorPluginSection = pluginSection(
   'allocator',
-  'A module that allocates pins to peers, instead of `balanced`.'
+  'Configures a plugin that replaces the `balanced` allocator.'
 )
 
-export const informerPluginSection = pluginSection('informer', 'A module that publishes a further metric.')
+export const informerPluginSection = pluginSection(
+  'informer',
+  'Configures a plugin that publishes an additional metric.'
+)
 
 /** Section of a user's module. Error messages include the group, since both groups have a component `plugin`. */
 function pluginSection(part: 'allocator' | 'informer', doc: string): Section<typeof options> {
@@ -32,7 +35,7 @@ function pluginSection(part: 'allocator' | 'informer', doc: string): Section<typ
     env: `CLUSTER_${part.toUpperCase()}PLUGIN`,
     goStruct: 'jsonConfig',
     byHand: true,
-    doc: `${doc} A Go peer ignores this section.`,
+    doc: `${doc} The Go release ignores this section.`,
     options,
     checks: [
       {

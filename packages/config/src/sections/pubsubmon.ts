@@ -9,14 +9,14 @@ export const pubsubmonSection = section({
   key: 'pubsubmon',
   env: 'CLUSTER_PUBSUBMON',
   goStruct: 'jsonConfig',
-  doc: 'Metrics received from other peers.',
+  doc: 'Configures the monitor, which collects the metrics that other peers publish.',
   options: {
     check_interval: option(duration, {
       default: 15_000,
       absent: 'zero',
       unreadable: 'zero',
       ...above0('pubsubmon.check_interval too low'),
-      doc: 'Interval at which expired metrics are looked for, to detect peers that are down.'
+      doc: 'How often the monitor checks for expired metrics to detect peers that are down.'
     })
   }
 })

@@ -9,17 +9,19 @@ export const raftSection = section({
   key: 'raft',
   env: 'CLUSTER_RAFT',
   goStruct: 'jsonConfig',
-  doc: 'Consensus with an elected leader and a fixed set of peers.',
+  doc: 'Configures Raft consensus, which has an elected leader and explicit membership.',
   options: {
     data_folder: option(path, {
       default: '',
       written: 'filled',
-      doc: 'Directory of the log and the snapshots, absolute or relative to the working directory. Empty: `raft` in the peer directory.'
+      doc:
+        'Directory for the Raft log and snapshots. Unlike other paths, a relative path is resolved against the ' +
+        'working directory. If empty, the peer uses `raft` in the peer directory.'
     }),
     init_peerset: option(lenientPeers, {
       default: [],
       absent: 'zero',
-      doc: 'Peer IDs of the members of a new cluster.'
+      doc: 'Peer IDs of the initial members of a new cluster.'
     }),
     wait_for_leader_timeout: option(positiveDuration, {
       default: 15_000,
@@ -37,7 +39,7 @@ export const raftSection = section({
       default: 1,
       absent: 'zero',
       ...notBelow0('commit_retries is invalid'),
-      doc: 'Number of retries of a failed commit.'
+      doc: 'Number of times that the peer retries a failed commit.'
     }),
     commit_retry_delay: option(positiveDuration, {
       default: 200,
@@ -58,33 +60,35 @@ export const raftSection = section({
     heartbeat_timeout: option(duration, {
       default: 1000,
       unreadable: 'default',
-      doc: 'Time without a message of the leader after which an election starts.'
+      doc: 'How long a peer waits without hearing from the leader before it starts an election.'
     }),
     election_timeout: option(duration, {
       default: 1000,
       unreadable: 'default',
-      doc: 'Time after which an election without a winner is repeated.'
+      doc: 'How long a candidate waits for votes before it starts a new election.'
     }),
     commit_timeout: option(duration, {
       default: 50,
       unreadable: 'default',
-      doc: 'Time without changes after which the leader sends its commit index.'
+      doc: 'How long an idle leader waits before it sends its commit index to the other peers.'
     }),
     max_append_entries: option(int, { default: 64, doc: 'Maximum number of log entries in one message.' }),
     trailing_logs: option(uint, { default: 10_240, doc: 'Number of log entries kept after a snapshot.' }),
     snapshot_interval: option(duration, {
       default: 120_000,
       unreadable: 'default',
-      doc: 'Has no effect: `snapshot_threshold` is checked after each change.'
+      doc: 'Has no effect, because the peer checks `snapshot_threshold` after every change.'
     }),
     snapshot_threshold: option(uint, {
       default: 8192,
-      doc: 'Number of new log entries that triggers a snapshot. At least a tenth of the number of pins is used.'
+      doc:
+        'Number of new log entries that triggers a snapshot. For large pinsets, the threshold is raised to one ' +
+        'tenth of the number of pins.'
     }),
     leader_lease_timeout: option(duration, {
       default: 500,
       unreadable: 'default',
-      doc: 'Time after which a leader without contact to a majority steps down.'
+      doc: 'How long a leader can be out of contact with a quorum before it steps down.'
     })
   }
 })

@@ -9,18 +9,22 @@ export const statelessSection = section({
   key: 'stateless',
   env: 'CLUSTER_STATELESS',
   goStruct: 'jsonConfig',
-  doc: 'The pin tracker, which pins content on the IPFS node.',
+  doc: 'Configures the pin tracker, which queues pin and unpin operations for the IPFS node.',
   options: {
     max_pin_queue_size: option(int, {
       default: 1_000_000,
       written: 'changed',
       ...above0('statelesstracker.max_pin_queue_size too low'),
-      doc: 'Maximum length of the pin queue. Further pins fail, and are retried when half of the queue is free.'
+      doc:
+        'Maximum length of the pin queue. Pins that do not fit fail, and the peer retries them when the queue is ' +
+        'half empty.'
     }),
     concurrent_pins: option(int, {
       default: 10,
       ...above0('statelesstracker.concurrent_pins is too low'),
-      doc: 'Number of pins at the same time. Higher is faster if the IPFS node and the network can keep up.'
+      doc:
+        'Number of pin operations that run concurrently. Higher values are faster if the IPFS node and the network ' +
+        'can keep up.'
     }),
     priority_pin_max_age: option(duration, {
       default: 86_400_000,
@@ -36,7 +40,10 @@ export const statelessSection = section({
       default: 10_000,
       written: 'changed',
       ...notBelow0('statelesstracker.audit_interval is invalid'),
-      doc: 'Minimum time between two comparisons of 500 pins with the IPFS node. If one is missing, all missing pins are queued. 0: only `cluster.pin_recover_interval` finds them.'
+      doc:
+        'Minimum time between background audits. Each audit checks that 500 pins are still on the IPFS node. If a ' +
+        'pin is missing, the peer queues all missing pins again. If 0, missing pins are detected only at ' +
+        '`cluster.pin_recover_interval`.'
     })
   }
 })

@@ -10,7 +10,7 @@ export interface DrainForecast {
   readonly free: number
   /** Used bytes of the drained peer. */
   readonly used: number
-  /** Number of pins that cannot move, since they have a copy on each of the other peers. */
+  /** Number of pins that cannot move, since they have a replica on each of the other peers. */
   readonly stuck: number
 }
 

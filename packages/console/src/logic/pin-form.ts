@@ -26,7 +26,7 @@ function localTime(time: number): string {
 }
 
 /**
- * First field that the user has edited, and that somebody else has changed to another value meanwhile.
+ * First field that the user has edited, and that another user has changed to another value meanwhile.
  *
  * @param before - the form when the user began
  * @param current - the form of the pin as it is now

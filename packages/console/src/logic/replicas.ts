@@ -1,7 +1,7 @@
 import { plainReason } from '@ipfs-cluster/api'
 import type { GlobalPinInfo, PeerId, TrackerStatus } from '@ipfs-cluster/api'
 
-/** Condition of a copy of a pin on one peer. */
+/** Condition of a replica of a pin on one peer. */
 type ReplicationCondition = 'there' | 'busy' | 'failed' | 'missing'
 
 const CONDITIONS: Readonly<Record<TrackerStatus, ReplicationCondition | undefined>> = {
@@ -20,7 +20,7 @@ const CONDITIONS: Readonly<Record<TrackerStatus, ReplicationCondition | undefine
   unexpectedly_unpinned: 'failed'
 }
 
-export interface Copy {
+export interface Replica {
   readonly peer: PeerId
   readonly peername: string
   readonly state: ReplicationCondition
@@ -32,26 +32,26 @@ export function codedStateOf({ peerMap }: GlobalPinInfo): 'degraded' | 'unreadab
   return (['degraded', 'unreadable'] as const).find((state) => first?.error.startsWith(`${state}: `))
 }
 
-/** Copies that a pin should have, one for each peer that it is allocated to. Peers without a copy are left out. */
-export function replicasOf({ allocations, peerMap }: GlobalPinInfo): readonly Copy[] {
+/** Replicas that a pin should have, one for each peer that it is allocated to. Peers without a replica are left out. */
+export function replicasOf({ allocations, peerMap }: GlobalPinInfo): readonly Replica[] {
   const allocated = new Set(allocations)
-  const replicas = Object.entries(peerMap).flatMap(([peer, { peername, status }]): Copy[] => {
+  const replicas = Object.entries(peerMap).flatMap(([peer, { peername, status }]): Replica[] => {
     const state = CONDITIONS[status]
-    // A peer that does not respond may also be one without a copy.
+    // A peer that does not respond may also be one without a replica.
     if (state === undefined || (allocated.size > 0 && !allocated.has(peer) && state !== 'there')) return []
     return [{ peer, peername, state }]
   })
-  // Lists have no entry for peers that are gone.
+  // Lists have no entry for peers that are down.
   const down = [...allocated].filter((peer) => !(peer in peerMap))
-  return [...replicas, ...down.map((peer): Copy => ({ peer, peername: '', state: 'missing' }))]
+  return [...replicas, ...down.map((peer): Replica => ({ peer, peername: '', state: 'missing' }))]
 }
 
-/** True if a copy is lost or has failed, not if it is on its way. */
+/** True if a replica is lost or has failed, not if it is on its way. */
 export function lacksReplicas(info: GlobalPinInfo): boolean {
   return replicasOf(info).some(({ state }) => state === 'missing' || state === 'failed')
 }
 
-/** Peers that should have a copy and do not respond. Lists have no entry for those that are gone. */
+/** Peers that should have a replica and do not respond. Lists have no entry for those that are down. */
 export function silentPeersOf({ allocations, peerMap }: GlobalPinInfo): readonly PeerId[] {
   const entries = new Map(Object.entries(peerMap))
   return (allocations ?? []).filter((peer) => (entries.get(peer)?.status ?? 'cluster_error') === 'cluster_error')

@@ -4,7 +4,7 @@ import type { Pin } from '@ipfs-cluster/api'
 import { formText } from '../logic/form-text.ts'
 import { changesOf, clashOf, formOfPin } from '../logic/pin-form.ts'
 import type { PinForm } from '../logic/pin-form.ts'
-import { Dialog } from '../parts/dialog.tsx'
+import { Dialog } from '../components/dialog.tsx'
 import { client } from '../state/api.ts'
 import { texts } from '../texts/index.ts'
 

@@ -1,16 +1,16 @@
 import type { JSX } from 'preact'
 import { cidToText } from '@ipfs-cluster/api'
 import type { CodedItemInfo } from '@ipfs-cluster/api'
-import { Data } from '../parts/data.tsx'
-import { PinLink } from '../parts/pin-link.tsx'
-import { State } from '../parts/state.tsx'
+import { Data } from '../components/data.tsx'
+import { PinLink } from '../components/pin-link.tsx'
+import { State } from '../components/state.tsx'
 import { client } from '../state/api.ts'
 import { useLoaded } from '../state/use-loaded.ts'
 import { texts } from '../texts/index.ts'
 
 const MAX_SHOWN = 100
 
-/** Erasure-coded items that have lost shards. @param count - when it changes, they are listed anew */
+/** Erasure-coded items that have lost shards. @param count - when it changes, they are listed again */
 export function CodedAtRisk({ count }: { count: number }): JSX.Element {
   const t = texts.value
   const loaded = useLoaded(loadItems, [client.value, count], { isRenewed: false })

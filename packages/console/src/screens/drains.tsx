@@ -1,8 +1,8 @@
 import type { JSX } from 'preact'
 import type { DrainProgressInfo, PeerId } from '@ipfs-cluster/api'
-import { Bar } from '../parts/bar.tsx'
-import { PeerName } from '../parts/peer-name.tsx'
-import { Untrusted } from '../parts/untrusted.tsx'
+import { Bar } from '../components/bar.tsx'
+import { PeerName } from '../components/peer-name.tsx'
+import { Untrusted } from '../components/untrusted.tsx'
 import { client } from '../state/api.ts'
 import { perform } from '../state/notices.ts'
 import { useLoaded } from '../state/use-loaded.ts'
@@ -10,7 +10,7 @@ import { texts } from '../texts/index.ts'
 
 /** Peers that are being drained, and how far that is. */
 export function Drains({ names }: { names: ReadonlyMap<PeerId, string> }): JSX.Element | null {
-  const t = texts.value.moves
+  const t = texts.value.rebalancing
   const { value: drains = [] } = useLoaded(loadDrains, [client.value])
   if (drains.length === 0) return null
   return (

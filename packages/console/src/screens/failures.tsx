@@ -3,9 +3,9 @@ import { cidToText } from '@ipfs-cluster/api'
 import type { GlobalPinInfo } from '@ipfs-cluster/api'
 import { groupFailures } from '../logic/failures.ts'
 import type { FailureGroup } from '../logic/failures.ts'
-import { Data } from '../parts/data.tsx'
-import { PinLink } from '../parts/pin-link.tsx'
-import { Untrusted } from '../parts/untrusted.tsx'
+import { Data } from '../components/data.tsx'
+import { PinLink } from '../components/pin-link.tsx'
+import { Untrusted } from '../components/untrusted.tsx'
 import { client } from '../state/api.ts'
 import { loadFailures, MAX_FAILURES } from '../state/failures.ts'
 import { perform } from '../state/notices.ts'
@@ -18,7 +18,7 @@ const MAX_SHOWN = 20
 /** Requests to retry pins that are sent at a time. */
 const CONCURRENCY = 4
 
-/** Pins that have failed on some peer, by reason. @param count - when it changes, they are listed anew */
+/** Pins that have failed on some peer, by reason. @param count - when it changes, they are listed again */
 export function Failures({ count }: { count: number }): JSX.Element {
   const loaded = useLoaded(loadFailures, [client.value, count], { isRenewed: false })
   return (

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact'
 import type { ReplicationState } from '@ipfs-cluster/api'
-import { Data } from '../parts/data.tsx'
+import { Data } from '../components/data.tsx'
 import { client } from '../state/api.ts'
 import { linkTo } from '../state/route.ts'
 import { useLoaded } from '../state/use-loaded.ts'
@@ -12,11 +12,11 @@ const MAX_SHOWN = 20
 
 interface LackingReplicasProps {
   readonly state: ReplicationState
-  /** Number of such pins. Listing them reads the pinset, so the list is loaded anew only when it changes. */
+  /** Number of such pins. Listing them reads the pinset, so the list is loaded again only when it changes. */
   readonly count: number
 }
 
-/** The first pins that have lost replicas with peers that are gone. */
+/** The first pins that have lost replicas with peers that are down. */
 export function LackingReplicas({ state, count }: LackingReplicasProps): JSX.Element {
   const loaded = useLoaded(
     (signal) => client.value.statusPage(0, { signal, replicas: [state], limit: MAX_SHOWN }),

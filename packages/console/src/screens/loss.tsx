@@ -1,6 +1,6 @@
 import type { JSX } from 'preact'
 import type { PeerId, Safety } from '@ipfs-cluster/api'
-import { State } from '../parts/state.tsx'
+import { State } from '../components/state.tsx'
 import { client } from '../state/api.ts'
 import { useLoaded } from '../state/use-loaded.ts'
 import { texts } from '../texts/index.ts'

@@ -6,9 +6,9 @@ import { ApiError } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
 import { lacksReplicas } from '../logic/replicas.ts'
 import { formatTime } from '../logic/format.ts'
-import { Replicas } from '../parts/replicas.tsx'
-import { Data } from '../parts/data.tsx'
-import { Untrusted } from '../parts/untrusted.tsx'
+import { Replicas } from '../components/replicas.tsx'
+import { Data } from '../components/data.tsx'
+import { Untrusted } from '../components/untrusted.tsx'
 import { client } from '../state/api.ts'
 import { perform } from '../state/notices.ts'
 import { route } from '../state/route.ts'
@@ -34,7 +34,7 @@ export function PinScreen(): JSX.Element {
 
 function PinOf({ cid }: { cid: CID }): JSX.Element {
   const loaded = useLoaded((signal) => loadPin(cid, signal), [client.value])
-  // The pin as it was when the dialog was opened: what is typed must not be lost if somebody else unpins it.
+  // The pin as it was when the dialog was opened: what is typed must not be lost if another user unpins it.
   const [dialog, setDialog] = useState<{ kind: 'change' | 'remove'; pin: Pin }>()
   const t = texts.value
   const text = cidToText(cid)

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact'
 import type { Overview } from '@ipfs-cluster/api'
 import { verdictOf } from '../logic/verdict.ts'
-import { Data } from '../parts/data.tsx'
+import { Data } from '../components/data.tsx'
 import { client } from '../state/api.ts'
 import { useLoaded } from '../state/use-loaded.ts'
 import { texts } from '../texts/index.ts'

@@ -2,7 +2,7 @@ import { formatAge, formatDistance } from '../logic/format.ts'
 import { clockOffset } from './clock.ts'
 import { refreshes } from './live.ts'
 
-/** `5 min. ago`, for a time of this computer. A component that shows it is rendered anew at each refresh. */
+/** `5 min. ago`, for a time of this computer. A component that shows it is rendered again at each refresh. */
 export function ageOf(time: number): string {
   void refreshes.value
   return formatAge(time, Date.now())

@@ -42,7 +42,7 @@ export function upload(sources: readonly UploadSource[]): void {
   }
 }
 
-/** False for an upload with a file that has changed or is gone: it has to be chosen again. */
+/** False for an upload with a file that was changed or deleted: it has to be chosen again. */
 export function canRetry({ state, entries }: Upload): boolean {
   return state === 'failed' && entries.length > 0
 }

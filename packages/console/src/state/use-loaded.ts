@@ -22,7 +22,7 @@ interface LoadOptions {
 /**
  * Loads data, again whenever it may have changed. One request at a time: a slow peer is not asked more often.
  *
- * @param keys - values that `load` depends on; when one changes, the data is outdated, and loaded anew
+ * @param keys - values that `load` depends on; when one changes, the data is outdated, and loaded again
  */
 export function useLoaded<T>(
   load: (signal: AbortSignal) => Promise<T>,

@@ -54,7 +54,7 @@ export const de: Texts = {
     add: 'Hinzufügen',
     problems: 'Probleme',
     peers: 'Peers',
-    moves: 'Umzüge',
+    rebalancing: 'Umverteilung',
     logs: 'Protokoll',
     settings: 'Einstellungen'
   },
@@ -144,7 +144,7 @@ export const de: Texts = {
     done: {
       maintenance: (name) => `${name} ist in Wartung.`,
       cordon: (name) => `${name} bekommt keine neuen Pins.`,
-      drain: (name) => `${name} wird geräumt. Der Fortschritt steht unter Umzüge.`,
+      drain: (name) => `${name} wird geräumt. Der Fortschritt steht unter Umverteilung.`,
       uncordon: (name) => `${name} ist wieder in Betrieb.`
     }
   },
@@ -202,7 +202,7 @@ export const de: Texts = {
     fields: {
       name: 'Name',
       min: 'Mindestens',
-      max: 'Kopien',
+      max: 'Höchstens',
       expiry: 'Läuft ab',
       metadata: 'Metadaten'
     },
@@ -266,7 +266,7 @@ export const de: Texts = {
     pin: 'Pinnen',
     pinned: 'Gepinnt: die Peers holen den Inhalt jetzt.'
   },
-  moves: {
+  rebalancing: {
     rebalance: 'Belegten Platz ausgleichen',
     plan: 'Plan machen',
     planned: 'Das würde umziehen. Noch ist nichts geändert.',

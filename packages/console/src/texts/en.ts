@@ -10,23 +10,27 @@ function pins(number: number): string {
   return count(number, 'pin', 'pins')
 }
 
+function pinsAre(number: number): string {
+  return count(number, 'pin is', 'pins are')
+}
+
 const statuses: Record<TrackerStatus, string> = {
   undefined: 'unknown',
-  cluster_error: 'peer does not respond',
+  cluster_error: 'peer unreachable',
   pin_error: 'failed',
   unpin_error: 'unpin failed',
   pinned: 'pinned',
   pinning: 'pinning',
   unpinning: 'unpinning',
   unpinned: 'not pinned',
-  remote: 'no copy here',
+  remote: 'not allocated',
   pin_queued: 'queued',
   unpin_queued: 'unpin queued',
-  sharded: 'in shards',
-  unexpectedly_unpinned: 'lost by its IPFS node'
+  sharded: 'sharded',
+  unexpectedly_unpinned: 'missing from IPFS node'
 }
 
-const PEER_STATES: Readonly<Record<string, string>> = { up: 'up', unreachable: 'does not respond', down: 'down' }
+const PEER_STATES: Readonly<Record<string, string>> = { up: 'up', unreachable: 'unreachable', down: 'down' }
 
 const SCHEDULING_LABELS: Readonly<Record<string, string>> = {
   maintenance: 'under maintenance',
@@ -40,10 +44,10 @@ export const en = {
   actions: 'Actions',
   cancel: 'Cancel',
   close: 'Close',
-  loading: 'Loading …',
-  noResponse: 'The peer of this page does not respond. Start it again, or open the console of another peer.',
-  skip: 'Skip to the content',
-  timeout: 'The peer took too long to respond. Try again, or look at its log.',
+  loading: 'Loading…',
+  noResponse: 'Cannot connect to this peer. Restart it, or open the console of another peer.',
+  skip: 'Skip to content',
+  timeout: 'The peer took too long to respond. Try again, or check its log.',
   shownAsOf: (age: string) => `Last update: ${age}.`,
   asOf: (age: string) => `as of ${age}`,
   replicasOf: (there: number, wanted: number) => `${there} of ${wanted}`,
@@ -57,58 +61,57 @@ export const en = {
     add: 'Add',
     problems: 'Problems',
     peers: 'Peers',
-    moves: 'Moves',
+    rebalancing: 'Rebalancing',
     logs: 'Logs',
     settings: 'Settings'
   },
   login: {
     title: 'Log in',
-    user: 'User',
+    user: 'Username',
     password: 'Password',
     action: 'Log in',
-    refused: 'User or password is wrong.',
-    hint: 'Users are set in restapi.basic_auth_credentials of service.json.',
-    expired: 'Your login has expired',
-    kept: 'Log in to continue. Uploads go on, and nothing that you typed is lost.',
-    repeat: 'Your login had expired. Log in, then do it again.'
+    refused: 'Incorrect username or password.',
+    hint: 'Users are set in restapi.basic_auth_credentials in service.json.',
+    expired: 'Your session has expired',
+    kept: 'Log in to continue. Your uploads and unsaved changes are kept.',
+    repeat: 'Your session has expired. Log in and try again.'
   },
   verdicts: {
     empty: 'Nothing is pinned yet.',
-    safe: (number: number) => `All replicas of ${pins(number)} are there.`,
-    reduced: (number: number) =>
-      `${pins(number)} ${number === 1 ? 'has' : 'have'} enough replicas, but fewer than allocated.`,
-    uncertain: (number: number) => `The replicas of ${pins(number)} are not known.`,
-    atRisk: (number: number) => `${pins(number)} ${number === 1 ? 'has' : 'have'} too few replicas.`,
-    unavailable: (number: number) => `${pins(number)} ${number === 1 ? 'has' : 'have'} no copy left.`
+    safe: (number: number) => `${pinsAre(number)} fully replicated.`,
+    reduced: (number: number) => `${pins(number)} ${number === 1 ? 'has' : 'have'} fewer replicas than desired.`,
+    uncertain: (number: number) => `The replica count of ${pins(number)} is unknown.`,
+    atRisk: (number: number) => `${pinsAre(number)} under-replicated.`,
+    unavailable: (number: number) => `${pinsAre(number)} unavailable.`
   },
   lacking: {
-    unavailable: (number: number) => `${pins(number)} without a copy`,
-    under_replicated: (number: number) => `${pins(number)} with too few replicas`,
-    reduced: (number: number) => `${pins(number)} with fewer replicas than wanted`,
-    uncertain: (number: number) => `${pins(number)} with unknown replicas`
+    unavailable: (number: number) => `${pins(number)} unavailable`,
+    under_replicated: (number: number) => `${pins(number)} under-replicated`,
+    reduced: (number: number) => `${pins(number)} with fewer replicas than desired`,
+    uncertain: (number: number) => `${pins(number)} with an unknown replica count`
   },
   overview: {
     start: 'Add a file, or pin content by its CID',
-    showProblems: 'Show the problems',
+    showProblems: 'Show problems',
     peersUp: (up: number, all: number) => `${up} of ${count(all, 'peer', 'peers')} up`,
     pinsWithReplicas: (number: number, replicas: number) =>
-      `${pins(number)} with ${count(replicas, 'copy', 'replicas')}`,
+      `${pins(number)} with ${count(replicas, 'replica', 'replicas')}`,
     pinsEverywhere: (number: number) => `${pins(number)} on every peer`,
     clocks: (difference: string) =>
-      `The clocks of this computer and of the peer differ by ${difference}: set the wrong one. Ages are by the peer's clock.`
+      `Clock skew: this computer and the peer differ by ${difference}. Synchronize their clocks.`
   },
   checks: {
-    title: 'Checks',
+    title: 'Health checks',
     passed: (number: number) => `${count(number, 'check', 'checks')} passed`
   },
   work: {
     title: 'In progress',
-    nothing: 'Nothing.',
+    nothing: 'The cluster is idle.',
     pins: (number: number) => `${pins(number)} in progress or queued`,
     repair: (done: number, left: number) =>
       `Replacing lost replicas: ${formatCount(done)} done, ${formatCount(left)} left`,
     rebalance: (done: number, total: number) => `Rebalancing: ${formatCount(done)} of ${formatCount(total)} pins moved`,
-    sync: (missing: number) => `Fetching changes of other peers: ${formatCount(missing)} missing`
+    sync: (missing: number) => `Fetching changes from other peers: ${formatCount(missing)} missing`
   },
   peers: {
     name: 'Peer',
@@ -123,61 +126,61 @@ export const en = {
     manageNamed: (name: string) => `Manage ${name}`,
     used: (used: string, total: string) => `${used} of ${total}`,
     usedWithoutLimit: (used: string) => `${used}, no limit`,
-    distrusts: (names: readonly string[]) => `ignores changes of ${names.join(', ')}`
+    distrusts: (names: readonly string[]) => `ignores changes from ${names.join(', ')}`
   },
   losses: {
-    title: 'If it fails',
-    none: 'no pin is affected',
+    title: 'Impact of failure',
+    none: 'no pins affected',
     unknown: 'unknown',
-    underReplicated: (number: number) => `${pins(number)} with too few replicas`,
+    underReplicated: (number: number) => `${pins(number)} under-replicated`,
     unavailable: (number: number) => `${pins(number)} unavailable`
   },
   manage: {
     title: (name: string) => `Manage ${name}`,
-    duration: 'For how long (2h, 3d); empty: until you end it',
+    duration: 'Duration (optional), such as 2h or 3d',
     actions: {
       maintenance: 'Start maintenance',
       cordon: 'Cordon',
       drain: 'Drain',
-      uncordon: 'Back to service'
+      uncordon: 'Return to service'
     },
     meanings: {
-      maintenance: (number: number) => `It will be offline for a while: its ${pins(number)} are not copied elsewhere.`,
-      cordon: (number: number) => `It keeps its ${pins(number)}, and gets no new ones.`,
-      drain: (number: number) => `Its ${pins(number)} move to other peers, so that it can be removed.`,
-      uncordon: () => 'It gets pins again. Pins that were moved stay where they are.'
+      maintenance: (number: number) => `While the peer is down, its ${pinsAre(number)} not reallocated.`,
+      cordon: (number: number) => `The peer keeps its ${pins(number)} but receives no new pins.`,
+      drain: (number: number) => `Moves ${pins(number)} to other peers so that you can remove this peer.`,
+      uncordon: () => 'The peer receives new pins again. Pins that have moved do not move back.'
     },
     done: {
       maintenance: (name: string) => `${name} is under maintenance.`,
-      cordon: (name: string) => `${name} gets no new pins.`,
-      drain: (name: string) => `${name} is being drained. See Moves for the progress.`,
+      cordon: (name: string) => `${name} is cordoned.`,
+      drain: (name: string) => `${name} is being drained. See Rebalancing for progress.`,
       uncordon: (name: string) => `${name} is back in service.`
     }
   },
   effects: {
-    whileOff: 'While it is off:',
+    whileOff: 'While the peer is down:',
     drain: (number: number, peers: number, free: string, used: string) =>
-      `${pins(number)}, up to ${used}, will move to ${count(peers, 'peer', 'peers')} with ${free} free.`,
+      `${pins(number)} (up to ${used}) will move to ${count(peers, 'peer', 'peers')} with ${free} free.`,
     stuck: (number: number) =>
-      `${pins(number)} cannot move: each of the other peers has a copy already. Add a peer, or lower their number of replicas.`,
-    full: 'The other peers have too little space. Add a peer, or unpin something.',
-    beforeDrained: 'If you stop it before it is drained:'
+      `${pins(number)} cannot move: all other peers already have a replica. Add a peer or use fewer replicas.`,
+    full: 'The other peers do not have enough space. Add a peer or remove some pins.',
+    beforeDrained: 'If you stop the peer before the drain finishes:'
   },
   pins: {
     name: 'Name',
     replicas: 'Replicas',
     created: 'Added',
     cid: 'CID',
-    unnamed: 'without a name',
-    none: 'There are no such pins.',
-    search: 'Name, CID, or key=value of the metadata',
+    unnamed: 'unnamed',
+    none: 'No pins found.',
+    search: 'Name, CID or metadata (key=value)',
     find: 'Search',
-    silent: (names: readonly string[]) => `${names.join(', ')} ${names.length === 1 ? 'does' : 'do'} not respond`,
+    silent: (names: readonly string[]) => `${names.join(', ')} ${names.length === 1 ? 'is' : 'are'} unreachable`,
     only: {
-      uncertain: 'Only pins with unknown replicas.',
-      unavailable: 'Only pins without a copy.',
-      under_replicated: 'Only pins with too few replicas.',
-      reduced: 'Only pins with fewer replicas than wanted.'
+      uncertain: 'Showing only pins with an unknown replica count.',
+      unavailable: 'Showing only unavailable pins.',
+      under_replicated: 'Showing only under-replicated pins.',
+      reduced: 'Showing only pins with fewer replicas than desired.'
     },
     all: 'Show all pins',
     pages: 'Pages',
@@ -186,36 +189,36 @@ export const en = {
     next: 'Next page'
   },
   pin: {
-    badCid: 'This is not a CID.',
+    badCid: 'This is not a valid CID.',
     notPinned: 'This CID is not in the pinset.',
     why: 'Reason',
     retry: 'Retry',
-    retried: 'Failed replicas are tried again.',
-    change: 'Change …',
-    changeTitle: 'Change the pin',
-    changed: 'The pin is changed.',
+    retried: 'Retrying failed replicas.',
+    change: 'Edit…',
+    changeTitle: 'Edit pin',
+    changed: 'Pin updated.',
     save: 'Save',
     remove: 'Unpin',
-    removeTitle: 'Unpin this item?',
-    removeMeaning: 'All peers may delete their replicas. Without another copy the content is lost.',
-    removed: 'The item is unpinned.',
+    removeTitle: 'Unpin this content?',
+    removeMeaning: 'All peers may delete their replicas. The content will be lost unless you have another copy.',
+    removed: 'Pin removed.',
     created: 'Added',
     expires: 'Expires',
     never: 'never',
-    wantedReplicas: 'Wanted replicas',
+    wantedReplicas: 'Desired replicas',
     everywhere: 'on every peer',
     range: (min: number, max: number) => (min === max ? formatCount(max) : `${min} to ${max}`),
     fields: {
       name: 'Name',
-      min: 'Fewest replicas',
-      max: 'Replicas',
+      min: 'Minimum replicas',
+      max: 'Maximum replicas',
       expiry: 'Expires',
       metadata: 'Metadata'
     },
     clash: (field: string, value: string) =>
-      `Somebody has changed this meanwhile: “${field}” is now “${value}”. Save again to replace it.`,
-    everywhereHint: '-1 for both: a copy on every peer.',
-    metadataHint: 'One key=value on each line.',
+      `The pin changed while you were editing: “${field}” is now “${value}”. Save again to overwrite it.`,
+    everywhereHint: 'Set both to -1 to pin on every peer.',
+    metadataHint: 'Enter one key=value pair per line.',
     blocks: (blocks: string) => `${blocks} blocks so far`,
     nextTry: (when: string) => `next attempt ${when}`
   },
@@ -224,29 +227,29 @@ export const en = {
     up: 'Up',
     empty: 'The directory is empty.',
     image: 'Content of this pin',
-    first: (size: string) => `The first ${size}.`,
-    firstEntries: (number: number) => `The first ${formatCount(number)} entries.`,
-    other: (command: string) => `This file is neither a text nor a picture that can be shown. Save it with: ${command}`
+    first: (size: string) => `Showing the first ${size}.`,
+    firstEntries: (number: number) => `Showing the first ${formatCount(number)} entries.`,
+    other: (command: string) => `No preview is available. To download the file, run: ${command}`
   },
   coded: {
-    title: (number: number) => `${count(number, 'erasure-coded item', 'erasure-coded items')} at risk`,
+    title: (number: number) => `${count(number, 'erasure-coded pin', 'erasure-coded pins')} at risk`,
     states: {
       healthy: 'erasure-coded, healthy',
       degraded: 'erasure-coded, degraded',
       unreadable: 'erasure-coded, unreadable'
     },
-    crowded: (tolerated: number, promised: number) => `tolerates ${tolerated} of ${promised} lost peers`,
+    crowded: (tolerated: number, promised: number) => `tolerates ${tolerated} of ${promised} peer failures`,
     margin: (margin: number) =>
-      margin < 0 ? 'cannot be read until peers come back' : `can lose ${count(margin, 'more shard', 'more shards')}`
+      margin < 0 ? 'cannot be read until peers are back up' : `can lose ${count(margin, 'more shard', 'more shards')}`
   },
   problems: {
-    none: 'No pin has failed or lost a copy.',
+    none: 'No pins have failed or lost a replica.',
     all: (number: number) => `Show all ${formatCount(number)}`,
     failed: (number: number) => `${pins(number)} failed`,
     failedOn: 'Failed on',
-    first: (number: number) => `These are the first ${formatCount(number)} failed pins.`,
+    first: (number: number) => `Showing the first ${formatCount(number)} failed pins.`,
     retry: 'Retry',
-    retried: (number: number) => `${pins(number)} will be tried again.`,
+    retried: (number: number) => `${pins(number)} will be retried.`,
     more: (number: number) => `and ${formatCount(number)} more`
   },
   add: {
@@ -261,30 +264,29 @@ export const en = {
     removeNamed: (name: string) => `Cancel or hide ${name}`,
     retry: 'Retry',
     retryNamed: (name: string) => `Retry ${name}`,
-    changed: (name: string) => `${name} has changed since you chose it, so it was not added. Choose it again.`,
-    changedMeanwhile: (name: string) =>
-      `${name} has changed while it was sent, so this may be a mixture of both versions. Choose it again.`,
+    changed: (name: string) => `${name} was not added because it changed after you chose it. Choose it again.`,
+    changedMeanwhile: (name: string) => `${name} changed during the upload and may be inconsistent. Choose it again.`,
     pinTitle: 'Pin content from the IPFS network',
     path: 'CID or path',
     pin: 'Pin',
-    pinned: 'It is pinned: the peers fetch it now.'
+    pinned: 'Pin added. The peers are fetching the content.'
   },
-  moves: {
-    rebalance: 'Even out the used space',
-    plan: 'Make a plan',
-    planned: 'This is what would be moved. Nothing has changed yet.',
-    balanced: 'The peers are equally full: there is nothing to move.',
+  rebalancing: {
+    rebalance: 'Balance storage across peers',
+    plan: 'Create plan',
+    planned: 'Review the plan. No pins have moved yet.',
+    balanced: 'Storage is balanced. There is nothing to move.',
     before: 'Now',
     after: 'After',
-    moveCount: (number: number) => `${pins(number)} to move. A copy is removed when the new one is there.`,
+    moveCount: (number: number) => `${pins(number)} to move. Each old replica is kept until the new replica is pinned.`,
     shown: (number: number) => `Show ${count(number, 'move', 'moves')}`,
-    apply: 'Start moving',
-    started: 'The pins are being moved.',
+    apply: 'Start rebalancing',
+    started: 'Rebalancing started.',
     stop: 'Stop',
-    stopped: 'Stopped.',
-    last: (done: number, total: number, failed: number) => `Last time: ${done} of ${total} moved, ${failed} failed.`,
+    stopped: 'Rebalancing stopped.',
+    last: (done: number, total: number, failed: number) => `Last run: ${done} of ${total} moved, ${failed} failed.`,
     drains: 'Drains',
-    drained: 'drained: the peer can be removed',
+    drained: 'drained, safe to remove',
     left: (number: number) => `${pins(number)} left`
   },
   logs: {
@@ -293,18 +295,18 @@ export const en = {
     level: 'Level',
     component: 'Component',
     message: 'Message',
-    hint: (component: string) => `Requests to the API are shown if you search for ${component}.`,
-    levels: 'Log more or less',
-    levelsHint: 'Until the peer stops. Its configuration is not changed.',
-    all: 'all components',
+    hint: (component: string) => `To show API requests, search for ${component}.`,
+    levels: 'Change log levels',
+    levelsHint: 'Changes last until the peer restarts.',
+    all: 'All components',
     setLevel: 'Set',
     levelSet: (component: string, level: string) => `${component}: ${level}`
   },
   settings: {
-    console: 'This page',
+    console: 'Console',
     language: 'Language',
-    theme: 'Colours',
-    themes: { '': 'as the system', light: 'light', dark: 'dark' },
+    theme: 'Theme',
+    themes: { '': 'System', light: 'Light', dark: 'Dark' },
     shortcuts: 'Keyboard shortcuts',
     peer: 'This peer',
     find: 'Search',
@@ -315,11 +317,11 @@ export const en = {
   },
   keys: {
     title: 'Keyboard shortcuts',
-    search: 'search pins',
-    rows: 'next and previous row',
-    open: 'open the row',
-    go: (screen: string) => `go to ${screen}`,
-    help: 'this list'
+    search: 'Search pins',
+    rows: 'Next or previous row',
+    open: 'Open the selected row',
+    go: (screen: string) => `Go to ${screen}`,
+    help: 'Show keyboard shortcuts'
   }
 }
 

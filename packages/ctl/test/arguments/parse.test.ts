@@ -27,7 +27,7 @@ describe('readPath', () => {
 
 describe('hints for invalid CIDs', () => {
   it.each([
-    [CID.slice(1), 'Give a CID such as'],
+    [CID.slice(1), 'Use a CID such as'],
     [CID.slice(0, -1), 'a CID that begins with Qm has 46 characters, this one has 45'],
     [`/ipfs/${CID}x/a/b`, 'a CID that begins with Qm has 46 characters, this one has 47']
   ])('%s', (text, hint) => {

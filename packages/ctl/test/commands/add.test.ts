@@ -109,7 +109,7 @@ describe('add', () => {
     [['--data-shards', '6'], 'need --erasure'],
     [
       ['--redundancy', 'strong', '--erasure'],
-      'redundancy strong is the code of 6 data and 3 parity shards, not 4 and 2'
+      'redundancy strong uses 6 data and 3 parity shards, not 4 and 2'
     ]
   ])('rejects %j', async (flags, reason) => {
     const { status, stderr } = await run(['add', ...flags, file])

@@ -93,7 +93,7 @@ describe('peers drain', () => {
     await using peer = await cannedPeer(() => ({ status: 404, document: { code: 404, message: 'not found' } }))
     const { status, stdout, stderr } = await run(['--host', peer.host, 'peers', 'drain', PEER])
     expect({ status, stdout }).toEqual({ status: 2, stdout: 'An error occurred:\n  Code: 404\n  Message: not found\n' })
-    expect(stderr).toMatch(/^hint: This peer does not offer it: it may run the Go release/)
+    expect(stderr).toMatch(/^hint: The peer may run the Go release/)
   })
 
   it.each([[['drain']], [['drain', 'x']], [['drain', PEER, OTHER]], [['drain', '--stop', '--wait', PEER]]])(
@@ -176,7 +176,7 @@ describe('peers rm', () => {
       status: 2,
       stdout: `An error occurred:\n  Code: 500\n  Message: ${message}\n`
     })
-    expect(stderr).toMatch(/^hint: With CRDT a peer is taken away by stopping its daemon\. .*peers drain/)
+    expect(stderr).toMatch(/^hint: To remove a CRDT peer, .*peers drain.*stop its daemon/)
   })
 })
 

@@ -75,9 +75,9 @@ describe('status', () => {
     const words = ['--host', peer.host, 'status']
     const text = await run(words)
     expect(text.stdout.split(error)).toHaveLength(3)
-    expect(text.stderr).toBe('peer0: the IPFS node is down (nothing listens at 127.0.0.1:5001), 2 times\n')
+    expect(text.stderr).toBe('peer0: the IPFS node is down (nothing is listening on 127.0.0.1:5001), 2 times\n')
     const table = await run(['--enc', 'table', ...words])
-    expect(table.stdout).toContain('  the IPFS node is down (nothing listens at 127.0.0.1:5001)\n')
+    expect(table.stdout).toContain('  the IPFS node is down (nothing is listening on 127.0.0.1:5001)\n')
     expect(table.stdout).not.toContain('/api/v0/')
   })
 

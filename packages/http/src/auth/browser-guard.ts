@@ -58,7 +58,10 @@ export class BrowserGuard {
     if ((!isChange || cors.allowsChange(method, origin)) && (!isExtension || cors.lists(origin))) return undefined
     const methods = isChange ? `, and ${method} to ${section}.cors_allowed_methods,` : ''
     const page = origin === '' ? 'another origin' : origin
-    return `refused a web page of ${page}: add its origin to ${section}.cors_allowed_origins${methods} to allow it`
+    return (
+      `rejected a cross-origin request from ${page}: add the origin to ${section}.cors_allowed_origins${methods} ` +
+      'to allow it'
+    )
   }
 }
 

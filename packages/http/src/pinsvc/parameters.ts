@@ -28,7 +28,7 @@ const META_ENTRY = /^meta\[(.*)\]$/s
 
 export const requestIdParameter: PathParameter<CID> = {
   type: 'cid',
-  doc: 'Request ID of a pin: its CID',
+  doc: 'Request ID of the pin, which is its CID',
   read: (text) => parseArgument('error decoding requestID', () => parseCid(text))
 }
 
@@ -36,11 +36,16 @@ export const listQuery: QueryGroup<ListQuery> = {
   parameters: [
     { name: 'cid', type: 'cid', list: true, doc: 'CIDs of the pins' },
     { name: 'name', type: 'string', doc: `Name of the pins, up to ${MAX_NAME} characters` },
-    { name: 'match', type: 'string', choices: MATCHES, default: 'exact', doc: 'Comparison of the name' },
+    { name: 'match', type: 'string', choices: MATCHES, default: 'exact', doc: 'How to match the name' },
     { name: 'status', type: 'string', list: true, choices: PINSVC_STATUSES, doc: 'Statuses of the pins' },
     { name: 'before', type: 'time', doc: 'Only pins created before this time' },
     { name: 'after', type: 'time', doc: 'Only pins created after this time' },
-    { name: 'limit', type: 'integer', default: DEFAULT_LIMIT, doc: `Largest number of pins, up to ${MAX_LIMIT}` },
+    {
+      name: 'limit',
+      type: 'integer',
+      default: DEFAULT_LIMIT,
+      doc: `Maximum number of pins to return, up to ${MAX_LIMIT}`
+    },
     { name: 'meta', type: 'string', doc: 'Metadata entries of the pins: a JSON object of strings' },
     { name: 'meta[<key>]', type: 'string', doc: 'Metadata entry of the pins' }
   ],

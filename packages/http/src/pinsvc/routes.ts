@@ -30,7 +30,7 @@ export const pinsvcRoutes: readonly Route<PinningService>[] = [
     path: '/pins',
     summary: 'Lists pins, newest first',
     query: { query: listQuery },
-    responses: [{ status: 200, doc: 'A page of pins, and the number of all' }],
+    responses: [{ status: 200, doc: 'A page of pins and the total count' }],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
     handle: async (service, { query }, { signal }) => document(encodePinResults(await service.list(query, { signal })))
   }),
@@ -60,7 +60,7 @@ export const pinsvcRoutes: readonly Route<PinningService>[] = [
     name: 'replacePinByRequestId',
     method: 'POST',
     path: '/pins/{requestid}',
-    summary: 'Replaces a pin with one for another CID; options that the body leaves out stay as they are',
+    summary: 'Replaces a pin with a pin for another CID. Options that the body omits are unchanged',
     params: { requestid: requestIdParameter },
     body: PIN,
     responses: [{ status: 202, doc: 'The new pin' }],

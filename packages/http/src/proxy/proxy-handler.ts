@@ -142,7 +142,7 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
     if (denied !== undefined) return denied
     if (!(await isCrossOrigin(raw, this.#headers))) return undefined
     this.#refusalLog.warn(
-      `refused a request for ${redactTarget(url)} from a page of ${raw.headers.origin ?? 'no origin'}`
+      `rejected a cross-origin request for ${redactTarget(url)} from ${raw.headers.origin ?? 'an unknown origin'}`
     )
     return FORBIDDEN
   }
@@ -155,10 +155,10 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
     } catch (err) {
       if (signal.aborted) return 0
       this.#logger.error(
-        `the IPFS node did not answer ${raw.method} ${redactTarget(target)}: ${this.#node.reasonOf(err)}`
+        `the IPFS node did not respond to ${raw.method} ${redactTarget(target)}: ${this.#node.reasonOf(err)}`
       )
       if (!response.headersSent) return writeReply(this.#defaults(), exchange, BAD_GATEWAY)
-      // The client must not take a part of the response for the whole.
+      // The client must not mistake a partial body for a complete one.
       response.destroy()
       return 0
     }
@@ -199,7 +199,7 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
       headers: ['Server', SERVER],
       errorBody: proxyErrorBody,
       corsHeaders: () => headers,
-      onStreamError: (message, level) => this.#logger[level](`response cut short: ${message}`)
+      onStreamError: (message, level) => this.#logger[level](`response truncated: ${message}`)
     }
   }
 }

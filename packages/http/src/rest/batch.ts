@@ -91,7 +91,7 @@ function readCid(cid: JsonValue | undefined): CID {
 function readPin(document: JsonObject): Pin {
   const pin = parseArgument('error decoding the pin', () => Pin.fromJSON(document))
   if (!isDefined(pin.cid)) throw new ClusterError('ERR_BAD_REQUEST', 'the pin has no cid')
-  // Parts of a sharded item are only valid together, and are created by adding it.
+  // The pins of sharded content are only valid together, and are created by adding it.
   if (pin.type !== 'pin' && pin.type !== 'bad-type') {
     throw new ClusterError('ERR_BAD_REQUEST', 'only pins of type pin can be created')
   }

@@ -59,7 +59,7 @@ export async function contentReply(
     if (form.format === 'tar') return await tarReply(source, found, request)
     if (node.type === 'directory') return listReply(found, node, request)
     if (form.format === 'list')
-      throw new ClusterError('ERR_BAD_REQUEST', `${name} is a file: only directories have a list`)
+      throw new ClusterError('ERR_BAD_REQUEST', `cannot list ${name}: it is a file, not a directory`)
     return await fileReply(found, form, request)
   } catch (err) {
     throw explain(err)
@@ -120,7 +120,7 @@ async function fileReply(
   const { size } = node
   const range = rangeOf(raw.headers, tag, size)
   if (range === 'unsatisfiable') {
-    const message = `the file has ${size} bytes, and none of them is in the range`
+    const message = `the requested range is outside the file, which has ${size} bytes`
     return failure(restErrorBody, 416, message, ['Content-Range', `bytes */${size}`])
   }
   const { first, last } = range ?? { first: 0, last: size - 1 }

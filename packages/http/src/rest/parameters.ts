@@ -20,7 +20,7 @@ import { importParameters } from './add/import-parameters.ts'
 
 export const cidParameter: PathParameter<CID> = {
   type: 'cid',
-  doc: 'A CID of either version, in any base',
+  doc: 'A CIDv0, or a CIDv1 in any base encoding',
   read: readCid
 }
 
@@ -45,15 +45,15 @@ export const namespaceParameter: PathParameter<string> = {
 
 export const pathParameter: PathParameter<string> = {
   type: 'string',
-  doc: 'Rest of the IPFS path: a CID or name, and a path below it',
+  doc: 'A CID or IPNS name, optionally followed by a path',
   read: (text) => text
 }
 
-export const localFlag = flag('local', 'Only this peer, without requests to others')
+export const localFlag = flag('local', 'Apply the request only to the contacted peer')
 
 export const explainFlag = flag(
   'explain',
-  'Explain the status on each peer and the allocation; sends requests to all peers'
+  'Explain the allocation and the status on each peer. This option queries all peers'
 )
 
 /** True unless the client accepts a response before its change is synced to disk. */
@@ -64,8 +64,8 @@ export const fsyncFlag: QueryGroup<boolean> = {
       type: 'boolean',
       default: true,
       doc:
-        'Respond when the change is synced to disk. With the text `false` the response comes earlier, as in the Go ' +
-        'release: a power failure may lose the change, a crash of the peer does not. Raft and `batching` always sync'
+        'Wait until the change is synced to disk. With `false`, the response is faster, but a power failure can ' +
+        'lose the change. Raft and CRDT `batching` always sync'
     }
   ],
   read: (query) => query.get('fsync') !== 'false'
@@ -82,9 +82,9 @@ export const statusSelection: QueryGroup<StatusSelection> = {
       type: 'string',
       list: true,
       choices: STATUS_FILTER_WORDS,
-      doc: 'Only items that have one of these statuses on some peer'
+      doc: 'Return only pins that have one of these statuses on at least one peer'
     },
-    { name: 'cids', type: 'cid', list: true, doc: 'CIDs of the items; `filter` is then ignored' }
+    { name: 'cids', type: 'cid', list: true, doc: 'Return only these CIDs. If set, `filter` is ignored' }
   ],
   read: (query) => {
     const cids = query.get('cids') ?? ''
@@ -101,7 +101,7 @@ export const pinTypeFilter: QueryGroup<number> = {
       list: true,
       choices: ['pin', 'meta-pin', 'clusterdag-pin', 'shard-pin', 'all'],
       default: 'all',
-      doc: 'Types of the pins'
+      doc: 'Return only pins of these types'
     }
   ],
   read: (query) => parsePinTypeFilter(query.get('filter') ?? '')
@@ -114,32 +114,37 @@ const pinOptionParameters: readonly Parameter[] = [
     type: 'string',
     choices: ['recursive', 'direct'],
     default: 'recursive',
-    doc: 'Pins the whole DAG, or its root block alone'
+    doc: '`recursive` pins the entire DAG, and `direct` pins only its root block'
   },
   { name: 'replication', type: 'integer', doc: 'Overrides both `replication-min` and `replication-max`' },
   {
     name: 'replication-min',
     type: 'integer',
     default: 0,
-    doc: 'Smallest number of replicas; -1: on all peers, 0: as configured'
+    doc: 'Minimum number of replicas. Use -1 for every peer, or 0 for the configured default'
   },
   {
     name: 'replication-max',
     type: 'integer',
     default: 0,
-    doc: 'Largest number of replicas; -1: on all peers, 0: as configured'
+    doc: 'Maximum number of replicas. Use -1 for every peer, or 0 for the configured default'
   },
-  { name: 'shard-size', type: 'integer', default: 0, doc: 'Largest size of a shard in bytes' },
-  { name: 'user-allocations', type: 'peer-id', list: true, doc: 'Peers to prefer; malformed IDs are ignored' },
+  { name: 'shard-size', type: 'integer', default: 0, doc: 'Maximum size of a shard in bytes' },
+  {
+    name: 'user-allocations',
+    type: 'peer-id',
+    list: true,
+    doc: 'IDs of the peers that the allocator should prefer. Malformed IDs are ignored'
+  },
   { name: 'expire-at', type: 'time', doc: 'Time at which the pin expires' },
-  { name: 'expire-in', type: 'duration', doc: 'Time until the pin expires, such as `24h`; at least `1s`' },
-  { name: 'meta-<key>', type: 'string', doc: 'Metadata entry' },
-  { name: 'pin-update', type: 'cid', doc: 'Pin whose options and allocations are copied' },
+  { name: 'expire-in', type: 'duration', doc: 'Time until the pin expires, such as `24h`. The minimum is `1s`' },
+  { name: 'meta-<key>', type: 'string', doc: 'Metadata value to store under the given key' },
+  { name: 'pin-update', type: 'cid', doc: 'CID of an existing pin whose options and allocations are copied' },
   {
     name: 'origins',
     type: 'multiaddr',
     list: true,
-    doc: 'Addresses of IPFS nodes that have the content, each with a peer ID'
+    doc: 'Multiaddresses of IPFS nodes that have the content. Each address must include a peer ID'
   }
 ]
 
@@ -156,26 +161,26 @@ export const pinRequest: QueryGroup<PinRequest> = {
       name: 'keep',
       type: 'boolean',
       default: false,
-      doc: 'Keep options of an existing pin that the request leaves out; only the text `true` counts'
+      doc: 'If the pin already exists, keep the options that the request omits'
     },
     {
       name: 'unpin',
       type: 'boolean',
       default: false,
-      doc: 'Remove the pin named by `pin-update` once the new one has its minimum of replicas; only the text `true` counts'
+      doc: 'Remove the pin in `pin-update` when the new pin has its minimum number of replicas'
     }
   ],
   read: (query) => {
     const unpins = query.get('unpin') === 'true'
     if (unpins && !query.get('pin-update'))
-      throw new ClusterError('ERR_BAD_REQUEST', 'unpin needs pin-update, which names the pin to remove')
+      throw new ClusterError('ERR_BAD_REQUEST', 'unpin requires pin-update, which specifies the pin to remove')
     if (query.get('keep') !== 'true') {
       const options = pinOptionsFromQuery(query)
       return { keep: false, options, supersedes: unpins ? (options.pinUpdate ?? undefined) : undefined }
     }
     const { pinUpdate = null, shardSize: _, ...changes } = givenPinOptionsFromQuery(query)
     if (pinUpdate === null) return { keep: true, changes }
-    throw new ClusterError('ERR_BAD_REQUEST', 'keep and pin-update exclude each other: they name different pins')
+    throw new ClusterError('ERR_BAD_REQUEST', 'keep and pin-update cannot be used together')
   }
 }
 
@@ -189,14 +194,14 @@ export const addParams: QueryGroup<AddParams> = {
       name: 'stream-channels',
       type: 'boolean',
       default: true,
-      doc: 'Send objects as they are added, instead of one list at the end'
+      doc: 'Stream results as files are added, instead of returning one array at the end'
     },
     {
       name: 'format',
       type: 'string',
       choices: ['unixfs', 'car'],
       default: 'unixfs',
-      doc: 'Format of the upload: files, or a CAR'
+      doc: 'Format of the upload, which is either regular files or a CAR archive'
     },
     {
       name: 'layout',
@@ -209,55 +214,86 @@ export const addParams: QueryGroup<AddParams> = {
       name: 'chunker',
       type: 'string',
       default: 'size-262144',
-      doc: '`size-N`, `rabin[-avg]`, `rabin-min-avg-max` or `buzhash`'
+      doc: 'Algorithm that splits files into blocks: `size-N`, `rabin[-avg]`, `rabin-min-avg-max` or `buzhash`'
     },
     { name: 'hash', type: 'string', default: 'sha2-256', doc: 'Name of a multihash function' },
-    { name: 'cid-version', type: 'integer', default: 0, doc: '0 or 1; 1 implies `raw-leaves`' },
+    {
+      name: 'cid-version',
+      type: 'integer',
+      default: 0,
+      doc: 'CID version, 0 or 1. Version 1 enables `raw-leaves` by default'
+    },
     { name: 'raw-leaves', type: 'boolean', default: false, doc: 'Use raw blocks for leaves' },
     ...importParameters,
     { name: 'wrap-with-directory', type: 'boolean', default: false, doc: 'Wrap the upload in a directory' },
-    { name: 'recursive', type: 'boolean', default: false, doc: 'Ignored: the client selects the files' },
-    { name: 'hidden', type: 'boolean', default: false, doc: 'Ignored: the client selects the files' },
-    { name: 'progress', type: 'boolean', default: false, doc: 'Send objects with the number of bytes read' },
+    {
+      name: 'recursive',
+      type: 'boolean',
+      default: false,
+      doc: 'Has no effect, because the client selects the files to upload'
+    },
+    {
+      name: 'hidden',
+      type: 'boolean',
+      default: false,
+      doc: 'Has no effect, because the client selects the files to upload'
+    },
+    {
+      name: 'progress',
+      type: 'boolean',
+      default: false,
+      doc: 'Include progress updates with the number of bytes read'
+    },
     {
       name: 'local',
       type: 'boolean',
       default: false,
       doc: 'Send blocks to this peer only, and allocate the pin to it'
     },
-    { name: 'shard', type: 'boolean', default: false, doc: 'Distribute the DAG over several peers' },
+    {
+      name: 'shard',
+      type: 'boolean',
+      default: false,
+      doc: 'Split the content into shards that are stored on different peers'
+    },
     {
       name: 'redundancy',
       type: 'string',
       choices: REDUNDANCIES,
       default: 'none',
-      doc: 'Use erasure coding, to tolerate the loss of any 2, 3 or 4 peers; small content is replicated instead'
+      doc:
+        'Erasure coding level. `standard` tolerates 2 peer failures, `strong` tolerates 3, and `max` tolerates 4. ' +
+        'Small content is replicated instead'
     },
     {
       name: 'erasure',
       type: 'boolean',
       default: false,
-      doc: 'Use erasure coding with `data-shards` and `parity-shards`. The first object describes the tolerated losses'
+      doc:
+        'Use erasure coding with the shard counts in `data-shards` and `parity-shards`. The first object in the ' +
+        'response describes the failures that the content tolerates'
     },
     {
       name: 'data-shards',
       type: 'integer',
       default: REDUNDANCY_CODES.standard.data,
-      doc: 'Data shards of a group, for `erasure`; each has up to `shard-size` bytes'
+      doc: 'Number of data shards per group if `erasure` is set. Each shard holds up to `shard-size` bytes'
     },
     {
       name: 'parity-shards',
       type: 'integer',
       default: REDUNDANCY_CODES.standard.parity,
-      doc: 'Parity shards of a group, for `erasure`; a group has up to 256 shards'
+      doc: 'Number of parity shards per group if `erasure` is set. A group can have up to 256 shards in total'
     },
     {
       name: 'nocopy',
       type: 'boolean',
       default: false,
-      doc: 'Require the `Abspath` of each file; its blocks are stored nevertheless'
+      doc:
+        'Require an `Abspath` header for each file. Unlike with Kubo, the blocks are still copied into the ' +
+        'repository'
     },
-    { name: 'no-pin', type: 'boolean', default: false, doc: 'Store the blocks without a pin' }
+    { name: 'no-pin', type: 'boolean', default: false, doc: 'Store the blocks without pinning them' }
   ],
   read: addParamsFromQuery
 }

@@ -5,6 +5,6 @@ import { route } from '../routing/route.ts'
 export const clusterRoute: ReturnType<typeof route<Cluster>> = route<Cluster>()
 
 /** Causes of errors that many routes share. */
-export const BAD_ARGUMENT = 'An argument is malformed; the message names it'
-export const NOT_PINNED = 'The CID is not part of the pinset'
-export const FAILED = 'The request failed; the message has the reason'
+export const BAD_ARGUMENT = 'A parameter or the request body is invalid'
+export const NOT_PINNED = 'The CID is not in the pinset'
+export const FAILED = 'The request failed'

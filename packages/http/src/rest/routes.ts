@@ -1,7 +1,4 @@
 import type { Cluster } from '@ipfs-cluster/core/peer'
-import { Auth } from '../auth/auth.ts'
-import { healthRoute, tokenRoute } from '../routing/common-routes.ts'
-import { nullLogger } from '@ipfs-cluster/runtime'
 import type { PeerLog } from '@ipfs-cluster/runtime'
 import type { Route } from '../routing/route.ts'
 import type { EventFeed } from './events/index.ts'
@@ -21,7 +18,7 @@ import { pinRoutes } from './routes/pins.ts'
 import { repairRoutes } from './routes/repair.ts'
 import { stateRoutes } from './routes/state.ts'
 
-/** Parts of a peer that some routes show. */
+/** Components of a peer that some routes show. */
 export interface RestRoutesInit {
   /** @default an empty log */
   readonly log?: PeerLog | undefined
@@ -52,8 +49,5 @@ export function restRoutes(feed: EventFeed, { log, settings }: RestRoutesInit = 
     eventRoute(feed),
     ...logRoutes(log)
   ]
-  return [
-    ...routes,
-    openApiRoute([...routes, tokenRoute(new Auth(null, nullLogger.forComponent('restapi'))), healthRoute])
-  ]
+  return [...routes, openApiRoute(routes)]
 }

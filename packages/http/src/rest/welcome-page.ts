@@ -14,11 +14,11 @@ const LINKS: readonly (readonly [path: string, description: string])[] = [
 
 /** Page for browsers at `/`. Programs get the 404 of the Go release. */
 export function welcomePage({ hasConsole }: { hasConsole: boolean }): string {
-  const start = hasConsole ? '<p>People use the <a href="console/">web console</a> of this peer.</p>' : ''
+  const start = hasConsole ? '<p>To manage the cluster, open the <a href="console/">web console</a>.</p>' : ''
   return `<!DOCTYPE html><html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width">
 <title>IPFS Cluster</title><style>${STYLE}</style></head><body><h1>IPFS Cluster</h1>${start}
-<p>This is the REST API of a peer, version ${VERSION}, for programs such as <code>ipfs-cluster-ctl</code>. Some of it
-can be read in a browser:</p><dl>
+<p>This is the REST API of a peer, version ${VERSION}, for programs such as <code>ipfs-cluster-ctl</code>. You can
+also open these endpoints in a browser:</p><dl>
 ${LINKS.map(([path, description]) => `<dt><a href="${path}">/${path}</a></dt><dd>${description}</dd>`).join('\n')}
 </dl></body></html>
 `

@@ -10,9 +10,9 @@ export const healthRoute: Route<unknown> = route<unknown>()({
   name: 'health',
   method: 'GET',
   path: '/health',
-  summary: 'Liveness probe; needs no credentials',
+  summary: 'Liveness probe. Requires no credentials',
   isOpen: true,
-  responses: [{ status: 204, doc: 'The peer serves requests' }],
+  responses: [{ status: 204, doc: 'The peer is serving requests' }],
   errors: {},
   handle: () => empty()
 })
@@ -23,15 +23,16 @@ export function tokenRoute(auth: Auth): Route<unknown> {
     name: 'token',
     method: 'POST',
     path: '/token',
-    summary: 'Issues a token to use instead of user and password',
+    summary: 'Issues a bearer token that you can use instead of a username and password',
     query: {
       lifetime: durationParameter(
         'for',
-        'Time until the token expires, such as `12h`; by default it does not. It never outlives the token of this request'
+        'Lifetime of the token, such as `12h`. By default, the token does not expire. If you authenticate this ' +
+          'request with a token, the new token expires no later than that token'
       )
     },
     responses: [{ status: 200, doc: 'The token', type: Token }],
-    errors: { 400: 'The duration is malformed', 401: 'No users are configured, or the credentials are wrong' },
+    errors: { 400: 'The duration is malformed', 401: 'No users are configured, or the credentials are invalid' },
     handle: async (_context, { lifetime }, { raw }) => {
       const token = await auth.tokenFor(raw, lifetime)
       if (token === undefined) throw new ClusterError('ERR_UNAUTHORIZED', 'unauthorized')

@@ -10,7 +10,7 @@ export function durationParameter(name: string, doc: string): QueryGroup<number 
       const text = getText(query, name)
       if (text === '') return undefined
       const milliseconds = parseArgument(`${name} cannot be parsed`, () => parseDuration(text))
-      if (milliseconds < 1000) throw new ClusterError('ERR_BAD_REQUEST', `${name} must be at least a second`)
+      if (milliseconds < 1000) throw new ClusterError('ERR_BAD_REQUEST', `${name} must be at least 1s`)
       return milliseconds
     }
   }

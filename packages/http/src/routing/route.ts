@@ -145,7 +145,7 @@ export function route<C>(): <
 /** A boolean query parameter. As in the Go release, only the exact text `true` sets it. */
 export function flag(name: string, doc: string): QueryGroup<boolean> {
   return {
-    parameters: [{ name, type: 'boolean', default: false, doc: `${doc}; only the text \`true\` counts` }],
+    parameters: [{ name, type: 'boolean', default: false, doc }],
     read: (query) => query.get(name) === 'true'
   }
 }

@@ -71,7 +71,7 @@ export class ApiHandler<C> implements RequestHandler<C> {
       errorBody: api.errorBody,
       corsHeaders: (request) => this.#cors.headersFor(request),
       stateHeaders: (request) => api.stateHeaders?.(request) ?? [],
-      onStreamError: (message, level) => this.#logger[level](`response cut short: ${message}`)
+      onStreamError: (message, level) => this.#logger[level](`response truncated: ${message}`)
     }
   }
 

@@ -160,7 +160,7 @@ export class HttpServer<C> implements HttpApi {
     const exposed = [...httpListenMultiaddress, ...libp2pListenMultiaddress].filter((each) => !isLocalAddress(each))
     if (openAdvice === undefined || exposed.length === 0) return
     this.#logger.warn(
-      `listening at ${exposed.join(', ')} without authentication: anyone who can connect can change the pinset. ` +
+      `listening on ${exposed.join(', ')} without authentication: anyone who can connect can change the pinset. ` +
         `${openAdvice}, or restrict access to the port`
     )
   }

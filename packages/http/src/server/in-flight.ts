@@ -18,7 +18,7 @@ export class InFlight {
     response.on('close', () => {
       clearTimeout(timer)
       this.#aborts.delete(abort)
-      if (!response.writableFinished) abort.abort(new Error('the client went away'))
+      if (!response.writableFinished) abort.abort(new Error('the client disconnected'))
       if (this.#aborts.size === 0) this.#onIdle?.()
     })
     return abort

@@ -86,7 +86,7 @@ function readTarget(address: Multiaddr): ListenTarget {
   if (tcp === undefined) {
     throw new ClusterError(
       'ERR_BAD_MULTIADDR',
-      `cannot listen at ${address}: give /ip4, /ip6 or /dns4 with /tcp, or /unix`
+      `cannot listen on ${address}: use an /ip4, /ip6 or /dns4 address with /tcp, or a /unix path`
     )
   }
   const text = `${tcp.host.includes(':') ? `[${tcp.host}]` : tcp.host}:${tcp.port}`

@@ -21,7 +21,7 @@ const PAGES: readonly (readonly [name: string, headers: Headers])[] = [
   ['a page of another port', { Origin: 'http://localhost:3000', 'Sec-Fetch-Site': 'same-site' }],
   ['a page of another site, in an old browser', { Origin: EVIL }],
   ['a sandboxed frame', { Origin: 'null', 'Sec-Fetch-Site': 'cross-site' }],
-  ['a picture on a page of another site', { 'Sec-Fetch-Site': 'cross-site', 'Sec-Fetch-Dest': 'image' }]
+  ['an image on a page of another site', { 'Sec-Fetch-Site': 'cross-site', 'Sec-Fetch-Dest': 'image' }]
 ]
 
 /** Routes of the Go release: https://ipfscluster.io/documentation/reference/api/ */

@@ -69,7 +69,7 @@ describe('the login throttle', () => {
     expect(lines).toEqual([expect.stringContaining('from 3 addresses')])
   })
 
-  it('gives 50 turns a second in rotation, however many logins wait', async () => {
+  it('checks 50 logins per second in round-robin order, regardless of queue length', async () => {
     const { throttle } = open()
     const turns: string[] = []
     const wait = async (address: string): Promise<unknown> =>

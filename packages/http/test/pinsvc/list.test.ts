@@ -144,17 +144,17 @@ describe('a list of pins', () => {
   })
 
   it('ignores peers that are down, unless all peers of a pin are', async () => {
-    const gone = '12D3KooWQ4gyJHKpUJXkaHt6BcyyGz9vuyZ7Ws61ApmaUHX7cTZc'
+    const down = '12D3KooWQ4gyJHKpUJXkaHt6BcyyGz9vuyZ7Ws61ApmaUHX7cTZc'
     served.cluster.metricList = [pingOf(PEER)]
-    served.cluster.put(pinOf(1, NOW, { allocations: [gone, PEER] }))
-    served.cluster.put(pinOf(2, NOW, { allocations: [gone] }))
+    served.cluster.put(pinOf(1, NOW, { allocations: [down, PEER] }))
+    served.cluster.put(pinOf(2, NOW, { allocations: [down] }))
     const status = served.cluster.status.bind(served.cluster)
     served.cluster.status = async (cid) => {
       const info = await status(cid)
       const [short] = Object.values(info.peerMap)
       const isHere = info.allocations?.includes(PEER) === true
       const own = { ...short!, status: isHere ? short!.status : ('remote' as const) }
-      return { ...info, peerMap: { [PEER]: own, [gone]: { ...short!, status: 'cluster_error' } } }
+      return { ...info, peerMap: { [PEER]: own, [down]: { ...short!, status: 'cluster_error' } } }
     }
     served.cluster.streams.set('statusAll', async function* () {})
     expect(await served.list({ status: 'pinned' })).toMatchObject({ count: 1, results: [{ requestid: cidTextOf(1) }] })
@@ -164,7 +164,7 @@ describe('a list of pins', () => {
     served.cluster.metricList = []
   })
 
-  it('fills up a page if the status of pins changes meanwhile', async () => {
+  it('fills a page even if pin statuses change concurrently', async () => {
     for (let n = 0; n < 30; n++) served.cluster.put(pinOf(n, NOW + n))
     served.cluster.streams.set('statusAll', async function* () {})
     for (const n of [29, 27, 25]) served.cluster.statuses.set(cidTextOf(n), 'pinning')

@@ -140,16 +140,16 @@ describe('pin/ls', () => {
     const batches = [...served.cluster.stored.values()]
     served.cluster.streams.set('listStored', async function* () {
       yield batches
-      throw new Error('the disk is gone')
+      throw new Error('the disk failed')
     })
     await expect(served.send('pin/ls')).rejects.toThrow('cut off')
-    expect((await served.send('pin/ls?stream=true')).trailers).toEqual([['X-Stream-Error', 'the disk is gone']])
+    expect((await served.send('pin/ls?stream=true')).trailers).toEqual([['X-Stream-Error', 'the disk failed']])
   })
 
   it('has an error status if it fails at the start', async () => {
     await using served = await serveProxy()
     served.cluster.streams.set('listStored', () => {
-      throw new Error('the disk is gone')
+      throw new Error('the disk failed')
     })
     expect((await served.send('pin/ls')).status).toBe(500)
   })
@@ -245,17 +245,17 @@ describe('block/put and dag/put with pin=true', () => {
     await using served = await serveProxy()
     const pin = served.cluster.pin.bind(served.cluster)
     served.cluster.pin = (...args) =>
-      pin(...args).finally(() => served.cluster.failures.set('pin', new Error('no room')))
+      pin(...args).finally(() => served.cluster.failures.set('pin', new Error('no space')))
     served.node.on('block/put', (request, response) => {
       request.resume().on('end', () => response.end(`{"Key":"${HELLO}","Size":6}\n`.repeat(21)))
     })
     const response = await served.send('block/put?pin=true', upload('x'))
     expect(response.body.split('\n')).toHaveLength(22)
-    const expected = [...Array.from({ length: 16 }, () => 'no room'), 'and 4 more']
+    const expected = [...Array.from({ length: 16 }, () => 'no space'), 'and 4 more']
     expect(response.trailers).toEqual(expected.map((text) => ['X-Stream-Error', text]))
   })
 
-  it('relay errors of the node, and report one that is down', async () => {
+  it('relay node errors and report when the node is down', async () => {
     await using served = await serveProxy()
     served.node.on('block/put', (request, response) => {
       request.resume().on('end', () => response.writeHead(418).end('no'))

@@ -6,7 +6,7 @@ const name = fc.constantFrom('A', 'b', 'Connection', 'Keep-Alive', 'TE', 'Transf
 const value = fc.constantFrom('a', 'A, b', 'close', 'keep-alive, B')
 
 describe('relayed headers', () => {
-  it('keep their order and case, without those of the connection', () => {
+  it('keep their order and case, and exclude hop-by-hop headers', () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(name, value)), fc.boolean(), (headers, isChunked) => {
         const named = headers

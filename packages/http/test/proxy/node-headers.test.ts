@@ -37,7 +37,7 @@ describe('headers of the node in responses of the cluster', () => {
     expect(served.node.preflights).toHaveLength(2)
   })
 
-  it('include those that the configuration lists, from the path that it names', async () => {
+  it('include the configured extra headers from the configured path', async () => {
     await using served = await serveProxy({ extractHeadersExtra: ['X-Extra'], extractHeadersPath: '/other' })
     expect((await served.send('pin/ls')).headers).toContainEqual(['X-Extra', 'from the node'])
     expect(served.node.requests.map(({ url }) => url)).toContain('/other')

@@ -228,13 +228,13 @@ describe('a request for the node', () => {
 
   it('is aborted when the client disconnects', async () => {
     await using served = await serveProxy()
-    let gone = 0
+    let disconnected = 0
     served.node.on('cat', (_request, response) => {
-      response.on('close', () => gone++)
+      response.on('close', () => disconnected++)
       writeWithoutEnd(response)
     })
     served.node.on('add2', (request) => {
-      request.on('error', () => gone++).resume()
+      request.on('error', () => disconnected++).resume()
     })
     const download = open(served.target)
     download.write('POST /api/v0/cat HTTP/1.1\r\nHost: x\r\n\r\n')
@@ -243,8 +243,8 @@ describe('a request for the node', () => {
     upload.write('POST /api/v0/add2 HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\nhalf')
     await until(() => served.node.requests.length === 2)
     upload.destroy()
-    await until(() => gone === 2)
-    expect(gone).toBe(2)
+    await until(() => disconnected === 2)
+    expect(disconnected).toBe(2)
   })
 
   it('can get a response before its body is complete', async () => {

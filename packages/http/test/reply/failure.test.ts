@@ -40,7 +40,7 @@ describe('the errors in the log', () => {
     return statuses
   }
 
-  it('are those of the peer, not of clients', async () => {
+  it('include server errors but not client errors', async () => {
     const api = restApi({ httpListenMultiaddress: LISTEN })({ cluster, logger })
     expect(await failToPin(api, '/pins/')).toEqual([400, 500, 500])
     expect(errors).toEqual(['sending error response: 500: it broke'])

@@ -102,7 +102,7 @@ describe('events', () => {
     })
   })
 
-  it('resume after the last one that the client has seen', async () => {
+  it('resume after the last event ID', async () => {
     await using served = await serve()
     const first = await new Subscriber(served).ready()
     emitDeletes(served, 2)

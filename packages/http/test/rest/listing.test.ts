@@ -125,8 +125,8 @@ describe.each(['/allocations', '/pins'])('pages of %s', (path) => {
 
   it('can be filtered by replicas on peers that are up', async () => {
     served.cluster.holders.set(PEER, holder()).set(IPFS, holder())
-    const gone = '12D3KooWKmHBwzDQUeKJhWjDEuDmvwCApkFrFRLWRuqmCCPT2eSG'
-    for (const [number, allocations] of [[PEER, IPFS], [PEER, IPFS, gone], [PEER, gone], [gone], []].entries()) {
+    const down = '12D3KooWKmHBwzDQUeKJhWjDEuDmvwCApkFrFRLWRuqmCCPT2eSG'
+    for (const [number, allocations] of [[PEER, IPFS], [PEER, IPFS, down], [PEER, down], [down], []].entries()) {
       put(number, { allocations })
     }
     const found = async (query: string): Promise<string[]> => readPages(`${path}?limit=1&${query}`)
@@ -185,15 +185,15 @@ describe.each(['/allocations', '/pins'])('pages of %s', (path) => {
   })
 
   it.each([
-    ['limit=0', 'parameter limit must be 1 to 1000'],
-    ['limit=1001', 'parameter limit must be 1 to 1000'],
+    ['limit=0', 'parameter limit must be between 1 and 1000'],
+    ['limit=1001', 'parameter limit must be between 1 and 1000'],
     ['limit=x', 'parameter limit invalid'],
     ['order=size&limit=1', 'parameter order must be one of key, newest, oldest'],
-    ['order=newest', 'order=newest needs a limit'],
-    ['replicas=none', 'parameter replicas must be some of reduced, under_replicated, unavailable, uncertain'],
+    ['order=newest', 'order=newest requires a limit'],
+    ['replicas=none', 'parameter replicas must be one or more of reduced, under_replicated, unavailable, uncertain'],
     ['match=regex', 'parameter match must be one of exact, iexact, partial, ipartial'],
     ['cursor=xyz', 'parameter cursor invalid'],
-    [`cursor=${Buffer.from('newest:1:AFKQ').toString('base64url')}`, 'parameter cursor is of a list with order=newest']
+    [`cursor=${Buffer.from('newest:1:AFKQ').toString('base64url')}`, 'parameter cursor belongs to a list with order=newest']
   ])('refuse %s', async (query, message) => {
     const response = await served.send({ path: `${path}?${query}` })
     expect(response.status).toBe(400)

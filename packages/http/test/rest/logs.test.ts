@@ -20,7 +20,7 @@ const LINE: LogLine = {
 
 let api: HttpApi
 let levels: Record<string, unknown>
-/** Resolves when a client that followed the log has gone. */
+/** Resolves when a client that followed the log has disconnected. */
 let left: Promise<void>
 
 const log = {

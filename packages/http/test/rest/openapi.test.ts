@@ -57,7 +57,7 @@ describe('the OpenAPI document', () => {
   it('describes members with their docstrings, also inherited ones', () => {
     expect(document.components).toHaveProperty(
       'schemas.Alert.properties.received_at.description',
-      'Unix nanoseconds, set by the receiver.'
+      'Time when the metric was received, in Unix nanoseconds.'
     )
   })
 

@@ -107,7 +107,7 @@ describe('the API of a real peer', () => {
     expect((await sendToApi({ path: '/state/export' })).body).toBe(file)
   })
 
-  it('serves explanations, marks, plans and progress', async () => {
+  it('serves explanations, scheduling states, plans and progress', async () => {
     expect(await json(`/pins/${cidOf(1)}?explain=true`)).toMatchObject({
       peer_map: { [PEER]: { detail: { reason: expect.stringMatching(/./) } } }
     })

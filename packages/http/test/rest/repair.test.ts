@@ -15,7 +15,7 @@ async function json(served: Served, method: string, path: string, body = ''): Pr
   return [response.status, response.body === '' ? undefined : (JSON.parse(response.body) as unknown)]
 }
 
-describe('marks on peers', () => {
+describe('scheduling states', () => {
   it('are set, listed and removed', async () => {
     await using served = await serve()
     expect(await json(served, 'GET', '/peers/scheduling')).toEqual([200, []])
@@ -73,7 +73,7 @@ describe('marks on peers', () => {
 })
 
 describe('the progress of a drain', () => {
-  it('names the pins that block it, and those that no peer held', async () => {
+  it('lists blocking pins and pins that no peer ever stored', async () => {
     await using served = await serve()
     served.cluster.repair.drained = { blocking: [{ cid: HELLO, reason: 'node2 is pinning it' }], neverHeld: [EMPTY] }
     expect((await json(served, 'GET', `/peers/${PEER}/drain`))[1]).toMatchObject({
@@ -127,9 +127,9 @@ describe('replacements', () => {
   )
 
   it.each([
-    ['unpin=true', 'unpin needs pin-update'],
-    ['unpin=true&keep=true', 'unpin needs pin-update'],
-    [`unpin=true&keep=true&${update}`, 'keep and pin-update exclude each other']
+    ['unpin=true', 'unpin requires pin-update'],
+    ['unpin=true&keep=true', 'unpin requires pin-update'],
+    [`unpin=true&keep=true&${update}`, 'keep and pin-update cannot be used together']
   ])('are refused with %s', async (query, message) => {
     await using served = await serve()
     expect(await json(served, 'POST', `/pins/${HELLO.toString()}?${query}`)).toMatchObject([
@@ -222,7 +222,7 @@ describe('explanations', () => {
     await using served = await serve()
     expect(await json(served, 'GET', '/repair')).toEqual([
       200,
-      { down: [], placed: 1, trimmed: 2, waiting: 3, failed: 4, reasons: ['no room'] }
+      { down: [], placed: 1, trimmed: 2, waiting: 3, failed: 4, reasons: ['no space'] }
     ])
   })
 })

@@ -96,7 +96,7 @@ describe('GET /overview', () => {
 })
 
 describe('GET /health/checks', () => {
-  it('lists the checks, without what they have no value for', async () => {
+  it('lists the checks and omits empty fields', async () => {
     expect((await json('GET', '/health/checks')).value).toEqual([
       {
         name: 'ipfs',

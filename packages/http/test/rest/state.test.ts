@@ -47,12 +47,12 @@ describe('the export of the state', () => {
     served.cluster.streams.set('listStored', async function* () {
       yield [{ key: pinKey(HELLO), value: encodePin(emptyPin(HELLO)) }]
       await new Promise((resolve) => setImmediate(resolve))
-      throw new Error('the disk is gone')
+      throw new Error('the disk failed')
     })
     await expect(served.send({ path: '/state/export' })).rejects.toThrow()
     served.cluster.streams.set('listStored', async function* () {
       yield* []
-      throw new Error('the disk is gone')
+      throw new Error('the disk failed')
     })
     expect(await served.send({ path: '/state/export' })).toMatchObject({ status: 500 })
   })
@@ -69,7 +69,7 @@ describe('GET /sync', () => {
     expect(await progressOf()).toEqual({ state: 'syncing', ...rest, highest_height: highestHeight })
   })
 
-  it('returns since when there is no leader, as does a header of every GET response', async () => {
+  it('reports when the leader was lost, also in a header of every GET response', async () => {
     await using served = await serve()
     const missing = ['12D3KooWMAWNNLgRRsWu5Ah4hd6ecnoWGg78kCGpHaY7UAAJiLrF']
     served.cluster.lostLeader = { since: Date.UTC(2026, 0, 2, 3, 4, 5), missing }
@@ -81,7 +81,7 @@ describe('GET /sync', () => {
     expect((await served.send({ path: '/version' })).headers).not.toContainEqual(since)
   })
 
-  it('can give up changes that no peer has', async () => {
+  it('can stop retrying changes that no peer has', async () => {
     await using served = await serve()
     const { status, body } = await served.send({ method: 'DELETE', path: '/sync/missing' })
     expect([status, JSON.parse(body)]).toMatchObject([200, { state: 'complete', unavailable: 0 }])

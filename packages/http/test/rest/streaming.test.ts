@@ -94,7 +94,7 @@ describe('a stream', () => {
     await until(ended)
   })
 
-  it('sends a line at once if the next one takes time', async () => {
+  it('flushes a line immediately if the next line is delayed', async () => {
     await using served = await serve()
     let release = (): void => {}
     const wait = new Promise<void>((resolve) => (release = resolve))

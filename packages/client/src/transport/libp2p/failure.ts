@@ -14,9 +14,9 @@ const CAUSES: readonly (readonly [RegExp, string])[] = [
   [/EHOSTUNREACH/, 'no route to host'],
   [/ENETUNREACH/, 'network is unreachable'],
   [/ENOTFOUND|EAI_AGAIN|ENODATA|DNSQueryFailed/, 'no such host'],
-  [/NoValidAddresses|no valid addresses|No transport available/i, 'none of its addresses is TCP or WebSocket'],
-  [/does not match expected remote|Payload identity key|UnexpectedPeer/i, 'another peer answers there'],
-  [/TimeoutError|timed? ?out|aborted due to timeout/i, 'no answer in time']
+  [/NoValidAddresses|no valid addresses|No transport available/i, 'the peer has no TCP or WebSocket address'],
+  [/does not match expected remote|Payload identity key|UnexpectedPeer/i, 'peer ID mismatch'],
+  [/TimeoutError|timed? ?out|aborted due to timeout/i, 'timed out']
 ]
 
 /** The error of a failed dial. */
@@ -24,10 +24,10 @@ export function dialFailed(cause: unknown, { address, name, hasConnected, hasSec
   const errors: unknown[] = cause instanceof AggregateError && cause.errors.length > 0 ? cause.errors : [cause]
   const meanings = errors.map(meaningOf)
   const dialled = `failed to dial ${name} (${address})`
-  if (hasConnected && !meanings.includes('another peer answers there')) {
+  if (hasConnected && !meanings.includes('peer ID mismatch')) {
     const reason = hasSecret
-      ? 'the peer there has another secret, or none'
-      : 'the peer there is in a private network, whose secret is needed'
+      ? 'the peer uses a different cluster secret or no secret'
+      : 'the peer is in a private network and requires the cluster secret'
     return new TransportError('ERR_WRONG_SECRET', `${dialled}: ${reason}`, { cause })
   }
   const reasons = errors.map((error, i) => meanings[i] ?? messageOf(error))

@@ -20,7 +20,7 @@ export function parsePeerTarget(address: string): PeerTarget {
     parts.find(({ protocol }) => names.includes(protocol))?.value
   const peer = valueOf('p2p', 'ipfs')
   const name = peer ?? valueOf('dnsaddr')
-  if (name === undefined) throw new ClusterError('ERR_BAD_MULTIADDR', `${address} names no peer: it needs /p2p/<id>`)
+  if (name === undefined) throw new ClusterError('ERR_BAD_MULTIADDR', `${address} has no peer ID: append /p2p/<id>`)
   if (parts.length === 1 && peer !== undefined) {
     throw new ClusterError('ERR_BAD_MULTIADDR', 'APIAddr only includes a Peer ID')
   }

@@ -37,7 +37,7 @@ export async function openTunnel(connection: Connection, endpoint: Endpoint, pro
   // In TLS the client speaks first, so no bytes follow the head of the response.
   const { status } = await new ResponseReader(connection).head()
   if (status !== 200) {
-    throw new TransportError('ERR_UNREACHABLE', `the proxy ${authority(proxy.endpoint)} answered ${status}`)
+    throw new TransportError('ERR_UNREACHABLE', `the proxy ${authority(proxy.endpoint)} responded with ${status}`)
   }
 }
 

@@ -41,7 +41,7 @@ function dnsOf(name: string, records: readonly string[]): DNS {
 
 describe('an address of a libp2p transport', () => {
   it.each([
-    ['/ip4/127.0.0.1/tcp/9094', /names no peer: it needs \/p2p\/<id>/],
+    ['/ip4/127.0.0.1/tcp/9094', /has no peer ID: append \/p2p\/<id>/],
     [`/p2p/${OTHER}`, /^APIAddr only includes a Peer ID$/],
     ['nonsense', /./]
   ])('%s is refused', (address, message) => {
@@ -79,7 +79,7 @@ describe('an address of a libp2p transport', () => {
 })
 
 describe('a peer over libp2p', () => {
-  it('without the API has another error than one that is down', async () => {
+  it('reports different errors for a missing API and a peer that is down', async () => {
     await using bridge = await bridgeTo(1, '/other')
     const transport = libp2pTransport({ address: bridge.address })
     await expect(transport.request(GET)).rejects.toMatchObject({

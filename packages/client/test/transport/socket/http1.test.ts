@@ -30,7 +30,7 @@ describe('ResponseReader', () => {
     ['no length: until the end', `${HEAD}\r\nhello and more`, 'hello and more'],
     ['no content', 'HTTP/1.1 204 No Content\r\nContent-Length: 5\r\n\r\n', ''],
     ['bare line feeds', 'HTTP/1.0 200\nContent-Length: 2\n\nok', 'ok']
-  ])('takes %s', async (_, text, expected) => {
+  ])('accepts %s', async (_, text, expected) => {
     const { body } = await readAll([bytes(text)])
     expect(body.toString()).toBe(expected)
   })

@@ -85,7 +85,7 @@ describe('the listing of a Go peer', () => {
     const bad = Buffer.from(encode(settledPinInfo(2, { allocations: [PEER] })))
     const peer = peerIdToBytes(PEER)
     bad[bad.indexOf(peer)] = 0xff
-    await expect(collect(fromGoPeer([new Uint8Array(bad)]))).rejects.toThrow('makes no peer ID')
+    await expect(collect(fromGoPeer([new Uint8Array(bad)]))).rejects.toThrow('is not valid for a peer ID')
     await expect(collect(fromGoPeer([Uint8Array.of(0x81, 0xa1, 0x63)]))).rejects.toMatchObject({
       code: 'ERR_BAD_ENCODING'
     })

@@ -68,7 +68,7 @@ async function collect(outputs: AsyncIterable<string>): Promise<string> {
   for await (const text of outputs) {
     list += (list === '[' ? '' : ',') + text.slice(0, -1)
     if (list.length > MAX_LIST)
-      throw new ClusterError('ERR_BAD_REQUEST', 'too many objects for one list: ask for stream-channels=true')
+      throw new ClusterError('ERR_BAD_REQUEST', 'too many results for a buffered response: set stream-channels=true')
   }
   return `${list}]\n`
 }

@@ -8,38 +8,40 @@ export const importParameters: QueryGroup<unknown>['parameters'] = [
     type: 'string',
     choices: IMPORT_PROFILE_NAMES,
     default: 'unixfs-v0-2015',
-    doc: 'Import profile of IPIP-499; sets the defaults of the other import options'
+    doc: 'Import profile, as defined by IPIP-499. The profile sets the defaults of the other import options'
   },
   {
     name: 'max-file-links',
     type: 'integer',
     default: DEFAULTS.maxFileLinks,
-    doc: 'Maximum number of links of a file node'
+    doc: 'Maximum number of links in a file node'
   },
   {
     name: 'max-directory-links',
     type: 'integer',
     default: DEFAULTS.maxDirectoryLinks,
-    doc: 'Number of entries above which a directory becomes a HAMT; 0 sets no limit'
+    doc: 'Number of entries above which a directory is split into multiple blocks (a HAMT). Use 0 for no limit'
   },
   {
     name: 'max-hamt-fanout',
     type: 'integer',
     default: DEFAULTS.maxHamtFanout,
-    doc: 'Maximum number of links of a HAMT node: a power of two from 8 to 1024'
+    doc: 'Maximum number of links in a HAMT node. Must be a power of two from 8 to 1024'
   },
   {
     name: 'hamt-threshold',
     type: 'integer',
     default: DEFAULTS.hamtThreshold,
-    doc: 'Size in bytes above which a directory becomes a HAMT; 0 disables HAMTs'
+    doc: 'Size in bytes above which a directory is split into multiple blocks (a HAMT). Use 0 to disable splitting'
   },
   {
     name: 'hamt-size-estimation',
     type: 'string',
     choices: HAMT_SIZE_ESTIMATIONS,
     default: DEFAULTS.hamtSizeEstimation,
-    doc: 'Measure of the size of a directory: links (names and CIDs), block or disabled'
+    doc:
+      'How to measure a directory for `hamt-threshold`. `links` adds up its names and CIDs, `block` uses its ' +
+      'encoded size, and `disabled` ignores its size'
   },
   { name: 'inline', type: 'boolean', default: DEFAULTS.inline, doc: 'Inline small blocks into identity CIDs' },
   {
@@ -65,13 +67,22 @@ export const importParameters: QueryGroup<unknown>['parameters'] = [
     name: 'file-mode',
     type: 'integer',
     default: DEFAULTS.fileMode,
-    doc: "Permissions of all entries in decimal, like Kubo's mode; 0 stores none. Disables raw leaves"
+    doc:
+      'Permissions to store for all entries, as a decimal number. Use 0 to store no permissions. Any other value ' +
+      'disables raw leaves'
   },
   {
     name: 'mtime',
     type: 'integer',
     default: DEFAULTS.mtime,
-    doc: 'Modification time of all entries in Unix seconds; 0 stores none. Disables raw leaves'
+    doc:
+      'Modification time to store for all entries, in Unix seconds. Use 0 to store no time. Any other value ' +
+      'disables raw leaves'
   },
-  { name: 'mtime-nsecs', type: 'integer', default: DEFAULTS.mtimeNsecs, doc: 'Fraction of mtime in nanoseconds' }
+  {
+    name: 'mtime-nsecs',
+    type: 'integer',
+    default: DEFAULTS.mtimeNsecs,
+    doc: 'Fractional part of `mtime`, in nanoseconds'
+  }
 ]

@@ -15,7 +15,7 @@ import type { EventType, FeedEvents } from './event.ts'
 import { PeerWatch } from './peer-watch.ts'
 
 export interface EventFeedInit {
-  /** Events in the buffer: how far a subscriber may fall behind, or be away. @default 4096 */
+  /** Events in the buffer: how far a subscriber may fall behind, or miss while offline. @default 4096 */
   bufferSize?: number
   /** @default 1000 */
   maxSubscribers?: number
@@ -75,7 +75,7 @@ export class EventFeed {
    */
   subscribe(options: SubscribeOptions): AsyncGenerator<string, void, undefined> {
     if (this.#subscribers.size >= this.#init.maxSubscribers) {
-      throw new ClusterError('ERR_BUSY', `there are ${this.#init.maxSubscribers} subscribers already`)
+      throw new ClusterError('ERR_BUSY', `the limit of ${this.#init.maxSubscribers} event subscribers is reached`)
     }
     this.#record()
     return this.#stream(options)
@@ -118,7 +118,7 @@ export class EventFeed {
       subscriber.next = position
       return `retry: ${RETRY}\n\n`
     }
-    const reason = 'the events since then are no longer buffered: read the lists again'
+    const reason = 'the missed events are no longer buffered: reload the current state'
     return `${start}event: reset\ndata: ${ResetEvent.toText({ reason })}\n\n`
   }
 

@@ -4,7 +4,7 @@ import type { LineBytes, LinesReply } from '../../reply/reply.ts'
 /** Header with the cursor of the next page. */
 export const NEXT_CURSOR = 'X-Next-Cursor'
 export const PAGE_HEADERS = {
-  [NEXT_CURSOR]: 'With `limit`: `cursor` of the next page; absent on the last one'
+  [NEXT_CURSOR]: 'Cursor of the next page if the request sets `limit`. Omitted on the last page'
 }
 
 /** A page as lines. The cursor of the next page is a header, as it is known in advance and browsers hide trailers. */

@@ -33,31 +33,33 @@ export const selection: QueryGroup<Selection | undefined> = {
       name: 'limit',
       type: 'integer',
       range: [1, MAX_LIMIT],
-      doc: `Number of pins on a page, 1 to ${MAX_LIMIT}; the header \`X-Next-Cursor\` has the cursor of the next page`
+      doc: `Number of pins per page, from 1 to ${MAX_LIMIT}. By default, the response includes all matching pins`
     },
-    { name: 'cursor', type: 'string', doc: 'Value of the header `X-Next-Cursor` of the previous page' },
-    { name: 'name', type: 'string', doc: 'Name of the pins' },
+    { name: 'cursor', type: 'string', doc: 'Value of the `X-Next-Cursor` header from the previous page' },
+    { name: 'name', type: 'string', doc: 'Return only pins with this name' },
     {
       name: 'match',
       type: 'string',
       choices: MATCHES,
       default: 'exact',
-      doc: 'Comparison of the name: `exact` or `partial`, with `i` for any case'
+      doc: 'How to match `name`. `iexact` and `ipartial` ignore case'
     },
-    { name: 'meta-<key>', type: 'string', doc: 'Metadata entry of the pins' },
+    { name: 'meta-<key>', type: 'string', doc: 'Return only pins that have this metadata key and value' },
     {
       name: 'replicas',
       type: 'string',
       list: true,
       choices: REPLICATION_STATES,
-      doc: 'Only pins that lack replicas, or may, as `GET /safety` counts them'
+      doc: 'Return only pins in one of these replication states'
     },
     {
       name: 'order',
       type: 'string',
       choices: ORDERS,
       default: 'key',
-      doc: 'By key, or by creation time, which needs a `limit`. With `name`, `meta-<key>` or `replicas` each page scans the whole pinset'
+      doc:
+        'Sort order. `newest` and `oldest` sort by creation time and require `limit`. If you combine them with ' +
+        '`name`, `meta-<key>` or `replicas`, each page scans the entire pinset'
     }
   ],
   read: readSelection
@@ -69,7 +71,7 @@ function readSelection(query: QueryParams): Selection | undefined {
   const cursor = getText(query, 'cursor')
   const filter = readFilter(query)
   if (order !== 'key' && limit === undefined) {
-    throw new ClusterError('ERR_BAD_REQUEST', `order=${order} needs a limit`)
+    throw new ClusterError('ERR_BAD_REQUEST', `order=${order} requires a limit`)
   }
   if (limit === undefined && cursor === '' && filter === undefined) return undefined
   return {
@@ -84,7 +86,7 @@ function readLimit(query: QueryParams): number | undefined {
   const limit = getInteger(query, 'limit', 0)
   if (getText(query, 'limit') === '') return undefined
   if (limit < 1 || limit > MAX_LIMIT) {
-    throw new ClusterError('ERR_BAD_REQUEST', `parameter limit must be 1 to ${MAX_LIMIT}`)
+    throw new ClusterError('ERR_BAD_REQUEST', `parameter limit must be between 1 and ${MAX_LIMIT}`)
   }
   return limit
 }
@@ -107,7 +109,10 @@ function readReplicas(query: QueryParams): ReadonlySet<ReplicationState> | undef
   const words = text.split(',')
   const states = new Set(REPLICATION_STATES.filter((state) => words.includes(state)))
   if (states.size === new Set(words).size) return states
-  throw new ClusterError('ERR_BAD_REQUEST', `parameter replicas must be some of ${REPLICATION_STATES.join(', ')}`)
+  throw new ClusterError(
+    'ERR_BAD_REQUEST',
+    `parameter replicas must be one or more of ${REPLICATION_STATES.join(', ')}`
+  )
 }
 
 /** Reads one of several values, of which the first is the default. */

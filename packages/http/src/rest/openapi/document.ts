@@ -17,13 +17,13 @@ export interface OpenApiInfo {
 
 const JSON_TYPE = 'application/json'
 const STREAM_ERROR =
-  'Sent as a trailer: the reason if lines are missing; empty if the stream is complete. Where trailers are dropped, ' +
-  `send \`Accept: ${FRAMED_STREAM_TYPE}\` to get frames and a closing record instead`
+  'Trailer that contains the error message if the stream is incomplete. If your client cannot read trailers, ' +
+  `send \`Accept: ${FRAMED_STREAM_TYPE}\` to receive errors in the response body`
 
 /** Errors that any change can have on a route that the Go release lacks. */
 const CHANGE_ERRORS = {
   400: 'The request is invalid, or this peer does not support it',
-  409: 'The state of the cluster does not allow the request; for example, it has too few peers'
+  409: 'The request conflicts with the state of the cluster, for example because there are too few peers'
 }
 
 const TYPES: Readonly<Record<ParameterType, JsonObject>> = {
@@ -82,10 +82,10 @@ function operation(route: DescribedRoute, define: DefineSchema): JsonObject {
     ...(route.isExtension === true && route.method !== 'GET' && CHANGE_ERRORS),
     ...errors,
     ...(!isOpen && {
-      401: errors[401] ?? 'The credentials are missing or wrong',
+      401: errors[401] ?? 'The credentials are missing or invalid',
       429: 'Too many logins have failed'
     }),
-    403: errors[403] ?? 'The request comes from a web page that is not allowed, or this peer does not permit the change'
+    403: errors[403] ?? 'The origin of the request is not allowed, or this peer does not permit the change'
   }
   return {
     operationId: name,

@@ -33,7 +33,7 @@ export const rebalanceRequest = named('RebalanceRequest', (define) => ({
   type: 'object',
   properties: objectSchema(RebalancePlanInfo.fields, define).properties,
   required: ['moves'],
-  description: 'A `RebalancePlan`, of which only the moves are required'
+  description: 'A rebalancing plan to run. Only `moves` is required'
 }))
 
 export const pinChanges = named('PinChanges', pinChangesSchema)
@@ -48,19 +48,19 @@ export const batchChange = named('BatchChange', (define): JsonObject => {
         type: 'object',
         properties: { op: { const: 'add' }, cid, keep: { const: false }, ...options.properties },
         required: ['cid'],
-        description: 'Pins a CID; options that are left out have their defaults'
+        description: 'Pins a CID. Omitted options are set to their defaults'
       },
       {
         ...changes,
         properties: { op: { const: 'add' }, cid, keep: { const: true }, ...changes.properties },
         required: ['cid', 'keep'],
-        description: 'Pins a CID; options that are left out are those of the existing pin'
+        description: 'Pins a CID. If the pin already exists, omitted options keep their current values'
       },
       {
         ...changes,
         properties: { op: { const: 'set' }, cid, ...changes.properties },
         required: ['op', 'cid'],
-        description: 'Changes options of a pin'
+        description: 'Changes the options of an existing pin'
       },
       {
         type: 'object',

@@ -16,7 +16,7 @@ const redundancyLevel: QueryGroup<Redundancy> = {
       type: 'string',
       choices: REDUNDANCIES,
       default: 'standard',
-      doc: 'Tolerated loss of peers, as for adding; `none` replicates the content again'
+      doc: 'Erasure coding level, as for `POST /add`. Use `none` to convert the pin back to replication'
     }
   ],
   read: (query) => {
@@ -33,19 +33,29 @@ export const addRoutes: readonly Route<Cluster>[] = [
     name: 'add',
     method: 'POST',
     path: '/add',
-    summary: 'Adds and pins files or a CAR',
+    summary: 'Uploads files or a CAR archive, and pins the content',
     query: { params: addParams },
     body: {
       contentType: 'multipart/form-data',
-      doc: 'Files, directories and symlinks, one part each; names percent-encoded'
+      doc: 'One body part for each file, directory or symbolic link. File names must be percent-encoded'
     },
     responses: [
-      { status: 200, doc: 'An object on each line, the root last', type: AddedOutput, form: 'lines' },
-      { status: 200, doc: 'With `stream-channels=false`', type: AddedOutput, form: 'list' }
+      {
+        status: 200,
+        doc: 'A stream with one object for each added entry, ending with the root',
+        type: AddedOutput,
+        form: 'lines'
+      },
+      {
+        status: 200,
+        doc: 'With `stream-channels=false`, the objects are returned as an array',
+        type: AddedOutput,
+        form: 'list'
+      }
     ],
     errors: {
       400: BAD_ARGUMENT,
-      500: `${FAILED}; after the first line, the error is in the trailer`
+      500: `${FAILED}. Errors that occur after the stream has started are reported in the trailer instead`
     },
     handle: (cluster, { params }, request) => addReply(cluster, params, request, AddedOutput.toLine)
   }),
@@ -55,13 +65,14 @@ export const addRoutes: readonly Route<Cluster>[] = [
     path: '/erasure/{cid}/convert',
     isExtension: true,
     summary:
-      'Converts a pinned item to erasure coding, or back to replication; the old form stays until the new one is complete',
+      'Converts a pin to erasure coding, or back to replication. The existing data is kept until the conversion ' +
+      'is complete',
     params: { cid: cidParameter },
     query: { redundancy: redundancyLevel },
     responses: [
       {
         status: 200,
-        doc: 'Objects with the number of bytes read, then the item',
+        doc: 'A stream of progress updates, followed by the result',
         type: AddedOutput,
         form: 'lines'
       }

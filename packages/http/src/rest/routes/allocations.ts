@@ -18,8 +18,8 @@ export const allocationRoutes: readonly Route<Cluster>[] = [
     summary: 'Lists the pinset',
     query: { types: pinTypeFilter, selected: selection },
     responses: [
-      { status: 200, doc: 'A pin on each line', type: Pin, form: 'lines', headers: PAGE_HEADERS },
-      { status: 204, doc: 'There are none' }
+      { status: 200, doc: 'A stream of pins', type: Pin, form: 'lines', headers: PAGE_HEADERS },
+      { status: 204, doc: 'No pins match' }
     ],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
     handle: async (cluster, { types, selected }, { signal }) => {
@@ -34,7 +34,7 @@ export const allocationRoutes: readonly Route<Cluster>[] = [
     name: 'allocation',
     method: 'GET',
     path: '/allocations/{cid}',
-    summary: 'Shows a pin',
+    summary: 'Returns a pin with its options and allocations',
     params: { cid: cidParameter },
     query: { checked: checkedPinOptions },
     responses: [{ status: 200, doc: 'The pin', type: Pin }],

@@ -14,8 +14,12 @@ export function configRoute(settings: ReadSettings = () => []): Route<Cluster> {
     method: 'GET',
     path: '/config',
     isExtension: true,
-    summary: 'Lists the settings that this peer runs with, their origin and meaning; without secrets',
-    responses: [{ status: 200, doc: 'The settings, in the order of the file', type: SettingInfo, form: 'list' }],
+    summary:
+      'Lists the effective settings of this peer, with the source and description of each setting. Secret values ' +
+      'are omitted',
+    responses: [
+      { status: 200, doc: 'The settings, in the same order as in `service.json`', type: SettingInfo, form: 'list' }
+    ],
     errors: {},
     handle: () => document(stringify([...settings()].map(SettingInfo.toJSON)))
   })

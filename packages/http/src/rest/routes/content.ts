@@ -19,7 +19,9 @@ interface NamedPath {
 
 const contentPath: PathParameter<ContentPath | NamedPath> = {
   type: 'string',
-  doc: 'A CID and a path below it: `bafy.../photos/cat.jpg`. Also `ipfs/<cid>/...` and `ipns/<name>/...`',
+  doc:
+    'A CID with an optional path, such as `bafy.../photos/cat.jpg`. The forms `ipfs/<cid>/...` and ' +
+    '`ipns/<name>/...` are also accepted',
   read: (text) => {
     const [namespace, root = '', ...segments] = splitIpfsPath(text)
     if (namespace === 'ipns') return { name: root, segments }
@@ -33,14 +35,16 @@ const contentForm: QueryGroup<ContentForm> = {
       name: 'format',
       type: 'string',
       choices: ['tar', 'list'],
-      doc: '`tar`: an archive of a file or directory; `list`: the entries of a directory, and an error for a file. By default the content of a file, or the entries of a directory'
+      doc:
+        'Use `tar` to download an archive. Use `list` to list a directory and get an error for a file. By default, ' +
+        'the response is the file content or the directory listing'
     },
     {
       name: 'filename',
       type: 'string',
-      doc: 'Name for the saved file, whose extension also determines the content type'
+      doc: 'File name for the download. Its extension determines the content type'
     },
-    { name: 'download', type: 'boolean', default: false, doc: 'Makes browsers save the file instead of showing it' }
+    { name: 'download', type: 'boolean', default: false, doc: 'Make browsers save the file instead of displaying it' }
   ],
   read: (query) => ({
     format: readFormat(query.get('format') ?? ''),
@@ -52,13 +56,13 @@ const contentForm: QueryGroup<ContentForm> = {
 function readFormat(text: string): ContentForm['format'] {
   if (text === '') return undefined
   if (text === 'tar' || text === 'list') return text
-  throw new ClusterError('ERR_BAD_REQUEST', `unknown format ${quote(text)}: give tar or list`)
+  throw new ClusterError('ERR_BAD_REQUEST', `unknown format ${quote(text)}: use tar or list`)
 }
 
 /** Stored pages may come from anyone, and must not act as pages of this API. */
 const HEADERS: HeaderList = ['Content-Security-Policy', 'sandbox', 'X-Content-Type-Options', 'nosniff']
 
-const NOT_FOUND = 'No peer sent the content, and it is not pinned or the IPFS node reports that it does not exist'
+const NOT_FOUND = 'The content was not found'
 const TIMED_OUT = 'The content is pinned, but no peer sent it in time'
 
 /** Kubo's errors for a block that it neither has nor searches for. */
@@ -72,7 +76,7 @@ export const contentRoute: Route<Cluster> = clusterRoute({
   isExtension: true,
   supportsHead: true,
   headers: HEADERS,
-  summary: 'Sends a file or the entries of a directory, whichever peers have it; HEAD sends the headers alone',
+  summary: 'Downloads a file or lists a directory from any peers that store it. Use `HEAD` to get only the headers',
   params: { path: contentPath },
   query: { form: contentForm },
   responses: [
@@ -80,29 +84,32 @@ export const contentRoute: Route<Cluster> = clusterRoute({
       status: 200,
       type: schemas.bytes,
       contentType: '*/*',
-      doc: 'The file, with the content type of its name or its first bytes; with `format=tar` an archive. A later failure resets the connection',
-      headers: { ETag: 'Changes with the content', 'Accept-Ranges': '`bytes`: the file supports range requests' }
+      doc: 'The file content, or an archive with `format=tar`',
+      headers: {
+        ETag: 'Identifier of the content, for use in `If-None-Match`',
+        'Accept-Ranges': 'Set to `bytes` for files, which support range requests'
+      }
     },
     {
       status: 200,
       type: ContentEntry,
       form: 'lines',
       contentType: 'application/x-ndjson',
-      doc: 'An entry of the directory on each line'
+      doc: 'For a directory, the response is a stream of entries'
     },
     { status: 204, doc: 'The directory is empty' },
     {
       status: 206,
       type: schemas.bytes,
       contentType: '*/*',
-      doc: 'The range of the file that the header `Range` names',
-      headers: { 'Content-Range': 'The range, and the size of the file' }
+      doc: 'The byte range that the `Range` header requested',
+      headers: { 'Content-Range': 'The returned range and the total size of the file' }
     },
-    { status: 304, doc: 'The client has the content: `If-None-Match` matches its ETag' }
+    { status: 304, doc: 'The `If-None-Match` header matches the ETag of the content' }
   ],
   errors: {
-    400: `${BAD_ARGUMENT}; or it is neither a file nor a directory`,
-    404: `${NOT_FOUND}; or the directory has no such entry, or the name cannot be resolved`,
+    400: 'A parameter is invalid, or the content is not a file or directory',
+    404: `${NOT_FOUND}, the path does not exist, or the IPNS name cannot be resolved`,
     416: 'The range is beyond the end of the file',
     500: FAILED,
     504: TIMED_OUT
@@ -135,7 +142,7 @@ export const ecgetRoute: Route<Cluster> = clusterRoute({
     { status: 200, type: schemas.bytes, contentType: 'application/x-tar', doc: 'The file or directory as an archive' }
   ],
   errors: {
-    400: `${BAD_ARGUMENT}; or it is neither a file nor a directory`,
+    400: 'The CID is invalid, or the content is not a file or directory',
     404: NOT_FOUND,
     500: FAILED,
     504: TIMED_OUT

@@ -9,18 +9,23 @@ import { mapStream } from '../streams.ts'
 
 const NOT_CODED = 'The CID is not pinned, or not erasure-coded'
 
-const NONE: ResponseDoc = { status: 204, doc: 'There are none' }
+const NONE: ResponseDoc = { status: 204, doc: 'No erasure-coded pins match' }
 const CHECKS: readonly ResponseDoc[] = [
-  { status: 200, doc: 'The result for each shard and peer', type: ShardCheckInfo, form: 'lines' },
+  { status: 200, doc: 'A stream with one result for each shard and peer', type: ShardCheckInfo, form: 'lines' },
   NONE
 ]
 const REPAIRS: readonly ResponseDoc[] = [
-  { status: 200, doc: 'The repair of each shard that needs one', type: ShardRepairInfo, form: 'lines' },
+  {
+    status: 200,
+    doc: 'A stream with one result for each shard that needs repair',
+    type: ShardRepairInfo,
+    form: 'lines'
+  },
   { status: 204, doc: 'There is nothing to repair' }
 ]
 
-const atRiskFlag = flag('at-risk', 'Leave out items that are whole')
-const dryRunFlag = flag('dry-run', 'Only show the repairs')
+const atRiskFlag = flag('at-risk', 'Omit healthy pins')
+const dryRunFlag = flag('dry-run', 'List the repairs without starting them')
 
 /** Routes that list, check and repair erasure-coded items. */
 export const erasureRoutes: readonly Route<Cluster>[] = [
@@ -29,13 +34,15 @@ export const erasureRoutes: readonly Route<Cluster>[] = [
     method: 'GET',
     path: '/erasure',
     isExtension: true,
-    summary: 'Lists erasure-coded items with the losses that they tolerate; polls the other peers',
+    summary:
+      'Lists erasure-coded pins and the number of failures that each pin tolerates. This endpoint queries the ' +
+      'other peers',
     query: { atRisk: atRiskFlag },
-    responses: [{ status: 200, doc: 'The items', type: CodedItemInfo, form: 'lines' }, NONE],
+    responses: [{ status: 200, doc: 'A stream of erasure-coded pins', type: CodedItemInfo, form: 'lines' }, NONE],
     errors: { 500: FAILED },
     handle: ({ erasure }, { atRisk }, { signal }) => {
       const items = erasure.items({ signal })
-      return lines(mapStream(atRisk ? withoutWhole(items) : items, CodedItemInfo.toLine))
+      return lines(mapStream(atRisk ? withoutHealthy(items) : items, CodedItemInfo.toLine))
     }
   }),
   clusterRoute({
@@ -43,9 +50,11 @@ export const erasureRoutes: readonly Route<Cluster>[] = [
     method: 'GET',
     path: '/erasure/{cid}',
     isExtension: true,
-    summary: 'Shows the peers of each shard of an erasure-coded item, and the losses that it tolerates',
+    summary:
+      'Returns the location of each shard of an erasure-coded pin, and the number of failures that the pin ' +
+      'tolerates',
     params: { cid: cidParameter },
-    responses: [{ status: 200, doc: 'The item with its shards', type: CodedStatusInfo }],
+    responses: [{ status: 200, doc: 'The pin and its shards', type: CodedStatusInfo }],
     errors: { 400: BAD_ARGUMENT, 404: NOT_CODED, 500: FAILED },
     handle: async ({ erasure }, { cid }, { signal }) =>
       document(CodedStatusInfo.toText(await erasure.status(cid, { signal })))
@@ -55,7 +64,7 @@ export const erasureRoutes: readonly Route<Cluster>[] = [
     method: 'POST',
     path: '/erasure/check',
     isExtension: true,
-    summary: 'Makes all peers read and verify their shards',
+    summary: 'Verifies the shards of all erasure-coded pins. Each peer reads the shards that it stores',
     responses: CHECKS,
     errors: { 500: FAILED },
     handle: ({ erasure }, _values, { signal }) =>
@@ -66,7 +75,7 @@ export const erasureRoutes: readonly Route<Cluster>[] = [
     method: 'POST',
     path: '/erasure/{cid}/check',
     isExtension: true,
-    summary: 'Makes the peers of an erasure-coded item read and verify its shards',
+    summary: 'Verifies the shards of one erasure-coded pin. Each peer reads the shards that it stores',
     params: { cid: cidParameter },
     responses: CHECKS,
     errors: { 400: BAD_ARGUMENT, 404: NOT_CODED, 500: FAILED },
@@ -76,7 +85,7 @@ export const erasureRoutes: readonly Route<Cluster>[] = [
   repairAll({
     name: 'repairCodedItems',
     path: '/erasure/repair',
-    summary: 'Rebuilds lost and damaged shards of all erasure-coded items now, even if automatic repair is off'
+    summary: 'Rebuilds the lost and damaged shards of all erasure-coded pins, even if automatic repair is disabled'
   }),
   repairAll({ name: 'ecrecovery', path: '/ecrecovery', summary: 'Alias of `/erasure/repair`' }),
   clusterRoute({
@@ -84,7 +93,7 @@ export const erasureRoutes: readonly Route<Cluster>[] = [
     method: 'POST',
     path: '/erasure/{cid}/repair',
     isExtension: true,
-    summary: 'Rebuilds lost and damaged shards of an erasure-coded item now, even if automatic repair is off',
+    summary: 'Rebuilds the lost and damaged shards of one erasure-coded pin, even if automatic repair is disabled',
     params: { cid: cidParameter },
     query: { isDryRun: dryRunFlag },
     responses: REPAIRS,
@@ -107,6 +116,6 @@ function repairAll(doc: Pick<RouteDoc, 'name' | 'path' | 'summary'>): Route<Clus
   })
 }
 
-async function* withoutWhole(items: AsyncIterable<CodedItemInfo>): AsyncGenerator<CodedItemInfo, void, undefined> {
+async function* withoutHealthy(items: AsyncIterable<CodedItemInfo>): AsyncGenerator<CodedItemInfo, void, undefined> {
   for await (const item of items) if (item.state !== 'healthy') yield item
 }

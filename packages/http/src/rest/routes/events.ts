@@ -12,7 +12,13 @@ const CONTENT_TYPE = 'text/event-stream'
 
 const eventTypes: QueryGroup<ReadonlySet<EventType>> = {
   parameters: [
-    { name: 'types', type: 'string', list: true, choices: EVENT_TYPES, doc: 'Types of events; by default all' }
+    {
+      name: 'types',
+      type: 'string',
+      list: true,
+      choices: EVENT_TYPES,
+      doc: 'Event types to receive. By default, the stream includes all types'
+    }
   ],
   read: (query) => {
     const names = getText(query, 'types').split(',')
@@ -25,7 +31,7 @@ const lastEventId: QueryGroup<string> = {
     {
       name: 'last-event-id',
       type: 'string',
-      doc: 'ID of the last event that the client has seen, to get all events since then. The header `Last-Event-ID`, which browsers send, takes precedence'
+      doc: 'Resume the stream after the event with this ID. The `Last-Event-ID` header takes precedence'
     }
   ],
   read: (query) => getText(query, 'last-event-id')
@@ -38,14 +44,14 @@ export function eventRoute(feed: EventFeed): Route<Cluster> {
     method: 'GET',
     path: '/events',
     isExtension: true,
-    summary: 'Streams changes of pins, their status on this peer, peers and alerts as server-sent events',
+    summary: 'Streams server-sent events for pinset changes, local pin status changes, membership changes and alerts',
     query: { types: eventTypes, lastId: lastEventId },
     responses: [
       {
         status: 200,
         type: schemas.event,
         contentType: CONTENT_TYPE,
-        doc: 'The events. `reset` means that some were missed; clients that read too slowly are disconnected'
+        doc: 'The event stream. A `reset` event means that the client missed events'
       }
     ],
     errors: { 400: BAD_ARGUMENT, 409: 'There are too many subscribers' },

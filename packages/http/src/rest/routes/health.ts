@@ -15,9 +15,9 @@ export const healthRoutes: readonly Route<Cluster>[] = [
     path: '/health/ready',
     isExtension: true,
     isOpen: true,
-    summary: 'Readiness probe; needs no credentials',
-    responses: [{ status: 204, doc: 'The peer is ready, and has all changes that others made while it was down' }],
-    errors: { 503: 'The peer is not ready; the message has the reason' },
+    summary: 'Readiness probe. Requires no credentials',
+    responses: [{ status: 204, doc: 'The peer has started and caught up with the pinset' }],
+    errors: { 503: 'The peer is not ready. The error message explains why' },
     handle: (cluster) => {
       const waitingFor = cluster.waitingFor()
       return waitingFor === undefined ? empty() : failure(restErrorBody, 503, `not ready: waiting for ${waitingFor}`)
@@ -27,12 +27,16 @@ export const healthRoutes: readonly Route<Cluster>[] = [
     name: 'repoGC',
     method: 'POST',
     path: '/ipfs/gc',
-    summary: 'Collects garbage on the IPFS nodes',
+    summary: 'Runs garbage collection on the IPFS nodes',
     query: { local: localFlag },
     responses: [
-      { status: 200, doc: 'The removed blocks by peer; a peer that failed has `error` set', type: GlobalRepoGc }
+      {
+        status: 200,
+        doc: 'The removed blocks, grouped by peer. If collection failed on a peer, its `error` field is set',
+        type: GlobalRepoGc
+      }
     ],
-    errors: { 500: `${FAILED}; with \`local=true\` only` },
+    errors: { 500: `${FAILED}. Returned only with \`local=true\`` },
     handle: async (cluster, { local }, { signal }) => {
       if (!local) return document(GlobalRepoGc.toText(await cluster.members.repoGc({ signal })))
       const collected = await cluster.local.repoGc({ signal })
@@ -43,7 +47,7 @@ export const healthRoutes: readonly Route<Cluster>[] = [
     name: 'connectionGraph',
     method: 'GET',
     path: '/health/graph',
-    summary: 'Shows the connections between peers and IPFS nodes',
+    summary: 'Returns the connections between peers and between their IPFS nodes',
     responses: [{ status: 200, doc: 'The connections', type: ConnectGraph }],
     errors: { 500: FAILED },
     handle: async (cluster, _values, { signal }) =>
@@ -53,7 +57,7 @@ export const healthRoutes: readonly Route<Cluster>[] = [
     name: 'alerts',
     method: 'GET',
     path: '/health/alerts',
-    summary: 'Lists expired metrics, and peer IDs that two peers use, newest first',
+    summary: 'Lists alerts about expired metrics and duplicate peer IDs, newest first',
     responses: [{ status: 200, doc: 'The alerts', type: Alert, form: 'list' }],
     errors: {},
     handle: (cluster) => document(stringify(cluster.metrics.alerts().map(Alert.toJSON)))
@@ -62,8 +66,10 @@ export const healthRoutes: readonly Route<Cluster>[] = [
     name: 'bandwidthByProtocol',
     method: 'GET',
     path: '/health/bandwidth',
-    summary: 'Shows the traffic of this peer by protocol; the empty name is traffic without one',
-    responses: [{ status: 200, doc: 'The traffic', type: Bandwidth, form: 'map' }],
+    summary:
+      'Returns the network traffic of this peer by protocol. The empty key counts traffic that belongs to no ' +
+      'protocol',
+    responses: [{ status: 200, doc: 'The traffic statistics', type: Bandwidth, form: 'map' }],
     errors: {},
     handle: (cluster) => document(BandwidthByProtocol.toText(cluster.local.bandwidthByProtocol()))
   }),
@@ -73,7 +79,9 @@ export const healthRoutes: readonly Route<Cluster>[] = [
     path: '/monitor/metrics/{name}',
     summary: 'Lists the latest value of a metric for each peer',
     params: { name: metricNameParameter },
-    responses: [{ status: 200, doc: 'The metrics; none for an unknown name', type: Metric, form: 'list' }],
+    responses: [
+      { status: 200, doc: 'The metric values. The list is empty if the name is unknown', type: Metric, form: 'list' }
+    ],
     errors: {},
     handle: (cluster, { name }) => document(stringify(cluster.metrics.latest(name).map(Metric.toJSON)))
   }),
@@ -81,8 +89,8 @@ export const healthRoutes: readonly Route<Cluster>[] = [
     name: 'metricNames',
     method: 'GET',
     path: '/monitor/metrics',
-    summary: 'Lists the names of all metrics',
-    responses: [{ status: 200, doc: 'The names', type: schemas.text, form: 'list' }],
+    summary: 'Lists the names of the metrics that peers publish to each other',
+    responses: [{ status: 200, doc: 'The metric names', type: schemas.text, form: 'list' }],
     errors: {},
     handle: (cluster) => document(stringify(cluster.metrics.names()))
   })

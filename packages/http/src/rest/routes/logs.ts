@@ -20,11 +20,11 @@ export function logRoutes(log: PeerLog = NO_LOG): readonly Route<Cluster>[] {
       method: 'GET',
       path: '/logs',
       isExtension: true,
-      summary: 'Shows the last lines of the log of this peer',
-      query: { follow: flag('follow', 'Continue with new lines as they are written') },
+      summary: 'Returns up to 1,000 recent log entries of this peer',
+      query: { follow: flag('follow', 'Keep the response open and stream new entries') },
       responses: [
-        { status: 200, doc: 'The lines, the oldest first', type: LogLine, form: 'lines' },
-        { status: 204, doc: 'There are no lines' }
+        { status: 200, doc: 'A stream of log entries, oldest first', type: LogLine, form: 'lines' },
+        { status: 204, doc: 'The log is empty' }
       ],
       errors: {},
       handle: (_cluster, { follow }, request) => {
@@ -41,8 +41,8 @@ export function logRoutes(log: PeerLog = NO_LOG): readonly Route<Cluster>[] {
       method: 'GET',
       path: '/logs/levels',
       isExtension: true,
-      summary: 'Shows the log level of each component of this peer',
-      responses: [{ status: 200, doc: 'The levels', type: schemas.text, form: 'map' }],
+      summary: 'Returns the log level of each component of this peer',
+      responses: [{ status: 200, doc: 'The levels of all components', type: schemas.text, form: 'map' }],
       errors: {},
       handle: () => document(stringify(log.levels()))
     }),
@@ -51,10 +51,12 @@ export function logRoutes(log: PeerLog = NO_LOG): readonly Route<Cluster>[] {
       method: 'PUT',
       path: '/logs/levels',
       isExtension: true,
-      summary: 'Changes log levels of this peer until it stops',
+      summary: 'Changes the log levels of this peer until it restarts',
       body: {
         contentType: 'application/json',
-        doc: 'The new levels by component: `debug`, `info`, `warn` or `error`. `all` stands for all components; others keep their level',
+        doc:
+          'A map from component names to log levels. Use the name `all` to set every component. Components that ' +
+          'you omit keep their level',
         type: schemas.logLevels
       },
       responses: [{ status: 200, doc: 'The levels of all components', type: schemas.text, form: 'map' }],

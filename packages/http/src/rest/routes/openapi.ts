@@ -1,5 +1,9 @@
 import { stringify, VERSION } from '@ipfs-cluster/api'
+import type { JsonObject } from '@ipfs-cluster/api'
+import { nullLogger } from '@ipfs-cluster/runtime'
+import { Auth } from '../../auth/auth.ts'
 import { document } from '../../reply/reply.ts'
+import { healthRoute, tokenRoute } from '../../routing/common-routes.ts'
 import { route } from '../../routing/route.ts'
 import type { Route } from '../../routing/route.ts'
 import { openApiDocument } from '../openapi/document.ts'
@@ -9,7 +13,15 @@ import * as schemas from '../openapi/schemas.ts'
 const INFO = {
   title: 'IPFS Cluster',
   version: VERSION,
-  description: 'The REST API of a peer. Lists are streams of JSON documents, one on each line.'
+  description:
+    'The REST API of an IPFS Cluster peer. Streamed responses contain one JSON object per line. ' +
+    'Write boolean parameters as `true` or `false`.'
+}
+
+/** Generates the OpenAPI document of the given REST routes, and of the routes that every API has. */
+export function restOpenApi(routes: readonly DescribedRoute[]): JsonObject {
+  const auth = new Auth(null, nullLogger.forComponent('restapi'))
+  return openApiDocument(INFO, [...routes, tokenRoute(auth), healthRoute])
 }
 
 /** Serves the OpenAPI document of all routes, including this one. */
@@ -20,10 +32,10 @@ export function openApiRoute(routes: readonly DescribedRoute[]): Route<unknown> 
     method: 'GET',
     path: '/openapi.json',
     isExtension: true,
-    summary: 'Returns this document',
+    summary: 'Returns the OpenAPI description of this API',
     responses: [{ status: 200, doc: 'The OpenAPI 3.1 document', type: schemas.openApi }],
     errors: {},
-    handle: () => document((text ??= stringify(openApiDocument(INFO, [...routes, self]))))
+    handle: () => document((text ??= stringify(restOpenApi([...routes, self]))))
   })
   return self
 }

@@ -8,7 +8,7 @@ import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
 
 const withoutPeers: QueryGroup<readonly PeerId[]> = {
   parameters: [
-    { name: 'without', type: 'peer-id', list: true, doc: 'Peers to count as offline, whether or not they are' }
+    { name: 'without', type: 'peer-id', list: true, doc: 'IDs of peers to treat as down, to simulate their failure' }
   ],
   read: (query) => {
     const text = getText(query, 'without')
@@ -25,7 +25,7 @@ export const overviewRoutes: readonly Route<Cluster>[] = [
     method: 'GET',
     path: '/overview',
     isExtension: true,
-    summary: 'Summarizes the health of the peers and the replication of the pins, with the next steps',
+    summary: 'Summarizes peer health and pin replication, and recommends actions',
     responses: [{ status: 200, doc: 'The cluster as this peer sees it', type: Overview }],
     errors: { 500: FAILED },
     handle: async (cluster, _values, { signal }) =>
@@ -36,8 +36,8 @@ export const overviewRoutes: readonly Route<Cluster>[] = [
     method: 'GET',
     path: '/health/checks',
     isExtension: true,
-    summary: 'Checks the cluster for problems, and says what to do about them',
-    responses: [{ status: 200, doc: 'All checks, the most urgent first', type: HealthCheck, form: 'list' }],
+    summary: 'Runs the health checks of the cluster and suggests a fix for each problem',
+    responses: [{ status: 200, doc: 'The results of all checks, most urgent first', type: HealthCheck, form: 'list' }],
     errors: { 500: FAILED },
     handle: async (cluster, _values, { signal }) =>
       document(stringify((await cluster.members.healthChecks({ signal })).map(HealthCheck.toJSON)))
@@ -47,9 +47,9 @@ export const overviewRoutes: readonly Route<Cluster>[] = [
     method: 'GET',
     path: '/safety',
     isExtension: true,
-    summary: 'Counts the pins by the replicas that the IPFS nodes hold; polls the other peers',
+    summary: 'Counts the pins in each replication state. This endpoint queries the other peers',
     query: { without: withoutPeers },
-    responses: [{ status: 200, doc: 'The counts', type: Safety }],
+    responses: [{ status: 200, doc: 'The pin counts', type: Safety }],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
     handle: async (cluster, { without }, { signal }) =>
       document(Safety.toText(await cluster.members.safety({ without, signal })))

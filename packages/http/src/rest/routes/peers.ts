@@ -15,7 +15,7 @@ export const peerRoutes: readonly Route<Cluster>[] = [
     name: 'id',
     method: 'GET',
     path: '/id',
-    summary: 'Shows this peer, its addresses and its IPFS node',
+    summary: 'Returns the identity and addresses of this peer and its IPFS node',
     responses: [{ status: 200, doc: 'The peer', type: Id }],
     errors: { 500: FAILED },
     handle: async (cluster, _values, { signal }) => document(Id.toText(await cluster.local.id({ signal })))
@@ -24,7 +24,7 @@ export const peerRoutes: readonly Route<Cluster>[] = [
     name: 'version',
     method: 'GET',
     path: '/version',
-    summary: 'Shows the version of this peer',
+    summary: 'Returns the version of this peer',
     responses: [{ status: 200, doc: 'The version', type: Version }],
     errors: {},
     handle: (cluster) => document(Version.toText({ version: cluster.local.version() }))
@@ -35,8 +35,13 @@ export const peerRoutes: readonly Route<Cluster>[] = [
     path: '/peers',
     summary: 'Lists the peers of the cluster',
     responses: [
-      { status: 200, doc: 'A peer on each line; one that does not respond has `error` set', type: Id, form: 'lines' },
-      { status: 204, doc: 'There are none' }
+      {
+        status: 200,
+        doc: 'A stream of peers. If a peer does not respond, its `error` field is set',
+        type: Id,
+        form: 'lines'
+      },
+      { status: 204, doc: 'The cluster has no peers' }
     ],
     errors: { 500: FAILED },
     handle: (cluster, _values, { signal }) => lines(mapStream(cluster.local.peers({ signal }), Id.toLine))
@@ -60,7 +65,7 @@ export const peerRoutes: readonly Route<Cluster>[] = [
     path: '/peers/{peer}',
     summary: 'Removes a peer from the cluster',
     params: { peer: peerParameter },
-    responses: [{ status: 204, doc: 'The peer is removed' }],
+    responses: [{ status: 204, doc: 'The peer was removed' }],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
     handle: async (cluster, { peer }, { signal }) => {
       await cluster.members.remove(peer, { signal })

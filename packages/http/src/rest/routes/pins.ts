@@ -39,8 +39,8 @@ import { mapUnordered, mapStream } from '../streams.ts'
 import * as schemas from '../openapi/schemas.ts'
 
 const STATUS_LINES = [
-  { status: 200, doc: 'An item on each line', type: GlobalPinInfo, form: 'lines' },
-  { status: 204, doc: 'There are none' }
+  { status: 200, doc: 'A stream of pin statuses', type: GlobalPinInfo, form: 'lines' },
+  { status: 204, doc: 'No pins match' }
 ] as const
 
 /** Routes that change and list pins, and their status on the peers. */
@@ -49,7 +49,7 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     name: 'statusAll',
     method: 'GET',
     path: '/pins',
-    summary: 'Lists the status of pins on the peers',
+    summary: 'Lists the status of each pin on each peer',
     query: { items: statusSelection, local: localFlag, selected: selection },
     responses: [
       {
@@ -57,9 +57,11 @@ export const pinRoutes: readonly Route<Cluster>[] = [
         type: GlobalPinInfo,
         form: 'lines',
         headers: PAGE_HEADERS,
-        doc: 'An item on each line; `filter` applies to the pins of a page, which may then have fewer than `limit`'
+        doc:
+          'A stream of pin statuses. `filter` is applied after pagination, so a page can have fewer than `limit` ' +
+          'entries'
       },
-      { status: 204, doc: 'There are none' }
+      { status: 204, doc: 'No pins match' }
     ],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
     handle: async (cluster, { items, local, selected }, { signal }) => {
@@ -77,11 +79,11 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     name: 'recover',
     method: 'POST',
     path: '/pins/{cid}/recover',
-    summary: 'Retries failed operations of a pin',
+    summary: 'Retries a pin or unpin operation on the peers where it failed',
     params: { cid: cidParameter },
     query: { checked: checkedPinOptions, local: localFlag },
     responses: [{ status: 200, doc: 'The new status', type: GlobalPinInfo }],
-    errors: { 400: BAD_ARGUMENT, 404: `${NOT_PINNED}; with \`local=true\` only`, 500: FAILED },
+    errors: { 400: BAD_ARGUMENT, 404: `${NOT_PINNED}. Returned only with \`local=true\``, 500: FAILED },
     handle: async (cluster, { cid, local }, { signal }) =>
       infoLine(
         local ? globalPinInfoOf(await cluster.recoverLocal(cid, { signal })) : await cluster.recover(cid, { signal })
@@ -91,7 +93,7 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     name: 'recoverAll',
     method: 'POST',
     path: '/pins/recover',
-    summary: 'Retries all failed operations, and lists the queued ones',
+    summary: 'Retries all failed pin and unpin operations, and lists the pins that were queued',
     query: { local: localFlag },
     responses: STATUS_LINES,
     errors: { 500: FAILED },
@@ -110,7 +112,7 @@ export const pinRoutes: readonly Route<Cluster>[] = [
       {
         status: 200,
         type: PinCountsInfo,
-        doc: 'The counts; `compared_at` is the time of the last comparison with the pins of the IPFS node'
+        doc: 'The pin counts'
       }
     ],
     errors: { 500: FAILED },
@@ -124,7 +126,7 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     method: 'GET',
     path: '/replacements',
     isExtension: true,
-    summary: 'Lists the pins that this peer removes once the pins that replace them have their replicas',
+    summary: 'Lists the pins that this peer will remove when their replacements have enough replicas',
     responses: [{ status: 200, doc: 'The pending replacements', type: ReplacementInfo, form: 'list' }],
     errors: {},
     handle: (cluster) => document(stringify(cluster.replacements().map(ReplacementInfo.toJSON)))
@@ -133,10 +135,16 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     name: 'status',
     method: 'GET',
     path: '/pins/{cid}',
-    summary: 'Shows the status of a CID, which is `unpinned` if there is no pin',
+    summary: 'Returns the status of a CID on each peer. A CID that is not in the pinset has the status `unpinned`',
     params: { cid: cidParameter },
     query: { checked: checkedPinOptions, local: localFlag, explain: explainFlag },
-    responses: [{ status: 200, doc: 'The status; with `explain` also its reasons', type: ExplainedPinInfo }],
+    responses: [
+      {
+        status: 200,
+        doc: 'The status of the pin. Explanations are included only with `explain=true`',
+        type: ExplainedPinInfo
+      }
+    ],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
     handle: async (cluster, { cid, local, explain }, { signal }) =>
       explain
@@ -151,7 +159,7 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     params: { cid: cidParameter },
     query: { request: pinRequest, fsync: fsyncFlag },
     responses: [{ status: 200, doc: 'The pin', type: Pin }],
-    errors: { 400: BAD_ARGUMENT, 404: 'The pin named by `pin-update` is not part of the pinset', 500: FAILED },
+    errors: { 400: BAD_ARGUMENT, 404: 'The CID in `pin-update` is not in the pinset', 500: FAILED },
     handle: async (cluster, { cid, request, fsync }, { signal }) =>
       pinLine(await addPin(cluster, cid, request, { signal, sync: fsync }))
   }),
@@ -160,11 +168,13 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     method: 'PATCH',
     path: '/pins/{cid}',
     isExtension: true,
-    summary: 'Changes some options of a pin',
+    summary: 'Changes the specified options of a pin and keeps its other options',
     params: { cid: cidParameter },
     body: {
       contentType: 'application/json',
-      doc: 'The options to change, as a JSON merge patch (RFC 7396): `null` restores a default, or removes metadata',
+      doc:
+        'The options to change, as a JSON merge patch (RFC 7396). A `null` value resets an option or removes a ' +
+        'metadata entry',
       type: schemas.pinChanges
     },
     responses: [{ status: 200, doc: 'The changed pin', type: Pin }],
@@ -182,7 +192,7 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     params: { namespace: namespaceParameter, path: pathParameter },
     query: { request: pinRequest, fsync: fsyncFlag },
     responses: [{ status: 200, doc: 'The pin', type: Pin }],
-    errors: { 400: BAD_ARGUMENT, 404: 'The pin named by `pin-update` is not part of the pinset', 500: FAILED },
+    errors: { 400: BAD_ARGUMENT, 404: 'The CID in `pin-update` is not in the pinset', 500: FAILED },
     handle: async (cluster, { namespace, path, request, fsync }, { signal }) => {
       const text = readPath(namespace, path)
       const options = { signal, sync: fsync }
@@ -196,15 +206,20 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     method: 'POST',
     path: '/pins/batch',
     isExtension: true,
-    summary: 'Adds, changes or removes many pins; clients have to read the results while they send the lines',
+    summary: 'Adds, changes or removes many pins. The client must read the response while it sends the request',
     body: {
       contentType: 'application/x-ndjson',
-      doc: 'A change on each line: its `cid`, the operation (`op`), and options of the pin',
+      doc: 'One JSON object per line, with the operation (`op`), the `cid` and any pin options',
       type: schemas.batchChange
     },
     responses: [
-      { status: 200, doc: 'A result for each line, in the same order', type: BatchResult, form: 'lines' },
-      { status: 204, doc: 'The request had no lines' }
+      {
+        status: 200,
+        doc: 'A stream with one result for each request line, in the same order',
+        type: BatchResult,
+        form: 'lines'
+      },
+      { status: 204, doc: 'The request body was empty' }
     ],
     errors: {},
     handle: (cluster, _values, { raw, signal }) => lines(changeBatch(cluster, bodyOf(raw), signal))

@@ -26,18 +26,29 @@ const MAX_PLAN = 4 * 1024 * 1024
 
 const UNKNOWN_PEER = 'The peer is not known'
 
-const BUSY = 'Another rebalance is in progress'
+const BUSY = 'Rebalancing is already in progress'
 
-const maintenanceTime = durationParameter('for', 'Duration, such as `2h`; by default until it is ended')
+const maintenanceTime = durationParameter(
+  'for',
+  'Duration of the maintenance, such as `2h`. By default, maintenance lasts until you end it'
+)
 
 const toMinimumFlag = flag(
   'to-minimum',
-  'Let pins go down to their smallest number of replicas if there are too few peers'
+  'Allow pins to drop to their minimum number of replicas if there are too few other peers'
 )
 
-const releasedCid = optional('cid', cidParameter, 'Only this pin; by default all that the peer retains')
+const releasedCid = optional(
+  'cid',
+  cidParameter,
+  'Release only this pin. By default, the peer releases all retained pins'
+)
 
-const retainingPeer = optional('peer', peerParameter, 'Only this peer. The request fails if its holdings are unknown')
+const retainingPeer = optional(
+  'peer',
+  peerParameter,
+  'List only the pins that this peer retains. The request fails if the peer cannot be queried'
+)
 
 /** Routes for operators: repair, cordon, drain, maintenance and rebalance. */
 export const repairRoutes: readonly Route<Cluster>[] = [
@@ -46,8 +57,8 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     method: 'GET',
     path: '/repair',
     isExtension: true,
-    summary: 'Shows how this peer replaces the replicas of peers that are down',
-    responses: [{ status: 200, doc: 'The progress', type: RepairProgressInfo }],
+    summary: 'Returns the progress of automatic repair, which replaces the replicas on peers that are down',
+    responses: [{ status: 200, doc: 'The repair progress', type: RepairProgressInfo }],
     errors: {},
     handle: ({ repair }) => document(RepairProgressInfo.toText(repair.progress()))
   }),
@@ -56,7 +67,9 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     method: 'GET',
     path: '/peers/known',
     isExtension: true,
-    summary: 'Lists the peers of the cluster, including those that are down; sends no requests to other peers',
+    summary:
+      'Lists all known peers, including peers that went down in the last 30 days. This endpoint does not query ' +
+      'other peers',
     responses: [{ status: 200, doc: 'The peers', type: KnownPeerInfo, form: 'list' }],
     errors: { 500: FAILED },
     handle: async (cluster, _values, { signal }) =>
@@ -68,7 +81,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     path: '/peers/scheduling',
     isExtension: true,
     summary: 'Lists the peers that are under maintenance, cordoned, drained or lost',
-    responses: [{ status: 200, doc: 'The marks', type: SchedulingStateInfo, form: 'list' }],
+    responses: [{ status: 200, doc: 'The scheduling states', type: SchedulingStateInfo, form: 'list' }],
     errors: {},
     handle: ({ repair }) =>
       document(
@@ -84,10 +97,12 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     method: 'POST',
     path: '/peers/{peer}/maintenance',
     isExtension: true,
-    summary: 'Puts a peer under maintenance: its pins are not moved while it is down. It need not be up for that',
+    summary:
+      'Puts a peer under maintenance, so that its pins are not reallocated while it is down. The peer can already ' +
+      'be down',
     params: { peer: peerParameter },
     query: { time: maintenanceTime },
-    responses: [{ status: 200, doc: 'The mark', type: SchedulingStateInfo }],
+    responses: [{ status: 200, doc: 'The new scheduling state', type: SchedulingStateInfo }],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
     handle: async ({ repair }, { peer, time }, { signal }) => {
       const until = time === undefined ? {} : { until: Date.now() + Math.round(time) }
@@ -99,9 +114,9 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     method: 'POST',
     path: '/peers/{peer}/cordon',
     isExtension: true,
-    summary: 'Cordons a peer: it keeps its pins and gets no new ones. It need not be up for that',
+    summary: 'Cordons a peer, so that it keeps its pins but receives no new pins. The peer does not have to be up',
     params: { peer: peerParameter },
-    responses: [{ status: 200, doc: 'The mark', type: SchedulingStateInfo }],
+    responses: [{ status: 200, doc: 'The new scheduling state', type: SchedulingStateInfo }],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
     handle: async ({ repair }, { peer }, { signal }) => schedulingReply(await repair.cordon(peer, { signal }))
   }),
@@ -110,10 +125,10 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     method: 'POST',
     path: '/peers/{peer}/drain',
     isExtension: true,
-    summary: 'Drains a peer: its pins move to other peers, so that it can be removed. It need not be up for that',
+    summary: 'Drains a peer by moving its pins to other peers. The peer does not have to be up',
     params: { peer: peerParameter },
     query: { toMinimum: toMinimumFlag },
-    responses: [{ status: 200, doc: 'The mark', type: SchedulingStateInfo }],
+    responses: [{ status: 200, doc: 'The new scheduling state', type: SchedulingStateInfo }],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
     handle: async ({ repair }, { peer, toMinimum }, { signal }) =>
       schedulingReply(await repair.drain(peer, { signal, toMinimum }))
@@ -123,9 +138,9 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     method: 'GET',
     path: '/peers/{peer}/drain',
     isExtension: true,
-    summary: 'Shows the progress of a drain; scans the pinset',
+    summary: 'Returns the progress of a drain. This endpoint scans the pinset',
     params: { peer: peerParameter },
-    responses: [{ status: 200, doc: 'The progress', type: DrainProgressInfo }],
+    responses: [{ status: 200, doc: 'The drain progress', type: DrainProgressInfo }],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
     handle: async ({ repair }, { peer }, { signal }) =>
       document(DrainProgressInfo.toText(await repair.drainProgress(peer, { signal })))
@@ -135,9 +150,9 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     method: 'DELETE',
     path: '/peers/{peer}/scheduling',
     isExtension: true,
-    summary: 'Ends the maintenance, cordon or drain of a peer; pins that were moved stay where they are',
+    summary: 'Ends the maintenance, cordon or drain of a peer. Pins that have already moved do not move back',
     params: { peer: peerParameter },
-    responses: [{ status: 204, doc: 'The peer has no mark' }],
+    responses: [{ status: 204, doc: 'The peer is back in service' }],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
     handle: async ({ repair }, { peer }, { signal }) => {
       await repair.uncordon(peer, { signal })
@@ -150,7 +165,8 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     path: '/retained',
     isExtension: true,
     summary:
-      'Lists content that peers keep until others have confirmed their replicas; at most 10,000 pins of each peer',
+      'Lists retained pins, up to 10,000 per peer. When a pin moves, its previous peer retains the content until ' +
+      'the new replicas are confirmed',
     query: { peer: retainingPeer },
     responses: [{ status: 200, doc: 'The retained pins', type: RetainedPinInfo, form: 'list' }],
     errors: { 400: BAD_ARGUMENT, 404: UNKNOWN_PEER, 500: FAILED },
@@ -164,10 +180,10 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     method: 'DELETE',
     path: '/peers/{peer}/retained',
     isExtension: true,
-    summary: 'Makes a peer unpin retained content without a confirmation, which may delete the last replica',
+    summary: 'Makes a peer unpin retained content without waiting for new replicas. This can delete the last replica',
     params: { peer: peerParameter },
     query: { cid: releasedCid },
-    responses: [{ status: 200, doc: 'The number of pins', type: Released }],
+    responses: [{ status: 200, doc: 'The number of released pins', type: Released }],
     errors: { 400: BAD_ARGUMENT, 404: UNKNOWN_PEER, 500: FAILED },
     handle: async (cluster, { peer, cid }, { signal }) => {
       const released = await aboutPeer(cluster, peer, cluster.members.release(peer, cid, { signal }))
@@ -179,7 +195,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     method: 'GET',
     path: '/rebalance/plan',
     isExtension: true,
-    summary: 'Plans moves of pins that would make the peers equally full; changes nothing',
+    summary: 'Returns a plan that balances storage usage across peers, without moving any pins',
     responses: [{ status: 200, doc: 'The plan', type: RebalancePlanInfo }],
     errors: { 500: FAILED },
     handle: async ({ repair }, _values, { signal }) =>
@@ -190,9 +206,14 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     method: 'POST',
     path: '/rebalance',
     isExtension: true,
-    summary: 'Starts a rebalance in the background, with the given plan or a new one',
-    body: { contentType: 'application/json', doc: 'A plan', type: schemas.rebalanceRequest, optional: true },
-    responses: [{ status: 200, doc: 'The progress', type: RebalanceProgressInfo }],
+    summary: 'Starts rebalancing in the background',
+    body: {
+      contentType: 'application/json',
+      doc: 'A plan from `GET /rebalance/plan`. If you omit the body, the peer computes a new plan',
+      type: schemas.rebalanceRequest,
+      optional: true
+    },
+    responses: [{ status: 200, doc: 'The rebalancing progress', type: RebalanceProgressInfo }],
     errors: { 400: BAD_ARGUMENT, 409: BUSY, 500: FAILED },
     handle: async ({ repair }, _values, { raw, signal }) => {
       const text = await readText(raw, MAX_PLAN)
@@ -206,8 +227,8 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     method: 'GET',
     path: '/rebalance',
     isExtension: true,
-    summary: 'Shows the progress of the rebalance that was started on this peer',
-    responses: [{ status: 200, doc: 'The progress', type: RebalanceProgressInfo }],
+    summary: 'Returns the progress of the rebalancing run that was started on this peer',
+    responses: [{ status: 200, doc: 'The rebalancing progress', type: RebalanceProgressInfo }],
     errors: {},
     handle: ({ repair }) => document(RebalanceProgressInfo.toText(repair.rebalanceProgress()))
   }),
@@ -216,8 +237,8 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     method: 'DELETE',
     path: '/rebalance',
     isExtension: true,
-    summary: 'Stops a rebalance; responds when the current moves are complete or reverted',
-    responses: [{ status: 200, doc: 'The progress', type: RebalanceProgressInfo }],
+    summary: 'Stops rebalancing. The peer responds when the active moves have finished or been reverted',
+    responses: [{ status: 200, doc: 'The rebalancing progress', type: RebalanceProgressInfo }],
     errors: { 500: FAILED },
     handle: async ({ repair }, _values, { signal }) => {
       await repair.stopRebalance({ signal })

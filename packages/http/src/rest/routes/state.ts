@@ -30,7 +30,9 @@ export const stateRoutes: readonly Route<Cluster>[] = [
         status: 200,
         type: Pin,
         form: 'lines',
-        doc: 'A pin on each line. A failure resets the connection, so that a part is not taken for the whole. Damaged pins are left out, and named in the trailer'
+        doc:
+          'A stream of pins. Corrupted pins are skipped and listed in the trailer. Any other failure resets the ' +
+          'connection'
       },
       { status: 204, doc: 'The pinset is empty' }
     ],
@@ -46,8 +48,8 @@ export const stateRoutes: readonly Route<Cluster>[] = [
     method: 'GET',
     path: '/sync',
     isExtension: true,
-    summary: 'Shows how far this peer is with merging the changes of other peers',
-    responses: [{ status: 200, doc: 'The progress', type: SyncProgressInfo }],
+    summary: 'Returns the progress of this peer in synchronizing the pinset with other peers',
+    responses: [{ status: 200, doc: 'The synchronization progress', type: SyncProgressInfo }],
     errors: {},
     handle: syncProgress
   }),
@@ -56,8 +58,10 @@ export const stateRoutes: readonly Route<Cluster>[] = [
     method: 'DELETE',
     path: '/sync/missing',
     isExtension: true,
-    summary: 'Gives up missing changes that no connected peer has; those that turn up later are merged nevertheless',
-    responses: [{ status: 200, doc: 'The progress', type: SyncProgressInfo }],
+    summary:
+      'Stops retrying missing pinset changes that no connected peer has. A change that arrives later is still ' +
+      'merged',
+    responses: [{ status: 200, doc: 'The synchronization progress', type: SyncProgressInfo }],
     errors: { 500: FAILED },
     handle: async (cluster) => {
       await cluster.consensus.giveUpUnavailable?.()

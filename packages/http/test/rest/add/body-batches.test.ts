@@ -11,7 +11,7 @@ function request(): IncomingMessage {
 }
 
 describe('bodyBatches', () => {
-  it('are what arrives together, and end with the body', async () => {
+  it('group chunks that arrive together, and end with the body', async () => {
     const body = request()
     const reading = Array.fromAsync(bodyBatches(body))
     for (let i = 0; i < 3; i++) body.push(PIECE)

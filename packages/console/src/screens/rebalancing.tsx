@@ -3,9 +3,9 @@ import { useState } from 'preact/hooks'
 import { cidToText } from '@ipfs-cluster/api'
 import type { PeerId, RebalancePlanInfo } from '@ipfs-cluster/api'
 import { formatBytes } from '../logic/format.ts'
-import { Bar } from '../parts/bar.tsx'
-import { Data } from '../parts/data.tsx'
-import { PeerName } from '../parts/peer-name.tsx'
+import { Bar } from '../components/bar.tsx'
+import { Data } from '../components/data.tsx'
+import { PeerName } from '../components/peer-name.tsx'
 import { client } from '../state/api.ts'
 import { perform } from '../state/notices.ts'
 import { usePeerNames } from '../state/peer-names.ts'
@@ -20,35 +20,38 @@ const MAX_SHOWN = 100
 type Names = ReadonlyMap<PeerId, string>
 
 /** Moves of pins between peers: drains, and rebalancing with its plan. */
-export function MovesScreen(): JSX.Element {
+export function RebalancingScreen(): JSX.Element {
   const t = texts.value
   const progress = useLoaded((signal) => client.value.rebalanceProgress({ signal }), [client.value])
   const [plan, setPlan] = useState<RebalancePlanInfo>()
   const names = usePeerNames()
   const apply = async (): Promise<void> => {
-    if (await perform(() => client.value.rebalance(plan), t.moves.started)) setPlan(undefined)
+    if (await perform(() => client.value.rebalance(plan), t.rebalancing.started)) setPlan(undefined)
   }
   const makePlan = (): Promise<boolean> =>
-    perform(async () => setPlan(await client.value.rebalancePlan()), t.moves.planned)
+    perform(async () => setPlan(await client.value.rebalancePlan()), t.rebalancing.planned)
   return (
     <>
-      <h1>{t.screens.moves}</h1>
+      <h1>{t.screens.rebalancing}</h1>
       <section>
-        <h2>{t.moves.rebalance}</h2>
+        <h2>{t.rebalancing.rebalance}</h2>
         <Data of={progress}>
           {({ state, done, total, failed }) =>
             state === 'idle' ? (
               <p class="buttons">
-                {total > 0 && <span>{t.moves.last(done, total, failed)}</span>}
+                {total > 0 && <span>{t.rebalancing.last(done, total, failed)}</span>}
                 <button type="button" onClick={() => void makePlan()}>
-                  {t.moves.plan}
+                  {t.rebalancing.plan}
                 </button>
               </p>
             ) : (
               <p class="buttons">
                 <Bar used={done} total={total} /> {t.work.rebalance(done, total)}
-                <button type="button" onClick={() => void perform(() => client.value.rebalanceStop(), t.moves.stopped)}>
-                  {t.moves.stop}
+                <button
+                  type="button"
+                  onClick={() => void perform(() => client.value.rebalanceStop(), t.rebalancing.stopped)}
+                >
+                  {t.rebalancing.stop}
                 </button>
               </p>
             )
@@ -68,7 +71,7 @@ interface PlanProps {
 }
 
 function Plan({ plan, names, onApply }: PlanProps): JSX.Element {
-  const t = texts.value.moves
+  const t = texts.value.rebalancing
   const { moves, before, after, capacity = {} } = plan
   if (moves.length === 0) return <p>{t.balanced}</p>
   return (

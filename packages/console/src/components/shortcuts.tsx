@@ -14,7 +14,7 @@ const SCREEN_KEYS: Readonly<Partial<Record<ScreenName, string>>> = {
   add: 'a',
   problems: 'r',
   peers: 'e',
-  moves: 'm',
+  rebalancing: 'b',
   logs: 'l',
   settings: 's'
 }

@@ -1,25 +1,25 @@
 import type { JsonValue } from '@ipfs-cluster/api'
 
 /** Decoder of a response, such as the declaration of a type in `api`. Throws if the JSON has another form. */
-export interface Answer<T> {
+export interface Decoder<T> {
   fromJSON(value: JsonValue): T
 }
 
 /** A response whose content is ignored. */
-export const nothing: Answer<void> = { fromJSON: () => undefined }
+export const nothing: Decoder<void> = { fromJSON: () => undefined }
 
 /** A response that is returned as plain JSON. */
-export const anything: Answer<JsonValue> = { fromJSON: (value) => value }
+export const anything: Decoder<JsonValue> = { fromJSON: (value) => value }
 
 /** A list of strings. */
-export const texts: Answer<string[]> = listOf({ fromJSON: String })
+export const texts: Decoder<string[]> = listOf({ fromJSON: String })
 
 /** An object of strings. */
-export const textsByName: Answer<Record<string, string>> = {
+export const textsByName: Decoder<Record<string, string>> = {
   fromJSON: (value) => Object.fromEntries(Object.entries(value ?? {}).map(([name, text]) => [name, String(text)]))
 }
 
 /** Decodes a list; anything else, such as null, is an empty one. */
-export function listOf<T>(item: Answer<T>): Answer<T[]> {
+export function listOf<T>(item: Decoder<T>): Decoder<T[]> {
   return { fromJSON: (value) => (Array.isArray(value) ? value.map((each: JsonValue) => item.fromJSON(each)) : []) }
 }
