@@ -44,9 +44,7 @@ describe('paths in a fetched configuration', () => {
         './service.json',
         'cluster.lock'
       ]) {
-        expect(() => requireOwnPaths(configWith(keys, file), DIRECTORY)).toThrow(
-          /must be inside the peer directory/
-        )
+        expect(() => requireOwnPaths(configWith(keys, file), DIRECTORY)).toThrow(/must be inside the peer directory/)
       }
       for (const file of ['x', 'logs/x', '/peer/x']) requireOwnPaths(configWith(keys, file), DIRECTORY)
       const config = configWith(keys, '/etc/cron.d/x')

@@ -14,7 +14,9 @@ describe('unreachable peers', () => {
       status: 1,
       stdout:
         'An error occurred:\n  Code: 0\n  Message: Get "http://127.0.0.1:1/id": dial tcp 127.0.0.1:1: connect: connection refused\n',
-      stderr: expect.stringMatching(/^error : nothing is listening on 127\.0\.0\.1:1\nhint: Check that the daemon is running.*\n$/)
+      stderr: expect.stringMatching(
+        /^error : nothing is listening on 127\.0\.0\.1:1\nhint: Check that the daemon is running.*\n$/
+      )
     })
   })
 

@@ -107,10 +107,7 @@ describe('add', () => {
 
   it.each([
     [['--data-shards', '6'], 'need --erasure'],
-    [
-      ['--redundancy', 'strong', '--erasure'],
-      'redundancy strong uses 6 data and 3 parity shards, not 4 and 2'
-    ]
+    [['--redundancy', 'strong', '--erasure'], 'redundancy strong uses 6 data and 3 parity shards, not 4 and 2']
   ])('rejects %j', async (flags, reason) => {
     const { status, stderr } = await run(['add', ...flags, file])
     expect({ status, stderr }).toEqual({ status: 1, stderr: expect.stringContaining(reason) })
