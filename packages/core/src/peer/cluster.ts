@@ -123,7 +123,7 @@ function pinMethods(
 }
 
 function statusMethods(
-  { statuses, pinning, local, recoverLocal }: UseCases,
+  { statuses, pinning, local, recoverLocal, consensus }: UseCases,
   { call, stream }: Gate
 ): Pick<Cluster, 'status' | 'statusAll' | 'listStatuses' | 'explain' | 'recover' | 'recoverLocal' | 'recoverAll'> {
   return {

@@ -96,10 +96,10 @@ async function run(test: Case): Promise<readonly PeerId[]> {
   const consensus = { state, logPin: done, logUnpin: done, swapPin: async () => Promise.resolve(true) }
   const log = nullLogger.forComponent('cluster')
   const components = { consensus, ipfs: { resolve: never, getBlock: never }, log }
-  const parts = new ChildPins({ ...components, peerId: 'a' })
-  const marks = { list: () => [] }
+  const childPins = new ChildPins({ ...components, peerId: 'a' })
+  const schedulingStates = { list: () => [] }
   const pinning = new Pinning(
-    { ...components, allocator, parts, marks, untilPinned: done, isTrustedToStore: () => true },
+    { ...components, allocator, childPins, schedulingStates, untilPinned: done, isTrustedToStore: () => true },
     init
   )
   return (await pinning.put(requested, { exclude: test.blacklist ?? [] })).allocations ?? []

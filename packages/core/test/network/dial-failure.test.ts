@@ -21,7 +21,7 @@ describe('dialFailure', () => {
   it('reports a cut link as a timeout, though a loopback address has led to this peer', () => {
     const self = new Error('Payload identity key SELF does not match expected remote identity key X')
     const many = new AggregateError([new Error('The operation was aborted'), new Error('Can not dial self'), self])
-    expect(dialFailure(many, { ...call, self: 'SELF' }).message).toMatch(/\): no answer in time$/)
+    expect(dialFailure(many, { ...call, self: 'SELF' }).message).toMatch(/\): connection timed out$/)
     expect(dialFailure(self, { ...call, self: 'SELF' }).message).toContain('the address belongs to a different peer')
   })
 
