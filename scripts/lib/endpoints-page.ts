@@ -147,7 +147,7 @@ function typeOf(schema: Schema): string {
   if (schema.const !== undefined) return code(schema.const)
   const variants =
     typeof type === 'object' ? type.map((each) => ({ ...schema, type: each })) : (schema.anyOf ?? schema.oneOf)
-  if (variants !== undefined) return [...new Set(variants.map(typeOf))].join(' or ')
+  if (variants !== undefined) return [...new Set(variants.flatMap((each) => typeOf(each).split(' or ')))].join(' or ')
   if (type === 'array' && items !== undefined) return `list of ${typeOf(items)}`
   if (type === 'object' && typeof additionalProperties === 'object') return `map of ${typeOf(additionalProperties)}`
   if (type === 'string' && format === 'date-time') return 'timestamp'
@@ -155,7 +155,7 @@ function typeOf(schema: Schema): string {
 }
 
 function valuesOf({ enum: values, items, additionalProperties, anyOf }: Schema): string {
-  if (values !== undefined) return ` Values: ${values.map(code).join(', ')}.`
+  if (values !== undefined) return ` Possible values are ${values.map(code).join(', ')}.`
   const inner = items ?? anyOf?.[0] ?? additionalProperties
   return typeof inner === 'object' ? valuesOf(inner) : ''
 }

@@ -69,7 +69,7 @@ function familyText(name: string, { type, labels = [], help, consensus }: Family
 function alertText({ alert, annotations: { summary, action }, for: duration, labels }: AlertRule): string {
   const meaning = plain(summary).replace(/^./, (first) => first.toUpperCase())
   const delay = duration === undefined ? 'immediately' : `after ${duration}`
-  return `### ${alert}\n\n${meaning}\n\n- Severity: ${labels.severity}\n- Fires: ${delay}\n- Action: ${action}\n`
+  return `### ${alert}\n\n${meaning}.\n\n- Severity: ${labels.severity}\n- Fires: ${delay}\n- Action: ${action}\n`
 }
 
 /** Replaces the templates of a summary: `{{ $labels.instance }}` by "a peer", values by "N". */

@@ -113,18 +113,18 @@ export const clusterSection = section({
       enabled: option(bool, {
         default: true,
         absent: 'zero',
-        doc: 'If true, the peer limits the memory and file descriptors that its connections use.'
+        doc: 'If true, the peer limits its number of connections based on the memory and file descriptor budgets.'
       }),
       memory_limit_bytes: option(uint, {
         default: 0,
         absent: 'zero',
-        doc: 'Memory limit for connections, in bytes. If 0, the limit is a quarter of the system memory.'
+        doc: 'Memory budget for connections, in bytes. If 0, the budget is a quarter of the system memory.'
       }),
       file_descriptors_limit: option(uint, {
         default: 0,
         absent: 'zero',
         doc:
-          'File descriptor limit for connections. If 0, connections can use half of the file descriptors of the ' +
+          'File descriptor budget for connections. If 0, connections can use half of the file descriptors of the ' +
           'process.'
       })
     }),

@@ -70,7 +70,7 @@ export const raftSection = section({
     commit_timeout: option(duration, {
       default: 50,
       unreadable: 'default',
-      doc: 'How long an idle leader waits before it sends its commit index to the other peers.'
+      doc: 'Has no effect. The option is accepted for compatibility with the Go release.'
     }),
     max_append_entries: option(int, { default: 64, doc: 'Maximum number of log entries in one message.' }),
     trailing_logs: option(uint, { default: 10_240, doc: 'Number of log entries kept after a snapshot.' }),

@@ -51,7 +51,7 @@ export interface LinesReply extends ReplyHead {
 }
 
 /**
- * A stream of bytes. A failure resets the connection, so that a client does not mistake a partial body for a complete one. Clients that
+ * A stream of bytes. A failure resets the connection, so that the client detects the truncation. Clients that
  * accept a framed stream get the reason in its closing record instead, if the length is not known.
  */
 export interface BytesReply extends ReplyHead {

@@ -18,14 +18,15 @@ function named(name: string, schema: JsonType['schema']): JsonType {
   return { schema: (define) => define(name, schema(define)) }
 }
 
-export const text = named('string', () => ({ type: 'string' }))
+export const text = named('string', () => ({ type: 'string', description: 'A JSON string' }))
 
 export const bytes = named('Bytes', () => ({ description: 'Content of a file, or an archive' }))
 
-export const openApi = named('OpenApi', () => ({ type: 'object' }))
+export const openApi = named('OpenApi', () => ({ type: 'object', description: 'An OpenAPI 3.1 document' }))
 
 export const logLevels = named('LogLevels', () => ({
   type: 'object',
+  description: 'The log level of each component, by component name',
   additionalProperties: { enum: ['debug', 'info', 'warn', 'error'] }
 }))
 
@@ -33,46 +34,49 @@ export const rebalanceRequest = named('RebalanceRequest', (define) => ({
   type: 'object',
   properties: objectSchema(RebalancePlanInfo.fields, define).properties,
   required: ['moves'],
-  description: 'A rebalancing plan to run. Only `moves` is required'
+  description: 'A `RebalancePlan` to run. Only `moves` is required'
 }))
 
-export const pinChanges = named('PinChanges', pinChangesSchema)
+export const pinChanges = named('PinChanges', (define) => ({
+ ...pinChangesSchema(define), description: 'Changes to the options of a pin. The `Pin` schema describes the fields' }))
 
 export const batchChange = named('BatchChange', (define): JsonObject => {
   const cid = Pin.fields.cid.codec.schema(define)
   const options = objectSchema(PinOptions.fields, define)
   const changes = pinChangesSchema(define)
   return {
+    description: 'One line of a batch, in one of four forms. The `Pin` schema describes the pin options',
     oneOf: [
       {
         type: 'object',
         properties: { op: { const: 'add' }, cid, keep: { const: false }, ...options.properties },
         required: ['cid'],
-        description: 'Pins a CID. Omitted options are set to their defaults'
+        description: 'The `add` operation pins a CID. Omitted options are set to their defaults'
       },
       {
         ...changes,
         properties: { op: { const: 'add' }, cid, keep: { const: true }, ...changes.properties },
         required: ['cid', 'keep'],
-        description: 'Pins a CID. If the pin already exists, omitted options keep their current values'
+        description: 'With `keep`, the `add` operation preserves the omitted options of an existing pin'
       },
       {
         ...changes,
         properties: { op: { const: 'set' }, cid, ...changes.properties },
         required: ['op', 'cid'],
-        description: 'Changes the options of an existing pin'
+        description: 'The `set` operation changes the options of an existing pin'
       },
       {
         type: 'object',
         properties: { op: { const: 'rm' }, cid },
         required: ['op', 'cid'],
-        description: 'Removes a pin'
+        description: 'The `rm` operation removes a pin'
       }
     ]
   }
 })
 
 export const event = named('Event', (define) => ({
+  description: 'The data of a server-sent event. Its schema depends on the event type',
   oneOf: [
     { ...Pin.schema(define), description: 'pin:put' },
     { ...PinDeleteEvent.schema(define), description: 'pin:delete' },
