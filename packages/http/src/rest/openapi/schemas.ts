@@ -38,7 +38,9 @@ export const rebalanceRequest = named('RebalanceRequest', (define) => ({
 }))
 
 export const pinChanges = named('PinChanges', (define) => ({
- ...pinChangesSchema(define), description: 'Changes to the options of a pin. The `Pin` schema describes the fields' }))
+  ...pinChangesSchema(define),
+  description: 'Changes to the options of a pin. The `Pin` schema describes the fields'
+}))
 
 export const batchChange = named('BatchChange', (define): JsonObject => {
   const cid = Pin.fields.cid.codec.schema(define)
