@@ -18,6 +18,8 @@ const EXPIRING = rawCid('expires in a day').toString()
 
 const CHANGED: ReplayOptions['changed'] = {
   'host-refused-status-cid': withoutEmptyItem,
+  // Long global flags work in any position.
+  'global-after-command': ({ match }) => ({ match: { ...match, stdout: 'reference' }, exit_code: 0 }),
   // A URL is a valid host.
   'host-bad': () => ({
     stdout:

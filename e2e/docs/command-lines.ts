@@ -1,5 +1,5 @@
 /** Validates the `ipfs-cluster-*` command lines of shell examples with the parser of the programs. */
-import { isGroup, parseGo } from '@ipfs-cluster/cli-kit'
+import { isGroup, parseGo, splitGlobals } from '@ipfs-cluster/cli-kit'
 import type { CommandNode, FlagMap, Program } from '@ipfs-cluster/cli-kit'
 import { program as ctl } from 'ipfs-cluster-ctl'
 import { followProgram } from 'ipfs-cluster-follow'
@@ -28,8 +28,9 @@ export async function parseCommandLines(script: string): Promise<void> {
 
 async function parseProgram<G extends FlagMap>({ globals, commands }: Program<G>, argv: string[]): Promise<void> {
   if (argv[0] === '--version') return
-  const parsed = await parseGo(argv, { flags: globals, args: {} }, { env: {}, interspersed: false })
-  await parseCommand(commands, parsed.argv)
+  const line = await splitGlobals({ globals, commands }, argv)
+  await parseGo(line.globals, { flags: globals, args: {} }, { env: {}, interspersed: false })
+  await parseCommand(commands, line.words)
 }
 
 async function parseCommand<G extends FlagMap>(

@@ -1,5 +1,5 @@
-/** Line breaks, and control characters that a terminal would act on. */
-const CONTROLS = /[\p{Cc}\u2028\u2029]/gu
+/** Line breaks, control characters that a terminal would act on, and characters that change the text direction. */
+const CONTROLS = /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu
 
 const SHORT: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' }
 

@@ -1,6 +1,7 @@
 import { Command } from '@oclif/core/command'
 import type { Config } from '@oclif/core/config'
 import type { LoadOptions } from '@oclif/core/interfaces'
+import { ExitError } from './errors.ts'
 import type { ArgMap, FlagMap } from './flags.ts'
 import { ProgramConfig } from './oclif/config.ts'
 import { parseGo } from './oclif/parse.ts'
@@ -29,15 +30,18 @@ export abstract class GoCommand<G extends FlagMap = FlagMap> extends Command {
   static override flags: FlagMap = {}
   static override args: ArgMap = {}
   static override hidden: boolean = false
-  /** Accept surplus arguments. */
-  static override strict: boolean = false
+  /** False if the command takes any number of arguments. */
+  static override strict: boolean = true
 
   readonly context: CommandContext<G>
+  /** True if the Go release does not have this command. */
+  protected readonly isAddition: boolean
   #input: Parsed | undefined
 
   constructor(argv: string[], config: ProgramConfig<G>) {
     super(argv, config)
     this.context = config.context
+    this.isAddition = config.isAddition
   }
 
   /**
@@ -58,12 +62,17 @@ export abstract class GoCommand<G extends FlagMap = FlagMap> extends Command {
   /** Runs the command. Resolves with the exit status; undefined means 0. */
   abstract override run(): Promise<number | void>
 
-  /** @throws UsageError, HelpRequest */
+  /** @throws UsageError, HelpRequest; ExitError for a surplus argument */
   protected override async init(): Promise<void> {
     await super.init()
     const declared = this.constructor as typeof GoCommand
     this.#input = await parseGo(this.argv, declared, { env: this.context.env, interspersed: true })
     this.parsed = true
+    const surplus = this.#input.argv[Object.keys(declared.args).length]
+    // The commands of the Go release ignore surplus arguments, and existing scripts may pass some.
+    if (surplus === undefined || !declared.strict || !this.isAddition) return
+    // Not a UsageError, for which two of the programs exit with status 0.
+    throw new ExitError(`error : unexpected argument ${JSON.stringify(surplus)}\nhint: Run the command with --help to see its usage.`)
   }
 
   /** Leaves the error to `runProgram`. The inherited method would set `process.exitCode`, even for `--help`. */

@@ -4,6 +4,11 @@ import type { Row } from './help.ts'
 import { isGroup, walk } from './program.ts'
 import type { CommandNode } from './program.ts'
 
+const ADDITION_MARKER = '(Extension)'
+
+/** Explains the marker after the summary of a command. */
+export const ADDITION_LEGEND = `Commands marked "${ADDITION_MARKER}" are not available in the Go release.`
+
 /** A command or group, for reference and manual pages. */
 export interface CommandEntry {
   /** Program and commands, separated by spaces. */
@@ -39,7 +44,7 @@ async function entriesOf<G extends FlagMap>(path: string, node: CommandNode<G>):
   return [
     {
       path,
-      summary: `${command.summary}.${node.isAddition === true ? ' The Go release has no such command.' : ''}`,
+      summary: `${command.summary}.${node.isAddition === true ? ` ${ADDITION_MARKER}` : ''}`,
       description: command.description?.trim(),
       usage: commandUsage(path, command),
       options: flagRows(command.flags)

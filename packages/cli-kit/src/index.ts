@@ -27,8 +27,9 @@ export { parseGo } from './oclif/parse.ts'
 export { isGroup } from './program.ts'
 export { referencePage } from './reference.ts'
 export { runProgram } from './run.ts'
+export { splitGlobals } from './split-globals.ts'
 export { formatTable } from './table.ts'
-export { sanitize, writeControl } from './terminal.ts'
+export { isAnsiTerminal, sanitize, writeColored, writeControl } from './terminal.ts'
 export type { Shell } from './completion.ts'
 export type {
   ArgMap,
@@ -45,3 +46,4 @@ export type {
 export type { Io, TextSink } from './io.ts'
 export type { FlagDefaults, Parsed, ParseOptions } from './parse.ts'
 export type { CommandClass, CommandContext, CommandNode, Group, Leaf, Program } from './program.ts'
+export type { SplitLine } from './split-globals.ts'

@@ -1,11 +1,12 @@
+import { escapeControls } from '@ipfs-cluster/api'
 import type { TextSink } from './io.ts'
-import { writeControl } from './terminal.ts'
+import { isAnsiTerminal, writeControl } from './terminal.ts'
 
 /** Milliseconds between two updates of the line. */
 const INTERVAL = 100
 const CLEAR = '\r\u001b[K'
 
-/** A progress line at the end of a terminal. Not written to files and pipes. */
+/** A progress line at the end of a terminal. Not written to files, pipes and dumb terminals. */
 export class LiveLine {
   readonly #sink: TextSink | undefined
   #isShown = false
@@ -13,7 +14,7 @@ export class LiveLine {
 
   /** @param sink - ignored unless it is a terminal */
   constructor(sink: TextSink) {
-    this.#sink = sink.isTTY === true ? sink : undefined
+    this.#sink = isAnsiTerminal(sink) ? sink : undefined
   }
 
   /** @param text - called only if the line is updated */
@@ -23,7 +24,7 @@ export class LiveLine {
     this.#next = now + INTERVAL
     this.#isShown = true
     writeControl(this.#sink, CLEAR)
-    this.#sink.write(text())
+    this.#sink.write(clip(escapeControls(text()), this.#sink.columns || Infinity))
   }
 
   /** Removes the line. Must be called before any other output. */
@@ -31,4 +32,10 @@ export class LiveLine {
     if (this.#isShown && this.#sink !== undefined) writeControl(this.#sink, CLEAR)
     this.#isShown = false
   }
+}
+
+/** Keeps text on one line, since a wrapped line cannot be cleared. Assumes that all characters beyond ASCII are wide. */
+function clip(text: string, columns: number): string {
+  let used = 0
+  return [...text].filter((character) => (used += character > '~' ? 2 : 1) < columns).join('')
 }

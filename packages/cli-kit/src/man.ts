@@ -1,4 +1,4 @@
-import { commandEntries } from './entries.ts'
+import { ADDITION_LEGEND, commandEntries } from './entries.ts'
 import type { CommandEntry } from './entries.ts'
 import type { FlagMap } from './flags.ts'
 import { flagRows } from './help.ts'
@@ -33,6 +33,7 @@ export async function manPage<G extends FlagMap>(program: Program<G>, date: stri
     '.SH GLOBAL OPTIONS',
     ...flagRows(globals).flatMap(option),
     '.SH COMMANDS',
+ADDITION_LEGEND,
     ...entries.flatMap(entry)
   ]
   return `${lines.join('\n')}\n`

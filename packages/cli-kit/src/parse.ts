@@ -121,11 +121,13 @@ function nameTable(flags: FlagMap): Map<string, Named> {
   return table
 }
 
-function isFlag(word: string): boolean {
+/** True if a word has the syntax of a flag. */
+export function isFlag(word: string): boolean {
   return word.length > 1 && word.startsWith('-')
 }
 
-function flagName(word: string): string {
+/** Name of the flag in a word, without the dashes and the value. */
+export function flagName(word: string): string {
   const name = word.slice(word.startsWith('--') ? 2 : 1)
   const equals = name.indexOf('=')
   return equals === -1 ? name : name.slice(0, equals)

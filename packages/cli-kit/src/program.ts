@@ -22,6 +22,7 @@ export interface CommandClass<G extends FlagMap = FlagMap> {
   readonly flags: FlagMap
   readonly args: ArgMap
   readonly hidden: boolean
+  readonly strict: boolean
   new (argv: string[], config: Config & { readonly context: CommandContext<G> }): Pick<Command, 'run'>
 }
 
@@ -30,7 +31,7 @@ interface Named {
   readonly name: string
   /** Names of earlier releases, which work but are not shown in the help. */
   readonly hiddenAliases?: readonly string[]
-  /** The Go release has no such command. */
+  /** True if the Go release does not have this command. Such a command rejects surplus arguments. */
   readonly isAddition?: boolean
 }
 
@@ -61,7 +62,7 @@ export interface Program<G extends FlagMap = FlagMap> {
    * @default command [command options] [arguments...]
    */
   readonly usage?: string
-  /** Options before the command. */
+  /** Options of all commands. Their long names work in any position. */
   readonly globals: G
   readonly commands: readonly CommandNode<G>[]
   readonly exits: {
@@ -86,6 +87,11 @@ export interface Program<G extends FlagMap = FlagMap> {
 /** True if the node is a group of commands. */
 export function isGroup<G extends FlagMap>(node: CommandNode<G>): node is Group<G> {
   return 'commands' in node
+}
+
+/** Finds a command or group by its name or an alias. */
+export function findNode<G extends FlagMap>(nodes: readonly CommandNode<G>[], name: string): CommandNode<G> | undefined {
+  return nodes.find((node) => node.name === name || node.hiddenAliases?.includes(name) === true)
 }
 
 /**

@@ -3,8 +3,9 @@ import { ExitError, HelpRequest, UsageError } from './errors.ts'
 import { bool } from './flags.ts'
 import { loadable, ProgramConfig } from './oclif/config.ts'
 import { parseGo } from './oclif/parse.ts'
-import { idOf, isGroup } from './program.ts'
-import { sanitizeForTerminal } from './terminal.ts'
+import { findNode, idOf, isGroup } from './program.ts'
+import { splitGlobals } from './split-globals.ts'
+import { sanitize, sanitizeForTerminal } from './terminal.ts'
 import type { Io } from './io.ts'
 import type { FlagMap } from './flags.ts'
 import type { CommandContext, CommandNode, Group, Leaf, Program } from './program.ts'
@@ -36,8 +37,8 @@ export async function runProgram<G extends FlagMap>(
     get stdin() {
       return rawIo.stdin
     },
-    stdout: sanitizeForTerminal(rawIo.stdout),
-    stderr: sanitizeForTerminal(rawIo.stderr)
+    stdout: sanitizeForTerminal(rawIo.stdout, rawIo.env),
+    stderr: sanitizeForTerminal(rawIo.stderr, rawIo.env)
   }
   const run = new Run(program, io)
   try {
@@ -46,7 +47,7 @@ export async function runProgram<G extends FlagMap>(
     // A failure with a code is no bug, so it needs no stack trace.
     const err = cause instanceof ClusterError ? new ExitError(`error: ${cause.message}`, 1) : cause
     if (!(err instanceof ExitError)) throw err
-    if (err.message !== '') io.stderr.write(`${err.message}\n`)
+    if (err.message !== '') io.stderr.write(`${sanitize(err.message)}\n`)
     return err.exitCode
   }
 }
@@ -63,10 +64,11 @@ class Run<G extends FlagMap> {
   async start(argv: readonly string[]): Promise<number> {
     const { bin, version, globals, commands, exits } = this.#program
     const defaults = await this.#program.defaults?.(this.#io)
+    const line = await splitGlobals(this.#program, argv)
     let parsed
     try {
       parsed = await parseGo(
-        argv,
+        line.globals,
         { flags: { ...globals, ...VERSION_FLAG }, args: {} },
         { env: this.#io.env, interspersed: false, defaults }
       )
@@ -80,7 +82,7 @@ class Run<G extends FlagMap> {
     const context = this.#context(parsed.flags)
     const ended = await this.#program.before?.(context)
     if (ended !== undefined) return ended
-    const [name, ...rest] = parsed.argv
+    const [name, ...rest] = line.words
     if (name === undefined) return this.#help(exits.noCommand)
     const place = find(commands, name)
     if (place !== undefined) return this.#node(place, rest, context)
@@ -122,7 +124,7 @@ class Run<G extends FlagMap> {
     const { id, node } = place
     const Command = await node.load()
     try {
-      const config = new ProgramConfig(this.#program, context)
+      const config = new ProgramConfig(this.#program, context, node.isAddition === true)
       return (await config.runCommand<number | void>(id, argv, loadable(id, Command))) ?? 0
     } catch (err) {
       return this.#usage(err, 'Incorrect Usage: ', place)
@@ -167,7 +169,7 @@ class Run<G extends FlagMap> {
 }
 
 function find<G extends FlagMap>(nodes: readonly CommandNode<G>[], name: string, group?: string): Place<G> | undefined {
-  const node = nodes.find((each) => each.name === name || each.hiddenAliases?.includes(name) === true)
+  const node = findNode(nodes, name)
   return node && { id: idOf(node, group), node }
 }
 

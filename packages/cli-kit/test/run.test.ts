@@ -13,6 +13,7 @@ type Globals = typeof globals
 class Show extends GoCommand<Globals> {
   static override summary = 'Prints its arguments'
   static override usage = '[word]'
+  static override strict = false
   static override flags = {
     loud: bool({ char: 'w', aliases: ['ld'], summary: 'louder '.repeat(40) }),
     secret: bool({ hidden: true })
@@ -84,6 +85,12 @@ describe('runProgram', () => {
     const { status, out } = await run(['show'], { env: { USUAL: '{"debug":"maybe"}' } })
     expect(status).toBe(1)
     expect(out).toMatch(/^Incorrect Usage\. could not parse maybe as value of debug in a file: parse error\n/)
+  })
+
+  it('accepts long global options after a group, a command or an argument', async () => {
+    expect((await run(['group', '--host', 'x', 'inner', 'a'])).out).toBe('x false a\n')
+    expect((await run(['--host', 'y', 'show', 'a', '--host=x', 'b'])).out).toBe('x false a,b\n')
+    expect((await run(['show', '--host'])).out).toMatch(/^Incorrect Usage\. flag needs an argument: -host\n/)
   })
 
   it('accepts hidden aliases of commands', async () => {
@@ -189,7 +196,7 @@ describe('referencePage', () => {
     expect(page).toMatch(/^# prog\n/)
     expect(page).toContain('| `--host value, -l value` | where to go (default: "here") [$HOST] |')
     expect(page).toContain('## prog show\n\nPrints its arguments.\n\n```text\nprog show [command options] [word]\n```')
-    expect(page).toContain('## prog group inner\n\nPrints its arguments. The Go release has no such command.')
+    expect(page).toContain('## prog group inner\n\nPrints its arguments. (Extension)')
     expect(page).not.toMatch(/fail|secret/)
   })
 })
@@ -200,7 +207,7 @@ describe('manPage', () => {
     expect(page).toMatch(/^\.TH PROG 1 2026-01-31 "prog [^"]+"\n\.SH NAME\nprog \\- /)
     expect(page).toContain(".SH DESCRIPTION\nSays\n\\&.so\n.PP\n.nf\n  prog show 'a\\eb'\n.fi\n")
     expect(page).toContain('.TP\n.B \\-\\-host value, \\-l value\nwhere to go (default: "here") [$HOST]\n')
-    expect(page).toContain('.SS prog group inner\nPrints its arguments. The Go release has no such command.\n')
+    expect(page).toContain('.SS prog group inner\nPrints its arguments. (Extension)\n')
     expect(page).not.toMatch(/fail|secret/)
   })
 })

@@ -1,10 +1,11 @@
 import { Readable } from 'node:stream'
+import { escapeControls } from '@ipfs-cluster/api'
 import { expect, it } from '@jest/globals'
 import { ExitError, GoCommand, LiveLine, runProgram } from '../src/index.ts'
 import type { Program } from '../src/index.ts'
 
-const EVIL = 'a\u001b]52;c;ZXZpbA==\u0007\u009b2J\r\u001b[K'
-const CLEAN = 'a\uFFFD]52;c;ZXZpbA==\uFFFD\uFFFD2J\uFFFD\uFFFD[K'
+const EVIL = 'a\u001b]52;c;ZXZpbA==\u0007\u009b2J\r\u001b[K\u001b[31m\u202e'
+const CLEAN = 'a\uFFFD]52;c;ZXZpbA==\uFFFD\uFFFD2J\uFFFD\uFFFD[K\uFFFD[31m\uFFFD'
 
 class Echo extends GoCommand {
   async run(): Promise<void> {
@@ -27,21 +28,31 @@ const program: Program = {
   exits: { usage: 1, noCommand: 0, unknownCommand: 'message' }
 }
 
-async function output(isTTY: boolean): Promise<string> {
+async function output(isTTY: boolean, env = {}): Promise<string> {
   const chunks: Uint8Array[] = []
   const sink = {
     isTTY,
     write: (text: string) => chunks.push(Buffer.from(text)),
     writeBytes: (bytes: Uint8Array) => chunks.push(bytes)
   }
-  await runProgram(program, ['echo'], { env: {}, stdin: Readable.from([]), stdout: sink, stderr: sink })
+  await runProgram(program, ['echo'], { env, stdin: Readable.from([]), stdout: sink, stderr: sink })
   return Buffer.concat(chunks).toString()
 }
 
 it('sanitizes text, bytes, progress and errors on a terminal, but not the control sequences of the program', async () => {
-  expect(await output(true)).toBe(`${CLEAN}${CLEAN}\r\u001b[K${CLEAN}${CLEAN}\n`)
+  expect(await output(true)).toBe(`${CLEAN}${CLEAN}\r\u001b[K${escapeControls(EVIL)}${CLEAN}\n`)
 })
 
-it('passes every byte to a pipe', async () => {
-  expect(await output(false)).toBe(`${EVIL}${EVIL}${EVIL}\n`)
+it('passes every byte to a pipe, except in the error message', async () => {
+  expect(await output(false)).toBe(`${EVIL}${EVIL}${CLEAN}\n`)
+})
+
+it('shows no progress on a dumb terminal', async () => {
+  expect(await output(true, { TERM: 'dumb' })).toBe(`${CLEAN}${CLEAN}${CLEAN}\n`)
+})
+
+it('keeps the progress on one line of a narrow terminal', () => {
+  const written: string[] = []
+  new LiveLine({ isTTY: true, columns: 8, write: (text) => written.push(text) }).show(() => 'ab写真写真')
+  expect(written.at(-1)).toBe('ab写真')
 })

@@ -62,7 +62,7 @@ describe('output of the Go release', () => {
 })
 
 /** Arguments that only this program accepts. */
-const ACCEPTED = ['host-bad', 'expire-in-days-bad']
+const ACCEPTED = ['host-bad', 'expire-in-days-bad', 'global-after-command']
 
 /** Commands that fail without a request. */
 const LOCAL = transcripts.filter(({ name, argv, exit_code: status, stdout }) => {
@@ -99,6 +99,12 @@ const FLAGS = [
 ]
 
 describe('arguments that the Go release rejects', () => {
+  it('global-after-command: a long global flag may follow the command', async () => {
+    await using peer = await cannedPeer(() => ({ document: { version: '1.1.6' } }))
+    const outcome = await run(argvOf(get('global-after-command'), peer.port))
+    expect(outcome).toEqual({ status: 0, stdout: '{\n    "version": "1.1.6"\n}\n', stderr: '' })
+  })
+
   it('host-bad: a host may be a URL', async () => {
     const { status, stdout, stderr } = await run(argvOf(get('host-bad'), 0))
     expect(status).toBe(1)

@@ -1,4 +1,4 @@
-import { isGroup, parseGo, runProgram } from '@ipfs-cluster/cli-kit'
+import { isGroup, parseGo, runProgram, splitGlobals } from '@ipfs-cluster/cli-kit'
 import type { CommandContext, Io } from '@ipfs-cluster/cli-kit'
 import { globals } from './globals.ts'
 import type { Globals } from './globals.ts'
@@ -20,7 +20,8 @@ export async function runFollow(argv: readonly string[], io: Io): Promise<number
   if (isHelp(cluster)) return runProgram(followProgram(), argv, io)
   const program = followProgram(cluster)
   const options = argv.slice(0, argv.length - words.length).filter((word) => word !== '--')
-  const command = isCommand(program, rest[0]) ? [] : [DEFAULT_COMMAND]
+  const [, name] = (await splitGlobals(program, argv)).words
+  const command = isCommand(program, name) ? [] : [DEFAULT_COMMAND]
   return runProgram(program, [...options, `--cluster=${cluster}`, '--', cluster, ...command, ...rest], io)
 }
 

@@ -60,16 +60,16 @@ export const program: Program<Globals> = {
               name: 'mark-clean',
               load: async () => (await import('./commands/state/crdt/mark-clean.ts')).CrdtMarkClean
             },
-            { name: 'prune', load: async () => (await import('./commands/state/crdt/prune.ts')).CrdtPrune }
+            { name: 'prune', isAddition: true, load: async () => (await import('./commands/state/crdt/prune.ts')).CrdtPrune }
           ]
         },
         {
-          name: 'raft',
+          name: 'raft', isAddition: true,
           summary: 'Raft-state commands',
           before: async (context) => (await import('./state/require-consensus.ts')).requireConsensus('raft', context),
           commands: [
             {
-              name: 'force-new-cluster',
+              name: 'force-new-cluster', isAddition: true,
               load: async () => (await import('./commands/state/raft/force-new-cluster.ts')).RaftForceNewCluster
             }
           ]
@@ -80,16 +80,16 @@ export const program: Program<Globals> = {
       ]
     },
     {
-      name: 'config',
+      name: 'config', isAddition: true,
       summary: 'Shows and validates the configuration',
       commands: [
-        { name: 'show', load: async () => (await import('./commands/config/show.ts')).ConfigShow },
-        { name: 'validate', load: async () => (await import('./commands/config/validate.ts')).ConfigValidate }
+        { name: 'show', isAddition: true, load: async () => (await import('./commands/config/show.ts')).ConfigShow },
+        { name: 'validate', isAddition: true, load: async () => (await import('./commands/config/validate.ts')).ConfigValidate }
       ]
     },
-    { name: 'trust', load: async () => (await import('./commands/trust.ts')).Trust },
-    { name: 'untrust', load: async () => (await import('./commands/untrust.ts')).Untrust },
-    { name: 'doctor', load: async () => (await import('./commands/doctor.ts')).Doctor },
+    { name: 'trust', isAddition: true, load: async () => (await import('./commands/trust.ts')).Trust },
+    { name: 'untrust', isAddition: true, load: async () => (await import('./commands/untrust.ts')).Untrust },
+    { name: 'doctor', isAddition: true, load: async () => (await import('./commands/doctor.ts')).Doctor },
     { name: 'version', load: async () => (await import('./commands/version.ts')).Version }
   ],
   exits: { usage: 0, noCommand: 1, unknownCommand: 1 },

@@ -12,11 +12,14 @@ import type { CommandClass, CommandContext, Program } from '../program.ts'
 export class ProgramConfig<G extends FlagMap = FlagMap> extends Config {
   /** Context of the command that is run. */
   readonly context: CommandContext<G>
+  /** True if the Go release does not have the command that is run. */
+  readonly isAddition: boolean
 
-  constructor(program: Program<G>, context: CommandContext<G>) {
+  constructor(program: Program<G>, context: CommandContext<G>, isAddition: boolean) {
     super({ root: '' })
     const { bin, version, summary, description } = program
     this.context = context
+    this.isAddition = isAddition
     this.name = bin
     this.bin = bin
     this.version = version

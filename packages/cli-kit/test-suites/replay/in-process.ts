@@ -6,6 +6,7 @@ import type { Outcome } from './differences.ts'
 export interface Terminal {
   stdin?: string
   isTTY?: boolean
+  columns?: number
 }
 
 /** Runs a program with these arguments. */
@@ -17,8 +18,8 @@ export type RunHere = (
 
 /** Runs a program within this process, with its own streams and environment. */
 export function inProcess(run: (argv: readonly string[], io: Io) => Promise<number>): RunHere {
-  return async (argv, env = {}, { stdin = '', isTTY = false } = {}) => {
-    const [stdout, stderr] = [new Memory(isTTY), new Memory(isTTY)]
+  return async (argv, env = {}, { stdin = '', isTTY = false, columns } = {}) => {
+    const [stdout, stderr] = [new Memory(isTTY, columns), new Memory(isTTY, columns)]
     const input = Object.assign(new PassThrough().end(stdin), { isTTY })
     const status = await run(argv, { env, stdin: input, stdout, stderr })
     return { status, stdout: stdout.text, stderr: stderr.text }
@@ -27,9 +28,11 @@ export function inProcess(run: (argv: readonly string[], io: Io) => Promise<numb
 
 class Memory implements TextSink {
   readonly isTTY: boolean
+  readonly columns: number | undefined
   text = ''
 
-  constructor(isTTY: boolean) {
+  constructor(isTTY: boolean, columns: number | undefined) {
+this.columns = columns
     this.isTTY = isTTY
   }
 

@@ -92,6 +92,7 @@ sets the code itself. With fewer peers than shards it tolerates fewer losses tha
 parity shards; the command prints the tolerated losses first.
 `
   static override usage = '<path>'
+  static override strict = false
   static override flags = flags
   static override args = { path: arg({ required: true, description: 'file, directory or URL' }) }
 

@@ -31,6 +31,7 @@ ${[...STATUS_FILTER_WORDS]
   .join('\n')}
 `
   static override usage = '[CID1] [CID2]...'
+  static override strict = false
   static override flags = flags
 
   async run(): Promise<number> {

@@ -1,3 +1,4 @@
+import { escapeControls } from '@ipfs-cluster/api'
 import { ExitError, string } from '@ipfs-cluster/cli-kit'
 import { ServiceCommand } from '../command.ts'
 import type { Finding } from '../doctor/finding.ts'
@@ -42,6 +43,6 @@ function summaryOf(findings: readonly Finding[]): string {
 }
 
 function lineOf({ check, level, message, advice = '' }: Finding): string {
-  const line = `${level.padEnd(4)}  ${check.padEnd(9)}  ${message}\n`
-  return advice === '' ? line : `${line}${''.padEnd(17)}${advice}\n`
+  const line = `${level.padEnd(4)}  ${check.padEnd(9)}  ${escapeControls(message)}\n`
+  return advice === '' ? line : `${line}${''.padEnd(17)}${escapeControls(advice)}\n`
 }

@@ -13,6 +13,7 @@ const ALL = 'all'
 export class Trust extends ServiceCommand {
   static override summary = "Adds peers to this peer's trusted peers"
   static override usage = '<peer ID>...|all'
+  static override strict = false
   static override args = { peer: arg({ required: true, description: 'ID of a peer, or "all"' }) }
   static override description = `
 Adds the given peers to consensus.crdt.trusted_peers in service.json. Pass

@@ -11,6 +11,7 @@ import { editConfig, lockTrust } from '../edit-config.ts'
 export class Untrust extends ServiceCommand {
   static override summary = "Revokes this peer's trust in other peers"
   static override usage = '<peer ID>...'
+  static override strict = false
   static override args = { peer: arg({ required: true, description: 'ID of a peer' }) }
   static override description = `
 Adds the given peers to the revoked_peers file in the peer directory, and

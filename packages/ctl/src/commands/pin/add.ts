@@ -62,6 +62,7 @@ Several CIDs are sent in one request, and their pins are printed one by one. For
 file with a CID on each line and --file. "pin add -" reads standard input.
 `
   static override usage = '<CID|Path>...'
+  static override strict = false
   static override flags = flags
   static override args = { path: arg({ required: true, description: 'CID or path, e.g. /ipns/example.org' }) }
 

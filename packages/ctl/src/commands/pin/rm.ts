@@ -23,6 +23,7 @@ use a file with a CID on each line and --file. "pin rm -" reads standard input. 
 cannot be removed, the command prints the reason, removes the others and exits with status 2.
 `
   static override usage = '<CID|Path>...'
+  static override strict = false
   static override flags = flags
   static override args = { path: arg({ required: true, description: 'CID or path, e.g. /ipns/example.org' }) }
 

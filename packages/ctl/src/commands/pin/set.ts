@@ -40,6 +40,7 @@ Prints the changed pins. If a pin cannot be changed, the command prints the reas
 the others and exits with status 2.
 `
   static override usage = '<CID>...'
+  static override strict = false
   static override flags = flags
   static override args = { cid: arg({ description: 'CID of a pin' }) }
 
