@@ -4,6 +4,8 @@
  */
 import { formatTable } from '@ipfs-cluster/cli-kit'
 import type { CID } from 'multiformats/cid'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { join } from 'node:path'
 import { buildPrograms } from './lib/build.ts'
 import { root } from './lib/project.ts'
@@ -20,6 +22,8 @@ import { formatBytes } from './quickstart/progress.ts'
 import type { Placement } from './quickstart/replication.ts'
 import { fetchedSoFar, placementRows, replicated } from './quickstart/replication.ts'
 import { verify } from './quickstart/verify.ts'
+
+const CTL = join(root, 'node_modules/.bin/ipfs-cluster-ctl')
 
 const interrupted = new AbortController()
 const { signal } = interrupted
@@ -75,8 +79,7 @@ async function addAndVerify(cluster: QuickstartCluster, source: Source): Promise
   const { first, peers } = cluster
   const content = `${source.files.length === 1 ? '1 file' : `${source.files.length} files`}, ${formatBytes(source.size)}`
   const { min, max } = replicasFor(peers.length)
-  const asked =
-    peers.length === 1 ? '' : ` on ${first.name}, to be held by ${min === max ? min : `${min} to ${max}`} peers`
+  const asked = peers.length === 1 ? '' : ` on ${first.name} with ${min === max ? min : `${min} to ${max}`} replicas`
   print(`Adding ${source.name} (${content})${asked}`)
   const before = await fetchedSoFar(cluster, signal)
   const cid = await add(cluster, source, { signal })
@@ -88,12 +91,27 @@ async function addAndVerify(cluster: QuickstartCluster, source: Source): Promise
 
   const reader = readerOf(placements)
   await verify(source, cid.toString(), reader.gatewayUrl, { signal })
-  print(`\nRead back through the gateway of ${reader.name}: ${content}, every byte the same\n`)
+  print(`\nRead back through the gateway of ${reader.name}: ${content}, identical to the original\n`)
+  print('By default, ipfs-cluster-ctl prints the same text as the Go release:')
+  await showCtl(first, ['status', cid.toString()])
+  print('Add --enc table to print a table:')
+  await showCtl(first, ['status', cid.toString(), '--enc', 'table'])
   printAddresses(cluster)
   return { cid, reader }
 }
 
-/** Peer to read the content from: one without a copy, which has to fetch it, or else the last one. */
+/** Prints a command line of ctl and runs it. */
+async function showCtl({ restUrl, directory }: QuickstartPeer, words: readonly string[]): Promise<void> {
+  print(`$ ipfs-cluster-ctl ${words.join(' ')}`)
+  // The saved defaults and credentials of the user are meant for another cluster.
+  const env = { ...process.env, XDG_CONFIG_HOME: directory, CLUSTER_CREDENTIALS: '' }
+  const ctl = spawn(CTL, ['--host', restUrl, ...words], { env, signal, stdio: ['ignore', 'inherit', 'inherit'] })
+  const [code] = (await once(ctl, 'exit')) as [number | null]
+  if (code !== 0) throw new Error(`ipfs-cluster-ctl failed with exit status ${code}`)
+  print('')
+}
+
+/** Peer to read the content from: one without a replica, which has to fetch it, or else the last one. */
 function readerOf(placements: readonly Placement[]): QuickstartPeer {
   const reader = placements.find(({ holds }) => !holds) ?? placements.at(-1)
   if (reader === undefined) throw new Error('there is no peer to read from')
@@ -117,7 +135,7 @@ function fileToTry({ name, files }: Source): string {
 }
 
 function printNextSteps({ first, peers }: QuickstartCluster, source: Source, { cid, reader }: Added): void {
-  print(`\nSee it at ${reader.gatewayUrl}/ipfs/${cid.toString()}`)
+  print(`\nView the content at ${reader.gatewayUrl}/ipfs/${cid.toString()}`)
   print(`Web console: ${first.restUrl}/console/`)
   const last = peers.at(-1) ?? first
   const replicas = peers.length > 1 ? ' --rmin 2 --rmax 3' : ''
@@ -125,10 +143,10 @@ function printNextSteps({ first, peers }: QuickstartCluster, source: Source, { c
   for (const [peer, line] of [
     [first, 'peers ls'],
     [first, `add ${shown(join(root, fileToTry(source)))}${replicas}`],
-    [first, 'pin ls'],
+    [first, 'pin ls --enc table'],
     [last, `status ${cid.toString()}`]
   ] as const) {
-    print(`  ${shown(join(root, 'node_modules/.bin/ipfs-cluster-ctl'))}${hostFlag(peer)} ${line}`)
+    print(`  ${shown(CTL)}${hostFlag(peer)} ${line}`)
   }
 }
 
@@ -139,8 +157,8 @@ function hostFlag({ ports }: QuickstartPeer): string {
 }
 
 function describeReady({ peers }: QuickstartCluster): string {
-  if (peers.length === 1) return 'one peer with its embedded IPFS node'
-  return `${peers.length} peers joined by one secret, each with its embedded IPFS node`
+  if (peers.length === 1) return 'one peer with an embedded IPFS node'
+  return `${peers.length} connected peers, each with an embedded IPFS node`
 }
 
 function describeBusy(busy: readonly BusyPort[], { peers }: QuickstartCluster): string[] {
@@ -151,7 +169,7 @@ function describeBusy(busy: readonly BusyPort[], { peers }: QuickstartCluster): 
 }
 
 async function untilInterrupted(cluster: QuickstartCluster): Promise<void> {
-  print(`\n${cluster.peers.length === 1 ? 'The peer runs' : 'The peers run'} until Ctrl-C.`)
+  print('\nThe cluster keeps running until you press Ctrl-C.')
   await Promise.race([cluster.failed(), new Promise((resolve) => signal.addEventListener('abort', resolve))])
   print('\nStopping ...')
 }

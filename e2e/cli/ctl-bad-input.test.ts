@@ -108,7 +108,7 @@ describe('the built ipfs-cluster-ctl', () => {
       socket.once('data', () => socket.end('HTTP/1.1 200 OK\r\ncontent-length: 16\r\n\r\n{"version":"v1"}'))
     })
     const outcome = await ctl('--host', server.host, '--enc', 'table', 'version')
-    expect(outcome).toEqual({ code: 0, stdout: 'VERSION\nv1\n', stderr: '' })
+    expect(outcome).toEqual({ code: 0, stdout: 'v1\n', stderr: '' })
   })
 
   async function ctl(...args: string[]): Promise<Outcome> {

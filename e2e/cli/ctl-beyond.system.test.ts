@@ -74,8 +74,9 @@ describe('ipfs-cluster-ctl extensions to the Go release', () => {
   it('explains the allocation of a pin', async () => {
     const { code, stdout } = await ctl('status', '--why', CIDS[0] ?? '')
     expect(code).toBe(0)
-    expect(stdout).toContain('  > Allocation: a new allocation would choose the same peers\n')
-    for (const name of ['peer0', 'peer1', 'peer2']) expect(stdout).toContain(`  > ${name}:\n`)
+    expect(stdout).toContain('Allocation: a new allocation would choose the same peers\n')
+    for (const name of ['peer0', 'peer1', 'peer2'])
+      expect(stdout).toMatch(new RegExp(`^${name} +(pinned|remote) +\\w`, 'm'))
     expect((await ctl('--enc', 'json', 'status', '--why', CIDS[0] ?? '')).stdout).toContain('"allocation": {')
   })
 
@@ -95,24 +96,24 @@ describe('ipfs-cluster-ctl extensions to the Go release', () => {
   it('prints the status as a table', async () => {
     const { stdout } = await ctl('--enc', 'table', 'status', ...CIDS.slice(0, 2))
     const [head, ...rows] = stdout.trimEnd().split('\n')
-    expect(head).toMatch(/^CID +NAME +PEER +STATUS +SINCE +ATTEMPTS +ERROR$/)
-    expect(rows).toHaveLength(6)
+    expect(head).toMatch(/^CID +STATUS +PINNED +PEERS +NAME$/)
+    expect(rows).toHaveLength(2)
     expect(new Set(rows.map((row) => row.indexOf('peer'))).size).toBe(1)
   })
 
   it('drains a peer', async () => {
     const { code, stdout } = await ctl('peers', 'drain', '--wait', 'peer2')
     expect(code).toBe(0)
-    expect(stdout).toMatch(/^peer2: (\d+) of \1 pins moved\nNext: stop the daemon of peer2 /)
+    expect(stdout).toMatch(/^peer2: (\d+) of \1 pins moved\nThe drain is complete\. You can now stop peer2\./)
     expect((await ctl('pin', 'ls')).stdout).not.toContain(cluster.at(2).id)
-    expect((await ctl('peers', 'maintenance')).stdout).toContain('peer2 | drain | ')
+    expect((await ctl('peers', 'maintenance')).stdout).toContain('peer2  drain  ')
     expect(await ctl('peers', 'drain', '--stop', 'peer2')).toMatchObject({ code: 0, stdout: '' })
     expect((await ctl('peers', 'maintenance')).stdout).toBe('')
   })
 
   it('plans a rebalance and reports its progress', async () => {
-    expect((await ctl('rebalance', '--plan')).stdout).toMatch(/^Moves: \d+$/m)
-    expect((await ctl('rebalance')).stdout).toMatch(/^idle \| Done: \d+ of \d+ /)
+    expect((await ctl('rebalance', '--plan')).stdout).toMatch(/^Plan: \d+ moves?\./)
+    expect((await ctl('rebalance')).stdout).toMatch(/^idle( +\d+){4}$/m)
   })
 
   it('benchmarks the peer and cleans up afterward', async () => {
@@ -120,7 +121,7 @@ describe('ipfs-cluster-ctl extensions to the Go release', () => {
     const { code, stdout } = await ctl('bench', '--requests', '20', '--pins', '10')
     expect(code).toBe(0)
     expect(stdout.split('\n').map((line) => line.split(' ')[0])).toEqual([
-      ...['version', 'id', 'pin', 'status', 'pin', 'pin', '']
+      ...['TEST', 'version', 'id', 'pin', 'status', 'pin', 'pin', '']
     ])
     expect((await ctl('pin', 'ls')).stdout.length).toBe(before.length)
   })
@@ -155,10 +156,10 @@ describe('ipfs-cluster-ctl extensions to the Go release', () => {
     const view = { peers: staying, asked: first() }
     await everyPin(CIDS.slice(0, 20), view, ({ held, allocations }) => held === 2 && !allocations.includes(leaving.id))
     await leaving.stop()
-    const gone = new RegExp(`^${leaving.id} \\| peer2 \\| Gone, last seen: .* \\| Pins: 0 \\| drained$`, 'm')
+    const gone = new RegExp(`^${leaving.id} \\| peer2 \\| Down, last seen: .* \\| Pins: 0 \\| drained$`, 'm')
     await until(async () => gone.test((await ctl('peers', 'ls', '--all')).stdout))
     expect((await ctl('peers', 'ls')).stdout).not.toContain(leaving.id)
-    expect((await ctl('--enc', 'table', 'peers', 'ls')).stdout).toMatch(/^peer2 +down .*, drained +0 /m)
+    expect((await ctl('--enc', 'table', 'peers', 'ls')).stdout).toMatch(/ peer2 +down +- +0 .*; drained$/m)
     // Its name is still good for commands.
     expect(await ctl('peers', 'uncordon', 'peer2')).toMatchObject({ code: 0 })
     expect((await ctl('peers', 'maintenance')).stdout).toBe('')

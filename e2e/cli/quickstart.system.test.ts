@@ -40,26 +40,28 @@ describe('npm start --once', () => {
     const outcome = await start('--once')
     expect(outcome).toMatchObject({ code: 0, stderr: '' })
     expect(outcome.stdout).toMatch(/^Creating peer1, peer2 and peer3 in /)
-    expect(outcome.stdout).toMatch(/Adding docs \(\d+ files, .*\) on peer1, to be held by 2 to 3 peers/)
+    expect(outcome.stdout).toMatch(/Adding docs \(\d+ files, .*\) on peer1 with 2 to 3 replicas/)
     expect(outcome.stdout).toMatch(/Pinned on peer1, peer2 and peer3\n {2}peer1 {2}pinned {2}added here\n/)
     for (const name of ['peer2', 'peer3']) expect(outcome.stdout).toMatch(fetchedBy(name))
-    expect(outcome.stdout).toMatch(/Read back through the gateway of peer3: \d+ files, .*, every byte the same/)
+    expect(outcome.stdout).toMatch(/Read back through the gateway of peer3: \d+ files, .*, identical to the original/)
     expect(outcome.stdout).toMatch(/Stopped\.\n$/)
   })
 
   it('reuses its state when the number of peers changes', async () => {
     const more = await start('--once', '--peers', '4')
     expect(more).toMatchObject({ code: 0, stderr: '' })
-    expect(more.stdout).toMatch(/^Starting peer1, peer2 and peer3 of an earlier run in .*\nCreating peer4 in /m)
+    expect(more.stdout).toMatch(/^Starting peer1, peer2 and peer3 from an earlier run in .*\nCreating peer4 in /m)
     // The new peer may hold one of the replicas.
-    expect(more.stdout).toContain('had it from an earlier run')
-    const [, name = ''] = /(peer\d) +not chosen/.exec(more.stdout) ?? []
+    expect(more.stdout).toContain('already stored by an earlier run')
+    const [, name = ''] = /(peer\d) +not allocated/.exec(more.stdout) ?? []
     expect(more.stdout).toContain(`Read back through the gateway of ${name}:`)
 
     const fewer = await start('--once', '--peers', '2', 'LICENSE')
     expect(fewer).toMatchObject({ code: 0, stderr: '' })
-    expect(fewer.stdout).toMatch(/^Starting peer1 and peer2 .*\nNot started: peer3, peer4 .*--peers 4 starts all\)$/m)
-    expect(fewer.stdout).toContain('to be held by 2 peers')
+    expect(fewer.stdout).toMatch(
+      /^Starting peer1 and peer2 .*\nNot started: peer3, peer4 .*--peers 4 starts all peers\)$/m
+    )
+    expect(fewer.stdout).toContain('with 2 replicas')
   })
 
   it('adds unusual file names and a single file, and keeps existing pins', async () => {
@@ -85,7 +87,7 @@ describe('npm start --once', () => {
     expect(first.stdout).toContain(`Read back through the gateway of peer1: ${names.length + 1} files`)
 
     const second = begin('--peers', '1', join(odd, '100%'))
-    await second.waitFor(/runs until Ctrl-C/, LIMIT)
+    await second.waitFor(/until you press Ctrl-C/, LIMIT)
     const pins = await (await fetch(`${placesOf(second)[0]?.rest}/allocations`)).text()
     for (const run of [first, second]) expect(pins).toContain(cidOf(run))
     expect(await second.stop('SIGINT')).toBe(0)
@@ -93,13 +95,13 @@ describe('npm start --once', () => {
   })
 
   it.each([
-    ['a path that does not exist', ['/no/such/path'], /^\n?\/no\/such\/path does not exist: pass the path/],
+    ['a path that does not exist', ['/no/such/path'], /^\n?\/no\/such\/path does not exist\. Specify a file/],
     ['an option that it does not know', ['--nope'], /Unknown option '--nope'[^]*Usage: npm start/],
     ['no peers', ['--peers', '0'], /--peers must be a number from 1 to 9, not "0"[^]*Usage: npm start/],
     ['half a peer', ['--peers', '2.5'], /--peers must be a number from 1 to 9, not "2.5"/],
     ['a crowd of peers', ['--peers', '50'], /--peers must be a number from 1 to 9, not "50"/],
     ['peers in words', ['--peers', 'x'], /--peers must be a number from 1 to 9, not "x"/],
-    ['two paths', ['docs', 'e2e'], /pass one path[^]*Usage: npm start/]
+    ['two paths', ['docs', 'e2e'], /Only one path[^]*Usage: npm start/]
   ])('rejects %s before creating any files', async (_what, args, message) => {
     const outcome = await runProgram(
       process.execPath,
@@ -177,7 +179,7 @@ describe('npm start, while it runs', () => {
 
   beforeAll(async () => {
     run = begin('--peers', '2', 'LICENSE')
-    await run.waitFor(/The peers run until/, LIMIT)
+    await run.waitFor(/until you press Ctrl-C/, LIMIT)
   })
   afterAll(endRuns)
 
@@ -199,7 +201,7 @@ describe('npm start, while it runs', () => {
   it('is detected by a second run in the same directory', async () => {
     const second = await start('--once', '--peers', '1')
     expect(second.code).toBe(1)
-    expect(second.stderr).toMatch(/peer1 of an earlier run is still running in .*\n {2}kill \d+\n$/)
+    expect(second.stderr).toMatch(/peer1 from an earlier run is still running in .*\n {2}kill \d+\n$/)
   })
 
   it('exits with status 1 and names the peer that crashed', async () => {

@@ -11,5 +11,7 @@ it('npm start replicates a directory to three peers, and reads it back from anot
   const outcome = await runProgram(process.execPath, args, { cwd: root })
   expect(outcome).toMatchObject({ code: 0, stderr: '' })
   expect(outcome.stdout).toContain('Pinned on peer1, peer2 and peer3\n')
-  expect(outcome.stdout).toMatch(/Read back through the gateway of peer3: .*, every byte the same/)
+  expect(outcome.stdout).toMatch(/Read back through the gateway of peer3: .*, identical to the original/)
+  expect(outcome.stdout).toMatch(/^ {4}> peer1 +: PINNED \| /m)
+  expect(outcome.stdout).toMatch(/^bafy\w+ +pinned +3\/3 +peer1,peer2,peer3 +docs$/m)
 })

@@ -49,11 +49,11 @@ describe('a peer that trusts only one of the others', () => {
     expect(status.stderr).toContain(`allocated to ${careful.id} as well`)
 
     const { stdout } = await untrusted.ctl('status', '--why', cid)
-    expect(stdout).toMatch(/> peer3:\n +- it does not trust peer1, .*ipfs-cluster-service trust 12D3/)
-    expect(stdout).toMatch(/peer1 chosen: already has a replica/)
-    expect(stdout).toMatch(/peer3 chosen: already allocated/)
-    expect(stdout).toMatch(/> peer0:\n +- pinned on peer1\n/)
-    expect(stdout).not.toMatch(/waits:|See logs/)
+    expect(stdout).toMatch(/\npeer3 .*\n? +it does not trust peer1, .*ipfs-cluster-service trust 12D3/)
+    expect(stdout).toMatch(/peer1 +yes +already has a replica/)
+    expect(stdout).toMatch(/peer3 +yes +already allocated/)
+    expect(stdout).toMatch(/\npeer0 +\w+ +pinned on peer1\n/)
+    expect(stdout).not.toMatch(/\npeer\d +(un)?pin(ning|_queued|_error) |See logs/)
   })
 
   it('explains why it lacks a pin and which peers have the pin', async () => {
@@ -65,7 +65,7 @@ describe('a peer that trusts only one of the others', () => {
     const { stdout } = await careful.ctl('status', '--why', cid)
     // It may have heard of it in the meantime, from a peer that it trusts.
     if (!(await pinnedCids(careful)).has(cid)) {
-      expect(stdout).toMatch(/> peer3:\n.*in the pinset on peer0, .*but not on this peer.*does not trust peer1/)
+      expect(stdout).toMatch(/\npeer3 .*in the pinset on peer0, .*but not on this peer.*does not trust peer1/)
     }
   })
 

@@ -93,7 +93,10 @@ describe('three peers', () => {
   })
 
   it('show their log, and change its levels', async () => {
-    expect(await at(0).ctl('log', 'level', 'crdt', 'debug')).toMatchObject({ code: 0, stdout: 'crdt: debug\n' })
+    expect(await at(0).ctl('log', 'level', 'crdt', 'debug')).toMatchObject({
+      code: 0,
+      stdout: 'COMPONENT  LEVEL\ncrdt       debug\n'
+    })
     const { stdout } = await at(0).ctl('log', 'tail')
     expect(stdout).toContain('INFO  cluster: ** IPFS Cluster is READY **\n')
   })

@@ -58,7 +58,7 @@ describe('an erasure-coded file that tolerates losing two of five peers', () => 
     const list = await cluster.at(1).ctl('ec', 'ls')
     expect(list).toMatchObject({
       code: 0,
-      stdout: expect.stringMatching(/^\S+ \| file \| 3\+2 \| .* healthy, 2 to spare\n$/)
+      stdout: expect.stringMatching(/^CID .*\n\S+ +healthy +2 +3\+2 .* file\n$/)
     })
     const check = await cluster.at(1).ctl('ec', 'check', root)
     expect(check).toMatchObject({
@@ -83,7 +83,10 @@ describe('an erasure-coded file that tolerates losing two of five peers', () => 
       expect(pins.map(({ cid }) => cid).toSorted()).toEqual([...shards, index].toSorted())
       expect(pins.flatMap(({ allocations }) => allocations)).not.toContain(id)
       const status = await cluster.at(0).ctl('ec', 'status', root)
-      expect(status).toMatchObject({ code: 2, stdout: expect.stringContaining('crowded, tolerates 1 of 2 lost peers') })
+      expect(status).toMatchObject({
+        code: 2,
+        stdout: expect.stringMatching(/crowded\s+tolerates the loss of 1 peer instead of 2/)
+      })
       expect(status.stdout.match(/ healthy /g)).toHaveLength(6)
     }
   )

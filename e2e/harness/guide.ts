@@ -4,7 +4,7 @@ import { isStep, readExamples } from '../docs/examples.ts'
 import type { Terminal, Transcript } from './terminal.ts'
 
 /** Advice that `overview` adds after 15 seconds, since the machines of a test have no uplink. */
-const NO_UPLINK = /\nNext: the IPFS node on .* is not connected.*(\n {6}.*)*/
+const NO_UPLINK = /(\n\nNeeds attention:)?\n- +the IPFS node on .* is not connected.*/
 
 /** Read-only commands, which are repeated until they print the expected output. */
 const READ_ONLY = [

@@ -39,11 +39,11 @@ export class QuickstartCluster {
     const [present, missing] = [true, false].map((state) => this.#named((peer) => peer.exists === state))
     const idle = earlier.filter((name) => !this.peers.some((peer) => peer.name === name))
     const lines: string[] = []
-    if (present !== '') lines.push(`Starting ${present} of an earlier run in ${shownDirectory}`)
+    if (present !== '') lines.push(`Starting ${present} from an earlier run in ${shownDirectory}`)
     if (missing !== '') lines.push(`Creating ${missing} in ${shownDirectory}`)
     if (idle.length > 0) {
       const count = Math.max(...idle.map((name) => Number(name.slice('peer'.length))))
-      lines.push(`Not started: ${idle.join(', ')} of an earlier run (npm start -- --peers ${count} starts all)`)
+      lines.push(`Not started: ${idle.join(', ')} from an earlier run (npm start -- --peers ${count} starts all peers)`)
     }
     return lines
   }
@@ -59,7 +59,7 @@ export class QuickstartCluster {
     const other = present.find(({ consensus }) => consensus !== this.#consensus)
     if (other !== undefined) {
       throw new Error(
-        `${other.name} of an earlier run uses ${other.consensus}: run with --consensus ${other.consensus}, or with another --directory`
+        `${other.name} from an earlier run uses ${other.consensus}. Run with --consensus ${other.consensus}, or with another --directory`
       )
     }
     const missing = this.peers.filter(({ exists }) => !exists)

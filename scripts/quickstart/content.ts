@@ -33,7 +33,7 @@ export async function readSource(path: string): Promise<Source> {
   const root = resolve(path)
   const name = basename(root)
   const info = await stat(root).catch(() => {
-    throw new Error(`${path} does not exist: pass the path of a file or a directory, as in npm start -- ./path`)
+    throw new Error(`${path} does not exist. Specify a file or directory, for example "npm start -- ./photos".`)
   })
   if (info.isFile())
     return { name, isDirectory: false, files: [{ path: root, name, size: info.size }], size: info.size }

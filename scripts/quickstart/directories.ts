@@ -31,6 +31,6 @@ export function earlierSecret(directory: string): string | undefined {
     const { cluster } = JSON.parse(readFileSync(path, 'utf8')) as { cluster: { secret: string } }
     return cluster.secret
   } catch (err) {
-    throw new Error(`cannot read ${path}: repair it, or delete ${directory} to start again`, { cause: err })
+    throw new Error(`cannot read ${path}. Repair the file, or delete ${directory} to start over.`, { cause: err })
   }
 }

@@ -7,12 +7,12 @@ export const MAX_PEERS = 9
 
 const USAGE = `Usage: npm start -- [--peers N] [--consensus KIND] [--once] [--directory DIR] [--free-ports] [PATH]
 
-  PATH          file or directory to add (default: docs of this repository)
-  --peers N     number of peers, 1 to ${MAX_PEERS} (default: 3)
-  --consensus   crdt or raft (default: crdt)
-  --once        exit after adding, copying and reading back
-  --directory DIR  directory of the peers (default: .quickstart in this repository)
-  --free-ports  listen on free ports instead of the default ones
+  PATH              file or directory to add (default: the docs directory)
+  --peers N         number of peers, 1 to ${MAX_PEERS} (default: 3)
+  --consensus KIND  crdt or raft (default: crdt)
+  --once            exit after the content is replicated and verified
+  --directory DIR   where to store the peer directories (default: .quickstart)
+  --free-ports      listen on free ports instead of the default ports
 `
 
 const CONSENSUS = ['crdt', 'raft'] as const
@@ -49,7 +49,8 @@ export function readOptions(args: readonly string[]): Options | string {
       }
     })
     if (values.help) return USAGE
-    if (positionals.length > 1) throw new Error('pass one path; a directory is added with all its files')
+    if (positionals.length > 1)
+      throw new Error('Only one path is supported. To add several files, specify their directory.')
     return {
       path: positionals[0] === undefined ? join(root, 'docs') : resolve(from, positionals[0]),
       peers: readCount(values.peers),

@@ -110,7 +110,7 @@ export class QuickstartPeer {
     const errors: string[] = []
     init.stderr.setEncoding('utf8').on('data', (text: string) => errors.push(text))
     const [code] = (await once(init, 'close')) as [number | null]
-    if (code !== 0) throw new Error(`${this.name} could not be initialised:\n${errors.join('')}`)
+    if (code !== 0) throw new Error(`${this.name} could not be initialized:\n${errors.join('')}`)
   }
 
   /**
@@ -193,7 +193,7 @@ function withoutClusterSettings(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
 function whyNotStarted(name: string, log: string, directory: string): string {
   const holder = /someone else has the lock.*\n? +It is held by process (\d+)/.exec(log)?.[1]
   if (holder === undefined) return `${name} did not start. End of its log:\n${log}`
-  return `${name} of an earlier run is still running in ${directory}: stop it with Ctrl-C in its terminal, or with\n  kill ${holder}`
+  return `${name} from an earlier run is still running in ${directory}. Press Ctrl-C in its terminal, or run:\n  kill ${holder}`
 }
 
 /** Waits until the daemon logs a line. @returns the end of the log if it exits first */

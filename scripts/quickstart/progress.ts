@@ -19,7 +19,7 @@ export class ProgressBar implements Disposable {
   constructor(total: number, stream: NodeJS.WriteStream = process.stdout) {
     this.#total = total
     this.#stream = stream
-    if (stream.isTTY) this.#draw()
+    if (canRedraw(stream)) this.#draw()
   }
 
   add(bytes: number): void {
@@ -29,14 +29,14 @@ export class ProgressBar implements Disposable {
   /** Sets the total progress. */
   set(bytes: number): void {
     this.#done = Math.min(bytes, this.#total)
-    const isDue = this.#stream.isTTY || performance.now() - this.#drawnAt > LINE_INTERVAL
+    const isDue = canRedraw(this.#stream) || performance.now() - this.#drawnAt > LINE_INTERVAL
     if (isDue && this.#step !== this.#drawn) this.#draw()
   }
 
   finish(): void {
     this.#done = this.#total
     if (this.#step !== this.#drawn) this.#draw()
-    if (this.#stream.isTTY) this.#stream.write('\n')
+    if (canRedraw(this.#stream)) this.#stream.write('\n')
     this[Symbol.dispose]()
   }
 
@@ -63,7 +63,7 @@ export class ProgressBar implements Disposable {
     const percent = String(Math.floor(this.#share * 100)).padStart(3)
     const bar = `  [${'#'.repeat(filled)}${'.'.repeat(WIDTH - filled)}] ${percent} %`
     const line = `${bar}  ${formatBytes(this.#done)} of ${formatBytes(this.#total)}, ${formatBytes(rate)}/s`
-    this.#stream.write(this.#stream.isTTY ? `\r\x1b[K${line}` : `${line}\n`)
+    this.#stream.write(canRedraw(this.#stream) ? `\r\x1b[K${line}` : `${line}\n`)
   }
 }
 
@@ -79,13 +79,13 @@ export async function withStatusLine<T>(
   const started = performance.now()
   const timer = setInterval(() => {
     const line = `  ${describe()} (${Math.round((performance.now() - started) / 1000)} s)`
-    stream.write(stream.isTTY ? `\r\x1b[K${line}` : `${line}\n`)
+    stream.write(canRedraw(stream) ? `\r\x1b[K${line}` : `${line}\n`)
   }, REFRESH_INTERVAL)
   try {
     return await work
   } finally {
     clearInterval(timer)
-    if (stream.isTTY) stream.write('\r\x1b[K')
+    if (canRedraw(stream)) stream.write('\r\x1b[K')
   }
 }
 
@@ -99,4 +99,8 @@ export function formatBytes(bytes: number): string {
     unit++
   }
   return `${unit === 0 || value >= 100 ? Math.round(value) : value.toFixed(1)} ${units[unit] ?? ''}`
+}
+
+function canRedraw(stream: NodeJS.WriteStream): boolean {
+  return stream.isTTY && process.env.TERM !== 'dumb'
 }

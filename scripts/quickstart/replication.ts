@@ -26,7 +26,7 @@ export async function fetchedSoFar({ peers }: QuickstartCluster, signal: AbortSi
 /**
  * Waits until all allocated peers have pinned the CID.
  *
- * @param size - size of a copy in bytes
+ * @param size - size of a replica in bytes
  * @param before - result of {@link fetchedSoFar} before the CID was added
  * @throws Error with the name of a peer that cannot pin it
  */
@@ -56,21 +56,21 @@ export async function replicated(
   }
 }
 
-/** Table rows with the status of each peer and the origin of its copy. */
+/** Table rows with the status of each peer and the origin of its replica. */
 export function placementRows(placements: readonly Placement[]): string[][] {
   return placements.map(({ peer, holds, status, fetched }, index) => {
-    if (!holds) return [peer.name, 'not chosen', '']
+    if (!holds) return [peer.name, 'not allocated', '']
     if (index === 0) return [peer.name, status, 'added here']
     return [
       peer.name,
       status,
-      fetched > 0 ? `fetched ${formatBytes(fetched)} over libp2p` : 'had it from an earlier run'
+      fetched > 0 ? `fetched ${formatBytes(fetched)} over libp2p` : 'already stored by an earlier run'
     ]
   })
 }
 
 function copyingTo([, ...others]: readonly Placement[], size: number): ProgressBar {
-  process.stdout.write(`Copying to ${listed(others.map(({ peer }) => peer.name))}\n`)
+  process.stdout.write(`Replicating to ${listed(others.map(({ peer }) => peer.name))}\n`)
   return new ProgressBar(size * others.length)
 }
 

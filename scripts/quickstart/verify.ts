@@ -35,7 +35,7 @@ async function compare(file: SourceFile, body: AsyncIterable<Uint8Array>, onVeri
   const theirs = new Reader(body)
   for await (const chunk of contentOf(file)) {
     const back = await theirs.take(chunk.length)
-    if (!chunk.equals(back)) throw new Error(`the gateway returned other content for ${file.name}`)
+    if (!chunk.equals(back)) throw new Error(`the gateway returned different content for ${file.name}`)
     onVerified(chunk.length)
   }
   if (!(await theirs.atEnd())) throw new Error(`the gateway returned more bytes than ${file.name} has`)

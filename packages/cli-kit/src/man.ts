@@ -33,7 +33,7 @@ export async function manPage<G extends FlagMap>(program: Program<G>, date: stri
     '.SH GLOBAL OPTIONS',
     ...flagRows(globals).flatMap(option),
     '.SH COMMANDS',
-ADDITION_LEGEND,
+    ADDITION_LEGEND,
     ...entries.flatMap(entry)
   ]
   return `${lines.join('\n')}\n`

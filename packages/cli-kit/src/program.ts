@@ -23,7 +23,7 @@ export interface CommandClass<G extends FlagMap = FlagMap> {
   readonly args: ArgMap
   readonly hidden: boolean
   readonly strict: boolean
-  new (argv: string[], config: Config & { readonly context: CommandContext<G> }): Pick<Command, 'run'>
+  new (argv: string[], config: Config & { readonly context: CommandContext<G>; readonly isAddition: boolean }): Pick<Command, 'run'>
 }
 
 /** Names of a command or group. */
@@ -90,7 +90,10 @@ export function isGroup<G extends FlagMap>(node: CommandNode<G>): node is Group<
 }
 
 /** Finds a command or group by its name or an alias. */
-export function findNode<G extends FlagMap>(nodes: readonly CommandNode<G>[], name: string): CommandNode<G> | undefined {
+export function findNode<G extends FlagMap>(
+  nodes: readonly CommandNode<G>[],
+  name: string
+): CommandNode<G> | undefined {
   return nodes.find((node) => node.name === name || node.hiddenAliases?.includes(name) === true)
 }
 

@@ -30,7 +30,10 @@ it.each([
 
 it('finds a long global flag with any value in any position', async () => {
   const value = fc.oneof(fc.string(), fc.constantFrom('--', '--host', 'add'))
-  const own = fc.oneof(fc.constantFrom(['cid'], ['--force']), value.map((name) => ['--name', name]))
+  const own = fc.oneof(
+    fc.constantFrom(['cid'], ['--force']),
+    value.map((name) => ['--name', name])
+  )
   await fc.assert(
     fc.asyncProperty(fc.array(own), value, fc.nat(12), async (rest, host, position) => {
       const units = [['pin'], ['add'], ...rest]

@@ -1,5 +1,4 @@
-import { ExitError, GoCommand } from '@ipfs-cluster/cli-kit'
-import type { ArgMap, FlagMap, Parsed } from '@ipfs-cluster/cli-kit'
+import { GoCommand } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import type { Globals } from './globals.ts'
 import { reportFailure } from './output/failure.ts'
@@ -9,17 +8,9 @@ import { openClient, readSettings } from './connection/session.ts'
 
 /** A command that sends requests to a peer. */
 export abstract class CtlCommand extends GoCommand<Globals> {
-  /**
-   * Like `input`, but rejects surplus arguments, which the commands of the Go release ignore. Use it where an ignored peer
-   * would seem safe to stop.
-   *
-   * @throws ExitError
-   */
-  protected exactInput<F extends FlagMap, A extends ArgMap>(declared: { flags: F; args: A }): Parsed<F, A> {
-    const parsed = this.input(declared)
-    const surplus = parsed.argv[Object.keys(declared.args).length]
-    if (surplus === undefined) return parsed
-    throw new ExitError(`error : unexpected argument ${JSON.stringify(surplus)}\nhint: --help shows the usage`)
+  /** True if the Go release defines the default output. Otherwise the default is a table. */
+  protected get hasGoOutput(): boolean {
+    return !this.isAddition
   }
 
   /**
@@ -31,7 +22,8 @@ export abstract class CtlCommand extends GoCommand<Globals> {
   protected async ask(work: (client: ClusterClient, output: Output) => Promise<number | void>): Promise<number> {
     const settings = readSettings(this.context)
     const { stdout, stderr } = this.context
-    const output = await openOutput(this.context, settings.encoding)
+    const encoding = settings.encoding === 'text' && !this.hasGoOutput ? 'table' : settings.encoding
+    const output = await openOutput(this.context, encoding)
     try {
       const status = await work(await openClient(settings, this.context), output)
       output.end()

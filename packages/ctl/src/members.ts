@@ -1,9 +1,10 @@
 import type { Id, Metric } from '@ipfs-cluster/api'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import type { Member } from './output/member.ts'
+import { compareNames } from './output/peer-list.ts'
 import { ifOffered } from './peer-names.ts'
 
-/** Lists the peers of the cluster by name, followed by those that are down, if the contacted peer knows them. */
+/** Lists the peers of the cluster by name. Includes peers that are down, unless the contacted peer runs the Go release. */
 export async function listMembers(client: ClusterClient): Promise<Member[]> {
   const [ids, known = [], free] = await Promise.all([
     Array.fromAsync<Id>(client.peers()),
@@ -12,14 +13,9 @@ export async function listMembers(client: ClusterClient): Promise<Member[]> {
   ])
   const knownById = new Map(known.map((peer) => [peer.id, peer]))
   const freeById = new Map(free.map(({ peer, weight }: Metric) => [peer, weight]))
-  const present = ids.map((id): Member => ({ id, known: knownById.get(id.id), free: freeById.get(id.id) }))
-  return [...present.sort(byName), ...known.filter(({ isDown }) => isDown).map((peer) => ({ known: peer }))]
-}
-
-function byName(a: Member, b: Member): number {
-  return nameOf(a).localeCompare(nameOf(b), 'en', { numeric: true })
-}
-
-function nameOf({ id, known }: Member): string {
-  return id?.peername || known?.peername || ''
+  const idsById = new Map(ids.map((id) => [id.id, id]))
+  return [...new Set([...idsById.keys(), ...knownById.keys()])]
+    .map((peer) => ({ peer, id: idsById.get(peer), known: knownById.get(peer), free: freeById.get(peer) }))
+    .map((member) => ({ ...member, name: member.id?.peername || member.known?.peername || '' }))
+    .sort((a, b) => compareNames(a.name, b.name) || compareNames(a.peer, b.peer))
 }

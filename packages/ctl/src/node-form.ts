@@ -19,8 +19,8 @@ export function execNodeForm(env: Readonly<Record<string, string | undefined>>):
   const execve = process.execve?.bind(process)
   if (script === undefined || execve === undefined) {
     throw new ExitError(
-      `error creating API client: libp2p hosts need the form of this program for Node, and there is no ${candidates[0]}: ` +
-        'link to the program instead of copying it, or give the HTTP address of the peer'
+      `error creating API client: libp2p addresses require ${candidates[0]}, which is missing. ` +
+        'Install ipfs-cluster-ctl with a symbolic link instead of a copy, or use the HTTP address of the peer.'
     )
   }
   const variables = Object.entries(env).filter((entry): entry is [string, string] => entry[1] !== undefined)

@@ -1,7 +1,6 @@
 import type { Id, PeerId } from '@ipfs-cluster/api'
 import { ApiError } from '@ipfs-cluster/client'
 import type { AbortOptions, ClusterClient } from '@ipfs-cluster/client'
-import { oneLine } from './output/text/sanitize.ts'
 import type { Output } from './output/output.ts'
 
 /** ID and name of a peer. */
@@ -23,21 +22,18 @@ export function wordFor({ id, peername }: NamedPeer): string {
   return /^[\w.-]+$/.test(peername) ? peername : id
 }
 
-/** Shows peers by name, or by ID if the name is missing or not unique. */
-export async function peerNames(client: ClusterClient): Promise<NameOf> {
-  return nameOfPeers(await listPeers(client))
-}
-
-/** Names for output to users. JSON has IDs, which need no request. */
+/** Names for tables. The other formats have IDs, which need no request. */
 export async function namesFor(client: ClusterClient, output: Output): Promise<NameOf> {
-  return output.encoding === 'json' ? byId : peerNames(client)
+  // A failed lookup must not hide the result of a change that has succeeded.
+  return output.isTable ? nameOfPeers(await listPeers(client).catch(() => [])) : byId
 }
 
+/** Shows peers by name, or by ID if the name is missing or not unique. */
 export function nameOfPeers(peers: readonly NamedPeer[]): NameOf {
   const names = new Map<PeerId, string>()
   for (const { id, peername } of peers) {
     const isUnique = peers.every((other) => other.id === id || other.peername !== peername)
-    if (peername !== '' && isUnique) names.set(id, oneLine(peername))
+    if (peername !== '' && isUnique) names.set(id, peername)
   }
   return (peer) => names.get(peer) ?? peer
 }

@@ -6,6 +6,7 @@ import type { pinResultFlags } from './arguments/flags.ts'
 import type { Output } from './output/output.ts'
 import { pinPrinter } from './output/pin.ts'
 import { statusPrinter } from './output/status.ts'
+import { namesFor } from './peer-names.ts'
 import type { WaitTarget } from './wait.ts'
 
 export interface PinResultOptions {
@@ -26,7 +27,7 @@ export async function printPinResult(
 ): Promise<void> {
   const { flags, target, stderr } = options
   if (flags['no-status'] && !flags.wait) {
-    output.print(pinPrinter, pin)
+    output.print(pinPrinter(await namesFor(client, output)), pin)
     return
   }
   const { settledStatus, waitFor } = await import('./wait.ts')
@@ -38,7 +39,7 @@ export async function printPinResult(
         line: new LiveLine(stderr)
       })
     : undefined
-  if (flags['no-status']) output.print(pinPrinter, pin)
+  if (flags['no-status']) output.print(pinPrinter(await namesFor(client, output)), pin)
   else output.print(statusPrinter, waited ?? (await settledStatus(client, pin.cid, target)))
 }
 

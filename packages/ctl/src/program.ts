@@ -8,14 +8,17 @@ import { userDefaults } from './user-defaults.ts'
 export const program: Program<Globals> = {
   bin: 'ipfs-cluster-ctl',
   version: VERSION,
-  summary: 'command-line client of IPFS Cluster',
+  summary: 'command-line client for IPFS Cluster',
   description: `
-Sends requests to the REST API of a cluster peer and prints the responses.
-"ipfs-cluster-ctl help <command>" shows the options of a command.
+ipfs-cluster-ctl manages a cluster through the REST API of one peer. To see
+the options of a command, run "ipfs-cluster-ctl help COMMAND".
 
-The API is expected at /ip4/127.0.0.1/tcp/9094; use --host for another address.
-With several addresses, separated by commas, a request goes to the first one that
-responds. The same holds for a name that resolves to several addresses.
+By default, the program contacts the peer at /ip4/127.0.0.1/tcp/9094. Use
+--host to select another peer. If you list several addresses, or a host name
+resolves to several, the program tries each address until one responds.
+
+Commands that exist in the Go release print the same text as that release.
+Add "--enc table" for tables, or "--enc json" for scripts.
 `,
   globals,
   commands: [
@@ -23,9 +26,14 @@ responds. The same holds for a name that resolves to several addresses.
     {
       name: 'peers',
       hiddenAliases: ['member'],
-      summary: 'List, remove and drain the peers of the cluster',
+      summary: 'Inspect and manage cluster peers',
       commands: [
         { name: 'ls', load: async () => (await import('./commands/peers/ls.ts')).PeersLsCommand },
+        {
+          name: 'show',
+          isAddition: true,
+          load: async () => (await import('./commands/peers/show.ts')).PeersShowCommand
+        },
         { name: 'rm', load: async () => (await import('./commands/peers/rm.ts')).PeersRmCommand },
         {
           name: 'cordon',
@@ -74,7 +82,7 @@ responds. The same holds for a name that resolves to several addresses.
     },
     {
       name: 'pin',
-      summary: 'Pin, unpin and list items of the cluster',
+      summary: 'Add, remove and list pins',
       commands: [
         { name: 'add', load: async () => (await import('./commands/pin/add.ts')).PinAddCommand },
         { name: 'rm', load: async () => (await import('./commands/pin/rm.ts')).PinRmCommand },
@@ -142,7 +150,7 @@ responds. The same holds for a name that resolves to several addresses.
     {
       name: 'ec',
       isAddition: true,
-      summary: 'Manage erasure-coded items',
+      summary: 'Manage erasure-coded content',
       commands: [
         { name: 'ls', isAddition: true, load: async () => (await import('./commands/ec/ls.ts')).EcLsCommand },
         {
@@ -171,7 +179,7 @@ responds. The same holds for a name that resolves to several addresses.
     {
       name: 'state',
       isAddition: true,
-      summary: 'Save the pinset of a running peer',
+      summary: 'Back up the pinset of a running peer',
       commands: [
         {
           name: 'export',
@@ -183,7 +191,7 @@ responds. The same holds for a name that resolves to several addresses.
     {
       name: 'log',
       isAddition: true,
-      summary: 'Show the log of the peer and change its levels',
+      summary: 'Read peer logs and change log levels',
       commands: [
         {
           name: 'level',
@@ -196,7 +204,7 @@ responds. The same holds for a name that resolves to several addresses.
     {
       name: 'config',
       isAddition: true,
-      summary: 'Manage your defaults of the global options',
+      summary: 'Manage saved defaults for global options',
       commands: [
         {
           name: 'set',

@@ -1,6 +1,6 @@
 import { lstat } from 'node:fs/promises'
 import type { LiveLine } from '@ipfs-cluster/cli-kit'
-import { humanSize } from './output/text/humanize.ts'
+import { sizeOf } from './output/text/humanize.ts'
 import { isWebUrl } from './add/web.ts'
 
 const BAR_WIDTH = 30
@@ -31,10 +31,6 @@ export class TransferLine {
     const bar = '='.repeat(Math.round(part * BAR_WIDTH)).padEnd(BAR_WIDTH)
     return `[${bar}] ${Math.floor(part * 100)}% ${sizeOf(bytes)} of ${sizeOf(this.#total)}`
   }
-}
-
-function sizeOf(bytes: number): string {
-  return humanSize(BigInt(Math.round(bytes)))
 }
 
 /** Total size of files in bytes; undefined if there are directories or URLs among them. */

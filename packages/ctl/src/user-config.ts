@@ -35,7 +35,7 @@ export async function changeDefaults(
 async function withFile<T>(context: CommandContext<Globals>, use: (path: string) => T | Promise<T>): Promise<T> {
   const path = defaultsFile(context)
   if (path === undefined)
-    throw new ExitError('error : there is no directory for the defaults: set HOME or XDG_CONFIG_HOME')
+    throw new ExitError('error : cannot locate the directory for saved defaults. Set HOME or XDG_CONFIG_HOME.')
   try {
     return await use(path)
   } catch (error) {
@@ -50,12 +50,27 @@ async function withFile<T>(context: CommandContext<Globals>, use: (path: string)
  * @throws ExitError if there is no such option
  */
 export function optionName(word: string): keyof Globals {
-  for (const [key, { char, aliases }] of Object.entries(globals)) {
-    if (key === word || char === word || aliases?.includes(word) === true) return key as keyof Globals
-  }
+  const name = findOption(word)
+  if (name !== undefined) return name
   throw new ExitError(
-    `error : there is no option ${JSON.stringify(word)}: there are ${Object.keys(globals).join(', ')}`
+    `error : unknown option ${JSON.stringify(word)}. Valid options: ${Object.keys(globals).join(', ')}`
   )
+}
+
+/** Like {@link optionName}, but returns undefined if there is no such option. */
+export function findOption(word: string): keyof Globals | undefined {
+  const found = Object.entries(globals).find(([key, { char, aliases = [] }]) => [key, char, ...aliases].includes(word))
+  return found?.[0] as keyof Globals | undefined
+}
+
+/**
+ * Saves the default of a global option.
+ *
+ * @throws ExitError if the value is invalid, or the file cannot be written
+ */
+export async function saveDefault(context: CommandContext<Globals>, name: keyof Globals, value: string): Promise<void> {
+  await checkValue(context, name, value)
+  await changeDefaults(context, (config) => config.set(name, value))
 }
 
 /**
@@ -63,7 +78,7 @@ export function optionName(word: string): keyof Globals {
  *
  * @throws ExitError if no command would run with it
  */
-export async function checkValue(context: CommandContext<Globals>, name: string, value: string): Promise<void> {
+async function checkValue(context: CommandContext<Globals>, name: string, value: string): Promise<void> {
   try {
     const { flags } = await parseGo(
       [`--${name}=${value}`],

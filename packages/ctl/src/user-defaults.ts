@@ -60,8 +60,8 @@ export async function openDefaults(path: string): Promise<Defaults> {
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== undefined) throw error
     // A syntax error quotes the file, which may contain a password.
-    const reason = error instanceof SyntaxError ? 'invalid JSON' : error
-    throw ExitError.during(`reading ${path}: correct or remove it`, reason)
+    const reason = error instanceof SyntaxError ? 'invalid JSON' : (error as Error).message
+    throw ExitError.during(`reading ${path}`, `${reason}. Correct or remove the file.`)
   }
 }
 

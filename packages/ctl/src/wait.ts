@@ -1,10 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { DrainProgressInfo, GlobalPinInfo, PeerId } from '@ipfs-cluster/api'
-import { cidToText, ClusterError } from '@ipfs-cluster/api'
+import { cidToText, ClusterError, escapeControls } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { LiveLine } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
+import { messageOf } from './arguments/parse.ts'
 import { EXIT } from './exit-status.ts'
 
 export type WaitTarget = 'pinned' | 'unpinned'
@@ -64,7 +65,7 @@ export async function waitFor(client: ClusterClient, cid: CID, options: WaitOpti
     }
   } catch (error) {
     const isTimeout = signal?.aborted === true
-    const reason = isTimeout ? new Error('context deadline exceeded', { cause: error }) : error
+    const reason = isTimeout ? 'context deadline exceeded' : escapeControls(messageOf(error))
     throw ExitError.during('waiting for pin status', reason, isTimeout ? EXIT.timedOut : EXIT.failed)
   } finally {
     options.line?.clear()

@@ -87,10 +87,12 @@ async function subscribe(
       else if (event.type === 'pin:put') changes.add(event.pin.cid)
       else if (event.type === 'pin:delete' || event.type === 'pin:status') changes.add(event.cid)
     }
-    changes.fail(new ExitError('error : the peer has ended the stream of events'))
+    changes.fail(new ExitError('error : the peer closed the event stream'))
   } catch (error) {
     const isUnknown = error instanceof ApiError && error.status === 404
-    changes.fail(isUnknown ? new ExitError('error : this peer sends no events: give the CIDs to watch') : error)
+    changes.fail(
+      isUnknown ? new ExitError('error : this peer does not support event streams. Specify the CIDs to watch.') : error
+    )
   }
 }
 

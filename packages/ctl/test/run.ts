@@ -4,3 +4,8 @@ import { program } from '../src/program.ts'
 
 /** Runs the program in this process. */
 export const run = inProcess((argv, io) => runProgram(program, argv, io))
+
+/** Lines of a table, with ` | ` instead of the padding between the cells. */
+export function rowsOf(table: string): string[] {
+  return table.trimEnd().replaceAll(/ {2,}/g, ' | ').split('\n')
+}

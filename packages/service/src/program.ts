@@ -60,16 +60,22 @@ export const program: Program<Globals> = {
               name: 'mark-clean',
               load: async () => (await import('./commands/state/crdt/mark-clean.ts')).CrdtMarkClean
             },
-            { name: 'prune', isAddition: true, load: async () => (await import('./commands/state/crdt/prune.ts')).CrdtPrune }
+            {
+              name: 'prune',
+              isAddition: true,
+              load: async () => (await import('./commands/state/crdt/prune.ts')).CrdtPrune
+            }
           ]
         },
         {
-          name: 'raft', isAddition: true,
+          name: 'raft',
+          isAddition: true,
           summary: 'Raft-state commands',
           before: async (context) => (await import('./state/require-consensus.ts')).requireConsensus('raft', context),
           commands: [
             {
-              name: 'force-new-cluster', isAddition: true,
+              name: 'force-new-cluster',
+              isAddition: true,
               load: async () => (await import('./commands/state/raft/force-new-cluster.ts')).RaftForceNewCluster
             }
           ]
@@ -80,11 +86,16 @@ export const program: Program<Globals> = {
       ]
     },
     {
-      name: 'config', isAddition: true,
+      name: 'config',
+      isAddition: true,
       summary: 'Shows and validates the configuration',
       commands: [
         { name: 'show', isAddition: true, load: async () => (await import('./commands/config/show.ts')).ConfigShow },
-        { name: 'validate', isAddition: true, load: async () => (await import('./commands/config/validate.ts')).ConfigValidate }
+        {
+          name: 'validate',
+          isAddition: true,
+          load: async () => (await import('./commands/config/validate.ts')).ConfigValidate
+        }
       ]
     },
     { name: 'trust', isAddition: true, load: async () => (await import('./commands/trust.ts')).Trust },

@@ -32,7 +32,7 @@ class Memory implements TextSink {
   text = ''
 
   constructor(isTTY: boolean, columns: number | undefined) {
-this.columns = columns
+    this.columns = columns
     this.isTTY = isTTY
   }
 

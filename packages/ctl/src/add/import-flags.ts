@@ -15,29 +15,31 @@ export const importFlags = {
   chunker: string({
     char: 's',
     default: 'size-262144',
-    summary: 'chunker for files: size-<bytes>, rabin-<min>-<avg>-<max> or buzhash'
+    summary: 'chunking algorithm: size-<bytes>, rabin-<min>-<avg>-<max> or buzhash'
   }),
   'raw-leaves': bool({ summary: 'use raw blocks for leaves' }),
-  'cid-version': int({ summary: 'version of the CIDs. 1 implies raw leaves' }),
-  hash: string({ default: DEFAULT_HASH, summary: 'hash function. Any but the default implies CID version 1' }),
-  nocopy: bool({ summary: 'leave the content at its URL (filestore). Implies raw leaves' }),
+  'cid-version': int({ summary: 'CID version. Version 1 implies --raw-leaves' }),
+  hash: string({ default: DEFAULT_HASH, summary: 'hash function. A non-default function implies CID version 1' }),
+  nocopy: bool({ summary: 'reference the content at its URL instead of storing it. Implies --raw-leaves' }),
   profile: string({
     default: 'unixfs-v0-2015',
-    summary: `import profile, which other flags override: ${IMPORT_PROFILE_NAMES.join(' or ')}`
+    summary: `preset for the other import options: ${IMPORT_PROFILE_NAMES.join(' or ')}`
   }),
-  'max-file-links': int({ default: DEFAULTS.maxFileLinks, summary: 'maximum number of links of a file node' }),
-  'max-directory-links': int({ summary: 'number of entries above which a directory becomes a HAMT; 0 sets no limit' }),
+  'max-file-links': int({ default: DEFAULTS.maxFileLinks, summary: 'maximum number of links per file node' }),
+  'max-directory-links': int({
+    summary: 'number of entries above which a directory is split into a HAMT (0 for no limit)'
+  }),
   'max-hamt-fanout': int({
     default: DEFAULTS.maxHamtFanout,
-    summary: 'maximum number of links of a HAMT node: a power of two from 8 to 1024'
+    summary: 'maximum number of links per HAMT node, as a power of two from 8 to 1024'
   }),
   'hamt-threshold': int({
     default: DEFAULTS.hamtThreshold,
-    summary: 'size in bytes above which a directory becomes a HAMT; 0 disables HAMTs'
+    summary: 'size in bytes above which a directory is split into a HAMT (0 to never split)'
   }),
   'hamt-size-estimation': string({
     default: DEFAULTS.hamtSizeEstimation,
-    summary: 'measure of the size of a directory: links (names and CIDs), block or disabled'
+    summary: 'how to estimate directory size: links (names and CIDs), block or disabled'
   }),
   inline: bool({ summary: 'inline small blocks into identity CIDs' }),
   'inline-limit': int({
@@ -47,9 +49,9 @@ export const importFlags = {
   'empty-dirs': bool({ default: DEFAULTS.emptyDirs, summary: 'include empty directories' }),
   'preserve-mode': bool({ summary: 'store the permissions of each entry. Disables raw leaves' }),
   'preserve-mtime': bool({ summary: 'store the modification time of each entry. Disables raw leaves' }),
-  mode: int({ summary: 'permissions of all entries, such as 0644; 0 stores none. Disables raw leaves' }),
-  mtime: int({ summary: 'modification time of all entries in Unix seconds; 0 stores none. Disables raw leaves' }),
-  'mtime-nsecs': int({ summary: 'fraction of mtime in nanoseconds' })
+  mode: int({ summary: 'permissions to store for all entries, such as 0644. Disables raw leaves' }),
+  mtime: int({ summary: 'modification time to store for all entries, in Unix seconds. Disables raw leaves' }),
+  'mtime-nsecs': int({ summary: 'nanoseconds to add to --mtime' })
 }
 
 type Values = FlagValues<typeof importFlags>

@@ -86,7 +86,9 @@ async function typeOf(child: Dirent, path: string): Promise<FileType> {
 function lstatError(error: unknown, path: string): Error {
   const failure = explainSystemError(error, 'lstat', path)
   if ((error as NodeJS.ErrnoException).code !== 'ENOENT' || !path.includes('\uFFFD')) return failure
-  return new Error(`${failure.message}: its name is not UTF-8; rename it to have it added`, { cause: error })
+  return new Error(`${failure.message}. The file name is not valid UTF-8. Rename the file and try again.`, {
+    cause: error
+  })
 }
 
 async function* readFile(path: string): AsyncGenerator<Uint8Array, void, void> {

@@ -5,24 +5,24 @@ import { arg, bool, duration, int, string, strings } from '@ipfs-cluster/cli-kit
 
 /** Source of the shell completion for peers. */
 export const peers = { command: 'peer-names' }
-const peer = { choices: peers, description: 'name or ID of the peer, or the beginning of its ID' }
+const peer = { choices: peers, description: 'peer name, peer ID or unique ID prefix' }
 
 export const peerArg = arg({ ...peer, required: true })
 
 export const optionalPeerArg = arg(peer)
 
-export const localFlag = bool({ summary: 'only on the contacted peer' })
+export const localFlag = bool({ summary: 'limit the operation to the contacted peer' })
 
 export const nameFlag = string({ char: 'n', summary: 'name of the pin' })
 
 export const replicationMinFlag = int({
   aliases: ['rmin'],
-  summary: 'smallest number of replicas; -1: on every peer, 0: default of the cluster'
+  summary: 'minimum number of replicas (-1 for every peer, 0 for the cluster default)'
 })
 
 export const replicationMaxFlag = int({
   aliases: ['rmax'],
-  summary: 'largest number of replicas; -1: on every peer, 0: default of the cluster'
+  summary: 'maximum number of replicas (-1 for every peer, 0 for the cluster default)'
 })
 
 export const allocationsFlag = string({
@@ -33,39 +33,42 @@ export const allocationsFlag = string({
 
 export const expireInFlag = string({ summary: 'duration until the pin expires, such as 48h' })
 
-export const metadataFlag = strings({ summary: 'metadata of the pin as key=value; may be repeated' })
+export const metadataFlag = strings({ summary: 'metadata of the pin as key=value (repeatable)' })
 
 export const waitTimeoutFlag = duration({
   aliases: ['wt'],
-  summary: 'time limit for --wait, such as 30s; 0s: none'
+  summary: 'timeout for --wait, such as 30s (0s for no timeout)'
 })
 
 export const replicationFlag = int({
   char: 'r',
-  summary: 'number of replicas; sets both --replication-min and --replication-max'
+  summary: 'exact number of replicas. Sets both --replication-min and --replication-max'
 })
 
 /** Flags that select pins for a list. */
 export const selectionFlags = {
-  name: string({ char: 'n', summary: 'only pins with this name' }),
+  name: string({ char: 'n', summary: 'list only pins with this name' }),
   match: string({
     default: 'exact',
-    summary: 'comparison of --name: exact or partial, or iexact and ipartial to ignore case'
+    summary: 'how to match --name: exact or partial. Use iexact or ipartial to ignore case'
   }),
-  meta: strings({ summary: 'only pins with this key=value in their metadata; may be repeated' }),
+  meta: strings({ summary: 'list only pins with this key=value in their metadata (repeatable)' }),
   replicas: string({
     choices: REPLICATION_STATES,
-    summary: `only pins that lack replicas; separated by commas: ${REPLICATION_STATES.join(', ')}`
+    summary: `list only pins in these comma-separated replication states: ${REPLICATION_STATES.join(', ')}`
   }),
-  limit: int({ summary: 'largest number of items; 0: all' }),
+  limit: int({ summary: 'maximum number of pins to list (0 for no limit)' }),
   newest: bool({ summary: 'list the newest pins first' }),
-  count: bool({ summary: 'print the number of items instead of the items' })
+  count: bool({ summary: 'count the pins instead of listing them' })
 }
 
 /** Flags for the output of commands that add or remove a pin. */
 export const pinResultFlags = {
-  'no-status': bool({ aliases: ['ns'], summary: 'print the pin at once instead of its status' }),
-  wait: bool({ char: 'w', summary: 'wait until enough peers are done' }),
-  'wait-limit': int({ aliases: ['wl'], summary: 'number of peers to --wait for; 0: as many as the pin needs' }),
+  'no-status': bool({ aliases: ['ns'], summary: 'print the pin without fetching its status from the peers' }),
+  wait: bool({ char: 'w', summary: 'wait for the peers to complete the operation (see --wait-limit)' }),
+  'wait-limit': int({
+    aliases: ['wl'],
+    summary: 'number of peers to wait for. If omitted, pinning waits for the minimum number of replicas'
+  }),
   'wait-timeout': waitTimeoutFlag
 }

@@ -71,7 +71,7 @@ export function readContentPath(text: string): string {
 /** Hint for a mistyped CID, as the messages of the Go release do not explain it. */
 function hintFor(cid: string): string {
   if (!cid.startsWith('Qm') || cid.length === V0_LENGTH) return ERRORS.ERR_BAD_CID.next
-  return `a CID that begins with Qm has ${V0_LENGTH} characters, this one has ${cid.length}`
+  return `a CID that begins with Qm has ${V0_LENGTH} characters, but this CID has ${cid.length}`
 }
 
 function attempt<T>(action: string, read: () => T, hint?: () => string): T {
@@ -88,7 +88,7 @@ function attempt<T>(action: string, read: () => T, hint?: () => string): T {
 export function parseRedundancy(text: string): Redundancy {
   const level = REDUNDANCIES.find((each) => each === text)
   if (level !== undefined) return level
-  throw new ExitError(`error : --redundancy is one of ${REDUNDANCIES.join(', ')}, not ${JSON.stringify(text)}`)
+  throw new ExitError(`error : --redundancy must be one of ${REDUNDANCIES.join(', ')}, not ${JSON.stringify(text)}`)
 }
 
 /** Message of any thrown value. */

@@ -1,4 +1,4 @@
-import { compareText, parsePeerId } from '@ipfs-cluster/api'
+import { compareText, escapeControls, parsePeerId } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
@@ -52,9 +52,9 @@ async function peersFor(client: ClusterClient, texts: readonly string[]): Promis
 /** @param known - all peers, or the reason why they are not known */
 export function findPeer(text: string, known: readonly NamedPeer[] | string): PeerId | { problem: string } {
   const quoted = JSON.stringify(text)
-  if (text === '') return { problem: 'a peer is missing: give its name or its ID' }
+  if (text === '') return { problem: 'Specify a peer by its name or ID.' }
   if (typeof known === 'string')
-    return { problem: `${quoted} is not a peer ID, and names cannot be looked up: ${known}` }
+    return { problem: `${quoted} is not a peer ID, and the lookup by name failed: ${escapeControls(known)}` }
   const named = known.filter(({ peername }) => peername === text)
   const [found, ...others] = named.length > 0 ? named : known.filter(({ id }) => abbreviates(text, id))
   if (found === undefined) {
@@ -62,7 +62,7 @@ export function findPeer(text: string, known: readonly NamedPeer[] | string): Pe
   }
   if (others.length === 0) return found.id
   const ids = [found, ...others].map(({ id }) => id).join(', ')
-  return { problem: `${quoted} matches several peers. Give the ID of one: ${ids}` }
+  return { problem: `${quoted} matches several peers. Use one of these IDs: ${ids}` }
 }
 
 /** True if a text is the beginning of an ID, or an ID that a table has shortened. */

@@ -71,7 +71,7 @@ function readReplicas(text: string): ReplicationState[] {
   const words = text === '' ? [] : text.split(',')
   const states = REPLICATION_STATES.filter((state) => words.includes(state))
   if (states.length === new Set(words).size) return states
-  throw new ExitError(`error : --replicas must be some of ${REPLICATION_STATES.join(', ')}`)
+  throw new ExitError(`error : --replicas must be one or more of ${REPLICATION_STATES.join(', ')}`)
 }
 
 /** Statuses of the pinset, for {@link selectItems}. */

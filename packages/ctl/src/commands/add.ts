@@ -2,6 +2,7 @@ import {
   chooseRedundancy,
   DEFAULT_SHARD_SIZE,
   defaultAddParams,
+  escapeControls,
   importOptionsToParams,
   REDUNDANCIES,
   REDUNDANCY_CODES
@@ -30,11 +31,11 @@ import { totalSize, TransferLine } from '../transfer-line.ts'
 import { waitFor } from '../wait.ts'
 
 const flags = {
-  recursive: bool({ char: 'r', summary: 'add directories with their content' }),
-  quiet: bool({ char: 'q', summary: 'print only CIDs, one on each line' }),
-  quieter: bool({ char: 'Q', summary: 'print only the last CID' }),
-  'no-stream': bool({ summary: 'print everything at the end; with --enc=json as one list' }),
-  local: bool({ summary: 'send the content only to the contacted peer, and pin as usual' }),
+  recursive: bool({ char: 'r', summary: 'add directories recursively' }),
+  quiet: bool({ char: 'q', summary: 'print only CIDs, one per line' }),
+  quieter: bool({ char: 'Q', summary: 'print only the root CID' }),
+  'no-stream': bool({ summary: 'buffer the output until the end. With --enc=json, print a single array' }),
+  local: bool({ summary: 'upload only to the contacted peer, and let the other peers fetch the content' }),
   name: nameFlag,
   'replication-min': replicationMinFlag,
   'replication-max': replicationMaxFlag,
@@ -45,26 +46,29 @@ const flags = {
   erasure: bool({ summary: 'use erasure coding with --data-shards and --parity-shards. Prefer --redundancy' }),
   'data-shards': int({
     default: REDUNDANCY_CODES.standard.data,
-    summary: 'data shards of a group. Only with --erasure'
+    summary: 'number of data shards per shard group. Requires --erasure'
   }),
   'parity-shards': int({
     default: REDUNDANCY_CODES.standard.parity,
-    summary: 'parity shards of a group. Only with --erasure'
+    summary: 'number of parity shards per shard group. Requires --erasure'
   }),
   'shard-size': int({
     default: DEFAULT_SHARD_SIZE,
-    summary: 'largest size of a shard in bytes'
+    summary: 'maximum shard size in bytes'
   }),
   'expire-in': expireInFlag,
   metadata: metadataFlag,
   allocations: allocationsFlag,
   'no-pin': bool({ summary: 'store the content without pinning it' }),
-  wait: bool({ summary: 'wait until enough peers have pinned the content' }),
+  wait: bool({ summary: 'wait until the content has its minimum number of replicas' }),
   'wait-timeout': waitTimeoutFlag,
   'wrap-with-directory': bool({ char: 'w', summary: 'wrap the content in a directory' }),
-  format: string({ default: 'unixfs', summary: 'unixfs for files and directories, car for a CAR file' }),
+  format: string({
+    default: 'unixfs',
+    summary: 'input format: unixfs for files and directories, or car for a CAR file'
+  }),
   layout: string({ summary: 'layout of the DAG: balanced (default) or trickle' }),
-  hidden: bool({ char: 'H', summary: 'add files whose name begins with a dot. Only with --recursive' }),
+  hidden: bool({ char: 'H', summary: 'include files whose names begin with a dot. Requires --recursive' }),
   ...importFlags
 }
 
@@ -73,23 +77,28 @@ type Flags = FlagValues<typeof flags>
 export class AddCommand extends CtlCommand {
   static override summary = 'Add files or directories to IPFS and pin them in the cluster'
   static override description = `
-Imports files, directories or the content of http(s) URLs, sends the blocks to the peers that
-the pin is allocated to, and pins the root. Several paths are wrapped in one directory. A CAR
-file (--format car) must have a single root; options for importing do not apply to it.
+Imports files, directories or HTTP(S) URLs into IPFS and pins the root CID.
+If you pass several paths, they are wrapped in one directory. A CAR file
+(--format car) must have a single root, and import options such as --chunker
+do not apply to it.
 
-When the command ends, all allocated peers have the blocks, which takes longer than adding
-to one IPFS node. With --local only the contacted peer gets them, and the others fetch them
-when they pin. That is faster, but the contacted peer keeps the blocks until a garbage
-collection, even if the pin is not allocated to it.
+By default, the command sends the content to every peer that will store the
+pin. With --local, it sends the content only to the contacted peer, and the
+other peers fetch it in the background. This is faster, but the contacted
+peer keeps the blocks until the next garbage collection even if it does not
+store the pin.
 
-The replication factors set the number of replicas: -1 is a copy on every peer, 0 the
-default of the cluster.
+Set the number of replicas with --replication-min and --replication-max. Use
+-1 to store a replica on every peer, or 0 for the cluster default.
 
---redundancy uses erasure coding instead of replication: the content tolerates the loss of
-any two peers (standard), three (strong) or four (max), and takes 1.5 times its size if
-there are enough peers. Small content is replicated to tolerate the same losses. --erasure
-sets the code itself. With fewer peers than shards it tolerates fewer losses than it has
-parity shards; the command prints the tolerated losses first.
+To use erasure coding instead of replication, set --redundancy. The content
+then survives the loss of any two peers (standard), three peers (strong) or
+four peers (max). With enough peers, it uses 1.5 times its size in disk
+space. Small content is replicated instead, with the same fault tolerance.
+
+To choose the number of data and parity shards yourself, use --erasure. Fault
+tolerance is lower if the cluster has fewer peers than shards. The command
+prints how many peer failures the content can survive.
 `
   static override usage = '<path>'
   static override strict = false
@@ -101,7 +110,7 @@ parity shards; the command prints the tolerated losses first.
     return this.ask(async (client, output) => {
       if (paths.length === 0) throw new ExitError('error : need at least one path')
       const params = this.#params(flags, given, paths.length > 1)
-      if (params.redundancy !== 'none') await requireExtended(client, 'store content in an erasure code')
+      if (params.redundancy !== 'none') await requireExtended(client, 'use erasure coding')
       const extensions = importOptionsToParams(params).map(([name]) => name)
       if (extensions.length > 0) await requireExtended(client, `import with ${extensions.join(', ')}`)
       params.userAllocations = await this.#allocations(client, flags.allocations)
@@ -115,13 +124,14 @@ parity shards; the command prints the tolerated losses first.
           line.clear()
           if (added.redundancy !== undefined && added.redundancy !== redundancy) {
             redundancy = added.redundancy
-            this.context.stderr.write(`${redundancy}\n`)
+            this.context.stderr.write(`${escapeControls(redundancy)}\n`)
           }
           if (added.cid !== null) report.add(added)
         }
       } finally {
         line.clear()
         report.finish()
+        output.end()
       }
       if (flags.wait) await waitUntilPinned(client, report.last, flags, line)
     })

@@ -11,17 +11,18 @@ const MAX_PINS = 100_000
 const flags = {
   requests: int({ default: 200, summary: 'number of small requests of each kind' }),
   clients: int({ default: 8, summary: 'number of parallel requests' }),
-  pins: int({ summary: 'number of pins to add and remove again' })
+  pins: int({ summary: 'number of temporary pins to add and remove' })
 }
 
 export class BenchCommand extends CtlCommand {
-  static override summary = 'Measure the response times of the peer'
+  static override summary = 'Measure the response times of a peer'
   static override description = `
-Measures small requests, each on a new connection, and lists of the whole pinset. For a
-list it prints the number of items, and the times of the first and the last one.
+Measures the latency of small API requests, each on a new connection. The
+command also lists the entire pinset and reports when the first and last pins
+arrived.
 
-With --pins it also adds pins of a few bytes, named "ipfs-cluster-ctl bench", and removes
-them again. Without it nothing is changed.
+By default, the benchmark is read-only. With --pins, it also adds tiny pins
+named "ipfs-cluster-ctl bench" and then removes them.
 `
   static override flags = flags
 

@@ -3,10 +3,10 @@ import { globals } from '../globals.ts'
 import type { Globals } from '../globals.ts'
 
 export class CompletionCommand extends GoCommand<Globals> {
-  static override summary = 'Print a completion script for a shell'
+  static override summary = 'Print a shell completion script'
   static override description = `
-The script completes commands, options and their values. For names of peers it contacts
-the peer:
+The script completes commands, options and option values. To complete peer
+names, it contacts the cluster. Load the script with the line for your shell:
 
   source <(ipfs-cluster-ctl completion bash)
   source <(ipfs-cluster-ctl completion zsh)
@@ -18,7 +18,7 @@ the peer:
   async run(): Promise<void> {
     const { args } = this.input(CompletionCommand)
     const shell = SHELLS.find((known) => known === args.shell)
-    if (shell === undefined) throw new ExitError(`error : give the shell: ${SHELLS.join(', ')}`)
+    if (shell === undefined) throw new ExitError(`error : specify one of these shells: ${SHELLS.join(', ')}`)
     const { bin, commands, stdout } = this.context
     stdout.write(await completionScript({ bin, globals, commands }, shell))
   }

@@ -10,12 +10,13 @@ import type { Host } from '../connection/session.ts'
 const OPENERS: Readonly<Partial<Record<NodeJS.Platform, string>>> = { darwin: 'open', win32: 'explorer' }
 
 export class ConsoleCommand extends CtlCommand {
-  static override summary = 'Open the web console of the peer'
+  static override summary = 'Open the web console'
   static override description = `
-Prints the address of the web console and opens it in your browser. The console is a page that
-the peer serves beside its REST API, http://127.0.0.1:9094/console/ by default.
+Prints the URL of the web console and opens it in your browser. The peer
+serves the console on its REST API port, by default at
+http://127.0.0.1:9094/console/.
 `
-  static override flags = { 'print-only': bool({ summary: 'only print the address' }) }
+  static override flags = { 'print-only': bool({ summary: 'print the URL without opening a browser' }) }
 
   async run(): Promise<number> {
     const { flags } = this.input(ConsoleCommand)
@@ -33,7 +34,9 @@ function consoleUrl(hosts: readonly Host[]): string {
   for (const host of hosts) {
     if (!('address' in host) && host.unixPath === undefined) return `${host.scheme}://${authority(host)}/console/`
   }
-  throw new ExitError('error : a browser cannot reach this peer: give an address with a host name or IP in --host')
+  throw new ExitError(
+    'error : a browser cannot connect to a Unix socket or libp2p address. Set --host to the HTTP address of the peer.'
+  )
 }
 
 /** Without a browser, such as over SSH, the printed address has to do. */

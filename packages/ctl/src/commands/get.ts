@@ -10,20 +10,27 @@ import { TransferLine } from '../transfer-line.ts'
 const STDOUT = '-'
 
 export class GetCommand extends CtlCommand {
-  static override summary = 'Save a file or directory of the cluster'
+  static override summary = 'Download a file or directory from the cluster'
   static override description = `
-Any peer can send the content, whichever peers have it. The file or directory is saved in the
-current directory, with the last name of the path or the CID as its name, or at --output.
-"--output -" writes a file to standard output.
+Downloads content through the contacted peer, which fetches it from other
+peers if necessary. By default, the content is saved in the current directory
+and named after its CID or the last path segment. Use --output to choose
+another path, or "--output -" to write a file to standard output.
 
-Incomplete files and directories are removed. A file replaces an existing one; a directory must not
-exist, or be empty. Setuid, setgid and sticky bits are dropped. Symbolic links are created as
-they are stored, and can point anywhere. They are not followed, unless --output names one.
+A downloaded file replaces an existing file. To download a directory, the
+target must be empty or must not exist. If the download fails, the partial
+result is removed.
 
-The peer verifies each block against its CID. This command does not verify the content again,
-so use a peer and a connection that you trust. It does not limit the size of the content.
+Setuid, setgid and sticky bits are dropped. Downloaded symbolic links can
+point anywhere, but the command writes through a link only if you pass that
+link as --output.
 
-Lost shards of erasure-coded content are rebuilt on the way. "ecget" is an alias.
+The peer verifies each block against its CID. This command does not repeat
+the verification or limit the download size, so use a peer and a connection
+that you trust.
+
+For erasure-coded content, the peer reconstructs missing shards during the
+download. "ecget" is an alias for this command.
 `
   static override usage = '<CID>[/path]'
   static override flags = {
@@ -35,10 +42,9 @@ Lost shards of erasure-coded content are rebuilt on the way. "ecget" is an alias
   }
 
   async run(): Promise<number> {
-    const { argv, flags } = this.input(GetCommand)
-    const [text] = argv
-    if (text === undefined || argv.length > 1) throw new ExitError('error : need one CID or path')
-    const path = readContentPath(text)
+    const { args, flags } = this.input(GetCommand)
+    if (args.path === undefined) throw new ExitError('error : specify a CID or path')
+    const path = readContentPath(args.path)
     return this.ask(async (client) => {
       const stop = new AbortController()
       const onInterrupt = (): void => stop.abort(new ExitError('', EXIT.interrupted))
@@ -76,7 +82,7 @@ Lost shards of erasure-coded content are rebuilt on the way. "ecget" is an alias
       if (type !== 'directory' && type !== 'symlink')
         throw new ExitError(`error : ${name} is not a file, directory or symbolic link`)
       if (output === STDOUT)
-        throw new ExitError(`error : ${name} is not a file: add --archive to write it to standard output`)
+        throw new ExitError(`error : ${name} is not a file. To write it to standard output, add --archive.`)
       if (type === 'symlink') await saveLink(output, name, linkname)
       else await unpackDirectory(await prepareTarget(output, name, true), { [Symbol.asyncIterator]: () => entries })
     } finally {

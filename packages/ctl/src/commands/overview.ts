@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Overview } from '@ipfs-cluster/api'
-import { bool, ExitError, writeControl } from '@ipfs-cluster/cli-kit'
+import { bool, ExitError, isAnsiTerminal, writeControl } from '@ipfs-cluster/cli-kit'
 import { ApiError } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { CtlCommand } from '../command.ts'
@@ -12,10 +12,18 @@ const POLL_INTERVAL = 2000
 const CLEAR = '\u001b[H\u001b[J'
 
 export class OverviewCommand extends CtlCommand {
-  static override summary = 'Show the health of the cluster, and what to do next'
+  static override summary = 'Show a summary of cluster health'
   static override description = `
-Shows all peers with their IPFS nodes, pins and free space, how many pins have all of their
-replicas, and the next steps if something is wrong.
+Shows the state, pin count and free space of each peer, followed by any
+problems and their fixes. The summary at the top counts the pins in these
+groups:
+
+  - on every peer: The pin is replicated to all trusted peers that are up.
+  - healthy: The pin has all of its replicas.
+  - reduced redundancy: The pin lacks some replicas but has its minimum.
+  - under-replicated: The pin has fewer replicas than its minimum.
+  - unavailable: No replica is available.
+  - unknown: Some peers have not reported their replicas.
 `
   static override flags = { watch: bool({ summary: 'refresh every two seconds' }) }
 
@@ -25,7 +33,7 @@ replicas, and the next steps if something is wrong.
     return this.ask(async (client, output) => {
       for (;;) {
         const overview = await fetchOverview(client)
-        if (flags.watch && stdout.isTTY === true) writeControl(stdout, CLEAR)
+        if (flags.watch && isAnsiTerminal(stdout)) writeControl(stdout, CLEAR)
         output.print(overviewPrinter(Date.now()), overview)
         if (!flags.watch) return
         await sleep(POLL_INTERVAL)
@@ -40,7 +48,7 @@ async function fetchOverview(client: ClusterClient): Promise<Overview> {
   } catch (error) {
     if (!(error instanceof ApiError) || error.status !== 404) throw error
     throw new ExitError(
-      'error : this peer has no overview, as it runs another release: ask another peer with --host, or use "peers ls", "status" and "health alerts"'
+      'error : this peer runs a release that does not support "overview". Select another peer with --host, or use "peers ls", "status" and "health alerts".'
     )
   }
 }

@@ -4,24 +4,26 @@ import { planPrinter, rebalancePrinter } from '../output/rebalance.ts'
 import { namesFor } from '../peer-names.ts'
 
 const flags = {
-  plan: bool({ summary: 'show the moves without starting them' }),
-  apply: bool({ summary: 'start the moves in the background' }),
-  stop: bool({ summary: 'start no further moves' })
+  plan: bool({ summary: 'show the rebalancing plan without starting it' }),
+  apply: bool({ summary: 'start rebalancing in the background' }),
+  stop: bool({ summary: 'stop rebalancing after the moves that are in progress' })
 }
 
 export class RebalanceCommand extends CtlCommand {
-  static override summary = 'Make the peers equally full'
+  static override summary = 'Balance storage across peers'
   static override description = `
-Moves pins from full peers to peers with free space. A peer removes its copy only when another
-one has the content. --plan shows the moves, --apply starts them, --stop stops them. Without
-an option, shows the progress.
+Moves pins from peers with high storage usage to peers with more free space.
+A peer removes its replica only after the new peer has fetched the content.
+
+Preview the moves with --plan, then start them with --apply. Without an
+option, the command shows the current progress.
 `
   static override flags = flags
 
   async run(): Promise<number> {
     const { flags } = this.input(RebalanceCommand)
     if (Object.values(flags).filter((isGiven) => isGiven).length > 1) {
-      throw new ExitError('error : give one of --plan, --apply and --stop')
+      throw new ExitError('error : specify only one of --plan, --apply and --stop')
     }
     return this.ask(async (client, output) => {
       if (flags.plan) {

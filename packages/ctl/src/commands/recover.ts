@@ -5,14 +5,15 @@ import { statusPrinter } from '../output/status.ts'
 import { readCid } from '../arguments/parse.ts'
 
 export class RecoverCommand extends CtlCommand {
-  static override summary = 'Retry failed operations'
+  static override summary = 'Retry failed pin and unpin operations'
   static override description = `
-Makes the peers retry failed pins and unpins, of one CID or of all. Prints the new status of
-the items. With --local only on the contacted peer.
+Retries the failed operations for one CID, or for all pins if you omit the
+CID. The command prints the resulting status. With --local, only the
+contacted peer retries.
 `
   static override usage = '[CID]'
   static override flags = { local: localFlag }
-  static override args = { cid: arg({ description: 'CID of one item' }) }
+  static override args = { cid: arg({ description: 'CID of a pin' }) }
 
   async run(): Promise<number> {
     const { args, flags } = this.input(RecoverCommand)

@@ -8,23 +8,26 @@ import { resolvePeers } from '../arguments/peer-argument.ts'
 import { namesFor } from '../peer-names.ts'
 
 export class SafetyCommand extends CtlCommand {
-  static override summary = 'Show how many pins have how many replicas, also if a peer were lost'
+  static override summary = 'Check whether content stays available if peers fail'
   static override description = `
-Counts the pins by the replicas that the IPFS nodes hold. The exit status is 2 if content is
-unavailable, or if that is unknown.
+Counts the available replicas of each pin. The exit status is 2 if any
+content is unavailable or its availability is unknown.
 
-With --without, some peers count as lost. The exit status is then 2 if readable content would
-become unavailable, or if that is unknown. Content that is unavailable already is reported
-separately, and does not count:
+Use --without to check whether you can safely stop specific peers. The exit
+status is then 2 if stopping those peers could make content unavailable.
+Content that is already unavailable does not affect this result. For example:
 
   ipfs-cluster-ctl safety --without node3 && ssh node3 reboot
 `
   static override flags = {
-    without: strings({ choices: peers, summary: 'names or IDs of peers, separated by commas; may be repeated' })
+    without: strings({
+      choices: peers,
+      summary: 'names or IDs of peers to treat as down, separated by commas (repeatable)'
+    })
   }
 
   async run(): Promise<number> {
-    const { flags } = this.exactInput(SafetyCommand)
+    const { flags } = this.input(SafetyCommand)
     return this.ask(async (client, output) => {
       await requireExtended(client, 'count replicas')
       const without = await resolvePeers(

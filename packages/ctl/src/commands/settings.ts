@@ -1,32 +1,56 @@
 import { SettingInfo } from '@ipfs-cluster/api'
+import { arg, ExitError } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../command.ts'
 import { requireExtended } from '../connection/extended.ts'
-import { oneLine } from '../output/text/sanitize.ts'
-import type { Printer } from '../output/printer.ts'
+import type { Columns, Printer } from '../output/printer.ts'
 
 const HIDDEN = '(hidden)'
 
+const COLUMNS: Columns = { SETTING: 'id', ORIGIN: 'text', VALUE: 'text' }
+
 const settingPrinter: Printer<SettingInfo> = {
-  text: (setting) => `${rowOf(setting).join('  ')}\n`,
   json: SettingInfo.toJSON,
-  table: { head: ['SETTING', 'VALUE', 'ORIGIN'], rows: (setting) => [rowOf(setting)] }
+  view: ({ key, value, origin }) => [{ columns: COLUMNS, rows: [[key, origin, value || HIDDEN]] }]
 }
 
 export class SettingsCommand extends CtlCommand {
-  static override summary = 'Show the settings that the peer runs with'
+  static override summary = 'Show the effective configuration of a peer'
   static override description = `
-Shows each setting with its value and its origin: a line of service.json, an environment variable
-or the default. Secrets are hidden. "config" has the defaults of this program instead.
-`
+Lists each setting of the running peer with its value and origin. The origin
+is a line in service.json, an environment variable or the default. Secrets
+are hidden. To change a setting, edit service.json and restart the peer.
 
-  async run(): Promise<number> {
+"settings set" is an alias for "config set". It saves a default for a global
+option of ipfs-cluster-ctl and does not change the peer.
+`
+  static override usage = '[set <option> <value>]'
+  static override args = {
+    action: arg({ description: 'set', choices: ['set'] }),
+    option: arg({ description: 'name of a global option' }),
+    value: arg({ description: 'new default' })
+  }
+
+  async run(): Promise<number | void> {
+    const { action, option, value } = this.input(SettingsCommand).args
+    if (action === 'set' && option !== undefined && value !== undefined) return this.#set(option, value)
+    if (action !== undefined)
+      throw new ExitError('error : invalid arguments. Use "settings" or "settings set OPTION VALUE".')
     return this.ask(async (client, output) => {
       await requireExtended(client, 'show its settings')
       output.printAll(settingPrinter, await client.config())
     })
   }
-}
 
-function rowOf({ key, value, origin }: SettingInfo): string[] {
-  return [key, value === '' ? HIDDEN : value, origin].map(oneLine)
+  async #set(option: string, value: string): Promise<void> {
+    const { findOption, saveDefault } = await import('../user-config.ts')
+    const name = findOption(option)
+    if (name === undefined) {
+      throw new ExitError(
+        `error : cannot set ${JSON.stringify(option)}, because it is not a global option of ipfs-cluster-ctl\n` +
+          'hint: To change a setting of a peer, edit its service.json and restart the peer.'
+      )
+    }
+    await saveDefault(this.context, name, value)
+    this.context.stderr.write(`Saved the default of --${name} for ipfs-cluster-ctl. The peer is unchanged.\n`)
+  }
 }

@@ -9,21 +9,24 @@ import { countStatuses, refuseSelection, selectItems, statusListing } from '../a
 
 const flags = {
   local: localFlag,
-  filter: string({ summary: 'statuses, separated by commas', choices: STATUS_FILTER_WORDS }),
+  filter: string({ summary: 'statuses to list, separated by commas', choices: STATUS_FILTER_WORDS }),
   ...selectionFlags,
-  watch: bool({ summary: 'show items when their status changes, after those with active operations' }),
-  why: bool({ summary: 'explain the status on each peer, and the allocation' })
+  watch: bool({ summary: 'show the operations in progress, then print each status change' }),
+  why: bool({ summary: 'explain the status and allocation of one CID' })
 }
 
 export class StatusCommand extends CtlCommand {
-  static override summary = 'Show the status of the items of the pinset'
+  static override summary = 'Show the status of pins on the peers'
   static override description = `
-Shows the status and errors of all items, or of the given CIDs, on each peer. With --local
-only on the contacted peer.
+Shows whether each peer has pinned the content, along with any errors. Pass
+CIDs to check specific pins, or omit them to check all pins. With
+"--enc table", the command prints one row per pin.
 
---filter shows only items that have one of the statuses on some peer, and only those peers.
-Like --name, --meta, --limit and --newest it cannot be combined with CIDs. --count prints the
-number of items on the contacted peer by status. Statuses:
+With --count, the command prints how many pins have each status on the
+contacted peer. Search options such as --name and --limit cannot be combined
+with CIDs.
+
+Use --filter to list only the pins and peers that have one of these statuses:
 
 ${[...STATUS_FILTER_WORDS]
   .sort()
@@ -33,6 +36,11 @@ ${[...STATUS_FILTER_WORDS]
   static override usage = '[CID1] [CID2]...'
   static override strict = false
   static override flags = flags
+
+  protected override get hasGoOutput(): boolean {
+    const { why, count } = this.input(StatusCommand).flags
+    return !why && !count
+  }
 
   async run(): Promise<number> {
     const { argv, flags, given } = this.input(StatusCommand)
@@ -46,7 +54,9 @@ ${[...STATUS_FILTER_WORDS]
         const { watchAll, watchItems } = await import('../watch.ts')
         const filter = readFilter(flags.filter)
         const onMissed = (): void => {
-          this.context.stderr.write('warning: some changes were missed: run "status"\n')
+          this.context.stderr.write(
+            'warning: some status changes were missed. Run "status" to see the current state.\n'
+          )
         }
         const infos =
           first === undefined ? watchAll(client, filter, { local, onMissed }) : watchItems(client, cids, { local })
@@ -62,6 +72,7 @@ ${[...STATUS_FILTER_WORDS]
       } else if (cids.length === 1) {
         const info = await client.status(first, { local })
         output.print(statusPrinter, info)
+        output.end()
         if (!local) this.context.stderr.write(missingHint(info))
       } else {
         await output.printEach(statusPrinter, client.statusOf(cids, { local }))
@@ -74,7 +85,7 @@ ${[...STATUS_FILTER_WORDS]
 function missingHint({ cid, allocations, peerMap }: GlobalPinInfo): string {
   const missing = (allocations ?? []).filter((peer) => !Object.hasOwn(peerMap, peer))
   if (missing.length === 0) return ''
-  return `hint: allocated to ${missing.join(', ')} as well, which did not respond: run "status --why ${cidToText(cid)}"\n`
+  return `hint: The pin is also allocated to ${missing.join(', ')}, which did not respond. Run "status --why ${cidToText(cid)}"\n`
 }
 
 function readFilter(text: string): StatusFilter {

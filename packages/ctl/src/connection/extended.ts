@@ -14,6 +14,6 @@ export async function isExtended(client: ClusterClient): Promise<boolean> {
  */
 export async function requireExtended(client: ClusterClient, ability: string, exitCode = 1): Promise<void> {
   if (await isExtended(client)) return
-  const message = `error : this peer runs the Go release, which cannot ${ability}: ask another one with --host`
+  const message = `error : this peer runs the Go release, which cannot ${ability}. Select another peer with --host.`
   throw new ExitError(message, exitCode)
 }

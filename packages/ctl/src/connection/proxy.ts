@@ -56,7 +56,9 @@ async function isInCidrBlock(host: string, block: string): Promise<boolean> {
 function parseProxy(text: string): ProxyServer {
   const url = URL.parse(text.includes('://') ? text : `http://${text}`)
   if (url?.protocol !== 'http:' || url.hostname === '') {
-    throw new ExitError(`error creating API client: cannot use the proxy ${redactUrl(text)}: give http://<host>:<port>`)
+    throw new ExitError(
+      `error creating API client: cannot use the proxy ${redactUrl(text)}. Use the form http://<host>:<port>.`
+    )
   }
   const host = url.hostname.replace(/^\[|\]$/g, '')
   const isName = !/^[\d.]+$/.test(host) && !host.includes(':')

@@ -70,7 +70,7 @@ export async function openClient(settings: Settings, context: CommandContext<Glo
   if (settings.impliesHttps) log(IMPLIED_HTTPS, 'WARN')
   const tls = { rejectUnauthorized: settings.rejectUnauthorized, ...(await trustedAuthorities(hosts, context)) }
   const [first, ...others] = await openTransports(settings, { tls, log, env: context.env })
-  if (first === undefined) throw new ExitError('error creating API client: no host to ask')
+  if (first === undefined) throw new ExitError('error creating API client: no host is specified')
   const init = {
     timeout,
     onRequest: (method: string, url: string) => log(`${method}: ${url}`),
@@ -90,7 +90,7 @@ function outageNotice(stderr: TextSink): (since: string) => void {
     if (isPrinted || Number.isNaN(time)) return
     isPrinted = true
     const text = new Date(time).toISOString().replace(/\.\d+/, '')
-    stderr.write(`the cluster has had no leader since ${text}: what this peer shows may be as old as that\n`)
+    stderr.write(`the cluster has had no leader since ${text}, so this output may be out of date\n`)
   }
 }
 

@@ -34,7 +34,7 @@ async function findTarget(output: string, name: string, isDirectory: boolean): P
   if (existing === undefined) return target
   if (!isDirectory) return existing.isDirectory() ? join(target, name) : target
   if (existing.isDirectory() && (await readdir(target)).length === 0) return target
-  throw new ExitError(`error : ${target} exists: remove it, or give another path with --output`)
+  throw new ExitError(`error : ${target} already exists. Remove it, or choose another path with --output.`)
 }
 
 /**
@@ -87,7 +87,7 @@ export async function unpackDirectory(target: string, entries: AsyncIterable<Par
 export async function saveLink(output: string, name: string, leadsTo: string): Promise<void> {
   const target = await prepareTarget(output, name, false)
   if (isNamedBy(output, target)) {
-    throw new ExitError(`error : ${name} is a symbolic link: omit --output, or give an existing directory`)
+    throw new ExitError(`error : ${name} is a symbolic link. Omit --output, or set it to an existing directory.`)
   }
   await writeLink(target, leadsTo)
 }

@@ -2,24 +2,17 @@ import { cidToText, DrainProgressInfo } from '@ipfs-cluster/api'
 import { wordFor } from '../peer-names.ts'
 import type { NameOf } from '../peer-names.ts'
 import type { Printer } from './printer.ts'
-import { oneLine } from './text/sanitize.ts'
+import { countOf } from './text/humanize.ts'
 
 /** Prints the progress of a drain, the reasons for delays, and the next step. */
 export function drainPrinter(nameOf: NameOf): Printer<DrainProgressInfo> {
   return {
-    text: (progress) => {
-      const lines = [drainText(progress, nameOf), ...delays(progress), `Next: ${nextStep(progress, nameOf)}`]
-      return `${lines.join('\n')}\n`
-    },
     json: DrainProgressInfo.toJSON,
-    table: {
-      head: ['PEER', 'MOVED', 'LEFT', 'MOVING', 'EVERYWHERE'],
-      rows: (progress) => {
-        const { peer, left, moving, everywhere } = progress
-        const counts = [totalOf(progress) - left, left, moving, everywhere]
-        return [[nameOf(peer), ...counts.map(String)]]
-      }
-    }
+    view: (progress) => [
+      drainText(progress, nameOf),
+      { details: delays(progress).map((delay) => [['-'], delay]) },
+      nextStep(progress, nameOf)
+    ]
   }
 }
 
@@ -27,8 +20,8 @@ export function drainPrinter(nameOf: NameOf): Printer<DrainProgressInfo> {
 export function drainText(progress: DrainProgressInfo, nameOf: NameOf): string {
   const { peer, left, everywhere } = progress
   const total = totalOf(progress)
-  const rest = everywhere === 0 ? '' : `; ${everywhere} pins are on every peer and need no move`
-  return `${nameOf(peer)}: ${total - left} of ${total} pins moved${rest}`
+  const rest = everywhere === 0 ? '' : ` (excluding ${countOf(everywhere)} replicated to every peer)`
+  return `${nameOf(peer)}: ${total - left} of ${countOf(total)} moved${rest}`
 }
 
 /** Peers that did not know of the drain yet may have allocated further pins. */
@@ -37,15 +30,15 @@ function totalOf({ total, left }: DrainProgressInfo): number {
 }
 
 function delays({ moving, reasons, blocking, neverHeld, left }: DrainProgressInfo): string[] {
-  const waiting = moving === 0 ? [] : [`${moving} pins wait until another peer has their content`]
+  const waiting = moving === 0 ? [] : [`waiting for other peers to fetch ${countOf(moving)}`]
   const named = blocking.map(({ cid, reason }) => `${cidToText(cid)}: ${reason}`)
   const more = blocking.length > 0 && left > blocking.length ? [`and ${left - blocking.length} more`] : []
-  const empty = neverHeld.map((cid) => `${cidToText(cid)}: moved without content, which no peer has`)
-  return [...waiting, ...reasons, ...named, ...more, ...empty].map((reason) => `  > ${oneLine(reason)}`)
+  const empty = neverHeld.map((cid) => `${cidToText(cid)}: reallocated, but no peer has the content`)
+  return [...waiting, ...reasons, ...named, ...more, ...empty]
 }
 
 function nextStep({ peer, left }: DrainProgressInfo, nameOf: NameOf): string {
   const name = wordFor({ id: peer, peername: nameOf(peer) })
-  if (left > 0) return `ipfs-cluster-ctl peers drain --wait ${name}`
-  return `stop the daemon of ${name} if it still runs. The other peers forget it an hour later`
+  if (left > 0) return `To wait for the drain, run "ipfs-cluster-ctl peers drain --status --wait ${name}".`
+  return `The drain is complete. You can now stop ${name}. It disappears from the peer list an hour after it stops.`
 }

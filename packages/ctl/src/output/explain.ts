@@ -1,64 +1,8 @@
-import { cidToText, compareText, ExplainedPinInfo, plainReason } from '@ipfs-cluster/api'
-import type { PeerId, PinInfoShort, TrackerStatus } from '@ipfs-cluster/api'
-import { oneLine } from './text/sanitize.ts'
-import { PLAIN } from './text/paint.ts'
-import type { Paint } from './text/paint.ts'
-import type { Printer } from './printer.ts'
-import { statusPrinter } from './status.ts'
-
-/** Prints the status of an item with its reasons, and the explanation of the allocation. */
-export const explainPrinter: Printer<ExplainedPinInfo> = {
-  text: (info, paint = PLAIN) =>
-    statusPrinter.text(plainly(info), paint) + detailLines(info) + allocationLines(info, paint),
-  json: ExplainedPinInfo.toJSON,
-  table: { head: ['CID', 'PEER', 'STATUS', 'WHY'], ids: ['CID'], rows: explainRows }
-}
-
-/** Replaces the error messages of the Go release by plain ones. Lists keep the original messages. */
-function plainly(info: ExplainedPinInfo): ExplainedPinInfo {
-  const entries = Object.entries(info.peerMap)
-  const peerMap = entries.map(([peer, entry]) => [peer, { ...entry, error: plainReason(entry.error) }] as const)
-  return { ...info, peerMap: Object.fromEntries(peerMap) }
-}
-
-/** Statuses with a pending operation. */
-const UNSETTLED: readonly TrackerStatus[] = [
-  'pin_queued',
-  'pinning',
-  'pin_error',
-  'unpin_queued',
-  'unpinning',
-  'unpin_error'
-]
-
-function explainRows(info: ExplainedPinInfo): string[][] {
-  const verdicts = new Map(info.allocation?.peers.map(({ peer, text }) => [peer, text]))
-  return peersOf(info).map(([peer, entry]) => {
-    const why = [...reasonsOf(entry), verdicts.get(peer) ?? '']
-    return [
-      cidToText(info.cid),
-      entry.peername || peer,
-      entry.status.toUpperCase(),
-      why.filter((part) => part !== '').join('\n')
-    ]
-  })
-}
-
-function detailLines(info: ExplainedPinInfo): string {
-  const lines = peersOf(info).flatMap(([peer, entry]) => {
-    const reasons = reasonsOf(entry).map((reason) => `    - ${reason}\n`)
-    if (reasons.length === 0) return []
-    return [`  > ${nameOf(info, peer)}${UNSETTLED.includes(entry.status) ? ' waits' : ''}:\n`, ...reasons]
-  })
-  return lines.join('')
-}
-
-/** Reasons for a status. The last error is left out if the status has it already. */
-function reasonsOf({ detail, error }: PinInfoShort): string[] {
-  if (detail === undefined) return []
-  const { reason, lastError } = detail
-  return lastError === '' || lastError === error ? [reason] : [reason, `failed before: ${plainReason(lastError)}`]
-}
+import { cidToText, ExplainedPinInfo, plainReason } from '@ipfs-cluster/api'
+import type { PinInfoShort } from '@ipfs-cluster/api'
+import { compareNames } from './peer-list.ts'
+import type { Block, Printer } from './printer.ts'
+import { toneOf } from './status.ts'
 
 const OUTCOMES: Readonly<Record<string, string>> = {
   kept: 'a new allocation would choose the same peers',
@@ -67,21 +11,44 @@ const OUTCOMES: Readonly<Record<string, string>> = {
   short: 'there are not enough peers'
 }
 
-function allocationLines(info: ExplainedPinInfo, paint: Paint): string {
-  if (info.allocation === undefined) return ''
-  const { outcome, error, peers } = info.allocation
-  const failure = error === '' ? '' : `: ${paint.bad(error)}`
-  const verdicts = peers.map(({ peer, text, chosen }) => {
-    const name = nameOf(info, peer)
-    return `    - ${chosen ? paint.good(name) : name} ${chosen ? 'chosen' : 'not chosen'}: ${text}\n`
-  })
-  return `  > Allocation: ${OUTCOMES[outcome] ?? outcome}${failure}\n${verdicts.join('')}`
+/** Prints the status of a pin on each peer with its reasons, and explains the allocation. */
+export const explainPrinter: Printer<ExplainedPinInfo> = {
+  json: ExplainedPinInfo.toJSON,
+  view: (info) => [
+    {
+      details: [
+        [['CID:'], cidToText(info.cid)],
+        [['Name:'], info.name]
+      ]
+    },
+    '',
+    {
+      head: ['PEER', 'STATUS', 'REASON'],
+      details: Object.entries(info.peerMap)
+        .map(([peer, entry]) => ({ ...entry, peername: entry.peername || peer }))
+        .sort((a, b) => compareNames(a.peername, b.peername))
+        .map((entry) => [[entry.peername, { text: entry.status, tone: toneOf(entry.status) }], ...reasonsOf(entry)])
+    },
+    ...allocationView(info)
+  ]
 }
 
-function nameOf({ peerMap }: ExplainedPinInfo, peer: PeerId): string {
-  return oneLine(peerMap[peer]?.peername ?? '') || peer
+function reasonsOf({ detail, error, attemptCount }: PinInfoShort): string[] {
+  const { reason = '', lastError = '' } = detail ?? {}
+  const previous = lastError === '' || lastError === error ? '' : `previous error: ${plainReason(lastError)}`
+  const reasons = [plainReason(error), reason, previous, attemptCount > 1 ? `${attemptCount} attempts` : '']
+  return reasons.some(Boolean) ? [...new Set(reasons)] : ['-']
 }
 
-function peersOf(info: ExplainedPinInfo): [peer: string, entry: PinInfoShort][] {
-  return Object.entries(info.peerMap).sort(([a], [b]) => compareText(a, b))
+function allocationView({ allocation, peerMap }: ExplainedPinInfo): Block[] {
+  if (allocation === undefined) return []
+  const { outcome, error, peers } = allocation
+  return [
+    '',
+    `Allocation: ${OUTCOMES[outcome] ?? outcome}${error && ` (${error})`}`,
+    {
+      head: ['PEER', 'CHOSEN', 'REASON'],
+      details: peers.map(({ peer, chosen, text }) => [[peerMap[peer]?.peername || peer, chosen ? 'yes' : 'no'], text])
+    }
+  ]
 }

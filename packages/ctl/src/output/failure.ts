@@ -1,4 +1,4 @@
-import { ClusterError, ERRORS, plainReason } from '@ipfs-cluster/api'
+import { ClusterError, ERRORS, escapeControls, plainReason } from '@ipfs-cluster/api'
 import type { ErrorCode } from '@ipfs-cluster/api'
 import { ApiError, TransportError } from '@ipfs-cluster/client'
 import { EXIT } from '../exit-status.ts'
@@ -21,23 +21,23 @@ export interface FailureReport {
 export function reportFailure(error: unknown, encoding: Encoding): FailureReport | undefined {
   if (error instanceof ApiError) {
     const hint = hintFor(error)
-    const stderr = plainLine(error) + (hint === undefined ? '' : `hint: ${hint}\n`)
+    const stderr = plainLine(error) + (hint === undefined ? '' : `hint: ${escapeControls(hint)}\n`)
     return { stdout: errorBlock(error.status, error.message, encoding), stderr, status: EXIT.refused }
   }
   if (!(error instanceof TransportError)) return reportLocal(error)
   if (error.answered) {
     const status = error.code === 'ERR_TIMEOUT' ? EXIT.timedOut : EXIT.failed
-    const hint = error.advice === undefined ? '' : `hint: ${error.advice}\n`
-    return { stdout: '', stderr: `error : ${error.message}\n${hint}`, status }
+    const hint = error.advice === undefined ? '' : `hint: ${escapeControls(error.advice)}\n`
+    return { stdout: '', stderr: `error : ${escapeControls(error.message)}\n${escapeControls(hint)}`, status }
   }
-  const stderr = `${plainLine(error)}hint: ${error.next}\n`
+  const stderr = `${plainLine(error)}hint: ${escapeControls(error.next)}\n`
   return { stdout: errorBlock(0, error.message, encoding), stderr, status: EXIT.failed }
 }
 
 /** Plain reason of an error whose message has the URL of a request. */
 function plainLine({ message }: ClusterError): string {
   const reason = plainReason(message)
-  return reason === message ? '' : `error : ${reason}\n`
+  return reason === message ? '' : `error : ${escapeControls(reason)}\n`
 }
 
 /** Error codes by message, as the REST API does not send codes. */
@@ -64,10 +64,12 @@ function hintFor(error: ApiError): string | undefined {
 
 function reportLocal(error: unknown): FailureReport | undefined {
   if (!(error instanceof ClusterError)) return undefined
-  return { stdout: '', stderr: `error : ${error.message}\n`, status: EXIT.failed }
+  return { stdout: '', stderr: `error : ${escapeControls(error.message)}\n`, status: EXIT.failed }
 }
 
 function errorBlock(code: number, message: string, encoding: Encoding): string {
   if (encoding === 'json') return formatJson({ code, message })
-  return `An error occurred:\n  Code: ${code}\n  Message: ${message}\n`
+  // A final newline, as in the plain-text errors of Go servers, cannot forge a line.
+  const text = message.endsWith('\n') ? `${escapeControls(message.slice(0, -1))}\n` : escapeControls(message)
+  return `An error occurred:\n  Code: ${code}\n  Message: ${text}\n`
 }

@@ -1,4 +1,4 @@
-import { stringify } from '@ipfs-cluster/api'
+import { escapeControls, stringify } from '@ipfs-cluster/api'
 import type { JsonValue } from '@ipfs-cluster/api'
 import { PLAIN } from './text/paint.ts'
 import type { Paint } from './text/paint.ts'
@@ -19,11 +19,15 @@ export interface Form {
   end(): string
 }
 
-/** Text of the Go release, with colours if the paint has any. */
+/** Text of the Go release, with colors if the paint has any. */
 export function textForm(paint: Paint = PLAIN): Form {
+  const one: Form['one'] = (printer, value) => {
+    if (printer.text === undefined) throw new TypeError('this value can be printed only as a table or as JSON')
+    return printer.text(value, paint)
+  }
   return {
-    one: (printer, value) => printer.text(value, paint),
-    list: (printer, values) => values.map((value) => printer.text(value, paint)).join(''),
+    one,
+    list: (printer, values) => values.map((value) => one(printer, value)).join(''),
     flush: () => '',
     end: () => ''
   }
@@ -37,7 +41,10 @@ export const jsonForm: Form = {
   end: () => ''
 }
 
+/** Control characters that JSON allows in strings. Escaping them does not change the value. */
+const RAW_CONTROLS = /[\u007f-\u009f\p{Bidi_Control}]/gu
+
 /** JSON with the indentation of the Go release. */
 export function formatJson(value: JsonValue): string {
-  return `${stringify(value, 4)}\n`
+  return `${stringify(value, 4).replace(RAW_CONTROLS, escapeControls)}\n`
 }

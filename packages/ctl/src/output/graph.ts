@@ -1,4 +1,4 @@
-import { compareText } from '@ipfs-cluster/api'
+import { compareText, escapeControls } from '@ipfs-cluster/api'
 import type { ConnectGraph, PeerId } from '@ipfs-cluster/api'
 
 export interface GraphOptions {
@@ -121,7 +121,7 @@ function nodeLine(group: string, { name, label, detail, color, shape, isSelf }: 
 
 /** Labels are a kind of HTML, and peers choose their names. */
 function escapeHtml(text: string): string {
-  return text.replace(/[&<>]/g, (character) => `&#${character.charCodeAt(0)};`)
+  return escapeControls(text).replace(/[&<>]/g, (character) => `&#${character.charCodeAt(0)};`)
 }
 
 /** No edge if one of its nodes is not shown. */

@@ -1,27 +1,47 @@
-import { Alert, BandwidthByProtocol, cidToText, compareText, GlobalRepoGc, Metric, Time } from '@ipfs-cluster/api'
+import {
+  Alert,
+  BandwidthByProtocol,
+  cidToText,
+  compareText,
+  escapeControls,
+  GlobalRepoGc,
+  Metric,
+  Time
+} from '@ipfs-cluster/api'
 import type { Bandwidth, IpfsRepoGc, RepoGc } from '@ipfs-cluster/api'
 import { byId } from '../peer-names.ts'
 import type { NameOf } from '../peer-names.ts'
 import { padEnd, padStart } from './text/columns.ts'
-import { oneLine } from './text/sanitize.ts'
-import { fixed, humanSize, humanTime } from './text/humanize.ts'
-import type { Printer } from './printer.ts'
+import { fixed, humanSize, humanTime, sizeOf } from './text/humanize.ts'
+import { compareNames } from './peer-list.ts'
+import type { Columns, FullPrinter } from './printer.ts'
+
+const METRIC_COLUMNS: Columns = { PEER: 'text', METRIC: 'optional', VALUE: 'text', EXPIRES: 'fixed' }
+const NAME_COLUMNS: Columns = { METRIC: 'fixed' }
+const ALERT_COLUMNS: Columns = { PEER: 'text', METRIC: 'text', EXPIRED: 'fixed', TRIGGERED: 'optional' }
+const BANDWIDTH_COLUMNS: Columns = {
+  PROTOCOL: 'text',
+  IN: 'fixed',
+  OUT: 'fixed',
+  'RATE IN': 'optional',
+  'RATE OUT': 'optional'
+}
+const GC_COLUMNS: Columns = { REMOVED: 'id', PEER: 'text', ERROR: 'note' }
 
 /**
  * Prints a metric with the time until it expires.
  *
  * @param nameOf - name of a peer in tables
  */
-export function metricPrinter(now: Time = Time.now(), nameOf: NameOf = byId): Printer<Metric> {
+export function metricPrinter(now: Time = Time.now(), nameOf: NameOf = byId): FullPrinter<Metric> {
   const expiry = ({ expire }: Metric): string => humanTime(expire, now.toUnixNanoseconds())
   return {
     text: (metric) =>
-      `${metric.peer} | ${oneLine(`${metric.name}: ${metricValue(metric)}`)} | Expires in: ${expiry(metric)}\n`,
+      `${metric.peer} | ${escapeControls(`${metric.name}: ${metricValue(metric)}`)} | Expires in: ${expiry(metric)}\n`,
     json: Metric.toJSON,
-    table: {
-      head: ['PEER', 'METRIC', 'VALUE', 'EXPIRES'],
-      rows: (metric) => [[nameOf(metric.peer), metric.name, metricValue(metric), expiry(metric)]]
-    }
+    view: (metric) => [
+      { columns: METRIC_COLUMNS, rows: [[nameOf(metric.peer), metric.name, metricValue(metric), expiry(metric)]] }
+    ]
   }
 }
 
@@ -29,10 +49,10 @@ function metricValue({ name, value, weight }: Metric): string {
   return name === 'freespace' && weight > 0n ? humanSize(weight) : value
 }
 
-export const metricNamePrinter: Printer<string> = {
-  text: (name) => `${name}\n`,
+export const metricNamePrinter: FullPrinter<string> = {
+  text: (name) => `${escapeControls(name)}\n`,
   json: (name) => name,
-  table: { head: ['METRIC'], rows: (name) => [[name]] }
+  view: (name) => [{ columns: NAME_COLUMNS, rows: [[name]] }]
 }
 
 /**
@@ -40,35 +60,31 @@ export const metricNamePrinter: Printer<string> = {
  *
  * @param nameOf - name of a peer in tables
  */
-export function alertPrinter(now: Time = Time.now(), nameOf: NameOf = byId): Printer<Alert> {
+export function alertPrinter(now: Time = Time.now(), nameOf: NameOf = byId): FullPrinter<Alert> {
   const since = (time: bigint): string => humanTime(time, now.toUnixNanoseconds())
   return {
     text: ({ peer, name, expire, triggeredAt }) => {
       const triggered = since(triggeredAt.toUnixNanoseconds())
-      return `${peer}: ${name}. Expired at: ${since(expire)}. Triggered at: ${triggered}\n`
+      return `${peer}: ${escapeControls(name)}. Expired at: ${since(expire)}. Triggered at: ${triggered}\n`
     },
     json: Alert.toJSON,
-    table: {
-      head: ['PEER', 'METRIC', 'EXPIRED', 'TRIGGERED'],
-      rows: ({ peer, name, expire, triggeredAt }) => [
-        [nameOf(peer), name, since(expire), since(triggeredAt.toUnixNanoseconds())]
-      ]
-    }
+    view: ({ peer, name, expire, triggeredAt }) => [
+      { columns: ALERT_COLUMNS, rows: [[nameOf(peer), name, since(expire), since(triggeredAt.toUnixNanoseconds())]] }
+    ]
   }
 }
 
-export const bandwidthPrinter: Printer<Record<string, Bandwidth>> = {
+export const bandwidthPrinter: FullPrinter<Record<string, Bandwidth>> = {
   text: (protocols) =>
     byKey(protocols)
       .map(([protocol, traffic]) => bandwidthLine(protocol, traffic))
       .join(''),
   json: BandwidthByProtocol.toJSON,
-  table: {
-    head: ['PROTOCOL', 'IN', 'OUT', 'RATE IN', 'RATE OUT'],
-    rows: (protocols) =>
-      byKey(protocols).map(([protocol, { totalIn, totalOut, rateIn, rateOut }]) => {
-        return [protocol, humanSize(totalIn), humanSize(totalOut), `${fixed(rateIn, 2)}B/s`, `${fixed(rateOut, 2)}B/s`]
-      })
+  view: (protocols) => {
+    const rows = byKey(protocols).map(([protocol, { totalIn, totalOut, rateIn, rateOut }]) => {
+      return [protocol, humanSize(totalIn), humanSize(totalOut), `${sizeOf(rateIn)}/s`, `${sizeOf(rateOut)}/s`]
+    })
+    return [{ columns: BANDWIDTH_COLUMNS, rows }]
   }
 }
 
@@ -78,34 +94,34 @@ function byKey<T>(map: Readonly<Record<string, T>>): [key: string, value: T][] {
 
 function bandwidthLine(protocol: string, { totalIn, totalOut, rateIn, rateOut }: Bandwidth): string {
   const total = `In: ${padStart(humanSize(totalIn), 7)}. Out: ${padStart(humanSize(totalOut), 7)}`
-  return `${padStart(protocol, 25)}: ${total}. RateIn: ${fixed(rateIn, 2)}B/s. RateOut: ${fixed(rateOut, 2)}B/s\n`
+  return `${padStart(escapeControls(protocol), 25)}: ${total}. RateIn: ${fixed(rateIn, 2)}B/s. RateOut: ${fixed(rateOut, 2)}B/s\n`
 }
 
 /** Prints the removed blocks by peer. */
-export const repoGcPrinter: Printer<GlobalRepoGc> = {
+export const repoGcPrinter: FullPrinter<GlobalRepoGc> = {
   text: ({ peerMap }) =>
     byKey(peerMap)
       .map(([peer, gc]) => repoGcText(peer, gc))
       .join(''),
   json: GlobalRepoGc.toJSON,
-  table: {
-    head: ['PEER', 'REMOVED', 'ERROR'],
-    rows: ({ peerMap }) => byKey(peerMap).flatMap(([peer, gc]) => repoGcRows(gc.peername || peer, gc))
-  }
+  view: ({ peerMap }) =>
+    byKey(peerMap)
+      .sort(([, a], [, b]) => compareNames(a.peername, b.peername))
+      .map(([peer, gc]) => ({ columns: GC_COLUMNS, rows: repoGcRows(gc.peername || peer, gc) }))
 }
 
 function repoGcRows(name: string, { error, keys }: RepoGc): string[][] {
-  const removed = keys.map(({ key, error: failure }) => [name, key === null ? '' : cidToText(key), failure])
-  return error === '' ? removed : [[name, '', error], ...removed]
+  const removed = keys.map(({ key, error: failure }) => [key === null ? '' : cidToText(key), name, failure])
+  return error === '' && keys.length > 0 ? removed : [['', name, error], ...removed]
 }
 
 function repoGcText(peer: string, { peername, error, keys }: RepoGc): string {
-  const name = padEnd(oneLine(peername) || peer, 15)
-  const failure = error === '' ? '' : ` | ERROR: ${error}`
+  const name = padEnd(escapeControls(peername || peer), 15)
+  const failure = error === '' ? '' : ` | ERROR: ${escapeControls(error)}`
   return `${name}${failure}\n  > CIDs:\n${keys.map(removedLine).join('')}`
 }
 
 function removedLine({ key, error }: IpfsRepoGc): string {
-  if (error !== '') return `    - ERROR: ${error}\n`
+  if (error !== '') return `    - ERROR: ${escapeControls(error)}\n`
   return `    - ${key === null ? '' : cidToText(key)}\n`
 }

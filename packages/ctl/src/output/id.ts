@@ -1,38 +1,35 @@
-import { compareText, Id, Version } from '@ipfs-cluster/api'
-import { oneLine } from './text/sanitize.ts'
-import type { Printer } from './printer.ts'
+import { compareText, escapeControls, Id, plainReason, Version } from '@ipfs-cluster/api'
+import type { Details, FullPrinter, Printer } from './printer.ts'
 
-export const idPrinter: Printer<Id> = {
+export const idPrinter: FullPrinter<Id> = {
   text: idText,
   json: Id.toJSON,
-  table: {
-    head: ['NAME', 'PEER', 'VERSION', 'SEES', 'ADDRESSES', 'IPFS'],
-    wideOnly: ['ADDRESSES'],
-    ids: ['PEER', 'IPFS'],
-    rows: (id) => [[id.peername, id.id, id.version, ...connectionsOf(id)]]
-  }
+  view: (id) => [{ details: [[['Name:'], id.peername], [['ID:'], id.id], ...idDetails(id)] }]
 }
 
 export const versionPrinter: Printer<Version> = {
-  text: ({ version }) => `${version}\n`,
-  json: Version.toJSON,
-  table: { head: ['VERSION'], rows: ({ version }) => [[version]] }
+  text: ({ version }) => `${escapeControls(version)}\n`,
+  json: Version.toJSON
 }
 
 function idText(id: Id): string {
-  if (id.error !== '') return `${id.id} | ERROR: ${id.error}\n`
+  if (id.error !== '') return `${id.id} | ERROR: ${escapeControls(id.error)}\n`
   return (
-    `${id.id} | ${oneLine(id.peername)} | Sees ${others(id)} other peers\n` +
+    `${id.id} | ${escapeControls(id.peername)} | Sees ${others(id)} other peers\n` +
     `  > Addresses:\n${addresses(id.addresses)}${ipfsText(id.ipfs)}`
   )
 }
 
-/** Table cells for the number of connected peers, the addresses and the IPFS node. */
-export function connectionsOf(id: Id): string[] {
+/** Version, connections and IPFS node of a peer. */
+export function idDetails(id: Id): Details['details'] {
   return [
-    id.clusterPeers === null ? '' : String(others(id)),
-    sorted(id.addresses).join('\n'),
-    errorOf(id) || id.ipfs.id
+    [['Error:'], id.error],
+    [['Version:'], id.version],
+    [['Other peers:'], others(id) < 0 ? '' : String(others(id))],
+    [['Addresses:'], ...sorted(id.addresses)],
+    [['IPFS ID:'], id.ipfs.id],
+    [['IPFS error:'], plainReason(id.ipfs.error)],
+    [['IPFS addresses:'], ...sorted(id.ipfs.addresses)]
   ]
 }
 
@@ -40,19 +37,14 @@ function others(id: Id): number {
   return (id.clusterPeers?.length ?? 0) - 1
 }
 
-function errorOf({ error, ipfs }: Id): string {
-  const failure = error || ipfs.error
-  return failure === '' ? '' : `ERROR: ${failure}`
-}
-
 function ipfsText(ipfs: Id['ipfs']): string {
-  if (ipfs.error !== '') return `  > IPFS ERROR: ${ipfs.error}\n`
+  if (ipfs.error !== '') return `  > IPFS ERROR: ${escapeControls(ipfs.error)}\n`
   return `  > IPFS: ${ipfs.id}\n${addresses(ipfs.addresses)}`
 }
 
 function addresses(list: readonly string[] | null): string {
   return sorted(list)
-    .map((address) => `    - ${address}\n`)
+    .map((address) => `    - ${escapeControls(address)}\n`)
     .join('')
 }
 

@@ -1,66 +1,104 @@
-import { Id, KnownPeerInfo, SCHEDULING_LABELS, Time } from '@ipfs-cluster/api'
-import { oneLine } from './text/sanitize.ts'
+import { escapeControls, Id, KnownPeerInfo, plainReason, SCHEDULING_LABELS, Time } from '@ipfs-cluster/api'
+import type { PeerId } from '@ipfs-cluster/api'
+import { idDetails } from './id.ts'
+import type { Columns, Printer, RichCell } from './printer.ts'
 import { humanSize, humanTime } from './text/humanize.ts'
-import { connectionsOf, idPrinter } from './id.ts'
-import type { Printer } from './printer.ts'
 
 /** Peer of the cluster, with data from several requests. */
 export interface Member {
-  /** Data of the peer itself; undefined if it is down. */
-  readonly id?: Id
-  /** Data of the contacted peer about it; undefined if that runs the Go release. */
-  readonly known?: KnownPeerInfo | undefined
+  readonly peer: PeerId
+  readonly name: string
+  /** Response of the peer itself; undefined if it was not contacted because it is down. */
+  readonly id: Id | undefined
+  /** Record of the contacted peer; undefined if the contacted peer runs the Go release. */
+  readonly known: KnownPeerInfo | undefined
   /** Free space of its IPFS node in bytes; undefined if unknown. */
-  readonly free?: bigint | undefined
+  readonly free: bigint | undefined
 }
 
-/** Prints a peer as a row, with times relative to `now`. */
-export function memberPrinter(now: Time = Time.now()): Printer<Member> {
-  return {
-    text: ({ id, known }, paint) => {
-      if (id !== undefined) return idPrinter.text(id, paint)
-      return known === undefined ? '' : `${known.id} | ${oneLine(known.peername)} | ${downText(known)}\n`
-    },
-    json: ({ id, known }) => {
-      if (id !== undefined) return Id.toJSON(id)
-      return known === undefined ? null : KnownPeerInfo.toJSON(known)
-    },
-    table: {
-      head: ['NAME', 'STATE', 'PINS', 'FREE', 'VERSION', 'ID', 'SEES', 'ADDRESSES', 'IPFS'],
-      wideOnly: ['SEES', 'ADDRESSES', 'IPFS'],
-      ids: ['ID'],
-      rows: (member) => [memberRow(member, now)]
-    }
+const COLUMNS: Columns = {
+  ID: 'id',
+  NAME: 'text',
+  STATE: 'fixed',
+  FREE: 'optional',
+  ALLOCATED: 'optional',
+  VERSION: 'optional',
+  IPFS: 'wide',
+  ADDRESSES: 'wide',
+  NOTES: 'note'
+}
+
+/** Prints a peer as a row. */
+export const memberPrinter: Printer<Member> = {
+  json: (member) => ({
+    id: member.peer,
+    peername: member.name,
+    state: stateOf(member).text,
+    free_space: member.free ?? null,
+    membership: member.known === undefined ? null : KnownPeerInfo.toJSON(member.known),
+    identity: member.id === undefined ? null : Id.toJSON(member.id)
+  }),
+  view: (member) => {
+    const { peer, name, id, known } = member
+    const ipfsError = id?.ipfs.error && `IPFS: ${plainReason(id.ipfs.error)}`
+    const notes = [lastSeenOf(known), schedulingOf(known), known?.isDown !== true && id?.error, ipfsError]
+    const row = [
+      peer,
+      name,
+      stateOf(member),
+      freeOf(member),
+      known?.pins,
+      id?.version,
+      id?.ipfs.id,
+      id?.addresses?.join(',')
+    ]
+    return [{ columns: COLUMNS, rows: [[...row.map((cell) => cell ?? ''), notes.filter(Boolean).join('; ')]] }]
   }
 }
 
-function memberRow({ id, known, free }: Member, now: Time): string[] {
-  return [
-    id?.peername || known?.peername || '',
-    stateOf({ id, known }, now),
-    known === undefined ? '' : String(known.pins),
-    free === undefined ? '' : humanSize(free),
-    id?.version ?? '',
-    id?.id ?? known?.id ?? '',
-    ...(id === undefined ? ['', '', ''] : connectionsOf(id))
+/** Prints all details of a peer. */
+export const memberDetailsPrinter: Printer<Member> = {
+  ...memberPrinter,
+  view: (member) => [
+    {
+      details: [
+        [['Name:'], member.name],
+        [['ID:'], member.peer],
+        [['State:'], [stateOf(member).text, lastSeenOf(member.known)].filter(Boolean).join(', ')],
+        [['Scheduling:'], schedulingOf(member.known)],
+        [['Allocated pins:'], String(member.known?.pins ?? '')],
+        [['Free space:'], freeOf(member)],
+        ...(member.id === undefined ? [] : idDetails(member.id))
+      ]
+    }
   ]
 }
 
-function stateOf({ id, known }: { id: Id | undefined; known: KnownPeerInfo | undefined }, now: Time): string {
-  const schedulingState = SCHEDULING_LABELS[known?.schedulingState ?? '']
-  return [presenceOf(id, known, now), ...(schedulingState === undefined ? [] : [schedulingState])].join(', ')
+/** Prints a peer that is down, in the style of the Go release. */
+export const downPeerPrinter: Printer<KnownPeerInfo> = {
+  text: (peer) => {
+    const { id, peername, lastSeen, pins } = peer
+    const scheduling = schedulingOf(peer)
+    const state = `Down, last seen: ${lastSeen.toString()} | Pins: ${pins}${scheduling && ` | ${scheduling}`}`
+    return `${id} | ${escapeControls(peername)} | ${state}\n`
+  },
+  json: KnownPeerInfo.toJSON
 }
 
-function presenceOf(id: Id | undefined, known: KnownPeerInfo | undefined, now: Time): string {
-  if (id === undefined) {
-    const seen = known === undefined ? '' : humanTime(known.lastSeen.toUnixNanoseconds(), now.toUnixNanoseconds())
-    return `down ${seen.replace(/ ago$/, '')}`
-  }
-  if (id.error !== '') return 'does not respond'
-  return id.ipfs.error === '' ? 'up' : 'up, IPFS down'
+function stateOf({ id, known }: Member): RichCell {
+  if (id?.error === '') return { text: 'up', tone: id.ipfs.error === '' ? 'good' : 'bad' }
+  return { text: known?.isDown === true ? 'down' : 'unreachable', tone: 'bad' }
 }
 
-function downText({ lastSeen, schedulingState, pins }: KnownPeerInfo): string {
-  const word = SCHEDULING_LABELS[schedulingState]
-  return `Gone, last seen: ${lastSeen.toString()} | Pins: ${pins}${word === undefined ? '' : ` | ${word}`}`
+function freeOf({ free }: Member): string {
+  return free === undefined ? '' : humanSize(free)
+}
+
+function schedulingOf(known: KnownPeerInfo | undefined): string {
+  return SCHEDULING_LABELS[known?.schedulingState ?? ''] ?? ''
+}
+
+function lastSeenOf(known: KnownPeerInfo | undefined): string {
+  if (known?.isDown !== true || known.lastSeen.isZero) return ''
+  return `last seen ${humanTime(known.lastSeen.toUnixNanoseconds(), Time.now().toUnixNanoseconds())}`
 }

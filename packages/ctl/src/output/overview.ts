@@ -1,20 +1,20 @@
-import { Overview } from '@ipfs-cluster/api'
+import { Overview, SCHEDULING_LABELS } from '@ipfs-cluster/api'
 import type { PeerOverview, Time } from '@ipfs-cluster/api'
-import { truncate, padEnd, padStart, textWidth, TERMINAL_WIDTH, wrap } from './text/columns.ts'
-import { codedItemsText, countOf, pinsText } from './replicas.ts'
-import { oneLine } from './text/sanitize.ts'
-import { humanSize } from './text/humanize.ts'
-import { PLAIN } from './text/paint.ts'
-import type { Paint } from './text/paint.ts'
-import type { Printer } from './printer.ts'
+import type { Block, Cell, Columns, Printer } from './printer.ts'
+import { erasureSummary, pinsSummary } from './replicas.ts'
+import { countOf, humanSize } from './text/humanize.ts'
+import type { Tone } from './text/paint.ts'
 
-const GAP = '  '
-/** Indentation of notes about a peer, and of further lines after `Next: `. */
-const NOTE = '    '
-const MARGIN = '      '
-
-const HEAD = ['NAME', 'STATE', 'IPFS', 'PINS', 'FREE', 'VERSION'] as const
-const PINS = HEAD.indexOf('PINS')
+const COLUMNS: Columns = {
+  NAME: 'text',
+  STATE: 'fixed',
+  IPFS: 'optional',
+  PINS: 'fixed',
+  FREE: 'text',
+  VERSION: 'optional',
+  ID: 'wide',
+  NOTES: 'note'
+}
 
 /** Characters of an ID that replace a missing name. */
 const SHORT_ID = 16
@@ -23,52 +23,45 @@ const SHORT_ID = 16
 const UNLIMITED = 2n ** 60n
 
 /** Names of IPFS nodes by the start of their agent version. */
-const IPFS_NODES: Readonly<Record<string, string>> = { kubo: 'kubo', 'ipfs-cluster-node': 'built in' }
+const IPFS_NODES: Readonly<Record<string, string>> = { kubo: 'kubo', 'ipfs-cluster-node': 'embedded' }
 
 /** Prints the peers as rows, with the pins above and the next steps below. */
 export function overviewPrinter(now: number): Printer<Overview> {
-  return {
-    text: (overview, paint) => overviewText(overview, now, paint),
-    json: Overview.toJSON,
-    table: { head: HEAD, rows: (overview) => overview.peers.map((peer) => rowOf(peer, overview, now)) }
-  }
+  return { json: Overview.toJSON, view: (overview) => overviewView(overview, now) }
 }
 
-function overviewText(overview: Overview, now: number, paint: Paint = PLAIN): string {
+function overviewView(overview: Overview, now: number): Block[] {
   const { cluster, peers, pins, erasure, quorum, repinning, next } = overview
-  const up = peers.filter(({ state }) => state === 'up').length
-  const majority = quorum === undefined ? '' : `, changes need ${quorum}`
-  const name = cluster === '' ? '' : ` ${oneLine(cluster)}`
-  const title = `Cluster${name}: ${up} of ${peers.length} peers up${majority}${workOf(peers)}`
-  const rows = [[...HEAD], ...peers.map((peer) => rowOf(peer, overview, now))]
-  const [head = '', ...lines] = layOut(rows)
+  const up = `${peers.filter(({ state }) => state === 'up').length} of ${countOf(peers.length, 'peer')} up`
   return [
-    wrap(title),
-    pinsText(pins),
-    codedItemsText(erasure),
-    repinning ? '' : wrap('Repair is off (cluster.disable_repinning): lost replicas are not replaced'),
-    `${paint.strong(head)}\n`,
-    ...peers.map((peer, i) => `${paint[toneOf(peer)](lines[i] ?? '')}\n${notesOf(peer, peers).join('')}`),
-    ...next.map(({ text }, i) => wrap(oneLine(text), i === 0 ? 'Next: ' : MARGIN, MARGIN))
-  ].join('')
+    `Cluster${cluster && ` ${cluster}`}: ${up}${quorum === undefined ? '' : `, quorum is ${quorum}`}${workOf(peers)}`,
+    ...pinsSummary(pins),
+    ...erasureSummary(erasure),
+    ...(repinning ? [] : ['Repair is off (cluster.disable_repinning): lost replicas are not replaced']),
+    '',
+    { columns: COLUMNS, rows: peers.map((peer) => rowOf(peer, overview, now)) },
+    ...(next.length === 0 ? [] : ['', 'Needs attention:']),
+    { details: next.map(({ text }) => [['-'], text]) }
+  ]
 }
 
 function workOf(peers: readonly PeerOverview[]): string {
   const sum = (key: 'inProgress' | 'failed'): number => peers.reduce((total, peer) => total + (peer[key] ?? 0), 0)
   const [inProgress, failed] = [sum('inProgress'), sum('failed')]
-  return `${inProgress > 0 ? `, ${countOf(inProgress)} under way` : ''}${failed > 0 ? `, ${failed} failed` : ''}`
+  return `${inProgress > 0 ? `, ${countOf(inProgress)} in progress` : ''}${failed > 0 ? `, ${failed} failed` : ''}`
 }
 
-function rowOf(peer: PeerOverview, { pins }: Overview, now: number): string[] {
-  const name = oneLine(peer.peername) || peer.id.slice(0, SHORT_ID)
-  if (peer.state === 'down') return [name, `down${ageOf(peer.lastSeen, now)}`, '-', String(peer.allocated), '-', '-']
+function rowOf(peer: PeerOverview, { pins, peers }: Overview, now: number): Cell[] {
+  const isDown = peer.state === 'down'
   return [
-    name,
-    peer.state,
+    peer.peername || peer.id.slice(0, SHORT_ID),
+    { text: peer.state + (isDown ? ageOf(peer.lastSeen, now) : ''), tone: toneOf(peer) },
     ipfsOf(peer),
-    String(peer.allocated + pins.allocatedEverywhere),
+    peer.allocated + (isDown ? 0 : pins.allocatedEverywhere),
     freeOf(peer),
-    oneLine(peer.version) || '-'
+    peer.version,
+    peer.id,
+    notesOf(peer, peers).join('; ')
   ]
 }
 
@@ -76,7 +69,7 @@ function ipfsOf({ ipfsAgent, ipfsError, state }: PeerOverview): string {
   if (state !== 'up') return '-'
   if (ipfsError !== '') return 'down'
   const program = ipfsAgent.split('/', 1)[0] ?? ''
-  return IPFS_NODES[program] ?? (oneLine(program) || 'up')
+  return IPFS_NODES[program] ?? (program || 'up')
 }
 
 function freeOf({ repoSize, storageMax }: PeerOverview): string {
@@ -97,38 +90,23 @@ function ageOf(time: Time, now: number): string {
   return ` ${Math.floor(age / length)} ${unit}`
 }
 
-/** Problems and marks of a peer. */
+/** Scheduling state and problems of a peer. */
 function notesOf(
   { id, schedulingState, distrusts, error, ipfsError, retained = 0 }: PeerOverview,
   peers: readonly PeerOverview[]
 ): string[] {
   const nameOf = (other: string): string =>
-    oneLine(peers.find((peer) => peer.id === other)?.peername ?? '') || other.slice(0, SHORT_ID)
+    (peers.find((peer) => peer.id === other)?.peername ?? '') || other.slice(0, SHORT_ID)
   return [
-    schedulingState === '' ? '' : `marked: ${schedulingState}`,
+    SCHEDULING_LABELS[schedulingState] ?? schedulingState,
     retained === 0 ? '' : `retains ${countOf(retained)}`,
-    distrusts.length === 0 ? '' : `does not take the pins of ${distrusts.map(nameOf).join(', ')}`,
-    oneLine(error).replaceAll(id, nameOf(id)),
-    ipfsError === '' ? '' : `IPFS: ${oneLine(ipfsError)}`
-  ].flatMap((note) => (note === '' ? [] : wrap(note, NOTE)))
+    distrusts.length === 0 ? '' : `does not trust ${distrusts.map(nameOf).join(', ')}`,
+    error.replaceAll(id, nameOf(id)),
+    ipfsError === '' ? '' : `IPFS: ${ipfsError}`
+  ].filter((note) => note !== '')
 }
 
-function toneOf({ state, ipfsError, distrusts, problems }: PeerOverview): keyof Paint {
+function toneOf({ state, ipfsError, distrusts, problems }: PeerOverview): Tone {
   if (state !== 'up' || ipfsError !== '' || Object.hasOwn(problems, 'capacity')) return 'bad'
   return distrusts.length > 0 ? 'busy' : 'good'
-}
-
-/** Aligns rows in columns. Names are truncated if a row is too long. */
-function layOut(rows: readonly (readonly string[])[]): string[] {
-  const widths = HEAD.map((_, i) => Math.max(...rows.map((row) => textWidth(row[i] ?? ''))))
-  const others = widths.slice(1).reduce((sum, width) => sum + width + GAP.length, 0)
-  widths[0] = Math.min(widths[0] ?? 0, Math.max(HEAD[0].length, TERMINAL_WIDTH - others))
-  return rows.map((row) =>
-    row
-      .map((cell, i) =>
-        i === PINS ? padStart(cell, widths[i] ?? 0) : padEnd(truncate(cell, widths[i] ?? 0), widths[i] ?? 0)
-      )
-      .join(GAP)
-      .trimEnd()
-  )
 }

@@ -1,48 +1,43 @@
-import { AddedOutput, cidToText, compareText, Pin } from '@ipfs-cluster/api'
-import type { PeerId, Time } from '@ipfs-cluster/api'
+import { AddedOutput, cidToText, compareText, escapeControls, Pin } from '@ipfs-cluster/api'
+import type { Time } from '@ipfs-cluster/api'
 import { byId } from '../peer-names.ts'
 import type { NameOf } from '../peer-names.ts'
-import { oneLine } from './text/sanitize.ts'
-import type { Printer, Table } from './printer.ts'
+import { peerList } from './peer-list.ts'
+import type { Cell, Columns, FullPrinter, Printer } from './printer.ts'
+import { shortTime, sizeOf } from './text/humanize.ts'
 
-/** Prints a pin on one line. */
-export const pinPrinter: Printer<Pin> = {
-  text: pinText,
-  json: Pin.toJSON,
-  table: pinTable(byId, '\n')
+/** Names come last, where they can have any length without moving a column. */
+const PIN_COLUMNS: Columns = {
+  CID: 'id',
+  TYPE: 'wide',
+  ADDED: 'wide',
+  EXPIRES: 'wide',
+  REPLICAS: 'optional',
+  PEERS: 'text',
+  NAME: 'text'
 }
+const ADDED_COLUMNS: Columns = { CID: 'id', SIZE: 'optional', NAME: 'text' }
 
-/** Like {@link pinPrinter}, with the names of peers in tables. */
-export function namedPinPrinter(nameOf: NameOf): Printer<Pin> {
-  return { ...pinPrinter, table: pinTable(nameOf, ', ') }
-}
-
-function pinTable(nameOf: NameOf, separator: string): Table<Pin> {
-  return {
-    head: ['CID', 'NAME', 'TYPE', 'REPLICAS', 'ALLOCATIONS', 'EXPIRES', 'ADDED'],
-    wideOnly: ['TYPE', 'EXPIRES', 'ADDED'],
-    ids: ['CID'],
-    rows: (pin) => [pinRow(pin, (peers) => peers.map(nameOf).sort(compareText).join(separator))]
-  }
-}
-
-const addedTable: Table<AddedOutput> = {
-  head: ['CID', 'NAME', 'SIZE'],
-  rows: (added) => [[cidOf(added), added.name, String(added.size || added.bytes)]]
+/**
+ * Prints a pin on one line.
+ *
+ * @param nameOf - name of a peer in tables
+ */
+export function pinPrinter(nameOf: NameOf = byId): FullPrinter<Pin> {
+  return { text: pinText, json: Pin.toJSON, view: (pin) => [{ columns: PIN_COLUMNS, rows: [pinRow(pin, nameOf)] }] }
 }
 
 /** Prints an added object with its name. */
 export const addedPrinter: Printer<AddedOutput> = {
-  text: (added) => `added ${cidOf(added)} ${oneLine(added.name)}\n`,
+  text: (added) => `added ${cidOf(added)} ${escapeControls(added.name)}\n`,
   json: AddedOutput.toJSON,
-  table: addedTable
+  view: (added) => [{ columns: ADDED_COLUMNS, rows: [[cidOf(added), sizeOf(added.size || added.bytes), added.name]] }]
 }
 
 /** Prints the CID of an added object; JSON has all members. */
 export const quietAddedPrinter: Printer<AddedOutput> = {
   text: (added) => `${cidOf(added)}\n`,
-  json: AddedOutput.toJSON,
-  table: { head: ['CID'], rows: (added) => [[cidOf(added)]] }
+  json: AddedOutput.toJSON
 }
 
 function cidOf(added: AddedOutput): string {
@@ -52,7 +47,7 @@ function cidOf(added: AddedOutput): string {
 function pinText(pin: Pin): string {
   const columns = [
     cidToText(pin.cid),
-    oneLine(pin.name),
+    escapeControls(pin.name),
     typeOf(pin),
     placement(pin),
     depth(pin.maxDepth),
@@ -63,17 +58,16 @@ function pinText(pin: Pin): string {
   return `${columns.join(' | ')}\n`
 }
 
-function pinRow(pin: Pin, listPeers: (peers: readonly PeerId[]) => string): string[] {
+function pinRow(pin: Pin, nameOf: NameOf): Cell[] {
   const { replicationFactorMin: min, replicationFactorMax: max } = pin
-  const isEverywhere = min === -1 && max === -1
+  const replicas = min === max ? min : `${min}-${max}`
   return [
     cidToText(pin.cid),
-    pin.name,
-    typeOf(pin),
-    isEverywhere ? 'all' : `${min}-${max}`,
-    isEverywhere ? '' : listPeers(pin.allocations ?? []),
-    clock(pin.expireAt) ?? '',
-    clock(pin.timestamp) ?? ''
+    typeOf(pin).toLowerCase(),
+    shortTime(pin.timestamp),
+    shortTime(pin.expireAt),
+    ...(replicas === -1 ? ['all', 'all'] : [replicas, peerList((pin.allocations ?? []).map(nameOf))]),
+    pin.name
   ]
 }
 

@@ -1,5 +1,4 @@
-import { sanitize } from '@ipfs-cluster/cli-kit'
-import { oneLine } from './text/sanitize.ts'
+import { escapeControls } from '@ipfs-cluster/api'
 
 /** Largest number of different reasons to print. */
 const MAX_REASONS = 5
@@ -20,6 +19,6 @@ export class Reasons {
     if (this.#counts.size === 0) return ''
     const lines = [...this.#counts].map(([reason, count]) => reason + (count > 1 ? `, ${count} times` : ''))
     if (this.#others > 0) lines.push(`and ${this.#others} other failures`)
-    return lines.map((line) => `${sanitize(oneLine(line))}\n`).join('')
+    return lines.map((line) => `${escapeControls(line)}\n`).join('')
   }
 }

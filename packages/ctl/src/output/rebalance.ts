@@ -1,63 +1,55 @@
 import { cidToText, RebalancePlanInfo, RebalanceProgressInfo } from '@ipfs-cluster/api'
 import type { NameOf } from '../peer-names.ts'
-import { humanSize } from './text/humanize.ts'
-import type { Printer } from './printer.ts'
+import { compareNames } from './peer-list.ts'
+import type { Columns, Printer } from './printer.ts'
+import { countOf, sizeOf } from './text/humanize.ts'
 
-/** Prints the moves, the used space of the peers before and after them, and the next step. */
+const PEER_COLUMNS: Columns = { PEER: 'text', 'USED NOW': 'fixed', 'USED AFTER': 'fixed' }
+const MOVE_COLUMNS: Columns = { CID: 'id', FROM: 'text', TO: 'text' }
+const PROGRESS_COLUMNS: Columns = { STATE: 'fixed', TOTAL: 'fixed', DONE: 'fixed', MOVING: 'fixed', FAILED: 'fixed' }
+
+/** Prints the summary of a plan, its effect on each peer, and then the moves. */
 export function planPrinter(nameOf: NameOf): Printer<RebalancePlanInfo> {
   return {
-    text: (plan) => {
-      const moves = plan.moves.map(({ cid, from, to }) => `${cidToText(cid)}: ${nameOf(from)} -> ${nameOf(to)}`)
-      return `${[...moves, `Moves: ${moves.length}`, ...peerLines(plan, nameOf), ...nextSteps(plan)].join('\n')}\n`
-    },
     json: RebalancePlanInfo.toJSON,
-    table: {
-      head: ['CID', 'FROM', 'TO'],
-      ids: ['CID'],
-      rows: ({ moves }) => moves.map(({ cid, from, to }) => [cidToText(cid), nameOf(from), nameOf(to)])
+    view: (plan) => {
+      const { before, after, capacity = {} } = plan
+      const peers = Object.keys(before)
+        .sort((a, b) => compareNames(nameOf(a), nameOf(b)))
+        .map((peer) => [nameOf(peer), usageOf(before[peer], capacity[peer]), usageOf(after[peer], capacity[peer])])
+      const moves = plan.moves.map(({ cid, from, to }) => [cidToText(cid), nameOf(from), nameOf(to)])
+      return [
+        ...summaryOf(plan),
+        '',
+        { columns: PEER_COLUMNS, rows: peers },
+        ...(moves.length === 0 ? [] : ['', { columns: MOVE_COLUMNS, rows: moves }])
+      ]
     }
   }
 }
 
-function peerLines({ before, after, capacity = {} }: RebalancePlanInfo, nameOf: NameOf): string[] {
-  return Object.keys(before)
-    .map((peer) => {
-      const fill = (bytes: number | undefined): string => fillOf(bytes ?? 0, capacity[peer])
-      return `  > ${nameOf(peer)} : ${fill(before[peer])} -> ${fill(after[peer])}`
-    })
-    .sort()
+/** Used space, `1.2 GB (12%)`; without the percentage if the capacity is unknown. */
+function usageOf(bytes = 0, capacity = 0): string {
+  return capacity === 0 ? sizeOf(bytes) : `${sizeOf(bytes)} (${Math.round((100 * bytes) / capacity)}%)`
 }
 
-/** Used space, `1.2 GB (12 %)`; without the percentage if the capacity is unknown. */
-function fillOf(bytes: number, capacity: number | undefined): string {
-  const size = humanSize(BigInt(Math.round(bytes)))
-  return capacity === undefined || capacity === 0 ? size : `${size} (${Math.round((100 * bytes) / capacity)} %)`
-}
-
-function nextSteps({ moves, before, isComplete }: RebalancePlanInfo): string[] {
+function summaryOf({ moves, before, isComplete }: RebalancePlanInfo): string[] {
   if (moves.length === 0) {
-    const reason =
-      Object.keys(before).length < 2 ? 'there is no other peer to move pins to' : 'the peers are equally full'
-    return [`Nothing to do: ${reason}.`]
+    const reason = Object.keys(before).length < 2 ? 'No other peer can take pins' : 'No move would improve the balance'
+    return [`Plan: 0 moves. ${reason}.`]
   }
-  const more = isComplete ? [] : ['There are more moves than one plan holds: plan again when these are done.']
-  return [...more, 'Next: ipfs-cluster-ctl rebalance --apply']
+  return [
+    `Plan: ${countOf(moves.length, 'move')}. To start, run "ipfs-cluster-ctl rebalance --apply".`,
+    ...(isComplete ? [] : ['This plan has reached its size limit. Rebalance again after it completes.'])
+  ]
 }
 
-/** Prints the progress of a rebalance. */
+/** Prints the progress of rebalancing. */
 export const rebalancePrinter: Printer<RebalanceProgressInfo> = {
-  text: (progress) => {
-    const { state, total, done, moving, failed, reasons } = progress
-    const line = `${state} | Done: ${done} of ${total} | Moving: ${moving} | Failed: ${failed}`
-    return `${[line, ...reasons.map((reason) => `  > ${reason}`), ...nextStep(progress)].join('\n')}\n`
-  },
   json: RebalanceProgressInfo.toJSON,
-  table: {
-    head: ['STATE', 'TOTAL', 'DONE', 'MOVING', 'FAILED'],
-    rows: ({ state, total, done, moving, failed }) => [[state, ...[total, done, moving, failed].map(String)]]
-  }
-}
-
-function nextStep({ state }: RebalanceProgressInfo): string[] {
-  return state === 'idle' ? ['Next: ipfs-cluster-ctl rebalance --plan shows whether there is anything to move'] : []
+  view: ({ state, total, done, moving, failed, reasons }) => [
+    { columns: PROGRESS_COLUMNS, rows: [[state, total, done, moving, failed]] },
+    { details: reasons.map((reason) => [['-'], reason]) },
+    ...(state === 'idle' ? ['', 'To check the balance, run "ipfs-cluster-ctl rebalance --plan".'] : [])
+  ]
 }

@@ -1,49 +1,47 @@
 import type { CodedOverview, PinsOverview } from '@ipfs-cluster/api'
-import { wrap } from './text/columns.ts'
+import { countOf } from './text/humanize.ts'
 
 const NO_ITEMS: CodedOverview = { total: 0, reduced: 0, critical: 0, lost: 0, unknown: 0 }
 
-export function countOf(pins: number): string {
-  return pins === 1 ? '1 pin' : `${pins} pins`
-}
-
 /** Number of pins by their replicas. */
-export function pinsText(pins: PinsOverview): string {
-  const counts = partsOf([
+export function pinsSummary(pins: PinsOverview): string[] {
+  const counts = listCounts([
     [pins.everywhere, 'on every peer'],
-    [pins.complete, 'with all replicas'],
-    [pins.reduced, 'with enough'],
+    [pins.complete, 'healthy'],
+    [pins.reduced, 'with reduced redundancy'],
     [pins.underReplicated, 'under-replicated'],
     [pins.unavailable, 'unavailable'],
     [pins.uncertain, 'unknown']
   ])
-  const retained = `${pins.retained} retained until their new peers confirm them: see "peers release --help"`
-  return wrap(`${countOf(pins.total)}${counts}`) + (pins.retained === 0 ? '' : wrap(retained)) + untrustedText(pins)
+  const retained = `Peers retain ${countOf(pins.retained, 'old replica')} until the new replicas are confirmed. See "ipfs-cluster-ctl peers release --help".`
+  return [`${countOf(pins.total)}${counts}`, ...(pins.retained === 0 ? [] : [retained]), ...untrustedSummary(pins)]
 }
 
-function untrustedText({ untrusted: { replicas, only, counted } }: PinsOverview): string {
-  if (replicas + only === 0) return ''
-  const claims = `${replicas === 1 ? '1 replica' : `${replicas} replicas`} on untrusted peers`
+function untrustedSummary({ untrusted: { replicas, only, counted } }: PinsOverview): string[] {
+  if (replicas + only === 0) return []
   const use = counted ? 'counted because pin_only_on_untrusted_peers is set' : 'not counted'
-  return wrap(`${claims}, ${use}${only === 0 ? '' : `; ${countOf(only)} without a trusted replica`}`)
+  return [
+    `${countOf(replicas, 'replica')} on untrusted peers, ${use}`,
+    ...(only === 0 ? [] : [`${countOf(only)} without a trusted replica`])
+  ]
 }
 
-/** Number of erasure-coded items by their state; empty if there are none. */
-export function codedItemsText({ total, reduced, critical, lost, unknown }: CodedOverview = NO_ITEMS): string {
-  if (total === 0) return ''
+/** Number of erasure-coded items by their state; empty if present are none. */
+export function erasureSummary({ total, reduced, critical, lost, unknown }: CodedOverview = NO_ITEMS): string[] {
+  if (total === 0) return []
   const healthy = total - reduced - critical - lost - unknown
-  const counts = partsOf([
+  const counts = listCounts([
     [healthy, 'healthy'],
     [reduced, 'with reduced redundancy'],
     [critical, 'that cannot lose a peer'],
-    [lost, 'that cannot be read'],
+    [lost, 'unreadable'],
     [unknown, 'unknown']
   ])
-  return wrap(`${total === 1 ? '1 erasure-coded item' : `${total} erasure-coded items`}${counts}`)
+  return [`${countOf(total, 'erasure-coded pin')}${counts}`]
 }
 
 /** Counts with their words, without zeros. */
-function partsOf(parts: readonly (readonly [number, string])[]): string {
-  const there = parts.filter(([number]) => number > 0).map(([number, words]) => `${number} ${words}`)
-  return there.length === 0 ? '' : `: ${there.join(', ')}`
+function listCounts(counts: readonly (readonly [number, string])[]): string {
+  const present = counts.filter(([number]) => number > 0).map(([number, words]) => `${number} ${words}`)
+  return present.length === 0 ? '' : `: ${present.join(', ')}`
 }

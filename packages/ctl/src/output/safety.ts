@@ -1,38 +1,23 @@
 import { Safety } from '@ipfs-cluster/api'
 import type { NameOf } from '../peer-names.ts'
-import { wrap } from './text/columns.ts'
-import { codedItemsText, countOf, pinsText } from './replicas.ts'
+import { countOf } from './text/humanize.ts'
+import { erasureSummary, pinsSummary } from './replicas.ts'
 import type { Printer } from './printer.ts'
 
 /** Prints the number of pins by available replicas, now or after the loss of peers. */
 export function safetyPrinter(nameOf: NameOf): Printer<Safety> {
   return {
-    text: (safety) => {
-      const { without, pins, erasure } = safety
-      const replicas = Object.entries(pins.byReplicas).map(([number, count]) => {
-        return `${countOf(count)} ${count === 1 ? 'has' : 'have'} ${number}`
-      })
-      return [
-        without.length === 0 ? '' : wrap(`Without ${without.map(nameOf).join(', ')}:`),
-        pinsText(pins),
-        codedItemsText(erasure),
-        replicas.length === 0 ? '' : wrap(`Replicas left: ${replicas.join(', ')}`),
-        ...verdicts(safety).map((line) => wrap(line))
-      ].join('')
-    },
     json: Safety.toJSON,
-    table: {
-      head: ['PINS', 'EVERYWHERE', 'COMPLETE', 'REDUCED', 'TOO FEW', 'NONE', 'UNCERTAIN'],
-      rows: ({ pins }) => [
-        [
-          pins.total,
-          pins.everywhere,
-          pins.complete,
-          pins.reduced,
-          pins.underReplicated,
-          pins.unavailable,
-          pins.uncertain
-        ].map(String)
+    view: (safety) => {
+      const { without, pins, erasure } = safety
+      const rows = Object.entries(pins.byReplicas)
+      return [
+        ...verdicts(safety),
+        ...(without.length === 0 ? [] : ['', `Without ${without.map(nameOf).join(', ')}:`]),
+        ...pinsSummary(pins),
+        ...erasureSummary(erasure),
+        ...(rows.length === 0 ? [] : ['']),
+        { columns: { REPLICAS: 'fixed', PINS: 'fixed' }, rows }
       ]
     }
   }
@@ -52,8 +37,8 @@ function verdicts(safety: Safety): string[] {
   const lines = [
     isLoss && unavailable > already && `Not safe: ${countOf(unavailable - already)} would become unavailable.`,
     possibly > 0 &&
-      `Unknown: up to ${countOf(possibly)} may ${isLoss ? 'become' : 'be'} unavailable; "overview" shows the peers that do not respond or are busy.`,
-    erasure === undefined && 'Unknown: this peer has not read the erasure-coded items yet.',
+      `Unknown: up to ${countOf(possibly)} may ${isLoss ? 'become' : 'be'} unavailable. To find unreachable or busy peers, run "ipfs-cluster-ctl overview".`,
+    erasure === undefined && 'Unknown: this peer has not checked the erasure-coded pins yet.',
     isLoss && !isUnsafe(safety) && 'Safe: no readable content would become unavailable.',
     isLoss && already > 0 && `Already unavailable: ${countOf(already)}.`
   ]

@@ -19,7 +19,7 @@ export interface Line {
  * @throws ExitError if there are both
  */
 export function linesOf(argv: readonly string[], file: string, io: Io): AsyncIterable<Line> | readonly Line[] {
-  if (file !== '' && argv.length > 0) throw new ExitError('error : give the CIDs as arguments or with --file, not both')
+  if (file !== '' && argv.length > 0) throw new ExitError('error : specify the CIDs either as arguments or with --file')
   if (file !== '') return readLines(openInput(file, io))
   return argv.length === 1 && argv[0] === '-' ? readLines(openInput('-', io)) : argv.map((text) => ({ text }))
 }

@@ -1,4 +1,4 @@
-import { parseCidOrRootPath, parseIpfsPath, UNDEFINED_CID } from '@ipfs-cluster/api'
+import { escapeControls, parseCidOrRootPath, parseIpfsPath, UNDEFINED_CID } from '@ipfs-cluster/api'
 import type { BatchResult, PinOptions } from '@ipfs-cluster/api'
 import { ExitError, LiveLine } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
@@ -10,6 +10,7 @@ import { isExtended } from '../connection/extended.ts'
 import { batchPrinter } from '../output/operator.ts'
 import type { Output } from '../output/output.ts'
 import { messageOf } from '../arguments/parse.ts'
+import { namesFor } from '../peer-names.ts'
 import type { Line } from './lines.ts'
 import { existingPin, OverwrittenReport } from './overwritten.ts'
 
@@ -51,13 +52,14 @@ export async function changeMany(
   const progress = stdout.isTTY === true ? undefined : new LiveLine(stderr)
   const fail = ({ number, text }: Line, message: string, as: number): void => {
     progress?.clear()
-    stderr.write(`error : ${number === undefined ? '' : `line ${number}: `}${text}: ${message}\n`)
+    stderr.write(`error : ${number === undefined ? '' : `line ${number}: `}${text}: ${escapeControls(message)}\n`)
     status = Math.max(status, as)
   }
   const changes = readChanges(lines, changeOf, (line, error) => {
     if (error === undefined) sent.push(line)
     else fail(line, error, badLineStatus)
   })
+  const printer = batchPrinter(await namesFor(client, output))
   const results = (await isExtended(client)) ? changeInBatches(client, changes) : changeEach(client, changes)
   for await (const result of results) {
     const line = sent.shift() ?? { text: `item ${result.line}` }
@@ -65,7 +67,7 @@ export async function changeMany(
     else done++
     progress?.clear()
     overwritten.add(result.replaced, result.pin)
-    output.print(batchPrinter, { ...result, line: line.number ?? result.line })
+    output.print(printer, { ...result, line: line.number ?? result.line })
     progress?.show(() => `${done}${total} done`)
   }
   progress?.clear()
@@ -115,7 +117,7 @@ async function* changeInBatches(
   while (next.done !== true) {
     if (isBatchable()) {
       for await (const result of client.pinBatch(untilPath())) yield { ...result, line: ++count }
-      if (isBatchable()) throw new ExitError('error : the peer ended the batch early; run the command again')
+      if (isBatchable()) throw new ExitError('error : the peer ended the batch early. Run the command again.')
     } else {
       yield await changeOne(client, next.value, ++count)
       next = await changes.next()

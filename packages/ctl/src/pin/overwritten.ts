@@ -1,10 +1,8 @@
-import { cidToText, parseIpfsPath } from '@ipfs-cluster/api'
+import { cidToText, escapeControls, parseIpfsPath } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
-import { sanitize } from '@ipfs-cluster/cli-kit'
 import type { TextSink } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
-import { oneLine } from '../output/text/sanitize.ts'
 
 /** Milliseconds to wait for the existing pin, as it is only needed for a hint. */
 const REQUEST_TIMEOUT = 1000
@@ -23,12 +21,13 @@ export class OverwrittenReport {
     const lost = before === undefined || after === undefined ? [] : lostBetween(before, after)
     if (before === undefined || lost.length === 0) return
     this.#hasAny = true
-    this.#stderr.write(sanitize(`replaced: ${cidToText(before.cid)} had ${lost.join(', ')}\n`))
+    this.#stderr.write(`replaced: ${cidToText(before.cid)} had ${lost.join(', ')}\n`)
   }
 
   /** Prints a hint if options were lost. */
   finish(): void {
-    if (this.#hasAny) this.#stderr.write('hint: "pin set" and "pin add --keep" keep the other options\n')
+    if (this.#hasAny)
+      this.#stderr.write('hint: To keep the existing options of a pin, use "pin set" or "pin add --keep".\n')
   }
 }
 
@@ -55,5 +54,5 @@ function lostBetween(before: Pin, after: Pin): string[] {
 }
 
 function quoted(text: string): string {
-  return `"${oneLine(text)}"`
+  return `"${escapeControls(text)}"`
 }

@@ -28,8 +28,8 @@ describe('readPath', () => {
 describe('hints for invalid CIDs', () => {
   it.each([
     [CID.slice(1), 'Use a CID such as'],
-    [CID.slice(0, -1), 'a CID that begins with Qm has 46 characters, this one has 45'],
-    [`/ipfs/${CID}x/a/b`, 'a CID that begins with Qm has 46 characters, this one has 47']
+    [CID.slice(0, -1), 'a CID that begins with Qm has 46 characters, but this CID has 45'],
+    [`/ipfs/${CID}x/a/b`, 'a CID that begins with Qm has 46 characters, but this CID has 47']
   ])('%s', (text, hint) => {
     expect(() => readPath(text)).toThrow(new RegExp(`^error : invalid path .*\nhint: ${hint}`))
   })

@@ -28,10 +28,10 @@ describe('findPeer', () => {
   })
 
   it.each([
-    ['node2', `"node2" matches several peers. Give the ID of one: ${B}, ${C}`],
-    ['12D3KooW', `"12D3KooW" matches several peers. Give the ID of one: ${A}, ${B}, ${C}`],
+    ['node2', `"node2" matches several peers. Use one of these IDs: ${B}, ${C}`],
+    ['12D3KooW', `"12D3KooW" matches several peers. Use one of these IDs: ${A}, ${B}, ${C}`],
     ['node', '"node" is not a peer. Known peers: node1, node2, node2'],
-    ['', 'a peer is missing: give its name or its ID']
+    ['', 'Specify a peer by its name or ID.']
   ])('rejects %j', (text, problem) => {
     expect(findPeer(text, PEERS)).toEqual({ problem })
   })
@@ -100,7 +100,7 @@ describe('commands with a peer as argument', () => {
     )
     const alone = await run(['--host', '/ip4/127.0.0.1/tcp/1', 'peers', 'rm', 'nod1'])
     expect(alone).toMatchObject({ status: 1, stdout: '' })
-    expect(alone.stderr).toContain('"nod1" is not a peer ID, and names cannot be looked up: ')
+    expect(alone.stderr).toContain('"nod1" is not a peer ID, and the lookup by name failed: ')
   })
 })
 

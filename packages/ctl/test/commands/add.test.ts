@@ -84,7 +84,7 @@ describe('add', () => {
         status: isKnown ? 0 : 1,
         isSent: isKnown
       })
-      expect(stderr).toContain(isKnown ? redundancy : 'which cannot store content in an erasure code')
+      expect(stderr).toContain(isKnown ? redundancy : 'which cannot use erasure coding')
     }
     expect((await add(['--redundancy', 'most'])).requests).toBe('')
   })

@@ -6,7 +6,7 @@ import { run } from '../run.ts'
 const down = {
   name: 'replicas',
   state: 'critical',
-  text: '1 pin has no copy left; replicas left: 1 pin has 0, 12 pins have 1, 900 pins have 2',
+  text: '1 pin is unavailable',
   advice: 'start node5 again',
   since: '2026-12-20T10:00:00Z'
 }
@@ -24,44 +24,45 @@ async function peerWith(checks: readonly object[], version = '1.1.6+ts.0.1.0'): 
 }
 
 describe('health checks', () => {
-  it('begins with a line for monitoring programs, and says what to do', async () => {
+  it('begins with a line for monitoring programs, and prints each problem before its fix', async () => {
     await using peer = await peerWith([down, disk, fine])
     const { status, stdout } = await run(['--host', peer.host, 'health', 'checks'])
     expect(stdout).toBe(`CRITICAL: ${down.text}; ${disk.text}
-critical  replicas  1 pin has no copy left; replicas left: 1 pin has 0, 12 pins
-                    have 1, 900 pins have 2 (since 2026-12-20T10:00:00Z)
-                    Next: start node5 again
+
+STATE     CHECK     DETAILS
+critical  replicas  1 pin is unavailable (since 2026-12-20T10:00:00Z)
+                    Fix: start node5 again
 warning   storage   the IPFS storage of node2 is nearly full
-                    Next: free space
+                    Fix: free space
 ok        clock     the clocks of the peers agree
 `)
     expect(status).toBe(2)
   })
 
   it.each([
-    [[fine], [], 0, 'OK: 1 checks'],
-    [[unknown, fine], [], 3, 'UNKNOWN: 1 of 2 checks'],
+    [[fine], [], 0, 'OK: 1 check passed'],
+    [[unknown, fine], [], 3, 'UNKNOWN: no result for 1 of 2 checks'],
     [[disk, unknown, fine], [], 1, 'WARNING: the IPFS'],
-    [[down, disk, fine], ['--ignore', 'replicas,storage'], 0, 'OK: 1 checks'],
-    [[{ ...fine, state: 'new' }], [], 3, 'UNKNOWN: 1 of 1']
-  ])('has the exit status of a plugin for the worst of %j %j', async (checks, flags, expected, summary) => {
+    [[down, disk, fine], ['--ignore', 'replicas,storage'], 0, 'OK: 1 check passed'],
+    [[{ ...fine, state: 'new' }], [], 3, 'UNKNOWN: no result for 1 of 1']
+  ])('exits with the Nagios status of the worst of %j %j', async (checks, flags, expected, summary) => {
     await using peer = await peerWith(checks)
     const { status, stdout } = await run(['--host', peer.host, 'health', 'checks', ...flags])
     expect({ status, isSummary: stdout.startsWith(summary) }).toEqual({ status: expected, isSummary: true })
   })
 
-  it('is unknown if the peer does not answer, or is of the Go release', async () => {
+  it('is unknown if the peer is unreachable or runs the Go release', async () => {
     expect((await run(['--host', '/ip4/127.0.0.1/tcp/1', 'health', 'checks'])).status).toBe(3)
     await using peer = await peerWith([], '1.1.6')
     expect((await run(['--host', peer.host, 'health', 'checks'])).status).toBe(3)
   })
 
-  it('refuses to ignore a check that there is not', async () => {
+  it('refuses to ignore an unknown check', async () => {
     await using peer = await peerWith([disk, fine])
     const { status, stderr } = await run(['--host', peer.host, 'health', 'checks', '--ignore', 'storge'])
     expect({ status, stderr }).toMatchObject({
       status: 3,
-      stderr: expect.stringContaining('"storge", but storage, clock')
+      stderr: expect.stringContaining('"storge". Valid checks: storage, clock')
     })
   })
 })

@@ -21,12 +21,12 @@ describe('defaults of the global options', () => {
     await config('set', 'enc', 'json')
     expect((await run(['version'], { HOME })).stdout).toBe('{\n    "version": "mine"\n}\n')
     expect((await run(['--enc', 'text', '--host', other.host, 'version'], { HOME })).stdout).toBe('other\n')
-    expect((await config('ls')).stdout).toBe(`host=${peer.host}\nencoding=json\n`)
+    expect(JSON.parse((await config('ls')).stdout)).toEqual({ host: peer.host, encoding: 'json' })
     await config('unset', 'enc')
     expect((await run(['version'], { HOME })).stdout).toBe('mine\n')
     expect(await config('get', 'encoding')).toMatchObject({
       status: 1,
-      stderr: 'error : there is no default for encoding\n'
+      stderr: 'error : no default is saved for encoding\n'
     })
   })
 
@@ -42,14 +42,14 @@ describe('defaults of the global options', () => {
     await config('set', 'basic-auth', 'me:pass word')
     const file = join(HOME, '.config/ipfs-cluster-ctl/config.json')
     expect(statSync(file).mode & 0o777).toBe(0o600)
-    expect((await config('ls')).stdout).toBe('basic-auth=<hidden>\n')
-    expect((await config('ls', '--secrets')).stdout).toBe('basic-auth=me:pass word\n')
+    expect((await config('ls')).stdout).toBe('OPTION      VALUE\nbasic-auth  <hidden>\n')
+    expect((await config('ls', '--secrets')).stdout).toBe('OPTION      VALUE\nbasic-auth  me:pass word\n')
     expect((await config('get', 'basic-auth')).stdout).toBe('me:pass word\n')
   })
 
   it.each([
-    [['set', 'nope', 'x'], /^error : there is no option "nope": there are host, secret, /],
-    [['set', 'host'], /^error : need an option and its value\n/],
+    [['set', 'nope', 'x'], /^error : unknown option "nope"\. Valid options: host, secret, /],
+    [['set', 'host'], /^error : specify an option and its value\n/],
     [['set', 'host', 'node1'], /^error parsing host multiaddress: /],
     [['set', 'encoding', 'yaml'], /^error : unsupported encoding\n/],
     [['set', 'timeout', 'soon'], /^error : invalid value "soon" for flag -timeout: parse error\n/]
@@ -81,7 +81,7 @@ describe('defaults of the global options', () => {
     writeFileSync(join(HOME, '.config/ipfs-cluster-ctl/config.json'), text)
     const { status, stderr } = await run(['version'], { HOME })
     expect(status).toBe(1)
-    expect(stderr).toMatch(/^error reading .*config\.json: correct or remove it: it is not a JSON object\n$/)
+    expect(stderr).toMatch(/^error reading .*config\.json: it is not a JSON object\. Correct or remove the file\.\n$/)
   })
 
   it('refuses a file that is not JSON', async () => {
@@ -90,14 +90,14 @@ describe('defaults of the global options', () => {
     writeFileSync(file, '{')
     const { status, stderr } = await run(['version'], { HOME })
     expect(status).toBe(1)
-    expect(stderr).toMatch(/^error reading .*config\.json: correct or remove it: /)
+    expect(stderr).toMatch(/^error reading .*config\.json: .*\. Correct or remove the file/)
   })
 
   it('need a home directory', async () => {
     const { status, stderr } = await run(['config', 'set', 'timeout', '5'])
     expect({ status, stderr }).toEqual({
       status: 1,
-      stderr: 'error : there is no directory for the defaults: set HOME or XDG_CONFIG_HOME\n'
+      stderr: 'error : cannot locate the directory for saved defaults. Set HOME or XDG_CONFIG_HOME.\n'
     })
   })
 })

@@ -14,7 +14,7 @@ it('prints the converted item with its redundancy', async () => {
     request.startsWith('POST') ? { stream } : { document: { version: '1.1.6+ts.1' } }
   )
   const { status, stdout, stderr } = await run(['--host', peer.host, 'ec', 'convert', '--redundancy', 'max', CID])
-  expect({ status, stdout }).toEqual({ status: 0, stdout: `added ${CID} a\n` })
+  expect({ status, stdout }).toEqual({ status: 0, stdout: `${'CID'.padEnd(46)}  SIZE  NAME\n${CID}  9 B   a\n` })
   expect(stderr).toContain(`${redundancy}\n`)
   expect(peer.requests).toContain(`POST /erasure/${CID}/convert?redundancy=max`)
 })
@@ -23,6 +23,6 @@ it('rejects an unknown redundancy', async () => {
   await using peer = await cannedPeer(() => ({ stream: [] }))
   const { status, stderr, stdout } = await run(['--host', peer.host, 'ec', 'convert', '--redundancy', 'most', CID])
   expect(status).not.toBe(0)
-  expect(stderr + stdout).toContain('--redundancy is one of none, standard, strong, max')
+  expect(stderr + stdout).toContain('--redundancy must be one of none, standard, strong, max')
   expect(peer.requests).toEqual([])
 })

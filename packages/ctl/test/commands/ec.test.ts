@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { cannedPeer } from '../canned-peer.ts'
 import type { CannedResponse } from '../canned-peer.ts'
-import { run } from '../run.ts'
+import { rowsOf, run } from '../run.ts'
 
 const CID = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'
 const BLOCK = 'bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy'
@@ -24,27 +24,27 @@ describe('ec ls', () => {
   it('shows how many losses each item tolerates', async () => {
     const answers = { 'GET /erasure?at-risk=false': { stream: [item, { ...item, margin: -1, state: 'lost' }] } }
     const { status, stdout } = await ask(answers, 'ls')
-    expect({ status, lines: stdout.split('\n') }).toEqual({
+    expect({ status, lines: rowsOf(stdout) }).toEqual({
       status: 0,
       lines: [
-        `${CID} | film | 4+2 | 6.0 MB | endangered, 1 to spare`,
-        `${CID} | film | 4+2 | 6.0 MB | lost, cannot be read`,
-        ''
+        'CID | STATE | SPARE | CODE | SIZE | NAME | NOTES',
+        `${CID} | endangered | 1 | 4+2 | 6.0 MB | film | -`,
+        `${CID} | lost | - | 4+2 | 6.0 MB | film | the content cannot be read`
       ]
     })
   })
 
   it.each([
-    [{ state: 'healthy', margin: 2 }, '4+2 | 6.0 MB | healthy, 2 to spare'],
+    [{ state: 'healthy', margin: 2 }, 'healthy | 2 | 4+2 | 6.0 MB | film'],
     [
       { state: 'crowded', tolerated_peers: 1, promised_peers: 2 },
-      '4+2 | 6.0 MB | crowded, tolerates 1 of 2 lost peers'
+      'crowded | 1 | 4+2 | 6.0 MB | film | tolerates the loss of 1 peer instead of 2'
     ],
-    [{ state: 'unknown' }, '4+2 | 6.0 MB | unknown: some of its peers do not report their shards'],
-    [{ state: 'unknown', data: 0, parity: 0 }, 'unknown: the list of its shards cannot be read']
+    [{ state: 'unknown' }, 'unknown | - | 4+2 | 6.0 MB | film | some peers do not report their shards'],
+    [{ state: 'unknown', data: 0, parity: 0 }, 'unknown | - | - | 6.0 MB | film | the shard list cannot be read']
   ])('prints an item with %j', async (fields, summary) => {
     const { stdout } = await ask({ 'GET /erasure?at-risk=false': { stream: [{ ...item, ...fields }] } }, 'ls')
-    expect(stdout).toBe(`${CID} | film | ${summary}\n`)
+    expect(rowsOf(stdout)[1]).toBe(`${CID} | ${summary}`)
   })
 
   it('has exit status 2 if items are at risk', async () => {
@@ -65,13 +65,20 @@ it('ec status shows each shard, the tolerated losses and the next step', async (
   const document = { ...item, tolerated_peers: 1, tolerated_domains: 0, shards }
   const { status, stdout } = await ask({ [`GET /erasure/${CID}`]: { document } }, 'status', CID)
   expect(status).toBe(2)
-  expect(stdout).toBe(`${CID} | film
-4+2 | 6.0 MB | endangered, 1 to spare
-Any one peer may be lost, but no failure domain as a whole
-  0 data      1.5 MB  healthy    node1 (region=eu)
-  4 parity    1.5 MB  lost       node2 (region=eu): gone
-  6 index     1.5 MB  healthy    node1 (region=eu): 2 damaged blocks
-Next: start node2 again, or ipfs-cluster-ctl ec repair ${CID}
+  expect(stdout).toBe(`CID:           ${CID}
+Name:          film
+State:         endangered
+Size:          6.0 MB
+Code:          4+2
+Spare shards:  1
+Can lose:      any 1 peer, but not an entire failure domain
+
+SHARD  KIND    SIZE    STATE    PEERS              NOTES
+0.0    data    1.5 MB  healthy  node1 (region=eu)  -
+0.4    parity  1.5 MB  lost     node2 (region=eu)  node2: down
+0.6    index   1.5 MB  healthy  node1 (region=eu)  node1: 2 damaged blocks
+
+Some shards are missing or damaged. Restart node2, or run "ipfs-cluster-ctl ec repair ${CID}".
 `)
 })
 
@@ -80,16 +87,16 @@ it('ec check lists damaged blocks with their peer', async () => {
   const checks = [
     check,
     { ...check, damaged: [{ cid: BLOCK, state: 'corrupt' }] },
-    { ...check, blocks: 0, size: 0, error: 'the peer does not answer' }
+    { ...check, blocks: 0, size: 0, error: 'timeout' }
   ]
   const { status, stdout, stderr } = await ask({ 'POST /erasure/check': { stream: checks } }, 'check', '--all')
-  expect({ status, stdout }).toEqual({
-    status: 2,
-    stdout:
-      `corrupt: ${BLOCK} in shard 0.2 of ${CID} on node3\n` +
-      `not checked: shard 0.2 of ${CID} on node3: the peer does not answer\n`
-  })
-  expect(stderr).toBe('2 shards read, 4.0 MB: 1 damaged block, 1 shards could not be checked\n')
+  expect(status).toBe(2)
+  expect(rowsOf(stdout)).toEqual([
+    'CID | SHARD | PEER | PROBLEM',
+    `${CID} | 0.2 | node3 | corrupt block ${BLOCK}`,
+    `${CID} | 0.2 | node3 | not checked: timeout`
+  ])
+  expect(stderr).toBe('2 shards read, 4.0 MB: 1 damaged block, 1 shard could not be checked\n')
 })
 
 it('ec repair shows where shards are rebuilt, and the transferred data', async () => {
@@ -97,22 +104,22 @@ it('ec repair shows where shards are rebuilt, and the transferred data', async (
   const path = `POST /erasure/${CID}/repair?dry-run=true`
   const failed = { ...repair, peer: '', peername: '', state: 'failed', error: 'no other peer can take it' }
   const { status, stdout, stderr } = await ask({ [path]: { stream: [repair, failed] } }, 'repair', '--dry-run', CID)
-  expect({ status, stdout, stderr }).toEqual({
-    status: 2,
-    stdout:
-      `planned: shard 0.2 of ${CID}, lost: on node3, 6.0 MB read, 1.5 MB written\n` +
-      `failed: shard 0.2 of ${CID}, lost: no other peer can take it\n`,
-    stderr: '1 shard: 6.0 MB read, 1.5 MB written\n'
-  })
+  expect({ status, stderr }).toEqual({ status: 2, stderr: '' })
+  expect(rowsOf(stdout)).toEqual([
+    'Plan: 1 shard to rebuild: 6.0 MB to read, 1.5 MB to write',
+    'CID | SHARD | STATE | PEER | REASON | READ | WRITE | NOTES',
+    `${CID} | 0.2 | planned | node3 | lost | 6.0 MB | 1.5 MB | -`,
+    `${CID} | 0.2 | failed | - | lost | 6.0 MB | 1.5 MB | ${failed.error}`
+  ])
 })
 
 it('ecrecovery repairs all items', async () => {
   await using peer = await cannedPeer(extended({ 'POST /erasure/repair?dry-run=true': { stream: [] } }))
-  const { status, stderr } = await run(['--host', peer.host, 'ecrecovery', '--dry-run'])
-  expect({ status, stderr }).toEqual({ status: 0, stderr: 'nothing to repair\n' })
+  const { status, stdout } = await run(['--host', peer.host, 'ecrecovery', '--dry-run'])
+  expect({ status, stdout }).toEqual({ status: 0, stdout: 'Plan: nothing to repair\n' })
 })
 
 it.each([['check'], ['repair'], ['check', '--all', CID]])('ec %s needs an item or --all', async (...words) => {
   const { status, stderr } = await ask({}, ...words)
-  expect({ status, stderr }).toEqual({ status: 1, stderr: 'error : give the CID of an item, or --all\n' })
+  expect({ status, stderr }).toEqual({ status: 1, stderr: 'error : specify either a CID or --all\n' })
 })

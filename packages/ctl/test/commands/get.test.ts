@@ -168,7 +168,7 @@ describe('get', () => {
     mkdirSync(target)
     expect(await get([directoryEntry('d'), { name: 'd/a' }], ['-o', target])).toMatchObject({ status: 0 })
     const again = await get([directoryEntry('d'), { name: 'd/b' }], ['-o', target])
-    expect(again).toMatchObject({ status: 1, stderr: expect.stringContaining(`${target} exists`) })
+    expect(again).toMatchObject({ status: 1, stderr: expect.stringContaining(`${target} already exists`) })
     expect(readdirSync(target)).toEqual(['a'])
     symlinkSync(target, join(directory, 'l'))
     await get([{ name: 'l', content: 'x' }], ['-o', join(directory, 'a', 'l')])

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { describe, expect, it } from '@jest/globals'
 import { cannedPeer } from '../canned-peer.ts'
 import type { CannedResponse } from '../canned-peer.ts'
-import { run } from '../run.ts'
+import { rowsOf, run } from '../run.ts'
 
 const CID = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'
 const HELLO = 'bafkqabtimvwgy3yk'
@@ -28,10 +28,10 @@ describe('peers drain', () => {
     const { status, stdout } = await run(['--host', peer.host, 'peers', 'drain', '--to-minimum', 'node2'])
     expect(status).toBe(0)
     expect(stdout).toBe(
-      'node2: 39 of 60 pins moved; 2 pins are on every peer and need no move\n' +
-        '  > 18 pins wait until another peer has their content\n' +
-        `  > ${CID}: not enough peers: 1 more are needed, 0 can take it\n` +
-        'Next: ipfs-cluster-ctl peers drain --wait node2\n'
+      'node2: 39 of 60 pins moved (excluding 2 pins replicated to every peer)\n' +
+        '-  waiting for other peers to fetch 18 pins\n' +
+        `-  ${CID}: not enough peers: 1 more are needed, 0 can take it\n` +
+        'To wait for the drain, run "ipfs-cluster-ctl peers drain --status --wait node2".\n'
     )
     expect(peer.requests.filter((request) => request !== 'GET /peers/known')).toEqual([
       `POST /peers/${PEER}/drain?to-minimum=true`,
@@ -46,10 +46,10 @@ describe('peers drain', () => {
     const { stdout } = await run(['--host', peer.host, 'peers', 'drain', '--status', 'node2'])
     expect(stdout.split('\n')).toEqual([
       'node2: 6 of 9 pins moved',
-      expect.stringMatching(`^  > ${CID}: node1 failed:.+disk full$`),
-      '  > and 2 more',
-      `  > ${HELLO}: moved without content, which no peer has`,
-      'Next: ipfs-cluster-ctl peers drain --wait node2',
+      expect.stringMatching(`^-  ${CID}: node1 failed:.+disk full$`),
+      '-  and 2 more',
+      `-  ${HELLO}: reallocated, but no peer has the content`,
+      'To wait for the drain, run "ipfs-cluster-ctl peers drain --status --wait node2".',
       ''
     ])
   })
@@ -58,9 +58,9 @@ describe('peers drain', () => {
     let left = 2
     await using peer = await cannedPeer(named(() => ({ document: { peer: PEER, total: 0, left: left-- } })))
     const words = ['--host', peer.host, 'peers', 'drain', '--status', '--wait', PEER]
-    const { stdout, stderr } = await run(words, {}, { isTTY: true })
+    const { stdout, stderr } = await run(words, {}, { isTTY: true, columns: 120 })
     expect(stdout).toBe(
-      'node2: 0 of 0 pins moved\nNext: stop the daemon of node2 if it still runs. The other peers forget it an hour later\n'
+      'node2: 0 of 0 pins moved\nThe drain is complete. You can now stop node2. It disappears from the peer list an hour after it stops.\n'
     )
     expect(stderr).toContain('node2: 0 of 2 pins moved')
     expect(peer.requests.slice(1)).toEqual(new Array(3).fill(`GET /peers/${PEER}/drain`))
@@ -76,11 +76,11 @@ describe('peers drain', () => {
     const { stdout, stderr } = await run([...words, '--wait', PEER])
     expect({ stdout, stderr }).toEqual({
       stdout:
-        'node2: 0 of 0 pins moved\nNext: stop the daemon of node2 if it still runs. The other peers forget it an hour later\n',
+        'node2: 0 of 0 pins moved\nThe drain is complete. You can now stop node2. It disappears from the peer list an hour after it stops.\n',
       stderr: `delayed: ${reason}\n`
     })
     left = 3
-    expect((await run([...words, PEER])).stdout).toContain('\n  > peer4 does not trust peer2\n')
+    expect((await run([...words, PEER])).stdout).toContain('\n-  peer4 does not trust peer2\n')
   })
 
   it('is stopped by --stop', async () => {
@@ -110,11 +110,11 @@ describe('peers release', () => {
     { cid: HELLO, peer: PEER },
     { cid: CID, peer: OTHER }
   ]
-  const advice = 'Nothing was released; --force unpins without a confirmation.'
+  const advice = 'Nothing was released. To unpin before the new replicas are confirmed, use --force.'
 
   it.each([
-    [['node2'], `${CID}\n${HELLO}\n`, `The peer retains 2 pins. ${advice}\n`],
-    [['node2', HELLO], `${HELLO}\n`, `The peer retains 1 pin. ${advice}\n`],
+    [['node2'], `CID\n${CID}\n${HELLO}\n`, `The peer retains 2 pins. ${advice}\n`],
+    [['node2', HELLO], `CID\n${HELLO}\n`, `The peer retains 1 pin. ${advice}\n`],
     [['node1', HELLO], '', 'The peer retains 0 pins.\n']
   ])('%j only lists the retained pins', async (words, stdout, stderr) => {
     await using peer = await cannedPeer(named(() => ({ document: retained })))
@@ -180,7 +180,7 @@ describe('peers rm', () => {
   })
 })
 
-describe('marks on peers', () => {
+describe('scheduling states', () => {
   const schedulingState = { peer: PEER, kind: 'maintenance', at: '2026-11-21T09:36:40Z', until: '2026-11-21T11:36:40Z' }
 
   it('are set for a time, listed and removed', async () => {
@@ -191,7 +191,9 @@ describe('marks on peers', () => {
       })
     )
     const host = ['--host', peer.host, 'peers', 'maintenance']
-    const line = 'node2 | maintenance | Since: 2026-11-21T09:36:40Z | Until: 2026-11-21T11:36:40Z\n'
+    const line =
+      'PEER   STATE        SINCE                 UNTIL\n' +
+      'node2  maintenance  2026-11-21T09:36:40Z  2026-11-21T11:36:40Z\n'
     expect((await run([...host, '--for', '2h', PEER])).stdout).toBe(line)
     expect((await run(host)).stdout).toBe(line)
     expect((await run([...host, '--end', PEER])).stdout).toBe('')
@@ -207,7 +209,7 @@ describe('marks on peers', () => {
       named(() => ({ document: { ...schedulingState, kind: 'cordon', until: undefined } }))
     )
     const { stdout } = await run(['--host', peer.host, 'peers', 'cordon', 'node2'])
-    expect(stdout).toBe('node2 | cordon | Since: 2026-11-21T09:36:40Z | Until: it is ended\n')
+    expect(rowsOf(stdout)[1]).toBe('node2 | cordon | 2026-11-21T09:36:40Z | -')
     expect(peer.requests).toContain(`POST /peers/${PEER}/cordon`)
   })
 })
@@ -232,7 +234,7 @@ describe('peers ls', () => {
     }
   }
 
-  it('--all adds peers that are gone to the output of the Go release', async () => {
+  it('--all adds peers that are down to the output of the Go release', async () => {
     await using peer = await cannedPeer(answer)
     const [all, usual] = [
       ['peers', 'ls', '--all'],
@@ -240,26 +242,42 @@ describe('peers ls', () => {
     ].map((words) => ['--host', peer.host, ...words])
     const { stdout } = await run(usual ?? [])
     expect((await run(all ?? [])).stdout).toBe(
-      `${stdout}${PEER} | node2 | Gone, last seen: 2026-11-21T09:36:40Z | Pins: 5 | drained\n`
+      `${stdout}${PEER} | node2 | Down, last seen: 2026-11-21T09:36:40Z | Pins: 5 | drained\n`
     )
     expect((await run(['--enc', 'json', ...(all ?? [])])).stdout).toContain('"down": true')
   })
 
-  it('prints a table that fits the terminal, with peers that are gone', async () => {
+  it('prints a table that fits the terminal, with peers that are down', async () => {
     await using peer = await cannedPeer(answer)
     const words = ['--host', peer.host, 'peers', 'ls']
-    const { stdout } = await run(['--enc', 'table', ...words], {}, { isTTY: true })
+    const { stdout } = await run(['--enc', 'table', ...words], { NO_COLOR: '1' }, { isTTY: true })
     const lines = stdout.trimEnd().split('\n')
-    expect(lines.map((line) => line.split(/ {2,}/).slice(0, 3))).toEqual([
-      ['NAME', 'STATE', 'PINS'],
-      ['node1', 'up', '63'],
-      ['node2', expect.stringMatching(/^down .*drained$/), '5']
+    expect(rowsOf(stdout)).toEqual([
+      'ID | NAME | STATE | FREE',
+      `${OTHER} | node1 | up | 9.9 GB`,
+      `${PEER} | node2 | down | -`,
+      expect.stringMatching(/last seen .*; drained$/)
     ])
     for (const line of lines) expect(line.length).toBeLessThanOrEqual(80)
-    for (const form of ['wide', 'table']) {
-      const whole = (await run(['--enc', form, ...words])).stdout
-      for (const text of [PEER, OTHER, '/ip4/1.2.3.4/tcp/9', '9.9 GB']) expect(whole).toContain(text)
-    }
+    const wide = (await run(['--enc', 'wide', ...words])).stdout
+    expect(rowsOf(wide)[1]).toBe(`${OTHER} | node1 | up | 9.9 GB | 63 | 1.1.6 | - | /ip4/1.2.3.4/tcp/9 | -`)
+  })
+
+  it('peers show prints the details of one peer, even if it is down', async () => {
+    await using peer = await cannedPeer(answer)
+    const show = (...words: string[]): ReturnType<typeof run> => run(['--host', peer.host, 'peers', 'show', ...words])
+    expect((await show('node1')).stdout).toBe(`Name:            node1
+ID:              ${OTHER}
+State:           up
+Allocated pins:  63
+Free space:      9.9 GB
+Version:         1.1.6
+Other peers:     0
+Addresses:       /ip4/1.2.3.4/tcp/9
+`)
+    expect((await show('node2')).stdout).toMatch(/^State: +down, last seen .*\nScheduling: +drained$/m)
+    expect(JSON.parse((await show('node2', '--enc', 'json')).stdout)).toMatchObject({ id: PEER, state: 'down' })
+    for (const unknown of ['node3', CID]) expect(await show(unknown)).toMatchObject({ status: 1, stdout: '' })
   })
 
   it('works with a peer of the Go release', async () => {
@@ -272,12 +290,12 @@ describe('peers ls', () => {
       stderr: 'warning: this peer does not list peers that are down\n'
     })
     expect(stdout).toContain('node1')
-    expect((await run(['--host', peer.host, '--enc', 'table', 'peers', 'ls'])).stdout).toMatch(/^node1 +up /m)
+    expect((await run(['--host', peer.host, '--enc', 'table', 'peers', 'ls'])).stdout).toMatch(/ node1 +up /)
   })
 })
 
 describe('pin ls', () => {
-  it('shows names of peers on a terminal, and IDs elsewhere', async () => {
+  it('shows peer names in a table, and IDs by default', async () => {
     const pin = {
       cid: CID,
       name: 'x',
@@ -287,8 +305,8 @@ describe('pin ls', () => {
     }
     await using peer = await cannedPeer(named(() => ({ stream: [pin] })))
     const words = ['--host', peer.host, '--enc', 'table', 'pin', 'ls']
-    expect((await run(words, {}, { isTTY: true })).stdout).toMatch(/ 1-2 +node1, node2$/m)
-    const { stdout } = await run(words)
+    expect((await run(words, {}, { isTTY: true })).stdout).toMatch(/ 1-2 +node1,node2 +x$/m)
+    const { stdout } = await run(['--host', peer.host, 'pin', 'ls'], {}, { isTTY: true })
     for (const id of [PEER, OTHER]) expect(stdout).toContain(id)
   })
 })
@@ -312,26 +330,31 @@ describe('rebalance', () => {
     const { status, stdout } = await run(['--host', peer.host, 'rebalance', ...words])
     expect({ status, stdout }).toEqual({
       status: 0,
-      stdout: 'running | Done: 2 of 5 | Moving: 1 | Failed: 1\n  > no way\n'
+      stdout: 'STATE    TOTAL  DONE  MOVING  FAILED\nrunning  5      2     1       1\n-  no way\n'
     })
     expect(peer.requests).toEqual([request])
   })
 
-  it('shows a plan and the next step', async () => {
+  it('prints the summary of a plan before its moves', async () => {
     await using peer = await cannedPeer(named(() => ({ document: plan })))
     const { stdout } = await run(['--host', peer.host, 'rebalance', '--plan'])
-    expect(stdout).toBe(
-      `${CID}: node2 -> node1\nMoves: 1\n` +
-        '  > node1 : 1.0 kB (10 %) -> 3.0 kB (30 %)\n  > node2 : 5.0 kB (50 %) -> 3.0 kB (30 %)\n' +
-        'Next: ipfs-cluster-ctl rebalance --apply\n'
-    )
+    expect(rowsOf(stdout)).toEqual([
+      'Plan: 1 move. To start, run "ipfs-cluster-ctl rebalance --apply".',
+      '',
+      'PEER | USED NOW | USED AFTER',
+      'node1 | 1.0 kB (10%) | 3.0 kB (30%)',
+      'node2 | 5.0 kB (50%) | 3.0 kB (30%)',
+      '',
+      'CID | FROM | TO',
+      `${CID} | node2 | node1`
+    ])
     expect(await run(['rebalance', '--plan', '--apply'])).toMatchObject({ status: 1, stdout: '' })
   })
 
   it('reports that there is nothing to do', async () => {
     await using peer = await cannedPeer(named(() => ({ document: { ...plan, moves: [], after: plan.before } })))
     const { stdout } = await run(['--host', peer.host, 'rebalance', '--plan'])
-    expect(stdout).toMatch(/^Moves: 0\n( {2}> .*\n){2}Nothing to do: the peers are equally full\.\n$/)
+    expect(stdout).toMatch(/^Plan: 0 moves\. No move would improve the balance\.\n\nPEER.*\n(node.*\n){2}$/)
   })
 })
 
@@ -339,7 +362,7 @@ describe('state export', () => {
   it('keeps the file if some pins cannot be read, and has exit status 2', async () => {
     const error = `the stored pin of ${CID} cannot be read: malformed`
     await using peer = await cannedPeer(() => ({ stream: [{ cid: OTHER }], error }))
-    const stderr: unknown = expect.stringMatching(`^error : some pins were left out: ${error}\nhint: .*unpin it`)
+    const stderr: unknown = expect.stringMatching(`^error : the export skipped some pins: ${error}\nhint: .*unpin it`)
     const [file, text] = [join(mkdtempSync(join(tmpdir(), 'ctl-export-')), 'pins.json'), `{"cid":"${OTHER}"}\n`]
     const words = ['--host', peer.host, 'state', 'export']
     expect(await run(words)).toMatchObject({ status: 2, stdout: text, stderr })

@@ -1,6 +1,4 @@
-import { describe, expect, it } from '@jest/globals'
-import { Overview } from '@ipfs-cluster/api'
-import { overviewPrinter } from '../../src/output/overview.ts'
+import { describe, expect, it, jest } from '@jest/globals'
 import { cannedPeer } from '../canned-peer.ts'
 import { run } from '../run.ts'
 
@@ -40,41 +38,53 @@ const overview = {
   },
   next: [
     {
-      reason: 'distrust',
-      text: 'set consensus.crdt.trusted_peers to ["*"] in service.json of node3, or add the IDs of node1 and node2: it does not take their pins'
-    },
-    { reason: 'failed', text: 'see what failed: ipfs-cluster-ctl status --filter error' }
+      reason: 'failed',
+      text: '1 pin has failed on node3. To see the error, run "ipfs-cluster-ctl status --filter error"'
+    }
   ]
 }
 
+async function show(document: object, columns = 80): Promise<string> {
+  using _ = jest.spyOn(Date, 'now').mockReturnValue(Date.parse('2026-12-19T10:02:30Z'))
+  await using peer = await cannedPeer(() => ({ document }))
+  return (await run(['--host', peer.host, 'overview'], { NO_COLOR: '1' }, { isTTY: true, columns })).stdout
+}
+
 describe('overview', () => {
-  it('fits a terminal of 80 columns', () => {
-    const text = overviewPrinter(Date.parse('2026-12-19T10:02:30Z')).text(Overview.fromJSON(overview))
-    expect(text).toBe(`Cluster films: 2 of 3 peers up, 2 pins under way, 1 failed
-66 pins: 3 on every peer, 60 with all replicas, 3 under-replicated
+  it('fits a terminal of 80 columns', async () => {
+    expect(await show(overview)).toBe(`Cluster films: 2 of 3 peers up, 2 pins in progress, 1 failed
+66 pins: 3 on every peer, 60 healthy, 3 under-replicated
 Repair is off (cluster.disable_repinning): lost replicas are not replaced
+
 NAME                      STATE       IPFS      PINS  FREE        VERSION
-node1                     up          kubo        63  9.9 GB 99%  1.1.6+ts.0.1.0
-node2                     down 2 min  -            3  -           -
-node3-with-a-name-that-…  up          built in    66  9.9 GB 99%  1.1.6+ts.0.1.0
-    marked: maintenance
-    does not take the pins of node1, node2
-Next: set consensus.crdt.trusted_peers to ["*"] in service.json of node3, or add
-      the IDs of node1 and node2: it does not take their pins
-      see what failed: ipfs-cluster-ctl status --filter error
+node1                     up          kubo      63    9.9 GB 99%  1.1.6+ts.0.1.0
+node2                     down 2 min  -         3     -           -
+node3-with-a-name-that-…  up          embedded  66    9.9 GB 99%  1.1.6+ts.0.1.0
+  under maintenance; does not trust node1, node2
+
+Needs attention:
+-  1 pin has failed on node3. To see the error, run
+   "ipfs-cluster-ctl status --filter error"
 `)
-    expect(Math.max(...text.split('\n').map((line) => line.length))).toBeLessThanOrEqual(80)
   })
 
-  it('mentions repair only if it is off', () => {
-    expect(overviewPrinter(0).text(Overview.fromJSON({ ...overview, repinning: true }))).not.toContain('Repair')
+  it('fits 40 columns, except for a suggested command', async () => {
+    const lines = (await show(overview, 40)).split('\n')
+    expect(lines.filter(({ length }) => length > 40)).toEqual(['   "ipfs-cluster-ctl status --filter error"'])
   })
 
-  it('counts retained pins, in total and for each peer', () => {
-    const retaining = { ...overview, pins: { ...overview.pins, retained: 5 }, peers: [{ ...peers[0], retained: 5 }] }
-    const text = overviewPrinter(0).text(Overview.fromJSON(retaining))
-    expect(text).toContain('\n5 retained until their new peers confirm them: see "peers release --help"\n')
-    expect(text).toMatch(/\nnode1 .*\n {4}retains 5 pins\n/)
+  it('mentions repair only if it is off', async () => {
+    expect(await show({ ...overview, repinning: true })).not.toContain('Repair')
+  })
+
+  it('counts retained pins, in total and for each peer', async () => {
+    const text = await show({
+      ...overview,
+      pins: { ...overview.pins, retained: 5 },
+      peers: [{ ...peers[0], retained: 5 }]
+    })
+    expect(text).toContain('\nPeers retain 5 old replicas until the new replicas are confirmed.')
+    expect(text).toMatch(/\nnode1 .*\n {2}retains 5 pins\n/)
   })
 
   it('prints the response in JSON, and a row for each peer in a table', async () => {
@@ -82,7 +92,7 @@ Next: set consensus.crdt.trusted_peers to ["*"] in service.json of node3, or add
     const { status, stdout } = await run(['--host', peer.host, '--enc', 'json', 'overview'])
     expect({ status, json: JSON.parse(stdout) as unknown }).toMatchObject({ status: 0, json: overview })
     const table = await run(['--host', peer.host, '--enc', 'table', 'overview'])
-    expect(table.stdout.split('\n')).toHaveLength(5)
+    expect(table.stdout.match(/^node/gm)).toHaveLength(3)
     expect(peer.requests).toEqual(['GET /overview', 'GET /overview'])
   })
 

@@ -88,7 +88,7 @@ describe('pin set', () => {
     await using peer = await peerOf()
     const words = ['--rmin', '2', '--metadata', 'app=films', '--metadata', 'old-', '--expire-in', 'never']
     const { status, stdout, stderr } = await run(['--host', peer.host, 'pin', 'set', ...words, A])
-    expect({ status, changed: cidsOf(stdout), stderr }).toEqual({ status: 0, changed: [A], stderr: '' })
+    expect({ status, changed: cidsOf(stdout), stderr }).toEqual({ status: 0, changed: ['CID', A], stderr: '' })
     expect(sentTo(peer, `PATCH /pins/${A}`)).toEqual([
       { replication_factor_min: 2, expire_at: '0001-01-01T00:00:00Z', metadata: { app: 'films', old: null } }
     ])
@@ -146,7 +146,7 @@ describe('pin add', () => {
     expect(status).toBe(0)
     expect(stderr).toBe(
       `replaced: ${A} had the name "film", the metadata "app=films", the expiry 2099-01-01T00:00:00Z\n` +
-        'hint: "pin set" and "pin add --keep" keep the other options\n'
+        'hint: To keep the existing options of a pin, use "pin set" or "pin add --keep".\n'
     )
   })
 

@@ -26,12 +26,15 @@ describe('safety', () => {
     const erasure = { total: 2, reduced: 1, critical: 0, lost: 0, unknown: 0 }
     await using peer = await peerWith({ peer: ID, without: [ID], unavailable: 1, pins, erasure })
     const { status, stdout } = await run(['--host', peer.host, 'safety', '--without', 'node2'])
-    expect(stdout).toBe(`Without node2:
-66 pins: 3 on every peer, 60 with all replicas, 2 under-replicated, 1
-unavailable
-2 erasure-coded items: 1 whole, 1 with reduced redundancy
-Replicas left: 1 pin has 0, 62 pins have 1
-Not safe: 1 pin would become unavailable.
+    expect(stdout).toBe(`Not safe: 1 pin would become unavailable.
+
+Without node2:
+66 pins: 3 on every peer, 60 healthy, 2 under-replicated, 1 unavailable
+2 erasure-coded pins: 1 healthy, 1 with reduced redundancy
+
+REPLICAS  PINS
+0         1
+1         62
 `)
     expect(status).toBe(2)
     expect(peer.requests).toContain(`GET /safety?without=${ID}`)
@@ -64,9 +67,9 @@ Not safe: 1 pin would become unavailable.
   })
 
   const unknown = (verb: string): string =>
-    `Unknown: up to 4 pins may ${verb} unavailable; "overview" shows the peers that do not respond or are busy.`
+    `Unknown: up to 4 pins may ${verb} unavailable. To find unreachable or busy peers, run "ipfs-cluster-ctl overview".`
   const safe = 'Safe: no readable content would become unavailable.'
-  const unread = 'Unknown: this peer has not read the erasure-coded items yet.'
+  const unread = 'Unknown: this peer has not checked the erasure-coded pins yet.'
 
   it.each<[string[], object, number, string]>([
     [[], {}, 0, ''],
@@ -86,7 +89,7 @@ Not safe: 1 pin would become unavailable.
   ])('without %j and with %j exits with %d', async (without, counts, expected, verdict) => {
     await using peer = await peerWith({ peer: ID, without, pins, erasure: {}, ...counts })
     const { status, stdout } = await run(['--host', peer.host, 'safety', ...without.flatMap((id) => ['--without', id])])
-    const [, printed = ''] = stdout.split('62 pins have 1\n')
+    const [printed = ''] = stdout.split(/^(?:Without|66 pins)/m)
     expect([status, printed.replaceAll(/\s+/g, ' ').trim()]).toEqual([expected, verdict])
   })
 })

@@ -58,7 +58,8 @@ describe.each([
     const { status, stderr } = await run(['--host', peer.host, ...words, '--name', 'film'])
     expect({ status, stderr }).toEqual({
       status: 1,
-      stderr: 'error : this peer runs the Go release, which cannot search the pinset: ask another one with --host\n'
+      stderr:
+        'error : this peer runs the Go release, which cannot search the pinset. Select another peer with --host.\n'
     })
     expect(await run(['--host', peer.host, ...words, CID, '--name', 'film'])).toMatchObject({ status: 1, stdout: '' })
     expect(await run(['--host', peer.host, ...words, '--match', 'like', '--name', 'a'])).toMatchObject({ status: 1 })
@@ -78,11 +79,11 @@ describe('--count', () => {
     await using peer = await peerOf()
     const count = async (...words: string[]): Promise<string> =>
       (await run(['--host', peer.host, ...words])).stdout.replace(/ +/g, ' ')
-    expect(await count('status', '--count')).toBe('PIN_ERROR : 2\nPINNED : 7\n')
-    expect(await count('status', '--count', '--filter', 'error')).toBe('PIN_ERROR : 2\n')
-    expect(await count('status', '--count', '--name', 'film')).toBe('PINNED : 1500\n')
+    expect(await count('status', '--count')).toBe('STATUS PINS\npin_error 2\npinned 7\n')
+    expect(await count('status', '--count', '--filter', 'error')).toBe('STATUS PINS\npin_error 2\n')
+    expect(await count('status', '--count', '--name', 'film')).toBe('STATUS PINS\npinned 1500\n')
     expect(await count('--enc', 'json', 'status', '--count')).toContain('"pin_error": 2')
     await using other = await peerOf('1.1.6')
-    expect((await run(['--host', other.host, 'status', '--count'])).stdout).toMatch(/^PINNED +: 3\n$/)
+    expect((await run(['--host', other.host, 'status', '--count'])).stdout).toMatch(/^STATUS +PINS\npinned +3\n$/)
   })
 })

@@ -1,3 +1,6 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { expect, it } from '@jest/globals'
 import { cannedPeer } from '../canned-peer.ts'
 import { run } from '../run.ts'
@@ -14,6 +17,30 @@ it('shows the settings of the peer without secrets', async () => {
   const { status, stdout } = await run(['--host', peer.host, 'settings'])
   expect(status).toBe(0)
   expect(stdout).toBe(
-    'cluster.peername  "node1"  service.json:3\ncluster.secret  (hidden)  environment CLUSTER_SECRET\n'
+    `SETTING           ORIGIN                      VALUE
+cluster.peername  service.json:3              "node1"
+cluster.secret    environment CLUSTER_SECRET  (hidden)
+`
   )
+})
+
+it('saves a global option, which then selects tables', async () => {
+  await using peer = await cannedPeer(() => ({ document: ['ping'] }))
+  const env = { HOME: mkdtempSync(join(tmpdir(), 'ctl-settings-')) }
+  const words = ['health', 'metrics', '--host', peer.host]
+  expect(await run(['settings', 'set', 'enc', 'table'], env)).toMatchObject({ status: 0 })
+  expect((await run(words, env)).stdout).toBe('METRIC\nping\n')
+  expect((await run([...words, '--enc', 'text'], env)).stdout).toBe('ping\n')
+  rmSync(env.HOME, { recursive: true })
+})
+
+it.each([
+  ['set cluster.peername x', 'edit its service.json'],
+  ['set enc', 'invalid arguments'],
+  ['cluster.peername', 'invalid arguments']
+])('rejects "settings %s"', async (line, message) => {
+  expect(await run(['settings', ...line.split(' ')])).toMatchObject({
+    status: 1,
+    stderr: expect.stringContaining(message)
+  })
 })

@@ -1,13 +1,13 @@
 import { describe, expect, it } from '@jest/globals'
 import { cannedPeer } from '../canned-peer.ts'
-import { run } from '../run.ts'
+import { rowsOf, run } from '../run.ts'
 
 const CID = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'
 const OTHER = 'QmUziqrwUSLDmuMXZtZTRxdaMy5DcueT39tjiE8zXejjUd'
 const PEER = '12D3KooWA768LzHMatxkjD1f9DrYW375GZJr6MHPCNEdDtHeTNRt'
 const SECOND = '12D3KooWG5GFPyrHAH2MziL7Ud8sD6vLJkg2qyV8nbT4BSQuZsi9'
 const THIRD = '12D3KooWHVXoJnv2ifmr9K6LWwJPXxkfvzZRHzjiTZMvybeTnwPy'
-const GONE = '12D3KooWG7cNSH8CAfiCZ619K5XxHCrEMcZggvhF9M96EEBeVDo6'
+const DOWN = '12D3KooWG7cNSH8CAfiCZ619K5XxHCrEMcZggvhF9M96EEBeVDo6'
 
 function item(status: string, cid = CID, more = {}): object {
   const entry = { peername: 'peer0', status, timestamp: '2026-11-21T09:36:40Z', error: '', ...more }
@@ -19,18 +19,19 @@ function line(status: string): string {
 }
 
 describe('status', () => {
-  it('removes control characters from names on a terminal only', async () => {
+  it('escapes control characters in names, without changing their value in JSON', async () => {
     const name = 'a\u001b[2Jb\rc\u001b[31md\u009be'
     await using peer = await cannedPeer(() => ({ document: { ...item('pinned'), name } }))
     const words = ['--host', peer.host, 'status', CID]
-    const shown = 'a\uFFFD[2Jb\uFFFDc\u001b[31md\uFFFDe'
+    const shown = String.raw`a\u001b[2Jb\rc\u001b[31md\u009be`
     expect((await run(words, {}, { isTTY: true })).stdout).toContain(`| ${shown}:\n`)
-    expect((await run(words)).stdout).toContain(`| ${name}:\n`)
+    expect((await run(words)).stdout).toContain(`| ${shown}:\n`)
     const table = await run(['--enc', 'table', ...words])
-    expect(table.stdout).toContain('a\uFFFD[2Jb\uFFFDc')
+    expect(table.stdout).toContain(shown)
+    expect(JSON.parse((await run(['--enc', 'json', ...words])).stdout)).toMatchObject({ name })
   })
 
-  it('prints the same text on a terminal, with optional colours', async () => {
+  it('prints the same text on a terminal, with optional colors', async () => {
     await using peer = await cannedPeer(() => ({ document: item('pin_error') }))
     const words = ['--host', peer.host, 'status', CID]
     const { stdout } = await run(words, {}, { isTTY: true })
@@ -50,20 +51,36 @@ describe('status', () => {
     const words = ['--host', peer.host, 'status']
     const { stdout, stderr } = await run([...words, CID])
     expect(stdout).toBe(`${CID}:\n${line('PINNED')}`)
-    expect(stderr).toBe(`hint: allocated to ${SECOND} as well, which did not respond: run "status --why ${CID}"\n`)
+    expect(stderr).toBe(
+      `hint: The pin is also allocated to ${SECOND}, which did not respond. Run "status --why ${CID}"\n`
+    )
     expect((await run([...words, '--local', CID])).stderr).toBe('')
   })
 
   it('prints a table', async () => {
     await using peer = await cannedPeer(() => ({ stream: [item('pinned'), item('pin_queued', OTHER)] }))
     const { stdout } = await run(['--host', peer.host, '--enc', 'table', 'status'])
-    const rows = stdout.split('\n').map((row) => row.split(/ {2,}/).slice(0, 4))
-    expect(rows).toEqual([
-      ['CID', 'NAME', 'PEER', 'STATUS'],
-      [CID, 'peer0', 'PINNED', '2026-11-21T09:36:40Z'],
-      [OTHER, 'peer0', 'PIN_QUEUED', '2026-11-21T09:36:40Z'],
-      ['']
+    expect(rowsOf(stdout)).toEqual([
+      'CID | STATUS | PINNED | PEERS | NAME',
+      `${CID} | pinned | 1/1 | peer0 | -`,
+      `${OTHER} | queued | 0/1 | peer0 | -`
     ])
+  })
+
+  it.each([
+    ['pinned pinned remote', 'pinned | 2/2 | n1,n2 | -'],
+    ['pinned pinned cluster_error', 'pinned | 2/2 | n1,n2 | -'],
+    ['cluster_error pinned remote', 'error | 1/2 | n1,n2 | - | n2: cluster_error'],
+    ['pinned pinning remote', 'pinning | 1/2 | n1,n2 | - | n1: pinning'],
+    ['pin_error pin_error remote', 'error | 0/2 | n1,n2 | - | n1,n2: pin_error']
+  ])('summarizes %j in one row if the first two peers are allocated', async (statuses, row) => {
+    const entries = [PEER, SECOND, THIRD].map(
+      (id, i) => [id, { peername: `n${2 - i}`, status: statuses.split(' ')[i] }] as const
+    )
+    const document = { cid: CID, allocations: [PEER, SECOND], peer_map: Object.fromEntries(entries) }
+    await using peer = await cannedPeer(() => ({ document }))
+    const { stdout } = await run(['--host', peer.host, 'status', CID, '--enc', 'table'])
+    expect(rowsOf(stdout).slice(1)).toEqual([`${CID} | ${row}`])
   })
 
   it('summarizes that an IPFS node is down, and shortens the error in a table', async () => {
@@ -77,7 +94,9 @@ describe('status', () => {
     expect(text.stdout.split(error)).toHaveLength(3)
     expect(text.stderr).toBe('peer0: the IPFS node is down (nothing is listening on 127.0.0.1:5001), 2 times\n')
     const table = await run(['--enc', 'table', ...words])
-    expect(table.stdout).toContain('  the IPFS node is down (nothing is listening on 127.0.0.1:5001)\n')
+    expect(table.stdout).toContain(
+      '  peer0: cluster_error (the IPFS node is down (nothing is listening on 127.0.0.1:5001))\n'
+    )
     expect(table.stdout).not.toContain('/api/v0/')
   })
 
@@ -96,19 +115,26 @@ describe('status', () => {
       peers: [
         { peer: PEER, chosen: true, ...verdict, text: 'ranked 1 of 1' },
         { peer: SECOND, chosen: true, ...verdict, text: 'holds it already' },
-        { peer: GONE, chosen: false, ...verdict, text: 'its metric ping has expired' }
+        { peer: DOWN, chosen: false, ...verdict, text: 'its metric ping has expired' }
       ]
     }
     await using peer = await cannedPeer(() => ({ document: { ...document, allocation } }))
     const { stdout } = await run(['--host', peer.host, 'status', '--why', CID])
-    expect(stdout.slice(stdout.indexOf('  > peer0 waits'))).toBe(
-      '  > peer0 waits:\n    - number 2 of 9 that wait\n    - failed before: slow\n' +
-        '  > peer1:\n    - the IPFS node of this peer holds it\n' +
-        '  > peer2:\n    - it does not trust peer0\n' +
-        '  > Allocation: a new allocation would add peers\n' +
-        '    - peer0 chosen: ranked 1 of 1\n    - peer1 chosen: holds it already\n' +
-        `    - ${GONE} not chosen: its metric ping has expired\n`
-    )
+    expect(rowsOf(stdout)).toEqual([
+      `CID: | ${CID}`,
+      '',
+      'PEER | STATUS | REASON',
+      `peer0 | pin_queued | ${waits.reason}`,
+      ' | previous error: slow',
+      `peer1 | pinned | ${holds.reason}`,
+      `peer2 | cluster_error | ${refuses.reason}`,
+      '',
+      'Allocation: a new allocation would add peers',
+      'PEER | CHOSEN | REASON',
+      'peer0 | yes | ranked 1 of 1',
+      'peer1 | yes | holds it already',
+      `${DOWN} | no | its metric ping has expired`
+    ])
     expect(peer.requests).toEqual([`GET /pins/${CID}?explain=true`])
     expect(await run(['status', '--why'])).toMatchObject({ status: 1, stderr: 'error : --why needs one CID\n' })
   })
@@ -140,10 +166,10 @@ describe('status --watch', () => {
     })
     const { stdout } = await run(['--host', peer.host, '--enc', 'table', 'status', '--watch', CID])
     const lines = stdout.split('\n').map((line) => line.split(/ {2,}/))
-    expect(lines.slice(0, 3).map(([cid, , status]) => [cid, status])).toEqual([
-      ['CID', 'PEER'],
-      [CID, 'PINNING'],
-      [CID, 'PINNED']
+    expect(lines.slice(0, 3).map(([cid, status]) => [cid, status])).toEqual([
+      ['CID', 'STATUS'],
+      [CID, 'pinning'],
+      [CID, 'pinned']
     ])
   })
 
@@ -168,7 +194,7 @@ describe('status --watch', () => {
       'GET /pins?local=false&filter=pinning%2Cunpinning&cids=',
       `GET /pins?local=false&filter=&cids=${OTHER}`
     ])
-    expect({ status, stderr }).toEqual({ status: 1, stderr: 'error : the peer has ended the stream of events\n' })
+    expect({ status, stderr }).toEqual({ status: 1, stderr: 'error : the peer closed the event stream\n' })
   })
 
   it('needs CIDs if the peer has no events', async () => {
@@ -180,7 +206,7 @@ describe('status --watch', () => {
     const { status, stderr } = await run(['--host', peer.host, 'status', '--watch'])
     expect({ status, stderr }).toEqual({
       status: 1,
-      stderr: 'error : this peer sends no events: give the CIDs to watch\n'
+      stderr: 'error : this peer does not support event streams. Specify the CIDs to watch.\n'
     })
   })
 })

@@ -22,7 +22,7 @@ const [I0, I1, I2] = [
 
 describe('a peer', () => {
   it('with an error', () => {
-    expect(idPrinter.text(Id.fromJSON({ id: A, error: 'dial\nfailed' }))).toBe(`${A} | ERROR: dial\nfailed\n`)
+    expect(idPrinter.text(Id.fromJSON({ id: A, error: 'dial\nfailed' }))).toBe(`${A} | ERROR: dial\\nfailed\n`)
   })
 
   it('without its IPFS node', () => {
@@ -34,7 +34,7 @@ describe('a peer', () => {
 describe('a pin', () => {
   it('takes one line, even with a line break in its name', () => {
     const name = `a\n${CID} | forged`
-    const text = pinPrinter.text(Pin.fromJSON({ cid: CID, type: 'pin', name }))
+    const text = pinPrinter().text(Pin.fromJSON({ cid: CID, type: 'pin', name }))
     expect(text.split('\n')).toEqual([expect.stringContaining(String.raw`| a\n${CID} | forged |`), ''])
     const status = statusPrinter.text(GlobalPinInfo.fromJSON({ cid: CID, name, peer_map: {} }))
     expect(status).toBe(String.raw`${CID} | a\n${CID} | forged:` + '\n')
@@ -59,7 +59,7 @@ describe('a pin', () => {
     [{ expire_at: '2030-01-02T03:04:05.6-05:00' }, 'Exp: 2030-01-02 03:04:05 | Added: 2026-11-21 09:36:40\n'],
     [{ timestamp: '0001-01-01T00:00:00Z' }, 'Exp: ∞ | Added: unknown\n']
   ])('%j', (members, expected) => {
-    expect(pinPrinter.text(Pin.fromJSON({ ...pin, ...members }))).toContain(expected)
+    expect(pinPrinter().text(Pin.fromJSON({ ...pin, ...members }))).toContain(expected)
   })
 })
 

@@ -2,7 +2,7 @@ import { arg, ExitError, GoCommand } from '@ipfs-cluster/cli-kit'
 import type { Globals } from '../../globals.ts'
 
 export class ConfigGetCommand extends GoCommand<Globals> {
-  static override summary = 'Show your default of a global option'
+  static override summary = 'Show the saved default of a global option'
   static override usage = '<option>'
   static override args = { option: arg({ required: true, description: 'name of the option' }) }
 
@@ -11,7 +11,7 @@ export class ConfigGetCommand extends GoCommand<Globals> {
     const { optionName, savedDefaults } = await import('../../user-config.ts')
     const name = optionName(args.option ?? '')
     const { [name]: value } = await savedDefaults(this.context)
-    if (value === undefined) throw new ExitError(`error : there is no default for ${name}`)
+    if (value === undefined) throw new ExitError(`error : no default is saved for ${name}`)
     this.context.stdout.write(`${value}\n`)
   }
 }

@@ -1,20 +1,29 @@
 import { bool, GoCommand } from '@ipfs-cluster/cli-kit'
 import type { Globals } from '../../globals.ts'
+import { openOutput } from '../../output/output.ts'
+import type { Printer } from '../../output/printer.ts'
+
+const defaultsPrinter: Printer<Record<string, string>> = {
+  json: (defaults) => defaults,
+  view: (defaults) => [
+    { head: ['OPTION', 'VALUE'], details: Object.entries(defaults).map(([name, value]) => [[name], value || '""']) }
+  ]
+}
 
 export class ConfigLsCommand extends GoCommand<Globals> {
-  static override summary = 'List your defaults of the global options'
+  static override summary = 'List the saved defaults of global options'
   static override description = `
-Lists the options that were set with "config set", one per line. Credentials are
-hidden unless --secrets is given.
+Lists the defaults that you saved with "config set". Credentials are hidden
+unless you pass --secrets.
 `
   static override flags = { secrets: bool({ summary: 'show credentials' }) }
 
   async run(): Promise<void> {
     const { flags } = this.input(ConfigLsCommand)
     const { savedDefaults, SECRETS } = await import('../../user-config.ts')
-    for (const [name, value] of Object.entries(await savedDefaults(this.context))) {
-      const shown = SECRETS.includes(name) && !flags.secrets ? '<hidden>' : value
-      this.context.stdout.write(`${name}=${shown}\n`)
-    }
+    const defaults = await savedDefaults(this.context)
+    for (const name of SECRETS) if (name in defaults && !flags.secrets) defaults[name] = '<hidden>'
+    const output = await openOutput(this.context, this.context.globals.encoding === 'json' ? 'json' : 'table')
+    output.print(defaultsPrinter, defaults)
   }
 }

@@ -2,10 +2,13 @@ import { arg, ExitError, GoCommand } from '@ipfs-cluster/cli-kit'
 import type { Globals } from '../../globals.ts'
 
 export class ConfigSetCommand extends GoCommand<Globals> {
-  static override summary = 'Set your default of a global option'
+  static override summary = 'Save a default for a global option'
   static override description = `
-Saves your default of a global option, such as host, timeout or basic-auth, in a file
-that only you can read. The command line and the environment override it.
+Saves a default for a global option, such as host, enc or basic-auth, in a
+file that only you can read. Command-line flags and environment variables
+override saved defaults. For example, to print tables by default:
+
+  ipfs-cluster-ctl config set enc table
 `
   static override usage = '<option> <value>'
   static override args = {
@@ -16,10 +19,8 @@ that only you can read. The command line and the environment override it.
   async run(): Promise<void> {
     const { args } = this.input(ConfigSetCommand)
     const { option, value } = args
-    if (option === undefined || value === undefined) throw new ExitError('error : need an option and its value')
-    const { changeDefaults, checkValue, optionName } = await import('../../user-config.ts')
-    const name = optionName(option)
-    await checkValue(this.context, name, value)
-    await changeDefaults(this.context, (config) => config.set(name, value))
+    if (option === undefined || value === undefined) throw new ExitError('error : specify an option and its value')
+    const { optionName, saveDefault } = await import('../../user-config.ts')
+    await saveDefault(this.context, optionName(option), value)
   }
 }

@@ -2,7 +2,7 @@ import { arg, GoCommand } from '@ipfs-cluster/cli-kit'
 import type { Globals } from '../../globals.ts'
 
 export class ConfigUnsetCommand extends GoCommand<Globals> {
-  static override summary = 'Remove your default of a global option'
+  static override summary = 'Remove the saved default of a global option'
   static override usage = '<option>'
   static override args = { option: arg({ required: true, description: 'name of the option' }) }
 

@@ -6,16 +6,16 @@ import { EXIT } from '../../exit-status.ts'
 import { checkTotals, shardCheckPrinter } from '../../output/erasure.ts'
 
 export class EcCheckCommand extends CtlCommand {
-  static override summary = 'Verify the shards of an item'
+  static override summary = 'Verify the shards of erasure-coded content'
   static override description = `
-Makes all peers read their shards and verify the hash of each block. Lists damaged blocks
-with their peer: corrupt ones have wrong bytes, others are missing. The peer rebuilds them
-within minutes, "ec repair" does so at once.
+Instructs the peers to read their shards and verify the hash of each block.
+The command lists every corrupt or missing block with its peer. Peers rebuild
+these blocks within minutes. To rebuild them immediately, run "ec repair".
 
-The exit status is 2 if there is damage, or a shard could not be checked.
+The exit status is 2 if a block is damaged or a shard could not be checked.
 `
   static override usage = '<CID>|--all'
-  static override flags = { all: bool({ summary: 'check all erasure-coded items' }) }
+  static override flags = { all: bool({ summary: 'check all erasure-coded pins' }) }
   static override args = { cid: codedItemArg }
 
   async run(): Promise<number> {
@@ -29,6 +29,7 @@ The exit status is 2 if there is damage, or a shard could not be checked.
       for await (const check of client.checkShards(cid)) {
         line.clear()
         output.print(shardCheckPrinter, check)
+        output.flush()
         if (check.error === '') totals.count++
         else totals.unread++
         totals.size += check.size

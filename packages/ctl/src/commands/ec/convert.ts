@@ -1,4 +1,4 @@
-import { REDUNDANCIES } from '@ipfs-cluster/api'
+import { escapeControls, REDUNDANCIES } from '@ipfs-cluster/api'
 import type { AddedOutput } from '@ipfs-cluster/api'
 import { arg, LiveLine, string } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
@@ -10,18 +10,19 @@ import { TransferLine } from '../../transfer-line.ts'
 const flags = {
   redundancy: string({
     default: 'standard',
-    summary: `tolerated losses, as for add: ${REDUNDANCIES.join(', ')}; none replicates the content`
+    summary: `erasure coding level: ${REDUNDANCIES.join(', ')}. Use none to convert to replication`
   })
 }
 
 export class EcConvertCommand extends CtlCommand {
-  static override summary = 'Convert a pinned item to erasure coding, or back to replication'
+  static override summary = 'Convert a pin between replication and erasure coding'
   static override description = `
-Keeps the CID, the name and all other options of the pin. The old form is removed when the
-new one is complete, so there must be room for both. If the command is interrupted, the item
-stays as it was.
+Changes how pinned content is stored. The pin keeps its CID, name and other
+options. If the conversion is interrupted, the pin is unchanged.
 
-Small content is replicated to tolerate the same losses.
+The cluster needs enough disk space for both the replicas and the shards
+until the conversion completes. Content that is too small for erasure coding
+is replicated instead, with the same fault tolerance.
 `
   static override usage = '<CID>'
   static override flags = flags
@@ -33,7 +34,7 @@ Small content is replicated to tolerate the same losses.
     return this.ask(async (client, output) => {
       const cid = readCid(args.cid ?? '', 'parsing cid')
       const redundancy = parseRedundancy(flags.redundancy)
-      await requireExtended(client, 'convert items')
+      await requireExtended(client, 'convert pins')
       const line = new LiveLine(stderr)
       const transfer = new TransferLine(line, undefined)
       let item: AddedOutput | undefined
@@ -47,7 +48,8 @@ Small content is replicated to tolerate the same losses.
       }
       if (item === undefined) return
       output.print(addedPrinter, item)
-      stderr.write(`${item.redundancy ?? 'stored in replicas'}\n`)
+      output.end()
+      stderr.write(`${escapeControls(item.redundancy ?? 'stored as replicas')}\n`)
     })
   }
 }

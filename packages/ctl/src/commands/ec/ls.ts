@@ -5,27 +5,28 @@ import { requireExtended } from '../../connection/extended.ts'
 import { codedItemPrinter } from '../../output/erasure.ts'
 
 export class EcLsCommand extends CtlCommand {
-  static override summary = 'List erasure-coded items'
+  static override summary = 'List erasure-coded pins'
   static override description = `
-Shows the code of each item (data and parity shards), its size, and how many further shards
-may be lost, according to the shards that the IPFS nodes hold. States:
+Lists erasure-coded pins with their health. SPARE is the number of additional
+shards that the pin can lose. CODE is the number of data and parity shards.
+STATE has one of these values:
 
-  - healthy: all shards are held, and the item tolerates the losses that its add promised
-  - crowded: all shards are held, but on too few peers for that
-  - repairing: missing shards are being rebuilt on other peers
-  - endangered: shards are lost, but the item can be read
-  - lost: the item cannot be read until peers come back
-  - unknown: the list of its shards cannot be read, or some of its peers do not respond
+  - healthy: All shards are available, with the intended fault tolerance.
+  - crowded: All shards are available, but they are on too few peers.
+  - repairing: Missing shards are being rebuilt on other peers.
+  - endangered: Some shards are missing, but the content is still readable.
+  - lost: The content is unreadable until peers with missing shards return.
+  - unknown: The shard list is unreadable, or some peers are unreachable.
 
-With --at-risk the exit status is 2 if any item is listed, for use in scripts.
+With --at-risk, the exit status is 2 if any pin is listed.
 `
-  static override flags = { 'at-risk': bool({ summary: 'leave out items that are whole' }) }
+  static override flags = { 'at-risk': bool({ summary: 'list only pins that are not healthy' }) }
 
   async run(): Promise<number> {
     const { flags } = this.input(EcLsCommand)
     const atRisk = flags['at-risk']
     return this.ask(async (client, output) => {
-      await requireExtended(client, 'list erasure-coded items')
+      await requireExtended(client, 'list erasure-coded pins')
       let count = 0
       for await (const item of client.codedItems({ atRisk })) {
         output.print(codedItemPrinter, item)

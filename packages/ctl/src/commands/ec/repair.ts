@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { ShardRepairInfo } from '@ipfs-cluster/api'
 import { bool, LiveLine } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
@@ -14,18 +15,22 @@ const POLL_INTERVAL = 2000
 export class EcRepairCommand extends CtlCommand {
   static override summary = 'Rebuild lost and damaged shards now'
   static override description = `
-Starts repairs that the cluster would do later, or not at all because of its configuration:
-other peers rebuild lost shards, and damaged blocks that a check has found are rebuilt on
-the same peer. Shards of peers under maintenance are skipped. --dry-run only shows what
-would be rebuilt where, and how much data that reads and writes.
+Starts repairs immediately, even if automatic repair is delayed or disabled.
+Lost shards are rebuilt on other peers. Damaged blocks found by "ec check"
+are rebuilt in place. The command skips shards on peers that are under
+maintenance.
 
-The repairs continue in the background; run the command again to see what is left. The exit
-status is 2 if a shard cannot be rebuilt. "ecrecovery" is an alias of "ec repair --all".
+To preview the repairs and the amount of data that they transfer, use
+--dry-run.
+
+Repairs continue in the background. Run the command again to see the
+remaining work. The exit status is 2 if a shard cannot be rebuilt.
+"ecrecovery" is an alias for "ec repair --all".
 `
   static override usage = '<CID>|--all'
   static override flags = {
-    all: bool({ summary: 'repair all erasure-coded items' }),
-    'dry-run': bool({ summary: 'only show the repairs' }),
+    all: bool({ summary: 'repair all erasure-coded pins' }),
+    'dry-run': bool({ summary: 'show the repair plan without starting it' }),
     wait: bool({ char: 'w', summary: 'wait until all shards are rebuilt, and show the progress' })
   }
   static override args = { cid: codedItemArg }
@@ -39,15 +44,22 @@ status is 2 if a shard cannot be rebuilt. "ecrecovery" is an alias of "ec repair
       await requireExtended(client, 'repair shards')
       const totals = { count: 0, read: 0, written: 0 }
       let failed = 0
+      // The rows of a plan wait for its summary.
+      const plan: ShardRepairInfo[] | undefined = dryRun && output.isTable ? [] : undefined
       for await (const repair of client.repairShards(cid, { dryRun })) {
-        output.print(shardRepairPrinter, repair)
+        if (plan === undefined) output.print(shardRepairPrinter, repair)
+        else plan.push(repair)
         if (repair.state === 'failed') failed++
         if (repair.state === 'failed' || repair.state === 'waiting') continue
         totals.count++
         totals.read += repair.read
         totals.written += repair.written
       }
-      stderr.write(totals.count + failed === 0 ? 'nothing to repair\n' : `${repairTotals(totals)}\n`)
+      output.end()
+      const summary = totals.count + failed === 0 ? 'nothing to repair' : repairTotals(totals)
+      if (plan === undefined) stderr.write(`${summary}\n`)
+      else output.raw(`Plan: ${summary}\n`)
+      for (const repair of plan ?? []) output.print(shardRepairPrinter, repair)
       if (flags.wait && !dryRun) await waitForRepair(client, cid, new LiveLine(stderr))
       return failed > 0 ? EXIT.refused : 0
     })
@@ -59,7 +71,7 @@ async function waitForRepair(client: ClusterClient, cid: CID | undefined, line: 
     for (;;) {
       const left = cid === undefined ? await countItems(client) : await countShards(client, cid)
       if (left === 0) return
-      line.show(() => `${left} ${cid === undefined ? 'items' : 'shards'} left to rebuild`)
+      line.show(() => `${left} ${cid === undefined ? 'pins' : 'shards'} left to rebuild`)
       await sleep(POLL_INTERVAL)
     }
   } finally {

@@ -1,17 +1,19 @@
 import { CtlCommand } from '../../command.ts'
 import { alertPrinter } from '../../output/health.ts'
-import { byId, peerNames } from '../../peer-names.ts'
+import { namesFor } from '../../peer-names.ts'
 
 export class HealthAlertsCommand extends CtlCommand {
-  static override summary = 'List the alerts of the peer'
+  static override summary = 'List alerts about expired peer metrics'
   static override description = `
-Lists metrics of peers that expired without a new value. An alert about "ping" means that a
-peer is down. If the cluster is configured to do so, its pins are then allocated to others.
+Peers periodically send metrics to each other. An alert is raised when a
+metric expires before the next value arrives. An alert for the "ping" metric
+means that the peer is down. If repinning is enabled, the cluster then
+reallocates that peer's pins.
 `
 
   async run(): Promise<number> {
     return this.ask(async (client, output) => {
-      const nameOf = output.isNarrow ? await peerNames(client) : byId
+      const nameOf = await namesFor(client, output)
       output.printAll(alertPrinter(undefined, nameOf), await client.alerts())
     })
   }

@@ -2,7 +2,7 @@ import { CtlCommand } from '../../command.ts'
 import { bandwidthPrinter } from '../../output/health.ts'
 
 export class HealthBandwidthCommand extends CtlCommand {
-  static override summary = 'Show the traffic of the peer by protocol'
+  static override summary = 'Show the network traffic of a peer by protocol'
   static override description = 'Shows the total traffic and the rate of each libp2p protocol.'
 
   async run(): Promise<number> {

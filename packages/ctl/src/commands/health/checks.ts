@@ -1,8 +1,9 @@
+import { escapeControls } from '@ipfs-cluster/api'
 import type { HealthCheck } from '@ipfs-cluster/api'
 import { ExitError, string } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
 import { requireExtended } from '../../connection/extended.ts'
-import { checkPrinter, summaryOf } from '../../output/checks.ts'
+import { checksPrinter } from '../../output/checks.ts'
 
 /** Exit statuses of monitoring plugins (https://www.monitoring-plugins.org/doc/guidelines.html), the worst last. */
 const STATUSES = { ok: 0, unknown: 3, warning: 1, critical: 2 } as const
@@ -12,14 +13,16 @@ const SEVERITY = Object.keys(STATUSES) as State[]
 export class HealthChecksCommand extends CtlCommand {
   static override summary = 'Check the cluster for problems'
   static override description = `
-Runs named checks: lost replicas of pins, peers that are gone, full disks, wrong clocks and others.
-Each has its state, since when, and what to do. The first line is a summary.
+Checks for problems such as under-replicated pins, peers that are down, full
+disks and clock skew. The first line is a summary. Each failed check shows
+the problem, when it began, and how to fix it.
 
-The exit status is that of Nagios plugins: 0 if all is well, 1 for warnings, 2 for critical
-problems, and 3 if the peer cannot tell or cannot be reached.
+The exit status follows the Nagios plugin convention: 0 for healthy, 1 for a
+warning, 2 for a critical problem, and 3 if the result is unknown or the peer
+is unreachable.
 `
   static override flags = {
-    ignore: string({ summary: 'names of checks to leave out, separated by commas' })
+    ignore: string({ summary: 'names of checks to skip, separated by commas' })
   }
 
   async run(): Promise<number> {
@@ -32,12 +35,11 @@ problems, and 3 if the peer cannot tell or cannot be reached.
       const names = all.map(({ name }) => name)
       const wrong = ignored.find((name) => !names.includes(name))
       if (wrong !== undefined) {
-        const message = `error : there is no check ${JSON.stringify(wrong)}, but ${names.join(', ')}`
+        const message = `error : unknown check ${JSON.stringify(wrong)}. Valid checks: ${escapeControls(names.join(', '))}`
         throw new ExitError(message, STATUSES.unknown)
       }
       const checks = all.filter(({ name }) => !ignored.includes(name))
-      if (output.encoding === 'text') output.raw(summaryOf(checks))
-      output.printAll(checkPrinter, checks)
+      output.print(checksPrinter, checks)
       status = STATUSES[worstOf(checks)]
     })
     return status

@@ -1,13 +1,15 @@
 import { arg } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
 import { metricNamePrinter, metricPrinter } from '../../output/health.ts'
-import { byId, peerNames } from '../../peer-names.ts'
+import { compareNames } from '../../output/peer-list.ts'
+import { namesFor } from '../../peer-names.ts'
 
 export class HealthMetricsCommand extends CtlCommand {
-  static override summary = 'Show the metrics of the cluster'
+  static override summary = 'Show the metrics that peers exchange'
   static override description = `
-Shows the latest value of a metric for each peer, or the names of all metrics. They depend on
-the configured informers; ping, freespace, pinqueue and tag:<name> are common.
+Shows the latest value of a metric for each peer. Without an argument, the
+command lists the available metrics. Common metrics are ping, freespace,
+pinqueue and tag:group.
 `
   static override usage = '<metric name>'
   static override args = { name: arg({ description: 'name of a metric' }) }
@@ -17,8 +19,10 @@ the configured informers; ping, freespace, pinqueue and tag:<name> are common.
     const { name } = args
     return this.ask(async (client, output) => {
       if (name === undefined || name === '') return output.printAll(metricNamePrinter, await client.metricNames())
-      const nameOf = output.isNarrow ? await peerNames(client) : byId
-      output.printAll(metricPrinter(undefined, nameOf), await client.metrics(name))
+      const nameOf = await namesFor(client, output)
+      const metrics = await client.metrics(name)
+      if (output.isTable) metrics.sort((a, b) => compareNames(nameOf(a.peer), nameOf(b.peer)))
+      output.printAll(metricPrinter(undefined, nameOf), metrics)
     })
   }
 }

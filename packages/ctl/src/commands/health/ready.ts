@@ -2,11 +2,11 @@ import { CtlCommand } from '../../command.ts'
 import { requireExtended } from '../../connection/extended.ts'
 
 export class HealthReadyCommand extends CtlCommand {
-  static override summary = 'Check that the peer is ready'
+  static override summary = 'Check whether a peer is ready'
   static override description = `
-A peer is ready when its IPFS node is up and it has all changes that others made while it was
-down. Otherwise the exit status is 2, and the message has the reason. To wait for a peer that
-is starting:
+A peer is ready when its IPFS node is up and its pinset has caught up with
+the cluster. If the peer is not ready, the command prints the reason and
+exits with status 2. To wait for a peer to start:
 
   until ipfs-cluster-ctl health ready; do sleep 1; done
 `

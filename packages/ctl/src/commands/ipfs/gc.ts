@@ -3,10 +3,10 @@ import { localFlag } from '../../arguments/flags.ts'
 import { repoGcPrinter } from '../../output/health.ts'
 
 export class IpfsGcCommand extends CtlCommand {
-  static override summary = 'Collect garbage on the IPFS nodes'
+  static override summary = 'Run garbage collection on the IPFS nodes'
   static override description = `
-Removes blocks that are not pinned from the IPFS nodes of all peers, and lists them. With
---local only on the contacted peer.
+Deletes unpinned blocks from the IPFS node of every peer and lists the
+deleted blocks. With --local, the command affects only the contacted peer.
 `
   static override flags = { local: localFlag }
 

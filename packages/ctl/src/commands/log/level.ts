@@ -4,17 +4,18 @@ import { requireExtended } from '../../connection/extended.ts'
 import { logLevelPrinter } from '../../output/log.ts'
 
 export class LogLevelCommand extends CtlCommand {
-  static override summary = 'Show or change the log levels of the peer'
+  static override summary = 'Show or change the log levels of a peer'
   static override description = `
-Shows the log level of each component of the peer, or changes that of one component, until the
-peer stops. Levels are debug, info, warn and error; "all" stands for all components:
+Shows the log level of each component, or sets a new level until the peer
+restarts. The levels are debug, info, warn and error. Use the component name
+"all" to change every component. For example:
 
   ipfs-cluster-ctl log level crdt debug
 `
   static override usage = '[component] [level]'
   static override args = {
     component: arg({ description: 'component of the peer, or all' }),
-    level: arg({ description: 'new level; by default the current one is shown' })
+    level: arg({ description: 'new log level' })
   }
 
   async run(): Promise<number> {

@@ -4,8 +4,8 @@ import { requireExtended } from '../../connection/extended.ts'
 import { logLinePrinter } from '../../output/log.ts'
 
 export class LogTailCommand extends CtlCommand {
-  static override summary = 'Show the last lines of the log of the peer'
-  static override flags = { follow: bool({ char: 'f', summary: 'continue with new lines as they are written' }) }
+  static override summary = 'Show the most recent log lines of a peer'
+  static override flags = { follow: bool({ char: 'f', summary: 'keep printing new log lines' }) }
 
   async run(): Promise<number> {
     const { flags } = this.input(LogTailCommand)

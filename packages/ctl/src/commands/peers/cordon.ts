@@ -5,15 +5,16 @@ import { resolvePeer } from '../../arguments/peer-argument.ts'
 import { namesFor } from '../../peer-names.ts'
 
 export class PeersCordonCommand extends CtlCommand {
-  static override summary = 'Stop allocating pins to a peer'
+  static override summary = 'Stop allocating new pins to a peer'
   static override description = `
-The peer keeps its pins, and gets no new ones until "peers uncordon".
+A cordoned peer keeps its existing pins but is not chosen for new
+allocations. To undo this, run "peers uncordon".
 `
   static override usage = '<peer>'
   static override args = { peer: peerArg }
 
   async run(): Promise<number> {
-    const { args } = this.exactInput(PeersCordonCommand)
+    const { args } = this.input(PeersCordonCommand)
     return this.ask(async (client, output) => {
       const schedulingState = await client.peerCordon(await resolvePeer(client, args.peer))
       output.print(schedulingPrinter(await namesFor(client, output)), schedulingState)

@@ -1,4 +1,4 @@
-import { bool, duration } from '@ipfs-cluster/cli-kit'
+import { bool, duration, ExitError } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
 import { optionalPeerArg } from '../../arguments/flags.ts'
 import { schedulingPrinter } from '../../output/operator.ts'
@@ -6,23 +6,27 @@ import { resolvePeer } from '../../arguments/peer-argument.ts'
 import { namesFor } from '../../peer-names.ts'
 
 export class PeersMaintenanceCommand extends CtlCommand {
-  static override summary = 'Keep the pins of a peer while it is down'
+  static override summary = 'Prevent repinning while a peer is down for maintenance'
   static override description = `
-Puts a peer under maintenance: its pins are not allocated to others while it is down. Ends
-after the duration of --for, or with --end. Without a peer, lists all peers that are under
-maintenance, cordoned or drained.
+While a peer is under maintenance, you can stop it without causing the
+cluster to reallocate its pins. Set a duration with --for, or end the
+maintenance with --end.
+
+Without an argument, the command lists the peers that are under maintenance,
+cordoned or drained.
 `
   static override usage = '[peer]'
   static override flags = {
-    for: duration({ summary: 'duration, such as 2h; 0s: until it is ended' }),
+    for: duration({ summary: 'duration of the maintenance, such as 2h (0s for no limit)' }),
     end: bool({ summary: 'end the maintenance' })
   }
   static override args = { peer: optionalPeerArg }
 
   async run(): Promise<number> {
-    const { args, flags } = this.exactInput(PeersMaintenanceCommand)
+    const { args, flags, given } = this.input(PeersMaintenanceCommand)
     return this.ask(async (client, output) => {
       if (args.peer === undefined) {
+        if (given.size > 0) throw new ExitError('error : --for and --end require a peer')
         const schedulingStates = await client.schedulingStates()
         return output.printAll(schedulingPrinter(await namesFor(client, output)), schedulingStates)
       }

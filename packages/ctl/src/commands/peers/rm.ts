@@ -3,13 +3,14 @@ import { peerArg } from '../../arguments/flags.ts'
 import { resolvePeer } from '../../arguments/peer-argument.ts'
 
 export class PeersRmCommand extends CtlCommand {
-  static override summary = 'Remove a peer from a cluster with Raft'
+  static override summary = 'Remove a peer from a Raft cluster'
   static override description = `
-Removes a peer from a cluster with the Raft consensus. The peer then shuts down. The other
-peers should be up, or they keep the removed one in their lists.
+Removes a peer from a cluster that uses Raft consensus. The removed peer then
+shuts down. Make sure that the other peers are up, so that they all record
+the removal.
 
-With CRDT, the default consensus, there is no member list: move the pins of the peer with
-"peers drain", then stop its daemon.
+Clusters that use CRDT consensus, the default, have no fixed membership. To
+remove a peer from a CRDT cluster, run "peers drain" and then stop the peer.
 `
   static override usage = '<peer>'
   static override args = { peer: peerArg }

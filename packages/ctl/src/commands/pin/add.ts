@@ -33,33 +33,34 @@ const flags = {
   name: nameFlag,
   mode: string({
     default: 'recursive',
-    summary: 'recursive (the whole DAG) or direct (the root block alone)'
+    summary: 'pin mode: recursive (the entire DAG) or direct (only the root block)'
   }),
   'expire-in': expireInFlag,
   metadata: metadataFlag,
-  keep: bool({ summary: 'keep the options of an existing pin, except those that are given' }),
-  file: string({ char: 'f', summary: 'pin the CIDs in this file, one on each line; - for standard input' }),
+  keep: bool({ summary: 'if the pin exists, change only the options that you specify' }),
+  file: string({ char: 'f', summary: 'pin the CIDs in this file, one per line (- for standard input)' }),
   ...pinResultFlags
 }
 
 type Values = FlagValues<typeof flags>
 
 export class PinAddCommand extends CtlCommand {
-  static override summary = 'Pin an item in the cluster'
+  static override summary = 'Pin content in the cluster'
   static override description = `
-Adds a CID, or the CID of a path, to the pinset of the cluster. The peers that it is
-allocated to pin it on their IPFS nodes, and retry if that fails.
+Adds a CID or IPFS path to the pinset. The cluster allocates the pin to
+peers, which fetch the content and retry after failures. The command prints
+the status of the pin on each peer.
 
-Prints the status on each peer. --no-status prints the pin itself at once.
+Set the number of replicas with --replication-min and --replication-max. Use
+-1 to store a replica on every peer, or 0 for the cluster default. To prefer
+specific peers, list them in --allocations.
 
-The replication factors set the number of replicas: -1 is a copy on every peer, 0 the default
-of the cluster. Peers in --allocations are preferred to those that the cluster would choose.
+If the CID is already pinned, this command replaces all of its options,
+including its name, metadata and expiry. To change only the options that you
+specify, use --keep.
 
-If the item is pinned already, the given options replace all others, such as its name,
-metadata and expiry. With --keep the others stay, as with "pin set".
-
-Several CIDs are sent in one request, and their pins are printed one by one. For many, use a
-file with a CID on each line and --file. "pin add -" reads standard input.
+To pin many CIDs, pass them as arguments, or use --file with one CID per
+line. Use "pin add -" to read CIDs from standard input.
 `
   static override usage = '<CID|Path>...'
   static override strict = false
@@ -87,7 +88,9 @@ file with a CID on each line and --file. "pin add -" reads standard input.
 
   async #pinAll(argv: readonly string[], flags: Values, given: ReadonlySet<string>): Promise<number> {
     if (flags.wait) {
-      throw new ExitError('error : --wait needs a single item: use "status --filter error,queued,pinning" instead')
+      throw new ExitError(
+        'error : --wait supports only a single CID. Use "status --filter error,queued,pinning" instead'
+      )
     }
     const { linesOf } = await import('../../pin/lines.ts')
     const { changeMany } = await import('../../pin/many.ts')
@@ -113,7 +116,7 @@ file with a CID on each line and --file. "pin add -" reads standard input.
 
   #warnOfMode(mode: string): void {
     if (mode === 'recursive' || mode === 'direct') return
-    this.context.stderr.write(`warning: there is no pin mode ${JSON.stringify(mode)}: the pin is recursive\n`)
+    this.context.stderr.write(`warning: unknown pin mode ${JSON.stringify(mode)}. Using recursive mode.\n`)
   }
 }
 

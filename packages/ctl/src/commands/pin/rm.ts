@@ -6,21 +6,21 @@ import { readPath } from '../../arguments/parse.ts'
 import { areMany } from '../../pin/options.ts'
 
 const flags = {
-  file: string({ char: 'f', summary: 'unpin the CIDs in this file, one on each line; - for standard input' }),
+  file: string({ char: 'f', summary: 'unpin the CIDs in this file, one per line (- for standard input)' }),
   ...pinResultFlags
 }
 
 export class PinRmCommand extends CtlCommand {
-  static override summary = 'Unpin an item from the cluster'
+  static override summary = 'Unpin content from the cluster'
   static override description = `
-Removes a CID, or the CID of a path, from the pinset of the cluster. The peers that it is
-allocated to unpin it on their IPFS nodes, which may take a while, or fail.
+Removes a CID or IPFS path from the pinset. The peers then unpin the content
+from their IPFS nodes in the background. The command prints the status of the
+pin on each peer.
 
-Prints the status on each peer. --no-status prints the removed pin at once.
-
-Several CIDs are sent in one request, and the removed pins are printed one by one. For many,
-use a file with a CID on each line and --file. "pin rm -" reads standard input. If a pin
-cannot be removed, the command prints the reason, removes the others and exits with status 2.
+To unpin many CIDs, pass them as arguments, or use --file with one CID per
+line. Use "pin rm -" to read CIDs from standard input. If a pin cannot be
+removed, the command prints the reason, continues with the remaining pins,
+and exits with status 2.
 `
   static override usage = '<CID|Path>...'
   static override strict = false
@@ -30,7 +30,8 @@ cannot be removed, the command prints the reason, removes the others and exits w
   async run(): Promise<number> {
     const { args, argv, flags, given } = this.input(PinRmCommand)
     if (areMany(argv, flags.file)) {
-      if (flags.wait) throw new ExitError('error : --wait needs a single item: use "status --filter unpinning" instead')
+      if (flags.wait)
+        throw new ExitError('error : --wait supports only a single CID. Use "status --filter unpinning" instead')
       return this.#removeAll(argv, flags.file)
     }
     return this.ask(async (client, output) => {

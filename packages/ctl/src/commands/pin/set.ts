@@ -8,6 +8,7 @@ import { requireExtended } from '../../connection/extended.ts'
 import { nameFlag, replicationFlag, replicationMaxFlag, replicationMinFlag } from '../../arguments/flags.ts'
 import { pinPrinter } from '../../output/pin.ts'
 import { readCid } from '../../arguments/parse.ts'
+import { namesFor } from '../../peer-names.ts'
 import type { Line } from '../../pin/lines.ts'
 import { areMany, givenOptions } from '../../pin/options.ts'
 
@@ -18,26 +19,28 @@ const flags = {
   'replication-min': replicationMinFlag,
   'replication-max': replicationMaxFlag,
   name: nameFlag,
-  metadata: strings({ summary: 'key=value to set, or key- to remove; may be repeated' }),
+  metadata: strings({ summary: 'metadata to change. Use key=value to set a key, or key- to remove it (repeatable)' }),
   'expire-in': string({ summary: `duration until the pin expires, such as 48h, or ${NEVER}` }),
   all: bool({ summary: 'change all pins of the cluster' }),
   file: string({
     char: 'f',
-    summary: 'change the pins of the CIDs in this file, one on each line; - for standard input'
+    summary: 'change the pins of the CIDs in this file, one per line (- for standard input)'
   })
 }
 
 type Values = FlagValues<typeof flags>
 
 export class PinSetCommand extends CtlCommand {
-  static override summary = 'Change some options of pins'
+  static override summary = 'Change the options of existing pins'
   static override description = `
-Changes the given options and keeps all others: "pin set --all --rmin 2 --rmax 3" changes the
-number of replicas of all pins, but not their names. The allocations change only if there are
-too few replicas, or too many.
+Changes only the options that you specify, and prints the updated pins. A pin
+is reallocated only if it has too few or too many replicas. For example, to
+change the number of replicas of every pin:
 
-Prints the changed pins. If a pin cannot be changed, the command prints the reason, changes
-the others and exits with status 2.
+  ipfs-cluster-ctl pin set --all --rmin 2 --rmax 3
+
+If a pin cannot be changed, the command prints the reason, continues with the
+remaining pins, and exits with status 2.
 `
   static override usage = '<CID>...'
   static override strict = false
@@ -48,16 +51,19 @@ the others and exits with status 2.
     const { argv, flags, given } = this.input(PinSetCommand)
     const changes = readChanges(flags, given)
     if (Object.keys(changes).length === 0) {
-      throw new ExitError('error : nothing to change: give --rmin, --rmax, --name, --metadata or --expire-in')
+      throw new ExitError('error : nothing to change. Specify --rmin, --rmax, --name, --metadata or --expire-in')
     }
     const isMany = areMany(argv, flags.file)
     if (flags.all && (isMany || argv.length > 0)) throw new ExitError('error : --all cannot be combined with CIDs')
     const [cid] = argv
-    if (!flags.all && !isMany && cid === undefined) throw new ExitError('error : give the CIDs of the pins, or --all')
+    if (!flags.all && !isMany && cid === undefined) throw new ExitError('error : specify one or more CIDs, or --all')
     return this.ask(async (client, output) => {
       await requireExtended(client, 'change one option of a pin')
       if (!flags.all && !isMany && cid !== undefined) {
-        output.print(pinPrinter, await client.pinSet(readCid(cid, 'parsing cid'), changes))
+        output.print(
+          pinPrinter(await namesFor(client, output)),
+          await client.pinSet(readCid(cid, 'parsing cid'), changes)
+        )
         return 0
       }
       const { linesOf } = await import('../../pin/lines.ts')

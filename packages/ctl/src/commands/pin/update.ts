@@ -7,24 +7,26 @@ import { pinResultFlags, expireInFlag, nameFlag } from '../../arguments/flags.ts
 import { readCid, readExpiry, readPath } from '../../arguments/parse.ts'
 
 export class PinUpdateCommand extends CtlCommand {
-  static override summary = 'Pin a new item with the options of an existing pin'
+  static override summary = 'Pin a new CID with the options of an existing pin'
   static override description = `
-Pins a new item with all options of an existing pin, on the same peers. Their IPFS nodes
-update the pin, which is fast if both items have most blocks in common.
+Pins a new CID on the same peers and with the same options as an existing
+pin. This is fast if the old and new content share most of their blocks.
 
-The existing pin stays. With --unpin the peer removes it once the new one has its minimum of
-replicas, also after a restart. Pin the existing CID again, or unpin the new one, to cancel that.
+By default, the old pin is kept. With --unpin, the peer removes the old pin
+after the new pin reaches its minimum number of replicas. The pending removal
+survives a restart. To cancel the removal, pin the old CID again or unpin the
+new CID.
 `
   static override usage = '<existing-CID> <new-CID|Path>'
   static override flags = {
     name: nameFlag,
     'expire-in': expireInFlag,
-    unpin: bool({ summary: 'remove the existing pin once the new one has its replicas' }),
+    unpin: bool({ summary: 'remove the old pin after the new pin reaches its minimum number of replicas' }),
     ...pinResultFlags
   }
   static override args = {
     from: arg({ required: true, description: 'CID of the existing pin' }),
-    to: arg({ required: true, description: 'CID or path of the new item' })
+    to: arg({ required: true, description: 'CID or path of the new content' })
   }
 
   async run(): Promise<number> {

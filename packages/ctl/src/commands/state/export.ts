@@ -1,4 +1,4 @@
-import { ERRORS } from '@ipfs-cluster/api'
+import { ERRORS, escapeControls } from '@ipfs-cluster/api'
 import { string } from '@ipfs-cluster/cli-kit'
 import { ApiError } from '@ipfs-cluster/client'
 import { CtlCommand } from '../../command.ts'
@@ -8,12 +8,14 @@ import { writeAtomically } from '../../write-file.ts'
 export class StateExportCommand extends CtlCommand {
   static override summary = 'Export the pinset of a running peer'
   static override description = `
-Writes a snapshot of the pinset to standard output or to a file, with a pin in JSON on each
-line. The format is that of "ipfs-cluster-service state export", which needs a stopped peer.
-An incomplete file is removed.
+Writes a snapshot of the pinset to standard output or a file, with one JSON
+object per line. To restore the snapshot, use
+"ipfs-cluster-service state import". If the export fails, the incomplete file
+is removed.
 
-Damaged pins are left out and listed on standard error, and the exit status is 2. The file
-can still be imported.
+If some stored pins are corrupt, the command skips them, lists them on
+standard error, and exits with status 2. You can still import the resulting
+file.
 `
   static override flags = { file: string({ char: 'f', summary: 'write to this file' }) }
 
@@ -23,7 +25,7 @@ can still be imported.
       let status = 0
       const pins = withoutUnreadable(client.stateExport(), ({ message }) => {
         const hint = ERRORS.ERR_PIN_UNREADABLE.next
-        this.context.stderr.write(`error : some pins were left out: ${message}\nhint: ${hint}\n`)
+        this.context.stderr.write(`error : the export skipped some pins: ${escapeControls(message)}\nhint: ${hint}\n`)
         status = EXIT.refused
       })
       if (flags.file !== '') await writeAtomically(flags.file, pins)

@@ -1,4 +1,5 @@
 /** Formats numbers and times as the Go release does. */
+import type { Time } from '@ipfs-cluster/api'
 
 const UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB', 'EB']
 
@@ -63,4 +64,19 @@ export function humanTime(time: bigint, now: bigint): string {
   if (span?.form === 'now') return 'now'
   const text = span === undefined ? 'a long while' : span.form.replace('N', String(distance / span.unit))
   return `${text} ${past ? 'ago' : 'from now'}`
+}
+
+/** Like {@link humanSize}, for a number. */
+export function sizeOf(bytes: number): string {
+  return humanSize(BigInt(Math.round(bytes)))
+}
+
+/** A number with its noun: `1 pin`, `2 pins`. */
+export function countOf(count: number, noun: string = 'pin'): string {
+  return `${count} ${noun}${count === 1 ? '' : 's'}`
+}
+
+/** RFC 3339 without fractions of a second; empty for the zero time. */
+export function shortTime(time: Time): string {
+  return time.isZero ? '' : time.toString().replace(/\.\d+/, '')
 }

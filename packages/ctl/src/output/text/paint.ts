@@ -1,3 +1,4 @@
+import { isAnsiTerminal } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 
 /** Styles for text on a terminal. */
@@ -8,6 +9,9 @@ export interface Paint {
   strong(text: string): string
 }
 
+/** Name of a style. */
+export type Tone = keyof Paint
+
 const colored =
   (code: number) =>
   (text: string): string =>
@@ -17,8 +21,12 @@ const COLORS: Paint = { good: colored(32), bad: colored(31), busy: colored(33), 
 const same = (text: string): string => text
 export const PLAIN: Paint = { good: same, bad: same, busy: same, strong: same }
 
-/** Colours, if the output is a terminal and the user wants them (https://no-color.org). */
+/** Colors, if the output is a terminal and the user wants them (https://no-color.org). */
 export function paintFor({ stdout, env }: Io): Paint {
-  const isDisabled = (env.NO_COLOR ?? '') !== '' || env.TERM === 'dumb'
-  return !isDisabled && stdout.isTTY === true ? COLORS : PLAIN
+  return (env.NO_COLOR ?? '') === '' && isAnsiTerminal(stdout) ? COLORS : PLAIN
+}
+
+/** Applies an optional style. */
+export function painted(text: string, tone: Tone | undefined, paint: Paint): string {
+  return typeof tone === 'string' ? paint[tone](text) : text
 }
