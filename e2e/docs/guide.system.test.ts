@@ -35,7 +35,9 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
   'get-started/one-machine': { 'Start your own peer': () => machines.run('node1', `ln -s ${root}/node_modules .`) },
   'get-started/install': { 'Install the archives': () => machines.destroy('node1') },
   'how-to/add-a-peer': { 'Start the new peer': () => install('node4') },
-  'how-to/cluster-of-clusters': { 'Create the parent peers': () => deploy('node4', withOtherSecret) },
+  'how-to/cluster-of-clusters': {
+    'Create the parent peers': () => deploy('node4', (code) => withOtherSecret(code).replaceAll('=2 ', '=1 '))
+  },
   'how-to/collaborative-cluster': { 'Publish the configuration': () => machines.run('node1', 'nginx') },
   'how-to/cron': { 'Write the script': () => machines.run('node1', 'mkdir /srv/reports; date > /srv/reports/today') },
   'how-to/disaster-recovery': { 'Import the pinset': replaceAllMachines },

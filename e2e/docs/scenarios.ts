@@ -18,7 +18,7 @@ export const SCENARIOS: Readonly<Record<string, readonly string[]>> = {
   'command output': [DEPLOYMENT_GUIDE, ...howTo('cli-output')],
   peers: [
     DEPLOYMENT_GUIDE,
-    ...howTo('maintenance', 'add-a-peer', 'rebalance', 'remove-a-peer', 'replace-a-peer', 'upgrade', 'troubleshoot')
+    ...howTo('upgrade', 'maintenance', 'add-a-peer', 'rebalance', 'remove-a-peer', 'replace-a-peer', 'troubleshoot')
   ],
   backups: [DEPLOYMENT_GUIDE, ...howTo('backup', 'restore', 'disaster-recovery')],
   security: [

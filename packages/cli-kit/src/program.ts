@@ -23,7 +23,10 @@ export interface CommandClass<G extends FlagMap = FlagMap> {
   readonly args: ArgMap
   readonly hidden: boolean
   readonly strict: boolean
-  new (argv: string[], config: Config & { readonly context: CommandContext<G>; readonly isAddition: boolean }): Pick<Command, 'run'>
+  new (
+    argv: string[],
+    config: Config & { readonly context: CommandContext<G>; readonly isAddition: boolean }
+  ): Pick<Command, 'run'>
 }
 
 /** Names of a command or group. */
