@@ -1,6 +1,7 @@
 import { expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { bool, GoCommand, splitGlobals, string } from '../src/index.ts'
+import type { Program } from '../src/index.ts'
 
 class Add extends GoCommand {
   static override flags = { name: string(), force: bool() }
@@ -8,7 +9,7 @@ class Add extends GoCommand {
   async run(): Promise<void> {}
 }
 
-const program = {
+const program: Pick<Program, 'globals' | 'commands'> = {
   globals: { host: string({ char: 'l' }), force: bool(), debug: bool(), internal: bool({ hidden: true }) },
   commands: [{ name: 'pin', summary: '', commands: [{ name: 'add', load: async () => Add }] }]
 }

@@ -98,8 +98,13 @@ describe('details', () => {
     expect(render(30, block)).toEqual(['Problem:', '  the disk of this peer is', '  almost full'])
   })
 
-  it('end after 200 lines', () => {
-    expect(render(40, { details: [[['A'], 'word '.repeat(50_000)]] }).slice(200)).toEqual(['   …'])
+  it.each([
+    [40, 1000],
+    [40, 20_000],
+    [Infinity, 20_000]
+  ])('of width %d keep all of %i words', (width, count) => {
+    const lines = render(width, { details: [[['A'], '写真 '.repeat(count)]] })
+    expect(lines.join('').match(/写真/g)).toHaveLength(count)
   })
 })
 

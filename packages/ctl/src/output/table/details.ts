@@ -8,8 +8,8 @@ import type { Screen } from './cell.ts'
 /** With less space beside the labels, the paragraphs are printed below them. */
 const MIN_PARAGRAPH_WIDTH = 24
 
-/** Most lines of a cell. The time that cli-table3 takes grows with the square of their number. */
-const MAX_LINES = 200
+/** Most rows, and most characters of a cell, that cli-table3 gets (docs/upstream/cli-table3.md). */
+const MAX_SIZE = 1000
 
 const BORDERS =
   'top top-mid top-left top-right bottom bottom-mid bottom-left bottom-right left left-mid mid mid-mid right right-mid'
@@ -19,7 +19,7 @@ const BORDERLESS = {
   style: { 'padding-left': 0, 'padding-right': 0, head: [], border: [] }
 }
 
-/** Formats labeled paragraphs as a table with cells of several lines. */
+/** Formats labeled paragraphs as a table, or as an indented list if they do not fit. */
 export function formatDetails({ head, details }: Details, { width, paint }: Screen): string {
   const entries = details
     .map(([labels, ...texts]) => ({ labels: labels.map(escapeCell), texts: texts.filter(Boolean).map(escapeControls) }))
@@ -30,7 +30,12 @@ export function formatDetails({ head, details }: Details, { width, paint }: Scre
     Math.max(head?.[i]?.length ?? 0, ...entries.map(({ labels }) => widthOf(labels[i]?.text ?? '')))
   const space = first.labels.reduce((left, _, i) => left - columnWidth(i) - GAP.length, width)
   const colored = ({ text, tone }: RichCell): string => painted(text, tone, paint)
-  if (space < MIN_PARAGRAPH_WIDTH) {
+  // Each line is a row, because cli-table3 takes seconds for a cell of 100 lines.
+  const rows = entries.flatMap(({ labels, texts }) =>
+    texts.flatMap((text) => wrap(text, space)).map((line, i) => [...labels.map(i === 0 ? colored : () => ''), line])
+  )
+  const isHuge = rows.length > MAX_SIZE || rows.flat().some((cell) => cell.length > MAX_SIZE)
+  if (space < MIN_PARAGRAPH_WIDTH || isHuge) {
     const lines = entries.flatMap(({ labels, texts }) => [
       labels.map(colored).join(GAP),
       ...texts.flatMap((text) => wrapIndented(text, width))
@@ -38,16 +43,7 @@ export function formatDetails({ head, details }: Details, { width, paint }: Scre
     return `${lines.join('\n')}\n`
   }
   const table = new Table({ ...BORDERLESS, head: head?.map((title) => paint.strong(title)) ?? [] })
-  for (const { labels, texts } of entries) {
-    const lines = texts.flatMap((text) => wrap(text, space))
-    table.push([
-      ...labels.map(colored),
-      (lines.length > MAX_LINES ? [...lines.slice(0, MAX_LINES), '…'] : lines).join('\n')
-    ])
-  }
-  return `${table
-    .toString()
-    .split('\n')
-    .map((line) => line.trimEnd())
-    .join('\n')}\n`
+  table.push(...rows)
+  const padded = table.toString().split('\n')
+  return padded.map((line) => `${line.trimEnd()}\n`).join('')
 }
