@@ -113,7 +113,7 @@ export default {
   ],
   options: {
     doNotFollow: { path: 'node_modules' },
-    exclude: { path: '/dist/' },
+    exclude: { path: '/dist/|^scripts/site/' },
     tsPreCompilationDeps: true,
     skipAnalysisNotInRules: true,
     combinedDependencies: false,

@@ -116,7 +116,7 @@ export default defineConfig({
   jsPlugins: [{ name: 'eslint-js', specifier: 'oxlint-plugin-eslint' }],
   options: { typeAware: true, denyWarnings: true, reportUnusedDisableDirectives: 'error' },
   categories: { correctness: 'off' },
-  ignorePatterns: ['**/fixtures/**', 'packages/*/proto/**'],
+  ignorePatterns: ['**/fixtures/**', 'packages/*/proto/**', 'scripts/site/**'],
   rules: {
     ...Object.fromEntries(RULES.map((rule) => [rule, 'error'])),
     'typescript/consistent-type-imports': ['error', { fixStyle: 'separate-type-imports' }],

@@ -1,5 +1,5 @@
 /**
- * `npm run docs`: writes the generated pages, then checks the links in all pages and comments. With `--check`, reports
+ * `npm run docs`: writes the generated pages, then checks links, navigation and terminology. With `--check`, reports
  * outdated pages instead of writing them.
  */
 import { referencePage } from '@ipfs-cluster/cli-kit'
@@ -11,7 +11,9 @@ import { dirname, join } from 'node:path'
 import { configurationPage } from './lib/configuration-page.ts'
 import { endpointsPage } from './lib/endpoints-page.ts'
 import { errorsPage } from './lib/errors-page.ts'
-import { brokenLinks } from './lib/links.ts'
+import { brokenLinks } from './lib/docs/links.ts'
+import { retiredPhrases } from './lib/docs/retired-phrases.ts'
+import { HOME, unlistedPages } from './lib/docs/site.ts'
 import { metricsPage } from './lib/metrics-page.ts'
 import { performanceChart, performancePage } from './lib/performance-page.ts'
 import { root } from './lib/project.ts'
@@ -43,8 +45,13 @@ for (const [path, page] of Object.entries(PAGES)) {
     process.exitCode = 1
   }
 }
-for (const link of brokenLinks(root)) {
-  process.stderr.write(`${link} leads nowhere: name an existing file and heading\n`)
+const problems = [
+  ...brokenLinks(root).map((link) => `${link} is a broken link; point it to an existing file and heading`),
+  ...unlistedPages(root).map((page) => `${page} is missing from the navigation; list it in ${HOME}`),
+  ...retiredPhrases(root)
+]
+for (const problem of problems) {
+  process.stderr.write(`${problem}\n`)
   process.exitCode = 1
 }
 

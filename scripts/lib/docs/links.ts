@@ -1,5 +1,6 @@
 import { existsSync, globSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { lineAt, slugify, withoutCode } from './markdown.ts'
 
 /** Files whose links are checked. Fixtures are records of other programs. */
 const FILES = '**/*.{md,ts,tsx,mjs,sh,yaml,yml}'
@@ -42,7 +43,7 @@ export function brokenLinks(root: string): string[] {
           const [path = '', anchor] = link.split('#')
           return !leadsSomewhere(path === '' ? join(root, file) : join(from, decodeURI(path)), anchor)
         })
-        .map(({ link, index }) => `${file}:${text.slice(0, index).split('\n').length}: ${link}`)
+        .map(({ link, index }) => `${file}:${lineAt(text, index)}: ${link}`)
     })
 }
 
@@ -50,18 +51,10 @@ export function brokenLinks(root: string): string[] {
 function anchorsOf(page: string): ReadonlySet<string> {
   const anchors = new Set<string>()
   for (const [, heading = ''] of page.replaceAll(/^\s*```.*?^\s*```/gms, '').matchAll(/^#{1,6} (.+)$/gm)) {
-    const slug = heading
-      .toLowerCase()
-      .replaceAll(/[^\p{L}\p{M}\p{N}\p{Pc}\- ]/gu, '')
-      .replaceAll(' ', '-')
+    const slug = slugify(heading)
     let anchor = slug
     for (let copy = 1; anchors.has(anchor); copy++) anchor = `${slug}-${copy}`
     anchors.add(anchor)
   }
   return anchors
-}
-
-/** The page with its code blanked out, so that places in it stay the same. */
-function withoutCode(page: string): string {
-  return page.replaceAll(/^\s*```.*?^\s*```|`[^`\n]+`/gms, (code) => code.replaceAll(/[^\n]/g, ' '))
 }
