@@ -6,7 +6,7 @@ const MINUTE = 60_000
 /** MiB. */
 const MAX_MEMORY = 400
 
-needs('linux').it(
+needs('linux', 'curl').it(
   'a peer keeps working while 100 followers attack it for 10 minutes',
   async () => {
     const figures = await attackWithFollowers(100, 10 * MINUTE)

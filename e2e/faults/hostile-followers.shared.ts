@@ -8,6 +8,7 @@ import { BEHAVIORS, HostileFollower } from '../harness/hostile-follower.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
 import { ipfsPins, untilPinsetsMatch } from '../harness/pins.ts'
+import { runProgram } from '../harness/process.ts'
 import { until } from '../harness/until.ts'
 
 /** Milliseconds between two announcements of a follower: less than a ping lives. */
@@ -59,9 +60,8 @@ export async function attackWithFollowers(count: number, duration: number): Prom
     const path = join(victim.directory, 'file')
     const replication = files.size % 2 === 0 ? ['--rmin', '2', '--rmax', '3'] : []
     files.set(await addRandomFile(victim, path, ['--name', 'real', ...replication]), readFileSync(path))
-    const startedAt = performance.now()
-    const listed = await lines<ListedStatus>(victim, '/pins')
-    slowestListing = Math.max(slowestListing, performance.now() - startedAt)
+    const { listed, milliseconds } = await timedListing(victim)
+    slowestListing = Math.max(slowestListing, milliseconds)
     expect(new Set(listed.map(({ cid }) => cid))).toEqual(new Set(files.keys()))
     const [last] = await lines<ListedStatus>(victim, `/pins/${[...files.keys()].at(-1)}`)
     for (const { name, peer_map: peers } of [...listed, last!]) {
@@ -111,9 +111,21 @@ async function keepAttacking(follower: HostileFollower, isOversized: boolean, si
   }
 }
 
+/** Times `GET /pins` in another process, because the followers stall the event loop of this one. */
+async function timedListing(peer: Peer): Promise<{ listed: ListedStatus[]; milliseconds: number }> {
+  const args = ['--silent', '--fail', '--write-out', '%{stderr}%{time_total}', `${peer.rest}/pins`]
+  const { code, stdout, stderr } = await runProgram('curl', args)
+  expect(code).toBe(0)
+  return { listed: parseLines(stdout), milliseconds: 1000 * Number(stderr) }
+}
+
 async function lines<T>(peer: Peer, path: string, method = 'GET'): Promise<T[]> {
   const response = await fetch(peer.rest + path, { method })
   const text = await response.text()
   if (!response.ok) throw new Error(`${method} ${path}: ${response.status} ${text}`)
+  return parseLines(text)
+}
+
+function parseLines<T>(text: string): T[] {
   return text.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line) as T]))
 }

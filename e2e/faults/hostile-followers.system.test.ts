@@ -11,7 +11,7 @@ import { failingChecks } from '../harness/public-network.ts'
 import { until } from '../harness/until.ts'
 import { attackWithFollowers } from './hostile-followers.shared.ts'
 
-needs('linux').it('followers that lie, stall and drop blocks neither lose content nor forge statuses', async () => {
+needs('linux', 'curl').it('followers that lie, stall and drop blocks neither lose content nor forge statuses', async () => {
   expect((await attackWithFollowers(4, 0)).warnings).toBeGreaterThan(0)
 })
 
