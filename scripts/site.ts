@@ -1,7 +1,7 @@
 /**
  * `npm run site`: builds the documentation site into `dist/site` (docs/decisions/0053-documentation-site.md).
  *
- * - `--serve` then serves the site on localhost.
+ * - `--serve` then serves the site, and prints its URL.
  * - `--base PATH` sets the path under which the site is published. The default is `/`.
  * - `--source-url URL` sets the prefix for links to source files.
  */

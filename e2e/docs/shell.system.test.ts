@@ -42,7 +42,7 @@ const PREPARATIONS: readonly (readonly [RegExp, string])[] = [
 /** Replacements for placeholders, and for commands that run until they are interrupted. */
 const REPLACEMENTS: readonly (readonly [RegExp, string])[] = [
   [/bafy\w*\.\.\./g, '$CID'],
-  [/https:\/\/example\.org\/service\.json/g, '$URL'],
+  [/CONFIG_URL|https:\/\/example\.org\/service\.json/g, '$URL'],
   [/\/dns4\/cluster\.example\.org\S+/g, '/ip4/127.0.0.1/tcp/9094 --force-http'],
   [/^.*ipfs-cluster-(service daemon|follow \w+ run)[^&\n]*$/gm, 'run_until_ready $&'],
   // Exit codes 1 and 2 report problems, which depend on the machine.

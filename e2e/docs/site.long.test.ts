@@ -38,7 +38,9 @@ needs('chromium').describe('the documentation site', () => {
       [...html.matchAll(/ (?:href|src)="([^"]+)"/g)].map(([, to = '']) => new URL(to, ORIGIN + file.slice(SITE.length)))
     )
     const exists = (url: URL): boolean | undefined =>
-      url.hash === '' ? existsSync(fileOf(url)) : pages.get(fileOf(url))?.includes(`id="${decodeURI(url.hash.slice(1))}"`)
+      url.hash === ''
+        ? existsSync(fileOf(url))
+        : pages.get(fileOf(url))?.includes(`id="${decodeURI(url.hash.slice(1))}"`)
     expect(urls).not.toEqual([])
     expect(urls.filter((url) => url.origin === ORIGIN && !exists(url)).map(String)).toEqual([])
   })
@@ -49,7 +51,10 @@ needs('chromium').describe('the documentation site', () => {
     for (const [file, html] of withDiagrams) {
       await page.goto(file.slice(SITE.length))
       const count = html.split('class="diagram"').length - 1
-      await page.locator('.diagram > svg').nth(count - 1).waitFor()
+      await page
+        .locator('.diagram > svg')
+        .nth(count - 1)
+        .waitFor()
     }
   })
 

@@ -11,9 +11,12 @@ import { failingChecks } from '../harness/public-network.ts'
 import { until } from '../harness/until.ts'
 import { attackWithFollowers } from './hostile-followers.shared.ts'
 
-needs('linux', 'curl').it('followers that lie, stall and drop blocks neither lose content nor forge statuses', async () => {
-  expect((await attackWithFollowers(4, 0)).warnings).toBeGreaterThan(0)
-})
+needs('linux', 'curl').it(
+  'followers that lie, stall and drop blocks neither lose content nor forge statuses',
+  async () => {
+    expect((await attackWithFollowers(4, 0)).warnings).toBeGreaterThan(0)
+  }
+)
 
 it('a block that is stored through the IPFS proxy gets a trusted replica', async () => {
   await using cluster = new TestCluster()

@@ -72,7 +72,13 @@ test('derives the navigation from the home page, and reports unlisted pages', ()
   })
   const specs = { text: 'Specs', link: '/s/index.md', items: [{ text: 'Title of b', link: '/s/b.md' }] }
   expect(navigation(root)).toMatchObject([
-    { text: 'Guides', items: [{ text: 'a', link: '/a.md' }, { text: 'More', items: [specs] }] }
+    {
+      text: 'Guides',
+      items: [
+        { text: 'a', link: '/a.md' },
+        { text: 'More', items: [specs] }
+      ]
+    }
   ])
   expect(unlistedPages(root)).toEqual([PAGE])
 })

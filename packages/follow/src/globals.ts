@@ -8,9 +8,9 @@ export const PROGRAM = 'ipfs-cluster-follow'
 export const globals = {
   config: string({
     char: 'c',
-    helpValue: 'FOLDER',
+    helpValue: 'DIRECTORY',
     env: 'IPFS_CLUSTER_PATH',
-    summary: 'path to the followers configuration and data FOLDER (default: "$HOME/.ipfs-cluster-follow")'
+    summary: 'path to the configuration and data directory (default: "$HOME/.ipfs-cluster-follow")'
   }),
   /** Name of the cluster, which the program sets from the first argument. */
   cluster: string({ hidden: true })

@@ -8,9 +8,9 @@ export const PROGRAM = 'ipfs-cluster-service'
 export const globals = {
   config: string({
     char: 'c',
-    helpValue: 'FOLDER',
+    helpValue: 'DIRECTORY',
     env: 'IPFS_CLUSTER_PATH',
-    summary: 'path to the configuration and data FOLDER (default: "$HOME/.ipfs-cluster")'
+    summary: 'path to the configuration and data directory (default: "$HOME/.ipfs-cluster")'
   }),
   force: bool({ char: 'f', summary: 'ignored here (pass --force after the command instead)' }),
   debug: bool({ char: 'd', summary: 'enable debug logging for all components' }),
