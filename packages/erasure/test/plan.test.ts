@@ -68,7 +68,7 @@ describe('a code that the user has chosen', () => {
 
   it('may tolerate the loss of peers, and not that of a region', () => {
     expect(planRedundancy(code, sites([3, 3]))?.text).toMatch(
-      /any 2 peers may be lost, but not of an entire failure domain$/
+      /tolerates the loss of any 2 peers, but not of an entire failure domain$/
     )
     expect(planRedundancy(code, sites([3]))?.text).toMatch(/any peer may be lost$/)
   })

@@ -164,7 +164,7 @@ describe('planAdd', () => {
   it('selects a code by the number of peers and their tags', async () => {
     expect(await plan({}, 'none')).toBeUndefined()
     expect(await plan({}, 'standard')).toMatch(/^3 data and 2 parity shards, .*: tolerates the loss of any 2 peers$/)
-    expect(await plan(tags, 'standard')).toMatch(/any 2 peers may be lost, or any 1 of 3 failure domains$/)
+    expect(await plan(tags, 'standard')).toMatch(/tolerates the loss of any 2 peers, or any 1 of 3 failure domains$/)
   })
 
   it('throws if there are too few peers', async () => {

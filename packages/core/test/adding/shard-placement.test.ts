@@ -96,7 +96,7 @@ describe('added shards', () => {
 
   it('never exceed the tolerable loss in one region, whatever metrics the allocator uses', async () => {
     peersIn({ eu: 'abcde', us: 'fg', asia: 'hi' })
-    expect(await planned()).toMatch(/^4 data .* any 2 peers may be lost, or any 1 of 3 failure domains$/)
+    expect(await planned()).toMatch(/^4 data .* tolerates the loss of any 2 peers, or any 1 of 3 failure domains$/)
     for (const { shards, index } of await place(6)) {
       expect(shards).toEqual([expect.stringMatching(/[a-e]/), expect.stringMatching(/[a-e]/), ...'fghi'])
       expect(new Set(index).size).toBe(3)
@@ -105,7 +105,7 @@ describe('added shards', () => {
 
   it('survive the loss of a region of any size', async () => {
     peersIn({ eu: 'abc', us: 'de', asia: 'f' })
-    expect(await planned()).toMatch(/^3 data .* any 2 peers may be lost, or any 1 of 3 failure domains$/)
+    expect(await planned()).toMatch(/^3 data .* tolerates the loss of any 2 peers, or any 1 of 3 failure domains$/)
   })
 
   it('are not allocated to peers that are cordoned, drained or under maintenance', async () => {

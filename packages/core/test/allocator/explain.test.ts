@@ -61,8 +61,8 @@ describe('the reason of a verdict', () => {
     const existing = testPin(testCid(1), { allocations: [A, B] })
     const { peers } = await allocator.explain({ pin, existing })
     expect(peers.slice(0, 2).map((verdict) => verdictReason(verdict, verdict.peer === A))).toEqual([
-      'holds it already (freespace=0)',
-      'allocated already (freespace=10)'
+      'already has a replica (freespace=0)',
+      'already allocated (freespace=10)'
     ])
   })
 
@@ -82,7 +82,7 @@ describe('the reason of a verdict', () => {
 
   it('is a metric that no peer has, or that is named twice', async () => {
     const twice = metricsAllocator({ allocateBy: ['freespace', 'freespace'] })({ metrics })
-    expect(await explain({ pin }, twice)).toContain('A not chosen: allocate_by names freespace twice (freespace=0)')
+    expect(await explain({ pin }, twice)).toContain('A not chosen: allocate_by lists freespace twice (freespace=0)')
     const none = metricsAllocator({ allocateBy: ['none'] })({ metrics })
     expect(await explain({ pin }, none)).toContain('E not chosen: it has not published the metric none')
   })

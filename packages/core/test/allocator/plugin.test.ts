@@ -90,7 +90,7 @@ describe('an allocator plugin', () => {
     const reasons = new Set(results.map((each) => (each.status === 'rejected' ? String(each.reason) : 'fulfilled')))
     expect([...reasons]).toEqual(
       expect.arrayContaining([
-        expect.stringContaining('no answer within 0.001 s'),
+        expect.stringContaining('no response within 0.001 s'),
         expect.stringContaining('1000 calls are pending')
       ])
     )

@@ -30,13 +30,17 @@ describe('an informer plugin', () => {
   })
 
   it.each([
-    ['NaN', { weight: NaN }, 'weight of load, NaN'],
-    ['half a number', { weight: 0.5 }, 'weight of load, 0.5'],
-    ['a number beyond int64', { weight: 2n ** 63n }, 'weight of load, 9223372036854775808'],
+    ['NaN', { weight: NaN }, 'weight of load must be a 64-bit integer, but is NaN'],
+    ['half a number', { weight: 0.5 }, 'weight of load must be a 64-bit integer, but is 0.5'],
+    [
+      'a number beyond int64',
+      { weight: 2n ** 63n },
+      'weight of load must be a 64-bit integer, but is 9223372036854775808'
+    ],
     ['a number that is not exact', { weight: 2 ** 60 }, 'must be a 64-bit integer'],
     ['no text', { value: 1 }, 'the value of load must be a string'],
     ['a book', { value: 'x'.repeat(20_000) }, 'the value of load must be a string of at most 16384'],
-    ['no word', { partitionable: 'yes' }, 'partitionable of load'],
+    ['no word', { partitionable: 'yes' }, 'partitionable field of load'],
     ['no name', { name: '' }, 'no usable name'],
     ['the life of the peer', { name: 'ping' }, 'ping is reserved']
   ])('drops and logs %s', async (_, wrong, words) => {
@@ -81,7 +85,7 @@ describe('an informer plugin', () => {
   it('is not called again before it has returned', async () => {
     const answer = Promise.withResolvers<unknown[]>()
     const informer = withPlugin({ name: 'mine', ttl: 1000, read: () => answer.promise }, [], 1)
-    await expect(informer.read()).rejects.toThrow('./mine.mjs: no answer within 0.001 s')
+    await expect(informer.read()).rejects.toThrow('./mine.mjs: no response within 0.001 s')
     await expect(informer.read()).rejects.toThrow('the previous reading is still in progress')
     answer.resolve([])
     await answer.promise

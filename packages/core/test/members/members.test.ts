@@ -211,7 +211,7 @@ describe('a cluster with three members', () => {
       [OTHER_PEER]: 'pinned',
       [THIRD_PEER]: 'cluster_error'
     })
-    expect(info.peerMap[PEER]?.detail?.reason).toBe('held by other')
+    expect(info.peerMap[PEER]?.detail?.reason).toBe('pinned on other')
     expect(info.peerMap[THIRD_PEER]).toMatchObject({
       error: 'permission denied: the remote peer does not trust this peer',
       detail: {

@@ -24,7 +24,7 @@ function reasons(
 
 describe('the reason for "remote"', () => {
   it('names the peers that have the pin', () => {
-    expect(reasons({ a: 'remote', b: 'pinned', c: 'pinned', d: 'pinning' })['a']).toBe('held by b, c')
+    expect(reasons({ a: 'remote', b: 'pinned', c: 'pinned', d: 'pinning' })['a']).toBe('pinned on b, c')
   })
 
   it('names the allocated peers if none of them has the pin', () => {

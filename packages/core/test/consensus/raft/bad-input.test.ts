@@ -66,7 +66,9 @@ it('a truncated log of a Go peer prevents the start of a single peer, with advic
   await alone.raft.logPin(pin(1))
   await cluster.stop('a')
   await cutOff(alone)
-  await expect(cluster.restart(alone)).rejects.toThrow(/is damaged.* restore it from a backup, or remove .*raft\.db/)
+  await expect(cluster.restart(alone)).rejects.toThrow(
+    /is damaged.* restore the Raft data from a backup, or remove .*raft\.db/
+  )
   await rm(join(alone.directory, 'raft', 'raft.db'))
   const again = await cluster.restart(alone)
   expect(await again.names()).toBe('pin 1')
