@@ -34,7 +34,7 @@ it('invalid entries are replicated, but never treated as pins', async () => {
     expect(await state.countByCreation()).toBe(2)
   }
   expect(other.events.sort()).toEqual([`put ${good.toString()} good`, `put ${testCid(3).toString()} on top`])
-  const warnings = lines.filter((line) => line.includes('no pin'))
+  const warnings = lines.filter((line) => line.includes('invalid pinset entry'))
   expect(warnings.length).toBeLessThan(INVALID.length)
   expect(warnings.join('')).not.toMatch(/\p{Cc}/u)
 
