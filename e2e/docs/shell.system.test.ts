@@ -1,7 +1,7 @@
 /** Runs the shell examples, each on a simulated machine with its own files, processes and network. */
 import { dirname } from 'node:path'
 import { afterAll, afterEach, beforeAll, expect, it } from '@jest/globals'
-import { needs, pathOf } from '../../scripts/jest/needs.ts'
+import { needs } from '../../scripts/jest/needs.ts'
 import { root } from '../../scripts/lib/project.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { Namespace } from '../harness/namespace.ts'
@@ -34,8 +34,6 @@ const PREPARATIONS: readonly (readonly [RegExp, string])[] = [
     `ipfs-cluster-service --config template init
      URL=$GATEWAY/ipfs/$(ipfs-cluster-ctl add --quieter --wait template/service.json)`
   ],
-  [/^ipfs /m, 'ipfs init --profile=test; ipfs-cluster-ctl add --no-pin docs/hello.txt'],
-  [/backup\.tar/, 'head -c 2M /dev/urandom > backup.tar'],
   [/bafy\w*\.\.\.|cids\.txt/, 'CID=$(ipfs-cluster-ctl add -r -w --quieter photos); echo $CID > cids.txt']
 ]
 
@@ -49,7 +47,7 @@ const REPLACEMENTS: readonly (readonly [RegExp, string])[] = [
   [/health checks$/gm, '$& || [ $? -le 2 ]']
 ]
 
-needs('bash', 'curl', 'kubo').describe('shell examples', () => {
+needs('namespaces', 'bash', 'curl').describe('shell examples', () => {
   const resources = new AsyncDisposableStack()
   let shared: Namespace
   let cluster: TestCluster
@@ -83,7 +81,7 @@ needs('bash', 'curl', 'kubo').describe('shell examples', () => {
   })
 
   function openTerminal(namespace: Namespace): Terminal {
-    const tools = [dirname(process.execPath), dirname(pathOf('kubo'))]
+    const tools = [dirname(process.execPath)]
     const env = {
       PATH: [OUR_BINS, ...tools, process.env['PATH']].join(':'),
       GATEWAY: `http://127.0.0.1:${cluster.at(0).gatewayPort}`
