@@ -70,7 +70,7 @@ describe('a code that the user has chosen', () => {
     expect(planRedundancy(code, sites([3, 3]))?.text).toMatch(
       /tolerates the loss of any 2 peers, but not of an entire failure domain$/
     )
-    expect(planRedundancy(code, sites([3]))?.text).toMatch(/any peer may be lost$/)
+    expect(planRedundancy(code, sites([3]))?.text).toMatch(/tolerates the loss of any peer$/)
   })
 
   it('is rejected if it does not tolerate the loss of any peer', () => {
