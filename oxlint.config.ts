@@ -3,6 +3,7 @@ import { defineConfig } from 'oxlint'
 /** Words that we once coined, and the terms to use in identifiers instead. Add each word that a renaming removes. */
 const COINED_WORDS = {
   adopt: 'import',
+  anew: 'again',
   announcer: 'rebroadcaster',
   answerer: 'status source',
   asker: 'client',
@@ -21,6 +22,8 @@ const COINED_WORDS = {
   patient: 'low-priority',
   refill: 'requeue',
   remembered: 'cached',
+  resting: 'settled or idle',
+  rotten: 'corrupt',
   say: 'log or print',
   silence: 'idle or stall timeout',
   stranger: 'untrusted peer',
