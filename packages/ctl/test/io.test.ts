@@ -4,10 +4,10 @@ import { FdSink } from '../src/io.ts'
 afterEach(() => void jest.restoreAllMocks())
 
 it('output to a full pipe is retried after growing pauses, which start anew once the reader takes something', () => {
-  const room = [...Array<number>(10).fill(0), 2, 0, 3]
+  const capacities = [...Array<number>(10).fill(0), 2, 0, 3]
   const received: number[] = []
   const write = (_fd: number, bytes: Uint8Array, offset: number): number => {
-    const count = room.shift() ?? 0
+    const count = capacities.shift() ?? 0
     if (count === 0) throw Object.assign(new Error('the pipe is full'), { code: 'EAGAIN' })
     received.push(...bytes.subarray(offset, offset + count))
     return count

@@ -6,7 +6,7 @@ import type { Columns, Printer } from '../output/printer.ts'
 
 const HIDDEN = '(hidden)'
 
-const COLUMNS: Columns = { SETTING: 'id', ORIGIN: 'text', VALUE: 'text' }
+const COLUMNS: Columns = { SETTING: 'id', ORIGIN: 'optional-text', VALUE: 'text' }
 
 const settingPrinter: Printer<SettingInfo> = {
   json: SettingInfo.toJSON,
@@ -19,6 +19,8 @@ export class SettingsCommand extends CtlCommand {
 Lists each setting of the running peer with its value and origin. The origin
 is a line in service.json, an environment variable or the default. Secrets
 are hidden. To change a setting, edit service.json and restart the peer.
+
+If your terminal truncates the values or hides the origins, use "--enc wide".
 
 "settings set" is an alias for "config set". It saves a default for a global
 option of ipfs-cluster-ctl and does not change the peer.

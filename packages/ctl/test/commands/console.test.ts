@@ -16,9 +16,9 @@ describe('console', () => {
     expect(stderr).toContain('this peer runs the Go release')
   })
 
-  it('has none for an address that no browser can reach', async () => {
+  it('rejects an address that no browser can reach', async () => {
     const { status, stderr } = await run(['--host', '/unix/tmp/api.sock', 'console', '--print-only'])
     expect(status).toBe(1)
-    expect(stderr).toContain('a browser cannot reach this peer')
+    expect(stderr).toContain('a browser cannot connect')
   })
 })

@@ -18,13 +18,13 @@ afterAll(() => rmSync(directory, { recursive: true }))
 async function batchPeer(version = '1.1.6+ts.0.1.0'): Promise<CannedPeer> {
   const results = [
     { line: 1, pin: { cid: A } },
-    { line: 2, error: { code: 500, message: 'no room' } },
+    { line: 2, error: { code: 500, message: 'disk full' } },
     { line: 3, pin: { cid: C } }
   ]
   return cannedPeer((request) => {
     if (request === 'GET /version') return { document: { version } }
     if (request.includes('/batch')) return { stream: results }
-    return request.includes(B) ? { document: { code: 500, message: 'no room' }, status: 500 } : { document: { cid: A } }
+    return request.includes(B) ? { document: { code: 500, message: 'disk full' }, status: 500 } : { document: { cid: A } }
   })
 }
 
@@ -36,7 +36,7 @@ describe('pin add --file', () => {
     const outcome = await run(['--host', peer.host, 'pin', 'add', '--file', path, '--name', 'n', '-r', '2'])
     expect(outcome.status).toBe(2)
     expect(outcome.stdout.split('\n').map((line) => line.slice(0, A.length))).toEqual([A, C.slice(0, A.length), ''])
-    expect(outcome.stderr).toMatch(/^error : line 4: not a cid: .*\nerror : line 5: Qm.*: no room\n$/)
+    expect(outcome.stderr).toMatch(/^error : line 4: not a cid: .*\nerror : line 5: Qm.*: disk full\n$/)
     const sent = (peer.bodies[1] ?? '').trim().split('\n')
     expect(sent.map((line) => JSON.parse(line))).toEqual(
       [A, B, C].map((cid) => expect.objectContaining({ cid, name: 'n', replication_factor_max: 2 }))
@@ -49,14 +49,14 @@ describe('pin add --file', () => {
   ])('reads standard input for %s', async (word, more) => {
     await using peer = await batchPeer()
     const outcome = await run(['--host', peer.host, 'pin', 'add', word, ...more], {}, { stdin: `${A}\n${B}\n${C}\n` })
-    expect(outcome).toMatchObject({ status: 2, stderr: `error : line 2: ${B}: no room\n` })
+    expect(outcome).toMatchObject({ status: 2, stderr: `error : line 2: ${B}: disk full\n` })
   })
 
   it('sends single requests to a peer of the Go release', async () => {
     await using peer = await batchPeer('1.1.6')
     const lines = Array.from({ length: 40 }, (_, i) => (i === 7 ? B : A)).join('\n')
     const outcome = await run(['--host', peer.host, 'pin', 'add', '-'], {}, { stdin: lines })
-    expect(outcome).toMatchObject({ status: 2, stderr: `error : line 8: ${B}: no room\n` })
+    expect(outcome).toMatchObject({ status: 2, stderr: `error : line 8: ${B}: disk full\n` })
     expect(outcome.stdout.split('\n')).toHaveLength(40)
     expect(peer.requests.filter((request) => request.startsWith('POST /pins/ipfs/'))).toHaveLength(40)
   })

@@ -61,7 +61,7 @@ describe('a proxy', () => {
   it('must be an HTTP proxy; the error does not contain the password', async () => {
     const { status, stderr } = await run(['--host', UNUSED, 'version'], { HTTP_PROXY: 'socks5://me:secret@x:1' })
     expect(status).toBe(1)
-    expect(stderr).toMatch(/^error creating API client: cannot use the proxy socks5:\/\/REDACTED@x:1: /)
+    expect(stderr).toMatch(/^error creating API client: cannot use the proxy socks5:\/\/REDACTED@x:1\. /)
   })
 })
 

@@ -32,6 +32,7 @@ With --at-risk, the exit status is 2 if any pin is listed.
         output.print(codedItemPrinter, item)
         count++
       }
+      if (count === 0 && output.isTable) output.printAll(codedItemPrinter, [])
       return atRisk && count > 0 ? EXIT.refused : 0
     })
   }
