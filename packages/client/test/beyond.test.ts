@@ -223,7 +223,7 @@ describe('pages', () => {
     expect(urls).toEqual([
       '/allocations?filter=pin&limit=1&match=partial&meta-a+b=c%26d&name=x&order=newest',
       '/allocations?cursor=abc&filter=all&limit=100',
-      '/pins?replicas=reduced%2Cunavailable&filter=&limit=5&local=true'
+      '/pins?filter=&limit=5&local=true&replicas=reduced%2Cunavailable'
     ])
   })
 

@@ -58,7 +58,7 @@ describe('changes of a pin', () => {
   it('reset options to their default by null, and refuse fixed members', () => {
     expect(pinChangesFromJSON({ name: null, expire_at: null })).toEqual({ name: '', expireAt: Time.ZERO })
     expect(() => pinChangesFromJSON({ name: 'a', allocations: [PEER] })).toThrow(
-      '"allocations" cannot be changed; these can: replication_factor_min, '
+      '"allocations" cannot be changed. You can change: replication_factor_min, '
     )
     expect(() => pinChangesFromJSON({ name: 7 })).toThrow('name must be text, not a value of type number')
     expect(() => pinChangesFromJSON({ metadata: { a: 7 } })).toThrow('metadata.a must be text')

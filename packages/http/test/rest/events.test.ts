@@ -216,7 +216,7 @@ describe('the feed', () => {
     const feed = new EventFeed(new FakeCluster(), { maxSubscribers: 1 })
     const stream = feed.subscribe({ types: new Set(), signal, onTooSlow })
     await next(stream)
-    expect(() => feed.subscribe({ types: new Set(), signal, onTooSlow })).toThrow('1 subscribers already')
+    expect(() => feed.subscribe({ types: new Set(), signal, onTooSlow })).toThrow('limit of 1 event subscribers')
     await stream.return()
     feed.close()
   })

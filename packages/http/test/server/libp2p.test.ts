@@ -279,7 +279,7 @@ describe('a client', () => {
     const address = host.replace(/\/p2p\/.*/, `/p2p/${id}`)
     await expect(client(address).id()).rejects.toMatchObject({
       code: 'ERR_UNREACHABLE',
-      message: `Get "libp2p://${id}/id": failed to dial ${id} (${address}): the address belongs to a different peer`
+      message: `Get "libp2p://${id}/id": failed to dial ${id} (${address}): peer ID mismatch`
     })
   })
 
