@@ -8,7 +8,7 @@ import { contentReply } from '../content.ts'
 import type { ContentForm } from '../content.ts'
 import type { HttpRequest } from '../../routing/request.ts'
 import { cidParameter } from '../parameters.ts'
-import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
+import { clusterRoute, FAILED } from '../route.ts'
 import * as schemas from '../openapi/schemas.ts'
 
 /** Path below an IPNS or DNSLink name. */
