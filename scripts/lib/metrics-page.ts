@@ -69,7 +69,8 @@ function familyText(name: string, { type, labels = [], help, consensus }: Family
 function alertText({ alert, annotations: { summary, action }, for: duration, labels }: AlertRule): string {
   const meaning = plain(summary).replace(/^./, (first) => first.toUpperCase())
   const delay = duration === undefined ? 'immediately' : `after ${duration}`
-  return `### ${alert}\n\n${meaning}.\n\n- Severity: ${labels.severity}\n- Fires: ${delay}\n- Action: ${action}\n`
+  const link = `See the [runbook](../how-to/runbook.md#${alert.toLowerCase()}).`
+  return `### ${alert}\n\n${meaning}.\n\n- Severity: ${labels.severity}\n- Fires: ${delay}\n- Action: ${action} ${link}\n`
 }
 
 /** Replaces the templates of a summary: `{{ $labels.instance }}` by "a peer", values by "N". */
