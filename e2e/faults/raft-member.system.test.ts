@@ -36,8 +36,8 @@ it('a Raft member with the log of another cluster is reported by all members unt
   }
   for (const peer of peers) {
     await until(async () => {
-      const { consensus = '', majority = '' } = await failingChecks(peer)
-      return consensus.includes('peer2') && majority.includes('if one more peer fails')
+      const { consensus = '', quorum = '' } = await failingChecks(peer)
+      return consensus.includes('peer2') && quorum.includes('if one more peer fails')
     })
   }
 
@@ -46,8 +46,8 @@ it('a Raft member with the log of another cluster is reported by all members unt
   await cluster.add(OUR_BINS, { init: ['--consensus', 'raft'] })
   await untilPinsetsMatch([cluster.at(0), cluster.at(3)], cids, 60_000)
   await until(async () => {
-    const { consensus, majority } = await failingChecks(cluster.at(1))
-    return consensus === undefined && majority === undefined
+    const { consensus, quorum } = await failingChecks(cluster.at(1))
+    return consensus === undefined && quorum === undefined
   })
 })
 

@@ -122,7 +122,7 @@ describe('the datastore of a Go peer', () => {
     const { theirs } = await place('pebble-24-minlz-refuse')
     const { location, missing } = await prepare('pebble')
     expect(missing).toMatchObject({ code: 'ERR_DATASTORE_UNREADABLE' })
-    expect(missing?.message).toContain(`${theirs}: 000014.sst: a block compressed with MinLZ`)
+    expect(missing?.message).toContain(`${theirs}: 000014.sst: unsupported: a block compressed with MinLZ`)
     expect(missing?.message).toContain(
       `-c ${directory.path} state export -f ${directory.path}/pinset.json" with the Go release`
     )
@@ -218,7 +218,7 @@ describe('the datastore of a new peer', () => {
     expect(log.messages[0]).toMatch(
       `${theirs} is not used: the configuration selects a different datastore, which is empty`
     )
-    expect(log.messages[0]).toContain('write "datastore": {"pebble": {}}')
+    expect(log.messages[0]).toContain('set "datastore": {"pebble": {}}')
   })
 
   it('is LevelDB in place of another engine, and service.json is updated', async () => {

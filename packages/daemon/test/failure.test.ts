@@ -16,7 +16,7 @@ needs('linux').describe('the advice for an address in use', () => {
     await once(server, 'listening')
     const { port } = server.address() as AddressInfo
     expect(adviceFor(new ClusterError('ERR_LISTEN', message(port)))).toMatch(
-      new RegExp(`^process ${process.pid} \\(.*\\) is using the port\\. Stop the program`)
+      new RegExp(`^process ${process.pid} \\(.*\\) is using the port\\. Stop the process`)
     )
     server.close()
   })

@@ -89,7 +89,7 @@ describe('the process of the embedded IPFS node', () => {
   it('is restarted when it ends, with a growing delay', async () => {
     const node = await nodeProcess(NODE, ['7'])
     await node.start()
-    await log.logged(/ended \(status 7\); restarting it in \d+ ms$/, 4)
+    await log.logged(/exited \(status 7\); restarting it in \d+ ms$/, 4)
     await node.stop()
   })
 
@@ -98,7 +98,7 @@ describe('the process of the embedded IPFS node', () => {
     await node.start()
     await log.logged(/listening/)
     process.kill(node.pid!, 'SIGKILL')
-    await log.logged(/ended \(SIGKILL\)/)
+    await log.logged(/exited \(SIGKILL\)/)
     await log.logged(/listening/, 2)
     await node.stop()
   })

@@ -264,7 +264,7 @@ describe('doctor', () => {
     })
     expect(await doctor.exited).toBe(0)
     expect(doctor.stdout).toContain(`${directory}; the peer is running`)
-    expect(doctor.stdout).toContain(`the REST API listens at /ip4/127.0.0.1/tcp/${address.port}`)
+    expect(doctor.stdout).toContain(`the REST API is listening at /ip4/127.0.0.1/tcp/${address.port}`)
     expect((await fetch(`${address.origin}/id`)).status).toBe(200)
     expect(await daemon.end('SIGTERM')).toBe(0)
   })

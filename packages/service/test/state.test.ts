@@ -124,15 +124,15 @@ describe('state import', () => {
     ['is cut off in the middle', (text: string) => text.slice(0, -40), 3, 'is incomplete'],
     ['has something else in between', (text: string) => text.replace('\n', '\nnope\n'), 2, 'unexpected "n"'],
     ['has a pin without a CID', (text: string) => `${text}\n\n{"name": "x"}`, 6, 'it has no cid'],
-    ['has a peer that is none', (text: string) => text.replace('12D3KooWRN8', 'QQQ'), 2, 'allocations'],
-    ['has a comma too much', (text: string) => text.replace('"type": "pin",', '"type": "pin",,'), 1, 'JSON']
+    ['has an invalid peer ID', (text: string) => text.replace('12D3KooWRN8', 'QQQ'), 2, 'allocations'],
+    ['has an extra comma', (text: string) => text.replace('"type": "pin",', '"type": "pin",,'), 1, 'JSON']
   ])('changes nothing and names the line when the file %s', async (_what, damage, line, reason) => {
     const before = await run('-c', directory(), 'state', 'export')
     const text = damage(await readFile(join(root, 'fix', 'pins.json'), 'utf8'))
     const failed = await runWith(text, '-c', directory(), 'state', 'import', '-f')
     expect(failed.status).toBe(1)
     expect(failed.stderr).toMatch(new RegExp(`error importing state: line ${line}\\b.*${reason}`))
-    expect(failed.stderr).toContain('; nothing was changed.')
+    expect(failed.stderr).toContain('Nothing was changed.')
     expect((await run('-c', directory(), 'state', 'export')).stdout).toBe(before.stdout)
   })
 

@@ -81,7 +81,7 @@ describe('trust', () => {
 
   it('refuses remote configurations, and those without trusted peers', async () => {
     await runHere(['-c', directory, 'init', '-f', '--consensus', 'raft'], { HOME: root })
-    expect(await trust([OTHER])).toMatchObject({ status: 1, stderr: expect.stringContaining('crdt') })
+    expect(await trust([OTHER])).toMatchObject({ status: 1, stderr: expect.stringContaining('CRDT') })
     await writeFile(file, '{"source": "http://127.0.0.1:1/service.json"}')
     expect((await trust([OTHER])).status).toBe(1)
     expect(await readFile(file, 'utf8')).toContain('"source"')

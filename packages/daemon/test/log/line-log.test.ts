@@ -97,8 +97,8 @@ describe('the levels of a running peer', () => {
   })
 
   it.each([
-    [{ raft: 'debug', nothing: 'info' }, 'unknown component "nothing": there are all, crdt, raft'],
-    [{ raft: 'debug', crdt: 'loud' }, 'unknown log level "loud": there are debug, info, warn, error'],
+    [{ raft: 'debug', nothing: 'info' }, 'unknown component "nothing": use one of all, crdt, raft'],
+    [{ raft: 'debug', crdt: 'loud' }, 'unknown log level "loud": use one of debug, info, warn, error'],
     [{ crdt: null }, 'unknown log level "null"'],
     [{ crdt: { toString: 1 } }, 'unknown log level']
   ])('stay as they are if one is unknown: %j', (levels, message) => {

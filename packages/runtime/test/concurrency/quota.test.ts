@@ -27,7 +27,7 @@ describe('Quota', () => {
     const { take, evicted, lines } = quotaOf()
     for (let i = 0; i < 6; i++) take('a')
     expect(evicted).toEqual(['a', 'a', 'a'])
-    expect(lines).toEqual([expect.stringContaining('too many calls: limiting a, at 3 per untrusted peer')])
+    expect(lines).toEqual([expect.stringContaining('too many calls: limiting a (the limit is 3 per untrusted peer)')])
   })
 
   it('exempts trusted peers, also those that got their lease earlier', () => {

@@ -151,7 +151,7 @@ describe('rejected are', () => {
   it('a CARv2 that was not finalized', async () => {
     const car = asVersion2(await carOf(BLOCKS))
     car.fill(0, 35, 43)
-    expect(await refusal(car)).toMatch(/not finished/)
+    expect(await refusal(car)).toMatch(/not finalized/)
   })
 
   it('a CARv2 whose data is shorter than its header says, even if it ends after a block', async () => {
