@@ -1,7 +1,5 @@
 import { afterAll, beforeAll } from '@jest/globals'
 import { TestCluster } from '../harness/cluster.ts'
-import type { MockIpfs } from '../harness/mock-ipfs.ts'
-import { startMockIpfs } from '../harness/mock-ipfs.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
 import { freePorts } from '../harness/ports.ts'
@@ -24,36 +22,18 @@ export const GO_FAMILIES: Readonly<Record<string, string>> = {
 }
 
 /** Starts three peers that serve metrics before the tests of the enclosing block, and stops them afterwards. */
-export function useMonitoredCluster(): { cluster: TestCluster; nodes: readonly MockIpfs[] } {
+export function useMonitoredCluster(): { cluster: TestCluster } {
   const cluster = new TestCluster({
-    env: {
-      CLUSTER_METRICS_ENABLESTATS: 'true',
-      CLUSTER_DISABLEREPINNING: 'false',
-      CLUSTER_REPAIR_AFTER: '5s',
-      CLUSTER_IPFSHTTP_PINTIMEOUT: '1s'
-    }
+    env: { CLUSTER_METRICS_ENABLESTATS: 'true', CLUSTER_DISABLEREPINNING: 'false', CLUSTER_REPAIR_AFTER: '5s' }
   })
-  const nodes: MockIpfs[] = []
   beforeAll(async () => {
     for (const port of await freePorts(3)) {
-      const node = await startMockIpfs()
-      nodes.push(node)
-      await cluster.make(OUR_BINS, {
-        ipfsPort: node.port,
-        env: {
-          CLUSTER_METRICS_PROMETHEUSENDPOINT: `/ip4/127.0.0.1/tcp/${port}`,
-          // So that its queue is long for a while.
-          ...(nodes.length === 2 && { CLUSTER_STATELESS_CONCURRENTPINS: '1' })
-        }
-      })
+      await cluster.make(OUR_BINS, { env: { CLUSTER_METRICS_PROMETHEUSENDPOINT: `/ip4/127.0.0.1/tcp/${port}` } })
     }
     await cluster.joinAll(cluster.peers)
   })
-  afterAll(async () => {
-    await cluster[Symbol.asyncDispose]()
-    await Promise.all(nodes.map(async (node) => node.stop()))
-  })
-  return { cluster, nodes }
+  afterAll(() => cluster[Symbol.asyncDispose]())
+  return { cluster }
 }
 
 export async function scrape(peer: Peer): Promise<string> {

@@ -17,7 +17,7 @@ export function metricsUrl({ env }: Pick<Peer, 'env'>): string {
   return `http://${host}:${port}/metrics`
 }
 
-/** A Prometheus that scrapes peers twice a second. */
+/** A Prometheus that scrapes peers. */
 export class Prometheus implements AsyncDisposable {
   readonly #url: string
   readonly #directory: ReturnType<typeof temporaryDirectory>
@@ -29,8 +29,11 @@ export class Prometheus implements AsyncDisposable {
     this.#program = program
   }
 
-  /** @param peers - by their value of the label `instance` */
-  static async start(peers: Readonly<Record<string, Pick<Peer, 'env'>>>): Promise<Prometheus> {
+  /**
+   * @param peers - by their value of the label `instance`
+   * @param intervalMs - time between scrapes, which is also the timeout of a scrape
+   */
+  static async start(peers: Readonly<Record<string, Pick<Peer, 'env'>>>, intervalMs = 500): Promise<Prometheus> {
     const directory = temporaryDirectory()
     const [port = 0] = await freePorts(1)
     const targets = Object.entries(peers).map(([instance, peer]) => ({
@@ -38,7 +41,7 @@ export class Prometheus implements AsyncDisposable {
       labels: { instance }
     }))
     const config = {
-      global: { scrape_interval: '500ms', scrape_timeout: '500ms' },
+      global: { scrape_interval: `${intervalMs}ms`, scrape_timeout: `${intervalMs}ms` },
       scrape_configs: [{ job_name: 'ipfs-cluster', static_configs: targets }]
     }
     // YAML includes JSON.
