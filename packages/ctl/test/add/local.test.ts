@@ -73,7 +73,9 @@ describe('localEntries', () => {
     } catch {
       return // Some file systems do not allow such names.
     }
-    await expect(walk(other)).rejects.toThrow(/^lstat .*caf\uFFFD: no such file or directory\. The file name is not valid UTF-8/)
+    await expect(walk(other)).rejects.toThrow(
+      /^lstat .*caf\uFFFD: no such file or directory\. The file name is not valid UTF-8/
+    )
   })
 
   it('includes hidden files with the option, or if they are named', async () => {

@@ -24,7 +24,9 @@ async function batchPeer(version = '1.1.6+ts.0.1.0'): Promise<CannedPeer> {
   return cannedPeer((request) => {
     if (request === 'GET /version') return { document: { version } }
     if (request.includes('/batch')) return { stream: results }
-    return request.includes(B) ? { document: { code: 500, message: 'disk full' }, status: 500 } : { document: { cid: A } }
+    return request.includes(B)
+      ? { document: { code: 500, message: 'disk full' }, status: 500 }
+      : { document: { cid: A } }
   })
 }
 
