@@ -7,10 +7,10 @@ const MAX_NAMED = 10
  * Instructions for making a peer trust others, worded as the end of a sentence.
  *
  * @param peer - name of the peer that has to trust them
- * @param quorum - `Consensus.quorum`. Only Raft has one, and Raft trusts its members instead of `trusted_peers`.
+ * @param isRaft - true under Raft, which trusts its members instead of `trusted_peers`.
  */
-export function trustAdvice(peer: string, others: readonly PeerId[], quorum?: number): string {
-  if (quorum !== undefined) return `check the log of ${peer} for a diverged Raft log or a revoked peer`
+export function trustAdvice(peer: string, others: readonly PeerId[], isRaft: boolean): string {
+  if (isRaft) return `check the log of ${peer} for a diverged Raft log or a revoked peer`
   const command = `ipfs-cluster-service trust ${others.slice(0, MAX_NAMED).join(' ')}`
   return `on ${peer} run "${command}" (with the Go release, edit trusted_peers and restart the peer)`
 }

@@ -111,7 +111,9 @@ const trust: Check = {
       return `${nameOf(peer)} does not trust ${namesOf(others)}`
     })
     if (distrusting.length === 0) return undefined
-    const advice = distrusting.slice(0, MAX_SENTENCES).map((peer) => trustAdvice(nameOf(peer), peer.distrusts, quorum))
+    const advice = distrusting
+      .slice(0, MAX_SENTENCES)
+      .map((peer) => trustAdvice(nameOf(peer), peer.distrusts, quorum !== undefined))
     return { state: 'warning', text: sentences.join('; '), advice: advice.join('; '), peers: idsOf(distrusting) }
   }
 }

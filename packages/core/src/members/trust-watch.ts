@@ -121,14 +121,14 @@ export class TrustWatch implements Startable {
     if (distrusted.length > 0) {
       log.warn(
         `this peer does not trust ${distrusted.map(label).join(', ')}, so it ignores their changes. ` +
-          `If this is unintended, ${trustAdvice('this peer', distrusted, consensus.quorum)}`
+          `If this is unintended, ${trustAdvice('this peer', distrusted, consensus.quorum !== undefined)}`
       )
     }
     const refusing = takeUnreported(this.#reported.refusing, this.refusing)
     if (refusing.length > 0) {
       log.warn(
         `this peer is not trusted by ${refusing.map(label).join(', ')}: changes made here may not reach them, and they do ` +
-          `not report their pins. To fix that, ${trustAdvice('each of them', [peerId], consensus.quorum)}`
+          `not report their pins. To fix that, ${trustAdvice('each of them', [peerId], consensus.quorum !== undefined)}`
       )
     }
   }

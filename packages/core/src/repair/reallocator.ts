@@ -418,7 +418,7 @@ export class Reallocator {
     return [...this.#refusing].map(
       (peer) =>
         `${label(peer)} does not trust this peer, so it does not report which pins it has. ` +
-        `To fix that, ${trustAdvice('that peer', [peerId], this.#components.consensus.quorum)}`
+        `To fix that, ${trustAdvice('that peer', [peerId], this.#components.consensus.quorum !== undefined)}`
     )
   }
 

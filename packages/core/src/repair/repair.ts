@@ -331,7 +331,7 @@ export class Repair implements ClusterRepair {
       if (!holders.has(id) || distrusted.length === 0) continue
       reasons.push(
         `${label(id)} does not trust ${distrusted.map(label).join(', ')}, so it does not report its pins to them. ` +
-          `To fix that, ${trustAdvice('that peer', distrusted, this.#components.consensus.quorum)}`
+          `To fix that, ${trustAdvice('that peer', distrusted, this.#components.consensus.quorum !== undefined)}`
       )
     }
     return reasons.sort()

@@ -53,7 +53,7 @@ class StatusExplainer {
     const fact = `the pin is in the pinset on ${this.#names(others)}, but not on this peer`
     const distrusted = others.filter((other) => this.#ids.get(peer)?.distrusts?.includes(other))
     if (distrusted.length === 0) return `${fact}: the change may not have arrived yet`
-    const advice = trustAdvice(this.#name(peer), distrusted, this.#quorum)
+    const advice = trustAdvice(this.#name(peer), distrusted, this.#quorum !== undefined)
     return `${fact}, which does not trust ${this.#names(distrusted)}. To fix that, ${advice}`
   }
 

@@ -366,7 +366,7 @@ export class Statuses {
   #refusal(pin: Pin, peer: PeerId): PinInfo {
     const info = this.#assumed(pin, peer, 'cluster_error', Time.now())
     const { peerId, metrics } = this.#components
-    const advice = trustAdvice(info.peername || peer, [peerId], this.#components.consensus.quorum)
+    const advice = trustAdvice(info.peername || peer, [peerId], this.#components.consensus.quorum !== undefined)
     const reason =
       `the peer does not trust ${pingOf(metrics, peerId).peername || peerId}, so it does not report its ` +
       `pin status and may ignore changes from that peer. To fix that, ${advice}`

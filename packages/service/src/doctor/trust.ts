@@ -26,13 +26,14 @@ export function trustFindings({ loaded, self, known, ids, refusing }: TrustSourc
     const name = names.get(peer) ?? ''
     return name === '' ? peer : `${plainLine(name)} (${peer})`
   }
+  const isRaft = loaded.config.consensus.crdt === undefined
+  const advice = (peer: string, others: readonly PeerId[]): string =>
+    `${isRaft ? 'To find the cause' : 'This is expected for followers. Otherwise'}, ${trustAdvice(peer, others, isRaft)}.`
   const findings: Finding[] = []
   const distrusted = self?.distrusts ?? untrustedBy(loaded, known)
   if (distrusted.length > 0) {
     const message = `this peer does not trust ${distrusted.map(label).join(', ')} (changes from untrusted peers are ignored)`
-    findings.push(
-      warn('trust', message, `This is expected for followers. Otherwise, ${trustAdvice('this peer', distrusted)}.`)
-    )
+    findings.push(warn('trust', message, advice('this peer', distrusted)))
   }
   for (const id of ids) {
     const others = (id.distrusts ?? []).filter((peer) => peer !== own && names.has(peer))
@@ -41,9 +42,7 @@ export function trustFindings({ loaded, self, known, ids, refusing }: TrustSourc
     if (untrusted.length === 0) continue
     const whom = untrusted.map((peer) => (peer === own ? 'this peer' : label(peer))).join(', ')
     const message = `${label(id.id)} does not trust ${whom} (changes from untrusted peers are ignored)`
-    findings.push(
-      warn('trust', message, `This is expected for followers. Otherwise, ${trustAdvice('that peer', untrusted)}.`)
-    )
+    findings.push(warn('trust', message, advice('that peer', untrusted)))
   }
   if (findings.length > 0 || ids.length === 0) return findings
   return [ok('trust', 'no trust problems found among the reachable peers')]
