@@ -6,6 +6,9 @@ import { root } from '../../scripts/lib/project.ts'
 
 const LANGUAGES = ['ts', 'js', 'sh', 'json', 'yaml'] as const
 
+/** Languages of diagrams and schemas, which are not examples. */
+const NOT_EXECUTABLE = new Set(['mermaid', 'proto'])
+
 /** Language of an example. Each one has a check in `check.test.ts`. */
 export type Language = (typeof LANGUAGES)[number]
 
@@ -95,7 +98,7 @@ export function parseExamples(page: string, text: string): Example[] {
   return tokens.flatMap(({ type, info, content, map }, index) => {
     const isBlock = type === 'fence' || type === 'code_block' || (type === 'html_block' && content.includes('<pre'))
     const isText = info === 'text' && (COMMAND_REFERENCE.test(page) || !CODE.some((line) => line.test(content)))
-    if (!isBlock || isText || info === 'mermaid') return []
+    if (!isBlock || isText || NOT_EXECUTABLE.has(info)) return []
     const line = (map?.[0] ?? 0) + 1
     const place = `${page}:${line}`
     const language = LANGUAGES.find((known) => known === info)
