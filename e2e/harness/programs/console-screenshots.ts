@@ -91,7 +91,7 @@ async function save(name: string): Promise<void> {
   writeFileSync(join(DIRECTORY, `${name}.webp`), Buffer.from(webp, 'base64'))
 }
 
-/** Takes three screenshots of a screen: light, dark, and on a phone. */
+/** Takes a screenshot of a screen. The overview is also taken in the dark theme and on a phone. */
 async function take(name: string, open: () => Promise<void>): Promise<void> {
   if (wanted.length > 0 && !wanted.includes(name)) return
   await page.setViewportSize(DESKTOP)
@@ -100,12 +100,13 @@ async function take(name: string, open: () => Promise<void>): Promise<void> {
   const messages = page.getByRole('status').getByRole('button', { name: 'Close' })
   while ((await messages.count()) > 0) await messages.first().click()
   await page.mouse.move(DESKTOP.width - 1, DESKTOP.height - 1)
-  for (const colorScheme of ['light', 'dark'] as const) {
-    await page.emulateMedia({ colorScheme })
-    await save(`${name}-${colorScheme}`)
+  await save(`${name}-light`)
+  if (name === 'overview') {
+    await page.emulateMedia({ colorScheme: 'dark' })
+    await save(`${name}-dark`)
+    await page.emulateMedia({ colorScheme: 'light' })
+    await page.setViewportSize(PHONE)
+    await save(`${name}-phone`)
   }
-  await page.emulateMedia({ colorScheme: 'light' })
-  await page.setViewportSize(PHONE)
-  await save(`${name}-phone`)
   process.stdout.write(`${name}\n`)
 }

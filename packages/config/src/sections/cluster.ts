@@ -123,9 +123,7 @@ export const clusterSection = section({
       file_descriptors_limit: option(uint, {
         default: 0,
         absent: 'zero',
-        doc:
-          'File descriptor budget for connections. If 0, connections can use half of the file descriptors of the ' +
-          'process.'
+        doc: 'File descriptor budget for connections. If 0, only the memory budget applies.'
       })
     }),
     pubsub: group({
