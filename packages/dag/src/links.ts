@@ -35,7 +35,10 @@ export function decodeBlock(
   bytes: Uint8Array
 ): { value: unknown; links: CID[] } {
   if (codec.code === DAG_JSON && LONG_JSON_LINK.test(Buffer.from(bytes).toString('latin1'))) {
-    throw new ClusterError('ERR_BAD_CID', 'digest too large: a link has more than 255 characters')
+    throw new ClusterError(
+      'ERR_BAD_CID',
+      'digest too large: the block links to a CID that is longer than 255 characters'
+    )
   }
   const value = codec.decode(bytes)
   const links: CID[] = []

@@ -55,8 +55,9 @@ export class Admission {
     if (!this.#logged.has(peer) && this.#logged.size < MAX_PEERS) {
       this.#logged.add(peer)
       this.#init.log.warn(
-        `ignoring Raft requests from ${peer}, which is not a member. If it should be a member and this peer does ` +
-          'not catch up, restart this peer with --bootstrap and the address of a current member'
+        `ignoring Raft requests from ${peer}, which is not a member. If that peer did join the cluster, the local ` +
+          'member list is outdated. If the list stays outdated, restart the local peer with ' +
+          '--bootstrap and the address of a current member'
       )
     }
     return false
@@ -74,7 +75,8 @@ export class Admission {
     if (outage !== undefined && cluster !== undefined && cluster === core.ballot.cluster) return true
     const { responses } = this.#currentPoll()
     const confirmations = responses.map(async (members) => {
-      if (!(await members).includes(peer)) throw new Error('the polled peer does not list this member')
+      if (!(await members).includes(peer))
+        throw new Error('the polled peer does not list the sender of the request as a member')
       return true
     })
     if (await Promise.any(confirmations).catch(() => false)) return true

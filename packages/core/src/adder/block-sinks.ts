@@ -76,7 +76,7 @@ export class BlockSinks implements BlockSink {
 
   async #waitForOptional(waits: ReadonlyMap<BlockSink, Promise<void>>): Promise<void> {
     for (const sink of await this.#budget.wait(waits)) {
-      const cause = new Error('the peer is too slow and must fetch the content over IPFS')
+      const cause = new Error('the peer receives blocks too slowly, so it must fetch the content over IPFS instead')
       sink.abort(new ClusterError('ERR_BLOCK_PUT', cause.message, { cause }))
     }
   }

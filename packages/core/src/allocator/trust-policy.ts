@@ -21,7 +21,10 @@ export function trustPolicy(init: AllocatorInit, { isTrusted }: AllocatorCompone
     )
   }
   if (isTrusted === undefined) {
-    throw new ClusterError('ERR_MISSING_COMPONENT', 'an allocator with a trust policy requires the component isTrusted')
+    throw new ClusterError(
+      'ERR_MISSING_COMPONENT',
+      'an allocator with a trust policy requires the "isTrusted" component'
+    )
   }
   const reason = pinOnlyOnTrustedPeers ? 'untrusted' : 'trusted'
   return (peer) => (isTrusted(peer) === pinOnlyOnTrustedPeers ? undefined : { reason })

@@ -90,7 +90,10 @@ function makeInformer({ plugin, make }: PluginInformerInit, components: PluginIn
     throw pluginError(plugin, err)
   }
   if (!isInformer(made)) {
-    throw pluginError(plugin, `its result must have "name", "ttl" of ${MIN_PLUGIN_TTL} ms or more, and "read"`)
+    throw pluginError(
+      plugin,
+      `its factory must return an object with a "name", a "ttl" of at least ${MIN_PLUGIN_TTL} ms, and a "read" method`
+    )
   }
   return made
 }

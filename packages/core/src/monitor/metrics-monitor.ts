@@ -183,7 +183,10 @@ export class MetricsMonitor implements Monitor {
 
   #addMetric(metric: Metric): void {
     if (!this.#store.add(metric, now())) {
-      this.#warnOnce(metric.peer, `ignoring metrics of ${metric.peer}: it exceeds its quota, or the store is full`)
+      this.#warnOnce(
+        metric.peer,
+        `ignoring metrics from ${metric.peer}: too many metrics are stored, either for that peer or in total`
+      )
     } else if (isUsable(metric, now())) {
       this.#failures.reset(metric.name, metric.peer)
     }
@@ -211,7 +214,11 @@ export class MetricsMonitor implements Monitor {
     const longest = Math.max(this.#pingTtl, ...this.#components.informers.map(({ ttl }) => ttl))
     const limit = after(longest + (isTrusted ? MAX_TRUSTED_TTL : TTL_TOLERANCE))
     if (expire <= limit) return expire
-    this.#warnOnce(peer, `shortening the lifetime of the metrics of ${peer}: check its clock and its metric_ttl`)
+    this.#warnOnce(
+      peer,
+      `metrics from ${peer} expire too far in the future and will be discarded earlier. ` +
+        'Check the clock and the metric_ttl setting of that peer'
+    )
     return isTrusted ? limit : after(this.#pingTtl)
   }
 

@@ -77,7 +77,7 @@ export function createPeer(init: PeerInit): Peer {
   if (overrides.network !== undefined && init.connections === undefined) {
     throw new ClusterError(
       'ERR_MISSING_COMPONENT',
-      'overrides.network needs the private key of the peer: set connections'
+      'overrides.network needs the private key of the peer: pass it in the "connections" option'
     )
   }
   const connections =

@@ -82,7 +82,10 @@ export class Replacements implements Startable {
         try {
           this.#pending.set(key.slice(KEY_PREFIX.length), decodeRecord(value))
         } catch (err) {
-          log.warn(`ignored the damaged replacement record ${key}, so the old pin is kept: ${messageOf(err)}`)
+          log.warn(
+            `ignored the damaged replacement record ${key}, so the pin that was being replaced ` +
+              `will not be unpinned: ${messageOf(err)}`
+          )
         }
       }
     }

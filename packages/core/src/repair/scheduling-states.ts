@@ -128,8 +128,8 @@ export class SchedulingStates implements Startable, EventSource<SchedulingStates
     if (!this.#hasCapacity(state.peer)) {
       throw new ClusterError(
         'ERR_SCHEDULING_LIMIT',
-        `too many peers have a scheduling state (${this.#states.size}). Clear ` +
-          'one with "ipfs-cluster-ctl peers uncordon PEER"'
+        `too many peers are cordoned, draining or in maintenance (${this.#states.size}). ` +
+          'Return a peer to service with "ipfs-cluster-ctl peers uncordon PEER"'
       )
     }
     await this.#store(replacement)

@@ -54,7 +54,7 @@ export function statusEntryOf({ peerMap, ...common }: GlobalPinInfo): StatusEntr
 }
 
 function decodeSettled({ source, status }: SettledStatus, pin: Pin | undefined): PinInfo {
-  if (pin === undefined) throw new ClusterError('ERR_INTERNAL', 'a settled pin was listed without the pin')
+  if (pin === undefined) throw new ClusterError('ERR_INTERNAL', 'a status entry is missing the pin that it describes')
   const { seconds, nanoseconds } = pin.timestamp
   const isUtc = source.isRemote === true && !pin.timestamp.isZero
   return settledInfo({ ...pin, timestamp: isUtc ? new Time(seconds, nanoseconds, 0) : pin.timestamp }, source, status)

@@ -101,6 +101,8 @@ describe('an informer plugin', () => {
     [{ name: 'mine', ttl: Infinity, read: (): void => {} }],
     [{ name: 'mine', ttl: 1000 }]
   ])('rejects the invalid informer %j', (made) => {
-    expect(() => withPlugin(made)).toThrow('informer plugin ./mine.mjs: its result must have "name", "ttl"')
+    expect(() => withPlugin(made)).toThrow(
+      'informer plugin ./mine.mjs: its factory must return an object with a "name", a "ttl"'
+    )
   })
 })

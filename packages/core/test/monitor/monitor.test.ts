@@ -320,7 +320,7 @@ describe('the lifetime of a metric', () => {
     const { metrics, pubsub, lines } = await start({}, { isTrusted: () => isTrusted })
     for (const name of ['freespace', 'pinqueue']) pubsub.tell({ name, expire: now() + sent * SECOND })
     expect(metrics.latest('freespace')).toMatchObject([{ expire: now() + kept * SECOND }])
-    expect(lines.filter((line) => line.includes('shortening'))).toHaveLength(sent === kept ? 0 : 1)
+    expect(lines.filter((line) => line.includes('expire too far'))).toHaveLength(sent === kept ? 0 : 1)
   })
 })
 

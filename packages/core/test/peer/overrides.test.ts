@@ -95,5 +95,7 @@ it('replicates over a custom network', async () => {
 it('names the setting that a peer lacks', () => {
   const init = { peerId: 'peer', cluster: { peername: 'custom' } }
   expect(() => createPeer(init)).toThrow('set datastore or overrides.datastore')
-  expect(() => createPeer({ ...init, overrides: { network: network() } })).toThrow('set connections')
+  expect(() => createPeer({ ...init, overrides: { network: network() } })).toThrow(
+    'pass it in the "connections" option'
+  )
 })

@@ -93,7 +93,7 @@ function readPin(document: JsonObject): Pin {
   if (!isDefined(pin.cid)) throw new ClusterError('ERR_BAD_REQUEST', 'the pin has no cid')
   // The pins of sharded content are only valid together, and are created by adding it.
   if (pin.type !== 'pin' && pin.type !== 'bad-type') {
-    throw new ClusterError('ERR_BAD_REQUEST', 'only pins of type pin can be created')
+    throw new ClusterError('ERR_BAD_REQUEST', 'only regular pins can be created, not the pins of sharded content')
   }
   return pin
 }

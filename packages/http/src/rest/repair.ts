@@ -67,7 +67,11 @@ export function readPlan(text: string): RebalancePlan {
     RebalancePlanInfo.fromJSON(value)
   )
   const isValid = moves.every(({ cid, from, to }) => isDefined(cid) && from !== '' && to !== '')
-  if (!isValid) throw new ClusterError('ERR_BAD_REQUEST', 'error decoding the plan: a move needs cid, from and to')
+  if (!isValid)
+    throw new ClusterError(
+      'ERR_BAD_REQUEST',
+      'error decoding the plan: each move must have the fields "cid", "from" and "to"'
+    )
   return {
     moves,
     before: new Map(Object.entries(before)),

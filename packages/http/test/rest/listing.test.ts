@@ -193,10 +193,7 @@ describe.each(['/allocations', '/pins'])('pages of %s', (path) => {
     ['replicas=none', 'parameter replicas must be one or more of reduced, under_replicated, unavailable, uncertain'],
     ['match=regex', 'parameter match must be one of exact, iexact, partial, ipartial'],
     ['cursor=xyz', 'parameter cursor invalid'],
-    [
-      `cursor=${Buffer.from('newest:1:AFKQ').toString('base64url')}`,
-      'parameter cursor belongs to a list with order=newest'
-    ]
+    [`cursor=${Buffer.from('newest:1:AFKQ').toString('base64url')}`, 'this cursor can be used only with order=newest']
   ])('refuse %s', async (query, message) => {
     const response = await served.send({ path: `${path}?${query}` })
     expect(response.status).toBe(400)

@@ -75,8 +75,8 @@ export class Repo {
     const damaged = (await readdir(this.path)).find((name) => name.startsWith(DAMAGED_INDEX))
     if (damaged === undefined) return
     throw new KuboError(
-      'garbage collection refused: the index was damaged, and pins may be missing. After the cluster has ' +
-        `restored all pins, delete ${join(this.path, damaged)}`
+      'garbage collection refused: the index of this node was damaged, so pins may be missing. ' +
+        `To allow it again, wait until the cluster has restored all pins, then delete ${join(this.path, damaged)}`
     )
   }
 

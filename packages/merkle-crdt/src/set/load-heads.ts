@@ -25,7 +25,10 @@ export async function loadHeads(datastore: DatastoreReader, keys: CrdtKeys, log:
   if (heads.length > 0) return new Heads(heads)
   const highest = await highestBlock(datastore, keys)
   if (highest === undefined) return new Heads()
-  log.error('the datastore has lost its heads, probably because of a disk failure. Continuing from the highest change')
+  log.error(
+    'the datastore has lost its heads (the pointers to the latest changes), probably because of a disk failure. ' +
+      'Continuing from the latest stored change'
+  )
   return new Heads([highest])
 }
 

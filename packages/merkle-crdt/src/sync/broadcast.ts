@@ -26,7 +26,8 @@ export function decodeBroadcast(message: Uint8Array): CID[] {
 /** An identity CID contains its block and may be as large as a message, so only hashes are accepted. */
 function readCid(bytes: Uint8Array): CID {
   const cid = cidFromBytes(bytes)
-  if (!isDeltaBlockCid(cid)) throw new ClusterError('ERR_BAD_ENCODING', 'a head with a hash other than sha2-256')
+  if (!isDeltaBlockCid(cid))
+    throw new ClusterError('ERR_BAD_ENCODING', 'an announced CID uses a hash function other than sha2-256')
   return cid
 }
 

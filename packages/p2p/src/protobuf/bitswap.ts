@@ -43,7 +43,7 @@ export function decodeBitswap(bytes: Uint8Array, max: number): BitswapFields {
   let full = false
   let count = 0
   for (const { field, value } of fieldsOf(bytes)) {
-    if (++count > MAX_FIELDS) throw new RangeError(`a Bitswap message with more than ${MAX_FIELDS} fields`)
+    if (++count > MAX_FIELDS) throw new RangeError(`the Bitswap message has more than ${MAX_FIELDS} fields`)
     if (field === '$.full') full ||= value
     else if (field === '$.entries[]' && entries.length < max) entries.push(Entry.decode(value))
     else if (field === '$.blocks[]' && blocks.length < max) blocks.push({ data: value })

@@ -103,7 +103,7 @@ export class Batcher {
     try {
       await this.#commitLogged()
     } catch (err) {
-      log.error(`could not commit batched changes, which stay in the journal: ${messageOf(err)}`)
+      log.error(`could not commit a batch of pinset changes, retrying later: ${messageOf(err)}`)
       this.#timer ??= setTimeout(() => void this.#flush(), options.maxBatchAge)
     }
   }

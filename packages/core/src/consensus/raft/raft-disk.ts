@@ -140,8 +140,8 @@ export class RaftDisk {
     const dropped = before.filter((peer) => !members.includes(peer))
     if (dropped.length > 0) {
       this.#log.warn(
-        `removed members that the peerstore file does not list: ${dropped.join(', ')}. Start them ` +
-          'with --bootstrap, or add their addresses to that file and import again'
+        `the import removed the Raft members that are not in the peerstore file: ${dropped.join(', ')}. ` +
+          'To add them back, start them with --bootstrap, or add their addresses to that file and import again'
       )
     }
     this.#log.info(
@@ -271,7 +271,9 @@ export class RaftDisk {
     const isInLog = last.index === base || entries[last.index - base - 1]?.term === last.term
     if (!isComplete() && isInLog && (await this.state.isFrom(header.runId))) {
       this.#snapshot = await this.state.save(this.snapshots)
-      this.#log.warn(`replaced a missing or damaged snapshot in ${dataFolder} with the applied pinset. Check the disk`)
+      this.#log.warn(
+        `the snapshot in ${dataFolder} was missing or damaged, so this peer rebuilt it from its pinset. Check the disk`
+      )
     }
     const snapshot = this.#snapshot?.position
     const term = snapshot?.last.term ?? 0

@@ -135,7 +135,7 @@ export class RemoteMember implements Member {
     }
     // There are no replies: the end of the stream is the end of the call.
     for await (const _ of this.#rpc.stream(this.#peer, IPFSConnector.BlockStream, messages(), options)) {
-      throw new ClusterError('ERR_BAD_ENCODING', `${this.#peer} sent a reply to a stream of blocks`)
+      throw new ClusterError('ERR_BAD_ENCODING', `${this.#peer} sent an unexpected response while receiving blocks`)
     }
     if (areAllSent) return
     throw new ClusterError('ERR_BLOCK_PUT', `${this.#peer} did not receive all blocks`)

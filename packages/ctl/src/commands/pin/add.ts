@@ -89,7 +89,7 @@ line. Use "pin add -" to read CIDs from standard input.
   async #pinAll(argv: readonly string[], flags: Values, given: ReadonlySet<string>): Promise<number> {
     if (flags.wait) {
       throw new ExitError(
-        'error : --wait supports only a single CID. Use "status --filter error,queued,pinning" instead'
+        'error : --wait supports only a single CID. To track several pins, run "status --filter error,queued,pinning"'
       )
     }
     const { linesOf } = await import('../../pin/lines.ts')

@@ -31,7 +31,9 @@ and exits with status 2.
     const { args, argv, flags, given } = this.input(PinRmCommand)
     if (areMany(argv, flags.file)) {
       if (flags.wait)
-        throw new ExitError('error : --wait supports only a single CID. Use "status --filter unpinning" instead')
+        throw new ExitError(
+          'error : --wait supports only a single CID. To track several unpins, run "status --filter unpinning"'
+        )
       return this.#removeAll(argv, flags.file)
     }
     return this.ask(async (client, output) => {

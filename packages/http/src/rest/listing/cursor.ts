@@ -27,7 +27,7 @@ export function parseCursor(text: string, order: Order): Place {
   const [, cursorOrder, created = '', key = ''] = CURSOR.exec(Buffer.from(text, 'base64url').toString()) ?? []
   if (cursorOrder === undefined) throw new ClusterError('ERR_BAD_REQUEST', 'parameter cursor invalid')
   if (cursorOrder !== order) {
-    throw new ClusterError('ERR_BAD_REQUEST', `parameter cursor belongs to a list with order=${cursorOrder}`)
+    throw new ClusterError('ERR_BAD_REQUEST', `this cursor can be used only with order=${cursorOrder}`)
   }
   return { order, created: Number(created), key }
 }
