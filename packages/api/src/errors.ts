@@ -194,8 +194,8 @@ export const ERRORS = {
   ERR_NO_LEADER: {
     status: 500,
     next:
-      'Start the peers that are down. Changes require more than half of the peers. If they are permanently lost, ' +
-      'see `ipfs-cluster-service state raft force-new-cluster --help`.'
+      'Start the peers that are down. Changes require more than half of the peers to be up. If too many peers are ' +
+      'permanently lost, see `ipfs-cluster-service state raft force-new-cluster --help`.'
   },
   /** The operation requires an erasure-coded pin, but this pin is not erasure-coded. */
   ERR_NOT_CODED: {

@@ -15,7 +15,8 @@ export async function referencePage<G extends FlagMap>(program: Program<G>): Pro
     `This reference lists all commands and options of \`${bin}\`. To read the same text in a terminal, add \`--help\` to a command. ${ADDITION_LEGEND}`,
     prose(description),
     '## Global options',
-    'Long global options work before or after the command. One-letter forms work only before the command. If a command has an option of the same name, that option takes precedence after the command.',
+    'Long global options work before or after the command. One-letter forms work only before the command. If a ' +
+      'command has its own option with the same name, put the global option before the command.',
     optionTable(flagRows(globals)),
     ...entries.flatMap(entryParts)
   ]

@@ -380,7 +380,7 @@ export class ClusterClient {
     return this.#requester.document('GET', '/health/alerts', answers.listOf(Alert), options)
   }
 
-  /** Returns the traffic by protocol. The empty key counts traffic that belongs to no protocol. */
+  /** Returns the traffic by protocol. Traffic that belongs to no protocol is listed under the key `""`. */
   async bandwidth(options: AbortOptions = {}): Promise<Record<string, Bandwidth>> {
     return this.#requester.document('GET', '/health/bandwidth', BandwidthByProtocol, options)
   }
@@ -553,7 +553,8 @@ export class ClusterClient {
   }
 
   /**
-   * Makes a peer unpin retained content without waiting for new replicas. This can delete the last replica.
+   * Makes a peer unpin content that has moved to other peers, even if they have not confirmed their replicas. This can
+   * delete the last replica.
    *
    * @param options.cid - the pin to release. By default, the peer releases all retained pins.
    * @returns the number of released pins

@@ -14,8 +14,9 @@ ipfs-cluster-ctl manages a cluster through the REST API of one peer. To see
 the options of a command, run "ipfs-cluster-ctl help COMMAND".
 
 By default, the program contacts the peer at /ip4/127.0.0.1/tcp/9094. Use
---host to select another peer. If you list several addresses, or a host name
-resolves to several, the program tries each address until one responds.
+--host to select another peer. If you list several addresses, the program
+tries each address until one responds. It does the same for a host name that
+has several IP addresses.
 
 Commands that exist in the Go release print the same text as that release.
 Add "--enc table" for tables, or "--enc json" for scripts.

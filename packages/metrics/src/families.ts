@@ -42,7 +42,7 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
     },
     ipfscluster_pins_untrusted_only: {
       type: 'gauge',
-      help: 'Number of pins whose only possible replicas are on untrusted peers.'
+      help: 'Number of pins that have no replica on a trusted peer, but may have one on an untrusted peer.'
     },
     ipfscluster_replicas_untrusted: { type: 'gauge', help: 'Number of replicas that untrusted peers report.' },
     ipfscluster_erasure_items: {
@@ -53,8 +53,8 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
     ipfscluster_pins_retained: {
       type: 'gauge',
       help:
-        'Number of pins that were moved to other peers and that this peer keeps until the new replicas are ' +
-        'confirmed.'
+        'Number of pins that have moved to other peers but are still stored on this peer. The peer keeps them ' +
+        'until the new replicas are confirmed.'
     },
     ipfscluster_pins_replacing: {
       type: 'gauge',
@@ -64,13 +64,15 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
       type: 'gauge',
       labels: ['state'],
       help:
-        'Number of pins under repair. A waiting pin is being fetched by a new peer. A failed pin could not be ' +
-        'reallocated.'
+        'Number of pins under repair, by state: waiting (a new peer is fetching the content) or failed (the pin ' +
+        'could not be reallocated).'
     },
     ipfscluster_repair_moves_total: {
       type: 'counter',
       labels: ['kind'],
-      help: 'Total number of pins that this peer reallocated (placed) or removed surplus replicas from (trimmed).'
+      help:
+        'Total number of pins that this peer repaired, by kind: placed (allocated to a new peer) or trimmed ' +
+        '(surplus replicas removed).'
     }
   },
   Pinning: {
@@ -131,7 +133,9 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
     ipfscluster_peers: {
       type: 'gauge',
       labels: ['state'],
-      help: 'Number of members in each state: maintenance, cordon or drain if set, otherwise up or down.'
+      help:
+        'Number of members in each state: up, down, maintenance, cordon or drain. A member in one of the last ' +
+        'three states is not counted as up or down.'
     },
     ipfscluster_peer_last_seen_timestamp_seconds: {
       type: 'gauge',
@@ -143,7 +147,9 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
     ipfscluster_crdt_height: {
       type: 'gauge',
       consensus: 'crdt',
-      help: 'Height in the change history up to which this peer has merged all changes, or 0 if unknown.'
+      help:
+        'Position (height) of this peer in the change history of the pinset, or 0 if unknown. The peer has merged ' +
+        'all changes up to this position.'
     },
     ipfscluster_crdt_highest_height: {
       type: 'gauge',
@@ -189,8 +195,8 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
     ipfscluster_informer_disk: {
       type: 'gauge',
       help:
-        'Value by which the allocator ranks this peer: its free space in bytes, or its negated repository size if ' +
-        'metric_type is reposize. The value is 0 if the IPFS node is full or down.'
+        'Free space of this peer in bytes, which the allocator uses to rank peers. If metric_type is reposize, ' +
+        'the value is the repository size as a negative number. The value is 0 if the IPFS node is full or down.'
     },
     ipfscluster_ipfs_up: { type: 'gauge', help: '1 if the IPFS node responded to the last request, otherwise 0.' },
     ipfscluster_ipfs_full: {

@@ -33,7 +33,7 @@ export const Bandwidth = struct('Bandwidth', {
   rateOut: field('rate_out', float)
 })
 
-/** Traffic by protocol. The empty key counts traffic that belongs to no protocol. */
+/** Traffic by protocol. Traffic that belongs to no protocol is listed under the key `""`. */
 export const BandwidthByProtocol = document(record(Bandwidth))
 
 /** A block that garbage collection removed or failed to remove. */

@@ -167,7 +167,7 @@ export const SyncProgressInfo = struct('SyncProgress', {
   state: field('state', word('complete', 'syncing', 'incomplete', 'repairing')),
   /** Height (position in the change history) up to which all changes are merged, or 0 if unknown. */
   height: field('height', integer),
-  /** Height that the current synchronization has reached. It works backward from the latest change. */
+  /** Height that the current synchronization has reached. The peer fetches the newest changes first. */
   reached: field('reached', integer),
   /** Height of the latest known change. */
   highestHeight: field('highest_height', integer),

@@ -9,7 +9,7 @@ export interface UntrustedReplicas extends Infer<typeof UntrustedReplicas> {}
 export const UntrustedReplicas = struct('UntrustedReplicas', {
   /** Number of replicas that untrusted peers report. */
   replicas: field('replicas', integer),
-  /** Number of pins whose only possible replicas are on untrusted peers. */
+  /** Number of pins that have no replica on a trusted peer, but may have one on an untrusted peer. */
   only: field('only', integer),
   /**
    * True if the other replica counts include untrusted replicas, because `cluster.pin_only_on_untrusted_peers` is set.
@@ -75,7 +75,10 @@ export const PeerOverview = struct('PeerOverview', {
   inProgress: optional('in_progress', absentable(integer)),
   /** Number of pins and unpins that failed and will be retried. */
   failed: optional('failed', absentable(integer)),
-  /** Number of pins that were moved to other peers and that this peer keeps until the new replicas are confirmed. */
+  /**
+   * Number of pins that have moved to other peers but are still stored on this peer. The peer keeps them until the new
+   * replicas are confirmed.
+   */
   retained: optional('retained', absentable(integer)),
   /** Size of the IPFS repository in bytes. */
   repoSize: optional('repo_size', absentable(bigInteger)),
@@ -88,8 +91,8 @@ export const PeerOverview = struct('PeerOverview', {
   /** Position in the change history of the latest change that the peer has merged. */
   height: optional('height', absentable(integer)),
   /**
-   * Map from each failing health check of the peer to the time when it started failing. An unknown time is the zero
-   * time.
+   * Map from each failing health check of the peer to the time when it started failing. If that time is unknown, the
+   * value is `0001-01-01T00:00:00Z`.
    */
   problems: optional('problems', record(time))
 })

@@ -154,6 +154,9 @@ export const CodedOverview = struct('CodedOverview', {
   critical: field('critical', integer),
   /** Number of pins that cannot be read until peers are back up. */
   lost: field('lost', integer),
-  /** Number of pins whose shards could not be listed, or are on peers that have not reported what they store. */
+  /**
+   * Number of pins with unknown health, because the list of shards is unreadable or some peers have not reported their
+   * shards.
+   */
   unknown: field('unknown', integer)
 })

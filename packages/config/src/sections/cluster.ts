@@ -135,7 +135,7 @@ export const clusterSection = section({
       heartbeat_interval: option(duration, {
         default: 10_000,
         ...above0('cluster.pubsub.heartbeat_interval is invalid'),
-        doc: 'Interval of the Gossipsub heartbeat, which maintains the mesh.'
+        doc: 'How often the peer updates its Gossipsub mesh, which is the set of peers that it forwards messages to.'
       }),
       d_factor: option(int, {
         default: 4,
@@ -213,7 +213,7 @@ export const clusterSection = section({
       default: false,
       absent: 'zero',
       doc:
-        'If true, pins are allocated only to untrusted peers. The replicas that untrusted peers report then count ' +
+        'If true, pins are allocated only to untrusted peers. In that case, replicas on untrusted peers count ' +
         'toward the replication factor.'
     }),
     disable_repinning: option(bool, {
@@ -252,9 +252,9 @@ export const clusterSection = section({
         written: 'changed',
         ...notBelow0('cluster.repair.release_after is invalid'),
         doc:
-          'Grace period before data that is no longer needed is unpinned. It applies to the old shards of a pin ' +
-          'after `pin convert`. It also applies when a pin moves off a follower that is not permitted to verify ' +
-          'the new replicas.'
+          'How long the peer waits before it unpins the old shards of a pin after `ec convert`. A follower also ' +
+          'waits this long before it unpins content that has moved, if it is not permitted to verify the new ' +
+          'replicas.'
       }),
       concurrency: option(int, {
         default: 1000,
@@ -290,8 +290,8 @@ export const clusterSection = section({
       failure: (reason) => `error parsing peer_addresses: ${reason}`,
       doc:
         'Addresses of peers to connect to at startup. If an address does not end in `/p2p/PEER_ID`, any peer at ' +
-        'that address is accepted. If such an address contains a DNS name, the peer dials every IP address that ' +
-        'the name resolves to.'
+        'that address is accepted. If an address has a DNS name and no peer ID, this peer dials every IP address ' +
+        'that the name resolves to.'
     })
   },
   checks: [

@@ -68,8 +68,8 @@ export const ipfsNodeSection = section({
       default: 'pinned',
       failure: (reason) => reason,
       doc:
-        'Selects the CIDs that the node announces to the DHT with the `online` profile. Use `pinned` for every ' +
-        'pinned block, `roots` for root CIDs only, or `none` to disable announcements.'
+        'Selects the CIDs that the node announces to the DHT. Applies only to the `online` profile. Use `pinned` ' +
+        'for every pinned block, `roots` for root CIDs only, or `none` to disable announcements.'
     }),
     profile: option<(typeof IPFS_NODE_PROFILES)[number]>(choice(IPFS_NODE_PROFILES, 'ipfs_node.profile is invalid'), {
       default: 'online',

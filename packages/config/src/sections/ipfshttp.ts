@@ -46,7 +46,7 @@ export const ipfshttpSection = section({
     pin_timeout: option(duration, {
       default: 120_000,
       ...notBelow0('ipfshttp.pin_timeout invalid'),
-      doc: 'How long a pin operation can make no progress before it fails.'
+      doc: 'A pin operation fails if it makes no progress for this long.'
     }),
     unpin_timeout: option(duration, {
       default: 10_800_000,

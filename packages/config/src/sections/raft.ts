@@ -15,8 +15,8 @@ export const raftSection = section({
       default: '',
       written: 'filled',
       doc:
-        'Directory for the Raft log and snapshots. Unlike other paths, a relative path is resolved against the ' +
-        'working directory. If empty, the peer uses `raft` in the peer directory.'
+        'Directory for the Raft log and snapshots. A relative path starts at the working directory, not at the ' +
+        'peer directory. If empty, the peer uses `raft` in the peer directory.'
     }),
     init_peerset: option(lenientPeers, {
       default: [],
@@ -50,7 +50,7 @@ export const raftSection = section({
     backups_rotate: option(int, {
       default: 6,
       ...above0('backups_rotate should be larger than 0'),
-      doc: 'Number of backups of the Raft directory that are kept when the state is cleaned.'
+      doc: 'Number of old Raft directories to keep as backups. Commands such as `state cleanup` create these backups.'
     }),
     datastore_namespace: option(text, {
       default: '/r',

@@ -16,8 +16,8 @@ export const statelessSection = section({
       written: 'changed',
       ...above0('statelesstracker.max_pin_queue_size too low'),
       doc:
-        'Maximum length of the pin queue. Pins that do not fit fail, and the peer retries them when the queue is ' +
-        'half empty.'
+        'Maximum length of the pin queue. If the queue is full, new pins fail. The peer retries them when the ' +
+        'queue is half empty.'
     }),
     concurrent_pins: option(int, {
       default: 10,
@@ -41,9 +41,9 @@ export const statelessSection = section({
       written: 'changed',
       ...notBelow0('statelesstracker.audit_interval is invalid'),
       doc:
-        'Minimum time between background audits. Each audit checks that 500 pins are still on the IPFS node. If a ' +
-        'pin is missing, the peer queues all missing pins again. If 0, missing pins are detected only at ' +
-        '`cluster.pin_recover_interval`.'
+        'Minimum time between background audits. Each audit checks that 500 pins are still on the IPFS node. If ' +
+        'one of them is missing, the peer finds all missing pins and pins them again. If 0, missing pins are ' +
+        'detected only at `cluster.pin_recover_interval`.'
     })
   }
 })

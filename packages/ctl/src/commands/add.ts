@@ -78,26 +78,30 @@ export class AddCommand extends CtlCommand {
   static override summary = 'Add files or directories to IPFS and pin them in the cluster'
   static override description = `
 Imports files, directories or HTTP(S) URLs into IPFS and pins the root CID.
-If you pass several paths, they are wrapped in one directory. A CAR file
-(--format car) must have a single root, and import options such as --chunker
-do not apply to it.
+If you pass several paths, they are wrapped in one directory.
+
+To import a CAR file (an archive of IPFS blocks), use "--format car". The file
+must have a single root CID. Options such as --chunker have no effect on a CAR
+file.
 
 By default, the command sends the content to every peer that will store the
 pin. With --local, it sends the content only to the contacted peer, and the
-other peers fetch it in the background. This is faster, but the contacted
-peer keeps the blocks until the next garbage collection even if it does not
-store the pin.
+other peers fetch it in the background. This is faster, but uses disk space on
+the contacted peer. If the pin is not allocated to that peer, the next garbage
+collection frees the space.
 
 Set the number of replicas with --replication-min and --replication-max. Use
 -1 to store a replica on every peer, or 0 for the cluster default.
 
 To use erasure coding instead of replication, set --redundancy. The content
 then survives the loss of any two peers (standard), three peers (strong) or
-four peers (max). With enough peers, it uses 1.5 times its size in disk
-space. Small content is replicated instead, with the same fault tolerance.
+four peers (max). With enough peers, 1 GB of content uses about 1.5 GB of disk
+space. Content that is too small for erasure coding is replicated instead,
+with the same fault tolerance.
 
-To choose the number of data and parity shards yourself, use --erasure. Fault
-tolerance is lower if the cluster has fewer peers than shards. The command
+Erasure coding splits content into data shards and parity shards. To choose
+how many, use --erasure. If the cluster has fewer peers than shards, some
+peers store several shards, which lowers the fault tolerance. The command
 prints how many peer failures the content can survive.
 `
   static override usage = '<path>'

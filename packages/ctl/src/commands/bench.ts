@@ -18,8 +18,8 @@ export class BenchCommand extends CtlCommand {
   static override summary = 'Measure the response times of a peer'
   static override description = `
 Measures the latency of small API requests, each on a new connection. The
-command also lists the entire pinset and reports when the first and last pins
-arrived.
+command also requests the entire pinset and measures the time to receive the
+first pin and the last pin.
 
 By default, the benchmark is read-only. With --pins, it also adds tiny pins
 named "ipfs-cluster-ctl bench" and then removes them.

@@ -17,17 +17,17 @@ peers if necessary. By default, the content is saved in the current directory
 and named after its CID or the last path segment. Use --output to choose
 another path, or "--output -" to write a file to standard output.
 
-A downloaded file replaces an existing file. To download a directory, the
-target must be empty or must not exist. If the download fails, the partial
-result is removed.
+If you download a file, it overwrites any file at the output path. If you
+download a directory, the output path must be a new or empty directory. If the
+download fails, the partial result is removed.
 
-Setuid, setgid and sticky bits are dropped. Downloaded symbolic links can
-point anywhere, but the command writes through a link only if you pass that
-link as --output.
+For safety, the command removes setuid, setgid and sticky bits from downloaded
+files. It creates symbolic links without checking their targets. It never
+follows a link when it writes files, unless the --output path itself is a
+link.
 
-The peer verifies each block against its CID. This command does not repeat
-the verification or limit the download size, so use a peer and a connection
-that you trust.
+Use a peer and a connection that you trust. The command relies on the peer to
+verify the content against its CID, and does not limit the download size.
 
 For erasure-coded content, the peer reconstructs missing shards during the
 download. "ecget" is an alias for this command.

@@ -22,9 +22,10 @@ Shows whether each peer has pinned the content, along with any errors. Pass
 CIDs to check specific pins, or omit them to check all pins. With
 "--enc table", the command prints one row per pin.
 
-With --count, the command prints how many pins have each status on the
-contacted peer. Search options such as --name and --limit cannot be combined
-with CIDs.
+To count the pins on the contacted peer by status, use --count.
+
+If you pass CIDs, you cannot also use search options such as --name and
+--limit.
 
 Use --filter to list only the pins and peers that have one of these statuses:
 

@@ -21,9 +21,10 @@ Creates a follower peer. The command generates an identity and saves the
 location of the cluster's published configuration. The peer downloads that
 configuration each time it starts.
 
-The location can be a URL, a CID, /ipfs/CID, /ipns/NAME, or a domain with a
-DNSLink record. The peer downloads IPFS content through the local IPFS node's
-gateway. To use a different gateway, set IPFS_GATEWAY.
+The location of the configuration can be a URL, a CID, /ipfs/CID, /ipns/NAME,
+or a domain with a DNSLink record. If the configuration is stored on IPFS, the
+peer downloads it through the local IPFS gateway. To use a different gateway,
+set IPFS_GATEWAY.
 
 The command fails if the follower's directory already exists. To start over,
 delete the directory first.

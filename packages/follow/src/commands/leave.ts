@@ -26,9 +26,11 @@ pinset, and any content in its embedded IPFS node. Stop the peer before you
 run this command.
 
 If the follower uses Kubo, the cluster's content stays pinned in Kubo unless
-you pass --unpin. That flag unpins a CID even if you also pinned the same CID
-yourself. If another cluster that you follow needs the CID, its follower pins
-the CID again.
+you pass --unpin.
+
+The --unpin flag unpins all of the cluster's CIDs, including any that you also
+pinned yourself. If you follow a second cluster that needs some of these CIDs,
+they are pinned again automatically.
 `
 
   async run(): Promise<number> {

@@ -61,8 +61,9 @@ cluster's configuration, connects to the other peers, and pins the cluster's
 content on the local IPFS node. A follower cannot change the pinset.
 
 Create the follower first with "init", or pass --init to create and run it in
-one step. If you mistype the URL, pass --init again with the correct URL.
-After the first successful download, --init no longer changes the URL.
+one step. If you mistype the configuration URL, pass --init again with the
+correct URL. This works only until the follower has downloaded a
+configuration.
 
 If Kubo is set up on this machine, the follower waits up to two minutes for
 Kubo to respond. Otherwise, the follower starts an embedded IPFS node and

@@ -65,7 +65,7 @@ export const fsyncFlag: QueryGroup<boolean> = {
       default: true,
       doc:
         'Wait until the change is synced to disk. With `false`, the response is faster, but a power failure can ' +
-        'lose the change. Raft and CRDT `batching` always sync'
+        'lose the change. The parameter has no effect if the peer uses Raft, or if CRDT `batching` is enabled'
     }
   ],
   read: (query) => query.get('fsync') !== 'false'

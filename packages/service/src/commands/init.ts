@@ -69,8 +69,10 @@ trusts these peers. With Raft, they are the initial members of the cluster.
 
 Use --embedded-ipfs to run the embedded IPFS node instead of Kubo. This flag
 also enables automatic repair, which replaces the replicas of any peer that
-is down for 10 minutes. The node can use nearly all of the free disk space
-unless you set a limit with --storage.
+is down for 10 minutes.
+
+The embedded node can use nearly all of the free disk space unless you set a
+limit with --storage.
 
 The embedded node joins the public IPFS network, where anyone who knows a CID
 can fetch its content. To keep content within the cluster, pass

@@ -7,9 +7,9 @@ import { codedItemPrinter } from '../../output/erasure.ts'
 export class EcLsCommand extends CtlCommand {
   static override summary = 'List erasure-coded pins'
   static override description = `
-Lists erasure-coded pins with their health. SPARE is the number of additional
-shards that the pin can lose. CODE is the number of data and parity shards.
-STATE has one of these values:
+Lists erasure-coded pins with their health. The SPARE column shows how many
+more shards the pin can lose and still be readable. CODE shows the number of
+data and parity shards. STATE has one of these values:
 
   - healthy: All shards are available, with the intended fault tolerance.
   - crowded: All shards are available, but they are on too few peers.
@@ -18,7 +18,8 @@ STATE has one of these values:
   - lost: The content is unreadable until peers with missing shards return.
   - unknown: The shard list is unreadable, or some peers are unreachable.
 
-With --at-risk, the exit status is 2 if any pin is listed.
+With --at-risk, the command lists only unhealthy pins, and exits with status 2
+if it finds any.
 `
   static override flags = { 'at-risk': bool({ summary: 'list only pins that are not healthy' }) }
 

@@ -34,8 +34,9 @@ export class PinSetCommand extends CtlCommand {
   static override summary = 'Change the options of existing pins'
   static override description = `
 Changes only the options that you specify, and prints the updated pins. A pin
-is reallocated only if it has too few or too many replicas. For example, to
-change the number of replicas of every pin:
+stays on the same peers unless it needs more or fewer replicas.
+
+To change the number of replicas of every pin:
 
   ipfs-cluster-ctl pin set --all --rmin 2 --rmax 3
 

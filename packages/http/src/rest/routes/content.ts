@@ -36,8 +36,8 @@ const contentForm: QueryGroup<ContentForm> = {
       type: 'string',
       choices: ['tar', 'list'],
       doc:
-        'Use `tar` to download an archive. Use `list` to list a directory and get an error for a file. By default, ' +
-        'the response is the file content or the directory listing'
+        'Use `tar` to download an archive. Use `list` to list a directory. With `list`, a request for a file ' +
+        'fails. By default, the response is the file content or the directory listing'
     },
     {
       name: 'filename',

@@ -67,8 +67,8 @@ export const healthRoutes: readonly Route<Cluster>[] = [
     method: 'GET',
     path: '/health/bandwidth',
     summary:
-      'Returns the network traffic of this peer by protocol. The empty key counts traffic that belongs to no ' +
-      'protocol',
+      'Returns the network traffic of this peer by protocol. Traffic that belongs to no protocol is listed under ' +
+      'the key `""`',
     responses: [{ status: 200, doc: 'The traffic statistics', type: Bandwidth, form: 'map' }],
     errors: {},
     handle: (cluster) => document(BandwidthByProtocol.toText(cluster.local.bandwidthByProtocol()))

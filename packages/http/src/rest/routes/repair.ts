@@ -47,7 +47,7 @@ const releasedCid = optional(
 const retainingPeer = optional(
   'peer',
   peerParameter,
-  'List only the pins that this peer retains. The request fails if the peer cannot be queried'
+  'List only the pins that the specified peer retains. The request fails if the peer cannot be queried'
 )
 
 /** Routes for operators: repair, cordon, drain, maintenance and rebalance. */
@@ -180,7 +180,9 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     method: 'DELETE',
     path: '/peers/{peer}/retained',
     isExtension: true,
-    summary: 'Makes a peer unpin retained content without waiting for new replicas. This can delete the last replica',
+    summary:
+      'Makes a peer unpin content that has moved to other peers, even if they have not confirmed their replicas. ' +
+      'This can delete the last replica',
     params: { peer: peerParameter },
     query: { cid: releasedCid },
     responses: [{ status: 200, doc: 'The number of released pins', type: Released }],

@@ -59,8 +59,8 @@ export const stateRoutes: readonly Route<Cluster>[] = [
     path: '/sync/missing',
     isExtension: true,
     summary:
-      'Stops retrying missing pinset changes that no connected peer has. A change that arrives later is still ' +
-      'merged',
+      'Stops trying to fetch pinset changes that no connected peer can provide. If such a change arrives later, ' +
+      'the peer still merges it',
     responses: [{ status: 200, doc: 'The synchronization progress', type: SyncProgressInfo }],
     errors: { 500: FAILED },
     handle: async (cluster) => {

@@ -39,13 +39,14 @@ peer before you run this command. If the file contains an error, the command
 reports the line number and leaves the pinset unchanged.
 
 With CRDT consensus, the imported pins are merged into the cluster's pinset
-when the peer starts. With Raft, the peers listed in the peerstore file
-remain members of the cluster, and you must import the same file on each
-member.
+when the peer starts.
+
+With Raft, you must import the same export on every member. The command reads
+the list of members from the peerstore file.
 
 You can also restore a backup to a new cluster, where none of the original
-peers exist. Shortly after this peer starts, it reallocates the pins of the
-missing peers to the peers that are up.
+peers exist. The imported pins are still allocated to the original peers at
+first. Shortly after this peer starts, it reallocates them to the new peers.
 `
 
   async run(): Promise<void> {

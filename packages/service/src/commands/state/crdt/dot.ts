@@ -11,8 +11,9 @@ export class CrdtDot extends StateCommand {
 Writes the change history of the pinset (the CRDT DAG) as a graph in Graphviz
 DOT format. Use the graph to see where the history branches.
 
-Each node shows the height of a change and the number of pins that the change
-added and removed. A long history produces a large file.
+Each node in the graph is one change. Its label shows its position in the
+history (height) and how many pins it added and removed. A long history
+produces a large file.
 `
 
   async run(): Promise<void> {

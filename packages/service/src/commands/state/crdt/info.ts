@@ -3,9 +3,9 @@ import { StateCommand } from '../../../state/state-command.ts'
 export class CrdtInfo extends StateCommand {
   static override summary = 'Print information about the CRDT store'
   static override description = `
-Prints the heads (latest changes) and the height of the CRDT DAG, which is
-the change history of the pinset. Also reports whether the datastore is
-dirty, which means that some earlier changes may be missing.
+Summarizes the change history of the pinset (the CRDT DAG). Prints the latest
+changes (heads) and the length of the history (height). Also reports whether
+the datastore is dirty, which means that some earlier changes may be missing.
 `
 
   async run(): Promise<void> {

@@ -7,9 +7,9 @@ export class CrdtPrune extends StateCommand {
   static override flags = { 'dry-run': bool({ char: 'n', summary: 'list the invalid entries without removing them' }) }
   static override description = `
 Removes pinset entries whose key is not a valid CID, and prints each removed
-key as a JSON string. Peers ignore these entries, but must store them until a
-trusted peer removes them. The other peers receive the removal after you
-start this peer.
+key as a JSON string. Peers ignore these entries but still have to store them.
+Run the command on a trusted peer. When you start that peer again, the other
+peers remove the entries too.
 
 The command keeps entries that have a valid CID but corrupt pin data. To fix
 such an entry, unpin the CID or pin it again.
