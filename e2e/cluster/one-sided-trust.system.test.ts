@@ -46,7 +46,7 @@ describe('a peer that trusts only one of the others', () => {
     await until(async () => (await ipfsPins(untrusted.ipfsRpc)).includes(cid))
     const status = await untrusted.ctl('status', cid)
     expect(status.stdout).not.toContain('peer3')
-    expect(status.stderr).toContain(`allocated to ${careful.id} as well`)
+    expect(status.stderr).toContain(`allocated to ${careful.id}, which did not respond`)
 
     const { stdout } = await untrusted.ctl('status', '--why', cid)
     expect(stdout).toMatch(/\npeer3 .*\n? +it does not trust peer1, .*ipfs-cluster-service trust 12D3/)
