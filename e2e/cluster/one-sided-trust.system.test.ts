@@ -49,7 +49,7 @@ describe('a peer that trusts only one of the others', () => {
     expect(status.stderr).toContain(`allocated to ${careful.id}, which did not respond`)
 
     const { stdout } = await untrusted.ctl('status', '--why', cid)
-    expect(stdout).toMatch(/\npeer3 .*\n? +it does not trust peer1, .*ipfs-cluster-service trust 12D3/)
+    expect(stdout).toMatch(/\npeer3 .*\n? +the peer does not trust peer1, .*ipfs-cluster-service trust 12D3/)
     expect(stdout).toMatch(/peer1 +yes +already has a replica/)
     expect(stdout).toMatch(/peer3 +yes +already allocated/)
     expect(stdout).toMatch(/\npeer0 +\w+ +pinned on peer1\n/)
