@@ -5,8 +5,8 @@ import { program as ctl } from 'ipfs-cluster-ctl'
 import { followProgram } from 'ipfs-cluster-follow'
 import { program as service } from 'ipfs-cluster-service'
 
-/** A program name and its arguments, up to the next shell operator, redirection or comment. */
-const COMMAND_LINE = /(?<=^|[\s(]|bin\/)ipfs-cluster-(ctl|service|follow) (.*?)(?= \d?[<>]| #|[|&;)]|$)/gm
+/** A program name and its arguments, up to the next shell operator, redirection or comment. Skips `-u UNIT`. */
+const COMMAND_LINE = /(?<=^|[\s(]|bin\/)(?<! -u )ipfs-cluster-(ctl|service|follow) (.*?)(?= \d?[<>]| #|[|&;)]|$)/gm
 
 const WORD = /(?:"[^"]*"|'[^']*'|\S)+/g
 
