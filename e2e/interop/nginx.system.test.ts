@@ -51,7 +51,7 @@ async function startNginx(upstreamPort: number, resources: AsyncDisposableStack)
   const [port = 0] = await freePorts(1)
   const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) => `${name}_temp_path ${name};`)
   const server = `server { listen 127.0.0.1:${port}; location / { proxy_pass http://127.0.0.1:${upstreamPort}; } }`
-  const config = `daemon off; master_process off; pid pid; events {} http { access_log off; ${paths.join(' ')} ${server} }`
+  const config = `daemon off; master_process off; pid pid; events {} http { access_log off; client_max_body_size 0; ${paths.join(' ')} ${server} }`
   writeFileSync(join(path, 'nginx.conf'), config)
   const nginx = new Program('nginx', ['-p', path, '-c', 'nginx.conf', '-e', 'stderr'])
   resources.defer(async () => void (await nginx.stop('SIGKILL')))
@@ -141,6 +141,16 @@ needs('nginx').describe('streamed responses behind nginx', () => {
       return response.ok
     }
     expect(await download().catch(() => false)).toBe(false)
+  })
+
+  it('completes an upload that has results before its end', async () => {
+    const peer = await resources.use(new TestCluster()).add()
+    const port = await startNginx(peer.restPort, resources)
+    const { path } = resources.use(temporaryDirectory())
+    for (let n = 0; n < 60; n++) writeFileSync(join(path, `${n}`), Buffer.alloc(1 << 20, n))
+    const args = ['--host', `/ip4/127.0.0.1/tcp/${port}`, 'add', '-r', '-q', '--no-pin', path]
+    const { code, stdout } = await runProgram(join(OUR_BINS, 'ipfs-cluster-ctl'), args)
+    expect([code, stdout.trim().split('\n').length]).toEqual([0, 61])
   })
 
   it('reports an add that a real peer refuses', async () => {

@@ -6,6 +6,7 @@ import { LINGER_TIMEOUT } from '../server/defaults.ts'
 import type { Exchange } from '../routing/exchange.ts'
 import { failure, ItemsLeftOutError, levelOf, messagesOf, streamStatusOf } from './failure.ts'
 import type { ErrorBody } from './failure.ts'
+import { holdBehindProxy } from './hold-lines.ts'
 import { StreamWriter } from './stream-writer.ts'
 import type { BytesReply, DocumentReply, LinesReply, Reply } from './reply.ts'
 
@@ -101,7 +102,10 @@ async function writeStream(defaults: ReplyDefaults, exchange: Exchange, reply: S
   const isList = reply.kind === 'lines' && reply.eager !== true
   let errors: readonly string[] = []
   try {
-    await writer.writeAll(reply.kind === 'lines' ? reply.lines : reply.bytes, request.signal)
+    await writer.writeAll(
+      reply.kind === 'lines' ? holdBehindProxy(request.raw, reply.lines) : reply.bytes,
+      request.signal
+    )
     if (!isList) writer.open()
   } catch (err) {
     if (isDisconnected(response)) return writer.bytes
