@@ -23,8 +23,8 @@ export const idle: Scenario = {
       await sleep(seconds * 1000)
       return [
         { name: 'init and start to READY', value: ready, unit: 's' },
-        { name: 'CPU at rest', value: ((cpuSeconds(peer.daemon.pid) - before) / seconds) * 100, unit: '%' },
-        { name: 'memory at rest', value: memory(peer.daemon.pid), unit: 'MiB' }
+        { name: 'CPU when idle', value: ((cpuSeconds(peer.daemon.pid) - before) / seconds) * 100, unit: '%' },
+        { name: 'memory when idle', value: memory(peer.daemon.pid), unit: 'MiB' }
       ]
     } finally {
       await peer.stop()

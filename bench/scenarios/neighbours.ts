@@ -27,7 +27,7 @@ export const neighbours: Scenario = {
       const before = pids.map((pid) => cpuSeconds(pid))
       await sleep(seconds * 1000)
       const shares = pids.map((pid, i) => (cpuSeconds(pid) - (before[i] ?? 0)) / seconds)
-      return { name: `CPU at rest ${others}`, value: 100 * median(shares), unit: '%' }
+      return { name: `CPU when idle ${others}`, value: 100 * median(shares), unit: '%' }
     }
     const amongPeers = async (processes: readonly { pid: number }[]): Promise<Figure[]> => {
       const pids = processes.map(({ pid }) => pid)

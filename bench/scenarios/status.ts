@@ -91,7 +91,7 @@ async function measure(peers: readonly Peer[], count: number): Promise<Figure[]>
     { name: 'GET /pins', value: all, unit: 'lines/s' },
     { name: 'CPU of the peer that is asked for a line', value: microseconds(asking), unit: 'µs' },
     { name: 'GET /pins?local=true', value: await rounds(first, '/pins?local=true', count), unit: 'lines/s' },
-    { name: 'CPU at rest', value: idleShare * 100, unit: '%' },
+    { name: 'CPU when idle', value: idleShare * 100, unit: '%' },
     { name: 'peak memory', value: peakMemory(first.daemon.pid), unit: 'MiB' }
   ]
   if (others.length === 0) return figures

@@ -75,5 +75,8 @@ function alertText({ alert, annotations: { summary, action }, for: duration, lab
 
 /** Replaces the templates of a summary: `{{ $labels.instance }}` by "a peer", values by "N". */
 function plain(summary: string): string {
-  return summary.replace(/\{\{ \$labels\.instance \}\}/g, 'a peer').replace(/\{\{ \$value[^}]*\}\}/g, 'N')
+  return summary
+    .replace(/\{\{ \$labels\.instance \}\}/g, 'a peer')
+    .replace(/\{\{ \$value[^}]*\}\}/g, 'N')
+    .replace(/\bNB\b/, 'N bytes')
 }

@@ -29,7 +29,7 @@ export function trustMore(text: string, peers: readonly PeerId[] | '*', file: st
   }
   const config = parseServiceConfig(text, file)
   if (consensusOf(config) !== 'crdt') {
-    throw new ConfigError('trusted peers apply only to CRDT consensus', { path: ['consensus'] })
+    throw new ConfigError('trusted peers apply only to CRDT consensus')
   }
   const trusted = config.consensus.crdt?.trustedPeers ?? []
   if (trusted === '*') return undefined

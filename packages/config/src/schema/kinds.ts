@@ -27,7 +27,10 @@ export const text: Kind<string> = kind(
 )
 
 /** A file or directory, relative to the directory of the peer. */
-export const path: Kind<string> = { ...text, allowed: 'a path, relative to the peer directory' }
+export const path: Kind<string> = {
+  ...text,
+  allowed: 'a path (relative to the peer directory, unless stated otherwise)'
+}
 
 export const bool: Kind<boolean> = kind(
   goBool,

@@ -165,7 +165,7 @@ describe('a hostile caller', () => {
     expect(streams.filter(({ broken }) => !broken.aborted)).toHaveLength(8)
     peers.isTrusted = true
     await expectAlive()
-    expect(peers.lines.splice(0)).toEqual([expect.stringContaining('at 8 for all untrusted peers')])
+    expect(peers.lines.splice(0)).toEqual([expect.stringContaining('the limit is 8 for all untrusted peers')])
   })
 })
 

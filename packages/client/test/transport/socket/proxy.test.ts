@@ -75,7 +75,9 @@ describe('a socket transport with a proxy', () => {
     const endpoint = parseEndpoint('/ip4/192.0.2.1/tcp/9094', { tls: true })
     await expect(socketTransport({ endpoint, ...proxy.init }).request(GET)).rejects.toMatchObject({
       code: 'ERR_UNREACHABLE',
-      message: expect.stringMatching(/^Get "https:\/\/192\.0\.2\.1:9094\/x": the proxy 127\.0\.0\.1:\d+ responded with 407$/)
+      message: expect.stringMatching(
+        /^Get "https:\/\/192\.0\.2\.1:9094\/x": the proxy 127\.0\.0\.1:\d+ responded with 407$/
+      )
     })
   })
 })

@@ -76,6 +76,6 @@ describe('a store that a Go peer has left in the middle of a pin', () => {
     await replica.consensus.start()
     expect(await below('/c/')).toEqual(all)
     expect(await below('/c/h/')).toEqual(heads.at(-1))
-    expect(log.lines.join('\n')).not.toContain('not finished')
+    expect(log.lines.join('\n')).not.toContain('that a Go peer was writing')
   })
 })

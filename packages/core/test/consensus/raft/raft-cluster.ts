@@ -71,7 +71,7 @@ export class Cluster implements AsyncDisposable {
 
   leader(): Server | undefined {
     return [...this.servers.values()].find(({ lines }) =>
-      lines.findLast((line) => / leads/.test(line))?.includes('this peer')
+      lines.findLast((line) => / leader in term /.test(line))?.includes('this peer')
     )
   }
 
