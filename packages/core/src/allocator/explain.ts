@@ -127,7 +127,7 @@ function obstacleText(obstacle: Obstacle): string {
     case 'trusted':
       return 'it is a trusted peer, and pin_only_on_untrusted_peers is set'
     case 'metric-missing':
-      return `it has not published the metric ${obstacle.metric}`
+      return `it has not published the metric ${obstacle.metric}${likelyCause(obstacle.metric)}`
     case 'metric-expired':
       return `its metric ${obstacle.metric} has expired`
     case 'metric-invalid':
@@ -135,6 +135,11 @@ function obstacleText(obstacle: Obstacle): string {
     case 'metric-named-twice':
       return `allocate_by lists ${obstacle.metric} twice`
   }
+}
+
+/** A full peer stops publishing its free space. */
+function likelyCause(metric: string): string {
+  return metric === 'freespace' ? ', which usually means that its IPFS node is full or down' : ''
 }
 
 /** @param places - position of each peer, from 1; the others are last */

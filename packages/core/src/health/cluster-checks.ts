@@ -122,7 +122,11 @@ const members: Check = {
   name: 'peers',
   ok: 'every peer is up',
   find({ peers, repinning }) {
-    const unreachable = peers.filter(({ state }) => state === 'unreachable')
+    // Operators are told to stop a peer when its drain is complete.
+    const unreachable = peers.filter(
+      ({ state, schedulingState, allocated }) =>
+        state === 'unreachable' && (schedulingState !== 'drain' || allocated > 0)
+    )
     if (unreachable.length > 0) {
       const names = namesOf(unreachable)
       const text = `${names} ${unreachable.length === 1 ? 'is' : 'are'} unreachable`

@@ -24,13 +24,21 @@ export async function whyBlocking(
   const obstacles = await Promise.all(others.map((peer) => obstacleOn(components, peer, pin, options)))
   const reasons = others.flatMap((peer, i) => (obstacles[i] === undefined ? [] : `${label(peer)}: ${obstacles[i]}`))
   if (reasons.length === 0) {
-    const isPlaced = others.length >= pin.replicationFactorMax
-    return isPlaced
-      ? 'the new replicas are complete'
-      : 'the pin has not been reallocated yet. Check that enough peers are available'
+    if (others.length >= pin.replicationFactorMax) return 'the new replicas are complete'
+    const advice = minimumAdvice(schedulingStates, pin) || '. Check that enough peers are available'
+    return `the pin has not been reallocated yet${advice}`
   }
   const isLast = reasons.length === others.length && !states.isOnline(drained)
   return `${isLast ? 'the drained peer is down and may have the only replica; ' : ''}${reasons.join('; ')}`
+}
+
+/** Sentence to append to a reason if `--to-minimum` would let a pin leave its drained peers; otherwise empty. */
+export function minimumAdvice(states: Components['schedulingStates'], pin: Pin): string {
+  const allocations = pin.allocations ?? []
+  const drained = allocations.filter((peer) => states.kindOf(peer) === 'drain')
+  if (allocations.length - drained.length < pin.replicationFactorMin) return ''
+  if (drained.every((peer) => states.get(peer)?.toMinimum === true)) return ''
+  return '. If no other peer can store the pin, add a peer or repeat the drain with --to-minimum'
 }
 
 /** @returns undefined if the peer has the content */

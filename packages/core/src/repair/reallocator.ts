@@ -22,6 +22,7 @@ import {
   SETTLE_TIME,
   STALL_TIMEOUT
 } from './defaults.ts'
+import { minimumAdvice } from './drain-reasons.ts'
 import type { RepairComponents, RepairInit, RepairProgress } from './interface.ts'
 import type { SchedulingState } from './scheduling-state.ts'
 import type { PeerFinder } from './peer-finder.ts'
@@ -329,7 +330,8 @@ export class Reallocator {
     const found = await this.#finder.find(pin, plan.wanted, staying, options)
     if (found.length < plan.needed) {
       if (found.length === 0 && this.#mayGoToMinimum(pin)) return this.#trim(pin, pin.replicationFactorMin, options)
-      this.#fail(pin.cid, `not enough peers: ${plan.needed} more are needed, ${found.length} are available`)
+      const advice = minimumAdvice(this.#components.schedulingStates, pin)
+      this.#fail(pin.cid, `not enough peers: ${plan.needed} more needed, ${found.length} available${advice}`)
     }
     if (found.length === 0) return
     const replicas = this.#replicas(pin)

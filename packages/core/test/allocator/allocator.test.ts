@@ -84,7 +84,7 @@ describe('metricsAllocator', () => {
     for (let i = 0; i < 5; i++) await expect(allocator.allocate({ pin: two })).rejects.toThrow('See logs')
     expect(lines).toEqual([
       expect.stringMatching(
-        `^not enough peers for baf.*: ${A} not chosen: ranked 1 of 1 .freespace=100.; ${B} not chosen: it has not published`
+        `^not enough peers for baf.*: ${A} not chosen: ranked 1 of 1 .freespace=100.; ${B} not chosen: it has not published the metric freespace, .* is full`
       )
     ])
   })

@@ -90,6 +90,11 @@ describe('nextSteps', () => {
       ]
     ],
     [
+      'a peer that was stopped after its drain',
+      state([node1, peer('node2', { state: 'unreachable', schedulingState: 'drain', allocated: 0 })]),
+      []
+    ],
+    [
       'a member whose absence leaves a bare majority',
       { ...state([node1, peer('node2'), peer('node3', { state: 'unreachable' })]), quorum: 2 },
       [

@@ -128,7 +128,7 @@ describe('Repair', () => {
     let peer: string = B
     await until('the failure is reported', () => {
       peer = cluster.of(B).progress().failed > 0 ? B : C
-      return cluster.of(peer).progress().reasons[0]?.includes('not enough peers: 2 more are needed') === true
+      return cluster.of(peer).progress().reasons[0]?.includes('not enough peers: 2 more needed') === true
     })
     expect(cluster.of(peer).progress()).toMatchObject({ down: [A], placed: 0, waiting: 0, failed: 1 })
     expect(cluster.lines).toContain('reallocated 0 pins; 0 are waiting for their content, 1 are still under-replicated')
