@@ -34,7 +34,7 @@ describe('ipfs-cluster-ctl with invalid input', () => {
     [['status', 'xyz'], 1, { stderr: /^error parsing cid: invalid cid: / }],
     [['recover', 'xyz'], 1, { stderr: /^error parsing cid: invalid cid: / }],
     [['add', '/no/such/file'], 1, { stderr: /^error : lstat \/no\/such\/file: no such file or directory\n$/ }],
-    [['add', OUR_BINS], 1, { stderr: /^error : .* is a directory, but Recursive option is not set\n$/ }],
+    [['add', OUR_BINS], 1, { stderr: /^error : .* is a directory, but Recursive option is not set\nhint: .* -r\.\n$/ }],
     [['frobnicate'], 3, { stderr: /^No help topic for 'frobnicate'\n$/ }],
     [['pin', 'frobnicate'], 3, { stderr: /^No help topic for 'frobnicate'\n$/ }],
     [['id', '--nope'], 1, { stdout: /^Incorrect Usage: flag provided but not defined: -nope\n/ }],

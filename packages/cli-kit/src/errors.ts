@@ -29,10 +29,13 @@ export class HelpRequest extends Error {
 export class ExitError extends Error {
   override name = 'ExitError'
   readonly exitCode: number
+  /** Suggested fixes, each printed on a line below the message. */
+  readonly hints: readonly string[]
 
-  constructor(message: string, exitCode = 1, options?: ErrorOptions) {
+  constructor(message: string, exitCode = 1, options?: ErrorOptions & { hints?: readonly string[] }) {
     super(message, options)
     this.exitCode = exitCode
+    this.hints = options?.hints ?? []
   }
 
   /** The error of a failed step, in the form of the Go programs: `error STEP: MESSAGE`. */

@@ -55,6 +55,8 @@ export type CommandNode<G extends FlagMap = FlagMap> = Leaf<G> | Group<G>
 
 /** A program with its global options and its tree of commands. */
 export interface Program<G extends FlagMap = FlagMap> {
+  /** True to escape line breaks in each ExitError, so that a quoted argument cannot forge a line. */
+  readonly hasOneLineErrors?: boolean
   readonly bin: string
   readonly version: string
   readonly summary: string

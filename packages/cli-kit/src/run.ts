@@ -1,4 +1,4 @@
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, escapeControls } from '@ipfs-cluster/api'
 import { ExitError, HelpRequest, UsageError } from './errors.ts'
 import { bool } from './flags.ts'
 import { loadable, ProgramConfig } from './oclif/config.ts'
@@ -47,7 +47,9 @@ export async function runProgram<G extends FlagMap>(
     // A failure with a code is no bug, so it needs no stack trace.
     const err = cause instanceof ClusterError ? new ExitError(`error: ${cause.message}`, 1) : cause
     if (!(err instanceof ExitError)) throw err
-    if (err.message !== '') io.stderr.write(`${sanitize(err.message)}\n`)
+    const message = program.hasOneLineErrors === true ? escapeControls(err.message) : sanitize(err.message)
+    if (message !== '') io.stderr.write(`${message}\n`)
+    for (const hint of err.hints) io.stderr.write(`hint: ${escapeControls(hint)}\n`)
     return err.exitCode
   }
 }
@@ -143,7 +145,8 @@ class Run<G extends FlagMap> {
     if (err instanceof HelpRequest) return this.#help(0, place)
     if (!(err instanceof UsageError)) throw err
     const bare = err.twoForms && heading.endsWith('. ')
-    this.#io.stdout.write(bare ? `${err.message}\n` : `${heading}${err.message}\n\n`)
+    const message = escapeControls(err.message)
+    this.#io.stdout.write(bare ? `${message}\n` : `${heading}${message}\n\n`)
     return this.#help(this.#program.exits.usage, place)
   }
 
@@ -155,7 +158,7 @@ class Run<G extends FlagMap> {
   }
 
   async #unknownTopic(name: string, place?: Place<G>): Promise<number> {
-    this.#io.stderr.write(`No help topic for '${name}'\n`)
+    this.#io.stderr.write(`No help topic for '${escapeControls(name)}'\n`)
     const { nearestCommands } = await import('./nearest.ts')
     const near = nearestCommands(name, this.#commandsIn(place), place?.id)
     if (near.length > 0) this.#io.stderr.write(`hint: did you mean ${near.map((each) => `'${each}'`).join(' or ')}?\n`)

@@ -32,7 +32,7 @@ export abstract class CtlCommand extends GoCommand<Globals> {
     } catch (error) {
       output.end()
       stderr.write(String(output.reasons))
-      const report = reportFailure(error, settings.encoding)
+      const report = reportFailure(error, encoding)
       if (report === undefined) throw error
       if (report.stdout !== '') stdout.write(report.stdout)
       if (report.stderr !== '') stderr.write(report.stderr)

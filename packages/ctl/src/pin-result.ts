@@ -40,7 +40,11 @@ export async function printPinResult(
       })
     : undefined
   if (flags['no-status']) output.print(pinPrinter(await namesFor(client, output)), pin)
-  else output.print(statusPrinter, waited ?? (await settledStatus(client, pin.cid, target)))
+  else
+    output.print(
+      statusPrinter(await namesFor(client, output)),
+      waited ?? (await settledStatus(client, pin.cid, target))
+    )
 }
 
 function limitOf(pin: Pin, { flags, given, target }: PinResultOptions): number {

@@ -244,6 +244,7 @@ Add "--enc table" for tables, or "--enc json" for scripts.
     { name: 'commands', load: async () => (await import('./commands/commands.ts')).CommandsCommand }
   ],
   defaults: userDefaults,
+  hasOneLineErrors: true,
   exits: { usage: 1, noCommand: 0, unknownCommand: 'message' },
   async before(context) {
     const { readSettings } = await import('./connection/session.ts')

@@ -134,7 +134,7 @@ export async function waitForDrain(
       if (progress.left !== last.left) last = { left: progress.left, at: performance.now() }
       for (const { cid, reason } of performance.now() - last.at < DRAIN_STALL_TIME ? [] : progress.blocking) {
         // Each pin is named once, since its reason contains times.
-        if (reported.has(cidToText(cid))) continue
+        if ([...reported].some((each) => each.startsWith(cidToText(cid)))) continue
         line.clear()
         onDelay(`${cidToText(cid)}: ${reason}`)
         reported.add(cidToText(cid))

@@ -20,6 +20,14 @@ describe('unreachable peers', () => {
     })
   })
 
+  it('are reported once in the table format', async () => {
+    expect(await run(['--host', CLOSED, '--enc', 'table', 'id'])).toEqual({
+      status: 1,
+      stdout: '',
+      stderr: expect.stringMatching(/^error: nothing is listening on \S+\nhint: .*\n$/)
+    })
+  })
+
   it('are reported in JSON', async () => {
     const { status, stdout } = await run(['--enc', 'json', '--host', CLOSED, 'pin', 'ls'])
     expect(status).toBe(1)
@@ -73,7 +81,9 @@ describe('error responses', () => {
     ['pin is not part of the pinset', 404, /pin ls/],
     ['not enough peers to allocate CID. Needed at least: 9.', 500, /--replication-min/],
     ['cluster.replication_factor_min is larger than max', 500, /minimum/],
-    ['cannot repin a CID which is already pinned in recursive mode', 500, /Unpin/]
+    ['cannot repin a CID which is already pinned in recursive mode', 500, /Unpin/],
+    ['unauthorized: access denied', 401, /rejected the credentials/],
+    ['Client sent an HTTP request to an HTTPS server.', 400, /--https/]
   ])('has a hint for: %s', async (message, code, next) => {
     await using peer = await cannedPeer(() => ({ document: { code, message }, status: code }))
     const { status, stdout, stderr } = await run(['--host', peer.host, 'pin', 'add', CID])
@@ -226,5 +236,28 @@ describe('hosts', () => {
     const { status, stdout, stderr } = await run(argv)
     expect({ status, stdout }).toEqual({ status: 1, stdout: '' })
     expect(stderr).toMatch(error)
+  })
+})
+
+describe('invalid arguments', () => {
+  it.each(['%', 'pin %', 'pin ls --%', 'add z%', 'pin ls --filter %', 'status --filter pinned,%', 'peers show %'])(
+    'are escaped in: %s',
+    async (line) => {
+      const words = line.split(' ').map((word) => word.replace('%', 'e\u001b[31m\nFAKE'))
+      const { stdout, stderr } = await run(['--host', CLOSED, ...words])
+      expect(stdout + stderr).toContain(String.raw`e\u001b[31m\nFAKE`)
+      expect(stdout + stderr).not.toContain('\nFAKE')
+    }
+  )
+
+  it.each([
+    ['peers show', /^error : Specify a peer/],
+    ['peers show nod', /^error : "nod" is not a peer/],
+    ['id --enc yaml', /\nhint: .*text, json, table, wide\n$/],
+    ['status --filter eror', /\nhint: .*pin_error/],
+    ['status --filter pinned,eror', /^warning: ignoring unknown status eror\n/],
+    ['add .', /\nhint: .* -r\.\n$/]
+  ])('are explained in: %s', async (line, expected) => {
+    expect((await run(['--host', CLOSED, ...line.split(' ')])).stderr).toMatch(expected)
   })
 })

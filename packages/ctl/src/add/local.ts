@@ -32,7 +32,9 @@ export async function localEntries(path: string, options: WalkOptions): Promise<
     throw ExitError.during('', lstatError(error, cleaned))
   })
   if (stats.isDirectory() && !options.recursive) {
-    throw new ExitError(`error : ${cleaned} is a directory, but Recursive option is not set`)
+    throw new ExitError(`error : ${cleaned} is a directory, but Recursive option is not set`, 1, {
+      hints: ['To add a directory, use -r.']
+    })
   }
   return walk(cleaned, basename(cleaned), stats, { ...options, smallFiles: new SmallFiles() })
 }

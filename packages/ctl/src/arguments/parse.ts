@@ -80,7 +80,7 @@ function attempt<T>(action: string, read: () => T, hint?: () => string): T {
   } catch (error) {
     const failure = ExitError.during(action, error)
     if (hint === undefined) throw failure
-    throw new ExitError(`${failure.message}\nhint: ${hint()}`, failure.exitCode, { cause: error })
+    throw new ExitError(failure.message, failure.exitCode, { cause: error, hints: [hint()] })
   }
 }
 

@@ -20,7 +20,7 @@ export interface FoundPeers {
 export async function resolvePeers(client: ClusterClient, texts: readonly string[]): Promise<PeerId[]> {
   const { peers, problems } = await findPeers(client, texts)
   if (problems.length === 0) return [...peers]
-  throw new ExitError([idErrorOf(texts), ...problems.map((problem) => `hint: ${problem}`)].join('\n'))
+  throw new ExitError(`error : ${problems.join('. ')}`)
 }
 
 /** Looks up a single peer; see {@link resolvePeers}. */
@@ -51,7 +51,7 @@ async function peersFor(client: ClusterClient, texts: readonly string[]): Promis
 
 /** @param known - all peers, or the reason why they are not known */
 export function findPeer(text: string, known: readonly NamedPeer[] | string): PeerId | { problem: string } {
-  const quoted = JSON.stringify(text)
+  const quoted = escapeControls(JSON.stringify(text))
   if (text === '') return { problem: 'Specify a peer by its name or ID.' }
   if (typeof known === 'string')
     return { problem: `${quoted} is not a peer ID, and the lookup by name failed: ${escapeControls(known)}` }
@@ -79,12 +79,12 @@ function idIn(text: string): PeerId | undefined {
   }
 }
 
-/** Error of the Go release for the first text that is not an ID. */
-function idErrorOf(texts: readonly string[]): string {
+/** Like {@link resolvePeer}, but fails with the error of the Go release, followed by the problem as a hint. */
+export async function resolvePeerAsGo(client: ClusterClient, text: string = ''): Promise<PeerId> {
+  const { peers, problems } = await findPeers(client, [text])
   try {
-    texts.forEach(readPeerId)
-    return ''
-  } catch (error) {
-    return messageOf(error)
+    return peers[0] ?? readPeerId(text)
+  } catch (cause) {
+    throw new ExitError(messageOf(cause), 1, { cause, hints: problems })
   }
 }

@@ -2,6 +2,7 @@ import { arg } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../command.ts'
 import { localFlag } from '../arguments/flags.ts'
 import { statusPrinter } from '../output/status.ts'
+import { namesFor } from '../peer-names.ts'
 import { readCid } from '../arguments/parse.ts'
 
 export class RecoverCommand extends CtlCommand {
@@ -19,10 +20,14 @@ contacted peer retries.
     const { args, flags } = this.input(RecoverCommand)
     const { cid } = args
     return this.ask(async (client, output) => {
+      const nameOf = await namesFor(client, output)
       if (cid !== undefined && cid !== '') {
-        output.print(statusPrinter, await client.recover(readCid(cid, 'parsing cid'), flags))
+        output.print(
+          statusPrinter(nameOf, flags.local ? 'local' : 'all'),
+          await client.recover(readCid(cid, 'parsing cid'), flags)
+        )
       } else {
-        await output.printEach(statusPrinter, client.recoverAll(flags))
+        await output.printEach(statusPrinter(nameOf, flags.local ? 'local' : 'filtered'), client.recoverAll(flags))
       }
     })
   }

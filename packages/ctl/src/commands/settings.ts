@@ -48,8 +48,9 @@ option of ipfs-cluster-ctl and does not change the peer.
     const name = findOption(option)
     if (name === undefined) {
       throw new ExitError(
-        `error : cannot set ${JSON.stringify(option)}, because it is not a global option of ipfs-cluster-ctl\n` +
-          'hint: To change a setting of a peer, edit its service.json and restart the peer.'
+        `error : cannot set ${JSON.stringify(option)}, because it is not a global option of ipfs-cluster-ctl`,
+        1,
+        { hints: ['To change a setting of a peer, edit its service.json and restart the peer.'] }
       )
     }
     await saveDefault(this.context, name, value)

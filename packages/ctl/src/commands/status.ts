@@ -1,9 +1,11 @@
-import { cidToText, parseStatusFilter, STATUS_FILTER_WORDS } from '@ipfs-cluster/api'
+import { cidToText, escapeControls, parseStatusFilter, STATUS_FILTER_WORDS } from '@ipfs-cluster/api'
 import type { GlobalPinInfo, StatusFilter } from '@ipfs-cluster/api'
 import { bool, ExitError, string } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../command.ts'
 import { localFlag, selectionFlags } from '../arguments/flags.ts'
-import { countsPrinter, statusPrinter } from '../output/status.ts'
+import type { Printer } from '../output/printer.ts'
+import { countsPrinter, missingPeers, statusPrinter } from '../output/status.ts'
+import { namesFor } from '../peer-names.ts'
 import { readCid } from '../arguments/parse.ts'
 import { countStatuses, refuseSelection, selectItems, statusListing } from '../arguments/selection.ts'
 
@@ -51,9 +53,13 @@ ${[...STATUS_FILTER_WORDS]
       const [first] = cids
       if (why && (first === undefined || cids.length > 1)) throw new ExitError('error : --why needs one CID')
       if (first !== undefined || flags.watch) refuseSelection(given, flags.watch ? '--watch' : 'CIDs')
+      const printer = async (isFiltered = false): Promise<Printer<GlobalPinInfo>> =>
+        local
+          ? statusPrinter(undefined, 'local')
+          : statusPrinter(await namesFor(client, output), isFiltered ? 'filtered' : 'all')
       if (flags.watch) {
         const { watchAll, watchItems } = await import('../watch.ts')
-        const filter = readFilter(flags.filter)
+        const filter = this.#readFilter(flags.filter)
         const onMissed = (): void => {
           this.context.stderr.write(
             'warning: some status changes were missed. Run "status" to see the current state.\n'
@@ -61,38 +67,55 @@ ${[...STATUS_FILTER_WORDS]
         }
         const infos =
           first === undefined ? watchAll(client, filter, { local, onMissed }) : watchItems(client, cids, { local })
-        await output.printLive(statusPrinter, infos)
+        await output.printLive(await printer(first === undefined), infos)
       } else if (flags.count) {
-        output.print(countsPrinter, await countStatuses(client, readFilter(flags.filter), flags))
+        output.print(countsPrinter, await countStatuses(client, this.#readFilter(flags.filter), flags))
       } else if (first === undefined) {
-        const filter = readFilter(flags.filter)
-        await output.printEach(statusPrinter, selectItems(client, flags, statusListing(client, filter, { local })))
+        const filter = this.#readFilter(flags.filter)
+        await output.printEach(
+          await printer(filter !== 0),
+          selectItems(client, flags, statusListing(client, filter, { local }))
+        )
       } else if (why) {
         const { explainPrinter } = await import('../output/explain.ts')
         output.print(explainPrinter, await client.explain(first))
       } else if (cids.length === 1) {
         const info = await client.status(first, { local })
-        output.print(statusPrinter, info)
+        output.print(await printer(), info)
         output.end()
         if (!local) this.context.stderr.write(missingHint(info))
       } else {
-        await output.printEach(statusPrinter, client.statusOf(cids, { local }))
+        await output.printEach(await printer(), client.statusOf(cids, { local }))
       }
     })
+  }
+
+  /** Ignores unknown statuses if at least one is valid, as the Go release does. */
+  #readFilter(text: string): StatusFilter {
+    const hint = `Use these statuses: ${STATUS_FILTER_WORDS.toSorted().join(', ')}`
+    if (!isFilter(text)) throw new ExitError('error parsing filter flag: invalid filter name', 1, { hints: [hint] })
+    const unknown = text
+      .split(',')
+      .filter((word) => !isFilter(word))
+      .join(', ')
+    if (unknown !== '')
+      this.context.stderr.write(`warning: ignoring unknown status ${escapeControls(unknown)}\nhint: ${hint}\n`)
+    return parseStatusFilter(text)
   }
 }
 
 /** Allocated peers that do not trust the contacted one are missing in the status. */
-function missingHint({ cid, allocations, peerMap }: GlobalPinInfo): string {
-  const missing = (allocations ?? []).filter((peer) => !Object.hasOwn(peerMap, peer))
+function missingHint(info: GlobalPinInfo): string {
+  const missing = missingPeers(info)
   if (missing.length === 0) return ''
-  return `hint: The pin is also allocated to ${missing.join(', ')}, which did not respond. Run "status --why ${cidToText(cid)}"\n`
+  return `hint: The pin is also allocated to ${missing.join(', ')}, which did not respond. Run "status --why ${cidToText(info.cid)}"\n`
 }
 
-function readFilter(text: string): StatusFilter {
+function isFilter(text: string): boolean {
   try {
-    return parseStatusFilter(text)
+    parseStatusFilter(text)
+    return true
   } catch {
-    throw new ExitError('error parsing filter flag: invalid filter name')
+    return false
   }
 }

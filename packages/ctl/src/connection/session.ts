@@ -178,7 +178,10 @@ function parseHost(host: string, tls: boolean, secret: string): Host {
 
 function parseEncoding(word: string): Encoding {
   const encoding = ENCODINGS.find((known) => known === word)
-  if (encoding === undefined) throw new ExitError('error : unsupported encoding')
+  if (encoding === undefined)
+    throw new ExitError('error : unsupported encoding', 1, {
+      hints: [`Use one of these formats: ${ENCODINGS.join(', ')}`]
+    })
   return encoding
 }
 

@@ -31,14 +31,20 @@ function totalOf({ total, left }: DrainProgressInfo): number {
 
 function delays({ moving, reasons, blocking, neverHeld, left }: DrainProgressInfo): string[] {
   const waiting = moving === 0 ? [] : [`waiting for other peers to fetch ${countOf(moving)}`]
-  const named = blocking.map(({ cid, reason }) => `${cidToText(cid)}: ${reason}`)
+  const named = blocking
+    .filter(({ cid }) => !reasons.some((reason) => reason.startsWith(cidToText(cid))))
+    .map(({ cid, reason }) => `${cidToText(cid)}: ${reason}`)
   const more = blocking.length > 0 && left > blocking.length ? [`and ${left - blocking.length} more`] : []
   const empty = neverHeld.map((cid) => `${cidToText(cid)}: reallocated, but no peer has the content`)
   return [...waiting, ...reasons, ...named, ...more, ...empty]
 }
 
-function nextStep({ peer, left }: DrainProgressInfo, nameOf: NameOf): string {
+function nextStep({ peer, left, reasons, blocking }: DrainProgressInfo, nameOf: NameOf): string {
   const name = wordFor({ id: peer, peername: nameOf(peer) })
-  if (left > 0) return `To wait for the drain, run "ipfs-cluster-ctl peers drain --status --wait ${name}".`
+  const wait = `To wait for the drain, run "ipfs-cluster-ctl peers drain --status --wait ${name}".`
+  if ([...reasons, ...blocking.map(({ reason }) => reason)].some((reason) => reason.includes('--to-minimum'))) {
+    return `If too few peers remain, run "ipfs-cluster-ctl peers drain --to-minimum ${name}". ${wait}`
+  }
+  if (left > 0) return wait
   return `The drain is complete. You can now stop ${name}. It disappears from the peer list an hour after it stops.`
 }

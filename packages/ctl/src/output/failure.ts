@@ -28,9 +28,13 @@ export function reportFailure(error: unknown, encoding: Encoding): FailureReport
   if (error.answered) {
     const status = error.code === 'ERR_TIMEOUT' ? EXIT.timedOut : EXIT.failed
     const hint = error.advice === undefined ? '' : `hint: ${escapeControls(error.advice)}\n`
-    return { stdout: '', stderr: `error : ${escapeControls(error.message)}\n${escapeControls(hint)}`, status }
+    return { stdout: '', stderr: `error : ${escapeControls(error.message)}\n${hint}`, status }
   }
-  const stderr = `${plainLine(error)}hint: ${escapeControls(error.next)}\n`
+  const hint = `hint: ${escapeControls(error.next)}\n`
+  if (encoding === 'table' || encoding === 'wide') {
+    return { stdout: '', stderr: `error: ${escapeControls(plainReason(error.message))}\n${hint}`, status: EXIT.failed }
+  }
+  const stderr = plainLine(error) + hint
   return { stdout: errorBlock(0, error.message, encoding), stderr, status: EXIT.failed }
 }
 
@@ -57,6 +61,10 @@ const CODES_BY_MESSAGE: readonly (readonly [message: RegExp, code: ErrorCode])[]
 
 /** Next step after an error response; undefined if the message is sufficient. */
 function hintFor(error: ApiError): string | undefined {
+  if (error.message === 'unauthorized: access denied') {
+    return 'The peer rejected the credentials. Check the user name and password in --basic-auth or CLUSTER_CREDENTIALS.'
+  }
+  if (error.message.includes('HTTP request to an HTTPS server')) return 'This port requires TLS. Use --https.'
   if (error.status === 401) return error.next
   const known = CODES_BY_MESSAGE.find(([message]) => message.test(error.message))
   return known === undefined ? error.advice : ERRORS[known[1]].next

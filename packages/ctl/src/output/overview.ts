@@ -48,7 +48,7 @@ function overviewView(overview: Overview, now: number): Block[] {
 function workOf(peers: readonly PeerOverview[]): string {
   const sum = (key: 'inProgress' | 'failed'): number => peers.reduce((total, peer) => total + (peer[key] ?? 0), 0)
   const [inProgress, failed] = [sum('inProgress'), sum('failed')]
-  return `${inProgress > 0 ? `, ${countOf(inProgress)} in progress` : ''}${failed > 0 ? `, ${failed} failed` : ''}`
+  return `${inProgress > 0 ? `, ${countOf(inProgress)} in progress` : ''}${failed > 0 ? `, ${countOf(failed, 'failed pin')}` : ''}`
 }
 
 function rowOf(peer: PeerOverview, { pins, peers }: Overview, now: number): Cell[] {

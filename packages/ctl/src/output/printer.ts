@@ -50,6 +50,10 @@ export interface RichCell {
   readonly tone?: Tone | undefined
   /** Returns abbreviations to try before the text is truncated, the best one first. */
   readonly shorter?: () => readonly string[]
+  /** Note to print below the row if the terminal is too narrow for this column. */
+  readonly ifOmitted?: string
+  /** Short form of a note, which a terminal shows once the full text has been printed. */
+  readonly ifRepeated?: string
 }
 
 /** Labeled paragraphs. Empty paragraphs are omitted, and so are labels without any paragraph. */

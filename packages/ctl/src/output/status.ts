@@ -1,5 +1,7 @@
 import { cidToText, compareText, escapeControls, GlobalPinInfo, PinCountsInfo, plainReason } from '@ipfs-cluster/api'
 import type { PinInfoShort, TrackerStatus } from '@ipfs-cluster/api'
+import { byId } from '../peer-names.ts'
+import type { NameOf } from '../peer-names.ts'
 import { padEnd } from './text/columns.ts'
 import { PLAIN } from './text/paint.ts'
 import type { Paint, Tone } from './text/paint.ts'
@@ -27,12 +29,25 @@ const SUMMARIES: readonly (readonly [summary: string, ...statuses: TrackerStatus
   ['remote', 'remote']
 ]
 
+/** Peers that a response covers: all of them, only those with certain statuses, or only the contacted peer. */
+export type StatusScope = 'all' | 'filtered' | 'local'
+
+/** Replacements for the statuses that would hide an allocated peer without a status. */
+const INCOMPLETE: Readonly<Record<string, string>> = { pinned: 'partial', remote: 'unknown' }
+
 /** Prints the status of a pin: in text with a line for each peer, and in a table as one row. */
-export const statusPrinter: FullPrinter<GlobalPinInfo> = {
-  text: statusText,
-  json: GlobalPinInfo.toJSON,
-  view: (info) => [{ columns: COLUMNS, rows: [statusRow(info)] }],
-  reasons: failureReasons
+export function statusPrinter(nameOf: NameOf = byId, scope: StatusScope = 'all'): FullPrinter<GlobalPinInfo> {
+  return {
+    text: statusText,
+    json: GlobalPinInfo.toJSON,
+    view: (info) => [{ columns: COLUMNS, rows: [statusRow(info, nameOf, scope)] }],
+    reasons: failureReasons
+  }
+}
+
+/** Allocated peers without a status, such as those that are down or do not trust the contacted peer. */
+export function missingPeers({ allocations, peerMap }: GlobalPinInfo): string[] {
+  return (allocations ?? []).filter((peer) => !Object.hasOwn(peerMap, peer))
 }
 
 function* failureReasons({ peerMap }: GlobalPinInfo): Generator<string, void, undefined> {
@@ -59,37 +74,60 @@ function statusText(info: GlobalPinInfo, paint: Paint = PLAIN): string {
   return `${paint.strong(cidToText(info.cid))}${name}:\n${lines.join('')}`
 }
 
-function statusRow({ cid, name, peerMap, allocations }: GlobalPinInfo): Cell[] {
-  const all = Object.entries(peerMap).map(([peer, { peername, status, error }]) => ({
-    peer,
-    peername: peername || peer,
-    status,
-    error
-  }))
-  // A peer that is down reports an error for every pin, even for pins that are allocated elsewhere.
-  const allocated = all.filter(
-    ({ peer, status }) => status !== 'cluster_error' || allocations?.includes(peer) === true || !allocations?.length
-  )
-  const entries = allocated.length > 0 ? allocated : all
-  const [summary = 'unknown'] =
+/** Status of a pin on one peer, as a table shows it. */
+interface PeerStatus {
+  readonly name: string
+  readonly status: string
+  readonly error: string
+}
+
+function statusRow(info: GlobalPinInfo, nameOf: NameOf, scope: StatusScope): Cell[] {
+  const entries = reportedStatuses(info, nameOf)
+  const [reported = 'unknown'] =
     SUMMARIES.find((statuses) => entries.some(({ status }) => statuses.includes(status))) ?? []
+  const missing = scope === 'local' || reported === 'sharded' ? [] : missingPeers(info)
+  const summary = missing.length === 0 ? reported : (INCOMPLETE[reported] ?? reported)
+  const absence = scope === 'filtered' ? 'no status (filtered out or down)' : 'no status (the peer may be down)'
   const holders = entries
     .filter(({ status }) => status !== 'remote')
-    .sort((a, b) => compareNames(a.peername, b.peername))
+    .concat(missing.map((peer) => ({ name: nameOf(peer), status: absence, error: '' })))
+    .sort((a, b) => compareNames(a.name, b.name))
   const others = holders.filter(({ status }) => status !== 'pinned')
-  const isUniform = summary !== 'error' && holders.every(({ status }) => status === holders[0]?.status)
-  const notes = Map.groupBy(
-    isUniform ? [] : others,
-    ({ status, error }) => status + (error && ` (${plainReason(error)})`)
-  )
+  const isUniform =
+    summary !== 'error' && holders.every(({ status }) => status === holders[0]?.status && status !== absence)
+  const pinned = holders.length - others.length
+  // A filter may have hidden the peers that have the content.
+  const count = `${scope === 'filtered' && missing.length > 0 && pinned === 0 ? '?' : pinned}/${holders.length}`
   return [
-    cidToText(cid),
+    cidToText(info.cid),
     { text: summary, tone: toneOf(summary) },
-    summary === 'sharded' ? '' : `${holders.length - others.length}/${holders.length}`,
-    peerList(holders.map(({ peername }) => peername)),
-    name,
-    [...notes].map(([note, peers]) => `${peers.map(({ peername }) => peername).join(',')}: ${note}`).join('; ')
+    summary === 'sharded' ? '' : { text: count, ifOmitted: isUniform ? '' : `${count} pinned` },
+    peerList(holders.map(({ name }) => name)),
+    info.name,
+    isUniform
+      ? ''
+      : {
+          text: notesOf(others),
+          ifRepeated: notesOf(others.map((each) => ({ ...each, error: each.error && 'as above' })))
+        }
   ]
+}
+
+function reportedStatuses({ peerMap, allocations }: GlobalPinInfo, nameOf: NameOf): PeerStatus[] {
+  const all = Object.entries(peerMap)
+  // A peer that is down reports an error for every pin, even for pins that are allocated elsewhere.
+  const allocated = all.filter(
+    ([peer, { status }]) => status !== 'cluster_error' || allocations?.includes(peer) === true || !allocations?.length
+  )
+  return (allocated.length > 0 ? allocated : all).map(([peer, { peername, status, error }]) => {
+    const name = peername === '' || peername === peer ? nameOf(peer) : peername
+    return { name, status, error: plainReason(error).replaceAll(peer, () => name) }
+  })
+}
+
+function notesOf(statuses: readonly PeerStatus[]): string {
+  const notes = Map.groupBy(statuses, ({ status, error }) => status + (error && ` (${error})`))
+  return [...notes].map(([note, peers]) => `${peers.map(({ name }) => name).join(',')}: ${note}`).join('; ')
 }
 
 function peersOf(info: GlobalPinInfo): [peer: string, entry: PinInfoShort][] {
@@ -107,6 +145,6 @@ function peerLine(peer: string, entry: PinInfoShort, paint: Paint): string {
 /** Color of a status. */
 export function toneOf(status: string): Tone {
   if (status === 'pinned') return 'good'
-  if (status.endsWith('error') || status === 'unexpectedly_unpinned') return 'bad'
+  if (status.endsWith('error') || ['unexpectedly_unpinned', 'partial', 'unknown'].includes(status)) return 'bad'
   return status.includes('ing') || status.includes('queued') ? 'busy' : 'strong'
 }

@@ -28,6 +28,8 @@ export interface ManyChanges {
   readonly changeOf: (cid: CID) => BatchChange
   /** Exit status if a line is not a CID. */
   readonly badLineStatus: number
+  /** Returns the line below a table, given the number of successful changes. */
+  readonly summary?: (count: number) => string
 }
 
 /**
@@ -40,7 +42,7 @@ export async function changeMany(
   client: ClusterClient,
   output: Output,
   { stdout, stderr }: Pick<Io, 'stdout' | 'stderr'>,
-  { lines, changeOf, badLineStatus }: ManyChanges
+  { lines, changeOf, badLineStatus, summary }: ManyChanges
 ): Promise<number> {
   let status = 0
   let done = 0
@@ -52,7 +54,9 @@ export async function changeMany(
   const progress = stdout.isTTY === true ? undefined : new LiveLine(stderr)
   const fail = ({ number, text }: Line, message: string, as: number): void => {
     progress?.clear()
-    stderr.write(`error : ${number === undefined ? '' : `line ${number}: `}${text}: ${escapeControls(message)}\n`)
+    stderr.write(
+      `error : ${number === undefined ? '' : `line ${number}: `}${escapeControls(text)}: ${escapeControls(message)}\n`
+    )
     status = Math.max(status, as)
   }
   const changes = readChanges(lines, changeOf, (line, error) => {
@@ -72,6 +76,10 @@ export async function changeMany(
   }
   progress?.clear()
   overwritten.finish()
+  if (output.isTable && summary !== undefined) {
+    output.end()
+    stderr.write(`${summary(done)}\n`)
+  }
   return status
 }
 

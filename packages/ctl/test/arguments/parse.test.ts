@@ -1,4 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
+import type { ExitError } from '@ipfs-cluster/cli-kit'
 import { Time } from '@ipfs-cluster/api'
 import { readCid, readExpiry, readMetadata, readPath } from '../../src/arguments/parse.ts'
 
@@ -25,17 +26,29 @@ describe('readPath', () => {
   })
 })
 
+function failureOf(read: () => unknown): string {
+  try {
+    read()
+    return ''
+  } catch (error) {
+    const { message, hints } = error as ExitError
+    return [message, ...hints].join('\nhint: ')
+  }
+}
+
 describe('hints for invalid CIDs', () => {
   it.each([
     [CID.slice(1), 'Use a CID such as'],
     [CID.slice(0, -1), 'a CID that begins with Qm has 46 characters, but this CID has 45'],
     [`/ipfs/${CID}x/a/b`, 'a CID that begins with Qm has 46 characters, but this CID has 47']
   ])('%s', (text, hint) => {
-    expect(() => readPath(text)).toThrow(new RegExp(`^error : invalid path .*\nhint: ${hint}`))
+    expect(failureOf(() => readPath(text))).toMatch(new RegExp(`^error : invalid path .*\nhint: ${hint}`))
   })
 
   it('are used for every CID argument', () => {
-    expect(() => readCid('Qm', 'parsing cid')).toThrow(/^error parsing cid: invalid cid: .*\nhint: a CID that begins/)
+    expect(failureOf(() => readCid('Qm', 'parsing cid'))).toMatch(
+      /^error parsing cid: invalid cid: .*\nhint: a CID that begins/
+    )
   })
 })
 

@@ -22,7 +22,7 @@ function named(answer: (request: string) => CannedResponse): (request: string) =
 
 describe('peers drain', () => {
   it('starts, and prints the progress, the reasons for delays and the next step', async () => {
-    const reasons = [`${CID}: not enough peers: 1 more are needed, 0 can take it`]
+    const reasons = [`${CID}: not enough peers: 1 more needed, 0 available`]
     const progress = { peer: PEER, total: 60, left: 21, moving: 18, everywhere: 2, reasons }
     await using peer = await cannedPeer(named(() => ({ document: progress })))
     const { status, stdout } = await run(['--host', peer.host, 'peers', 'drain', '--to-minimum', 'node2'])
@@ -30,7 +30,7 @@ describe('peers drain', () => {
     expect(stdout).toBe(
       'node2: 39 of 60 pins moved (excluding 2 pins replicated to every peer)\n' +
         '-  waiting for other peers to fetch 18 pins\n' +
-        `-  ${CID}: not enough peers: 1 more are needed, 0 can take it\n` +
+        `-  ${CID}: not enough peers: 1 more needed, 0 available\n` +
         'To wait for the drain, run "ipfs-cluster-ctl peers drain --status --wait node2".\n'
     )
     expect(peer.requests.filter((request) => request !== 'GET /peers/known')).toEqual([
@@ -52,6 +52,15 @@ describe('peers drain', () => {
       'To wait for the drain, run "ipfs-cluster-ctl peers drain --status --wait node2".',
       ''
     ])
+  })
+
+  it('lists a pin once, and suggests --to-minimum if the peer does', async () => {
+    const reason = 'repeat the drain with --to-minimum'
+    const document = { peer: PEER, left: 1, reasons: [`${CID}: ${reason}`], blocking: [{ cid: CID, reason }] }
+    await using peer = await cannedPeer(named(() => ({ document })))
+    const { stdout } = await run(['--host', peer.host, 'peers', 'drain', '--status', 'node2'])
+    expect(stdout.split(CID)).toHaveLength(2)
+    expect(stdout).toContain('"ipfs-cluster-ctl peers drain --to-minimum node2"')
   })
 
   it('waits until no pins are left', async () => {

@@ -52,7 +52,7 @@ async function show(document: object, columns = 80): Promise<string> {
 
 describe('overview', () => {
   it('fits a terminal of 80 columns', async () => {
-    expect(await show(overview)).toBe(`Cluster films: 2 of 3 peers up, 2 pins in progress, 1 failed
+    expect(await show(overview)).toBe(`Cluster films: 2 of 3 peers up, 2 pins in progress, 1 failed pin
 66 pins: 3 on every peer, 60 healthy, 3 under-replicated
 Repair is off (cluster.disable_repinning): lost replicas are not replaced
 

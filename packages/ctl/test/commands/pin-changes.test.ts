@@ -46,6 +46,12 @@ const sentTo = (peer: CannedPeer, path: string): unknown[] =>
     .map((line) => JSON.parse(line) as unknown)
 
 describe('pin rm', () => {
+  it('says below a table how many pins were removed', async () => {
+    await using peer = await peerOf()
+    const { stderr } = await run(['--host', peer.host, 'pin', 'rm', A, B, C, '--enc', 'table'])
+    expect(stderr).toMatch(/\nRemoved 2 pins from the pinset\.\n$/)
+  })
+
   it('removes several pins in one request, and reports each failure', async () => {
     await using peer = await peerOf()
     const { status, stdout, stderr } = await run(['--host', peer.host, 'pin', 'rm', A, B, 'bogus', `/ipfs/${C}`])

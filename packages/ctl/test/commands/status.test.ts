@@ -57,6 +57,34 @@ describe('status', () => {
     expect((await run([...words, '--local', CID])).stderr).toBe('')
   })
 
+  it.each([
+    ['pinned', [], 'partial | 1/2 | peer0,peer1 | - | peer1: no status (the peer may be down)'],
+    ['remote', [], 'unknown | 0/1 | peer1 | - | peer1: no status (the peer may be down)'],
+    ['pinned', ['--local'], 'pinned | 1/1 | peer0 | -'],
+    [
+      'pinning',
+      ['--filter', 'pinning'],
+      'pinning | ?/2 | peer0,peer1 | - | peer0: pinning; peer1: no status (filtered out or down)'
+    ]
+  ])('accounts for an allocated peer without a status: %s %j', async (status, flags, row) => {
+    const stream = [{ ...item(status), allocations: status === 'remote' ? [DOWN] : [PEER, DOWN] }]
+    await using peer = await cannedPeer((request) =>
+      request === 'GET /peers/known' ? { document: [{ id: DOWN, peername: 'peer1' }] } : { stream }
+    )
+    const { stdout } = await run(['--host', peer.host, 'status', '--enc', 'table', ...flags])
+    expect(rowsOf(stdout)[1]).toBe(`${CID} | ${row}`)
+  })
+
+  it('keeps the replica count at 80 columns, and prints a repeated error once', async () => {
+    const failed = { ...item('cluster_error', CID, { error: `cannot dial ${PEER}` }), name: 'a'.repeat(30) }
+    await using peer = await cannedPeer(() => ({ stream: [failed, failed] }))
+    const { stdout } = await run(['--host', peer.host, 'status', '--enc', 'table'], {}, { isTTY: true, columns: 80 })
+    expect(stdout.match(/^ .*/gm)).toEqual([
+      '  0/1 pinned; peer0: cluster_error (cannot dial peer0)',
+      '  0/1 pinned; peer0: cluster_error (as above)'
+    ])
+  })
+
   it('prints a table', async () => {
     await using peer = await cannedPeer(() => ({ stream: [item('pinned'), item('pin_queued', OTHER)] }))
     const { stdout } = await run(['--host', peer.host, '--enc', 'table', 'status'])
@@ -158,7 +186,8 @@ describe('status --watch', () => {
 
   it('prints rows of a table at once, under one header', async () => {
     const states = ['pinning', 'pinned']
-    await using peer = await cannedPeer(() => {
+    await using peer = await cannedPeer((request) => {
+      if (request === 'GET /peers/known') return { document: [] }
       const status = states.shift()
       return status === undefined
         ? { document: { code: 500, message: 'over' }, status: 500 }

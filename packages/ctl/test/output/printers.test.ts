@@ -36,7 +36,7 @@ describe('a pin', () => {
     const name = `a\n${CID} | forged`
     const text = pinPrinter().text(Pin.fromJSON({ cid: CID, type: 'pin', name }))
     expect(text.split('\n')).toEqual([expect.stringContaining(String.raw`| a\n${CID} | forged |`), ''])
-    const status = statusPrinter.text(GlobalPinInfo.fromJSON({ cid: CID, name, peer_map: {} }))
+    const status = statusPrinter().text(GlobalPinInfo.fromJSON({ cid: CID, name, peer_map: {} }))
     expect(status).toBe(String.raw`${CID} | a\n${CID} | forged:` + '\n')
   })
 
@@ -77,7 +77,7 @@ describe('a status', () => {
       name: 'n',
       peer_map: { [B]: { ...entry, peername: 'zwölf' }, [A]: entry }
     })
-    expect(statusPrinter.text(info)).toBe(
+    expect(statusPrinter().text(info)).toBe(
       `${CID} | n:\n` +
         `    > ${A} : PIN_ERROR: no way | 2026-11-21T09:36:40.5Z | Attempts: 3 | Priority: true\n` +
         `    > zwölf                : PIN_ERROR: no way | 2026-11-21T09:36:40.5Z | Attempts: 3 | Priority: true\n`

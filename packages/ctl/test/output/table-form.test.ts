@@ -128,3 +128,8 @@ it.each([
 ])('lists the peers %j in %i columns as %j', (names, width, expected) => {
   expect(render(width, { columns: { PEERS: 'text' }, rows: [[peerList(names.split(' '))]] })[1]).toBe(expected)
 })
+
+it('gives the space that an abbreviation saves to other columns', () => {
+  const rows = [[peerList(['node1', 'node2', 'node3']), 'holiday-photos.tar']]
+  expect(render(30, { columns: { PEERS: 'text', NAME: 'text' }, rows })[1]).toBe('node[1-3]  holiday-photos.tar')
+})

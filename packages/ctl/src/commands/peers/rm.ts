@@ -1,6 +1,6 @@
 import { CtlCommand } from '../../command.ts'
 import { peerArg } from '../../arguments/flags.ts'
-import { resolvePeer } from '../../arguments/peer-argument.ts'
+import { resolvePeerAsGo } from '../../arguments/peer-argument.ts'
 
 export class PeersRmCommand extends CtlCommand {
   static override summary = 'Remove a peer from a Raft cluster'
@@ -17,6 +17,6 @@ remove a peer from a CRDT cluster, run "peers drain" and then stop the peer.
 
   async run(): Promise<number> {
     const { args } = this.input(PeersRmCommand)
-    return this.ask(async (client) => client.peerRemove(await resolvePeer(client, args.peer)))
+    return this.ask(async (client) => client.peerRemove(await resolvePeerAsGo(client, args.peer)))
   }
 }

@@ -141,6 +141,5 @@ async function readAllocations(client: ClusterClient, text: string): Promise<Pee
   if (text === '') return null
   const { peers, problems } = await findPeers(client, text.split(','))
   if (problems.length === 0) return [...peers]
-  const hints = problems.map((problem) => `\nhint: ${problem}`).join('')
-  throw new ExitError(`error decoding allocations: some peer IDs could not be decoded${hints}`)
+  throw new ExitError('error decoding allocations: some peer IDs could not be decoded', 1, { hints: problems })
 }

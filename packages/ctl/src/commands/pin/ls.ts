@@ -1,3 +1,4 @@
+import { escapeControls } from '@ipfs-cluster/api'
 import type { PinType } from '@ipfs-cluster/api'
 import { arg, string } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
@@ -57,7 +58,8 @@ type, use --filter with these values:
     const words = filter.split(',')
     if (words.some((word) => word === 'all' || word === '')) return ['all']
     const unknown = words.filter((word) => !(TYPES as readonly string[]).includes(word))
-    if (unknown.length > 0) this.context.stderr.write(`warning: ignoring unknown pin type ${unknown.join(', ')}\n`)
+    if (unknown.length > 0)
+      this.context.stderr.write(`warning: ignoring unknown pin type ${escapeControls(unknown.join(', '))}\n`)
     const types = TYPES.filter((type) => words.includes(type))
     return types.length === TYPES.length ? ['all'] : types
   }

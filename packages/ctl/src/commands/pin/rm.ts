@@ -3,6 +3,7 @@ import { printPinResult } from '../../pin-result.ts'
 import { CtlCommand } from '../../command.ts'
 import { pinResultFlags } from '../../arguments/flags.ts'
 import { readPath } from '../../arguments/parse.ts'
+import { countOf } from '../../output/text/humanize.ts'
 import { areMany } from '../../pin/options.ts'
 
 const flags = {
@@ -52,7 +53,12 @@ and exits with status 2.
     const { changeMany } = await import('../../pin/many.ts')
     const lines = linesOf(argv, file, this.context)
     return this.ask((client, output) =>
-      changeMany(client, output, this.context, { lines, changeOf: (cid) => ({ op: 'rm', cid }), badLineStatus: 2 })
+      changeMany(client, output, this.context, {
+        lines,
+        changeOf: (cid) => ({ op: 'rm', cid }),
+        badLineStatus: 2,
+        summary: (count) => `Removed ${countOf(count)} from the pinset.`
+      })
     )
   }
 }

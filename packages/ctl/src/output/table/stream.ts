@@ -1,3 +1,4 @@
+import { escapeControls } from '@ipfs-cluster/api'
 import type { Cell, ColumnKind, Columns, RichCell } from '../printer.ts'
 import { painted } from '../text/paint.ts'
 import { escapeCell, GAP, INDENT, shorten, widthOf, wrapIndented } from './cell.ts'
@@ -26,6 +27,8 @@ export class TableStream {
   #slots: readonly Slot[]
   #layout: Layout | undefined
   #header = ''
+  /** The note that each short form currently refers to. */
+  readonly #notes = new Map<string, string>()
   #rows: Row[] = []
 
   constructor(columns: Columns, screen: Screen) {
@@ -45,7 +48,7 @@ export class TableStream {
   flush(): string {
     if (this.#rows.length === 0) return ''
     this.#slots = this.#slots.map((slot) => ({ ...slot, width: Math.max(slot.width, RESERVED[slot.kind] ?? 0) }))
-    return this.#drain()
+    return this.#drain(this.#rows.length === BATCH_SIZE)
   }
 
   /** Returns the last lines. */
@@ -55,11 +58,13 @@ export class TableStream {
       const isUsed = ({ index }: Slot): boolean => this.#rows.some((row) => textAt(row, index) !== '')
       this.#slots = this.#slots.filter((slot) => slot.kind !== 'note' || isUsed(slot))
     }
-    return this.#drain()
+    return this.#drain(true)
   }
 
-  #drain(): string {
+  /** @param isRepresentative - true if the buffered rows are enough to narrow a column */
+  #drain(isRepresentative: boolean): string {
     this.#slots = this.#slots.map((slot) => this.#measured(slot))
+    if (isRepresentative && this.#layout === undefined) this.#narrowAbbreviated()
     const layout = (this.#layout = layOut(this.#slots, this.#screen.width))
     const titles = Object.keys(this.columns).map((text): RichCell => ({ text, tone: 'strong' }))
     const header = this.#format(titles, { ...layout, below: [] })
@@ -72,6 +77,24 @@ export class TableStream {
         .map((row) => this.#format(row, layout))
         .join('')
     )
+  }
+
+  /** Frees the space that abbreviated cells do not use. */
+  #narrowAbbreviated(): void {
+    for (const slot of layOut(this.#slots, this.#screen.width).aligned) {
+      const cells = this.#rows.flatMap((row) => row[slot.index] ?? [])
+      if (!this.#isTruncated(slot) || cells.every(({ shorter }) => shorter === undefined)) continue
+      const width = Math.max(slot.title.length, ...cells.map((cell) => widthOf(shorten(cell, slot.width))))
+      this.#slots = this.#slots.map((each) => (each.index === slot.index ? { ...each, width } : each))
+    }
+  }
+
+  #note({ text, ifRepeated }: RichCell = { text: '' }): string {
+    if (ifRepeated === undefined) return text
+    if (this.#notes.get(ifRepeated) === text) return escapeControls(ifRepeated)
+    if (this.#notes.size >= BATCH_SIZE) this.#notes.clear()
+    this.#notes.set(ifRepeated, text)
+    return text
   }
 
   #measured(slot: Slot): Slot {
@@ -88,8 +111,12 @@ export class TableStream {
     const lines = above.map((slot) => this.#cell(row, slot, true))
     const cells = aligned.map((slot, i) => this.#cell(row, slot, i === aligned.length - 1))
     if (cells.length > 0) lines.push((above.length > 0 ? INDENT : '') + cells.join(GAP))
-    const notes = below.map(({ index }) => textAt(row, index)).filter((note) => note !== '')
-    return `${lines.concat(...notes.map((note) => wrapIndented(note, this.#screen.width))).join('\n')}\n`
+    const omitted = row.map(({ ifOmitted }, i) =>
+      ifOmitted && !aligned.some(({ index }) => index === i) ? escapeControls(ifOmitted) : ''
+    )
+    const note = [...omitted, ...below.map(({ index }) => this.#note(row[index]))].filter(Boolean).join('; ')
+    if (note === '') return `${lines.join('\n')}\n`
+    return `${lines.concat(wrapIndented(note, this.#screen.width)).join('\n')}\n`
   }
 
   #cell(row: Row, slot: Slot, isLast: boolean): string {
