@@ -80,7 +80,7 @@ export class DeadPeerDetection implements Disposable {
     if (isLate) suspects.add(peer)
     // Something may have come meanwhile.
     if (timer !== this.#timer) return
-    if (isLate) this.#end.abort(new DOMException('the peer is not responding', 'TimeoutError'))
+    if (isLate) this.#end.abort(new DOMException('not responding', 'TimeoutError'))
     else this.resume()
   }
 

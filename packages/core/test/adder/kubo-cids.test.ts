@@ -14,7 +14,7 @@ interface Recorded {
   hashes: [number, Params, string][]
   entries: Record<string, [path: string, kind: AddEntry['kind'], content: string][]>
   /** Key in `entries`, options, CID. */
-  directories: [string, Params, string][]
+  folders: [string, Params, string][]
   /** Number of files, length of their names, options, CID. */
   large: [number, number, Params, string][]
 }
@@ -37,7 +37,7 @@ describe('the CID of Kubo', () => {
     expect(await rootOf([file('f', noise(length, 7))], params)).toBe(cid)
   })
 
-  it.each(recorded.directories)('for the directory %s with %j', async (name, params, cid) => {
+  it.each(recorded.folders)('for the directory %s with %j', async (name, params, cid) => {
     const entries = recorded.entries[name]!.map(([path, kind, content]) => ({ ...file(path, content), kind }))
     expect(await rootOf(entries, params)).toBe(cid)
   })

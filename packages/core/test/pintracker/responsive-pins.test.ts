@@ -21,7 +21,7 @@ const HANGING: PinLister = {
 
 it('ends the calls to a node that hangs', async () => {
   const pins = new ResponsivePins(HANGING, TIMES)
-  const timeout = { name: 'TimeoutError', message: 'it does not respond' }
+  const timeout = { name: 'TimeoutError', message: 'not responding' }
   await expect(Array.fromAsync(pins.pins(['recursive'], {}))).rejects.toMatchObject(timeout)
   await expect(pins.findPins('recursive', ['a'], {})).rejects.toMatchObject(timeout)
 })
