@@ -209,9 +209,7 @@ describe('a daemon with a port conflict', () => {
     const outcome = await peer.service(['daemon'])
     expect(outcome.code).toBe(1)
     expect(outcome.stderr).toMatch(
-      new RegExp(
-        `error creating REST API component: .*:${peer.restPort}: .*address already in use\\n.*listen multiaddress`
-      )
+      new RegExp(`error creating REST API component: .*:${peer.restPort}: .*address already in use\\n.*listen address`)
     )
     expect(processesIn(peer.directory)).toEqual([])
   })

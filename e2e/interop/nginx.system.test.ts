@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { finished } from 'node:stream/promises'
 import { parseCid } from '@ipfs-cluster/api'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { nodeClient } from '@ipfs-cluster/client/node'
@@ -71,6 +72,8 @@ needs('nginx').describe('streamed responses behind nginx', () => {
   let url: string
 
   async function* failing({ raw }: HttpRequest): AsyncGenerator<string> {
+    // Behind a proxy, the response starts only after the upload.
+    await finished(raw.resume())
     if (fault !== 'early') yield '\n'
     if (fault === 'crash') {
       // After the line has been flushed. For nginx, a closed connection is the regular end of the response.
@@ -144,13 +147,15 @@ needs('nginx').describe('streamed responses behind nginx', () => {
   })
 
   it('completes an upload that has results before its end', async () => {
-    const peer = await resources.use(new TestCluster()).add()
+    const peers = resources.use(new TestCluster())
+    const peer = await peers.add(undefined, { ipfsPort: undefined })
+    await peers.settled()
     const port = await startNginx(peer.restPort, resources)
     const { path } = resources.use(temporaryDirectory())
     for (let n = 0; n < 60; n++) writeFileSync(join(path, `${n}`), Buffer.alloc(1 << 20, n))
     const args = ['--host', `/ip4/127.0.0.1/tcp/${port}`, 'add', '-r', '-q', '--no-pin', path]
     const { code, stdout } = await runProgram(join(OUR_BINS, 'ipfs-cluster-ctl'), args)
-    expect([code, stdout.trim().split('\n').length]).toEqual([0, 61])
+    expect({ code, stdout }).toEqual({ code: 0, stdout: expect.stringMatching(/^(Qm\w+\n){61}$/) })
   })
 
   it('reports an add that a real peer refuses', async () => {

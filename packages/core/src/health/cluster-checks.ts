@@ -51,7 +51,9 @@ const replicas: Check = {
       `list the pins with "ipfs-cluster-ctl pin ls --replicas ${state}", then run "ipfs-cluster-ctl status --why CID"`
     if (unavailable > 0) {
       const text = `${counted(unavailable, 'pin')} ${has(unavailable)} no replica`
-      return { state: 'critical', text, advice: lost.length === 0 ? inspect('unavailable') : restart(lost), ...common }
+      // The peers that are down may never have had the content.
+      const first = lost.length === 0 ? '' : `${restart(lost)}. If that does not help, `
+      return { state: 'critical', text, advice: first + inspect('unavailable'), ...common }
     }
     const text = `${counted(underReplicated, 'pin')} ${underReplicated === 1 ? 'is' : 'are'} under-replicated`
     if (lost.length === 0) return { state: 'warning', text, advice: inspect('under_replicated'), ...common }

@@ -73,7 +73,7 @@ describe('nextSteps', () => {
       'first, a peer that has the only replicas',
       state([node1, down, peer('node3', { problems: { pins: since } })], { unavailable: 1, underReplicated: 3 }),
       [
-        '1 pin has no replica. Restart node2',
+        '1 pin has no replica. Restart node2. If that does not help, list the pins with "ipfs-cluster-ctl pin ls --replicas unavailable", then run "ipfs-cluster-ctl status --why CID"',
         'node2 is down. Restart node2, or move the pins with "ipfs-cluster-ctl peers drain node2"',
         'pins or unpins are failing on node3. List the failures with "ipfs-cluster-ctl status --filter error"'
       ]

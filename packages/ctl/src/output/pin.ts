@@ -12,7 +12,7 @@ const PIN_COLUMNS: Columns = {
   TYPE: 'wide',
   ADDED: 'wide',
   EXPIRES: 'wide',
-  REPLICAS: 'optional',
+  DESIRED: 'optional',
   PEERS: 'text',
   NAME: 'text'
 }
