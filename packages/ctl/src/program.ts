@@ -15,8 +15,8 @@ the options of a command, run "ipfs-cluster-ctl help COMMAND".
 
 By default, the program contacts the peer at /ip4/127.0.0.1/tcp/9094. Use
 --host to select another peer. If you list several addresses, the program
-tries each address until one responds. It does the same for a host name that
-has several IP addresses.
+tries each address until one responds. If a host name resolves to several IP
+addresses, the program tries each of them too.
 
 Commands that exist in the Go release print the same text as that release.
 Add "--enc table" for tables, or "--enc json" for scripts.

@@ -58,7 +58,9 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
     },
     ipfscluster_pins_replacing: {
       type: 'gauge',
-      help: 'Number of pins that this peer will remove when their replacements have enough replicas.'
+      help:
+        'Number of old pins awaiting removal after "pin update --unpin". This peer removes each old pin when the ' +
+        'new pin has enough replicas.'
     },
     ipfscluster_repair_pins: {
       type: 'gauge',
@@ -134,8 +136,8 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
       type: 'gauge',
       labels: ['state'],
       help:
-        'Number of members in each state: up, down, maintenance, cordon or drain. A member in one of the last ' +
-        'three states is not counted as up or down.'
+        'Number of members in each state: up, down, maintenance, cordon or drain. The up and down counts exclude ' +
+        'members that are under maintenance, cordoned or drained.'
     },
     ipfscluster_peer_last_seen_timestamp_seconds: {
       type: 'gauge',
@@ -154,7 +156,7 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
     ipfscluster_crdt_highest_height: {
       type: 'gauge',
       consensus: 'crdt',
-      help: 'Greatest height in the change history that this peer has seen.'
+      help: 'Position (height) in the change history of the newest pinset change that this peer knows about.'
     },
     ipfscluster_crdt_merged_total: {
       type: 'counter',
@@ -165,7 +167,7 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
       type: 'gauge',
       consensus: 'crdt',
       labels: ['peer', 'peername'],
-      help: 'Height of the latest change that each member has announced.'
+      help: 'Position (height) in the change history of the newest pinset change that each member has announced.'
     },
     ipfscluster_crdt_missing: {
       type: 'gauge',
@@ -220,8 +222,8 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
       type: 'counter',
       labels: ['api', 'route', 'code'],
       help:
-        'Total number of HTTP requests, by API, route and status. The route is "none" for unmatched paths, such as ' +
-        'requests that the proxy relays.'
+        'Total number of HTTP requests, by API, route and status. The route is "none" if no route matches, for ' +
+        'example when the IPFS proxy forwards a request to the IPFS node.'
     },
     ipfscluster_http_request_duration_seconds: {
       type: 'histogram',
@@ -238,7 +240,7 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
     ipfscluster_datastore_commit_duration_seconds: {
       type: 'histogram',
       buckets: DURATIONS,
-      help: 'Duration of writes to the datastore that are synced to disk.'
+      help: 'Duration of synchronous disk writes by the datastore.'
     },
     ipfscluster_network_bytes_total: {
       type: 'counter',

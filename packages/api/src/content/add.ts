@@ -19,9 +19,9 @@ export const AddedOutput = struct('AddedOutput', {
   /** Peers that store the blocks. Omitted if empty. */
   allocations: optional('allocations', list(peerId)),
   /**
-   * Human-readable description of the peer failures that the content tolerates. Included in the last object if the
-   * request sets `redundancy`. If the request specifies shard counts, the description is also sent before any data is
-   * stored.
+   * Human-readable description of the peer failures that the content tolerates. If the request sets `redundancy`, this
+   * field appears in the last object of the response. If the request specifies shard counts, the field also appears in
+   * the first object.
    */
   redundancy: optional('redundancy', absentable(text))
 })

@@ -13,7 +13,7 @@ export interface ImportOptions {
   hamtThreshold: number
   /** Measure of the size of a directory: links (names and CIDs), block or disabled. @default "links" */
   hamtSizeEstimation: (typeof HAMT_SIZE_ESTIMATIONS)[number]
-  /** Inline small blocks into identity CIDs. @default false */
+  /** Embed the data of small blocks directly in their CIDs. @default false */
   inline: boolean
   /** Maximum size of an inlined block in bytes, up to 128. @default 32 */
   inlineLimit: number

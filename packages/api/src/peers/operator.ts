@@ -66,7 +66,7 @@ export const DrainProgressInfo = struct('DrainProgress', {
   total: field('total', integer),
   /** Number of pins that the peer still has to hand over. When it reaches 0, you can remove the peer. */
   left: field('left', integer),
-  /** Number of pins that their new peers are still fetching. */
+  /** Number of reallocated pins whose content is still being copied to the new peers. */
   moving: field('moving', integer),
   /** Number of pins that are allocated to every peer and do not need to move. */
   everywhere: field('everywhere', integer),
@@ -75,7 +75,8 @@ export const DrainProgressInfo = struct('DrainProgress', {
   /** A sample of the remaining pins, each with the reason for its delay. */
   blocking: optional('blocking', list(BlockingPinInfo)),
   /**
-   * A sample of the pins that were reallocated without waiting for a new replica, because no peer has their content.
+   * A sample of the pins whose content is not on any peer. Because there was nothing to copy, the drain reallocated
+   * these pins without waiting.
    */
   neverHeld: optional('never_held', list(cid))
 })
@@ -109,7 +110,7 @@ export const RepairProgressInfo = struct('RepairProgress', {
   placed: field('placed', integer),
   /** Number of pins whose surplus replicas were removed. */
   trimmed: field('trimmed', integer),
-  /** Number of pins that their new peers are still fetching. */
+  /** Number of reallocated pins whose content is still being copied to the new peers. */
   waiting: field('waiting', integer),
   /** Number of under-replicated pins for which the last scan found no eligible peer. */
   failed: field('failed', integer),
@@ -152,7 +153,7 @@ export const RebalanceProgressInfo = struct('RebalanceProgress', {
   total: field('total', integer),
   /** Number of completed moves. */
   done: field('done', integer),
-  /** Number of pins that their new peers are still fetching. */
+  /** Number of reallocated pins whose content is still being copied to the new peers. */
   moving: field('moving', integer),
   /** Number of failed moves. */
   failed: field('failed', integer),
@@ -163,11 +164,17 @@ export const RebalanceProgressInfo = struct('RebalanceProgress', {
 /** Progress of a peer in synchronizing the pinset with other peers. */
 export interface SyncProgressInfo extends Infer<typeof SyncProgressInfo> {}
 export const SyncProgressInfo = struct('SyncProgress', {
-  /** Current state of the synchronization. */
+  /**
+   * Current state of the synchronization. `incomplete` means that the remaining changes cannot be fetched or stored.
+   * `repairing` means that the peer is checking its entire change history.
+   */
   state: field('state', word('complete', 'syncing', 'incomplete', 'repairing')),
   /** Height (position in the change history) up to which all changes are merged, or 0 if unknown. */
   height: field('height', integer),
-  /** Height that the current synchronization has reached. The peer fetches the newest changes first. */
+  /**
+   * Position in the change history that the current synchronization has reached. The value counts down, because the
+   * peer fetches the newest changes first.
+   */
   reached: field('reached', integer),
   /** Height of the latest known change. */
   highestHeight: field('highest_height', integer),
@@ -207,7 +214,7 @@ export const PinCountsInfo = struct('PinCounts', {
   statuses: field('statuses', record(integer)),
   /**
    * Time when the peer last compared the pinset with the pins on its IPFS node. The counts are based on that comparison
-   * and on later operations. The value is the zero time until the node first responds.
+   * and on later operations. Before the first comparison, the value is `0001-01-01T00:00:00Z`.
    */
   comparedAt: field('compared_at', time)
 })
@@ -236,7 +243,10 @@ export const PeerVerdictInfo = struct('PeerVerdict', {
 /** The peers that the allocator would choose for a pin now, and the reasons for its choice. */
 export interface AllocationInfo extends Infer<typeof AllocationInfo> {}
 export const AllocationInfo = struct('Allocation', {
-  /** Result of the allocation. */
+  /**
+   * How the allocations would change. They would stay the same (`kept`), lose peers (`reduced`) or gain peers
+   * (`extended`). `short` means that too few peers are available.
+   */
   outcome: field('outcome', word('kept', 'reduced', 'extended', 'short')),
   /** IDs of the peers that would be chosen. */
   allocations: field('allocations', list(peerId)),

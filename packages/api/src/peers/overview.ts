@@ -12,8 +12,9 @@ export const UntrustedReplicas = struct('UntrustedReplicas', {
   /** Number of pins that have no replica on a trusted peer, but may have one on an untrusted peer. */
   only: field('only', integer),
   /**
-   * True if the other replica counts include untrusted replicas, because `cluster.pin_only_on_untrusted_peers` is set.
-   * If false, a pin that needs untrusted replicas to reach its minimum is counted as uncertain.
+   * Whether replicas on untrusted peers count toward the replication factor. They count only if
+   * `cluster.pin_only_on_untrusted_peers` is set. Otherwise, a pin is reported as `uncertain` if it would be
+   * under-replicated without them.
    */
   counted: field('counted', boolean)
 })
@@ -40,7 +41,7 @@ export const PinsOverview = struct('PinsOverview', {
   unavailable: field('unavailable', integer),
   /** Number of pins that may be under-replicated, because some peers have not reported what they store. */
   uncertain: field('uncertain', integer),
-  /** Number of old replicas that peers keep after a pin has moved, until the new replicas are confirmed. */
+  /** Number of old replicas of pins that have moved. Peers keep these replicas until the new replicas are confirmed. */
   retained: field('retained', integer),
   /** Map from a replica count to the number of pins with that count. Excludes `uncertain` and `everywhere` pins. */
   byReplicas: field('by_replicas', record(integer)),
@@ -69,7 +70,7 @@ export const PeerOverview = struct('PeerOverview', {
   ipfsAgent: field('ipfs_agent', text),
   /** Reason why the IPFS node did not respond, if the request failed. */
   ipfsError: optional('ipfs_error', text),
-  /** Number of data pins allocated to the peer, excluding pins that are allocated to every peer. */
+  /** Number of ordinary pins allocated to the peer, excluding pins that are allocated to every peer. */
   allocated: field('allocated', integer),
   /** Number of pins and unpins in progress or queued. */
   inProgress: optional('in_progress', absentable(integer)),
@@ -88,7 +89,7 @@ export const PeerOverview = struct('PeerOverview', {
   schedulingState: optional('scheduling_state', text),
   /** IDs of the members that the peer does not trust. */
   distrusts: field('distrusts', list(peerId)),
-  /** Position in the change history of the latest change that the peer has merged. */
+  /** How far the peer has caught up, as a position in the change history of the pinset. */
   height: optional('height', absentable(integer)),
   /**
    * Map from each failing health check of the peer to the time when it started failing. If that time is unknown, the
@@ -119,7 +120,10 @@ export const Overview = struct('Overview', {
   quorum: optional('quorum', absentable(integer)),
   /** Number of pins in each replication state. */
   pins: field('pins', PinsOverview),
-  /** Counts of erasure-coded pins, which `pins` does not include. Omitted until the peer has checked all of them. */
+  /**
+   * Counts of erasure-coded pins, which are not included in the `pins` field. Omitted until the peer has checked every
+   * erasure-coded pin.
+   */
   erasure: optional('erasure', absentable(CodedOverview)),
   /** All peers, sorted by name. */
   peers: field('peers', list(PeerOverview)),

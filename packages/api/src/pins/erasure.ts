@@ -16,7 +16,10 @@ export const CodedItemInfo = struct('CodedItem', {
   parity: field('parity', integer),
   /** Size of the content in bytes. */
   size: field('size', integer),
-  /** Number of additional shards that the most degraded group can lose. If negative, the content cannot be read. */
+  /**
+   * Number of additional shards that can be lost before the content becomes unreadable. The value refers to the shard
+   * group with the most losses. If it is negative, the content is already unreadable.
+   */
   margin: field('margin', integer),
   /** Number of simultaneous peer failures that the content currently tolerates. */
   toleratedPeers: field('tolerated_peers', integer),

@@ -50,7 +50,7 @@ export const PinOptions = struct('PinOptions', {
   shardSize: field('shard_size', unsigned),
   /** Peers that the allocator should prefer. This list is not stored in the pinset. */
   userAllocations: field('user_allocations', nullable(list(peerId))),
-  /** Time when the pin expires and is removed. The zero time means that the pin never expires. */
+  /** Time when the pin expires and is removed. The value `0001-01-01T00:00:00Z` means that the pin never expires. */
   expireAt: field('expire_at', time),
   /** User-defined key-value pairs. */
   metadata: field('metadata', nullable(record(text))),

@@ -21,8 +21,9 @@ export const Safety = struct('Safety', {
   /** Number of pins that are unavailable even if the peers in `without` stay up. Included in `unavailable`. */
   alreadyUnavailable: field('already_unavailable', integer),
   /**
-   * Maximum number of additional pins that may be unavailable, because some peers have not reported what they store. If
-   * `without` is set, only pins that may be on the listed peers are counted.
+   * Upper bound on the number of pins whose availability is unknown because some peers have not reported what they
+   * store. These pins are not included in `unavailable`. If `without` is set, the count covers only pins that the peers
+   * in `without` might store.
    */
   possiblyUnavailable: field('possibly_unavailable', integer),
   /**
@@ -32,6 +33,9 @@ export const Safety = struct('Safety', {
   underReplicated: field('under_replicated', integer),
   /** Number of pins in each replication state. */
   pins: field('pins', PinsOverview),
-  /** Counts of erasure-coded pins, which `pins` does not include. Omitted until the peer has checked all of them. */
+  /**
+   * Counts of erasure-coded pins, which are not included in the `pins` field. Omitted until the peer has checked every
+   * erasure-coded pin.
+   */
   erasure: optional('erasure', absentable(CodedOverview))
 })

@@ -142,27 +142,31 @@ export const clusterSection = section({
         absent: 'zero',
         ...above0('cluster.pubsub.d_factor is invalid'),
         doc:
-          'Multiplier for the number of peers in the Gossipsub mesh. Higher values spread messages faster but ' +
-          'cause more traffic.'
+          'Multiplier for the number of peers that this peer forwards each message to (its Gossipsub mesh). ' +
+          'Higher values spread messages faster but cause more traffic.'
       }),
       history_gossip: option(int, {
         default: 2,
         absent: 'zero',
         ...above0('cluster.pubsub.history_gossip is invalid'),
-        doc: 'Number of heartbeats for which a message is announced to peers outside the mesh.'
+        doc:
+          'How long the peer advertises a message to peers that it did not forward the message to. The value is a ' +
+          'number of heartbeat intervals.'
       }),
       history_length: option(int, {
         default: 6,
         absent: 'zero',
         ...above0('cluster.pubsub.history_length is invalid'),
-        doc: 'Number of heartbeats for which a message stays cached so that other peers can request it.'
+        doc:
+          'How long the peer caches a message so that other peers can request it. The value is a number of ' +
+          'heartbeat intervals.'
       }),
       flood_publish: option(bool, {
         default: false,
         absent: 'zero',
         doc:
-          'If true, the peer sends its own messages to all connected subscribers instead of only to its Gossipsub ' +
-          'mesh.'
+          'If true, the peer sends its own messages to all connected subscribers directly. If false, it sends ' +
+          'them to a subset (its Gossipsub mesh), which forwards them.'
       })
     }),
     dial_peer_timeout: option(duration, {
@@ -213,8 +217,8 @@ export const clusterSection = section({
       default: false,
       absent: 'zero',
       doc:
-        'If true, pins are allocated only to untrusted peers. In that case, replicas on untrusted peers count ' +
-        'toward the replication factor.'
+        'If true, pins are allocated only to untrusted peers. Replicas on untrusted peers do not normally count ' +
+        'toward the replication factor, but with this option they do.'
     }),
     disable_repinning: option(bool, {
       default: true,
@@ -252,9 +256,9 @@ export const clusterSection = section({
         written: 'changed',
         ...notBelow0('cluster.repair.release_after is invalid'),
         doc:
-          'How long the peer waits before it unpins the old shards of a pin after `ec convert`. A follower also ' +
-          'waits this long before it unpins content that has moved, if it is not permitted to verify the new ' +
-          'replicas.'
+          'How long the peer keeps the shards that are no longer needed after `ec convert`. The delay also ' +
+          'applies when a pin moves from a follower to other peers. If the follower is not permitted to check the ' +
+          'new replicas, it keeps its own replica for this long.'
       }),
       concurrency: option(int, {
         default: 1000,

@@ -37,8 +37,8 @@ export const crdtSection = section({
         default: 0,
         unreadable: 'default',
         doc:
-          'Maximum time that changes wait in a batch before they are committed. If 0, the peer only batches ' +
-          'automatically under load.'
+          'Maximum time that changes wait in a batch before they are committed. If 0, the peer batches changes ' +
+          'only when it is under load.'
       }),
       max_queue_size: option(int, {
         default: 50_000,

@@ -40,8 +40,8 @@ export const numpinSection = section({
   goStruct: 'jsonConfig',
   byHand: true,
   doc:
-    'Publishes the number of pins on the IPFS node. Each update lists all pins of the node, which is slow for ' +
-    'large pinsets. The Go release ignores this section.',
+    'Publishes the number of pins on the IPFS node. To count the pins, the peer must list them all, which is slow ' +
+    'for large pinsets. The Go release ignores this section.',
   options: {
     metric_ttl: option(duration, {
       default: 10_000,
@@ -71,8 +71,8 @@ export const pinqueueSection = section({
       absent: 'zero',
       ...notBelow0('pinqueue.WeightBucketSize is invalid'),
       doc:
-        'Granularity for comparing queue lengths. The length is divided by this number, so that peers with similar ' +
-        'queues have the same rank.'
+        'Granularity with which the allocator compares the pin queues of peers. Each queue length is divided by ' +
+        'this number, so that small differences do not affect which peer is chosen.'
     })
   }
 })

@@ -39,8 +39,8 @@ export const ipfsNodeSection = section({
     announce_multiaddress: option(addressList, {
       default: [],
       doc:
-        'Addresses to announce to other IPFS nodes instead of the listen addresses. Set this option to announce a ' +
-        'DNS name, or if your router forwards a different port.'
+        'Addresses to announce to other IPFS nodes instead of the listen addresses. Set this option if the node ' +
+        'has a DNS name, or if its public port differs from its listen port.'
     }),
     bootstrap: option(addressList, {
       default: [],
@@ -61,8 +61,9 @@ export const ipfsNodeSection = section({
           ? undefined
           : 'each entry in ipfs_node.routers must be an HTTP URL without a password',
       doc:
-        'Delegated routers that the node queries to find content, in addition to the DHT. Applies only to the ' +
-        '`online` profile. The routers can see which CIDs the node fetches. Use `[]` to disable them.'
+        'URLs of lookup services (delegated routers) that tell the node where to find content. The node uses them ' +
+        'in addition to the IPFS distributed hash table (DHT). Applies only to the `online` profile. The routers ' +
+        'can see which CIDs the node fetches. Use `[]` to disable them.'
     }),
     announce_strategy: option(choice(['pinned', 'roots', 'none'], 'ipfs_node.announce_strategy is invalid'), {
       default: 'pinned',

@@ -63,8 +63,8 @@ export const ipfshttpSection = section({
       absent: 'zero',
       ...notBelow0('ipfshttp.informer_trigger_interval'),
       doc:
-        'Number of pin and unpin operations after which the peer publishes its informer metrics early. If 0, it ' +
-        'publishes them only at their regular interval.'
+        'The peer regularly publishes metrics for allocation, such as its free space. This option triggers an ' +
+        'extra update after the given number of pin and unpin operations. Use 0 to disable the extra updates.'
     }),
     unpin_disable: option(bool, {
       default: false,

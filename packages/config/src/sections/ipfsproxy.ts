@@ -70,7 +70,9 @@ export const ipfsproxySection = section({
     extract_headers_path: option(text, {
       default: '/api/v0/version',
       written: 'changed',
-      doc: 'Path that the proxy requests from the IPFS node to obtain the headers to copy.'
+      doc:
+        'API path on the IPFS node. The proxy requests this path and copies headers from the result into its own ' +
+        'responses.'
     }),
     extract_headers_ttl: option(duration, {
       default: 300_000,

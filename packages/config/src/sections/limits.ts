@@ -15,8 +15,8 @@ export const limitsSection = section({
       written: 'changed',
       doc:
         'Maximum disk space that the IPFS node may use. At the limit, the peer stops pinning and accepting new ' +
-        'content, but deletes nothing. Use 0 for no limit. An embedded node can then use nearly all of its file ' +
-        'system. For a Kubo node, the capacity is then `Datastore.StorageMax`.'
+        'content, but deletes nothing. If the value is 0, an embedded node can use nearly all of its file system, ' +
+        'and the capacity of a Kubo node comes from its `Datastore.StorageMax` setting.'
     })
   }
 })

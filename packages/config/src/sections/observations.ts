@@ -64,8 +64,9 @@ export const tracingSection = section({
       default: false,
       written: 'filled',
       doc:
-        'Enable this option if untrusted clients can reach the API. The peer then makes its own sampling ' +
-        'decisions. It starts a new trace for each request and links that trace to the trace of the client.'
+        'Enable this option if untrusted clients can reach the API. Clients then cannot control which requests ' +
+        'are traced. Instead of continuing a trace from the client, the peer starts a new trace with a link to ' +
+        'the original.'
     }),
     sampling_prob: option(float, {
       default: 0.3,

@@ -41,9 +41,9 @@ export const statelessSection = section({
       written: 'changed',
       ...notBelow0('statelesstracker.audit_interval is invalid'),
       doc:
-        'Minimum time between background audits. Each audit checks that 500 pins are still on the IPFS node. If ' +
-        'one of them is missing, the peer finds all missing pins and pins them again. If 0, missing pins are ' +
-        'detected only at `cluster.pin_recover_interval`.'
+        'Minimum time between background audits. Each audit checks that a sample of 500 pins is still on the IPFS ' +
+        'node. If any are missing, the peer checks all pins and restores the missing pins. Use 0 to disable ' +
+        'audits. The peer still checks all pins every `cluster.pin_recover_interval`.'
     })
   }
 })

@@ -27,21 +27,21 @@ export const importFlags = {
   }),
   'max-file-links': int({ default: DEFAULTS.maxFileLinks, summary: 'maximum number of links per file node' }),
   'max-directory-links': int({
-    summary: 'number of entries above which a directory is split into a HAMT (0 for no limit)'
+    summary: 'number of entries above which a directory is split into several blocks (0 for no limit)'
   }),
   'max-hamt-fanout': int({
     default: DEFAULTS.maxHamtFanout,
-    summary: 'maximum number of links per HAMT node, as a power of two from 8 to 1024'
+    summary: 'maximum links per block of a split directory (HAMT), as a power of two from 8 to 1024'
   }),
   'hamt-threshold': int({
     default: DEFAULTS.hamtThreshold,
-    summary: 'size in bytes above which a directory is split into a HAMT (0 to never split)'
+    summary: 'size in bytes above which a directory is split into several blocks (0 to never split)'
   }),
   'hamt-size-estimation': string({
     default: DEFAULTS.hamtSizeEstimation,
     summary: 'how to estimate directory size: links (names and CIDs), block or disabled'
   }),
-  inline: bool({ summary: 'inline small blocks into identity CIDs' }),
+  inline: bool({ summary: 'embed the data of small blocks directly in their CIDs' }),
   'inline-limit': int({
     default: DEFAULTS.inlineLimit,
     summary: 'maximum size of an inlined block in bytes, up to 128'

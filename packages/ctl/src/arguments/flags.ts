@@ -55,7 +55,7 @@ export const selectionFlags = {
   meta: strings({ summary: 'list only pins with this key=value in their metadata (repeatable)' }),
   replicas: string({
     choices: REPLICATION_STATES,
-    summary: `list only pins in these comma-separated replication states: ${REPLICATION_STATES.join(', ')}`
+    summary: `filter by replication state (comma-separated): ${REPLICATION_STATES.join(', ')}`
   }),
   limit: int({ summary: 'maximum number of pins to list (0 for no limit)' }),
   newest: bool({ summary: 'list the newest pins first' }),
@@ -68,7 +68,8 @@ export const pinResultFlags = {
   wait: bool({ char: 'w', summary: 'wait for the peers to complete the operation (see --wait-limit)' }),
   'wait-limit': int({
     aliases: ['wl'],
-    summary: 'number of peers to wait for. If omitted, pinning waits for the minimum number of replicas'
+    summary:
+      'number of peers that must finish. When you pin without this flag, --wait uses the minimum number of replicas'
   }),
   'wait-timeout': waitTimeoutFlag
 }

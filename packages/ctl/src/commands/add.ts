@@ -86,9 +86,9 @@ file.
 
 By default, the command sends the content to every peer that will store the
 pin. With --local, it sends the content only to the contacted peer, and the
-other peers fetch it in the background. This is faster, but uses disk space on
-the contacted peer. If the pin is not allocated to that peer, the next garbage
-collection frees the space.
+other peers fetch it in the background. Using --local is faster, but takes
+disk space on the contacted peer. If the pin is not allocated to that peer,
+the next garbage collection frees the space.
 
 Set the number of replicas with --replication-min and --replication-max. Use
 -1 to store a replica on every peer, or 0 for the cluster default.
@@ -99,10 +99,11 @@ four peers (max). With enough peers, 1 GB of content uses about 1.5 GB of disk
 space. Content that is too small for erasure coding is replicated instead,
 with the same fault tolerance.
 
-Erasure coding splits content into data shards and parity shards. To choose
-how many, use --erasure. If the cluster has fewer peers than shards, some
-peers store several shards, which lowers the fault tolerance. The command
-prints how many peer failures the content can survive.
+Erasure coding splits content into data shards and parity shards. To set the
+number of each, use --erasure with --data-shards and --parity-shards. If the
+cluster has fewer peers than shards, some peers store several shards, which
+lowers the fault tolerance. The command prints how many peer failures the
+content can survive.
 `
   static override usage = '<path>'
   static override strict = false

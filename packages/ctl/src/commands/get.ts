@@ -22,12 +22,13 @@ download a directory, the output path must be a new or empty directory. If the
 download fails, the partial result is removed.
 
 For safety, the command removes setuid, setgid and sticky bits from downloaded
-files. It creates symbolic links without checking their targets. It never
-follows a link when it writes files, unless the --output path itself is a
-link.
+files. It creates symbolic links without checking their targets. However, it
+never writes files through a symbolic link, except for a link that you pass as
+--output.
 
-Use a peer and a connection that you trust. The command relies on the peer to
-verify the content against its CID, and does not limit the download size.
+Use a peer and a connection that you trust. The command does not verify that
+the content matches its CID, because it leaves that check to the peer. The
+command also does not limit the download size.
 
 For erasure-coded content, the peer reconstructs missing shards during the
 download. "ecget" is an alias for this command.

@@ -22,8 +22,8 @@ are hidden. To change a setting, edit service.json and restart the peer.
 
 If your terminal truncates the values or hides the origins, use "--enc wide".
 
-"settings set" is an alias for "config set". It saves a default for a global
-option of ipfs-cluster-ctl and does not change the peer.
+You cannot use "settings set" to configure the peer. That command is an alias
+for "config set", which saves your own defaults for ipfs-cluster-ctl.
 `
   static override usage = '[set <option> <value>]'
   static override args = {

@@ -30,7 +30,7 @@ you pass --unpin.
 
 The --unpin flag unpins all of the cluster's CIDs, including any that you also
 pinned yourself. If you follow a second cluster that needs some of these CIDs,
-they are pinned again automatically.
+the follower for that cluster pins them again automatically.
 `
 
   async run(): Promise<number> {

@@ -62,8 +62,8 @@ content on the local IPFS node. A follower cannot change the pinset.
 
 Create the follower first with "init", or pass --init to create and run it in
 one step. If you mistype the configuration URL, pass --init again with the
-correct URL. This works only until the follower has downloaded a
-configuration.
+correct URL. After the first successful download, --init can no longer change
+the URL.
 
 If Kubo is set up on this machine, the follower waits up to two minutes for
 Kubo to respond. Otherwise, the follower starts an embedded IPFS node and

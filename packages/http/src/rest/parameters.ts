@@ -167,7 +167,7 @@ export const pinRequest: QueryGroup<PinRequest> = {
       name: 'unpin',
       type: 'boolean',
       default: false,
-      doc: 'Remove the pin in `pin-update` when the new pin has its minimum number of replicas'
+      doc: 'Remove the old pin, which `pin-update` specifies, when the new pin has its minimum number of replicas'
     }
   ],
   read: (query) => {
@@ -290,8 +290,8 @@ export const addParams: QueryGroup<AddParams> = {
       type: 'boolean',
       default: false,
       doc:
-        'Require an `Abspath` header for each file. Unlike with Kubo, the blocks are still copied into the ' +
-        'repository'
+        'In Kubo, this option references files instead of copying them. The cluster still copies the data into ' +
+        'the IPFS repository, but requires an `Abspath` header for each file'
     },
     { name: 'no-pin', type: 'boolean', default: false, doc: 'Store the blocks without pinning them' }
   ],

@@ -28,7 +28,7 @@ export function tokenRoute(auth: Auth): Route<unknown> {
       lifetime: durationParameter(
         'for',
         'Lifetime of the token, such as `12h`. By default, the token does not expire. If you authenticate this ' +
-          'request with a token, the new token expires no later than that token'
+          'request with a token, the new token cannot outlive the token that you used'
       )
     },
     responses: [{ status: 200, doc: 'The token', type: Token }],

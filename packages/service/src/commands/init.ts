@@ -68,8 +68,8 @@ Each address must end in /p2p/PEER_ID. With CRDT consensus, the new peer
 trusts these peers. With Raft, they are the initial members of the cluster.
 
 Use --embedded-ipfs to run the embedded IPFS node instead of Kubo. This flag
-also enables automatic repair, which replaces the replicas of any peer that
-is down for 10 minutes.
+also enables automatic repair, which reallocates the pins of any peer that has
+been down for 10 minutes.
 
 The embedded node can use nearly all of the free disk space unless you set a
 limit with --storage.

@@ -8,9 +8,10 @@ import { checkTotals, shardCheckPrinter } from '../../output/erasure.ts'
 export class EcCheckCommand extends CtlCommand {
   static override summary = 'Verify the shards of erasure-coded content'
   static override description = `
-Instructs the peers to read their shards and verify the hash of each block.
-The command lists every corrupt or missing block with its peer. Peers rebuild
-these blocks within minutes. To rebuild them immediately, run "ec repair".
+Makes the peers read their shards and verify the hash of each block. The
+command lists every corrupt or missing block and the affected peer. Peers
+rebuild these blocks within minutes. To rebuild them immediately, run
+"ec repair".
 
 The exit status is 2 if a block is damaged or a shard could not be checked.
 `

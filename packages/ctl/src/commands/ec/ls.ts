@@ -15,7 +15,7 @@ data and parity shards. STATE has one of these values:
   - crowded: All shards are available, but they are on too few peers.
   - repairing: Missing shards are being rebuilt on other peers.
   - endangered: Some shards are missing, but the content is still readable.
-  - lost: The content is unreadable until peers with missing shards return.
+  - lost: Too few shards are available to read the content.
   - unknown: The shard list is unreadable, or some peers are unreachable.
 
 With --at-risk, the command lists only unhealthy pins, and exits with status 2

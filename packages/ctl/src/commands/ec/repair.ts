@@ -16,9 +16,9 @@ export class EcRepairCommand extends CtlCommand {
   static override summary = 'Rebuild lost and damaged shards now'
   static override description = `
 Starts repairs immediately, even if automatic repair is delayed or disabled.
-Lost shards are rebuilt on other peers. If "ec check" found damaged blocks on
-a peer, they are rebuilt on the same peer. The command skips shards on peers
-that are under maintenance.
+Lost shards are rebuilt on other peers. Damaged blocks that "ec check" found
+are rebuilt in place. The command skips shards on peers that are under
+maintenance.
 
 To preview the repairs and the amount of data that they transfer, use
 --dry-run.

@@ -15,9 +15,9 @@ Reallocates the pins of a peer so that you can remove it from the cluster.
 The peer keeps each replica until another peer has fetched the content. You
 can also drain a peer that is permanently down.
 
-The command starts the drain, prints its progress, and explains any pins that
-cannot move. The drain continues in the background. If you cancel it with
---stop, pins that have already moved stay on their new peers.
+The command starts the drain, prints its progress, and explains why any pins
+cannot move. The drain continues after the command exits. If you cancel it
+with --stop, pins that have already moved stay on their new peers.
 
 When the drain is complete, stop the peer. It disappears from the peer list
 an hour later.

@@ -11,8 +11,7 @@ export class PeersShowCommand extends CtlCommand {
 Shows the state, free space, version, addresses and IPFS node of one peer.
 Specify the peer by its name, its ID or a unique prefix of its ID.
 
-The pin count in the output does not include pins that are configured to be
-stored on every peer.
+The pin count excludes pins that are allocated to every peer.
 `
   static override usage = '<peer>'
   static override args = { peer: peerArg }

@@ -13,9 +13,9 @@ Pins a new CID on the same peers and with the same options as an existing
 pin. This is fast if the old and new content share most of their blocks.
 
 By default, the old pin is kept. With --unpin, the peer removes the old pin
-after the new pin reaches its minimum number of replicas. The peer does so
-even if it restarts in the meantime. To cancel the removal, pin the old CID
-again or unpin the new CID.
+after the new pin reaches its minimum number of replicas. The pending removal
+survives a restart of the peer. To cancel the removal, pin the old CID again
+or unpin the new CID.
 `
   static override usage = '<existing-CID> <new-CID|Path>'
   static override flags = {

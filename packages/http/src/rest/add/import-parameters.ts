@@ -26,7 +26,9 @@ export const importParameters: QueryGroup<unknown>['parameters'] = [
     name: 'max-hamt-fanout',
     type: 'integer',
     default: DEFAULTS.maxHamtFanout,
-    doc: 'Maximum number of links in a HAMT node. Must be a power of two from 8 to 1024'
+    doc:
+      'Maximum number of links per block when a large directory is split into multiple blocks (a HAMT). Must be a ' +
+      'power of two from 8 to 1024'
   },
   {
     name: 'hamt-threshold',
@@ -43,7 +45,12 @@ export const importParameters: QueryGroup<unknown>['parameters'] = [
       'How to measure a directory for `hamt-threshold`. `links` adds up its names and CIDs, `block` uses its ' +
       'encoded size, and `disabled` ignores its size'
   },
-  { name: 'inline', type: 'boolean', default: DEFAULTS.inline, doc: 'Inline small blocks into identity CIDs' },
+  {
+    name: 'inline',
+    type: 'boolean',
+    default: DEFAULTS.inline,
+    doc: 'Embed the data of small blocks directly in their CIDs'
+  },
   {
     name: 'inline-limit',
     type: 'integer',

@@ -58,8 +58,8 @@ export const selection: QueryGroup<Selection | undefined> = {
       choices: ORDERS,
       default: 'key',
       doc:
-        'Sort order. `newest` and `oldest` sort by creation time and require `limit`. If you combine them with ' +
-        '`name`, `meta-<key>` or `replicas`, each page scans the entire pinset'
+        'Sort order. `newest` and `oldest` sort by creation time and require `limit`. If you sort by time and ' +
+        'also filter by `name`, `meta-<key>` or `replicas`, the peer scans the entire pinset for each page'
     }
   ],
   read: readSelection

@@ -59,7 +59,8 @@ export const batchChange = named('BatchChange', (define): JsonObject => {
         ...changes,
         properties: { op: { const: 'add' }, cid, keep: { const: true }, ...changes.properties },
         required: ['cid', 'keep'],
-        description: 'With `keep`, the `add` operation preserves the omitted options of an existing pin'
+        description:
+          'If `keep` is true and the pin exists, the `add` operation changes only the options that you specify'
       },
       {
         ...changes,

@@ -55,7 +55,7 @@ export const addRoutes: readonly Route<Cluster>[] = [
     ],
     errors: {
       400: BAD_ARGUMENT,
-      500: `${FAILED}. Errors that occur after the stream has started are reported in the trailer instead`
+      500: `${FAILED}. Errors that occur after the stream has started are reported in an HTTP trailer instead`
     },
     handle: (cluster, { params }, request) => addReply(cluster, params, request, AddedOutput.toLine)
   }),

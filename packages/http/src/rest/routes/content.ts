@@ -36,8 +36,9 @@ const contentForm: QueryGroup<ContentForm> = {
       type: 'string',
       choices: ['tar', 'list'],
       doc:
-        'Use `tar` to download an archive. Use `list` to list a directory. With `list`, a request for a file ' +
-        'fails. By default, the response is the file content or the directory listing'
+        'By default, the response is the content of a file or the listing of a directory. Use `tar` to download ' +
+        'an archive instead. Use `list` to accept only a directory, so that the request fails if the path is a ' +
+        'file'
     },
     {
       name: 'filename',
@@ -76,7 +77,9 @@ export const contentRoute: Route<Cluster> = clusterRoute({
   isExtension: true,
   supportsHead: true,
   headers: HEADERS,
-  summary: 'Downloads a file or lists a directory from any peers that store it. Use `HEAD` to get only the headers',
+  summary:
+    'Downloads a file or lists a directory. The contacted peer fetches the content from other peers if necessary. ' +
+    'Use `HEAD` to get only the headers',
   params: { path: contentPath },
   query: { form: contentForm },
   responses: [

@@ -126,7 +126,9 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     method: 'GET',
     path: '/replacements',
     isExtension: true,
-    summary: 'Lists the pins that this peer will remove when their replacements have enough replicas',
+    summary:
+      'Lists the old pins awaiting removal after `pin update --unpin`. This peer removes each old pin when the new ' +
+      'pin has enough replicas',
     responses: [{ status: 200, doc: 'The pending replacements', type: ReplacementInfo, form: 'list' }],
     errors: {},
     handle: (cluster) => document(stringify(cluster.replacements().map(ReplacementInfo.toJSON)))

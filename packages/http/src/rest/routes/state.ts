@@ -31,8 +31,8 @@ export const stateRoutes: readonly Route<Cluster>[] = [
         type: Pin,
         form: 'lines',
         doc:
-          'A stream of pins. Corrupted pins are skipped and listed in the trailer. Any other failure resets the ' +
-          'connection'
+          'A stream of pins. Corrupted pins are skipped and listed in an HTTP trailer. Any other failure resets ' +
+          'the connection'
       },
       { status: 204, doc: 'The pinset is empty' }
     ],

@@ -45,8 +45,8 @@ With Raft, you must import the same export on every member. The command reads
 the list of members from the peerstore file.
 
 You can also restore a backup to a new cluster, where none of the original
-peers exist. The imported pins are still allocated to the original peers at
-first. Shortly after this peer starts, it reallocates them to the new peers.
+peers exist. Shortly after this peer starts, it reallocates the imported pins
+from the original peers to the new peers.
 `
 
   async run(): Promise<void> {

@@ -8,8 +8,8 @@ export class CrdtPrune extends StateCommand {
   static override description = `
 Removes pinset entries whose key is not a valid CID, and prints each removed
 key as a JSON string. Peers ignore these entries but still have to store them.
-Run the command on a trusted peer. When you start that peer again, the other
-peers remove the entries too.
+Stop a trusted peer and run the command there. When you restart that peer, the
+other peers remove the entries too.
 
 The command keeps entries that have a valid CID but corrupt pin data. To fix
 such an entry, unpin the CID or pin it again.
