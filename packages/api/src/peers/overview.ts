@@ -41,7 +41,7 @@ export const PinsOverview = struct('PinsOverview', {
   unavailable: field('unavailable', integer),
   /** Number of pins that may be under-replicated, because some peers have not reported what they store. */
   uncertain: field('uncertain', integer),
-  /** Number of old replicas of pins that have moved. Peers keep these replicas until the new replicas are confirmed. */
+  /** Number of replicas that are no longer allocated. Peers keep them until their replacements are confirmed. */
   retained: field('retained', integer),
   /** Map from a replica count to the number of pins with that count. Excludes `uncertain` and `everywhere` pins. */
   byReplicas: field('by_replicas', record(integer)),

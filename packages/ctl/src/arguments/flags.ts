@@ -69,7 +69,8 @@ export const pinResultFlags = {
   'wait-limit': int({
     aliases: ['wl'],
     summary:
-      'number of peers that must finish. When you pin without this flag, --wait uses the minimum number of replicas'
+      'number of peers to wait for, or 0 for all. If you omit this flag, pinning waits for the minimum number of ' +
+      'replicas and unpinning waits for all peers'
   }),
   'wait-timeout': waitTimeoutFlag
 }

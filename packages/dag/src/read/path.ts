@@ -157,7 +157,7 @@ async function findInShard(
  */
 export function fanoutOf({ fanout = DEFAULT_FANOUT }: Pick<UnixFS, 'fanout'>): number {
   if (fanout < 2n || fanout > MAX_FANOUT || (fanout & (fanout - 1n)) !== 0n) {
-    throw new KuboError(`malformed directory: the fanout ${fanout} is not a power of two up to ${MAX_FANOUT}`)
+    throw new KuboError(`malformed directory: the fanout is ${fanout}, but must be a power of two up to ${MAX_FANOUT}`)
   }
   return Number(fanout)
 }

@@ -294,7 +294,7 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   "PinsOverview.under_replicated": "Number of pins that have at least one replica, but fewer than their minimum.",
   "PinsOverview.unavailable": "Number of pins that have no replica.",
   "PinsOverview.uncertain": "Number of pins that may be under-replicated, because some peers have not reported what they store.",
-  "PinsOverview.retained": "Number of old replicas of pins that have moved. Peers keep these replicas until the new replicas are confirmed.",
+  "PinsOverview.retained": "Number of replicas that are no longer allocated. Peers keep them until their replacements are confirmed.",
   "PinsOverview.by_replicas": "Map from a replica count to the number of pins with that count. Excludes `uncertain` and `everywhere` pins.",
   "PinsOverview.untrusted": "Replicas that untrusted peers report.",
   "PeerOverview": "Summary of one peer. Most optional fields are omitted if the peer is down or runs the Go release.",

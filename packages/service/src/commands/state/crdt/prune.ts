@@ -7,7 +7,7 @@ export class CrdtPrune extends StateCommand {
   static override flags = { 'dry-run': bool({ char: 'n', summary: 'list the invalid entries without removing them' }) }
   static override description = `
 Removes pinset entries whose key is not a valid CID, and prints each removed
-key as a JSON string. Peers ignore these entries but still have to store them.
+key as a JSON string. Such entries pin nothing and only waste disk space.
 Stop a trusted peer and run the command there. When you restart that peer, the
 other peers remove the entries too.
 
