@@ -18,7 +18,7 @@ describe('the metrics of a peer', () => {
         '# HELP ipfscluster_pins_pin_add Total number of pin requests sent to the IPFS node.',
         '# TYPE ipfscluster_pins_pin_add counter',
         'ipfscluster_pins_pin_add 2',
-        '# HELP ipfscluster_repair_pins Number of pins under repair. A waiting pin is being fetched by a new peer. A failed pin could not be reallocated.',
+        '# HELP ipfscluster_repair_pins Number of pins under repair, by state: waiting (a new peer is fetching the content) or failed (the pin could not be reallocated).',
         '# TYPE ipfscluster_repair_pins gauge',
         'ipfscluster_repair_pins{state="waiting"} 3',
         'ipfscluster_repair_pins{state="failed"} 0',
