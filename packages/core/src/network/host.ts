@@ -154,7 +154,8 @@ function services(init: NetworkInit, components: HostComponents): ServiceFactory
   return {
     // libp2p gives this to all others in place of its own, as a service replaces the component of the same name.
     peerStore: ({ peerStore }: { peerStore: PeerStore }) => new DedupingPeerStore(peerStore, () => performance.now()),
-    identify: identify(),
+    // libp2p does not retry identify, and an overloaded peer can miss the default timeout of 5 s.
+    identify: identify({ timeout: 30_000 }),
     identifyPush: identifyPush(),
     listening: listening(),
     ownAddresses: ownAddresses(),

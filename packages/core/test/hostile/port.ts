@@ -140,7 +140,7 @@ export function hostOf({ secret }: Target, privateKey: PrivateKey, muxer: () => 
     streamMuxers: [muxer],
     connectionMonitor: { enabled: false },
     connectionGater: { denyDialMultiaddr: () => false },
-    services: { identify: identify() }
+    services: { identify: identify({ timeout: 30_000 }) }
   })
 }
 

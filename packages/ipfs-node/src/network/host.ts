@@ -86,7 +86,8 @@ export async function startHost({ privateKey, log }: HostComponents, options: Pr
         dialTimeout: DIAL_TIMEOUT.total
       },
       services: {
-        identify: identify(),
+        // libp2p does not retry identify, and an overloaded node can miss the default timeout of 5 s.
+        identify: identify({ timeout: 30_000 }),
         identifyPush: identifyPush(),
         staleConnections: staleConnections(),
         listenCheck,
