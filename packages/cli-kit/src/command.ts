@@ -72,9 +72,9 @@ export abstract class GoCommand<G extends FlagMap = FlagMap> extends Command {
     // The commands of the Go release ignore surplus arguments, and existing scripts may pass some.
     if (surplus === undefined || !declared.strict || !this.isAddition) return
     // Not a UsageError, for which two of the programs exit with status 0.
-    throw new ExitError(
-      `error : unexpected argument ${JSON.stringify(surplus)}\nhint: Run the command with --help to see its usage.`
-    )
+    throw new ExitError(`error : unexpected argument ${JSON.stringify(surplus)}`, 1, {
+      hints: ['Run the command with --help to see its usage.']
+    })
   }
 
   /** Leaves the error to `runProgram`. The inherited method would set `process.exitCode`, even for `--help`. */
