@@ -33,7 +33,7 @@ export const MAX_WAITING_CHANGES = 10_000
 
 /**
  * Milliseconds that a commit waits at most for changes of clients whose last ones were just committed, if they are many. Every
- * other replica merges each commit: with 32 clients, fewer and larger ones save a sixth of the processor time of all.
+ * other replica merges each commit: with 32 clients, fewer and larger ones save a sixth of the CPU time of all.
  */
 export const MAX_COALESCE_TIME = 5
 

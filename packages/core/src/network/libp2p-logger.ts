@@ -3,7 +3,7 @@ import { enabled, logger } from '@libp2p/logger'
 
 /**
  * The logger of libp2p, which writes what `DEBUG=libp2p:*` selects. libp2p makes several loggers for each stream; those of
- * a component that is not selected are all the same one here, which saves a twentieth of the processor time of a call.
+ * a component that is not selected are all the same one here, which saves a twentieth of the CPU time of a call.
  */
 export const libp2pLogger: ComponentLogger = {
   forComponent: (name) => (enabled(name) || enabled(`${name}:error`) ? logger(name) : DISABLED)

@@ -79,7 +79,7 @@ export const MAX_LISTED_HOLDINGS = 10_000
 
 /**
  * Delay of queued pins while more arrive. When 32 clients pin 1,000 CIDs on one of three peers that share a machine,
- * their answers take half the processor time and half as long.
+ * their answers take half the CPU time and half as long.
  */
 export const BURST_DELAY: BurstDelayInit = { pause: 100, max: 2000 }
 

@@ -26,7 +26,7 @@ function untrustedSummary({ untrusted: { replicas, only, counted } }: PinsOvervi
   ]
 }
 
-/** Number of erasure-coded items by their state; empty if present are none. */
+/** Number of erasure-coded items by their state; empty if there are none. */
 export function erasureSummary({ total, reduced, critical, lost, unknown }: CodedOverview = NO_ITEMS): string[] {
   if (total === 0) return []
   const healthy = total - reduced - critical - lost - unknown

@@ -48,7 +48,7 @@ export async function* sortKeys(keys: CidKey[]): AsyncGenerator<readonly CidKey[
 
 /**
  * Splits keys by the first base32 character that is not the same in all of them. Sorting 800,000 keys takes little more
- * than half of the processor time that it takes by comparisons alone.
+ * than half of the CPU time that it takes by comparisons alone.
  */
 async function splitKeys(keys: readonly CidKey[]): Promise<CidKey[][]> {
   const [first = ''] = keys
