@@ -111,12 +111,16 @@ async function keepAttacking(follower: HostileFollower, isOversized: boolean, si
   }
 }
 
-/** Times `GET /pins` in another process, because the followers stall the event loop of this one. */
+/**
+ * Times `GET /pins` in another process, because the followers stall the event loop of this one. For the same reason,
+ * the response goes to a file: a full pipe would block curl.
+ */
 async function timedListing(peer: Peer): Promise<{ listed: ListedStatus[]; milliseconds: number }> {
-  const args = ['--silent', '--fail', '--write-out', '%{stderr}%{time_total}', `${peer.rest}/pins`]
-  const { code, stdout, stderr } = await runProgram('curl', args)
+  const file = join(peer.directory, 'listing')
+  const args = ['--silent', '--fail', '--output', file, '--write-out', '%{time_total}', `${peer.rest}/pins`]
+  const { code, stdout } = await runProgram('curl', args)
   expect(code).toBe(0)
-  return { listed: parseLines(stdout), milliseconds: 1000 * Number(stderr) }
+  return { listed: parseLines(readFileSync(file, 'utf8')), milliseconds: 1000 * Number(stdout) }
 }
 
 async function lines<T>(peer: Peer, path: string, method = 'GET'): Promise<T[]> {
