@@ -7,7 +7,7 @@ import type { ComponentLogger } from '@ipfs-cluster/runtime'
 import { network as createNetwork } from '../../packages/core/src/network/index.ts'
 import { createPeer, peerInitFromConfig } from '../../packages/core/src/peer/index.ts'
 import type { Cluster, Peer } from '../../packages/core/src/peer/index.ts'
-import type { Network } from '../../packages/core/src/network/index.ts'
+import type { HostNetwork } from '../../packages/core/src/network/index.ts'
 import type { MemoryNode } from './durability-nodes.shared.ts'
 
 /**
@@ -24,7 +24,7 @@ const GRACE_PERIOD = 200
 
 export interface Running {
   readonly peer: Peer
-  readonly network: Network
+  readonly network: HostNetwork
   /** Aborts the requests to this peer. */
   readonly stopping: AbortController
 }
@@ -131,7 +131,7 @@ export class Machines {
         denyOutboundUpgradedConnection: isCut
       }
     }
-    let network: Network | undefined
+    let network: HostNetwork | undefined
     const peer = createPeer({
       ...init,
       cluster: {

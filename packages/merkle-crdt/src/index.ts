@@ -13,7 +13,7 @@
  * async function startReplica() {
  *   const libp2p = await createLibp2p(options)
  *   const datastore = memoryDatastore()
- *   const deltas = deltaExchange()({ network: { libp2p }, logger, dag: () => set })
+ *   const deltas = deltaExchange()({ network: protocolNetwork({ libp2p }), logger, dag: () => set })
  *   const set = merkleCrdt()({ datastore, deltas, logger })
  *   await startAll([datastore, deltas, set])
  *   return { libp2p, set }

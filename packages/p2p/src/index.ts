@@ -14,3 +14,5 @@ export { frame, frameHeader, FrameReader, readFrames } from './streams/frames.ts
 export { guardYamux } from './streams/guard-yamux.ts'
 export { libp2pByteStream, PAUSE_ABOVE, someSent, STREAM_OPTIONS } from './streams/libp2p-byte-stream.ts'
 export { followLowerStream } from './streams/lower-stream.ts'
+export { protocolNetwork } from './streams/protocol-peers.ts'
+export type { ProtocolNetwork, ProtocolPeers, ProtocolPeersInit } from './streams/protocol-peers.ts'

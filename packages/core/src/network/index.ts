@@ -11,7 +11,7 @@
  * const peer = await net.connect('/ip4/10.0.0.2/tcp/9096/p2p/12D3KooW...')
  * const stream = await net.open(peer, '/ipfscluster/1.0/rpc')
  */
-import type { Network, NetworkComponents, NetworkInit, ProtocolHost, ProtocolHostInit } from './interface.ts'
+import type { HostNetwork, NetworkComponents, NetworkInit, ProtocolHost, ProtocolHostInit } from './interface.ts'
 import { Libp2pNetwork } from './network.ts'
 
 export type { ByteStream } from '@ipfs-cluster/p2p'
@@ -23,7 +23,7 @@ export type { KnownPeer } from './addresses/peerstore-file.ts'
 export type { Pubsub, PubsubMessage, Topic, TopicOptions } from './pubsub/interface.ts'
 
 /** Creates the network of a peer. */
-export function network(init: NetworkInit = {}): (components: NetworkComponents) => Network {
+export function network(init: NetworkInit = {}): (components: NetworkComponents) => HostNetwork {
   return (components) => new Libp2pNetwork(components, init)
 }
 

@@ -1,6 +1,6 @@
 import type { Bandwidth, Multiaddr, PeerId } from '@ipfs-cluster/api'
 import type { AbortOptions, ComponentLogger, EventSource, Logger, Metrics, Startable } from '@ipfs-cluster/runtime'
-import type { ByteStream } from '@ipfs-cluster/p2p'
+import type { ByteStream, ProtocolNetwork } from '@ipfs-cluster/p2p'
 import type { ConnectionGater, Libp2p, PrivateKey } from '@libp2p/interface'
 import type { Pubsub } from './pubsub/interface.ts'
 
@@ -16,16 +16,10 @@ export interface NetworkEvents {
   'identity:duplicate': { peer: PeerId; addresses: string }
 }
 
-/** The libp2p host of a peer. */
-export interface Network extends Startable, EventSource<NetworkEvents> {
+/** The connections of a peer to other peers. */
+export interface Network extends Startable, ProtocolNetwork, EventSource<NetworkEvents> {
   readonly peerId: PeerId
   readonly pubsub: Pubsub
-  /**
-   * The host itself, for protocols that are implemented on libp2p, such as bitswap.
-   *
-   * @throws ClusterError `ERR_NOT_RUNNING` before the start and after the stop
-   */
-  readonly libp2p: Libp2p
 
   /** Own addresses, each ending in `/p2p/<id>`. */
   addresses(): Multiaddr[]
@@ -68,6 +62,12 @@ export interface Network extends Startable, EventSource<NetworkEvents> {
    * @returns a function that removes the handler
    */
   handle(protocol: string, handler: (stream: ByteStream, peer: PeerId) => void): Promise<() => Promise<void>>
+}
+
+/** The default {@link Network}, which runs a libp2p host. */
+export interface HostNetwork extends Network {
+  /** @throws ClusterError `ERR_NOT_RUNNING` before the start and after the stop */
+  readonly libp2p: Libp2p
 }
 
 /**

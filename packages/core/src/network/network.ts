@@ -3,7 +3,7 @@ import type { Bandwidth, Multiaddr, PeerId } from '@ipfs-cluster/api'
 import { EventBus, messageOf, RepeatingTask, startAll, stopAll } from '@ipfs-cluster/runtime'
 import type { AbortOptions, AddressListener, Logger, Startable } from '@ipfs-cluster/runtime'
 import { Trimmer } from '@ipfs-cluster/p2p/libp2p'
-import { libp2pByteStream } from '@ipfs-cluster/p2p'
+import { libp2pByteStream, protocolNetwork } from '@ipfs-cluster/p2p'
 import type { ByteStream } from '@ipfs-cluster/p2p'
 import type { Connection, Libp2p, Stream } from '@libp2p/interface'
 import { peerIdFromPrivateKey, peerIdFromString } from '@libp2p/peer-id'
@@ -21,7 +21,7 @@ import {
 } from './defaults.ts'
 import { Dialer } from './dialer.ts'
 import { DuplicateIdentityCheck } from './duplicate-identity.ts'
-import type { Network, NetworkComponents, NetworkEvents, NetworkInit } from './interface.ts'
+import type { HostNetwork, Network, NetworkComponents, NetworkEvents, NetworkInit } from './interface.ts'
 import { RateLimiter } from './limits/rate-limiter.ts'
 import { isRelayed, servableAddresses } from './addresses/listen-addresses.ts'
 import { Mdns } from './mdns/mdns.ts'
@@ -48,7 +48,7 @@ const FOREIGN_PEER_RATE = { perSecond: 1 / 60, burst: 2 }
 const now = (): number => performance.now()
 
 /** {@link Network} on libp2p. */
-export class Libp2pNetwork implements Network {
+export class Libp2pNetwork implements HostNetwork {
   readonly peerId: PeerId
   readonly pubsub: GossipPubsub
   readonly #components: NetworkComponents
@@ -85,6 +85,8 @@ export class Libp2pNetwork implements Network {
   }
 
   on: Network['on'] = (name, listener) => this.#events.on(name, listener)
+
+  protocolPeers: Network['protocolPeers'] = (init) => protocolNetwork(this).protocolPeers(init)
 
   get libp2p(): Libp2p<HostServices> {
     return this.#require().libp2p

@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { PeerId } from '@ipfs-cluster/api'
 import { messageOf, withTimeout } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
-import type { ByteStream } from '@ipfs-cluster/p2p'
+import type { ByteStream, ProtocolPeers } from '@ipfs-cluster/p2p'
 import type { BlockId } from '../blocks/block-id.ts'
 import type { BlockReader } from '../blocks/blockstore.ts'
 import { readBlock } from '../blocks/delta-block.ts'
@@ -18,7 +18,6 @@ import {
   TRUST_CHECK_INTERVAL
 } from './defaults.ts'
 import type { DeltaExchange, DeltaExchangeComponents, DeltaExchangeInit } from './interface.ts'
-import { ProtocolPeers } from './protocol-peers.ts'
 import { DeltaServer } from './server.ts'
 import { Subscribers } from './subscribers.ts'
 
@@ -55,8 +54,7 @@ export class PeerDeltaExchange implements DeltaExchange {
       subscribers: this.#subscribers,
       log: this.#log
     })
-    this.#peers = new ProtocolPeers({
-      network,
+    this.#peers = network.protocolPeers({
       protocols: [DELTAS_PROTOCOL],
       maxStreams: MAX_STREAMS_PER_PEER,
       onStream: (stream, peer) => void server.serve(stream, peer),

@@ -1,9 +1,9 @@
 import type { PeerId } from '@ipfs-cluster/api'
+import type { ProtocolNetwork } from '@ipfs-cluster/p2p'
 import type { ComponentLogger, Startable } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { BlockReader } from '../blocks/blockstore.ts'
 import type { DeltaSource } from '../sync/interface.ts'
-import type { ProtocolNetwork } from './protocol-peers.ts'
 
 /** The delta DAG of this peer, as served to other peers. */
 export interface LocalDag {

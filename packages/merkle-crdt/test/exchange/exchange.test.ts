@@ -1,5 +1,6 @@
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
+import { protocolNetwork } from '@ipfs-cluster/p2p'
 import { nullLogger } from '@ipfs-cluster/runtime'
 import { frame, libp2pByteStream, readFrames } from '@ipfs-cluster/p2p'
 import type { ByteStream } from '@ipfs-cluster/p2p'
@@ -48,7 +49,7 @@ async function peer({ useDeltasProtocol = true, datastore, trustedPeers }: PeerO
   const libp2p = await host()
   const topic = new TestTopic()
   const exchange = deltaExchange({ useDeltasProtocol })({
-    network: { libp2p },
+    network: protocolNetwork({ libp2p }),
     logger: nullLogger,
     dag: () => replica.set
   })

@@ -2,14 +2,12 @@ import type { PeerId } from '@ipfs-cluster/api'
 import { abortable, messageOf, Quota, toError } from '@ipfs-cluster/runtime'
 import type { ComponentLogger, Logger, Startable } from '@ipfs-cluster/runtime'
 import { readFrames } from '@ipfs-cluster/p2p'
-import type { ByteStream } from '@ipfs-cluster/p2p'
+import type { ByteStream, ProtocolNetwork, ProtocolPeers } from '@ipfs-cluster/p2p'
 import { blockIdOf, cidOfBlockId } from '../../blocks/block-id.ts'
 import type { BlockId } from '../../blocks/block-id.ts'
 import type { BlockReader } from '../../blocks/blockstore.ts'
 import { decodeBlock, hashBlock } from '../../blocks/delta-block.ts'
 import type { ReceivedBlock } from '../../sync/interface.ts'
-import { ProtocolPeers } from '../protocol-peers.ts'
-import type { ProtocolNetwork } from '../protocol-peers.ts'
 import { BITSWAP_PROTOCOLS, MAX_MESSAGE_SIZE, REMINDER_INTERVAL, TICK_INTERVAL, UNTRUSTED_BYTES } from './defaults.ts'
 import { decodeMessage } from './message.ts'
 import type { Dialect, ReceivedMessage } from './message.ts'
@@ -63,8 +61,7 @@ export class Bitswap implements Startable {
     this.#log = logger.forComponent('bitswap')
     this.#wants = new Wants(isTrusted)
     this.#buffered = new Quota({ name: 'bytes of Bitswap messages', ...UNTRUSTED_BYTES, isTrusted, log: this.#log })
-    this.#peers = new ProtocolPeers({
-      network,
+    this.#peers = network.protocolPeers({
       protocols: BITSWAP_PROTOCOLS,
       maxStreams: MAX_STREAMS,
       onStream: (stream, peer) => void this.#serve(stream, peer),

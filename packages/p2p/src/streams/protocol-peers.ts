@@ -2,29 +2,33 @@ import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import { toError } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
-import { libp2pByteStream } from '@ipfs-cluster/p2p'
-import type { ByteStream } from '@ipfs-cluster/p2p'
 import type { Connection, Libp2p, PeerId as Libp2pPeerId, Stream } from '@libp2p/interface'
+import type { ByteStream } from './byte-stream.ts'
+import { libp2pByteStream } from './libp2p-byte-stream.ts'
 
-/** Parts of the libp2p host that {@link ProtocolPeers} uses. */
+/** A network that can report the connected peers of a protocol. */
 export interface ProtocolNetwork {
-  readonly libp2p: Pick<
-    Libp2p,
-    | 'handle'
-    | 'unhandle'
-    | 'register'
-    | 'unregister'
-    | 'getConnections'
-    | 'getPeers'
-    | 'peerStore'
-    | 'addEventListener'
-    | 'removeEventListener'
-  >
+  /** Serves a protocol. Start the result after the network. */
+  protocolPeers(init: ProtocolPeersInit): ProtocolPeers
+}
+
+/** Connected peers that support a protocol, according to identify or because they have used it already. Never dials. */
+export interface ProtocolPeers extends Startable {
+  start(): Promise<void>
+  stop(): Promise<void>
+  has(peer: PeerId): boolean
+  /** Peers in the order of their connection. */
+  all(): PeerId[]
+  /**
+   * Opens a stream over the newest connection.
+   *
+   * @throws ClusterError `ERR_PEER_UNREACHABLE` if the peer is not connected
+   */
+  open(peer: PeerId, options: AbortOptions): Promise<{ stream: ByteStream; protocol: string }>
 }
 
 /** Options of {@link ProtocolPeers}. */
 export interface ProtocolPeersInit {
-  network: ProtocolNetwork
   /** Protocol IDs, the preferred version first. */
   protocols: readonly string[]
   /** Inbound streams per peer. */
@@ -47,14 +51,24 @@ interface ConnectedPeer {
   readonly connection: Connection | undefined
 }
 
-/** Connected peers that support a protocol, according to identify or because they have used it already. Never dials. */
-export class ProtocolPeers implements Startable {
+/**
+ * Adapts a libp2p host.
+ *
+ * @param host - its `libp2p` is first read when a protocol starts
+ */
+export function protocolNetwork(host: { readonly libp2p: Libp2p }): ProtocolNetwork {
+  return { protocolPeers: (init) => new Libp2pProtocolPeers(host, init) }
+}
+
+class Libp2pProtocolPeers implements ProtocolPeers {
+  readonly #host: { readonly libp2p: Libp2p }
   readonly #init: ProtocolPeersInit
   readonly #peers = new Map<PeerId, ConnectedPeer>()
   readonly #onClose = ({ detail }: CustomEvent<Connection>): void => this.#onConnectionLost(detail)
   #topologies: string[] = []
 
-  constructor(init: ProtocolPeersInit) {
+  constructor(host: { readonly libp2p: Libp2p }, init: ProtocolPeersInit) {
+this.#host = host
     this.#init = init
   }
 
@@ -62,7 +76,6 @@ export class ProtocolPeers implements Startable {
     return this.#peers.has(peer)
   }
 
-  /** Peers in the order of their connection. */
   all(): PeerId[] {
     return [...this.#peers.keys()]
   }
@@ -70,7 +83,7 @@ export class ProtocolPeers implements Startable {
   async start(): Promise<void> {
     if (this.#topologies.length > 0) return
     const { protocols, maxStreams } = this.#init
-    const { libp2p } = this.#init.network
+    const { libp2p } = this.#host
     const topology = { onConnect: (peer: Libp2pPeerId) => this.#add(peer) }
     libp2p.addEventListener('connection:close', this.#onClose)
     this.#topologies = await Promise.all(protocols.map((protocol) => libp2p.register(protocol, topology)))
@@ -83,7 +96,7 @@ export class ProtocolPeers implements Startable {
   async stop(): Promise<void> {
     const topologies = this.#topologies.splice(0)
     if (topologies.length === 0) return
-    const { libp2p } = this.#init.network
+    const { libp2p } = this.#host
     for (const id of topologies) libp2p.unregister(id)
     libp2p.removeEventListener('connection:close', this.#onClose)
     for (const peer of this.#peers.keys()) this.#init.onDisconnect(peer)
@@ -91,11 +104,6 @@ export class ProtocolPeers implements Startable {
     await libp2p.unhandle([...this.#init.protocols])
   }
 
-  /**
-   * Opens a stream over the newest connection.
-   *
-   * @throws ClusterError `ERR_PEER_UNREACHABLE` if the peer is not connected
-   */
   async open(peer: PeerId, options: AbortOptions): Promise<{ stream: ByteStream; protocol: string }> {
     const id = this.#peers.get(peer)?.id
     const connection = id === undefined ? undefined : this.#newestConnection(id)
@@ -118,7 +126,7 @@ export class ProtocolPeers implements Startable {
   /** Peers that connected before the start have been identified already. */
   async #addIfSupported(peer: Libp2pPeerId): Promise<void> {
     try {
-      const { protocols } = await this.#init.network.libp2p.peerStore.get(peer)
+      const { protocols } = await this.#host.libp2p.peerStore.get(peer)
       if (this.#init.protocols.some((protocol) => protocols.includes(protocol))) this.#add(peer)
     } catch (err) {
       // Its identify has not completed yet.
@@ -154,7 +162,7 @@ export class ProtocolPeers implements Startable {
 
   /** Relayed connections have limits that do not allow for blocks. */
   #newestConnection(peer: Libp2pPeerId): Connection | undefined {
-    const connections = this.#init.network.libp2p.getConnections(peer)
+    const connections = this.#host.libp2p.getConnections(peer)
     return connections.findLast(({ status, limits }) => status === 'open' && limits === undefined)
   }
 }
