@@ -44,7 +44,8 @@ const PACKAGES = {
   ctl: ['api', 'cli-kit', 'client'],
   daemon: ['api', 'cli-kit', 'config', 'core', 'datastore', 'go-datastores', 'http', 'ipfs-node', 'metrics', 'runtime'],
   service: ['api', 'cli-kit', 'config', 'core', 'daemon', 'datastore', 'gorpc', 'p2p', 'runtime'],
-  follow: ['api', 'cli-kit', 'client', 'config', 'core', 'daemon', 'datastore', 'runtime']
+  follow: ['api', 'cli-kit', 'client', 'config', 'core', 'daemon', 'datastore', 'runtime'],
+  simulator: ['api', 'config', 'core', 'dag', 'datastore', 'erasure', 'p2p', 'raft', 'runtime']
 }
 
 const coreRules = CORE_LAYERS.flatMap((layer, index) =>

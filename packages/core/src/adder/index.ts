@@ -18,6 +18,7 @@ import { ContentAdder } from './content-adder.ts'
 import type { Adder, AdderComponents } from './interface.ts'
 
 export { readCar } from './car/car-reader.ts'
+export { dagBlocks } from './dag-blocks.ts'
 export { ipfsSink } from './ipfs-sink.ts'
 export type {
   Adder,

@@ -68,7 +68,7 @@ class Libp2pProtocolPeers implements ProtocolPeers {
   #topologies: string[] = []
 
   constructor(host: { readonly libp2p: Libp2p }, init: ProtocolPeersInit) {
-this.#host = host
+    this.#host = host
     this.#init = init
   }
 

@@ -1,0 +1,143 @@
+import type { Cluster } from '@ipfs-cluster/core/peer'
+import { messageOf } from '@ipfs-cluster/runtime'
+import type { Cut } from '../network/fabric.ts'
+import type { Fault } from '../scenario/steps.ts'
+import type { Machine } from './machine.ts'
+import type { World } from './world.ts'
+
+/** Milliseconds until an operator repeats a command that has failed. */
+const RETRY_DELAY = 10_000
+
+/** Injects faults, and ends them. */
+export class Faults {
+  readonly #world: World
+  readonly #active = new Map<Fault, () => void>()
+
+  constructor(world: World) {
+    this.#world = world
+  }
+
+  async inject(fault: Fault): Promise<void> {
+    if (fault.do === 'join') return (await this.#world.addMachine()).start()
+    const machine = this.#world.machines[fault.peer]
+    if (machine === undefined || machine.isDestroyed) return
+    const end = this.#begin(fault, machine)
+    if (typeof end !== 'function') return
+    this.#active.set(fault, end)
+    const { scheduler } = this.#world
+    if ('for' in fault && fault.for !== undefined)
+      scheduler.schedule(fault.for, scheduler.kernel, () => this.#end(fault))
+  }
+
+  endAll(): void {
+    for (const fault of this.#active.keys()) this.#end(fault)
+  }
+
+  #end(fault: Fault): void {
+    const end = this.#active.get(fault)
+    if (end === undefined) return
+    this.#active.delete(fault)
+    this.#world.timeline.record(`peer${fault.peer}`, 'step', `end of ${fault.do}`)
+    end()
+  }
+
+  /** @returns a function that ends the fault, if it has an end */
+  #begin(fault: Fault, machine: Machine): (() => void) | void {
+    const { machines } = this.#world
+    switch (fault.do) {
+      case 'partition': {
+        const side = new Set([fault.peer, ...fault.with].map((index) => machines[index]?.host))
+        return this.#cut((from, to) => side.has(from) !== side.has(to))
+      }
+      case 'one-way-cut':
+        return this.#cut((from, to) => from === machine.host && to === machines[fault.target]?.host)
+      case 'delay':
+        return increase(machine.host, 'extraDelay', fault.by)
+      case 'clock-skew':
+        return increase(machine.clock, 'skew', fault.by)
+      case 'ipfs-slow':
+        return increase(machine.node, 'slowdown', fault.by)
+      case 'stop':
+      case 'kill':
+        machine[fault.do]()
+        return machine.impose('stopped')
+      case 'power-loss':
+      case 'silent-power-loss':
+        return machine.losePower(fault.do === 'silent-power-loss')
+      case 'disk-loss':
+        return this.#loseDisk(machine)
+      case 'disk-full':
+      case 'ipfs-full':
+      case 'ipfs-down':
+        return machine.impose(fault.do)
+      case 'ipfs-empty':
+        return this.#eraseNode(machine)
+      case 'ipfs-gc':
+        return void machine.node.repository.collectGarbage()
+      case 'destroy':
+        return this.#destroy(machine)
+      case 'drain': {
+        const drained = this.#command(machine, 'drain', ({ repair }) => repair.drain(machine.id))
+        return () => void drained.then(() => this.#retry('uncordon', ({ repair }) => repair.uncordon(machine.id)))
+      }
+      case 'rebalance':
+        return void this.#command(machine, 'rebalance', async ({ repair }) =>
+          repair.startRebalance(await repair.planRebalance())
+        )
+      case 'join':
+        return undefined
+    }
+  }
+
+  #cut(cut: Cut): () => void {
+    this.#world.fabric.cuts.add(cut)
+    return () => this.#world.fabric.cuts.delete(cut)
+  }
+
+  #loseDisk(machine: Machine): () => void {
+    const restorePower = machine.losePower(false)
+    machine.eraseDirectory()
+    this.#world.events.emit('directory:erased', machine)
+    this.#eraseNode(machine)
+    return restorePower
+  }
+
+  #eraseNode(machine: Machine): void {
+    this.#world.events.emit('node:erasing', machine)
+    machine.node.repository.erase()
+    this.#world.events.emit('node:erased', machine)
+  }
+
+  #destroy(machine: Machine): void {
+    machine.isDestroyed = true
+    this.#loseDisk(machine)
+    // Otherwise, the member would count for the quorum forever.
+    if (this.#world.scenario.consensus === 'raft')
+      void this.#retry('peers rm', ({ members }) => members.remove(machine.id))
+  }
+
+  /** Repeats a command of the operator on one peer after another until it succeeds. */
+  async #retry(name: string, task: (cluster: Cluster) => Promise<unknown>): Promise<void> {
+    for (let attempt = 0; ; attempt++) {
+      const machine = this.#world.runningFrom(attempt % this.#world.machines.length)
+      if (machine !== undefined && (await this.#command(machine, name, task))) return
+      await this.#world.scheduler.sleep(RETRY_DELAY)
+    }
+  }
+
+  /** @returns true if the command succeeded */
+  async #command(machine: Machine, name: string, task: (cluster: Cluster) => Promise<unknown>): Promise<boolean> {
+    const error = await machine.call(task).then(() => undefined, messageOf)
+    this.#world.timeline.record(
+      machine.name,
+      'response',
+      error === undefined ? `${name}: ok` : `${name} failed: ${error}`
+    )
+    return error === undefined
+  }
+}
+
+function increase<Key extends string>(target: Record<NoInfer<Key>, number>, key: Key, amount: number): () => void {
+  target[key] += amount
+  return () => void (target[key] -= amount)
+}

@@ -1,0 +1,214 @@
+import { cidToText, ClusterError } from '@ipfs-cluster/api'
+import type { PeerId, Pin } from '@ipfs-cluster/api'
+import type { Identity, ServiceConfig } from '@ipfs-cluster/config'
+import { createPeer, peerInitFromConfig } from '@ipfs-cluster/core/peer'
+import type { Peer, PeerOverrides } from '@ipfs-cluster/core/peer'
+import { EventBus } from '@ipfs-cluster/runtime'
+import type { ComponentLogger } from '@ipfs-cluster/runtime'
+import { generateKeyPairFromSeed } from '@libp2p/crypto/keys'
+import { peerIdFromPrivateKey } from '@libp2p/peer-id'
+import type { SizedBlock } from '../ipfs/repository.ts'
+import { VirtualNode } from '../ipfs/virtual-node.ts'
+import { Fabric } from '../network/fabric.ts'
+import type { Host } from '../network/fabric.ts'
+import { addressOf, ModelNetwork, PORT } from '../network/model-network.ts'
+import { Scheduler } from '../platform/scheduler.ts'
+import type { Scenario } from '../scenario/scenario.ts'
+import { VirtualDatastore } from '../storage/datastore.ts'
+import { Machine } from './machine.ts'
+import { Timeline } from './timeline.ts'
+
+/** Number of peers in `peer_addresses`. Raft members list all others. */
+const BOOTSTRAP_PEERS = 3
+
+/** Listeners run in the process that causes the event, so they must not wait for anything. */
+export interface WorldEvents {
+  added: Machine
+  started: Machine
+  exited: Machine
+  /** The IPFS node has gone up or down. */
+  'node:changed': Machine
+  /** The IPFS node is about to lose all of its content. */
+  'node:erasing': Machine
+  'node:erased': Machine
+  'directory:erased': Machine
+  /** A peer has changed its pinset. `pin` is absent for a removal. */
+  pinset: { machine: Machine; cid: string; pin?: Pin }
+  log: { machine: Machine; text: string }
+}
+
+/** The machines and the network of one run. */
+export class World {
+  readonly scenario: Scenario
+  readonly config: ServiceConfig
+  readonly scheduler: Scheduler
+  readonly timeline: Timeline
+  readonly fabric: Fabric
+  readonly events = new EventBus<WorldEvents>((error) => void Promise.reject(error as Error))
+  /** All machines that have ever existed, by their number. */
+  readonly machines: Machine[] = []
+  /** Blocks that a node outside the cluster provides, by `blockKey`. */
+  readonly externalBlocks = new Map<string, SizedBlock>()
+  readonly #plugins: PeerOverrides
+  readonly #hosts = new Map<PeerId, Host>()
+
+  constructor(scenario: Scenario, config: ServiceConfig, plugins: PeerOverrides) {
+    this.scenario = scenario
+    this.config = config
+    this.#plugins = plugins
+    this.scheduler = new Scheduler(scenario.seed)
+    this.timeline = new Timeline(this.scheduler)
+    this.fabric = new Fabric(this.scheduler, scenario)
+  }
+
+  /** The machines that have not been destroyed. */
+  get members(): Machine[] {
+    return this.machines.filter(({ isDestroyed }) => !isDestroyed)
+  }
+
+  /** The machines whose peer accepts requests. */
+  get running(): Machine[] {
+    return this.machines.filter(({ isUp }) => isUp)
+  }
+
+  /** The machine with this number if its peer is up, or else the next one that is. */
+  runningFrom(index: number): Machine | undefined {
+    return this.machines.find(({ isUp }, i) => isUp && i >= index) ?? this.running[0]
+  }
+
+  /** Adds a machine without starting its peer. Calls must not overlap. */
+  async addMachine(): Promise<Machine> {
+    const { storage, bandwidth, latency } = this.scenario
+    const index = this.machines.length
+    const [name, host] = [`peer${index}`, this.fabric.addHost()]
+    const privateKey = await generateKeyPairFromSeed('Ed25519', this.scheduler.random(name).fill(new Uint8Array(32)))
+    const id = peerIdFromPrivateKey(privateKey).toString()
+    const isReachable = (other: Machine): boolean =>
+      other.host !== host && other.node.isUp && this.fabric.connects(host, other.host)
+    const node = new VirtualNode({
+      id,
+      capacity: storage[index % storage.length] ?? 0,
+      bandwidth,
+      roundTrip: 2 * latency,
+      fetchTimeout: this.config.ipfsConnector.ipfshttp.pinTimeout,
+      swarm: {
+        peers: () => this.machines.filter(isReachable).map((other) => other.id),
+        find: (key) =>
+          this.externalBlocks.get(key) ??
+          this.machines
+            .find((other) => other.node.repository.blocks.has(key) && isReachable(other))
+            ?.node.repository.blocks.get(key)
+      }
+    })
+    for (const event of ['pinned', 'unpinned'] as const) {
+      node.events.on(event, ({ cid }) => this.timeline.record(name, 'ipfs', `${event} ${cid}`))
+    }
+    const machine: Machine = new Machine({
+      name,
+      id,
+      host,
+      node,
+      timeline: this.timeline,
+      createPeer: () => this.#createPeer(machine, { id, privateKey }),
+      onChange: (event) => this.events.emit(event, machine)
+    })
+    this.machines.push(machine)
+    this.#hosts.set(id, host)
+    this.timeline.names.set(id, name)
+    this.events.emit('added', machine)
+    return machine
+  }
+
+  #createPeer(machine: Machine, identity: Identity): Peer {
+    const { consensus, network, peers, groups } = this.scenario
+    const { name, id, host } = machine
+    const index = this.machines.indexOf(machine)
+    const others = this.members.filter((other) => other !== machine)
+    const addresses = others
+      .slice(0, consensus === 'raft' ? undefined : BOOTSTRAP_PEERS)
+      .map((other) => addressOf(other.id, other.host))
+    const config = structuredClone(this.config)
+    const listenMultiaddress = [`/ip4/${host.ip}/tcp/${PORT}`]
+    Object.assign(config.cluster, { peername: name, listenMultiaddress, peerAddresses: addresses, mdnsInterval: 0 })
+    if (groups > 1) Object.assign(config.informer.tags?.tags ?? {}, { group: `group${index % groups}` })
+    const isFounder = index < peers
+    if (isFounder)
+      Object.assign(config.consensus.raft ?? {}, { initPeerset: this.machines.slice(0, peers).map((each) => each.id) })
+    const bootstrap = consensus === 'raft' && !isFounder ? addresses : []
+    const init = peerInitFromConfig(config, { identity, directory: '/', location: '/leveldb', bootstrap })
+    const peer = createPeer({
+      ...init,
+      connections: init.connections && { ...init.connections, portMapping: false },
+      logger: this.#loggerOf(machine),
+      overrides: {
+        ...this.#watchedPlugins(),
+        datastore: () => new VirtualDatastore(machine.database, machine.disk),
+        ipfs: () => machine.node,
+        ...(network === 'model' && { network: () => new ModelNetwork(id, host, this.#hosts) })
+      }
+    })
+    peer.cluster.events.on('pin:put', ({ pin }) => this.#onPinsetChange({ machine, cid: cidToText(pin.cid), pin }))
+    peer.cluster.events.on('pin:delete', ({ cid }) => this.#onPinsetChange({ machine, cid: cidToText(cid) }))
+    return peer
+  }
+
+  /** A peer survives a failure of its allocator plugin, but the measurements of such a run would be misleading. */
+  #watchedPlugins(): PeerOverrides {
+    const { allocator: create } = this.#plugins
+    if (create === undefined) return this.#plugins
+    const report = (error: unknown): never => {
+      if (error instanceof ClusterError && error.code === 'ERR_PLUGIN') this.timeline.fail('plugin', error.message)
+      throw error
+    }
+    return {
+      ...this.#plugins,
+      allocator: (components) => {
+        const allocator = create(components)
+        const allocate = allocator.allocate.bind(allocator)
+        allocator.allocate = (...args) => allocate(...args).catch(report)
+        return allocator
+      }
+    }
+  }
+
+  #onPinsetChange(change: WorldEvents['pinset']): void {
+    const { machine, cid, pin } = change
+    this.timeline.record(
+      machine.name,
+      'pinset',
+      pin === undefined ? `removed ${cid}` : `put ${cid} ${describePin(pin)}`
+    )
+    this.events.emit('pinset', change)
+  }
+
+  #loggerOf(machine: Machine): ComponentLogger {
+    const { log } = this.scenario
+    return {
+      forComponent: (component) => {
+        const writer = (level: string, isRecorded: boolean) => (text: string) => {
+          if (isRecorded) this.timeline.record(machine.name, 'log', `${level} ${component}: ${text}`)
+          this.events.emit('log', { machine, text })
+        }
+        return {
+          error: writer('ERROR', true),
+          warn: writer('WARN', true),
+          info: writer('INFO', log !== 'warn'),
+          debug: writer('DEBUG', log === 'debug')
+        }
+      }
+    }
+  }
+}
+
+/** Summarizes the fields of a pin that scenarios change. */
+export function describePin({
+  type,
+  name,
+  replicationFactorMin: min,
+  replicationFactorMax: max,
+  allocations,
+  reference
+}: Pin): string {
+  const link = reference === null ? '' : ` -> ${cidToText(reference)}`
+  return `(${type} "${name}", ${min}..${max} replicas on [${allocations?.join(' ') ?? ''}]${link})`
+}

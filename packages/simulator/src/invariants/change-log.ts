@@ -1,0 +1,168 @@
+import type { Pin } from '@ipfs-cluster/api'
+import type { Machine } from '../cluster/machine.ts'
+import type { World, WorldEvents } from '../cluster/world.ts'
+
+/** A request to change a pin. Times are in virtual milliseconds. */
+export interface Change {
+  /** An `update` changes only a pin that exists, and a `conversion` also keeps its name. */
+  readonly kind: 'pin' | 'update' | 'conversion' | 'unpin'
+  /** Unique. The request gives this name to the pin, which shows where the change has arrived. */
+  readonly name: string
+  readonly startedAt: number
+  /** The earlier changes to the pin that this one must override. All others are concurrent. */
+  readonly overrides: ReadonlySet<Change>
+  /** The machines that have applied the change. */
+  readonly appliedOn: Set<Machine>
+  /** Absent: the request is pending or has failed, so the change may or may not take effect. */
+  acknowledgedAt?: number | undefined
+}
+
+/** Checks that the pinset reflects the acknowledged requests, and measures how fast they spread. */
+export class ChangeLog {
+  /** Milliseconds from a request until all peers that were running had applied it. */
+  readonly propagationTimes: number[] = []
+  /** Milliseconds from the start of a peer until it had applied the changes that it had missed. */
+  readonly catchUpTimes: number[] = []
+  readonly #world: World
+  /** By the number of the pin. */
+  readonly #changes = new Map<number, Change[]>()
+  readonly #byName = new Map<string, Change>()
+  readonly #byCid = new Map<string, Change[]>()
+  /** The running machines that lack each acknowledged change. */
+  readonly #propagating = new Map<Change, Set<Machine>>()
+  readonly #catchingUp = new Map<Machine, { since: number; missing: Set<Change> }>()
+
+  constructor(world: World) {
+    this.#world = world
+    world.events.on('pinset', (event) => this.#onPinsetChange(event))
+    world.events.on('started', (machine) => this.#onStarted(machine))
+    world.events.on('exited', (machine) => {
+      this.#catchingUp.delete(machine)
+      for (const change of this.#propagating.keys()) this.#stopWaiting(change, machine)
+    })
+    world.events.on('directory:erased', (machine) => this.#onErased(machine))
+  }
+
+  /** Number of acknowledged changes that a running peer lacks. */
+  get propagating(): number {
+    return this.#propagating.size
+  }
+
+  /** Records a request to a machine. */
+  begin(pin: number, kind: Change['kind'], machine: Machine): Change {
+    const earlier = this.#changesOf(pin)
+    // Raft orders changes by real time, and CRDT by what the peer has merged.
+    const isRaft = this.#world.scenario.consensus === 'raft'
+    const overrides = new Set(earlier.filter((each) => each.appliedOn.has(machine) || (isRaft && isAcknowledged(each))))
+    const name = `pin${pin}.v${earlier.length}`
+    const change = { kind, name, startedAt: this.#world.scheduler.now, overrides, appliedOn: new Set<Machine>() }
+    earlier.push(change)
+    this.#byName.set(name, change)
+    return change
+  }
+
+  /** Records the CID of a pin. For an upload, it is known only at the end. */
+  identify(pin: number, cid: string): void {
+    this.#byCid.set(cid, this.#changesOf(pin))
+  }
+
+  acknowledge(pin: number, change: Change): void {
+    change.acknowledgedAt = this.#world.scheduler.now
+    // Peers can skip a version that was overridden, so only pins with a single change are measured.
+    const changes = this.#changesOf(pin)
+    if (changes.length > 1) return changes.forEach((each) => this.#propagating.delete(each))
+    const lacking = this.#world.running.filter((machine) => !change.appliedOn.has(machine))
+    if (lacking.length > 0) this.#propagating.set(change, new Set(lacking))
+    else this.propagationTimes.push(change.acknowledgedAt - change.startedAt)
+  }
+
+  /** True if the pin was acknowledged, and no client has tried to remove it. */
+  isWanted(pin: number): boolean {
+    const changes = this.#changesOf(pin)
+    return (
+      changes.some((each) => each.kind === 'pin' && isAcknowledged(each)) &&
+      changes.every(({ kind }) => kind !== 'unpin')
+    )
+  }
+
+  /** Yields the differences between a converged pinset and the acknowledged requests. */
+  *check(pinset: ReadonlyMap<string, Pin>): Generator<string, void> {
+    for (const [cid, changes] of this.#byCid) {
+      const problem = checkPin(changes, pinset.get(cid)?.name)
+      if (problem !== undefined) yield `${cid} ${problem}`
+    }
+  }
+
+  #changesOf(pin: number): Change[] {
+    const changes = this.#changes.get(pin) ?? []
+    this.#changes.set(pin, changes)
+    return changes
+  }
+
+  #onPinsetChange({ machine, cid, pin }: WorldEvents['pinset']): void {
+    const change = pin && this.#byName.get(pin.name)
+    if (change === undefined) {
+      // A removal can be attributed only if there is a single unpin.
+      const unpins = pin === undefined ? this.#byCid.get(cid)?.filter(({ kind }) => kind === 'unpin') : undefined
+      if (unpins?.length === 1) unpins[0]?.appliedOn.add(machine)
+      return
+    }
+    change.appliedOn.add(machine)
+    this.#stopWaiting(change, machine)
+    const progress = this.#catchingUp.get(machine)
+    if (progress?.missing.delete(change) === true && progress.missing.size === 0) {
+      this.catchUpTimes.push(this.#world.scheduler.now - progress.since)
+    }
+  }
+
+  #stopWaiting(change: Change, machine: Machine): void {
+    const lacking = this.#propagating.get(change)
+    if (lacking?.delete(machine) !== true || lacking.size > 0) return
+    this.#propagating.delete(change)
+    this.propagationTimes.push(this.#world.scheduler.now - change.startedAt)
+  }
+
+  #onStarted(machine: Machine): void {
+    const measured = this.#changes.values().flatMap((changes) => (changes.length === 1 ? changes : []))
+    const missing = new Set(measured.filter((change) => isAcknowledged(change) && !change.appliedOn.has(machine)))
+    this.#catchingUp.set(machine, { since: this.#world.scheduler.now, missing })
+  }
+
+  #onErased(machine: Machine): void {
+    for (const change of this.#byName.values()) {
+      change.appliedOn.delete(machine)
+      // Raft has stored an acknowledged change on a quorum, even if no other member has applied it.
+      if (change.appliedOn.size > 0 || this.#world.scenario.consensus === 'raft') continue
+      change.acknowledgedAt = undefined
+      this.#propagating.delete(change)
+    }
+  }
+}
+
+/**
+ * Checks that some order of the changes explains the final state of a pin.
+ *
+ * @param name - the name of the pin; undefined if it is not in the pinset
+ * @returns the problem, if any
+ */
+export function checkPin(changes: readonly Change[], name: string | undefined): string | undefined {
+  const acknowledged = changes.filter(isAcknowledged)
+  if (name === undefined) {
+    const unpins = changes.filter(({ kind }) => kind === 'unpin')
+    const lost = acknowledged.find(
+      ({ kind, startedAt }) =>
+        kind === 'pin' && unpins.every(({ acknowledgedAt = Infinity }) => acknowledgedAt < startedAt)
+    )
+    return lost && `is not in the pinset, although ${lost.name} was acknowledged and not unpinned`
+  }
+  const winner = changes.find((change) => change.name === name)
+  if (winner === undefined) return `has the name "${name}", which no request has set`
+  // A conversion writes the version that its peer has, which can be concurrent with any other.
+  if (changes.some(({ kind }) => kind === 'conversion')) return undefined
+  const later = acknowledged.find(({ overrides }) => overrides.has(winner))
+  return later && `is still ${name}, although the later ${later.kind} ${later.name} was acknowledged`
+}
+
+function isAcknowledged({ acknowledgedAt }: Change): boolean {
+  return acknowledgedAt !== undefined
+}

@@ -1,0 +1,178 @@
+import { cidToText } from '@ipfs-cluster/api'
+import { blockKey } from '@ipfs-cluster/dag'
+import type { CID } from 'multiformats/cid'
+import type { Machine } from '../cluster/machine.ts'
+import type { World } from '../cluster/world.ts'
+import type { NodePin, Repository } from '../ipfs/repository.ts'
+import { BlockIndex } from './block-index.ts'
+import type { ChangeLog } from './change-log.ts'
+
+/**
+ * Milliseconds within which a release can overtake the news of a lost disk: the confirmation was true when it was sent.
+ * This covers the longest random delays of the network and the IPFS node.
+ */
+const CONFIRMATION_WINDOW = 45_000
+
+/** The content of a pin that a client has created. Times are in virtual milliseconds. */
+export interface Content {
+  readonly pin: number
+  readonly root: CID
+  readonly blocks: readonly string[]
+  /** Lost disks that the weakest of its requested forms tolerates. */
+  tolerance: number
+  /** Disks that were lost since it first had that redundancy; undefined before. */
+  losses?: number
+  lastLossAt: number
+  /** True if the disks have it, including those of nodes that are down. */
+  isStored: boolean
+  /** Absent until it is first stored. */
+  storedAt?: number
+  /** Set while the running nodes have too little redundancy. */
+  degradedSince?: number | undefined
+  /** Set while the running nodes cannot serve it. */
+  unavailableSince?: number | undefined
+}
+
+/** Follows all content on the IPFS nodes, and checks that it is lost only with too many disks. */
+export class Durability {
+  readonly index = new BlockIndex()
+  /** By the number of the pin. */
+  readonly contents = new Map<number, Content>()
+  /** Milliseconds from each loss of redundancy until it was restored. */
+  readonly repairTimes: number[] = []
+  readonly #world: World
+  readonly #changes: ChangeLog
+  readonly #byBlock = new Map<string, Content>()
+  /** The root block of the content of each cluster DAG, by the CID of that. */
+  readonly #clusterDags = new Map<string, string>()
+  /** Sum of the milliseconds for which each content was unavailable, without outages that are in progress. */
+  #downtime = 0
+
+  constructor(world: World, changes: ChangeLog) {
+    this.#world = world
+    this.#changes = changes
+    world.events.on('added', (machine) => {
+      machine.node.events.on('stored', (block) => this.index.learn(block))
+      machine.node.events.on('pinned', (pin) => this.#contentsOf([pin]).forEach((each) => this.#update(each)))
+      machine.node.events.on('unpinned', (pin) => this.#onUnpinned(machine, pin))
+    })
+    world.events.on('node:changed', ({ node }) => {
+      for (const content of this.#contentsOf(node.repository.pins.values())) this.#update(content)
+    })
+    let affected = new Set<Content>()
+    world.events.on('node:erasing', ({ node }) => (affected = this.#countLoss(node.repository)))
+    world.events.on('node:erased', (machine) => affected.forEach((each) => this.#checkLoss(each, machine)))
+    world.events.on('pinset', ({ cid, pin }) => {
+      if (pin?.type === 'clusterdag-pin' && pin.reference !== null) this.#clusterDags.set(cid, blockKey(pin.reference))
+    })
+  }
+
+  /** The disks of all IPFS nodes. */
+  get repositories(): Repository[] {
+    return this.#world.machines.map(({ node }) => node.repository)
+  }
+
+  /** The content that has been stored and not unpinned. */
+  get wanted(): Content[] {
+    return [...this.contents.values()].filter(
+      ({ pin, storedAt }) => storedAt !== undefined && this.#changes.isWanted(pin)
+    )
+  }
+
+  /** The share of its lifetime for which content was unavailable, from 0 to 1. */
+  unavailability(): number {
+    const { now } = this.#world.scheduler
+    let [downtime, lifetime] = [this.#downtime, 0]
+    for (const { storedAt = now, unavailableSince = now } of this.wanted) {
+      downtime += now - unavailableSince
+      lifetime += now - storedAt
+    }
+    return lifetime === 0 ? 0 : Math.min(1, downtime / lifetime)
+  }
+
+  /** Starts to follow the content of a pin. */
+  async track(pin: number, root: CID, tolerance: number): Promise<Content> {
+    const content = {
+      pin,
+      root,
+      blocks: await this.index.blocksOf(root),
+      tolerance,
+      lastLossAt: -Infinity,
+      isStored: false
+    }
+    this.contents.set(pin, content)
+    for (const key of content.blocks) this.#byBlock.set(key, content)
+    this.#world.timeline.names.set(cidToText(root), `pin${pin}`)
+    this.#changes.identify(pin, cidToText(root))
+    this.#update(content)
+    return content
+  }
+
+  /** True if the content must be readable: it has had its redundancy, and has not lost more disks than that tolerates. */
+  isGuaranteed({ pin, losses = Infinity, tolerance }: Content): boolean {
+    return losses <= tolerance && this.#changes.isWanted(pin)
+  }
+
+  #contentsOf(pins: Iterable<NodePin>): Set<Content> {
+    const blocks = [...pins].flatMap((pin) => this.index.related(pin.blocks))
+    return new Set(blocks.flatMap((key) => this.#byBlock.get(key) ?? []))
+  }
+
+  #onUnpinned({ name }: Machine, pin: NodePin): void {
+    for (const content of this.#contentsOf([pin])) {
+      const wasStored = content.isStored
+      this.#update(content)
+      if (!wasStored || content.isStored || !this.#changes.isWanted(content.pin)) continue
+      if (!this.isGuaranteed(content) && this.#world.scheduler.now - content.lastLossAt < CONFIRMATION_WINDOW) continue
+      this.#world.timeline.fail(
+        'durability',
+        `${name} released the last replica of pin${content.pin} by unpinning ${pin.cid}`
+      )
+    }
+  }
+
+  #countLoss(repository: Repository): Set<Content> {
+    const affected = this.#contentsOf(repository.pins.values())
+    for (const content of affected) {
+      content.lastLossAt = this.#world.scheduler.now
+      if (content.losses !== undefined) content.losses += this.index.lossesOf(content.blocks, repository)
+    }
+    // Sharded content has no redundancy until another node has the list of its shards.
+    for (const [cid, root] of this.#clusterDags) {
+      const content = this.#byBlock.get(root)
+      if (content && this.repositories.every((each) => each === repository || !each.pins.has(cid)))
+        content.losses = Infinity
+    }
+    return affected
+  }
+
+  #checkLoss(content: Content, { name }: Machine): void {
+    this.#update(content)
+    if (content.isStored || !this.isGuaranteed(content)) return
+    const message = `pin${content.pin} was lost with the disk of ${name}, although it must survive ${content.tolerance} lost disks`
+    this.#world.timeline.fail('durability', message)
+  }
+
+  #update(content: Content): void {
+    const { blocks, tolerance } = content
+    const { scheduler, machines, externalBlocks } = this.#world
+    const { now } = scheduler
+    const running = machines.flatMap(({ node }) => (node.isUp ? node.repository : []))
+    const isRedundant = this.index.tolerates(blocks, running, tolerance)
+    const isAvailable = isRedundant || this.index.isReadable(blocks, running)
+    content.isStored = isAvailable || this.index.isReadable(blocks, this.repositories)
+    if (content.isStored) content.storedAt ??= now
+    if (isRedundant && content.losses === undefined) {
+      content.losses = 0
+      // From here on, the cluster is the only source of the content.
+      for (const key of blocks) externalBlocks.delete(key)
+    }
+    if (this.#changes.isWanted(content.pin)) {
+      if (isRedundant && content.degradedSince !== undefined) this.repairTimes.push(now - content.degradedSince)
+      if (isAvailable) this.#downtime += now - (content.unavailableSince ?? now)
+    }
+    content.degradedSince = isRedundant || content.losses === undefined ? undefined : (content.degradedSince ?? now)
+    content.unavailableSince =
+      isAvailable || content.storedAt === undefined ? undefined : (content.unavailableSince ?? now)
+  }
+}

@@ -1,0 +1,98 @@
+/** Checks of the final state. Each returns the first problem, or undefined. */
+import { cidToText } from '@ipfs-cluster/api'
+import type { Pin } from '@ipfs-cluster/api'
+import { dagBlocks } from '@ipfs-cluster/core/adder'
+import type { Cluster } from '@ipfs-cluster/core/peer'
+import { blockKey } from '@ipfs-cluster/dag'
+import { messageOf } from '@ipfs-cluster/runtime'
+import { describePin } from '../cluster/world.ts'
+import type { World } from '../cluster/world.ts'
+import type { Durability } from './durability.ts'
+
+/** Pins by the text of their CID. */
+export type Pinset = ReadonlyMap<string, Pin>
+
+export async function pinsetOf({ state }: Cluster): Promise<Pinset> {
+  return new Map(await Array.fromAsync(state.list(), (pin) => [cidToText(pin.cid), pin] as const))
+}
+
+/** Checks that every member is ready, and has the metrics of all others. */
+export async function checkMembership({ members, config }: World): Promise<string | undefined> {
+  const names = ['ping', ...(config.informer.disk ? [config.informer.disk.metricType] : [])]
+  const check = (cluster: Cluster): string | undefined => {
+    for (const name of names) {
+      const peers = new Set(cluster.metrics.latest(name).map(({ peer }) => peer))
+      const missing = members.find(({ id }) => !peers.has(id))
+      // A full node publishes no valid metric of its free space.
+      if (missing && (name === 'ping' || missing.node.repository.size === 0))
+        return `no ${name} metric of ${missing.name}`
+    }
+    return cluster.waitingFor() ?? (cluster.consensus.outage && 'no Raft leader')
+  }
+  for (const machine of members) {
+    const problem = await machine.call(check).catch(messageOf)
+    if (problem !== undefined) return `${machine.name} is not ready: ${problem}`
+  }
+  return undefined
+}
+
+/** Checks that all members have the pinset of the first. */
+export async function checkConvergence(
+  { members: [first, ...others] }: World,
+  expected: Pinset
+): Promise<string | undefined> {
+  const describe = (pin: Pin | undefined): string => (pin === undefined ? 'absent' : describePin(pin))
+  for (const machine of others) {
+    const actual = await machine.call(pinsetOf)
+    for (const cid of (actual.size > expected.size ? actual : expected).keys()) {
+      const [ours, theirs] = [describe(expected.get(cid)), describe(actual.get(cid))]
+      if (ours !== theirs) return `${cid} is ${ours} on ${first?.name}, but ${theirs} on ${machine.name}`
+    }
+  }
+  return undefined
+}
+
+/** Checks that the IPFS nodes have each pin that can still be fetched or rebuilt, and nothing else. */
+export function checkReplication(
+  world: World,
+  { index, repositories }: Durability,
+  pinset: Pinset
+): string | undefined {
+  const { members, externalBlocks, config } = world
+  for (const { name, node } of members) {
+    const stray = node.repository.pins.keys().find((cid) => !pinset.has(cid))
+    if (stray !== undefined) return `${stray} is not in the pinset, but the IPFS node of ${name} still pins it`
+  }
+  for (const [cid, pin] of pinset) {
+    const [key, min] = [blockKey(pin.cid), pin.replicationFactorMin]
+    const holders = members.filter(({ node }) => node.repository.pins.has(cid))
+    const hasSource = holders.length > 0 || externalBlocks.has(key) || index.isRebuildable(key, repositories)
+    if (pin.type === 'meta-pin' || !hasSource) continue
+    const usable = members.filter((each) => holders.includes(each) || each.node.freeSpace >= world.scenario.pinSize)
+    const allocated = usable.filter(({ id }) => min < 0 || pin.allocations?.includes(id))
+    const lacking = allocated.find((machine) => !holders.includes(machine))
+    const surplus = holders.find((machine) => !allocated.includes(machine))
+    if (lacking !== undefined) return `${cid} ${describePin(pin)} is missing on the IPFS node of ${lacking.name}`
+    if (allocated.length >= min && surplus) return `${cid} ${describePin(pin)} is still retained by ${surplus.name}`
+    if (allocated.length < min && usable.length >= min && !config.cluster.disableRepinning) {
+      return `${cid} ${describePin(pin)} was not reallocated, although ${usable.length} peers remain`
+    }
+  }
+  return undefined
+}
+
+/** Reads uploaded content through a peer, which shows that the pinset leads to its blocks. */
+export async function checkReadable({ members }: World, durability: Durability): Promise<string | undefined> {
+  for (const content of durability.wanted) {
+    const { pin, root, blocks } = content
+    const machine = members[pin % members.length]
+    if (machine === undefined || blocks.length === 1 || !durability.isGuaranteed(content)) continue
+    const read = async (cluster: Cluster): Promise<undefined> => {
+      const source = cluster.content.open(root)
+      await Array.fromAsync(dagBlocks(root, (cid) => source.getBlock(cid)))
+    }
+    const error = await machine.call(read).catch(messageOf)
+    if (error !== undefined) return `${machine.name} cannot read pin${pin}: ${error}`
+  }
+  return undefined
+}

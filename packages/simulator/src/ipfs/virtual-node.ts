@@ -1,0 +1,271 @@
+import { setTimeout } from 'node:timers/promises'
+import { cidToText, ClusterError, parseCid } from '@ipfs-cluster/api'
+import type { IpfsId, IpfsRepoGc, IpfsRepoStat, PeerId, Pin } from '@ipfs-cluster/api'
+import { dagBlocks } from '@ipfs-cluster/core/adder'
+import type { Block, IpfsConnector, IpfsPin, IpfsPinOptions, IpfsPinStatus } from '@ipfs-cluster/core/ipfs'
+import { blockKey } from '@ipfs-cluster/dag'
+import { EventBus } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import { Repository } from './repository.ts'
+import type { NodePin, PinType, SizedBlock } from './repository.ts'
+
+/** Milliseconds between two searches for a provider, and between two checks whether the node is up. */
+const POLL_INTERVAL = 1000
+
+/** Milliseconds after which a transfer reports progress, checks its provider and gets a new share of the bandwidth. */
+const TRANSFER_SLICE = { first: 50, later: 2000 }
+
+/** The other IPFS nodes, as seen from one node. */
+export interface Swarm {
+  /** Returns a block that a reachable provider has. */
+  find(key: string): SizedBlock | undefined
+  /** The IDs of the reachable nodes. */
+  peers(): PeerId[]
+}
+
+export interface VirtualNodeInit {
+  id: PeerId
+  swarm: Swarm
+  /** Bytes that the node can store. */
+  capacity: number
+  /** Bytes per second, which all downloads of the node share. */
+  bandwidth: number
+  /** Milliseconds from the request for a block to its first byte. */
+  roundTrip: number
+  /** Milliseconds without a provider after which a download fails. */
+  fetchTimeout: number
+}
+
+export interface NodeEvents {
+  stored: Block
+  pinned: NodePin
+  unpinned: NodePin
+}
+
+/**
+ * An IPFS node in memory, behind the interface of the connector. It collects garbage after every unpin, which is the
+ * worst case for durability. As in Kubo, a pin of any depth other than 0 is recursive.
+ */
+export class VirtualNode implements IpfsConnector {
+  readonly repository = new Repository()
+  readonly events = new EventBus<NodeEvents>((error) => void Promise.reject(error as Error))
+  isUp = true
+  /** While true, the node cannot store blocks, whatever free space it reports. */
+  isDiskFull = false
+  /** Milliseconds that are added to every call. */
+  slowdown = 0
+  /** Bytes that the node has downloaded from other nodes. */
+  downloaded = 0
+  readonly #init: VirtualNodeInit
+  #transfers = 0
+
+  constructor(init: VirtualNodeInit) {
+    this.#init = init
+  }
+
+  /** Bytes. */
+  get freeSpace(): number {
+    return this.#init.capacity - this.repository.size
+  }
+
+  /** Forgets the calls of a peer that has exited, which will never finish. */
+  onClientExit(): void {
+    this.repository.leases.clear()
+    this.#transfers = 0
+  }
+
+  async id(options?: AbortOptions): Promise<IpfsId> {
+    await this.#receive(options)
+    return { id: this.#init.id, addresses: [], error: '' }
+  }
+
+  async ready(options?: AbortOptions): Promise<void> {
+    while (!this.isUp) await sleep(POLL_INTERVAL, options)
+  }
+
+  async pin(pin: Pin, options: IpfsPinOptions = {}): Promise<void> {
+    await this.#receive(options)
+    const existing = this.repository.pins.get(cidToText(pin.cid))?.type
+    if (existing === typeOf(pin)) return
+    if (existing === 'recursive') throw new ClusterError('ERR_IPFS', 'already pinned recursively')
+    let progress = 0
+    await this.#withLease((lease) =>
+      this.#pinDag(pin.cid, typeOf(pin), (cid) => {
+        lease.add(blockKey(cid))
+        return this.#fetch(cid, options, () => options.onProgress?.(++progress))
+      })
+    )
+  }
+
+  async unpin(cid: CID, options?: AbortOptions): Promise<void> {
+    await this.#receive(options)
+    const pin = this.repository.unpin(cidToText(cid))
+    if (pin === undefined) return
+    this.repository.collectGarbage(pin.blocks)
+    this.events.emit('unpinned', pin)
+  }
+
+  async pinStatus(pin: Pick<Pin, 'cid' | 'maxDepth'>, options?: AbortOptions): Promise<IpfsPinStatus> {
+    const found = await this.findPins(typeOf(pin), [cidToText(pin.cid)], options)
+    return found.size > 0 ? typeOf(pin) : 'unpinned'
+  }
+
+  async findPins(type: PinType, cids: readonly string[], options?: AbortOptions): Promise<ReadonlySet<string>> {
+    await this.#receive(options)
+    return new Set(cids.filter((cid) => this.repository.pins.get(cid)?.type === type))
+  }
+
+  async *pins(types: readonly PinType[], options?: AbortOptions): AsyncIterable<readonly IpfsPin[]> {
+    await this.#receive(options)
+    yield [...this.repository.pins.values()].flatMap(({ cid, type }) =>
+      types.includes(type) ? { cid, status: type } : []
+    )
+  }
+
+  async putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options?: AbortOptions): Promise<void> {
+    await this.#receive(options)
+    await this.#withLease(async (lease) => {
+      const roots: CID[] = []
+      for await (const { cid, data, pin } of blocks) {
+        options?.signal?.throwIfAborted()
+        this.#requireUp()
+        lease.add(blockKey(cid))
+        // The caller may reuse its buffer.
+        this.#store({ cid, data: new Uint8Array(data), size: data.length })
+        if (pin === true) roots.push(cid)
+      }
+      this.#requireUp()
+      for (const root of roots) await this.#pinDag(root, 'recursive', async (cid) => this.#readLocal(cid))
+    })
+  }
+
+  async getBlock(cid: CID, options: AbortOptions & { isLocal?: boolean } = {}): Promise<Uint8Array> {
+    await this.#receive(options)
+    return new Uint8Array(options.isLocal === true ? this.#readLocal(cid) : await this.#fetch(cid, options))
+  }
+
+  async removeBlocks(cids: readonly CID[], options?: AbortOptions): Promise<void> {
+    await this.#receive(options)
+    const keys = cids.map(blockKey)
+    this.repository.collectGarbage(keys)
+    if (keys.some((key) => this.repository.isPinned(key))) throw new ClusterError('ERR_IPFS', 'pinned: recursive')
+  }
+
+  async repoStat(options?: AbortOptions): Promise<IpfsRepoStat> {
+    await this.#receive(options)
+    return { repoSize: BigInt(this.repository.size), storageMax: BigInt(this.#init.capacity) }
+  }
+
+  async *repoGc(options?: AbortOptions): AsyncIterable<IpfsRepoGc> {
+    await this.#receive(options)
+    for (const { cid } of this.repository.collectGarbage()) yield { key: cid, error: '' }
+  }
+
+  /** Resolves only paths that consist of a CID. */
+  async resolve(path: string): Promise<CID> {
+    try {
+      return parseCid(path.replace(/^\/ipfs\//, ''))
+    } catch (cause) {
+      throw new ClusterError('ERR_BAD_REQUEST', `invalid path ${path}`, { cause })
+    }
+  }
+
+  async swarmPeers(options?: AbortOptions): Promise<PeerId[]> {
+    await this.#receive(options)
+    return this.#init.swarm.peers()
+  }
+
+  /** Nodes that can reach each other are always connected. */
+  async swarmConnect(_addresses: unknown, options?: AbortOptions): Promise<void> {
+    await this.#receive(options)
+  }
+
+  async configKey(key: string): Promise<unknown> {
+    if (key === 'Addresses/API') return '/ip4/127.0.0.1/tcp/5001'
+    throw new ClusterError('ERR_IPFS', 'key not found in configuration')
+  }
+
+  /** Waits until the node handles a call. */
+  async #receive(options: AbortOptions | undefined): Promise<void> {
+    await sleep(1 + (this.isUp ? this.slowdown : 0), options)
+    this.#requireUp()
+  }
+
+  #requireUp(): void {
+    if (!this.isUp) throw new ClusterError('ERR_IPFS_UNAVAILABLE', 'cannot reach the IPFS node: connection refused')
+  }
+
+  #readLocal(cid: CID): Uint8Array {
+    const block = this.repository.blocks.get(blockKey(cid))
+    if (block === undefined) throw new ClusterError('ERR_IPFS', 'block was not found locally (offline)')
+    return block.data
+  }
+
+  async #fetch(cid: CID, options: AbortOptions, onProgress?: () => void): Promise<Uint8Array> {
+    const { swarm, roundTrip, fetchTimeout } = this.#init
+    const key = blockKey(cid)
+    let [received, stalledFor] = [0, 0]
+    if (!this.repository.blocks.has(key)) await sleep(roundTrip, options)
+    while (!this.repository.blocks.has(key)) {
+      this.#requireUp()
+      const block = swarm.find(key)
+      if (block === undefined) {
+        if (stalledFor >= fetchTimeout) throw new ClusterError('ERR_IPFS', `no provider has ${cidToText(cid)}`)
+        await sleep(POLL_INTERVAL, options)
+        stalledFor += POLL_INTERVAL
+      } else if (received < block.size) {
+        const slice = received === 0 ? TRANSFER_SLICE.first : TRANSFER_SLICE.later
+        received += await this.#download(block.size - received, slice, options)
+        stalledFor = 0
+        onProgress?.()
+      } else {
+        this.#store(block)
+      }
+    }
+    return this.#readLocal(cid)
+  }
+
+  /** Downloads for at most `slice` milliseconds, and returns the number of bytes. */
+  async #download(remaining: number, slice: number, options: AbortOptions): Promise<number> {
+    const bytesPerMillisecond = this.#init.bandwidth / ++this.#transfers / 1000
+    const bytes = Math.min(remaining, Math.ceil(bytesPerMillisecond * slice))
+    await sleep(bytes / bytesPerMillisecond, options).finally(() => this.#transfers--)
+    this.downloaded += bytes
+    return bytes
+  }
+
+  #store(block: SizedBlock): void {
+    if (this.repository.blocks.has(blockKey(block.cid))) return
+    if (this.isDiskFull || block.size > this.freeSpace) {
+      throw new ClusterError('ERR_IPFS', 'write: no space left on device')
+    }
+    this.repository.store(block)
+    this.events.emit('stored', block)
+  }
+
+  async #withLease(task: (lease: Set<string>) => Promise<void>): Promise<void> {
+    const lease = new Set<string>()
+    this.repository.leases.add(lease)
+    await task(lease).finally(() => this.repository.leases.delete(lease))
+  }
+
+  async #pinDag(root: CID, type: PinType, read: (cid: CID) => Promise<Uint8Array>): Promise<void> {
+    const dag =
+      type === 'direct' ? [{ cid: root, data: await read(root) }] : await Array.fromAsync(dagBlocks(root, read))
+    const pin = { cid: cidToText(root), type, blocks: new Set(dag.map(({ cid }) => blockKey(cid))) }
+    if (!pin.blocks.isSubsetOf(this.repository.blocks))
+      throw new ClusterError('ERR_IPFS', 'blocks were lost while pinning')
+    this.repository.pin(pin)
+    this.events.emit('pinned', pin)
+  }
+}
+
+function typeOf({ maxDepth }: Pick<Pin, 'maxDepth'>): PinType {
+  return maxDepth === 0 ? 'direct' : 'recursive'
+}
+
+/** Rejects with the reason of the signal, as the real connector does. */
+function sleep(delay: number, { signal }: AbortOptions = {}): Promise<void> {
+  return setTimeout(delay, undefined, { signal }).catch(() => signal?.throwIfAborted())
+}

@@ -1,0 +1,45 @@
+import { createHook } from 'node:async_hooks'
+import childProcess from 'node:child_process'
+import fs from 'node:fs'
+import { registerHooks } from 'node:module'
+
+/** Asynchronous resources that finish within an event. OpenSSL creates jobs even for synchronous calls. */
+const DETERMINISTIC = new Set([
+  'PROMISE',
+  'Immediate',
+  'TickObject',
+  'Microtask',
+  'SIGNREQUEST',
+  'DERIVEBITSREQUEST',
+  'STREAM_END_OF_STREAM'
+])
+
+/** Reports every use of real I/O or real time in this thread. Either would make a run irreproducible. */
+export function watchEscapes(onEscape: (operation: string) => void): void {
+  const hook = {
+    init: (_id: number, type: string) => void (DETERMINISTIC.has(type) || onEscape(`an asynchronous ${type} resource`)),
+    trackPromises: false
+  }
+  createHook(hook).enable()
+
+  // Synchronous calls create no resource.
+  for (const module of [fs, childProcess] as Record<string, unknown>[]) {
+    for (const [name, real] of Object.entries(module)) {
+      // Node.js resolves the path for each dynamic import, even if the module is loaded.
+      if (!name.endsWith('Sync') || name === 'realpathSync' || typeof real !== 'function') continue
+      module[name] = new Proxy(real, {
+        apply: (target, receiver, args): unknown => {
+          onEscape(`${name}(${String(args[0])})`)
+          return Reflect.apply(target, receiver, args)
+        }
+      })
+    }
+  }
+
+  registerHooks({
+    load(url, context, next) {
+      onEscape(`the import of ${url}`)
+      return next(url, context)
+    }
+  })
+}

@@ -1,0 +1,204 @@
+import { formatGoDuration } from '@ipfs-cluster/api'
+import { Faults } from '../cluster/faults.ts'
+import type { Machine } from '../cluster/machine.ts'
+import type { World } from '../cluster/world.ts'
+import { ChangeLog } from '../invariants/change-log.ts'
+import { Durability } from '../invariants/durability.ts'
+import { Health, HEALTH_DELAY } from '../invariants/health.ts'
+import { checkConvergence, checkMembership, checkReadable, checkReplication, pinsetOf } from '../invariants/pinsets.ts'
+import { RaftSafety } from '../invariants/raft-safety.ts'
+import type { Measurements, Sample, Violation } from '../result.ts'
+import { stepsOf } from '../scenario/generate.ts'
+import { isRequest } from '../scenario/steps.ts'
+import type { Step } from '../scenario/steps.ts'
+import { Client } from './client.ts'
+
+/** Milliseconds within which the peers start, and within which they must have formed a cluster. */
+const START_WINDOW = 3000
+const FORMATION_TIMEOUT = 5 * 60_000
+
+/** A run has about this many samples, at most one in each interval of milliseconds. */
+const SAMPLES = { count: 120, minInterval: 5000 }
+
+type Problem = Omit<Violation, 'time'>
+
+/** Drives a run from the kernel process: forms a cluster, performs the steps, ends all faults and awaits the recovery. */
+export class Simulation {
+  readonly samples: Sample[] = []
+  readonly #world: World
+  readonly #changes: ChangeLog
+  readonly #durability: Durability
+  readonly #health: Health
+  readonly #raft: RaftSafety
+  readonly #client: Client
+  /** Measurements that are taken at the end of a phase. */
+  readonly #measured: Measurements = {}
+
+  constructor(world: World) {
+    this.#world = world
+    this.#changes = new ChangeLog(world)
+    this.#durability = new Durability(world, this.#changes)
+    this.#health = new Health(world, this.#durability)
+    this.#raft = new RaftSafety(world)
+    this.#client = new Client(world, this.#changes, this.#durability)
+  }
+
+  async run(): Promise<void> {
+    const { scenario, scheduler, timeline, fabric } = this.#world
+    await this.#formCluster()
+    await scheduler.sleep(scenario.warmup)
+    timeline.origin = scheduler.now
+    fabric.bytes = 0
+    void this.#observe()
+
+    const faults = new Faults(this.#world)
+    for (const step of stepsOf(scenario)) {
+      await scheduler.sleep(Math.max(0, step.at - timeline.now))
+      timeline.record(`peer${step.peer}`, 'step', describeStep(step))
+      if (isRequest(step)) void this.#client.send(step)
+      else await faults.inject(step)
+    }
+    await scheduler.sleep(Math.max(0, scenario.duration - timeline.now))
+    if (timeline.now > 0) this.#measured.traffic = (1000 * fabric.bytes) / timeline.now / scenario.peers
+    this.#measured.unavailability = 100 * this.#durability.unavailability()
+
+    timeline.record('simulator', 'step', 'all faults end')
+    faults.endAll()
+    await this.#awaitRecovery()
+    for (const machine of this.#world.running) await this.#raft.check(machine)
+  }
+
+  measurements(): Measurements {
+    const { machines, members } = this.#world
+    const { requests, latencies } = this.#client
+    const { propagationTimes, catchUpTimes } = this.#changes
+    const { repairTimes, wanted } = this.#durability
+    const disks = members.map(({ node }) => ({
+      used: node.repository.size,
+      total: node.repository.size + node.freeSpace
+    }))
+    const stored = sum(disks.map(({ used }) => used))
+    const fullest = Math.max(...disks.map(({ used, total }) => used / total))
+    return {
+      requests,
+      failedRequests: requests === 0 ? undefined : 100 * (1 - latencies.length / requests),
+      latencyMedian: quantile(latencies, 0.5),
+      latencyP99: quantile(latencies, 0.99),
+      propagationMedian: quantile(propagationTimes, 0.5),
+      propagationP99: quantile(propagationTimes, 0.99),
+      catchUpMedian: quantile(catchUpTimes.map(toSeconds), 0.5),
+      catchUpMax: quantile(catchUpTimes.map(toSeconds), 1),
+      repairMedian: quantile(repairTimes.map(toSeconds), 0.5),
+      repairMax: quantile(repairTimes.map(toSeconds), 1),
+      lostPins: wanted.filter(({ isStored }) => !isStored).length,
+      contentTraffic: sum(machines.map(({ node }) => node.downloaded)) / 1e6,
+      stored: stored / 1e6,
+      imbalance: stored === 0 ? undefined : fullest / (stored / sum(disks.map(({ total }) => total))),
+      ...this.#measured
+    }
+  }
+
+  async #formCluster(): Promise<void> {
+    const { scenario, scheduler, timeline } = this.#world
+    const random = scheduler.random('starts')
+    for (let i = 0; i < scenario.peers; i++) {
+      const machine = await this.#world.addMachine()
+      setTimeout(() => machine.start(), random.below(START_WINDOW))
+    }
+    for (let problem; (problem = await checkMembership(this.#world)) !== undefined; await scheduler.sleep(1000)) {
+      if (scheduler.now > FORMATION_TIMEOUT) timeline.fail('convergence', `the cluster did not form: ${problem}`)
+    }
+  }
+
+  /** Takes samples, and audits one peer with each. */
+  async #observe(): Promise<never> {
+    const { scenario, scheduler, timeline, fabric, machines } = this.#world
+    const interval = Math.max(SAMPLES.minInterval, scenario.duration / SAMPLES.count)
+    for (;;) {
+      const { bytes } = fabric
+      await scheduler.sleep(interval)
+      const { wanted } = this.#durability
+      this.samples.push({
+        time: toSeconds(Math.round(timeline.now)),
+        peersUp: this.#world.running.length,
+        pins: wanted.filter(({ isStored }) => isStored).length,
+        propagating: this.#changes.propagating,
+        degraded: wanted.filter(({ degradedSince }) => degradedSince !== undefined).length,
+        unavailable: wanted.filter(({ unavailableSince }) => unavailableSince !== undefined).length,
+        traffic: (fabric.bytes - bytes) / toSeconds(interval) / scenario.peers
+      })
+      const machine = this.#world.runningFrom(this.samples.length % machines.length)
+      if (machine !== undefined) void this.#audit(machine)
+    }
+  }
+
+  async #audit(machine: Machine): Promise<void> {
+    try {
+      await this.#raft.check(machine)
+      const problem = await this.#health.checkOptimism(machine)
+      if (problem !== undefined) this.#world.timeline.fail('health', problem)
+    } catch (error) {
+      if (machine.isUp) throw error
+    }
+  }
+
+  async #awaitRecovery(): Promise<void> {
+    const { scenario, scheduler, timeline } = this.#world
+    const start = scheduler.now
+    let recoveredAt: number | undefined
+    for (;;) {
+      const elapsed = scheduler.now - start
+      const problem = await this.#findProblem()
+      if (problem?.invariant !== 'convergence') this.#measured.convergenceTime ??= toSeconds(elapsed)
+      recoveredAt = problem === undefined || problem.invariant === 'health' ? (recoveredAt ?? elapsed) : undefined
+      this.#measured.recoveryTime = recoveredAt && toSeconds(recoveredAt)
+      if (problem === undefined) return
+      const deadline = recoveredAt === undefined ? scenario.recovery + scenario.repairAfter : recoveredAt + HEALTH_DELAY
+      if (elapsed >= deadline) timeline.fail(problem.invariant, problem.message)
+      // A check reads all pinsets, so the interval grows.
+      await scheduler.sleep(Math.max(1000, Math.min(elapsed / 4, 30_000, deadline - elapsed)))
+    }
+  }
+
+  /** Returns the first reason why the cluster has not recovered. */
+  async #findProblem(): Promise<Problem | undefined> {
+    const world = this.#world
+    const of = (invariant: Problem['invariant'], message: string | void): Problem | undefined =>
+      message === undefined ? undefined : { invariant, message }
+    const [first] = world.members
+    const unready = of('convergence', await checkMembership(world))
+    if (unready !== undefined || first === undefined) return unready
+    const pinset = await first.call(pinsetOf)
+    return (
+      of('convergence', await checkConvergence(world, pinset)) ??
+      of(
+        'lifecycle',
+        this.#client.pending > 0 ? 'a request has not returned after its client canceled it' : undefined
+      ) ??
+      of('acknowledged', this.#changes.check(pinset).next().value) ??
+      of('replication', checkReplication(world, this.#durability, pinset)) ??
+      of('health', await this.#health.checkPessimism(pinset)) ??
+      of('durability', await checkReadable(world, this.#durability))
+    )
+  }
+}
+
+function describeStep({ do: action, at: _at, peer: _peer, ...details }: Step): string {
+  const words = Object.entries(details).map(([key, value]) => {
+    if (key === 'pin') return `pin${Number(value)}`
+    return `${key} ${key === 'for' || key === 'by' ? formatGoDuration(Number(value)) : JSON.stringify(value)}`
+  })
+  return [action, ...words].join(' ')
+}
+
+function quantile(values: readonly number[], share: number): number | undefined {
+  return values.toSorted((a, b) => a - b)[Math.ceil(share * values.length) - 1]
+}
+
+function sum(values: readonly number[]): number {
+  return values.reduce((total, value) => total + value, 0)
+}
+
+function toSeconds(milliseconds: number): number {
+  return milliseconds / 1000
+}

@@ -1,0 +1,155 @@
+/** Expands the counts and rates of a scenario into steps. The result does not depend on the behavior of the peers. */
+import { Random } from '../platform/random.ts'
+import type { Scenario } from './scenario.ts'
+import { isRequest } from './steps.ts'
+import type { Fault, Request, Step } from './steps.ts'
+
+const HOUR = 3_600_000
+
+/** Relative frequencies of random steps. Other kinds have a weight of 1. */
+const WEIGHTS: Partial<Record<Step['do'], number>> = {
+  pin: 6,
+  unpin: 4,
+  rename: 4,
+  'set-replicas': 4,
+  move: 4,
+  partition: 5,
+  'one-way-cut': 2,
+  kill: 2,
+  'power-loss': 3,
+  'silent-power-loss': 2,
+  destroy: 2
+}
+
+const CODES = [
+  { data: 2, parity: 1 },
+  { data: 2, parity: 2 },
+  { data: 3, parity: 2 }
+]
+
+/** Returns all steps of a run, sorted by time. Times are whole milliseconds. */
+export function stepsOf(scenario: Scenario): Step[] {
+  const random = (label: string): Random => new Random(`${scenario.seed} ${label}`)
+  const pins = pinSteps(scenario, random('pins'))
+  const requests = [...pins, ...changeSteps(scenario, pins, random('changes'))]
+  const faults = [...churnSteps(scenario, random('churn')), ...faultSteps(scenario, requests, random('faults'))]
+  return [...scenario.steps, ...requests, ...faults].sort((a, b) => a.at - b.at)
+}
+
+function sortedTimes(count: number, window: number, random: Random): number[] {
+  return Array.from({ length: count }, () => random.below(window)).sort((a, b) => a - b)
+}
+
+function weighted<Kind extends Step['do']>(kinds: readonly Kind[]): Kind[] {
+  return kinds.flatMap((kind) => Array<Kind>(WEIGHTS[kind] ?? 1).fill(kind))
+}
+
+function pinSteps({ pins, peers, duration, pinWindow = duration / 2, erasure }: Scenario, random: Random): Request[] {
+  return sortedTimes(pins, pinWindow, random).map((at, pin) => {
+    const step = { at, peer: random.below(peers), pin }
+    return erasure === undefined ? { do: 'pin', ...step } : { do: 'add-coded', ...step, code: erasure }
+  })
+}
+
+function changeSteps(scenario: Scenario, pins: readonly Request[], random: Random): Request[] {
+  const { peers, duration } = scenario
+  const kinds = weighted(scenario.changeKinds)
+  const codes = CODES.filter(({ data, parity }) => data + parity <= peers)
+  const created: number[] = []
+  const uploaded: number[] = []
+  let nextPin = Math.max(pins.length, ...scenario.steps.filter(isRequest).map(({ pin }) => pin + 1))
+  let [duePins, previous] = [0, { at: 0, pin: 0 }]
+  const newPin = (isUpload: boolean): number => {
+    if (isUpload) uploaded.push(nextPin)
+    created.push(nextPin)
+    return nextPin++
+  }
+  const factors = (): { rmin: number; rmax: number } => {
+    const rmin = Math.min(peers, random.pick([1, 1, 1, 2, 2, 2, 3, -1]))
+    return { rmin, rmax: rmin < 0 ? rmin : rmin + random.pick([0, 0, 1, peers]) }
+  }
+  const changeAt = (time: number): Request => {
+    while ((pins[duePins]?.at ?? Infinity) < time) created.push(duePins++)
+    // Conflicts need changes to the same pin, and races need them within a round trip.
+    const pin = created.length === 0 || random.chance(0.4) ? previous.pin : random.pick(created)
+    const at = random.chance(0.2) ? Math.min(time, previous.at + random.below(50)) : time
+    const step = { at, peer: random.below(peers), pin }
+    const kind = random.pick(kinds)
+    switch (kind) {
+      case 'pin':
+        return { do: kind, ...step, pin: random.chance(0.6) ? newPin(false) : pin, ...factors() }
+      case 'add':
+      case 'add-sharded':
+        return { do: kind, ...step, pin: newPin(true), ...factors() }
+      case 'add-coded':
+        return { do: kind, ...step, pin: newPin(true), code: random.pick(codes.length > 0 ? codes : CODES) }
+      case 'set-replicas':
+        return { do: kind, ...step, ...factors() }
+      case 'move':
+        return { do: kind, ...step, target: random.below(peers) }
+      case 'convert':
+        return { do: kind, ...step, pin: uploaded.at(-1) ?? pin, to: random.pick(['standard', 'standard', 'none']) }
+      default:
+        return { do: kind, ...step }
+    }
+  }
+  return sortedTimes(scenario.changes, duration, random).map((time) => (previous = changeAt(time)))
+}
+
+function churnSteps({ peers, churn, duration, downtime, permanent }: Scenario, random: Random): Fault[] {
+  const outages = Math.floor((peers * churn * duration) / HOUR + random.uniform())
+  const members = [...Array(peers).keys()]
+  const joins: number[] = []
+  let nextPeer = peers
+  return sortedTimes(outages, duration, random).flatMap((at): Fault[] => {
+    for (; (joins[0] ?? Infinity) < at; joins.shift()) members.push(nextPeer++)
+    const [peer, length] = [random.pick(members), Math.round(random.exponential(downtime))]
+    if (!random.chance(permanent) || members.length === 1) return [{ do: 'power-loss', at, peer, for: length }]
+    const join: Fault = { do: 'join', at: Math.min(at + length, duration), peer: 0 }
+    members.splice(members.indexOf(peer), 1)
+    joins.push(join.at)
+    joins.sort((a, b) => a - b)
+    return [{ do: 'destroy', at, peer }, join]
+  })
+}
+
+function faultSteps(scenario: Scenario, requests: readonly Request[], random: Random): Fault[] {
+  const { peers, duration } = scenario
+  const kinds = weighted(scenario.faultKinds)
+  const milliseconds = (min: number, max: number): number => Math.round(random.logUniform(min, max))
+  // A Raft cluster cannot recover by itself if it loses the data of half of its members.
+  let allowedLosses = Math.floor((peers - 1) / 2)
+  return Array.from({ length: scenario.faults }, (): Fault => {
+    // Faults do the most damage while a request is in progress.
+    const request = requests.length > 0 && random.chance(0.6) ? random.pick(requests) : undefined
+    const at = request === undefined ? random.below(duration) : Math.min(duration, request.at + milliseconds(1, 1000))
+    const peer = request !== undefined && random.chance(0.6) ? request.peer : random.below(peers)
+    const fault = { at, peer, for: random.chance(0.5) ? milliseconds(100, 30_000) : milliseconds(30_000, 150_000) }
+    const kind = random.pick(kinds)
+    if ((kind === 'destroy' || kind === 'disk-loss') && allowedLosses-- <= 0) return { do: 'power-loss', ...fault }
+    switch (kind) {
+      case 'partition':
+        return {
+          do: kind,
+          ...fault,
+          with: [...Array(peers).keys()].filter((each) => each !== peer && random.chance(0.25))
+        }
+      case 'one-way-cut':
+        return { do: kind, ...fault, target: (peer + 1 + random.below(peers - 1)) % peers }
+      case 'delay':
+        return { do: kind, ...fault, by: milliseconds(50, 5000) }
+      case 'ipfs-slow':
+        return { do: kind, ...fault, by: milliseconds(100, 30_000) }
+      case 'clock-skew':
+        return { do: kind, ...fault, by: random.pick([-1, 1]) * milliseconds(1000, 300_000) }
+      case 'ipfs-empty':
+      case 'ipfs-gc':
+      case 'destroy':
+      case 'join':
+      case 'rebalance':
+        return { do: kind, at, peer }
+      default:
+        return { do: kind, ...fault }
+    }
+  })
+}

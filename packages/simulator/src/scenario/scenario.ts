@@ -1,0 +1,56 @@
+import { z } from 'zod'
+import { FAULT_KINDS, REQUEST_KINDS, STEP } from './steps.ts'
+import { duration, erasureCode, replicationFactor, size } from './values.ts'
+
+const count = z.int().min(0).max(10_000_000)
+const jsonObject = z.record(z.string(), z.unknown())
+
+/** The settings of one run. Parsed durations are in milliseconds, and sizes are in bytes. */
+export const SCENARIO = z.strictObject({
+  seed: z.int().min(0).default(1).describe('Seed of all random choices.'),
+  peers: z.int().min(1).max(1000).default(5).describe('Number of peers at the start.'),
+  consensus: z.enum(['crdt', 'raft']).default('crdt').describe('Consensus component.'),
+  network: z.enum(['model', 'libp2p']).default('model').describe('Real libp2p over virtual TCP, or a faster model.'),
+  duration: duration().prefault('10m').describe('Virtual time during which requests and faults occur.'),
+  warmup: duration().prefault('0s').describe('Idle time before the first request, which is not measured.'),
+  latency: duration('0s', '400ms').prefault('10ms').describe('One-way delay between two peers.'),
+  bandwidth: size('10kB').prefault('100MB').describe('Bytes per second of each connection and of each IPFS node.'),
+  storage: z.array(size()).min(1).prefault(['1TB']).describe('Capacities of the IPFS nodes, assigned in turn.'),
+  groups: z.int().min(1).default(1).describe('Number of values of the "group" tag, assigned in turn.'),
+
+  pins: count.default(100).describe('Number of pins that clients create.'),
+  pinWindow: duration().optional().describe('Time within which the pins are created. Default: half of the duration.'),
+  pinSize: size().prefault('10MB').describe('Size of content that is pinned by CID.'),
+  rmin: replicationFactor.default(2).describe('Minimum replication factor.'),
+  rmax: replicationFactor.default(3).describe('Maximum replication factor.'),
+  erasure: erasureCode.optional().describe('Upload the pins with this code, such as 4+2, at 256 KiB per data shard.'),
+  changes: count.default(0).describe('Number of additional random requests.'),
+  changeKinds: z.array(z.enum(REQUEST_KINDS)).min(1).default(REQUEST_KINDS).describe('Kinds of random requests.'),
+
+  churn: z
+    .number()
+    .min(0)
+    .max(100)
+    .default(0)
+    .describe('Outages per peer and hour. With 0.05, 5% of peers fail per hour.'),
+  downtime: duration().prefault('15m').describe('Mean length of an outage from churn.'),
+  permanent: z
+    .number()
+    .min(0)
+    .max(1)
+    .default(0)
+    .describe('Share of outages in which a new peer replaces the failed one.'),
+  faults: count.default(0).describe('Number of random faults.'),
+  faultKinds: z.array(z.enum(FAULT_KINDS)).min(1).default(FAULT_KINDS).describe('Kinds of random faults.'),
+  steps: z.array(STEP).default([]).describe('Requests and faults at fixed times.'),
+
+  repairAfter: duration().prefault('10m').describe('Grace period before the pins of a failed peer are reallocated.'),
+  allocator: z.string().min(1).optional().describe('Path of an allocator plugin.'),
+  config: jsonObject.default({}).describe('Changes to the service.json of every peer.'),
+  recovery: duration()
+    .prefault('20m')
+    .describe('Time within which the cluster must recover after the faults end, in addition to the grace period.'),
+  log: z.enum(['warn', 'info', 'debug']).default('warn').describe('Lowest level of peer logs in the timeline.')
+})
+
+export type Scenario = z.output<typeof SCENARIO>

@@ -1,0 +1,46 @@
+/** The steps of a scenario. Peers and pins are numbered from 0. */
+import { z } from 'zod'
+import { duration, erasureCode, replicationFactor } from './values.ts'
+
+const index = z.int().min(0)
+
+/** `at` is the time since the cluster was ready. */
+const step = { at: duration(), peer: index.default(0) }
+const change = { ...step, pin: index }
+const factors = { rmin: replicationFactor.optional(), rmax: replicationFactor.optional() }
+
+/** Without `for`, a fault lasts until the end of the scenario's duration. */
+const fault = { ...step, for: duration().optional() }
+
+/** A client request. If the peer is down, the client uses the next peer that is up. */
+const REQUEST = z.discriminatedUnion('do', [
+  z.strictObject({ do: z.literal(['pin', 'add', 'add-sharded', 'set-replicas']), ...change, ...factors }),
+  z.strictObject({ do: z.literal('add-coded'), ...change, code: erasureCode }),
+  z.strictObject({ do: z.literal(['unpin', 'rename']), ...change }),
+  z.strictObject({ do: z.literal('move'), ...change, target: index }),
+  z.strictObject({ do: z.literal('convert'), ...change, to: z.enum(['standard', 'none']) })
+])
+
+/** A failure, or an operator's change to a machine. */
+const FAULT = z.discriminatedUnion('do', [
+  z.strictObject({ do: z.literal('partition'), ...fault, with: z.array(index).default([]) }),
+  z.strictObject({ do: z.literal('one-way-cut'), ...fault, target: index }),
+  z.strictObject({ do: z.literal(['delay', 'ipfs-slow']), ...fault, by: duration('0s', '1h') }),
+  z.strictObject({ do: z.literal('clock-skew'), ...fault, by: duration('-365d') }),
+  z.strictObject({ do: z.literal(['stop', 'kill', 'power-loss', 'silent-power-loss', 'disk-loss']), ...fault }),
+  z.strictObject({ do: z.literal(['disk-full', 'ipfs-full', 'ipfs-down', 'drain']), ...fault }),
+  z.strictObject({ do: z.literal(['ipfs-empty', 'ipfs-gc', 'destroy', 'join', 'rebalance']), ...step })
+])
+
+export const STEP = z.discriminatedUnion('do', [...REQUEST.options, ...FAULT.options])
+
+export type Request = z.output<typeof REQUEST>
+export type Fault = z.output<typeof FAULT>
+export type Step = Request | Fault
+
+export const REQUEST_KINDS = REQUEST.options.flatMap(({ shape }) => [...shape.do.values])
+export const FAULT_KINDS = FAULT.options.flatMap(({ shape }) => [...shape.do.values])
+
+export function isRequest(each: Step): each is Request {
+  return 'pin' in each
+}
