@@ -98,9 +98,10 @@ export class Machine {
     attachSystem(process, { files: this.files, network: socketsOf(this.host) })
     const started = this.#scheduler.call(process, async () => {
       const peer = this.#init.createPeer()
-      peer.cluster.events.on('halted', ({ reason }) =>
-        this.#init.timeline.fail('lifecycle', `${this.name} halted: ${reason}`)
-      )
+      // The daemon exits on this event.
+      peer.cluster.events.on('halted', ({ reason }) => {
+        this.#scheduler.schedule(0, this.#scheduler.kernel, () => this.#onFailure(process, 'continue', reason))
+      })
       await peer.start()
       return peer
     })
@@ -188,7 +189,7 @@ export class Machine {
     if (this.node.isUp !== wasNodeUp) this.#init.onChange('node:changed')
   }
 
-  #onFailure(process: Process, action: 'start' | 'stop', error: unknown): void {
+  #onFailure(process: Process, action: 'start' | 'continue' | 'stop', error: unknown): void {
     if (process.hasExited) return
     const reason = error instanceof AggregateError ? error.errors.map(messageOf).join('; ') : messageOf(error)
     if (!this.#wasDiskFull) this.#init.timeline.fail('lifecycle', `${this.name} failed to ${action}: ${reason}`)
