@@ -9,6 +9,7 @@ export const INVARIANTS = {
   lifecycle: 'Peers start and stop, and never throw an uncaught exception.',
   determinism: 'Simulated code uses no real I/O.',
   plugin: 'Plugins neither throw nor hang.',
+  expectation: 'Measurements are within the bounds that the scenario expects.',
   completion: 'The run neither hangs nor runs out of memory.'
 } as const
 
@@ -25,8 +26,8 @@ export const MEASUREMENTS = {
   failedRequests: ['Failed requests', '%'],
   latencyMedian: ['Median request latency', 'ms'],
   latencyP99: ['99th percentile of request latency', 'ms'],
-  propagationMedian: ['Median time to reach all running peers', 'ms'],
-  propagationP99: ['99th percentile of time to reach all running peers', 'ms'],
+  propagationMedian: ['Median time to reach running peers', 'ms'],
+  propagationP99: ['99th percentile of time to reach running peers', 'ms'],
   catchUpMedian: ['Median time for a restarted peer to catch up', 's'],
   catchUpMax: ['Longest time for a restarted peer to catch up', 's'],
   convergenceTime: ['Time to converge after the faults end', 's'],
@@ -38,7 +39,7 @@ export const MEASUREMENTS = {
   traffic: ['Cluster traffic per peer', 'B/s'],
   contentTraffic: ['Downloads of all IPFS nodes', 'MB'],
   stored: ['Content on all IPFS nodes', 'MB'],
-  imbalance: ['Disk usage of the fullest node relative to the cluster', 'x']
+  imbalance: ['Fullest disk relative to the cluster average', 'x']
 } as const
 
 /** A measurement is absent if the run had no such event. */

@@ -1,4 +1,4 @@
-import { cidToText, ClusterError } from '@ipfs-cluster/api'
+import { cidToText } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import type { Identity, ServiceConfig } from '@ipfs-cluster/config'
 import { createPeer, peerInitFromConfig } from '@ipfs-cluster/core/peer'
@@ -16,6 +16,7 @@ import { Scheduler } from '../platform/scheduler.ts'
 import type { Scenario } from '../scenario/scenario.ts'
 import { VirtualDatastore } from '../storage/datastore.ts'
 import { Machine } from './machine.ts'
+import { watchPlugins } from './plugins.ts'
 import { Timeline } from './timeline.ts'
 
 /** Number of peers in `peer_addresses`. Raft members list all others. */
@@ -141,7 +142,7 @@ export class World {
       connections: init.connections && { ...init.connections, portMapping: false },
       logger: this.#loggerOf(machine),
       overrides: {
-        ...this.#watchedPlugins(),
+        ...watchPlugins(this.#plugins, this.timeline),
         datastore: () => new VirtualDatastore(machine.database, machine.disk),
         ipfs: () => machine.node,
         ...(network === 'model' && { network: () => new ModelNetwork(id, host, this.#hosts) })
@@ -150,25 +151,6 @@ export class World {
     peer.cluster.events.on('pin:put', ({ pin }) => this.#onPinsetChange({ machine, cid: cidToText(pin.cid), pin }))
     peer.cluster.events.on('pin:delete', ({ cid }) => this.#onPinsetChange({ machine, cid: cidToText(cid) }))
     return peer
-  }
-
-  /** A peer survives a failure of its allocator plugin, but the measurements of such a run would be misleading. */
-  #watchedPlugins(): PeerOverrides {
-    const { allocator: create } = this.#plugins
-    if (create === undefined) return this.#plugins
-    const report = (error: unknown): never => {
-      if (error instanceof ClusterError && error.code === 'ERR_PLUGIN') this.timeline.fail('plugin', error.message)
-      throw error
-    }
-    return {
-      ...this.#plugins,
-      allocator: (components) => {
-        const allocator = create(components)
-        const allocate = allocator.allocate.bind(allocator)
-        allocator.allocate = (...args) => allocate(...args).catch(report)
-        return allocator
-      }
-    }
   }
 
   #onPinsetChange(change: WorldEvents['pinset']): void {

@@ -1,13 +1,17 @@
 import { Worker } from 'node:worker_threads'
 import { messageOf } from '@ipfs-cluster/runtime'
-import type { RunResult } from '../result.ts'
+import type { RunResult, Violation } from '../result.ts'
 import type { Scenario } from '../scenario/scenario.ts'
+import { pluginsOf } from '../scenario/service-config.ts'
 import type { Job, Report } from './messages.ts'
 
 const MIB = 1024 * 1024
 
 /** Bytes at which a worker is replaced. Node.js keeps parts of earlier runs alive through their abort signals. */
-const RECYCLE_MEMORY = 1536 * MIB
+export const RECYCLE_MEMORY = 1536 * MIB
+
+/** Real milliseconds that a new worker gets for loading the peer code, in addition to the stall timeout. */
+const LOAD_TIMEOUT = 120_000
 
 export interface RunnerInit {
   /**
@@ -46,21 +50,24 @@ export class Runner implements AsyncDisposable {
     this.#init = init
   }
 
-  /** Never rejects: a run that crashes or hangs has a violation, and the next run gets a new thread. */
+  /**
+   * A run that crashes or hangs has a violation, and the next run gets a new thread.
+   *
+   * @throws ConfigError if the `config` of the scenario is invalid
+   */
   async run(scenario: Scenario, { keepsTimeline = false, onProgress }: RunOptions = {}): Promise<RunResult> {
     const { stallTimeout = 120_000 } = this.#init
+    const plugins = pluginsOf(scenario)
     const worker = (this.#worker ??= this.#startWorker())
     const { promise, resolve, reject } = Promise.withResolvers<Extract<Report, { type: 'result' }>>()
-    const watchdog = setTimeout(
-      reject,
-      stallTimeout,
-      new Error(`no progress for ${stallTimeout / 1000} s of real time`)
-    )
+    const onStall = (): void => reject(new Error(`no progress for ${stallTimeout / 1000} s of real time`))
+    let watchdog = setTimeout(onStall, LOAD_TIMEOUT + stallTimeout)
     let time = 0
     const onExit = (code: number): void => reject(new Error(`simulated code called process.exit(${code})`))
     const onReport = (report: Report): void => {
       if (report.type === 'result') return resolve(report)
-      watchdog.refresh()
+      clearTimeout(watchdog)
+      watchdog = setTimeout(onStall, stallTimeout)
       time = report.time
       onProgress?.(time)
     }
@@ -69,12 +76,13 @@ export class Runner implements AsyncDisposable {
     try {
       const { result, memory } = await promise
       // The state of a plugin module, or real I/O that is still pending, would affect the next run.
-      const isTainted = scenario.allocator !== undefined || result.violation?.invariant === 'determinism'
-      if (isTainted || memory > RECYCLE_MEMORY) await this[Symbol.asyncDispose]()
+      const isTainted = plugins.length > 0 || result.violation?.invariant === 'determinism'
+      if (isTainted || memory > Math.min(RECYCLE_MEMORY, (this.#init.memory ?? Infinity) / 2))
+        await this[Symbol.asyncDispose]()
       return result
     } catch (error) {
       await this[Symbol.asyncDispose]()
-      const violation = { invariant: 'completion', time: time / 1000, message: messageOf(error) } as const
+      const violation = { ...explainCrash(error, plugins), time: time / 1000 }
       return {
         hash: '',
         violation,
@@ -103,4 +111,12 @@ export class Runner implements AsyncDisposable {
       resourceLimits: { maxOldGenerationSizeMb: memory / MIB, maxYoungGenerationSizeMb: 192 }
     })
   }
+}
+
+/** A thread that hangs or exits leaves no stack trace, so its plugins are only suspects. */
+function explainCrash(error: unknown, plugins: readonly string[]): Omit<Violation, 'time'> {
+  const message = messageOf(error)
+  if (plugins.some((name) => message.startsWith(name))) return { invariant: 'plugin', message }
+  const advice = plugins.length === 0 ? '' : `; check the ${plugins.join(' and the ')}`
+  return { invariant: 'completion', message: message + advice }
 }

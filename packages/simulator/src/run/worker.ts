@@ -16,6 +16,7 @@ function report(message: Report): void {
 }
 
 async function run(job: Job): Promise<void> {
+  report({ type: 'progress', time: 0 })
   let reportedAt = -Infinity
   const result = await simulate(platform, job, (time) => {
     if (realNow() - reportedAt < REPORT_INTERVAL) return

@@ -4,7 +4,8 @@ import type { ServiceConfig } from '@ipfs-cluster/config'
 import { deepmergeCustom } from 'deepmerge-ts'
 import type { Scenario } from './scenario.ts'
 
-const merge = deepmergeCustom({ mergeArrays: false })
+/** Merges objects deeply. A later list replaces an earlier one. */
+export const merge = deepmergeCustom({ mergeArrays: false })
 
 /**
  * Returns the configuration that all peers share: the defaults of `init`, with automatic repair.
@@ -27,4 +28,13 @@ export function serviceConfigOf({ consensus, rmin, rmax, repairAfter, allocator,
   // A scenario can have settings for both kinds of consensus.
   document.consensus = { [consensus]: document.consensus[consensus] }
   return parseServiceConfig(JSON.stringify(document), 'config')
+}
+
+/** Returns the plugins of a scenario, named as in their errors. */
+export function pluginsOf(scenario: Scenario): string[] {
+  const config = serviceConfigOf(scenario)
+  return (['allocator', 'informer'] as const).flatMap((kind) => {
+    const { plugin } = config[kind]
+    return plugin === undefined ? [] : `${kind} plugin ${plugin.module}`
+  })
 }
