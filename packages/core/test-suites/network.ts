@@ -61,6 +61,37 @@ export function networkSuite(name: string, create: (components: NetworkComponent
       await eventually(() => expect(b.supports(a.peerId, PROTOCOL)).toBe(false))
     })
 
+    it('tracks the connected peers of a protocol, and opens streams only to them', async () => {
+      const events: string[] = []
+      const serve = (network: Network): ReturnType<Network['protocolPeers']> =>
+        network.protocolPeers({
+          protocols: [PROTOCOL],
+          maxStreams: 1,
+          onStream: (stream, peer, protocol) =>
+            void stream.write(Buffer.from(`${peer} ${protocol}`)).then(() => stream.close()),
+          onConnect: (peer) => events.push(`connect ${peer}`),
+          onConnectionChange: () => {},
+          onDisconnect: (peer) => events.push(`disconnect ${peer}`)
+        })
+      const [client, server] = [serve(a), serve(b)]
+      await client.start()
+      expect(client.all()).toEqual([])
+      await expect(client.open(b.peerId, {})).rejects.toMatchObject({ code: 'ERR_PEER_UNREACHABLE' })
+
+      await server.start()
+      await eventually(() => expect(new Set(events)).toEqual(new Set([a, b].map(({ peerId }) => `connect ${peerId}`))))
+      expect([client.all(), server.has(a.peerId)]).toEqual([[b.peerId], true])
+      const { stream, protocol } = await client.open(b.peerId, {})
+      expect([protocol, String(await buffer(stream))]).toEqual([PROTOCOL, `${a.peerId} ${PROTOCOL}`])
+
+      await server.stop()
+      expect(events).toContain(`disconnect ${a.peerId}`)
+      await stopAll([b])
+      await eventually(() => expect(events).toContain(`disconnect ${b.peerId}`))
+      expect(client.has(b.peerId)).toBe(false)
+      await client.stop()
+    })
+
     it('reports a peer that stops, and fails streams to it', async () => {
       const disconnected = new Promise((resolve) => b.on('peer:disconnect', resolve))
       expect(b.connectionId(a.peerId)).toBeDefined()
