@@ -159,7 +159,11 @@ export function checkPin(changes: readonly Change[], name: string | undefined): 
   if (winner === undefined) return `has the name "${name}", which no request has set`
   // A conversion writes the version that its peer has, which can be concurrent with any other.
   if (changes.some(({ kind }) => kind === 'conversion')) return undefined
-  const later = acknowledged.find(({ overrides }) => overrides.has(winner))
+  // An unpin also defeats concurrent updates. Otherwise, they would restore a pin whose content has been deleted.
+  const pins = changes.filter(({ kind }) => kind === 'pin')
+  const later = acknowledged.find(
+    ({ kind, overrides }) => overrides.has(winner) || (kind === 'unpin' && pins.every((pin) => overrides.has(pin)))
+  )
   return later && `is still ${name}, although the later ${later.kind} ${later.name} was acknowledged`
 }
 

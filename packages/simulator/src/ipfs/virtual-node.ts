@@ -96,6 +96,7 @@ export class VirtualNode implements IpfsConnector {
         return this.#fetch(cid, options, () => options.onProgress?.(++progress))
       })
     )
+    await this.#respond(options)
   }
 
   async unpin(cid: CID, options?: AbortOptions): Promise<void> {
@@ -104,6 +105,7 @@ export class VirtualNode implements IpfsConnector {
     if (pin === undefined) return
     this.repository.collectGarbage(pin.blocks)
     this.events.emit('unpinned', pin)
+    await this.#respond(options)
   }
 
   async pinStatus(pin: Pick<Pin, 'cid' | 'maxDepth'>, options?: AbortOptions): Promise<IpfsPinStatus> {
@@ -190,6 +192,11 @@ export class VirtualNode implements IpfsConnector {
   async #receive(options: AbortOptions | undefined): Promise<void> {
     await sleep(1 + (this.isUp ? this.slowdown : 0), options)
     this.#requireUp()
+  }
+
+  /** The response takes as long as the request, so a call can fail or be canceled after it has taken effect. */
+  #respond(options: AbortOptions | undefined): Promise<void> {
+    return this.#receive(options)
   }
 
   #requireUp(): void {

@@ -80,6 +80,8 @@ export class Host {
   readonly listeners = new Map<number, { process: Process; accept: (endpoint: Endpoint<unknown>) => void }>()
   readonly endpoints = new Set<Endpoint<unknown>>()
   hasPower = true
+  /** Number of power losses so far. */
+  boot = 0
   /** Added to the delay of all packets from and to this host. */
   extraDelay = 0
 
@@ -102,6 +104,7 @@ export class Host {
   /** @param isSilent - after the reboot, packets of old connections are dropped instead of causing a reset */
   losePower(isSilent: boolean): void {
     this.hasPower = false
+    this.boot++
     this.listeners.clear()
     for (const endpoint of this.endpoints) endpoint.forget(isSilent)
   }
@@ -109,7 +112,8 @@ export class Host {
 
 /**
  * One end of a TCP connection. Data arrives in order or not at all. While the link is cut, packets wait for a
- * retransmission, so packet loss appears only as delay.
+ * retransmission, so packet loss appears only as delay. Acknowledgments are not simulated: during a one-way cut, data
+ * keeps flowing in the other direction, whereas real TCP would stall.
  */
 export class Endpoint<T> {
   readonly host: Host
@@ -117,8 +121,9 @@ export class Endpoint<T> {
   receiver: Receiver<T> | undefined
   readonly #fabric: Fabric
   readonly #process: Process
+  readonly #boot: number
   #remote: Endpoint<T> | undefined
-  /** The last two states follow a power loss. */
+  /** The last two states follow a power loss or a timeout. */
   #state: 'open' | 'closed' | 'resetting' | 'silent' = 'open'
   #unsent: { size: number; deliver: () => void }[] = []
   #lastPacket: { sentAt: number; size: number; data: T[] } | undefined
@@ -130,6 +135,7 @@ export class Endpoint<T> {
     this.remoteHost = remoteHost
     this.#fabric = host.fabric
     this.#process = host.fabric.scheduler.current
+    this.#boot = host.boot
     host.endpoints.add(this)
   }
 
@@ -164,6 +170,7 @@ export class Endpoint<T> {
     if (last?.sentAt === now && last.size + size <= MAX_PACKET) {
       last.size += size
       last.data.push(data)
+      this.#lastArrival += (1000 * size) / this.#fabric.bandwidth
       return
     }
     const packet = (this.#lastPacket = { sentAt: now, size, data: [data] })
@@ -210,6 +217,8 @@ export class Endpoint<T> {
   }
 
   #flush(attempt: number): void {
+    // The kernel keeps retransmitting for a closed connection, but not across a reboot.
+    if (this.#state === 'closed' && this.#boot !== this.host.boot) this.forget(false)
     if (this.#state === 'resetting' || this.#state === 'silent') return
     const { host, remoteHost } = this
     const [fabric, remote] = [this.#fabric, this.#remote]
@@ -227,7 +236,9 @@ export class Endpoint<T> {
       const timeout = Math.min(RETRANSMISSION.initial * 2 ** attempt, RETRANSMISSION.max)
       scheduler.schedule(timeout, scheduler.kernel, () => this.#flush(attempt + 1))
     } else {
-      scheduler.schedule(0, this.#process, () => this.#onClose('ETIMEDOUT'))
+      const { receiver } = this
+      this.forget(false)
+      scheduler.schedule(0, this.#process, () => receiver?.onClose('ETIMEDOUT'))
     }
   }
 }

@@ -129,6 +129,10 @@ export class ModelNetwork implements Network {
     options.signal?.throwIfAborted()
     const connection = this.#newest(peer) ?? (await abortable(this.#dial(peer), options))
     if (connection.remote.protocols.includes(protocol)) return connection.open(protocol)
+    // A refusal takes a round trip, during which the greeting with a new protocol can arrive.
+    const { fabric } = this.#host
+    await abortable(fabric.scheduler.sleep(2 * fabric.delay(this.#host, connection.endpoint.remoteHost)), options)
+    if (this.supports(peer, protocol)) return this.open(peer, protocol, options)
     throw new ClusterError('ERR_PEER_UNREACHABLE', `failed to open stream: protocols not supported: [${protocol}]`)
   }
 

@@ -22,17 +22,24 @@ export function watchEscapes(onEscape: (operation: string) => void): void {
   }
   createHook(hook).enable()
 
+  const watch = (module: object, name: string): void => {
+    const proxy = new Proxy(Reflect.get(module, name) as () => unknown, {
+      apply: (target, receiver, args): unknown => {
+        onEscape(`${name}(${typeof args[0] === 'string' ? args[0] : ''})`)
+        return Reflect.apply(target, receiver, args)
+      }
+    })
+    Reflect.set(module, name, proxy)
+  }
+
+  // These run on the thread pool, but their resources look like those of synchronous calls.
+  for (const name of ['sign', 'verify', 'deriveBits', 'deriveKey']) watch(crypto.subtle, name)
+
   // Synchronous calls create no resource.
   for (const module of [fs, childProcess] as Record<string, unknown>[]) {
     for (const [name, real] of Object.entries(module)) {
       // Node.js resolves the path for each dynamic import, even if the module is loaded.
-      if (!name.endsWith('Sync') || name === 'realpathSync' || typeof real !== 'function') continue
-      module[name] = new Proxy(real, {
-        apply: (target, receiver, args): unknown => {
-          onEscape(`${name}(${String(args[0])})`)
-          return Reflect.apply(target, receiver, args)
-        }
-      })
+      if (name.endsWith('Sync') && name !== 'realpathSync' && typeof real === 'function') watch(module, name)
     }
   }
 

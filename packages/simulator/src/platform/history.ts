@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { crc32 } from 'node:zlib'
 
-/** A running hash of the events, packets and writes of a run. Equal hashes mean that two runs were identical. */
+/** A running hash of the events and packets of a run. Equal hashes mean that two runs were identical. */
 export class History {
   readonly #hash = createHash('sha256')
   /** Numbers are hashed in batches, because a run has millions of them. */

@@ -102,8 +102,11 @@ export class Client {
         )
       case 'convert':
         return Array.fromAsync(cluster.convert(root, request.to, options))
-      default:
-        return cluster.pin(root, { ...defaultPinOptions(), name, ...this.#factorsOf(request) }, options)
+      default: {
+        // Without factors, the peer applies its defaults, which are those of the scenario.
+        const factors = ('rmin' in request || 'rmax' in request) && this.#factorsOf(request)
+        return cluster.pin(root, { ...defaultPinOptions(), name, ...factors }, options)
+      }
     }
   }
 

@@ -21,6 +21,12 @@ const WEIGHTS: Partial<Record<Step['do'], number>> = {
   destroy: 2
 }
 
+/** Milliseconds after which a separated peer has no valid metrics of the others, with the default intervals. */
+const METRICS_EXPIRY = 31_000
+
+/** Maximum number of pins that a separated peer changes at once. */
+const MAX_BURST = 8
+
 const CODES = [
   { data: 2, parity: 1 },
   { data: 2, parity: 2 },
@@ -33,7 +39,8 @@ export function stepsOf(scenario: Scenario): Step[] {
   const pins = pinSteps(scenario, random('pins'))
   const requests = [...pins, ...changeSteps(scenario, pins, random('changes'))]
   const faults = [...churnSteps(scenario, random('churn')), ...faultSteps(scenario, requests, random('faults'))]
-  return [...scenario.steps, ...requests, ...faults].sort((a, b) => a.at - b.at)
+  const bursts = burstSteps(scenario, requests, faults, random('bursts'))
+  return [...scenario.steps, ...requests, ...bursts, ...faults].sort((a, b) => a.at - b.at)
 }
 
 function sortedTimes(count: number, window: number, random: Random): number[] {
@@ -77,7 +84,8 @@ function changeSteps(scenario: Scenario, pins: readonly Request[], random: Rando
     const kind = random.pick(kinds)
     switch (kind) {
       case 'pin':
-        return { do: kind, ...step, pin: random.chance(0.6) ? newPin(false) : pin, ...factors() }
+        if (random.chance(0.6)) return { do: kind, ...step, pin: newPin(false), ...factors() }
+        return { do: kind, ...step, ...(random.chance(0.5) && factors()) }
       case 'add':
       case 'add-sharded':
         return { do: kind, ...step, pin: newPin(true), ...factors() }
@@ -94,6 +102,28 @@ function changeSteps(scenario: Scenario, pins: readonly Request[], random: Rando
     }
   }
   return sortedTimes(scenario.changes, duration, random).map((time) => (previous = changeAt(time)))
+}
+
+/** Makes separated peers allocate pins without the peers that have the content, which is the most dangerous change. */
+function burstSteps(
+  scenario: Scenario,
+  requests: readonly Request[],
+  faults: readonly Fault[],
+  random: Random
+): Request[] {
+  const { changes, changeKinds, duration, peers } = scenario
+  if (changes === 0 || !changeKinds.includes('set-replicas')) return []
+  return faults.flatMap((fault) => {
+    if (fault.do !== 'partition') return []
+    const [start, end] = [fault.at + METRICS_EXPIRY, Math.min(duration, fault.at + (fault.for ?? duration))]
+    if (start >= end) return []
+    const at = start + random.below(end - start)
+    const pins = new Set(requests.flatMap((request) => (request.at < fault.at ? request.pin : [])))
+    return [...pins]
+      .filter(() => random.chance(0.5))
+      .slice(0, MAX_BURST)
+      .map((pin): Request => ({ do: 'set-replicas', at, peer: fault.peer, pin, rmin: 1, rmax: peers }))
+  })
 }
 
 function churnSteps({ peers, churn, duration, downtime, permanent }: Scenario, random: Random): Fault[] {

@@ -30,11 +30,20 @@ const interned = new Map<string, string>()
 /** The content of a datastore, which outlives its process. Like LevelDB, it applies batches atomically and in order. */
 export class Database {
   readonly tree: Tree = new btree.default(undefined, (a, b) => (a < b ? -1 : Number(a > b)))
-  highWaterMark: string | undefined
+  readonly highWaterMark: HighWaterMark = {
+    read: () => this.#mark.cached,
+    write: (text) => {
+      this.#writeBack()
+      this.#mark.cached = text
+      this.#mark.dirtySince ??= this.#disk.now()
+    }
+  }
   /** Batches that are being written. A crash can keep them although they were never acknowledged. */
   readonly inFlight: Batch[] = []
   readonly #disk: Disk
   #unsynced: { time: number; undo: Batch }[] = []
+  /** The mark is a separate file, which is never synced. */
+  #mark: { cached?: string; durable?: string; dirtySince?: number } = {}
 
   constructor(disk: Disk) {
     this.#disk = disk
@@ -61,10 +70,15 @@ export class Database {
     const lost = this.#unsynced.slice(random.chance(0.5) ? 0 : random.below(this.#unsynced.length + 1))
     for (const { undo } of lost.reverse()) this.#apply(undo)
     this.#unsynced = []
+    const mark = random.pick([this.#mark.cached, this.#mark.durable])
+    this.#mark = { cached: mark, durable: mark }
   }
 
   #writeBack(): void {
-    while ((this.#unsynced[0]?.time ?? Infinity) < this.#disk.now() - WRITEBACK_DELAY) this.#unsynced.shift()
+    const expiry = this.#disk.now() - WRITEBACK_DELAY
+    while ((this.#unsynced[0]?.time ?? Infinity) < expiry) this.#unsynced.shift()
+    const { cached, dirtySince = Infinity } = this.#mark
+    if (dirtySince < expiry) this.#mark = { cached, durable: cached }
   }
 
   #apply(batch: Batch): void {
@@ -155,7 +169,7 @@ export class VirtualDatastore extends TreeReader implements Datastore {
     super(database.tree, disk)
     this.isOpen = false
     this.#database = database
-    this.highWaterMark = { read: () => database.highWaterMark, write: (text) => (database.highWaterMark = text) }
+    this.highWaterMark = database.highWaterMark
   }
 
   async open(): Promise<void> {

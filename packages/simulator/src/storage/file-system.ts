@@ -66,7 +66,9 @@ export class FileSystem {
   async rename(from: string, to: string): Promise<void> {
     await this.#disk.wait('write')
     const inode = this.#get(from)
-    this.#requireEmpty(to)
+    const replaced = this.find(to)
+    if (replaced !== undefined && inode instanceof Directory) this.#requireEmptyDirectory(to)
+    else if (replaced instanceof Directory) throw systemError('EISDIR', to)
     const [source, target] = [this.#directory(dirname(from)), this.#directory(dirname(to))]
     const removal = { [basename(from)]: undefined }
     target.update({ ...(source === target && removal), [basename(to)]: inode })
@@ -81,7 +83,7 @@ export class FileSystem {
   }
 
   async rmdir(path: string): Promise<void> {
-    this.#requireEmpty(path)
+    this.#requireEmptyDirectory(path)
     await this.rm(path, { recursive: true })
   }
 
@@ -103,9 +105,8 @@ export class FileSystem {
     this.#directory(dirname(path)).update({ [basename(path)]: inode })
   }
 
-  #requireEmpty(path: string): void {
-    const inode = this.find(path)
-    if (inode instanceof Directory && inode.entries.size > 0) throw systemError('ENOTEMPTY', path)
+  #requireEmptyDirectory(path: string): void {
+    if (this.#directory(path).entries.size > 0) throw systemError('ENOTEMPTY', path)
   }
 }
 

@@ -1,0 +1,44 @@
+import { expect, it } from '@jest/globals'
+import fc from 'fast-check'
+import { checkPin } from '../../src/invariants/change-log.ts'
+import type { Change } from '../../src/invariants/change-log.ts'
+
+/** An acknowledged change that is named after its time, such as `v1`. */
+function change(kind: Change['kind'], time: number, ...overrides: Change[]): Change {
+  const times = { startedAt: time, acknowledgedAt: time + 0.5 }
+  return { kind, name: `v${time}`, ...times, overrides: new Set(overrides), appliedOn: new Set() }
+}
+
+function failed(original: Change): Change {
+  return { ...original, acknowledgedAt: undefined }
+}
+
+/** Returns the final states that pass the check. */
+function allowedStates(changes: Change[]): string[] {
+  const names = changes.filter(({ kind }) => kind !== 'unpin').map(({ name }) => name)
+  return [...names, 'foreign', undefined].flatMap((name) => (checkPin(changes, name) ? [] : (name ?? 'absent')))
+}
+
+const pin = change('pin', 0)
+
+it.each([
+  ['a failed pin', ['v0', 'absent'], [failed(pin)]],
+  ['a failed unpin', ['v0', 'absent'], [pin, failed(change('unpin', 1, pin))]],
+  ['a failed update', ['v0', 'v1'], [pin, failed(change('update', 1, pin))]],
+  ['concurrent updates', ['v1', 'v2'], [pin, change('update', 1, pin), change('update', 2, pin)]],
+  ['an unpin and a concurrent pin', ['v1', 'absent'], [pin, change('pin', 1, pin), change('unpin', 2, pin)]],
+  ['an unpin and a concurrent update', ['absent'], [pin, change('update', 1, pin), change('unpin', 2, pin)]],
+  ['a conversion', ['v0', 'v1'], [pin, change('conversion', 1, pin)]]
+])('after %s, allows %j', (_, expected, changes) => {
+  expect(allowedStates(changes)).toEqual(expected)
+})
+
+it('allows only the result of the last of sequential changes', () => {
+  fc.assert(
+    fc.property(fc.array(fc.constantFrom('pin', 'unpin'), { minLength: 1 }), (kinds) => {
+      const changes: Change[] = []
+      for (const [time, kind] of kinds.entries()) changes.push(change(kind, time, ...changes))
+      expect(allowedStates(changes)).toEqual([kinds.at(-1) === 'pin' ? changes.at(-1)!.name : 'absent'])
+    })
+  )
+})
