@@ -33,6 +33,8 @@ export interface MachineInit {
   createPeer(): Peer
   /** Called after the peer or the IPFS node has gone up or down. */
   onChange(event: 'started' | 'exited' | 'node:changed'): void
+  /** Called after a power loss has dropped the datastore writes since a virtual millisecond. */
+  onRollback(since: number): void
 }
 
 /** A host with a disk, an IPFS node and a service manager that keeps a peer running. Control it from the kernel process. */
@@ -156,7 +158,7 @@ export class Machine {
   losePower(isSilent: boolean): () => void {
     this.host.losePower(isSilent)
     this.kill()
-    this.database.losePower(this.#random)
+    this.#init.onRollback(this.database.losePower(this.#random))
     this.files.root.losePower(this.#random)
     return this.impose('unpowered')
   }

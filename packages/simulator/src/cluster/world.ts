@@ -33,6 +33,8 @@ export interface WorldEvents {
   'node:erasing': Machine
   'node:erased': Machine
   'directory:erased': Machine
+  /** A power loss has dropped the datastore writes since a virtual millisecond. */
+  'directory:rollback': { machine: Machine; since: number }
   /** A peer has changed its pinset. `pin` is absent for a removal. */
   pinset: { machine: Machine; cid: string; pin?: Pin }
   log: { machine: Machine; text: string }
@@ -111,6 +113,7 @@ export class World {
       node,
       timeline: this.timeline,
       createPeer: () => this.#createPeer(machine, { id, privateKey }),
+      onRollback: (since) => this.events.emit('directory:rollback', { machine, since }),
       onChange: (event) => this.events.emit(event, machine)
     })
     this.machines.push(machine)

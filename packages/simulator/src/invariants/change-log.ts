@@ -1,6 +1,7 @@
 import type { Pin } from '@ipfs-cluster/api'
 import type { Machine } from '../cluster/machine.ts'
 import type { World, WorldEvents } from '../cluster/world.ts'
+import { WRITEBACK_DELAY } from '../storage/disk.ts'
 
 /** A request to change a pin. Times are in virtual milliseconds. */
 export interface Change {
@@ -31,6 +32,10 @@ export class ChangeLog {
   /** The running machines that lack each acknowledged change. */
   readonly #propagating = new Map<Change, Set<Machine>>()
   readonly #catchingUp = new Map<Machine, { since: number; missing: Set<Change> }>()
+  /** The machine that received each request. It must sync the change before it responds. */
+  readonly #origins = new Map<Change, Machine>()
+  /** The changes that each machine has merged recently, and so may not have synced. */
+  readonly #merged = new Map<Machine, { time: number; change: Change }[]>()
 
   constructor(world: World) {
     this.#world = world
@@ -40,7 +45,13 @@ export class ChangeLog {
       this.#catchingUp.delete(machine)
       for (const change of this.#propagating.keys()) this.#stopWaiting(change, machine)
     })
-    world.events.on('directory:erased', (machine) => this.#onErased(machine))
+    world.events.on('directory:erased', (machine) => this.#onLost(machine, this.#byName.values()))
+    world.events.on('directory:rollback', ({ machine, since }) => {
+      this.#onLost(
+        machine,
+        this.#merged.get(machine)?.flatMap(({ time, change }) => (time >= since ? change : [])) ?? []
+      )
+    })
   }
 
   /** Number of acknowledged changes that a running peer lacks. */
@@ -57,6 +68,7 @@ export class ChangeLog {
     const name = `pin${pin}.v${earlier.length}`
     const change = { kind, name, startedAt: this.#world.scheduler.now, overrides, appliedOn: new Set<Machine>() }
     earlier.push(change)
+    this.#origins.set(change, machine)
     this.#byName.set(name, change)
     return change
   }
@@ -104,14 +116,24 @@ export class ChangeLog {
     if (change === undefined) {
       // A removal can be attributed only if there is a single unpin.
       const unpins = pin === undefined ? this.#byCid.get(cid)?.filter(({ kind }) => kind === 'unpin') : undefined
-      if (unpins?.length === 1) unpins[0]?.appliedOn.add(machine)
+      if (unpins?.length === 1) for (const unpin of unpins) this.#onApplied(machine, unpin)
       return
     }
+    this.#onApplied(machine, change)
+  }
+
+  #onApplied(machine: Machine, change: Change): void {
+    if (change.appliedOn.has(machine)) return
     change.appliedOn.add(machine)
+    const { now } = this.#world.scheduler
+    const merged = this.#merged.get(machine) ?? []
+    this.#merged.set(machine, merged)
+    while ((merged[0]?.time ?? now) < now - WRITEBACK_DELAY) merged.shift()
+    if (this.#origins.get(change) !== machine) merged.push({ time: now, change })
     this.#stopWaiting(change, machine)
     const progress = this.#catchingUp.get(machine)
     if (progress?.missing.delete(change) === true && progress.missing.size === 0) {
-      this.catchUpTimes.push(this.#world.scheduler.now - progress.since)
+      this.catchUpTimes.push(now - progress.since)
     }
   }
 
@@ -128,11 +150,12 @@ export class ChangeLog {
     this.#catchingUp.set(machine, { since: this.#world.scheduler.now, missing })
   }
 
-  #onErased(machine: Machine): void {
-    for (const change of this.#byName.values()) {
+  #onLost(machine: Machine, changes: Iterable<Change>): void {
+    for (const change of changes) {
+      if (this.#origins.get(change) === machine) this.#origins.delete(change)
       change.appliedOn.delete(machine)
       // Raft has stored an acknowledged change on a quorum, even if no other member has applied it.
-      if (change.appliedOn.size > 0 || this.#world.scenario.consensus === 'raft') continue
+      if (this.#origins.has(change) || change.appliedOn.size > 0 || this.#world.scenario.consensus === 'raft') continue
       change.acknowledgedAt = undefined
       this.#propagating.delete(change)
     }

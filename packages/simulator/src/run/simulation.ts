@@ -146,6 +146,7 @@ export class Simulation {
     const { scenario, scheduler, timeline } = this.#world
     const start = scheduler.now
     let recoveredAt: number | undefined
+    let reason = ''
     for (;;) {
       const elapsed = scheduler.now - start
       const problem = await this.#findProblem()
@@ -153,6 +154,7 @@ export class Simulation {
       recoveredAt = problem === undefined || problem.invariant === 'health' ? (recoveredAt ?? elapsed) : undefined
       this.#measured.recoveryTime = recoveredAt && toSeconds(recoveredAt)
       if (problem === undefined) return
+      if (problem.message !== reason) timeline.record('simulator', 'log', `waiting: ${(reason = problem.message)}`)
       const deadline = recoveredAt === undefined ? scenario.recovery + scenario.repairAfter : recoveredAt + HEALTH_DELAY
       if (elapsed >= deadline) timeline.fail(problem.invariant, problem.message)
       // A check reads all pinsets, so the interval grows.

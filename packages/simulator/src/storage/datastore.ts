@@ -64,14 +64,19 @@ export class Database {
     while (this.inFlight.length > 0) this.commit(false)
   }
 
-  /** Keeps a random prefix of the batches that are not durable. */
-  losePower(random: Random): void {
+  /**
+   * Keeps a random prefix of the batches that are not durable.
+   *
+   * @returns the time of the first batch that was lost; Infinity if none was
+   */
+  losePower(random: Random): number {
     this.#writeBack()
     const lost = this.#unsynced.slice(random.chance(0.5) ? 0 : random.below(this.#unsynced.length + 1))
-    for (const { undo } of lost.reverse()) this.#apply(undo)
+    for (const { undo } of lost.toReversed()) this.#apply(undo)
     this.#unsynced = []
     const mark = random.pick([this.#mark.cached, this.#mark.durable])
     this.#mark = { cached: mark, durable: mark }
+    return lost[0]?.time ?? Infinity
   }
 
   #writeBack(): void {
