@@ -65,7 +65,7 @@ export class ChangeLog {
     // Raft orders changes by real time, and CRDT by what the peer has merged.
     const isRaft = this.#world.scenario.consensus === 'raft'
     const overrides = new Set(earlier.filter((each) => each.appliedOn.has(machine) || (isRaft && isAcknowledged(each))))
-    const name = `pin${pin}.v${earlier.length}`
+    const name = `pin${pin}.v${this.#byName.size}`
     const change = { kind, name, startedAt: this.#world.scheduler.now, overrides, appliedOn: new Set<Machine>() }
     earlier.push(change)
     this.#origins.set(change, machine)
@@ -86,6 +86,12 @@ export class ChangeLog {
     const lacking = this.#world.running.filter((machine) => !change.appliedOn.has(machine))
     if (lacking.length > 0) this.#propagating.set(change, new Set(lacking))
     else this.propagationTimes.push(change.acknowledgedAt - change.startedAt)
+  }
+
+  /** Forgets a request that the peer has rejected without any effect. */
+  reject(pin: number, change: Change): void {
+    const changes = this.#changesOf(pin)
+    changes.splice(changes.indexOf(change), 1)
   }
 
   /** True if the pin was acknowledged, and no client has tried to remove it. */

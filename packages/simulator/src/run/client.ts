@@ -1,5 +1,5 @@
 import { createCipheriv, hash } from 'node:crypto'
-import { defaultAddParams, defaultPinOptions, REDUNDANCY_CODES } from '@ipfs-cluster/api'
+import { ClusterError, defaultAddParams, defaultPinOptions, REDUNDANCY_CODES } from '@ipfs-cluster/api'
 import type { AddParams, PinOptions } from '@ipfs-cluster/api'
 import type { AddEntry, Cluster } from '@ipfs-cluster/core/peer'
 import { blockKey, rawBlock } from '@ipfs-cluster/dag'
@@ -17,6 +17,9 @@ const REQUEST_TIMEOUT = 120_000
 /** Uploads are real bytes, so they are as small as erasure coding allows: 256 KiB per data shard. */
 const BLOCK_SIZE = 128 * 1024
 const BLOCKS_PER_SHARD = 2
+
+/** Errors that promise that the request had no effect. After any other error, the outcome is unknown. */
+const REJECTIONS = new Set(['ERR_NOT_PINNED', 'ERR_NOT_ENOUGH_PEERS'])
 
 const KINDS: Record<Request['do'], Change['kind']> = {
   pin: 'pin',
@@ -76,6 +79,7 @@ export class Client {
       timeline.record(machine.name, 'response', `${request.do} ${change.name}: ok`)
       if (content === undefined) await this.#durability.track(pin, root, tolerance)
     } catch (error) {
+      if (error instanceof ClusterError && REJECTIONS.has(error.code)) this.#changes.reject(pin, change)
       timeline.record(machine.name, 'response', `${request.do} ${change.name} failed: ${messageOf(error)}`)
     }
     this.pending--
