@@ -1,10 +1,10 @@
 /** The web console of a peer. Everything that it does is a route of the REST API, called by the typed client. */
 import { render } from 'preact'
 import { App } from './app.tsx'
+import { loadLanguage } from './state/language.ts'
 import { followChanges } from './state/live.ts'
 import { loadTheme } from './state/theme.ts'
 import { isUploading } from './state/uploads.ts'
-import { loadLanguage } from './texts/index.ts'
 import './style.css'
 
 loadTheme()

@@ -1,6 +1,6 @@
 import type { ComponentChildren, JSX } from 'preact'
 import { ClusterError } from '@ipfs-cluster/api'
-import { messageOf } from '../logic/message.ts'
+import { messageOf } from '../texts/message.ts'
 import { ageOf } from '../state/ages.ts'
 import type { Loaded } from '../state/use-loaded.ts'
 import { texts } from '../texts/index.ts'

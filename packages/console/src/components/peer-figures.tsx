@@ -1,6 +1,6 @@
 import type { JSX } from 'preact'
 import type { PeerOverview } from '@ipfs-cluster/api'
-import { formatCount } from '../logic/format.ts'
+import { formatCount } from '../texts/format.ts'
 import { texts } from '../texts/index.ts'
 import { Space } from './space.tsx'
 

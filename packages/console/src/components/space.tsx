@@ -1,6 +1,6 @@
 import type { JSX } from 'preact'
 import type { PeerOverview } from '@ipfs-cluster/api'
-import { formatBytes } from '../logic/format.ts'
+import { formatBytes } from '../texts/format.ts'
 import { texts } from '../texts/index.ts'
 import { Bar } from './bar.tsx'
 

@@ -1,6 +1,13 @@
 import type { AddEntry } from '@ipfs-cluster/client'
 import { fileEntries } from '@ipfs-cluster/client'
-import type { UploadSource } from '../state/uploads.ts'
+
+/** A file or directory that was chosen to be added. */
+export interface UploadSource {
+  readonly name: string
+  /** Bytes of all files. */
+  readonly size: number
+  readonly entries: readonly AddEntry[]
+}
 
 /** Files that were chosen: one source for each file, or for each directory of a directory selection. */
 export function sourcesOfFiles(files: readonly File[]): readonly UploadSource[] {

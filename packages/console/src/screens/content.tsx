@@ -1,7 +1,7 @@
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { ContentEntry } from '@ipfs-cluster/api'
-import { formatBytes } from '../logic/format.ts'
+import { formatBytes } from '../texts/format.ts'
 import { Data } from '../components/data.tsx'
 import { Untrusted } from '../components/untrusted.tsx'
 import { client } from '../state/api.ts'

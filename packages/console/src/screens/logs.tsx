@@ -1,7 +1,7 @@
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { LogLine } from '@ipfs-cluster/api'
-import { messageOf } from '../logic/message.ts'
+import { messageOf } from '../texts/message.ts'
 import { State } from '../components/state.tsx'
 import type { Tone } from '../components/state.tsx'
 import { Untrusted } from '../components/untrusted.tsx'

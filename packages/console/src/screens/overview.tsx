@@ -1,6 +1,6 @@
 import type { JSX } from 'preact'
 import type { Overview } from '@ipfs-cluster/api'
-import { formatDuration } from '../logic/format.ts'
+import { formatDuration } from '../texts/format.ts'
 import { verdictOf } from '../logic/verdict.ts'
 import type { Verdict } from '../logic/verdict.ts'
 import { Data } from '../components/data.tsx'

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact'
 import { plainReason } from '@ipfs-cluster/api'
 import type { ExplainedPinInfo, PeerId, PinInfoShort, TrackerStatus } from '@ipfs-cluster/api'
-import { formatCount } from '../logic/format.ts'
+import { formatCount } from '../texts/format.ts'
 import { PeerName } from '../components/peer-name.tsx'
 import { State } from '../components/state.tsx'
 import type { Tone } from '../components/state.tsx'

@@ -2,7 +2,8 @@ import type { JSX } from 'preact'
 import { PeerSettings } from './peer-settings.tsx'
 import { areShortcutsOn, switchShortcuts } from '../state/shortcuts.ts'
 import { chooseTheme, theme } from '../state/theme.ts'
-import { chooseLanguage, texts } from '../texts/index.ts'
+import { chooseLanguage } from '../state/language.ts'
+import { texts } from '../texts/index.ts'
 import { language, LANGUAGES } from '../texts/language.ts'
 
 /** Settings of this page, and those of the peer, which are changed in its configuration. */

@@ -1,6 +1,6 @@
 import { signal } from '@preact/signals'
 import { requireLoginFor } from './api.ts'
-import { messageOf } from '../logic/message.ts'
+import { messageOf } from '../texts/message.ts'
 import { texts } from '../texts/index.ts'
 import { refresh } from './live.ts'
 

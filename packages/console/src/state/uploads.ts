@@ -1,20 +1,12 @@
 import { signal } from '@preact/signals'
 import type { CID } from 'multiformats/cid'
-import type { AddEntry } from '@ipfs-cluster/client'
 import { changedFile } from '../logic/changed-file.ts'
-import { messageOf } from '../logic/message.ts'
+import type { UploadSource } from '../logic/dropped.ts'
+import { messageOf } from '../texts/message.ts'
 import { texts } from '../texts/index.ts'
 import { isRefusal, openClient, untilAccepted } from './api.ts'
 import { refresh } from './live.ts'
 import { uploadFetch } from './upload-fetch.ts'
-
-/** A file or directory that was chosen to be added. */
-export interface UploadSource {
-  readonly name: string
-  /** Bytes of all files. */
-  readonly size: number
-  readonly entries: readonly AddEntry[]
-}
 
 export interface Upload extends UploadSource {
   readonly id: number

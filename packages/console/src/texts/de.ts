@@ -1,4 +1,4 @@
-import { formatCount } from '../logic/format.ts'
+import { formatCount } from './format.ts'
 import type { Texts } from './en.ts'
 
 function count(number: number, one: string, many: string): string {

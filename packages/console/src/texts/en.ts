@@ -1,5 +1,5 @@
 import type { TrackerStatus } from '@ipfs-cluster/api'
-import { formatCount } from '../logic/format.ts'
+import { formatCount } from './format.ts'
 
 /** `1 pin`, `12,400 pins`. */
 function count(number: number, one: string, many: string): string {

@@ -1,5 +1,5 @@
 import { ClusterError, plainReason } from '@ipfs-cluster/api'
-import { texts } from '../texts/index.ts'
+import { texts } from './index.ts'
 
 /** Message of an error for people, with what to do next. */
 export function messageOf(error: unknown): string {

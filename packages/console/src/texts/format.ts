@@ -1,5 +1,5 @@
 import { computed } from '@preact/signals'
-import { language } from '../texts/language.ts'
+import { language } from './language.ts'
 
 const SIZES = ['kilobyte', 'megabyte', 'gigabyte', 'terabyte', 'petabyte'] as const
 
