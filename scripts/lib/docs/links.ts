@@ -1,16 +1,13 @@
 import { existsSync, globSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { lineAt, slugify, withoutCode } from './markdown.ts'
+import { lineAt, linksOf, slugify } from './markdown.ts'
 
 /** Files whose links are checked. Fixtures are records of other programs. */
 const FILES = '**/*.{md,ts,tsx,mjs,sh,yaml,yml}'
 const EXCLUDED = ['**/node_modules', '**/dist', '**/fixtures', '**/.git', '.quickstart']
 
-/** `[text](target)` and `[text]: target` in Markdown. */
-const MARKDOWN_LINK = /\]\(([^()\s]+)\)|^\[[^\]]+\]: (\S+)$/gm
-
 /** Path of a page from the top directory, `docs/reference/errors.md`, with or without a heading: the form of comments. */
-const DOCS_PATH = /(?<![\w./-])docs\/[\w./-]+\.md(?:#[\w-]*)?/g
+const DOCS_PATH = /(?<![\w./-])(docs\/[\w./-]+\.md)(#[\w-]*)?/g
 
 /**
  * Links in pages and comments below `root` that lead to no file, or to no heading of a page, each as `file:line: link`.
@@ -19,7 +16,7 @@ const DOCS_PATH = /(?<![\w./-])docs\/[\w./-]+\.md(?:#[\w-]*)?/g
 export function brokenLinks(root: string): string[] {
   const pages = new Map<string, ReadonlySet<string>>()
 
-  function leadsSomewhere(path: string, anchor: string | undefined): boolean {
+  function leadsSomewhere(path: string, anchor: string): boolean {
     if (!existsSync(path)) return false
     if (!anchor || !path.endsWith('.md')) return true
     let anchors = pages.get(path)
@@ -31,19 +28,15 @@ export function brokenLinks(root: string): string[] {
     .sort()
     .flatMap((file) => {
       const text = readFileSync(join(root, file), 'utf8')
-      const links = [...text.matchAll(DOCS_PATH)].map(({ 0: link, index }) => ({ link, index, from: root }))
-      if (file.endsWith('.md')) {
-        for (const { 1: inline, 2: reference, index } of withoutCode(text).matchAll(MARKDOWN_LINK)) {
-          const link = inline ?? reference ?? ''
-          if (!/^[a-z]+:/i.test(link)) links.push({ link, index, from: dirname(join(root, file)) })
-        }
-      }
-      return links
-        .filter(({ link, from }) => {
-          const [path = '', anchor] = link.split('#')
-          return !leadsSomewhere(path === '' ? join(root, file) : join(from, decodeURI(path)), anchor)
-        })
-        .map(({ link, index }) => `${file}:${lineAt(text, index)}: ${link}`)
+      const mentions = [...text.matchAll(DOCS_PATH)].map(({ 1: path = '', 2: hash = '', index: start }) => {
+        return { path, hash, start, target: path }
+      })
+      const links = (file.endsWith('.md') ? linksOf(text) : []).map(({ path, hash, start }) => {
+        return { path, hash, start, target: path === '' ? file : join(dirname(file), path) }
+      })
+      return [...mentions, ...links]
+        .filter(({ target, hash }) => !leadsSomewhere(join(root, target), hash.slice(1)))
+        .map(({ path, hash, start }) => `${file}:${lineAt(text, start)}: ${path}${hash}`)
     })
 }
 

@@ -4,7 +4,7 @@ const INLINE_LINK = /\[([^[\]]*)\]\(([^()\s]+)\)/dg
 /** An inline link to a file of the repository. */
 export interface Link {
   readonly text: string
-  /** Path of the target, relative to the page. */
+  /** Path of the target, relative to the page. Empty for a link within the page. */
   readonly path: string
   /** Heading in the target, including the `#`. Empty if the link has none. */
   readonly hash: string
@@ -18,10 +18,10 @@ export function withoutCode(page: string): string {
   return page.replaceAll(/^\s*```.*?^\s*```|`[^`\n]+`/gms, (code) => code.replaceAll(/[^\n]/g, ' '))
 }
 
-/** Returns the links to other files, in order. Omits URLs, links within the page, and links in code. */
+/** Returns the inline links of a page, in order. Omits URLs and links in code. */
 export function linksOf(page: string): Link[] {
   return [...withoutCode(page).matchAll(INLINE_LINK)].flatMap(({ 0: link, 2: target = '', index, indices }) => {
-    if (/^([a-z]+:|#)/i.test(target)) return []
+    if (/^[a-z]+:/i.test(target)) return []
     const [path = ''] = target.split('#')
     const text = page.slice(...(indices?.[1] ?? []))
     return [{ text, path: decodeURI(path), hash: target.slice(path.length), start: index, end: index + link.length }]

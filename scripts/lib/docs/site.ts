@@ -39,7 +39,7 @@ export function navigation(root: string): NavigationItem[] {
   let items: NavigationItem[] = []
   for (const line of read(HOME).split('\n')) {
     const [, level, text = ''] = /^(###?) (.+)/.exec(line) ?? []
-    const [link] = line.startsWith('- ') ? linksOf(line) : []
+    const [link] = line.startsWith('- ') ? linksOf(line).filter(({ path }) => path !== '') : []
     if (level === '##') sections.push({ text, items: (items = []), collapsed: false })
     else if (level === '###') sections.at(-1)?.items?.push({ text, items: (items = []), collapsed: true })
     else if (link !== undefined) items.push(entry(link.text.replaceAll('`', ''), join(dirname(HOME), link.path)))
@@ -65,6 +65,7 @@ export function siteFiles(root: string, sourceUrl?: string): Map<string, string 
 
   function rewriteLinks(file: string, page: string): string {
     return linksOf(page).reduceRight((result, { text, path, hash, start, end }) => {
+      if (path === '') return result
       const linked = join(dirname(file), path)
       const target = existsSync(join(root, linked, 'README.md')) ? join(linked, 'README.md') : linked
       const isOnSite = /\.(md|png|svg|webp)$/.test(target)
