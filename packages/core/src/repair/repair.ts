@@ -341,6 +341,7 @@ export class Repair implements ClusterRepair {
     const returned = await this.#updateStates(options)
     const down = this.#states.down(performance.now())
     const newlyDown = down.filter((peer) => !this.#down.includes(peer))
+    const recovered = returned.filter((peer) => this.#down.includes(peer))
     this.#down = down
     const lost = newlyDown.filter((peer) => this.#components.schedulingStates.kindOf(peer) === 'lost')
     for (const peer of newlyDown) {
@@ -348,7 +349,7 @@ export class Repair implements ClusterRepair {
       if (!lost.includes(peer)) this.#log.warn(`${subject} is down: ${this.#reallocator.lossConsequence}`)
     }
     if (lost.length > 0) await this.#logRestore(lost, options)
-    for (const peer of returned) this.#log.info(`${peer} is back online, and its replicas are counted again`)
+    for (const peer of recovered) this.#log.info(`${peer} is back online, and its replicas are counted again`)
     const downForShards = this.#rebuildsShards ? this.#states.down(performance.now(), true) : []
     const hasLostShards = downForShards.some((peer) => !this.#downForShards.includes(peer))
     this.#downForShards = downForShards

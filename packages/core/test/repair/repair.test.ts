@@ -34,6 +34,20 @@ describe('Repair', () => {
     await until('all pins have three replicas', () => cluster.isSettled(cids, 3))
   })
 
+  it('logs the return of a peer only if it was down', async () => {
+    cluster = new Simulation()
+    const isLogged = (text: string): boolean => cluster.lines.some((line) => line.startsWith(text))
+    cluster.pin(1, [A, B, C])
+    await cluster.kill(B, C, D, E)
+    await cluster.start([A])
+    await cluster.scanAll()
+    cluster.online.add(B)
+    await until('the missing peer is down', () => isLogged(`${C} is down`))
+    cluster.online.add(C)
+    await until('its return is logged', () => isLogged(`${C} is back online`))
+    expect(isLogged(`${B} is back online`)).toBe(false)
+  })
+
   it('waits for the configured time before it reallocates pins', async () => {
     // Far longer than a busy machine takes to start the peer again.
     const after = 1500
