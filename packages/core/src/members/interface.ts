@@ -37,7 +37,7 @@ export interface LocalPeer extends Pick<Member, 'id' | 'peers' | 'status' | 'lis
 
 /** The peers of a cluster. */
 export interface ClusterMembers {
-  /** Former members that are offline, latest first. Forgotten after 30 days, or once they have been drained. */
+  /** Members that are offline, latest first. Omitted after 30 days, a drain, or removal from a Raft cluster. */
   down(): readonly DownMember[]
   /** @returns the ID of the new member */
   add(peer: PeerId, options?: AbortOptions): Promise<Id>

@@ -23,6 +23,8 @@ export interface KnownMembersComponents {
   schedulingStates: Pick<SchedulingStates, 'hasLeft'>
   /** Absent: all peers are trusted. */
   isTrusted?(peer: PeerId): boolean
+  /** Members of a Raft cluster. Absent with CRDT consensus, which has no explicit membership. */
+  peerset?: (() => readonly PeerId[]) | undefined
   /** Has to be open from start to stop. */
   datastore: Pick<Datastore, 'get' | 'put'>
   /** Unix milliseconds. */
@@ -84,12 +86,13 @@ export class KnownMembers implements Startable {
     if (this.#known.size > 0) await this.#write().catch((err: unknown) => this.#logError(err))
   }
 
-  /** Members that are offline, latest first. */
+  /** Members that are offline, latest first. Omits peers that were removed from the Raft peerset. */
   down(): DownMember[] {
     if (this.#now() < this.#startedAt + this.#settleTime) return []
     const online = new Set(this.#components.metrics.latest('ping').map(({ peer }) => peer))
     const down = [...this.#known.values()].filter((member) => !online.has(member.id) && !this.#isForgotten(member))
-    return down.sort((a, b) => b.lastSeen - a.lastSeen)
+    const peerset = this.#components.peerset?.()
+    return down.filter(({ id }) => peerset?.includes(id) ?? true).sort((a, b) => b.lastSeen - a.lastSeen)
   }
 
   /**

@@ -185,7 +185,7 @@ export function createPeer(init: PeerInit): Peer {
   })
   const peerWatchInterval = init.cluster.peerWatchInterval ?? DEFAULT_PEER_WATCH_INTERVAL
   const known = new KnownMembers(
-    { log: logger.forComponent('cluster'), metrics, schedulingStates, datastore, isTrusted },
+    { log: logger.forComponent('cluster'), metrics, schedulingStates, datastore, isTrusted, peerset },
     { interval: peerWatchInterval, pingTtl: pingTtl(init.cluster.monitorPingInterval) }
   )
   const blockWriter: ProvisionalPins = new ProvisionalPins({

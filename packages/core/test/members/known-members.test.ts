@@ -17,6 +17,7 @@ class Cluster {
   readonly names = new Map<PeerId, string>()
   readonly left = new Set<PeerId>()
   readonly warnings: string[] = []
+  peerset: (() => PeerId[]) | undefined
 
   async start(datastore: Datastore, pingTtl = 0, interval = 1): Promise<KnownMembers> {
     const warn = (line: string): void => void this.warnings.push(line)
@@ -26,6 +27,7 @@ class Cluster {
         metrics: { latest: () => [...this.names].map(([peer, name]) => this.#ping(peer, name)) },
         schedulingStates: { hasLeft: (peer) => this.left.has(peer) },
         isTrusted: (peer) => peer === PEER,
+        peerset: this.peerset,
         datastore,
         now: () => this.time
       },
@@ -110,6 +112,20 @@ describe('KnownMembers', () => {
     expect(members.down()).toEqual([])
     await until('they are deleted from the datastore', isStored(datastore, '[]'))
     await members.stop()
+  })
+
+  it('does not list a peer that was removed from the Raft peerset', async () => {
+    const [cluster, datastore] = [new Cluster(), await store()]
+    const peerset = [PEER, OTHER_PEER]
+    cluster.peerset = () => peerset
+    cluster.names.set(PEER, 'node1').set(OTHER_PEER, 'node2')
+    const members = await cluster.start(datastore)
+    await until('both are stored', isStored(datastore, 'node2'))
+    await members.stop()
+    cluster.names.delete(OTHER_PEER)
+    expect(members.down()).toMatchObject([{ id: OTHER_PEER }])
+    peerset.pop()
+    expect(members.down()).toEqual([])
   })
 
   it('lists no members until all online ones can have sent a ping', async () => {
