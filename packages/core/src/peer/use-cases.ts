@@ -29,6 +29,8 @@ import { Readiness } from './readiness.ts'
 import { RemovalWatch } from '../members/removal-watch.ts'
 import { repairComponents } from './repair-components.ts'
 import { Replacements } from '../pinning/replacements.ts'
+import { keepHolders } from '../allocator/keep-holders.ts'
+import { pinKey } from '../codec/index.ts'
 import { skipFullPeers } from '../allocator/skip-full-peers.ts'
 import { erasureComponents, shardsComponents } from './shards-components.ts'
 import { Statuses } from '../status/statuses.ts'
@@ -97,7 +99,13 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     // The replica of a follower is never the last trusted one.
     ...(followerMode && { isTrustedToStore: () => true })
   })
-  const allocator = skipFullPeers(components.allocator, () => holdings.fullPeers(), nameOf)
+  const allocator = keepHolders(
+    skipFullPeers(components.allocator, () => holdings.fullPeers(), nameOf),
+    (pin) => {
+      const { held, presumed } = holdings.latest().replicasOf(pin, pinKey(pin.cid))
+      return [...held, ...presumed]
+    }
+  )
   const common = { ...components, log, member, holdings, confirmations, allocator, isTrustedToStore, onCutOff }
   const { releaseAfter = DEFAULT_RELEASE_AFTER, rebuildShards = true } = init.repair ?? {}
   const trust = new TrustWatch({ ...common, label: (peer) => labelOf(metrics, peer) }, { interval, followerMode })

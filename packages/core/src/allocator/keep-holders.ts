@@ -1,0 +1,25 @@
+import type { PeerId, Pin } from '@ipfs-cluster/api'
+import type { AllocationRequest, Allocator } from './interface.ts'
+
+/**
+ * Makes an allocator keep the peers that store the content when the maximum replication factor of a pin is lowered.
+ * The allocator keeps the first allocations, so those peers are moved to the front.
+ *
+ * @param holdersOf - returns the peers that store the content of a pin, according to their last reports
+ */
+export function keepHolders(allocator: Allocator, holdersOf: (pin: Pin) => readonly PeerId[]): Allocator {
+  const holdersFirst = (request: AllocationRequest): AllocationRequest => {
+    const { pin, existing } = request
+    if (existing === undefined || pin.replicationFactorMax >= existing.replicationFactorMax) return request
+    const stored = existing.allocations ?? []
+    if (stored.length <= pin.replicationFactorMax) return request
+    const holders = new Set(holdersOf(existing))
+    const allocations = stored.toSorted((a, b) => Number(holders.has(b)) - Number(holders.has(a)))
+    return { ...request, existing: { ...existing, allocations } }
+  }
+  const explain = allocator.explain?.bind(allocator)
+  return {
+    allocate: (request, options) => allocator.allocate(holdersFirst(request), options),
+    ...(explain && { explain: (request, options) => explain(holdersFirst(request), options) })
+  }
+}
