@@ -141,6 +141,8 @@ describe('erasure coding on four peers', () => {
     await nodesAgree()
 
     await convert('none')
+    // The obsolete shards are removed in the background, after `repair.release_after`.
+    for (const peer of cluster.peers) await until(async () => (await pinsetOf(peer)).size === 1)
     const copied = [...(await pinsetOf(cluster.at(1))).values()]
     expect(copied).toMatchObject([{ cid: root, type: 'pin', name: 'n', metadata: { k: 'v' } }])
     await nodesAgree()
