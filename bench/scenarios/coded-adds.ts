@@ -12,8 +12,9 @@ interface Cost {
   seconds: number
   /** CPU time of all peers and IPFS nodes. */
   cpu: number
-  /** Peak memory in MiB, of the peer that the file was sent to and of its IPFS node. */
+  /** Peak memory in MiB of the peer that the file was sent to. */
   peer: number
+  /** Highest peak memory in MiB among the IPFS nodes. With two replicas, four of the six nodes are idle. */
   node: number
 }
 
@@ -38,7 +39,7 @@ function figuresOf(how: string, { seconds, cpu, peer, node }: Cost, size: number
     { name: `${how}: speed`, value: size / MIB / seconds, unit: 'MiB/s' },
     { name: `${how}: CPU of all processes`, value: (cpu * 1000) / (size / MIB), unit: 'ms/MiB' },
     { name: `${how}: peak memory of the peer`, value: peer, unit: 'MiB' },
-    { name: `${how}: peak memory of its IPFS node`, value: node, unit: 'MiB' }
+    { name: `${how}: peak memory of any IPFS node`, value: node, unit: 'MiB' }
   ]
 }
 
@@ -52,13 +53,14 @@ async function measure(
   for (let i = 0; i < PEERS; i++) await cluster.make(bins, { ipfsPort: undefined })
   await cluster.joinAll(cluster.peers)
   const first = cluster.at(0)
-  const processes = cluster.peers.flatMap(({ daemon }) => [daemon.pid, ...childrenOf(daemon.pid)])
+  const nodes = cluster.peers.flatMap(({ daemon }) => childrenOf(daemon.pid))
+  const processes = [...cluster.peers.map(({ daemon }) => daemon.pid), ...nodes]
   const cpu = (): number => processes.reduce((sum, pid) => sum + cpuSeconds(pid), 0)
   await add(first, largeFile(2 * MIB, 1_000_000), query)
   const before = cpu()
   const seconds = await add(first, largeFile(size, 0), query)
-  const [node] = childrenOf(first.daemon.pid)
-  const cost = { seconds, cpu: cpu() - before, peer: peakMemory(first.daemon.pid), node: peakMemory(node) }
+  const node = Math.max(...nodes.map((pid) => peakMemory(pid)))
+  const cost = { seconds, cpu: cpu() - before, peer: peakMemory(first.daemon.pid), node }
   // A peer that is killed leaves no profile.
   await Promise.all(cluster.peers.map((peer) => peer.stop()))
   return cost
