@@ -4,6 +4,7 @@ choose:
   network: [model, libp2p]
   consensus: [crdt, crdt, raft]
   peers: [3, 3, 4, 5]
+  uploadCleanup: [skip, skip, skip, skip, await]
 duration: 90s
 pins: 4
 pinWindow: 2s

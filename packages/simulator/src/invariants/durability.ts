@@ -40,6 +40,8 @@ export class Durability {
   readonly contents = new Map<number, Content>()
   /** Milliseconds from each loss of redundancy until it was restored. */
   readonly repairTimes: number[] = []
+  /** The CIDs that have ever been in the pinset of a peer. */
+  readonly everPinned = new Set<string>()
   readonly #world: World
   readonly #changes: ChangeLog
   readonly #byBlock = new Map<string, Content>()
@@ -63,6 +65,7 @@ export class Durability {
     world.events.on('node:erasing', ({ node }) => (affected = this.#countLoss(node.repository)))
     world.events.on('node:erased', (machine) => affected.forEach((each) => this.#checkLoss(each, machine)))
     world.events.on('pinset', ({ cid, pin }) => {
+      this.everPinned.add(cid)
       if (pin?.type === 'clusterdag-pin' && pin.reference !== null) this.#clusterDags.set(cid, blockKey(pin.reference))
     })
   }

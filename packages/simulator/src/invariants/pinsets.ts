@@ -55,12 +55,13 @@ export async function checkConvergence(
 /** Checks that the IPFS nodes have each pin that can still be fetched or rebuilt, and nothing else. */
 export function checkReplication(
   world: World,
-  { index, repositories }: Durability,
+  { index, repositories, everPinned }: Durability,
   pinset: Pinset
 ): string | undefined {
   const { members, externalBlocks, config } = world
+  const awaitsCleanup = world.scenario.uploadCleanup === 'await'
   for (const { name, node } of members) {
-    const stray = node.repository.pins.keys().find((cid) => !pinset.has(cid))
+    const stray = node.repository.pins.keys().find((cid) => !pinset.has(cid) && (awaitsCleanup || everPinned.has(cid)))
     if (stray !== undefined) return `${stray} is not in the pinset, but the IPFS node of ${name} still pins it`
   }
   for (const [cid, pin] of pinset) {

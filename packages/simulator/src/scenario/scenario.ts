@@ -50,6 +50,10 @@ export const SCENARIO = z.strictObject({
   recovery: duration()
     .prefault('20m')
     .describe('Time within which the cluster must recover after the faults end, in addition to the grace period.'),
+  uploadCleanup: z
+    .enum(['await', 'skip'])
+    .default('await')
+    .describe('Whether recovery includes the cleanup of failed uploads, which takes 10 minutes.'),
   log: z.enum(['warn', 'info', 'debug']).default('warn').describe('Lowest level of peer logs in the timeline.')
 })
 
