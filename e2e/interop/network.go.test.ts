@@ -2,6 +2,9 @@ import { startAll, stopAll } from '@ipfs-cluster/runtime'
 import { afterAll, afterEach, beforeAll, expect, it } from '@jest/globals'
 import { needs } from '../../scripts/jest/needs.ts'
 import { monitor } from '../../packages/core/src/monitor/index.ts'
+import { encodeMetric, METRICS_TOPIC } from '../../packages/core/src/monitor/metric-message.ts'
+import { metricOf } from '../../packages/core/test/monitor/metrics.ts'
+import { RawPeer } from '../../packages/core/test/network/raw-peer.ts'
 import { startGoPeer } from './go-peer.ts'
 import type { GoPeer } from './go-peer.ts'
 import { memoryLogger } from '../../packages/runtime/test/helpers/memory-logger.ts'
@@ -10,6 +13,11 @@ import { SECRET, TestNetworks } from '../../packages/core/test/network/networks.
 
 const networks = new TestNetworks()
 let peer: GoPeer
+
+async function showsPing(id: string): Promise<boolean> {
+  const response = await fetch(`${peer.rest}/monitor/metrics/ping`)
+  return (await response.text()).includes(id)
+}
 
 needs('go-release').describe('a peer of the Go release', () => {
   beforeAll(async () => {
@@ -38,12 +46,25 @@ needs('go-release').describe('a peer of the Go release', () => {
     await startAll([metrics])
     try {
       await net.connect(peer.address)
-      await until('it shows our ping', async () => {
-        const answer = await fetch(`${peer.rest}/monitor/metrics/ping`)
-        return (await answer.text()).includes(net.peerId)
-      })
+      await until('it shows our ping', () => showsPing(net.peerId))
     } finally {
       await stopAll([metrics])
+    }
+  })
+
+  it('requests a metric that we only announce', async () => {
+    const { net, address } = await networks.start({ pubsub: {} })
+    net.pubsub.topic(METRICS_TOPIC, { forwardDelay: 1000 }).subscribe(() => {})
+    const id = await net.connect(peer.address)
+    await until('it is in the mesh', () => net.libp2p.services.pubsub.getMeshPeers(METRICS_TOPIC).includes(id))
+    // The publisher has no address, so the Go peer cannot connect to it.
+    const publisher = await RawPeer.connect(address)
+    try {
+      const expire = BigInt(Date.now() + 600_000) * 1_000_000n
+      await publisher.publish(METRICS_TOPIC, encodeMetric(metricOf({ peer: publisher.id, expire })))
+      await until('it shows the ping', () => showsPing(publisher.id))
+    } finally {
+      await publisher.stop()
     }
   })
 

@@ -40,10 +40,10 @@ export const MAX_ALERT_LINES = 500
 export const PUBLISH_DELAY = 20
 
 /**
- * Part of the ping interval for which metrics of other peers may wait until they are forwarded: a second by default. A
- * metric is valid for two intervals, and needs few hops.
+ * Share of the shortest TTL for which metrics of other peers may wait until they are forwarded: a second by default. A
+ * metric must arrive within half of its TTL, and needs few hops.
  */
-export const FORWARD_DELAY = 1 / 15
+export const FORWARD_DELAY = 1 / 30
 
 /**
  * Milliseconds per member over which the peers of a cluster spread their measurements. Those of a small cluster measure

@@ -15,7 +15,6 @@ import type { PubsubMessage, Topic } from '../network/index.ts'
 import { ClockCheck } from './clock-check.ts'
 import {
   DEFAULT_CHECK_INTERVAL,
-  DEFAULT_PING_INTERVAL,
   FORWARD_DELAY,
   MAX_ALERT_LINES,
   MAX_ALERTS,
@@ -72,7 +71,8 @@ export class MetricsMonitor implements Monitor {
     this.#warnOnce = peerWarnings(this.#log)
     this.#warnOfAlert = peerWarnings(this.#log)
     this.#clocks = new ClockCheck(this.#pingTtl, (peer) => this.#isTrusted(peer))
-    this.#topic = components.pubsub?.topic(METRICS_TOPIC, { forwardDelay: FORWARD_DELAY * this.#pingInterval })
+    const shortestTtl = Math.min(this.#pingTtl, ...components.informers.map(({ ttl }) => ttl))
+    this.#topic = components.pubsub?.topic(METRICS_TOPIC, { forwardDelay: FORWARD_DELAY * shortestTtl })
     const ping = { name: PING, ttl: this.#pingTtl, read: (options?: AbortOptions) => this.#ping(options) }
     const publisher = {
       log: this.#log,
@@ -145,11 +145,7 @@ export class MetricsMonitor implements Monitor {
   }
 
   get #pingTtl(): number {
-    return pingTtl(this.#pingInterval)
-  }
-
-  get #pingInterval(): number {
-    return this.#init.pingInterval ?? DEFAULT_PING_INTERVAL
+    return pingTtl(this.#init.pingInterval)
   }
 
   async #ping(options: AbortOptions = {}): Promise<Reading[]> {

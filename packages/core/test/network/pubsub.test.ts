@@ -115,14 +115,6 @@ describe('messages', () => {
     expect(heard[0]).toEqual([])
   })
 
-  it('of a topic with a delay are delivered at once, and forwarded later', async () => {
-    const [a, b, c] = (await line(3)) as [TestNetwork, TestNetwork, TestNetwork]
-    b.net.pubsub.topic(TOPIC, { forwardDelay: 50 })
-    const heard = [a, b, c].map((each) => listen(each))
-    await publishUntil(a, 'hello', () => (heard[2]?.length ?? 0) > 0)
-    expect(heard[1]?.length).toBeGreaterThanOrEqual(heard[2]?.length ?? 0)
-  })
-
   it('have the same message ID as on Go peers', async () => {
     const [a, b] = (await line(2)) as [TestNetwork, TestNetwork]
     const ids: [string, string][] = []

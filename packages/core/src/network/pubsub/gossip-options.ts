@@ -1,18 +1,28 @@
-import type { GossipSub, GossipsubOpts, TopicValidatorResult } from '@libp2p/gossipsub'
+import type { GossipSub, GossipsubOpts, PublishResult, TopicValidatorResult } from '@libp2p/gossipsub'
+import type { PublishOpts } from '@libp2p/gossipsub/types'
 import { DEFAULT_PUBSUB } from '../defaults.ts'
 import type { NetworkInit } from '../interface.ts'
 import { messageId } from '../message-id.ts'
 
-/** Gossipsub with public methods that its types lack (docs/upstream/gossipsub-types.md). */
+/** Gossipsub with public members that its types lack (docs/upstream/gossipsub-types.md). */
 export interface ValidatingGossipSub extends GossipSub {
   reportMessageValidationResult(msgId: string, propagationSource: string, acceptance: TopicValidatorResult): void
+  publish(topic: string, data?: Uint8Array, options?: PublishOpts): Promise<PublishResult>
   getMeshPeers(topic: string): string[]
+  readonly opts: Required<GossipsubOpts>
+  /** Peers by topic. */
+  readonly mesh: Map<string, Set<string>>
+  /** By peer. `push()` sends an encoded `RPC`, and throws if the stream is not writable. */
+  readonly streamsOutbound: ReadonlyMap<string, { push(rpc: Uint8Array): void }>
   /** Peers that get each message, whether they are in the mesh or not. */
   readonly direct: Set<string>
 }
 
 /** Maximum size of an encoded message: Go peers reset the stream of a peer that exceeds it. */
 export const MAX_MESSAGE_BYTES = 1024 * 1024
+
+/** Bytes for sender, topic and signature of a message. */
+export const MESSAGE_OVERHEAD = 1024
 
 /** Unsent bytes at which a peer that does not read is dropped. */
 const MAX_UNSENT = 8 * 1024 * 1024
@@ -99,4 +109,9 @@ export function gossipOptions(
 
 function textOfId(id: Uint8Array): string {
   return Buffer.from(id.buffer, id.byteOffset, id.byteLength).toString('latin1')
+}
+
+/** Returns the binary form of a message ID from a gossipsub event. */
+export function idOfText(text: string): Uint8Array {
+  return Buffer.from(text, 'latin1')
 }

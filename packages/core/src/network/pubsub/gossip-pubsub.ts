@@ -5,14 +5,10 @@ import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import { TopicValidatorResult } from '@libp2p/gossipsub'
 import type { GossipSubEvents, Message } from '@libp2p/gossipsub'
 import { RateLimiter } from '../limits/rate-limiter.ts'
-import { DelayedForwarder } from './delayed-forwarder.ts'
-import type { ForwardableMessage } from './delayed-forwarder.ts'
-import { MAX_MESSAGE_BYTES } from './gossip-options.ts'
+import { MAX_MESSAGE_BYTES, MESSAGE_OVERHEAD } from './gossip-options.ts'
 import type { ValidatingGossipSub } from './gossip-options.ts'
 import type { Pubsub, PubsubMessage, Topic, TopicOptions } from './interface.ts'
-
-/** Bytes for sender, topic and signature of a message. */
-const MESSAGE_OVERHEAD = 1024
+import { forward, LazyForwarder } from './lazy-forwarder.ts'
 
 /**
  * Limit for new messages of one neighbour, in bytes: some hundred times the traffic of a large cluster. Accepted
@@ -49,7 +45,8 @@ export class GossipPubsub implements Pubsub {
   readonly #subscriptions = new Map<string, Set<Subscription>>()
   readonly #subscribers = new EventBus<Record<string, PeerId>>((err) => this.#log.error(messageOf(err)))
   /** By topic, for those whose messages are not forwarded at once. */
-  readonly #forwarders = new Map<string, DelayedForwarder>()
+  readonly #forwardDelays = new Map<string, number>()
+  readonly #forwarders = new Map<string, LazyForwarder>()
   #gossip: ValidatingGossipSub | undefined
   #isEnding = false
 
@@ -67,9 +64,7 @@ export class GossipPubsub implements Pubsub {
   }
 
   topic(name: string, { forwardDelay = 0 }: TopicOptions = {}): Topic {
-    if (forwardDelay > 0) {
-      this.#forwarders.set(name, new DelayedForwarder((message) => this.#forward(message), forwardDelay))
-    }
+    if (forwardDelay > 0) this.#forwardDelays.set(name, forwardDelay)
     return {
       name,
       publish: (data, options) => this.#publish(name, data, options),
@@ -86,7 +81,7 @@ export class GossipPubsub implements Pubsub {
     gossip.addEventListener('gossipsub:message', ({ detail }) => {
       this.#deliver(detail.msg)
       const forwarder = this.#forwarders.get(detail.msg.topic)
-      if (forwarder === undefined) this.#forward(detail)
+      if (forwarder === undefined) forward(gossip, detail)
       else forwarder.add(detail)
     })
     gossip.addEventListener('subscription-change', (event) => this.#onSubscriptionChange(event))
@@ -130,6 +125,10 @@ export class GossipPubsub implements Pubsub {
       throw new ClusterError('ERR_BAD_REQUEST', `a message of ${data.length} bytes is too large for other peers`)
     }
     const gossip = this.#gossip
+    if (this.#forwardDelays.has(name)) {
+      await gossip.publish(name, data, { floodPublish: true })
+      return
+    }
     const outside = this.#trustedOutsideMesh(gossip, name)
     // Only for this message: gossipsub refuses direct peers a place in the mesh, on which Go peers rely.
     for (const peer of outside) gossip.direct.add(peer)
@@ -162,9 +161,14 @@ export class GossipPubsub implements Pubsub {
     }
   }
 
-  #join(name: string): void {
-    this.#gossip?.topicValidators.set(name, (neighbour, message) => this.#validate(neighbour.toString(), message))
-    this.#gossip?.subscribe(name)
+  #join(topic: string): void {
+    const [gossip, forwardDelay] = [this.#gossip, this.#forwardDelays.get(topic)]
+    if (gossip === undefined) return
+    if (forwardDelay !== undefined) {
+      this.#forwarders.set(topic, new LazyForwarder(gossip, { topic, forwardDelay, isTrusted: this.#isTrusted }))
+    }
+    gossip.topicValidators.set(topic, (neighbour, message) => this.#validate(neighbour.toString(), message))
+    gossip.subscribe(topic)
   }
 
   /**
@@ -198,11 +202,6 @@ export class GossipPubsub implements Pubsub {
       : perPeer.tryConsume(from, cost) && totalUnusual.tryConsume('', cost)
     if (isAllowed) this.#charged.add(buffer)
     return isAllowed
-  }
-
-  /** Sends a message to the neighbours in the mesh that have not sent it to this peer. */
-  #forward({ msgId, propagationSource }: ForwardableMessage): void {
-    this.#gossip?.reportMessageValidationResult(msgId, propagationSource.toString(), TopicValidatorResult.Accept)
   }
 
   #deliver(message: Message): void {

@@ -38,8 +38,9 @@ export interface Topic {
 /** Options of a topic. */
 export interface TopicOptions {
   /**
-   * Maximum delay in milliseconds before a message of another peer is forwarded. Saves most of the duplicates that
-   * neighbours send each other, so it is worth it for messages that are frequent and not urgent.
+   * Maximum delay in milliseconds before a message of another peer is forwarded. The first peer that passes a message
+   * on may take three times as long. With a delay, a publisher sends directly to all connected subscribers, and they
+   * exchange few duplicates. Set it for messages that are frequent and not urgent, before you subscribe.
    *
    * @default 0
    */
