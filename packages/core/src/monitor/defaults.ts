@@ -17,7 +17,7 @@ export const TTL_TOLERANCE = 10 * 60_000
 /** The same for a trusted peer, whose pins would be reallocated if it seemed to be down between two metrics. */
 export const MAX_TRUSTED_TTL = 24 * 60 * 60_000
 
-/** Number of alerts after which the list is cleared, as in the Go release. Those about untrusted peers go first. */
+/** Number of alerts after which the oldest are dropped. Those about untrusted peers go first. */
 export const MAX_ALERTS = 1000
 
 /** Milliseconds from a new peer to the republication of our metrics, which serves all peers that join meanwhile. */

@@ -54,7 +54,7 @@ export class MetricsMonitor implements Monitor {
   /** Place of this peer among the others when they measure, from 0 to 1. */
   readonly #place = Math.random()
   /** Oldest first. */
-  #alerts: Alert[] = []
+  readonly #alerts: Alert[] = []
   #unsubscribe: (() => void)[] = []
   /** Own metrics that have not been sent. */
   #unsent: Metric[] = []
@@ -275,11 +275,10 @@ export class MetricsMonitor implements Monitor {
 
   #addAlert(metric: Metric): void {
     const alert = { ...metric, triggeredAt: Time.fromDate(new Date()) }
-    if (this.#alerts.length > MAX_ALERTS) {
-      const trusted = this.#alerts.filter(({ peer }) => this.#isTrusted(peer))
-      this.#alerts = trusted.length > MAX_ALERTS ? [] : trusted
+    if (this.#alerts.push(alert) > MAX_ALERTS) {
+      const untrusted = this.#alerts.findIndex(({ peer }) => !this.#isTrusted(peer))
+      this.#alerts.splice(Math.max(0, untrusted), 1)
     }
-    this.#alerts.push(alert)
     this.#events.emit('alert', alert)
   }
 }

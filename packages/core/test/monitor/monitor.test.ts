@@ -297,10 +297,11 @@ describe('alerts', () => {
     expect(metrics.alerts()).toEqual([])
   })
 
-  it('are limited in number', async () => {
+  it('are limited to the newest', async () => {
     const { metrics } = await start()
     for (let i = 0; i < 1500; i++) metrics.raiseAlert(OTHER, `n${i}`, '')
-    expect(metrics.alerts()).toHaveLength(1500 - 1001)
+    expect(metrics.alerts()).toHaveLength(1000)
+    expect(metrics.alerts().at(-1)?.name).toBe('n500')
     expect(metrics.alerts()[0]?.name).toBe('n1499')
   })
 })
@@ -329,5 +330,5 @@ it('keeps the alerts about trusted peers when untrusted ones cause many', async 
   metrics.raiseAlert(OTHER, 'ping', '')
   for (let n = 0; n < 3000; n++) metrics.raiseAlert(`follower ${n}`, 'ping', '')
   expect(metrics.alerts().at(-1)?.peer).toBe(OTHER)
-  expect(metrics.alerts().length).toBeLessThanOrEqual(1001)
+  expect(metrics.alerts().length).toBeLessThanOrEqual(1000)
 })
