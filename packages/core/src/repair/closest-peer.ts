@@ -1,7 +1,10 @@
-import { peerIdToBytes } from '@ipfs-cluster/api'
+import { BoundedCache, peerIdToBytes } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import { blake2b } from '@noble/hashes/blake2.js'
 import type { CID } from 'multiformats/cid'
+
+/** Repair needs the hashes of all members every few seconds. */
+const peerHashes = new BoundedCache<PeerId, Uint8Array>(4096)
 
 /**
  * Selects the one peer that runs a task for a CID, without communication: the peer whose hash is closest to that of the
@@ -20,11 +23,17 @@ export function closestPeer(self: PeerId, others: readonly PeerId[], leader?: Pe
 export function closestOf(peers: readonly PeerId[], leader?: PeerId): (cid: CID) => PeerId | undefined {
   if (leader !== undefined && peers.includes(leader)) return () => leader
   if (peers.length < 2) return () => peers[0]
-  const hashed = peers.map((peer) => ({ peer, hash: hash(peerIdToBytes(peer)) }))
+  const hashed = peers.map((peer) => ({ peer, hash: hashOfPeer(peer) }))
   return (cid) => {
     const target = hash(cid.bytes)
     return hashed.reduce((best, each) => (isCloser(best.hash, each.hash, target) ? best : each)).peer
   }
+}
+
+function hashOfPeer(peer: PeerId): Uint8Array {
+  const digest = peerHashes.get(peer) ?? hash(peerIdToBytes(peer))
+  peerHashes.set(peer, digest)
+  return digest
 }
 
 function hash(bytes: Uint8Array): Uint8Array {

@@ -84,7 +84,7 @@ export class Repair implements ClusterRepair {
   /** Pins that each drained peer lacked when its drain began. */
   readonly #lackedAtDrain = new Map<PeerId, ReadonlySet<string>>()
   /** Metrics and their peers at the last check, to detect peers that can be allocated pins now. */
-  #metrics = new Set<string>()
+  #metrics = new Map<string, ReadonlySet<PeerId>>()
   /** Peers that have come back online, and are still online. */
   #returned = new Set<PeerId>()
   #unsubscribe: (() => void) | undefined
@@ -384,9 +384,9 @@ export class Repair implements ClusterRepair {
   #peersWithNewMetrics(): PeerId[] {
     const components = this.#components
     const before = this.#metrics
-    const metrics = components.names().flatMap((name) => components.latest(name))
-    this.#metrics = new Set(metrics.map(({ name, peer }) => `${name} ${peer}`))
-    return metrics.filter(({ name, peer }) => !before.has(`${name} ${peer}`)).map(({ peer }) => peer)
+    const peersWith = (name: string): Set<PeerId> => new Set(components.latest(name).map(({ peer }) => peer))
+    this.#metrics = new Map(components.names().map((name) => [name, peersWith(name)]))
+    return [...this.#metrics].flatMap(([name, peers]) => [...peers.difference(before.get(name) ?? new Set())])
   }
 
   async #relocateShards(options: AbortOptions): Promise<void> {

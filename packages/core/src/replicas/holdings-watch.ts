@@ -216,11 +216,12 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
       this.#lastMissing.set(peer, watched.state.missing)
       if (this.#stored.delete(peer)) this.#write((store) => store.delete(LAST_MISSING_PREFIX + peer))
     } else if (report !== undefined) watched.downSince ??= performance.now()
+    this.#snapshot = undefined
+    if (this.#recent.length === 0) return
     const oldest = Math.min(...this.#watched.values().map(({ changes }) => changes))
     // A peer without a report may have a request in flight.
     const needed = Math.min(oldest, report?.stamp.changes ?? this.#changes)
     this.#recent = this.#recent.filter(({ number }) => number > needed)
-    this.#snapshot = undefined
   }
 
   #onOffline(peer: PeerId): void {
