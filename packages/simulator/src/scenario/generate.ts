@@ -154,7 +154,7 @@ function faultSteps(scenario: Scenario, requests: readonly Request[], random: Ra
     const request = requests.length > 0 && random.chance(0.6) ? random.pick(requests) : undefined
     const at = request === undefined ? random.below(duration) : Math.min(duration, request.at + milliseconds(1, 1000))
     const peer = request !== undefined && random.chance(0.6) ? request.peer : random.below(peers)
-    const fault = { at, peer, for: random.chance(0.5) ? milliseconds(100, 30_000) : milliseconds(30_000, 150_000) }
+    const fault = { at, peer, for: random.chance(0.5) ? milliseconds(100, 30_000) : milliseconds(30_000, Math.max(150_000, duration)) }
     const kind = random.pick(kinds)
     if ((kind === 'destroy' || kind === 'disk-loss') && allowedLosses-- <= 0) return { do: 'power-loss', ...fault }
     switch (kind) {
@@ -171,7 +171,7 @@ function faultSteps(scenario: Scenario, requests: readonly Request[], random: Ra
       case 'ipfs-slow':
         return { do: kind, ...fault, by: milliseconds(100, 30_000) }
       case 'clock-skew':
-        return { do: kind, ...fault, by: random.pick([-1, 1]) * milliseconds(1000, 300_000) }
+        return { do: kind, ...fault, by: random.pick([-1, 1]) * milliseconds(1000, 48 * HOUR) }
       case 'ipfs-empty':
       case 'ipfs-gc':
       case 'destroy':
