@@ -102,8 +102,16 @@ export class KnownMembers implements Startable {
   isForgotten(peer: PeerId, since: Time): boolean {
     if (this.#now() < this.#startedAt + this.#settleTime) return false
     const member = this.#known.get(peer) ?? { id: peer, peername: '', lastSeen: since.toMilliseconds() }
-    const isOnline = this.#components.metrics.latest('ping').some((metric) => metric.peer === peer)
-    return !isOnline && this.#isForgotten(member)
+    return !this.#isOnline(peer) && this.#isForgotten(member)
+  }
+
+  /** True if a peer is offline, and may still return: it is not {@link isForgotten}. */
+  isDown(peer: PeerId, since: Time): boolean {
+    return !this.#isOnline(peer) && !this.isForgotten(peer, since)
+  }
+
+  #isOnline(peer: PeerId): boolean {
+    return this.#components.metrics.latest('ping').some((metric) => metric.peer === peer)
   }
 
   async #update(): Promise<void> {

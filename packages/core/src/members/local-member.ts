@@ -27,7 +27,7 @@ import type { DamagedShard, LocalShards, ShardReading } from '../shards/index.ts
 import { MEMBER_TIMEOUT, NODE_TIMEOUT, RPC_PROTOCOL } from './defaults.ts'
 import type { DiskUsage } from './disk-usage.ts'
 import type { LocalPeer } from './interface.ts'
-import type { ClusterNetwork, Member } from './member.ts'
+import type { ClusterNetwork, Member, PutBlocksOptions } from './member.ts'
 import type { PeerReport } from './peer-report.ts'
 import type { TrustWatch } from './trust-watch.ts'
 
@@ -37,7 +37,7 @@ export interface LocalMemberComponents {
   consensus: Consensus
   ipfs: IpfsConnector
   /** Stores blocks in the IPFS node. */
-  blockWriter: Pick<IpfsConnector, 'putBlocks'>
+  blockWriter: Pick<Member, 'putBlocks'>
   tracker: PinTracker
   hasUnconnectedMembers?: (() => boolean) | undefined
   capacity?: Pick<Capacity, 'fullReason'> | undefined
@@ -217,7 +217,7 @@ export class LocalMember implements Member, LocalPeer {
     return this.#components.ipfs.getBlock(cid, { ...options, isLocal: true })
   }
 
-  putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options?: AbortOptions): Promise<void> {
+  putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options?: PutBlocksOptions): Promise<void> {
     return this.#components.blockWriter.putBlocks(blocks, options)
   }
 

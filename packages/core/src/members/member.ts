@@ -56,7 +56,16 @@ export interface Member extends ShardHolder, Pick<HoldingsSource, 'holdings'> {
    */
   getBlock(cid: CID, options?: AbortOptions): Promise<Uint8Array>
   /** Stores blocks in the IPFS node of the member. */
-  putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options?: AbortOptions): Promise<void>
+  putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options?: PutBlocksOptions): Promise<void>
+}
+
+export interface PutBlocksOptions extends AbortOptions {
+  /**
+   * The peer that sends the blocks, and will pin them. A remote member takes it from the connection.
+   *
+   * @default this peer
+   */
+  uploader?: PeerId
 }
 
 /** Access to the other peers. */

@@ -195,6 +195,8 @@ export function createPeer(init: PeerInit): Peer {
     ipfs,
     datastore,
     events,
+    consensus,
+    isDown: (peer, since) => known.isDown(peer, since),
     release: (pin) => tracker.track(pin, true)
   })
   const useCases: UseCases = createUseCases(

@@ -113,9 +113,9 @@ function trackerService(local: Member): ServedService {
 function ipfsService(local: Member): ServedService {
   async function* blockStream(
     messages: AsyncIterable<msgpack.BlockMessage>,
-    { signal }: RpcContext
+    { caller, signal }: RpcContext
   ): AsyncGenerator<Record<never, never>, void, undefined> {
-    await local.putBlocks(blocksOf(messages), { signal })
+    await local.putBlocks(blocksOf(messages), { signal, uploader: caller })
     // There is no reply per block: the end of the stream confirms that all of them are stored.
     yield* []
   }

@@ -1,4 +1,4 @@
-import { cidToText, parseCid } from '@ipfs-cluster/api'
+import { cidToText, parseCid, Time } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import { OWN_PREFIX } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
@@ -6,8 +6,10 @@ import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { AbortOptions, EventSource, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { withPin } from '@ipfs-cluster/dag'
+import type { Consensus } from '../consensus/interface.ts'
 import type { Block, IpfsConnector } from '../ipfs/interface.ts'
 import { isPinnedAs } from '../ipfs/pin-status.ts'
+import type { PutBlocksOptions } from '../members/member.ts'
 import { operationFor } from '../pintracker/index.ts'
 import type { PinState } from '../state/interface.ts'
 import type { ClusterEvents } from '../events/index.ts'
@@ -25,6 +27,9 @@ export interface ProvisionalPinsComponents {
   ipfs: Pick<IpfsConnector, 'putBlocks' | 'pinStatus' | 'unpin'>
   datastore: Pick<Datastore, 'entries' | 'put' | 'delete'>
   events: EventSource<ClusterEvents>
+  consensus: Pick<Consensus, 'progress' | 'quorum' | 'leader'>
+  /** True if a peer that was last known to be up at that time is offline, and may still return. */
+  isDown(peer: PeerId, since: Time): boolean
   /** Hands a pin of the cluster that is allocated to other peers to the pin tracker, which releases it safely. */
   release(pin: Pin): void
 }
@@ -44,17 +49,29 @@ export interface ProvisionalPinsInit {
   interval?: number
 }
 
+interface ProvisionalPin {
+  /** The peers whose adds may have pinned the content. */
+  readonly uploaders: ReadonlySet<PeerId>
+  readonly since: Time
+  /** On the clock `performance.now()`. */
+  expiresAt: number
+}
+
 /**
  * Stores added blocks in the IPFS node of this peer, and pins their roots there at once, so that garbage collection
  * does not remove them before the cluster pins them. If it never does, because the add failed elsewhere, the
  * provisional pin is removed after a timeout. Provisional pins are recorded on disk,
  * so that they are also removed after a restart.
+ *
+ * The timeout pauses while the pin could not have arrived, for example in a partition. The add may have succeeded, and
+ * this peer may have the only replica.
  */
 export class ProvisionalPins implements Startable {
   readonly #components: ProvisionalPinsComponents
   readonly #timeout: number
-  /** Time of each provisional pin by CID, as of `performance.now()`. */
-  readonly #pinnedAt = new Map<string, number>()
+  readonly #interval: number
+  /** By the text of the CID. */
+  readonly #pins = new Map<string, ProvisionalPin>()
   readonly #check: RepeatingTask
   #unsubscribe: (() => void) | undefined
 
@@ -62,6 +79,7 @@ export class ProvisionalPins implements Startable {
     const { timeout = PROVISIONAL_PIN_TIMEOUT, interval = PROVISIONAL_PIN_CHECK_INTERVAL } = init
     this.#components = components
     this.#timeout = timeout
+    this.#interval = interval
     this.#check = new RepeatingTask({
       interval,
       delay: interval,
@@ -72,7 +90,8 @@ export class ProvisionalPins implements Startable {
 
   async afterStart(): Promise<void> {
     for await (const entries of this.#components.datastore.entries({ prefix: KEY_PREFIX })) {
-      for (const { key } of entries) this.#pinnedAt.set(key.slice(KEY_PREFIX.length), performance.now())
+      for (const { key, value } of entries)
+        this.#add(key.slice(KEY_PREFIX.length), Buffer.from(value).toString().split(' '))
     }
     this.#check.start()
     this.#unsubscribe = this.#components.events.on('pin:put', ({ pin }) => this.#onPin(pin))
@@ -85,40 +104,59 @@ export class ProvisionalPins implements Startable {
 
   /** True if a CID has a provisional pin. */
   has(cid: CID): boolean {
-    return this.#pinnedAt.size > 0 && this.#pinnedAt.has(cidToText(cid))
+    return this.#pins.size > 0 && this.#pins.has(cidToText(cid))
   }
 
   /** Stores blocks, and pins those with `pin` set. */
-  async putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options: AbortOptions = {}): Promise<void> {
-    await this.#components.ipfs.putBlocks(this.#recordPins(blocks, options), options)
+  async putBlocks(
+    blocks: AsyncIterable<Block> | Iterable<Block>,
+    { uploader = this.#components.peerId, ...options }: PutBlocksOptions = {}
+  ): Promise<void> {
+    await this.#components.ipfs.putBlocks(this.#recordPins(blocks, uploader, options), options)
   }
 
   async *#recordPins(
     blocks: AsyncIterable<Block> | Iterable<Block>,
+    uploader: PeerId,
     options: AbortOptions
   ): AsyncGenerator<Block, void, undefined> {
     for await (const block of blocks) {
       if (block.pin !== true) yield block
-      else yield withPin(block, await this.#record(block.cid, options))
+      else yield withPin(block, await this.#record(block.cid, uploader, options))
     }
   }
 
   /** @returns false if the IPFS node has pinned the CID already; that pin must not be removed later */
-  async #record(cid: CID, options: AbortOptions): Promise<boolean> {
+  async #record(cid: CID, uploader: PeerId, options: AbortOptions): Promise<boolean> {
     const text = cidToText(cid)
     const status = await this.#components.ipfs.pinStatus({ cid, maxDepth: RECURSIVE }, options)
-    if (isPinnedAs(status, RECURSIVE) && !this.#pinnedAt.has(text)) return false
-    await this.#components.datastore.put(KEY_PREFIX + text, new Uint8Array(0), { sync: true })
-    this.#pinnedAt.set(text, performance.now())
+    if (isPinnedAs(status, RECURSIVE) && !this.#pins.has(text)) return false
+    const { uploaders } = this.#add(text, [...(this.#pins.get(text)?.uploaders ?? []), uploader])
+    await this.#components.datastore.put(KEY_PREFIX + text, Buffer.from([...uploaders].join(' ')), { sync: true })
     return true
   }
 
+  #add(text: string, uploaders: readonly PeerId[]): ProvisionalPin {
+    const pin = { uploaders: new Set(uploaders), since: Time.now(), expiresAt: performance.now() + this.#timeout }
+    this.#pins.set(text, pin)
+    return pin
+  }
+
+  /** True if an uploader may have committed a pin that this peer cannot receive now. */
+  #mayLackPin({ uploaders, since }: ProvisionalPin): boolean {
+    const { consensus, peerId } = this.#components
+    // A Raft leader has all committed changes, whichever peer made them.
+    if (consensus.quorum !== undefined) return consensus.leader === undefined
+    const isBehind = (consensus.progress?.missing ?? 0) > 0
+    return uploaders.values().some((peer) => peer !== peerId && (isBehind || this.#components.isDown(peer, since)))
+  }
+
   async #checkAll(options: AbortOptions): Promise<void> {
-    const expired = performance.now() - this.#timeout
-    for (const [text, pinnedAt] of this.#pinnedAt) {
+    for (const [text, pin] of this.#pins) {
       options.signal?.throwIfAborted()
       if (await this.#isPinned(parseCid(text), options)) await this.#forget(text)
-      else if (pinnedAt <= expired) await this.#unpin(text, options)
+      else if (this.#mayLackPin(pin)) pin.expiresAt += this.#interval
+      else if (pin.expiresAt <= performance.now()) await this.#unpin(text, options)
     }
   }
 
@@ -130,15 +168,15 @@ export class ProvisionalPins implements Startable {
   }
 
   #onPin(pin: Pin): void {
-    const text = this.#pinnedAt.size === 0 ? '' : cidToText(pin.cid)
-    if (!this.#pinnedAt.has(text) || !this.#isForThisPeer(pin)) return
+    const text = this.#pins.size === 0 ? '' : cidToText(pin.cid)
+    if (!this.#pins.has(text) || !this.#isForThisPeer(pin)) return
     // After a failed write, the next check after a restart finds the pin.
     this.#forget(text).catch((err: unknown) => this.#components.log.debug(`${text}: ${messageOf(err)}`))
   }
 
   /** Leaves the pin to the pin tracker. */
   async #forget(text: string): Promise<void> {
-    this.#pinnedAt.delete(text)
+    this.#pins.delete(text)
     await this.#components.datastore.delete(KEY_PREFIX + text)
   }
 

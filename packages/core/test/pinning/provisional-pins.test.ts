@@ -2,8 +2,9 @@ import type { Pin } from '@ipfs-cluster/api'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { EventBus } from '@ipfs-cluster/runtime'
-import { afterEach, beforeEach, expect, it } from '@jest/globals'
+import { afterEach, beforeEach, expect, it, jest } from '@jest/globals'
 import { ProvisionalPins } from '../../src/pinning/provisional-pins.ts'
+import type { ProvisionalPinsComponents } from '../../src/pinning/provisional-pins.ts'
 import type { ClusterEvents } from '../../src/peer/index.ts'
 import type { Block, IpfsPinStatus } from '../../src/ipfs/interface.ts'
 import { memoryLogger } from '../../../runtime/test/helpers/memory-logger.ts'
@@ -38,12 +39,24 @@ let events: EventBus<ClusterEvents>
 let pins: ProvisionalPins
 /** Pins that were handed to the pin tracker. */
 let released: Pin[]
+let consensus: ProvisionalPinsComponents['consensus']
+let isOtherDown: boolean
 
 async function start(timeout: number): Promise<void> {
   const log = memoryLogger().logger.forComponent('adder')
   const release = (pin: Pin): void => void released.push(pin)
   pins = new ProvisionalPins(
-    { log, peerId: PEER, ipfs: node, state, datastore, events, release },
+    {
+      log,
+      peerId: PEER,
+      ipfs: node,
+      state,
+      datastore,
+      events,
+      release,
+      consensus,
+      isDown: (peer) => isOtherDown && peer === OTHER_PEER
+    },
     { timeout, interval: 10 }
   )
   await pins.afterStart()
@@ -57,6 +70,8 @@ async function recorded(): Promise<number> {
 beforeEach(async () => {
   node = new Node()
   released = []
+  consensus = {}
+  isOtherDown = false
   state = new FakeState()
   events = new EventBus()
   datastore = memoryDatastore()
@@ -79,6 +94,24 @@ it('pins added content at once, and keeps it when the cluster pins it', async ()
   events.emit('pin:put', { pin: testPin(testCid(2)) })
   await until('the record is deleted', async () => (await recorded()) === 0)
   expect(node.unpinned).toEqual([])
+})
+
+it.each<[string, (isActive: boolean) => unknown]>([
+  ['the uploader is down', (isActive) => (isOtherDown = isActive)],
+  ['changes are missing', (isActive) => Object.assign(consensus, { progress: { missing: Number(isActive) } })],
+  ['Raft has no leader', (isActive) => Object.assign(consensus, { quorum: 2, leader: isActive ? undefined : PEER })]
+])('keeps content while %s, even after a local add and a restart', async (_, setCondition) => {
+  setCondition(true)
+  await start(1)
+  await pins.putBlocks([block(2, true)], { uploader: OTHER_PEER })
+  await pins.putBlocks([block(2, true)])
+  await pins.beforeStop()
+  const lookups = jest.spyOn(state, 'has')
+  await start(1)
+  await until('the pin is checked after its timeout', () => lookups.mock.calls.length > 3 || node.unpinned.length > 0)
+  expect(node.unpinned).toEqual([])
+  setCondition(false)
+  await until('the node unpins it', () => node.unpinned.length === 1)
 })
 
 it('finds a pin whose event was missed', async () => {

@@ -59,7 +59,8 @@ export function checkReplication(
   pinset: Pinset
 ): string | undefined {
   const { members, externalBlocks, config } = world
-  const awaitsCleanup = world.scenario.uploadCleanup === 'await'
+  // Peers keep the uploads of a destroyed peer for 30 days, in case it returns with their pins.
+  const awaitsCleanup = world.scenario.uploadCleanup === 'await' && members.length === world.machines.length
   for (const { name, node } of members) {
     const stray = node.repository.pins.keys().find((cid) => !pinset.has(cid) && (awaitsCleanup || everPinned.has(cid)))
     if (stray !== undefined) return `${stray} is not in the pinset, but the IPFS node of ${name} still pins it`

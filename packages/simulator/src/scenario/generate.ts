@@ -154,7 +154,11 @@ function faultSteps(scenario: Scenario, requests: readonly Request[], random: Ra
     const request = requests.length > 0 && random.chance(0.6) ? random.pick(requests) : undefined
     const at = request === undefined ? random.below(duration) : Math.min(duration, request.at + milliseconds(1, 1000))
     const peer = request !== undefined && random.chance(0.6) ? request.peer : random.below(peers)
-    const fault = { at, peer, for: random.chance(0.5) ? milliseconds(100, 30_000) : milliseconds(30_000, Math.max(150_000, duration)) }
+    const fault = {
+      at,
+      peer,
+      for: random.chance(0.5) ? milliseconds(100, 30_000) : milliseconds(30_000, Math.max(150_000, duration))
+    }
     const kind = random.pick(kinds)
     if ((kind === 'destroy' || kind === 'disk-loss') && allowedLosses-- <= 0) return { do: 'power-loss', ...fault }
     switch (kind) {
