@@ -90,6 +90,7 @@ export class World {
       other.host !== host && other.node.isUp && this.fabric.connects(host, other.host)
     const node = new VirtualNode({
       id,
+      addresses: [`/ip4/${host.ip}/tcp/4001/p2p/${id}`],
       capacity: storage[index % storage.length] ?? 0,
       bandwidth,
       roundTrip: 2 * latency,

@@ -31,6 +31,10 @@ export class Health {
     })
     world.events.on('node:changed', (machine) => updateAll(machine, machine.node.isUp))
     world.events.on('node:erasing', (machine) => updateAll(machine, false))
+    world.events.on('log', ({ machine, text }) => {
+      if (!text.includes('different cluster secret')) return
+      world.timeline.fail('health', `all peers have the same secret, but ${machine.name} logged: ${text}`)
+    })
     world.events.on('pinset', ({ machine }) => this.#pinsetChangedAt.set(machine, world.scheduler.now))
   }
 

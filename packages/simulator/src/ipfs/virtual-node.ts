@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises'
 import { cidToText, ClusterError, parseCid } from '@ipfs-cluster/api'
-import type { IpfsId, IpfsRepoGc, IpfsRepoStat, PeerId, Pin } from '@ipfs-cluster/api'
+import type { IpfsId, IpfsRepoGc, IpfsRepoStat, Multiaddr, PeerId, Pin } from '@ipfs-cluster/api'
 import { dagBlocks } from '@ipfs-cluster/core/adder'
 import type { Block, IpfsConnector, IpfsPin, IpfsPinOptions, IpfsPinStatus } from '@ipfs-cluster/core/ipfs'
 import { blockKey } from '@ipfs-cluster/dag'
@@ -26,6 +26,8 @@ export interface Swarm {
 
 export interface VirtualNodeInit {
   id: PeerId
+  /** Peers include these in their pings and statuses, so they affect the traffic. */
+  addresses: Multiaddr[]
   swarm: Swarm
   /** Bytes that the node can store. */
   capacity: number
@@ -77,7 +79,7 @@ export class VirtualNode implements IpfsConnector {
 
   async id(options?: AbortOptions): Promise<IpfsId> {
     await this.#receive(options)
-    return { id: this.#init.id, addresses: [], error: '' }
+    return { id: this.#init.id, addresses: this.#init.addresses, error: '' }
   }
 
   async ready(options?: AbortOptions): Promise<void> {

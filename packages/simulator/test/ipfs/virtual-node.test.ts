@@ -11,6 +11,7 @@ function createNode(capacity = 1e9): VirtualNode {
   return new VirtualNode({
     id: '12D3KooWMAWNNLgRRsWu5Ah4hd6ecnoWGg78kCGpHaY7UAAJiLrF',
     swarm: { find: (key) => (key === blockKey(REMOTE.cid) ? REMOTE : undefined), peers: () => [] },
+    addresses: [],
     capacity,
     bandwidth: 1e9,
     roundTrip: 0,

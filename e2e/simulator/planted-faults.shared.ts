@@ -1,0 +1,67 @@
+import type { Scenario, Violation } from '@ipfs-cluster/simulator'
+import type { Mutation } from '../harness/mutation.ts'
+
+interface PlantedFault extends Mutation {
+  name: string
+  /** The invariant that must detect it. */
+  invariant: Violation['invariant']
+  /** Set if only this consensus runs the changed code. */
+  consensus?: Scenario['consensus']
+}
+
+/** Mistakes that have no effect until peers fail or changes are concurrent. */
+export const PLANTED_FAULTS: PlantedFault[] = [
+  {
+    name: 'merge ignores a tombstone that arrives before its element',
+    file: 'merkle-crdt/src/set/merge.ts',
+    from: 'revoked[i] === true || ',
+    to: '',
+    invariant: 'convergence',
+    consensus: 'crdt'
+  },
+  {
+    name: 'sync does not resume after a merge has failed on a full disk',
+    file: 'merkle-crdt/src/sync/dag-syncer.ts',
+    from: 'if (!this.#isStopped) this.#running',
+    to: 'if (!this.#isStopped && !this.#hasFailed) this.#running',
+    invariant: 'convergence',
+    consensus: 'crdt'
+  },
+  {
+    name: 'a peer acknowledges its changes without fsync',
+    file: 'merkle-crdt/src/set/writer.ts',
+    from: '{ sync = true, ...options }',
+    to: '{ sync = false, ...options }',
+    invariant: 'acknowledged',
+    consensus: 'crdt'
+  },
+  {
+    name: 'repair ignores a peer that failed before this peer restarted',
+    file: 'core/src/repair/peer-states.ts',
+    from: 'entry.wasOnline || this.#hasSeenOthers',
+    to: 'entry.wasOnline',
+    invariant: 'replication'
+  },
+  {
+    name: 'safe release counts a download in progress as a replica',
+    file: 'core/src/pinning/confirmations.ts',
+    from: "info.status === 'pinned'",
+    to: "info.status.startsWith('pin')",
+    invariant: 'durability'
+  },
+  {
+    name: 'health counts the replicas of a peer whose IPFS node is down',
+    file: 'core/src/replicas/holders.ts',
+    from: "state?.node === 'unknown' ? 'unknown' : 'missing'",
+    to: "state === undefined ? 'missing' : 'presumed'",
+    invariant: 'health'
+  },
+  {
+    name: 'a Raft member votes for a candidate with a shorter log of the same term',
+    file: 'raft/src/core/core.ts',
+    from: '(last.index === own.index && last.term === own.term)',
+    to: 'last.term === own.term',
+    invariant: 'acknowledged',
+    consensus: 'raft'
+  }
+]

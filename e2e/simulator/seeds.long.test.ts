@@ -1,0 +1,27 @@
+import { randomInt } from 'node:crypto'
+import { availableParallelism } from 'node:os'
+import { loadPlan } from '@ipfs-cluster/simulator'
+import type { Plan } from '@ipfs-cluster/simulator'
+import { expect, it } from '@jest/globals'
+import { seeds } from '../harness/seeds.ts'
+import { BATCH_TIMEOUT, expectToPass, FUZZ, NETWORKS } from './batches.shared.ts'
+
+const SEEDS = seeds({ first: randomInt(2 ** 31), count: 100 })
+
+/** Each worker can take more than a gigabyte. */
+const JOBS = Math.min(4, availableParallelism())
+
+async function hashesBySeed(plan: Plan): Promise<Record<number, string>> {
+  const outcomes = await expectToPass(plan, { jobs: JOBS })
+  return Object.fromEntries(outcomes.map(({ run, hash }) => [run.scenario.seed, hash]))
+}
+
+it.each(NETWORKS)(
+  `new seeds pass on the %s network, and have the same hashes in reverse order (first seed ${SEEDS[0]})`,
+  async (network) => {
+    const plan = await loadPlan(FUZZ, { network, seed: SEEDS[0], seeds: SEEDS.length })
+    const hashes = await hashesBySeed(plan)
+    expect(await hashesBySeed({ ...plan, runs: plan.runs.toReversed() })).toEqual(hashes)
+  },
+  BATCH_TIMEOUT
+)
