@@ -3,6 +3,7 @@
  * outdated pages instead of writing them.
  */
 import { referencePage } from '@ipfs-cluster/cli-kit'
+import { simulatorPage } from '@ipfs-cluster/simulator/reference'
 import { program as ctl } from 'ipfs-cluster-ctl'
 import { followProgram } from 'ipfs-cluster-follow'
 import { program as service } from 'ipfs-cluster-service'
@@ -28,6 +29,7 @@ const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
   'docs/reference/ipfs-cluster-follow.md': async () => referencePage(followProgram('NAME')),
   'docs/reference/ipfs-cluster-service.md': async () => referencePage(service),
   'docs/reference/metrics.md': metricsPage,
+  'docs/reference/simulator.md': simulatorPage,
   'packages/http/src/rest/openapi/descriptions.generated.ts': schemaDescriptions,
   // Loads the descriptions, so it must follow them.
   'docs/reference/rest-endpoints.md': endpointsPage

@@ -1,18 +1,18 @@
-description: Allocators fill four disks of 1 TB and four of 2 TB to 13%, in a burst or at a steady rate.
+description: Allocators fill three disks of 1 TB and three of 2 TB to 20%, in a burst or at a steady rate.
 network: model
-seeds: 3
-peers: 8
+seeds: 2
+peers: 6
 storage: [1TB, 2TB]
 # Transfers are fast, so that only the interval of the metrics delays the feedback.
-bandwidth: 10GB
-pins: 400
-pinSize: 2GB
+bandwidth: 100GB
+pins: 150
+pinSize: 6GB
 rmin: 2
 rmax: 2
 warmup: 20s
-duration: 10m
+duration: 4m
 sweep:
-  pinWindow: [10s, 10m]
+  pinWindow: [10s, 4m]
 variants:
   default: {}
   pin-count:

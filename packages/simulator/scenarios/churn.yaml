@@ -1,13 +1,13 @@
-description: Seven peers lose power at random for two minutes on average, while clients pin.
+description: Five peers lose power at random for one minute on average, while clients pin.
 network: model
-seeds: 5
-peers: 7
-duration: 15m
-pins: 150
-pinWindow: 15m
-downtime: 2m
+seeds: 3
+peers: 5
+duration: 6m
+pins: 60
+pinWindow: 6m
+downtime: 1m
 sweep:
-  churn: [0, 2, 6, 18]
+  churn: [2, 10, 30]
 variants:
   CRDT: { consensus: crdt }
   Raft: { consensus: raft }

@@ -1,14 +1,15 @@
-description: A partition separates two of five peers for three minutes, while clients pin on all peers.
+description: A partition separates two of five peers for two minutes, while clients pin on all peers.
 network: libp2p
-seeds: 3
+seeds: 2
 peers: 5
-duration: 4m
-pins: 80
-pinWindow: 4m
+warmup: 10s
+duration: 2m
+pins: 50
+pinWindow: 2m
 rmin: 2
 rmax: 2
 steps:
-  - { at: 1m, do: partition, peer: 0, with: [1] }
+  - { at: 0s, do: partition, peer: 0, with: [1] }
 variants:
   CRDT: { consensus: crdt }
   Raft: { consensus: raft }

@@ -1,21 +1,22 @@
-description: Nine peers have 12 outages in 20 minutes. Half of the outages destroy the peer and its disk.
+description: Three of nine peers are destroyed with their disks, one minute apart.
 network: model
-seeds: 8
+seeds: 3
 peers: 9
-duration: 20m
-pins: 12
-pinWindow: 1m
+duration: 3m
+pins: 9
+pinWindow: 45s
 # The same size as an upload with four data shards.
 pinSize: 1MiB
-churn: 4
-downtime: 1m
-permanent: 0.5
+steps:
+  - { at: 1m, do: destroy, peer: 0 }
+  - { at: 2m, do: destroy, peer: 1 }
+  - { at: 3m, do: destroy, peer: 2 }
 sweep:
-  repairAfter: [10s, 3m, 10m]
+  repairAfter: [10s, 1m, 2m]
 variants:
   2 replicas: { rmin: 2, rmax: 2 }
   3 replicas: { rmin: 3, rmax: 3 }
   erasure 4+2: { erasure: 4+2 }
 plots:
   - { x: repairAfter, y: lostPins }
-  - { x: repairAfter, y: contentTraffic }
+  - { x: repairAfter, y: repairMedian }

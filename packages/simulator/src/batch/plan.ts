@@ -59,10 +59,10 @@ export async function loadPlan(
   const { description, plots, seeds, choose, variants } = batch
   for (const [index, plot] of plots.entries()) checkPlot(`plots.${index}`, plot, batch.sweep)
 
-  const sweep = Object.entries(batch.sweep).map(([key, values]): Dimension => [
-    key,
-    key in overrides ? [overrides[key]] : values
-  ])
+  const sweep = Object.entries(batch.sweep).map(([key, values]): Dimension => {
+    const overridden = aliasesOf(key).find((each) => each in overrides)
+    return overridden === undefined ? [key, values] : [overridden, [overrides[overridden]]]
+  })
   const dimensions = [...sweep, ...variantDimension(Object.keys(variants), batch.variant)].toReversed()
   const [groupCount, choiceCount] = [countOf(dimensions), countOf(Object.entries(choose))]
   checkCount(groupCount > choiceCount ? 'sweep' : 'choose', groupCount * choiceCount, 'combinations', MAX_COMBINATIONS)
@@ -71,8 +71,9 @@ export async function loadPlan(
 
   const runOf = (group: Settings, seed: number): Run => {
     const fixed = [variants[String(group.variant)] ?? {}, group]
+    const overridden = [...fixed, overrides].flatMap((layer) => Object.keys(layer)).flatMap(aliasesOf)
     // An overridden key keeps its digit, so that the other choices of a seed stay the same.
-    const chosen = without(combinationAt(Object.entries(choose), seed), ...fixed, overrides)
+    const chosen = without(combinationAt(Object.entries(choose), seed), overridden)
     const layers = [document, chosen, ...fixed].map((layer) => normalize(layer, dirname(file ?? '.')))
     const { expect, ...scenario } = parseWith(SETTINGS, merge(...layers, normalize(overrides, '.')))
     validate(scenario, memory)
@@ -115,14 +116,18 @@ function combinationAt(dimensions: readonly Dimension[], index: number): Setting
   )
 }
 
-function without(settings: Settings, ...others: object[]): Settings {
-  return Object.fromEntries(Object.entries(settings).filter(([key]) => !others.some((other) => key in other)))
+function aliasesOf(key: string): string[] {
+  return key === 'hours' || key === 'duration' ? ['hours', 'duration'] : [key]
+}
+
+function without(settings: Settings, keys: readonly string[]): Settings {
+  return Object.fromEntries(Object.entries(settings).filter(([key]) => !keys.includes(key)))
 }
 
 /** Keeps only the settings of a run, converts `hours`, and makes the paths of plugins absolute. */
 function normalize(layer: Settings, directory: string): Settings {
   const { hours } = parseWith(SETTINGS, { hours: layer.hours })
-  const settings = structuredClone(without(layer, BATCH.shape, { hours }))
+  const settings = structuredClone(without(layer, [...Object.keys(BATCH.shape), 'hours']))
   if (hours !== undefined) {
     if ('duration' in settings) throw new ScenarioError('hours: set either hours or duration')
     settings.duration = `${Math.round(hours * 3_600_000)}ms`
@@ -149,6 +154,8 @@ async function readDocument(file: string): Promise<Settings> {
   try {
     const document: unknown = parse(await readFile(file, 'utf8')) ?? {}
     if (typeof document !== 'object' || Array.isArray(document)) throw new Error('expected keys and values')
+    // Throws if an alias refers to its own parent, which could not be merged.
+    JSON.stringify(document)
     return document as Settings
   } catch (error) {
     throw new ScenarioError(`cannot read ${file}: ${messageOf(error).trimEnd()}`)

@@ -8,7 +8,8 @@ const EXCERPT = { steps: 40, others: 30 }
 
 /** Returns the shell command that repeats one run. */
 export function commandOf({ file, overrides }: Pick<Plan, 'file' | 'overrides'>, { group, scenario }: Run): string {
-  const settings = Object.entries({ ...group, ...overrides, seed: scenario.seed, seeds: 1 })
+  const { seed: _seed, seeds: _seeds, ...others } = overrides
+  const settings = Object.entries({ ...group, ...others, seed: scenario.seed, seeds: 1 })
   const flags = settings.flatMap(([key, value]) => [flagOf(key), formatSetting(value)])
   return ['npm run simulate --', ...[file ?? [], flags].flat().map(quoteForShell)].join(' ')
 }
