@@ -127,11 +127,17 @@ function without(settings: Settings, keys: readonly string[]): Settings {
 /** Keeps only the settings of a run, converts `hours`, and makes the paths of plugins absolute. */
 function normalize(layer: Settings, directory: string): Settings {
   const { hours } = parseWith(SETTINGS, { hours: layer.hours })
-  const settings = structuredClone(without(layer, [...Object.keys(BATCH.shape), 'hours']))
+  const settings = without(layer, [...Object.keys(BATCH.shape), 'hours'])
   if (hours !== undefined) {
     if ('duration' in settings) throw new ScenarioError('hours: set either hours or duration')
     settings.duration = `${Math.round(hours * 3_600_000)}ms`
   }
+  return resolvePlugins(settings, directory)
+}
+
+/** Returns a copy of the settings in which the paths of plugins are absolute. */
+export function resolvePlugins(layer: Settings, directory: string): Settings {
+  const settings = structuredClone(layer)
   if (typeof settings.allocator === 'string') settings.allocator = resolve(directory, settings.allocator)
   for (const section of Object.values(settings.config ?? {}) as ({ plugin?: Settings } | null)[]) {
     if (typeof section?.plugin?.module === 'string') section.plugin.module = resolve(directory, section.plugin.module)

@@ -24,7 +24,8 @@ const STEPS: Record<Step['do'], string> = {
   kill: 'Ends the peer as SIGKILL does. Its IPFS node keeps running.',
   'power-loss': 'Stops the machine, which can lose unsynced writes. After the reboot, it resets its old connections.',
   'silent-power-loss': 'Like `power-loss`, but the old connections are never reset.',
-  'disk-loss': 'Like `power-loss`, but also erases the data of the peer and its IPFS node. The peer keeps its identity.',
+  'disk-loss':
+    'Like `power-loss`, but also erases the data of the peer and its IPFS node. The peer keeps its identity.',
   'disk-full': 'Fills the disk of the peer directory.',
   'ipfs-full': 'Fills the disk of the IPFS node.',
   'ipfs-down': 'Stops the IPFS node.',
@@ -95,7 +96,11 @@ ${quantityTable(SERIES)}
 }
 
 function keyTable(schema: z.ZodObject, nameOf = (key: string) => key): string {
-  const rows = fieldsOf(schema).map(({ key, type, description }) => [nameOf(key), type, description.replace(/\{.*\}/, code)])
+  const rows = fieldsOf(schema).map(({ key, type, description }) => [
+    nameOf(key),
+    type,
+    description.replace(/\{.*\}/, code)
+  ])
   return table(['Name', 'Type', 'Description'], rows)
 }
 

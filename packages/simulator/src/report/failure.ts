@@ -1,4 +1,6 @@
+import { dirname } from 'node:path'
 import type { Outcome } from '../batch/batch.ts'
+import { resolvePlugins } from '../batch/plan.ts'
 import type { Plan, Run } from '../batch/plan.ts'
 import type { TimelineEntry, Violation } from '../result.ts'
 import { flagOf, formatSetting } from '../scenario/file.ts'
@@ -9,7 +11,9 @@ const EXCERPT = { steps: 40, others: 30 }
 /** Returns the shell command that repeats one run. */
 export function commandOf({ file, overrides }: Pick<Plan, 'file' | 'overrides'>, { group, scenario }: Run): string {
   const { seed: _seed, seeds: _seeds, ...others } = overrides
-  const settings = Object.entries({ ...group, ...others, seed: scenario.seed, seeds: 1 })
+  // As a flag, a swept path would be relative to the working directory.
+  const swept = resolvePlugins(group, dirname(file ?? '.'))
+  const settings = Object.entries({ ...swept, ...others, seed: scenario.seed, seeds: 1 })
   const flags = settings.flatMap(([key, value]) => [flagOf(key), formatSetting(value)])
   return ['npm run simulate --', ...[file ?? [], flags].flat().map(quoteForShell)].join(' ')
 }

@@ -11,7 +11,12 @@ describe('loadPlan', () => {
   it('covers all choices with consecutive seeds', async () => {
     const { runs } = await planOf(CHOICES, { seed: 41, seeds: 6 })
     expect(runs.map(({ scenario: { seed, network, peers } }) => `${seed} ${network} ${peers}`)).toEqual([
-      '41 libp2p 5', '42 model 3', '43 libp2p 3', '44 model 4', '45 libp2p 4', '46 model 5'
+      '41 libp2p 5',
+      '42 model 3',
+      '43 libp2p 3',
+      '44 model 4',
+      '45 libp2p 4',
+      '46 model 5'
     ])
   })
 
@@ -44,9 +49,12 @@ describe('loadPlan', () => {
     expect((await planOf(text, { allocator: 'b.mjs' })).runs[0]?.scenario.allocator).toBe(resolve('b.mjs'))
   })
 
-  it.each(['', 'peers: 300', 'steps: [{at: 2s, do: kill, peer: 5}, {at: 1s, do: join}]'])('accepts "%s"', async (text) => {
-    expect((await planOf(text)).runs).toHaveLength(1)
-  })
+  it.each(['', 'peers: 300', 'steps: [{at: 2s, do: kill, peer: 5}, {at: 1s, do: join}]'])(
+    'accepts "%s"',
+    async (text) => {
+      expect((await planOf(text)).runs).toHaveLength(1)
+    }
+  )
 
   it.each(globSync('**/*.yaml', { cwd: SCENARIOS }))('accepts the scenario %s', async (name) => {
     expect((await loadPlan(join(SCENARIOS, name), {}, { memory: Infinity })).runs).not.toHaveLength(0)

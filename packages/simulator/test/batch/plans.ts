@@ -19,5 +19,15 @@ export function planOf(text: string, overrides: Settings = {}): Promise<Plan> {
 }
 
 export function outcomeOf(run: Run, result: Partial<RunResult>): Outcome {
-  return { run, index: 0, hash: 'ab', events: 1, virtualSeconds: 1, measurements: {}, samples: [], timeline: [], ...result }
+  return {
+    run,
+    index: 0,
+    hash: 'ab',
+    events: 1,
+    virtualSeconds: 1,
+    measurements: {},
+    samples: [],
+    timeline: [],
+    ...result
+  }
 }

@@ -26,7 +26,10 @@ it('leaves failed runs and missing measurements out of means', async () => {
     outcomeOf(runs[0]!, { measurements: { repairMax: 100 }, violation }),
     outcomeOf(runs[1]!, {})
   ]
-  expect(tableOfMeans(outcomes).slice(1)).toEqual([['peers=3', '1.5'], ['peers=4', '-']])
+  expect(tableOfMeans(outcomes).slice(1)).toEqual([
+    ['peers=3', '1.5'],
+    ['peers=4', '-']
+  ])
 })
 
 it('escapes text in the page, and counts the runs that are missing', async () => {
