@@ -5,7 +5,7 @@ import type { Scenario } from './scenario.ts'
 const COST = {
   thread: 300e6,
   /** Each peer keeps a connection to every other peer, and its metrics. */
-  peerPair: { model: 40e3, libp2p: 400e3 },
+  peerPair: { model: 80e3, libp2p: 900e3 },
   pinOnPeer: 2800,
   shard: 600e3,
   step: 1000
