@@ -166,7 +166,7 @@ export const clusterSection = section({
         absent: 'zero',
         doc:
           'If true, the peer sends its own messages to all connected subscribers directly. If false, it sends ' +
-          'them to a subset (its Gossipsub mesh), which forwards them.'
+          'them to a subset (its Gossipsub mesh), which forwards them. Metrics always go to all connected subscribers.'
       })
     }),
     dial_peer_timeout: option(duration, {
