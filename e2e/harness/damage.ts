@@ -114,9 +114,11 @@ export class DamageTrials implements AsyncDisposable {
   }
 }
 
-/** Number of lost pins in the latest report of the peer. */
+/** Number of lost pins in the latest report of the peer; 0 if it has reported their recovery since. */
 function reportedLoss(peer: Peer): number {
-  const lines = `${peer.daemon.stdout}${peer.daemon.stderr}`.matchAll(/(\d+) pins were lost when/g)
+  const lines = `${peer.daemon.stdout}${peer.daemon.stderr}`.matchAll(
+    /(\d+) pins were lost when|number of pins has recovered/g
+  )
   return Number([...lines].at(-1)?.[1] ?? 0)
 }
 

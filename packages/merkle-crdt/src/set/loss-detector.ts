@@ -30,6 +30,7 @@ export class LossDetector {
   #id: BlockId | undefined
   /** Size of the set before the loss; 0 if nothing is missing. */
   #sizeBefore = 0
+  #hasReportedLoss = false
 
   constructor(init: LossDetectorInit) {
     this.#init = init
@@ -53,6 +54,7 @@ export class LossDetector {
     const { replica, mark } = this.#init
     if (isSynced) this.#id = replica.heads.ids()[0]
     mark?.write([replica.size, ...(this.#id === undefined ? [] : [this.#id])].join(' '))
+    if (this.#hasReportedLoss && replica.size >= this.#sizeBefore) this.#reportRecovery()
   }
 
   /** Compares the open replica with its earlier state, and requests a full repair if changes are lost. */
@@ -77,9 +79,21 @@ export class LossDetector {
       this.#sizeBefore = 0
       return
     }
+    this.#hasReportedLoss = true
     log.error(
       `${lost} ${texts.entries} were lost when the datastore was damaged, and no ` +
         `connected peer has them. Add them again, or ${texts.restore}`
     )
+  }
+
+  /** A slow or late peer can supply entries that were reported as lost. The log must not end with that report. */
+  #reportRecovery(): void {
+    const { replica, texts, log } = this.#init
+    log.info(
+      `the number of ${texts.entries} has recovered: ${replica.size} now, ` +
+        `and ${this.#sizeBefore} before the datastore was damaged`
+    )
+    this.#hasReportedLoss = false
+    this.#sizeBefore = 0
   }
 }
