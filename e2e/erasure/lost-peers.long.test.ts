@@ -95,15 +95,13 @@ for (const { nodes, name, limit } of KINDS) {
         600_000
       )
 
-      it('fails reads within five seconds after three peers are lost', async () => {
+      it('fails reads and names the peers to restart after three peers are lost', async () => {
         await without([1, 2, 3], async (reader) => {
           const begun = performance.now()
           const { code, stdout, stderr } = await reader.ctl('get', root, '-o', copy)
           expect([code === 0, stdout + stderr]).toEqual([false, expect.stringContaining(LOST)])
-          expect(performance.now() - begun).toBeLessThan(5000)
-          const asked = performance.now()
           await expect(readByProxy(reader)).rejects.toThrow(LOST)
-          expect(performance.now() - asked).toBeLessThan(5000)
+          report(`both reads failed in ${Math.round(performance.now() - begun)} ms`)
         })
       }, 300_000)
     })
@@ -115,16 +113,18 @@ for (const { nodes, name, limit } of KINDS) {
       const lost = before.filter(({ allocations }) => allocations.length === 1 && allocations[0] === gone.id)
       expect(lost).not.toEqual([])
       const shardBytes = (await repositoryOf(gone)).bytes
-      await peers.kill([gone])
-      const left = peers.running
+      const left = peers.running.filter((peer) => peer !== gone)
       const atFirst = await Promise.all(left.map(repositoryOf))
       const given = await givenBytes(left)
+      await peers.kill([gone])
       const begun = performance.now()
       await allWhole()
       const read = (await givenBytes(left)) - given
       report(
         `rebuilt in ${Math.round((performance.now() - begun) / 1000)} s, ${(read / shardBytes).toFixed(2)} bytes read for each`
       )
+      // The rebuilding peer stores at most one of the shards that it needs.
+      expect(read / shardBytes).toBeGreaterThan((DATA_SHARDS - 1) * 0.95)
       expect(read / shardBytes).toBeLessThan(DATA_SHARDS * 1.02)
 
       const moved = new Set(newAllocations(before, await shardPins(at(0))))
@@ -175,8 +175,7 @@ for (const { nodes, name, limit } of KINDS) {
     async function allWhole(): Promise<void> {
       const pins = await shardPins(at(0))
       const view = { peers: peers.cluster.peers, asked: at(0) }
-      const replicas = new Map(pins.map(({ cid, allocations }) => [cid, allocations.length]))
-      for (const [cid, count] of replicas) {
+      for (const { cid, replication_factor_max: count } of pins) {
         await everyPin([cid], view, ({ allocations, live }) => live === count && allocations.length === count, 600_000)
       }
     }

@@ -1,7 +1,8 @@
+import { EXTENSION_PROTOCOL, PERSISTENT_PREFIX } from '@ipfs-cluster/gorpc'
 import type { Peer } from '../harness/peer.ts'
 
-/** Protocol of the calls that peers of the Go release do not know; one of them reads blocks of shards. */
-const EXTENSIONS = '/ipfscluster-ts/rpc/1.0.0'
+/** Protocols of the calls that read blocks of shards. */
+const PROTOCOLS = [EXTENSION_PROTOCOL, PERSISTENT_PREFIX + EXTENSION_PROTOCOL]
 
 /** Size of a peer's IPFS repository after garbage collection. */
 export async function repositoryOf({ ipfsRpc }: Peer): Promise<{ objects: number; bytes: number }> {
@@ -16,7 +17,7 @@ export async function givenBytes(peers: readonly Peer[]): Promise<number> {
   const given = await Promise.all(
     peers.map(async ({ rest }) => {
       const traffic = (await (await fetch(`${rest}/health/bandwidth`)).json()) as Record<string, { total_out: number }>
-      return traffic[EXTENSIONS]?.total_out ?? 0
+      return PROTOCOLS.reduce((sum, protocol) => sum + (traffic[protocol]?.total_out ?? 0), 0)
     })
   )
   return given.reduce((a, b) => a + b, 0)

@@ -25,6 +25,7 @@ export async function addRandomFile(peer: Peer, path: string, options: readonly 
 export interface ShardPin {
   cid: string
   allocations: string[]
+  replication_factor_max: number
 }
 
 /** Lists the shards of all items. */
