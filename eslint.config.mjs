@@ -5,6 +5,8 @@ import { noForeignWrites } from './scripts/lint/no-foreign-writes.mjs'
 export default [
   // Signals and elements of the console's page are there to be assigned to.
   { ignores: ['**/*', '!packages/', '!packages/*/', '!packages/*/src/**', 'packages/console/'] },
+  // The simulator works by replacing the clock and the random sources of the platform.
+  { ignores: ['packages/simulator/src/platform/'] },
   {
     files: ['**/*.ts'],
     languageOptions: { parser, parserOptions: { project: 'tsconfig.lint.json', tsconfigRootDir: import.meta.dirname } },

@@ -47,7 +47,7 @@ export class World {
   readonly scheduler: Scheduler
   readonly timeline: Timeline
   readonly fabric: Fabric
-  readonly events = new EventBus<WorldEvents>((error) => void Promise.reject(error as Error))
+  readonly events = new EventBus<WorldEvents>((error) => void Promise.reject(error))
   /** All machines that have ever existed, by their number. */
   readonly machines: Machine[] = []
   /** Blocks that a node outside the cluster provides, by `blockKey`. */

@@ -51,7 +51,7 @@ export interface NodeEvents {
  */
 export class VirtualNode implements IpfsConnector {
   readonly repository = new Repository()
-  readonly events = new EventBus<NodeEvents>((error) => void Promise.reject(error as Error))
+  readonly events = new EventBus<NodeEvents>((error) => void Promise.reject(error))
   isUp = true
   /** While true, the node cannot store blocks, whatever free space it reports. */
   isDiskFull = false
