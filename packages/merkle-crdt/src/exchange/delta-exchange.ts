@@ -18,6 +18,7 @@ import {
   TRUST_CHECK_INTERVAL
 } from './defaults.ts'
 import type { DeltaExchange, DeltaExchangeComponents, DeltaExchangeInit } from './interface.ts'
+import { getBlockByRange } from './range-block.ts'
 import { DeltaServer } from './server.ts'
 import { Subscribers } from './subscribers.ts'
 
@@ -25,7 +26,8 @@ import { Subscribers } from './subscribers.ts'
 export class PeerDeltaExchange implements DeltaExchange {
   readonly #components: DeltaExchangeComponents
   readonly #log: Logger
-  readonly #bitswap: Bitswap
+  /** Absent for a private set. */
+  readonly #bitswap: Bitswap | undefined
   /** Absent if only bitswap is used. */
   readonly #peers: ProtocolPeers | undefined
   readonly #subscribers = new Subscribers()
@@ -45,7 +47,8 @@ export class PeerDeltaExchange implements DeltaExchange {
     }
     const usesOtherProtocol = (peer: PeerId): boolean => this.#peers?.has(peer) === true
     const isTrusted = (peer: PeerId): boolean => this.isTrusted(peer)
-    this.#bitswap = new Bitswap({ network, logger, blocks, usesOtherProtocol, isTrusted })
+    const isPrivate = init.privateProtocol !== undefined
+    if (!isPrivate) this.#bitswap = new Bitswap({ network, logger, blocks, usesOtherProtocol, isTrusted })
     if (init.useDeltasProtocol === false) return
     const server = new DeltaServer({
       blocks,
@@ -55,9 +58,12 @@ export class PeerDeltaExchange implements DeltaExchange {
       log: this.#log
     })
     this.#peers = network.protocolPeers({
-      protocols: [DELTAS_PROTOCOL],
+      protocols: [init.privateProtocol ?? DELTAS_PROTOCOL],
       maxStreams: MAX_STREAMS_PER_PEER,
-      onStream: (stream, peer) => void server.serve(stream, peer),
+      onStream: (stream, peer) => {
+        if (isPrivate && !isTrusted(peer)) stream.abort(new Error('the peer is not trusted'))
+        else void server.serve(stream, peer)
+      },
       onConnect: (peer) => this.#subscribeTo(peer),
       onConnectionChange: (peer) => this.#unsubscribeFrom(peer),
       onDisconnect: (peer) => this.#unsubscribeFrom(peer)
@@ -68,7 +74,7 @@ export class PeerDeltaExchange implements DeltaExchange {
     if (this.#abort !== undefined) return
     this.#abort = new AbortController()
     this.#trustChecks = setInterval(() => this.#subscribeToAll(), TRUST_CHECK_INTERVAL).unref()
-    await this.#bitswap.start()
+    await this.#bitswap?.start()
     await this.#peers?.start()
   }
 
@@ -77,11 +83,11 @@ export class PeerDeltaExchange implements DeltaExchange {
     this.#abort = undefined
     clearInterval(this.#trustChecks)
     await this.#peers?.stop()
-    await this.#bitswap.stop()
+    await this.#bitswap?.stop()
   }
 
   getBlock(id: BlockId, options: { signal: AbortSignal }): Promise<ReceivedBlock> {
-    return this.#bitswap.want(id, options)
+    return this.#bitswap?.want(id, options) ?? getBlockByRange(this, id, options.signal)
   }
 
   isTrusted(peer: PeerId): boolean {
@@ -89,7 +95,8 @@ export class PeerDeltaExchange implements DeltaExchange {
   }
 
   rangeProviders(): readonly PeerId[] {
-    return this.#peers?.all() ?? []
+    const peers = this.#peers?.all() ?? []
+    return this.#bitswap === undefined ? peers.filter((peer) => this.isTrusted(peer)) : peers
   }
 
   async *getRange(
@@ -106,7 +113,7 @@ export class PeerDeltaExchange implements DeltaExchange {
   }
 
   onStored(ids: readonly BlockId[]): void {
-    this.#bitswap.onStored(ids)
+    this.#bitswap?.onStored(ids)
   }
 
   subscribe(listener: DeltaListener): () => void {
@@ -122,7 +129,7 @@ export class PeerDeltaExchange implements DeltaExchange {
   }
 
   #subscribeToAll(): void {
-    for (const peer of this.rangeProviders()) this.#subscribeTo(peer)
+    for (const peer of this.#peers?.all() ?? []) this.#subscribeTo(peer)
   }
 
   /** Requests the heads of a peer once per connection, and again when it has become trusted. */

@@ -25,6 +25,13 @@ export interface DeltaExchangeInit {
    * @default true
    */
   useDeltasProtocol?: boolean
+  /**
+   * Makes the set private: blocks travel only between peers that trust each other, over this protocol and without Bitswap.
+   * A host can serve one public set and any number of private sets.
+   *
+   * @default every connected peer can read the set
+   */
+  privateProtocol?: string
 }
 
 /** Components that the exchange uses. */
