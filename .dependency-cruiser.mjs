@@ -3,8 +3,8 @@
 const CORE_LAYERS = [
   ['codec', 'admission'],
   ['state', 'network'],
-  ['ipfs'],
-  ['rpc', 'informer'],
+  ['ipfs', 'records'],
+  ['rpc', 'informer', 'access'],
   ['monitor'],
   ['consensus', 'allocator'],
   ['pintracker', 'adder'],
@@ -15,6 +15,7 @@ const CORE_LAYERS = [
   ['members'],
   ['status', 'pinning'],
   ['adding'],
+  ['requests'],
   ['peer']
 ]
 

@@ -186,6 +186,10 @@ export const ERRORS = {
   },
   /** The peer does not permit this change. */
   ERR_FORBIDDEN: { status: 403, next: 'Use credentials that permit this change, or ask an administrator.' },
+  /** The request exceeds a quota of the user. */
+  ERR_QUOTA: { status: 403, next: 'Show your quotas with `ipfs-cluster-ctl whoami`.' },
+  /** The peer rejects tokens, because it may have missed a revocation. */
+  ERR_RECORDS_INCOMPLETE: { status: 503, next: 'Check the disk space of the peer and its connections to other peers.' },
   /** An application that embeds a peer did not provide a required component. */
   ERR_MISSING_COMPONENT: { status: 500, next: 'Pass the missing component when you create the peer.' },
   /** The requested file or path was not found. */
@@ -302,6 +306,10 @@ export const ERRORS = {
   ERR_UNAUTHORIZED: { status: 401, next: 'Pass the API credentials with `--basic-auth user:password`.' },
   /** The specified peer is not a member of the cluster. */
   ERR_UNKNOWN_PEER: { status: 404, next: 'List the peers with `ipfs-cluster-ctl peers ls`.' },
+  /** The specified token does not exist, or belongs to another user. */
+  ERR_UNKNOWN_TOKEN: { status: 404, next: 'List the tokens with `ipfs-cluster-ctl token ls`.' },
+  /** The specified user does not exist, or was removed. */
+  ERR_UNKNOWN_USER: { status: 404, next: 'List the users with `ipfs-cluster-ctl user ls`.' },
   /** The client cannot connect to the REST API. */
   ERR_UNREACHABLE: {
     status: 0,

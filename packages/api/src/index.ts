@@ -8,6 +8,9 @@
  * const pin = Pin.fromJSON(parseJSON(text))
  * console.log(stringify(Pin.toJSON(pin), 4))
  */
+export * from './access/permissions.ts'
+export * from './access/records.ts'
+export * from './access/users.ts'
 export * from './content/add-defaults.ts'
 export * from './content/add.ts'
 export * from './auth-secret.ts'

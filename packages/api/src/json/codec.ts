@@ -138,6 +138,16 @@ export function word(...words: string[]): JsonCodec<string> {
   return refine(text, { enum: words })
 }
 
+/** One of these words. Unlike {@link word}, it rejects any other text. The zero value is the first word. */
+export function choice<T extends string>(what: string, words: readonly [T, ...T[]]): JsonCodec<T> {
+  const parse = (value: string): T => {
+    const found = words.find((each) => each === value)
+    if (found === undefined) throw new SyntaxError(`use one of ${words.join(', ')}`)
+    return found
+  }
+  return refine(parsed<T>(what, words[0], identity, parse), { enum: words })
+}
+
 /** Format function of {@link parsed} for types that are strings. */
 export function identity(value: string): string {
   return value

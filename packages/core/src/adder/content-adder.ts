@@ -76,8 +76,8 @@ class AddRun {
   async complete(last: AddedOutput | undefined): Promise<AddedOutput[]> {
     if (this.#open === undefined) return []
     const { session, target } = this.#open
-    const { isConversion = false } = this.#options
-    await target.complete(session.roots, { signal: this.#signal, isConversion })
+    const { isConversion = false, pinRoots } = this.#options
+    await target.complete(session.roots, { signal: this.#signal, isConversion, pinRoots })
     const outputs = [...(last === undefined ? [] : [last]), ...this.#takeAllocated(target)]
     const details = [this.#redundancy, target.details].filter((text) => text !== undefined)
     const final = outputs.at(-1)

@@ -84,6 +84,8 @@ export interface PinAddedOptions extends AbortOptions {
    * @default false
    */
   isConversion?: boolean
+  /** Pins the roots of replicated content in place of the peer. @default they are pinned with the options of the add */
+  pinRoots?: ((roots: readonly CID[], allocations: readonly PeerId[]) => Promise<void>) | undefined
 }
 
 export interface AdderComponents {

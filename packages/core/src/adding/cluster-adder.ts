@@ -1,5 +1,5 @@
 import { defaultAddParams, pinWithOptions } from '@ipfs-cluster/api'
-import type { AddedOutput, AddParams, Pin, PinOptions, Redundancy } from '@ipfs-cluster/api'
+import type { AddedOutput, AddParams, PeerId, Pin, PinOptions, Redundancy } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { AddEntry, Adder, AdderComponents, AddOptions } from '../adder/interface.ts'
@@ -39,7 +39,8 @@ export class ClusterAdder {
     this.#components = components
     this.#adder = components.adder({
       openSink: (params, options) => openSink(components, params, options),
-      pin: (roots, pinOptions, allocations, options) => pinning.pinAdded(roots, pinOptions, allocations, options),
+      pin: (roots, pinOptions, allocations, options) =>
+        options.pinRoots?.(roots, allocations) ?? pinning.pinAdded(roots, pinOptions, allocations, options),
       shards: {
         openGroup: (params, options) => openGroup(components, params, options),
         relocate: (params, options) => relocate(components, params, options),
@@ -70,8 +71,13 @@ export class ClusterAdder {
 
   /** Pins content that is in the IPFS node of this peer, with the allocations of an add. */
   async pinStored(cid: CID, pinOptions: PinOptions, options: ChangeOptions): Promise<Pin> {
-    const allocations = await allocateReplicas(this.#components, { ...defaultAddParams(), ...pinOptions }, options)
+    const allocations = await this.allocateStored(pinOptions, options)
     return this.#components.pinning.put({ ...pinWithOptions(cid, pinOptions), allocations: [...allocations] }, options)
+  }
+
+  /** The allocations of {@link pinStored}. */
+  allocateStored(pinOptions: PinOptions, options: AbortOptions): Promise<readonly PeerId[]> {
+    return allocateReplicas(this.#components, { ...defaultAddParams(), ...pinOptions }, options)
   }
 
   async *add(

@@ -1,13 +1,22 @@
 /**
  * @packageDocumentation
  *
- * Admission control: the one step that every change passes before the peer acts on a user's request. Permissions, quotas
- * and audit logs belong here.
+ * Admission control: the one step that every change passes before the peer acts on a user's request. It checks
+ * permissions, and writes the audit log.
  *
  * Changes that a peer makes itself, such as repair and expiry, skip this step. So do changes from trusted peers, which
  * were admitted by the peer that received the request.
  */
-import type { AddParams, PeerId, PinChanges, PinOptions, Redundancy } from '@ipfs-cluster/api'
+import type {
+  AddParams,
+  PeerId,
+  PinChanges,
+  PinOptions,
+  Redundancy,
+  Role,
+  TokenInfo,
+  UserSettings
+} from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 
@@ -17,6 +26,14 @@ export interface Caller {
   readonly api: string
   /** Name of the authenticated user. Undefined if the API has no credentials of its own. */
   readonly user?: string | undefined
+  /** With the role `user`, the caller works on their own pin requests instead of the pinset. @default 'admin' */
+  readonly role?: Role
+  /** Undefined for an administrator from service.json. */
+  readonly token?: TokenInfo
+  /** Expiry of the credentials in Unix milliseconds. @default never */
+  readonly expiresAt?: number
+  /** Network address of the client. @default unknown */
+  readonly address?: string | undefined
 }
 
 /** A change that a caller requests. Paths are already resolved. An undefined `cid` stands for all pins. */
@@ -36,6 +53,25 @@ export type Change =
     }
   | { readonly kind: 'release'; readonly peer: PeerId; readonly cid: CID | undefined }
   | { readonly kind: 'start-rebalance' | 'stop-rebalance' | 'repo-gc' | 'give-up-sync' | 'set-log-levels' }
+  | { readonly kind: 'add-user' | 'change-user'; readonly user: string; readonly settings: UserSettings }
+  | { readonly kind: 'remove-user' | 'set-public-keys' | 'create-token' | 'create-session'; readonly user: string }
+  /** `token` is the ID. */
+  | { readonly kind: 'revoke-token'; readonly token: string }
+  | { readonly kind: 'import-records' }
+
+/** The outcome of a change, or a refused request. */
+export interface AuditEvent {
+  /** The kind of the change, or the name of the refused route. */
+  readonly operation: string
+  /** A CID, a peer ID, a user name, a token ID or the path of the request. */
+  readonly target?: string | undefined
+  /** HTTP status of the outcome; 200 for every success. */
+  readonly status: number
+  readonly error?: string
+}
+
+/** Receives each change and each refusal. Must neither throw nor block. */
+export type AuditLog = (event: AuditEvent, caller: Caller) => void
 
 /**
  * Decides whether a caller may make a change. To refuse it, throw a ClusterError, usually `ERR_FORBIDDEN`. Any other

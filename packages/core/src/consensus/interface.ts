@@ -45,6 +45,12 @@ export interface Consensus extends Startable {
   /** Removes a pin. Same guarantee as {@link logPin}. Removing an absent pin is no error. */
   logUnpin(pin: Pin, options?: UnpinOptions): Promise<void>
 
+  /**
+   * The versions of a pin that no unpin has revoked, latest first, including those that lost to a concurrent change.
+   * Absent where all changes are ordered.
+   */
+  versions?(cid: CID): Promise<Pin[]>
+
   /** Members of the cluster, this peer included, in a stable order. */
   peers(options?: AbortOptions): Promise<PeerId[]>
 

@@ -1,33 +1,27 @@
 import { defaultPinOptions, emptyPin, withPinChanges } from '@ipfs-cluster/api'
 import type { Pin, PinOptions } from '@ipfs-cluster/api'
-import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import type { AdmissionCheck, Caller, Change } from '../admission/index.ts'
+import { gateFor } from '../admission/gate.ts'
+import type { Admission, Gate } from '../admission/gate.ts'
+import type { Caller } from '../admission/index.ts'
 import type { PinCidOptions } from '../pinning/interface.ts'
 import { updatedPin } from '../pinning/pinning.ts'
+import { TAKEDOWN } from '../requests/index.ts'
 import { explainStatuses } from '../status/explain.ts'
 import type { Cluster } from './interface.ts'
 import type { UseCases } from './use-cases.ts'
-
-/** Runs an action once its change is admitted. */
-interface Gate {
-  readonly admit: Cluster['admit']
-  readonly call: <T>(change: Change, options: AbortOptions | undefined, action: () => Promise<T> | T) => Promise<T>
-  readonly stream: <T>(
-    change: Change,
-    options: AbortOptions | undefined,
-    action: () => AsyncIterable<T>
-  ) => AsyncIterable<T>
-}
+import { accessView } from './views/access-view.ts'
+import { reads } from './views/bound-methods.ts'
+import { ownerView } from './views/owner-view.ts'
 
 /**
  * The use cases of a peer as one caller sees them. APIs have no other access to them, so a new method of {@link Cluster}
  * does not compile until it is listed here: either as a read, or with the change that it needs admitted.
  */
-export function clusterFor(useCases: UseCases, checks: readonly AdmissionCheck[], caller: Caller): Cluster {
+export function clusterFor(useCases: UseCases, admission: Admission, caller: Caller): Cluster {
   const { peerId, peername, events, consensus, metrics, holdings, content, readiness } = useCases
-  const gate = gateFor(checks, caller)
-  return {
+  const gate = gateFor(admission, caller)
+  const cluster: Cluster = {
     peerId,
     peername,
     events,
@@ -35,8 +29,10 @@ export function clusterFor(useCases: UseCases, checks: readonly AdmissionCheck[]
     metrics,
     holdings,
     content,
-    as: (other) => clusterFor(useCases, checks, other),
-    admit: gate.admit,
+    as: (other) => clusterFor(useCases, admission, other),
+    admit: (change, options) => gate.call(change, options, () => {}),
+    audit: gate.audit,
+    access: accessView(useCases, gate),
     ready: (options) => readiness.wait(options),
     waitingFor: () => readiness.waitingFor,
     ...pinMethods(useCases, gate),
@@ -47,73 +43,65 @@ export function clusterFor(useCases: UseCases, checks: readonly AdmissionCheck[]
     erasure: erasureView(useCases, gate),
     consensus: consensusView(useCases, gate)
   }
-}
-
-function gateFor(checks: readonly AdmissionCheck[], caller: Caller): Gate {
-  const admit: Gate['admit'] = async (change, { signal } = {}) => {
-    for (const check of checks) await check(change, caller, { signal })
-  }
-  return {
-    admit,
-    async call(change, options, action) {
-      await admit(change, options)
-      return action()
-    },
-    async *stream(change, options, action) {
-      await admit(change, options)
-      yield* action()
-    }
-  }
+  return caller.role === 'user' ? ownerView(useCases, gate, cluster, caller.user ?? '') : cluster
 }
 
 type PinMethod = 'pin' | 'pinPath' | 'pinProvisionally' | 'changePin' | 'unpin' | 'unpinPath' | 'add' | 'convert'
 
 function pinMethods(
-  { consensus, pinning, replacements, adder }: UseCases,
-  { admit, call, stream }: Gate
+  { consensus, pinning, replacements, adder, requests }: UseCases,
+  { call, stream }: Gate
 ): Pick<Cluster, PinMethod | 'pinGet' | 'resolve' | 'replacements'> {
   async function pin(cid: CID, pinOptions: PinOptions, request: PinCidOptions = {}): Promise<Pin> {
     const { supersedes, isAdded = false, ...options } = request
     const { pinUpdate } = pinOptions
     const source =
       pinUpdate === null || pinUpdate.equals(cid) ? undefined : await consensus.state.get(pinUpdate, options)
-    await admit({ kind: 'pin', cid, options: source ? updatedPin(source, cid, pinOptions) : pinOptions }, options)
-    let old: Pin | undefined
-    if (supersedes !== undefined && !supersedes.equals(cid)) {
-      // The peer removes it later, on behalf of this caller.
-      await admit({ kind: 'unpin', cid: supersedes }, options)
-      old = await pinning.get(supersedes, options)
-      replacements.checkLimit()
-    }
-    await replacements.cancel(cid)
-    const isNewContent = isAdded && !(await consensus.state.has(cid, options))
-    const pinned = await (isNewContent
-      ? adder.pinStored(cid, pinOptions, options)
-      : pinning.pin(cid, pinOptions, options))
-    if (old !== undefined) await replacements.add(old, cid)
-    return pinned
+    const replaced = supersedes?.equals(cid) === false ? supersedes : undefined
+    return call(
+      { kind: 'pin', cid, options: source ? updatedPin(source, cid, pinOptions) : pinOptions },
+      options,
+      async () => {
+        // The peer removes it later, on behalf of this caller.
+        const old =
+          replaced && (await call({ kind: 'unpin', cid: replaced }, options, () => pinning.get(replaced, options)))
+        if (old !== undefined) replacements.checkLimit()
+        await replacements.cancel(cid)
+        const isNewContent = isAdded && !(await consensus.state.has(cid, options))
+        const pinned = await (isNewContent
+          ? adder.pinStored(cid, pinOptions, options)
+          : pinning.pin(cid, pinOptions, options))
+        if (old !== undefined) await replacements.add(old, cid)
+        return pinned
+      }
+    )
   }
   const unpin: Cluster['unpin'] = (cid, options) =>
-    call({ kind: 'unpin', cid }, options, () => pinning.unpin(cid, options))
+    call({ kind: 'unpin', cid }, options, async () => {
+      const removed = await pinning.unpin(cid, options)
+      await requests.failAll(cid, TAKEDOWN)
+      return removed
+    })
   return {
     pin,
     pinPath: async (path, pinOptions, options) => pin(await pinning.resolve(path, options), pinOptions, options),
     pinProvisionally: (cid, options) =>
       call({ kind: 'pin', cid, options: defaultPinOptions() }, options, () => adder.pinProvisionally(cid, options)),
     async changePin(cid, changes, options) {
-      if (options?.create === true) {
-        const existing = await consensus.state.get(cid, options)
-        await admit({ kind: 'pin', cid, options: withPinChanges(existing ?? emptyPin(cid), changes) }, options)
-        await replacements.cancel(cid)
-      } else {
-        await admit({ kind: 'change-pin', cid, changes }, options)
-      }
-      return pinning.change(cid, changes, options)
+      const change = (): Promise<Pin> => pinning.change(cid, changes, options)
+      if (options?.create !== true) return call({ kind: 'change-pin', cid, changes }, options, change)
+      const changed = withPinChanges((await consensus.state.get(cid, options)) ?? emptyPin(cid), changes)
+      return call({ kind: 'pin', cid, options: changed }, options, () => replacements.cancel(cid).then(change))
     },
     unpin,
     unpinPath: async (path, options) => unpin(await pinning.resolve(path, options), options),
     add: (entries, params, options) =>
-      stream({ kind: 'add', params }, options, () => adder.add(entries, params, options)),
+      stream(
+        { kind: 'add', params },
+        options,
+        () => adder.add(entries, params, options),
+        ({ cid }) => cid?.toString()
+      ),
     convert: (cid, redundancy, options) =>
       stream({ kind: 'convert', cid, redundancy }, options, () => adder.convert(cid, redundancy, options)),
     pinGet: (cid, options) => pinning.get(cid, options),
@@ -185,7 +173,7 @@ function erasureView({ erasure }: UseCases, { stream }: Gate): Cluster['erasure'
   }
 }
 
-function consensusView({ consensus }: UseCases, { call }: Gate): Cluster['consensus'] {
+function consensusView({ consensus, records }: UseCases, { call }: Gate): Cluster['consensus'] {
   return {
     get outage() {
       return consensus.outage
@@ -194,14 +182,10 @@ function consensusView({ consensus }: UseCases, { call }: Gate): Cluster['consen
       return consensus.progress
     },
     announcedHeights: consensus.announcedHeights?.bind(consensus),
-    giveUpUnavailable: () => call({ kind: 'give-up-sync' }, undefined, () => consensus.giveUpUnavailable?.())
+    giveUpUnavailable: () =>
+      call({ kind: 'give-up-sync' }, undefined, async () => {
+        await consensus.giveUpUnavailable?.()
+        await records.giveUpUnavailable()
+      })
   }
-}
-
-/** Methods that change nothing, bound to their object. */
-function reads<K extends string, T extends Record<K, (...args: never[]) => unknown>>(
-  target: T,
-  ...names: K[]
-): Pick<T, K> {
-  return Object.fromEntries(names.map((name) => [name, target[name].bind(target)])) as Pick<T, K>
 }

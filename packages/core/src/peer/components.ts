@@ -7,6 +7,7 @@ import type { Consensus } from '../consensus/interface.ts'
 import type { Capacity } from '../ipfs/index.ts'
 import type { IpfsConnector } from '../ipfs/interface.ts'
 import type { PinTracker } from '../pintracker/index.ts'
+import type { Records } from '../records/index.ts'
 import type { SchedulingStates } from '../repair/index.ts'
 import type { DiskUsage } from '../members/disk-usage.ts'
 import type { ClusterEvents } from '../events/index.ts'
@@ -21,6 +22,7 @@ export interface PeerComponents {
   peerId: PeerId
   events: EventBus<ClusterEvents>
   consensus: Consensus
+  records: Records
   ipfs: IpfsConnector
   tracker: PinTracker
   allocator: Allocator

@@ -135,7 +135,14 @@ export function raftSetup(
   })
   return {
     consensus,
-    store: files && replacedIfDamaged(files.datastore, files.location, logger.forComponent('raft')),
+    store:
+      files &&
+      replacedIfDamaged(
+        files.datastore,
+        files.location,
+        logger.forComponent('raft'),
+        'Rebuilding the pinset from the Raft log'
+      ),
     peerset: () => consensus.members(),
     services: [serve(EXTENSIONS.Consensus, { Change: (change) => consensus.commitForwarded(change) })]
   }

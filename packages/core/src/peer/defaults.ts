@@ -3,6 +3,10 @@ import type { RepairInit } from '../repair/index.ts'
 
 /** Settings of a peer, as in the section `cluster` of service.json. Times are in milliseconds. */
 export interface ClusterInit extends RepairInit {
+  /** Names of the administrators in service.json, which no user can have. @default none */
+  reservedUserNames?: readonly string[]
+  /** Milliseconds between the removal of the last pin request for a CID and the expiry of its pin. @default 3_600_000 */
+  unpinAfter?: number | undefined
   /** Human-readable name of the peer. */
   peername: string
   /**

@@ -27,13 +27,17 @@ const NO_DELAY = 1
 /** Default name of the peerstore file. */
 const PEERSTORE = 'peerstore'
 
+/** Separate from the datastore, so that cleaning, importing or rebuilding the pinset keeps the records. */
+const RECORDS_DIRECTORY = 'records'
+
 /** Converts service.json to the settings of a peer. */
 export function peerInitFromConfig(config: ServiceConfig, place: PeerPlace): PeerInit {
   const { trustedPeers = [], ...crdt } = config.consensus.crdt ?? {}
   const { disk, numpin, pinqueue, tags } = config.informer
   return {
     peerId: place.identity.id,
-    cluster: { ...config.cluster, hasOpenApi: hasOpenApi(config) },
+    cluster: { ...config.cluster, hasOpenApi: hasOpenApi(config), reservedUserNames: administratorsOf(config) },
+    recordsLocation: resolve(place.directory, RECORDS_DIRECTORY),
     datastore: { location: place.location },
     crdt: { ...crdt, trustedPeers: trustedPeers === '*' ? ['*'] : trustedPeers, awaitPinset: place.awaitPinset },
     ...(config.consensus.raft && { raft: raftInitFromConfig(config.consensus.raft, place) }),
@@ -50,6 +54,10 @@ export function peerInitFromConfig(config: ServiceConfig, place: PeerPlace): Pee
     },
     connections: connectionsFromConfig(config, place)
   }
+}
+
+function administratorsOf({ api: { restapi, pinsvcapi } }: ServiceConfig): string[] {
+  return [restapi, pinsvcapi].flatMap((api) => Object.keys(api?.basicAuthCredentials ?? {}))
 }
 
 /** True if an API that changes pins needs no credentials, and can be reached from other machines. */

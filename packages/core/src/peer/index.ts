@@ -10,7 +10,10 @@
  * await peer.cluster.pin(cid, defaultPinOptions())
  * await peer.stop()
  */
-export type { AdmissionCheck, Caller, Change } from '../admission/index.ts'
+export type { ClusterAccess, Login } from '../access/index.ts'
+export type { OwnedPin, OwnedRequests, RequestLabels, RequestRange } from '../requests/index.ts'
+export { refusalOf } from '../admission/gate.ts'
+export type { AdmissionCheck, AuditEvent, AuditLog, Caller, Change } from '../admission/index.ts'
 export type { ConsensusComponents, ConsensusSetup } from './consensus-setup.ts'
 export type { Connections, ConnectionsInit } from '../members/rpc/connections.ts'
 export type { ClusterInit } from './defaults.ts'

@@ -2,7 +2,7 @@ import type { PeerId } from '@ipfs-cluster/api'
 import type { Datastore, LevelDatastoreInit } from '@ipfs-cluster/datastore'
 import type { ComponentLogger, Metrics, Tracer } from '@ipfs-cluster/runtime'
 import type { Adder, AdderComponents } from '../adder/index.ts'
-import type { AdmissionCheck } from '../admission/index.ts'
+import type { AdmissionCheck, AuditLog } from '../admission/index.ts'
 import type { Allocator, AllocatorComponents, AllocatorInit } from '../allocator/index.ts'
 import type { CrdtInit } from '../consensus/crdt/index.ts'
 import type { RaftInit } from '../consensus/raft/index.ts'
@@ -22,6 +22,10 @@ export interface PeerInit {
   cluster: ClusterInit & { monitorPingInterval?: number }
   /** Required, unless `overrides.datastore` replaces it. */
   datastore?: LevelDatastoreInit
+  /** Directory of the database for users, tokens and other records. Absent: they share the datastore of the pinset. */
+  recordsLocation?: string
+  /** Absent: changes and refusals are not audited. */
+  audit?: AuditLog | undefined
   crdt?: CrdtInit
   /** If set, the consensus is Raft, and `crdt` is ignored. */
   raft?: RaftInit

@@ -14,7 +14,9 @@ import type {
 import type { AbortOptions, EventSource } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { AddEntry, AddOptions } from '../adder/interface.ts'
-import type { Caller, Change } from '../admission/index.ts'
+import type { ClusterAccess } from '../access/index.ts'
+import type { OwnedRequests } from '../requests/index.ts'
+import type { AuditEvent, Caller, Change } from '../admission/index.ts'
 import type { ChangeOptions, Consensus } from '../consensus/interface.ts'
 import type { ListPinsOptions } from '../pintracker/interface.ts'
 import type { StatusEntry } from '../pintracker/listing/status-entry.ts'
@@ -53,6 +55,10 @@ export interface Cluster {
   readonly erasure: ClusterErasure
   /** Synchronization with the changes of other peers. */
   readonly consensus: Pick<Consensus, 'outage' | 'progress' | 'announcedHeights' | 'giveUpUnavailable'>
+  /** Users and tokens. */
+  readonly access: ClusterAccess
+  /** The pin requests of the caller. Present only for the role `user`. */
+  readonly requests?: OwnedRequests
 
   /** The same peer for another caller, whose changes the admission checks then receive. */
   as(caller: Caller): Cluster
@@ -62,6 +68,8 @@ export interface Cluster {
    * @throws the error of the first check that refuses the change
    */
   admit(change: Change, options?: AbortOptions): Promise<void>
+  /** Writes to the audit log. Call it only for a request that reaches no method of this object. */
+  audit(event: AuditEvent): void
 
   /**
    * Pins a CID. Resolves when the cluster has accepted the pin, not when IPFS nodes have the content.

@@ -8,6 +8,7 @@ import type { PinTracker } from '../pintracker/index.ts'
 import { isChildPin, pendingOn } from '../adder/sharding/child-pin-metadata.ts'
 import { closestPeer } from '../repair/index.ts'
 import type { Repair } from '../repair/index.ts'
+import type { RequestReconciler } from '../requests/index.ts'
 import { isExpired } from '../state/index.ts'
 import type { ClusterInit } from './defaults.ts'
 import { DEFAULT_PIN_RECOVER_INTERVAL, DEFAULT_STATE_SYNC_INTERVAL, MAX_ORPHANED_PINS } from './defaults.ts'
@@ -28,6 +29,7 @@ export interface MaintenanceLoopComponents {
   events: EventBus<ClusterEvents>
   repair: Pick<Repair, 'start' | 'stop' | 'scan' | 'onPin' | 'needsNoRepair' | 'isResponsibleFor'>
   childPins: Pick<ChildPins, 'isActive' | 'sweep'>
+  requests: Pick<RequestReconciler, 'start' | 'stop' | 'retain'>
   forms: Pick<FormCollector, 'start' | 'stop' | 'consider'>
   /** True if a peer has not been seen since that time, and is not expected back. */
   isForgotten: (peer: PeerId, since: Time) => boolean
@@ -71,13 +73,15 @@ export class MaintenanceLoop {
     })
     this.#expiry.start()
     this.#components.forms.start()
+    this.#components.requests.start()
     void this.#components.repair.start()
   }
 
   async stop(): Promise<void> {
     this.#unsubscribe?.()
     this.#unsubscribe = undefined
-    await stopAll([this.#components.repair, this.#components.forms, this.#expiry, ...this.#tasks])
+    const { repair, forms, requests } = this.#components
+    await stopAll([repair, forms, requests, this.#expiry, ...this.#tasks])
     this.#pinLog.flush()
   }
 
@@ -188,12 +192,12 @@ export class MaintenanceLoop {
 
   /** Removes a pin if it is still expired: it may have been removed or extended meanwhile. */
   async #unpin(cid: CID, options: AbortOptions = {}): Promise<void> {
-    const { consensus, pinning } = this.#components
+    const { consensus, pinning, requests } = this.#components
     const text = cidToText(cid)
     try {
       const pin = await consensus.state.get(cid, options)
       const now = Time.now()
-      if (pin === undefined || !isExpired(pin, now)) return
+      if (pin === undefined || !isExpired(pin, now) || (await requests.retain(pin, options))) return
       this.#pinLog.info('expired', `Unpinning ${text}: pin expired at ${pin.expireAt.toString()}`)
       await pinning.unpin(cid, { ...options, expiredBy: now })
     } catch (err) {

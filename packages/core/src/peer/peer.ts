@@ -37,6 +37,7 @@ import { NO_NETWORK } from '../members/member.ts'
 import { formatPing } from '../members/metrics.ts'
 import { PinTraces, tracesTopic } from './pin-traces.ts'
 import { ProvisionalPins } from '../pinning/provisional-pins.ts'
+import { recordsSetup } from './records-setup.ts'
 import { registerGauges } from './register-gauges.ts'
 import { StartupAllocator } from '../allocator/startup-allocator.ts'
 
@@ -110,6 +111,13 @@ export function createPeer(init: PeerInit): Peer {
     ...(connections && { connections })
   })
   const { consensus, store = datastore, helpers = [], peerset, services = [], onStartFailure } = consensusSetup
+  const checkWritable = (): void => useCases.pinning.checkWritable()
+  const { records, store: recordsStore } = recordsSetup(init, {
+    datastore,
+    network: connections?.network,
+    isTrusted,
+    checkWritable
+  })
   const connector = (overrides.ipfs ?? ipfsHttp(init.ipfsHttp))({
     logger,
     metrics: registry,
@@ -205,6 +213,7 @@ export function createPeer(init: PeerInit): Peer {
       peerId,
       events,
       consensus,
+      records,
       ipfs,
       capacity,
       blockWriter,
@@ -253,6 +262,8 @@ export function createPeer(init: PeerInit): Peer {
     cleaner,
     ...helpers,
     consensus,
+    recordsStore,
+    records,
     connector,
     capacity,
     blockWriter,
@@ -287,7 +298,7 @@ export function createPeer(init: PeerInit): Peer {
     }
   }
   return {
-    cluster: clusterFor(useCases, overrides.admission ?? [], { api: 'library' }),
+    cluster: clusterFor(useCases, { checks: overrides.admission ?? [], audit: init.audit }, { api: 'library' }),
     // With CRDT, followers know the secret as well, and must not use the API.
     ...(init.raft !== undefined && connections && { apiHost: connections.network }),
     setTrust: (trust) => consensus.setTrust?.(trust),

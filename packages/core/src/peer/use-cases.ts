@@ -2,6 +2,8 @@ import type { PeerId } from '@ipfs-cluster/api'
 import { peerWarnings, plainLine } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import { Tokens, Users } from '../access/index.ts'
+import { PinRequests, RequestReconciler } from '../requests/index.ts'
 import { storageTrust } from '../allocator/index.ts'
 import { DEFAULT_PING_INTERVAL, pingTtl } from '../monitor/index.ts'
 import type { ReleaseCheck } from '../pintracker/index.ts'
@@ -38,7 +40,7 @@ import { TrustWatch } from '../members/trust-watch.ts'
 import { limitUntrusted } from '../members/untrusted-member.ts'
 
 /** The use cases of a peer, without admission control. Only `peer` uses them directly. */
-export interface UseCases extends Pick<PeerComponents, 'peerId' | 'events' | 'consensus' | 'metrics'> {
+export interface UseCases extends Pick<PeerComponents, 'peerId' | 'events' | 'consensus' | 'metrics' | 'records'> {
   readonly peername: string
   readonly log: Logger
   readonly local: LocalMember
@@ -58,13 +60,16 @@ export interface UseCases extends Pick<PeerComponents, 'peerId' | 'events' | 'co
   readonly content: Content
   readonly erasure: Erasure
   readonly repair: Repair
+  readonly users: Users
+  readonly tokens: Tokens
+  readonly requests: PinRequests
   readonly readiness: Readiness
   readonly maintenance: MaintenanceLoop
 }
 
 /** The second step of `createPeer`: builds the use cases on the components. Starts nothing. */
 export function createUseCases(components: PeerComponents, init: ClusterInit): UseCases {
-  const { peerId, events, consensus, ipfs, metrics, schedulingStates, known } = components
+  const { peerId, events, consensus, ipfs, metrics, schedulingStates, known, records } = components
   const { state } = consensus
   const { followerMode = false, peerWatchInterval: interval = DEFAULT_PEER_WATCH_INTERVAL } = init
   const log = components.logger.forComponent('cluster')
@@ -173,10 +178,13 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
   )
   const statuses = new Statuses({ ...common, state, erasure }, { followerMode, limits })
   const isOurs = (cid: CID): boolean => repair.isResponsibleFor(cid)
+  const users = new Users(records, init.reservedUserNames)
+  const requests = new PinRequests({ records, users, state, pinning })
   const maintenance = new MaintenanceLoop(
     {
       ...common,
       childPins,
+      requests: new RequestReconciler({ ...common, requests, pinning, isOurs }, init.unpinAfter),
       forms: new FormCollector({ ...common, childPins, isOurs }, releaseAfter),
       pinning,
       repair,
@@ -227,6 +235,10 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     content,
     erasure,
     repair,
+    records,
+    users,
+    tokens: new Tokens(records, users),
+    requests,
     readiness: new Readiness(common),
     maintenance
   }

@@ -8,7 +8,7 @@ import {
   Time,
   withPinChanges
 } from '@ipfs-cluster/api'
-import type { PeerId, Pin, PinChanges, PinOptions } from '@ipfs-cluster/api'
+import type { Multiaddr, PeerId, Pin, PinChanges, PinOptions } from '@ipfs-cluster/api'
 import { BurstLog } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -19,7 +19,17 @@ import { encodePin } from '../codec/index.ts'
 import type { ChangeOptions, Consensus, PutOptions, UnpinOptions } from '../consensus/interface.ts'
 import type { IpfsConnector } from '../ipfs/interface.ts'
 import type { SchedulingStates } from '../repair/index.ts'
-import { isBefore, isCodedItem, isPinnedEverywhere, neverExpires, unreadablePin } from '../state/index.ts'
+import {
+  asOperatorPin,
+  asRequested,
+  isBefore,
+  isCodedItem,
+  isExpired,
+  isPinnedEverywhere,
+  isRequested,
+  neverExpires,
+  unreadablePin
+} from '../state/index.ts'
 import type { ChangePinOptions } from './interface.ts'
 import type { ChildPins } from './sharded/child-pins.ts'
 import type { ReplicationDefaults } from './pin-checks.ts'
@@ -136,7 +146,10 @@ export class Pinning {
     for (;;) {
       const existing = create ? await consensus.state.get(cid, options) : await this.get(cid, options)
       if (existing !== undefined) checkChange(existing, changes)
-      const requested = withPinChanges(existing ?? emptyPin(cid), changes)
+      const requested = withPinChanges(
+        create || existing === undefined ? asOperatorPin(existing ?? emptyPin(cid)) : existing,
+        changes
+      )
       const isReallocated = existing === undefined || requiresAllocation(existing, changes)
       const prepared = await this.#prepare(
         { ...requested, ...(isReallocated && { allocations: [] }) },
@@ -148,6 +161,38 @@ export class Pinning {
       const isRequest =
         prepared.type === 'pin' && (create || (existing !== undefined && isExtended(existing, prepared)))
       if (await consensus.swapPin(existing, prepared, { ...options, isRequest })) return prepared
+    }
+  }
+
+  /**
+   * Pins a CID for the pin requests of users. An existing pin keeps its options and its type. It is written again anyway,
+   * so that it survives a concurrent removal.
+   *
+   * @param options - `allocations` apply only to a new pin
+   * @throws ClusterError `ERR_PIN_CONFLICT` for a shard or a cluster DAG
+   */
+  async pinRequested(
+    cid: CID,
+    {
+      allocations = [],
+      origins = [],
+      ...options
+    }: AbortOptions & { allocations?: readonly PeerId[] | undefined; origins?: Multiaddr[] } = {}
+  ): Promise<Pin> {
+    this.checkWritable()
+    const { consensus } = this.#components
+    for (;;) {
+      const existing = (await consensus.state.has(cid, options)) ? await this.get(cid, options) : undefined
+      const pin =
+        existing === undefined
+          ? await this.#prepare(
+              { ...asRequested(emptyPin(cid)), allocations: [...allocations], origins },
+              undefined,
+              options
+            )
+          : keptForRequest(existing, origins)
+      // A concurrent unpin removes the shards of an item, so only a data pin can outlive it.
+      if (await consensus.swapPin(existing, pin, { ...options, isRequest: pin.type === 'pin' })) return pin
     }
   }
 
@@ -400,7 +445,8 @@ export class Pinning {
 }
 
 /** The pin that `pin update` makes of an existing one. Of the requested options, only the name and the expiry apply. */
-export function updatedPin(existing: Pin, to: CID, { name, expireAt }: PinOptions): Pin {
+export function updatedPin(source: Pin, to: CID, { name, expireAt }: PinOptions): Pin {
+  const existing = asOperatorPin(source)
   const now = Time.now()
   const isInFuture = !expireAt.isZero && expireAt.toUnixNanoseconds() > now.toUnixNanoseconds()
   return {
@@ -420,6 +466,16 @@ function requiresAllocation(pin: Pin, changes: PinChanges): boolean {
   const { replicationFactorMin: min, replicationFactorMax: max } = { ...pin, ...changes }
   const hasPreference = (changes.userAllocations ?? []).length > 0
   return min !== pin.replicationFactorMin || max !== pin.replicationFactorMax || hasPreference
+}
+
+/** An existing pin after a user has requested its CID. Requests are always recursive. */
+function keptForRequest(existing: Pin, origins: Multiaddr[]): Pin {
+  if (existing.type !== 'pin' && existing.type !== 'meta-pin') {
+    throw new ClusterError('ERR_PIN_CONFLICT', 'this CID belongs to sharded content. Pin the root CID instead')
+  }
+  const pin = existing.type === 'pin' ? withPinChanges(existing, { mode: 'recursive' }) : existing
+  if (isRequested(pin)) return { ...pin, expireAt: Time.ZERO, ...(origins.length > 0 && { origins }) }
+  return isExpired(pin, Time.now()) ? asRequested(pin) : pin
 }
 
 /** True if a pin expires later than before, or no longer at all. */

@@ -32,6 +32,7 @@ export { PageLoader } from './pages/page-loader.ts'
 export { byPlacement } from './by-placement.ts'
 export type { Placement } from './by-placement.ts'
 export { isPinnedEverywhere } from './pinned-everywhere.ts'
+export * from './requested-pins.ts'
 export { storedPinTypeBit } from './stored-pin.ts'
 export { unreadablePin } from './unreadable-pin.ts'
 

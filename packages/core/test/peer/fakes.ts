@@ -10,6 +10,8 @@ import { metricsAllocator } from '../../src/allocator/index.ts'
 import type { Cluster, ClusterEvents, ClusterInit, ClusterMetrics, ClusterNetwork } from '../../src/peer/index.ts'
 import { NO_NETWORK } from '../../src/peer/index.ts'
 import { clusterFor } from '../../src/peer/cluster.ts'
+import { memoryDatastore } from '@ipfs-cluster/datastore'
+import { Records } from '../../src/records/index.ts'
 import { Lifecycle } from '../../src/peer/lifecycle.ts'
 import { createUseCases } from '../../src/peer/use-cases.ts'
 import type { UseCases } from '../../src/peer/use-cases.ts'
@@ -239,7 +241,10 @@ export class TestPeer {
     const adder =
       options.adder ?? ((): Adder => ({ add: () => ({ [Symbol.asyncIterator]: () => [].values() as never }) }))
     const init = { peername, ...options.init }
+    const datastore = memoryDatastore()
+    const records = new Records({ datastore, logger })
     const components = {
+      records,
       logger,
       peerId: PEER,
       events,
@@ -256,8 +261,8 @@ export class TestPeer {
     }
     this.useCases = createUseCases(components, init)
     this.lifecycle = new Lifecycle(this.useCases, init)
-    this.cluster = clusterFor(this.useCases, [], { api: 'library' })
-    this.#components = [local, tracker, this.lifecycle]
+    this.cluster = clusterFor(this.useCases, { checks: [] }, { api: 'library' })
+    this.#components = [datastore, records, local, tracker, this.lifecycle]
   }
 
   /** Emits an event for each change of the pinset, as a real peer does. */

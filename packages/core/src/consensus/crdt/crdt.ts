@@ -8,7 +8,8 @@ import type {
   MerkleCrdt,
   ReplaceOptions,
   StoredChange,
-  SyncProgress
+  SyncProgress,
+  Winner
 } from '@ipfs-cluster/merkle-crdt'
 import { limitedLogger, messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger, RepeatingTask } from '@ipfs-cluster/runtime'
@@ -27,7 +28,7 @@ import { setChange } from './local-changes.ts'
 import type { LocalChange } from './local-changes.ts'
 import { copyOwnEntries } from './own-entries.ts'
 import { PinSetIndex } from './pin-set-index.ts'
-import { Reconciler } from './reconciler.ts'
+import { liveValues, Reconciler } from './reconciler.ts'
 
 const LOG_TEXTS: LogTexts = {
   entries: 'pins',
@@ -228,6 +229,16 @@ export class CrdtConsensus implements Consensus, ImportTarget {
       if (pin === undefined || !isExpired(pin, expiredBy)) return
     }
     await this.#components.datastore.batch([this.#contested.markRemoved(key, height)])
+  }
+
+  async versions(cid: CID): Promise<Pin[]> {
+    const key = pinKey(cid)
+    let values: Winner[] = []
+    await this.set.commit(async (view) => {
+      values = (await liveValues([key], view)).get(key) ?? []
+      return []
+    })
+    return values.sort((a, b) => b.priority - a.priority).map(({ value }) => decodePin(value, cid))
   }
 
   /** Sorted by the bytes of the peer IDs. */

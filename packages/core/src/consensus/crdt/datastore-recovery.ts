@@ -185,8 +185,12 @@ export class DatastoreRecovery {
   }
 }
 
-/** Starts the datastore of a Raft peer. A damaged one is replaced by an empty one, which is then filled from the log. */
-export function replacedIfDamaged(datastore: Datastore, location: string, log: Logger): Startable {
+/**
+ * Starts a datastore whose data has another source. A damaged one is replaced by an empty one.
+ *
+ * @param recovery - a sentence for the log about how the data is restored
+ */
+export function replacedIfDamaged(datastore: Datastore, location: string, log: Logger, recovery: string): Startable {
   return {
     start: async (options) => {
       try {
@@ -195,7 +199,7 @@ export function replacedIfDamaged(datastore: Datastore, location: string, log: L
         if (!isDamage(err)) throw err
         const aside = asideLocation(location)
         await moveFiles(location, aside)
-        log.error(`${messageOf(err)}. Rebuilding the pinset from the Raft log. Check the disk, then delete ${aside}`)
+        log.error(`${messageOf(err)}. ${recovery}. Check the disk, then delete ${aside}`)
         await datastore.open(options)
       }
     },

@@ -133,7 +133,7 @@ async function correctionsFor(
 }
 
 /** For each key, the values that no removal has revoked. */
-async function liveValues(keys: readonly string[], set: SetView): Promise<ReadonlyMap<string, Winner[]>> {
+export async function liveValues(keys: readonly string[], set: SetView): Promise<ReadonlyMap<string, Winner[]>> {
   const histories = await set.histories(keys)
   const addedBy = new Map<BlockId, Set<string>>()
   for (const [i, key] of keys.entries()) {

@@ -1,0 +1,42 @@
+/** Roles of users. `viewer`, `operator` and `admin` see all pins. `user` sees only its own. */
+export const ROLES = ['user', 'viewer', 'operator', 'admin'] as const
+export type Role = (typeof ROLES)[number]
+
+/** Scopes of tokens. A scope narrows the role of the token's user. */
+export const SCOPES = ['full', 'read-only', 'add-only'] as const
+export type Scope = (typeof SCOPES)[number]
+
+/** The roles that have each permission. Every route of the HTTP APIs requires one permission, or is public. */
+export const PERMISSIONS = {
+  identity: ROLES,
+  'account:read': ROLES,
+  'account:write': ROLES,
+  'pins:read': ROLES,
+  'pins:write': ['user', 'operator', 'admin'],
+  'content:read': ['user', 'operator', 'admin'],
+  'content:add': ['user', 'operator', 'admin'],
+  'cluster:read': ['viewer', 'operator', 'admin'],
+  'cluster:write': ['operator', 'admin'],
+  'logs:read': ['operator', 'admin'],
+  'admin:read': ['admin'],
+  'admin:write': ['admin']
+} as const satisfies Record<string, readonly Role[]>
+export type Permission = keyof typeof PERMISSIONS
+
+/** Start of every token of a user, which secret scanners can search for. */
+export const TOKEN_PREFIX = 'ict_'
+
+/** Returns the reason why credentials lack a permission, with the next step. Returns undefined if they have it. */
+export function missingPermission(role: Role, scope: Scope, permission: Permission): string | undefined {
+  const roles: readonly Role[] = PERMISSIONS[permission]
+  if (!roles.includes(role)) {
+    return `the role "${role}" lacks the permission ${permission}. Use a token with the role ${roles.join(' or ')}`
+  }
+  if (scope === 'full' || permission === 'identity') return undefined
+  // With any other role, an upload would overwrite the options of an existing pin, including its expiry.
+  const isInScope =
+    scope === 'add-only' ? permission === 'content:add' && role === 'user' : permission.endsWith(':read')
+  return isInScope
+    ? undefined
+    : `this ${scope} token lacks the permission ${permission}. Use a token with the scope "full"`
+}

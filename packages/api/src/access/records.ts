@@ -1,0 +1,61 @@
+import { absentable, integer, list, record, text, unsigned } from '../json/codec.ts'
+import { cid, multiaddr, time } from '../json/kinds.ts'
+import { field, optional, struct } from '../json/struct.ts'
+import type { Infer } from '../json/struct.ts'
+
+/** The request of a user to keep a CID pinned. The content stays pinned until its last request is removed. */
+export interface PinRequest extends Infer<typeof PinRequest> {}
+export const PinRequest = struct('PinRequest', {
+  /** Identifier, which is the `requestid` of the Pinning Service API. */
+  id: field('id', text),
+  /** Name of the user. */
+  owner: field('owner', text),
+  /** CID of the content. */
+  cid: field('cid', cid),
+  /** Time when the request was created. */
+  created: field('created', time),
+  /** Name that the user gave to the content. */
+  name: optional('name', text),
+  /** Metadata of the user. */
+  metadata: optional('metadata', record(text)),
+  /** Addresses of IPFS nodes that have the content. Peers dial only public IP addresses. */
+  origins: optional('origins', list(multiaddr)),
+  /** Time when the request expires. Omitted if it does not expire. */
+  expireAt: optional('expire_at', time),
+  /** CID that replaces this one. The request is removed when that CID has its minimum number of replicas. */
+  replacedBy: optional('replaced_by', absentable(cid)),
+  /** Reason why the request has failed permanently. A failed request does not keep the content pinned. */
+  failure: optional('failure', text)
+})
+
+/** A record of an event, such as the revocation of a token. */
+export interface EventRecord extends Infer<typeof EventRecord> {}
+export const EventRecord = struct('EventRecord', {
+  /** Time of the event. */
+  at: field('at', time)
+})
+
+/** The size of pinned content. */
+export interface SizeRecord extends Infer<typeof SizeRecord> {}
+export const SizeRecord = struct('SizeRecord', {
+  /** Total size of the distinct blocks, in bytes. */
+  bytes: field('bytes', unsigned)
+})
+
+/** A line of a records backup. */
+export interface ExportedRecord extends Infer<typeof ExportedRecord> {}
+export const ExportedRecord = struct('ExportedRecord', {
+  /** Kind and identifier of the record, such as `user:alice`. */
+  key: field('key', text),
+  /** The record as JSON text. */
+  value: field('value', text)
+})
+
+/** Result of restoring a records backup. */
+export interface ImportedRecords extends Infer<typeof ImportedRecords> {}
+export const ImportedRecords = struct('ImportedRecords', {
+  /** Number of records that were added. */
+  added: field('added', integer),
+  /** Number of records that already existed, and kept their current value. */
+  kept: field('kept', integer)
+})

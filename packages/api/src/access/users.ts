@@ -1,0 +1,143 @@
+import { absentable, boolean, choice, integer, list, text, unsigned } from '../json/codec.ts'
+import { time } from '../json/kinds.ts'
+import { field, optional, struct } from '../json/struct.ts'
+import type { Infer } from '../json/struct.ts'
+import { ROLES, SCOPES } from './permissions.ts'
+
+const role = choice('a role', ROLES)
+const scope = choice('a scope', SCOPES)
+
+/** A user. The quotas apply to the role `user`, and 0 means unlimited. */
+export interface User extends Infer<typeof User> {}
+export const User = struct('User', {
+  /** Unique name. */
+  name: field('name', text),
+  /** Role of the user. */
+  role: field('role', role),
+  /** Quota on the total size of the user's distinct CIDs, in bytes. */
+  maxBytes: field('max_bytes', unsigned),
+  /** Quota on the number of pin requests. */
+  maxPins: field('max_pins', unsigned),
+  /** Quota on the number of CIDs that are still being fetched. */
+  maxInProgress: field('max_in_progress', unsigned),
+  /** Time when the user was created. */
+  created: field('created', time)
+})
+
+/** Settings of a user. An omitted setting keeps its value. For a new user, it has its default. */
+export interface UserSettings extends Infer<typeof UserSettings> {}
+export const UserSettings = struct('UserSettings', {
+  /** Role of the user. The default is `user`. */
+  role: optional('role', absentable(role)),
+  /** Quota on bytes, or 0 for no limit. The default is 0. */
+  maxBytes: optional('max_bytes', absentable(unsigned)),
+  /** Quota on pin requests, or 0 for no limit. The default is 100,000. */
+  maxPins: optional('max_pins', absentable(unsigned)),
+  /** Quota on CIDs that are still being fetched, or 0 for no limit. The default is 100. */
+  maxInProgress: optional('max_in_progress', absentable(unsigned))
+})
+
+/** A user to add. */
+export interface NewUser extends Infer<typeof NewUser> {}
+export const NewUser = struct('NewUser', {
+  /** Up to 64 lowercase letters, digits and characters of `._@+-`. */
+  name: field('name', text),
+  ...UserSettings.fields
+})
+
+/** Resources that count toward the quotas of a user. */
+export interface Usage extends Infer<typeof Usage> {}
+export const Usage = struct('Usage', {
+  /** Total size of the distinct CIDs in bytes, without those in progress. Replicas do not count. */
+  bytes: field('bytes', integer),
+  /** Number of pin requests, including failed requests. */
+  pins: field('pins', integer),
+  /** Number of CIDs whose size is unknown, because no peer has reported the complete content yet. */
+  inProgress: field('in_progress', integer),
+  /** Number of pin requests that have failed permanently. */
+  failed: field('failed', integer)
+})
+
+/** A user and their usage. */
+export interface UserInfo extends Infer<typeof UserInfo> {}
+export const UserInfo = struct('UserInfo', { ...User.fields, usage: field('usage', Usage) })
+
+/** The public keys of a user, for client-side encryption. */
+export interface PublicKeys extends Infer<typeof PublicKeys> {}
+export const PublicKeys = struct('PublicKeys', {
+  /** Recipients in the format of age, such as `age1…`. */
+  keys: field('keys', list(text))
+})
+
+/** Settings of a new token. */
+export interface TokenSettings extends Infer<typeof TokenSettings> {}
+export const TokenSettings = struct('TokenSettings', {
+  /** User of the token. The default is the caller. Only administrators can name another user. */
+  user: optional('user', absentable(text)),
+  /** Description of the token, such as `deploy`. */
+  name: optional('name', absentable(text)),
+  /** Scope of the token. The default is `full`. */
+  scope: optional('scope', absentable(scope)),
+  /** Lifetime in seconds. By default, the token expires with the credentials of the caller. */
+  expiresIn: optional('expires_in', absentable(unsigned)),
+  /** Maximum size of each upload in bytes. Requires the scope `add-only`. */
+  maxBytes: optional('max_bytes', absentable(unsigned))
+})
+
+const TOKEN_FIELDS = {
+  /** Public identifier, which is the second part of the token. */
+  id: field('id', text),
+  /** Name of the user. */
+  user: field('user', text),
+  /** Description of the token. */
+  name: field('name', text),
+  /** Scope of the token. */
+  scope: field('scope', scope),
+  /** Maximum size of each upload in bytes. Omitted if only the quota of the user applies. */
+  maxBytes: optional('max_bytes', unsigned),
+  /** Time when the token was created. */
+  created: field('created', time),
+  /** Time when the token expires. Omitted if it does not expire. */
+  expires: optional('expires', time),
+  /** For a session token from `POST /token`, the ID of the token that logged in. Revoking that token ends the session. */
+  parent: optional('parent', text)
+}
+
+/** A token without its secret. */
+export interface TokenInfo extends Infer<typeof TokenInfo> {}
+export const TokenInfo = struct('TokenInfo', {
+  ...TOKEN_FIELDS,
+  /** True if the token was revoked. */
+  revoked: field('revoked', boolean)
+})
+
+/** A new token. */
+export interface CreatedToken extends Infer<typeof CreatedToken> {}
+export const CreatedToken = struct('CreatedToken', {
+  ...TOKEN_FIELDS,
+  /** The token. Peers store only its hash, so it cannot be shown again. */
+  token: field('token', text)
+})
+
+/** A token as peers store it. */
+export interface StoredToken extends Infer<typeof StoredToken> {}
+export const StoredToken = struct('StoredToken', {
+  ...TOKEN_FIELDS,
+  /** SHA-256 of the token, in hex. */
+  hash: field('hash', text)
+})
+
+/** The identity of the caller. */
+export interface WhoAmI extends Infer<typeof WhoAmI> {}
+export const WhoAmI = struct('WhoAmI', {
+  /** Name of the user. Empty if the API requires no credentials. */
+  name: field('name', text),
+  /** Role of the caller. */
+  role: field('role', role),
+  /** Permissions that the role and the scope of the token grant. */
+  permissions: field('permissions', list(text)),
+  /** Quotas and usage. Omitted for administrators from `service.json`, and for add-only tokens. */
+  user: optional('user', absentable(UserInfo)),
+  /** The token of this request. Omitted for administrators from `service.json`. */
+  token: optional('token', absentable(TokenInfo))
+})

@@ -1,0 +1,64 @@
+import type {
+  CreatedToken,
+  ExportedRecord,
+  ImportedRecords,
+  PinRequest,
+  TokenInfo,
+  TokenSettings,
+  UserInfo,
+  UserSettings,
+  WhoAmI
+} from '@ipfs-cluster/api'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import type { Login } from './tokens.ts'
+
+/**
+ * Users, tokens and the backup of the records, for one caller. A method throws ClusterError `ERR_FORBIDDEN` if the caller
+ * lacks the permission, and `ERR_UNKNOWN_USER` if a named user does not exist.
+ */
+export interface ClusterAccess {
+  /**
+   * Verifies a token, and looks up the current role of its user.
+   *
+   * @throws ClusterError `ERR_RECORDS_INCOMPLETE` if this peer may have missed a revocation
+   */
+  authenticate(token: string, options?: AbortOptions): Promise<Login>
+  whoami(): Promise<WhoAmI>
+
+  /** Lists the users by name, without removed users. */
+  users(options?: AbortOptions): AsyncIterable<UserInfo>
+  user(name: string): Promise<UserInfo>
+  /** @throws ClusterError `ERR_BAD_REQUEST` if the name is invalid, reserved or in use */
+  addUser(name: string, settings: UserSettings): Promise<UserInfo>
+  /** Lowering a quota below the current usage removes nothing. */
+  changeUser(name: string, settings: UserSettings): Promise<UserInfo>
+  /**
+   * Invalidates all tokens of a user. The name stays reserved.
+   *
+   * @param options - `unpin` also removes the pin requests, which is possible for a user that was removed earlier
+   */
+  removeUser(name: string, options?: AbortOptions & { unpin?: boolean }): Promise<void>
+  /** Public keys for client-side encryption. Every user can read them. */
+  publicKeys(name: string): Promise<string[]>
+  setPublicKeys(name: string, keys: readonly string[]): Promise<void>
+
+  /** @param options - by default, `user` is the caller. For an administrator, the default is all users */
+  tokens(options?: AbortOptions & { user?: string | undefined }): AsyncIterable<TokenInfo>
+  /** @throws ClusterError `ERR_FORBIDDEN` if the token would outlive the credentials of the caller */
+  createToken(settings: TokenSettings): Promise<CreatedToken>
+  /**
+   * Creates a token with the scope of the caller's token. It ends when that token expires or is revoked.
+   *
+   * @param lifetime - milliseconds
+   */
+  createSession(lifetime?: number): Promise<CreatedToken>
+  /** @throws ClusterError `ERR_UNKNOWN_TOKEN`, also for the token of another user unless the caller is an administrator */
+  revokeToken(id: string): Promise<TokenInfo>
+
+  /** Lists pin requests. The role `user` gets only its own. With `cid` and no `user`, failed requests can be omitted. */
+  requests(options?: AbortOptions & { user?: string | undefined; cid?: CID | undefined }): AsyncIterable<PinRequest>
+  exportRecords(options?: AbortOptions): AsyncIterable<ExportedRecord>
+  /** Adds the records of a backup. Existing records keep their values. */
+  importRecords(backup: AsyncIterable<ExportedRecord>): Promise<ImportedRecords>
+}

@@ -1,0 +1,177 @@
+import { hash, randomBytes, timingSafeEqual } from 'node:crypto'
+import { ClusterError, quote, Time, TOKEN_PREFIX } from '@ipfs-cluster/api'
+import type { CreatedToken, Role, StoredToken, TokenInfo, TokenSettings } from '@ipfs-cluster/api'
+import { KeyedQueue, withDeadline } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import { REVOKED_TOKENS, TOKENS } from '../records/index.ts'
+import type { Records } from '../records/index.ts'
+import type { Users } from './users.ts'
+
+const TOKEN = new RegExp(`^${TOKEN_PREFIX}([0-9a-f]{16})_[0-9a-f]{48}$`)
+
+/** Valid tokens of one user. */
+const MAX_TOKENS = 1000
+
+const MAX_NAME_LENGTH = 255
+
+/** Seconds. Times have four digits for the year. */
+const MAX_LIFETIME = 100 * 365 * 86_400
+
+/** Milliseconds for which a request waits after the start, until the peer has merged the changes of the other peers. */
+const CATCH_UP_TIMEOUT = 15_000
+
+/** The result of verifying a token. `isGuess` is false for a token that once was valid. */
+export type Login =
+  | { readonly token: TokenInfo; readonly role: Role }
+  | { readonly reason: string; readonly isGuess: boolean }
+
+/** Limits that a new token inherits from the credentials that create it. */
+export interface TokenOrigin {
+  /** Unix milliseconds. @default no limit */
+  readonly notAfter?: number | undefined
+  /** See `TokenInfo.parent`. @default none */
+  readonly parent?: string
+}
+
+/** The tokens of all users. Does not check permissions. */
+export class Tokens {
+  readonly #records: Records
+  readonly #users: Users
+  readonly #creations = new KeyedQueue<string>()
+  #hasCaughtUp = false
+
+  constructor(records: Records, users: Users) {
+    this.#records = records
+    this.#users = users
+  }
+
+  /** @throws ClusterError `ERR_RECORDS_INCOMPLETE` if this peer may have missed a revocation */
+  async authenticate(text: string, options: AbortOptions = {}): Promise<Login> {
+    const id = TOKEN.exec(text)?.[1]
+    if (id === undefined) return { reason: 'the token is malformed. Check that you copied all of it', isGuess: true }
+    await this.#checkRecords(options)
+    const stored = await this.#records.get(TOKENS, id)
+    const [expected, given] = [Buffer.from(stored?.hash ?? ''), Buffer.from(hash('sha256', text))]
+    if (stored === undefined || expected.length !== given.length || !timingSafeEqual(expected, given)) {
+      return { reason: 'invalid token', isGuess: true }
+    }
+    return this.#login(stored)
+  }
+
+  /** @throws ClusterError `ERR_UNAUTHORIZED` if a token that was authenticated earlier has become invalid */
+  async recheck(id: string): Promise<void> {
+    const stored = await this.#records.get(TOKENS, id)
+    const login = stored === undefined ? { reason: 'invalid token' } : await this.#login(stored)
+    if ('reason' in login) throw new ClusterError('ERR_UNAUTHORIZED', `unauthorized: ${login.reason}`)
+  }
+
+  /** The tokens of a user, oldest first. Expired and revoked tokens are listed until the user gets another token. */
+  async list(user: string): Promise<TokenInfo[]> {
+    const stored = await this.#records.getMany(TOKENS, await this.#records.index.tokenIds(user))
+    const tokens = await Promise.all(
+      stored.filter((token) => token !== undefined).map((token) => this.#describe(token))
+    )
+    return tokens.sort((a, b) => a.created.toMilliseconds() - b.created.toMilliseconds())
+  }
+
+  /** @throws ClusterError `ERR_UNKNOWN_USER`, `ERR_BAD_REQUEST`, `ERR_FORBIDDEN`, `ERR_QUOTA` */
+  async create(
+    user: string,
+    settings: TokenSettings,
+    { notAfter = Infinity, parent = '' }: TokenOrigin = {}
+  ): Promise<CreatedToken> {
+    const { name = '', scope = 'full', maxBytes = 0, expiresIn } = settings
+    const problem = settingsProblem(settings, (await this.#users.get(user)).role)
+    if (problem !== undefined) throw new ClusterError('ERR_BAD_REQUEST', `cannot create the token: ${problem}`)
+    const end = expiresIn === undefined ? notAfter : Date.now() + 1000 * expiresIn
+    if (end > notAfter) {
+      throw new ClusterError(
+        'ERR_FORBIDDEN',
+        `the token would outlive your credentials, which expire at ${new Date(notAfter).toISOString()}. Choose a shorter lifetime`
+      )
+    }
+    const id = randomBytes(8).toString('hex')
+    const token = `${TOKEN_PREFIX}${id}_${randomBytes(24).toString('hex')}`
+    const expires = end === Infinity ? Time.ZERO : Time.fromDate(new Date(end))
+    const info = { id, user, name, scope, maxBytes, created: Time.fromDate(new Date()), expires, parent }
+    await this.#creations.run(user, () => this.#store({ ...info, hash: hash('sha256', token) }))
+    return { ...info, token }
+  }
+
+  /**
+   * @param user - the user that the token must belong to; undefined for any
+   * @throws ClusterError `ERR_UNKNOWN_TOKEN`
+   */
+  async revoke(id: string, user: string | undefined): Promise<TokenInfo> {
+    const stored = await this.#records.get(TOKENS, id)
+    if (stored === undefined || stored.user !== (user ?? stored.user)) {
+      throw new ClusterError('ERR_UNKNOWN_TOKEN', 'there is no token with this ID')
+    }
+    await this.#records.change([REVOKED_TOKENS.put(id, { at: Time.now() })])
+    return this.#describe(stored)
+  }
+
+  /** Also deletes the invalid tokens of the user. Their revocations stay, so that a backup cannot restore them. */
+  async #store(token: StoredToken): Promise<void> {
+    const existing = await this.list(token.user)
+    const invalid = existing.filter((each) => each.revoked || hasExpired(each))
+    if (existing.length - invalid.length >= MAX_TOKENS) {
+      throw new ClusterError(
+        'ERR_QUOTA',
+        `the user ${quote(token.user)} has the maximum of ${MAX_TOKENS} tokens. Revoke unused tokens`
+      )
+    }
+    await this.#records.change([TOKENS.put(token.id, token), ...invalid.map(({ id }) => TOKENS.delete(id))])
+  }
+
+  async #login(stored: StoredToken): Promise<Login> {
+    const [token, user, lostAt] = await Promise.all([
+      this.#describe(stored),
+      this.#users.find(stored.user),
+      this.#records.lostAt()
+    ])
+    const refusal = (cause: string): Login => ({
+      reason: `${cause}. Ask an administrator for a new token`,
+      isGuess: false
+    })
+    if (user === undefined) return refusal('the user of the token was removed')
+    if (token.revoked) return refusal('the token was revoked')
+    if (hasExpired(token)) return refusal(`the token expired at ${token.expires.truncate().toString()}`)
+    if (token.created.toMilliseconds() < (lostAt ?? 0))
+      return refusal('this peer has lost records, which may include revocations')
+    return { token, role: user.role }
+  }
+
+  async #describe({ hash: _hash, ...token }: StoredToken): Promise<TokenInfo> {
+    const isRevoked = async (id: string): Promise<boolean> => id !== '' && this.#records.has(REVOKED_TOKENS, id)
+    return { ...token, revoked: (await isRevoked(token.id)) || (await isRevoked(token.parent)) }
+  }
+
+  async #checkRecords({ signal }: AbortOptions): Promise<void> {
+    if (!this.#hasCaughtUp) {
+      await withDeadline(CATCH_UP_TIMEOUT, signal, (end) => this.#records.caughtUp({ signal: end })).then(
+        () => (this.#hasCaughtUp = true),
+        () => {}
+      )
+    }
+    if (this.#hasCaughtUp && !this.#records.isStalled) return
+    throw new ClusterError(
+      'ERR_RECORDS_INCOMPLETE',
+      'cannot verify the token: this peer has not merged the latest changes to users and tokens. Retry, or use another peer'
+    )
+  }
+}
+
+function hasExpired({ expires }: TokenInfo): boolean {
+  return !expires.isZero && expires.toMilliseconds() <= Date.now()
+}
+
+function settingsProblem(
+  { name = '', scope, maxBytes = 0, expiresIn = 1 }: TokenSettings,
+  role: Role
+): string | undefined {
+  if (name.length > MAX_NAME_LENGTH) return `use a name of at most ${MAX_NAME_LENGTH} characters`
+  if (!(expiresIn >= 1 && expiresIn <= MAX_LIFETIME)) return 'use a lifetime between 1 second and 100 years'
+  if (scope === 'add-only' && role !== 'user') return 'the scope "add-only" requires a user with the role "user"'
+  return maxBytes > 0 && scope !== 'add-only' ? 'a size limit requires the scope "add-only"' : undefined
+}

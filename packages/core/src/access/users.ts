@@ -1,0 +1,117 @@
+import { ClusterError, quote, Time } from '@ipfs-cluster/api'
+import type { User, UserInfo, UserSettings } from '@ipfs-cluster/api'
+import { KeyedQueue } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import { PUBLIC_KEYS, REMOVED_USERS, USER_NAME, USERS } from '../records/index.ts'
+import type { Records } from '../records/index.ts'
+
+/** Without a limit on requests in progress, the unavailable CIDs of one user would fill the pin queue of every peer. */
+const DEFAULTS = { role: 'user', maxBytes: 0, maxPins: 100_000, maxInProgress: 100 } as const
+
+const MAX_PUBLIC_KEYS = 16
+
+/** The form of an age recipient. Post-quantum recipients have about 2,000 characters. */
+const PUBLIC_KEY = /^age1[a-z0-9]{58,2500}$/
+
+/** The users of the cluster. Does not check permissions. */
+export class Users {
+  readonly #records: Records
+  readonly #reservedNames: ReadonlySet<string>
+  readonly #changes = new KeyedQueue<string>()
+
+  /** @param reservedNames - the administrators in service.json */
+  constructor(records: Records, reservedNames: readonly string[] = []) {
+    this.#records = records
+    this.#reservedNames = new Set(reservedNames.map((name) => name.toLowerCase()))
+  }
+
+  /** Returns undefined if the user does not exist, or was removed. */
+  async find(name: string): Promise<User | undefined> {
+    const [user, isRemoved] = await Promise.all([
+      this.#records.get(USERS, name),
+      this.#records.has(REMOVED_USERS, name)
+    ])
+    return isRemoved ? undefined : user
+  }
+
+  /** @throws ClusterError `ERR_UNKNOWN_USER` */
+  async get(name: string): Promise<UserInfo> {
+    const user = await this.find(name)
+    if (user === undefined) throw unknownUser(name)
+    return this.#withUsage(user)
+  }
+
+  async *list(options: AbortOptions = {}): AsyncGenerator<UserInfo> {
+    for await (const batch of this.#records.list(USERS, options)) {
+      for (const [name, user] of batch) if (!(await this.#records.has(REMOVED_USERS, name))) yield this.#withUsage(user)
+    }
+  }
+
+  /** @throws ClusterError `ERR_BAD_REQUEST` if the name is invalid, reserved or in use */
+  add(name: string, settings: UserSettings): Promise<UserInfo> {
+    return this.#changes.run(name, async () => {
+      const problem = await this.#nameProblem(name)
+      if (problem !== undefined)
+        throw new ClusterError('ERR_BAD_REQUEST', `cannot add the user ${quote(name)}: ${problem}`)
+      return this.#put({ name, ...DEFAULTS, created: Time.now().truncate() }, settings)
+    })
+  }
+
+  /** @throws ClusterError `ERR_UNKNOWN_USER` */
+  change(name: string, settings: UserSettings): Promise<UserInfo> {
+    return this.#changes.run(name, async () => this.#put(await this.get(name), settings))
+  }
+
+  /** @throws ClusterError `ERR_UNKNOWN_USER` if the user has never existed */
+  async remove(name: string): Promise<void> {
+    if (!(await this.#records.has(USERS, name))) throw unknownUser(name)
+    await this.#records.change([REMOVED_USERS.put(name, { at: Time.now() }), PUBLIC_KEYS.delete(name)])
+  }
+
+  async publicKeys(name: string): Promise<string[]> {
+    await this.get(name)
+    return (await this.#records.get(PUBLIC_KEYS, name))?.keys ?? []
+  }
+
+  async setPublicKeys(name: string, keys: readonly string[]): Promise<void> {
+    await this.get(name)
+    // The message does not repeat the key, because it can be a private key that was sent by mistake.
+    if (keys.length > MAX_PUBLIC_KEYS || !keys.every((key) => PUBLIC_KEY.test(key))) {
+      throw new ClusterError(
+        'ERR_BAD_REQUEST',
+        `invalid public keys: send up to ${MAX_PUBLIC_KEYS} keys that start with "age1"`
+      )
+    }
+    await this.#records.change([PUBLIC_KEYS.put(name, { keys: [...new Set(keys)] })])
+  }
+
+  async #nameProblem(name: string): Promise<string | undefined> {
+    if (!USER_NAME.test(name)) {
+      return 'use up to 64 lowercase letters, digits and characters of "._@+-", and start with a letter or a digit'
+    }
+    if (this.#reservedNames.has(name)) return 'an administrator in service.json has this name. Choose another name'
+    if (await this.#records.has(REMOVED_USERS, name))
+      return 'the name of a removed user stays reserved. Choose another name'
+    return (await this.#records.has(USERS, name)) ? 'the user already exists' : undefined
+  }
+
+  async #put(user: User, settings: UserSettings): Promise<UserInfo> {
+    const {
+      role = user.role,
+      maxBytes = user.maxBytes,
+      maxPins = user.maxPins,
+      maxInProgress = user.maxInProgress
+    } = settings
+    const changed = { ...user, role, maxBytes, maxPins, maxInProgress }
+    await this.#records.change([USERS.put(user.name, changed)])
+    return this.#withUsage(changed)
+  }
+
+  async #withUsage(user: User): Promise<UserInfo> {
+    return { ...user, usage: await this.#records.index.usage(user.name) }
+  }
+}
+
+function unknownUser(name: string): ClusterError {
+  return new ClusterError('ERR_UNKNOWN_USER', `the user ${quote(name)} does not exist`)
+}

@@ -1,0 +1,142 @@
+import { cidToText, ClusterError, missingPermission } from '@ipfs-cluster/api'
+import type { Permission } from '@ipfs-cluster/api'
+import { messageOf } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { AdmissionCheck, AuditEvent, AuditLog, Caller, Change } from './index.ts'
+
+/** The admission control of a peer. */
+export interface Admission {
+  readonly checks: readonly AdmissionCheck[]
+  readonly audit?: AuditLog | undefined
+}
+
+/** Admits and audits the changes of one caller. */
+export interface Gate {
+  readonly caller: Caller
+  /** Admits a change. Audits only a refusal. */
+  readonly admit: (change: Change, options?: AbortOptions) => Promise<void>
+  /** Runs an action once its change is admitted, and audits the outcome. */
+  readonly call: <T>(change: Change, options: AbortOptions | undefined, action: () => Promise<T> | T) => Promise<T>
+  /** Like `call`. `targetOf` finds the target of the change in the last item. */
+  readonly stream: <T>(
+    change: Change,
+    options: AbortOptions | undefined,
+    action: () => AsyncIterable<T>,
+    targetOf?: (last: T) => string | undefined
+  ) => AsyncIterable<T>
+  /** @throws ClusterError `ERR_FORBIDDEN` if the caller lacks the permission */
+  readonly require: (permission: Permission, operation: string) => void
+  readonly audit: (event: AuditEvent) => void
+}
+
+/** Returns the reason why a caller lacks a permission, or undefined if the caller has it. */
+export function refusalOf({ role = 'admin', token }: Caller, permission: Permission): string | undefined {
+  return missingPermission(role, token?.scope ?? 'full', permission)
+}
+
+export function gateFor({ checks, audit: log }: Admission, caller: Caller): Gate {
+  const audit: Gate['audit'] = (event) => log?.(event, caller)
+  const report = (change: Change, failure?: { error: unknown }, target?: string): void =>
+    log?.({ operation: change.kind, target: target ?? targetOf(change), ...outcomeOf(failure) }, caller)
+  const admit: Gate['admit'] = async (change, { signal } = {}) => {
+    try {
+      const refusal = refusalOf(caller, permissionFor(change, caller))
+      if (refusal !== undefined) throw new ClusterError('ERR_FORBIDDEN', refusal)
+      for (const check of checks) await check(change, caller, { signal })
+    } catch (error) {
+      report(change, { error })
+      throw error
+    }
+  }
+  return {
+    caller,
+    admit,
+    audit,
+    async call(change, options, action) {
+      await admit(change, options)
+      try {
+        const result = await action()
+        report(change)
+        return result
+      } catch (error) {
+        report(change, { error })
+        throw error
+      }
+    },
+    async *stream(change, options, action, targetOfLast) {
+      await admit(change, options)
+      let failure: { error: unknown } | undefined = { error: 'the client ended the request' }
+      let last
+      try {
+        for await (last of action()) yield last
+        failure = undefined
+      } catch (error) {
+        failure = { error }
+        throw error
+      } finally {
+        report(change, failure, last === undefined ? undefined : targetOfLast?.(last))
+      }
+    },
+    require(permission, operation) {
+      const error = refusalOf(caller, permission)
+      if (error === undefined) return
+      audit({ operation, status: 403, error })
+      throw new ClusterError('ERR_FORBIDDEN', error)
+    }
+  }
+}
+
+function permissionFor(change: Change, caller: Caller): Permission {
+  switch (change.kind) {
+    case 'add':
+      return 'content:add'
+    case 'pin':
+    case 'change-pin':
+    case 'unpin':
+    case 'recover':
+      return 'pins:write'
+    case 'create-session':
+      return 'account:read'
+    case 'revoke-token':
+      // Every token can log out.
+      return change.token === caller.token?.id ? 'identity' : 'account:write'
+    case 'create-token':
+    case 'set-public-keys':
+      return change.user === caller.token?.user ? 'account:write' : 'admin:write'
+    case 'convert':
+    case 'check-shards':
+    case 'repair-shards':
+    case 'maintenance':
+    case 'cordon':
+    case 'drain':
+    case 'uncordon':
+    case 'release':
+    case 'start-rebalance':
+    case 'stop-rebalance':
+    case 'repo-gc':
+    case 'set-log-levels':
+      return 'cluster:write'
+    // Skipping missing records can skip a revocation.
+    case 'give-up-sync':
+    case 'add-peer':
+    case 'remove-peer':
+    case 'add-user':
+    case 'change-user':
+    case 'remove-user':
+    case 'import-records':
+      return 'admin:write'
+  }
+}
+
+function targetOf(change: Change): string | undefined {
+  if ('cid' in change && change.cid !== undefined) return cidToText(change.cid)
+  if ('peer' in change) return change.peer
+  if ('user' in change) return change.user
+  return 'token' in change ? change.token : undefined
+}
+
+function outcomeOf(failure: { error: unknown } | undefined): Pick<AuditEvent, 'status' | 'error'> {
+  if (failure === undefined) return { status: 200 }
+  const { error } = failure
+  return { status: error instanceof ClusterError ? error.status : 500, error: messageOf(error) }
+}

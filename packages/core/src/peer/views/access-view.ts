@@ -1,0 +1,91 @@
+import { ClusterError, PERMISSIONS } from '@ipfs-cluster/api'
+import type { Permission, PinRequest } from '@ipfs-cluster/api'
+import { exportRecords, importRecords } from '../../access/index.ts'
+import type { ClusterAccess } from '../../access/index.ts'
+import { refusalOf } from '../../admission/gate.ts'
+import type { Gate } from '../../admission/gate.ts'
+import { pinKey } from '../../codec/index.ts'
+import { REQUESTS } from '../../records/index.ts'
+import type { UseCases } from '../use-cases.ts'
+
+/** Users, tokens and records as one caller sees them. */
+export function accessView(useCases: UseCases, gate: Gate): ClusterAccess {
+  const { users, tokens, records, requests } = useCases
+  const { caller, call, require } = gate
+  const { token, role = 'admin', expiresAt = Infinity } = caller
+  const can = (permission: Permission): boolean => refusalOf(caller, permission) === undefined
+  const requireAccount = (name: string | undefined, operation: string): void =>
+    require(name !== undefined && name === token?.user ? 'account:read' : 'admin:read', operation)
+  return {
+    authenticate: (text, options) => tokens.authenticate(text, options),
+    whoami: async () => ({
+      name: caller.user ?? '',
+      role,
+      permissions: (Object.keys(PERMISSIONS) as Permission[]).filter(can),
+      user: token !== undefined && can('account:read') ? await users.get(token.user) : undefined,
+      token
+    }),
+    async *users(options) {
+      require('admin:read', 'list-users')
+      yield* users.list(options)
+    },
+    async user(name) {
+      requireAccount(name, 'get-user')
+      return users.get(name)
+    },
+    addUser: (user, settings) => call({ kind: 'add-user', user, settings }, {}, () => users.add(user, settings)),
+    changeUser: (user, settings) =>
+      call({ kind: 'change-user', user, settings }, {}, () => users.change(user, settings)),
+    removeUser: (user, { unpin = false, ...options } = {}) =>
+      call({ kind: 'remove-user', user }, options, async () => {
+        await users.remove(user)
+        if (unpin) for await (const batch of requests.byCreation(user)) await requests.remove(batch)
+      }),
+    async publicKeys(name) {
+      require('account:read', 'get-public-keys')
+      return users.publicKeys(name)
+    },
+    setPublicKeys: (user, keys) => call({ kind: 'set-public-keys', user }, {}, () => users.setPublicKeys(user, keys)),
+    async *tokens({ user = role === 'admin' ? undefined : token?.user, ...options } = {}) {
+      requireAccount(user, 'list-tokens')
+      for await (const { name } of user === undefined ? users.list(options) : [await users.get(user)])
+        yield* await tokens.list(name)
+    },
+    async createToken(settings) {
+      const { user = token?.user } = settings
+      if (user === undefined)
+        throw new ClusterError('ERR_BAD_REQUEST', 'the token needs a user. Add a user, and pass its name')
+      return call({ kind: 'create-token', user }, {}, () => tokens.create(user, settings, { notAfter: expiresAt }))
+    },
+    async createSession(lifetime = Infinity) {
+      if (token === undefined) throw new ClusterError('ERR_UNAUTHORIZED', 'unauthorized')
+      const { user, scope } = token
+      const origin = { notAfter: Math.min(expiresAt, Date.now() + lifetime), parent: token.parent || token.id }
+      return call({ kind: 'create-session', user }, {}, () => tokens.create(user, { name: 'session', scope }, origin))
+    },
+    revokeToken: (id) =>
+      call({ kind: 'revoke-token', token: id }, {}, () =>
+        tokens.revoke(id, role === 'admin' ? undefined : (token?.user ?? ''))
+      ),
+    async *requests({ user = role === 'user' ? caller.user : undefined, ...options } = {}) {
+      require(user !== undefined && user === caller.user ? 'pins:read' : 'cluster:read', 'list-requests')
+      yield* listRequests(useCases, { ...options, user })
+    },
+    async *exportRecords(options = {}) {
+      require('admin:read', 'export-records')
+      yield* exportRecords(records, options)
+    },
+    importRecords: (backup) => call({ kind: 'import-records' }, {}, () => importRecords(records, backup))
+  }
+}
+
+async function* listRequests(
+  { requests, records }: UseCases,
+  { user, cid, signal }: NonNullable<Parameters<ClusterAccess['requests']>[0]>
+): AsyncGenerator<PinRequest> {
+  if (cid !== undefined)
+    yield* user === undefined ? requests.ofOwners(pinKey(cid)) : await requests.find(user, pinKey(cid))
+  else if (user !== undefined)
+    for await (const batch of requests.byCreation(user, { order: 'oldest', signal })) yield* batch
+  else for await (const batch of records.list(REQUESTS, { signal })) yield* batch.map(([, request]) => request)
+}

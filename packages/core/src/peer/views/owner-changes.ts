@@ -1,0 +1,116 @@
+import { defaultPinOptions, emptyPin, withPinChanges } from '@ipfs-cluster/api'
+import type { PinOptions, PinRequest } from '@ipfs-cluster/api'
+import type { CID } from 'multiformats/cid'
+import type { AddOptions } from '../../adder/interface.ts'
+import type { Gate } from '../../admission/gate.ts'
+import { pinKey } from '../../codec/index.ts'
+import { labelsOf, labelsOfAdd, notPinned } from '../../requests/index.ts'
+import type { OwnedRequests, RequestLabels } from '../../requests/index.ts'
+import type { Cluster } from '../interface.ts'
+import type { UseCases } from '../use-cases.ts'
+
+type OwnerChanges = Pick<Cluster, 'pin' | 'pinPath' | 'changePin' | 'unpin' | 'unpinPath' | 'add'> & {
+  readonly byId: Pick<OwnedRequests, 'add' | 'remove'>
+}
+
+/** The changes of a caller with the role `user`. They change the requests of that user instead of pins. */
+export function ownerChanges(
+  { requests, pinning, adder, tokens }: UseCases,
+  { caller, admit, call, stream }: Gate,
+  owner: string
+): OwnerChanges {
+  /** The requests of the user for a CID, newest first. @throws ClusterError `ERR_NOT_PINNED` */
+  async function requestsFor(cid: CID): Promise<[PinRequest, ...PinRequest[]]> {
+    const [newest, ...others] = (await requests.find(owner, pinKey(cid))).reverse()
+    if (newest === undefined) throw notPinned()
+    return [newest, ...others]
+  }
+
+  async function labelsForPin(cid: CID, options: PinOptions): Promise<RequestLabels> {
+    const labels = labelsOf(options)
+    if (options.pinUpdate === null || options.pinUpdate.equals(cid)) return labels
+    const [{ name, metadata, origins, expireAt }] = await requestsFor(options.pinUpdate)
+    return {
+      name: labels.name || name,
+      metadata,
+      origins,
+      expireAt: labels.expireAt.isZero ? expireAt : labels.expireAt
+    }
+  }
+
+  const pin: Cluster['pin'] = async (cid, pinOptions, { supersedes, isAdded = false, signal } = {}) => {
+    const replaced = supersedes?.equals(cid) === false ? supersedes : undefined
+    if (replaced !== undefined) await admit({ kind: 'unpin', cid: replaced }, { signal })
+    return call({ kind: 'pin', cid, options: pinOptions }, { signal }, async () => {
+      const labels = await labelsForPin(cid, pinOptions)
+      const old = replaced === undefined ? [] : await requestsFor(replaced)
+      const allocations = isAdded ? await adder.allocateStored(defaultPinOptions(), { signal }) : undefined
+      const owned = await requests.put(owner, cid, () => labels, { allocations, signal })
+      for (const request of old) await requests.replace(request, cid)
+      return owned.pin
+    })
+  }
+
+  const unpin: Cluster['unpin'] = (cid, options) =>
+    call({ kind: 'unpin', cid }, options, async () => {
+      const all = await requestsFor(cid)
+      await requests.remove(all)
+      return (await requests.join(all[0])).pin
+    })
+
+  const upload: Cluster['add'] = (entries, params, { signal } = {}) => {
+    const labels = labelsOfAdd(params)
+    const { token } = caller
+    // An add-only token must not rename an existing request, or make it expire.
+    const labelsFor = (previous: PinRequest | undefined): RequestLabels =>
+      token?.scope === 'add-only' ? (previous ?? labels) : labels
+    const pinRoots: AddOptions['pinRoots'] = async (roots, allocations) => {
+      if (token !== undefined) await tokens.recheck(token.id)
+      for (const root of roots) await requests.put(owner, root, labelsFor, { allocations, signal })
+    }
+    return adder.add(entries, { ...params, ...defaultPinOptions(), shardSize: params.shardSize }, { signal, pinRoots })
+  }
+
+  return {
+    pin,
+    pinPath: async (path, pinOptions, options) => pin(await pinning.resolve(path, options), pinOptions, options),
+    changePin(cid, changes, { create = false, signal } = {}) {
+      const changed = (labels?: RequestLabels): PinOptions => withPinChanges({ ...emptyPin(cid), ...labels }, changes)
+      return call(
+        create ? { kind: 'pin', cid, options: changed() } : { kind: 'change-pin', cid, changes },
+        { signal },
+        async () => {
+          if (create) return (await requests.put(owner, cid, (previous) => labelsOf(changed(previous)), { signal })).pin
+          const [request] = await requestsFor(cid)
+          await requests.update(request, (current) => ({ ...current, ...labelsOf(changed(current)) }))
+          return (await requests.join(await requests.get(owner, request.id))).pin
+        }
+      )
+    },
+    unpin,
+    unpinPath: async (path, options) => unpin(await pinning.resolve(path, options), options),
+    add: (entries, params, options) =>
+      stream(
+        { kind: 'add', params },
+        options,
+        () => upload(entries, params, options),
+        ({ cid }) => cid?.toString()
+      ),
+    byId: {
+      async add(cid, labels, { replaces, signal } = {}) {
+        const options = { ...defaultPinOptions(), ...labels }
+        const old = replaces === undefined ? undefined : await requests.get(owner, replaces)
+        if (old !== undefined) await admit({ kind: 'unpin', cid: old.cid }, { signal })
+        return call({ kind: 'pin', cid, options }, { signal }, async () => {
+          const owned = await requests.put(owner, cid, () => labelsOf(options), { isSeparate: true, signal })
+          if (old !== undefined) await requests.replace(old, cid)
+          return owned
+        })
+      },
+      async remove(id, options) {
+        const request = await requests.get(owner, id)
+        await call({ kind: 'unpin', cid: request.cid }, options, () => requests.remove([request]))
+      }
+    }
+  }
+}

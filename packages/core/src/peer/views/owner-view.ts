@@ -1,0 +1,145 @@
+import { cidToText, ClusterError, parseStatusFilter, Time, TrackerStatusBits } from '@ipfs-cluster/api'
+import type { GlobalPinInfo, PinInfo, StatusFilter } from '@ipfs-cluster/api'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import type { Gate } from '../../admission/gate.ts'
+import { pinKey } from '../../codec/index.ts'
+import type { ListPinsOptions, StatusCounts } from '../../pintracker/index.ts'
+import { detailedEntry } from '../../pintracker/listing/status-entry.ts'
+import { notPinned, ownedEvents, OwnedState, OwnedStatuses } from '../../requests/index.ts'
+import { statusEntryOf } from '../../status/global-pin-info.ts'
+import { reads } from './bound-methods.ts'
+import type { Cluster } from '../interface.ts'
+import { ownerChanges } from './owner-changes.ts'
+import type { UseCases } from '../use-cases.ts'
+
+const RECOVERABLE = parseStatusFilter('error') | TrackerStatusBits.unexpectedly_unpinned
+
+/**
+ * The cluster as a caller with the role `user` sees it: their own requests in the form of pins, and nothing of other
+ * users. Every member is listed here, and methods of the grouped properties are refused unless they are listed.
+ *
+ * @param shared - the unrestricted view for the same caller
+ */
+export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner: string): Cluster {
+  const { requests, records } = useCases
+  const state = new OwnedState(requests, owner)
+  const { byId, ...changes } = ownerChanges(useCases, gate, owner)
+  const { local, ...statuses } = statusMethods(new OwnedStatuses(state, useCases), shared)
+  const refuse = (operation: string) => (): never => {
+    const error = 'the role "user" can access only its own pins. Ask an operator for this information'
+    gate.audit({ operation, status: 403, error })
+    throw new ClusterError('ERR_FORBIDDEN', error)
+  }
+  const only = <T extends object>(allowed: NoInfer<Partial<T>>): T =>
+    new Proxy(allowed, {
+      get: (target, name) => (name in target ? Reflect.get(target, name) : refuse(String(name)))
+    }) as T
+  const isReadable = async (cid: CID): Promise<boolean> => (await state.find(pinKey(cid)))?.request.failure === ''
+  const pinGet: Cluster['pinGet'] = async (cid) => (await state.get(cid)) ?? Promise.reject(notPinned())
+  return {
+    peerId: shared.peerId,
+    peername: shared.peername,
+    access: shared.access,
+    ...reads(shared, 'as', 'admit', 'audit', 'ready', 'waitingFor', 'resolve', 'pinProvisionally', 'convert'),
+    ...changes,
+    ...statuses,
+    pinGet,
+    explain: refuse('explain'),
+    replacements: refuse('replacements'),
+    events: ownedEvents(useCases, owner, state),
+    requests: {
+      owner,
+      ...byId,
+      get: async (id) => requests.join(await requests.get(owner, id)),
+      find: async (cid) => Promise.all((await requests.find(owner, pinKey(cid))).map((each) => requests.join(each))),
+      list: (range) => state.listRequests(range),
+      usage: () => records.index.usage(owner)
+    },
+    state: only({
+      ...reads(state, 'get', 'has', 'getStored', 'list', 'listStored', 'listLines', 'listByCreation'),
+      ...reads(shared.state, 'pinsPerPeer')
+    }),
+    local: only({ ...local, ...reads(shared.local, 'version') }),
+    // The Pinning Service API reports the addresses of the IPFS nodes.
+    metrics: only(reads(shared.metrics, 'latest')),
+    content: only({
+      open(root, options) {
+        const source = isReadable(root).then((isAllowed) => {
+          if (isAllowed) return shared.content.open(root, options)
+          throw new ClusterError('ERR_NO_FILE', `${cidToText(root)} is not one of your pins. Pin it first`)
+        })
+        // The first read reports the error.
+        const opened = source.catch(() => undefined)
+        return {
+          getBlock: async (cid, each) => (await source).getBlock(cid, each),
+          readAhead: (cid, signal) => void opened.then((content) => content?.readAhead?.(cid, signal))
+        }
+      }
+    }),
+    erasure: only({
+      async status(cid, options) {
+        if (!(await isReadable(cid))) throw notPinned()
+        return { ...(await shared.erasure.status(cid, options)), name: (await pinGet(cid)).name }
+      }
+    }),
+    members: only({}),
+    holdings: only({}),
+    repair: only({}),
+    consensus: {}
+  }
+}
+
+type StatusMethods = Pick<
+  Cluster,
+  'status' | 'statusAll' | 'listStatuses' | 'recover' | 'recoverLocal' | 'recoverAll'
+> & {
+  local: Pick<Cluster['local'], 'status' | 'list' | 'recoverAll' | 'pinCounts'>
+}
+
+function statusMethods(statuses: OwnedStatuses, shared: Cluster): StatusMethods {
+  const list = (filter: StatusFilter, options?: ListPinsOptions): AsyncIterable<GlobalPinInfo[]> =>
+    statuses.list((...args) => shared.listStatuses(...args), filter, options)
+  async function* listLocal(filter: StatusFilter, options?: ListPinsOptions): AsyncGenerator<PinInfo[]> {
+    for await (const batch of statuses.list((...args) => shared.local.list(...args), filter, options)) {
+      yield batch.flatMap((global) => statusEntryOf(global).peers.flatMap(({ info }) => info ?? []))
+    }
+  }
+  const recover: Cluster['recover'] = (cid, options) => statuses.global(cid, () => shared.recover(cid, options))
+  const recoverLocal: Cluster['recoverLocal'] = async (cid, options) => {
+    const info = await statuses.local(cid, () => shared.recoverLocal(cid, options))
+    if (info.status === 'unpinned') throw notPinned()
+    return info
+  }
+  return {
+    status: (cid, options) => statuses.global(cid, () => shared.status(cid, options)),
+    async *statusAll(filter, options) {
+      for await (const batch of list(filter, options)) yield* batch
+    },
+    async *listStatuses(filter, options) {
+      for await (const batch of list(filter, options)) yield batch.map(statusEntryOf)
+    },
+    recover,
+    recoverLocal,
+    async *recoverAll(options) {
+      for await (const batch of list(RECOVERABLE, options)) for (const { cid } of batch) yield recover(cid, options)
+    },
+    local: {
+      status: (cid, options) => statuses.local(cid, () => shared.local.status(cid, options)),
+      async *list(filter, options) {
+        for await (const batch of listLocal(filter, options))
+          yield batch.map((info) => detailedEntry(pinKey(info.cid), info))
+      },
+      async *recoverAll(options?: AbortOptions) {
+        for await (const batch of listLocal(RECOVERABLE, options))
+          for (const { cid } of batch) yield recoverLocal(cid, options)
+      },
+      async pinCounts(options) {
+        const counts: StatusCounts['statuses'] = {}
+        for await (const batch of listLocal(0, options))
+          for (const { status } of batch) counts[status] = (counts[status] ?? 0) + 1
+        return { statuses: counts, comparedAt: Time.now() }
+      }
+    }
+  }
+}

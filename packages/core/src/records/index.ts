@@ -1,0 +1,11 @@
+/**
+ * @packageDocumentation
+ *
+ * Replicated records: data that trusted peers share beside the pinset, such as users, tokens and pin requests. The
+ * records form a CRDT with either consensus, and never reach followers or Go peers
+ * (docs/decisions/0055-users-and-records.md).
+ */
+export * from './kinds.ts'
+export { Records, RECORDS_PROTOCOL, recordsTopic } from './records.ts'
+export type { RecordsComponents } from './records.ts'
+export type { DueEntry, RecordIndex } from './record-index.ts'

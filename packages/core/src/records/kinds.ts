@@ -1,0 +1,95 @@
+import { EventRecord, isDefined, PinRequest, PublicKeys, SizeRecord, StoredToken, User } from '@ipfs-cluster/api'
+import type { JsonDocument } from '@ipfs-cluster/api'
+import type { Put, Removal } from '@ipfs-cluster/merkle-crdt'
+
+/** A type of record. Its keys have the form `KIND:ID`, and its values are JSON. */
+export class RecordKind<T> {
+  readonly prefix: string
+  readonly #codec: JsonDocument<T>
+  readonly #isValid: (value: T, id: string) => boolean
+
+  constructor(name: string, codec: JsonDocument<T>, isValid: (value: T, id: string) => boolean = () => true) {
+    this.prefix = `${name}:`
+    this.#codec = codec
+    this.#isValid = isValid
+  }
+
+  /** Returns the ID in a key, or undefined for a key of another kind. */
+  idOf(key: string): string | undefined {
+    return key.startsWith(this.prefix) ? key.slice(this.prefix.length) : undefined
+  }
+
+  put(id: string, value: T): Put {
+    return { type: 'put', key: this.prefix + id, value: Buffer.from(this.#codec.toText(value)) }
+  }
+
+  delete(id: string): Removal {
+    return { type: 'delete', key: this.prefix + id }
+  }
+
+  /** Returns undefined for an absent or malformed value, and for a key of another kind. */
+  decode(key: string, bytes: Uint8Array | undefined): T | undefined {
+    const id = this.idOf(key)
+    if (id === undefined || bytes === undefined) return undefined
+    try {
+      const value = this.#codec.fromJSON(JSON.parse(Buffer.from(bytes).toString()))
+      return this.#isValid(value, id) ? value : undefined
+    } catch {
+      return undefined
+    }
+  }
+}
+
+/** Names cannot contain the separators of keys, nor the colon that ends a name in Basic authentication. */
+export const USER_NAME = /^[a-z0-9][a-z0-9._@+-]{0,63}$/
+
+/** The creation time and a random number, so that the requests of a user are stored in chronological order. */
+export const REQUEST_ID = /^[0-9a-f]{24}$/
+
+/** By name. */
+export const USERS = new RecordKind('user', User, ({ name }, id) => name === id && USER_NAME.test(name))
+
+/** By user name. Separate from the user, so that publishing a key cannot undo a concurrent change of the role. */
+export const PUBLIC_KEYS = new RecordKind('keys', PublicKeys)
+
+/** By token ID. Immutable. */
+export const TOKENS = new RecordKind('token', StoredToken, (token, id) => token.id === id)
+
+// In the set, an addition wins over a concurrent removal. Withdrawing access must always win, so it adds a record.
+
+/** By user name. */
+export const REMOVED_USERS = new RecordKind('removed', EventRecord)
+
+/** By token ID. */
+export const REVOKED_TOKENS = new RecordKind('revoked', EventRecord)
+
+/** By {@link requestKey}. */
+export const REQUESTS = new RecordKind(
+  'request',
+  PinRequest,
+  (request, id) =>
+    requestKey(request) === id && USER_NAME.test(request.owner) && REQUEST_ID.test(request.id) && isDefined(request.cid)
+)
+
+/** By pin key. Evidence that the last request of a CID was removed. Without it, no peer removes the pin. */
+export const RELEASES = new RecordKind('released', EventRecord)
+
+/** By pin key. */
+export const SIZES = new RecordKind('size', SizeRecord)
+
+/** All kinds that this version reads. Records of other kinds are replicated and exported unchanged. */
+export const KINDS: readonly Pick<RecordKind<unknown>, 'idOf' | 'decode'>[] = [
+  USERS,
+  PUBLIC_KEYS,
+  TOKENS,
+  REMOVED_USERS,
+  REVOKED_TOKENS,
+  REQUESTS,
+  RELEASES,
+  SIZES
+]
+
+/** ID of the record of a request. */
+export function requestKey({ owner, id }: Pick<PinRequest, 'owner' | 'id'>): string {
+  return `${owner}:${id}`
+}

@@ -1,0 +1,247 @@
+import type { PinRequest, Usage } from '@ipfs-cluster/api'
+import type { Datastore, Write } from '@ipfs-cluster/datastore'
+import type { CrdtKeys, Element, ValueChange } from '@ipfs-cluster/merkle-crdt'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import { pinKey } from '../codec/index.ts'
+import { timeDigits, timeOfDigits } from '../state/creation-time.ts'
+import { RELEASES, requestKey, REQUESTS, SIZES, TOKENS } from './kinds.ts'
+
+const EMPTY = new Uint8Array(0)
+const NO_USAGE: Usage = { bytes: 0, pins: 0, inProgress: 0, failed: 0 }
+
+/**
+ * Why work is queued:
+ *
+ * - `added`, `removed`: the subject is a pin key that has gained or lost a request. `added` also follows a release.
+ * - `ending`: the subject is the key of a request that expires or awaits its replacement.
+ */
+type Cause = 'added' | 'removed' | 'ending'
+
+/** An entry of the durable work queue. */
+export interface DueEntry {
+  /** Key of the entry in the datastore. */
+  readonly key: string
+  /** Unix milliseconds. */
+  readonly dueAt: number
+  readonly cause: Cause
+  readonly subject: string
+}
+
+/** Number of requests for one CID by owner, without failed requests. */
+type Owners = Map<string, number>
+
+/** The effect of a commit on one CID. */
+interface CidChange {
+  readonly owners: Owners
+  size?: ValueChange
+}
+
+/** Data that each peer derives from the records. It is written in the same batches, so both always agree. */
+export class RecordIndex {
+  readonly #datastore: Datastore
+  readonly #keys: CrdtKeys
+  readonly #prefix: string
+  #sequence = 0
+
+  constructor(datastore: Datastore, keys: CrdtKeys) {
+    this.#datastore = datastore
+    this.#keys = keys
+    this.#prefix = `${keys.own}/index/`
+  }
+
+  async usage(owner: string): Promise<Usage> {
+    return readJson(await this.#datastore.get(this.#key('usage', owner)), NO_USAGE)
+  }
+
+  /** Users who have a request for a pin key that has not failed. */
+  async owners(key: string): Promise<string[]> {
+    return [...readOwners(await this.#datastore.get(this.#key('owners', key))).keys()]
+  }
+
+  /** IDs of the requests of a user for a pin key, oldest first. */
+  requestIds(owner: string, key: string): Promise<string[]> {
+    return this.#below(this.#key('requests', owner, key, ''))
+  }
+
+  /** IDs of the requests of a user that await the replacement by a pin key. */
+  predecessorIds(owner: string, key: string): Promise<string[]> {
+    return this.#below(this.#key('predecessors', owner, key, ''))
+  }
+
+  tokenIds(user: string): Promise<string[]> {
+    return this.#below(this.#key('tokens', user, ''))
+  }
+
+  /** The ID of the newest request of a user for each CID, in batches, sorted by pin key. */
+  async *newestRequestIds(
+    owner: string,
+    { after, signal }: AbortOptions & { after?: string | undefined }
+  ): AsyncGenerator<string[]> {
+    const prefix = this.#key('requests', owner, '')
+    let last: string[] = []
+    const range = { prefix, ...(after !== undefined && { gt: `${prefix}${after}/~` }) }
+    for await (const found of this.#datastore.keys(range, { signal })) {
+      const ids: string[] = []
+      for (const entry of found.map((key) => key.slice(prefix.length).split('/'))) {
+        if (last[0] !== entry[0]) ids.push(...last.slice(1))
+        last = entry
+      }
+      yield ids
+    }
+    yield last.slice(1)
+  }
+
+  /** Entries of the work queue that were due before a time in Unix milliseconds, in batches. */
+  async *due(before: number, options: AbortOptions): AsyncGenerator<DueEntry[]> {
+    const prefix = this.#key('due', '')
+    for await (const keys of this.#datastore.keys({ prefix, lt: prefix + timeDigits(before) }, options)) {
+      yield keys.map((key) => {
+        const [time = '', cause, subject = ''] = key.slice(prefix.length).split('/')
+        return { key, dueAt: timeOfDigits(time), cause: cause as Cause, subject }
+      })
+    }
+  }
+
+  dequeue({ key }: DueEntry): Promise<void> {
+    return this.#datastore.delete(key)
+  }
+
+  /** See `SetIndex.writesFor`. */
+  async writesFor(changes: readonly ValueChange[]): Promise<Write[]> {
+    const writes: Write[] = []
+    const growth = new UsageGrowth()
+    const cids = new Map<string, CidChange>()
+    const changeOf = (key: string): CidChange => {
+      const change = cids.get(key) ?? { owners: new Map() }
+      cids.set(key, change)
+      return change
+    }
+    for (const change of changes) {
+      const { key, before, after } = change
+      for (const [value, by] of [
+        [before, -1],
+        [after, 1]
+      ] as const) {
+        const token = TOKENS.decode(key, value)
+        if (token !== undefined) writes.push(toggle(this.#key('tokens', token.user, token.id), by))
+        const request = REQUESTS.decode(key, value)
+        if (request === undefined) continue
+        writes.push(...this.#requestWrites(request, by))
+        growth.add(request.owner, 'pins', by)
+        if (request.failure !== '') growth.add(request.owner, 'failed', by)
+        else increment(changeOf(pinKey(request.cid)).owners, request.owner, by)
+      }
+      const [sized, released] = [SIZES.idOf(key), RELEASES.idOf(key)]
+      if (sized !== undefined) changeOf(sized).size = change
+      if (released !== undefined && after !== undefined) writes.push(this.#enqueue('added', released))
+    }
+    return [...writes, ...(await this.#ownerWrites(cids, growth)), ...(await this.#usageWrites(growth))]
+  }
+
+  /** See `SetIndex.rebuild`. */
+  async rebuild(entries: AsyncIterable<readonly Element[]>): Promise<number> {
+    await this.#datastore.deleteRange({ prefix: this.#prefix })
+    let count = 0
+    for await (const batch of entries) {
+      count += batch.length
+      // Sizes are counted with the requests, which find them in the set.
+      const indexed = batch.filter(({ key }) => SIZES.idOf(key) === undefined)
+      await this.#datastore.batch(
+        await this.writesFor(indexed.map(({ key, value }) => ({ key, before: undefined, after: value })))
+      )
+    }
+    return count
+  }
+
+  #requestWrites(request: PinRequest, by: number): Write[] {
+    const { owner, id, cid, expireAt, replacedBy, failure } = request
+    const times = [...(expireAt.isZero ? [] : [expireAt.toMilliseconds()]), ...(replacedBy === undefined ? [] : [0])]
+    return [
+      toggle(this.#key('requests', owner, pinKey(cid), id), by),
+      ...(replacedBy === undefined ? [] : [toggle(this.#key('predecessors', owner, pinKey(replacedBy), id), by)]),
+      ...times.map((time) => toggle(this.#key('due', timeDigits(time), 'ending', requestKey(request)), by)),
+      ...(failure === '' ? [this.#enqueue(by > 0 ? 'added' : 'removed', pinKey(cid))] : [])
+    ]
+  }
+
+  /** Updates the owners of each CID, and moves its size from the usage of its old owners to that of the new ones. */
+  async #ownerWrites(cids: ReadonlyMap<string, CidChange>, growth: UsageGrowth): Promise<Write[]> {
+    if (cids.size === 0) return []
+    const stored = await this.#datastore.getMany(
+      [...cids.keys()].flatMap((key) => [this.#key('owners', key), this.#keys.value(SIZES.prefix + key)])
+    )
+    return [...cids].flatMap(([key, change], i): Write | [] => {
+      const owners = readOwners(stored[2 * i])
+      const size = stored[2 * i + 1]
+      const bytesOf = (value: Uint8Array | undefined): number | undefined => SIZES.decode(SIZES.prefix, value)?.bytes
+      growth.addContent(owners.keys(), bytesOf(size), -1)
+      for (const [owner, by] of change.owners) increment(owners, owner, by)
+      growth.addContent(owners.keys(), bytesOf(change.size === undefined ? size : change.size.after), 1)
+      if (change.owners.size === 0) return []
+      return writeJson(this.#key('owners', key), owners.size === 0 ? undefined : [...owners])
+    })
+  }
+
+  async #usageWrites({ byOwner }: UsageGrowth): Promise<Write[]> {
+    return Promise.all(
+      [...byOwner].map(async ([owner, growth]) => {
+        const usage = { ...(await this.usage(owner)) }
+        for (const [name, by] of growth) usage[name] += by
+        return writeJson(this.#key('usage', owner), usage.pins === 0 ? undefined : usage)
+      })
+    )
+  }
+
+  /** Each entry has its own key, so that finishing one cannot drop a later entry for the same CID. */
+  #enqueue(cause: Cause, subject: string): Write {
+    return toggle(this.#key('due', timeDigits(Date.now()), cause, subject, String(this.#sequence++)), 1)
+  }
+
+  async #below(prefix: string): Promise<string[]> {
+    return (await Array.fromAsync(this.#datastore.keys({ prefix }))).flat().map((key) => key.slice(prefix.length))
+  }
+
+  #key(...segments: string[]): string {
+    return this.#prefix + segments.join('/')
+  }
+}
+
+/** Accumulated changes of the usage of each user. */
+class UsageGrowth {
+  readonly byOwner = new Map<string, Map<keyof Usage, number>>()
+
+  add(owner: string, name: keyof Usage, by: number): void {
+    const growth = this.byOwner.get(owner) ?? new Map<keyof Usage, number>()
+    increment(growth, name, by)
+    this.byOwner.set(owner, growth)
+  }
+
+  addContent(owners: Iterable<string>, bytes: number | undefined, by: number): void {
+    for (const owner of owners) {
+      if (bytes === undefined) this.add(owner, 'inProgress', by)
+      else this.add(owner, 'bytes', by * bytes)
+    }
+  }
+}
+
+function increment<K>(counts: Map<K, number>, key: K, by: number): void {
+  const count = (counts.get(key) ?? 0) + by
+  if (count === 0) counts.delete(key)
+  else counts.set(key, count)
+}
+
+function toggle(key: string, by: number): Write {
+  return by > 0 ? { type: 'put', key, value: EMPTY } : { type: 'del', key }
+}
+
+function readOwners(value: Uint8Array | undefined): Owners {
+  return new Map(readJson<[string, number][]>(value, []))
+}
+
+function readJson<T>(value: Uint8Array | undefined, absent: T): T {
+  return value === undefined ? absent : (JSON.parse(Buffer.from(value).toString()) as T)
+}
+
+function writeJson(key: string, value: object | undefined): Write {
+  return value === undefined ? { type: 'del', key } : { type: 'put', key, value: Buffer.from(JSON.stringify(value)) }
+}

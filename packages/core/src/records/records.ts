@@ -1,0 +1,203 @@
+import { ClusterError } from '@ipfs-cluster/api'
+import type { PeerId } from '@ipfs-cluster/api'
+import type { Datastore, KeyRange } from '@ipfs-cluster/datastore'
+import { CrdtKeys, deltaExchange, merkleCrdt } from '@ipfs-cluster/merkle-crdt'
+import type { Broadcaster, Change, DeltaExchange, Element, MerkleCrdt, ValueChange } from '@ipfs-cluster/merkle-crdt'
+import type { ProtocolNetwork } from '@ipfs-cluster/p2p'
+import { EventBus, messageOf } from '@ipfs-cluster/runtime'
+import type { AbortOptions, ComponentLogger, Startable } from '@ipfs-cluster/runtime'
+import { USERS } from './kinds.ts'
+import type { RecordKind } from './kinds.ts'
+import { RecordIndex } from './record-index.ts'
+
+/** Protocol over which trusted peers exchange the records. */
+export const RECORDS_PROTOCOL = '/ipfscluster-ts/records/1.0.0'
+
+const KEYS = new CrdtKeys('/records')
+
+/** Present after the store has lost its newest changes. See {@link Records.lostAt}. */
+const LOSS_KEY = `${KEYS.own}/loss`
+
+/** Pubsub topic for the heads of the records. Its messages contain only hashes. */
+export function recordsTopic(clusterName: string): string {
+  return `ipfs-cluster-ts/records/1/${clusterName}`
+}
+
+export interface RecordsComponents {
+  /** Must be open while the records are in use. */
+  datastore: Datastore
+  logger: ComponentLogger
+  /** Absent: the records are not replicated. */
+  peers?: { network: ProtocolNetwork; topic: Broadcaster; isTrusted: (peer: PeerId) => boolean } | undefined
+  /** Throws if this peer must not change the records. */
+  checkWritable?: () => void
+}
+
+/** A range of record IDs. */
+export interface RecordRange extends AbortOptions, Pick<KeyRange, 'prefix' | 'gte' | 'lt' | 'reverse'> {}
+
+/** This peer's replica of the records. */
+export class Records implements Startable {
+  readonly index: RecordIndex
+  /** `change`: a record was changed, by any peer. */
+  readonly events: EventBus<{ change: ValueChange }>
+  readonly #components: RecordsComponents
+  readonly #set: MerkleCrdt
+  readonly #deltas: DeltaExchange | undefined
+  #committing: readonly ValueChange[] = []
+  #hasUsers = false
+  #loss: { at: number; head: string } | undefined
+
+  constructor(components: RecordsComponents) {
+    const { datastore, peers } = components
+    const log = components.logger.forComponent('records')
+    const logger = { forComponent: () => log }
+    this.#components = components
+    this.index = new RecordIndex(datastore, KEYS)
+    this.events = new EventBus((err) => log.error(`an event listener failed: ${messageOf(err)}`))
+    this.#deltas =
+      peers &&
+      deltaExchange({ privateProtocol: RECORDS_PROTOCOL })({ network: peers.network, logger, dag: () => this.#set })
+    this.#set = merkleCrdt({
+      namespace: KEYS.namespace,
+      isTrusted: (peer) => peers?.isTrusted(peer) === true,
+      texts: {
+        entries: 'records',
+        restore: 'restore a backup with "ipfs-cluster-ctl records import"',
+        unavailable: 'Tokens are rejected meanwhile. To skip the missing changes, use DELETE /sync/missing'
+      }
+    })({
+      datastore,
+      logger,
+      ...(peers && this.#deltas && { broadcaster: peers.topic, deltas: this.#deltas }),
+      index: {
+        version: 1,
+        includes: () => true,
+        writesFor: (changes) => this.index.writesFor((this.#committing = changes)),
+        rebuild: (entries) => this.index.rebuild(entries),
+        bulk: () => {
+          throw new ClusterError('ERR_NOT_SUPPORTED', 'the records cannot be replaced as a whole')
+        }
+      },
+      hooks: {
+        onCommit: () => {
+          this.#hasUsers ||= this.#committing.some(({ key }) => key.startsWith(USERS.prefix))
+          for (const change of this.#committing) this.events.emit('change', change)
+          this.#committing = []
+        },
+        onLoss: (head) => datastore.put(LOSS_KEY, Buffer.from(JSON.stringify({ at: Date.now(), head })), { sync: true })
+      }
+    })
+  }
+
+  /** Number of records. */
+  get size(): number {
+    return this.#set.size
+  }
+
+  /** True once a user was added. Until then, a peer can skip all work for pin requests. */
+  get hasUsers(): boolean {
+    return this.#hasUsers
+  }
+
+  /** False while changes of other peers are known to be missing. */
+  get isComplete(): boolean {
+    return this.#set.isComplete && !this.isStalled
+  }
+
+  /** True if missing changes can be neither fetched nor stored. */
+  get isStalled(): boolean {
+    return this.#set.progress.state === 'incomplete'
+  }
+
+  async start(): Promise<void> {
+    await this.#set.start()
+    const { datastore } = this.#components
+    const users = await Array.fromAsync(datastore.keys({ prefix: KEYS.current + USERS.prefix, limit: 1 }))
+    this.#hasUsers = users.flat().length > 0
+    const loss = await datastore.get(LOSS_KEY)
+    this.#loss = loss && (JSON.parse(Buffer.from(loss).toString()) as { at: number; head: string })
+    await this.#deltas?.start?.()
+  }
+
+  afterStart(): void {
+    this.#set.afterStart()
+    // Starts the timeout for a peer that is alone, so that its first request does not have to wait for it.
+    void this.#set.caughtUp()
+  }
+
+  async stop(): Promise<void> {
+    await this.#set.stop()
+    await this.#deltas?.stop?.()
+  }
+
+  /** Resolves when the changes that were made while this peer was down are merged, as far as they are available. */
+  caughtUp(options?: AbortOptions): Promise<void> {
+    return this.#set.caughtUp(options)
+  }
+
+  /**
+   * Time in Unix milliseconds when the store was found without its newest changes. Undefined if it has lost nothing, or
+   * if another peer has supplied the changes since.
+   */
+  async lostAt(): Promise<number | undefined> {
+    if (this.#loss !== undefined && (await this.#set.filterMerged([this.#loss.head])).size > 0 && this.isComplete) {
+      this.#loss = undefined
+    }
+    return this.#loss?.at
+  }
+
+  /** Stops waiting for changes that no peer has. */
+  giveUpUnavailable(): Promise<void> {
+    return this.#set.giveUpUnavailable()
+  }
+
+  /** Returns undefined for an absent or malformed record. */
+  async get<T>(kind: RecordKind<T>, id: string, options?: AbortOptions): Promise<T | undefined> {
+    return kind.decode(kind.prefix + id, await this.#set.get(kind.prefix + id, options))
+  }
+
+  /** Like {@link get} for each ID, in one read. */
+  async getMany<T>(kind: RecordKind<T>, ids: readonly string[], options?: AbortOptions): Promise<(T | undefined)[]> {
+    const values = await this.#components.datastore.getMany(
+      ids.map((id) => KEYS.value(kind.prefix + id)),
+      options
+    )
+    return ids.map((id, i) => kind.decode(kind.prefix + id, values[i]))
+  }
+
+  /** True if the record exists, even if it is malformed. */
+  has<T>(kind: RecordKind<T>, id: string): Promise<boolean> {
+    return this.#components.datastore.has(KEYS.value(kind.prefix + id))
+  }
+
+  /** Records with their IDs, sorted by ID, in batches of bounded size. Skips malformed records. */
+  async *list<T>(kind: RecordKind<T>, range: RecordRange = {}): AsyncGenerator<[id: string, value: T][]> {
+    const { prefix = '', gte, lt, reverse = false, signal } = range
+    const base = KEYS.current + kind.prefix
+    const bounds = { ...(gte !== undefined && { gte: base + gte }), ...(lt !== undefined && { lt: base + lt }) }
+    const keys = { prefix: base + prefix, suffix: '/v', reverse, ...bounds }
+    for await (const entries of this.#components.datastore.entries(keys, { signal })) {
+      yield entries.flatMap((entry): [string, T][] => {
+        const key = KEYS.keyOfValue(entry.key)
+        const value = kind.decode(key, entry.value)
+        return value === undefined ? [] : [[key.slice(kind.prefix.length), value]]
+      })
+    }
+  }
+
+  /** A snapshot of the records of all kinds, sorted by key, in batches. */
+  entries(options?: AbortOptions): AsyncIterable<readonly Element[]> {
+    return this.#set.entries(options)
+  }
+
+  /**
+   * Makes changes in order. Resolves when they are synced to disk on this peer.
+   *
+   * @throws ClusterError `ERR_FOLLOWER_MODE`, `ERR_DATASTORE_FULL`, `ERR_NOT_RUNNING`
+   */
+  async change(changes: readonly Change[]): Promise<void> {
+    this.#components.checkWritable?.()
+    await Promise.all(changes.map((change) => this.#set.change(change)))
+  }
+}

@@ -1,0 +1,186 @@
+import { randomBytes } from 'node:crypto'
+import { ClusterError, Time } from '@ipfs-cluster/api'
+import type { PeerId, PinRequest } from '@ipfs-cluster/api'
+import { KeyedQueue } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import type { Users } from '../access/index.ts'
+import { pinKey } from '../codec/index.ts'
+import type { Pinning } from '../pinning/pinning.ts'
+import { RELEASES, requestKey, REQUESTS, SIZES } from '../records/index.ts'
+import type { Records } from '../records/index.ts'
+import { timeDigits } from '../state/creation-time.ts'
+import type { PinState } from '../state/index.ts'
+import type { OwnedPin, RequestLabels, RequestRange } from './interface.ts'
+import { checkQuotas } from './quotas.ts'
+import { publicOrigins } from './request-options.ts'
+import { notPinned, ownedPin } from './request-view.ts'
+
+/** Requests of one user for one CID, which are read together. */
+const MAX_DUPLICATES = 1000
+
+export interface PinRequestsComponents {
+  records: Records
+  users: Pick<Users, 'get'>
+  state: Pick<PinState, 'get'>
+  pinning: Pick<Pinning, 'pinRequested'>
+}
+
+export interface PutRequestOptions extends AbortOptions {
+  /** Adds a request even if the user has one for the CID. @default false, which updates the newest request */
+  isSeparate?: boolean
+  /** Peers that have the content, for a new pin. @default chosen by the allocator */
+  allocations?: readonly PeerId[] | undefined
+}
+
+/** Stores the pin requests of all users, and pins their content. The `RequestReconciler` unpins it. */
+export class PinRequests {
+  readonly #components: PinRequestsComponents
+  readonly #records: Records
+  readonly #byCid = new KeyedQueue<string>()
+  /** Makes the quota check and the write atomic on this peer. */
+  readonly #byOwner = new KeyedQueue<string>()
+  #lastCreated = 0
+
+  constructor(components: PinRequestsComponents) {
+    this.#components = components
+    this.#records = components.records
+  }
+
+  /** @throws ClusterError `ERR_NOT_PINNED` */
+  async get(owner: string, id: string): Promise<PinRequest> {
+    const request = await this.#records.get(REQUESTS, requestKey({ owner, id }))
+    if (request === undefined) throw notPinned()
+    return request
+  }
+
+  /** The requests of a user for a pin key, oldest first. */
+  async find(owner: string, key: string): Promise<PinRequest[]> {
+    return this.#read(owner, await this.#records.index.requestIds(owner, key))
+  }
+
+  /** The requests for a pin key of all users who keep it pinned. */
+  async *ofOwners(key: string): AsyncGenerator<PinRequest> {
+    for (const owner of await this.#records.index.owners(key)) yield* await this.find(owner, key)
+  }
+
+  /** The requests of a user by creation time, in batches. */
+  async *byCreation(
+    owner: string,
+    { before = Infinity, after = -Infinity, order, signal }: RequestRange = {}
+  ): AsyncGenerator<PinRequest[]> {
+    const bound = (id: string): string => requestKey({ owner, id })
+    const range = { prefix: bound(''), gte: bound(timeDigits(Math.floor(after) + 1)), lt: bound(timeDigits(before)) }
+    for await (const batch of this.#records.list(REQUESTS, { ...range, reverse: order !== 'oldest', signal })) {
+      yield batch.map(([, request]) => request)
+    }
+  }
+
+  /** The newest request of a user for each CID, by pin key, in batches. */
+  async *byKey(owner: string, options: AbortOptions & { after?: string | undefined }): AsyncGenerator<PinRequest[]> {
+    for await (const ids of this.#records.index.newestRequestIds(owner, options)) yield this.#read(owner, ids)
+  }
+
+  async join(request: PinRequest): Promise<OwnedPin> {
+    return ownedPin(request, await this.#components.state.get(request.cid))
+  }
+
+  /**
+   * Writes a request, and then its pin. If the pin fails, the request is rolled back.
+   *
+   * @param labelsFor - receives the request to update, if there is one
+   * @throws ClusterError `ERR_QUOTA`, `ERR_UNKNOWN_USER`, and the errors of pinning
+   */
+  put(
+    owner: string,
+    cid: CID,
+    labelsFor: (previous: PinRequest | undefined) => RequestLabels,
+    { isSeparate = false, ...options }: PutRequestOptions = {}
+  ): Promise<OwnedPin> {
+    const key = pinKey(cid)
+    return this.exclusively(key, async () => {
+      const existing = await this.find(owner, key)
+      if (isSeparate && existing.length >= MAX_DUPLICATES) {
+        throw new ClusterError(
+          'ERR_QUOTA',
+          `this CID has the maximum of ${MAX_DUPLICATES} requests. Remove duplicate requests`
+        )
+      }
+      const previous = isSeparate ? undefined : existing.at(-1)
+      const { id, created } = previous ?? this.#newIdentity()
+      const request: PinRequest = { ...labelsFor(previous), id, owner, cid, created, failure: '' }
+      await this.#byOwner.run(owner, async () => {
+        options.signal?.throwIfAborted()
+        checkQuotas(await this.#components.users.get(owner), {
+          isNewRequest: previous === undefined,
+          isNewContent: existing.every(({ failure }) => failure !== ''),
+          bytes: (await this.#records.get(SIZES, key))?.bytes
+        })
+        await this.#records.change([REQUESTS.put(requestKey(request), request), RELEASES.delete(key)])
+      })
+      try {
+        const origins = publicOrigins(request.origins)
+        return ownedPin(request, await this.#components.pinning.pinRequested(cid, { ...options, origins }))
+      } catch (err) {
+        await this.#write(request, previous)
+        throw err
+      }
+    })
+  }
+
+  /**
+   * Changes a request without touching its pin. Does nothing if the request was removed meanwhile.
+   *
+   * @param change - returns the new request, or undefined to remove it
+   */
+  update(request: PinRequest, change: (current: PinRequest) => PinRequest | undefined): Promise<void> {
+    return this.exclusively(pinKey(request.cid), async () => {
+      const current = await this.#records.get(REQUESTS, requestKey(request))
+      const next = current && change(current)
+      if (next !== current) await this.#write(request, next)
+    })
+  }
+
+  async remove(requests: readonly PinRequest[]): Promise<void> {
+    await Promise.all(requests.map((request) => this.update(request, () => undefined)))
+  }
+
+  /** Schedules the removal of a request for the time when another CID is replicated. Its own predecessors follow. */
+  async replace(old: PinRequest, cid: CID): Promise<void> {
+    const predecessors = cid.equals(old.cid) ? [] : await this.#records.index.predecessorIds(old.owner, pinKey(old.cid))
+    for (const request of [...(await this.#read(old.owner, predecessors)), old]) {
+      await this.update(request, (current) => (cid.equals(current.cid) ? undefined : { ...current, replacedBy: cid }))
+    }
+  }
+
+  /** Fails all requests for a CID permanently, so that they no longer keep it pinned. */
+  async failAll(cid: CID, failure: string): Promise<void> {
+    if (!this.#records.hasUsers) return
+    for await (const request of this.ofOwners(pinKey(cid)))
+      await this.update(request, (current) => ({ ...current, failure }))
+  }
+
+  /** Runs a task while this peer changes no request for a pin key. */
+  exclusively<T>(key: string, task: () => Promise<T>): Promise<T> {
+    return this.#byCid.run(key, task)
+  }
+
+  #write(request: PinRequest, value: PinRequest | undefined): Promise<void> {
+    const key = requestKey(request)
+    return this.#records.change([value === undefined ? REQUESTS.delete(key) : REQUESTS.put(key, value)])
+  }
+
+  async #read(owner: string, ids: readonly string[]): Promise<PinRequest[]> {
+    const requests = await this.#records.getMany(
+      REQUESTS,
+      ids.map((id) => requestKey({ owner, id }))
+    )
+    return requests.filter((request) => request !== undefined)
+  }
+
+  /** Clients of the Pinning Service API paginate by the creation time, so each request gets its own millisecond. */
+  #newIdentity(): Pick<PinRequest, 'id' | 'created'> {
+    const time = (this.#lastCreated = Math.max(Date.now(), this.#lastCreated + 1))
+    return { id: timeDigits(time) + randomBytes(6).toString('hex'), created: Time.fromDate(new Date(time)) }
+  }
+}

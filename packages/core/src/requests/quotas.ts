@@ -1,0 +1,36 @@
+import { ClusterError } from '@ipfs-cluster/api'
+import type { UserInfo } from '@ipfs-cluster/api'
+
+/** The effect of a request on the usage of its owner. */
+export interface Demand {
+  /** False if it updates an existing request. */
+  readonly isNewRequest: boolean
+  /** False if the user is already charged for the CID. */
+  readonly isNewContent: boolean
+  /** Undefined if no peer has the complete content yet. */
+  readonly bytes: number | undefined
+}
+
+/** @throws ClusterError `ERR_QUOTA` */
+export function checkQuotas(user: UserInfo, { isNewRequest, isNewContent, bytes }: Demand): void {
+  const { usage, maxPins, maxBytes, maxInProgress } = user
+  if (isNewRequest && exceeds(usage.pins + 1, maxPins))
+    throw quotaError(`${usage.pins} of ${maxPins} pins are in use`, 'Remove pins')
+  if (!isNewContent) return
+  if (exceeds(usage.bytes + (bytes ?? 1), maxBytes))
+    throw quotaError(`${usage.bytes} of ${maxBytes} bytes are in use`, 'Remove pins')
+  if (bytes === undefined && exceeds(usage.inProgress + 1, maxInProgress)) {
+    throw quotaError(`${usage.inProgress} of ${maxInProgress} pins are in progress`, 'Wait for them to finish')
+  }
+}
+
+function exceeds(amount: number, limit: number): boolean {
+  return limit !== 0 && amount > limit
+}
+
+function quotaError(cause: string, remedy: string): ClusterError {
+  return new ClusterError(
+    'ERR_QUOTA',
+    `quota exceeded: ${cause}. ${remedy}, or ask an administrator to raise the quota`
+  )
+}

@@ -1,0 +1,40 @@
+import { ClusterError, emptyPin } from '@ipfs-cluster/api'
+import type { Pin, PinRequest } from '@ipfs-cluster/api'
+import type { OwnedPin } from './interface.ts'
+
+/** Milliseconds for which a new request can lack its pin, because the two replicate independently. */
+const PIN_LAG = 10_000
+
+/** Failure of the requests of a pin that an operator has removed. */
+export const TAKEDOWN = 'an operator removed the pin'
+
+const NO_PIN = `the CID is not in the pinset: ${TAKEDOWN}, or the request was interrupted. Pin the CID again, or unpin it`
+
+/** The error for a CID without a request of the user. It must not differ from that for a CID that is not pinned. */
+export function notPinned(): ClusterError {
+  return new ClusterError('ERR_NOT_PINNED', 'pin is not part of the pinset')
+}
+
+/**
+ * Joins a request with its shared pin. Fields of the pin are copied by name, so that a new field is hidden by default.
+ *
+ * @param shared - undefined if the CID is not in the pinset
+ */
+export function ownedPin(request: PinRequest, shared: Pin | undefined): OwnedPin {
+  const { cid, name, metadata, origins, expireAt, created, failure } = request
+  const own = { ...emptyPin(cid), name, metadata, origins, expireAt, timestamp: created.truncate() }
+  if (failure !== '') return { request, pin: own, verdict: { status: 'pin_error', error: failure } }
+  if (shared === undefined) {
+    const isNew = Math.abs(Date.now() - created.toMilliseconds()) < PIN_LAG
+    return {
+      request,
+      pin: own,
+      verdict: isNew ? { status: 'pin_queued', error: '' } : { status: 'pin_error', error: NO_PIN }
+    }
+  }
+  const { type, maxDepth, reference, allocations, replicationFactorMin, replicationFactorMax } = shared
+  return {
+    request,
+    pin: { ...own, type, maxDepth, reference, allocations, replicationFactorMin, replicationFactorMax }
+  }
+}
