@@ -36,6 +36,10 @@ const CALLS: Record<string, (client: ClusterClient) => AsyncIterable<unknown>> =
   recoverAll: (client) => client.recoverAll(),
   pinBatch: (client) => client.pinBatch([]),
   stateExport: (client) => client.stateExport(),
+  users: (client) => client.access.users(),
+  tokens: (client) => client.access.tokens(),
+  pinRequests: (client) => client.access.requests(),
+  recordsExport: (client) => client.access.exportRecords(),
   codedItems: (client) => client.codedItems(),
   checkCodedItems: (client) => client.checkShards(undefined),
   checkCodedItem: (client) => client.checkShards(CID),
@@ -98,6 +102,7 @@ needs('nginx').describe('streamed responses behind nginx', () => {
         ...route,
         handle: (_: unknown, request: HttpRequest) => failingReply(route.name, request)
       })),
+      cluster,
       contextFor: () => cluster,
       errorBody: restErrorBody
     }

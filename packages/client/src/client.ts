@@ -55,6 +55,7 @@ import type {
 } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import type { AbortOptions } from './abort-options.ts'
+import { AccessClient } from './access.ts'
 import type { AddEntry } from './add/multipart.ts'
 import type { UploadProgress } from './add/upload.ts'
 import * as answers from './decoders.ts'
@@ -120,12 +121,15 @@ export interface PinCallOptions extends AbortOptions {
  * TransportError if there is no valid response. You can iterate each stream once. Exiting the loop cancels the request.
  */
 export class ClusterClient {
+  /** Users, tokens and their backup. */
+  readonly access: AccessClient
   readonly #transport: Transport
   readonly #requester: Requester
 
   constructor(components: ClusterClientComponents, init: ClusterClientInit = {}) {
     this.#transport = components.transport
     this.#requester = new Requester(components.transport, init)
+    this.access = new AccessClient(this.#requester)
   }
 
   /** Closes idle connections. */

@@ -69,7 +69,14 @@ const REQUESTS: Record<Api, Row[]> = {
     ['POST /ipfs/gc', 'repo-gc'],
     ['POST /ipfs/gc?local=true', 'repo-gc'],
     ['DELETE /sync/missing', 'give-up-sync'],
-    ['PUT /logs/levels', 'set-log-levels', { all: 'debug' }]
+    ['PUT /logs/levels', 'set-log-levels', { all: 'debug' }],
+    ['POST /users', 'add-user'],
+    ['PATCH /users/carol', 'change-user'],
+    ['DELETE /users/carol', 'remove-user'],
+    ['PUT /users/carol/keys', 'set-public-keys'],
+    ['POST /tokens', 'create-token', { user: 'carol' }],
+    ['DELETE /tokens/1', 'revoke-token'],
+    ['POST /records', 'import-records']
   ],
   pinsvcapi: [
     ['POST /pins', 'pin', { cid: NEW }],
@@ -178,7 +185,7 @@ it.each(APIS.flatMap((api) => REQUESTS[api].map(([request, kind, body]) => ({ ap
     const { status, text } = await send(api, request, body)
     expect(seen.at(-1)).toEqual([
       expect.objectContaining({ kind }),
-      { api, user: api === 'ipfsproxy' ? undefined : 'alice' }
+      api === 'ipfsproxy' ? { api } : { api, user: 'alice', address: '127.0.0.1' }
     ])
     expect(text).toContain(REFUSED)
     if (api !== 'ipfsproxy') expect(status).toBe(request.endsWith('/batch') ? 200 : 403)

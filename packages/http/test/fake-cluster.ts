@@ -88,6 +88,9 @@ export class FakeCluster implements Cluster {
   readonly peerId: PeerId = PEER
   readonly peername = 'peer0'
   readonly as = (): Cluster => this
+  readonly audit = (): void => {}
+  /** A test that needs users and tokens assigns those of a real peer. */
+  declare access: Cluster['access']
   readonly admit = async (): Promise<void> => {}
   readonly state: PinState
   /** Without blocks, except those of identity CIDs. */

@@ -1,12 +1,17 @@
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
+import { ClusterError, TOKEN_PREFIX } from '@ipfs-cluster/api'
+import { refusalOf } from '@ipfs-cluster/core/peer'
+import type { Caller, Cluster } from '@ipfs-cluster/core/peer'
 import type { Logger } from '@ipfs-cluster/runtime'
 import type { HeaderList } from '../reply/reply.ts'
 import { REALM } from '../server/defaults.ts'
 import { LoginThrottle, TOO_MANY_LOGINS } from './login-throttle.ts'
+import type { Exchange } from '../routing/exchange.ts'
+import type { RouteDoc } from '../routing/route.ts'
 import type { HttpRequest } from '../routing/request.ts'
 
-/** Refusal of a request without valid credentials. */
+/** Refusal of a request without valid credentials, or without the permission. */
 export interface Refusal {
   readonly status: number
   readonly message: string
@@ -35,80 +40,166 @@ const WRONG_TOKEN: Refusal = {
 /** Challenge for pages with a login of their own: at `Basic`, browsers would open their password box. */
 const PAGE_CHALLENGE: HeaderList = ['Www-Authenticate', BEARER]
 
-/** User of a request with the expiry of its credentials in seconds since the Unix epoch, or its refusal. */
-type AuthResult =
-  | { readonly user: string; readonly expiry: number }
-  | { readonly refusal: Refusal; readonly isGuess: boolean }
+/** Milliseconds between two checks of the token of a request that is still running. */
+const RECHECK_INTERVAL = 500
+
+type AuthResult = { readonly caller: Caller } | { readonly refusal: Refusal; readonly isGuess: boolean }
+
+/** Options of an {@link Auth}. */
+export interface AuthInit {
+  /** Name of the API, such as `restapi`. */
+  readonly api: string
+  /** Passwords of the administrators by name; null: requests need no credentials. */
+  readonly credentials: Readonly<Record<string, string>> | null
+  readonly cluster: Pick<Cluster, 'as' | 'access'>
+  readonly log: Logger
+}
 
 /**
- * Basic and Bearer authentication against the configured users (docs/spec/rest.md#7-authentication-cors-tls-libp2p).
+ * Authenticates and authorizes requests. Administrators from service.json use a password or a JWT
+ * (docs/spec/rest.md#7-authentication-cors-tls-libp2p). Users send a token as Bearer, or as the password of Basic.
  */
 export class Auth {
-  readonly #passwords: ReadonlyMap<string, string> | undefined
+  readonly #init: AuthInit
+  readonly #passwords: ReadonlyMap<string, string>
   readonly #throttle: LoginThrottle
 
-  /** @param credentials - passwords by user name; null: no authentication */
-  constructor(credentials: Readonly<Record<string, string>> | null, log: Logger) {
-    this.#throttle = new LoginThrottle({ log })
-    this.#passwords = credentials === null ? undefined : new Map(Object.entries(credentials))
+  constructor(init: AuthInit) {
+    this.#init = init
+    this.#throttle = new LoginThrottle({ log: init.log })
+    this.#passwords = new Map(Object.entries(init.credentials ?? {}))
   }
 
-  /** True without authentication: every client may do everything. */
+  /** True if a client without credentials may do everything. A client that sends a token still acts as its user. */
   get isOpen(): boolean {
-    return this.#passwords === undefined
+    return this.#init.credentials === null
   }
 
   /**
-   * @param isOpen - true if the route needs no credentials
-   * @returns the refusal; or the user, who is undefined if the request needs no credentials
+   * Identifies the caller, and checks the permission of the route. Refusals go to the audit log.
+   *
+   * @param route - undefined if the request matches no route, which still requires valid credentials
    */
-  async check({ raw, signal }: HttpRequest, isOpen: boolean): Promise<Refusal | { user?: string }> {
-    if (this.#passwords === undefined || raw.method === 'OPTIONS' || isOpen) return {}
-    const isThrottled = this.#throttle.mustWait(raw)
-    if (isThrottled && !(await this.#throttle.turn(raw, signal))) return TOO_MANY_LOGINS
-    const result = await this.#authenticate(raw, this.#passwords)
-    // Concurrent guesses may have used up the allowance meanwhile. Then this result also waits for a turn.
-    if (!isThrottled && this.#throttle.mustWait(raw) && !(await this.#throttle.turn(raw, signal)))
-      return TOO_MANY_LOGINS
-    if (!('refusal' in result)) {
-      this.#throttle.succeed(raw)
-      return { user: result.user }
+  async check(request: HttpRequest, route: Pick<RouteDoc, 'name' | 'access'> | undefined): Promise<Refusal | Caller> {
+    const { name: operation = 'unknown', access = 'identity' } = route ?? {}
+    const anonymous = this.#anonymous(request.raw)
+    if (access === 'public' || (this.isOpen && userTokenOf(request.raw) === undefined)) return anonymous
+    const refuse = (refusal: Refusal, caller: Caller): Refusal => {
+      const target = request.url.split('?', 1)[0]
+      this.#init.cluster.as(caller).audit({ operation, target, status: refusal.status, error: refusal.message })
+      return refusal
     }
-    if (result.isGuess && this.#throttle.fail(raw)) return TOO_MANY_LOGINS
-    const isPage = raw.headers['x-requested-with'] !== undefined
-    return isPage ? { ...result.refusal, headers: PAGE_CHALLENGE } : result.refusal
+    const result = await this.#throttled(request)
+    if ('status' in result) return refuse(result, anonymous)
+    const message = refusalOf(result, access)
+    return message === undefined ? result : refuse({ status: 403, message, headers: [] }, result)
+  }
+
+  /** Ends a request, such as an upload or an event stream, when its token becomes invalid or its user's role changes. */
+  watch({ request, response }: Exchange, caller: Caller): void {
+    if (caller.token === undefined || response.closed) return
+    const recheck = async (): Promise<void> => {
+      const result = await this.#authenticate(request.raw)
+      if ('caller' in result && result.caller.role === caller.role) return
+      // The abort lets the response report the cause. A handler that waits for the client does not notice it.
+      if (request.signal.aborted) response.destroy()
+      const message = 'refusal' in result ? result.refusal.message : 'unauthorized: the role of the user has changed'
+      request.abort(new ClusterError('ERR_UNAUTHORIZED', message))
+    }
+    const timer = setInterval(() => void recheck(), RECHECK_INTERVAL).unref()
+    response.once('close', () => clearInterval(timer))
   }
 
   /**
    * Issues a token for the user of a request. It expires no later than the token of that request.
    *
    * @param lifetime - milliseconds until the token expires
-   * @returns undefined without valid credentials or without authentication
+   * @returns undefined without valid credentials
    */
   async tokenFor(request: IncomingMessage, lifetime: number = Infinity): Promise<string | undefined> {
-    if (this.#passwords === undefined) return undefined
-    const result = await this.#authenticate(request, this.#passwords)
-    if (!('user' in result)) return undefined
-    const password = this.#passwords.get(result.user)
-    const expiry = Math.min(result.expiry, Math.ceil((Date.now() + lifetime) / 1000))
+    const result = await this.#authenticate(request)
+    if ('refusal' in result) return undefined
+    const { user = '', token, expiresAt = Infinity } = result.caller
+    if (token !== undefined) return (await this.#init.cluster.as(result.caller).access.createSession(lifetime)).token
+    const password = this.#passwords.get(user)
+    const expiry = Math.min(expiresAt / 1000, Math.ceil((Date.now() + lifetime) / 1000))
     const { signToken } = await import('./jwt.ts')
-    return password === undefined ? undefined : signToken(result.user, password, expiry)
+    return password === undefined ? undefined : signToken(user, password, expiry)
   }
 
-  async #authenticate(request: IncomingMessage, passwords: ReadonlyMap<string, string>): Promise<AuthResult> {
-    const header = request.headers.authorization ?? ''
-    const basic = readBasic(header)
-    if (basic !== undefined) {
-      const isValid = basic.user !== '' && basic.password !== '' && equals(passwords.get(basic.user), basic.password)
-      return isValid ? { user: basic.user, expiry: Infinity } : { refusal: WRONG_PASSWORD, isGuess: true }
+  async #throttled({ raw, signal }: HttpRequest): Promise<Refusal | Caller> {
+    const isThrottled = this.#throttle.mustWait(raw)
+    if (isThrottled && !(await this.#throttle.turn(raw, signal))) return TOO_MANY_LOGINS
+    const result = await this.#authenticate(raw)
+    // Concurrent guesses may have used up the allowance meanwhile. Then this result also waits for a turn.
+    if (!isThrottled && this.#throttle.mustWait(raw) && !(await this.#throttle.turn(raw, signal)))
+      return TOO_MANY_LOGINS
+    if ('caller' in result) {
+      this.#throttle.succeed(raw)
+      return result.caller
     }
-    const [, token] = /^bearer (.*)$/i.exec(header) ?? []
-    if (token === undefined) return { refusal: NO_AUTH, isGuess: false }
-    const { verifyToken } = await import('./jwt.ts')
-    const verified = await verifyToken(token, (name) => passwords.get(name))
-    // An expired token always gets 401, which makes its client log in again.
-    return verified?.isTimely === true ? verified : { refusal: WRONG_TOKEN, isGuess: verified === undefined }
+    if (result.isGuess && this.#throttle.fail(raw)) return TOO_MANY_LOGINS
+    const isPage = raw.headers['x-requested-with'] !== undefined
+    return isPage ? { ...result.refusal, headers: PAGE_CHALLENGE } : result.refusal
   }
+
+  async #authenticate(request: IncomingMessage): Promise<AuthResult> {
+    const header = request.headers.authorization ?? ''
+    const anonymous = this.#anonymous(request)
+    const basic = readBasic(header)
+    if (
+      basic !== undefined &&
+      basic.user !== '' &&
+      basic.password !== '' &&
+      equals(this.#passwords.get(basic.user), basic.password)
+    ) {
+      return { caller: { ...anonymous, user: basic.user } }
+    }
+    const userToken = userTokenOf(request)
+    if (userToken !== undefined)
+      return this.#authenticateUser(userToken, anonymous, basic === undefined ? WRONG_TOKEN : WRONG_PASSWORD)
+    if (basic !== undefined) return { refusal: WRONG_PASSWORD, isGuess: true }
+    const jwt = readBearer(header)
+    if (jwt === undefined) return { refusal: NO_AUTH, isGuess: false }
+    const { verifyToken } = await import('./jwt.ts')
+    const verified = await verifyToken(jwt, (name) => this.#passwords.get(name))
+    // An expired token always gets 401, which makes its client log in again.
+    if (verified?.isTimely !== true) return { refusal: WRONG_TOKEN, isGuess: verified === undefined }
+    return { caller: { ...anonymous, user: verified.user, expiresAt: 1000 * verified.expiry } }
+  }
+
+  async #authenticateUser(text: string, anonymous: Caller, refusal: Refusal): Promise<AuthResult> {
+    try {
+      const login = await this.#init.cluster.access.authenticate(text)
+      if ('reason' in login)
+        return { refusal: { ...refusal, message: `unauthorized: ${login.reason}` }, isGuess: login.isGuess }
+      const { user, expires } = login.token
+      return {
+        caller: { ...anonymous, ...login, user, ...(!expires.isZero && { expiresAt: expires.toMilliseconds() }) }
+      }
+    } catch (err) {
+      // The client is not authenticated, so it does not get the paths in an error of the datastore.
+      const isIncomplete = err instanceof ClusterError && err.code === 'ERR_RECORDS_INCOMPLETE'
+      const message = isIncomplete
+        ? err.message
+        : 'cannot verify the token: this peer cannot read its records. Use another peer'
+      return { refusal: { status: 503, message, headers: [] }, isGuess: false }
+    }
+  }
+
+  #anonymous({ socket }: IncomingMessage): Caller {
+    return { api: this.#init.api, address: socket.remoteAddress }
+  }
+}
+
+/** The token of a user in a request. The name in Basic authentication is ignored. */
+export function userTokenOf({ headers: { authorization = '' } }: IncomingMessage): string | undefined {
+  const secret = readBasic(authorization)?.password ?? readBearer(authorization)
+  return secret?.startsWith(TOKEN_PREFIX) === true ? secret : undefined
+}
+
+function readBearer(header: string): string | undefined {
+  return /^bearer (.*)$/i.exec(header)?.[1]
 }
 
 /** User name and password of a Basic header; undefined if it is malformed or has another scheme. */

@@ -53,7 +53,7 @@ export function compareNewest(a: CreationPlace, b: CreationPlace): number {
  *
  * @param items - newest first, with one more than `limit` if there are more
  */
-export function pageOf(items: readonly CreationPlace[], limit: number): readonly CreationPlace[] {
+export function pageOf<T extends Pick<CreationPlace, 'created'>>(items: readonly T[], limit: number): readonly T[] {
   const next = items[limit]
   if (next === undefined) return items
   const page = items.slice(0, limit)

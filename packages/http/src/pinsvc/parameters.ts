@@ -26,10 +26,15 @@ const MAX_LIMIT = 1000
 /** Metadata entry as a parameter of its own: `meta[app]=x`. */
 const META_ENTRY = /^meta\[(.*)\]$/s
 
-export const requestIdParameter: PathParameter<CID> = {
+export const requestIdParameter: PathParameter<string> = {
   type: 'cid',
-  doc: 'Request ID of the pin, which is its CID',
-  read: (text) => parseArgument('error decoding requestID', () => parseCid(text))
+  doc: 'Request ID of the pin. It is the CID, except for callers with the role `user`',
+  read: (text) => text
+}
+
+/** @throws ClusterError `ERR_BAD_REQUEST` */
+export function cidOfRequestId(id: string): CID {
+  return parseArgument('error decoding requestID', () => parseCid(id))
 }
 
 export const listQuery: QueryGroup<ListQuery> = {

@@ -9,6 +9,8 @@ export interface PinStatus {
   readonly pin: Pin
   /** Addresses of the IPFS nodes that pin the content. */
   readonly delegates: readonly Multiaddr[]
+  /** The request of a user, with the reason if it has failed. Absent: the CID is the request ID. */
+  readonly request?: { readonly id: string; readonly details: string }
 }
 
 /** `PinResults` object of the specification: a page of pins, newest first. */
@@ -32,12 +34,12 @@ export function encodePinResults({ count, results }: PinResults): string {
   return stringify({ count, results: results.map(pinStatusToJSON) })
 }
 
-function pinStatusToJSON({ status, created, pin, delegates }: PinStatus): JsonObject {
+function pinStatusToJSON({ status, created, pin, delegates, request }: PinStatus): JsonObject {
   const cid = cidToText(pin.cid)
   const origins = pin.origins ?? []
   const meta = Object.assign(newJsonMap(), pin.metadata)
   return {
-    requestid: cid,
+    requestid: request?.id ?? cid,
     status,
     created: created.toString(),
     pin: {
@@ -47,6 +49,6 @@ function pinStatusToJSON({ status, created, pin, delegates }: PinStatus): JsonOb
       ...(Object.keys(meta).length > 0 && { meta })
     },
     delegates,
-    info: INFO
+    info: request === undefined ? INFO : { ...(request.details !== '' && { status_details: request.details }) }
   }
 }

@@ -8,17 +8,16 @@ import type { AbortOptions, KeyedQueue } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { compareNewest, pageOf } from '../pinset/creation-order.ts'
 import { pinPredicate } from '../pinset/pin-predicate.ts'
+import type { PinningService } from './interface.ts'
+import { cidOfRequestId } from './parameters.ts'
 import type { ListQuery } from './parameters.ts'
 import { LivePeers } from './live-peers.ts'
 import type { PinRequest } from './pin-request.ts'
 import type { PinResults, PinStatus } from './pin-status.ts'
 import { search } from './search.ts'
 import { StatusPredicate } from './status-predicate.ts'
-import { pinsvcStatusOf } from './pinsvc-status.ts'
+import { pinsvcStatusOf, STATUS_CONCURRENCY } from './pinsvc-status.ts'
 import type { PinsvcStatus } from './pinsvc-status.ts'
-
-/** Status requests in parallel for the pins of a page. */
-const STATUS_CONCURRENCY = 32
 
 /**
  * Searches for one page. Another one is needed if pins turn out to have another status than the list of statuses said.
@@ -29,7 +28,7 @@ const MAX_SEARCHES = 3
 type ServedCluster = Pick<Cluster, 'state' | 'pin' | 'unpin' | 'status' | 'listStatuses' | 'metrics'>
 
 /** Pinning service over a cluster. Its pins are the data pins and the erasure-coded items of the pinset. */
-export class PinningService {
+export class PinsetService implements PinningService {
   readonly #cluster: ServedCluster
   readonly #removals: KeyedQueue<string>
 
@@ -45,8 +44,8 @@ export class PinningService {
   }
 
   /** @throws ClusterError `ERR_NOT_PINNED` */
-  async get(cid: CID, options: AbortOptions = {}): Promise<PinStatus> {
-    const pin = await this.#find(cid, options)
+  async get(id: string, options: AbortOptions = {}): Promise<PinStatus> {
+    const pin = await this.#find(cidOfRequestId(id), options)
     if (pin === undefined) throw new ClusterError('ERR_NOT_PINNED', 'pin not found')
     return this.#describe(pin, this.#peers(), options)
   }
@@ -62,12 +61,14 @@ export class PinningService {
    *
    * @throws ClusterError `ERR_NOT_PINNED`
    */
-  replace(cid: CID, request: PinRequest, options: AbortOptions = {}): Promise<PinStatus> {
+  replace(id: string, request: PinRequest, options: AbortOptions = {}): Promise<PinStatus> {
+    const cid = cidOfRequestId(id)
     return this.#removals.run(pinKey(cid), () => this.#replace(cid, request, options))
   }
 
   /** @throws ClusterError `ERR_NOT_PINNED` */
-  remove(cid: CID, options: AbortOptions = {}): Promise<void> {
+  remove(id: string, options: AbortOptions = {}): Promise<void> {
+    const cid = cidOfRequestId(id)
     return this.#removals.run(pinKey(cid), async () => {
       await this.#cluster.unpin(cid, options)
     })

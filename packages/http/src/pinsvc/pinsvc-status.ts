@@ -5,6 +5,9 @@ import type { GlobalPinInfo, PeerId, StatusFilter } from '@ipfs-cluster/api'
 export type PinsvcStatus = 'queued' | 'pinning' | 'pinned' | 'failed'
 export const PINSVC_STATUSES: readonly PinsvcStatus[] = ['queued', 'pinning', 'pinned', 'failed']
 
+/** Status requests in parallel for the pins of a page. */
+export const STATUS_CONCURRENCY = 32
+
 const { cluster_error, pin_error, unpin_error, pin_queued, pinning, pinned } = TrackerStatusBits
 
 /** Statuses by the tracker statuses of a single peer. The first match counts. */

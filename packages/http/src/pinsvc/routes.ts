@@ -7,7 +7,7 @@ import { listQuery, requestIdParameter } from './parameters.ts'
 import { readPinRequest } from './pin-request.ts'
 import { encodePinResults, encodePinStatus } from './pin-status.ts'
 import type { PinStatus } from './pin-status.ts'
-import type { PinningService } from './pinning-service.ts'
+import type { PinningService } from './interface.ts'
 
 const serviceRoute = route<PinningService>()
 
@@ -28,6 +28,7 @@ export const pinsvcRoutes: readonly Route<PinningService>[] = [
     name: 'getPins',
     method: 'GET',
     path: '/pins',
+    access: 'pins:read',
     summary: 'Lists pins, newest first',
     query: { query: listQuery },
     responses: [{ status: 200, doc: 'A page of pins and the total count' }],
@@ -38,6 +39,7 @@ export const pinsvcRoutes: readonly Route<PinningService>[] = [
     name: 'addPin',
     method: 'POST',
     path: '/pins',
+    access: 'pins:write',
     summary: 'Pins a CID',
     body: PIN,
     responses: [{ status: 202, doc: 'The pin' }],
@@ -49,6 +51,7 @@ export const pinsvcRoutes: readonly Route<PinningService>[] = [
     name: 'getPinByRequestId',
     method: 'GET',
     path: '/pins/{requestid}',
+    access: 'pins:read',
     summary: 'Shows the status of a pin',
     params: { requestid: requestIdParameter },
     responses: [{ status: 200, doc: 'The pin' }],
@@ -60,6 +63,7 @@ export const pinsvcRoutes: readonly Route<PinningService>[] = [
     name: 'replacePinByRequestId',
     method: 'POST',
     path: '/pins/{requestid}',
+    access: 'pins:write',
     summary: 'Replaces a pin with a pin for another CID. Options that the body omits are unchanged',
     params: { requestid: requestIdParameter },
     body: PIN,
@@ -72,6 +76,7 @@ export const pinsvcRoutes: readonly Route<PinningService>[] = [
     name: 'deletePinByRequestId',
     method: 'DELETE',
     path: '/pins/{requestid}',
+    access: 'pins:write',
     summary: 'Removes a pin',
     params: { requestid: requestIdParameter },
     responses: [{ status: 202, doc: 'The pin is removed' }],

@@ -53,6 +53,7 @@ export function commandRoutes({ name, command, summary, handle }: CommandSpec): 
     name,
     method: 'POST',
     path: `/api/v0/${command}`,
+    access: 'admin:write',
     summary,
     pathParameters: [],
     queryParameters: [],

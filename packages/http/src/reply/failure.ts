@@ -47,7 +47,7 @@ export function statusOf(error: unknown, route?: Pick<RouteDoc, 'isExtension'>):
 /** Status for an error of an add or a stream. The Go release responds with 500 to all of them, but has no admission step. */
 export function streamStatusOf(error: unknown, route?: Pick<RouteDoc, 'isExtension'>): number {
   const status = statusOf(error, route)
-  return route?.isExtension === true || status === 403 ? status : 500
+  return route?.isExtension === true || status === 401 || status === 403 ? status : 500
 }
 
 /** Error response. */

@@ -48,6 +48,7 @@ export function restApi(init: RestApiInit): (components: RestApiComponents) => H
         ...restRoutes(feed, { log, settings: init.settings }),
         ...(consoleDirectory === undefined ? [] : consoleRoutes(consoleDirectory))
       ],
+      cluster,
       contextFor: (caller: Caller) => cluster.as(caller),
       errorBody: restErrorBody,
       welcomePage: welcomePage({ hasConsole: consoleDirectory !== undefined }),

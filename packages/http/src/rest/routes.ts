@@ -2,6 +2,7 @@ import type { Cluster } from '@ipfs-cluster/core/peer'
 import type { PeerLog } from '@ipfs-cluster/runtime'
 import type { Route } from '../routing/route.ts'
 import type { EventFeed } from './events/index.ts'
+import { accessRoutes } from './routes/access.ts'
 import { addRoutes } from './routes/add.ts'
 import { allocationRoutes } from './routes/allocations.ts'
 import { configRoute } from './routes/config.ts'
@@ -43,6 +44,7 @@ export function restRoutes(feed: EventFeed, { log, settings }: RestRoutesInit = 
     ...stateRoutes,
     ...repairRoutes,
     ...erasureRoutes,
+    ...accessRoutes,
     configRoute(settings),
     contentRoute,
     ecgetRoute,

@@ -1,5 +1,7 @@
 import type { IncomingMessage } from 'node:http'
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, parseJSON, quote } from '@ipfs-cluster/api'
+import type { JsonDocument, JsonFields } from '@ipfs-cluster/api'
+import { parseArgument } from './parse-argument.ts'
 
 /** Largest body that names a peer or describes a pin, in bytes. */
 const MAX_TEXT = 64 * 1024
@@ -27,4 +29,32 @@ export async function readText(request: IncomingMessage, max: number = MAX_TEXT)
   // The rest would block the next request on the connection.
   request.resume()
   throw new ClusterError('ERR_BAD_REQUEST', `the request body has more than ${max} bytes`)
+}
+
+type StrictType<T> = JsonDocument<T> & { readonly fields: JsonFields }
+
+/**
+ * Reads a small JSON body with {@link parseStrict}. An empty body counts as an empty object.
+ *
+ * @throws ClusterError `ERR_BAD_REQUEST`
+ */
+export async function readStrict<T>(request: IncomingMessage, type: StrictType<T>): Promise<T> {
+  return parseStrict((await readText(request)) || '{}', type, 'the request body')
+}
+
+/**
+ * Parses a JSON object, and rejects unknown keys. A misspelled restriction must not grant more than was intended.
+ *
+ * @param source - name of the text in error messages
+ * @throws ClusterError `ERR_BAD_REQUEST`
+ */
+export function parseStrict<T>(text: string, type: StrictType<T>, source: string): T {
+  return parseArgument(`error decoding ${source}`, () => {
+    const json = parseJSON(text)
+    const value = type.fromJSON(json)
+    const known = Object.values(type.fields).map(({ key }) => key)
+    const unknown = Object.keys(json ?? {}).find((key) => !known.includes(key))
+    if (unknown !== undefined) throw new SyntaxError(`unknown key ${quote(unknown)}: use ${known.join(', ')}`)
+    return value
+  })
 }

@@ -10,19 +10,20 @@ export const healthRoute: Route<unknown> = route<unknown>()({
   name: 'health',
   method: 'GET',
   path: '/health',
+  access: 'public',
   summary: 'Liveness probe. Requires no credentials',
-  isOpen: true,
   responses: [{ status: 204, doc: 'The peer is serving requests' }],
   errors: {},
   handle: () => empty()
 })
 
 /** Issues a token for valid credentials. */
-export function tokenRoute(auth: Auth): Route<unknown> {
+export function tokenRoute(auth: Pick<Auth, 'tokenFor'>): Route<unknown> {
   return route<unknown>()({
     name: 'token',
     method: 'POST',
     path: '/token',
+    access: 'account:read',
     summary: 'Issues a bearer token that you can use instead of a username and password',
     query: {
       lifetime: durationParameter(

@@ -1,4 +1,4 @@
-import type { JsonType, QueryParams } from '@ipfs-cluster/api'
+import type { JsonType, Permission, QueryParams } from '@ipfs-cluster/api'
 import type { HttpRequest } from './request.ts'
 import type { HeaderList, Reply } from '../reply/reply.ts'
 
@@ -70,8 +70,8 @@ export interface RouteDoc {
   readonly summary: string
   readonly body?: BodyDoc
   readonly responses: readonly ResponseDoc[]
-  /** True if the route needs no credentials. */
-  readonly isOpen?: boolean
+  /** Permission that a caller needs. A public route needs no credentials. */
+  readonly access: Permission | 'public'
   /** True for routes that the Go release does not have. Pages of other origins need to be listed by name to use them. */
   readonly isExtension?: boolean
   /** Also serves HEAD, without the body. Only for GET. */
@@ -106,7 +106,7 @@ export interface RouteDefinition<C, P extends PathParameters, Q extends QueryGro
  *
  * @example
  * const version = route<Cluster>()({
- *   name: 'version', method: 'GET', path: '/version', summary: 'Shows the version of the peer',
+ *   name: 'version', method: 'GET', path: '/version', access: 'identity', summary: 'Shows the version of the peer',
  *   responses: [{ status: 200, doc: 'The version', type: Version }], errors: {},
  *   handle: (cluster) => document(Version.toText({ version: cluster.local.version() }))
  * })

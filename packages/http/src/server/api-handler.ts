@@ -1,6 +1,8 @@
 import type { IncomingMessage } from 'node:http'
+import type { Socket } from 'node:net'
+import { isDeepStrictEqual } from 'node:util'
 import type { Multiaddr } from '@ipfs-cluster/api'
-import type { Caller } from '@ipfs-cluster/core/peer'
+import type { Caller, Cluster } from '@ipfs-cluster/core/peer'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import { Auth } from '../auth/auth.ts'
@@ -19,14 +21,21 @@ import { Router } from '../routing/router.ts'
 import { writeReply } from '../reply/write-reply.ts'
 import type { ReplyDefaults } from '../reply/write-reply.ts'
 
+/** Browsers send no credentials with OPTIONS, and no route has that method. */
+const PREFLIGHT = { name: 'preflight', access: 'public' } as const
+
 /** Definition of an HTTP API. */
 export interface ApiDefinition<C> {
   /** Section of `service.json`, which is also the name in the log. */
   readonly name: string
   readonly routes: readonly Route<C>[]
+  /** Verifies the tokens of users, and audits refusals. */
+  readonly cluster: Pick<Cluster, 'as' | 'access'>
   /** Creates what the handlers of the routes receive for the requests of one caller. */
   readonly contextFor: (caller: Caller) => C
   readonly errorBody: ErrorBody
+  /** Response for an error that the API reports in its own way. @default the status of the error */
+  errorReply?(error: unknown): Reply | undefined
   /** HTML for browsers that request `/`. @default not found */
   readonly welcomePage?: string
   /** Headers about the state of the peer. */
@@ -49,14 +58,19 @@ export class ApiHandler<C> implements RequestHandler<C> {
   readonly #cors: Cors
   readonly #guard: BrowserGuard
   readonly #defaults: ReplyDefaults
-  /** By authenticated user, so the configured credentials bound its size. */
-  readonly #contexts = new Map<string | undefined, C>()
+  /** The last caller of each connection. */
+  readonly #contexts = new WeakMap<Socket, { caller: Caller; context: C }>()
 
   constructor(init: HttpApiInit, api: ApiDefinition<C>, logger: Logger) {
     this.name = api.name
     this.#api = api
     this.#logger = logger
-    this.#auth = new Auth(init.basicAuthCredentials ?? null, logger)
+    this.#auth = new Auth({
+      api: api.name,
+      credentials: init.basicAuthCredentials ?? null,
+      cluster: api.cluster,
+      log: logger
+    })
     this.openAdvice = this.#auth.isOpen ? `Set ${api.name}.basic_auth_credentials` : undefined
     this.#cors = new Cors(init)
     this.#guard = new BrowserGuard({
@@ -98,20 +112,26 @@ export class ApiHandler<C> implements RequestHandler<C> {
     const { raw } = request
     const hostless = missingHost(raw)
     if (hostless !== undefined) return hostless
-    const auth = await this.#auth.check(request, route?.isOpen === true)
+    const auth = await this.#auth.check(request, raw.method === 'OPTIONS' ? PREFLIGHT : route)
     if ('status' in auth) {
-      return { ...failure(this.#api.errorBody, auth.status, auth.message, auth.headers), withoutCors: true }
+      return {
+        ...failure(this.#api.errorBody, auth.status, auth.message, auth.headers),
+        withoutCors: auth.status !== 403
+      }
     }
     const preflight = this.#cors.preflight(raw)
     if (preflight !== undefined) return preflight
     const crossOrigin = this.#guard.check(raw, route)
     if (crossOrigin !== undefined) return failure(this.#api.errorBody, 403, crossOrigin)
-    return redirect ?? this.#callRoute(exchange, this.#contextOf(auth.user))
+    this.#auth.watch(exchange, auth)
+    return redirect ?? this.#callRoute(exchange, this.#contextOf(auth, raw))
   }
 
-  #contextOf(user: string | undefined): C {
-    const context = this.#contexts.get(user) ?? this.#api.contextFor({ api: this.name, user })
-    this.#contexts.set(user, context)
+  #contextOf(caller: Caller, { socket }: IncomingMessage): C {
+    const last = this.#contexts.get(socket)
+    if (last !== undefined && isDeepStrictEqual(last.caller, caller)) return last.context
+    const context = this.#api.contextFor(caller)
+    this.#contexts.set(socket, { caller, context })
     return context
   }
 
@@ -122,7 +142,7 @@ export class ApiHandler<C> implements RequestHandler<C> {
     } catch (err) {
       const status = statusOf(err, route)
       if (!request.signal.aborted) this.#logger[levelOf(err)](`sending error response: ${status}: ${messageOf(err)}`)
-      return failure(this.#api.errorBody, status, messageOf(err))
+      return this.#api.errorReply?.(err) ?? failure(this.#api.errorBody, status, messageOf(err))
     }
   }
 

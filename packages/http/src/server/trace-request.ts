@@ -10,7 +10,7 @@ export async function traceRequest<C>(
   { request, response, route }: RoutedExchange<C>,
   handle: () => Promise<number>
 ): Promise<number> {
-  if (tracer === undefined || route?.isOpen === true) return handle()
+  if (tracer === undefined || route?.access === 'public') return handle()
   const { method = 'GET', headers } = request.raw
   const [path = ''] = request.url.split('?', 1)
   const span = tracer.startRequest(`${method} ${route?.path ?? ''}`.trimEnd(), String(headers['traceparent'] ?? ''), {

@@ -6,7 +6,7 @@ import { pageFile } from './page-file.ts'
 const COMMON = {
   method: 'GET',
   // The page itself asks for user and password, and has no data without them.
-  isOpen: true,
+  access: 'public',
   isExtension: true,
   supportsHead: true
 } as const satisfies Partial<RouteDoc>

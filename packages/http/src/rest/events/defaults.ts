@@ -15,3 +15,6 @@ export const RETRY = 2000
 
 /** Characters of events that are sent as one chunk. */
 export const MAX_CHUNK = 64 * 1024
+
+/** Subscribers of one user with the role `user`. */
+export const MAX_USER_SUBSCRIBERS = 32

@@ -6,6 +6,7 @@ import {
   DEFAULT_KEEP_ALIVE,
   DEFAULT_MAX_SUBSCRIBERS,
   MAX_CHUNK,
+  MAX_USER_SUBSCRIBERS,
   PEER_WATCH_INTERVAL,
   RETRY
 } from './defaults.ts'
@@ -24,6 +25,9 @@ export interface EventFeedInit {
   /** Milliseconds without an event after which a comment is sent. @default 15000 */
   keepAlive?: number
 }
+
+/** Source of the events. Without `metrics`, there are no events about peers. */
+type FeedSource = Pick<Cluster, 'events'> & Partial<Pick<Cluster, 'metrics'>>
 
 export interface SubscribeOptions {
   /** Empty: all types. */
@@ -48,7 +52,8 @@ interface Subscriber {
  * buffered from the first subscription on.
  */
 export class EventFeed {
-  readonly #cluster: Pick<Cluster, 'events' | 'metrics'>
+  readonly #cluster: FeedSource
+  readonly #userFeeds = new Map<string, EventFeed>()
   readonly #init: Required<EventFeedInit>
   readonly #subscribers = new Set<Subscriber>()
   #buffer: EventBuffer
@@ -57,7 +62,7 @@ export class EventFeed {
   #stop: (() => void) | undefined
   #idleTimer: NodeJS.Timeout | undefined
 
-  constructor(cluster: Pick<Cluster, 'events' | 'metrics'>, init: EventFeedInit = {}) {
+  constructor(cluster: FeedSource, init: EventFeedInit = {}) {
     this.#cluster = cluster
     this.#init = {
       bufferSize: init.bufferSize ?? DEFAULT_BUFFER_SIZE,
@@ -81,8 +86,21 @@ export class EventFeed {
     return this.#stream(options)
   }
 
-  /** Stops recording events. */
+  /** The feed of one user. It has its own buffer, so that even the event IDs reveal nothing about other users. */
+  ofUser(name: string, events: Cluster['events']): EventFeed {
+    const feed =
+      this.#userFeeds.get(name) ?? new EventFeed({ events }, { ...this.#init, maxSubscribers: MAX_USER_SUBSCRIBERS })
+    this.#userFeeds.set(name, feed)
+    return feed
+  }
+
+  /** Stops recording events, also for users. */
   close(): void {
+    for (const feed of this.#userFeeds.values()) feed.close()
+    this.#stopRecording()
+  }
+
+  #stopRecording(): void {
     clearTimeout(this.#idleTimer)
     this.#stop?.()
     this.#stop = undefined
@@ -157,11 +175,11 @@ export class EventFeed {
   #record(): void {
     clearTimeout(this.#idleTimer)
     if (this.#stop !== undefined) return
-    const { events } = this.#cluster
+    const { events, metrics } = this.#cluster
     this.#recording = crypto.randomUUID().slice(0, 8)
     this.#buffer = new EventBuffer(this.#init.bufferSize, 1)
-    const watch = new PeerWatch(this.#cluster)
-    const timer = setInterval(() => this.#comparePeers(watch), PEER_WATCH_INTERVAL).unref()
+    const watch = metrics && new PeerWatch({ metrics })
+    const timer = watch && setInterval(() => this.#comparePeers(watch), PEER_WATCH_INTERVAL).unref()
     const removers = [
       events.on('pin:put', (event) => this.#push('pin:put', event)),
       events.on('pin:delete', (event) => this.#push('pin:delete', event)),
@@ -178,7 +196,7 @@ export class EventFeed {
 
   #closeLater(): void {
     clearTimeout(this.#idleTimer)
-    this.#idleTimer = setTimeout(() => this.close(), this.#init.bufferTtl).unref()
+    this.#idleTimer = setTimeout(() => this.#stopRecording(), this.#init.bufferTtl).unref()
   }
 
   #comparePeers(watch: PeerWatch): void {

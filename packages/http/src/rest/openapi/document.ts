@@ -1,4 +1,4 @@
-import { ErrorBody, FRAMED_STREAM_TYPE } from '@ipfs-cluster/api'
+import { ErrorBody, FRAMED_STREAM_TYPE, PERMISSIONS } from '@ipfs-cluster/api'
 import type { DefineSchema, JsonObject, JsonValue } from '@ipfs-cluster/api'
 import type { ResponseDoc, BodyDoc, Parameter, ParameterType, RouteDoc } from '../../routing/route.ts'
 import { DESCRIPTIONS } from './descriptions.generated.ts'
@@ -77,20 +77,26 @@ function pathOf({ path }: RouteDoc): string {
 }
 
 function operation(route: DescribedRoute, define: DefineSchema): JsonObject {
-  const { name, summary, body, responses, errors, isOpen = false } = route
+  const { name, summary, body, responses, errors, access } = route
+  const isOpen = access === 'public'
   const allErrors = {
     ...(route.isExtension === true && route.method !== 'GET' && CHANGE_ERRORS),
     ...errors,
     ...(!isOpen && {
       401: errors[401] ?? 'The credentials are missing or invalid',
-      429: 'Too many logins have failed'
+      429: 'Too many logins have failed',
+      503: errors[503] ?? 'The peer is not ready, or cannot verify tokens because it lacks records'
     }),
-    403: errors[403] ?? 'The origin of the request is not allowed, or this peer does not permit the change'
+    403:
+      errors[403] ?? 'The caller lacks the permission or exceeds a quota, or the origin of the request is not allowed'
   }
   return {
     operationId: name,
     summary,
-    ...(isOpen && { security: [{}] }),
+    'x-access': access,
+    ...(isOpen
+      ? { security: [{}] }
+      : { description: `Requires the permission \`${access}\`. Roles: ${PERMISSIONS[access].join(', ')}.` }),
     parameters: [
       ...route.pathParameters.map((each) => ({ ...parameter(each), in: 'path', required: true })),
       ...route.queryParameters.map((each) => queryParameter(each))

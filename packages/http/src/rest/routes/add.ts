@@ -33,6 +33,7 @@ export const addRoutes: readonly Route<Cluster>[] = [
     name: 'add',
     method: 'POST',
     path: '/add',
+    access: 'content:add',
     summary: 'Uploads files or a CAR archive, and pins the content',
     query: { params: addParams },
     body: {
@@ -63,6 +64,7 @@ export const addRoutes: readonly Route<Cluster>[] = [
     name: 'convert',
     method: 'POST',
     path: '/erasure/{cid}/convert',
+    access: 'cluster:write',
     isExtension: true,
     summary:
       'Converts a pin to erasure coding, or back to replication. The existing data is kept until the conversion ' +

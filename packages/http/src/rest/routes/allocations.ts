@@ -15,6 +15,7 @@ export const allocationRoutes: readonly Route<Cluster>[] = [
     name: 'allocations',
     method: 'GET',
     path: '/allocations',
+    access: 'pins:read',
     summary: 'Lists the pinset',
     query: { types: pinTypeFilter, selected: selection },
     responses: [
@@ -34,6 +35,7 @@ export const allocationRoutes: readonly Route<Cluster>[] = [
     name: 'allocation',
     method: 'GET',
     path: '/allocations/{cid}',
+    access: 'pins:read',
     summary: 'Returns a pin with its options and allocations',
     params: { cid: cidParameter },
     query: { checked: checkedPinOptions },

@@ -13,6 +13,7 @@ export function configRoute(settings: ReadSettings = () => []): Route<Cluster> {
     name: 'config',
     method: 'GET',
     path: '/config',
+    access: 'admin:read',
     isExtension: true,
     summary:
       'Lists the effective settings of this peer, with the source and description of each setting. Secret values ' +

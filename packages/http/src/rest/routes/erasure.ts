@@ -33,6 +33,7 @@ export const erasureRoutes: readonly Route<Cluster>[] = [
     name: 'codedItems',
     method: 'GET',
     path: '/erasure',
+    access: 'cluster:read',
     isExtension: true,
     summary:
       'Lists erasure-coded pins and the number of failures that each pin tolerates. This endpoint queries the ' +
@@ -49,6 +50,7 @@ export const erasureRoutes: readonly Route<Cluster>[] = [
     name: 'codedStatus',
     method: 'GET',
     path: '/erasure/{cid}',
+    access: 'pins:read',
     isExtension: true,
     summary:
       'Returns the location of each shard of an erasure-coded pin, and the number of failures that the pin ' +
@@ -63,6 +65,7 @@ export const erasureRoutes: readonly Route<Cluster>[] = [
     name: 'checkCodedItems',
     method: 'POST',
     path: '/erasure/check',
+    access: 'cluster:write',
     isExtension: true,
     summary: 'Verifies the shards of all erasure-coded pins. Each peer reads the shards that it stores',
     responses: CHECKS,
@@ -74,6 +77,7 @@ export const erasureRoutes: readonly Route<Cluster>[] = [
     name: 'checkCodedItem',
     method: 'POST',
     path: '/erasure/{cid}/check',
+    access: 'cluster:write',
     isExtension: true,
     summary: 'Verifies the shards of one erasure-coded pin. Each peer reads the shards that it stores',
     params: { cid: cidParameter },
@@ -92,6 +96,7 @@ export const erasureRoutes: readonly Route<Cluster>[] = [
     name: 'repairCodedItem',
     method: 'POST',
     path: '/erasure/{cid}/repair',
+    access: 'cluster:write',
     isExtension: true,
     summary: 'Rebuilds the lost and damaged shards of one erasure-coded pin, even if automatic repair is disabled',
     params: { cid: cidParameter },
@@ -106,6 +111,7 @@ export const erasureRoutes: readonly Route<Cluster>[] = [
 function repairAll(doc: Pick<RouteDoc, 'name' | 'path' | 'summary'>): Route<Cluster> {
   return clusterRoute({
     ...doc,
+    access: 'cluster:write',
     method: 'POST',
     isExtension: true,
     query: { isDryRun: dryRunFlag },

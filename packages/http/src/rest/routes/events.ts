@@ -43,6 +43,7 @@ export function eventRoute(feed: EventFeed): Route<Cluster> {
     name: 'events',
     method: 'GET',
     path: '/events',
+    access: 'pins:read',
     isExtension: true,
     summary: 'Streams server-sent events for pinset changes, local pin status changes, membership changes and alerts',
     query: { types: eventTypes, lastId: lastEventId },
@@ -55,7 +56,8 @@ export function eventRoute(feed: EventFeed): Route<Cluster> {
       }
     ],
     errors: { 400: BAD_ARGUMENT, 409: 'There are too many subscribers' },
-    handle: (_cluster, { types, lastId }, request) => subscribe(feed, types, lastId, request)
+    handle: ({ requests, events }, { types, lastId }, request) =>
+      subscribe(requests === undefined ? feed : feed.ofUser(requests.owner, events), types, lastId, request)
   })
 }
 

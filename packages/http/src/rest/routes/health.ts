@@ -13,8 +13,8 @@ export const healthRoutes: readonly Route<Cluster>[] = [
     name: 'healthReady',
     method: 'GET',
     path: '/health/ready',
+    access: 'public',
     isExtension: true,
-    isOpen: true,
     summary: 'Readiness probe. Requires no credentials',
     responses: [{ status: 204, doc: 'The peer has started and caught up with the pinset' }],
     errors: { 503: 'The peer is not ready. The error message explains why' },
@@ -27,6 +27,7 @@ export const healthRoutes: readonly Route<Cluster>[] = [
     name: 'repoGC',
     method: 'POST',
     path: '/ipfs/gc',
+    access: 'cluster:write',
     summary: 'Runs garbage collection on the IPFS nodes',
     query: { local: localFlag },
     responses: [
@@ -47,6 +48,7 @@ export const healthRoutes: readonly Route<Cluster>[] = [
     name: 'connectionGraph',
     method: 'GET',
     path: '/health/graph',
+    access: 'cluster:read',
     summary: 'Returns the connections between peers and between their IPFS nodes',
     responses: [{ status: 200, doc: 'The connections', type: ConnectGraph }],
     errors: { 500: FAILED },
@@ -57,6 +59,7 @@ export const healthRoutes: readonly Route<Cluster>[] = [
     name: 'alerts',
     method: 'GET',
     path: '/health/alerts',
+    access: 'cluster:read',
     summary: 'Lists alerts about expired metrics and duplicate peer IDs, newest first',
     responses: [{ status: 200, doc: 'The alerts', type: Alert, form: 'list' }],
     errors: {},
@@ -66,6 +69,7 @@ export const healthRoutes: readonly Route<Cluster>[] = [
     name: 'bandwidthByProtocol',
     method: 'GET',
     path: '/health/bandwidth',
+    access: 'cluster:read',
     summary:
       'Returns the network traffic of this peer by protocol. Traffic that belongs to no protocol is listed under ' +
       'the key `""`',
@@ -77,6 +81,7 @@ export const healthRoutes: readonly Route<Cluster>[] = [
     name: 'metrics',
     method: 'GET',
     path: '/monitor/metrics/{name}',
+    access: 'cluster:read',
     summary: 'Lists the latest value of a metric for each peer',
     params: { name: metricNameParameter },
     responses: [
@@ -89,6 +94,7 @@ export const healthRoutes: readonly Route<Cluster>[] = [
     name: 'metricNames',
     method: 'GET',
     path: '/monitor/metrics',
+    access: 'cluster:read',
     summary: 'Lists the names of the metrics that peers publish to each other',
     responses: [{ status: 200, doc: 'The metric names', type: schemas.text, form: 'list' }],
     errors: {},

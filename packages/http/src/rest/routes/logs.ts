@@ -19,6 +19,7 @@ export function logRoutes(log: PeerLog = NO_LOG): readonly Route<Cluster>[] {
       name: 'logs',
       method: 'GET',
       path: '/logs',
+      access: 'logs:read',
       isExtension: true,
       summary: 'Returns up to 1,000 recent log entries of this peer',
       query: { follow: flag('follow', 'Keep the response open and stream new entries') },
@@ -40,6 +41,7 @@ export function logRoutes(log: PeerLog = NO_LOG): readonly Route<Cluster>[] {
       name: 'logLevels',
       method: 'GET',
       path: '/logs/levels',
+      access: 'logs:read',
       isExtension: true,
       summary: 'Returns the log level of each component of this peer',
       responses: [{ status: 200, doc: 'The levels of all components', type: schemas.text, form: 'map' }],
@@ -50,6 +52,7 @@ export function logRoutes(log: PeerLog = NO_LOG): readonly Route<Cluster>[] {
       name: 'logLevelsSet',
       method: 'PUT',
       path: '/logs/levels',
+      access: 'cluster:write',
       isExtension: true,
       summary: 'Changes the log levels of this peer until it restarts',
       body: {

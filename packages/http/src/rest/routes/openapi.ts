@@ -1,7 +1,5 @@
 import { stringify, VERSION } from '@ipfs-cluster/api'
 import type { JsonObject } from '@ipfs-cluster/api'
-import { nullLogger } from '@ipfs-cluster/runtime'
-import { Auth } from '../../auth/auth.ts'
 import { document } from '../../reply/reply.ts'
 import { healthRoute, tokenRoute } from '../../routing/common-routes.ts'
 import { route } from '../../routing/route.ts'
@@ -20,8 +18,7 @@ const INFO = {
 
 /** Generates the OpenAPI document of the given REST routes, and of the routes that every API has. */
 export function restOpenApi(routes: readonly DescribedRoute[]): JsonObject {
-  const auth = new Auth(null, nullLogger.forComponent('restapi'))
-  return openApiDocument(INFO, [...routes, tokenRoute(auth), healthRoute])
+  return openApiDocument(INFO, [...routes, tokenRoute({ tokenFor: async () => undefined }), healthRoute])
 }
 
 /** Serves the OpenAPI document of all routes, including this one. */
@@ -31,6 +28,7 @@ export function openApiRoute(routes: readonly DescribedRoute[]): Route<unknown> 
     name: 'openapi',
     method: 'GET',
     path: '/openapi.json',
+    access: 'identity',
     isExtension: true,
     summary: 'Returns the OpenAPI description of this API',
     responses: [{ status: 200, doc: 'The OpenAPI 3.1 document', type: schemas.openApi }],

@@ -56,6 +56,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     name: 'repair',
     method: 'GET',
     path: '/repair',
+    access: 'cluster:read',
     isExtension: true,
     summary: 'Returns the progress of automatic repair, which replaces the replicas on peers that are down',
     responses: [{ status: 200, doc: 'The repair progress', type: RepairProgressInfo }],
@@ -66,6 +67,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     name: 'knownPeers',
     method: 'GET',
     path: '/peers/known',
+    access: 'cluster:read',
     isExtension: true,
     summary:
       'Lists all known peers, including peers that went down in the last 30 days. This endpoint does not query ' +
@@ -79,6 +81,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     name: 'schedulingStates',
     method: 'GET',
     path: '/peers/scheduling',
+    access: 'cluster:read',
     isExtension: true,
     summary: 'Lists the peers that are under maintenance, cordoned, drained or lost',
     responses: [{ status: 200, doc: 'The scheduling states', type: SchedulingStateInfo, form: 'list' }],
@@ -96,6 +99,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     name: 'peerMaintenance',
     method: 'POST',
     path: '/peers/{peer}/maintenance',
+    access: 'cluster:write',
     isExtension: true,
     summary:
       'Puts a peer under maintenance, so that its pins are not reallocated while it is down. The peer can already ' +
@@ -113,6 +117,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     name: 'peerCordon',
     method: 'POST',
     path: '/peers/{peer}/cordon',
+    access: 'cluster:write',
     isExtension: true,
     summary: 'Cordons a peer, so that it keeps its pins but receives no new pins. The peer does not have to be up',
     params: { peer: peerParameter },
@@ -124,6 +129,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     name: 'peerDrain',
     method: 'POST',
     path: '/peers/{peer}/drain',
+    access: 'cluster:write',
     isExtension: true,
     summary: 'Drains a peer by moving its pins to other peers. The peer does not have to be up',
     params: { peer: peerParameter },
@@ -137,6 +143,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     name: 'peerDrainProgress',
     method: 'GET',
     path: '/peers/{peer}/drain',
+    access: 'cluster:read',
     isExtension: true,
     summary: 'Returns the progress of a drain. This endpoint scans the pinset',
     params: { peer: peerParameter },
@@ -149,6 +156,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     name: 'peerUncordon',
     method: 'DELETE',
     path: '/peers/{peer}/scheduling',
+    access: 'cluster:write',
     isExtension: true,
     summary: 'Ends the maintenance, cordon or drain of a peer. Pins that have already moved do not move back',
     params: { peer: peerParameter },
@@ -163,6 +171,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     name: 'retained',
     method: 'GET',
     path: '/retained',
+    access: 'cluster:read',
     isExtension: true,
     summary:
       'Lists retained pins, up to 10,000 per peer. When a pin moves, its previous peer retains the content until ' +
@@ -179,6 +188,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     name: 'peerRelease',
     method: 'DELETE',
     path: '/peers/{peer}/retained',
+    access: 'cluster:write',
     isExtension: true,
     summary:
       'Makes a peer unpin content that has moved to other peers, even if they have not confirmed their replicas. ' +
@@ -196,6 +206,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     name: 'rebalancePlan',
     method: 'GET',
     path: '/rebalance/plan',
+    access: 'cluster:read',
     isExtension: true,
     summary: 'Returns a plan that balances storage usage across peers, without moving any pins',
     responses: [{ status: 200, doc: 'The plan', type: RebalancePlanInfo }],
@@ -207,6 +218,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     name: 'rebalance',
     method: 'POST',
     path: '/rebalance',
+    access: 'cluster:write',
     isExtension: true,
     summary: 'Starts rebalancing in the background',
     body: {
@@ -228,6 +240,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     name: 'rebalanceProgress',
     method: 'GET',
     path: '/rebalance',
+    access: 'cluster:read',
     isExtension: true,
     summary: 'Returns the progress of the rebalancing run that was started on this peer',
     responses: [{ status: 200, doc: 'The rebalancing progress', type: RebalanceProgressInfo }],
@@ -238,6 +251,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     name: 'rebalanceStop',
     method: 'DELETE',
     path: '/rebalance',
+    access: 'cluster:write',
     isExtension: true,
     summary: 'Stops rebalancing. The peer responds when the active moves have finished or been reverted',
     responses: [{ status: 200, doc: 'The rebalancing progress', type: RebalanceProgressInfo }],

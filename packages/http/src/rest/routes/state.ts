@@ -23,6 +23,7 @@ export const stateRoutes: readonly Route<Cluster>[] = [
     name: 'stateExport',
     method: 'GET',
     path: '/state/export',
+    access: 'cluster:read',
     isExtension: true,
     summary: 'Exports a snapshot of the pinset, in the format of `ipfs-cluster-service state export`',
     responses: [
@@ -47,6 +48,7 @@ export const stateRoutes: readonly Route<Cluster>[] = [
     name: 'sync',
     method: 'GET',
     path: '/sync',
+    access: 'cluster:read',
     isExtension: true,
     summary: 'Returns the progress of this peer in synchronizing the pinset with other peers',
     responses: [{ status: 200, doc: 'The synchronization progress', type: SyncProgressInfo }],
@@ -57,6 +59,7 @@ export const stateRoutes: readonly Route<Cluster>[] = [
     name: 'syncGiveUp',
     method: 'DELETE',
     path: '/sync/missing',
+    access: 'admin:write',
     isExtension: true,
     summary:
       'Stops trying to fetch pinset changes that no connected peer can provide. If such a change arrives later, ' +

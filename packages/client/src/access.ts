@@ -1,0 +1,133 @@
+import {
+  cidToText,
+  CreatedToken,
+  encodeQuery,
+  ImportedRecords,
+  PinRequest,
+  PublicKeys,
+  TokenInfo,
+  TokenSettings,
+  UserInfo,
+  UserSettings,
+  WhoAmI
+} from '@ipfs-cluster/api'
+import type { CID } from 'multiformats/cid'
+import type { AbortOptions } from './abort-options.ts'
+import { nothing } from './decoders.ts'
+import type { Requester } from './requester.ts'
+
+/** Selects the items of one user. */
+export interface UserOptions extends AbortOptions {
+  /** @default all users that the caller is permitted to see */
+  readonly user?: string | undefined
+}
+
+/** Manages users, tokens and the backup of both. Go peers respond to these requests with status 404. */
+export class AccessClient {
+  readonly #requester: Requester
+
+  /** Use `ClusterClient.access` instead of this constructor. */
+  constructor(requester: Requester) {
+    this.#requester = requester
+  }
+
+  /** Returns the name, role, permissions, quotas and usage of the caller. */
+  async whoami(options: AbortOptions = {}): Promise<WhoAmI> {
+    return this.#requester.document('GET', '/whoami', WhoAmI, options)
+  }
+
+  /** Lists the users by name. */
+  users(options: AbortOptions = {}): AsyncIterable<UserInfo> {
+    return this.#requester.stream('GET', '/users', UserInfo, options)
+  }
+
+  /** Returns a user. Only administrators can read other users. */
+  async user(name: string, options: AbortOptions = {}): Promise<UserInfo> {
+    return this.#requester.document('GET', userPath(name), UserInfo, options)
+  }
+
+  /** Adds a user. To let the user log in, create a token. */
+  async addUser(name: string, settings: UserSettings = {}, options: AbortOptions = {}): Promise<UserInfo> {
+    return this.#requester.document('POST', '/users', UserInfo, {
+      ...options,
+      content: { name, ...UserSettings.toJSON(settings) }
+    })
+  }
+
+  /** Changes the given settings of a user, and keeps the others. */
+  async changeUser(name: string, settings: UserSettings, options: AbortOptions = {}): Promise<UserInfo> {
+    return this.#requester.document('PATCH', userPath(name), UserInfo, {
+      ...options,
+      content: UserSettings.toJSON(settings)
+    })
+  }
+
+  /**
+   * Removes a user and invalidates their tokens. The name stays reserved.
+   *
+   * @param options - `unpin` also removes the pin requests of the user
+   */
+  async removeUser(name: string, options: AbortOptions & { unpin?: boolean } = {}): Promise<void> {
+    await this.#requester.document('DELETE', `${userPath(name)}?unpin=${options.unpin === true}`, nothing, options)
+  }
+
+  /** Returns the age recipients that a user has published. An administrator can replace them. */
+  async publicKeys(name: string, options: AbortOptions = {}): Promise<string[]> {
+    return (await this.#requester.document('GET', `${userPath(name)}/keys`, PublicKeys, options)).keys
+  }
+
+  /** Replaces the age recipients of a user. */
+  async setPublicKeys(name: string, keys: readonly string[], options: AbortOptions = {}): Promise<void> {
+    await this.#requester.document('PUT', `${userPath(name)}/keys`, nothing, { ...options, content: { keys } })
+  }
+
+  /** Lists tokens without their secrets. */
+  tokens({ user, ...options }: UserOptions = {}): AsyncIterable<TokenInfo> {
+    return this.#requester.stream('GET', withQuery('/tokens', { user }), TokenInfo, options)
+  }
+
+  /** Creates a token. Store the result, because the peer cannot return the secret again. */
+  async createToken(settings: TokenSettings = {}, options: AbortOptions = {}): Promise<CreatedToken> {
+    return this.#requester.document('POST', '/tokens', CreatedToken, {
+      ...options,
+      content: TokenSettings.toJSON(settings)
+    })
+  }
+
+  /** Revokes a token and its sessions on all peers. */
+  async revokeToken(id: string, options: AbortOptions = {}): Promise<TokenInfo> {
+    return this.#requester.document('DELETE', `/tokens/${encodeURIComponent(id)}`, TokenInfo, options)
+  }
+
+  /** Lists pin requests with their owners. */
+  requests({ user, cid, ...options }: UserOptions & { cid?: CID | undefined } = {}): AsyncIterable<PinRequest> {
+    return this.#requester.stream(
+      'GET',
+      withQuery('/requests', { user, cid: cid && cidToText(cid) }),
+      PinRequest,
+      options
+    )
+  }
+
+  /** Streams a backup of the users, token hashes, pin requests and sizes, as lines of JSON. */
+  exportRecords(options: AbortOptions = {}): AsyncIterable<Uint8Array> {
+    return this.#requester.bytes('/records', options)
+  }
+
+  /** Restores a backup from {@link exportRecords}. Existing records keep their values. */
+  async importRecords(bytes: AsyncIterable<Uint8Array>, options: AbortOptions = {}): Promise<ImportedRecords> {
+    return this.#requester.document('POST', '/records', ImportedRecords, {
+      ...options,
+      body: { type: 'application/x-ndjson', bytes }
+    })
+  }
+}
+
+function userPath(name: string): string {
+  return `/users/${encodeURIComponent(name)}`
+}
+
+function withQuery(path: string, values: Readonly<Record<string, string | undefined>>): string {
+  const given = Object.entries(values).filter((entry): entry is [string, string] => entry[1] !== undefined)
+  return given.length === 0 ? path : `${path}?${encodeQuery(new Map(given))}`
+}

@@ -1,0 +1,146 @@
+import { Time } from '@ipfs-cluster/api'
+import { pinKey, pinKeyToCid } from '@ipfs-cluster/core/codec'
+import type { Cluster, OwnedPin, OwnedRequests, RequestLabels } from '@ipfs-cluster/core/peer'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import pMap from 'p-map'
+import { pageOf } from '../pinset/creation-order.ts'
+import { pinPredicate } from '../pinset/pin-predicate.ts'
+import type { PinningService } from './interface.ts'
+import { LivePeers } from './live-peers.ts'
+import type { ListQuery } from './parameters.ts'
+import type { PinRequest } from './pin-request.ts'
+import type { PinResults, PinStatus } from './pin-status.ts'
+import { pinsvcStatusOf, STATUS_CONCURRENCY } from './pinsvc-status.ts'
+import type { PinsvcStatus } from './pinsvc-status.ts'
+import { StatusPredicate } from './status-predicate.ts'
+
+const NO_LABELS: RequestLabels = { name: '', metadata: {}, origins: [], expireAt: Time.ZERO }
+
+/** Pinning service for a caller with the role `user`. Its pins are the requests of that user, each with its own ID. */
+export class RequestService implements PinningService {
+  readonly #cluster: Pick<Cluster, 'state' | 'status' | 'listStatuses' | 'metrics'>
+  readonly #requests: OwnedRequests
+
+  constructor(cluster: Cluster, requests: OwnedRequests) {
+    this.#cluster = cluster
+    this.#requests = requests
+  }
+
+  async list(query: ListQuery, options: AbortOptions = {}): Promise<PinResults> {
+    const { statuses, limit } = query
+    const predicate = statuses && (await StatusPredicate.create(this.#cluster, this.#peers(), statuses, options))
+    const total = await this.#countFromUsage(query, predicate)
+    const newest: { created: number; owned: OwnedPin }[] = []
+    let count = 0
+    for await (const owned of this.#search(query, predicate, options)) {
+      if (count++ <= limit) newest.push({ created: owned.request.created.toMilliseconds(), owned })
+      else if (total !== undefined) {
+        count = Math.max(count, total)
+        break
+      }
+    }
+    const page = await pMap(pageOf(newest, limit), ({ owned }) => this.#describe(owned, options), {
+      concurrency: STATUS_CONCURRENCY
+    })
+    const results = page.filter(({ status }) => statuses?.has(status) !== false)
+    return { count: count - page.length + results.length, results }
+  }
+
+  async get(id: string, options: AbortOptions = {}): Promise<PinStatus> {
+    return this.#describe(await this.#requests.get(id), options)
+  }
+
+  async add(request: PinRequest, options: AbortOptions = {}): Promise<PinStatus> {
+    return this.#pinStatus(await this.#requests.add(request.cid, labelsOf(request, NO_LABELS), options), 'queued')
+  }
+
+  async replace(id: string, request: PinRequest, options: AbortOptions = {}): Promise<PinStatus> {
+    const labels = labelsOf(request, (await this.#requests.get(id)).request)
+    return this.#pinStatus(await this.#requests.add(request.cid, labels, { ...options, replaces: id }), 'queued')
+  }
+
+  remove(id: string, options?: AbortOptions): Promise<void> {
+    return this.#requests.remove(id, options)
+  }
+
+  /** Matching requests, newest first. */
+  async *#search(
+    query: ListQuery,
+    predicate: StatusPredicate | undefined,
+    { signal }: AbortOptions
+  ): AsyncGenerator<OwnedPin> {
+    const { cids, before, after, statuses } = query
+    const hasLabels = pinPredicate(query)
+    const matches = (owned: OwnedPin): boolean => {
+      const { name, metadata, created, cid } = owned.request
+      const status = statusWithoutPin(owned)
+      const hasStatus =
+        status === undefined ? predicate?.matches(pinKey(cid), owned.pin.allocations ?? []) : statuses?.has(status)
+      return (
+        hasStatus !== false &&
+        hasLabels({ name, metadata: new Map(Object.entries(metadata)) }, created.toMilliseconds())
+      )
+    }
+    for await (const batch of cids === undefined
+      ? this.#requests.list({ before, after, signal })
+      : [await this.#named(cids)]) {
+      yield* batch.filter(matches)
+    }
+  }
+
+  async #named(cids: readonly CID[]): Promise<OwnedPin[]> {
+    const distinct = new Map(cids.map((cid) => [pinKey(cid), cid])).values()
+    const found = await Promise.all(distinct.map((cid) => this.#requests.find(cid)))
+    return found.flat().sort((a, b) => b.request.created.toMilliseconds() - a.request.created.toMilliseconds())
+  }
+
+  /** Counts the matches of a query without reading the settled requests. Returns undefined if the query needs a scan. */
+  async #countFromUsage(query: ListQuery, predicate: StatusPredicate | undefined): Promise<number | undefined> {
+    const { cids, name, metadata, before, after, statuses } = query
+    const isFiltered = cids !== undefined || name !== '' || metadata.size > 0 || [before, after].some(Number.isFinite)
+    if (isFiltered || predicate?.matchesSettled === false || predicate?.hasUnavailable === true) return undefined
+    const { pins, failed } = await this.#requests.usage()
+    let count = statuses?.has('failed') === false ? pins - failed : pins
+    for (const [key, isMatching] of predicate?.unsettled ?? []) {
+      if (!isMatching)
+        count -= (await this.#requests.find(pinKeyToCid(key))).filter(({ verdict }) => verdict === undefined).length
+    }
+    return count
+  }
+
+  async #describe(owned: OwnedPin, options: AbortOptions): Promise<PinStatus> {
+    const peers = this.#peers()
+    const status =
+      statusWithoutPin(owned) ??
+      pinsvcStatusOf(await this.#cluster.status(owned.pin.cid, options), (peer) => peers.isDown(peer))
+    return this.#pinStatus(owned, status ?? 'queued')
+  }
+
+  #pinStatus({ request: { id, created }, pin, verdict }: OwnedPin, status: PinsvcStatus): PinStatus {
+    return {
+      status,
+      created,
+      pin,
+      delegates: this.#peers().delegatesOf(pin),
+      request: { id, details: verdict?.error ?? '' }
+    }
+  }
+
+  #peers(): LivePeers {
+    return new LivePeers(this.#cluster.metrics.latest('ping'))
+  }
+}
+
+function statusWithoutPin({ verdict }: OwnedPin): PinsvcStatus | undefined {
+  return verdict && (verdict.status === 'pin_error' ? 'failed' : 'queued')
+}
+
+function labelsOf({ name, metadata, origins }: PinRequest, old: RequestLabels): RequestLabels {
+  return {
+    name: name || old.name,
+    metadata: metadata ?? old.metadata,
+    origins: origins ?? old.origins,
+    expireAt: old.expireAt
+  }
+}

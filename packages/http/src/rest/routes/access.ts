@@ -1,0 +1,249 @@
+import {
+  ClusterError,
+  CreatedToken,
+  ExportedRecord,
+  ImportedRecords,
+  NewUser,
+  PinRequest,
+  PublicKeys,
+  TokenInfo,
+  TokenSettings,
+  UserInfo,
+  UserSettings,
+  WhoAmI
+} from '@ipfs-cluster/api'
+import type { Cluster } from '@ipfs-cluster/core/peer'
+import { document, empty, lines } from '../../reply/reply.ts'
+import { bodyOf, parseStrict, readStrict } from '../../routing/body.ts'
+import { flag, optional } from '../../routing/route.ts'
+import type { BodyDoc, PathParameter, Route } from '../../routing/route.ts'
+import { cidParameter } from '../parameters.ts'
+import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
+import { mapStream } from '../streams.ts'
+import { textLines } from '../text-lines.ts'
+
+/** Largest line of a records backup, in bytes. */
+const MAX_RECORD = 256 * 1024
+
+const user: PathParameter<string> = { type: 'string', doc: 'Name of the user', read: (text) => text }
+const id: PathParameter<string> = { type: 'string', doc: 'ID of the token', read: (text) => text }
+
+const SETTINGS: BodyDoc = {
+  contentType: 'application/json',
+  doc: 'The role and the quotas',
+  type: UserSettings,
+  optional: true
+}
+const USER = [{ status: 200, doc: 'The user', type: UserInfo }]
+const USER_ERRORS = { 400: BAD_ARGUMENT, 404: 'The user does not exist', 500: FAILED }
+
+/** Routes for users, tokens, pin requests and their backup. */
+export const accessRoutes: readonly Route<Cluster>[] = [
+  clusterRoute({
+    name: 'whoami',
+    method: 'GET',
+    path: '/whoami',
+    access: 'identity',
+    isExtension: true,
+    summary: 'Returns the name, role, permissions, quotas and usage of the caller',
+    responses: [{ status: 200, doc: 'The caller', type: WhoAmI }],
+    errors: { 500: FAILED },
+    handle: async ({ access }) => document(WhoAmI.toText(await access.whoami()))
+  }),
+  clusterRoute({
+    name: 'users',
+    method: 'GET',
+    path: '/users',
+    access: 'admin:read',
+    isExtension: true,
+    summary: 'Lists the users with their quotas and usage',
+    responses: [
+      { status: 200, doc: 'A stream of users', type: UserInfo, form: 'lines' },
+      { status: 204, doc: 'There are no users' }
+    ],
+    errors: { 500: FAILED },
+    handle: ({ access }, _values, { signal }) => lines(mapStream(access.users({ signal }), UserInfo.toLine))
+  }),
+  clusterRoute({
+    name: 'user',
+    method: 'GET',
+    path: '/users/{user}',
+    access: 'account:read',
+    isExtension: true,
+    summary: 'Returns a user. Only administrators can read other users',
+    params: { user },
+    responses: USER,
+    errors: USER_ERRORS,
+    handle: async ({ access }, values) => document(UserInfo.toText(await access.user(values.user)))
+  }),
+  clusterRoute({
+    name: 'userAdd',
+    method: 'POST',
+    path: '/users',
+    access: 'admin:write',
+    isExtension: true,
+    summary: 'Adds a user',
+    body: { contentType: 'application/json', doc: 'The name, the role and the quotas', type: NewUser },
+    responses: USER,
+    errors: { 400: 'The name is invalid, reserved or in use, or a setting is invalid', 500: FAILED },
+    handle: async ({ access }, _values, { raw }) => {
+      const { name, ...settings } = await readStrict(raw, NewUser)
+      return document(UserInfo.toText(await access.addUser(name, settings)))
+    }
+  }),
+  clusterRoute({
+    name: 'userSet',
+    method: 'PATCH',
+    path: '/users/{user}',
+    access: 'admin:write',
+    isExtension: true,
+    summary: 'Changes the role or the quotas of a user. The change applies to existing tokens',
+    params: { user },
+    body: SETTINGS,
+    responses: USER,
+    errors: USER_ERRORS,
+    handle: async ({ access }, values, { raw }) =>
+      document(UserInfo.toText(await access.changeUser(values.user, await readStrict(raw, UserSettings))))
+  }),
+  clusterRoute({
+    name: 'userRemove',
+    method: 'DELETE',
+    path: '/users/{user}',
+    access: 'admin:write',
+    isExtension: true,
+    summary: 'Removes a user and invalidates their tokens. The name stays reserved',
+    params: { user },
+    query: { unpin: flag('unpin', 'Also remove the pin requests of the user. By default, their content stays pinned') },
+    responses: [{ status: 204, doc: 'The user was removed' }],
+    errors: USER_ERRORS,
+    handle: async ({ access }, values, { signal }) => {
+      await access.removeUser(values.user, { unpin: values.unpin, signal })
+      return empty()
+    }
+  }),
+  clusterRoute({
+    name: 'publicKeys',
+    method: 'GET',
+    path: '/users/{user}/keys',
+    access: 'account:read',
+    isExtension: true,
+    summary: 'Returns the public keys of any user, for client-side encryption',
+    params: { user },
+    responses: [{ status: 200, doc: 'The public keys', type: PublicKeys }],
+    errors: USER_ERRORS,
+    handle: async ({ access }, values) => document(PublicKeys.toText({ keys: await access.publicKeys(values.user) }))
+  }),
+  clusterRoute({
+    name: 'publicKeysSet',
+    method: 'PUT',
+    path: '/users/{user}/keys',
+    access: 'account:write',
+    isExtension: true,
+    summary: 'Replaces the public keys of a user. Only administrators can change those of other users',
+    params: { user },
+    body: { contentType: 'application/json', doc: 'The public keys', type: PublicKeys },
+    responses: [{ status: 204, doc: 'The keys were stored' }],
+    errors: USER_ERRORS,
+    handle: async ({ access }, values, { raw }) => {
+      await access.setPublicKeys(values.user, (await readStrict(raw, PublicKeys)).keys)
+      return empty()
+    }
+  }),
+  clusterRoute({
+    name: 'tokens',
+    method: 'GET',
+    path: '/tokens',
+    access: 'account:read',
+    isExtension: true,
+    summary: 'Lists the tokens of the caller. Administrators get the tokens of all users',
+    query: { user: optional('user', user, 'List only the tokens of this user') },
+    responses: [
+      { status: 200, doc: 'A stream of tokens', type: TokenInfo, form: 'lines' },
+      { status: 204, doc: 'There are no tokens' }
+    ],
+    errors: USER_ERRORS,
+    handle: ({ access }, values, { signal }) => lines(mapStream(access.tokens({ ...values, signal }), TokenInfo.toLine))
+  }),
+  clusterRoute({
+    name: 'tokenCreate',
+    method: 'POST',
+    path: '/tokens',
+    access: 'account:write',
+    isExtension: true,
+    summary: 'Creates a revocable token. It cannot outlive the credentials of the caller',
+    body: { contentType: 'application/json', doc: 'Settings of the token', type: TokenSettings, optional: true },
+    responses: [{ status: 200, doc: 'The token, with its secret', type: CreatedToken }],
+    errors: USER_ERRORS,
+    handle: async ({ access }, _values, { raw }) =>
+      document(CreatedToken.toText(await access.createToken(await readStrict(raw, TokenSettings))))
+  }),
+  clusterRoute({
+    name: 'tokenRevoke',
+    method: 'DELETE',
+    path: '/tokens/{id}',
+    access: 'identity',
+    isExtension: true,
+    summary: 'Revokes a token on all peers. Any token can revoke itself. Revoking another needs `account:write`',
+    params: { id },
+    responses: [{ status: 200, doc: 'The revoked token', type: TokenInfo }],
+    errors: { 404: 'The token does not exist, or belongs to another user', 500: FAILED },
+    handle: async ({ access }, values) => document(TokenInfo.toText(await access.revokeToken(values.id)))
+  }),
+  clusterRoute({
+    name: 'pinRequests',
+    method: 'GET',
+    path: '/requests',
+    access: 'pins:read',
+    isExtension: true,
+    summary: 'Lists pin requests with their owners. The role `user` gets only its own requests',
+    query: {
+      user: optional('user', user, 'List only the requests of this user'),
+      cid: optional('cid', cidParameter, 'List only the requests for this CID')
+    },
+    responses: [
+      { status: 200, doc: 'A stream of requests', type: PinRequest, form: 'lines' },
+      { status: 204, doc: 'There are no requests' }
+    ],
+    errors: { 400: BAD_ARGUMENT, 500: FAILED },
+    handle: ({ access }, values, { signal }) =>
+      lines(mapStream(access.requests({ ...values, signal }), PinRequest.toLine))
+  }),
+  clusterRoute({
+    name: 'recordsExport',
+    method: 'GET',
+    path: '/records',
+    access: 'admin:read',
+    isExtension: true,
+    summary: 'Exports a snapshot of the users, token hashes, pin requests and sizes',
+    responses: [
+      { status: 200, doc: 'A stream of records', type: ExportedRecord, form: 'lines' },
+      { status: 204, doc: 'There are no records' }
+    ],
+    errors: { 500: FAILED },
+    handle: ({ access }, _values, { signal }) => ({
+      ...lines(mapStream(access.exportRecords({ signal }), ExportedRecord.toLine)),
+      resetOnError: true
+    })
+  }),
+  clusterRoute({
+    name: 'recordsImport',
+    method: 'POST',
+    path: '/records',
+    access: 'admin:write',
+    isExtension: true,
+    summary: 'Restores exported records. Existing records keep their values, and revoked tokens stay revoked',
+    body: { contentType: 'application/x-ndjson', doc: 'The response of `GET /records`', type: ExportedRecord },
+    responses: [{ status: 200, doc: 'The number of records', type: ImportedRecords }],
+    errors: { 400: BAD_ARGUMENT, 500: FAILED },
+    handle: async ({ access }, _values, { raw }) =>
+      document(ImportedRecords.toText(await access.importRecords(readRecords(bodyOf(raw)))))
+  })
+]
+
+async function* readRecords(body: AsyncIterable<Uint8Array>): AsyncGenerator<ExportedRecord> {
+  for await (const { number, text } of textLines(body, MAX_RECORD)) {
+    if (text === undefined)
+      throw new ClusterError('ERR_BAD_REQUEST', `line ${number} is longer than ${MAX_RECORD} bytes`)
+    yield parseStrict(text, ExportedRecord, `line ${number}`)
+  }
+}

@@ -1,0 +1,76 @@
+/** Calls every route with every role and scope. The expected access is listed here, independently of the routes. */
+import type { Role, Scope } from '@ipfs-cluster/api'
+import { expect, it } from '@jest/globals'
+import { pinsvcRoutes } from '../../src/pinsvc/index.ts'
+import { EventFeed, restRoutes } from '../../src/rest/index.ts'
+import { FakeCluster, PEER } from '../fake-cluster.ts'
+import { ServedPeer } from './served-peer.ts'
+import type { Session } from './served-peer.ts'
+
+const served = new ServedPeer()
+
+const ROUTES = [
+  ...restRoutes(new EventFeed(new FakeCluster())).map((route) => ({ ...route, api: 'rest' as const })),
+  ...pinsvcRoutes.map((route) => ({ ...route, api: 'pinsvc' as const }))
+]
+
+const names = (text: string): string[] => text.split(/\s+/)
+const IDENTITY = names('healthReady version openapi whoami')
+const READ_OWN =
+  names(`user publicKeys tokens pinRequests statusAll status pinCounts allocations allocation codedStatus events
+  getPins getPinByRequestId`)
+const ACCOUNT = names('publicKeysSet tokenCreate tokenRevoke')
+const CONTENT = names('content ecget')
+const PINS = names(`add pin pinSet pinPath pinBatch unpin unpinPath recover recoverAll addPin replacePinByRequestId
+  deletePinByRequestId`)
+const READ_ALL =
+  names(`id peers knownPeers schedulingStates connectionGraph alerts bandwidthByProtocol metrics metricNames
+  overview healthChecks safety replacements codedItems repair peerDrainProgress retained rebalancePlan rebalanceProgress
+  stateExport sync`)
+const LOGS = names('logs logLevels')
+const OPERATE =
+  names(`repoGC logLevelsSet convert checkCodedItems checkCodedItem repairCodedItems repairCodedItem ecrecovery
+  peerMaintenance peerCordon peerDrain peerUncordon peerRelease rebalance rebalanceStop`)
+const READ_ADMIN = names('config users recordsExport')
+const ADMINISTER = names('peerAdd peerRemove syncGiveUp userAdd userSet userRemove recordsImport')
+
+/** Names of the routes that do not refuse the session. */
+async function permitted(session: Session, user: string): Promise<string[]> {
+  const found: string[] = []
+  for (const { api, name, method, path } of ROUTES) {
+    const values: Record<string, string> = {
+      namespace: 'ipfs',
+      peer: PEER,
+      user: name === 'userRemove' ? 'absent' : user
+    }
+    const target = path.replaceAll(/\{(\w+)\.*\}/g, (_, key: string) => values[key] ?? 'bafkqaalb')
+    const response = await session.open(api, `${method} ${target}`)
+    await response.body?.cancel()
+    if (response.status !== 401 && response.status !== 403) found.push(name)
+  }
+  return found.sort()
+}
+
+it.each<[Role, Scope, string[][]]>([
+  ['user', 'add-only', [['add']]],
+  ['user', 'read-only', [READ_OWN, CONTENT]],
+  ['user', 'full', [READ_OWN, ACCOUNT, CONTENT, PINS]],
+  ['viewer', 'full', [READ_OWN, ACCOUNT, READ_ALL]],
+  ['operator', 'read-only', [READ_OWN, CONTENT, READ_ALL, LOGS]],
+  ['operator', 'full', [READ_OWN, ACCOUNT, CONTENT, PINS, READ_ALL, LOGS, OPERATE]],
+  ['admin', 'read-only', [READ_OWN, CONTENT, READ_ALL, LOGS, READ_ADMIN]],
+  ['admin', 'full', [READ_OWN, ACCOUNT, CONTENT, PINS, READ_ALL, LOGS, OPERATE, READ_ADMIN, ADMINISTER]]
+])(
+  'permits exactly the routes of the role %s with the scope %s, and audits the others',
+  async (role, scope, groups) => {
+    const session = await served.user({ role }, { scope })
+    const expected = [IDENTITY, ...groups].flat().sort()
+    expect(await permitted(session, session.name)).toEqual(expected)
+    const refusals = served.audited.filter(({ caller, status }) => caller.token?.id === session.id && status === 403)
+    expect(refusals).toHaveLength(ROUTES.length - expected.length)
+  }
+)
+
+it('permits only the readiness probe without credentials', async () => {
+  expect(await permitted(served.session(''), 'root')).toEqual(['healthReady'])
+})

@@ -1,0 +1,122 @@
+import { join } from 'node:path'
+import type { TokenSettings, UserSettings } from '@ipfs-cluster/api'
+import { createPeer, memoryDatastore } from '@ipfs-cluster/core'
+import type { AuditEvent, Caller, Cluster } from '@ipfs-cluster/core'
+import { ipfsNode } from '@ipfs-cluster/ipfs-node'
+import { nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
+import type { Startable } from '@ipfs-cluster/runtime'
+import { afterAll, beforeAll } from '@jest/globals'
+import { removeDirectory, temporaryDirectory } from '../../../runtime/test/helpers/temp-directory.ts'
+import { pinsvcApi, restApi } from '../../src/index.ts'
+import type { HttpApi } from '../../src/index.ts'
+import { PEER } from '../fake-cluster.ts'
+
+const ANY_PORT = '/ip4/127.0.0.1/tcp/0'
+
+export type ApiName = 'rest' | 'pinsvc'
+
+export interface Result {
+  status: number
+  text: string
+  /** The documents of the body, one for each line. */
+  // oxlint-disable-next-line typescript/no-explicit-any -- tests read the members that they expect
+  readonly lines: any[]
+}
+
+/** Sends requests, such as `GET /pins`, with one set of credentials. */
+export class Session {
+  readonly authorization: string
+  readonly #apis: Record<ApiName, HttpApi>
+
+  constructor(apis: Record<ApiName, HttpApi>, authorization: string) {
+    this.#apis = apis
+    this.authorization = authorization
+  }
+
+  open(api: ApiName, request: string, init: RequestInit = {}): Promise<Response> {
+    const [method, path] = request.split(' ')
+    const headers = { authorization: this.authorization, ...(init.headers as Record<string, string>) }
+    return fetch(`http://127.0.0.1:${this.#apis[api].addresses[0]!.split('/')[4]}${path}`, { ...init, method, headers })
+  }
+
+  async send(api: ApiName, request: string, body?: object | string): Promise<Result> {
+    const isRaw = body instanceof FormData || typeof body === 'string'
+    const response = await this.open(api, request, { body: isRaw ? body : JSON.stringify(body) })
+    const text = await response.text()
+    return {
+      status: response.status,
+      text,
+      get lines() {
+        return text.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line)]))
+      }
+    }
+  }
+
+  rest(request: string, body?: object | string): Promise<Result> {
+    return this.send('rest', request, body)
+  }
+
+  pinsvc(request: string, body?: object): Promise<Result> {
+    return this.send('pinsvc', request, body)
+  }
+
+  add(content: string, query = ''): Promise<Result> {
+    const form = new FormData()
+    form.append('file', new Blob([content]), 'file')
+    return this.rest(`POST /add?${query}`, form)
+  }
+}
+
+/** A real peer with an embedded IPFS node and closed APIs, for all tests of a file. */
+export class ServedPeer {
+  cluster!: Cluster
+  node!: Awaited<ReturnType<typeof ipfsNode>>
+  /** The administrator from the configuration. */
+  root!: Session
+  readonly audited: (AuditEvent & { caller: Caller })[] = []
+  #apis!: Record<ApiName, HttpApi>
+  #users = 0
+
+  constructor() {
+    let directory: string
+    let services: Startable[]
+    beforeAll(async () => {
+      directory = await temporaryDirectory()
+      const repo = join(directory, 'ipfs')
+      this.node = await ipfsNode({ repo, profile: 'loopback', api: ANY_PORT, gateway: '', swarm: [ANY_PORT] })
+      const peer = createPeer({
+        peerId: PEER,
+        cluster: { peername: 'peer0', reservedUserNames: ['root'] },
+        ipfsHttp: { nodeMultiaddress: this.node.apiMultiaddr },
+        audit: (event, caller) => this.audited.push({ ...event, caller }),
+        overrides: { datastore: () => memoryDatastore() }
+      })
+      const init = { httpListenMultiaddress: [ANY_PORT], basicAuthCredentials: { root: 'secret' } }
+      const components = { cluster: peer.cluster, logger: nullLogger }
+      this.#apis = { rest: restApi(init)(components), pinsvc: pinsvcApi(init)(components) }
+      services = [peer, ...Object.values(this.#apis)]
+      await startAll(services)
+      await peer.cluster.ready()
+      this.cluster = peer.cluster
+      this.root = this.session(`Basic ${btoa('root:secret')}`)
+    })
+    afterAll(async () => {
+      await stopAll([this.node, ...services])
+      await removeDirectory(directory)
+    })
+  }
+
+  session(authorization: string): Session {
+    return new Session(this.#apis, authorization)
+  }
+
+  /** Adds a user with a token. */
+  async user(
+    settings: UserSettings = {},
+    limits: TokenSettings = {}
+  ): Promise<Session & { name: string; id: string; token: string }> {
+    const { name } = await this.cluster.access.addUser(`person${this.#users++}x`, settings)
+    const { id, token } = await this.cluster.access.createToken({ ...limits, user: name })
+    return Object.assign(this.session(`Bearer ${token}`), { name, id, token })
+  }
+}

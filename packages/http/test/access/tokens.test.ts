@@ -1,0 +1,108 @@
+import { expect, it } from '@jest/globals'
+import { until } from '../../../runtime/test/helpers/until.ts'
+import { ServedPeer } from './served-peer.ts'
+import type { Result, Session } from './served-peer.ts'
+
+const served = new ServedPeer()
+
+const sessionOf = ({ lines }: Result): Session => served.session(`Bearer ${lines[0].token}`)
+const statusOf = async (session: Session, request = 'GET /whoami', body?: object | string): Promise<number> =>
+  (await session.rest(request, body)).status
+
+it('accepts a token as the password of any name, and stores only its hash', async () => {
+  const { name, token } = await served.user()
+  const { lines } = await served.session(`Basic ${btoa(`root:${token}`)}`).rest('GET /whoami')
+  expect(lines).toMatchObject([{ name, role: 'user' }])
+  expect((await served.root.rest('GET /records')).text).not.toContain(token.slice(-48))
+  expect((await served.root.rest('GET /tokens')).text).not.toContain('hash')
+})
+
+it('rejects truncated and guessed tokens', async () => {
+  const { token } = await served.user()
+  for (const text of [token.slice(0, -1), token.slice(0, -48) + '0'.repeat(48)]) {
+    expect(await statusOf(served.session(`Bearer ${text}`))).toBe(401)
+  }
+})
+
+it('rejects an expired token with the reason', async () => {
+  const user = await served.user({}, { expiresIn: 1 })
+  await until(async () => (await user.rest('GET /whoami')).text.includes('the token expired at'))
+})
+
+it('creates no token that is longer-lived or stronger than the credentials', async () => {
+  const [user, other] = [await served.user({}, { expiresIn: 3600 }), await served.user({ role: 'admin' })]
+  const { expires } = (await user.rest('GET /whoami')).lines[0].token
+  expect(await statusOf(user, 'POST /tokens', { expires_in: 7200 })).toBe(403)
+  expect(await statusOf(user, 'POST /tokens', { user: other.name })).toBe(403)
+  for (const request of ['POST /tokens', 'POST /token', 'POST /token?for=24h']) {
+    expect((await sessionOf(await user.rest(request)).rest('GET /whoami')).lines[0].token.expires).toBe(expires)
+  }
+  const reader = sessionOf(await user.rest('POST /tokens', { scope: 'read-only' }))
+  expect(await statusOf(sessionOf(await reader.rest('POST /token')), 'POST /pins/bafkqaalb')).toBe(403)
+  const jwt = sessionOf(await served.root.rest('POST /token?for=1h'))
+  expect(await statusOf(jwt, 'POST /tokens', { user: other.name, expires_in: 7200 })).toBe(403)
+})
+
+it.each([{ scop: 'read-only' }, { scope: 'readonly' }, { expires_in: 0 }, { expires_in: 1e15 }, { max_bytes: 1 }, []])(
+  'rejects the token settings %j',
+  async (settings) => expect(await statusOf(await served.user(), 'POST /tokens', settings)).toBe(400)
+)
+
+it('ends the sessions of a revoked token, and a backup does not restore it', async () => {
+  const user = await served.user()
+  const session = sessionOf(await sessionOf(await user.rest('POST /token')).rest('POST /token'))
+  const backup = (await served.root.rest('GET /records')).text
+  expect(await statusOf(user, `DELETE /tokens/${user.id}`)).toBe(200)
+  await served.root.rest('POST /tokens', { user: user.name })
+  expect((await served.root.rest('POST /records', backup)).lines).toMatchObject([{ added: 3 }])
+  expect([await statusOf(user), await statusOf(session)]).toEqual([401, 401])
+})
+
+it.each(['{"key":"user:a","value":"{}"}', '{"key":"a/b","value":""}', '{"key":'])(
+  'rejects the backup %s',
+  async (text) => {
+    expect(await statusOf(served.root, 'POST /records', text)).toBe(400)
+  }
+)
+
+it('keeps users out of other accounts', async () => {
+  const [user, other] = [await served.user({ role: 'operator' }), await served.user()]
+  for (const request of [
+    `GET /users/${other.name}`,
+    `GET /tokens?user=${other.name}`,
+    `PUT /users/${other.name}/keys`
+  ]) {
+    expect(await statusOf(user, request)).toBe(403)
+  }
+  expect(await statusOf(user, `DELETE /tokens/${other.id}`)).toBe(404)
+})
+
+it('rejects invalid, reserved, existing and removed names', async () => {
+  const [existing, removed] = [await served.user(), await served.user()]
+  await served.root.rest(`DELETE /users/${removed.name}`)
+  for (const name of ['a/b', 'a:b', 'Alice', 'a'.repeat(65), 'root', existing.name, removed.name]) {
+    expect([name, await statusOf(served.root, 'POST /users', { name })]).toEqual([name, 400])
+  }
+})
+
+it('applies a new role to existing tokens, and ends their event streams', async () => {
+  const user = await served.user({ role: 'admin' })
+  const events = await user.open('rest', 'GET /events')
+  await served.root.rest(`PATCH /users/${user.name}`, { role: 'user' })
+  expect(await statusOf(user, 'GET /peers')).toBe(403)
+  await events.text().catch(() => '')
+})
+
+it('pins nothing if the user is removed during an upload', async () => {
+  const user = await served.user()
+  async function* body(): AsyncGenerator<Buffer> {
+    yield Buffer.from('--b\r\nContent-Disposition: form-data; name="file"; filename="file"\r\n\r\n')
+    // More than the sockets buffer, so the peer has accepted the request.
+    for (let i = 0; i < 16; i++) yield Buffer.alloc(2 ** 20)
+    await served.root.rest(`DELETE /users/${user.name}`)
+    yield Buffer.from('\r\n--b--\r\n')
+  }
+  const init = { body: body(), duplex: 'half', headers: { 'content-type': 'multipart/form-data; boundary=b' } }
+  expect((await user.open('rest', 'POST /add', init as unknown as RequestInit)).status).toBe(401)
+  expect(await served.cluster.state.count()).toBe(0)
+})
