@@ -102,7 +102,7 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
   }
 }
 
-needs('bash', 'curl', 'faketime', 'jq', 'kubo', 'nftables', 'nginx', 'openssl', 'tar').describe('guides', () => {
+needs('age', 'bash', 'curl', 'faketime', 'jq', 'kubo', 'nftables', 'nginx', 'openssl', 'tar').describe('guides', () => {
   describe.each(Object.entries(SCENARIOS))('about %s', (_, guides) => {
     beforeAll(async () => {
       machines = await GuideMachines.open([dirname(pathOf('kubo'))])

@@ -82,6 +82,21 @@ Add "--enc table" for tables, or "--enc json" for scripts.
       load: async () => (await import('./commands/get.ts')).GetCommand
     },
     {
+      name: 'key',
+      isAddition: true,
+      summary: 'Manage encryption keys',
+      commands: [
+        { name: 'new', isAddition: true, load: async () => (await import('./commands/key/new.ts')).KeyNewCommand },
+        { name: 'show', isAddition: true, load: async () => (await import('./commands/key/show.ts')).KeyShowCommand },
+        {
+          name: 'publish',
+          isAddition: true,
+          load: async () => (await import('./commands/key/publish.ts')).KeyPublishCommand
+        },
+        { name: 'trust', isAddition: true, load: async () => (await import('./commands/key/trust.ts')).KeyTrustCommand }
+      ]
+    },
+    {
       name: 'pin',
       summary: 'Add, remove and list pins',
       commands: [

@@ -9,9 +9,14 @@ import { importWithHome } from '@ipfs-cluster/cli-kit/home'
 export type Defaults = Conf<Record<string, string>>
 
 /** File with the user's defaults of the global options; undefined for a user without a home. */
-export function defaultsFile({ env }: Pick<Io, 'env'>): string | undefined {
+export function defaultsFile(io: Pick<Io, 'env'>): string | undefined {
+  return userFile(io, 'config.json')
+}
+
+/** Path of a file in the user's configuration directory; undefined for a user without a home. */
+export function userFile({ env }: Pick<Io, 'env'>, name: string): string | undefined {
   const base = env.XDG_CONFIG_HOME || (env.HOME ? `${env.HOME}/.config` : undefined)
-  return base === undefined ? undefined : `${base}/ipfs-cluster-ctl/config.json`
+  return base === undefined ? undefined : `${base}/ipfs-cluster-ctl/${name}`
 }
 
 /**

@@ -66,6 +66,7 @@ const PREREQUISITES = {
         packages: ['chromium']
       }
   },
+  age: debian('age'),
   bash: debian('bash'),
   curl: debian('curl'),
   faketime: { ...debian('faketime'), isPossible: isLinux },
@@ -88,7 +89,8 @@ const PREREQUISITES = {
   schemathesis: programs(['schemathesis'], pypi('schemathesis', '4.32.5')),
   strace: { ...debian('strace'), isPossible: isLinux },
   systemd: { ...debian('systemd', 'systemd-analyze', 'systemd-notify'), isPossible: isLinux },
-  tar: debian('tar')
+  tar: debian('tar'),
+  time: { ...debian('time'), isPossible: isLinux }
 } as const satisfies Record<string, Prerequisite>
 
 /** Name of a prerequisite. */

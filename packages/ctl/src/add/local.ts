@@ -16,6 +16,12 @@ export interface WalkOptions {
   readonly preserveMtime?: boolean
 }
 
+export type LocalEntry = AddEntry & {
+  readonly content?: Uint8Array | AsyncIterable<Uint8Array>
+  /** Bytes. Set only with `preserveMode` or `preserveMtime`. */
+  readonly size?: number
+}
+
 /** Size of the chunks of a large file in bytes: few system calls, and little memory with many files. */
 const CHUNK_SIZE = 256 * 1024
 
@@ -26,7 +32,7 @@ type FileType = Pick<Stats, 'isDirectory' | 'isFile' | 'isSymbolicLink'>
  *
  * @throws ExitError if the path does not exist, or is a directory without `recursive`
  */
-export async function localEntries(path: string, options: WalkOptions): Promise<AsyncIterable<AddEntry>> {
+export async function localEntries(path: string, options: WalkOptions): Promise<AsyncIterable<LocalEntry>> {
   const cleaned = path === '.' ? await realpath('.') : clean(path)
   const stats = await lstat(cleaned).catch((error: unknown) => {
     throw ExitError.during('', lstatError(error, cleaned))
@@ -43,7 +49,12 @@ interface Walk extends WalkOptions {
   readonly smallFiles: SmallFiles
 }
 
-async function* walk(path: string, name: string, type: FileType, options: Walk): AsyncGenerator<AddEntry, void, void> {
+async function* walk(
+  path: string,
+  name: string,
+  type: FileType,
+  options: Walk
+): AsyncGenerator<LocalEntry, void, void> {
   const metadata = options.preserveMode === true || options.preserveMtime === true ? await metadataOf(path) : {}
   if (type.isDirectory()) {
     yield { type: 'directory', name, ...metadata }
@@ -57,14 +68,14 @@ async function* walk(path: string, name: string, type: FileType, options: Walk):
   }
 }
 
-async function metadataOf(path: string): Promise<Pick<AddEntry, 'mode' | 'mtimeNs'>> {
-  const { mode, mtimeNs } = await lstat(path, { bigint: true }).catch((error: unknown) => {
+async function metadataOf(path: string): Promise<Pick<LocalEntry, 'mode' | 'mtimeNs' | 'size'>> {
+  const { mode, mtimeNs, size } = await lstat(path, { bigint: true }).catch((error: unknown) => {
     throw lstatError(error, path)
   })
-  return { mode: Number(mode), mtimeNs }
+  return { mode: Number(mode), mtimeNs, size: Number(size) }
 }
 
-async function* walkDirectory(directory: string, name: string, options: Walk): AsyncGenerator<AddEntry, void, void> {
+async function* walkDirectory(directory: string, name: string, options: Walk): AsyncGenerator<LocalEntry, void, void> {
   const children = await readdir(directory, { withFileTypes: true }).catch((error: unknown) => {
     throw explainSystemError(error, 'open', directory)
   })
@@ -93,7 +104,8 @@ function lstatError(error: unknown, path: string): Error {
   })
 }
 
-async function* readFile(path: string): AsyncGenerator<Uint8Array, void, void> {
+/** Reads a file lazily. */
+export async function* readFile(path: string): AsyncGenerator<Uint8Array, void, void> {
   try {
     for await (const chunk of createReadStream(path, { highWaterMark: CHUNK_SIZE })) yield chunk as Uint8Array
   } catch (error) {

@@ -21,6 +21,11 @@ export async function* webEntries(text: string): AsyncGenerator<AddEntry, void, 
   }
 }
 
+/** Fetches the content of a URL lazily. */
+export function readUrl(text: string): AsyncIterable<Uint8Array> {
+  return fetchRedacted(parseUrl(text))
+}
+
 function parseUrl(text: string): URL {
   if (!URL.canParse(text))
     throw new ExitError(`error : error parsing path: parse ${JSON.stringify(redactUrl(text))}: invalid URL`)

@@ -74,3 +74,8 @@ export const pinResultFlags = {
   }),
   'wait-timeout': waitTimeoutFlag
 }
+
+export const keyFileFlag = string({
+  env: 'CLUSTER_KEY_FILE',
+  summary: 'file with your private keys, instead of the default file of "key new"'
+})

@@ -8,9 +8,9 @@ import {
   REDUNDANCY_CODES
 } from '@ipfs-cluster/api'
 import type { AddedOutput, AddParams, PeerId } from '@ipfs-cluster/api'
-import { arg, bool, ExitError, int, LiveLine, string } from '@ipfs-cluster/cli-kit'
+import { arg, bool, ExitError, int, LiveLine, string, strings } from '@ipfs-cluster/cli-kit'
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
-import type { ClusterClient } from '@ipfs-cluster/client'
+import type { AddEntry, ClusterClient } from '@ipfs-cluster/client'
 import { collectEntries } from '../add/entries.ts'
 import { importFlags, readImportFlags } from '../add/import-flags.ts'
 import { AddReport } from '../add/report.ts'
@@ -19,6 +19,7 @@ import { requireExtended } from '../connection/extended.ts'
 import {
   allocationsFlag,
   expireInFlag,
+  keyFileFlag,
   metadataFlag,
   nameFlag,
   replicationMaxFlag,
@@ -29,6 +30,9 @@ import { parseRedundancy, readExpiry, readMetadata } from '../arguments/parse.ts
 import { findPeers } from '../arguments/peer-argument.ts'
 import { totalSize, TransferLine } from '../transfer-line.ts'
 import { waitFor } from '../wait.ts'
+
+/** File name that the peer receives instead of the real one. */
+const ENCRYPTED_NAME = 'encrypted.age'
 
 const flags = {
   recursive: bool({ char: 'r', summary: 'add directories recursively' }),
@@ -56,6 +60,9 @@ const flags = {
     default: DEFAULT_SHARD_SIZE,
     summary: 'maximum shard size in bytes'
   }),
+  encrypt: bool({ summary: 'encrypt the content before uploading it' }),
+  to: strings({ summary: 'user or public key that can also decrypt the content (repeatable). Requires --encrypt' }),
+  'key-file': keyFileFlag,
   'expire-in': expireInFlag,
   metadata: metadataFlag,
   allocations: allocationsFlag,
@@ -104,6 +111,11 @@ number of each, use --erasure with --data-shards and --parity-shards. If the
 cluster has fewer peers than shards, some peers store several shards, which
 lowers the fault tolerance. The command prints how many peer failures the
 content can survive.
+
+With --encrypt, the command uploads a single file in the age format. A
+directory is first packed into a TAR archive, which hides its file names. The
+content is encrypted for your key (see "key new") and for each recipient in
+--to. The name and metadata of the pin are not encrypted.
 `
   static override usage = '<path>'
   static override strict = false
@@ -114,12 +126,17 @@ content can survive.
     const { argv: paths, flags, given } = this.input(AddCommand)
     return this.ask(async (client, output) => {
       if (paths.length === 0) throw new ExitError('error : need at least one path')
+      checkEncryptionFlags(flags, given)
       const params = this.#params(flags, given, paths.length > 1)
       if (params.redundancy !== 'none') await requireExtended(client, 'use erasure coding')
       const extensions = importOptionsToParams(params).map(([name]) => name)
       if (extensions.length > 0) await requireExtended(client, `import with ${extensions.join(', ')}`)
       params.userAllocations = await this.#allocations(client, flags.allocations)
-      const entries = await collectEntries(paths, params)
+      const entries = flags.encrypt
+        ? [await this.#encrypt(client, paths, params, flags)]
+        : await collectEntries(paths, params)
+      // The wrapping directory is inside the encrypted file.
+      if (flags.encrypt) params.wrap = false
       const report = new AddReport(output, { ...flags, noStream: flags['no-stream'] })
       const line = new LiveLine(this.context.stderr)
       const upload = new TransferLine(line, await totalSize(paths))
@@ -168,12 +185,29 @@ content can survive.
     return params
   }
 
+  async #encrypt(client: ClusterClient, paths: readonly string[], params: AddParams, flags: Flags): Promise<AddEntry> {
+    const { encrypt, openPlaintext, resolveRecipients } = await import('../encryption/index.ts')
+    const plaintext = await openPlaintext(paths, params)
+    const publicKeys = await resolveRecipients(client, this.context, flags.to, flags['key-file'])
+    return { type: 'file', name: ENCRYPTED_NAME, content: await encrypt(plaintext, publicKeys) }
+  }
+
   /** As in the Go release, unknown peers are skipped. */
   async #allocations(client: ClusterClient, text: string): Promise<PeerId[] | null> {
     if (text === '') return null
     const { peers, problems } = await findPeers(client, text.split(','))
     for (const problem of problems) this.context.stderr.write(`warning: --allocations: ${problem}\n`)
     return [...peers]
+  }
+}
+
+function checkEncryptionFlags({ encrypt, nocopy, format }: Flags, given: ReadonlySet<string>): void {
+  // Ignoring these flags would publish content that the user meant to encrypt.
+  if (!encrypt && (given.has('to') || given.has('key-file'))) {
+    throw new ExitError('error : --to and --key-file need --encrypt')
+  }
+  if (encrypt && (nocopy || format === 'car')) {
+    throw new ExitError('error : --encrypt cannot be combined with --nocopy or "--format car"')
   }
 }
 

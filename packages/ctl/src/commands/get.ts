@@ -1,13 +1,29 @@
 import { arg, bool, ExitError, LiveLine, string } from '@ipfs-cluster/cli-kit'
+import type { FlagValues } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { CtlCommand } from '../command.ts'
+import { isEncrypted, isPackedDirectory, peek } from '../encryption/format.ts'
 import { EXIT } from '../exit-status.ts'
 import { readArchive } from '../get/archive.ts'
 import { prepareTarget, saveFile, saveLink, unpackDirectory } from '../get/unpack.ts'
+import { keyFileFlag } from '../arguments/flags.ts'
 import { readContentPath } from '../arguments/parse.ts'
 import { TransferLine } from '../transfer-line.ts'
 
 const STDOUT = '-'
+
+/** Permissions of decrypted content. */
+const PRIVATE_FILE = 0o600
+const PRIVATE_DIRECTORY = 0o700
+
+const flags = {
+  output: string({ char: 'o', summary: 'path to write to, or - for standard output' }),
+  archive: bool({ char: 'a', summary: 'write a TAR archive. Implies --no-decrypt' }),
+  'no-decrypt': bool({ summary: 'save encrypted content without decrypting it' }),
+  'key-file': keyFileFlag
+}
+
+type Flags = FlagValues<typeof flags>
 
 export class GetCommand extends CtlCommand {
   static override summary = 'Download a file or directory from the cluster'
@@ -30,14 +46,16 @@ Use a peer and a connection that you trust. The command does not verify that
 the content matches its CID, because it leaves that check to the peer. The
 command also does not limit the download size.
 
+If the content is an age file, such as the result of "add --encrypt", the
+command decrypts it with your key. Only you can read the saved file or
+directory. With "--output -", an encrypted directory is written as a TAR
+archive. Check the exit status, because standard output may be incomplete.
+
 For erasure-coded content, the peer reconstructs missing shards during the
 download. "ecget" is an alias for this command.
 `
   static override usage = '<CID>[/path]'
-  static override flags = {
-    output: string({ char: 'o', summary: 'path to write to, or - for standard output' }),
-    archive: bool({ char: 'a', summary: 'write a TAR archive' })
-  }
+  static override flags = flags
   static override args = {
     path: arg({ required: true, description: 'CID or /ipns/NAME, with an optional path below it' })
   }
@@ -63,32 +81,46 @@ download. "ecget" is an alias for this command.
     })
   }
 
-  async #save(
-    client: ClusterClient,
-    path: string,
-    { output, archive }: { output: string; archive: boolean },
-    signal: AbortSignal
-  ): Promise<void> {
+  async #save(client: ClusterClient, path: string, flags: Flags, signal: AbortSignal): Promise<void> {
+    const { output, archive } = flags
     const name = path.split('/').at(-1) ?? path
     const line = new LiveLine(this.context.stderr)
     const bytes = withProgress(client.contentArchive(path, { signal }), name, line)
     try {
       if (archive) return await this.#write(output, `${name}.tar`, bytes)
-      const entries = readArchive(bytes)[Symbol.asyncIterator]()
-      const first = await entries.next()
-      if (first.done === true) throw new ExitError('error : the peer sent an empty archive')
-      const { header, body } = first.value
-      const { type = 'file', mode, linkname = '' } = header
-      if (type === 'file') return await this.#write(output, name, body, mode)
+      const { root, descendants } = await readArchive(bytes)
+      const { type = 'file', mode, linkname = '' } = root.header
+      if (type === 'file') {
+        const content = await peek(root.body)
+        if (isEncrypted(content) && !flags['no-decrypt']) return await this.#decrypt(name, content, flags)
+        return await this.#write(output, name, content, mode)
+      }
       if (type !== 'directory' && type !== 'symlink')
         throw new ExitError(`error : ${name} is not a file, directory or symbolic link`)
       if (output === STDOUT)
         throw new ExitError(`error : ${name} is not a file. To write it to standard output, add --archive.`)
       if (type === 'symlink') await saveLink(output, name, linkname)
-      else await unpackDirectory(await prepareTarget(output, name, true), { [Symbol.asyncIterator]: () => entries })
+      else await unpackDirectory(await prepareTarget(output, name, true), descendants)
     } finally {
       line.clear()
     }
+  }
+
+  async #decrypt(name: string, ciphertext: AsyncIterable<Uint8Array>, flags: Flags): Promise<void> {
+    const { output, 'key-file': keyFile } = flags
+    const { decrypt, hasKeyFile, readKeyFile } = await import('../encryption/index.ts')
+    if (!hasKeyFile(this.context, keyFile)) {
+      throw new ExitError(`error : ${name} is encrypted, but you have no key file`, 1, {
+        hints: ['Select a key with --key-file, or save the encrypted file with --no-decrypt.']
+      })
+    }
+    const plaintext = await peek(decrypt(ciphertext, await readKeyFile(this.context, keyFile)))
+    if (output === STDOUT || !isPackedDirectory(plaintext)) return this.#write(output, name, plaintext, PRIVATE_FILE)
+    const { root, descendants } = await readArchive(plaintext)
+    if (root.header.type !== 'directory') {
+      throw new ExitError('error : the encrypted archive has no root directory. To inspect it, use "--output -".')
+    }
+    await unpackDirectory(await prepareTarget(output, name, true), descendants, PRIVATE_DIRECTORY)
   }
 
   async #write(output: string, name: string, content: AsyncIterable<Uint8Array>, mode?: number): Promise<void> {

@@ -3,9 +3,9 @@ import { lstat, mkdir, readdir, rename, rm, stat, symlink } from 'node:fs/promis
 import { basename, dirname, join, resolve } from 'node:path'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import { temporaryPath } from '@ipfs-cluster/cli-kit/output-file'
-import type { ParsedTarEntry } from 'modern-tar'
 import { explainSystemError } from '../system-error.ts'
 import { writeAtomically, writeNew } from '../write-file.ts'
+import type { ArchiveEntry } from './archive.ts'
 
 /** Permission bits to restore: all but setuid, setgid and the sticky bit. */
 const PERMISSIONS = 0o777
@@ -63,12 +63,17 @@ export async function saveFile(
  * symbolic links are not followed.
  *
  * @param entries - entries after the directory itself, each with the same first step
+ * @param mode - permissions of the directory itself
  * @throws ExitError if writing fails, or a name is not valid for a file
  */
-export async function unpackDirectory(target: string, entries: AsyncIterable<ParsedTarEntry>): Promise<void> {
+export async function unpackDirectory(
+  target: string,
+  entries: AsyncIterable<ArchiveEntry>,
+  mode = PERMISSIONS
+): Promise<void> {
   const temporary = temporaryPath(target)
   try {
-    await mkdir(temporary)
+    await mkdir(temporary, { mode })
     const root = realpathSync(temporary)
     for await (const entry of entries) await unpackEntry(root, entry)
     await rename(temporary, target)
@@ -102,7 +107,7 @@ async function writeLink(path: string, leadsTo: string): Promise<void> {
   })
 }
 
-async function unpackEntry(root: string, { header, body }: ParsedTarEntry): Promise<void> {
+async function unpackEntry(root: string, { header, body }: ArchiveEntry): Promise<void> {
   const { name, type = 'file', mode = PERMISSIONS, linkname = '' } = header
   const path = join(root, ...safeSteps(name))
   const parent = dirname(path)

@@ -1,0 +1,65 @@
+import { clusterClient, endpointOf } from '@ipfs-cluster/client'
+import { socketTransport } from '@ipfs-cluster/client/socket'
+import { expect, it } from '@jest/globals'
+import { needs } from '../../scripts/jest/needs.ts'
+import { TestCluster } from '../harness/cluster.ts'
+import { OUR_BINS } from '../harness/peer.ts'
+import { createData, expectEncryptedData, shell } from './encryption.shared.ts'
+
+needs('linux', 'age', 'bash', 'tar').describe('client-side encryption', () => {
+  it('interoperates with age and tar, in the executable and in the Node bundle', async () => {
+    await using cluster = new TestCluster()
+    const peer = await cluster.add(OUR_BINS, { ipfsPort: undefined })
+    createData(peer, 2 << 20, 10)
+    await shell(peer, '$CTL key new; age-keygen -o other.txt')
+    for (const form of ['bun', 'node']) {
+      const env = { IPFS_CLUSTER_CTL_FORM: form }
+      const cid = await shell(peer, '$CTL add --encrypt --to $(age-keygen -y other.txt) -r -Q data', env)
+      await expectEncryptedData(peer, cid)
+      await shell(peer, `$CTL get --key-file other.txt -o ${form} ${cid}; diff -rq --no-dereference data ${form}`, env)
+    }
+
+    await shell(
+      peer,
+      '$CTL get --no-decrypt -o - $($CTL add --encrypt -Q data/$MARKER) | age -d -i key.txt | cmp - data/$MARKER'
+    )
+    await shell(peer, 'echo hello | age -r $($CTL key show) -o hello.age')
+    expect(await shell(peer, '$CTL get -o - $($CTL add -Q hello.age)')).toBe('hello')
+    const url = `${peer.rest}/version`
+    expect(await shell(peer, `$CTL get -o - $($CTL add --encrypt -Q ${url})`)).toContain('"version"')
+
+    // An error in the middle of the archive must not leave a pin of its first half.
+    const pins = await shell(peer, '$CTL pin ls')
+    await expect(shell(peer, 'mkfifo data/pipe; $CTL add --encrypt -r data')).rejects.toThrow('unrecognized file type')
+    expect(await shell(peer, '$CTL pin ls')).toBe(pins)
+  })
+
+  it('encrypts for another user, and detects a key that an administrator has replaced', async () => {
+    await using cluster = new TestCluster()
+    const peer = await cluster.add(OUR_BINS, {
+      ipfsPort: undefined,
+      env: { CLUSTER_RESTAPI_BASICAUTHCREDENTIALS: 'admin:secret' }
+    })
+    const { access } = clusterClient({ auth: { username: 'admin', password: 'secret' } })({
+      transport: socketTransport({ endpoint: endpointOf(new URL(peer.rest)) })
+    })
+    const shellOf = (user: string, password: string) => (script: string) =>
+      shell(peer, script, { CLUSTER_CREDENTIALS: `${user}:${password}`, CLUSTER_KEY_FILE: `${user}.txt` })
+    const addUser = async (user: string) => {
+      await access.addUser(user)
+      return shellOf(user, (await access.createToken({ user })).token)
+    }
+    const [admin, alice, bob] = [shellOf('admin', 'secret'), await addUser('alice'), await addUser('bob')]
+    await bob('$CTL key new; $CTL key publish')
+    await alice('$CTL key new; echo hello > letter')
+    const cid = await alice('$CTL add --encrypt --to bob -Q letter')
+    await bob(`$CTL pin add ${cid}`)
+    for (const reader of [alice, bob]) expect(await reader(`$CTL get -o - ${cid}`)).toBe('hello')
+
+    await access.setPublicKeys('bob', [await admin('$CTL key new')])
+    await expect(admin(`$CTL get -o - ${cid}`)).rejects.toThrow('not encrypted for any key')
+    await expect(admin('$CTL key publish')).rejects.toThrow('token of a user')
+    await expect(alice('$CTL add --encrypt --to bob letter')).rejects.toThrow('public keys of bob have changed')
+    await expect(alice('$CTL add --encrypt --to carol letter')).rejects.toThrow('Code: 404')
+  })
+})

@@ -1,0 +1,25 @@
+import { GoCommand } from '@ipfs-cluster/cli-kit'
+import { keyFileFlag } from '../../arguments/flags.ts'
+import type { Globals } from '../../globals.ts'
+import { printPublicKeys } from '../../output/keys.ts'
+
+export class KeyNewCommand extends GoCommand<Globals> {
+  static override summary = 'Create an encryption key'
+  static override description = `
+Creates a private key for "add --encrypt" and "get", and prints its public
+key. The command does not contact a peer, and never overwrites a key file.
+
+The default key file is ipfs-cluster-ctl/key.txt in $XDG_CONFIG_HOME or
+~/.config. It is an age identity file without a passphrase. Back it up,
+because the cluster cannot recover a lost key.
+`
+  static override flags = { 'key-file': keyFileFlag }
+
+  async run(): Promise<void> {
+    const { flags } = this.input(KeyNewCommand)
+    const { createKeyFile } = await import('../../encryption/index.ts')
+    const { path, publicKeys } = await createKeyFile(this.context, flags['key-file'])
+    printPublicKeys(this.context, publicKeys)
+    this.context.stderr.write(`Saved the private key in ${path}. Back it up: a lost key cannot be recovered.\n`)
+  }
+}

@@ -1,0 +1,20 @@
+import { GoCommand } from '@ipfs-cluster/cli-kit'
+import { keyFileFlag } from '../../arguments/flags.ts'
+import type { Globals } from '../../globals.ts'
+import { printPublicKeys } from '../../output/keys.ts'
+
+export class KeyShowCommand extends GoCommand<Globals> {
+  static override summary = 'Print your public keys'
+  static override description = `
+Prints the public key of each private key in your key file. To encrypt content
+for you, other users pass a public key to "add --encrypt --to".
+`
+  static override flags = { 'key-file': keyFileFlag }
+
+  async run(): Promise<void> {
+    const { flags } = this.input(KeyShowCommand)
+    const { readKeyFile } = await import('../../encryption/index.ts')
+    const { publicKeys } = await readKeyFile(this.context, flags['key-file'])
+    printPublicKeys(this.context, publicKeys)
+  }
+}

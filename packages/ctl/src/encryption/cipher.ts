@@ -1,0 +1,69 @@
+import { ExitError } from '@ipfs-cluster/cli-kit'
+import { Decrypter, Encrypter } from 'age-encryption'
+import { DecoderInput } from '../get/decoder-input.ts'
+import { peek } from './format.ts'
+import type { KeyFile } from './key-file.ts'
+
+/** Limit in bytes. The library would buffer a header of any size. */
+const MAX_HEADER_SIZE = 1024 * 1024
+const LAST_HEADER_LINE = /\n--- .{43}\n/
+
+/** Keeps the header below its limit even with post-quantum keys, which take about 1.6 kB each. */
+const MAX_RECIPIENTS = 500
+
+/** True for an age public key with a valid checksum. */
+export function isPublicKey(text: string): boolean {
+  try {
+    new Encrypter().addRecipient(text)
+    return true
+  } catch {
+    return false
+  }
+}
+
+/**
+ * Encrypts a stream as an age file.
+ *
+ * @param publicKeys - at least one key
+ * @throws ExitError if there are too many keys
+ */
+export async function encrypt(
+  plaintext: AsyncIterable<Uint8Array>,
+  publicKeys: ReadonlySet<string>
+): Promise<AsyncIterable<Uint8Array>> {
+  if (publicKeys.size > MAX_RECIPIENTS) {
+    throw new ExitError(`error : cannot encrypt for ${publicKeys.size} public keys. Use at most ${MAX_RECIPIENTS}.`)
+  }
+  const encrypter = new Encrypter()
+  for (const key of publicKeys) encrypter.addRecipient(key)
+  return encrypter.encrypt(ReadableStream.from(plaintext))
+}
+
+/**
+ * Decrypts an age file. Each chunk is authenticated before it is yielded, but truncation is detected only at the end.
+ *
+ * @throws ExitError if no key matches or the file is corrupt. Errors of `ciphertext` are passed on unchanged.
+ */
+export async function* decrypt(ciphertext: AsyncIterable<Uint8Array>, keyFile: KeyFile): AsyncGenerator<Uint8Array> {
+  const decrypter = new Decrypter()
+  for (const key of keyFile.privateKeys) decrypter.addIdentity(key)
+  // The library has no error codes. It tries identities in order, so it reaches this one only if no key matches.
+  decrypter.addIdentity({ unwrapFileKey: () => Promise.reject(wrongKey(keyFile)) })
+
+  const file = await peek(ciphertext, MAX_HEADER_SIZE)
+  if (!LAST_HEADER_LINE.test(file.head)) throw corrupt('the header is incomplete or too large')
+  const input = new DecoderInput(file, corrupt)
+  yield* input.explain(decrypter.decrypt(ReadableStream.from(input)))
+}
+
+function wrongKey({ path }: KeyFile): ExitError {
+  return new ExitError(`error decrypting: the content is not encrypted for any key in ${path}`, 1, {
+    hints: ['Select another key with --key-file, or save the encrypted file with --no-decrypt.']
+  })
+}
+
+function corrupt(reason: string): ExitError {
+  return new ExitError(`error decrypting: the content is truncated or corrupt: ${reason}`, 1, {
+    hints: ['Try another peer with --host, or save the encrypted file with --no-decrypt.']
+  })
+}
