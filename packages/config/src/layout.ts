@@ -1,4 +1,5 @@
 import type { Camel, ConfigOf, Section } from './schema/option.ts'
+import { accessSection } from './sections/access.ts'
 import { badgerSection } from './sections/badger.ts'
 import { badger3Section } from './sections/badger3.ts'
 import { balancedSection } from './sections/balanced.ts'
@@ -54,6 +55,8 @@ type Components<G extends GroupKey> = {
 export type ServiceConfig = {
   cluster: ConfigOf<typeof clusterSection>
   limits: ConfigOf<typeof limitsSection>
+  /** Settings for users; undefined if the file has no such section. */
+  access?: ConfigOf<typeof accessSection>
   /** The embedded IPFS node; undefined if the peer has none. */
   ipfsNode?: ConfigOf<typeof ipfsNodeSection>
 } & {
@@ -80,5 +83,6 @@ export const COMPONENTS: readonly Component[] = [
     }))
   ),
   { path: ['limits'], section: limitsSection, always: true },
+  { path: ['access'], section: accessSection, always: false },
   { path: ['ipfs_node'], section: ipfsNodeSection, always: false }
 ]

@@ -83,6 +83,8 @@ describe('limits', () => {
 
   it.each<[Record<string, object>, string]>([
     [{ limits: { storage: 'plenty' } }, 'limits.storage'],
+    [{ access: { unpin_after: '999ms' } }, 'access.unpin_after'],
+    [{ api: { ipfsproxy: { basic_auth_credentials: {} } } }, 'ipfsproxy.basic_auth_credentials'],
     [{ ipfs_node: { bootstrap: ['/ip4/10.0.0.1/tcp/4001'] } }, 'ipfs_node.bootstrap'],
     [{ ipfs_node: { routers: ['router.example'] } }, 'ipfs_node.routers'],
     [{ ipfs_node: { announce_strategy: 'all' } }, 'ipfs_node.announce_strategy'],

@@ -1,4 +1,4 @@
-import { address, addresses, bool, duration, int, list, path, text } from '../schema/kinds.ts'
+import { address, addresses, bool, duration, int, list, map, path, text } from '../schema/kinds.ts'
 import { option, section } from '../schema/option.ts'
 import type { ConfigOf } from '../schema/option.ts'
 import { allowedHosts } from './allowed-hosts.ts'
@@ -79,6 +79,19 @@ export const ipfsproxySection = section({
       written: 'changed',
       ...notBelow0('ipfsproxy.extract_headers_ttl is invalid'),
       doc: 'How long the proxy caches the headers that it copies from the IPFS node. Use 0 to cache them indefinitely.'
+    }),
+    basic_auth_credentials: option(map, {
+      default: null,
+      absent: 'zero',
+      written: 'filled',
+      hidden: true,
+      check: (value) =>
+        value !== null && Object.keys(value).length === 0
+          ? 'ipfsproxy.basic_auth_credentials must be null or have at least one entry'
+          : undefined,
+      doc:
+        'Map of usernames to passwords for HTTP basic authentication. If null, the proxy requires no ' +
+        'authentication. The Go release ignores this option.'
     }),
     allowed_hosts: allowedHosts
   }

@@ -36,7 +36,12 @@ export function peerInitFromConfig(config: ServiceConfig, place: PeerPlace): Pee
   const { disk, numpin, pinqueue, tags } = config.informer
   return {
     peerId: place.identity.id,
-    cluster: { ...config.cluster, hasOpenApi: hasOpenApi(config), reservedUserNames: administratorsOf(config) },
+    cluster: {
+      ...config.cluster,
+      hasOpenApi: hasOpenApi(config),
+      reservedUserNames: administratorsOf(config),
+      unpinAfter: config.access?.unpinAfter
+    },
     recordsLocation: resolve(place.directory, RECORDS_DIRECTORY),
     datastore: { location: place.location },
     crdt: { ...crdt, trustedPeers: trustedPeers === '*' ? ['*'] : trustedPeers, awaitPinset: place.awaitPinset },
@@ -56,8 +61,8 @@ export function peerInitFromConfig(config: ServiceConfig, place: PeerPlace): Pee
   }
 }
 
-function administratorsOf({ api: { restapi, pinsvcapi } }: ServiceConfig): string[] {
-  return [restapi, pinsvcapi].flatMap((api) => Object.keys(api?.basicAuthCredentials ?? {}))
+function administratorsOf({ api: { restapi, pinsvcapi, ipfsproxy } }: ServiceConfig): string[] {
+  return [restapi, pinsvcapi, ipfsproxy].flatMap((api) => Object.keys(api?.basicAuthCredentials ?? {}))
 }
 
 /** True if an API that changes pins needs no credentials, and can be reached from other machines. */

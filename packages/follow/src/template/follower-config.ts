@@ -52,8 +52,8 @@ export function followerConfig(template: ServiceConfig, local: LocalSettings): S
   const own = restapi && { ...restapi, httpListenMultiaddress: [`/unix${directory.socket}`] }
   const cluster = { ...template.cluster, listenMultiaddress: [...listenMultiaddress] }
   const api = { ...(own && { restapi: own }) }
-  // The limits of the publisher describe another machine.
-  const config = applyEnvironment({ ...template, cluster, api, limits, ipfsNode: undefined }, env)
+  // The limits and access settings of the publisher describe another machine.
+  const config = applyEnvironment({ ...template, cluster, api, limits, access: undefined, ipfsNode: undefined }, env)
   config.cluster.followerMode = true
   config.observations.metrics.enableStats = false
   config.observations.tracing.enableTracing = false

@@ -1,0 +1,29 @@
+import { duration, path } from '../schema/kinds.ts'
+import { option, section } from '../schema/option.ts'
+import type { ConfigOf } from '../schema/option.ts'
+
+export type AccessConfig = ConfigOf<typeof accessSection>
+
+export const accessSection = section({
+  key: 'access',
+  env: 'CLUSTER_ACCESS',
+  goStruct: 'jsonConfig',
+  byHand: true,
+  doc:
+    'Configures a peer that has users. The peer writes an audit log only if this section is present. The Go ' +
+    'release ignores this section.',
+  options: {
+    audit_log: option(path, {
+      default: '',
+      doc: 'Audit log file. If empty, audit events are written to the main log of the peer.'
+    }),
+    unpin_after: option(duration, {
+      default: 3_600_000,
+      check: (value) => (value < 1000 ? 'access.unpin_after is invalid' : undefined),
+      range: 'at least "1s"',
+      doc:
+        'How long a CID stays pinned after its last pin request is removed. The delay gives requests from other ' +
+        'peers time to arrive.'
+    })
+  }
+})
