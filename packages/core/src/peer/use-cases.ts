@@ -3,7 +3,7 @@ import { peerWarnings, plainLine } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { Tokens, Users } from '../access/index.ts'
-import { PinRequests, RequestReconciler } from '../requests/index.ts'
+import { PinRequests, RequestReconciler, Reservations } from '../requests/index.ts'
 import { storageTrust } from '../allocator/index.ts'
 import { DEFAULT_PING_INTERVAL, pingTtl } from '../monitor/index.ts'
 import type { ReleaseCheck } from '../pintracker/index.ts'
@@ -63,6 +63,7 @@ export interface UseCases extends Pick<PeerComponents, 'peerId' | 'events' | 'co
   readonly users: Users
   readonly tokens: Tokens
   readonly requests: PinRequests
+  readonly reservations: Reservations
   readonly readiness: Readiness
   readonly maintenance: MaintenanceLoop
 }
@@ -239,6 +240,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     users,
     tokens: new Tokens(records, users),
     requests,
+    reservations: new Reservations(records, users),
     readiness: new Readiness(common),
     maintenance
   }

@@ -18,6 +18,16 @@ export interface OwnedPin {
 /** Selection of requests by creation time. */
 export type RequestRange = Omit<CreationRange, 'behind'>
 
+/** Quota that an upload holds while it streams. Dispose of it when the upload ends, before its roots are pinned. */
+export interface Reservation extends Disposable {
+  /**
+   * Counts more bytes of the upload.
+   *
+   * @throws ClusterError `ERR_QUOTA` above the quota of the user, or above the limit of the token
+   */
+  grow(bytes: number): void
+}
+
 /** The requests of one user by their IDs, as the Pinning Service API addresses them. A CID can have several. */
 export interface OwnedRequests {
   /** Name of the user. */
@@ -29,6 +39,12 @@ export interface OwnedRequests {
   /** Sorted by creation time, in batches of bounded size. */
   list(range?: RequestRange): AsyncIterable<readonly OwnedPin[]>
   usage(): Promise<Usage>
+  /**
+   * Starts an upload that does not pass through `Cluster.add`.
+   *
+   * @throws ClusterError `ERR_QUOTA` if the quota on bytes or pins is used up
+   */
+  reserve(): Promise<Reservation>
   /**
    * @param options - `replaces` is the ID of a request to remove when the new CID has its minimum number of replicas
    * @throws ClusterError `ERR_QUOTA`, `ERR_FORBIDDEN`, and the errors of `Cluster.pin`

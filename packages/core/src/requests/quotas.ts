@@ -24,11 +24,16 @@ export function checkQuotas(user: UserInfo, { isNewRequest, isNewContent, bytes 
   }
 }
 
+/** Infinity without a quota on bytes. Negative above the quota. */
+export function bytesLeft({ maxBytes, usage }: UserInfo): number {
+  return maxBytes === 0 ? Infinity : maxBytes - usage.bytes
+}
+
 function exceeds(amount: number, limit: number): boolean {
   return limit !== 0 && amount > limit
 }
 
-function quotaError(cause: string, remedy: string): ClusterError {
+export function quotaError(cause: string, remedy: string): ClusterError {
   return new ClusterError(
     'ERR_QUOTA',
     `quota exceeded: ${cause}. ${remedy}, or ask an administrator to raise the quota`

@@ -10,12 +10,12 @@ import type { Cluster } from '../interface.ts'
 import type { UseCases } from '../use-cases.ts'
 
 type OwnerChanges = Pick<Cluster, 'pin' | 'pinPath' | 'changePin' | 'unpin' | 'unpinPath' | 'add'> & {
-  readonly byId: Pick<OwnedRequests, 'add' | 'remove'>
+  readonly byId: Pick<OwnedRequests, 'add' | 'remove' | 'reserve'>
 }
 
 /** The changes of a caller with the role `user`. They change the requests of that user instead of pins. */
 export function ownerChanges(
-  { requests, pinning, adder, tokens }: UseCases,
+  { requests, reservations, pinning, adder, tokens }: UseCases,
   { caller, admit, call, stream }: Gate,
   owner: string
 ): OwnerChanges {
@@ -58,6 +58,8 @@ export function ownerChanges(
       return (await requests.join(all[0])).pin
     })
 
+  const reserve: OwnedRequests['reserve'] = () => reservations.reserve(owner, caller.token?.maxBytes)
+
   const upload: Cluster['add'] = (entries, params, { signal } = {}) => {
     const labels = labelsOfAdd(params)
     const { token } = caller
@@ -97,6 +99,7 @@ export function ownerChanges(
         ({ cid }) => cid?.toString()
       ),
     byId: {
+      reserve,
       async add(cid, labels, { replaces, signal } = {}) {
         const options = { ...defaultPinOptions(), ...labels }
         const old = replaces === undefined ? undefined : await requests.get(owner, replaces)
