@@ -14,8 +14,12 @@ const DETERMINISTIC = new Set([
   'STREAM_END_OF_STREAM'
 ])
 
-/** Reports every use of real I/O or real time in this thread. Either would make a run irreproducible. */
-export function watchEscapes(onEscape: (operation: string) => void): void {
+/**
+ * Reports every use of real I/O or real time in this thread. Either would make a run irreproducible.
+ *
+ * @param isRunning - while it returns true, synchronous I/O throws. A thread that blocks in it cannot be terminated.
+ */
+export function watchEscapes(onEscape: (operation: string) => void, isRunning: () => boolean): void {
   const hook = {
     init: (_id: number, type: string) => void (DETERMINISTIC.has(type) || onEscape(`an asynchronous ${type} resource`)),
     trackPromises: false
@@ -26,6 +30,7 @@ export function watchEscapes(onEscape: (operation: string) => void): void {
     const proxy = new Proxy(Reflect.get(module, name) as () => unknown, {
       apply: (target, receiver, args): unknown => {
         onEscape(`${name}(${typeof args[0] === 'string' ? args[0] : ''})`)
+        if (name.endsWith('Sync') && isRunning()) throw new Error(`${name} is not available in a simulation`)
         return Reflect.apply(target, receiver, args)
       }
     })

@@ -56,7 +56,10 @@ export class Platform {
     this.#redirect(fs, ['createReadStream'], ({ files }) => files)
     this.#redirect(net, NETWORK_CALLS, ({ network }) => network)
     Object.assign(os, { networkInterfaces: () => ({}), totalmem: () => 8 * 1024 ** 3 })
-    watchEscapes((operation) => this.#listeners?.onEscape(operation))
+    watchEscapes(
+      (operation) => this.#listeners?.onEscape(operation),
+      () => this.#listeners !== undefined
+    )
     syncBuiltinESMExports()
     isolateModuleState(() => this.#scheduler.current)
   }

@@ -83,3 +83,10 @@ it.each<[string, () => unknown]>([
 ])('reports %s as an escape', async (operation, task) => {
   expect((await onPlatform(task)).escapes).toContainEqual(expect.stringContaining(operation))
 })
+
+it('refuses synchronous I/O, which could block the thread forever', async () => {
+  expect(await onPlatform(() => process.getBuiltinModule('child_process').execSync(':'))).toEqual({
+    escapes: ['execSync(:)'],
+    crashes: ['execSync is not available in a simulation']
+  })
+})
