@@ -30,7 +30,7 @@ Examples:
   npm run simulate -- --peers 10 --pins 500 --hours 1 --churn 0.5
   npm run simulate -- packages/simulator/scenarios/fuzz.yaml --seeds 20
 
-Exit status: 0 all runs passed, 1 a run failed, 2 invalid input, 130 interrupted
+Exit status: 0 passed, 1 a run failed, 2 input or output error, 130 interrupted
 Guide: docs/how-to/simulate.md`
 
 export interface Arguments {

@@ -7,7 +7,7 @@ import type { Outcome } from '../batch/batch.ts'
 import { labelOf, loadPlan } from '../batch/plan.ts'
 import type { Plan } from '../batch/plan.ts'
 import { describeFailure } from '../report/failure.ts'
-import { prepareDirectory, writeReport, writeTimeline } from '../report/files.ts'
+import { OutputError, prepareDirectory, writeReport, writeTimeline } from '../report/files.ts'
 import { MEASUREMENT_KEYS, tableOfMeans, tally } from '../report/summary.ts'
 import { RECYCLE_MEMORY } from '../run/runner.ts'
 import { defaultMemoryLimit, estimateMemory, formatMemory } from '../scenario/memory.ts'
@@ -34,6 +34,10 @@ export async function main(args: readonly string[], io: Output, signal: AbortSig
     return await simulate(parseArguments(args, io), io, signal)
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.passed : EXIT.invalid
+    if (error instanceof OutputError) {
+      io.stderr.write(`error: ${error.message}\nSet --out to a writable directory with free disk space.\n`)
+      return EXIT.invalid
+    }
     if (!(error instanceof ScenarioError)) throw error
     io.stderr.write(`error: invalid input\n${error.message.replaceAll(/^/gm, '  ')}\n`)
     io.stderr.write('For all keys, see docs/reference/simulator.md.\n')

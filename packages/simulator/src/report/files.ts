@@ -7,33 +7,45 @@ import type { Outcome } from '../batch/batch.ts'
 import type { Plan } from '../batch/plan.ts'
 import { SERIES } from '../result.ts'
 import type { PlotSpec, Settings } from '../scenario/file.ts'
-import { ScenarioError } from '../scenario/validate.ts'
 import { commandOf, formatTimeline } from './failure.ts'
 import { renderPage } from './html.ts'
 import { MEASUREMENT_KEYS } from './summary.ts'
 
-/** Files that a batch does not always overwrite. */
-const NUMBERED_FILE = /^(plot-\d+\.svg|run-\d+-seed-\d+\.txt)$/
+const REPORT_FILE = /^(report\.html|results\.json|(runs|samples)\.csv|plot-\d+\.svg|run-\d+-seed-\d+\.txt)$/
 
-/**
- * Creates the output directory, and removes the plots and timelines of an earlier batch.
- *
- * @throws ScenarioError if the directory is not writable
- */
+/** A failure to write to the output directory. Every function of this module can throw it. */
+export class OutputError extends Error {
+  override readonly name = 'OutputError'
+
+  constructor(path: string, cause: unknown) {
+    super(`cannot write to ${path}: ${messageOf(cause)}`, { cause })
+  }
+}
+
+/** Creates the output directory. Removes an earlier report, which would look current if this batch were killed. */
 export function prepareDirectory(directory: string): void {
   try {
     mkdirSync(directory, { recursive: true })
-    writeFileSync(join(directory, 'results.json'), '')
-    for (const name of readdirSync(directory)) if (NUMBERED_FILE.test(name)) rmSync(join(directory, name))
+    // An empty file would fit on a full disk.
+    writeFileSync(join(directory, 'results.json'), '{}\n')
+    for (const name of readdirSync(directory)) if (REPORT_FILE.test(name)) rmSync(join(directory, name))
   } catch (error) {
-    throw new ScenarioError(`out: cannot write to ${directory}: ${messageOf(error)}`)
+    throw new OutputError(directory, error)
+  }
+}
+
+function writeOutput(path: string, text: string): void {
+  try {
+    writeFileSync(path, text)
+  } catch (error) {
+    throw new OutputError(path, error)
   }
 }
 
 /** @returns the path of the file */
 export function writeTimeline(directory: string, plan: Plan, { index, run, timeline }: Outcome): string {
   const path = join(directory, `run-${index + 1}-seed-${run.scenario.seed}.txt`)
-  writeFileSync(path, `# ${commandOf(plan, run)}\n${formatTimeline(timeline)}`)
+  writeOutput(path, `# ${commandOf(plan, run)}\n${formatTimeline(timeline)}`)
   return path
 }
 
@@ -43,7 +55,7 @@ export function writeTimeline(directory: string, plan: Plan, { index, run, timel
  * @returns the path of the HTML page
  */
 export async function writeReport(directory: string, plan: Plan, outcomes: readonly Outcome[]): Promise<string> {
-  const write = (name: string, text: string): void => writeFileSync(join(directory, name), text)
+  const write = (name: string, text: string): void => writeOutput(join(directory, name), text)
   write('results.json', resultsJson(plan, outcomes))
   write('runs.csv', csv(outcomes.map(rowOf)))
   write(

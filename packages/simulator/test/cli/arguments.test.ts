@@ -35,7 +35,7 @@ it.each([
   [['--config', '{'], '--config'],
   [['--jobs', '0'], 'jobs: expected'],
   [['--peers', '300', '--memory', '512MiB'], 'the limit is 0.50 GiB'],
-  [['--out', '/dev/null/out'], 'out: cannot write'],
+  [['--out', '/dev/null/out'], 'cannot write to /dev/null/out'],
   [['missing.yaml'], 'cannot read missing.yaml'],
   [['a.yaml', 'b.yaml'], 'too many arguments']
 ])('refuses %j with status 2', async (args, message) => {

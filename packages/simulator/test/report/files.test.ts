@@ -1,0 +1,21 @@
+import { mkdtempSync, readdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { beforeEach, expect, it } from '@jest/globals'
+import { OutputError, prepareDirectory, writeReport, writeTimeline } from '../../src/report/files.ts'
+import { directory, outcomeOf, planOf } from '../batch/plans.ts'
+
+let out: string
+beforeEach(() => void (out = mkdtempSync(join(directory, 'out-'))))
+
+it('removes an earlier report, and keeps other files', () => {
+  for (const name of ['report.html', 'runs.csv', 'plot-1.svg', 'my-runs.csv']) writeFileSync(join(out, name), 'old')
+  prepareDirectory(out)
+  expect(readdirSync(out)).toEqual(['my-runs.csv'])
+})
+
+it('reports writes that fail after the batch has started', async () => {
+  const plan = await planOf('')
+  const missing = join(out, 'missing')
+  expect(() => writeTimeline(missing, plan, outcomeOf(plan.runs[0]!, {}))).toThrow(OutputError)
+  await expect(writeReport(missing, plan, [])).rejects.toThrow(OutputError)
+})
