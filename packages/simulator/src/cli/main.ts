@@ -1,5 +1,5 @@
 import { availableParallelism } from 'node:os'
-import { formatTable } from '@ipfs-cluster/cli-kit'
+import { formatTable, sanitize } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { CommanderError } from 'commander'
 import { batchHash, runBatch } from '../batch/batch.ts'
@@ -39,7 +39,7 @@ export async function main(args: readonly string[], io: Output, signal: AbortSig
       return EXIT.invalid
     }
     if (!(error instanceof ScenarioError)) throw error
-    io.stderr.write(`error: invalid input\n${error.message.replaceAll(/^/gm, '  ')}\n`)
+    io.stderr.write(`error: invalid input\n${sanitize(error.message).replaceAll(/^/gm, '  ')}\n`)
     io.stderr.write('For all keys, see docs/reference/simulator.md.\n')
     return EXIT.invalid
   }
@@ -47,7 +47,7 @@ export async function main(args: readonly string[], io: Output, signal: AbortSig
 
 async function simulate({ file, overrides, options }: Arguments, io: Output, signal: AbortSignal): Promise<number> {
   const { out, timeline: keepsTimeline = false, bail, stallTimeout, memory = defaultMemoryLimit() } = options
-  const print = (...lines: string[]): unknown => io.stdout.write(`${lines.join('\n')}\n`)
+  const print = (...lines: string[]): unknown => io.stdout.write(`${sanitize(lines.join('\n'))}\n`)
   const plan = await loadPlan(file, overrides, { memory })
   prepareDirectory(out)
   const jobs = Math.min(options.jobs ?? availableParallelism(), plan.runs.length, jobsThatFit(plan, memory))

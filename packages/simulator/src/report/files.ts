@@ -122,5 +122,6 @@ function rowOf({ index, run, hash, violation, virtualSeconds, measurements }: Ou
 }
 
 function csv(rows: Settings[]): string {
-  return stringify(rows, { header: true, columns: [...new Set(rows.flatMap((row) => Object.keys(row)))] })
+  const columns = [...new Set(rows.flatMap((row) => Object.keys(row)))]
+  return stringify(rows, { header: true, columns, escape_formulas: true })
 }

@@ -39,7 +39,8 @@ export function renderPlot(spec: PlotSpec, outcomes: readonly Outcome[]): string
     document,
     width: SIZE.width,
     marginTop: SIZE.header,
-    ariaLabel: spec.title ?? label,
+    // linkedom leaves these characters in attributes, which is valid in HTML but not in an SVG file.
+    ariaLabel: (spec.title ?? label).replaceAll('&', '&amp;').replaceAll('<', '&lt;'),
     style: { background: 'white', color: '#1f2328', fontSize: '12px' },
     marks: [
       options.marks,

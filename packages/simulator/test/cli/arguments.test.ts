@@ -37,6 +37,7 @@ it.each([
   [['--peers', '300', '--memory', '512MiB'], 'the limit is 0.50 GiB'],
   [['--out', '/dev/null/out'], 'cannot write to /dev/null/out'],
   [['missing.yaml'], 'cannot read missing.yaml'],
+  [['--variant', '\u001B[2J'], '"\uFFFD[2J"'],
   [['a.yaml', 'b.yaml'], 'too many arguments']
 ])('refuses %j with status 2', async (args, message) => {
   expect(await simulate(args)).toEqual({ status: 2, stdout: '', stderr: expect.stringContaining(message) })
