@@ -39,7 +39,7 @@ export function withUnit(label: string, unit: string): string {
 export function tableOfMeans(outcomes: readonly Outcome[], columns = MEASUREMENT_KEYS): string[][] {
   const all = passed(outcomes)
   if (all.length === 0) return []
-  const groups = Map.groupBy(all, ({ run }) => labelOf(run.group))
+  const groups = Map.groupBy(outcomes, ({ run }) => labelOf(run.group))
   if (groups.size === 1) {
     const keys = MEASUREMENT_KEYS.filter((key) => valuesOf(all, key).length > 0)
     const rows = keys.map((key) => [MEASUREMENTS[key][0], `${meanOf(all, key)} ${MEASUREMENTS[key][1]}`])
@@ -48,7 +48,7 @@ export function tableOfMeans(outcomes: readonly Outcome[], columns = MEASUREMENT
   const keys = columns.filter((key) => valuesOf(all, key).length > 0)
   return [
     ['Mean of group', ...keys.map((key) => withUnit(key, MEASUREMENTS[key][1]))],
-    ...[...groups].map(([label, members]) => [label, ...keys.map((key) => meanOf(members, key))])
+    ...[...groups].map(([label, members]) => [label, ...keys.map((key) => meanOf(passed(members), key))])
   ]
 }
 

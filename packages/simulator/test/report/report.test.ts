@@ -38,3 +38,13 @@ it('escapes text in the page, and counts the runs that are missing', async () =>
   expect(page).toContain('0 passed, 1 failed, 2 not run')
   expect(page).not.toMatch(/<script>|<pin1>/)
 })
+
+it('keeps the row of a group whose runs all failed', async () => {
+  const { runs } = await planOf('variants: {a: {}, b: {}}')
+  const measurements = { stored: 1 }
+  const outcomes = [outcomeOf(runs[0]!, { measurements, violation }), outcomeOf(runs[1]!, { measurements })]
+  expect(tableOfMeans(outcomes).slice(1)).toEqual([
+    ['a', '-'],
+    ['b', '1']
+  ])
+})
