@@ -46,7 +46,7 @@ export const SCENARIO = z.strictObject({
 
   repairAfter: duration().prefault('10m').describe('Grace period before the pins of a failed peer are reallocated.'),
   allocator: z.string().min(1).optional().describe('Path of an allocator plugin.'),
-  config: jsonObject.default({}).describe('Changes to the service.json of every peer.'),
+  config: z.record(z.string(), jsonObject).default({}).describe('Changes to the service.json of every peer.'),
   recovery: duration()
     .prefault('20m')
     .describe('Time within which the cluster must recover after the faults end, in addition to the grace period.'),

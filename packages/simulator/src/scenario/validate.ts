@@ -1,6 +1,6 @@
 import { formatGoDuration } from '@ipfs-cluster/api'
 import { editDistance } from '@ipfs-cluster/api/edit-distance'
-import { noticesOf } from '@ipfs-cluster/config'
+import { ConfigError, noticesOf } from '@ipfs-cluster/config'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { z } from 'zod'
 import { estimateMemory, formatMemory } from './memory.ts'
@@ -110,7 +110,10 @@ function configProblems(scenario: Scenario): string[] {
   try {
     serviceConfigOf(scenario)
   } catch (error) {
-    return [messageOf(error)]
+    if (!(error instanceof ConfigError) || error.fault.path.length === 0) return [`config: ${messageOf(error)}`]
+    // The message matches that of the Go release, which often names no key or a different one.
+    const { path, allowed } = error.fault
+    return [`config.${path.join('.')}: ${allowed === undefined ? error.message : `expected ${allowed}`}`]
   }
   // A peer only warns about these, but a study with a misspelled setting would be wrong.
   return noticesOf(JSON.stringify(scenario.config), 'config').map((notice) =>

@@ -13,7 +13,7 @@ export function size(min = '1B', max = '1PB'): z.ZodType<number, string> {
 }
 
 function quantity(parse: (text: string) => number, min: string, max: string, kind: string): z.ZodType<number, string> {
-  const error = `expected ${kind} from ${min} to ${max}`
+  const error = `expected ${kind} from ${min} to ${max}, with a unit`
   const parseOrNaN = (text: string): number => {
     try {
       return parse(text)
