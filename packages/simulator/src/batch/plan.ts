@@ -150,7 +150,7 @@ function checkCount(key: string, count: number, noun: string, limit: number): vo
 }
 
 function checkPlot(key: string, { x, y }: PlotSpec, sweep: Settings): void {
-  if (x !== undefined && x !== 'time' && !(x in sweep))
+  if (x !== undefined && x !== 'time' && !Object.hasOwn(sweep, x))
     throw new ScenarioError(`${key}.x: expected "time" or a key of sweep`)
   const names = Object.keys(x === 'time' ? SERIES : MEASUREMENTS)
   if (!names.includes(y)) throw new ScenarioError(`${key}.y: expected one of ${names.join(', ')}`)

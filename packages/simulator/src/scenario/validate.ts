@@ -50,10 +50,13 @@ export function validate(scenario: Scenario, memory: number): void {
 }
 
 function* settingProblems(scenario: Scenario, memory: number): Generator<string> {
-  const { peers, groups, rmin, rmax, erasure, pinWindow = 0, duration } = scenario
+  const { peers, groups, rmin, rmax, erasure, pinSize, storage, pinWindow = 0, duration } = scenario
   yield* factorProblems('', rmin, rmax, peers)
   if (erasure !== undefined) yield* codeProblems('erasure', erasure, peers)
   if (groups > peers) yield `groups: ${groups} exceeds the number of peers (${peers})`
+  const capacity = Math.max(...storage.slice(0, peers))
+  if (scenario.pins > 0 && erasure === undefined && pinSize > capacity)
+    yield `pinSize: ${pinSize} bytes exceed the largest storage (${capacity} bytes)`
   yield* timeProblems('pinWindow', pinWindow, duration)
   const { bytes, key } = estimateMemory(scenario)
   if (bytes > memory) {
@@ -79,6 +82,8 @@ function* stepProblems({ steps, duration, ...scenario }: Scenario): Generator<st
     for (const [key, peer] of Object.entries(named)) {
       if (peer >= peers) yield `${prefix}${key}: peer ${peer} does not exist at that time; expected 0 to ${peers - 1}`
     }
+    if (step.do === 'one-way-cut' && step.target === step.peer)
+      yield `${prefix}target: expected a peer other than ${step.peer}, which is the source of the cut`
     if (!isRequest(step)) continue
     if ('code' in step) yield* codeProblems(`${prefix}code`, step.code, peers)
     if ('rmin' in step || 'rmax' in step) {
