@@ -8,7 +8,7 @@ import type { PinState } from '../state/index.ts'
 
 export interface SafetyComponents {
   peerId: PeerId
-  state: Pick<PinState, 'allocationCounts' | 'pinsPerPeer' | 'getStored'>
+  state: Pick<PinState, 'allocationCounts' | 'pinsPerPeer' | 'getStored' | 'count'>
   consensus?: Pick<Consensus, 'progress'>
   holdings: Pick<ClusterHoldings, 'latest'>
   erasure: Pick<ClusterErasure, 'counts' | 'refresh'>
@@ -34,9 +34,11 @@ export async function assessSafety(
   { peerId, state, consensus, holdings, erasure }: SafetyComponents,
   { without = [], isCached = false, ...options }: SafetyOptions = {}
 ): Promise<Safety> {
-  const holders = isCached ? holdings.latest() : await erasure.refresh(options)
+  const reported = isCached ? holdings.latest() : await erasure.refresh(options)
+  const isBehind = consensus?.progress?.state === 'incomplete'
+  const holders = isBehind ? reported.forOutdatedPinset(peerId, await state.count()) : reported
   const [replicas, coded] = await Promise.all([
-    countReplicas(state, holders, { ...options, without, isBehind: consensus?.progress?.state === 'incomplete' }),
+    countReplicas(state, holders, { ...options, without, isBehind }),
     erasure.counts(holders, without)
   ])
   const { pins } = replicas

@@ -136,7 +136,8 @@ export class LocalMember implements Member, LocalPeer {
   }
 
   async #checkHoldings(): Promise<PeerHoldings> {
-    const { ipfs, tracker } = this.#components
+    const { ipfs, tracker, consensus } = this.#components
+    const isBehind = (consensus.progress?.missing ?? 0) > 0 || (consensus.outage ?? consensus.fault) !== undefined
     const isNodeNew = !this.#wasNodeUp
     try {
       const holdings = await withDeadline(NODE_TIMEOUT, undefined, async (signal) => {
@@ -144,7 +145,7 @@ export class LocalMember implements Member, LocalPeer {
         return tracker.holdings({ signal, isNodeNew })
       })
       this.#wasNodeUp = true
-      return { ...holdings, node: 'up', isFull: this.isFull() }
+      return { ...holdings, node: 'up', isFull: this.isFull(), isBehind }
     } catch (err) {
       this.#wasNodeUp = false
       return noHoldings(isNodeUnreachable(err) ? 'down' : 'unresponsive')

@@ -59,5 +59,15 @@ export async function listGoHoldings(
     else if (checks++ >= MAX_DIRECT_CHECKS) unverified.push(key)
     else if ((await source.status(cid, options)).status !== 'pinned') missing.push(key)
   }
-  return { node: 'up', isFull, pinsetSize, missing, unverified, retained: [], unlisted, unlistedRetained: 0 }
+  return {
+    node: 'up',
+    isFull,
+    isBehind: false,
+    pinsetSize,
+    missing,
+    unverified,
+    retained: [],
+    unlisted,
+    unlistedRetained: 0
+  }
 }

@@ -83,6 +83,17 @@ export class Holders {
     return new Holders({ peers: this.peers, everywhere: this.#everywhere, lost, untrusted: this.untrusted })
   }
 
+  /**
+   * The snapshot for a peer whose pinset is outdated. The other peers report against a newer pinset, so they may have
+   * released any of its pins.
+   */
+  forOutdatedPinset(own: PeerId, size: number): Holders {
+    const peers = new Map(this.peers)
+    for (const [peer, state] of peers)
+      if (peer !== own && state.node === 'up') peers.set(peer, { ...state, unlisted: size })
+    return new Holders({ peers, everywhere: this.#everywhere, lost: this.#lost, untrusted: this.untrusted })
+  }
+
   /** The peers whose reports count as evidence. */
   reliable(): ReadonlyMap<PeerId, HolderState> {
     return new Map([...this.peers].filter(([peer]) => this.untrusted?.isTrustedToStore(peer) !== false))

@@ -6,6 +6,7 @@ const { boolean, int, list, optional, struct, text } = msgpack
 export const holdingsMsgpack: msgpack.MsgpackCodec<PeerHoldings> = struct<PeerHoldings>({
   node: optional('n', text),
   isFull: optional('f', boolean),
+  isBehind: optional('b', boolean),
   pinsetSize: optional('s', int),
   missing: optional('m', list(text)),
   unverified: optional('u', list(text)),
@@ -17,5 +18,5 @@ export const holdingsMsgpack: msgpack.MsgpackCodec<PeerHoldings> = struct<PeerHo
 /** The holdings of a peer whose IPFS node is not up. */
 export function noHoldings(node: 'down' | 'unresponsive'): PeerHoldings {
   const lists = { missing: [], unverified: [], retained: [] }
-  return { node, isFull: false, pinsetSize: 0, unlisted: 0, unlistedRetained: 0, ...lists }
+  return { node, isFull: false, isBehind: false, pinsetSize: 0, unlisted: 0, unlistedRetained: 0, ...lists }
 }

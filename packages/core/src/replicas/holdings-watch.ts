@@ -56,6 +56,8 @@ interface Watched {
   state: HolderState
   /** Number of changes of the pinset that `state` accounts for. */
   changes: number
+  /** Number of changes at its last report with a current pinset. */
+  merged: number
   /** Time since which it has reported that its IPFS node is not up. */
   downSince: number | undefined
 }
@@ -197,7 +199,7 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
       pollers: () => Math.max(1, this.#watched.size - 1),
       onReport: (report) => this.#onReport(peer, watched, report)
     })
-    const watched: Watched = { poll, state: UNKNOWN, changes: Infinity, downSince: undefined }
+    const watched: Watched = { poll, state: UNKNOWN, changes: Infinity, merged: 0, downSince: undefined }
     this.#watched.set(peer, watched)
     return watched
   }
@@ -209,7 +211,10 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
 
   #onReport(peer: PeerId, watched: Watched, report: Report | undefined): void {
     watched.state = report === undefined ? UNKNOWN : stateOf(report, MAX_KEYS / this.#watched.size)
-    watched.changes = watched.state.node === 'up' ? (report?.stamp.changes ?? 0) : Infinity
+    // The size of a pinset does not reveal a missed reallocation, or a missed pin together with a missed unpin.
+    const isCurrent = report?.holdings.node === 'up' && (!report.holdings.isBehind || peer === this.#components.peerId)
+    if (isCurrent) watched.merged = report.stamp.changes
+    watched.changes = watched.state.node === 'up' ? watched.merged : Infinity
     if (watched.state.node === 'up') {
       watched.downSince = undefined
       this.#setFull(peer, watched.state.isFull)

@@ -117,6 +117,7 @@ export class CodedPeer extends TestPeer {
         return {
           node: 'up',
           isFull: this.reportedFull.has(peer),
+          isBehind: false,
           pinsetSize: await this.consensus.state.count(),
           missing: missing.map(({ cid }) => pinKey(cid)),
           unverified: [],
