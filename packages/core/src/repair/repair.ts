@@ -220,8 +220,11 @@ export class Repair implements ClusterRepair {
   }
 
   async uncordon(peer: PeerId, options: AbortOptions = {}): Promise<void> {
-    const { schedulingStates } = this.#components
-    if (schedulingStates.get(peer) !== undefined)
+    const { schedulingStates, consensus } = this.#components
+    // A member can have a state that has not reached this peer yet. Other IDs would only fill the table.
+    const isMember = async (): Promise<boolean> =>
+      (await consensus.peers(options)).includes(peer) || (await consensus.state.pinsPerPeer(options)).has(peer)
+    if (schedulingStates.get(peer) !== undefined || (await isMember()))
       await schedulingStates.set({ peer, kind: 'none', until: 0, toMinimum: false }, options)
   }
 
@@ -341,7 +344,8 @@ export class Repair implements ClusterRepair {
     const returned = await this.#updateStates(options)
     const down = this.#states.down(performance.now())
     const newlyDown = down.filter((peer) => !this.#down.includes(peer))
-    const recovered = returned.filter((peer) => this.#down.includes(peer))
+    // A scan also updates the states, so `returned` can lack a peer.
+    const recovered = this.#down.filter((peer) => this.#states.isOnline(peer))
     this.#down = down
     const lost = newlyDown.filter((peer) => this.#components.schedulingStates.kindOf(peer) === 'lost')
     for (const peer of newlyDown) {

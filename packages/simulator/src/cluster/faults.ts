@@ -76,10 +76,8 @@ export class Faults {
         return void machine.node.repository.collectGarbage()
       case 'destroy':
         return this.#destroy(machine)
-      case 'drain': {
-        const drained = this.#command(machine, 'drain', ({ repair }) => repair.drain(machine.id))
-        return () => void drained.then(() => this.#retry('uncordon', ({ repair }) => repair.uncordon(machine.id)))
-      }
+      case 'drain':
+        return this.#drain(machine)
       case 'rebalance':
         return void this.#command(machine, 'rebalance', async ({ repair }) =>
           repair.startRebalance(await repair.planRebalance())
@@ -87,6 +85,23 @@ export class Faults {
       case 'join':
         return undefined
     }
+  }
+
+  #drain(machine: Machine): () => void {
+    let drainedAt = 0
+    const drained = this.#command(
+      machine,
+      'drain',
+      async ({ repair }) => (drainedAt = (await repair.drain(machine.id)).at)
+    )
+    const uncordon = async ({ repair }: Cluster): Promise<void> => {
+      // Timestamps order the commands of peers that have not heard from each other.
+      if (Date.now() <= drainedAt && repair.schedulingStates().every(({ at }) => at !== drainedAt)) {
+        throw new Error('postponed, because the clock of this peer has not passed the time of the drain')
+      }
+      await repair.uncordon(machine.id)
+    }
+    return () => void drained.then(() => this.#retry('uncordon', uncordon))
   }
 
   #cut(cut: Cut): () => void {
