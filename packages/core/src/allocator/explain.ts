@@ -31,6 +31,8 @@ export type PeerVerdict = (Obstacle | Candidacy) & {
    * long as there are enough others.
    */
   chosen: boolean
+  /** Set for an allocated peer if no peer was chosen, because there are too few. */
+  hasFailed?: boolean
   /** Its valid metrics by name. */
   values: Readonly<Record<string, string>>
 }
@@ -65,6 +67,7 @@ export function explainPlacement(
     ...(obstacle ?? candidacyOf(peer, placement)),
     peer,
     chosen: placement.allocations.includes(peer),
+    ...(placement.outcome === 'short' && placement.current.includes(peer) && { hasFailed: true }),
     values
   }))
   const order = [...placement.allocations, ...placement.preferred, ...placement.candidates]
@@ -106,7 +109,9 @@ function candidacyOf(peer: PeerId, { current, preferred, candidates }: Placement
 function reasonText(verdict: PeerVerdict, allocated: string): string {
   switch (verdict.reason) {
     case 'current':
-      return verdict.chosen ? allocated : `${allocated}, but exceeds the maximum number of replicas`
+      return verdict.chosen || verdict.hasFailed === true
+        ? allocated
+        : `${allocated}, but exceeds the maximum number of replicas`
     case 'preferred':
       return `preferred by the user, ranked ${verdict.rank} of ${verdict.of}`
     case 'candidate':

@@ -48,6 +48,12 @@ describe('the reason of a verdict', () => {
     ])
   })
 
+  it('does not blame the maximum if there are too few peers', async () => {
+    const existing = testPin(testCid(1), { allocations: [A] })
+    const many = { ...pin, replicationFactorMin: 9, replicationFactorMax: 9 }
+    expect(await explain({ pin: many, existing })).toContain('A not chosen: already allocated (freespace=0)')
+  })
+
   it('is that there are too many replicas', async () => {
     const existing = testPin(testCid(1), { allocations: [A, B, C] })
     const one = { ...pin, replicationFactorMin: 1, replicationFactorMax: 1 }
