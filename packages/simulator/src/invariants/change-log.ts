@@ -6,7 +6,7 @@ import { WRITEBACK_DELAY } from '../storage/disk.ts'
 /** A request to change a pin. Times are in virtual milliseconds. */
 export interface Change {
   /** An `update` changes only a pin that exists, and a `conversion` also keeps its name. */
-  readonly kind: 'pin' | 'update' | 'conversion' | 'unpin'
+  kind: 'pin' | 'update' | 'conversion' | 'unpin'
   /** Unique. The request gives this name to the pin, which shows where the change has arrived. */
   readonly name: string
   readonly startedAt: number

@@ -1,4 +1,5 @@
 import { cidToText } from '@ipfs-cluster/api'
+import { operationFor } from '@ipfs-cluster/core/pintracker'
 import { blockKey } from '@ipfs-cluster/dag'
 import type { CID } from 'multiformats/cid'
 import type { Machine } from '../cluster/machine.ts'
@@ -40,8 +41,8 @@ export class Durability {
   readonly contents = new Map<number, Content>()
   /** Milliseconds from each loss of redundancy until it was restored. */
   readonly repairTimes: number[] = []
-  /** The CIDs that have ever been in the pinset of a peer. */
-  readonly everPinned = new Set<string>()
+  /** The CIDs that have ever been in the pinset of a peer, with the machines that have seen them allocated to themselves. */
+  readonly everPinned = new Map<string, Set<Machine>>()
   readonly #world: World
   readonly #changes: ChangeLog
   readonly #byBlock = new Map<string, Content>()
@@ -64,8 +65,10 @@ export class Durability {
     let affected = new Set<Content>()
     world.events.on('node:erasing', ({ node }) => (affected = this.#countLoss(node.repository)))
     world.events.on('node:erased', (machine) => affected.forEach((each) => this.#checkLoss(each, machine)))
-    world.events.on('pinset', ({ cid, pin }) => {
-      this.everPinned.add(cid)
+    world.events.on('pinset', ({ machine, cid, pin }) => {
+      const holders = this.everPinned.get(cid) ?? new Set()
+      if (pin !== undefined && operationFor(pin, machine.id) === 'pin') holders.add(machine)
+      this.everPinned.set(cid, holders)
       if (pin?.type === 'clusterdag-pin' && pin.reference !== null) this.#clusterDags.set(cid, blockKey(pin.reference))
     })
   }

@@ -59,10 +59,14 @@ export function checkReplication(
   pinset: Pinset
 ): string | undefined {
   const { members, externalBlocks, config } = world
-  // Peers keep the uploads of a destroyed peer for 30 days, in case it returns with their pins.
-  const awaitsCleanup = world.scenario.uploadCleanup === 'await' && members.length === world.machines.length
-  for (const { name, node } of members) {
-    const stray = node.repository.pins.keys().find((cid) => !pinset.has(cid) && (awaitsCleanup || everPinned.has(cid)))
+  for (const machine of members) {
+    const { name, node } = machine
+    // Peers keep the uploads of a destroyed peer for 30 days, in case it returns with their pins.
+    const isDue = (cid: string): boolean =>
+      members.length < world.machines.length
+        ? everPinned.get(cid)?.has(machine) === true
+        : world.scenario.uploadCleanup === 'await' || everPinned.has(cid)
+    const stray = node.repository.pins.keys().find((cid) => !pinset.has(cid) && isDue(cid))
     if (stray !== undefined) return `${stray} is not in the pinset, but the IPFS node of ${name} still pins it`
   }
   for (const [cid, pin] of pinset) {

@@ -68,7 +68,7 @@ export class Client {
     const perform = (cluster: Cluster, options: AbortOptions): Promise<CID> =>
       content === undefined || isUpload
         ? this.#upload(cluster, request, change.name, options)
-        : this.#change(cluster, request, { root: content.root, name: change.name }, options).then(() => content.root)
+        : this.#change(cluster, request, { root: content.root, change }, options).then(() => content.root)
     this.pending++
     try {
       const root = await machine.call((cluster) =>
@@ -85,12 +85,13 @@ export class Client {
     this.pending--
   }
 
-  #change(
+  async #change(
     cluster: Cluster,
     request: Request,
-    { root, name }: { root: CID; name: string },
+    { root, change }: { root: CID; change: Change },
     options: AbortOptions
   ): Promise<unknown> {
+    const { name } = change
     switch (request.do) {
       case 'unpin':
         return cluster.unpin(root, options)
@@ -109,7 +110,10 @@ export class Client {
       default: {
         // Without factors, the peer applies its defaults, which are those of the scenario.
         const factors = ('rmin' in request || 'rmax' in request) && this.#factorsOf(request)
-        return cluster.pin(root, { ...defaultPinOptions(), name, ...factors }, options)
+        const pin = await cluster.pin(root, { ...defaultPinOptions(), name, ...factors }, options)
+        // Pinning an erasure-coded item again only relabels it, because a concurrent unpin deletes its shards.
+        if (pin.type === 'meta-pin') change.kind = 'update'
+        return pin
       }
     }
   }
