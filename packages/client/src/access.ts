@@ -11,6 +11,7 @@ import {
   UserSettings,
   WhoAmI
 } from '@ipfs-cluster/api'
+import type { Permission } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import type { AbortOptions } from './abort-options.ts'
 import { nothing } from './decoders.ts'
@@ -34,6 +35,14 @@ export class AccessClient {
   /** Returns the name, role, permissions, quotas and usage of the caller. */
   async whoami(options: AbortOptions = {}): Promise<WhoAmI> {
     return this.#requester.document('GET', '/whoami', WhoAmI, options)
+  }
+
+  /**
+   * Checks a permission without causing a refusal in the audit log. Only the tokens of users are restricted, so other
+   * credentials yield true without a request.
+   */
+  async can(permission: Permission, options: AbortOptions = {}): Promise<boolean> {
+    return !this.#requester.hasUserToken || (await this.whoami(options)).permissions.includes(permission)
   }
 
   /** Lists the users by name. */

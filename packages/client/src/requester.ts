@@ -1,4 +1,4 @@
-import { FRAMED_STREAM_TYPE, parseJSON, stringify } from '@ipfs-cluster/api'
+import { FRAMED_STREAM_TYPE, parseJSON, stringify, TOKEN_PREFIX } from '@ipfs-cluster/api'
 import type { JsonValue } from '@ipfs-cluster/api'
 import type { Decoder } from './decoders.ts'
 import { ApiError, TransportError } from './errors.ts'
@@ -71,6 +71,12 @@ export class Requester {
     this.#transport = transport
     this.#init = init
     this.#headers = init.auth === undefined ? {} : { authorization: authorization(init.auth) }
+  }
+
+  /** False for passwords and their JWTs, which belong to administrators. */
+  get hasUserToken(): boolean {
+    const { auth } = this.#init
+    return auth !== undefined && ('token' in auth ? auth.token : auth.password).startsWith(TOKEN_PREFIX)
   }
 
   /**

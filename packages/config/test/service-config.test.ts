@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
 import {
   applyEnvironment,
   COMPONENTS,
@@ -12,11 +11,9 @@ import {
   displayServiceConfig,
   encodeSecret,
   formatServiceConfig,
-  parseByteSize,
   parseServiceConfig
 } from '@ipfs-cluster/config'
 import type { ServiceConfig } from '@ipfs-cluster/config'
-import { formatByteSize } from '../src/schema/byte-size.ts'
 
 const SECRET = '2588b80d5cb05374fa142aed6cbb047d1f4ef8ef15e37eba68c65b9d30df67ed'
 
@@ -45,33 +42,6 @@ function initWith({ repair, ...sections }: Record<string, object>): string {
 function saved(config: ServiceConfig): { cluster: { repair?: object }; limits?: object } {
   return JSON.parse(formatServiceConfig(config)) as ReturnType<typeof saved>
 }
-
-describe('byte sizes', () => {
-  it.each([
-    ['0', 0, '0B'],
-    ['1500', 1500, '1500B'],
-    ['500GB', 500e9, '500GB'],
-    ['2TiB', 2 * 2 ** 40, '2TiB'],
-    ['10Gi', 10 * 2 ** 30, '10GiB'],
-    ['100M', 100e6, '100MB'],
-    [' 1.5 gb ', 1.5e9, '1500MB'],
-    ['1.1GB', 1.1e9, '1100MB'],
-    ['8.3GB', 8.3e9, '8300MB'],
-    ['0.1B', 1, '1B']
-  ])('"%s" is %d bytes, and is written as %s', (text, bytes, written) => {
-    expect([parseByteSize(text), formatByteSize(bytes)]).toEqual([bytes, written])
-  })
-
-  it.each(['', 'GB', '-1GB', '1e9', '1,5GB', '5iB', '5XB', '5GB each', '9PiB'])('"%s" is refused', (text) => {
-    expect(() => parseByteSize(text)).toThrow(`invalid size "${text}"`)
-  })
-
-  it('round-trip exactly', () => {
-    const units = fc.constantFrom(1e3, 1e6, 1e9, 1e12, 2 ** 10, 2 ** 20, 2 ** 30, 2 ** 40)
-    const round = fc.tuple(fc.nat(8000), units).map(([number, unit]) => number * unit)
-    fc.assert(fc.property(fc.oneof(fc.maxSafeNat(), round), (bytes) => parseByteSize(formatByteSize(bytes)) === bytes))
-  })
-})
 
 describe('limits', () => {
   it('are absent from the file until one is set', () => {

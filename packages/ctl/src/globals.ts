@@ -23,6 +23,10 @@ export const globals = {
     env: 'CLUSTER_CREDENTIALS',
     summary: 'credentials as <user>[:<password>]. Implies --https unless --force-http is set'
   }),
+  token: string({
+    env: 'CLUSTER_TOKEN',
+    summary: 'access token. Overrides --basic-auth. Implies --https for remote hosts unless --force-http is set'
+  }),
   'force-http': bool({ char: 'f', summary: 'allow sending credentials over unencrypted HTTP' })
 } satisfies FlagMap
 

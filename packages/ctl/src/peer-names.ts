@@ -24,8 +24,12 @@ export function wordFor({ id, peername }: NamedPeer): string {
 
 /** Names for tables. The other formats have IDs, which need no request. */
 export async function namesFor(client: ClusterClient, output: Output): Promise<NameOf> {
-  // A failed lookup must not hide the result of a change that has succeeded.
-  return output.isTable ? nameOfPeers(await listPeers(client).catch(() => [])) : byId
+  try {
+    return output.isTable && (await client.access.can('cluster:read')) ? nameOfPeers(await listPeers(client)) : byId
+  } catch {
+    // A failed lookup must not hide the result of a change that has succeeded.
+    return byId
+  }
 }
 
 /** Shows peers by name, or by ID if the name is missing or not unique. */

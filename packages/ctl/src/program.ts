@@ -205,6 +205,58 @@ Add "--enc table" for tables, or "--enc json" for scripts.
       ]
     },
     {
+      name: 'records',
+      isAddition: true,
+      summary: 'Back up and restore users, tokens and pin requests',
+      commands: [
+        {
+          name: 'export',
+          isAddition: true,
+          load: async () => (await import('./commands/records/export.ts')).RecordsExportCommand
+        },
+        {
+          name: 'import',
+          isAddition: true,
+          load: async () => (await import('./commands/records/import.ts')).RecordsImportCommand
+        }
+      ]
+    },
+    {
+      name: 'user',
+      isAddition: true,
+      summary: 'Manage users and their quotas',
+      commands: [
+        { name: 'add', isAddition: true, load: async () => (await import('./commands/user/add.ts')).UserAddCommand },
+        { name: 'ls', isAddition: true, load: async () => (await import('./commands/user/ls.ts')).UserLsCommand },
+        { name: 'set', isAddition: true, load: async () => (await import('./commands/user/set.ts')).UserSetCommand },
+        { name: 'rm', isAddition: true, load: async () => (await import('./commands/user/rm.ts')).UserRmCommand },
+        {
+          name: 'requests',
+          isAddition: true,
+          load: async () => (await import('./commands/user/requests.ts')).UserRequestsCommand
+        }
+      ]
+    },
+    {
+      name: 'token',
+      isAddition: true,
+      summary: 'Manage access tokens',
+      commands: [
+        {
+          name: 'create',
+          isAddition: true,
+          load: async () => (await import('./commands/token/create.ts')).TokenCreateCommand
+        },
+        { name: 'ls', isAddition: true, load: async () => (await import('./commands/token/ls.ts')).TokenLsCommand },
+        {
+          name: 'revoke',
+          isAddition: true,
+          load: async () => (await import('./commands/token/revoke.ts')).TokenRevokeCommand
+        }
+      ]
+    },
+    { name: 'whoami', isAddition: true, load: async () => (await import('./commands/whoami.ts')).WhoamiCommand },
+    {
       name: 'log',
       isAddition: true,
       summary: 'Read peer logs and change log levels',

@@ -8,7 +8,7 @@ import { defaultsFile, openDefaults, readDefaults } from './user-defaults.ts'
 import type { Defaults } from './user-defaults.ts'
 
 /** Options with credentials. */
-export const SECRETS: readonly string[] = ['basic-auth', 'secret']
+export const SECRETS: readonly string[] = ['basic-auth', 'secret', 'token']
 
 /**
  * The user's defaults by the first name of the option.

@@ -1,6 +1,13 @@
-import { formatGoDuration, newJsonMap, parseGoDuration, parseMultiaddr, parsePeerId } from '@ipfs-cluster/api'
+import {
+  formatByteSize,
+  formatGoDuration,
+  newJsonMap,
+  parseByteSize,
+  parseGoDuration,
+  parseMultiaddr,
+  parsePeerId
+} from '@ipfs-cluster/api'
 import type { JsonObject, JsonValue, Multiaddr, PeerId } from '@ipfs-cluster/api'
-import { formatByteSize, parseByteSize } from './byte-size.ts'
 import { decodeSecret, encodeSecret } from '../secret.ts'
 import { goBool, goFloat, goInt, goList, goMap, goMapOfLists, goString, goStrings, goUint } from './go-type.ts'
 import type { GoType } from './go-type.ts'

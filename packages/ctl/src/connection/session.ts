@@ -1,5 +1,6 @@
+import { isLoopback } from '@ipfs-cluster/api'
 import { clusterClient, failover, isPeerAddress, originOf, parseEndpoint } from '@ipfs-cluster/client'
-import type { BasicAuth, ClusterClient, Endpoint, Transport } from '@ipfs-cluster/client'
+import type { BasicAuth, BearerAuth, ClusterClient, Endpoint, Transport } from '@ipfs-cluster/client'
 import { socketTransport } from '@ipfs-cluster/client/socket'
 import type { TlsTrust } from '@ipfs-cluster/client/socket'
 import { ExitError } from '@ipfs-cluster/cli-kit'
@@ -25,7 +26,7 @@ export interface Settings {
   readonly hosts: readonly Host[]
   /** Cluster secret, for libp2p hosts. */
   readonly secret: Uint8Array | undefined
-  readonly auth: BasicAuth | undefined
+  readonly auth: BasicAuth | BearerAuth | undefined
   /** Milliseconds; 0: no limit. */
   readonly timeout: number
   readonly rejectUnauthorized: boolean
@@ -43,16 +44,20 @@ const IMPLIED_HTTPS = 'SSL automatically enabled with basic auth credentials. Se
  */
 export function readSettings({ globals }: CommandContext<Globals>): Settings {
   const secret = parseSecret(globals.secret)
-  const auth = parseCredentials(globals['basic-auth'])
+  const auth = parseToken(globals.token) ?? parseCredentials(globals['basic-auth'])
   // The error for a malformed address would quote the password.
   if (/(^|,)[^/,]*(:\/\/.*)?@/.test(globals.host)) {
     throw new ExitError('error parsing host multiaddress: --host does not accept credentials; use --basic-auth')
   }
-  const impliesHttps = auth !== undefined && !globals.https && !globals['force-http']
-  const tls = globals.https || impliesHttps
+  const encoding = parseEncoding(globals.encoding)
+  const parseHosts = (tls: boolean): Host[] =>
+    globals.host.split(',').map((host) => parseHost(hostAddress(host), tls, secret))
+  // With a password, the Go release uses TLS even on this machine.
+  const needsTls = auth !== undefined && !('token' in auth && parseHosts(false).every(isLocalHost))
+  const impliesHttps = needsTls && !globals.https && !globals['force-http']
   return {
-    encoding: parseEncoding(globals.encoding),
-    hosts: globals.host.split(',').map((host) => parseHost(hostAddress(host), tls, secret)),
+    encoding,
+    hosts: parseHosts(globals.https || impliesHttps),
     secret: secret === '' ? undefined : Buffer.from(secret, 'hex'),
     auth,
     impliesHttps,
@@ -140,6 +145,10 @@ async function openPeerTransport({ address }: PeerHost, secret: Uint8Array | und
   }
 }
 
+function isLocalHost(host: Host): boolean {
+  return !isPeerHost(host) && (host.unixPath !== undefined || isLoopback(host.host))
+}
+
 function isPeerHost(host: Host): host is PeerHost {
   return 'address' in host
 }
@@ -194,6 +203,13 @@ function parseSecret(hex: string): string {
   }
   if (hex.length % 2 === 1) throw new ExitError('error parsing secret: encoding/hex: odd length hex string')
   return hex
+}
+
+function parseToken(text: string): BearerAuth | undefined {
+  const token = text.trim()
+  if (token === '') return undefined
+  if (/^[!-~]+$/.test(token)) return { token }
+  throw new ExitError('error : the token contains invalid characters. Check --token and CLUSTER_TOKEN.')
 }
 
 function parseCredentials(text: string): BasicAuth | undefined {

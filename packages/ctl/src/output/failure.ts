@@ -53,6 +53,8 @@ const CODES_BY_MESSAGE: readonly (readonly [message: RegExp, code: ErrorCode])[]
   [/^the stored pin of \S+ cannot be read/, 'ERR_PIN_UNREADABLE'],
   [/^no link named /, 'ERR_NO_FILE'],
   [/^block \S+ is not available/, 'ERR_CONTENT_UNAVAILABLE'],
+  [/^the user .* does not exist$/, 'ERR_UNKNOWN_USER'],
+  [/^there is no token with/, 'ERR_UNKNOWN_TOKEN'],
   [/^not found$/, 'ERR_NO_ROUTE'],
   [/in follower mode/, 'ERR_FOLLOWER_MODE'],
   [/^crdt consensus component cannot remove peers/, 'ERR_PEER_REMOVAL'],

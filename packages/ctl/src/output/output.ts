@@ -61,6 +61,13 @@ export class Output {
     this.#sink.write(text)
   }
 
+  /** Like {@link raw}, for a stream of UTF-8. */
+  async rawStream(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    const decoder = new TextDecoder()
+    for await (const bytes of chunks) this.raw(decoder.decode(bytes, { stream: true }))
+    this.raw(decoder.decode())
+  }
+
   /** Prints buffered rows of a table that continues. */
   flush(): void {
     this.#write(this.#form.flush())

@@ -106,6 +106,11 @@ export class ServedPeer {
     })
   }
 
+  /** Multiaddress of the REST API. */
+  get restAddress(): string {
+    return this.#apis.rest.addresses[0]!
+  }
+
   session(authorization: string): Session {
     return new Session(this.#apis, authorization)
   }

@@ -1,4 +1,5 @@
 import { stat } from 'node:fs/promises'
+import { parseByteSize } from '@ipfs-cluster/api'
 import { arg, bool, ExitError, string } from '@ipfs-cluster/cli-kit'
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
 import {
@@ -12,7 +13,6 @@ import {
   IPFS_NODE_PROFILES,
   makeDirectory,
   overrideIdentity,
-  parseByteSize,
   saveIdentity,
   writeFileAtomic
 } from '@ipfs-cluster/config'

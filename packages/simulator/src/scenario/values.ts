@@ -1,5 +1,4 @@
-import { parseDuration } from '@ipfs-cluster/api'
-import { parseByteSize } from '@ipfs-cluster/config'
+import { parseByteSize, parseDuration } from '@ipfs-cluster/api'
 import { z } from 'zod'
 
 /** A duration such as `90s`, which is parsed to milliseconds. */

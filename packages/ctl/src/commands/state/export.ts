@@ -29,11 +29,7 @@ file.
         status = EXIT.refused
       })
       if (flags.file !== '') await writeAtomically(flags.file, pins)
-      else {
-        const decoder = new TextDecoder()
-        for await (const bytes of pins) output.raw(decoder.decode(bytes, { stream: true }))
-        output.raw(decoder.decode())
-      }
+      else await output.rawStream(pins)
       return status
     })
   }

@@ -1,0 +1,46 @@
+import { parseByteSize, ROLES } from '@ipfs-cluster/api'
+import type { UserSettings } from '@ipfs-cluster/api'
+import { arg, ExitError, string, uint } from '@ipfs-cluster/cli-kit'
+import type { FlagValues } from '@ipfs-cluster/cli-kit'
+
+export const userArg = arg({ required: true, description: 'name of the user' })
+
+/** Flags for the role and the quotas of a user. */
+export const userFlags = {
+  role: string({ choices: ROLES, summary: 'role of the user: user, viewer, operator or admin' }),
+  'max-bytes': string({ summary: 'quota on the size of pinned content, such as 10GB (0 for no limit)' }),
+  'max-pins': uint({ summary: 'quota on pin requests (0 for no limit)' }),
+  'max-in-progress': uint({ summary: 'quota on CIDs that are still being fetched (0 for no limit)' })
+}
+
+/** The settings that are on the command line. */
+export function givenSettings(flags: FlagValues<typeof userFlags>, given: ReadonlySet<string>): UserSettings {
+  return {
+    ...(given.has('role') && { role: readChoice('role', flags.role, ROLES) }),
+    ...(given.has('max-bytes') && { maxBytes: readSize(flags['max-bytes']) }),
+    ...(given.has('max-pins') && { maxPins: flags['max-pins'] }),
+    ...(given.has('max-in-progress') && { maxInProgress: flags['max-in-progress'] })
+  }
+}
+
+/** @throws ExitError if the argument is missing */
+export function readUser(name = ''): string {
+  if (name === '') throw new ExitError('error : specify the name of the user')
+  return name
+}
+
+/** @throws ExitError if the text is none of the words */
+export function readChoice<W extends string>(noun: string, text: string, words: readonly W[]): W {
+  const word = words.find((each) => each === text)
+  if (word !== undefined) return word
+  throw new ExitError(`error : unknown ${noun} ${JSON.stringify(text)}. Use one of: ${words.join(', ')}`)
+}
+
+/** @throws ExitError if the text is not a size */
+export function readSize(text: string): number {
+  try {
+    return parseByteSize(text)
+  } catch (cause) {
+    throw new ExitError(`error : invalid size ${JSON.stringify(text)}. Use a size such as 500MB or 2GiB.`, 1, { cause })
+  }
+}

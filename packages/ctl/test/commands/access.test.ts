@@ -1,0 +1,103 @@
+import { readFile, stat, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, it } from '@jest/globals'
+import { ServedPeer } from '../../../http/test/access/served-peer.ts'
+import { removeDirectory, temporaryDirectory } from '../../../runtime/test/helpers/temp-directory.ts'
+import { rowsOf, run } from '../run.ts'
+
+const served = new ServedPeer()
+let directory: string
+
+beforeAll(async () => {
+  directory = await temporaryDirectory()
+})
+afterAll(() => removeDirectory(directory))
+
+/** Runs a command with a token, or as the administrator. */
+function ctl(line: string, token?: string, terminal?: Parameters<typeof run>[2]): ReturnType<typeof run> {
+  const login = token === undefined ? ['--force-http', '--basic-auth', 'root:secret'] : []
+  return run(['--host', served.restAddress, ...login, ...line.split(' ')], { CLUSTER_TOKEN: token ?? '' }, terminal)
+}
+
+async function outputOf(...args: Parameters<typeof ctl>): Promise<string> {
+  const outcome = await ctl(...args)
+  if (outcome.status !== 0) throw new Error(`${args[0]}: ${outcome.stdout}${outcome.stderr}`)
+  return outcome.stdout.trimEnd()
+}
+
+it('adds, changes and removes a user', async () => {
+  await outputOf('user add alice --max-bytes 1GB')
+  await outputOf('user set alice --max-pins 5')
+  expect(rowsOf(await outputOf('user ls'))).toContain('alice | user | 0 B of 1.0 GB | 0 of 5 | 0 of 100 | 0')
+  await outputOf('user rm alice')
+  expect(await ctl('user ls alice')).toMatchObject({ status: 2, stderr: expect.stringContaining('user ls') })
+})
+
+it('creates a token, and revokes it without sending its secret', async () => {
+  const { name } = await served.user()
+  const token = await outputOf(`token create --user ${name} --scope add-only --max-bytes 1MB --expire-in 1h`)
+  expect(rowsOf(await outputOf('whoami', token))).toEqual(
+    expect.arrayContaining([`User | ${name}`, 'Upload limit | 1.0 MB'])
+  )
+  const { stderr } = await ctl(`--debug token revoke ${token}`)
+  expect(stderr).toContain(`/tokens/${token.split('_')[1]}\n`)
+  expect(await outputOf(`token ls --user ${name}`)).toMatch(/add-only +revoked/)
+  expect(await ctl('whoami', token)).toMatchObject({ status: 2, stdout: expect.stringContaining('was revoked') })
+})
+
+it.each(['text', 'table'])('runs the pin commands as a user without a refusal, with --enc %s', async (encoding) => {
+  const { name, token } = await served.user()
+  const file = join(directory, name)
+  await writeFile(file, name)
+  const cid = await outputOf(`add --wait --quieter ${file}`, token)
+  const other = await outputOf(`add --cid-version 1 --local --quieter ${file}`, token)
+  for (const line of [
+    `pin add --wait --name mine ${cid}`,
+    `pin add --keep ${cid} ${other}`,
+    `pin set --metadata a=b ${cid}`,
+    `pin update --wait ${cid} ${other}`,
+    'pin ls --newest --name mine',
+    'status',
+    'status --local',
+    `recover ${cid}`,
+    `user requests --cid ${other}`,
+    `pin rm --wait ${other}`
+  ]) {
+    expect(await outputOf(`--enc ${encoding} ${line}`, token)).toMatch(new RegExp(`${cid}|${other}`))
+  }
+  expect(await outputOf('pin ls --count', token)).toBe('1')
+  expect(await outputOf('status --count', token)).toMatch(/pinned +1/)
+  expect(await outputOf(`get --output - ${cid}`, token)).toBe(name)
+  expect(served.audited.filter(({ caller, status }) => caller.user === name && status !== 200)).toEqual([])
+})
+
+it('exports the records to a private file, and imports them', async () => {
+  const { name } = await served.user()
+  const file = join(directory, 'records.json')
+  await outputOf(`records export --file ${file}`)
+  expect((await stat(file)).mode & 0o777).toBe(0o600)
+  expect(await outputOf(`records import ${file}`)).toMatch(/^Added 0 records/)
+  const stdin = (await readFile(file, 'utf8')).replaceAll(name, 'restored')
+  expect(await outputOf('records import -', undefined, { stdin })).toMatch(/^Added 1 record,/)
+  expect(await outputOf('records export')).toContain('user:restored')
+})
+
+it('uses HTTPS for a token unless all hosts are local', async () => {
+  const { token } = await served.user()
+  const { stderr } = await ctl(`--debug --host ${served.restAddress.replace('127.0.0.1', '0.0.0.0')} whoami`, token)
+  expect(stderr).toContain('GET: https://0.0.0.0')
+})
+
+it.each([
+  ['user add', 'specify the name'],
+  ['user add bob --role boss', 'unknown role'],
+  ['user add bob --max-bytes much', 'invalid size'],
+  ['user set bob', 'specify --role'],
+  ['token create bob', 'unexpected argument'],
+  ['token create --user=', 'specify the name'],
+  ['token revoke', 'specify a token ID'],
+  ['records import /absent', 'no such file'],
+  ['--token a\r\nb whoami', 'invalid characters']
+])('rejects %j', async (line, message) => {
+  expect(await ctl(line)).toMatchObject({ status: 1, stderr: expect.stringContaining(message) })
+})
