@@ -13,8 +13,10 @@ import { add, replicasFor } from './quickstart/adding.ts'
 import { listed, QuickstartCluster } from './quickstart/cluster.ts'
 import type { Source } from './quickstart/content.ts'
 import { readSource } from './quickstart/content.ts'
+import { writeLoginScript } from './quickstart/login.ts'
 import { memoryOf } from './quickstart/memory.ts'
 import { readOptions, shown } from './quickstart/options.ts'
+import { ADMIN } from './quickstart/peer.ts'
 import type { QuickstartPeer } from './quickstart/peer.ts'
 import type { BusyPort } from './quickstart/ports.ts'
 import { choosePorts, DEFAULT_PORTS, freePorts } from './quickstart/ports.ts'
@@ -55,12 +57,16 @@ async function main(): Promise<void> {
   const cluster = new QuickstartCluster(options.directory, ports, options.consensus)
   printLines(cluster.describe(shown(options.directory)))
   try {
-    await cluster.start(signal)
+    await cluster.start(signal, options.users)
     printLines(describeBusy(busy, cluster))
     print(`Ready after ${((performance.now() - started) / 1000).toFixed(1)} s: ${describeReady(cluster)}\n`)
     const added = await Promise.race([addAndVerify(cluster, source), cluster.failed()])
     if (options.once) return
-    printNextSteps(cluster, source, added)
+    print(`\nView the content at ${added.reader.gatewayUrl}/ipfs/${added.cid.toString()}`)
+    const { first } = cluster
+    print(`Web console: ${first.restUrl}/console/`)
+    if (first.password === undefined) printNextSteps(cluster, source, added)
+    else printUserSteps(first, await writeLoginScript(first.client, options.directory))
     await untilInterrupted(cluster)
   } finally {
     const code = await cluster.stop()
@@ -101,11 +107,16 @@ async function addAndVerify(cluster: QuickstartCluster, source: Source): Promise
 }
 
 /** Prints a command line of ctl and runs it. */
-async function showCtl({ restUrl, directory }: QuickstartPeer, words: readonly string[]): Promise<void> {
+async function showCtl({ restUrl, directory, password }: QuickstartPeer, words: readonly string[]): Promise<void> {
   print(`$ ipfs-cluster-ctl ${words.join(' ')}`)
+  const credentials = password === undefined ? '' : `${ADMIN}:${password}`
   // The saved defaults and credentials of the user are meant for another cluster.
-  const env = { ...process.env, XDG_CONFIG_HOME: directory, CLUSTER_CREDENTIALS: '' }
-  const ctl = spawn(CTL, ['--host', restUrl, ...words], { env, signal, stdio: ['ignore', 'inherit', 'inherit'] })
+  const env = { ...process.env, XDG_CONFIG_HOME: directory, CLUSTER_CREDENTIALS: credentials, CLUSTER_TOKEN: '' }
+  const ctl = spawn(CTL, ['--host', restUrl, '--force-http', ...words], {
+    env,
+    signal,
+    stdio: ['ignore', 'inherit', 'inherit']
+  })
   const [code] = (await once(ctl, 'exit')) as [number | null]
   if (code !== 0) throw new Error(`ipfs-cluster-ctl failed with exit status ${code}`)
   print('')
@@ -134,9 +145,7 @@ function fileToTry({ name, files }: Source): string {
   return files.length === 1 && name === 'README.md' ? 'LICENSE' : 'README.md'
 }
 
-function printNextSteps({ first, peers }: QuickstartCluster, source: Source, { cid, reader }: Added): void {
-  print(`\nView the content at ${reader.gatewayUrl}/ipfs/${cid.toString()}`)
-  print(`Web console: ${first.restUrl}/console/`)
+function printNextSteps({ first, peers }: QuickstartCluster, source: Source, { cid }: Added): void {
   const last = peers.at(-1) ?? first
   const replicas = peers.length > 1 ? ' --rmin 2 --rmax 3' : ''
   print('Try:')
@@ -148,6 +157,16 @@ function printNextSteps({ first, peers }: QuickstartCluster, source: Source, { c
   ] as const) {
     print(`  ${shown(CTL)}${hostFlag(peer)} ${line}`)
   }
+}
+
+function printUserSteps(peer: QuickstartPeer, loginScript: string): void {
+  printLines([
+    `Log in as ${ADMIN} with the password ${peer.password}`,
+    'To add a user with a quota, run in another terminal:',
+    `  . ${shown(loginScript)}`,
+    `  ipfs-cluster-ctl${hostFlag(peer)} user add alice --max-bytes 10MB`,
+    `  ipfs-cluster-ctl${hostFlag(peer)} token create --user alice`
+  ])
 }
 
 /** Option for ctl to reach the peer; empty if it has the default port. */

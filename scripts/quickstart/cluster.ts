@@ -51,9 +51,10 @@ export class QuickstartCluster {
   /**
    * Creates missing peers, starts all, and waits until each has the metrics of all others.
    *
+   * @param withUsers - require credentials. A cluster that required them in an earlier run continues to do so
    * @throws Error with the name of the peer that does not start or join in time, or that has another consensus
    */
-  async start(signal: AbortSignal): Promise<void> {
+  async start(signal: AbortSignal, withUsers = false): Promise<void> {
     const secret = earlierSecret(this.#directory) ?? randomBytes(32).toString('hex')
     const present = this.peers.filter(({ exists }) => exists)
     const other = present.find(({ consensus }) => consensus !== this.#consensus)
@@ -65,6 +66,9 @@ export class QuickstartCluster {
     const missing = this.peers.filter(({ exists }) => !exists)
     const creation = Promise.all(missing.map((peer) => peer.init({ secret, consensus: this.#consensus }, signal)))
     await withStatusLine(creation, () => `creating ${listed(missing.map(({ name }) => name))}`)
+    const password = this.first.password ?? (withUsers ? randomBytes(16).toString('hex') : undefined)
+    const open = this.peers.filter((peer) => peer.password === undefined)
+    if (password !== undefined) await Promise.all(open.map((peer) => peer.initAccess(password)))
     // With Raft, new peers are added to the existing ones, if any.
     const founders = present.length > 0 ? present : this.peers
     const starting = new Set(this.peers.map(({ name }) => name))

@@ -5,11 +5,12 @@ import { root } from '../lib/project.ts'
 /** More would be slow on one machine. */
 export const MAX_PEERS = 9
 
-const USAGE = `Usage: npm start -- [--peers N] [--consensus KIND] [--once] [--directory DIR] [--free-ports] [PATH]
+const USAGE = `Usage: npm start -- [--peers N] [--consensus KIND] [--users] [--once] [--directory DIR] [--free-ports] [PATH]
 
   PATH              file or directory to add (default: the docs directory)
   --peers N         number of peers, 1 to ${MAX_PEERS} (default: 3)
   --consensus KIND  crdt or raft (default: crdt)
+  --users           require credentials on all APIs, and create an administrator
   --once            exit after the content is replicated and verified
   --directory DIR   where to store the peer directories (default: .quickstart)
   --free-ports      listen on free ports instead of the default ports
@@ -24,6 +25,7 @@ export interface Options {
   path: string
   peers: number
   consensus: ConsensusKind
+  users: boolean
   once: boolean
   directory: string
   freePorts: boolean
@@ -42,6 +44,7 @@ export function readOptions(args: readonly string[]): Options | string {
       options: {
         peers: { type: 'string', default: '3' },
         consensus: { type: 'string', default: 'crdt' },
+        users: { type: 'boolean', default: false },
         once: { type: 'boolean', default: false },
         directory: { type: 'string' },
         'free-ports': { type: 'boolean', default: false },
@@ -55,6 +58,7 @@ export function readOptions(args: readonly string[]): Options | string {
       path: positionals[0] === undefined ? join(root, 'docs') : resolve(from, positionals[0]),
       peers: readCount(values.peers),
       consensus: readConsensus(values.consensus),
+      users: values.users,
       once: values.once,
       directory: values.directory === undefined ? join(root, '.quickstart') : resolve(from, values.directory),
       freePorts: values['free-ports']

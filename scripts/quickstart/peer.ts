@@ -12,6 +12,15 @@ import type { Ports } from './ports.ts'
 
 const SERVICE = toolPath('.bin/ipfs-cluster-service')
 
+/** The administrator that `access init` creates. */
+export const ADMIN = 'admin'
+
+/** The settings in service.json that `npm start` reads. */
+interface ServiceFile {
+  consensus: Partial<Record<ConsensusKind, unknown>>
+  api: { restapi: { basic_auth_credentials?: Record<string, string> | null } }
+}
+
 /** The other peers of a cluster. */
 interface OtherPeers {
   /** Peers to connect to. Those that start later connect to this one. */
@@ -27,15 +36,14 @@ export class QuickstartPeer {
   readonly name: string
   readonly directory: string
   readonly ports: Ports
-  readonly client: ClusterClient
   readonly #env: NodeJS.ProcessEnv
+  #client: ClusterClient | undefined
   #daemon: ChildProcess | undefined
 
   constructor(name: string, directory: string, ports: Ports) {
     this.name = name
     this.directory = directory
     this.ports = ports
-    this.client = nodeClient({ hosts: [this.#address('REST API')] })
     this.#env = {
       ...withoutClusterSettings(process.env),
       IPFS_CLUSTER_PATH: directory,
@@ -70,9 +78,20 @@ export class QuickstartPeer {
 
   /** Consensus in its configuration. */
   get consensus(): ConsensusKind {
-    const text = readFileSync(join(this.directory, 'service.json'), 'utf8')
-    const { consensus } = JSON.parse(text) as { consensus: Partial<Record<ConsensusKind, unknown>> }
-    return consensus.raft === undefined ? 'crdt' : 'raft'
+    return this.#config.consensus.raft === undefined ? 'crdt' : 'raft'
+  }
+
+  /** Password of the administrator; undefined if the peer has none. */
+  get password(): string | undefined {
+    return this.#config.api.restapi.basic_auth_credentials?.[ADMIN]
+  }
+
+  /** A client with all permissions. Use it only after the start. */
+  get client(): ClusterClient {
+    if (this.#client !== undefined) return this.#client
+    const { password } = this
+    const login = password === undefined ? {} : { auth: { username: ADMIN, password } }
+    return (this.#client = nodeClient({ hosts: [this.#address('REST API')], ...login }))
   }
 
   get id(): string {
@@ -101,12 +120,22 @@ export class QuickstartPeer {
   async init({ secret, consensus }: { secret: string; consensus: ConsensusKind }, signal: AbortSignal): Promise<void> {
     signal.throwIfAborted()
     mkdirSync(this.directory, { recursive: true })
+    await this.#configure(['init', '--embedded-ipfs', '--consensus', consensus], { env: { CLUSTER_SECRET: secret } })
+  }
+
+  /** Makes all APIs require credentials. */
+  async initAccess(password: string): Promise<void> {
+    await this.#configure(['access', 'init', '--password-file', '-'], { input: password })
+  }
+
+  async #configure(words: string[], { env, input }: { env?: NodeJS.ProcessEnv; input?: string }): Promise<void> {
     // In a separate process group, so that Ctrl-C does not interrupt it between writing two files.
-    const init = spawn(SERVICE, ['init', '--embedded-ipfs', '--consensus', consensus], {
-      env: { ...this.#env, CLUSTER_SECRET: secret },
-      stdio: ['ignore', 'ignore', 'pipe'],
+    const init = spawn(SERVICE, words, {
+      env: { ...this.#env, ...env },
+      stdio: ['pipe', 'ignore', 'pipe'],
       detached: true
     })
+    init.stdin.end(input)
     const errors: string[] = []
     init.stderr.setEncoding('utf8').on('data', (text: string) => errors.push(text))
     const [code] = (await once(init, 'close')) as [number | null]
@@ -163,7 +192,7 @@ export class QuickstartPeer {
   /** Stops the daemon. Returns its exit code, or 0 if it was not running. */
   async stop(): Promise<number> {
     const daemon = this.#daemon
-    await this.client.close()
+    await this.#client?.close()
     if (daemon === undefined || daemon.exitCode !== null || daemon.signalCode !== null) return daemon?.exitCode ?? 0
     const exit = once(daemon, 'exit') as Promise<[number | null]>
     daemon.kill('SIGTERM')
@@ -173,6 +202,10 @@ export class QuickstartPeer {
 
   #address(name: keyof Ports): string {
     return `/ip4/127.0.0.1/tcp/${this.ports[name]}`
+  }
+
+  get #config(): ServiceFile {
+    return JSON.parse(readFileSync(join(this.directory, 'service.json'), 'utf8')) as ServiceFile
   }
 
   get #running(): ChildProcess {

@@ -13,6 +13,7 @@
  * const { config, identity } = await loadPeerConfig(directory, process.env)
  * console.log(identity.id, config.cluster.listenMultiaddress)
  */
+export { withAdministrator } from './administrator.ts'
 export { describeSection } from './schema/describe.ts'
 export { ConfigError, withFile } from './errors.ts'
 export { fileFailure, makeDirectory, writeFileAtomic } from './files.ts'

@@ -1,11 +1,10 @@
 import { readFile } from 'node:fs/promises'
-import { parsePeerId, redactUrl, stringify } from '@ipfs-cluster/api'
-import type { JsonObject, PeerId } from '@ipfs-cluster/api'
+import { parsePeerId, stringify } from '@ipfs-cluster/api'
+import type { PeerId } from '@ipfs-cluster/api'
 import { ConfigError } from './errors.ts'
 import { fileFailure, writeFileAtomic } from './files.ts'
 import type { PeerDirectory } from './directory.ts'
-import { isObject } from './schema/go-type.ts'
-import { keyIn } from './schema/read.ts'
+import { replaceIn, requireLocal } from './edit.ts'
 import { consensusOf, parseDocument, parseServiceConfig, sourceOf } from './service-config.ts'
 
 /** Path of the trusted peers in service.json. */
@@ -19,14 +18,7 @@ const KEY = ['consensus', 'crdt', 'trusted_peers'] as const
  * @throws ConfigError if it is invalid, refers to a remote configuration, or is for Raft
  */
 export function trustMore(text: string, peers: readonly PeerId[] | '*', file: string): string | undefined {
-  const source = sourceOf(text)
-  if (source !== undefined) {
-    throw new ConfigError('this peer loads its configuration from a URL', {
-      path: ['source'],
-      found: redactUrl(source),
-      allowed: 'a local configuration. Change trusted_peers in the remote file instead'
-    })
-  }
+  requireLocal(text, 'trusted_peers')
   const config = parseServiceConfig(text, file)
   if (consensusOf(config) !== 'crdt') {
     throw new ConfigError('trusted peers apply only to CRDT consensus')
@@ -81,11 +73,4 @@ export async function saveRevokedPeers(
   peers: readonly PeerId[]
 ): Promise<void> {
   await writeFileAtomic(directory.revoked, peers.map((peer) => `${peer}\n`).join(''), 0o644)
-}
-
-function replaceIn(document: JsonObject, [name, ...rest]: readonly string[], value: string[]): JsonObject {
-  if (name === undefined) return document
-  const key = keyIn(document, name) ?? name
-  const below = document[key] ?? null
-  return { ...document, [key]: rest.length === 0 ? value : replaceIn(isObject(below) ? below : {}, rest, value) }
 }

@@ -6,20 +6,20 @@ import { lockDirectory, writeFileAtomic } from '@ipfs-cluster/config'
 import type { DirectoryLock, PeerDirectory } from '@ipfs-cluster/config'
 import { PROGRAM } from './globals.ts'
 
-/** Milliseconds to wait for other commands that change the trust of a peer, and between two attempts. */
+/** Milliseconds to wait for other commands that edit the configuration, and between two attempts. */
 const LOCK_TIMEOUT = 30_000
 const LOCK_RETRY = 50
 
 /**
- * Serializes the commands that change the trust of a peer, so that none overwrites the change of another. The daemon
+ * Serializes the commands that edit the configuration, so that none overwrites the change of another. The daemon
  * does not hold this lock.
  *
  * @throws ClusterError like `lockDirectory`
  */
-export async function lockTrust(directory: PeerDirectory): Promise<DirectoryLock> {
+export async function lockConfig(directory: PeerDirectory): Promise<DirectoryLock> {
   for (const end = performance.now() + LOCK_TIMEOUT; ; await sleep(LOCK_RETRY)) {
     try {
-      return await lockDirectory({ ...directory, lock: join(directory.path, 'trust.lock') }, PROGRAM)
+      return await lockDirectory({ ...directory, lock: join(directory.path, 'config.lock') }, PROGRAM)
     } catch (err) {
       if (!(err instanceof ClusterError) || err.code !== 'ERR_DIRECTORY_LOCKED' || performance.now() > end) throw err
     }

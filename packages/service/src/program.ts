@@ -98,6 +98,14 @@ export const program: Program<Globals> = {
         }
       ]
     },
+    {
+      name: 'access',
+      isAddition: true,
+      summary: 'Manages access to the APIs',
+      commands: [
+        { name: 'init', isAddition: true, load: async () => (await import('./commands/access/init.ts')).AccessInit }
+      ]
+    },
     { name: 'trust', isAddition: true, load: async () => (await import('./commands/trust.ts')).Trust },
     { name: 'untrust', isAddition: true, load: async () => (await import('./commands/untrust.ts')).Untrust },
     { name: 'doctor', isAddition: true, load: async () => (await import('./commands/doctor.ts')).Doctor },

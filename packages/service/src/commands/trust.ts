@@ -5,7 +5,7 @@ import { loadPeerConfig, loadRevokedPeers, saveRevokedPeers, settingsOf, trustMo
 import type { PeerConfig } from '@ipfs-cluster/config'
 import { during } from '@ipfs-cluster/daemon'
 import { ServiceCommand } from '../command.ts'
-import { editConfig, lockTrust } from '../edit-config.ts'
+import { editConfig, lockConfig } from '../edit-config.ts'
 
 /** The argument that stands for every peer. */
 const ALL = 'all'
@@ -34,7 +34,7 @@ which peers do not trust each other.
     const { service } = this.directory
     // Do not edit a file that the daemon would refuse.
     const loaded = await during('loading configurations', () => loadPeerConfig(this.directory, this.context.env))
-    await using _lock = await during('waiting for another trust or untrust command', () => lockTrust(this.directory))
+    await using _lock = await during('waiting for another configuration change', () => lockConfig(this.directory))
     const revoked = await during('reading the revoked peers', () => loadRevokedPeers(this.directory))
     const kept = revoked.filter((peer) => peers === '*' || !peers.includes(peer))
     const isRestoring = kept.length < revoked.length

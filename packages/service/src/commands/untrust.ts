@@ -6,7 +6,7 @@ import type { PeerConfig } from '@ipfs-cluster/config'
 import { during } from '@ipfs-cluster/daemon'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { ServiceCommand } from '../command.ts'
-import { editConfig, lockTrust } from '../edit-config.ts'
+import { editConfig, lockConfig } from '../edit-config.ts'
 
 export class Untrust extends ServiceCommand {
   static override summary = "Revokes this peer's trust in other peers"
@@ -37,7 +37,7 @@ a new identity.
     if (peers.includes(loaded.identity.id)) {
       throw new ExitError(`error : ${loaded.identity.id} is this peer. Run "untrust" on the other peers instead`)
     }
-    await using _lock = await during('waiting for another trust or untrust command', () => lockTrust(this.directory))
+    await using _lock = await during('waiting for another configuration change', () => lockConfig(this.directory))
     const before = await during('reading the revoked peers', () => loadRevokedPeers(this.directory))
     if (peers.every((peer) => before.includes(peer))) {
       this.#print(`${this.directory.revoked} already lists these peers`)

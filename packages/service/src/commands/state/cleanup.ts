@@ -16,7 +16,7 @@ peer starts again, it downloads the pinset from the other peers.
 
 The command keeps the configuration, the identity and the addresses of other
 peers. It also keeps pending unpin operations, which the peer completes after
-it starts.
+it starts. Users, tokens and pin requests stay in the "records" directory.
 `
 
   async run(): Promise<void> {

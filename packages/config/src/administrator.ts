@@ -1,0 +1,35 @@
+import { stringify } from '@ipfs-cluster/api'
+import { replaceIn, requireLocal } from './edit.ts'
+import { ConfigError } from './errors.ts'
+import { defaultsOf } from './schema/read.ts'
+import { writeSection } from './schema/write.ts'
+import { accessSection } from './sections/access.ts'
+import { parseDocument, parseServiceConfig } from './service-config.ts'
+
+const KEY = 'basic_auth_credentials'
+
+/**
+ * Adds an administrator to each API in a service.json, and adds the `access` section. Keeps all other content. Returns the
+ * new text; undefined if nothing is missing.
+ *
+ * @param file - name of the document for error messages
+ * @throws ConfigError if it is invalid or remote, or if the administrator already has another password
+ */
+export function withAdministrator(text: string, name: string, password: string, file: string): string | undefined {
+  requireLocal(text, KEY)
+  const { api, access } = parseServiceConfig(text, file)
+  const original = parseDocument(text)
+  let document = original
+  for (const [key, { basicAuthCredentials }] of Object.entries(api)) {
+    const credentials = { [name]: password, ...basicAuthCredentials }
+    if (credentials[name] !== password) {
+      throw new ConfigError(
+        `${name} already has another password in api.${key}.${KEY}. Use that password, or choose another name`
+      )
+    }
+    if (basicAuthCredentials?.[name] !== password) document = replaceIn(document, ['api', key, KEY], credentials)
+  }
+  if (access === undefined)
+    document = replaceIn(document, ['access'], writeSection(accessSection, defaultsOf(accessSection)))
+  return document === original ? undefined : stringify(document, 2)
+}

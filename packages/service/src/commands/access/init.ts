@@ -1,0 +1,67 @@
+import { randomBytes } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
+import { text as readText } from 'node:stream/consumers'
+import { ExitError, string } from '@ipfs-cluster/cli-kit'
+import { loadPeerConfig, settingsOf, withAdministrator } from '@ipfs-cluster/config'
+import type { PeerConfig } from '@ipfs-cluster/config'
+import { during } from '@ipfs-cluster/daemon'
+import { ServiceCommand } from '../../command.ts'
+import { editConfig, lockConfig } from '../../edit-config.ts'
+
+export class AccessInit extends ServiceCommand {
+  static override summary = 'Creates an administrator and requires credentials on all APIs'
+  static override description = `
+Adds an administrator to the REST API, the Pinning Service API and the IPFS
+proxy in service.json, and enables the audit log. After you restart the peer,
+these APIs require a password or a token.
+
+The command generates a password and prints it. If the administrator already
+has a password for the REST API, the command uses that password instead.
+Other existing passwords stay valid.
+
+Run this command on every peer. To use one password for all peers, pass it
+with --password-file. Then add users with "ipfs-cluster-ctl user add".
+`
+  static override flags = {
+    user: string({ default: 'admin', summary: 'name of the administrator' }),
+    'password-file': string({ summary: 'read the password from this file (- for standard input)' })
+  }
+
+  async run(): Promise<void> {
+    const { user, 'password-file': file } = this.input(AccessInit).flags
+    if (!/^[a-z0-9][\w.@+-]*$/i.test(user)) {
+      throw new ExitError('error : invalid user name. Use letters, digits and characters of "._@+-"')
+    }
+    const { directory } = this
+    const { env, stdout, stderr } = this.context
+    const loaded = await during('loading configurations', () => loadPeerConfig(directory, env))
+    this.#refuseOverride(loaded)
+    const existing = new Map(Object.entries(loaded.config.api.restapi?.basicAuthCredentials ?? {})).get(user)
+    const known = file === '' ? existing : await during('reading the password', () => this.#readPassword(file))
+    const password = known ?? randomBytes(16).toString('hex')
+    await using _lock = await during('waiting for another configuration change', () => lockConfig(directory))
+    const isChanged = await during('adding the administrator', () =>
+      editConfig(directory.service, (text) => withAdministrator(text, user, password, directory.service))
+    )
+    stderr.write(
+      isChanged
+        ? `added the administrator "${user}" to ${directory.service}\nrestart the peer to require credentials on its APIs\n`
+        : `"${user}" is already an administrator of all APIs; nothing was changed\n`
+    )
+    if (known === undefined) stdout.write(`${stdout.isTTY === true ? 'password: ' : ''}${password}\n`)
+  }
+
+  async #readPassword(file: string): Promise<string> {
+    const password = (await (file === '-' ? readText(this.context.stdin) : readFile(file, 'utf8'))).trim()
+    if (/^.+$/.test(password)) return password
+    throw new Error('the file must contain the password on a single line')
+  }
+
+  #refuseOverride({ config, document }: PeerConfig): void {
+    for (const { key, origin } of settingsOf(config, { document, env: this.context.env })) {
+      if (key.endsWith('.basic_auth_credentials') && origin.startsWith('environment')) {
+        throw new ExitError(`error : the ${origin} would override the administrator in service.json. Unset it`)
+      }
+    }
+  }
+}
