@@ -20,6 +20,7 @@ import { consoleDirectory } from './console-directory.ts'
 import { during, failure } from './failure.ts'
 import { ipfsNodeProcess } from './ipfs-node.ts'
 import { IdleCollector } from './idle-collector.ts'
+import { AuditWriter } from './log/audit-writer.ts'
 import type { LineLog } from './log/line-log.ts'
 import { loadMetrics } from './metrics.ts'
 import { warnOfOpenNodeRpc } from './open-node-rpc.ts'
@@ -85,6 +86,14 @@ async function createServices(init: DaemonInit): Promise<Services> {
     loadPlugins(config, { directory: directory.path, source: init.source })
   )
   const metrics = await loadMetrics(config.observations.metrics)
+  const dropped = metrics?.registry.registerCounterGroup('ipfscluster_audit_dropped_total')
+  const audit =
+    config.access &&
+    new AuditWriter({
+      path: absolute(config.access.auditLog, directory.path),
+      log: logger.forComponent('audit'),
+      dropped
+    })
   const peer = await during('starting cluster', () =>
     createPeer({
       ...peerInitFromConfig(config, {
@@ -97,6 +106,7 @@ async function createServices(init: DaemonInit): Promise<Services> {
       logger,
       metrics: metrics?.registry,
       tracer: logger.tracer,
+      audit: audit?.write,
       overrides: plugins
     })
   )
@@ -105,6 +115,7 @@ async function createServices(init: DaemonInit): Promise<Services> {
     peer.cluster.events.on('halted', ({ reason }) => resolve(failure('running the consensus', new Error(reason))))
   )
   const services: Startable[] = [...(metrics?.services ?? []), new IdleCollector(), ...tracing]
+  if (audit !== undefined) services.push(audit)
   services.push(new TrustReloader({ ...init, env: io.env, log, setTrust: (trust) => peer.setTrust(trust) }))
   if (config.ipfsNode?.enabled === true) {
     const { cluster } = peer

@@ -217,6 +217,29 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
       help: 'Free space in bytes on the disk that contains the datastore.'
     }
   },
+  'Users and audit log': {
+    ipfscluster_users: {
+      type: 'gauge',
+      labels: ['role'],
+      help: 'Number of users, without the administrators in service.json.'
+    },
+    ipfscluster_records: {
+      type: 'gauge',
+      help: 'Number of replicated records, such as users, tokens and pin requests.'
+    },
+    ipfscluster_access_refusals_total: {
+      type: 'counter',
+      labels: ['api', 'code'],
+      help:
+        'Total number of operations that were refused for their credentials (401), for a permission or quota (403), ' +
+        'or after too many failed logins (429).'
+    },
+    ipfscluster_audit_dropped_total: {
+      type: 'counter',
+      labels: ['reason'],
+      help: 'Total number of events that are missing from the audit log, by reason (rate_limit, overflow or write_error).'
+    }
+  },
   'Requests and latency': {
     ipfscluster_http_requests_total: {
       type: 'counter',

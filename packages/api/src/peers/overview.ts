@@ -95,7 +95,9 @@ export const PeerOverview = struct('PeerOverview', {
    * Map from each failing health check of the peer to the time when it started failing. If that time is unknown, the
    * value is `0001-01-01T00:00:00Z`.
    */
-  problems: optional('problems', record(time))
+  problems: optional('problems', record(time)),
+  /** APIs that fail the `api` health check: `restapi`, `pinsvcapi` or `ipfsproxy`. Omitted if the peer reports none. */
+  openApis: optional('open_apis', absentable(list(text)))
 })
 
 /** A recommended action. */

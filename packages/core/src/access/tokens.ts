@@ -65,6 +65,17 @@ export class Tokens {
     if ('reason' in login) throw new ClusterError('ERR_UNAUTHORIZED', `unauthorized: ${login.reason}`)
   }
 
+  /** True if a token is rejected only because this peer has lost records. */
+  async hasSuspended(): Promise<boolean> {
+    const lostAt = await this.#records.lostAt()
+    if (lostAt === undefined) return false
+    for await (const { name } of this.#users.list()) {
+      const valid = (await this.list(name)).filter((token) => !token.revoked && !hasExpired(token))
+      if (valid.some(({ created }) => created.toMilliseconds() < lostAt)) return true
+    }
+    return false
+  }
+
   /** The tokens of a user, oldest first. Expired and revoked tokens are listed until the user gets another token. */
   async list(user: string): Promise<TokenInfo[]> {
     const stored = await this.#records.getMany(TOKENS, await this.#records.index.tokenIds(user))

@@ -37,7 +37,15 @@ export function refusalOf({ role = 'admin', token }: Caller, permission: Permiss
 export function gateFor({ checks, audit: log }: Admission, caller: Caller): Gate {
   const audit: Gate['audit'] = (event) => log?.(event, caller)
   const report = (change: Change, failure?: { error: unknown }, target?: string): void =>
-    log?.({ operation: change.kind, target: target ?? targetOf(change), ...outcomeOf(failure) }, caller)
+    log?.(
+      {
+        operation: change.kind,
+        target: target ?? targetOf(change),
+        ...('settings' in change && { settings: change.settings }),
+        ...outcomeOf(failure)
+      },
+      caller
+    )
   const admit: Gate['admit'] = async (change, { signal } = {}) => {
     try {
       const refusal = refusalOf(caller, permissionFor(change, caller))

@@ -65,6 +65,8 @@ export interface AuditEvent {
   readonly operation: string
   /** A CID, a peer ID, a user name, a token ID or the path of the request. */
   readonly target?: string | undefined
+  /** The requested role and quotas, for `add-user` and `change-user`. */
+  readonly settings?: UserSettings
   /** HTTP status of the outcome; 200 for every success. */
   readonly status: number
   readonly error?: string

@@ -37,8 +37,14 @@ export interface PeerState {
   readonly lacksChanges?: boolean | undefined
   /** True if the peer is a Raft member that does not replicate the log. */
   readonly isStalled?: boolean | undefined
-  /** True if anybody in the network can use an API that changes pins. */
-  readonly hasOpenApi?: boolean | undefined
+  /** APIs that should require credentials, but do not. */
+  readonly openApis?: readonly string[] | undefined
+  /** True if the cluster has users, and every holder of the cluster secret can change their records. */
+  readonly hasOpenRecords?: boolean | undefined
+  /** True if changes to the records can be neither fetched nor stored. */
+  readonly hasStalledRecords?: boolean | undefined
+  /** True if tokens are rejected because the peer has lost records. */
+  readonly hasSuspendedTokens?: boolean | undefined
 }
 
 /** A problem that a check has found. */

@@ -1,6 +1,7 @@
 import type { PeerOverview, Time } from '@ipfs-cluster/api'
 import type { Check, PeerState, Problem } from './interface.ts'
 import { namesOf } from './names.ts'
+import { describeOpenApis, openApisAdvice } from './open-apis.ts'
 
 /** Share of free storage below which an IPFS node counts as nearly full. */
 const MIN_FREE_STORAGE = 0.05
@@ -26,8 +27,8 @@ interface PeerCheck {
   /** @param now - Unix milliseconds */
   readonly isFailing: (peer: PeerState, now: number) => boolean
   /** @param names - peers that have the problem */
-  readonly text: (names: string) => string
-  readonly advice: (names: string) => string
+  readonly text: (names: string, peers: readonly PeerOverview[]) => string
+  readonly advice: (names: string, peers: readonly PeerOverview[]) => string
 }
 
 export const PEER_CHECKS = {
@@ -150,10 +151,32 @@ export const PEER_CHECKS = {
   api: {
     severity: 'warning',
     ok: 'the APIs are protected',
-    isFailing: ({ hasOpenApi = false }) => hasOpenApi,
-    text: (names) =>
-      `an API on ${names} is exposed without authentication, so anyone who can reach it can change all pins`,
-    advice: (names) => `set basic_auth_credentials for the APIs on ${names}, or bind them to 127.0.0.1`
+    isFailing: ({ openApis = [] }) => openApis.length > 0,
+    text: (_names, peers) => describeOpenApis(peers),
+    advice: (_names, peers) => openApisAdvice(peers)
+  },
+  wildcard: {
+    severity: 'warning',
+    ok: 'no users are exposed by trusted_peers "*"',
+    isFailing: ({ hasOpenRecords = false }) => hasOpenRecords,
+    text: (names) => `trusted_peers is "*" on ${names}, so anyone with the cluster secret can change users and tokens`,
+    advice: (names) => `list the peer IDs in consensus.crdt.trusted_peers on ${names}`
+  },
+  records: {
+    severity: 'critical',
+    ok: 'no peer is missing changes to users and tokens',
+    isFailing: ({ hasStalledRecords = false }) => hasStalledRecords,
+    text: (names) => `${names} cannot fetch or store changes to the records, so all tokens are rejected there`,
+    advice: (names) =>
+      `check the disk space on ${names}, and start the peers that are down. ` +
+      'If they are permanently lost, skip their changes with DELETE /sync/missing'
+  },
+  tokens: {
+    severity: 'critical',
+    ok: 'no token is rejected because of lost records',
+    isFailing: ({ hasSuspendedTokens = false }) => hasSuspendedTokens,
+    text: (names) => `${names} lost recent records, which may include revocations, so older tokens are rejected there`,
+    advice: () => 'start the peers that are down. If no peer has the records, revoke the old tokens and create new ones'
   }
 } as const satisfies Record<string, PeerCheck>
 
@@ -185,7 +208,12 @@ export const peerChecks: readonly Check[] = Array.from(
       const names = namesOf(failing)
       const isUnknown = needsNode && peers.some(({ problems }) => Object.hasOwn(problems, 'ipfs'))
       if (failing.length === 0) return isUnknown ? 'unknown' : undefined
-      return { state: severity, text: text(names), advice: advice(names), peers: failing.map(({ id }) => id) }
+      return {
+        state: severity,
+        text: text(names, failing),
+        advice: advice(names, failing),
+        peers: failing.map(({ id }) => id)
+      }
     }
   })
 )

@@ -17,6 +17,7 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Consensus } from '../consensus/interface.ts'
 import { PeerHealth } from '../health/index.ts'
+import type { PeerState } from '../health/index.ts'
 import { isNodeUnreachable } from '../ipfs/index.ts'
 import type { Capacity } from '../ipfs/index.ts'
 import type { Block, IpfsConnector } from '../ipfs/interface.ts'
@@ -45,7 +46,8 @@ export interface LocalMemberComponents {
   network: Omit<ClusterNetwork, 'member'>
   member: (peer: PeerId) => Pick<Member, 'id'>
   diskUsage?: () => Promise<DiskUsage>
-  hasOpenApi?: boolean | undefined
+  /** Facts for the health checks of the APIs and the records. */
+  accessState?: () => Promise<PeerState>
   trust: Pick<TrustWatch, 'distrusted' | 'refusing' | 'complete'>
 }
 
@@ -172,12 +174,13 @@ export class LocalMember implements Member, LocalPeer {
   }
 
   async report(options: AbortOptions = {}): Promise<PeerReport> {
-    const { ipfs, tracker, consensus, hasOpenApi } = this.#components
-    const [ipfsAgent, repoStat, ipfsNetwork, disk] = await Promise.all([
+    const { ipfs, tracker, consensus, accessState } = this.#components
+    const [ipfsAgent, repoStat, ipfsNetwork, disk, access] = await Promise.all([
       ipfs.agentVersion?.(options).catch(() => undefined),
       ipfs.repoStat(options).catch(() => undefined),
       ipfs.networkProblems?.(options).catch(() => undefined),
-      this.diskUsage().catch(() => undefined)
+      this.diskUsage().catch(() => undefined),
+      accessState?.()
     ])
     options.signal?.throwIfAborted()
     const totals = tracker.operationTotals()
@@ -193,9 +196,18 @@ export class LocalMember implements Member, LocalPeer {
       queuedSince: tracker.queuedSince(),
       isStalled: stalled?.includes(this.#components.peerId),
       lacksChanges: progress !== undefined && progress.missing > 0,
-      hasOpenApi
+      ...access
     })
-    return { ...totals, ipfsAgent, repoStat, height: progress?.highestHeight, problems, stalled: stalled?.slice() }
+    const openApis = [...(access?.openApis ?? [])]
+    return {
+      ...totals,
+      ipfsAgent,
+      repoStat,
+      height: progress?.highestHeight,
+      problems,
+      stalled: stalled?.slice(),
+      ...(openApis.length > 0 && { openApis })
+    }
   }
 
   queuedSince(): Time | undefined {

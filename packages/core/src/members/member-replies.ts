@@ -3,7 +3,7 @@ import type { Id, PeerId, PeerOverview } from '@ipfs-cluster/api'
 import { isRefusal } from '@ipfs-cluster/gorpc'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
-import { failedChecks, knownProblems } from '../health/index.ts'
+import { API_NAMES, failedChecks, isGoPeer, knownProblems } from '../health/index.ts'
 import type { Member } from './member.ts'
 import type { PeerReport } from './peer-report.ts'
 
@@ -76,8 +76,15 @@ export async function ownReply(
 }
 
 function withReport(peer: ReportedPeer, report: PeerReport): ReportedPeer {
-  const { ipfsAgent = '', repoStat, problems = {}, stalled: _stalled, ...facts } = report
-  return { ...peer, ...facts, ...repoStat, ipfsAgent, problems: knownProblems(problems) }
+  const { ipfsAgent = '', repoStat, problems = {}, openApis, stalled: _stalled, ...facts } = report
+  return {
+    ...peer,
+    ...facts,
+    ...repoStat,
+    ipfsAgent,
+    problems: knownProblems(problems),
+    ...(openApis && { openApis: API_NAMES.filter((name) => openApis.includes(name)) })
+  }
 }
 
 /** Caps the heights of untrusted members, since the highest one decides which members lack changes. */
@@ -99,6 +106,11 @@ export function withStalled(replies: readonly MemberReply[]): MemberReply[] {
     if (peer.state !== 'up' || !stalled.has(peer.id)) return reply
     return { ...reply, peer: { ...peer, problems: { consensus: Time.ZERO, ...peer.problems } } }
   })
+}
+
+/** Adds the problem `api` to a Go peer, whose APIs bypass the roles and quotas of users. */
+export function flagGoApis(peer: ReportedPeer): ReportedPeer {
+  return isGoPeer(peer) ? { ...peer, problems: { ...peer.problems, api: Time.ZERO } } : peer
 }
 
 /**

@@ -11,6 +11,7 @@ import type { DownMember } from './known-members.ts'
 import type { Member } from './member.ts'
 import {
   emptyReport,
+  flagGoApis,
   ownReply,
   presumedReply,
   queryMember,
@@ -30,6 +31,8 @@ export interface OverviewComponents {
   metrics: ClusterMetrics
   schedulingStates: Pick<SchedulingStates, 'get'>
   member: (peer: PeerId) => Pick<Member, 'id' | 'report'>
+  /** Absent: the cluster has no users. */
+  records?: { readonly hasUsers: boolean } | undefined
   /** Former members. */
   down: readonly DownMember[]
   erasure: SafetyComponents['erasure']
@@ -73,6 +76,7 @@ export async function readState(
   const isTrusted = (peer: PeerId): boolean => peer === peerId || consensus.isTrusted(peer)
   const online = withDistrust(withStalled(withTrustedHeights(replies, isTrusted)), { peerId, isFollower })
   const peers = [...online, ...downPeers(down, members, allocated)]
+    .map((peer) => (components.records?.hasUsers === true && isTrusted(peer.id) ? flagGoApis(peer) : peer))
     .map((peer) => ({
       ...peer,
       peername: peer.peername || pingOf(metrics, peer.id).peername,

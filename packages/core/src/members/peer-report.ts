@@ -14,6 +14,8 @@ export interface PeerReport extends Partial<OperationTotals> {
   stalled?: PeerId[] | undefined
   /** Start of each problem of the peer, by the name of its check. */
   problems?: Record<string, Time> | undefined
+  /** See `PeerOverview.openApis`. */
+  openApis?: string[] | undefined
 }
 
 const { absentable, int, ipfsRepoStatMsgpack, list, optional, record, struct, text, time } = msgpack
@@ -26,5 +28,6 @@ export const peerReportMsgpack: msgpack.MsgpackCodec<PeerReport> = struct<PeerRe
   retained: optional('rt', absentable(int)),
   height: optional('h', absentable(int)),
   stalled: optional('s', absentable(list(text))),
-  problems: optional('p', absentable(record(time)))
+  problems: optional('p', absentable(record(time))),
+  openApis: optional('oa', absentable(list(text)))
 })

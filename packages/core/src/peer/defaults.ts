@@ -1,3 +1,4 @@
+import type { OpenApi } from '../health/index.ts'
 import type { PinOptions } from '@ipfs-cluster/api'
 import type { RepairInit } from '../repair/index.ts'
 
@@ -54,11 +55,11 @@ export interface ClusterInit extends RepairInit {
    */
   peerWatchInterval?: number
   /**
-   * True if anybody in the network can use an API of this peer that changes pins, which a health check reports.
+   * APIs of this peer that require no credentials, which a health check reports.
    *
-   * @default false
+   * @default none
    */
-  hasOpenApi?: boolean
+  openApis?: readonly OpenApi[]
   /**
    * Leave the cluster and delete the pinset of this peer when it stops.
    *

@@ -1,9 +1,11 @@
-import { isLoopback, parseMultiaddr } from '@ipfs-cluster/api'
+import { isLocalAddress } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
 import type { Identity, ServiceConfig } from '@ipfs-cluster/config'
 import { resolve } from 'node:path'
 import type { AllocatorInit } from '../allocator/index.ts'
 import { raftInitFromConfig } from '../consensus/raft/index.ts'
+import { API_NAMES } from '../health/index.ts'
+import type { OpenApi } from '../health/index.ts'
 import type { ConnectionsInit } from '../members/rpc/connections.ts'
 import { DEFAULT_CLUSTER_NAME } from './defaults.ts'
 import type { PeerInit } from './init.ts'
@@ -38,7 +40,7 @@ export function peerInitFromConfig(config: ServiceConfig, place: PeerPlace): Pee
     peerId: place.identity.id,
     cluster: {
       ...config.cluster,
-      hasOpenApi: hasOpenApi(config),
+      openApis: openApisOf(config),
       reservedUserNames: administratorsOf(config),
       unpinAfter: config.access?.unpinAfter
     },
@@ -65,20 +67,13 @@ function administratorsOf({ api: { restapi, pinsvcapi, ipfsproxy } }: ServiceCon
   return [restapi, pinsvcapi, ipfsproxy].flatMap((api) => Object.keys(api?.basicAuthCredentials ?? {}))
 }
 
-/** True if an API that changes pins needs no credentials, and can be reached from other machines. */
-function hasOpenApi({ api: { restapi, pinsvcapi } }: ServiceConfig): boolean {
-  return [restapi, pinsvcapi].some(
-    (api) =>
-      api !== undefined &&
-      api.basicAuthCredentials === null &&
-      api.httpListenMultiaddress.some((address) => !isLocal(address))
-  )
-}
-
-/** True for addresses that only this machine can reach. */
-function isLocal(address: Multiaddr): boolean {
-  const [host] = parseMultiaddr(address)
-  return host?.protocol === 'unix' || isLoopback(host?.value ?? '')
+function openApisOf({ api }: ServiceConfig): OpenApi[] {
+  return API_NAMES.flatMap((name) => {
+    const section = api[name]
+    if (section?.basicAuthCredentials !== null) return []
+    const addresses = 'listenMultiaddress' in section ? section.listenMultiaddress : section.httpListenMultiaddress
+    return [{ name, isExposed: !addresses.every(isLocalAddress) }]
+  })
 }
 
 /**

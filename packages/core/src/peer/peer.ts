@@ -6,6 +6,7 @@ import type { Datastore } from '@ipfs-cluster/datastore'
 import { abortable, EventBus, messageOf, nullLogger, startAll, stopAll, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
 import { adder } from '../adder/index.ts'
+import { countRefusals } from '../admission/count-refusals.ts'
 import { metricsAllocator } from '../allocator/index.ts'
 import { EVERYBODY } from '../consensus/crdt/index.ts'
 import type { Trust } from '../consensus/interface.ts'
@@ -297,8 +298,9 @@ export function createPeer(init: PeerInit): Peer {
       throw err
     }
   }
+  const audit = registry === undefined ? init.audit : countRefusals(registry, init.audit)
   return {
-    cluster: clusterFor(useCases, { checks: overrides.admission ?? [], audit: init.audit }, { api: 'library' }),
+    cluster: clusterFor(useCases, { checks: overrides.admission ?? [], audit }, { api: 'library' }),
     // With CRDT, followers know the secret as well, and must not use the API.
     ...(init.raft !== undefined && connections && { apiHost: connections.network }),
     setTrust: (trust) => consensus.setTrust?.(trust),

@@ -1,4 +1,4 @@
-import { VERSION } from '@ipfs-cluster/api'
+import { ROLES, VERSION } from '@ipfs-cluster/api'
 import type { PeerId, Safety } from '@ipfs-cluster/api'
 import type { Metrics } from '@ipfs-cluster/runtime'
 import type { CalculateMetric } from '@libp2p/interface'
@@ -72,6 +72,13 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
   counters('repair_moves_total', () => {
     const { placed, trimmed } = repair.progress()
     return { placed, trimmed }
+  })
+
+  gauge('records', () => useCases.records.size)
+  gauges('users', async () => {
+    const counts = Object.fromEntries(ROLES.map((role) => [role, 0]))
+    for await (const { role } of useCases.users.list()) counts[role] = (counts[role] ?? 0) + 1
+    return counts
   })
 
   gauges('peers', () => membersByState(useCases))

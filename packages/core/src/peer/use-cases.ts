@@ -5,6 +5,8 @@ import type { CID } from 'multiformats/cid'
 import { Tokens, Users } from '../access/index.ts'
 import { PinRequests, RequestReconciler, Reservations } from '../requests/index.ts'
 import { storageTrust } from '../allocator/index.ts'
+import { EVERYBODY } from '../consensus/crdt/index.ts'
+import type { PeerState } from '../health/index.ts'
 import { DEFAULT_PING_INTERVAL, pingTtl } from '../monitor/index.ts'
 import type { ReleaseCheck } from '../pintracker/index.ts'
 import { Repair } from '../repair/index.ts'
@@ -122,8 +124,15 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     { ...shards, ipfs, recover: (cid, options) => components.tracker.recover(cid, options) },
     finder
   )
-  const { peername, hasOpenApi } = init
-  const local = new LocalMember({ ...common, shards: localShards, trust, peername, hasOpenApi })
+  const { peername, openApis = [] } = init
+  const accessState = async (): Promise<PeerState> => ({
+    // Once there are users, even an API on loopback lets them bypass their roles.
+    openApis: openApis.filter(({ isExposed }) => isExposed || records.hasUsers).map(({ name }) => name),
+    hasOpenRecords: records.hasUsers && consensus.quorum === undefined && consensus.isTrusted(EVERYBODY),
+    hasStalledRecords: records.isStalled,
+    hasSuspendedTokens: await tokens.hasSuspended().catch(() => true)
+  })
+  const local = new LocalMember({ ...common, shards: localShards, trust, peername, accessState })
   const content = new Content(shards, finder)
 
   const childPins = new ChildPins(common)
@@ -180,6 +189,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
   const statuses = new Statuses({ ...common, state, erasure }, { followerMode, limits })
   const isOurs = (cid: CID): boolean => repair.isResponsibleFor(cid)
   const users = new Users(records, init.reservedUserNames)
+  const tokens = new Tokens(records, users)
   const requests = new PinRequests({ records, users, state, pinning })
   const maintenance = new MaintenanceLoop(
     {
@@ -238,7 +248,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     repair,
     records,
     users,
-    tokens: new Tokens(records, users),
+    tokens,
     requests,
     reservations: new Reservations(records, users),
     readiness: new Readiness(common),

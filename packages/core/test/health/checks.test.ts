@@ -283,6 +283,25 @@ describe('healthChecks', () => {
     ])
   })
 
+  it('names each open API, and the Go peers', () => {
+    const problems = { api: since }
+    const ours = (name: string, ...openApis: string[]): PeerOverview =>
+      peer(name, { version: '1.1.6+ts.0.1.0', problems, openApis })
+    const peers = [
+      ours('a', 'ipfsproxy'),
+      ours('b', 'restapi', 'pinsvcapi'),
+      ours('c', 'ipfsproxy'),
+      peer('d', { problems })
+    ]
+    expect(failing(state(peers))).toMatchObject([
+      {
+        name: 'api',
+        text: expect.stringContaining(': ipfsproxy on a and c; restapi, pinsvcapi on b; the Go release on d'),
+        advice: expect.stringContaining('access init" on a, b and c')
+      }
+    ])
+  })
+
   it('accepts mixed Go and TypeScript peers, and peers that are down on purpose', () => {
     const ours = peer('node3', { version: '1.1.6+ts.0.1.0' })
     const away = ['drain', 'maintenance'].map((schedulingState) =>

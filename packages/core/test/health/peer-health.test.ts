@@ -9,14 +9,15 @@ const MINUTE = 60_000
 describe('the checks of a peer', () => {
   it.each<[string[], PeerState]>([
     [[], {}],
-    [[], { ipfsError: '', repoSize: 94n, storageMax: 100n, diskFree: 2e9, failed: 0, hasOpenApi: false }],
+    [[], { ipfsError: '', repoSize: 94n, storageMax: 100n, diskFree: 2e9, failed: 0, openApis: [] }],
     [[], { repoSize: 5n, storageMax: 0n }],
     [['ipfs'], { ipfsError: 'refused' }],
     [['storage'], { repoSize: 96n, storageMax: 100n }],
     [['storage'], { repoSize: 200n, storageMax: 100n }],
     [['capacity'], { isFull: true }],
     [['capacity'], { repoSize: 100n, storageMax: 100n, isFull: true }],
-    [['disk', 'pins', 'api'], { diskFree: 1e9, failed: 1, hasOpenApi: true }],
+    [['disk', 'pins', 'api'], { diskFree: 1e9, failed: 1, openApis: ['restapi'] }],
+    [['wildcard', 'records', 'tokens'], { hasOpenRecords: true, hasStalledRecords: true, hasSuspendedTokens: true }],
     [['queue'], { queuedSince: new Time(START / 1000 - 7 * 3600) }],
     [[], { queuedSince: new Time(START / 1000 - 5 * 3600) }]
   ])('find %j in %j', (expected, state) => {

@@ -13,6 +13,8 @@ export interface HttpRequest {
   readonly signal: AbortSignal
   /** Aborts as soon as the server stops, for responses that have no end. */
   readonly closing: AbortSignal
+  /** Set when the token of a user has been verified, for the access log. */
+  tokenUser?: string | undefined
   /** Aborts {@link signal}. */
   abort(reason: Error): void
 }

@@ -2,9 +2,11 @@ import { createWriteStream } from 'node:fs'
 import type { WriteStream } from 'node:fs'
 import { once } from 'node:events'
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { redactTokens } from '@ipfs-cluster/api'
 import { BurstLog, messageOf } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import { readBasic } from '../auth/auth.ts'
+import type { HttpRequest } from '../routing/request.ts'
 
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec']
 
@@ -37,9 +39,9 @@ export class AccessLog {
   }
 
   /** @param target - target of the request line as the client sent it */
-  write(request: IncomingMessage, target: string, response: ServerResponse, size: number): void {
+  write({ raw: request, tokenUser }: HttpRequest, target: string, response: ServerResponse, size: number): void {
     const { method = '-', httpVersion, socket, headers } = request
-    const user = headers.authorization === undefined ? '-' : readBasic(headers.authorization)?.user || '-'
+    const user = tokenUser ?? redactTokens(readBasic(headers.authorization ?? '')?.user || '-')
     const client = `${socket.remoteAddress ?? '-'} - ${escape(user)}`
     const line = `${client} [${this.#clock()}] "${method} ${escape(redactTarget(target))} HTTP/${httpVersion}" ${response.statusCode} ${size}`
     if (this.#file !== undefined) {
@@ -78,7 +80,7 @@ function isRefused({ headers }: IncomingMessage, { statusCode }: ServerResponse)
  * clients may send `access_token`, and a target in absolute form may have a password.
  */
 export function redactTarget(target: string): string {
-  return target
+  return redactTokens(target)
     .replace(/([?&](?:api-auth|access_token|token)=)[^&]*/gi, '$1REDACTED')
     .replace(/^(\w+:\/\/)[^/?]*@/, '$1REDACTED@')
 }

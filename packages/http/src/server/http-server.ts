@@ -197,7 +197,7 @@ export class HttpServer<C> implements HttpApi {
       const size = await traceRequest(this.#tracer, exchange, () => this.#handler.handle(exchange))
       this.#metrics?.count(exchange.route?.name, response.statusCode, startedAt)
       // Health probes come every few seconds and change nothing.
-      if (exchange.route?.access !== 'public') this.#accessLog?.write(raw, target, response, size)
+      if (exchange.route?.access !== 'public') this.#accessLog?.write(exchange.request, target, response, size)
     } catch (err) {
       this.#logger.error(`cannot respond to ${method} ${redactTarget(target)}: ${messageOf(err)}`)
       response.destroy()

@@ -1,0 +1,39 @@
+import type { PeerOverview } from '@ipfs-cluster/api'
+import { namesOf } from './names.ts'
+
+/** The HTTP APIs, by their keys in service.json. */
+export const API_NAMES = ['restapi', 'pinsvcapi', 'ipfsproxy'] as const
+
+/** An API that requires no credentials. */
+export interface OpenApi {
+  readonly name: (typeof API_NAMES)[number]
+  /** True if other machines can connect to it. */
+  readonly isExposed: boolean
+}
+
+/** False if the version is unknown. */
+export function isGoPeer({ version }: Pick<PeerOverview, 'version'>): boolean {
+  return version !== '' && !version.includes('+ts.')
+}
+
+/** Names each open API of the peers that fail the `api` check. */
+export function describeOpenApis(peers: readonly PeerOverview[]): string {
+  const byApis = Map.groupBy(
+    peers.filter((peer) => !isGoPeer(peer)),
+    ({ openApis = [] }) => openApis.join(', ') || 'an API'
+  )
+  const open = [...byApis].map(([apis, same]) => `${apis} on ${namesOf(same)}`).join('; ')
+  const go = namesOf(peers.filter(isGoPeer))
+  return [
+    ...(open === '' ? [] : [`anyone who can connect can change all pins without credentials: ${open}`]),
+    ...(go === '' ? [] : [`the Go release on ${go} does not enforce tokens, roles or quotas`])
+  ].join('; ')
+}
+
+/** The fix for {@link describeOpenApis}. */
+export function openApisAdvice(peers: readonly PeerOverview[]): string {
+  const open = namesOf(peers.filter((peer) => !isGoPeer(peer)))
+  return open === ''
+    ? `keep users away from the APIs of ${namesOf(peers)} until you have migrated from the Go release`
+    : `run "ipfs-cluster-service access init" on ${open}, then restart the daemon`
+}
