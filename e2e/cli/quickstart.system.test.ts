@@ -1,7 +1,9 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it, jest } from '@jest/globals'
+import { randomBytes } from 'node:crypto'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { FreePorts } from '@ipfs-cluster/daemon/free-ports'
+import { readExamples } from '../docs/examples.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import type { Outcome } from '../harness/process.ts'
 import { Program, runProgram } from '../harness/process.ts'
@@ -208,6 +210,30 @@ describe('npm start, while it runs', () => {
     for (const pid of processesIn(join(peer, 'peer2'))) process.kill(pid, 'SIGKILL')
     expect(await run.exited).toBe(1)
     expect(run.stderr).toMatch(/^\npeer2 exited with SIGKILL: see .*peer2\/daemon\.log\n$/)
+  })
+})
+
+describe('npm start --users', () => {
+  afterEach(endRuns)
+
+  it('leads to a user with a quota through the commands of the guide', async () => {
+    const state = join(peer, 'users')
+    const run = begin('--users', '--peers', '2', '--directory', state, 'LICENSE')
+    await run.waitFor(/until you press Ctrl-C/, LIMIT)
+    const hosts = placesOf(run).map(({ rest }) => rest)
+    expect(await Promise.all(hosts.map(async (host) => (await fetch(`${host}/id`)).status))).toEqual([401, 401])
+    const shell = (script: string): Promise<Outcome> => {
+      const adapted = script.replace('.quickstart', state).replaceAll('ipfs-cluster-ctl', `$& --host ${hosts[0]}`)
+      return runProgram('sh', ['-ec', adapted], { cwd: root, env })
+    }
+    const created = await shell(readExamples('docs/how-to/team.md')[1]!.code)
+    expect(created).toMatchObject({ code: 0, stderr: '' })
+    const add = `node_modules/.bin/ipfs-cluster-ctl --token ${created.stdout.trim().split('\n').at(-1)} add`
+    expect(await shell(`${add} README.md`)).toMatchObject({ code: 0 })
+    writeFileSync(join(state, 'large'), randomBytes(11e6))
+    const refused = await shell(`${add} ${state}/large`)
+    expect(refused.code).not.toBe(0)
+    expect(refused.stdout + refused.stderr).toContain('quota')
   })
 })
 

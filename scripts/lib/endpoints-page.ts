@@ -31,6 +31,8 @@ interface Parameter {
 
 interface Operation {
   readonly summary: string
+  /** The required permission. Absent for a public endpoint. */
+  readonly description?: string
   readonly parameters: readonly Parameter[]
   readonly requestBody?: Message
   readonly responses: Readonly<Record<string, Message>>
@@ -49,6 +51,7 @@ const SECTIONS = Object.entries({
   'Repair and rebalancing': /^\/(repair|rebalance|retained)/,
   'Erasure coding': /^\/(erasure|ec)/,
   'Health and monitoring': /^\/(health|overview|safety|monitor|events|logs)/,
+  'Users and tokens': /^\/(whoami|users|token|requests|records)/,
   Administration: /^/
 })
 
@@ -61,7 +64,7 @@ const HEADING = `# REST API endpoints
 
 This reference lists every endpoint of the REST API and the [schemas](#schemas) of its requests and responses. Each peer
 serves the same information at \`/openapi.json\`. For authentication, pagination and streaming, see
-[REST API conventions](rest-api.md).
+[REST API conventions](rest-api.md). For permissions, see [Roles, tokens and audit log](access.md).
 
 In addition to the listed responses, an endpoint can return 401 for missing or invalid credentials, 403 for a forbidden
 request, and 429 after too many failed logins. All errors use the same [response body](rest-api.md#status-codes).`
@@ -87,7 +90,13 @@ export async function endpointsPage(): Promise<string> {
   return `${[HEADING, ...endpoints, '## Schemas', ...schemas].filter((block) => block !== '').join('\n\n')}\n`
 }
 
-function operationBlocks({ summary, parameters, requestBody, responses }: Operation): string[] {
+function operationBlocks({
+  summary,
+  description: access = 'Requires no credentials.',
+  parameters,
+  requestBody,
+  responses
+}: Operation): string[] {
   const rows = Object.entries(responses)
     .filter(([status]) => !COMMON_STATUSES.includes(status))
     .map(([status, response]) => [
@@ -100,6 +109,7 @@ function operationBlocks({ summary, parameters, requestBody, responses }: Operat
   const [contentType] = Object.keys(requestBody?.content ?? {})
   return [
     sentence(summary),
+    access,
     table('Path parameter', parameters.filter((each) => each.in === 'path').map(parameterRow)),
     table('Query parameter', parameters.filter((each) => each.in === 'query').map(parameterRow)),
     requestBody === undefined ? '' : `**Request body** (\`${contentType}\`): ${messageText(requestBody)}`,

@@ -24,8 +24,10 @@ start() {
   environment+=("STATE_DIRECTORY=$state")
   mapfile -t -O "${#environment[@]}" environment < <(setting "$1" Environment | sed 's|%S|/var/lib|')
   if [ -f "${file#-}" ]; then mapfile -t -O "${#environment[@]}" environment < <(grep -v '^#' "${file#-}"); fi
-  local command="setpriv --reuid=${user:-nobody} --regid=$(id -g "${user:-nobody}") --clear-groups"
-  command+=" env -i \"\${environment[@]}\" $(setting "$1" ExecStart | sed 's/%%/%/g')"
+  local line command="" wrapper="setpriv --reuid=${user:-nobody} --regid=$(id -g "${user:-nobody}") --clear-groups"
+  while read -r line; do
+    command+="${command:+ && }$wrapper env -i \"\${environment[@]}\" $line"
+  done < <(setting "$1" ExecStart | sed 's/%%/%/g')
   if [ "$(setting "$1" Type)" = oneshot ]; then
     eval "$command" > "$log" 2>&1
     return
