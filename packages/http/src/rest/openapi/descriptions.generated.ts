@@ -411,6 +411,7 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   "PeerOverview.distrusts": "IDs of the members that the peer does not trust.",
   "PeerOverview.height": "How far the peer has caught up, as a position in the change history of the pinset.",
   "PeerOverview.problems": "Map from each failing health check of the peer to the time when it started failing. If that time is unknown, the value is `0001-01-01T00:00:00Z`.",
+  "PeerOverview.open_apis": "APIs that fail the `api` health check: `restapi`, `pinsvcapi` or `ipfsproxy`. Omitted if the peer reports none.",
   "NextStep": "A recommended action.",
   "NextStep.reason": "Name of the health check that found the problem, or `drained` if a peer is ready to be removed.",
   "NextStep.text": "The recommendation, including the command to run or the setting to change.",
