@@ -4,6 +4,7 @@ import type { Multiaddr } from '@ipfs-cluster/api'
 import { answerContent } from '@ipfs-cluster/ipfs-node/content'
 import { checkBrowserHost, limitedLogger, messageOf } from '@ipfs-cluster/runtime'
 import type { ComponentLogger, Logger } from '@ipfs-cluster/runtime'
+import { redactingLogger } from '../auth/redacting-logger.ts'
 import { redactTarget } from '../server/access-log.ts'
 import type { Exchange, RoutedExchange } from '../routing/exchange.ts'
 import type { HttpRequest } from '../routing/request.ts'
@@ -60,7 +61,7 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
 
   /** @throws ClusterError `ERR_BAD_MULTIADDR` for the address of the node */
   constructor(init: IpfsProxyInit, cluster: ProxiedCluster, logger: ComponentLogger) {
-    this.#logger = logger.forComponent(this.name)
+    this.#logger = redactingLogger(logger.forComponent(this.name))
     this.#refusalLog = limitedLogger(this.#logger, REFUSALS_PER_MINUTE, () => performance.now())
     const requiresAuth = init.nodeRequiresAuth ?? false
     this.openAdvice = requiresAuth ? undefined : 'Set API.Authorizations in Kubo and ipfshttp.auth_secret'

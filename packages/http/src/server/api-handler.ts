@@ -5,6 +5,7 @@ import type { Multiaddr } from '@ipfs-cluster/api'
 import type { Caller, Cluster } from '@ipfs-cluster/core/peer'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
+import { redactingLogger } from '../auth/redacting-logger.ts'
 import { Auth } from '../auth/auth.ts'
 import { BrowserGuard } from '../auth/browser-guard.ts'
 import { healthRoute, tokenRoute } from '../routing/common-routes.ts'
@@ -64,7 +65,7 @@ export class ApiHandler<C> implements RequestHandler<C> {
   constructor(init: HttpApiInit, api: ApiDefinition<C>, logger: Logger) {
     this.name = api.name
     this.#api = api
-    this.#logger = logger
+    this.#logger = redactingLogger(logger)
     this.#auth = new Auth({
       api: api.name,
       credentials: init.basicAuthCredentials ?? null,

@@ -1,3 +1,4 @@
+import { redactTokens } from '@ipfs-cluster/api'
 import type { Tracer } from '@ipfs-cluster/runtime'
 import type { RoutedExchange } from '../routing/exchange.ts'
 
@@ -15,7 +16,7 @@ export async function traceRequest<C>(
   const [path = ''] = request.url.split('?', 1)
   const span = tracer.startRequest(`${method} ${route?.path ?? ''}`.trimEnd(), String(headers['traceparent'] ?? ''), {
     'http.request.method': method,
-    'url.path': path
+    'url.path': redactTokens(path)
   })
   try {
     const size = await span.run(handle)
