@@ -4,7 +4,7 @@ import { loadPlan } from '@ipfs-cluster/simulator'
 import type { Plan } from '@ipfs-cluster/simulator'
 import { expect, it } from '@jest/globals'
 import { seeds } from '../harness/seeds.ts'
-import { BATCH_TIMEOUT, expectToPass, FUZZ, NETWORKS } from './batches.shared.ts'
+import { BATCH_TIMEOUT, expectToPass, FUZZ, NETWORKS, SCENARIOS } from './batches.shared.ts'
 
 const SEEDS = seeds({ first: randomInt(2 ** 31), count: 100 })
 
@@ -22,6 +22,16 @@ it.each(NETWORKS)(
     const plan = await loadPlan(FUZZ, { network, seed: SEEDS[0], seeds: SEEDS.length })
     const hashes = await hashesBySeed(plan)
     expect(await hashesBySeed({ ...plan, runs: plan.runs.toReversed() })).toEqual(hashes)
+  },
+  BATCH_TIMEOUT
+)
+
+it(
+  `new seeds pass with the pin requests of users (first seed ${SEEDS[0]})`,
+  async () => {
+    await expectToPass(await loadPlan(`${SCENARIOS}/pin-requests.yaml`, { seed: SEEDS[0], seeds: SEEDS.length }), {
+      jobs: JOBS
+    })
   },
   BATCH_TIMEOUT
 )

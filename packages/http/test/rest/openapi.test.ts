@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { Validator } from '@seriousme/openapi-schema-validator'
 import { emptyPin, Time } from '@ipfs-cluster/api'
 import { CID } from 'multiformats/cid'
+import { TestPeer } from '../../../core/test/peer/fakes.ts'
 import { EventFeed, restRoutes } from '../../src/index.ts'
 import { IPFS, PEER } from '../fake-cluster.ts'
 import { serve } from '../serve.ts'
@@ -9,6 +10,7 @@ import type { Served } from '../serve.ts'
 import { DescribedApi, HELLO } from './described-api.ts'
 import type { ApiDocument, Operation } from './described-api.ts'
 
+const peer = new TestPeer()
 let served: Served
 let api: DescribedApi
 let document: ApiDocument
@@ -16,6 +18,7 @@ let operations: readonly Operation[]
 
 beforeAll(async () => {
   served = await serve()
+  served.cluster.access = (await peer.start()).cluster.access
   api = await DescribedApi.read((request) => served.send(request))
   document = api.document
   operations = api.operations
@@ -29,6 +32,7 @@ beforeAll(async () => {
   served.cluster.alertList = [{ ...metric, receivedAt: 1n, triggeredAt: Time.parse('2026-01-02T03:04:05Z') }]
 })
 afterAll(async () => {
+  await peer.stop()
   await served[Symbol.asyncDispose]()
 })
 

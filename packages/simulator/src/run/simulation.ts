@@ -12,6 +12,7 @@ import { stepsOf } from '../scenario/generate.ts'
 import { isRequest } from '../scenario/steps.ts'
 import type { Step } from '../scenario/steps.ts'
 import { Client } from './client.ts'
+import { UserWorkload } from './user-workload.ts'
 
 /** Milliseconds within which the peers start, and within which they must have formed a cluster. */
 const START_WINDOW = 3000
@@ -31,6 +32,7 @@ export class Simulation {
   readonly #health: Health
   readonly #raft: RaftSafety
   readonly #client: Client
+  readonly #users: UserWorkload | undefined
   /** Measurements that are taken at the end of a phase. */
   readonly #measured: Measurements = {}
 
@@ -41,12 +43,14 @@ export class Simulation {
     this.#health = new Health(world, this.#durability)
     this.#raft = new RaftSafety(world)
     this.#client = new Client(world, this.#changes, this.#durability)
+    if (world.scenario.userChanges > 0) this.#users = new UserWorkload(world)
   }
 
   async run(): Promise<void> {
     const { scenario, scheduler, timeline, fabric } = this.#world
     await this.#formCluster()
     await scheduler.sleep(scenario.warmup)
+    await this.#users?.start()
     timeline.origin = scheduler.now
     fabric.bytes = 0
     void this.#observe()
@@ -178,6 +182,7 @@ export class Simulation {
         this.#client.pending > 0 ? 'a request has not returned after its client canceled it' : undefined
       ) ??
       of('acknowledged', this.#changes.check(pinset).next().value) ??
+      of('acknowledged', await this.#users?.check(pinset)) ??
       of('replication', checkReplication(world, this.#durability, pinset)) ??
       of('health', await this.#health.checkPessimism(pinset)) ??
       of('durability', await checkReadable(world, this.#durability))

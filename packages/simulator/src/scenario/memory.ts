@@ -27,6 +27,7 @@ export function estimateMemory(scenario: Scenario): MemoryEstimate {
     peers: peers ** 2 * COST.peerPair[network],
     pins: pins * (erasure === undefined ? pin : (erasure.data + erasure.parity) * shard),
     changes: changes * (changeKinds.some((kind) => kind.startsWith('add')) ? shard : pin),
+    userChanges: scenario.userChanges * pin,
     faults: faults * COST.step,
     churn: outages * (COST.step + permanent * peers * COST.peerPair[network])
   })

@@ -26,6 +26,9 @@ export const SCENARIO = z.strictObject({
   erasure: erasureCode.optional().describe('Upload the pins with this code, such as 4+2, at 256 KiB per data shard.'),
   changes: count.default(0).describe('Number of additional random requests.'),
   changeKinds: z.array(z.enum(REQUEST_KINDS)).min(1).default(REQUEST_KINDS).describe('Kinds of random requests.'),
+  userChanges: count
+    .default(0)
+    .describe('Number of random changes to the pin requests of three users. Their check assumes that no disk is lost.'),
 
   churn: z
     .number()
