@@ -31,6 +31,7 @@ import { queue } from './scenarios/queue.ts'
 import { raft } from './scenarios/raft.ts'
 import { recovery } from './scenarios/recovery.ts'
 import { repairs } from './scenarios/repairs.ts'
+import { requests } from './scenarios/requests.ts'
 import { scrape } from './scenarios/scrape.ts'
 import { state } from './scenarios/state.ts'
 import { status } from './scenarios/status.ts'
@@ -49,6 +50,7 @@ const SCENARIOS: readonly Scenario[] = [
   status,
   state,
   scrape,
+  requests,
   recovery,
   queue,
   adds,

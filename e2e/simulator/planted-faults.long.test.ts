@@ -1,7 +1,7 @@
 import { loadPlan, Runner } from '@ipfs-cluster/simulator'
 import { afterAll, expect, it } from '@jest/globals'
 import { hookOf } from '../harness/mutation.ts'
-import { BATCH_TIMEOUT, FUZZ } from './batches.shared.ts'
+import { BATCH_TIMEOUT, SCENARIOS } from './batches.shared.ts'
 import { PLANTED_FAULTS } from './planted-faults.shared.ts'
 
 const control = new Runner()
@@ -9,8 +9,12 @@ afterAll(() => control[Symbol.asyncDispose]())
 
 it.each(PLANTED_FAULTS)(
   'finds within 100 seeds that $name',
-  async ({ name, invariant, consensus, ...mutation }) => {
-    const { runs } = await loadPlan(FUZZ, { network: 'model', seeds: 100, ...(consensus && { consensus }) })
+  async ({ name, invariant, consensus, workload = 'fuzz', ...mutation }) => {
+    const { runs } = await loadPlan(`${SCENARIOS}/${workload}.yaml`, {
+      network: 'model',
+      seeds: 100,
+      ...(consensus && { consensus })
+    })
     await using mutant = new Runner({ imports: [hookOf(mutation)] })
     const others = new Set<string>()
     for (const { scenario } of runs) {

@@ -7,10 +7,30 @@ interface PlantedFault extends Mutation {
   invariant: Violation['invariant']
   /** Set if only this consensus runs the changed code. */
   consensus?: Scenario['consensus']
+  /** Name of the scenario file. @default 'fuzz' */
+  workload?: string
 }
 
 /** Mistakes that have no effect until peers fail or changes are concurrent. */
 export const PLANTED_FAULTS: PlantedFault[] = [
+  {
+    name: 'the removal of a request releases the concurrent pin of an operator',
+    file: 'core/src/requests/reconciler.ts',
+    from: 'hidden === undefined ||',
+    to: 'true ||',
+    invariant: 'acknowledged',
+    consensus: 'crdt',
+    workload: 'pin-requests'
+  },
+  {
+    name: 'a late request does not restore a pin that has expired',
+    file: 'core/src/requests/reconciler.ts',
+    from: 'pin === undefined ? isReleased :',
+    to: 'pin === undefined ? false :',
+    invariant: 'acknowledged',
+    consensus: 'crdt',
+    workload: 'pin-requests'
+  },
   {
     name: 'merge ignores a tombstone that arrives before its element',
     file: 'merkle-crdt/src/set/merge.ts',

@@ -35,6 +35,7 @@ afterEach(async () => {
 
 interface PeerOptions {
   useDeltasProtocol?: boolean
+  privateProtocol?: string
   datastore?: Datastore
   trustedPeers?: string[]
 }
@@ -45,10 +46,10 @@ async function host(): Promise<Libp2p> {
   return libp2p
 }
 
-async function peer({ useDeltasProtocol = true, datastore, trustedPeers }: PeerOptions = {}): Promise<TestPeer> {
+async function peer({ datastore, trustedPeers, ...init }: PeerOptions = {}): Promise<TestPeer> {
   const libp2p = await host()
   const topic = new TestTopic()
-  const exchange = deltaExchange({ useDeltasProtocol })({
+  const exchange = deltaExchange(init)({
     network: protocolNetwork({ libp2p }),
     logger: nullLogger,
     dag: () => replica.set
@@ -424,3 +425,17 @@ function hostile(i: number, valid: readonly Uint8Array[], random: () => number):
       return frame(Buffer.alloc(2 * 1024 * 1024, 0x0a))
   }
 }
+
+it('serves a private set to trusted peers only, and without Bitswap', async () => {
+  const privateProtocol = '/private/1.0.0'
+  const [trusted, untrusted] = [await peer({ privateProtocol }), await peer({ privateProtocol })]
+  const source = await peer({ privateProtocol, trustedPeers: [trusted.libp2p.peerId.toString()] })
+  for (const key of ['a', 'b', 'c']) await source.set.put(key, Buffer.from(key))
+  for (const { libp2p } of [untrusted, trusted]) await libp2p.dial(source.libp2p.getMultiaddrs())
+  await until('the trusted peer has the set', () => trusted.set.size === 3)
+  await until('the other peer can ask', () => untrusted.exchange.rangeProviders().length === 1)
+  const request = { wanted: source.set.heads, known: [] }
+  const blocks = untrusted.exchange.getRange(source.libp2p.peerId.toString(), request, new AbortController())
+  await expect(Array.fromAsync(blocks)).rejects.toThrow()
+  expect(source.libp2p.getProtocols().filter((protocol) => protocol.includes('bitswap'))).toEqual([])
+})
