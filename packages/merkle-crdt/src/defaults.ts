@@ -153,3 +153,6 @@ export const MAX_WARNINGS_PER_MINUTE = 20
 
 /** Bytes of missing blocks that an untrusted peer has to send per {@link RANGE_STALL_TIMEOUT}, or its range is hedged. */
 export const MIN_UNTRUSTED_PROGRESS = 32 * 1024
+
+/** Milliseconds after which a merge that failed on a full disk is repeated. */
+export const MERGE_RETRY_DELAY = 30_000

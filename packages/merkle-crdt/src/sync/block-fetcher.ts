@@ -105,7 +105,7 @@ export class BlockFetcher {
   }
 
   /** Adds blocks that a peer pushed, the lowest first. If there is no capacity, they are fetched later. */
-  addPushed(blocks: readonly DeltaBlock[], from: PeerId): void {
+  addPushed(blocks: readonly DeltaBlock[], from: PeerId | undefined): void {
     if (this.#arrivals.isFull) for (const { id } of blocks.slice(-1)) this.addHead({ id, from })
     else for (const block of blocks) this.#receiveUnrequested({ block, from })
   }

@@ -1,10 +1,11 @@
+import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import { backoff, limitedLogger, messageOf } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { blockIdOf } from '../blocks/block-id.ts'
 import type { DeltaBlock } from '../blocks/delta-block.ts'
-import { CONTENDED_FETCH_TIMEOUT, MAX_WARNINGS_PER_MINUTE, RETRY_PAUSE } from '../defaults.ts'
+import { CONTENDED_FETCH_TIMEOUT, MAX_WARNINGS_PER_MINUTE, MERGE_RETRY_DELAY, RETRY_PAUSE } from '../defaults.ts'
 import type { LogTexts } from '../log-texts.ts'
 import { applyForeignBlocks } from '../set/apply.ts'
 import type { Replica } from '../set/replica.ts'
@@ -38,6 +39,7 @@ export class DagSyncer {
   #retry: NodeJS.Timeout | undefined
   /** Retries since the last event that may have made missing blocks available. */
   #retries = 0
+  #mergeRetry: NodeJS.Timeout | undefined
   /** True if the log reports unavailable blocks. */
   #isUnavailableLogged = false
   /** True if a merge failed, and missing blocks are not being fetched since. */
@@ -113,6 +115,7 @@ export class DagSyncer {
   async stop(): Promise<void> {
     this.#isStopped = true
     clearTimeout(this.#retry)
+    clearTimeout(this.#mergeRetry)
     this.#fetcher.stop()
     await this.#running
   }
@@ -159,7 +162,12 @@ export class DagSyncer {
   async #merge(arrivals: readonly Arrival[]): Promise<void> {
     const { replica, source, meter } = this.#init
     const blocks = arrivals.map(({ block }) => block)
-    await replica.update((tx) => applyForeignBlocks(tx, blocks, replica))
+    await replica
+      .update((tx) => applyForeignBlocks(tx, blocks, replica))
+      .catch((err: unknown) => {
+        if (err instanceof ClusterError && err.code === 'ERR_DATASTORE_FULL') this.#mergeLater(arrivals)
+        throw err
+      })
     meter.merged(blocks)
     this.#fetcher.settle(arrivals)
     source?.onStored?.(blocks.map(({ id }) => id))
@@ -169,6 +177,16 @@ export class DagSyncer {
       this.#isUnavailableLogged = false
       this.#log.info('no changes are missing anymore')
     }
+  }
+
+  /** Keeps the last blocks that did not fit on the disk. Their author may be down, so no peer may announce them again. */
+  #mergeLater(arrivals: readonly Arrival[]): void {
+    clearTimeout(this.#mergeRetry)
+    if (this.#isStopped) return
+    this.#mergeRetry = setTimeout(() => {
+      for (const { block, from } of arrivals) this.#fetcher.addPushed([block], from)
+      this.#wake()
+    }, MERGE_RETRY_DELAY).unref()
   }
 
   #scheduleRetry(): void {
