@@ -22,8 +22,8 @@ export interface BlockReader {
 
 /** Source of the blocks of whole DAGs. */
 export interface DagBlocks extends BlockReader {
-  /** Fetches a block if it is not stored. */
-  ensure(cid: CID, options?: ReadOptions): Promise<void>
+  /** Fetches a block if it is not stored. @returns its size in bytes */
+  ensure(cid: CID, options?: ReadOptions): Promise<number>
   /** Reads the first bytes and the size of a block, if it is stored. */
   head(cid: CID, bytes: number): Promise<{ head: Uint8Array; size: number } | undefined>
 }

@@ -26,8 +26,10 @@ export interface WalkOptions extends ReadOptions {
   readLeaves?: boolean
   /** Protects all visited blocks from garbage collection. */
   lease?: BlockLease
-  /** Called once for each block, after it was found. {@link walk} skips leaves that are contained in their CIDs. */
-  onBlock?(cid: CID): void
+  /** Called once for each block, with its size in bytes. {@link walk} skips leaves that are contained in their CIDs. */
+  onBlock?(cid: CID, size: number): void
+  /** Called for each link to a leaf that {@link walk} skips. */
+  onInlineLeaf?(cid: CID): void
   /** Called for each block that cannot be read. If absent, the walk fails. */
   onMissing?(cid: CID, err: unknown): void
 }
@@ -35,10 +37,16 @@ export interface WalkOptions extends ReadOptions {
 /** Visits all blocks of a DAG, several at a time, and fetches missing ones. */
 export async function walk(blocks: DagBlocks, root: CID, options: WalkOptions = {}): Promise<void> {
   const seen = options.seen ?? new FingerprintSet()
+  const isWanted = (link: CID): boolean => {
+    if (seen.has(link.bytes)) return false
+    if (!isInlineLeaf(link)) return true
+    options.onInlineLeaf?.(link)
+    return false
+  }
   await traverse(root, CONCURRENCY, async (cid) => {
     if (!seen.add(cid.bytes)) return undefined
     try {
-      return await visitBlock(blocks, cid, (link) => !seen.has(link.bytes) && !isInlineLeaf(link), options)
+      return await visitBlock(blocks, cid, isWanted, options)
     } catch (err) {
       if (options.onMissing === undefined) throw err
       options.onMissing(cid, err)
@@ -117,14 +125,14 @@ async function visitBlock(
 ): Promise<Uint8Array> {
   options.signal?.throwIfAborted()
   options.lease?.protect(cid.multihash.bytes)
-  const bytes = await readLinking(blocks, cid, options)
+  const { bytes, size } = await readLinking(blocks, cid, options)
   const links = new BytesBuilder()
   for (const link of bytes === undefined ? [] : await timeSliced(() => linksOf(cid, bytes))) {
     if (isWanted(link.cid)) links.bytes(link.cid.bytes)
     await yieldIfDue()
     options.signal?.throwIfAborted()
   }
-  options.onBlock?.(cid)
+  options.onBlock?.(cid, size)
   return links.finish()
 }
 
@@ -134,16 +142,17 @@ function isInlineLeaf(cid: CID): boolean {
   return code === IDENTITY && linksOf(cid, digest).next().done === true
 }
 
-/** Reads as little of a block as needed to find its links. @returns undefined for a leaf */
-async function readLinking(blocks: DagBlocks, cid: CID, options: WalkOptions): Promise<Uint8Array | undefined> {
-  if (options.readLeaves === true) return blocks.get(cid, options)
-  if (!canLink(cid.code)) {
-    await blocks.ensure(cid, options)
-    return undefined
+/** Reads as little of a block as needed to find its links. @returns no bytes for a leaf */
+async function readLinking(
+  blocks: DagBlocks,
+  cid: CID,
+  options: WalkOptions
+): Promise<{ bytes?: Uint8Array; size: number }> {
+  if (options.readLeaves !== true) {
+    if (!canLink(cid.code)) return { size: await blocks.ensure(cid, options) }
+    const start = cid.code === DAG_PB ? await blocks.head(cid, PB_HEAD) : undefined
+    if (start !== undefined && isPbLeaf(start.head, start.size)) return { size: start.size }
   }
-  if (cid.code === DAG_PB) {
-    const start = await blocks.head(cid, PB_HEAD)
-    if (start !== undefined && isPbLeaf(start.head, start.size)) return undefined
-  }
-  return blocks.get(cid, options)
+  const bytes = await blocks.get(cid, options)
+  return { bytes, size: bytes.length }
 }

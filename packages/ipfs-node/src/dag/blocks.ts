@@ -55,10 +55,11 @@ export class Blocks implements DagBlocks {
     return bytes
   }
 
-  async ensure(cid: CID, options: ReadOptions = {}): Promise<void> {
+  async ensure(cid: CID, options: ReadOptions = {}): Promise<number> {
     options.signal?.throwIfAborted()
     checkDigest(cid)
-    if (!(await this.has(cid))) await this.#fetch(cid, options)
+    if (cid.multihash.code === IDENTITY) return cid.multihash.digest.length
+    return (await this.store.size(cid.multihash.bytes)) ?? (await this.#fetch(cid, options)).length
   }
 
   /** True if the block is stored, or contained in its CID. */

@@ -26,8 +26,8 @@ export interface PinEntry {
 
 export interface PinOptions extends ReadOptions {
   name?: string
-  /** Called with the number of blocks found so far. */
-  onProgress?: (blocks: number) => void
+  /** Called for each block that was found, with the bytes that were found since the previous call. */
+  onProgress?: (bytes: number) => void
 }
 
 export interface PinsComponents {
@@ -40,6 +40,9 @@ export interface PinsComponents {
 
 /** First byte of the stored name of an incomplete pin. Names are UTF-8, which never contains it. */
 const INCOMPLETE = 0xff
+
+/** Inline leaves that count toward the progress of a pin. A hostile DAG can have millions. */
+const MAX_INLINE_LEAVES = 100_000
 
 /** Pins of the node. A change is durable once its promise resolves, and so are the blocks of the pin. */
 export class Pins {
@@ -168,11 +171,20 @@ export class Pins {
   }
 
   async #fetch(root: CID, lease: Lease, options: PinOptions): Promise<void> {
-    let blocks = 0
+    let inline: FingerprintSet | undefined
+    let inlineBytes = 0
     await walk(this.#blocks, root, {
       ...options,
       lease: lease,
-      onBlock: () => options.onProgress?.(++blocks)
+      // Kubo counts these leaves, although their parents contain them.
+      onInlineLeaf: ({ bytes, multihash }) => {
+        inline ??= new FingerprintSet()
+        if (inline.size < MAX_INLINE_LEAVES && inline.add(bytes)) inlineBytes += multihash.size
+      },
+      onBlock: (_cid, size) => {
+        options.onProgress?.(size + inlineBytes)
+        inlineBytes = 0
+      }
     })
   }
 }

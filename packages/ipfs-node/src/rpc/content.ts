@@ -56,7 +56,7 @@ export async function answerContent(blocksOf: (path: string) => BlockReader, exc
 function dagBlocks(blocks: BlockReader): DagBlocks {
   return {
     get: (cid, options) => blocks.get(cid, options),
-    ensure: async (cid, options) => void (await blocks.get(cid, options)),
+    ensure: async (cid, options) => (await blocks.get(cid, options)).length,
     head: async () => undefined
   }
 }

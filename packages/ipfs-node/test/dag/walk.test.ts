@@ -17,7 +17,7 @@ const LEAVES = 5000
 function wideDag(): { blocks: Blocks; root: CID } {
   const leaves = Array.from({ length: LEAVES }, (_, i) => CID.createV1(RAW, digest(Buffer.from(`${i}`), SHA2_256)))
   const bytes = dagCbor.encode(leaves)
-  const store: Partial<BlockStore> = { recent: new RecentBlocks(1000), get: async () => bytes, has: async () => true }
+  const store: Partial<BlockStore> = { recent: new RecentBlocks(1000), get: async () => bytes, size: async () => 1 }
   return {
     blocks: new Blocks({ store: store as BlockStore }),
     root: CID.createV1(dagCbor.code, digest(bytes, SHA2_256))

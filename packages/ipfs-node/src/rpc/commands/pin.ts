@@ -24,20 +24,24 @@ export const pinAdd: Command = {
       return
     }
     let blocks = 0
+    let bytes = 0
     let idleReports = 0
     const fetching = new Set<CID>()
     const report = (): void => {
       const [oldest] = ++idleReports > STALL_REPORTS ? fetching : []
-      reply.emit({ Progress: blocks, Waiting: oldest && context.node.swarm?.explain(oldest) }).catch(() => {})
+      reply
+        .emit({ Progress: blocks, Bytes: bytes, Waiting: oldest && context.node.swarm?.explain(oldest) })
+        .catch(() => {})
     }
-    const onBlock = (): void => {
+    const onBlock = (size: number): void => {
       blocks++
+      bytes += size
       idleReports = 0
     }
     const timer = setInterval(report, PROGRESS_MS)
     try {
       const pins = await pinAll(context, onBlock, fetching)
-      if (blocks > 0) await reply.emit({ Progress: blocks })
+      if (blocks > 0) await reply.emit({ Progress: blocks, Bytes: bytes })
       await reply.emit({ Pins: pins })
     } finally {
       clearInterval(timer)
@@ -127,7 +131,7 @@ interface ListedPin {
   Type: string
 }
 
-async function pinAll(context: RpcContext, onBlock: () => void, fetching?: Set<CID>): Promise<string[]> {
+async function pinAll(context: RpcContext, onBlock: (size: number) => void, fetching?: Set<CID>): Promise<string[]> {
   const { node, args, options, read, encode } = context
   const mode = options.bool('recursive') === false ? 'direct' : 'recursive'
   const pinned: string[] = []
