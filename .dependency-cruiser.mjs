@@ -3,7 +3,8 @@
 const CORE_LAYERS = [
   ['codec', 'admission'],
   ['state', 'network'],
-  ['ipfs', 'records'],
+  ['ipfs'],
+  ['records'],
   ['rpc', 'informer', 'access'],
   ['monitor'],
   ['consensus', 'allocator'],
@@ -16,6 +17,7 @@ const CORE_LAYERS = [
   ['status', 'pinning'],
   ['adding'],
   ['requests'],
+  ['sizes'],
   ['peer']
 ]
 

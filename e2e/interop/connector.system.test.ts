@@ -2,6 +2,7 @@ import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { ipfsConnectorSuite } from '../../packages/core/test-suites/ipfs-connector.ts'
 import { startKubo } from '../../packages/core/test/helpers/kubo.ts'
 import { setupOf } from '../../packages/core/test/ipfs/conformance.shared.ts'
+import { dagStatSuite } from '../../packages/core/test/sizes/dag-stat.shared.ts'
 
 needs('kubo').describe('ipfsHttp', () => {
   ipfsConnectorSuite('with Kubo', async () => {
@@ -9,3 +10,5 @@ needs('kubo').describe('ipfsHttp', () => {
     return setupOf(api, stop)
   })
 })
+
+needs('kubo').describe('sizes with Kubo', () => dagStatSuite(() => startKubo(pathOf('kubo'))))

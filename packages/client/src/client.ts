@@ -34,6 +34,7 @@ import {
   ReplacementInfo,
   RetainedPinInfo,
   Safety,
+  SizedPin,
   SettingInfo,
   ShardCheckInfo,
   ShardRepairInfo,
@@ -86,6 +87,16 @@ export interface AddOptions extends AbortOptions {
 export interface LocalOptions extends AbortOptions {
   /** Restrict the call to the contacted peer. @default false */
   readonly local?: boolean
+}
+
+/** Options for reading the pinset. */
+export interface SizeOptions extends AbortOptions {
+  /**
+   * Includes the size of each pin, if it is known. Go peers ignore this option.
+   *
+   * @default false
+   */
+  readonly size?: boolean
 }
 
 /** Range of a file. */
@@ -304,13 +315,24 @@ export class ClusterClient {
   }
 
   /** Lists the pinset, or the pins of some types. An empty filter means all types. */
-  allocations(filter: readonly PinType[] = ['all'], options: AbortOptions = {}): AsyncIterable<Pin> {
-    return this.#requester.stream('GET', `/allocations?filter=${encodeURIComponent(filter.join(','))}`, Pin, options)
+  allocations(filter: readonly PinType[] = ['all'], { size, ...options }: SizeOptions = {}): AsyncIterable<SizedPin> {
+    const path = `/allocations?filter=${encodeURIComponent(filter.join(','))}${size === true ? '&size=true' : ''}`
+    return this.#requester.stream('GET', path, SizedPin, options)
   }
 
   /** Returns one pin. Throws ApiError with status 404 if the CID is not in the pinset. */
-  async allocation(cid: CID, options: AbortOptions = {}): Promise<Pin> {
-    return this.#requester.document('GET', `/allocations/${cidToText(cid)}`, Pin, options)
+  async allocation(cid: CID, { size, ...options }: SizeOptions = {}): Promise<SizedPin> {
+    const path = `/allocations/${cidToText(cid)}${size === true ? '?size=true' : ''}`
+    return this.#requester.document('GET', path, SizedPin, options)
+  }
+
+  /**
+   * Measures pins of unknown size, and yields them. Not available on Go peers.
+   *
+   * @param cid - one pin. The default is all pins that are sharded or stored on the contacted peer
+   */
+  measure(cid?: CID, options: AbortOptions = {}): AsyncIterable<SizedPin> {
+    return this.#requester.stream('POST', cid === undefined ? '/sizes' : `/sizes/${cidToText(cid)}`, SizedPin, options)
   }
 
   /** Returns the status of a CID on each peer. A CID that is not in the pinset is `unpinned`. */
@@ -426,8 +448,12 @@ export class ClusterClient {
   }
 
   /** Returns one page of the pinset, optionally filtered by pin type. */
-  async allocationPage(filter: readonly PinType[] = ['all'], options: PageOptions = {}): Promise<Page<Pin>> {
-    return this.#page(`/allocations?${pageQuery(options, { filter: filter.join(',') })}`, Pin, options)
+  async allocationPage(
+    filter: readonly PinType[] = ['all'],
+    options: PageOptions & SizeOptions = {}
+  ): Promise<Page<SizedPin>> {
+    const query = pageQuery(options, { filter: filter.join(','), ...(options.size === true && { size: 'true' }) })
+    return this.#page(`/allocations?${query}`, SizedPin, options)
   }
 
   /**

@@ -32,6 +32,7 @@ export type {
   ClusterClientInit,
   ContentOptions,
   LocalOptions,
+  SizeOptions,
   PinCallOptions
 } from './client.ts'
 export type { Endpoint, EndpointOptions } from './endpoint.ts'

@@ -111,7 +111,12 @@ Add "--enc table" for tables, or "--enc json" for scripts.
           name: 'update',
           load: async () => (await import('./commands/pin/update.ts')).PinUpdateCommand
         },
-        { name: 'ls', load: async () => (await import('./commands/pin/ls.ts')).PinLsCommand }
+        { name: 'ls', load: async () => (await import('./commands/pin/ls.ts')).PinLsCommand },
+        {
+          name: 'measure',
+          isAddition: true,
+          load: async () => (await import('./commands/pin/measure.ts')).PinMeasureCommand
+        }
       ]
     },
     { name: 'status', load: async () => (await import('./commands/status.ts')).StatusCommand },

@@ -33,8 +33,8 @@ interface Entry {
 export interface Claim {
   /** False if the lease has visited this CID before. */
   isFirst: boolean
-  /** True if the block was verified and counted before. */
-  isCounted: boolean
+  /** Bytes of the block, if it was verified and counted before. */
+  size: number | undefined
 }
 
 /**
@@ -103,7 +103,7 @@ export class BlockIndex {
       const isFirst = !claims.some(([lease, codec]) => lease === id && codec === cid.code)
       if (isFirst) claims.push([id, cid.code])
       await this.#write(key, { isOwned: isOwned || entry?.isOwned === true, size: entry?.size, claims })
-      return { isFirst, isCounted: entry?.size !== undefined }
+      return { isFirst, size: entry?.size }
     })
   }
 

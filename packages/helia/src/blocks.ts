@@ -58,19 +58,19 @@ export class Blocks {
   /**
    * Claims a block for a pin, and fetches it if it is missing.
    *
-   * @returns its links, or undefined if the lease has visited it before
+   * @returns its links and its size in bytes, or undefined if the lease has visited it before
    */
-  async pin(cid: CID, lease: Lease, options: AbortOptions): Promise<CID[] | undefined> {
+  async pin(cid: CID, lease: Lease, options: AbortOptions): Promise<{ links: CID[]; size: number } | undefined> {
     assertDigestLimit(cid)
-    if (isInline(cid)) return this.#links(cid, cid.multihash.digest)
-    const { isFirst, isCounted } = await this.#index.claim(cid, lease)
+    if (isInline(cid)) return { links: await this.#links(cid, cid.multihash.digest), size: cid.multihash.size }
+    const { isFirst, size } = await this.#index.claim(cid, lease)
     if (!isFirst) return undefined
-    if (isCounted && cid.code === raw.code && (await this.#index.blocks.has(cid))) return []
+    if (size !== undefined && cid.code === raw.code && (await this.#index.blocks.has(cid))) return { links: [], size }
     const local = await this.getLocal(cid)
     if (local !== undefined) await this.#verify(cid, local)
     const data = local ?? (await this.#fetch(cid, options))
     await this.#index.count(cid, data.length)
-    return this.#links(cid, data)
+    return { links: await this.#links(cid, data), size: data.length }
   }
 
   /**

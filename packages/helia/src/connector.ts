@@ -2,7 +2,15 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { cidToText, ClusterError, parseCid, parseIpfsPath } from '@ipfs-cluster/api'
 import type { IpfsId, IpfsRepoGc, IpfsRepoStat, Multiaddr, PeerId, Pin } from '@ipfs-cluster/api'
 import { IPFS_HTTP_DEFAULTS, KuboError } from '@ipfs-cluster/core/ipfs'
-import type { Block, IpfsConnector, IpfsHttpComponents, IpfsPin, IpfsPinStatus } from '@ipfs-cluster/core/ipfs'
+import type {
+  Block,
+  IpfsConnector,
+  IpfsHttpComponents,
+  IpfsPin,
+  IpfsPinOptions,
+  IpfsPinStatus
+} from '@ipfs-cluster/core/ipfs'
+import { FingerprintSet } from '@ipfs-cluster/dag'
 import { abortable, inBatches, messageOf, nullLogger, TaskLimiter, withSignal } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import { multiaddr } from '@multiformats/multiaddr'
@@ -35,7 +43,8 @@ const MAX_DELAY = 2 ** 31 - 1
 
 const DAG_PB = 0x70
 
-type PinOptions = AbortOptions & { onProgress?(blocks: number): void }
+/** Inline blocks that count toward the size of a pin. A hostile DAG can have millions. */
+const MAX_INLINE_BLOCKS = 100_000
 
 /** A running method of the connector. */
 interface Call extends Disposable {
@@ -103,7 +112,7 @@ export class HeliaConnector implements IpfsConnector {
   }
 
   /** Like Kubo, pins recursively for every depth but 0. An update needs no special case: stored blocks are reused. */
-  async pin(pin: Pin, options: PinOptions = {}): Promise<void> {
+  async pin(pin: Pin, options: IpfsPinOptions = {}): Promise<void> {
     const ended = new AbortController()
     this.swarmConnect((pin.origins ?? []).slice(0, MAX_ORIGINS), { signal: ended.signal }).catch((err: unknown) => {
       if (!ended.signal.aborted) this.#log.debug(`cannot connect to origins: ${messageOf(err)}`)
@@ -270,21 +279,23 @@ export class HeliaConnector implements IpfsConnector {
     return config.get(key)
   }
 
-  async #pin(root: CID, type: PinType, options: PinOptions): Promise<void> {
+  async #pin(root: CID, type: PinType, options: IpfsPinOptions): Promise<void> {
     const pin = async (call: Call): Promise<void> => {
       const current = await this.#roots.get(root)
       if (current === type) return
       if (current === 'recursive') throw new Error(`${cidToText(root)} already pinned recursively`)
       using lease = this.#index.lease()
-      let count = 0
+      const inline = new FingerprintSet()
+      let [count, bytes] = [0, 0]
       const visit = async (cid: CID, visitOptions: AbortOptions): Promise<CID[] | undefined> => {
-        const links = await this.#blocks.pin(cid, lease, visitOptions)
+        const block = await this.#blocks.pin(cid, lease, visitOptions)
         call.restartTimeout()
-        if (links !== undefined) {
-          count++
-          options.onProgress?.(count)
-        }
-        return links
+        if (block === undefined) return undefined
+        count++
+        if (!isInline(cid) || (inline.size < MAX_INLINE_BLOCKS && inline.add(cid.bytes))) bytes += block.size
+        options.onProgress?.(count)
+        options.onBytes?.(bytes)
+        return block.links
       }
       await walk(root, type === 'recursive', visit, { signal: call.signal })
       await this.#roots.add(root, type)

@@ -287,7 +287,12 @@ describe('pin', () => {
     for (let level = 0; level < 40; level++) blocks.unshift(parentOf(blocks[0]!, blocks[0]!))
     offer(...blocks)
     const progress: number[] = []
-    await ipfs.pin(emptyPin(blocks[0]!.cid), { onProgress: (count) => progress.push(count) })
+    let size = 0
+    await ipfs.pin(emptyPin(blocks[0]!.cid), {
+      onProgress: (count) => progress.push(count),
+      onBytes: (bytes) => (size = bytes)
+    })
+    expect(size).toBe(blocks.reduce((sum, { data }) => sum + data.length, 0))
     expect(progress).toEqual(blocks.map((_, index) => index + 1))
   })
 

@@ -64,6 +64,8 @@ const REQUESTS: Record<Api, Row[]> = {
     [`POST /peers/${PEER}/drain`, 'drain'],
     [`DELETE /peers/${PEER}/scheduling`, 'uncordon'],
     [`DELETE /peers/${PEER}/retained`, 'release'],
+    ['POST /sizes', 'measure'],
+    [`POST /sizes/${OLD}`, 'measure'],
     ['POST /rebalance', 'start-rebalance'],
     ['DELETE /rebalance', 'stop-rebalance'],
     ['POST /ipfs/gc', 'repo-gc'],

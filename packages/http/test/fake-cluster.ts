@@ -91,6 +91,12 @@ export class FakeCluster implements Cluster {
   readonly audit = (): void => {}
   /** A test that needs users and tokens assigns those of a real peer. */
   declare access: Cluster['access']
+  readonly sizes: Cluster['sizes'] = {
+    attach: async (pins) => [...pins],
+    async *measure(cid) {
+      if (cid !== undefined) yield { ...emptyPin(cid), size: 1 }
+    }
+  }
   readonly admit = async (): Promise<void> => {}
   readonly state: PinState
   /** Without blocks, except those of identity CIDs. */

@@ -50,6 +50,14 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
       labels: ['state'],
       help: 'Number of erasure-coded pins that are healthy, reduced, critical (no redundancy left), lost or unknown.'
     },
+    ipfscluster_pins_bytes: {
+      type: 'gauge',
+      help: 'Total size in bytes of the pins whose size is known. Replicas do not count.'
+    },
+    ipfscluster_pins_sized: {
+      type: 'gauge',
+      help: 'Number of pins whose size is known, excluding shards. Always 0 on followers.'
+    },
     ipfscluster_pins_retained: {
       type: 'gauge',
       help:

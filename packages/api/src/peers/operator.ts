@@ -4,6 +4,7 @@ import { field, optional, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
 import { ExplainedPinInfoShort, GlobalPinInfo } from '../pins/pin-info.ts'
 import { Pin } from '../pins/pin.ts'
+import { SizeTotal } from '../pins/size.ts'
 import { ErrorBody } from '../responses.ts'
 
 const schedulingKind = word('maintenance', 'cordon', 'drain', 'lost')
@@ -66,6 +67,8 @@ export const DrainProgressInfo = struct('DrainProgress', {
   total: field('total', integer),
   /** Number of pins that the peer still has to hand over. When it reaches 0, you can remove the peer. */
   left: field('left', integer),
+  /** Total size of the pins that are still allocated to the peer. Omitted if there are none. */
+  size: optional('size', absentable(SizeTotal)),
   /** Number of reallocated pins whose content is still being copied to the new peers. */
   moving: field('moving', integer),
   /** Number of pins that are allocated to every peer and do not need to move. */
@@ -134,6 +137,8 @@ export interface RebalancePlanInfo extends Infer<typeof RebalancePlanInfo> {}
 export const RebalancePlanInfo = struct('RebalancePlan', {
   /** The planned moves. */
   moves: field('moves', list(MoveInfo)),
+  /** Total size of the pins to move. Ignored in requests. */
+  size: optional('size', absentable(SizeTotal)),
   /** Current storage usage in bytes, by peer ID. */
   before: field('before', record(float)),
   /** Expected storage usage in bytes after the moves, by peer ID. */

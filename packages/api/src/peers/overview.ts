@@ -3,6 +3,7 @@ import { peerId, time } from '../json/kinds.ts'
 import { field, optional, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
 import { CodedOverview } from '../pins/erasure.ts'
+import { SizeTotal } from '../pins/size.ts'
 
 /** Replicas reported by untrusted peers, such as followers. Pins allocated to every peer are not counted. */
 export interface UntrustedReplicas extends Infer<typeof UntrustedReplicas> {}
@@ -122,6 +123,8 @@ export const Overview = struct('Overview', {
   quorum: optional('quorum', absentable(integer)),
   /** Number of pins in each replication state. */
   pins: field('pins', PinsOverview),
+  /** Total size of all pins, including erasure-coded pins. Omitted on followers. */
+  size: optional('size', absentable(SizeTotal)),
   /**
    * Counts of erasure-coded pins, which are not included in the `pins` field. Omitted until the peer has checked every
    * erasure-coded pin.

@@ -4,6 +4,7 @@ import { field, optional, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
 import { CodedOverview } from './erasure.ts'
 import { PinsOverview } from '../peers/overview.ts'
+import { SizeTotal } from './size.ts'
 
 /** States of pins that lack replicas, or may lack them, named as the counts of `PinsOverview` in JSON. */
 export const REPLICATION_STATES = ['reduced', 'under_replicated', 'unavailable', 'uncertain'] as const
@@ -33,6 +34,8 @@ export const Safety = struct('Safety', {
   underReplicated: field('under_replicated', integer),
   /** Number of pins in each replication state. */
   pins: field('pins', PinsOverview),
+  /** Total size of all pins, including erasure-coded pins. Omitted on followers. */
+  size: optional('size', absentable(SizeTotal)),
   /**
    * Counts of erasure-coded pins, which are not included in the `pins` field. Omitted until the peer has checked every
    * erasure-coded pin.

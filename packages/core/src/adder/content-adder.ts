@@ -4,6 +4,7 @@ import { withSignal } from '@ipfs-cluster/runtime'
 import { importProfile, UnixfsSession } from '@ipfs-cluster/dag'
 import type { ImportProfile } from '@ipfs-cluster/dag'
 import { CarSession } from './car/car-session.ts'
+import { CountingTarget } from './counting-target.ts'
 import { DeferredTarget } from './erasure/deferred-target.ts'
 import { ErasureTarget } from './erasure/erasure-target.ts'
 import { ReplicatedTarget } from './replicated-target.ts'
@@ -38,6 +39,12 @@ export class ContentAdder implements Adder {
   }
 }
 
+interface OpenAdd {
+  session: EntrySession
+  target: AddTarget
+  counter: CountingTarget
+}
+
 /** The state of one add. */
 class AddRun {
   readonly #components: AdderComponents
@@ -46,7 +53,7 @@ class AddRun {
   readonly #profile: ImportProfile
   readonly #targetFailed = new AbortController()
   readonly #signal: AbortSignal
-  #open: { session: EntrySession; target: AddTarget } | undefined
+  #open: OpenAdd | undefined
   /** Outputs that wait for the allocations, which they include. */
   #unallocated: AddedOutput[] = []
   /** Losses that the content tolerates, in words. Set once it is decided whether it is erasure-coded. */
@@ -75,7 +82,9 @@ class AddRun {
   /** Completes the target. @returns the last outputs */
   async complete(last: AddedOutput | undefined): Promise<AddedOutput[]> {
     if (this.#open === undefined) return []
-    const { session, target } = this.#open
+    const { session, target, counter } = this.#open
+    // A CAR does not mark its roots.
+    if (session.roots[0] !== undefined) counter.endDag(session.roots[0])
     const { isConversion = false, pinRoots } = this.#options
     await target.complete(session.roots, { signal: this.#signal, isConversion, pinRoots })
     const outputs = [...(last === undefined ? [] : [last]), ...this.#takeAllocated(target)]
@@ -110,13 +119,14 @@ class AddRun {
     return outputs
   }
 
-  async #begin(): Promise<{ session: EntrySession; target: AddTarget }> {
+  async #begin(): Promise<OpenAdd> {
     const { wrap, progress, shard, format } = this.#params
     const target = await this.#openTarget()
     target.failed.addEventListener('abort', () => this.#targetFailed.abort(target.failed.reason), { once: true })
-    const init = { target, wrap, progress, singleRoot: shard, signal: this.#signal }
+    const counter = new CountingTarget(target, this.#options)
+    const init = { target: counter, wrap, progress, singleRoot: shard, signal: this.#signal }
     const session = format === 'car' ? new CarSession(init) : new UnixfsSession({ ...init, profile: this.#profile })
-    return { session, target }
+    return { session, target, counter }
   }
 
   async #openTarget(): Promise<AddTarget> {

@@ -27,6 +27,8 @@ export interface ClusterAdderComponents extends Omit<AddingComponents, 'pinning'
   childPins: ChildPins
   finder: ShardFinder
   content: Pick<ClusterContent, 'open'>
+  /** Receives the size in bytes of each pinned root, unless the caller of the add takes it. */
+  recordSize: (root: CID, bytes: number) => void
 }
 
 /** Adds content to the peers that it is allocated to, and pins it there. */
@@ -89,7 +91,12 @@ export class ClusterAdder {
     const redundancy = options.redundancy ?? (await this.#plan(params, options))
     // The code may tolerate fewer losses than requested, if there are too few peers.
     if (typeof params.redundancy === 'object') yield { ...NO_OUTPUT, redundancy: redundancy?.text }
-    yield* this.#adder.add(entries, params, { ...options, redundancy })
+    const sizes: [CID, number][] = []
+    // The IPFS nodes report the size of a replicated CAR when they pin it, which saves decoding its blocks here.
+    const isCounted = !params.noPin && (params.format !== 'car' || params.shard || redundancy !== undefined)
+    const onSize: AddOptions['onSize'] = isCounted ? (root, bytes) => void sizes.push([root, bytes]) : undefined
+    yield* this.#adder.add(entries, params, { onSize, ...options, redundancy })
+    for (const [root, bytes] of sizes) this.#components.recordSize(root, bytes)
   }
 
   async *convert(root: CID, redundancy: Redundancy, options: AbortOptions = {}): AsyncIterable<AddedOutput> {

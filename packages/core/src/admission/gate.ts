@@ -112,6 +112,7 @@ function permissionFor(change: Change, caller: Caller): Permission {
     case 'set-public-keys':
       return change.user === caller.token?.user ? 'account:write' : 'admin:write'
     case 'convert':
+    case 'measure':
     case 'check-shards':
     case 'repair-shards':
     case 'maintenance':

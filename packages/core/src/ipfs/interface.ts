@@ -29,6 +29,11 @@ export interface GetContentOptions extends AbortOptions {
 export interface IpfsPinOptions extends AbortOptions {
   /** Receives the number of blocks so far. */
   onProgress?(blocks: number): void
+  /**
+   * Receives the bytes of the distinct blocks so far. If the pin succeeds, the last value is the size of the DAG. Not
+   * called for an existing pin, for an update, or with Kubo before 0.40.
+   */
+  onBytes?: (bytes: number) => void
   /** Receives the reason while no block arrives, if the node knows it. */
   onStall?(reason: string): void
 }
@@ -99,6 +104,8 @@ export interface IpfsConnector extends Startable {
   getBlock(cid: CID, options?: AbortOptions & { isLocal?: boolean }): Promise<Uint8Array>
   /** Streams a DAG as a CAR in depth-first order, not verified. Fails at the first block that the node lacks. */
   exportDag?(root: CID, options?: AbortOptions): AsyncIterable<Uint8Array>
+  /** Bytes of the distinct blocks of a DAG. Fails if the node lacks a block. Absent: the peer reads each block. */
+  dagSize?(root: CID, options?: AbortOptions): Promise<number>
   /** Deletes blocks. Ignores missing ones, and fails for those of a pin. */
   removeBlocks(cids: readonly CID[], options?: AbortOptions): Promise<void>
   repoStat(options?: AbortOptions): Promise<IpfsRepoStat>

@@ -5,6 +5,7 @@ import { abortable, backoff, messageOf, nullLogger } from '@ipfs-cluster/runtime
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { BlockWriter } from './block-writer.ts'
+import { dagSize } from './dag-size.ts'
 import {
   ID_SHARING,
   IPFS_HTTP_DEFAULTS,
@@ -217,6 +218,10 @@ export class IpfsHttp implements IpfsConnector {
   exportDag(root: CID, options: AbortOptions = {}): AsyncIterable<Uint8Array> {
     const path = `dag/export?arg=${cidToText(root)}&offline=true`
     return this.#rpc.stream(path, { ...options, timeout: { kind: 'idle' } })
+  }
+
+  dagSize(root: CID, options: AbortOptions = {}): Promise<number> {
+    return dagSize(this.#rpc, root, options)
   }
 
   async removeBlocks(cids: readonly CID[], options: AbortOptions = {}): Promise<void> {

@@ -2,6 +2,7 @@ import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import { plainLine } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import { isDagSize } from './dag-size.ts'
 import { ALIVE_CHECK_INTERVAL } from './defaults.ts'
 import type { IpfsPinOptions } from './interface.ts'
 import { invalidResponse } from './kubo-error.ts'
@@ -17,6 +18,7 @@ export interface PinnerInit {
 interface PinAddObject {
   Pins?: string[] | null
   Progress?: number
+  Bytes?: unknown
   /** Why no block arrives. Only the embedded node sends it. */
   Waiting?: unknown
 }
@@ -43,10 +45,11 @@ export class Pinner {
     let progress = 0
     let isPinned = false
     let stall: string | undefined
-    const onObject = ({ Pins, Progress = 0, Waiting }: PinAddObject): void => {
+    const onObject = ({ Pins, Progress = 0, Bytes, Waiting }: PinAddObject): void => {
       stall = typeof Waiting === 'string' ? plainLine(Waiting) : undefined
       if (stall !== undefined) options.onStall?.(stall)
       isPinned ||= Boolean(Pins)
+      if (isDagSize(Bytes)) options.onBytes?.(Bytes)
       if (Progress <= progress) return
       progress = Progress
       timeout.restart()

@@ -4,9 +4,11 @@ import type { CID } from 'multiformats/cid'
 import { gateFor } from '../admission/gate.ts'
 import type { Admission, Gate } from '../admission/gate.ts'
 import type { Caller } from '../admission/index.ts'
+import { pinKey } from '../codec/index.ts'
 import type { PinCidOptions } from '../pinning/interface.ts'
 import { updatedPin } from '../pinning/pinning.ts'
 import { TAKEDOWN } from '../requests/index.ts'
+import { byPlacement } from '../state/index.ts'
 import { explainStatuses } from '../status/explain.ts'
 import type { Cluster } from './interface.ts'
 import type { UseCases } from './use-cases.ts'
@@ -41,6 +43,7 @@ export function clusterFor(useCases: UseCases, admission: Admission, caller: Cal
     members: membersView(useCases, gate),
     repair: repairView(useCases, gate),
     erasure: erasureView(useCases, gate),
+    sizes: sizesView(useCases, gate),
     consensus: consensusView(useCases, gate)
   }
   return caller.role === 'user' ? ownerView(useCases, gate, cluster, caller.user ?? '') : cluster
@@ -141,9 +144,11 @@ function localView({ local }: UseCases, { call, stream }: Gate): Cluster['local'
   }
 }
 
-function membersView({ members }: UseCases, { call }: Gate): Cluster['members'] {
+function membersView({ members, sizes }: UseCases, { call }: Gate): Cluster['members'] {
   return {
-    ...reads(members, 'down', 'overview', 'healthChecks', 'safety', 'retained', 'connectGraph', 'repoStat'),
+    ...reads(members, 'down', 'healthChecks', 'retained', 'connectGraph', 'repoStat'),
+    overview: async (options) => ({ ...(await members.overview(options)), size: await sizes.total(options) }),
+    safety: async (options) => ({ ...(await members.safety(options)), size: await sizes.total(options) }),
     add: (peer, options) => call({ kind: 'add-peer', peer }, options, () => members.add(peer, options)),
     remove: (peer, options) => call({ kind: 'remove-peer', peer }, options, () => members.remove(peer, options)),
     release: (peer, cid, options) =>
@@ -152,9 +157,23 @@ function membersView({ members }: UseCases, { call }: Gate): Cluster['members'] 
   }
 }
 
-function repairView({ repair }: UseCases, { call }: Gate): Cluster['repair'] {
+function repairView({ repair, sizes, consensus: { state } }: UseCases, { call }: Gate): Cluster['repair'] {
   return {
-    ...reads(repair, 'schedulingStates', 'progress', 'drainProgress', 'planRebalance', 'rebalanceProgress'),
+    ...reads(repair, 'schedulingStates', 'progress', 'rebalanceProgress'),
+    async drainProgress(peer, options) {
+      const progress = await repair.drainProgress(peer, options)
+      if (progress.left === 0) return progress
+      const pins = state.list({
+        ...options,
+        skips: byPlacement(({ allocations }) => allocations?.includes(peer) !== true)
+      })
+      return { ...progress, size: await sizes.sum(pins, options) }
+    },
+    async planRebalance(options) {
+      const plan = await repair.planRebalance(options)
+      const keys = plan.moves.map(({ cid }) => pinKey(cid)).sort()
+      return { ...plan, size: await sizes.sum(state.list({ ...options, keys }), options) }
+    },
     setMaintenance: (peer, options) =>
       call({ kind: 'maintenance', peer }, options, () => repair.setMaintenance(peer, options)),
     cordon: (peer, options) => call({ kind: 'cordon', peer }, options, () => repair.cordon(peer, options)),
@@ -170,6 +189,17 @@ function erasureView({ erasure }: UseCases, { stream }: Gate): Cluster['erasure'
     ...reads(erasure, 'items', 'status', 'refresh', 'counts'),
     check: (cid, options) => stream({ kind: 'check-shards', cid }, options, () => erasure.check(cid, options)),
     repair: (cid, options) => stream({ kind: 'repair-shards', cid }, options, () => erasure.repair(cid, options))
+  }
+}
+
+function sizesView({ sizes, pinning }: UseCases, { stream }: Gate): Cluster['sizes'] {
+  return {
+    ...reads(sizes, 'attach'),
+    measure: (cid, options) =>
+      stream({ kind: 'measure', cid }, options, () => {
+        pinning.checkWritable()
+        return sizes.measure(cid, options)
+      })
   }
 }
 

@@ -11,7 +11,8 @@
  * await peer.stop()
  */
 export type { ClusterAccess, Login } from '../access/index.ts'
-export type { OwnedPin, OwnedRequests, RequestLabels, RequestRange } from '../requests/index.ts'
+export type { OwnedPin, OwnedRequests, RequestLabels, RequestRange, Reservation } from '../requests/index.ts'
+export type { ClusterSizes } from '../sizes/index.ts'
 export { refusalOf } from '../admission/gate.ts'
 export type { AdmissionCheck, AuditEvent, AuditLog, Caller, Change } from '../admission/index.ts'
 export type { ConsensusComponents, ConsensusSetup } from './consensus-setup.ts'

@@ -30,6 +30,7 @@ import type { LocalPeer, ClusterMembers } from '../members/interface.ts'
 import type { PinCidOptions, ChangePinOptions } from '../pinning/interface.ts'
 import type { ClusterContent } from '../adding/interface.ts'
 import type { PinExplanation } from '../status/interface.ts'
+import type { ClusterSizes } from '../sizes/index.ts'
 
 /**
  * A peer, as HTTP APIs and programs use it. Its methods are the use cases of IPFS Cluster for content, on all peers of
@@ -55,6 +56,8 @@ export interface Cluster {
   readonly erasure: ClusterErasure
   /** Synchronization with the changes of other peers. */
   readonly consensus: Pick<Consensus, 'outage' | 'progress' | 'announcedHeights' | 'giveUpUnavailable'>
+  /** Sizes of pins. */
+  readonly sizes: ClusterSizes
   /** Users and tokens. */
   readonly access: ClusterAccess
   /** The pin requests of the caller. Present only for the role `user`. */

@@ -28,6 +28,7 @@ export class Lifecycle implements Startable {
 
   async start(): Promise<void> {
     await this.#useCases.replacements.start()
+    this.#useCases.sizes.start()
   }
 
   /** Does not wait until the peer is READY, since its consensus or IPFS node may be unavailable for long. */
@@ -59,7 +60,8 @@ export class Lifecycle implements Startable {
       maintenance.stop(),
       replacements.stop(),
       holdings.stop(),
-      erasure.stop()
+      erasure.stop(),
+      this.#useCases.sizes.stop()
     ])
     if (this.#leavesOnShutdown && readiness.isReady && !this.#hasLeft) await this.#leave()
   }

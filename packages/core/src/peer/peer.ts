@@ -11,7 +11,7 @@ import { metricsAllocator } from '../allocator/index.ts'
 import { EVERYBODY } from '../consensus/crdt/index.ts'
 import type { Trust } from '../consensus/interface.ts'
 import { Capacity, IPFS_HTTP_DEFAULTS, ipfsHttp } from '../ipfs/index.ts'
-import type { PinTracker } from '../pintracker/index.ts'
+import type { PinTracker, PinTrackerComponents } from '../pintracker/index.ts'
 import { pinTracker } from '../pintracker/index.ts'
 import type { Network } from '../network/index.ts'
 import { DEFAULT_PING_INTERVAL, monitor, pingTtl } from '../monitor/index.ts'
@@ -154,12 +154,20 @@ export function createPeer(init: PeerInit): Peer {
     ...init.stateless,
     recoversAtStart: true
   }
+  const pinCalls: PinTrackerComponents['ipfs'] = {
+    pin: (pin, options = {}) => useCases.sizes.fetch(pin, options),
+    unpin: (cid, options) => ipfs.unpin(cid, options),
+    pinStatus: (pin, options) => ipfs.pinStatus(pin, options),
+    findPins: (type, cids, options) => ipfs.findPins(type, cids, options),
+    pins: (types, options) => ipfs.pins(types, options),
+    ready: (options) => ipfs.ready(options)
+  }
   const tracker: PinTracker = (overrides.tracker ?? pinTracker(trackerInit))({
     logger,
     peerId,
     peername,
     state,
-    ipfs: traces?.ofCalls(ipfs) ?? ipfs,
+    ipfs: traces?.ofCalls(pinCalls) ?? pinCalls,
     events,
     datastore,
     ipfsIdentity: () => ipfsIdentity.last,

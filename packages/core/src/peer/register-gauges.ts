@@ -57,6 +57,8 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
   gauge('pins_uncertain', async () => (await safety()).pins.uncertain)
   gauge('pins_untrusted_only', async () => (await safety()).pins.untrusted.only)
   gauge('replicas_untrusted', async () => (await safety()).pins.untrusted.replicas)
+  gauge('pins_bytes', async () => (await useCases.records.index.sizes()).bytes)
+  gauge('pins_sized', async () => (await useCases.records.index.sizes()).count)
   gauge('pins_retained', () => tracker.operationTotals().retained)
   gauge('pins_replacing', () => useCases.replacements.list().length)
   gauges('erasure_items', async () => {

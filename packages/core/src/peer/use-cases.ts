@@ -4,6 +4,7 @@ import type { Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { Tokens, Users } from '../access/index.ts'
 import { PinRequests, RequestReconciler, Reservations } from '../requests/index.ts'
+import { Sizes } from '../sizes/index.ts'
 import { storageTrust } from '../allocator/index.ts'
 import { EVERYBODY } from '../consensus/crdt/index.ts'
 import type { PeerState } from '../health/index.ts'
@@ -66,6 +67,7 @@ export interface UseCases extends Pick<PeerComponents, 'peerId' | 'events' | 'co
   readonly tokens: Tokens
   readonly requests: PinRequests
   readonly reservations: Reservations
+  readonly sizes: Sizes
   readonly readiness: Readiness
   readonly maintenance: MaintenanceLoop
 }
@@ -157,7 +159,8 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     childPins,
     finder,
     content,
-    canRebuild
+    canRebuild,
+    recordSize: (root, bytes) => sizes.record(root, bytes)
   })
 
   const repair: Repair = new Repair(
@@ -191,6 +194,13 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
   const users = new Users(records, init.reservedUserNames)
   const tokens = new Tokens(records, users)
   const requests = new PinRequests({ records, users, state, pinning })
+  const writers = (): PeerId[] => {
+    // Go peers and followers do not subscribe to the scheduling states.
+    const subscribers = new Set(schedulingStates.subscribers())
+    const isWriter = (peer: PeerId): boolean => peer === peerId || (subscribers.has(peer) && consensus.isTrusted(peer))
+    return peers.livePeers().filter(isWriter).sort()
+  }
+  const sizes: Sizes = new Sizes({ ...common, requests, statuses, writers }, init)
   const maintenance = new MaintenanceLoop(
     {
       ...common,
@@ -251,6 +261,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     tokens,
     requests,
     reservations: new Reservations(records, users),
+    sizes,
     readiness: new Readiness(common),
     maintenance
   }

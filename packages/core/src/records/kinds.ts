@@ -1,6 +1,7 @@
 import { EventRecord, isDefined, PinRequest, PublicKeys, SizeRecord, StoredToken, User } from '@ipfs-cluster/api'
 import type { JsonDocument } from '@ipfs-cluster/api'
 import type { Put, Removal } from '@ipfs-cluster/merkle-crdt'
+import { isDagSize } from '../ipfs/dag-size.ts'
 
 /** A type of record. Its keys have the form `KIND:ID`, and its values are JSON. */
 export class RecordKind<T> {
@@ -75,7 +76,7 @@ export const REQUESTS = new RecordKind(
 export const RELEASES = new RecordKind('released', EventRecord)
 
 /** By pin key. */
-export const SIZES = new RecordKind('size', SizeRecord)
+export const SIZES = new RecordKind('size', SizeRecord, ({ bytes }) => isDagSize(bytes))
 
 /** All kinds that this version reads. Records of other kinds are replicated and exported unchanged. */
 export const KINDS: readonly Pick<RecordKind<unknown>, 'idOf' | 'decode'>[] = [

@@ -58,6 +58,24 @@ export class RecordIndex {
     return [...readOwners(await this.#datastore.get(this.#key('owners', key))).keys()]
   }
 
+  /** Those of some pin keys that have {@link owners}. */
+  async filterRequested(keys: readonly string[]): Promise<Set<string>> {
+    const owners = await this.#datastore.getMany(keys.map((key) => this.#key('owners', key)))
+    return new Set(keys.filter((_, i) => owners[i] !== undefined))
+  }
+
+  /** A page of the pin keys that have {@link owners} but no size, sorted. */
+  async unsized(after: string | undefined, limit: number): Promise<string[]> {
+    const prefix = this.#key('unsized', '')
+    const keys = await Array.fromAsync(this.#datastore.keys({ prefix, gt: prefix + (after ?? ''), limit }))
+    return keys.flat().map((key) => key.slice(prefix.length))
+  }
+
+  /** The number of size records, and the sum of their bytes. */
+  async sizes(): Promise<{ count: number; bytes: number }> {
+    return readJson(await this.#datastore.get(this.#key('sizes')), { count: 0, bytes: 0 })
+  }
+
   /** IDs of the requests of a user for a pin key, oldest first. */
   requestIds(owner: string, key: string): Promise<string[]> {
     return this.#below(this.#key('requests', owner, key, ''))
@@ -135,7 +153,12 @@ export class RecordIndex {
       if (sized !== undefined) changeOf(sized).size = change
       if (released !== undefined && after !== undefined) writes.push(this.#enqueue('added', released))
     }
-    return [...writes, ...(await this.#ownerWrites(cids, growth)), ...(await this.#usageWrites(growth))]
+    return [
+      ...writes,
+      ...(await this.#ownerWrites(cids, growth)),
+      ...(await this.#usageWrites(growth)),
+      ...(await this.#totalWrites(cids))
+    ]
   }
 
   /** See `SetIndex.rebuild`. */
@@ -144,10 +167,8 @@ export class RecordIndex {
     let count = 0
     for await (const batch of entries) {
       count += batch.length
-      // Sizes are counted with the requests, which find them in the set.
-      const indexed = batch.filter(({ key }) => SIZES.idOf(key) === undefined)
       await this.#datastore.batch(
-        await this.writesFor(indexed.map(({ key, value }) => ({ key, before: undefined, after: value })))
+        await this.writesFor(batch.map(({ key, value }) => ({ key, before: undefined, after: value })))
       )
     }
     return count
@@ -170,16 +191,31 @@ export class RecordIndex {
     const stored = await this.#datastore.getMany(
       [...cids.keys()].flatMap((key) => [this.#key('owners', key), this.#keys.value(SIZES.prefix + key)])
     )
-    return [...cids].flatMap(([key, change], i): Write | [] => {
+    return [...cids].flatMap(([key, change], i) => {
+      if (stored[2 * i] === undefined && change.owners.size === 0) return []
       const owners = readOwners(stored[2 * i])
       const size = stored[2 * i + 1]
-      const bytesOf = (value: Uint8Array | undefined): number | undefined => SIZES.decode(SIZES.prefix, value)?.bytes
+      const bytes = bytesOf(change.size === undefined ? size : change.size.after)
       growth.addContent(owners.keys(), bytesOf(size), -1)
       for (const [owner, by] of change.owners) increment(owners, owner, by)
-      growth.addContent(owners.keys(), bytesOf(change.size === undefined ? size : change.size.after), 1)
-      if (change.owners.size === 0) return []
-      return writeJson(this.#key('owners', key), owners.size === 0 ? undefined : [...owners])
+      growth.addContent(owners.keys(), bytes, 1)
+      return [
+        writeJson(this.#key('owners', key), owners.size === 0 ? undefined : [...owners]),
+        toggle(this.#key('unsized', key), bytes === undefined ? owners.size : 0)
+      ]
     })
+  }
+
+  async #totalWrites(cids: ReadonlyMap<string, CidChange>): Promise<Write[]> {
+    const changes = [...cids.values()].flatMap(({ size }) => size ?? [])
+    if (changes.length === 0) return []
+    const total = await this.sizes()
+    for (const change of changes) {
+      const [before, after] = [bytesOf(change.before), bytesOf(change.after)]
+      total.count += Number(after !== undefined) - Number(before !== undefined)
+      total.bytes += (after ?? 0) - (before ?? 0)
+    }
+    return [writeJson(this.#key('sizes'), total.count === 0 ? undefined : total)]
   }
 
   async #usageWrites({ byOwner }: UsageGrowth): Promise<Write[]> {
@@ -232,6 +268,10 @@ function increment<K>(counts: Map<K, number>, key: K, by: number): void {
 
 function toggle(key: string, by: number): Write {
   return by > 0 ? { type: 'put', key, value: EMPTY } : { type: 'del', key }
+}
+
+function bytesOf(size: Uint8Array | undefined): number | undefined {
+  return SIZES.decode(SIZES.prefix, size)?.bytes
 }
 
 function readOwners(value: Uint8Array | undefined): Owners {

@@ -5,7 +5,7 @@ import { CrdtKeys, deltaExchange, merkleCrdt } from '@ipfs-cluster/merkle-crdt'
 import type { Broadcaster, Change, DeltaExchange, Element, MerkleCrdt, ValueChange } from '@ipfs-cluster/merkle-crdt'
 import type { ProtocolNetwork } from '@ipfs-cluster/p2p'
 import { EventBus, messageOf } from '@ipfs-cluster/runtime'
-import type { AbortOptions, ComponentLogger, Startable } from '@ipfs-cluster/runtime'
+import type { AbortOptions, ComponentLogger, Logger, Startable } from '@ipfs-cluster/runtime'
 import { USERS } from './kinds.ts'
 import type { RecordKind } from './kinds.ts'
 import { RecordIndex } from './record-index.ts'
@@ -51,7 +51,11 @@ export class Records implements Startable {
   constructor(components: RecordsComponents) {
     const { datastore, peers } = components
     const log = components.logger.forComponent('records')
-    const logger = { forComponent: () => log }
+    // Without users, the records hold only sizes, whose replication needs no attention from an operator.
+    const at = (level: keyof Logger) => (message: string) => log[this.#hasUsers ? level : 'debug'](message)
+    const logger = {
+      forComponent: () => ({ error: at('error'), warn: at('warn'), info: at('info'), debug: at('debug') })
+    }
     this.#components = components
     this.index = new RecordIndex(datastore, KEYS)
     this.events = new EventBus((err) => log.error(`an event listener failed: ${messageOf(err)}`))

@@ -1,4 +1,4 @@
-import type { BlockingPinInfo, Id, IpfsRepoStat, PeerId, Pin, PinInfo } from '@ipfs-cluster/api'
+import type { BlockingPinInfo, Id, IpfsRepoStat, PeerId, Pin, PinInfo, SizeTotal } from '@ipfs-cluster/api'
 import type { AbortOptions, ComponentLogger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Allocator, StorageTrust } from '../allocator/index.ts'
@@ -123,6 +123,8 @@ export interface DrainProgress {
   total: number
   /** Number of pins still allocated to the peer, and then of those that it retains. At 0, it can be removed. */
   left: number
+  /** Size of the pins still allocated to the peer. Absent once the drain is complete. */
+  size?: SizeTotal | undefined
   /** Number of these pins that were reallocated, but whose new peers do not have the content yet. */
   moving: number
   /** Number of pins on every peer, which need no reallocation. */

@@ -1,4 +1,4 @@
-import type { PeerId, Pin } from '@ipfs-cluster/api'
+import type { PeerId, Pin, SizeTotal } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import { keyOfCid } from '../pintracker/cid-key.ts'
 import { MAX_MOVES } from './defaults.ts'
@@ -21,6 +21,8 @@ export interface Move {
 /** Moves that make the peers of each group equally full. */
 export interface RebalancePlan {
   readonly moves: readonly Move[]
+  /** Size of the pins to move. Not needed to start a plan. */
+  readonly size?: SizeTotal | undefined
   /** Used bytes of each peer before, and estimated after the moves. */
   readonly before: ReadonlyMap<PeerId, number>
   readonly after: ReadonlyMap<PeerId, number>

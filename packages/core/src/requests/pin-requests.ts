@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { ClusterError, Time } from '@ipfs-cluster/api'
-import type { PeerId, PinRequest } from '@ipfs-cluster/api'
+import type { PeerId, PinRequest, User } from '@ipfs-cluster/api'
+import type { Change } from '@ipfs-cluster/merkle-crdt'
 import { KeyedQueue } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -12,7 +13,7 @@ import type { Records } from '../records/index.ts'
 import { timeDigits } from '../state/creation-time.ts'
 import type { PinState } from '../state/index.ts'
 import type { OwnedPin, RequestLabels, RequestRange } from './interface.ts'
-import { checkQuotas } from './quotas.ts'
+import { bytesError, bytesLeft, checkQuotas } from './quotas.ts'
 import { publicOrigins } from './request-options.ts'
 import { notPinned, ownedPin } from './request-view.ts'
 
@@ -21,7 +22,7 @@ const MAX_DUPLICATES = 1000
 
 export interface PinRequestsComponents {
   records: Records
-  users: Pick<Users, 'get'>
+  users: Pick<Users, 'get' | 'find'>
   state: Pick<PinState, 'get'>
   pinning: Pick<Pinning, 'pinRequested'>
 }
@@ -31,6 +32,8 @@ export interface PutRequestOptions extends AbortOptions {
   isSeparate?: boolean
   /** Peers that have the content, for a new pin. @default chosen by the allocator */
   allocations?: readonly PeerId[] | undefined
+  /** Size of the content, which is recorded with the request. @default the recorded size, if there is one */
+  bytes?: number | undefined
 }
 
 /** Stores the pin requests of all users, and pins their content. The `RequestReconciler` unpins it. */
@@ -95,10 +98,12 @@ export class PinRequests {
     owner: string,
     cid: CID,
     labelsFor: (previous: PinRequest | undefined) => RequestLabels,
-    { isSeparate = false, ...options }: PutRequestOptions = {}
+    { isSeparate = false, bytes, ...options }: PutRequestOptions = {}
   ): Promise<OwnedPin> {
     const key = pinKey(cid)
     return this.exclusively(key, async () => {
+      // Earlier requests for the CID were accepted without its size.
+      if (bytes !== undefined) await this.#judge(key, bytes, true)
       const existing = await this.find(owner, key)
       if (isSeparate && existing.length >= MAX_DUPLICATES) {
         throw new ClusterError(
@@ -111,12 +116,14 @@ export class PinRequests {
       const request: PinRequest = { ...labelsFor(previous), id, owner, cid, created, failure: '' }
       await this.#byOwner.run(owner, async () => {
         options.signal?.throwIfAborted()
+        const recorded = await this.#records.get(SIZES, key)
         checkQuotas(await this.#components.users.get(owner), {
           isNewRequest: previous === undefined,
           isNewContent: existing.every(({ failure }) => failure !== ''),
-          bytes: (await this.#records.get(SIZES, key))?.bytes
+          bytes: recorded?.bytes ?? bytes
         })
-        await this.#records.change([REQUESTS.put(requestKey(request), request), RELEASES.delete(key)])
+        const size = recorded === undefined && bytes !== undefined ? [SIZES.put(key, { bytes })] : []
+        await this.#records.change([...size, REQUESTS.put(requestKey(request), request), RELEASES.delete(key)])
       })
       try {
         const origins = publicOrigins(request.origins)
@@ -160,9 +167,49 @@ export class PinRequests {
       await this.update(request, (current) => ({ ...current, failure }))
   }
 
+  /** Fails the requests for a pin key whose owners have fewer bytes left than a fetch has already received. */
+  enforce(key: string, bytes: number): Promise<void> {
+    return this.exclusively(key, () => this.#judge(key, bytes, false))
+  }
+
+  /** Like {@link enforce} for the final size, which it then records for the remaining owners. */
+  charge(key: string, bytes: number): Promise<void> {
+    return this.exclusively(key, () => this.#judge(key, bytes, true))
+  }
+
   /** Runs a task while this peer changes no request for a pin key. */
   exclusively<T>(key: string, task: () => Promise<T>): Promise<T> {
     return this.#byCid.run(key, task)
+  }
+
+  async #judge(key: string, bytes: number, isFinal: boolean): Promise<void> {
+    const records = this.#records
+    const owners = (await records.index.owners(key)).sort()
+    if (owners.length === 0 || (await records.get(SIZES, key)) !== undefined) return
+    const users = await Promise.all(owners.map((owner) => this.#components.users.find(owner)))
+    const limited = users.filter((user) => user !== undefined).filter(({ maxBytes }) => maxBytes !== 0)
+    await this.#lockOwners(limited, async () => {
+      const changes: Change[] = []
+      let remaining = owners.length
+      for (const settings of limited) {
+        const user = { ...settings, usage: await records.index.usage(settings.name) }
+        if (bytes <= bytesLeft(user)) continue
+        remaining--
+        const failure = bytesError(user, bytes).message
+        for (const request of await this.find(user.name, key))
+          if (request.failure === '') changes.push(REQUESTS.put(requestKey(request), { ...request, failure }))
+      }
+      // The release stops the fetches of all peers.
+      if (remaining === 0) changes.push(RELEASES.put(key, { at: Time.now() }))
+      else if (isFinal) changes.push(SIZES.put(key, { bytes }))
+      // If another peer has recorded the size meanwhile, the usage may have included it.
+      if (changes.length > 0 && (await records.get(SIZES, key)) === undefined) await records.change(changes)
+    })
+  }
+
+  /** The owners must be sorted by name, which prevents deadlocks. */
+  #lockOwners([first, ...others]: readonly User[], task: () => Promise<void>): Promise<void> {
+    return first === undefined ? task() : this.#byOwner.run(first.name, () => this.#lockOwners(others, task))
   }
 
   #write(request: PinRequest, value: PinRequest | undefined): Promise<void> {

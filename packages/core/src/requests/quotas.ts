@@ -13,12 +13,11 @@ export interface Demand {
 
 /** @throws ClusterError `ERR_QUOTA` */
 export function checkQuotas(user: UserInfo, { isNewRequest, isNewContent, bytes }: Demand): void {
-  const { usage, maxPins, maxBytes, maxInProgress } = user
+  const { usage, maxPins, maxInProgress } = user
   if (isNewRequest && exceeds(usage.pins + 1, maxPins))
     throw quotaError(`${usage.pins} of ${maxPins} pins are in use`, 'Remove pins')
   if (!isNewContent) return
-  if (exceeds(usage.bytes + (bytes ?? 1), maxBytes))
-    throw quotaError(`${usage.bytes} of ${maxBytes} bytes are in use`, 'Remove pins')
+  if ((bytes ?? 1) > bytesLeft(user)) throw bytesError(user, bytes ?? 1)
   if (bytes === undefined && exceeds(usage.inProgress + 1, maxInProgress)) {
     throw quotaError(`${usage.inProgress} of ${maxInProgress} pins are in progress`, 'Wait for them to finish')
   }
@@ -29,11 +28,17 @@ export function bytesLeft({ maxBytes, usage }: UserInfo): number {
   return maxBytes === 0 ? Infinity : maxBytes - usage.bytes
 }
 
+/** @param needed - a lower bound on the bytes that the subject needs */
+export function bytesError({ usage, maxBytes }: UserInfo, needed: number, subject = 'the content needs'): ClusterError {
+  const demand = usage.bytes < maxBytes ? `, and ${subject} at least ${needed}` : ''
+  return quotaError(`${usage.bytes} of ${maxBytes} bytes are in use${demand}`, 'Remove pins')
+}
+
 function exceeds(amount: number, limit: number): boolean {
   return limit !== 0 && amount > limit
 }
 
-export function quotaError(cause: string, remedy: string): ClusterError {
+function quotaError(cause: string, remedy: string): ClusterError {
   return new ClusterError(
     'ERR_QUOTA',
     `quota exceeded: ${cause}. ${remedy}, or ask an administrator to raise the quota`

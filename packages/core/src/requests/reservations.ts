@@ -3,7 +3,7 @@ import type { UserInfo } from '@ipfs-cluster/api'
 import type { Users } from '../access/index.ts'
 import type { Records } from '../records/index.ts'
 import type { Reservation } from './interface.ts'
-import { bytesLeft, checkQuotas, quotaError } from './quotas.ts'
+import { bytesError, bytesLeft, checkQuotas } from './quotas.ts'
 
 /** A user with uploads in progress on this peer. */
 interface Account {
@@ -89,9 +89,5 @@ function refusalOf({ user, reserved }: Account, own: number, maxBytes: number): 
     )
   }
   if (reserved <= bytesLeft(user)) return undefined
-  const uploads = reserved === own ? 'the upload needs' : 'your uploads in progress need'
-  return quotaError(
-    `${user.usage.bytes} of ${user.maxBytes} bytes are in use, and ${uploads} at least ${reserved}`,
-    'Remove pins'
-  )
+  return bytesError(user, reserved, reserved === own ? 'the upload needs' : 'your uploads in progress need')
 }

@@ -3,6 +3,7 @@ import { wordFor } from '../peer-names.ts'
 import type { NameOf } from '../peer-names.ts'
 import type { Printer } from './printer.ts'
 import { countOf } from './text/humanize.ts'
+import { sizeSummary } from './text/size-total.ts'
 
 /** Prints the progress of a drain, the reasons for delays, and the next step. */
 export function drainPrinter(nameOf: NameOf): Printer<DrainProgressInfo> {
@@ -10,6 +11,7 @@ export function drainPrinter(nameOf: NameOf): Printer<DrainProgressInfo> {
     json: DrainProgressInfo.toJSON,
     view: (progress) => [
       drainText(progress, nameOf),
+      ...sizeSummary('Left to move', progress.size),
       { details: delays(progress).map((delay) => [['-'], delay]) },
       nextStep(progress, nameOf)
     ]

@@ -4,6 +4,7 @@ import type { Block, Cell, Columns, Printer } from './printer.ts'
 import { erasureSummary, pinsSummary } from './replicas.ts'
 import { countOf, humanSize } from './text/humanize.ts'
 import type { Tone } from './text/paint.ts'
+import { sizeSummary } from './text/size-total.ts'
 
 const COLUMNS: Columns = {
   NAME: 'text',
@@ -37,6 +38,7 @@ function overviewView(overview: Overview, now: number): Block[] {
     `Cluster${cluster && ` ${cluster}`}: ${up}${quorum === undefined ? '' : `, quorum is ${quorum}`}${workOf(peers)}`,
     ...pinsSummary(pins),
     ...erasureSummary(erasure),
+    ...sizeSummary('Pinned', overview.size),
     ...(repinning ? [] : ['Repair is off (cluster.disable_repinning): lost replicas are not replaced']),
     '',
     { columns: COLUMNS, rows: peers.map((peer) => rowOf(peer, overview, now)) },

@@ -1,4 +1,4 @@
-import { AddedOutput, cidToText, compareText, escapeControls, Pin } from '@ipfs-cluster/api'
+import { AddedOutput, cidToText, compareText, escapeControls, Pin, SizedPin } from '@ipfs-cluster/api'
 import type { Time } from '@ipfs-cluster/api'
 import { byId } from '../peer-names.ts'
 import type { NameOf } from '../peer-names.ts'
@@ -16,6 +16,7 @@ const PIN_COLUMNS: Columns = {
   PEERS: 'text',
   NAME: 'text'
 }
+const SIZED_COLUMNS: Columns = { CID: 'id', SIZE: 'optional', ...PIN_COLUMNS }
 const ADDED_COLUMNS: Columns = { CID: 'id', SIZE: 'optional', NAME: 'text' }
 
 /**
@@ -25,6 +26,16 @@ const ADDED_COLUMNS: Columns = { CID: 'id', SIZE: 'optional', NAME: 'text' }
  */
 export function pinPrinter(nameOf: NameOf = byId): FullPrinter<Pin> {
   return { text: pinText, json: Pin.toJSON, view: (pin) => [{ columns: PIN_COLUMNS, rows: [pinRow(pin, nameOf)] }] }
+}
+
+/** Like {@link pinPrinter}, with the size of the pin. */
+export function sizedPinPrinter(nameOf: NameOf): FullPrinter<SizedPin> {
+  const sizeText = ({ size }: SizedPin): string => (size === undefined ? 'unknown' : sizeOf(size))
+  return {
+    text: (pin) => `${pinText(pin).trimEnd()} | Size: ${sizeText(pin)}\n`,
+    json: SizedPin.toJSON,
+    view: (pin) => [{ columns: SIZED_COLUMNS, rows: [pinRow(pin, nameOf).toSpliced(1, 0, sizeText(pin))] }]
+  }
 }
 
 /** Prints an added object with its name. */

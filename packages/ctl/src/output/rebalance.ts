@@ -3,6 +3,7 @@ import type { NameOf } from '../peer-names.ts'
 import { compareNames } from './peer-list.ts'
 import type { Columns, Printer } from './printer.ts'
 import { countOf, sizeOf } from './text/humanize.ts'
+import { sizeSummary } from './text/size-total.ts'
 
 const PEER_COLUMNS: Columns = { PEER: 'text', 'USED NOW': 'fixed', 'USED AFTER': 'fixed' }
 const MOVE_COLUMNS: Columns = { CID: 'id', FROM: 'text', TO: 'text' }
@@ -20,6 +21,7 @@ export function planPrinter(nameOf: NameOf): Printer<RebalancePlanInfo> {
       const moves = plan.moves.map(({ cid, from, to }) => [cidToText(cid), nameOf(from), nameOf(to)])
       return [
         ...summaryOf(plan),
+        ...sizeSummary('To move', plan.size),
         '',
         { columns: PEER_COLUMNS, rows: peers },
         ...(moves.length === 0 ? [] : ['', { columns: MOVE_COLUMNS, rows: moves }])

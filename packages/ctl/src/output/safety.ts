@@ -3,6 +3,7 @@ import type { NameOf } from '../peer-names.ts'
 import { countOf } from './text/humanize.ts'
 import { erasureSummary, pinsSummary } from './replicas.ts'
 import type { Printer } from './printer.ts'
+import { sizeSummary } from './text/size-total.ts'
 
 /** Prints the number of pins by available replicas, now or after the loss of peers. */
 export function safetyPrinter(nameOf: NameOf): Printer<Safety> {
@@ -16,6 +17,7 @@ export function safetyPrinter(nameOf: NameOf): Printer<Safety> {
         ...(without.length === 0 ? [] : ['', `Without ${without.map(nameOf).join(', ')}:`]),
         ...pinsSummary(pins),
         ...erasureSummary(erasure),
+        ...sizeSummary('Pinned', safety.size),
         ...(rows.length === 0 ? [] : ['']),
         { columns: { REPLICAS: 'fixed', PINS: 'fixed' }, rows }
       ]

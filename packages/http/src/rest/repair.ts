@@ -43,9 +43,10 @@ export function schedulingInfo({ peer, kind, at, until, toMinimum }: SchedulingS
   return { peer, kind, at: Time.fromDate(new Date(at)), until: end, toMinimum }
 }
 
-export function planInfo({ moves, before, after, capacity, isComplete }: RebalancePlan): RebalancePlanInfo {
+export function planInfo({ moves, size, before, after, capacity, isComplete }: RebalancePlan): RebalancePlanInfo {
   return {
     moves: [...moves],
+    size,
     before: Object.fromEntries(before),
     after: Object.fromEntries(after),
     capacity: Object.fromEntries(capacity),

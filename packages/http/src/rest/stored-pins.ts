@@ -1,5 +1,6 @@
-import { ClusterError } from '@ipfs-cluster/api'
-import { keyToText, LineBuffer, putStoredPin } from '@ipfs-cluster/core/codec'
+import { ClusterError, SizedPin } from '@ipfs-cluster/api'
+import { decodePin, keyToText, LineBuffer, pinKeyToCid, putStoredPin } from '@ipfs-cluster/core/codec'
+import type { ClusterSizes } from '@ipfs-cluster/core/peer'
 import type { PinLines, StoredPin } from '@ipfs-cluster/core/state'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { ItemsLeftOutError } from '../reply/failure.ts'
@@ -34,6 +35,28 @@ export function storedPinLines(
   batches: AsyncIterable<readonly StoredPin[]> | Iterable<readonly StoredPin[]>
 ): AsyncGenerator<LineBytes, void, undefined> {
   return linesOf(batches, (line, { key, value }) => putStoredPin(line, key, value))
+}
+
+/** Like {@link storedPinLines}, with the size of each pin. Slower, because it decodes the pins. */
+export async function* sizedPinLines(
+  batches: AsyncIterable<readonly StoredPin[]> | Iterable<readonly StoredPin[]>,
+  sizes: ClusterSizes
+): AsyncGenerator<LineBytes, void, undefined> {
+  const damage = new DamageReport()
+  const buffer = new LineBuffer()
+  for await (const batch of batches) {
+    const pins = batch.flatMap(({ key, value }) => {
+      try {
+        return { ...decodePin(value), cid: pinKeyToCid(key) }
+      } catch (cause) {
+        damage.add(key, cause)
+        return []
+      }
+    })
+    for (const pin of await sizes.attach(pins)) buffer.put(Buffer.from(SizedPin.toLine(pin)))
+    if (buffer.length > 0) yield takeLines(buffer)
+  }
+  damage.throwIfAny()
 }
 
 /**

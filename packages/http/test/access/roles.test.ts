@@ -30,7 +30,7 @@ const READ_ALL =
 const LOGS = names('logs logLevels')
 const OPERATE =
   names(`repoGC logLevelsSet convert checkCodedItems checkCodedItem repairCodedItems repairCodedItem ecrecovery
-  peerMaintenance peerCordon peerDrain peerUncordon peerRelease rebalance rebalanceStop`)
+  peerMaintenance peerCordon peerDrain peerUncordon peerRelease rebalance rebalanceStop measure measureAll`)
 const READ_ADMIN = names('config users recordsExport')
 const ADMINISTER = names('peerAdd peerRemove syncGiveUp userAdd userSet userRemove recordsImport')
 

@@ -91,11 +91,15 @@ export class VirtualNode implements IpfsConnector {
     const existing = this.repository.pins.get(cidToText(pin.cid))?.type
     if (existing === typeOf(pin)) return
     if (existing === 'recursive') throw new ClusterError('ERR_IPFS', 'already pinned recursively')
-    let progress = 0
+    let [progress, bytes] = [0, 0]
     await this.#withLease((lease) =>
-      this.#pinDag(pin.cid, typeOf(pin), (cid) => {
-        lease.add(blockKey(cid))
-        return this.#fetch(cid, options, () => options.onProgress?.(++progress))
+      this.#pinDag(pin.cid, typeOf(pin), async (cid) => {
+        const key = blockKey(cid)
+        const isNew = !lease.has(key)
+        lease.add(key)
+        const data = await this.#fetch(cid, options, () => options.onProgress?.(++progress))
+        if (isNew) options.onBytes?.((bytes += this.#sizeOf(key)))
+        return data
       })
     )
     await this.#respond(options)
@@ -147,6 +151,13 @@ export class VirtualNode implements IpfsConnector {
   async getBlock(cid: CID, options: AbortOptions & { isLocal?: boolean } = {}): Promise<Uint8Array> {
     await this.#receive(options)
     return new Uint8Array(options.isLocal === true ? this.#readLocal(cid) : await this.#fetch(cid, options))
+  }
+
+  async dagSize(root: CID, options?: AbortOptions): Promise<number> {
+    await this.#receive(options)
+    const blocks = dagBlocks(root, async (cid) => this.#readLocal(cid))
+    const keys = new Set(await Array.fromAsync(blocks, ({ cid }) => blockKey(cid)))
+    return keys.values().reduce((sum, key) => sum + this.#sizeOf(key), 0)
   }
 
   async removeBlocks(cids: readonly CID[], options?: AbortOptions): Promise<void> {
@@ -203,6 +214,10 @@ export class VirtualNode implements IpfsConnector {
 
   #requireUp(): void {
     if (!this.isUp) throw new ClusterError('ERR_IPFS_UNAVAILABLE', 'cannot reach the IPFS node: connection refused')
+  }
+
+  #sizeOf(key: string): number {
+    return this.repository.blocks.get(key)?.size ?? 0
   }
 
   #readLocal(cid: CID): Uint8Array {

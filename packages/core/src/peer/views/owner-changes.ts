@@ -15,7 +15,7 @@ type OwnerChanges = Pick<Cluster, 'pin' | 'pinPath' | 'changePin' | 'unpin' | 'u
 
 /** The changes of a caller with the role `user`. They change the requests of that user instead of pins. */
 export function ownerChanges(
-  { requests, reservations, pinning, adder, tokens }: UseCases,
+  { requests, reservations, sizes, pinning, adder, tokens }: UseCases,
   { caller, admit, call, stream }: Gate,
   owner: string
 ): OwnerChanges {
@@ -45,7 +45,8 @@ export function ownerChanges(
       const labels = await labelsForPin(cid, pinOptions)
       const old = replaced === undefined ? [] : await requestsFor(replaced)
       const allocations = isAdded ? await adder.allocateStored(defaultPinOptions(), { signal }) : undefined
-      const owned = await requests.put(owner, cid, () => labels, { allocations, signal })
+      const bytes = isAdded ? await sizes.measureLocal(cid, { signal }) : undefined
+      const owned = await requests.put(owner, cid, () => labels, { allocations, bytes, signal })
       for (const request of old) await requests.replace(request, cid)
       return owned.pin
     })
@@ -60,17 +61,28 @@ export function ownerChanges(
 
   const reserve: OwnedRequests['reserve'] = () => reservations.reserve(owner, caller.token?.maxBytes)
 
-  const upload: Cluster['add'] = (entries, params, { signal } = {}) => {
+  const upload: Cluster['add'] = async function* (entries, params, { signal } = {}) {
     const labels = labelsOfAdd(params)
     const { token } = caller
     // An add-only token must not rename an existing request, or make it expire.
     const labelsFor = (previous: PinRequest | undefined): RequestLabels =>
       token?.scope === 'add-only' ? (previous ?? labels) : labels
+    using reservation = await reserve()
+    const counted = new Map<string, number>()
     const pinRoots: AddOptions['pinRoots'] = async (roots, allocations) => {
+      // From here on, the requests count toward the quota.
+      reservation[Symbol.dispose]()
       if (token !== undefined) await tokens.recheck(token.id)
-      for (const root of roots) await requests.put(owner, root, labelsFor, { allocations, signal })
+      for (const root of roots)
+        await requests.put(owner, root, labelsFor, { allocations, bytes: counted.get(pinKey(root)), signal })
     }
-    return adder.add(entries, { ...params, ...defaultPinOptions(), shardSize: params.shardSize }, { signal, pinRoots })
+    const options: AddOptions = {
+      signal,
+      pinRoots,
+      onBlock: (bytes) => reservation.grow(bytes),
+      onSize: (root, bytes) => void counted.set(pinKey(root), bytes)
+    }
+    yield* adder.add(entries, { ...params, ...defaultPinOptions(), shardSize: params.shardSize }, options)
   }
 
   return {

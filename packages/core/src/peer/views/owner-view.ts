@@ -83,6 +83,12 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
         return { ...(await shared.erasure.status(cid, options)), name: (await pinGet(cid)).name }
       }
     }),
+    sizes: only({
+      async attach(pins, options) {
+        const sized = await shared.sizes.attach(pins, options)
+        return Promise.all(sized.map(async (pin) => ((await isReadable(pin.cid)) ? pin : { ...pin, size: undefined })))
+      }
+    }),
     members: only({}),
     holdings: only({}),
     repair: only({}),

@@ -1,9 +1,9 @@
 import { escapeControls } from '@ipfs-cluster/api'
 import type { PinType } from '@ipfs-cluster/api'
-import { arg, string } from '@ipfs-cluster/cli-kit'
+import { arg, bool, string } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
 import { selectionFlags } from '../../arguments/flags.ts'
-import { pinPrinter } from '../../output/pin.ts'
+import { pinPrinter, sizedPinPrinter } from '../../output/pin.ts'
 import { readCid } from '../../arguments/parse.ts'
 import { namesFor } from '../../peer-names.ts'
 import { countItems, refuseSelection, selectItems } from '../../arguments/selection.ts'
@@ -29,6 +29,7 @@ type, use --filter with these values:
   static override usage = '[CID]'
   static override flags = {
     filter: string({ default: 'all', summary: 'pin types to list, separated by commas', choices: ['all', ...TYPES] }),
+    size: bool({ summary: 'show the size of each pin (tables always show it)' }),
     ...selectionFlags
   }
   static override args = { cid: arg({ description: 'CID of a pin' }) }
@@ -37,16 +38,17 @@ type, use --filter with these values:
     const { args, flags, given } = this.input(PinLsCommand)
     return this.ask(async (client, output) => {
       const { cid } = args
-      const printer = pinPrinter(await namesFor(client, output))
+      const size = (flags.size || output.isTable) && !flags.count
+      const printer = (size ? sizedPinPrinter : pinPrinter)(await namesFor(client, output))
       if (cid !== undefined && cid !== '') {
         refuseSelection(given, 'a CID')
-        output.print(printer, await client.allocation(readCid(cid, 'parsing cid')))
+        output.print(printer, await client.allocation(readCid(cid, 'parsing cid'), { size }))
         return
       }
       const types = this.#readTypes(flags.filter)
       const pins = selectItems(client, flags, {
-        all: () => client.allocations(types),
-        page: (options) => client.allocationPage(types, options)
+        all: () => client.allocations(types, { size }),
+        page: (options) => client.allocationPage(types, { ...options, size })
       })
       if (flags.count) output.raw(`${await countItems(pins)}\n`)
       else await output.printEach(printer, pins)

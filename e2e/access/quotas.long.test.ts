@@ -1,0 +1,3 @@
+import { quotaSuite } from './quotas.shared.ts'
+
+quotaSuite(2 ** 30)

@@ -1,0 +1,21 @@
+import { absentable, unsigned } from '../json/codec.ts'
+import { field, optional, struct } from '../json/struct.ts'
+import type { Infer } from '../json/struct.ts'
+import { Pin } from './pin.ts'
+
+/** An entry in the pinset, with the size of its content. */
+export interface SizedPin extends Infer<typeof SizedPin> {}
+export const SizedPin = struct('SizedPin', {
+  ...Pin.fields,
+  /** Total size of the distinct blocks in bytes. Omitted if the size is unknown or was not requested. */
+  size: optional('size', absentable(unsigned))
+})
+
+/** Total size of a set of pins. Replicas do not count, but a block counts once for each pin that contains it. */
+export interface SizeTotal extends Infer<typeof SizeTotal> {}
+export const SizeTotal = struct('SizeTotal', {
+  /** Sum of the known sizes in bytes. */
+  bytes: field('bytes', unsigned),
+  /** Number of pins of unknown size, which are not included in `bytes`. */
+  unknown: field('unknown', unsigned)
+})

@@ -1,0 +1,8 @@
+/**
+ * @packageDocumentation
+ *
+ * Sizes of pins: records those that adds and fetches supply, measures others when needed, and stops fetches that exceed
+ * the quotas of their owners (docs/decisions/0057-sizes-and-quotas.md).
+ */
+export type { ClusterSizes } from './interface.ts'
+export { Sizes } from './sizes.ts'

@@ -1,0 +1,24 @@
+import { expect, it } from '@jest/globals'
+import { ServedPeer } from '../../../http/test/access/served-peer.ts'
+import { randomBlock } from '../../../core/test/sizes/dags.ts'
+import { rowsOf, run } from '../run.ts'
+
+const served = new ServedPeer()
+
+async function ctl(line: string): Promise<string> {
+  const login = ['--host', served.restAddress, '--force-http', '--basic-auth', 'root:secret']
+  const { stdout, stderr } = await run([...login, ...line.split(' ')])
+  return stderr + stdout
+}
+
+it('shows known and unknown sizes', async () => {
+  const known: string = (await served.root.add('x'.repeat(2000), 'raw-leaves=true')).lines[0].cid
+  const unknown = randomBlock(8).cid.toString()
+  await served.root.rest(`POST /pins/${unknown}`)
+  expect(await ctl(`pin measure ${known}`)).toContain(`${known}  2.0 kB`)
+  expect(await ctl('pin ls')).not.toContain('Size')
+  expect(await ctl(`pin ls --size ${unknown}`)).toMatch(/ \| Size: unknown\n$/)
+  expect(rowsOf(await ctl('--enc table pin ls'))).toContainEqual(expect.stringContaining(`${known} | 2.0 kB | all`))
+  for (const command of ['overview', 'safety'])
+    expect(await ctl(command)).toContain('\nPinned: 2.0 kB, and 1 pin of unknown size\n')
+})

@@ -1,0 +1,134 @@
+import { randomBytes } from 'node:crypto'
+import { Readable } from 'node:stream'
+import { defaultAddParams } from '@ipfs-cluster/api'
+import type { Usage } from '@ipfs-cluster/api'
+import { ipfsHttp } from '@ipfs-cluster/core/ipfs'
+import type { Block } from '@ipfs-cluster/dag'
+import { describe, expect, it } from '@jest/globals'
+import { falseRoot, randomBlock } from '../../../core/test/sizes/dags.ts'
+import { until } from '../../../runtime/test/helpers/until.ts'
+import { PEER } from '../fake-cluster.ts'
+import { ServedPeer } from './served-peer.ts'
+import type { Session } from './served-peer.ts'
+
+const served = new ServedPeer()
+
+const text = (bytes: number): string => randomBytes(bytes / 2).toString('hex')
+const usageOf = async ({ name }: { name: string }): Promise<Usage> => (await served.cluster.access.user(name)).usage
+const statusOf = async (session: Session, cid: string): Promise<{ status: string; error: string }> =>
+  (await session.rest(`GET /pins/${cid}`)).lines[0].peer_map[PEER]
+
+/** Stores blocks in the IPFS node without a pin. @returns the first CID */
+async function store(...blocks: Block[]): Promise<string> {
+  const ipfs = ipfsHttp({ nodeMultiaddress: served.node.apiMultiaddr })({})
+  await ipfs.putBlocks(blocks).finally(() => ipfs.stop?.())
+  return blocks[0]!.cid.toString()
+}
+
+/** A DAG whose fetch stalls after 2,000 bytes until `complete` is called. */
+async function stallingDag(): Promise<{ cid: string; complete: () => Promise<unknown> }> {
+  const [first, last] = [randomBlock(2000), randomBlock(10)]
+  return { cid: await store(falseRoot([first, last]), first), complete: () => store(last) }
+}
+
+describe('adds', () => {
+  it('cuts off an endless upload, and releases its reservation', async () => {
+    const alice = await served.user({ maxBytes: 1_000_000 })
+    async function* endless(): AsyncGenerator<Buffer> {
+      for (;;) yield randomBytes(100_000)
+    }
+    const cluster = served.cluster.as({ api: 'library', role: 'user', user: alice.name })
+    const outputs = cluster.add(Readable.from([{ path: '', kind: 'file', content: endless() }]), defaultAddParams())
+    await expect(Array.fromAsync(outputs)).rejects.toMatchObject({ code: 'ERR_QUOTA' })
+    expect(await usageOf(alice)).toMatchObject({ bytes: 0, pins: 0 })
+    expect((await alice.add(text(900_000))).status).toBe(200)
+  })
+
+  it('counts parallel uploads together, and fails only the one that exceeds the quota', async () => {
+    const { name } = await served.user({ maxBytes: 100 })
+    const requests = served.cluster.as({ api: 'library', role: 'user', user: name }).requests!
+    using first = await requests.reserve()
+    using second = await requests.reserve()
+    first.grow(60)
+    expect(() => second.grow(41)).toThrow('uploads in progress need at least 101')
+    first.grow(40)
+  })
+
+  it.each([{ maxBytes: 100 }, { maxPins: 1 }])('refuses an upload in advance when %j is used up', async (quota) => {
+    const alice = await served.user(quota)
+    expect((await alice.add(text(100), 'raw-leaves=true')).status).toBe(200)
+    const cluster = served.cluster.as({ api: 'library', role: 'user', user: alice.name })
+    const stalled = new Readable({ read() {} })
+    await expect(Array.fromAsync(cluster.add(stalled, defaultAddParams()))).rejects.toThrow('quota exceeded')
+    expect((await alice.add(text(2))).status).toBe(403)
+  })
+
+  it('applies the limit of a token to each upload', async () => {
+    const job = await served.user({}, { scope: 'add-only', maxBytes: 1000 })
+    expect(await job.add(text(1002))).toMatchObject({
+      status: 403,
+      text: expect.stringContaining('1000 bytes per upload')
+    })
+    for (let i = 0; i < 2; i++) expect((await job.add(text(900))).status).toBe(200)
+  })
+
+  it('records the size with the request, so that adds are never in progress', async () => {
+    const alice = await served.user()
+    await Promise.all(Array.from({ length: 150 }, () => alice.add(text(20), 'raw-leaves=true')))
+    expect(await usageOf(alice)).toEqual({ bytes: 3000, pins: 150, inProgress: 0, failed: 0 })
+  })
+})
+
+describe('pins by CID', () => {
+  it('stops a fetch above the quota, and resumes it only for a new request', async () => {
+    const [alice, bob] = [await served.user({ maxBytes: 1000 }), await served.user()]
+    const { cid, complete } = await stallingDag()
+    await alice.rest(`POST /pins/${cid}`)
+    await until(async () => (await statusOf(served.root, cid)).status === 'pin_error')
+    expect((await statusOf(alice, cid)).error).toMatch(/^quota exceeded: 0 of 1000 bytes/)
+    await complete()
+    await served.root.rest(`POST /pins/${cid}/recover`)
+    await until(async () => (await statusOf(served.root, cid)).status === 'pin_error')
+    expect((await statusOf(served.root, cid)).error).toContain('the fetch was stopped')
+    await bob.rest(`POST /pins/${cid}`)
+    await until(async () => (await usageOf(bob)).bytes > 2000)
+    expect(await usageOf(alice)).toEqual({ bytes: 0, pins: 1, inProgress: 0, failed: 1 })
+    expect((await alice.rest(`POST /pins/${cid}`)).status).toBe(403)
+  })
+
+  it('stops a fetch whose request was removed', async () => {
+    const [alice, { cid }] = [await served.user(), await stallingDag()]
+    await alice.rest(`POST /pins/${cid}`)
+    await alice.rest(`DELETE /pins/${cid}`)
+    await until(async () => (await statusOf(served.root, cid)).error.includes('the fetch was stopped'))
+  })
+
+  it.each(['user', 'operator'] as const)('continues a fetch for another %s', async (role) => {
+    const [alice, other] = [await served.user({ maxBytes: 1000 }), await served.user({ role })]
+    const { cid, complete } = await stallingDag()
+    for (const session of [other, alice]) await session.rest(`POST /pins/${cid}`)
+    if (role === 'user') await until(async () => (await usageOf(alice)).failed === 1)
+    await complete()
+    await until(async () => (await usageOf(alice)).failed === 1 && (await statusOf(other, cid)).status === 'pinned')
+  })
+
+  it('admits only as many quick fetches as fit together', async () => {
+    const alice = await served.user({ maxBytes: 1000 })
+    const blocks = Array.from({ length: 10 }, () => randomBlock(300))
+    for (const { cid } of blocks) await alice.rest(`POST /pins/${cid.toString()}`)
+    await store(...blocks)
+    await until(async () => (await usageOf(alice)).inProgress === 0)
+    expect(await usageOf(alice)).toMatchObject({ bytes: 900, failed: 7 })
+  })
+})
+
+it('lists sizes only on request, and only those of the caller', async () => {
+  const [alice, bob] = [await served.user(), await served.user()]
+  const { cid } = (await alice.add(text(100), 'raw-leaves=true')).lines[0]
+  for (const path of ['/allocations?', '/allocations?limit=5&', `/allocations/${String(cid)}?`]) {
+    const [pin] = (await alice.rest(`GET ${path}`)).lines
+    expect(pin).not.toHaveProperty('size')
+    expect((await alice.rest(`GET ${path}size=true`)).lines).toEqual([{ ...pin, size: 100 }])
+    expect((await bob.rest(`GET ${path}size=true`)).text).not.toContain('size')
+  }
+})
