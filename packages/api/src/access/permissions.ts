@@ -30,7 +30,7 @@ export const TOKEN_PREFIX = 'ict_'
 export function missingPermission(role: Role, scope: Scope, permission: Permission): string | undefined {
   const roles: readonly Role[] = PERMISSIONS[permission]
   if (!roles.includes(role)) {
-    return `the role "${role}" lacks the permission ${permission}. Use a token with the role ${roles.join(' or ')}`
+    return `the role "${role}" lacks the permission ${permission}. Use a token with one of these roles: ${roles.join(', ')}`
   }
   if (scope === 'full' || permission === 'identity') return undefined
   // With any other role, an upload would overwrite the options of an existing pin, including its expiry.

@@ -48,7 +48,9 @@ with --password-file. Then add users with "ipfs-cluster-ctl user add".
         ? `added the administrator "${user}" to ${directory.service}\nrestart the peer to require credentials on its APIs\n`
         : `"${user}" is already an administrator of all APIs; nothing was changed\n`
     )
-    if (known === undefined) stdout.write(`${stdout.isTTY === true ? 'password: ' : ''}${password}\n`)
+    if (known !== undefined) return
+    stderr.write('generated password:\n')
+    stdout.write(`${password}\n`)
   }
 
   async #readPassword(file: string): Promise<string> {
