@@ -86,6 +86,11 @@ export class RecordIndex {
     return this.#below(this.#key('predecessors', owner, key, ''))
   }
 
+  /** IDs of all requests of a user that await their replacement. */
+  async replacedIds(owner: string): Promise<string[]> {
+    return (await this.#below(this.#key('predecessors', owner, ''))).map((rest) => rest.slice(rest.indexOf('/') + 1))
+  }
+
   tokenIds(user: string): Promise<string[]> {
     return this.#below(this.#key('tokens', user, ''))
   }

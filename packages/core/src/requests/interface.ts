@@ -36,6 +36,8 @@ export interface OwnedRequests {
   get(id: string): Promise<OwnedPin>
   /** The requests for a CID, oldest first. */
   find(cid: CID): Promise<OwnedPin[]>
+  /** The requests that only keep their content pinned until the CID that replaces it is replicated. */
+  replaced(): Promise<OwnedPin[]>
   /** Sorted by creation time, in batches of bounded size. */
   list(range?: RequestRange): AsyncIterable<readonly OwnedPin[]>
   usage(): Promise<Usage>
@@ -50,6 +52,6 @@ export interface OwnedRequests {
    * @throws ClusterError `ERR_QUOTA`, `ERR_FORBIDDEN`, and the errors of `Cluster.pin`
    */
   add(cid: CID, labels: RequestLabels, options?: AbortOptions & { replaces?: string }): Promise<OwnedPin>
-  /** @throws ClusterError `ERR_NOT_PINNED` */
+  /** Also removes the requests that this one has replaced. @throws ClusterError `ERR_NOT_PINNED` */
   remove(id: string, options?: AbortOptions): Promise<void>
 }

@@ -160,6 +160,23 @@ export class PinRequests {
     }
   }
 
+  /** The requests of a user that await their replacement. */
+  async replaced(owner: string): Promise<PinRequest[]> {
+    return this.#read(owner, await this.#records.index.replacedIds(owner))
+  }
+
+  /** Ends the pending replacements by a CID if the user has no request for it left, because they can never complete. */
+  async endReplacements(owner: string, cid: CID, predecessors: 'restore' | 'remove'): Promise<void> {
+    const ids = await this.#records.index.predecessorIds(owner, pinKey(cid))
+    if (ids.length === 0 || (await this.find(owner, pinKey(cid))).length > 0) return
+    for (const request of await this.#read(owner, ids)) {
+      await this.update(request, (current) => {
+        if (!cid.equals(current.replacedBy)) return current
+        return predecessors === 'remove' ? undefined : { ...current, replacedBy: undefined }
+      })
+    }
+  }
+
   /** Fails all requests for a CID permanently, so that they no longer keep it pinned. */
   async failAll(cid: CID, failure: string): Promise<void> {
     if (!this.#records.hasUsers) return

@@ -1,4 +1,4 @@
-import { Time } from '@ipfs-cluster/api'
+import { ClusterError, Time } from '@ipfs-cluster/api'
 import { pinKey, pinKeyToCid } from '@ipfs-cluster/core/codec'
 import type { Cluster, OwnedPin, OwnedRequests, RequestLabels } from '@ipfs-cluster/core/peer'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -14,6 +14,9 @@ import type { PinResults, PinStatus } from './pin-status.ts'
 import { pinsvcStatusOf, STATUS_CONCURRENCY } from './pinsvc-status.ts'
 import type { PinsvcStatus } from './pinsvc-status.ts'
 import { StatusPredicate } from './status-predicate.ts'
+
+/** Limit of the specification. */
+const MAX_DELEGATES = 20
 
 const NO_LABELS: RequestLabels = { name: '', metadata: {}, origins: [], expireAt: Time.ZERO }
 
@@ -48,7 +51,7 @@ export class RequestService implements PinningService {
   }
 
   async get(id: string, options: AbortOptions = {}): Promise<PinStatus> {
-    return this.#describe(await this.#requests.get(id), options)
+    return this.#describe(await this.#current(id), options)
   }
 
   async add(request: PinRequest, options: AbortOptions = {}): Promise<PinStatus> {
@@ -56,12 +59,20 @@ export class RequestService implements PinningService {
   }
 
   async replace(id: string, request: PinRequest, options: AbortOptions = {}): Promise<PinStatus> {
-    const labels = labelsOf(request, (await this.#requests.get(id)).request)
+    const labels = labelsOf(request, (await this.#current(id)).request)
     return this.#pinStatus(await this.#requests.add(request.cid, labels, { ...options, replaces: id }), 'queued')
   }
 
-  remove(id: string, options?: AbortOptions): Promise<void> {
-    return this.#requests.remove(id, options)
+  async remove(id: string, options?: AbortOptions): Promise<void> {
+    await this.#current(id)
+    await this.#requests.remove(id, options)
+  }
+
+  /** The specification removes a replaced request immediately. Its record stays only to keep the old content pinned. */
+  async #current(id: string): Promise<OwnedPin> {
+    const owned = await this.#requests.get(id)
+    if (owned.request.replacedBy === undefined) return owned
+    throw new ClusterError('ERR_NOT_PINNED', 'the request was replaced. Use the ID of the new request')
   }
 
   /** Matching requests, newest first. */
@@ -70,15 +81,13 @@ export class RequestService implements PinningService {
     predicate: StatusPredicate | undefined,
     { signal }: AbortOptions
   ): AsyncGenerator<OwnedPin> {
-    const { cids, before, after, statuses } = query
+    const { cids, before, after } = query
     const hasLabels = pinPredicate(query)
     const matches = (owned: OwnedPin): boolean => {
-      const { name, metadata, created, cid } = owned.request
-      const status = statusWithoutPin(owned)
-      const hasStatus =
-        status === undefined ? predicate?.matches(pinKey(cid), owned.pin.allocations ?? []) : statuses?.has(status)
+      const { name, metadata, created, replacedBy } = owned.request
       return (
-        hasStatus !== false &&
+        replacedBy === undefined &&
+        hasStatus(owned, query, predicate) &&
         hasLabels({ name, metadata: new Map(Object.entries(metadata)) }, created.toMilliseconds())
       )
     }
@@ -106,7 +115,7 @@ export class RequestService implements PinningService {
       if (!isMatching)
         count -= (await this.#requests.find(pinKeyToCid(key))).filter(({ verdict }) => verdict === undefined).length
     }
-    return count
+    return count - (await this.#requests.replaced()).filter((owned) => hasStatus(owned, query, predicate)).length
   }
 
   async #describe(owned: OwnedPin, options: AbortOptions): Promise<PinStatus> {
@@ -122,7 +131,7 @@ export class RequestService implements PinningService {
       status,
       created,
       pin,
-      delegates: this.#peers().delegatesOf(pin),
+      delegates: this.#peers().delegatesOf(pin).slice(0, MAX_DELEGATES),
       request: { id, details: verdict?.error ?? '' }
     }
   }
@@ -130,6 +139,12 @@ export class RequestService implements PinningService {
   #peers(): LivePeers {
     return new LivePeers(this.#cluster.metrics.latest('ping'))
   }
+}
+
+function hasStatus(owned: OwnedPin, { statuses }: ListQuery, predicate: StatusPredicate | undefined): boolean {
+  const { cid, allocations } = owned.pin
+  const status = statusWithoutPin(owned)
+  return (status === undefined ? predicate?.matches(pinKey(cid), allocations ?? []) : statuses?.has(status)) !== false
 }
 
 function statusWithoutPin({ verdict }: OwnedPin): PinsvcStatus | undefined {

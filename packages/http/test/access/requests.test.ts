@@ -192,6 +192,26 @@ it('gives each request of the Pinning Service API its own ID, and paginates them
   expect((await user.rest('GET /allocations')).lines).toHaveLength(2)
 })
 
+it.each([
+  ['pinsvc', 0],
+  ['rest', 1]
+] as const)('hides a replaced request but keeps its content until %s removes the successor', async (api, left) => {
+  const [user, old, cid] = [await served.user(), available(), await unavailable()]
+  const [{ requestid }] = (await user.pinsvc('POST /pins', { cid: old })).lines
+  const [successor] = (await user.pinsvc(`POST /pins/${requestid}`, { cid })).lines
+  for (let i = 0; i < 3; i++) await user.pinsvc('POST /pins', { cid: available() })
+  const counts = (): Promise<number[]> =>
+    Promise.all(
+      [1, 9].map(async (limit) => (await user.pinsvc(`GET /pins?${ANY_STATUS}&limit=${limit}`)).lines[0].count)
+    )
+  for (const method of ['GET', 'DELETE']) expect((await user.pinsvc(`${method} /pins/${requestid}`)).status).toBe(404)
+  expect(await counts()).toEqual([4, 4])
+  expect((await user.rest(`GET /requests?cid=${old}`)).lines).toMatchObject([{ replaced_by: cid }])
+  await user.send(api, `DELETE /pins/${api === 'rest' ? cid : successor.requestid}`)
+  expect(await counts()).toEqual([3 + left, 3 + left])
+  expect((await user.rest(`GET /requests?cid=${old}`)).lines).toHaveLength(left)
+})
+
 it.each(['', '&order=newest', '&order=oldest', '&order=newest&name=n'])(
   'paginates the pins of a user with "%s"',
   async (query) => {

@@ -1,4 +1,4 @@
-import { defaultPinOptions, emptyPin, withPinChanges } from '@ipfs-cluster/api'
+import { ClusterError, defaultPinOptions, emptyPin, withPinChanges } from '@ipfs-cluster/api'
 import type { PinOptions, PinRequest } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import type { AddOptions } from '../../adder/interface.ts'
@@ -9,7 +9,10 @@ import type { OwnedRequests, RequestLabels } from '../../requests/index.ts'
 import type { Cluster } from '../interface.ts'
 import type { UseCases } from '../use-cases.ts'
 
-type OwnerChanges = Pick<Cluster, 'pin' | 'pinPath' | 'changePin' | 'unpin' | 'unpinPath' | 'add'> & {
+type OwnerChanges = Pick<
+  Cluster,
+  'pin' | 'pinPath' | 'pinProvisionally' | 'changePin' | 'unpin' | 'unpinPath' | 'add'
+> & {
   readonly byId: Pick<OwnedRequests, 'add' | 'remove' | 'reserve'>
 }
 
@@ -56,6 +59,7 @@ export function ownerChanges(
     call({ kind: 'unpin', cid }, options, async () => {
       const all = await requestsFor(cid)
       await requests.remove(all)
+      await requests.endReplacements(owner, cid, 'restore')
       return (await requests.join(all[0])).pin
     })
 
@@ -88,6 +92,16 @@ export function ownerChanges(
   return {
     pin,
     pinPath: async (path, pinOptions, options) => pin(await pinning.resolve(path, options), pinOptions, options),
+    async pinProvisionally(cid, options = {}) {
+      await admit({ kind: 'pin', cid, options: defaultPinOptions() }, options)
+      // The IPFS node could fetch missing blocks, and no quota would limit that.
+      if ((await sizes.measureLocal(cid, options)) === undefined)
+        throw new ClusterError(
+          'ERR_IPFS',
+          'the IPFS node cannot read the complete DAG. Upload all blocks, or pin the CID'
+        )
+      await adder.pinProvisionally(cid, options)
+    },
     changePin(cid, changes, { create = false, signal } = {}) {
       const changed = (labels?: RequestLabels): PinOptions => withPinChanges({ ...emptyPin(cid), ...labels }, changes)
       return call(
@@ -124,7 +138,10 @@ export function ownerChanges(
       },
       async remove(id, options) {
         const request = await requests.get(owner, id)
-        await call({ kind: 'unpin', cid: request.cid }, options, () => requests.remove([request]))
+        await call({ kind: 'unpin', cid: request.cid }, options, async () => {
+          await requests.remove([request])
+          await requests.endReplacements(owner, request.cid, 'remove')
+        })
       }
     }
   }

@@ -41,7 +41,7 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
     peerId: shared.peerId,
     peername: shared.peername,
     access: shared.access,
-    ...reads(shared, 'as', 'admit', 'audit', 'ready', 'waitingFor', 'resolve', 'pinProvisionally', 'convert'),
+    ...reads(shared, 'as', 'admit', 'audit', 'ready', 'waitingFor', 'resolve', 'convert'),
     ...changes,
     ...statuses,
     pinGet,
@@ -53,6 +53,7 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
       ...byId,
       get: async (id) => requests.join(await requests.get(owner, id)),
       find: async (cid) => Promise.all((await requests.find(owner, pinKey(cid))).map((each) => requests.join(each))),
+      replaced: async () => Promise.all((await requests.replaced(owner)).map((each) => requests.join(each))),
       list: (range) => state.listRequests(range),
       usage: () => records.index.usage(owner)
     },
