@@ -153,8 +153,8 @@ async function createServices(init: DaemonInit): Promise<Services> {
   }
   if (ipfsproxy !== undefined) {
     const logFile = absolute(ipfsproxy.logFile, directory.path)
-    const nodeRequiresAuth = config.ipfsConnector.ipfshttp.authSecret !== ''
-    services.push(apiService('IPFS Proxy', ipfsProxy({ ...ipfsproxy, logFile, nodeRequiresAuth })(components)))
+    const nodeAuthSecret = config.ipfsConnector.ipfshttp.authSecret
+    services.push(apiService('IPFS Proxy', ipfsProxy({ ...ipfsproxy, logFile, nodeAuthSecret })(components)))
   }
   return { services, removed, halted }
 }

@@ -187,10 +187,10 @@ it.each(APIS.flatMap((api) => REQUESTS[api].map(([request, kind, body]) => ({ ap
     const { status, text } = await send(api, request, body)
     expect(seen.at(-1)).toEqual([
       expect.objectContaining({ kind }),
-      api === 'ipfsproxy' ? { api } : { api, user: 'alice', address: '127.0.0.1' }
+      api === 'ipfsproxy' ? { api, address: '127.0.0.1' } : { api, user: 'alice', address: '127.0.0.1' }
     ])
     expect(text).toContain(REFUSED)
-    if (api !== 'ipfsproxy') expect(status).toBe(request.endsWith('/batch') ? 200 : 403)
+    expect(status).toBe(request.endsWith('/batch') ? 200 : 403)
     expect(await Array.fromAsync(peer.cluster.state.list())).toEqual(pinset)
     expect(peer.cluster.repair.schedulingStates()).toEqual([])
   }

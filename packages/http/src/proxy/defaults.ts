@@ -35,3 +35,6 @@ export const MAX_ARGUMENT_BYTES = 16 * 1024 * 1024
 
 /** Names of unknown options that are logged. */
 export const MAX_UNKNOWN_OPTIONS = 64
+
+/** Bytes of a block that a user uploads, and of the list of CIDs that the node returns for an upload. */
+export const MAX_BUFFERED: number = 8 * 1024 * 1024

@@ -15,13 +15,21 @@ const HOP_BY_HOP: ReadonlySet<string> = new Set([
   'upgrade'
 ])
 
-/** Headers of a request to the node: those of the client, with its address in `X-Forwarded-For`. */
-export function forwardedHeaders({ rawHeaders, socket }: IncomingMessage): RawHeaders {
+/**
+ * Headers of a request to the node: those of the client, with its address in `X-Forwarded-For`.
+ *
+ * @param credentials - headers that replace `Authorization`; by default, it is forwarded
+ */
+export function forwardedHeaders(
+  { rawHeaders, socket }: IncomingMessage,
+  credentials?: Readonly<Record<string, string>>
+): RawHeaders {
   const dropped = connectionNames(rawHeaders)
   const addresses: string[] = []
-  const headers: RawHeaders = []
+  const headers: RawHeaders = Object.entries(credentials ?? {}).flat()
   for (const [name, value] of pairs(rawHeaders)) {
     const lower = name.toLowerCase()
+    if (lower === 'authorization' && credentials !== undefined) continue
     if (lower === 'x-forwarded-for') addresses.push(value)
     // node:http has responded to `Expect: 100-continue` already. Trailers of requests are not forwarded.
     else if (lower !== 'expect' && lower !== 'trailer' && !dropped.has(lower)) headers.push(name, value)

@@ -5,7 +5,14 @@ import type { ProxiedCluster } from './route.ts'
 /** The `ipfsproxy` section of `service.json`. */
 export interface IpfsProxyInit extends Pick<
   HttpApiInit,
-  'readTimeout' | 'readHeaderTimeout' | 'writeTimeout' | 'idleTimeout' | 'maxHeaderBytes' | 'stopGrace' | 'allowedHosts'
+  | 'readTimeout'
+  | 'readHeaderTimeout'
+  | 'writeTimeout'
+  | 'idleTimeout'
+  | 'maxHeaderBytes'
+  | 'stopGrace'
+  | 'allowedHosts'
+  | 'basicAuthCredentials'
 > {
   /**
    * Addresses to listen at: `/ip4/...`, `/ip6/...` and `/dns4/...` with `/tcp/<port>`, or `/unix/<path>`. Port 0 takes any
@@ -17,12 +24,13 @@ export interface IpfsProxyInit extends Pick<
   /** True if the node serves HTTPS. Its certificate must be trusted. @default false */
   nodeHttps?: boolean
   /**
-   * True if the node requires credentials. While it is down and cannot check them, all commands are then refused. The
-   * proxy also detects this from the first request that the node denies.
+   * Credentials of the peer for the node, in the format of Kubo's `AuthSecret`. The proxy sends them only if it has
+   * `basicAuthCredentials`. Otherwise, clients need their own credentials for the node, and all commands are refused
+   * while the node is down and cannot check them.
    *
-   * @default false
+   * @default none; the proxy detects a node that requires credentials from the first request that it denies
    */
-  nodeRequiresAuth?: boolean
+  nodeAuthSecret?: string
   /** File that gets a line for each request. @default the log of the peer */
   logFile?: string
   /** Headers of the node to copy into responses of the cluster, besides those of CORS. */

@@ -4,7 +4,6 @@ import { LoginThrottle, TOO_MANY_LOGINS } from '../auth/login-throttle.ts'
 import type { Reply } from '../reply/reply.ts'
 import type { HttpRequest } from '../routing/request.ts'
 import { proxyErrorBody } from './failure.ts'
-import { credentialsOf } from './proxied-node.ts'
 import type { ProxiedNode } from './proxied-node.ts'
 
 const THROTTLED = failure(proxyErrorBody, TOO_MANY_LOGINS.status, TOO_MANY_LOGINS.message, TOO_MANY_LOGINS.headers)
@@ -36,7 +35,7 @@ export class NodeAccess {
     if (!this.#throttle.mustWait(raw)) return undefined
     if (!(await this.#throttle.turn(raw, signal))) return THROTTLED
     // If the node is down, the request itself reports that.
-    const response = await this.#node.probe(ANY_USER, credentialsOf(raw)).catch(() => undefined)
+    const response = await this.#node.probe(ANY_USER, this.#node.credentialsFor(raw)).catch(() => undefined)
     if (response === undefined || !isDenial(response.status)) return undefined
     this.#throttle.fail(raw)
     return THROTTLED
@@ -55,7 +54,7 @@ export class NodeAccess {
     const [path = ''] = url.split('?', 1)
     let response
     try {
-      response = await this.#node.probe(path, credentialsOf(raw))
+      response = await this.#node.probe(path, this.#node.credentialsFor(raw))
     } catch (err) {
       return this.#unverified(this.#node.reasonOf(err))
     }

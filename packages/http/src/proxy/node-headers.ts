@@ -2,7 +2,6 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { BoundedCache } from '@ipfs-cluster/api'
 import type { HeaderList } from '../reply/reply.ts'
 import { HEADERS_RETRY, MAX_ORIGINS } from './defaults.ts'
-import { credentialsOf } from './proxied-node.ts'
 import type { Credentials, ProxiedNode } from './proxied-node.ts'
 import { CachedValue } from './cached-value.ts'
 
@@ -29,13 +28,13 @@ export interface NodeHeadersInit {
  * both. They are requested when needed, and cached.
  */
 export class NodeHeaders {
-  readonly #node: Pick<ProxiedNode, 'headers'>
+  readonly #node: Pick<ProxiedNode, 'headers' | 'credentialsFor'>
   readonly #ttl: number
   readonly #names: readonly string[]
   readonly #common: CachedValue<IncomingHttpHeaders, Credentials>
   readonly #preflights = new BoundedCache<string, CachedValue<IncomingHttpHeaders, Credentials>>(MAX_ORIGINS)
 
-  constructor(node: Pick<ProxiedNode, 'headers'>, { extra, path, ttl }: NodeHeadersInit) {
+  constructor(node: Pick<ProxiedNode, 'headers' | 'credentialsFor'>, { extra, path, ttl }: NodeHeadersInit) {
     this.#node = node
     this.#ttl = ttl
     this.#names = [...COMMON_HEADERS, ...extra]
@@ -46,7 +45,7 @@ export class NodeHeaders {
   async for(request: IncomingMessage): Promise<HeaderList> {
     const [preflight, common] = await Promise.all([
       this.#preflight(request, request.headers.origin),
-      this.#common.get(credentialsOf(request))
+      this.#common.get(this.#node.credentialsFor(request))
     ])
     return [...pick(preflight, CORS_HEADERS), ...pick(common, this.#names)]
   }
@@ -59,8 +58,21 @@ export class NodeHeaders {
     return allowed === '*' || allowed === origin
   }
 
-  async #preflight(request: IncomingMessage, origin: string | undefined): Promise<IncomingHttpHeaders> {
-    const { method = '' } = request
+  /** Headers for the response to a CORS preflight. They let the origins that the node allows send credentials. */
+  async forPreflight(request: IncomingMessage): Promise<HeaderList> {
+    const { origin, 'access-control-request-headers': names = '' } = request.headers
+    return [
+      ...pick(await this.#preflight(request, origin, 'POST'), CORS_HEADERS),
+      'Access-Control-Allow-Headers',
+      names
+    ]
+  }
+
+  async #preflight(
+    request: IncomingMessage,
+    origin: string | undefined,
+    method = request.method ?? ''
+  ): Promise<IncomingHttpHeaders> {
     const key = `${method} ${origin ?? ''}`
     let cached = this.#preflights.get(key)
     if (cached === undefined) {
@@ -68,7 +80,7 @@ export class NodeHeaders {
       cached = this.#cache((credentials) => this.#node.headers('OPTIONS', COMMAND, { ...headers, ...credentials }))
       this.#preflights.set(key, cached)
     }
-    return cached.get(credentialsOf(request))
+    return cached.get(this.#node.credentialsFor(request))
   }
 
   #cache(

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 import { Readable } from 'node:stream'
-import { ClusterError } from '@ipfs-cluster/api'
+import { authorizationOf, ClusterError } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
 import { connectReason, JsonObjects, parseEndpoint } from '@ipfs-cluster/core/ipfs'
 import type { Endpoint } from '@ipfs-cluster/core/ipfs'
@@ -8,6 +8,7 @@ import { withDeadline, withTimeout } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { Pool } from 'undici'
 import type { Dispatcher } from 'undici'
+import { userTokenOf } from '../auth/auth.ts'
 import { bodyOf } from '../routing/body.ts'
 import { withoutAuthority } from '../routing/paths.ts'
 import { CONNECT_TIMEOUT, HEADERS_TIMEOUT, MAX_SMALL_RESPONSE } from './defaults.ts'
@@ -23,21 +24,21 @@ export interface NodeResponse {
   readonly body: AsyncIterable<Uint8Array>
 }
 
-/** The `Authorization` header of a client, if it has sent one. */
+/** The `Authorization` header for the node, if there is one. */
 export type Credentials = Readonly<Record<string, string>>
-
-/** The proxy calls the node with the credentials of its client, never with those of the peer. */
-export function credentialsOf({ headers: { authorization } }: IncomingMessage): Credentials {
-  return authorization === undefined ? {} : { authorization }
-}
 
 /** IPFS node behind the proxy. */
 export class ProxiedNode {
   readonly #endpoint: Endpoint
   readonly #pool: Pool
+  readonly #credentials: Credentials | undefined
 
-  /** @throws ClusterError `ERR_BAD_MULTIADDR` */
-  constructor(address: Multiaddr, isHttps: boolean) {
+  /**
+   * @param authSecret - replaces the credentials of all clients; empty to send none; undefined to forward them
+   * @throws ClusterError `ERR_BAD_MULTIADDR`
+   */
+  constructor(address: Multiaddr, isHttps: boolean, authSecret: string | undefined) {
+    this.#credentials = authSecret === undefined ? undefined : credentialsOf(authorizationOf(authSecret))
     this.#endpoint = parseEndpoint(address)
     const { origin, socketPath, family } = this.#endpoint
     this.#pool = new Pool(isHttps ? origin.replace(/^http:/, 'https:') : origin, {
@@ -53,6 +54,11 @@ export class ProxiedNode {
     })
   }
 
+  /** Credentials for the calls that the proxy makes on behalf of a request. */
+  credentialsFor(request: IncomingMessage): Credentials {
+    return this.#replacedCredentials(request) ?? credentialsOf(request.headers.authorization)
+  }
+
   /**
    * Relays a request to the node, and the response to the client. Stops reading the request body when the response is
    * complete.
@@ -66,7 +72,7 @@ export class ProxiedNode {
     const relay = new Relay({ ...to, method, supportsChunks: request.httpVersionMinor > 0 })
     const { ended } = relay
     const body = hasBody(request) ? readableBody(request) : undefined
-    this.#pool.dispatch(requestOptions(request, method, target, body), relay)
+    this.#pool.dispatch(this.#requestOptions(request, method, target, body), relay)
     try {
       await ended
     } finally {
@@ -83,7 +89,7 @@ export class ProxiedNode {
   async post(request: IncomingMessage, target: string, { signal }: AbortOptions): Promise<NodeResponse> {
     const requestBody = hasBody(request) ? readableBody(request) : undefined
     const { statusCode, body, trailers } = await this.#pool.request({
-      ...requestOptions(request, 'POST', target, requestBody),
+      ...this.#requestOptions(request, 'POST', target, requestBody),
       ...(signal && { signal })
     })
     return { status: statusCode, body: statusCode === 200 ? checked(body, trailers) : body }
@@ -98,7 +104,7 @@ export class ProxiedNode {
   ): Promise<NodeResponse> {
     const { statusCode, body, trailers } = await this.#pool.request({
       method: 'POST',
-      path: target,
+      path: withoutApiAuth(target),
       headers,
       body: Readable.from(content, { objectMode: false }),
       ...(signal && { signal })
@@ -136,6 +142,27 @@ export class ProxiedNode {
   async close(): Promise<void> {
     await this.#pool.destroy()
   }
+
+  /** The node never receives credentials of the cluster. Returns undefined if those of the client are for the node. */
+  #replacedCredentials(request: IncomingMessage): Credentials | undefined {
+    return this.#credentials ?? (userTokenOf(request) === undefined ? undefined : {})
+  }
+
+  #requestOptions(
+    request: IncomingMessage,
+    method: string,
+    target: string,
+    body: AsyncIterable<Uint8Array> | undefined
+  ): Dispatcher.DispatchOptions {
+    const credentials = this.#replacedCredentials(request)
+    return {
+      method,
+      path: withoutAuthority(credentials === undefined ? target : withoutApiAuth(target)),
+      headers: forwardedHeaders(request, credentials),
+      // undici takes any iterable; its types name only some.
+      ...(body && { body: body as unknown as Dispatcher.DispatchOptions['body'] })
+    }
+  }
 }
 
 /** Yields a response body, then throws the error in its trailer, if there is one. */
@@ -167,19 +194,13 @@ export async function readSmallText(body: AsyncIterable<Uint8Array>): Promise<st
   return Buffer.concat(chunks).toString('utf8', 0, MAX_SMALL_RESPONSE)
 }
 
-function requestOptions(
-  request: IncomingMessage,
-  method: string,
-  target: string,
-  body: AsyncIterable<Uint8Array> | undefined
-): Dispatcher.DispatchOptions {
-  return {
-    method,
-    path: withoutAuthority(target),
-    headers: forwardedHeaders(request),
-    // undici takes any iterable; its types name only some.
-    ...(body && { body: body as unknown as Dispatcher.DispatchOptions['body'] })
-  }
+function credentialsOf(authorization: string | undefined): Credentials {
+  return authorization === undefined ? {} : { authorization }
+}
+
+/** Kubo's CLI repeats its credentials in the option `api-auth`. */
+function withoutApiAuth(target: string): string {
+  return target.replace(/(?<=[?&])api-auth=[^&]*&?/g, '')
 }
 
 export function hasBody({ headers }: IncomingMessage): boolean {

@@ -1,14 +1,21 @@
 import type { IncomingMessage } from 'node:http'
 import { ClusterError, quote } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
+import { refusalOf } from '@ipfs-cluster/core/peer'
+import type { Caller } from '@ipfs-cluster/core/peer'
+import { parsePath } from '@ipfs-cluster/dag/read'
 import { answerContent } from '@ipfs-cluster/ipfs-node/content'
 import { checkBrowserHost, limitedLogger, messageOf } from '@ipfs-cluster/runtime'
 import type { ComponentLogger, Logger } from '@ipfs-cluster/runtime'
 import { redactingLogger } from '../auth/redacting-logger.ts'
+import { Auth } from '../auth/auth.ts'
+import { callerContexts } from '../auth/caller-contexts.ts'
+import type { CallerContexts } from '../auth/caller-contexts.ts'
+import { blockReader } from '../routing/block-reader.ts'
 import { redactTarget } from '../server/access-log.ts'
 import type { Exchange, RoutedExchange } from '../routing/exchange.ts'
 import type { HttpRequest } from '../routing/request.ts'
-import { failure, levelOf } from '../reply/failure.ts'
+import { failure, levelOf, statusOf, streamStatusOf } from '../reply/failure.ts'
 import { missingHost } from '../server/host-header.ts'
 import type { RequestHandler } from '../server/http-server.ts'
 import type { Reply } from '../reply/reply.ts'
@@ -30,6 +37,9 @@ import type { BlocksOf } from './incomplete-content.ts'
 import type { IpfsProxyInit } from './interface.ts'
 import { NodeAccess } from './node-access.ts'
 import { NodeHeaders } from './node-headers.ts'
+import { NODE_COMMAND, operationOf, VERSION_PATH } from './operations.ts'
+import type { Operation } from './operations.ts'
+import { checkOwnership } from './owned-content.ts'
 import { ProxiedNode } from './proxied-node.ts'
 import type { ProxiedCluster, ProxyContext } from './route.ts'
 import { ipfsProxyRoutes } from './routes.ts'
@@ -43,7 +53,9 @@ const MAX_TIMER = 2 ** 31 - 1
 
 const REFUSALS_PER_MINUTE = 2
 
-/** Sends commands about pins to the cluster and all others to the IPFS node. */
+const UNKNOWN_OUTCOME = { status: 502, error: 'the request ended before the IPFS node responded' }
+
+/** Sends commands about pins to the cluster, and the other commands of administrators to the IPFS node. */
 export class ProxyHandler implements RequestHandler<ProxyContext> {
   readonly name = 'ipfsproxy'
   readonly trailingSlash = 'keep'
@@ -55,27 +67,33 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
   readonly #nodeAddress: Multiaddr
   readonly #node: ProxiedNode
   readonly #headers: NodeHeaders
-  readonly #access: NodeAccess
-  readonly #context: Omit<ProxyContext, 'setDeadline'>
+  readonly #auth: Auth
+  /** Undefined if the proxy is closed, because its clients then have no credentials for the node. */
+  readonly #access: NodeAccess | undefined
+  readonly #clusterOf: CallerContexts<ProxiedCluster>
+  readonly #context: Omit<ProxyContext, 'cluster' | 'setDeadline'>
   readonly #unknownOptions = new Set<string>()
 
   /** @throws ClusterError `ERR_BAD_MULTIADDR` for the address of the node */
   constructor(init: IpfsProxyInit, cluster: ProxiedCluster, logger: ComponentLogger) {
     this.#logger = redactingLogger(logger.forComponent(this.name))
     this.#refusalLog = limitedLogger(this.#logger, REFUSALS_PER_MINUTE, () => performance.now())
-    const requiresAuth = init.nodeRequiresAuth ?? false
-    this.openAdvice = requiresAuth ? undefined : 'Set API.Authorizations in Kubo and ipfshttp.auth_secret'
+    const { basicAuthCredentials: credentials = null, nodeAuthSecret = '' } = init
+    this.#auth = new Auth({ api: this.name, credentials, cluster, log: this.#logger })
+    const { isOpen } = this.#auth
+    const requiresAuth = !isOpen || nodeAuthSecret !== ''
+    this.openAdvice = requiresAuth ? undefined : 'Set ipfsproxy.basic_auth_credentials'
     this.#allowedHosts = requiresAuth ? ['*'] : init.allowedHosts
     this.#nodeAddress = init.nodeMultiaddress ?? DEFAULT_NODE_MULTIADDRESS
-    this.#node = new ProxiedNode(this.#nodeAddress, init.nodeHttps ?? false)
+    this.#node = new ProxiedNode(this.#nodeAddress, init.nodeHttps ?? false, isOpen ? undefined : nodeAuthSecret)
     this.#headers = new NodeHeaders(this.#node, {
       extra: init.extractHeadersExtra ?? [],
       path: init.extractHeadersPath ?? DEFAULT_EXTRACT_HEADERS_PATH,
       ttl: init.extractHeadersTtl ?? DEFAULT_EXTRACT_HEADERS_TTL
     })
-    this.#access = new NodeAccess(this.#node, requiresAuth, this.#logger)
+    this.#access = isOpen ? new NodeAccess(this.#node, requiresAuth, this.#logger) : undefined
+    this.#clusterOf = callerContexts((caller) => cluster.as(caller))
     this.#context = {
-      cluster: cluster.as({ api: this.name }),
       node: this.#node,
       logger: this.#logger,
       onUnknownOption: this.#warnOfOption.bind(this)
@@ -87,12 +105,9 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
   }
 
   async handle(exchange: RoutedExchange<ProxyContext>): Promise<number> {
-    const { request, response, redirect } = exchange
-    const { raw } = request
-    const refusal = missingHost(raw) ?? this.#checkHost(raw) ?? redirect ?? (await this.#access.throttle(request))
-    const size = await (refusal === undefined ? this.#serve(exchange) : writeReply(this.#defaults(), exchange, refusal))
-    // Without a response, the status is only the default of node:http.
-    if (refusal === undefined && response.headersSent) this.#access.record(request, response.statusCode)
+    const { raw } = exchange.request
+    const reply = missingHost(raw) ?? this.#checkHost(raw) ?? (await this.#preflight(raw))
+    const size = await (reply === undefined ? this.#authorize(exchange) : this.#write(exchange, reply))
     await discardBody(raw)
     return size
   }
@@ -106,14 +121,51 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
     return reason === undefined ? undefined : failure(proxyErrorBody, 403, reason)
   }
 
-  async #serve(exchange: RoutedExchange<ProxyContext>): Promise<number> {
-    const { request, target, route } = exchange
-    if (route === undefined || storesWithoutPin(route, request)) {
-      const blocksOf = await this.#incompleteContent(request, target)
-      return blocksOf === undefined ? this.#relay(exchange, target) : this.#readContent(exchange, blocksOf)
+  /** A preflight has no credentials. A closed proxy must not relay it, because some paths of Kubo ignore the method. */
+  async #preflight(request: IncomingMessage): Promise<Reply | undefined> {
+    const isPreflight = request.method === 'OPTIONS' && 'access-control-request-method' in request.headers
+    if (this.#auth.isOpen || !isPreflight) return undefined
+    return { kind: 'empty', status: 204, bare: true, headers: await this.#headers.forPreflight(request) }
+  }
+
+  async #authorize(exchange: RoutedExchange<ProxyContext>): Promise<number> {
+    const { request, response, redirect } = exchange
+    const operation = operationOf(exchange)
+    const auth = await this.#auth.check(request, operation)
+    if ('status' in auth) return this.#write(exchange, failure(proxyErrorBody, auth.status, auth.message, auth.headers))
+    const nodeLogin = auth.user === undefined ? this.#access : undefined
+    const refusal = redirect ?? (await nodeLogin?.throttle(request))
+    if (refusal !== undefined) return this.#write(exchange, refusal)
+    this.#auth.watch(exchange, auth)
+    const size = await this.#serve(exchange, auth, operation)
+    // Without a response, the status is only the default of node:http.
+    if (response.headersSent) nodeLogin?.record(request, response.statusCode)
+    return size
+  }
+
+  async #serve(exchange: RoutedExchange<ProxyContext>, caller: Caller, operation: Operation): Promise<number> {
+    const { request, response, target, route } = exchange
+    const cluster = this.#clusterOf(caller, request.raw)
+    if (route !== undefined && !storesWithoutPin(route, request)) return this.#runCommand(exchange, cluster, route)
+    if (refusalOf(caller, 'admin:write') !== undefined) {
+      return operation.access === 'content:read'
+        ? this.#readOwnContent(exchange, cluster, operation)
+        : this.#relay(exchange, VERSION_PATH)
     }
+    const blocksOf = await this.#incompleteContent(cluster, request, target)
+    if (blocksOf !== undefined) return this.#readContent(exchange, blocksOf)
+    const size = await this.#relay(exchange, target)
+    if (operation === NODE_COMMAND && caller.user !== undefined) {
+      const outcome = response.headersSent ? { status: response.statusCode } : UNKNOWN_OUTCOME
+      cluster.audit({ operation: operation.name, target: pathOf(request), ...outcome })
+    }
+    return size
+  }
+
+  async #runCommand(exchange: Exchange, cluster: ProxiedCluster, route: Route<ProxyContext>): Promise<number> {
+    const { request } = exchange
     const forbidden = await this.#checkAccess(request)
-    if (forbidden !== undefined) return writeReply(this.#defaults(), exchange, forbidden)
+    if (forbidden !== undefined) return this.#write(exchange, forbidden)
     const headers = await this.#headers.for(request.raw)
     let deadline: NodeJS.Timeout | undefined
     const setDeadline = (milliseconds: number): void => {
@@ -121,7 +173,7 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
       deadline = setTimeout(abort, Math.min(milliseconds, MAX_TIMER))
     }
     try {
-      const reply = await this.#callRoute(route, { ...this.#context, setDeadline }, request)
+      const reply = await this.#callRoute(route, { ...this.#context, cluster, setDeadline }, request)
       return await writeReply(this.#defaults(headers), exchange, reply)
     } finally {
       clearTimeout(deadline)
@@ -139,7 +191,7 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
   /** The node checks the credentials and origin of its own requests; those that the cluster serves never get there. */
   async #checkAccess(request: HttpRequest): Promise<Reply | undefined> {
     const { raw, url } = request
-    const denied = await this.#access.check(request)
+    const denied = await this.#access?.check(request)
     if (denied !== undefined) return denied
     if (!(await isCrossOrigin(raw, this.#headers))) return undefined
     this.#refusalLog.warn(
@@ -158,17 +210,21 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
       this.#logger.error(
         `the IPFS node did not respond to ${raw.method} ${redactTarget(target)}: ${this.#node.reasonOf(err)}`
       )
-      if (!response.headersSent) return writeReply(this.#defaults(), exchange, BAD_GATEWAY)
+      if (!response.headersSent) return this.#write(exchange, BAD_GATEWAY)
       // The client must not mistake a partial body for a complete one.
       response.destroy()
       return 0
     }
   }
 
-  async #incompleteContent({ raw, signal }: HttpRequest, target: string): Promise<BlocksOf | undefined> {
+  async #incompleteContent(
+    cluster: ProxiedCluster,
+    { raw, signal }: HttpRequest,
+    target: string
+  ): Promise<BlocksOf | undefined> {
     if (raw.method !== 'POST') return undefined
     try {
-      return await incompleteContent(this.#context.cluster, target, { signal })
+      return await incompleteContent(cluster, target, { signal })
     } catch (err) {
       // The node may have the content, or respond with an error of its own.
       this.#logger.debug(`relaying ${redactTarget(target)} to the IPFS node: ${messageOf(err)}`)
@@ -176,11 +232,29 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
     }
   }
 
+  /** The node would also take paths from the request body, so the proxy runs these commands itself. */
+  async #readOwnContent(
+    exchange: RoutedExchange<ProxyContext>,
+    cluster: ProxiedCluster,
+    { name }: Operation
+  ): Promise<number> {
+    const { request, target } = exchange
+    try {
+      await checkOwnership(cluster, target)
+    } catch (err) {
+      const [status, error] = [statusOf(err), messageOf(err)]
+      cluster.audit({ operation: name, target: pathOf(request), status, error })
+      return this.#write(exchange, failure(proxyErrorBody, status, error))
+    }
+    const { signal } = request
+    return this.#readContent(exchange, (path) => blockReader(cluster.content.open(parsePath(path).root, { signal })))
+  }
+
   async #readContent(exchange: Exchange, blocksOf: BlocksOf): Promise<number> {
     const { request, response } = exchange
     const { raw, signal } = request
     const forbidden = await this.#checkAccess(request)
-    if (forbidden !== undefined) return writeReply(this.#defaults(), exchange, forbidden)
+    if (forbidden !== undefined) return this.#write(exchange, forbidden)
     const headers = ['Server', SERVER, ...(await this.#headers.for(raw))]
     for (let i = 0; i < headers.length; i += 2) response.appendHeader(headers[i] ?? '', headers[i + 1] ?? '')
     return answerContent(blocksOf, { request: raw, response, signal })
@@ -191,8 +265,12 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
       return await route.handle(context, request)
     } catch (err) {
       if (!request.signal.aborted) this.#logger[levelOf(err)](`sending error response: ${messageOf(err)}`)
-      return failure(proxyErrorBody, 500, messageOf(err))
+      return failure(proxyErrorBody, streamStatusOf(err), messageOf(err))
     }
+  }
+
+  #write(exchange: Exchange, reply: Reply): Promise<number> {
+    return writeReply(this.#defaults(), exchange, reply)
   }
 
   #defaults(headers: readonly string[] = []): ReplyDefaults {
@@ -203,6 +281,11 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
       onStreamError: (message, level) => this.#logger[level](`response truncated: ${message}`)
     }
   }
+}
+
+/** The audit log gets no query, because arguments such as those of `config` can be secrets. */
+function pathOf({ url }: HttpRequest): string | undefined {
+  return url.split('?', 1)[0]
 }
 
 /** The rest of a body would block the next request of the connection, so it is read or the connection closed. */

@@ -1,4 +1,5 @@
 import { cidToText, ClusterError, parseIpfsPath } from '@ipfs-cluster/api'
+import type { Permission } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { cidEncoder, parseTimeout } from '@ipfs-cluster/ipfs-node/content'
 import { messageOf } from '@ipfs-cluster/runtime'
@@ -15,7 +16,19 @@ import type { ProxiedNode } from './proxied-node.ts'
 /** Methods of the cluster that replace commands of the node. */
 export type ProxiedCluster = Pick<
   Cluster,
-  'as' | 'pin' | 'unpin' | 'pinGet' | 'pinProvisionally' | 'state' | 'resolve' | 'add' | 'content' | 'members'
+  | 'as'
+  | 'access'
+  | 'audit'
+  | 'requests'
+  | 'pin'
+  | 'unpin'
+  | 'pinGet'
+  | 'pinProvisionally'
+  | 'state'
+  | 'resolve'
+  | 'add'
+  | 'content'
+  | 'members'
 >
 
 /** Context of the route handlers, for one request. */
@@ -42,18 +55,22 @@ export interface CommandSpec {
   /** Name of its route in metrics. */
   readonly name: string
   readonly command: CommandPath
+  readonly access: Permission
   readonly summary: string
   readonly handle: (context: ProxyContext, request: CommandRequest) => Promise<Reply>
 }
 
-/** Routes of a command. Kubo also runs it if a slash and the first argument follow its path. */
-export function commandRoutes({ name, command, summary, handle }: CommandSpec): readonly Route<ProxyContext>[] {
+/**
+ * Routes of a command. Kubo also runs it if a slash and the first argument follow its path. Only administrators may use
+ * that form.
+ */
+export function commandRoutes({ name, command, access, summary, handle }: CommandSpec): readonly Route<ProxyContext>[] {
   const rules = COMMAND_OPTIONS[command]
   const route: Route<ProxyContext> = {
     name,
     method: 'POST',
     path: `/api/v0/${command}`,
-    access: 'admin:write',
+    access,
     summary,
     pathParameters: [],
     queryParameters: [],
@@ -71,7 +88,7 @@ export function commandRoutes({ name, command, summary, handle }: CommandSpec): 
       return handle(context, { ...request, query, args, encodeCid })
     }
   }
-  return [route, { ...route, name: `${name}Slash`, path: `${route.path}/{arg...}` }]
+  return [route, { ...route, name: `${name}Slash`, path: `${route.path}/{arg...}`, access: 'admin:write' }]
 }
 
 function readOption<T>(name: string, read: () => T): T {

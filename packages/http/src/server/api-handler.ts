@@ -1,6 +1,4 @@
 import type { IncomingMessage } from 'node:http'
-import type { Socket } from 'node:net'
-import { isDeepStrictEqual } from 'node:util'
 import type { Multiaddr } from '@ipfs-cluster/api'
 import type { Caller, Cluster } from '@ipfs-cluster/core/peer'
 import { messageOf } from '@ipfs-cluster/runtime'
@@ -8,6 +6,8 @@ import type { Logger } from '@ipfs-cluster/runtime'
 import { redactingLogger } from '../auth/redacting-logger.ts'
 import { Auth } from '../auth/auth.ts'
 import { BrowserGuard } from '../auth/browser-guard.ts'
+import { callerContexts } from '../auth/caller-contexts.ts'
+import type { CallerContexts } from '../auth/caller-contexts.ts'
 import { healthRoute, tokenRoute } from '../routing/common-routes.ts'
 import { Cors } from '../auth/cors.ts'
 import type { RoutedExchange } from '../routing/exchange.ts'
@@ -59,13 +59,13 @@ export class ApiHandler<C> implements RequestHandler<C> {
   readonly #cors: Cors
   readonly #guard: BrowserGuard
   readonly #defaults: ReplyDefaults
-  /** The last caller of each connection. */
-  readonly #contexts = new WeakMap<Socket, { caller: Caller; context: C }>()
+  readonly #contextOf: CallerContexts<C>
 
   constructor(init: HttpApiInit, api: ApiDefinition<C>, logger: Logger) {
     this.name = api.name
     this.#api = api
     this.#logger = redactingLogger(logger)
+    this.#contextOf = callerContexts(api.contextFor)
     this.#auth = new Auth({
       api: api.name,
       credentials: init.basicAuthCredentials ?? null,
@@ -126,14 +126,6 @@ export class ApiHandler<C> implements RequestHandler<C> {
     if (crossOrigin !== undefined) return failure(this.#api.errorBody, 403, crossOrigin)
     this.#auth.watch(exchange, auth)
     return redirect ?? this.#callRoute(exchange, this.#contextOf(auth, raw))
-  }
-
-  #contextOf(caller: Caller, { socket }: IncomingMessage): C {
-    const last = this.#contexts.get(socket)
-    if (last !== undefined && isDeepStrictEqual(last.caller, caller)) return last.context
-    const context = this.#api.contextFor(caller)
-    this.#contexts.set(socket, { caller, context })
-    return context
   }
 
   async #callRoute({ request, route }: RoutedExchange<C>, context: C): Promise<Reply> {

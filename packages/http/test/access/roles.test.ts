@@ -2,8 +2,10 @@
 import type { Role, Scope } from '@ipfs-cluster/api'
 import { expect, it } from '@jest/globals'
 import { pinsvcRoutes } from '../../src/pinsvc/index.ts'
+import { ipfsProxyRoutes } from '../../src/proxy/index.ts'
 import { EventFeed, restRoutes } from '../../src/rest/index.ts'
 import { FakeCluster, PEER } from '../fake-cluster.ts'
+import { RELAYED_COMMANDS } from '../proxy/relayed-commands.ts'
 import { ServedPeer } from './served-peer.ts'
 import type { Session } from './served-peer.ts'
 
@@ -73,4 +75,38 @@ it.each<[Role, Scope, string[][]]>([
 
 it('permits only the readiness probe without credentials', async () => {
   expect(await permitted(served.session(''), 'root')).toEqual(['healthReady'])
+})
+
+const PROXY_COMMANDS = [
+  ...ipfsProxyRoutes.map(({ path }) => path.slice('/api/v0/'.length).replace('{arg...}', 'x')),
+  ...Object.keys(RELAYED_COMMANDS)
+]
+const PROXY_READ = 'pin/ls cat get ls dag/export'
+const PROXY_WRITE = 'add pin/add pin/rm pin/update block/put dag/put dag/import'
+
+it.each<[Role, Scope, string]>([
+  ['user', 'add-only', 'add'],
+  ['user', 'read-only', PROXY_READ],
+  ['user', 'full', `${PROXY_READ} ${PROXY_WRITE}`],
+  ['viewer', 'full', 'pin/ls repo/stat'],
+  ['operator', 'read-only', `${PROXY_READ} repo/stat`],
+  ['operator', 'full', `${PROXY_READ} ${PROXY_WRITE} repo/stat repo/gc`],
+  ['admin', 'read-only', `${PROXY_READ} repo/stat`]
+])('permits exactly the IPFS commands of the role %s with the scope %s', async (role, scope, commands) => {
+  const session = await served.user({ role }, { scope })
+  const found: string[] = []
+  for (const command of PROXY_COMMANDS)
+    if ((await session.proxy(`${command}?pin=true`)).status !== 403) found.push(command)
+  expect(found.sort()).toEqual(names(`version ${commands}`).sort())
+  const refusals = served.audited.filter(({ caller, status }) => caller.token?.id === session.id && status === 403)
+  expect(refusals).toHaveLength(PROXY_COMMANDS.length - found.length)
+})
+
+it('permits all IPFS commands to an administrator, and none without credentials', async () => {
+  const admin = await served.user({ role: 'admin' })
+  for (const command of PROXY_COMMANDS) {
+    expect((await served.session('').proxy(command)).status).toBe(401)
+    // The option makes the node reject the command instead of running it.
+    expect([401, 403]).not.toContain((await admin.proxy(`${command}?timeout=invalid`)).status)
+  }
 })

@@ -7,13 +7,16 @@ import { nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
 import type { Startable } from '@ipfs-cluster/runtime'
 import { afterAll, beforeAll } from '@jest/globals'
 import { removeDirectory, temporaryDirectory } from '../../../runtime/test/helpers/temp-directory.ts'
-import { pinsvcApi, restApi } from '../../src/index.ts'
+import { ipfsProxy, pinsvcApi, restApi } from '../../src/index.ts'
 import type { HttpApi } from '../../src/index.ts'
 import { PEER } from '../fake-cluster.ts'
 
 const ANY_PORT = '/ip4/127.0.0.1/tcp/0'
 
-export type ApiName = 'rest' | 'pinsvc'
+/** Only DNS and public addresses are `delegates` of the Pinning Service API. These are more than it may return. */
+const PUBLIC_ADDRESSES = Array.from({ length: 21 }, (_, i) => `/dns4/node${i}.example/tcp/4001`)
+
+export type ApiName = 'rest' | 'pinsvc' | 'proxy'
 
 export interface Result {
   status: number
@@ -33,10 +36,14 @@ export class Session {
     this.authorization = authorization
   }
 
+  url(api: ApiName): string {
+    return `http://127.0.0.1:${this.#apis[api].addresses[0]!.split('/')[4]}`
+  }
+
   open(api: ApiName, request: string, init: RequestInit = {}): Promise<Response> {
     const [method, path] = request.split(' ')
     const headers = { authorization: this.authorization, ...(init.headers as Record<string, string>) }
-    return fetch(`http://127.0.0.1:${this.#apis[api].addresses[0]!.split('/')[4]}${path}`, { ...init, method, headers })
+    return fetch(`${this.url(api)}${path}`, { ...init, method, headers })
   }
 
   async send(api: ApiName, request: string, body?: object | string): Promise<Result> {
@@ -58,6 +65,13 @@ export class Session {
 
   pinsvc(request: string, body?: object): Promise<Result> {
     return this.send('pinsvc', request, body)
+  }
+
+  /** Sends a command, such as `pin/ls`, with files to the IPFS proxy. */
+  proxy(command: string, ...files: (string | Uint8Array<ArrayBuffer>)[]): Promise<Result> {
+    const form = new FormData()
+    for (const file of files) form.append('file', new Blob([file]), 'file')
+    return this.send('proxy', `POST /api/v0/${command}`, files.length > 0 ? form : undefined)
   }
 
   add(content: string, query = ''): Promise<Result> {
@@ -83,7 +97,14 @@ export class ServedPeer {
     beforeAll(async () => {
       directory = await temporaryDirectory()
       const repo = join(directory, 'ipfs')
-      this.node = await ipfsNode({ repo, profile: 'loopback', api: ANY_PORT, gateway: '', swarm: [ANY_PORT] })
+      this.node = await ipfsNode({
+        repo,
+        profile: 'loopback',
+        api: ANY_PORT,
+        gateway: '',
+        swarm: [ANY_PORT],
+        announce: PUBLIC_ADDRESSES
+      })
       const peer = createPeer({
         peerId: PEER,
         cluster: { peername: 'peer0', reservedUserNames: ['root'] },
@@ -93,7 +114,13 @@ export class ServedPeer {
       })
       const init = { httpListenMultiaddress: [ANY_PORT], basicAuthCredentials: { root: 'secret' } }
       const components = { cluster: peer.cluster, logger: nullLogger }
-      this.#apis = { rest: restApi(init)(components), pinsvc: pinsvcApi(init)(components) }
+      this.#apis = {
+        rest: restApi(init)(components),
+        pinsvc: pinsvcApi(init)(components),
+        proxy: ipfsProxy({ ...init, listenMultiaddress: [ANY_PORT], nodeMultiaddress: this.node.apiMultiaddr })(
+          components
+        )
+      }
       services = [peer, ...Object.values(this.#apis)]
       await startAll(services)
       await peer.cluster.ready()

@@ -375,7 +375,7 @@ describe('every command', () => {
   })
 
   it('is refused while a node that requires credentials is down', async () => {
-    await using served = await serveProxy({ nodeRequiresAuth: true })
+    await using served = await serveProxy({ nodeAuthSecret: 'bearer:peer' })
     await served.node[Symbol.asyncDispose]()
     expect((await served.send(`pin/add?arg=${HELLO}`)).status).toBe(502)
     expect(served.cluster.calls).toEqual([])

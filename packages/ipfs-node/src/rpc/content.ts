@@ -1,8 +1,8 @@
 /**
  * @packageDocumentation
  *
- * Commands of the RPC API that read content (`cat`, `get` and `dag/export`) over any source of blocks, for proxies with content
- * that their IPFS node does not have.
+ * Commands of the RPC API that read content (`cat`, `get`, `ls` and `dag/export`) over any source of blocks. Proxies use
+ * them to restrict access, and for content that their IPFS node does not have.
  *
  * @example
  * const paths = contentPaths(request.url)
@@ -10,7 +10,7 @@
  */
 import type { BlockReader, DagBlocks } from '@ipfs-cluster/dag/read'
 import { dagExport } from './commands/dag.ts'
-import { cat, get } from './commands/files.ts'
+import { cat, get, ls } from './commands/files.ts'
 import { GLOBAL_OPTIONS } from './context.ts'
 import type { ReadContext } from './context.ts'
 import { Options } from './options.ts'
@@ -22,8 +22,11 @@ export type { RpcExchange } from './run-command.ts'
 
 const COMMANDS: Commands<ReadContext> = { cat, get, 'dag/export': dagExport }
 
+/** Lower than the limit of a node, because a proxy also serves clients that are not administrators. */
+const MAX_LISTING = 16 << 20
+
 /**
- * Content paths of a request.
+ * Content paths of a request for `cat`, `get` or `dag/export`.
  *
  * @param target - request target, such as `/api/v0/cat?arg=CID`
  * @returns undefined for other commands, and for requests that are limited to the local blockstore
@@ -43,13 +46,17 @@ export function contentPaths(target: string): readonly string[] | undefined {
 }
 
 /**
- * Responds to a request for which {@link contentPaths} returns paths.
+ * Responds to a request for `cat`, `get`, `ls` or `dag/export`.
  *
  * @param blocksOf - returns the source of the blocks of a path
  * @returns size of the response body, in bytes
  */
 export async function answerContent(blocksOf: (path: string) => BlockReader, exchange: RpcExchange): Promise<number> {
-  return runCommand(COMMANDS, (context) => ({ ...context, blocksOf: (path) => dagBlocks(blocksOf(path)) }), exchange)
+  return runCommand<ReadContext>(
+    { ...COMMANDS, ls },
+    (context) => ({ ...context, maxListing: MAX_LISTING, blocksOf: (path) => dagBlocks(blocksOf(path)) }),
+    exchange
+  )
 }
 
 /** Adds the methods that a source with whole blocks only does not have. */

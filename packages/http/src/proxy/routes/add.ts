@@ -13,6 +13,7 @@ import type { CommandRequest, ProxyContext } from '../route.ts'
 export const addRoutes: readonly Route<ProxyContext>[] = commandRoutes({
   name: 'add',
   command: 'add',
+  access: 'content:add',
   summary: 'Adds and pins files in the cluster',
   handle: ({ cluster }, request) => {
     const params = readKuboParams(request)

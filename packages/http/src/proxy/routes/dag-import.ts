@@ -1,57 +1,34 @@
 import { cidToText, ClusterError, defaultPinOptions, parseCid, plainReason } from '@ipfs-cluster/api'
 import { readCar } from '@ipfs-cluster/dag/read'
-import { createBoundary, encodeMultipart } from '@ipfs-cluster/multipart'
-import type { Part, PartToEncode } from '@ipfs-cluster/multipart'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { Route } from '../../routing/route.ts'
 import { MAX_ARGUMENT_BYTES, MAX_ARGUMENTS } from '../defaults.ts'
-import { credentialsOf, parseObjects } from '../proxied-node.ts'
+import { parseObjects } from '../proxied-node.ts'
 import type { NodeResponse } from '../proxied-node.ts'
 import { commandRoutes } from '../route.ts'
 import type { ProxyContext } from '../route.ts'
-import { chunksOf, partsOf } from '../uploads.ts'
+import { storeFiles } from '../store-files.ts'
+import type { FileChunks } from '../store-files.ts'
 import { storedReply, withoutPin } from './puts.ts'
 
 /** `dag/import`. The node reports only roots that it pins itself, so the proxy reads them from the CAR headers. */
 export const dagImportRoutes: readonly Route<ProxyContext>[] = commandRoutes({
   name: 'dagImport',
   command: 'dag/import',
+  access: 'pins:write',
   summary: 'Stores CAR files in the IPFS node, and pins their roots in the cluster',
   handle: (context, request) => {
-    const { raw, signal } = request
     const roots = new Set<string>()
-    const boundary = createBoundary()
-    const response = context.node.upload(
-      withoutPin('dag/import', 'pin-roots', request),
-      { ...credentialsOf(raw), 'content-type': `multipart/form-data; boundary=${boundary}` },
-      encodeMultipart(carFiles(partsOf(raw), roots), boundary),
-      { signal }
-    )
-    return storedReply(context, response, (body) => pinRoots(context, body, roots, signal))
+    const target = withoutPin('dag/import', 'pin-roots', request)
+    const response = storeFiles(context, request, target, (car) => collectRoots(car, roots))
+    return storedReply(context, response, (body) => pinRoots(context, body, roots, request.signal))
   }
 })
 
-async function* carFiles(
-  parts: AsyncIterable<Part>,
-  roots: Set<string>
-): AsyncGenerator<PartToEncode, void, undefined> {
-  let count = 0
-  for await (const part of parts) {
-    const headers = {
-      'Content-Disposition': `form-data; name="file"; filename="${count++}.car"`,
-      'Content-Type': 'application/octet-stream'
-    }
-    yield { headers, body: collectRoots(chunksOf(part), roots) }
-  }
-}
-
 /** Yields a CAR unchanged, and adds its roots to a set. */
-async function* collectRoots(
-  car: AsyncGenerator<Uint8Array, void, undefined>,
-  roots: Set<string>
-): AsyncGenerator<Uint8Array, void, undefined> {
+async function* collectRoots(car: FileChunks, roots: Set<string>): FileChunks {
   const start: Uint8Array[] = []
-  async function* recorded(): AsyncGenerator<Uint8Array, void, undefined> {
+  async function* recorded(): FileChunks {
     for (let size = 0; size <= MAX_ARGUMENT_BYTES;) {
       const next = await car.next()
       if (next.done === true) return
@@ -62,7 +39,7 @@ async function* collectRoots(
     throw new RangeError(`the CAR header has more than ${MAX_ARGUMENT_BYTES} bytes`)
   }
   const header = await readCar(recorded()).catch((cause: unknown) => {
-    throw new ClusterError('ERR_BAD_CAR', messageOf(cause), { cause })
+    throw cause instanceof ClusterError ? cause : new ClusterError('ERR_BAD_CAR', messageOf(cause), { cause })
   })
   for (const root of header.roots) roots.add(cidToText(root))
   if (roots.size > MAX_ARGUMENTS) {

@@ -37,6 +37,7 @@ function readListing({ query, encodeCid }: CommandRequest): Listing {
 export const pinLsRoutes: readonly Route<ProxyContext>[] = commandRoutes({
   name: 'pinLs',
   command: 'pin/ls',
+  access: 'pins:read',
   summary: 'Lists the pins of the cluster, including those that no peer has pinned yet',
   handle: async ({ cluster }, request) => {
     const { args, params, signal } = request

@@ -15,13 +15,21 @@ export const pinRoutes: readonly Route<ProxyContext>[] = [
   ...commandRoutes({
     name: 'pinAdd',
     command: 'pin/add',
+    access: 'pins:write',
     summary: 'Pins in the cluster; responds when the pins are part of the pinset',
     handle: add
   }),
-  ...commandRoutes({ name: 'pinRm', command: 'pin/rm', summary: 'Unpins in the cluster', handle: remove }),
+  ...commandRoutes({
+    name: 'pinRm',
+    command: 'pin/rm',
+    access: 'pins:write',
+    summary: 'Unpins in the cluster',
+    handle: remove
+  }),
   ...commandRoutes({
     name: 'pinUpdate',
     command: 'pin/update',
+    access: 'pins:write',
     summary: 'Pins with the options of another pin, and removes the old pin once the new one has its replicas',
     handle: update
   })

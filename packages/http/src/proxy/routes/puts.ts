@@ -10,6 +10,7 @@ import { parseObjects, readSmallText } from '../proxied-node.ts'
 import type { NodeResponse } from '../proxied-node.ts'
 import { commandRoutes } from '../route.ts'
 import type { CommandRequest, ProxyContext } from '../route.ts'
+import { limitSize, storeFiles } from '../store-files.ts'
 
 /** An object in the response to `block/put` (`Key`) or `dag/put` (`Cid`). */
 interface Stored {
@@ -22,10 +23,15 @@ export const putRoutes: readonly Route<ProxyContext>[] = (['block', 'dag'] as co
   commandRoutes({
     name: `${kind}Put`,
     command: `${kind}/put`,
+    access: 'pins:write',
     summary: 'Stores in the IPFS node, and pins in the cluster',
     handle: (context, request) => {
       const { raw, signal } = request
-      const response = context.node.post(raw, withoutPin(`${kind}/put`, 'pin', request), { signal })
+      const target = withoutPin(`${kind}/put`, 'pin', request)
+      const response =
+        context.cluster.requests === undefined
+          ? context.node.post(raw, target, { signal })
+          : storeFiles(context, request, target, (block) => limitSize(block, 'the block', 'use "add" for large files'))
       return storedReply(context, response, (body) => pinEach(context, body, signal))
     }
   })

@@ -6,7 +6,6 @@ import type { LinesReply } from '../../reply/reply.ts'
 import type { Route } from '../../routing/route.ts'
 import type { CommandQuery } from '../command-query.ts'
 import { ItemErrors } from '../item-errors.ts'
-import { credentialsOf } from '../proxied-node.ts'
 import { commandRoutes } from '../route.ts'
 import type { ProxyContext } from '../route.ts'
 
@@ -25,12 +24,13 @@ export const repoRoutes: readonly Route<ProxyContext>[] = [
   ...commandRoutes({
     name: 'repoStat',
     command: 'repo/stat',
+    access: 'cluster:read',
     summary: 'Shows the repository sizes of all peers together, and other statistics of the IPFS node behind the proxy',
     handle: async ({ cluster, node, logger }, { raw, query, signal }) => {
       const sizeOnly = query.bool('size-only') === true
       const nodeRepo = async (): Promise<NodeRepo> => {
         try {
-          return await node.json<NodeRepo>(STAT, credentialsOf(raw), { signal })
+          return await node.json<NodeRepo>(STAT, node.credentialsFor(raw), { signal })
         } catch (err) {
           signal.throwIfAborted()
           logger.warn(`cannot read the repository statistics of the IPFS node: ${messageOf(err)}`)
@@ -48,6 +48,7 @@ export const repoRoutes: readonly Route<ProxyContext>[] = [
   ...commandRoutes({
     name: 'repoGc',
     command: 'repo/gc',
+    access: 'cluster:write',
     summary: 'Collects garbage on the IPFS nodes of all peers',
     handle: async ({ cluster }, { query, signal }): Promise<LinesReply> => {
       const collected = await cluster.members.repoGc({ signal })

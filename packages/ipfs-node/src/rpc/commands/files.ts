@@ -13,7 +13,7 @@ import {
 } from '@ipfs-cluster/dag/read'
 import type { BlockReader, DirectoryEntry, UnixfsNode } from '@ipfs-cluster/dag/read'
 import { KuboError } from '../../errors.ts'
-import type { Command, ReadContext, RpcContext } from '../context.ts'
+import type { Command, ReadContext } from '../context.ts'
 
 /** UnixFS types, as in responses of Kubo. */
 const TYPES = { directory: 1, file: 2, symlink: 4 } as const
@@ -76,7 +76,7 @@ export const get: Command<ReadContext> = {
 }
 
 /** `ls`: lists directories. */
-export const ls: Command = {
+export const ls: Command<ReadContext> = {
   args: { name: 'ipfs-path', min: 1 },
   options: {
     headers: 'bool',
@@ -89,7 +89,7 @@ export const ls: Command = {
     l: '=long'
   },
   async run(context) {
-    const { args, options, reply } = context
+    const { args, options, reply, maxListing = MAX_LISTING } = context
     const stream = options.bool('stream') === true
     const objects: { Hash: string; Links: LsLink[] }[] = []
     let collected = 0
@@ -102,7 +102,7 @@ export const ls: Command = {
         }
         links.push(link)
         collected += LINK_SIZE + link.Name.length + link.Target.length
-        if (collected > MAX_LISTING) throw new KuboError('too many entries for one response: use stream=true')
+        if (collected > maxListing) throw new KuboError('too many entries for one response: use stream=true')
       }
       links.sort((a, b) => (a.Name < b.Name ? -1 : a.Name > b.Name ? 1 : 0))
       objects.push({ Hash: path, Links: links })
@@ -182,23 +182,21 @@ async function* concatenate(
   }
 }
 
-async function* lsLinks(context: RpcContext, path: string): AsyncGenerator<LsLink> {
-  const {
-    node: { blocks },
-    read
-  } = context
+async function* lsLinks(context: ReadContext, path: string): AsyncGenerator<LsLink> {
+  const { blocksOf, read } = context
+  const blocks = blocksOf(path)
   const root = await unixfsNode(blocks, await resolveBlock(blocks, path, read), read)
   const entries = root.type === 'directory' ? listDirectory(blocks, root, read) : listLinks(root)
-  for await (const entry of entries) yield lsLink(context, entry)
+  for await (const entry of entries) yield lsLink(context, blocks, entry)
 }
 
-async function lsLink(context: RpcContext, { name, cid, size }: DirectoryEntry): Promise<LsLink> {
-  const { options, encode, node, read } = context
+async function lsLink(context: ReadContext, blocks: BlockReader, { name, cid, size }: DirectoryEntry): Promise<LsLink> {
+  const { options, encode, read } = context
   const link = { Name: name, Hash: encode(cid), Size: 0, Type: 0, Target: '', Mode: 0, ModTime: ZERO_TIME }
   if (cid.code === RAW) return { ...link, Size: size, Type: TYPES.file }
   const looksInside = options.bool('resolve-type') !== false || options.bool('size') !== false
   if (cid.code !== DAG_PB || !looksInside) return link
-  const child = await unixfsNode(node.blocks, cid, read)
+  const child = await unixfsNode(blocks, cid, read)
   return {
     ...link,
     Size: child.type === 'file' ? child.size : 0,
