@@ -76,6 +76,14 @@ const PREREQUISITES = {
   nftables: { ...debian('nftables', 'nft'), isPossible: isLinux },
   nginx: debian('nginx-light', 'nginx'),
   openssl: debian('openssl'),
+  'pinning-service-compliance': programs(['pinning-service-compliance'], {
+    packages: ['curl'],
+    command:
+      `curl -fsSL --create-dirs -o ${TOOLS}/compliance/spec.yaml ` +
+      'https://raw.githubusercontent.com/ipfs/pinning-services-api-spec/v1.0.0/ipfs-pinning-service.yaml && ' +
+      `npm install --global --prefix ${TOOLS}/compliance --ignore-scripts ` +
+      '@ipfs-shipyard/pinning-service-compliance@1.8.1'
+  }),
   podman: {
     ...programs(['podman', 'podman-compose', 'mmdebstrap'], {
       packages: ['podman', 'runc', 'netavark', 'aardvark-dns', 'iptables', 'mmdebstrap', 'python3-venv'],
