@@ -190,6 +190,8 @@ export const ERRORS = {
   ERR_QUOTA: { status: 403, next: 'Show your quotas with `ipfs-cluster-ctl whoami`.' },
   /** The peer rejects tokens, because it may have missed a revocation. */
   ERR_RECORDS_INCOMPLETE: { status: 503, next: 'Check the disk space of the peer and its connections to other peers.' },
+  /** The peer cannot get a valid response from an OpenID Connect provider. */
+  ERR_OIDC_PROVIDER: { status: 503, next: 'Check that the peer can reach the issuer URL in `access.oidc`.' },
   /** An application that embeds a peer did not provide a required component. */
   ERR_MISSING_COMPONENT: { status: 500, next: 'Pass the missing component when you create the peer.' },
   /** The requested file or path was not found. */

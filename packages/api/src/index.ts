@@ -8,6 +8,7 @@
  * const pin = Pin.fromJSON(parseJSON(text))
  * console.log(stringify(Pin.toJSON(pin), 4))
  */
+export * from './access/oidc.ts'
 export * from './access/permissions.ts'
 export * from './access/records.ts'
 export * from './access/users.ts'

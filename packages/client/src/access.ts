@@ -3,6 +3,9 @@ import {
   CreatedToken,
   encodeQuery,
   ImportedRecords,
+  OidcLogin,
+  OidcProvider,
+  OidcStart,
   PinRequest,
   PublicKeys,
   TokenInfo,
@@ -14,7 +17,7 @@ import {
 import type { Permission } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import type { AbortOptions } from './abort-options.ts'
-import { nothing } from './decoders.ts'
+import { listOf, nothing } from './decoders.ts'
 import type { Requester } from './requester.ts'
 
 /** Selects the items of one user. */
@@ -101,6 +104,32 @@ export class AccessClient {
       ...options,
       content: TokenSettings.toJSON(settings)
     })
+  }
+
+  /** Exchanges a JWT from an issuer in `access.oidc` for a token. Requires no credentials. */
+  async exchangeToken(jwt: string, options: AbortOptions = {}): Promise<CreatedToken> {
+    return this.#requester.document('POST', '/token/exchange', CreatedToken, { ...options, content: { jwt } })
+  }
+
+  /** Lists the OpenID Connect providers that people can log in with. Requires no credentials. */
+  async oidcProviders(options: AbortOptions = {}): Promise<OidcProvider[]> {
+    return this.#requester.document('GET', '/oidc/providers', listOf(OidcProvider), options)
+  }
+
+  /** Starts a login in a browser. Store the result, open its `url`, and call {@link oidcRedeem} after the redirect. */
+  async oidcAuthorize(start: OidcStart, options: AbortOptions = {}): Promise<OidcLogin> {
+    const content = OidcStart.toJSON(start)
+    return this.#requester.document('POST', '/oidc/authorize', OidcLogin, { ...options, content })
+  }
+
+  /**
+   * Completes a login in a browser.
+   *
+   * @param login - the result of {@link oidcAuthorize}, with the `url` that the provider redirected to
+   */
+  async oidcRedeem(login: OidcLogin, options: AbortOptions = {}): Promise<CreatedToken> {
+    const content = OidcLogin.toJSON(login)
+    return this.#requester.document('POST', '/oidc/redeem', CreatedToken, { ...options, content })
   }
 
   /** Revokes a token and its sessions on all peers. */

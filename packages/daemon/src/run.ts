@@ -137,6 +137,7 @@ async function createServices(init: DaemonInit): Promise<Services> {
         restApi({
           ...withAbsolutePaths(restapi, directory.path),
           consoleDirectory: consoleDirectory(),
+          oidc: config.access?.oidc,
           settings: () => publicSettings(init)
         })({
           ...components,

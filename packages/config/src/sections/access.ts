@@ -1,6 +1,7 @@
 import { duration, path } from '../schema/kinds.ts'
 import { option, section } from '../schema/option.ts'
 import type { ConfigOf } from '../schema/option.ts'
+import { oidcIssuers } from './oidc.ts'
 
 export type AccessConfig = ConfigOf<typeof accessSection>
 
@@ -24,6 +25,17 @@ export const accessSection = section({
       doc:
         'How long a CID stays pinned after its last pin request is removed. The delay gives requests from other ' +
         'peers time to arrive.'
+    }),
+    oidc: option(oidcIssuers, {
+      default: [],
+      written: 'filled',
+      check: (issuers) =>
+        new Set(issuers.map(({ issuer }) => issuer)).size < issuers.length
+          ? 'access.oidc lists an issuer twice. Merge the entries'
+          : undefined,
+      doc:
+        'OpenID Connect issuers that can log in to this peer, with rules that map claims to users. The guide ' +
+        '"Log in with OpenID Connect" lists the keys.'
     })
   }
 })

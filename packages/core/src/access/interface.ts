@@ -3,6 +3,8 @@ import type {
   ExportedRecord,
   ImportedRecords,
   PinRequest,
+  Role,
+  Scope,
   TokenInfo,
   TokenSettings,
   UserInfo,
@@ -12,6 +14,19 @@ import type {
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Login } from './tokens.ts'
+
+/** The access that a verified OpenID Connect identity gets. */
+export interface IdentityGrant {
+  readonly issuer: string
+  readonly subject: string
+  /** An existing user, or a personal account. The first login creates that account with a name based on `label`. */
+  readonly account: { readonly user: string } | { readonly label: string; readonly maxBytes: number }
+  /** A personal account gets this role. An existing user must already have it. */
+  readonly role: Role
+  readonly scope: Scope
+  /** Lifetime of the token in seconds. */
+  readonly expiresIn: number
+}
 
 /**
  * Users, tokens and the backup of the records, for one caller. A method throws ClusterError `ERR_FORBIDDEN` if the caller
@@ -53,12 +68,19 @@ export interface ClusterAccess {
    * @param lifetime - milliseconds
    */
   createSession(lifetime?: number): Promise<CreatedToken>
+  /**
+   * Creates a token for an identity that the caller has verified. Requires the permission `admin:write`.
+   *
+   * @throws ClusterError `ERR_FORBIDDEN` if the user is absent, was removed or has another role; `ERR_QUOTA`;
+   * `ERR_RECORDS_INCOMPLETE`
+   */
+  logIn(grant: IdentityGrant): Promise<CreatedToken>
   /** @throws ClusterError `ERR_UNKNOWN_TOKEN`, also for the token of another user unless the caller is an administrator */
   revokeToken(id: string): Promise<TokenInfo>
 
   /** Lists pin requests. The role `user` gets only its own. With `cid` and no `user`, failed requests can be omitted. */
   requests(options?: AbortOptions & { user?: string | undefined; cid?: CID | undefined }): AsyncIterable<PinRequest>
   exportRecords(options?: AbortOptions): AsyncIterable<ExportedRecord>
-  /** Adds the records of a backup. Existing records keep their values. */
+  /** Adds the records of a backup. Existing records keep their values. Requires credentials that do not expire. */
   importRecords(backup: AsyncIterable<ExportedRecord>): Promise<ImportedRecords>
 }

@@ -12,7 +12,7 @@ const TOKEN = new RegExp(`^${TOKEN_PREFIX}([0-9a-f]{16})_[0-9a-f]{48}$`)
 /** Valid tokens of one user. */
 const MAX_TOKENS = 1000
 
-const MAX_NAME_LENGTH = 255
+export const MAX_NAME_LENGTH = 255
 
 /** Seconds. Times have four digits for the year. */
 const MAX_LIFETIME = 100 * 365 * 86_400
@@ -49,7 +49,7 @@ export class Tokens {
   async authenticate(text: string, options: AbortOptions = {}): Promise<Login> {
     const id = TOKEN.exec(text)?.[1]
     if (id === undefined) return { reason: 'the token is malformed. Check that you copied all of it', isGuess: true }
-    await this.#checkRecords(options)
+    await this.checkRecords(options)
     const stored = await this.#records.get(TOKENS, id)
     const [expected, given] = [Buffer.from(stored?.hash ?? ''), Buffer.from(hash('sha256', text))]
     if (stored === undefined || expected.length !== given.length || !timingSafeEqual(expected, given)) {
@@ -129,7 +129,7 @@ export class Tokens {
     if (existing.length - invalid.length >= MAX_TOKENS) {
       throw new ClusterError(
         'ERR_QUOTA',
-        `the user ${quote(token.user)} has the maximum of ${MAX_TOKENS} tokens. Revoke unused tokens`
+        `the user ${quote(token.user)} has the maximum of ${MAX_TOKENS} tokens. Revoke unused tokens, or use shorter lifetimes`
       )
     }
     await this.#records.change([TOKENS.put(token.id, token), ...invalid.map(({ id }) => TOKENS.delete(id))])
@@ -142,7 +142,7 @@ export class Tokens {
       this.#records.lostAt()
     ])
     const refusal = (cause: string): Login => ({
-      reason: `${cause}. Ask an administrator for a new token`,
+      reason: `${cause}. Log in again, or ask an administrator for a new token`,
       isGuess: false
     })
     if (user === undefined) return refusal('the user of the token was removed')
@@ -158,7 +158,8 @@ export class Tokens {
     return { ...token, revoked: (await isRevoked(token.id)) || (await isRevoked(token.parent)) }
   }
 
-  async #checkRecords({ signal }: AbortOptions): Promise<void> {
+  /** @throws ClusterError `ERR_RECORDS_INCOMPLETE` if this peer has not merged the changes of the other peers */
+  async checkRecords({ signal }: AbortOptions = {}): Promise<void> {
     if (!this.#hasCaughtUp) {
       await withDeadline(CATCH_UP_TIMEOUT, signal, (end) => this.#records.caughtUp({ signal: end })).then(
         () => (this.#hasCaughtUp = true),

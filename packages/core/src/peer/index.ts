@@ -10,7 +10,7 @@
  * await peer.cluster.pin(cid, defaultPinOptions())
  * await peer.stop()
  */
-export type { ClusterAccess, Login } from '../access/index.ts'
+export type { ClusterAccess, IdentityGrant, Login } from '../access/index.ts'
 export type { OwnedPin, OwnedRequests, RequestLabels, RequestRange, Reservation } from '../requests/index.ts'
 export type { ClusterSizes } from '../sizes/index.ts'
 export { refusalOf } from '../admission/gate.ts'

@@ -2,7 +2,7 @@ import type { PeerId } from '@ipfs-cluster/api'
 import { peerWarnings, plainLine } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { Tokens, Users } from '../access/index.ts'
+import { Identities, Tokens, Users } from '../access/index.ts'
 import { PinRequests, RequestReconciler, Reservations } from '../requests/index.ts'
 import { Sizes } from '../sizes/index.ts'
 import { storageTrust } from '../allocator/index.ts'
@@ -65,6 +65,7 @@ export interface UseCases extends Pick<PeerComponents, 'peerId' | 'events' | 'co
   readonly repair: Repair
   readonly users: Users
   readonly tokens: Tokens
+  readonly identities: Identities
   readonly requests: PinRequests
   readonly reservations: Reservations
   readonly sizes: Sizes
@@ -259,6 +260,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     records,
     users,
     tokens,
+    identities: new Identities(records, tokens),
     requests,
     reservations: new Reservations(records, users),
     sizes,

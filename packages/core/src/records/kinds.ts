@@ -1,4 +1,13 @@
-import { EventRecord, isDefined, PinRequest, PublicKeys, SizeRecord, StoredToken, User } from '@ipfs-cluster/api'
+import {
+  EventRecord,
+  IdentityRecord,
+  isDefined,
+  PinRequest,
+  PublicKeys,
+  SizeRecord,
+  StoredToken,
+  User
+} from '@ipfs-cluster/api'
 import type { JsonDocument } from '@ipfs-cluster/api'
 import type { Put, Removal } from '@ipfs-cluster/merkle-crdt'
 import { isDagSize } from '../ipfs/dag-size.ts'
@@ -56,6 +65,9 @@ export const PUBLIC_KEYS = new RecordKind('keys', PublicKeys)
 /** By token ID. Immutable. */
 export const TOKENS = new RecordKind('token', StoredToken, (token, id) => token.id === id)
 
+/** By the SHA-256 hash of issuer and subject. Outlives its user, so that a removed user cannot get a new account. */
+export const IDENTITIES = new RecordKind('identity', IdentityRecord, ({ user }) => USER_NAME.test(user))
+
 // In the set, an addition wins over a concurrent removal. Withdrawing access must always win, so it adds a record.
 
 /** By user name. */
@@ -83,6 +95,7 @@ export const KINDS: readonly Pick<RecordKind<unknown>, 'idOf' | 'decode'>[] = [
   USERS,
   PUBLIC_KEYS,
   TOKENS,
+  IDENTITIES,
   REMOVED_USERS,
   REVOKED_TOKENS,
   REQUESTS,

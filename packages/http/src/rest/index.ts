@@ -9,6 +9,7 @@
  * console.log(api.addresses)
  */
 import type { IncomingMessage } from 'node:http'
+import type { OidcIssuerConfig } from '@ipfs-cluster/config'
 import type { Caller, Cluster } from '@ipfs-cluster/core/peer'
 import type { PeerLog } from '@ipfs-cluster/runtime'
 import { ApiHandler } from '../server/api-handler.ts'
@@ -30,6 +31,8 @@ export interface RestApiInit extends HttpApiInit {
   consoleDirectory?: string | undefined
   /** Returns the settings of the peer for `GET /config`, without the values of secrets. @default none */
   settings?: ReadSettings
+  /** OpenID Connect issuers whose JWTs can be exchanged for tokens. @default none */
+  oidc?: readonly OidcIssuerConfig[] | undefined
 }
 
 export interface RestApiComponents extends HttpServerComponents {
@@ -45,7 +48,7 @@ export function restApi(init: RestApiInit): (components: RestApiComponents) => H
     const api = {
       name: 'restapi',
       routes: [
-        ...restRoutes(feed, { log, settings: init.settings }),
+        ...restRoutes(feed, { log, settings: init.settings, oidc: init.oidc }),
         ...(consoleDirectory === undefined ? [] : consoleRoutes(consoleDirectory))
       ],
       cluster,

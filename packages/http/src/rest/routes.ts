@@ -1,3 +1,4 @@
+import type { OidcIssuerConfig } from '@ipfs-cluster/config'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import type { PeerLog } from '@ipfs-cluster/runtime'
 import type { Route } from '../routing/route.ts'
@@ -12,6 +13,7 @@ import { erasureRoutes } from './routes/erasure.ts'
 import { eventRoute } from './routes/events.ts'
 import { healthRoutes } from './routes/health.ts'
 import { logRoutes } from './routes/logs.ts'
+import { oidcRoutes } from './routes/oidc.ts'
 import { openApiRoute } from './routes/openapi.ts'
 import { overviewRoutes } from './routes/overview.ts'
 import { peerRoutes } from './routes/peers.ts'
@@ -25,6 +27,8 @@ export interface RestRoutesInit {
   readonly log?: PeerLog | undefined
   /** @default none */
   readonly settings?: ReadSettings | undefined
+  /** @default none */
+  readonly oidc?: readonly OidcIssuerConfig[] | undefined
 }
 
 /**
@@ -33,7 +37,7 @@ export interface RestRoutesInit {
  * @param feed - source of the event stream
  * @param peer - what the routes know of the peer besides its cluster
  */
-export function restRoutes(feed: EventFeed, { log, settings }: RestRoutesInit = {}): readonly Route<Cluster>[] {
+export function restRoutes(feed: EventFeed, { log, settings, oidc }: RestRoutesInit = {}): readonly Route<Cluster>[] {
   const routes: readonly Route<Cluster>[] = [
     ...peerRoutes,
     ...addRoutes,
@@ -45,6 +49,7 @@ export function restRoutes(feed: EventFeed, { log, settings }: RestRoutesInit = 
     ...repairRoutes,
     ...erasureRoutes,
     ...accessRoutes,
+    ...oidcRoutes(oidc),
     configRoute(settings),
     contentRoute,
     ecgetRoute,

@@ -196,8 +196,9 @@ export class HttpServer<C> implements HttpApi {
       const exchange = this.#route(raw, response, abort)
       const size = await traceRequest(this.#tracer, exchange, () => this.#handler.handle(exchange))
       this.#metrics?.count(exchange.route?.name, response.statusCode, startedAt)
-      // Health probes come every few seconds and change nothing.
-      if (exchange.route?.access !== 'public') this.#accessLog?.write(exchange.request, target, response, size)
+      // Health probes come every few seconds and change nothing. Logins are public too, but use POST.
+      if (exchange.route?.access !== 'public' || raw.method === 'POST')
+        this.#accessLog?.write(exchange.request, target, response, size)
     } catch (err) {
       this.#logger.error(`cannot respond to ${method} ${redactTarget(target)}: ${messageOf(err)}`)
       response.destroy()

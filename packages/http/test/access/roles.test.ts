@@ -17,7 +17,8 @@ const ROUTES = [
 ]
 
 const names = (text: string): string[] => text.split(/\s+/)
-const IDENTITY = names('healthReady version openapi whoami')
+const PUBLIC = names('healthReady oidcAuthorize oidcProviders oidcRedeem tokenExchange')
+const IDENTITY = [...PUBLIC, ...names('version openapi whoami')]
 const READ_OWN =
   names(`user publicKeys tokens pinRequests statusAll status pinCounts allocations allocation codedStatus events
   getPins getPinByRequestId`)
@@ -73,8 +74,8 @@ it.each<[Role, Scope, string[][]]>([
   }
 )
 
-it('permits only the readiness probe without credentials', async () => {
-  expect(await permitted(served.session(''), 'root')).toEqual(['healthReady'])
+it('permits only the readiness probe and logins without credentials', async () => {
+  expect(await permitted(served.session(''), 'root')).toEqual(PUBLIC)
 })
 
 const PROXY_COMMANDS = [

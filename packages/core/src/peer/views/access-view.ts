@@ -10,13 +10,13 @@ import type { UseCases } from '../use-cases.ts'
 
 /** Users, tokens and records as one caller sees them. */
 export function accessView(useCases: UseCases, gate: Gate): ClusterAccess {
-  const { users, tokens, records, requests } = useCases
+  const { users, tokens, identities, records, requests } = useCases
   const { caller, call, require } = gate
   const { token, role = 'admin', expiresAt = Infinity } = caller
   const can = (permission: Permission): boolean => refusalOf(caller, permission) === undefined
   const requireAccount = (name: string | undefined, operation: string): void =>
     require(name !== undefined && name === token?.user ? 'account:read' : 'admin:read', operation)
-  return {
+  const view: ClusterAccess = {
     authenticate: (text, options) => tokens.authenticate(text, options),
     whoami: async () => ({
       name: caller.user ?? '',
@@ -63,6 +63,10 @@ export function accessView(useCases: UseCases, gate: Gate): ClusterAccess {
       const origin = { notAfter: Math.min(expiresAt, Date.now() + lifetime), parent: token.parent || token.id }
       return call({ kind: 'create-session', user }, {}, () => tokens.create(user, { name: 'session', scope }, origin))
     },
+    async logIn(grant) {
+      require('admin:write', 'exchange-token')
+      return identities.logIn(grant, view)
+    },
     revokeToken: (id) =>
       call({ kind: 'revoke-token', token: id }, {}, () =>
         tokens.revoke(id, role === 'admin' ? undefined : (token?.user ?? ''))
@@ -75,8 +79,16 @@ export function accessView(useCases: UseCases, gate: Gate): ClusterAccess {
       require('admin:read', 'export-records')
       yield* exportRecords(records, options)
     },
-    importRecords: (backup) => call({ kind: 'import-records' }, {}, () => importRecords(records, backup))
+    importRecords: (backup) =>
+      call({ kind: 'import-records' }, {}, () => {
+        if (expiresAt === Infinity) return importRecords(records, backup)
+        throw new ClusterError(
+          'ERR_FORBIDDEN',
+          'cannot import records: they can contain tokens that outlive your credentials. Use credentials that do not expire'
+        )
+      })
   }
+  return view
 }
 
 async function* listRequests(

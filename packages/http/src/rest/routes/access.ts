@@ -231,7 +231,8 @@ export const accessRoutes: readonly Route<Cluster>[] = [
     path: '/records',
     access: 'admin:write',
     isExtension: true,
-    summary: 'Restores exported records. Existing records keep their values, and revoked tokens stay revoked',
+    summary:
+      'Restores exported records. Existing records keep their values, and revoked tokens stay revoked. Requires credentials that do not expire',
     body: { contentType: 'application/x-ndjson', doc: 'The response of `GET /records`', type: ExportedRecord },
     responses: [{ status: 200, doc: 'The number of records', type: ImportedRecords }],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },

@@ -1,0 +1,131 @@
+import { ClusterError, CreatedToken, OidcLogin, OidcProvider, OidcStart, TokenExchange } from '@ipfs-cluster/api'
+import type { OidcIssuerConfig } from '@ipfs-cluster/config'
+import type { Cluster } from '@ipfs-cluster/core/peer'
+import { messageOf, nullLogger, plainLine } from '@ipfs-cluster/runtime'
+import { LoginThrottle } from '../../auth/login-throttle.ts'
+import { failure, restErrorBody, statusOf } from '../../reply/failure.ts'
+import { document } from '../../reply/reply.ts'
+import type { Reply } from '../../reply/reply.ts'
+import { readStrict } from '../../routing/body.ts'
+import type { HttpRequest } from '../../routing/request.ts'
+import type { Route } from '../../routing/route.ts'
+import type { Issuers } from '../oidc/issuers.ts'
+import { grantFor } from '../oidc/rules.ts'
+import { BAD_ARGUMENT, clusterRoute } from '../route.ts'
+
+const OPERATION = 'exchange-token'
+
+const LOGIN = { method: 'POST', access: 'public', isExtension: true, headers: ['Cache-Control', 'no-store'] } as const
+const TOKEN = [{ status: 200, doc: 'A token that is valid for up to 12 hours', type: CreatedToken }]
+const ERRORS = {
+  400: BAD_ARGUMENT,
+  429: 'Too many logins are waiting',
+  503: 'The provider is unavailable, or the records of this peer are incomplete'
+}
+const TOKEN_ERRORS = {
+  ...ERRORS,
+  401: 'The JWT or the authorization code is invalid',
+  403: 'No rule matches, or the user cannot get a token'
+}
+
+/** What the handler of an anonymous request can use. The cluster of a public route would permit everything. */
+interface LoginContext {
+  readonly issuers: Issuers
+  /** Verifies a JWT, and responds with a token. */
+  readonly exchange: (jwt: string) => Promise<Reply>
+}
+
+/** Routes that log in with OpenID Connect. No other route accepts the JWT of a provider. */
+export function oidcRoutes(configs: readonly OidcIssuerConfig[] = []): readonly Route<Cluster>[] {
+  const serve = loginServer(configs)
+  const providers = configs.filter(({ clientId }) => clientId !== '')
+  return [
+    clusterRoute({
+      ...LOGIN,
+      name: 'tokenExchange',
+      path: '/token/exchange',
+      summary: 'Exchanges a JWT from an OpenID Connect issuer for a token',
+      body: { contentType: 'application/json', doc: 'The JWT', type: TokenExchange },
+      responses: TOKEN,
+      errors: TOKEN_ERRORS,
+      handle: (cluster, _values, request) =>
+        serve(cluster, request, async ({ exchange }) => exchange((await readStrict(request.raw, TokenExchange)).jwt))
+    }),
+    clusterRoute({
+      ...LOGIN,
+      name: 'oidcProviders',
+      method: 'GET',
+      path: '/oidc/providers',
+      summary: 'Lists the OpenID Connect providers that people can log in with',
+      responses: [{ status: 200, doc: 'The providers', type: OidcProvider, form: 'list' }],
+      errors: {},
+      handle: () => document(`[${providers.map((provider) => OidcProvider.toText(provider)).join()}]`)
+    }),
+    clusterRoute({
+      ...LOGIN,
+      name: 'oidcAuthorize',
+      path: '/oidc/authorize',
+      summary: 'Starts a login in a browser, using the authorization code flow with PKCE',
+      body: { contentType: 'application/json', doc: 'The provider and the redirect URI', type: OidcStart },
+      responses: [{ status: 200, doc: 'The login, with the URL to open', type: OidcLogin }],
+      errors: ERRORS,
+      handle: (cluster, _values, request) =>
+        serve(cluster, request, async ({ issuers }) => {
+          const { issuer, redirectUri } = await readStrict(request.raw, OidcStart)
+          return document(OidcLogin.toText(await issuers.provider(issuer).authorize(redirectUri)))
+        })
+    }),
+    clusterRoute({
+      ...LOGIN,
+      name: 'oidcRedeem',
+      path: '/oidc/redeem',
+      summary: 'Completes a login in a browser by redeeming the authorization code for a token',
+      body: { contentType: 'application/json', doc: 'The login, with the URL of the redirect', type: OidcLogin },
+      responses: TOKEN,
+      errors: TOKEN_ERRORS,
+      handle: (cluster, _values, request) =>
+        serve(cluster, request, async ({ issuers, exchange }) => {
+          const login = await readStrict(request.raw, OidcLogin)
+          return exchange(await issuers.provider(login.issuer).redeem(login))
+        })
+    })
+  ]
+}
+
+/** Returns a function that throttles a handler, and audits its outcome. */
+function loginServer(
+  configs: readonly OidcIssuerConfig[]
+): (cluster: Cluster, request: HttpRequest, handle: (context: LoginContext) => Promise<Reply>) => Promise<Reply> {
+  const throttle = new LoginThrottle({ log: nullLogger.forComponent('restapi') })
+  let loaded: Promise<Issuers> | undefined
+  return async (cluster, { raw, signal }, handle) => {
+    let target: string | undefined
+    const refuse = (status: number, error: string, message = error): Reply => {
+      cluster.audit({ operation: OPERATION, target, status, error: plainLine(error) })
+      return failure(restErrorBody, status, message, status === 429 ? ['Retry-After', '1'] : [])
+    }
+    // Valid JWTs also wait, because each one adds a replicated record.
+    if (!(await throttle.turn(raw, signal))) return refuse(429, 'too many logins are waiting. Retry later')
+    if (configs.length === 0)
+      return refuse(400, 'OpenID Connect is disabled on this peer. Add an issuer to access.oidc')
+    const issuers = await (loaded ??= import('../oidc/issuers.ts').then((module) => new module.Issuers(configs)))
+    const exchange = async (jwt: string): Promise<Reply> => {
+      const issuer = issuers.of(jwt)
+      const claims = await issuer.verify(jwt)
+      target = `${claims.iss} ${claims.sub}`
+      const created = await cluster.access.logIn(grantFor(issuer.config.rules, claims))
+      const { token: _secret, ...info } = created
+      cluster
+        .as({ api: 'restapi', address: raw.socket.remoteAddress, user: info.user, token: { ...info, revoked: false } })
+        .audit({ operation: OPERATION, target, status: 200 })
+      return document(CreatedToken.toText(created))
+    }
+    try {
+      return await handle({ issuers, exchange })
+    } catch (error) {
+      if (error instanceof ClusterError) return refuse(statusOf(error, LOGIN), error.message)
+      // Errors of the datastore contain paths.
+      return refuse(503, messageOf(error), 'cannot log in: this peer has failed. Its audit log has the cause')
+    }
+  }
+}
