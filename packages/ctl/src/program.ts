@@ -73,6 +73,12 @@ Add "--enc table" for tables, or "--enc json" for scripts.
       isAddition: true,
       load: async () => (await import('./commands/console.ts')).ConsoleCommand
     },
+    { name: 'login', isAddition: true, load: async () => (await import('./commands/login.ts')).LoginCommand },
+    {
+      name: 'logout',
+      isAddition: true,
+      load: async () => (await import('./commands/logout.ts')).LogoutCommand
+    },
     { name: 'safety', isAddition: true, load: async () => (await import('./commands/safety.ts')).SafetyCommand },
     { name: 'add', load: async () => (await import('./commands/add.ts')).AddCommand },
     {

@@ -9,6 +9,7 @@ import { debugLog } from '../debug.ts'
 import type { DebugLog } from '../debug.ts'
 import type { Globals } from '../globals.ts'
 import { hostAddress } from './host-address.ts'
+import { SavedLogin } from './logins.ts'
 import { describeProxy, proxyFor } from './proxy.ts'
 import { ENCODINGS } from '../output/form.ts'
 import type { Encoding } from '../output/form.ts'
@@ -68,7 +69,8 @@ export function readSettings({ globals }: CommandContext<Globals>): Settings {
 
 /** Creates a client for the settings. Resolves host names, but does not connect yet. */
 export async function openClient(settings: Settings, context: CommandContext<Globals>): Promise<ClusterClient> {
-  const { auth, timeout, hosts } = settings
+  const { timeout, hosts } = settings
+  const auth = settings.auth ?? (await new SavedLogin(context, hosts).read())
   if (hosts.some(isPeerHost)) await switchToNodeIfNeeded(context)
   const log = debugLog(context.globals.debug ? context.stderr : undefined)
   log('debug level enabled')
@@ -83,6 +85,19 @@ export async function openClient(settings: Settings, context: CommandContext<Glo
   }
   return clusterClient(auth === undefined ? init : { ...init, auth })({
     transport: others.length === 0 ? first : tryInTurn([first, ...others], log)
+  })
+}
+
+/**
+ * The saved login of the selected hosts, for commands that change it.
+ *
+ * @throws ExitError if other credentials would override it
+ */
+export function savedLogin(context: CommandContext<Globals>): SavedLogin {
+  const { auth, hosts } = readSettings(context)
+  if (auth === undefined) return new SavedLogin(context, hosts)
+  throw new ExitError('error : other credentials override the saved login', 1, {
+    hints: ['Remove --token and --basic-auth, including their environment variables and saved defaults.']
   })
 }
 
