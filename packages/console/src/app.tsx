@@ -1,7 +1,10 @@
+import { computed } from '@preact/signals'
 import type { ComponentType, JSX } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
+import type { Permission } from '@ipfs-cluster/api'
 import { plainText } from './logic/plain-text.ts'
 import { Contact } from './components/contact.tsx'
+import { Data } from './components/data.tsx'
 import { Login, LoginAgain } from './components/login.tsx'
 import { Notices } from './components/notices.tsx'
 import { Shortcuts } from './components/shortcuts.tsx'
@@ -14,30 +17,37 @@ import { PinScreen } from './screens/pin.tsx'
 import { PinsScreen } from './screens/pins.tsx'
 import { ProblemsScreen } from './screens/problems.tsx'
 import { SettingsScreen } from './screens/settings.tsx'
-import { client, isLoggedIn, logOut, needsLogin } from './state/api.ts'
+import { caller, callerName, can, client, isLoggedIn, isRefusal, loadCaller, logOut, needsLogin } from './state/api.ts'
+import { notify } from './state/notices.ts'
 import { linkTo, route } from './state/route.ts'
 import { useLoaded } from './state/use-loaded.ts'
 import { texts } from './texts/index.ts'
 
-/** Screens in the navigation, besides the overview. */
+/** Screens in the navigation, with the permission that each one requires. */
 const SCREENS = {
-  pins: PinsScreen,
-  add: AddScreen,
-  problems: ProblemsScreen,
-  peers: PeersScreen,
-  rebalancing: RebalancingScreen,
-  logs: LogsScreen,
-  settings: SettingsScreen
-}
+  overview: [OverviewScreen, 'cluster:read'],
+  pins: [PinsScreen, 'pins:read'],
+  add: [AddScreen, 'pins:write'],
+  problems: [ProblemsScreen, 'cluster:read'],
+  peers: [PeersScreen, 'cluster:read'],
+  rebalancing: [RebalancingScreen, 'cluster:read'],
+  logs: [LogsScreen, 'logs:read'],
+  settings: [SettingsScreen, 'identity']
+} satisfies Record<string, [ComponentType, Permission]>
 type ScreenName = keyof typeof SCREENS
 
-const SCREEN_NAMES = Object.keys(SCREENS) as readonly ScreenName[]
+const permitted = computed(() => (Object.keys(SCREENS) as ScreenName[]).filter((name) => can(SCREENS[name][1])))
 
-const COMPONENTS: ReadonlyMap<string, ComponentType> = new Map([...Object.entries(SCREENS), ['pin', PinScreen]])
+/** The screen of the current route. If that is unknown or not permitted, the first permitted screen. */
+const current = computed(() => {
+  const wanted = route.value.screen === 'pin' ? 'pins' : route.value.screen
+  return permitted.value.find((name) => name === wanted) ?? permitted.value[0]
+})
 
 export function App(): JSX.Element {
   const t = texts.value
   const main = useRef<HTMLElement>(null)
+  const hasSession = isLoggedIn.value && callerName.value !== undefined
   return (
     <>
       <button type="button" class="skip" onClick={() => main.current?.focus()}>
@@ -46,22 +56,25 @@ export function App(): JSX.Element {
       <Navigation />
       <main ref={main} tabIndex={-1}>
         <Contact />
-        {needsLogin.value && !isLoggedIn.value ? <Login /> : <Screen />}
+        {needsLogin.value && !hasSession ? <Login /> : <Screen />}
       </main>
-      {needsLogin.value && isLoggedIn.value && <LoginAgain />}
+      {needsLogin.value && hasSession && <LoginAgain />}
       <Notices />
-      <Shortcuts screens={SCREEN_NAMES} />
+      <Shortcuts screens={permitted.value} />
     </>
   )
 }
 
 function Navigation(): JSX.Element {
   const t = texts.value
-  const { screen } = route.value
-  const current = screen === 'pin' ? 'pins' : screen
-  const { value: peer } = useLoaded((signal) => client.value.id({ signal }), [client.value], { isRenewed: false })
+  const canRead = can('cluster:read')
+  const { value: peer } = useLoaded(
+    async (signal) => (canRead ? client.value.id({ signal }) : undefined),
+    [client.value, canRead],
+    { isRenewed: false }
+  )
   const peername = plainText(peer?.peername ?? '', 40)
-  const title = `${t.screens[SCREEN_NAMES.find((name) => name === current) ?? 'overview']} · ${peername || 'IPFS Cluster'}`
+  const title = `${current.value ? t.screens[current.value] : t.login.title} · ${peername || 'IPFS Cluster'}`
   useEffect(() => {
     document.title = title
   }, [title])
@@ -69,25 +82,37 @@ function Navigation(): JSX.Element {
     <nav class="screens" aria-label="IPFS Cluster">
       <strong>IPFS Cluster</strong>
       <span class="muted">{peername}</span>
-      <a href={linkTo('')} aria-current={current === '' ? 'page' : undefined}>
-        {t.screens.overview}
-      </a>
-      {SCREEN_NAMES.map((name) => (
-        <a key={name} href={linkTo(name)} aria-current={current === name ? 'page' : undefined}>
+      {permitted.value.map((name) => (
+        <a
+          key={name}
+          href={linkTo(name === 'overview' ? '' : name)}
+          aria-current={current.value === name ? 'page' : undefined}
+        >
           {t.screens[name]}
         </a>
       ))}
-      {isLoggedIn.value && (
-        <button type="button" onClick={logOut}>
-          {t.logOut}
-        </button>
+      {isLoggedIn.value && caller.value && (
+        <>
+          <span class="muted account">
+            {plainText(caller.value.name, 64)} ({caller.value.role})
+          </span>
+          <button type="button" onClick={() => void logOut().catch(reportLogoutFailure)}>
+            {t.logOut}
+          </button>
+        </>
       )}
     </nav>
   )
 }
 
-/** The screen of the current route; the overview for an unknown one. */
 function Screen(): JSX.Element {
-  const Component = COMPONENTS.get(route.value.screen) ?? OverviewScreen
-  return <Component />
+  const { error } = useLoaded(loadCaller, [client.value])
+  const name = current.value
+  if (name === undefined) return <Data of={{ error }}>{() => null}</Data>
+  const Component = name === 'pins' && route.value.screen === 'pin' ? PinScreen : SCREENS[name][0]
+  return <Component key={callerName.value} />
+}
+
+function reportLogoutFailure(error: unknown): void {
+  if (!isRefusal(error)) notify(texts.value.login.notRevoked, true)
 }

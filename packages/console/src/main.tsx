@@ -3,14 +3,17 @@ import { render } from 'preact'
 import { App } from './app.tsx'
 import { loadLanguage } from './state/language.ts'
 import { followChanges } from './state/live.ts'
+import { completeOidcLogin } from './state/oidc.ts'
 import { loadTheme } from './state/theme.ts'
 import { isUploading } from './state/uploads.ts'
 import './style.css'
 
 loadTheme()
 loadLanguage()
-followChanges()
 addEventListener('beforeunload', (event) => {
   if (isUploading()) event.preventDefault()
 })
-render(<App />, document.body)
+void completeOidcLogin().then(() => {
+  followChanges()
+  render(<App />, document.body)
+})

@@ -1,13 +1,15 @@
 import type { JSX } from 'preact'
-import { useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { useLayoutEffect, useRef } from 'preact/hooks'
 import { ApiError } from '@ipfs-cluster/client'
 import { formText } from '../logic/form-text.ts'
 import { messageOf } from '../texts/message.ts'
-import { logIn, logOut } from '../state/api.ts'
+import { client, logIn, logOut } from '../state/api.ts'
+import { loginFailure, startOidcLogin } from '../state/oidc.ts'
+import { useLoaded } from '../state/use-loaded.ts'
 import { texts } from '../texts/index.ts'
 import { Untrusted } from './untrusted.tsx'
 
-/** Asks for user and password, in place of a screen. */
+/** Asks for credentials, in place of a screen. */
 export function Login(): JSX.Element {
   const t = texts.value.login
   return (
@@ -25,7 +27,7 @@ export function LoginAgain(): JSX.Element {
   const dialog = useRef<HTMLDialogElement>(null)
   useLayoutEffect(() => dialog.current?.showModal(), [])
   return (
-    <dialog ref={dialog} aria-labelledby="login" onClose={logOut}>
+    <dialog ref={dialog} aria-labelledby="login" onClose={() => void logOut()}>
       <h2 id="login">{t.expired}</h2>
       <p>{t.kept}</p>
       <LoginForm />
@@ -35,29 +37,39 @@ export function LoginAgain(): JSX.Element {
 
 function LoginForm(): JSX.Element {
   const t = texts.value.login
-  const [failure, setFailure] = useState('')
-  const submit = async (event: SubmitEvent): Promise<void> => {
+  const { value: providers = [] } = useLoaded((signal) => client.value.access.oidcProviders({ signal }), [])
+  const attempt = (login: Promise<void>): void => {
+    loginFailure.value = ''
+    login.catch((error: unknown) => {
+      const isWrongPassword = error instanceof ApiError && /access denied|no auth provided/.test(error.message)
+      loginFailure.value = isWrongPassword ? t.refused : messageOf(error)
+    })
+  }
+  const submit = (event: SubmitEvent): void => {
     event.preventDefault()
     if (!(event.target instanceof HTMLFormElement)) return
     const form = new FormData(event.target)
-    try {
-      await logIn(formText(form, 'username'), formText(form, 'password'))
-    } catch (error) {
-      setFailure(error instanceof ApiError && error.status === 401 ? t.refused : messageOf(error))
-    }
+    attempt(logIn(formText(form, 'username'), formText(form, 'password')))
   }
   return (
-    <form class="login" onSubmit={(event) => void submit(event)}>
+    <form class="login" onSubmit={submit}>
+      {providers.map(({ issuer }) => (
+        <p key={issuer}>
+          <button type="button" onClick={() => attempt(startOidcLogin(issuer))}>
+            {t.provider(issuer.replace(/^\w+:\/\//, ''))}
+          </button>
+        </p>
+      ))}
       <label>
         {t.user}
-        <input name="username" autocomplete="username" required autofocus />
+        <input name="username" autocomplete="username" autofocus />
       </label>
       <label>
         {t.password}
         <input name="password" type="password" autocomplete="current-password" required />
       </label>
       <p role="alert" class="failure">
-        <Untrusted text={failure} />
+        <Untrusted text={loginFailure.value} max={500} />
       </p>
       <button type="submit" class="main">
         {t.action}

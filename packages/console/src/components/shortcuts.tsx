@@ -30,7 +30,7 @@ export function Shortcuts({ screens }: { screens: readonly ScreenName[] }): JSX.
       if (!areShortcutsOn.value || ctrlKey || metaKey || altKey || isField(target) || help.current?.open) return
       const wasAfterG = isAfterG
       isAfterG = key === 'g'
-      const screen = (['overview', ...screens] as const).find((name) => SCREEN_KEYS[name] === key)
+      const screen = screens.find((name) => SCREEN_KEYS[name] === key)
       if (wasAfterG && screen !== undefined) goTo(screen === 'overview' ? '' : screen)
       else if (key === '/') focusSearch()
       else if (key === '?') help.current?.showModal()
@@ -48,7 +48,7 @@ export function Shortcuts({ screens }: { screens: readonly ScreenName[] }): JSX.
         <Keys keys="/" meaning={t.search} />
         <Keys keys="j k" meaning={t.rows} />
         <Keys keys="Enter" meaning={t.open} />
-        {(['overview', ...screens] as const).map((name) => (
+        {screens.map((name) => (
           <Keys key={name} keys={`g ${SCREEN_KEYS[name] ?? ''}`} meaning={t.go(texts.value.screens[name])} />
         ))}
         <Keys keys="?" meaning={t.help} />

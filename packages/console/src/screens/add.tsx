@@ -8,6 +8,7 @@ import { formatBytes, formatShare } from '../texts/format.ts'
 import { Bar } from '../components/bar.tsx'
 import { Replicas } from '../components/replicas.tsx'
 import { Untrusted } from '../components/untrusted.tsx'
+import { Usage } from '../components/usage.tsx'
 import { client } from '../state/api.ts'
 import { perform } from '../state/notices.ts'
 import { linkTo } from '../state/route.ts'
@@ -25,6 +26,7 @@ export function AddScreen(): JSX.Element {
   return (
     <>
       <h1>{t.screens.add}</h1>
+      <Usage />
       <DropZone />
       {uploads.value.length > 0 && <Uploads />}
       <section>

@@ -5,7 +5,7 @@ import { formText } from '../logic/form-text.ts'
 import { changesOf, clashOf, formOfPin } from '../logic/pin-form.ts'
 import type { PinForm } from '../logic/pin-form.ts'
 import { Dialog } from '../components/dialog.tsx'
-import { client } from '../state/api.ts'
+import { can, client } from '../state/api.ts'
 import { texts } from '../texts/index.ts'
 
 /** Changes the options of a pin. Changes that others make meanwhile are kept, and replaced only after a question. */
@@ -13,7 +13,7 @@ export function ChangePin({ pin, onClose }: { pin: Pin; onClose: () => void }): 
   const t = texts.value.pin
   const [before, setBefore] = useState(() => formOfPin(pin))
   const save = async (form: FormData): Promise<void> => {
-    const edited = readForm(form)
+    const edited = readForm(form, before)
     const current = formOfPin(await client.value.allocation(pin.cid))
     const clash = clashOf(before, edited, current)
     if (clash !== undefined) {
@@ -28,17 +28,21 @@ export function ChangePin({ pin, onClose }: { pin: Pin; onClose: () => void }): 
         {t.fields.name}
         <input name="name" defaultValue={before.name} />
       </label>
-      <div class="pair">
-        <label>
-          {t.fields.min}
-          <input name="min" type="number" min="-1" required defaultValue={before.min} />
-        </label>
-        <label>
-          {t.fields.max}
-          <input name="max" type="number" min="-1" required defaultValue={before.max} />
-        </label>
-      </div>
-      <p class="hint">{t.everywhereHint}</p>
+      {can('cluster:write') && (
+        <>
+          <div class="pair">
+            <label>
+              {t.fields.min}
+              <input name="min" type="number" min="-1" required defaultValue={before.min} />
+            </label>
+            <label>
+              {t.fields.max}
+              <input name="max" type="number" min="-1" required defaultValue={before.max} />
+            </label>
+          </div>
+          <p class="hint">{t.everywhereHint}</p>
+        </>
+      )}
       <label>
         {t.fields.expiry}
         <input name="expiry" type="datetime-local" defaultValue={before.expiry} />
@@ -52,7 +56,9 @@ export function ChangePin({ pin, onClose }: { pin: Pin; onClose: () => void }): 
   )
 }
 
-function readForm(form: FormData): PinForm {
-  const read = (field: keyof PinForm): string => formText(form, field).replaceAll('\r\n', '\n')
+/** Fields that the role cannot edit keep their values. */
+function readForm(form: FormData, before: PinForm): PinForm {
+  const read = (field: keyof PinForm): string =>
+    form.has(field) ? formText(form, field).replaceAll('\r\n', '\n') : before[field]
   return { name: read('name'), min: read('min'), max: read('max'), expiry: read('expiry'), metadata: read('metadata') }
 }

@@ -3,7 +3,7 @@ import type { DrainProgressInfo, PeerId } from '@ipfs-cluster/api'
 import { Bar } from '../components/bar.tsx'
 import { PeerName } from '../components/peer-name.tsx'
 import { Untrusted } from '../components/untrusted.tsx'
-import { client } from '../state/api.ts'
+import { can, client } from '../state/api.ts'
 import { perform } from '../state/notices.ts'
 import { useLoaded } from '../state/use-loaded.ts'
 import { texts } from '../texts/index.ts'
@@ -21,9 +21,11 @@ export function Drains({ names }: { names: ReadonlyMap<PeerId, string> }): JSX.E
           <p class="buttons">
             <PeerName id={peer} name={names.get(peer) ?? ''} /> <Bar used={total - left} total={total} />
             {left === 0 ? t.drained : t.left(left)}
-            <button type="button" onClick={() => void perform(() => client.value.peerUncordon(peer), t.stopped)}>
-              {t.stop}
-            </button>
+            {can('cluster:write') && (
+              <button type="button" onClick={() => void perform(() => client.value.peerUncordon(peer), t.stopped)}>
+                {t.stop}
+              </button>
+            )}
           </p>
           {reasons.map((reason) => (
             <p key={reason} class="note">

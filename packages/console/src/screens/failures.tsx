@@ -6,7 +6,7 @@ import type { FailureGroup } from '../logic/failures.ts'
 import { Data } from '../components/data.tsx'
 import { PinLink } from '../components/pin-link.tsx'
 import { Untrusted } from '../components/untrusted.tsx'
-import { client } from '../state/api.ts'
+import { can, client } from '../state/api.ts'
 import { loadFailures, MAX_FAILURES } from '../state/failures.ts'
 import { perform } from '../state/notices.ts'
 import { useLoaded } from '../state/use-loaded.ts'
@@ -42,9 +42,11 @@ function Group({ group: { reason, pins } }: { group: FailureGroup }): JSX.Elemen
       <h2>{t.problems.failed(pins.length)}</h2>
       <p class="buttons">
         <Untrusted text={reason} />
-        <button type="button" onClick={() => void perform(() => retryAll(pins), t.problems.retried(pins.length))}>
-          {t.problems.retry}
-        </button>
+        {can('pins:write') && (
+          <button type="button" onClick={() => void perform(() => retryAll(pins), t.problems.retried(pins.length))}>
+            {t.problems.retry}
+          </button>
+        )}
       </p>
       <table class="wide" data-rows>
         <thead>

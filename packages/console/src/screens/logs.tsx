@@ -5,7 +5,7 @@ import { messageOf } from '../texts/message.ts'
 import { State } from '../components/state.tsx'
 import type { Tone } from '../components/state.tsx'
 import { Untrusted } from '../components/untrusted.tsx'
-import { client } from '../state/api.ts'
+import { can, client } from '../state/api.ts'
 import { texts } from '../texts/index.ts'
 import { LogLevels } from './log-levels.tsx'
 
@@ -41,7 +41,7 @@ export function LogsScreen(): JSX.Element {
           onInput={({ currentTarget }) => setSearch(currentTarget.value)}
         />
       </div>
-      <LogLevels />
+      {can('cluster:write') && <LogLevels />}
       <p class="hint">{t.logs.hint(ACCESS_LOG)}</p>
       {error !== undefined && <p class="failure">{messageOf(error)}</p>}
       <table class="wide log">

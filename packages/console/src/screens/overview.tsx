@@ -10,7 +10,7 @@ import { peerTone } from '../components/peer-tone.ts'
 import { State } from '../components/state.tsx'
 import type { Tone } from '../components/state.tsx'
 import { ageOf } from '../state/ages.ts'
-import { client } from '../state/api.ts'
+import { can, client } from '../state/api.ts'
 import { clockOffset } from '../state/clock.ts'
 import { silentSince } from '../state/contact.ts'
 import { linkTo } from '../state/route.ts'
@@ -65,9 +65,7 @@ function Answer({ overview, at }: { overview: Overview; at: number }): JSX.Eleme
         <span class="muted"> · {t.asOf(ageOf(at))}</span>
       </p>
       {verdict.kind === 'empty' ? (
-        <p>
-          <a href={linkTo('add')}>{t.overview.start}</a>
-        </p>
+        <p>{can('pins:write') && <a href={linkTo('add')}>{t.overview.start}</a>}</p>
       ) : (
         verdict.kind !== 'safe' && <a href={linkTo('problems')}>{t.overview.showProblems}</a>
       )}

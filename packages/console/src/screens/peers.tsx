@@ -8,7 +8,7 @@ import { peerTone } from '../components/peer-tone.ts'
 import { State } from '../components/state.tsx'
 import { Untrusted } from '../components/untrusted.tsx'
 import { ageInCluster } from '../state/ages.ts'
-import { client } from '../state/api.ts'
+import { can, client } from '../state/api.ts'
 import { useLoaded } from '../state/use-loaded.ts'
 import { texts } from '../texts/index.ts'
 import { ManagePeer } from './manage-peer.tsx'
@@ -69,9 +69,11 @@ function PeerTable({ overview: { peers, pins }, onManage }: PeerTableProps): JSX
               <Untrusted text={peer.ipfsAgent || '–'} max={30} />
             </td>
             <td class="actions">
-              <button type="button" aria-label={t.peers.manageNamed(peer.peername)} onClick={() => onManage(peer)}>
-                {t.peers.manage}
-              </button>
+              {can('cluster:write') && (
+                <button type="button" aria-label={t.peers.manageNamed(peer.peername)} onClick={() => onManage(peer)}>
+                  {t.peers.manage}
+                </button>
+              )}
             </td>
           </tr>
         ))}

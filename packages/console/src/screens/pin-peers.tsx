@@ -7,6 +7,7 @@ import { State } from '../components/state.tsx'
 import type { Tone } from '../components/state.tsx'
 import { Untrusted } from '../components/untrusted.tsx'
 import { timeUntil } from '../state/ages.ts'
+import { can } from '../state/api.ts'
 import { texts } from '../texts/index.ts'
 
 const TONES: Readonly<Record<TrackerStatus, Tone>> = {
@@ -41,7 +42,7 @@ export function PinPeers({ info: { peerMap, allocations, allocation } }: { info:
         <tr>
           <th>{t.peers.name}</th>
           <th>{t.peers.state}</th>
-          <th>{t.pin.why}</th>
+          {can('cluster:read') && <th>{t.pin.why}</th>}
         </tr>
       </thead>
       <tbody>
@@ -54,9 +55,11 @@ export function PinPeers({ info: { peerMap, allocations, allocation } }: { info:
               <State tone={isConcerned(peer) ? TONES[entry.status] : 'unknown'}>{t.statuses[entry.status]}</State>
               {!EVIDENT.includes(entry.status) && <Reasons entry={entry} />}
             </td>
-            <td data-label={t.pin.why}>
-              <Verdict text={verdicts.get(peer)?.text ?? ''} />
-            </td>
+            {can('cluster:read') && (
+              <td data-label={t.pin.why}>
+                <Verdict text={verdicts.get(peer)?.text ?? ''} />
+              </td>
+            )}
           </tr>
         ))}
       </tbody>

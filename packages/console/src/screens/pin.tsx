@@ -9,7 +9,7 @@ import { formatTime } from '../texts/format.ts'
 import { Replicas } from '../components/replicas.tsx'
 import { Data } from '../components/data.tsx'
 import { Untrusted } from '../components/untrusted.tsx'
-import { client } from '../state/api.ts'
+import { can, client } from '../state/api.ts'
 import { perform } from '../state/notices.ts'
 import { route } from '../state/route.ts'
 import { useLoaded } from '../state/use-loaded.ts'
@@ -53,21 +53,25 @@ function PinOf({ cid }: { cid: CID }): JSX.Element {
             <>
               <p class="buttons">
                 <Replicas info={info} isCoded={pin.type === 'meta-pin' && pin.mode === 'recursive'} />
-                {lacksReplicas(info) && (
+                {can('pins:write') && lacksReplicas(info) && (
                   <button type="button" onClick={() => void retry()}>
                     {t.pin.retry}
                   </button>
                 )}
-                <button type="button" onClick={() => setDialog({ kind: 'change', pin })}>
-                  {t.pin.change}
-                </button>
-                <button type="button" onClick={() => setDialog({ kind: 'remove', pin })}>
-                  {t.pin.remove}
-                </button>
+                {can('pins:write') && (
+                  <button type="button" onClick={() => setDialog({ kind: 'change', pin })}>
+                    {t.pin.change}
+                  </button>
+                )}
+                {can('pins:write') && (
+                  <button type="button" onClick={() => setDialog({ kind: 'remove', pin })}>
+                    {t.pin.remove}
+                  </button>
+                )}
               </p>
               <PinPeers info={info} />
               <Facts pin={pin} />
-              <Content cid={text} />
+              {can('content:read') && <Content cid={text} />}
             </>
           )
         }
@@ -80,7 +84,7 @@ function PinOf({ cid }: { cid: CID }): JSX.Element {
 
 async function loadPin(cid: CID, signal: AbortSignal): Promise<PinDetails> {
   const [info, pin] = await Promise.all([
-    client.value.explain(cid, { signal }),
+    can('cluster:read') ? client.value.explain(cid, { signal }) : client.value.status(cid, { signal }),
     client.value.allocation(cid, { signal }).catch((error: unknown) => {
       if (error instanceof ApiError && error.status === 404) return undefined
       throw error

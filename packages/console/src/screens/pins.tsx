@@ -4,6 +4,7 @@ import { REPLICATION_STATES, tryParseCid } from '@ipfs-cluster/api'
 import type { PageOptions } from '@ipfs-cluster/client'
 import { formText } from '../logic/form-text.ts'
 import { Data } from '../components/data.tsx'
+import { Usage } from '../components/usage.tsx'
 import { client } from '../state/api.ts'
 import { goTo, linkTo, route } from '../state/route.ts'
 import { useLoaded } from '../state/use-loaded.ts'
@@ -35,6 +36,7 @@ export function PinsScreen(): JSX.Element {
   return (
     <>
       <h1>{t.screens.pins}</h1>
+      <Usage />
       <SearchForm search={search} isLoading={loaded.isOutdated === true} />
       {replicas && (
         <p>

@@ -6,7 +6,7 @@ import { formatBytes } from '../texts/format.ts'
 import { Bar } from '../components/bar.tsx'
 import { Data } from '../components/data.tsx'
 import { PeerName } from '../components/peer-name.tsx'
-import { client } from '../state/api.ts'
+import { can, client } from '../state/api.ts'
 import { perform } from '../state/notices.ts'
 import { usePeerNames } from '../state/peer-names.ts'
 import { linkTo } from '../state/route.ts'
@@ -47,12 +47,14 @@ export function RebalancingScreen(): JSX.Element {
             ) : (
               <p class="buttons">
                 <Bar used={done} total={total} /> {t.work.rebalance(done, total)}
-                <button
-                  type="button"
-                  onClick={() => void perform(() => client.value.rebalanceStop(), t.rebalancing.stopped)}
-                >
-                  {t.rebalancing.stop}
-                </button>
+                {can('cluster:write') && (
+                  <button
+                    type="button"
+                    onClick={() => void perform(() => client.value.rebalanceStop(), t.rebalancing.stopped)}
+                  >
+                    {t.rebalancing.stop}
+                  </button>
+                )}
               </p>
             )
           }
@@ -104,9 +106,11 @@ function Plan({ plan, names, onApply }: PlanProps): JSX.Element {
       </table>
       <p class="buttons">
         {t.moveCount(moves.length)}
-        <button type="button" class="main" onClick={onApply}>
-          {t.apply}
-        </button>
+        {can('cluster:write') && (
+          <button type="button" class="main" onClick={onApply}>
+            {t.apply}
+          </button>
+        )}
       </p>
       <details>
         <summary>{t.shown(Math.min(moves.length, MAX_SHOWN))}</summary>

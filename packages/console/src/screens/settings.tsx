@@ -3,6 +3,7 @@ import { PeerSettings } from './peer-settings.tsx'
 import { areShortcutsOn, switchShortcuts } from '../state/shortcuts.ts'
 import { chooseTheme, theme } from '../state/theme.ts'
 import { chooseLanguage } from '../state/language.ts'
+import { can } from '../state/api.ts'
 import { texts } from '../texts/index.ts'
 import { language, LANGUAGES } from '../texts/language.ts'
 
@@ -45,7 +46,7 @@ export function SettingsScreen(): JSX.Element {
           </label>
         </form>
       </section>
-      <PeerSettings />
+      {can('admin:read') && <PeerSettings />}
     </>
   )
 }

@@ -1,5 +1,7 @@
-import { computed, signal } from '@preact/signals'
+import { batch, computed, signal } from '@preact/signals'
 import type { ReadonlySignal } from '@preact/signals'
+import { TOKEN_PREFIX } from '@ipfs-cluster/api'
+import type { Permission, WhoAmI } from '@ipfs-cluster/api'
 import { ApiError } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { browserClient } from '@ipfs-cluster/client/browser'
@@ -26,6 +28,22 @@ const token = signal(sessionStorage.getItem(STORED_TOKEN) ?? '')
 
 const isRefused = signal(false)
 
+const identity = signal<WhoAmI | undefined>(undefined)
+
+/** The caller; undefined until the peer has accepted a request, and after a logout. */
+export const caller: ReadonlySignal<WhoAmI | undefined> = identity
+
+/** Name of the caller. Unlike {@link caller}, it does not change with each refresh. */
+export const callerName: ReadonlySignal<string | undefined> = computed(() => identity.value?.name)
+
+/** As text, so that components render again only if the permissions differ. */
+const permissions = computed(() => identity.value?.permissions.join() ?? '')
+
+/** True if the caller has a permission. The console hides everything that the peer would refuse. */
+export function can(permission: Permission): boolean {
+  return permissions.value.split(',').includes(permission)
+}
+
 /** True if the peer requires a login. */
 export const needsLogin: ReadonlySignal<boolean> = isRefused
 
@@ -41,22 +59,45 @@ export function openClient(fetch: typeof globalThis.fetch, timeout: number): Clu
   return browserClient({ host: API, fetch, timeout, ...auth })
 }
 
-/**
- * Trades user and password for a token, which is kept until the tab is closed. It is sent in a header: no other page can
- * make the browser send it, as it could with a cookie.
- */
-export async function logIn(username: string, password: string): Promise<void> {
-  const login = browserClient({ host: API, fetch: pageFetch, timeout: TIMEOUT, auth: { username, password } })
-  const issued = await login.token({ for: LOGIN_TIME })
-  sessionStorage.setItem(STORED_TOKEN, issued)
-  token.value = issued
-  isRefused.value = false
+/** Loads the current role and usage of the caller. */
+export async function loadCaller(signal: AbortSignal): Promise<void> {
+  const used = client.value
+  const loaded = await used.access.whoami({ signal })
+  if (used === client.value) identity.value = loaded
 }
 
-export function logOut(): void {
+/** Trades a password or the token of a user for a session token, so that the browser stores neither. */
+export async function logIn(username: string, password: string): Promise<void> {
+  const isToken = username === '' && password.trim().startsWith(TOKEN_PREFIX)
+  const auth = isToken ? { token: password.trim() } : { username, password }
+  await startSession(await browserClient({ ...PAGE_CLIENT, auth }).token({ for: LOGIN_TIME }))
+}
+
+/**
+ * Keeps a token until the tab is closed. It is sent in a header: no other page can make the browser send it, as it could
+ * with a cookie.
+ */
+export async function startSession(issued: string): Promise<void> {
+  const loaded = await browserClient({ ...PAGE_CLIENT, auth: { token: issued } }).access.whoami()
+  sessionStorage.setItem(STORED_TOKEN, issued)
+  setSession(issued, loaded)
+}
+
+/** Ends the session in this tab, and then revokes its token. A session from a password has no revocable token. */
+export async function logOut(): Promise<void> {
+  const { access } = client.value
+  const id = isRefused.value ? undefined : identity.value?.token?.id
   sessionStorage.removeItem(STORED_TOKEN)
-  token.value = ''
-  isRefused.value = true
+  setSession('', undefined)
+  if (id !== undefined) await access.revokeToken(id)
+}
+
+function setSession(issued: string, loaded: WhoAmI | undefined): void {
+  batch(() => {
+    token.value = issued
+    identity.value = loaded
+    isRefused.value = loaded === undefined
+  })
 }
 
 /** True if a request failed since it had no valid login. */
@@ -102,6 +143,8 @@ const pageFetch: typeof fetch = async (input, init) => {
     throw error
   }
 }
+
+const PAGE_CLIENT = { host: API, fetch: pageFetch, timeout: TIMEOUT }
 
 function isTimeout(reason: unknown): boolean {
   return reason instanceof DOMException && reason.name === 'TimeoutError'

@@ -53,7 +53,8 @@ export function followChanges(): void {
     abort?.abort()
     abort = isActive ? new AbortController() : undefined
     if (abort === undefined) return
-    refresh()
+    // After a login, the screen of the previous user must be removed first.
+    setTimeout(refresh)
     void follow(abort.signal)
   }
   document.addEventListener('visibilitychange', update)

@@ -4,7 +4,7 @@ import { changedFile } from '../logic/changed-file.ts'
 import type { UploadSource } from '../logic/dropped.ts'
 import { messageOf } from '../texts/message.ts'
 import { texts } from '../texts/index.ts'
-import { isRefusal, openClient, untilAccepted } from './api.ts'
+import { callerName, isRefusal, openClient, untilAccepted } from './api.ts'
 import { refresh } from './live.ts'
 import { uploadFetch } from './upload-fetch.ts'
 
@@ -24,6 +24,9 @@ export const uploads = signal<readonly Upload[]>([])
 const aborts = new Map<number, AbortController>()
 let lastId = 0
 let queue = Promise.resolve()
+
+// The next user of this tab must neither see nor send the files of the previous one.
+callerName.subscribe(() => uploads.value.forEach(({ id }) => cancelUpload(id)))
 
 /** Adds files and directories, one after the other. */
 export function upload(sources: readonly UploadSource[]): void {

@@ -61,13 +61,24 @@ export const de: Texts = {
   login: {
     title: 'Anmelden',
     user: 'Benutzer',
-    password: 'Passwort',
+    password: 'Passwort oder Token',
+    provider: (name) => `Weiter mit ${name}`,
+    notRevoked:
+      'Sie sind abgemeldet, aber die Sitzung wurde nicht widerrufen. Nutzen Sie ipfs-cluster-ctl token revoke.',
     action: 'Anmelden',
     refused: 'Benutzer oder Passwort ist falsch.',
-    hint: 'Benutzer stehen in restapi.basic_auth_credentials der service.json.',
+    hint: 'Ein Token braucht keinen Benutzer. Passwörter stehen in restapi.basic_auth_credentials der service.json.',
     expired: 'Ihre Anmeldung ist abgelaufen',
-    kept: 'Melden Sie sich an, um fortzufahren. Uploads laufen weiter, und nichts Getipptes ist verloren.',
+    kept: 'Melden Sie sich an, um fortzufahren. Mit Passwort oder Token bleiben Uploads und Eingaben erhalten.',
     repeat: 'Ihre Anmeldung war abgelaufen. Melden Sie sich an, und wiederholen Sie es.'
+  },
+  usage: {
+    bytes: 'Speicher',
+    knownBytes: 'Speicher, ohne Pins in Arbeit',
+    pins: 'Pins',
+    inProgress: 'In Arbeit',
+    of: (used, quota) => `${used} von ${quota}`,
+    unlimited: (used) => `${used} (unbegrenzt)`
   },
   verdicts: {
     empty: 'Noch ist nichts gepinnt.',

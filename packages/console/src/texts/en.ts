@@ -68,13 +68,23 @@ export const en = {
   login: {
     title: 'Log in',
     user: 'Username',
-    password: 'Password',
+    password: 'Password or token',
+    provider: (name: string) => `Continue with ${name}`,
+    notRevoked: 'You are logged out, but the peer did not revoke the session. Run ipfs-cluster-ctl token revoke.',
     action: 'Log in',
     refused: 'Incorrect username or password.',
-    hint: 'Users are set in restapi.basic_auth_credentials in service.json.',
+    hint: 'A token needs no username. Passwords are set in restapi.basic_auth_credentials in service.json.',
     expired: 'Your session has expired',
-    kept: 'Log in to continue. Your uploads and unsaved changes are kept.',
+    kept: 'Log in to continue. If you use a password or token, your uploads and unsaved changes are kept.',
     repeat: 'Your session has expired. Log in and try again.'
+  },
+  usage: {
+    bytes: 'Storage',
+    knownBytes: 'Storage, without pins in progress',
+    pins: 'Pins',
+    inProgress: 'In progress',
+    of: (used: string, quota: string) => `${used} of ${quota}`,
+    unlimited: (used: string) => `${used} (no quota)`
   },
   verdicts: {
     empty: 'Nothing is pinned yet.',
