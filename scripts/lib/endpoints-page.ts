@@ -51,7 +51,7 @@ const SECTIONS = Object.entries({
   'Repair and rebalancing': /^\/(repair|rebalance|retained)/,
   'Erasure coding': /^\/(erasure|ec)/,
   'Health and monitoring': /^\/(health|overview|safety|monitor|events|logs)/,
-  'Users and tokens': /^\/(whoami|users|token|requests|records)/,
+  'Users and tokens': /^\/(whoami|users|token|oidc|requests|records)/,
   Administration: /^/
 })
 
