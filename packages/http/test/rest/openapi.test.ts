@@ -81,13 +81,18 @@ describe('every route', () => {
     expect((await served.send({ path: '/version' })).status).toBe(200)
   })
 
-  it('requires credentials, except for health probes', async () => {
+  it('requires credentials, except for health probes and logins', async () => {
     await using closed = await serve({ basicAuthCredentials: { alice: 'secret' } })
-    const open = ['health', 'healthReady']
+    const open: Record<string, number> = { health: 204, healthReady: 204, oidcProviders: 200, oidcAuthorize: 400 }
+    // These take the credentials of a provider in the body. Without a provider, they are disabled.
+    const logins = ['tokenExchange', 'oidcRedeem']
     for (const { method, path, responses, operationId } of operations) {
       const { status } = await closed.send({ method, path: path.replace(/\{\w+\}/g, 'x') })
-      expect([operationId, status]).toEqual([operationId, open.includes(operationId) ? 204 : 401])
-      expect([operationId, '401' in responses]).toEqual([operationId, !open.includes(operationId)])
+      expect([operationId, status]).toEqual([
+        operationId,
+        open[operationId] ?? (logins.includes(operationId) ? 400 : 401)
+      ])
+      expect([operationId, '401' in responses]).toEqual([operationId, !(operationId in open)])
     }
   })
 })
