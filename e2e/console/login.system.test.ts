@@ -53,6 +53,7 @@ needs('chromium').describe('logins with a real OpenID Connect provider', () => {
   })
   afterEach(async () => {
     await page.context().clearCookies()
+    await page.evaluate('sessionStorage.clear()')
     expect(browser.faults).toEqual([])
   })
   afterAll(async () => {
@@ -138,6 +139,7 @@ needs('chromium').describe('logins with a real OpenID Connect provider', () => {
     await page.goto(`${peer.rest}/console/#/logs`)
     await page.getByRole('link', { name: 'diary.txt' }).waitFor()
     await shows('1 of 100,000')
+    await shows(/^[1-9]\d*\sB of 1\sMB/)
     expect(await page.textContent('main')).not.toContain('operator')
     expect(await browser.barriers()).toEqual([])
     expect(failed).toEqual([])
