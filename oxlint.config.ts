@@ -158,6 +158,10 @@ export default defineConfig({
         'typescript/no-unsafe-argument': 'off',
         'typescript/no-unsafe-call': 'off',
         'typescript/no-unsafe-return': 'off',
+        'typescript/restrict-template-expressions': [
+          'error',
+          { allowNumber: true, allowBoolean: true, allowAny: true }
+        ],
         // Functions that a helper hands out together are taken apart by their users; none of them is a method.
         'typescript/unbound-method': 'off'
       }

@@ -16,7 +16,7 @@ export const requests: Scenario = importedPeer({ name: 'requests', sizes: SIZES,
 async function measure({ peer }: ImportedPeer): Promise<Figure[]> {
   await peer.start()
   const send = async (path: string, init: object): Promise<string> => {
-    const response = await fetch(peer.rest + path, { duplex: 'half', ...init } as RequestInit)
+    const response = await fetch(peer.rest + path, { duplex: 'half', ...init })
     if (response.status !== 200) throw new Error(`${path}: ${response.status} ${await response.text()}`)
     return response.text()
   }

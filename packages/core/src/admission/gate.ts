@@ -25,7 +25,7 @@ export interface Gate {
     targetOf?: (last: T) => string | undefined
   ) => AsyncIterable<T>
   /** @throws ClusterError `ERR_FORBIDDEN` if the caller lacks the permission */
-  readonly require: (permission: Permission, operation: string) => void
+  readonly authorize: (permission: Permission, operation: string) => void
   readonly audit: (event: AuditEvent) => void
 }
 
@@ -85,7 +85,7 @@ export function gateFor({ checks, audit: log }: Admission, caller: Caller): Gate
         report(change, failure, last === undefined ? undefined : targetOfLast?.(last))
       }
     },
-    require(permission, operation) {
+    authorize(permission, operation) {
       const error = refusalOf(caller, permission)
       if (error === undefined) return
       audit({ operation, status: 403, error })

@@ -43,7 +43,7 @@ export class OwnedStatuses {
     source: ListStatuses,
     filter: StatusFilter,
     options: ListPinsOptions = {}
-  ): AsyncGenerator<GlobalPinInfo[]> {
+  ): AsyncGenerator<GlobalPinInfo[], void> {
     if (options.brief === true) return yield* this.#filter(source(filter, options), options)
     for await (const batch of this.#state.listOwned(options)) {
       const keys = batch.filter(({ verdict }) => verdict === undefined).map(({ pin }) => pinKey(pin.cid))
@@ -52,7 +52,7 @@ export class OwnedStatuses {
     }
   }
 
-  async *#filter(listing: ReturnType<ListStatuses>, { signal }: AbortOptions): AsyncGenerator<GlobalPinInfo[]> {
+  async *#filter(listing: ReturnType<ListStatuses>, { signal }: AbortOptions): AsyncGenerator<GlobalPinInfo[], void> {
     for await (const entries of listing) {
       for await (const batch of this.#state.listOwned({ keys: entries.map(({ key }) => key), signal }))
         yield this.#merge(batch, entries, 0)

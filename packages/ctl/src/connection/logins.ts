@@ -35,7 +35,7 @@ export class SavedLogin {
   async remove(token: string): Promise<void> {
     await this.#use(async (path) => {
       const logins = await openDefaults(path)
-      logins.store = Object.fromEntries([...logins].filter(([, each]) => each !== token))
+      for (const [key, each] of logins) if (each === token) logins.delete(key)
     })
   }
 

@@ -11,11 +11,11 @@ import type { UseCases } from '../use-cases.ts'
 /** Users, tokens and records as one caller sees them. */
 export function accessView(useCases: UseCases, gate: Gate): ClusterAccess {
   const { users, tokens, identities, records, requests } = useCases
-  const { caller, call, require } = gate
+  const { caller, call, authorize } = gate
   const { token, role = 'admin', expiresAt = Infinity } = caller
   const can = (permission: Permission): boolean => refusalOf(caller, permission) === undefined
-  const requireAccount = (name: string | undefined, operation: string): void =>
-    require(name !== undefined && name === token?.user ? 'account:read' : 'admin:read', operation)
+  const authorizeAccount = (name: string | undefined, operation: string): void =>
+    authorize(name !== undefined && name === token?.user ? 'account:read' : 'admin:read', operation)
   const view: ClusterAccess = {
     authenticate: (text, options) => tokens.authenticate(text, options),
     whoami: async () => ({
@@ -26,11 +26,11 @@ export function accessView(useCases: UseCases, gate: Gate): ClusterAccess {
       token
     }),
     async *users(options) {
-      require('admin:read', 'list-users')
+      authorize('admin:read', 'list-users')
       yield* users.list(options)
     },
     async user(name) {
-      requireAccount(name, 'get-user')
+      authorizeAccount(name, 'get-user')
       return users.get(name)
     },
     addUser: (user, settings) => call({ kind: 'add-user', user, settings }, {}, () => users.add(user, settings)),
@@ -42,12 +42,12 @@ export function accessView(useCases: UseCases, gate: Gate): ClusterAccess {
         if (unpin) for await (const batch of requests.byCreation(user)) await requests.remove(batch)
       }),
     async publicKeys(name) {
-      require('account:read', 'get-public-keys')
+      authorize('account:read', 'get-public-keys')
       return users.publicKeys(name)
     },
     setPublicKeys: (user, keys) => call({ kind: 'set-public-keys', user }, {}, () => users.setPublicKeys(user, keys)),
     async *tokens({ user = role === 'admin' ? undefined : token?.user, ...options } = {}) {
-      requireAccount(user, 'list-tokens')
+      authorizeAccount(user, 'list-tokens')
       for await (const { name } of user === undefined ? users.list(options) : [await users.get(user)])
         yield* await tokens.list(name)
     },
@@ -64,7 +64,7 @@ export function accessView(useCases: UseCases, gate: Gate): ClusterAccess {
       return call({ kind: 'create-session', user }, {}, () => tokens.create(user, { name: 'session', scope }, origin))
     },
     async logIn(grant) {
-      require('admin:write', 'exchange-token')
+      authorize('admin:write', 'exchange-token')
       return identities.logIn(grant, view)
     },
     revokeToken: (id) =>
@@ -72,11 +72,11 @@ export function accessView(useCases: UseCases, gate: Gate): ClusterAccess {
         tokens.revoke(id, role === 'admin' ? undefined : (token?.user ?? ''))
       ),
     async *requests({ user = role === 'user' ? caller.user : undefined, ...options } = {}) {
-      require(user !== undefined && user === caller.user ? 'pins:read' : 'cluster:read', 'list-requests')
+      authorize(user !== undefined && user === caller.user ? 'pins:read' : 'cluster:read', 'list-requests')
       yield* listRequests(useCases, { ...options, user })
     },
     async *exportRecords(options = {}) {
-      require('admin:read', 'export-records')
+      authorize('admin:read', 'export-records')
       yield* exportRecords(records, options)
     },
     importRecords: (backup) =>
