@@ -3,7 +3,7 @@ import type { PeerId, Pin } from '@ipfs-cluster/api'
 import type { Identity, ServiceConfig } from '@ipfs-cluster/config'
 import { createPeer, peerInitFromConfig } from '@ipfs-cluster/core/peer'
 import type { Peer, PeerOverrides } from '@ipfs-cluster/core/peer'
-import { EventBus } from '@ipfs-cluster/runtime'
+import { EventBus, toError } from '@ipfs-cluster/runtime'
 import type { ComponentLogger } from '@ipfs-cluster/runtime'
 import { generateKeyPairFromSeed } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
@@ -47,7 +47,7 @@ export class World {
   readonly scheduler: Scheduler
   readonly timeline: Timeline
   readonly fabric: Fabric
-  readonly events = new EventBus<WorldEvents>((error) => void Promise.reject(error))
+  readonly events = new EventBus<WorldEvents>((error) => void Promise.reject(toError(error)))
   /** All machines that have ever existed, by their number. */
   readonly machines: Machine[] = []
   /** Blocks that a node outside the cluster provides, by `blockKey`. */

@@ -4,7 +4,7 @@ import type { IpfsId, IpfsRepoGc, IpfsRepoStat, Multiaddr, PeerId, Pin } from '@
 import { dagBlocks } from '@ipfs-cluster/core/adder'
 import type { Block, IpfsConnector, IpfsPin, IpfsPinOptions, IpfsPinStatus } from '@ipfs-cluster/core/ipfs'
 import { blockKey } from '@ipfs-cluster/dag'
-import { EventBus } from '@ipfs-cluster/runtime'
+import { EventBus, toError } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { Repository } from './repository.ts'
@@ -51,7 +51,7 @@ export interface NodeEvents {
  */
 export class VirtualNode implements IpfsConnector {
   readonly repository = new Repository()
-  readonly events = new EventBus<NodeEvents>((error) => void Promise.reject(error))
+  readonly events = new EventBus<NodeEvents>((error) => void Promise.reject(toError(error)))
   isUp = true
   /** While true, the node cannot store blocks, whatever free space it reports. */
   isDiskFull = false
