@@ -55,6 +55,8 @@ export class MetricsMonitor implements Monitor {
   readonly #place = Math.random()
   /** Oldest first. */
   readonly #alerts: Alert[] = []
+  /** Since when each peer with usable metrics has been silent and disconnected, on the clock `performance.now()`. */
+  #silentSince = new Map<PeerId, number>()
   #unsubscribe: (() => void)[] = []
   /** Own metrics that have not been sent. */
   #unsent: Metric[] = []
@@ -148,6 +150,10 @@ export class MetricsMonitor implements Monitor {
     return pingTtl(this.#init.pingInterval)
   }
 
+  get #longestTtl(): number {
+    return Math.max(this.#pingTtl, ...this.#components.informers.map(({ ttl }) => ttl))
+  }
+
   async #ping(options: AbortOptions = {}): Promise<Reading[]> {
     return [{ name: PING, value: await this.#components.ping(options) }]
   }
@@ -195,6 +201,7 @@ export class MetricsMonitor implements Monitor {
       if (from === this.#components.peerId) return
       if (metric.peer !== from) throw new Error(`the metric describes another peer, ${metric.peer}`)
       this.#addMetric({ ...metric, expire: this.#cappedExpiry(metric), receivedAt: now() })
+      this.#silentSince.delete(from)
       if (metric.name === PING) this.#checkClock(metric)
     } catch (err) {
       this.#log.debug(`ignored an invalid metric from ${from}: ${messageOf(err)}`)
@@ -207,8 +214,7 @@ export class MetricsMonitor implements Monitor {
    */
   #cappedExpiry({ peer, expire }: Metric): bigint {
     const isTrusted = this.#isTrusted(peer)
-    const longest = Math.max(this.#pingTtl, ...this.#components.informers.map(({ ttl }) => ttl))
-    const limit = after(longest + (isTrusted ? MAX_TRUSTED_TTL : TTL_TOLERANCE))
+    const limit = after(this.#longestTtl + (isTrusted ? MAX_TRUSTED_TTL : TTL_TOLERANCE))
     if (expire <= limit) return expire
     this.#warnOnce(
       peer,
@@ -257,7 +263,24 @@ export class MetricsMonitor implements Monitor {
     })
   }
 
+  /**
+   * A clock that is ahead looks like a long lifetime of the metrics, and would delay repair by hours. So such a lifetime
+   * is honored only for a peer that is connected.
+   */
+  #expireUnreachable(): void {
+    const connected = new Set([this.#components.peerId, ...(this.#topic?.subscribers() ?? [])])
+    const [time, timeout, before] = [now(), this.#longestTtl + TTL_TOLERANCE, this.#silentSince]
+    this.#silentSince = new Map()
+    for (const metric of [...this.#store.newest()]) {
+      if (connected.has(metric.peer) || !isUsable(metric, time)) continue
+      const since = before.get(metric.peer) ?? performance.now()
+      if (performance.now() - since > timeout) this.#addMetric({ ...metric, expire: time })
+      else this.#silentSince.set(metric.peer, since)
+    }
+  }
+
   #check(): void {
+    this.#expireUnreachable()
     const peerset = this.#components.peerset?.()
     const failed = this.#failures.check(this.#store.newest(), now())
     const online = new Set(failed.length === 0 ? [] : this.latest(PING).map(({ peer }) => peer))
