@@ -15,8 +15,13 @@ export interface Gate {
   readonly caller: Caller
   /** Admits a change. Audits only a refusal. */
   readonly admit: (change: Change, options?: AbortOptions) => Promise<void>
-  /** Runs an action once its change is admitted, and audits the outcome. */
-  readonly call: <T>(change: Change, options: AbortOptions | undefined, action: () => Promise<T> | T) => Promise<T>
+  /** Runs an action once its change is admitted, and audits the outcome. `targetOf` finds the target in the result. */
+  readonly call: <T>(
+    change: Change,
+    options: AbortOptions | undefined,
+    action: () => Promise<T> | T,
+    targetOf?: (result: T) => string
+  ) => Promise<T>
   /** Like `call`. `targetOf` finds the target of the change in the last item. */
   readonly stream: <T>(
     change: Change,
@@ -60,11 +65,11 @@ export function gateFor({ checks, audit: log }: Admission, caller: Caller): Gate
     caller,
     admit,
     audit,
-    async call(change, options, action) {
+    async call(change, options, action, targetOfResult) {
       await admit(change, options)
       try {
         const result = await action()
-        report(change)
+        report(change, undefined, targetOfResult?.(result))
         return result
       } catch (error) {
         report(change, { error })

@@ -106,3 +106,9 @@ it('pins nothing if the user is removed during an upload', async () => {
   expect((await user.open('rest', 'POST /add', init as unknown as RequestInit)).status).toBe(401)
   expect(await served.cluster.state.count()).toBe(0)
 })
+
+it('audits the ID of a new token', async () => {
+  const { name } = await served.user()
+  const { id } = (await served.root.rest('POST /tokens', { user: name })).lines[0]
+  expect(served.audited.at(-1)).toMatchObject({ operation: 'create-token', target: `${name}/${id}` })
+})

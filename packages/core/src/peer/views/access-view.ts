@@ -1,5 +1,5 @@
 import { ClusterError, PERMISSIONS } from '@ipfs-cluster/api'
-import type { Permission, PinRequest } from '@ipfs-cluster/api'
+import type { CreatedToken, Permission, PinRequest } from '@ipfs-cluster/api'
 import { exportRecords, importRecords } from '../../access/index.ts'
 import type { ClusterAccess } from '../../access/index.ts'
 import { refusalOf } from '../../admission/gate.ts'
@@ -55,13 +55,23 @@ export function accessView(useCases: UseCases, gate: Gate): ClusterAccess {
       const { user = token?.user } = settings
       if (user === undefined)
         throw new ClusterError('ERR_BAD_REQUEST', 'the token needs a user. Add a user, and pass its name')
-      return call({ kind: 'create-token', user }, {}, () => tokens.create(user, settings, { notAfter: expiresAt }))
+      return call(
+        { kind: 'create-token', user },
+        {},
+        () => tokens.create(user, settings, { notAfter: expiresAt }),
+        auditTarget
+      )
     },
     async createSession(lifetime = Infinity) {
       if (token === undefined) throw new ClusterError('ERR_UNAUTHORIZED', 'unauthorized')
       const { user, scope } = token
       const origin = { notAfter: Math.min(expiresAt, Date.now() + lifetime), parent: token.parent || token.id }
-      return call({ kind: 'create-session', user }, {}, () => tokens.create(user, { name: 'session', scope }, origin))
+      return call(
+        { kind: 'create-session', user },
+        {},
+        () => tokens.create(user, { name: 'session', scope }, origin),
+        auditTarget
+      )
     },
     async logIn(grant) {
       authorize('admin:write', 'exchange-token')
@@ -89,6 +99,11 @@ export function accessView(useCases: UseCases, gate: Gate): ClusterAccess {
       })
   }
   return view
+}
+
+/** The ID links the creation of a token to its later use. */
+function auditTarget({ user, id }: CreatedToken): string {
+  return `${user}/${id}`
 }
 
 async function* listRequests(
