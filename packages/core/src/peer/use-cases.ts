@@ -152,7 +152,10 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
       replicationFactorMax: init.replicationFactorMax ?? DEFAULT_REPLICATION_FACTOR
     }
   )
-  const replacements = new Replacements({ ...common, unpin: (cid, options) => pinning.unpin(cid, options) })
+  const replacements = new Replacements({
+    ...common,
+    unpin: (cid, options): Promise<unknown> => reconciler.retire(cid, options)
+  })
   const canRebuild = (peer: PeerId): boolean => shards.canRebuild(peer)
   const adder = new ClusterAdder({
     ...common,
@@ -202,11 +205,12 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     return peers.livePeers().filter(isWriter).sort()
   }
   const sizes: Sizes = new Sizes({ ...common, requests, statuses, writers }, init)
+  const reconciler = new RequestReconciler({ ...common, requests, pinning, isOurs }, init.unpinAfter)
   const maintenance = new MaintenanceLoop(
     {
       ...common,
       childPins,
-      requests: new RequestReconciler({ ...common, requests, pinning, isOurs }, init.unpinAfter),
+      requests: reconciler,
       forms: new FormCollector({ ...common, childPins, isOurs }, releaseAfter),
       pinning,
       repair,

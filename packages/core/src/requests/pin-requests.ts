@@ -30,6 +30,8 @@ export interface PinRequestsComponents {
 export interface PutRequestOptions extends AbortOptions {
   /** Adds a request even if the user has one for the CID. @default false, which updates the newest request */
   isSeparate?: boolean
+  /** True if the request replaces another, which is possible at the quota on pins. @default false */
+  isReplacement?: boolean
   /** Peers that have the content, for a new pin. @default chosen by the allocator */
   allocations?: readonly PeerId[] | undefined
   /** Size of the content, which is recorded with the request. @default the recorded size, if there is one */
@@ -98,7 +100,7 @@ export class PinRequests {
     owner: string,
     cid: CID,
     labelsFor: (previous: PinRequest | undefined) => RequestLabels,
-    { isSeparate = false, bytes, ...options }: PutRequestOptions = {}
+    { isSeparate = false, isReplacement = false, bytes, ...options }: PutRequestOptions = {}
   ): Promise<OwnedPin> {
     const key = pinKey(cid)
     return this.exclusively(key, async () => {
@@ -113,12 +115,21 @@ export class PinRequests {
       }
       const previous = isSeparate ? undefined : existing.at(-1)
       const { id, created } = previous ?? this.#newIdentity()
-      const request: PinRequest = { ...labelsFor(previous), id, owner, cid, created, failure: '' }
+      const request: PinRequest = {
+        ...labelsFor(previous),
+        id,
+        owner,
+        cid,
+        created,
+        failure: '',
+        replacedBy: undefined
+      }
       await this.#byOwner.run(owner, async () => {
         options.signal?.throwIfAborted()
         const recorded = await this.#records.get(SIZES, key)
         checkQuotas(await this.#components.users.get(owner), {
           isNewRequest: previous === undefined,
+          isReplacement,
           isNewContent: existing.every(({ failure }) => failure !== ''),
           bytes: recorded?.bytes ?? bytes
         })

@@ -5,6 +5,8 @@ import type { UserInfo } from '@ipfs-cluster/api'
 export interface Demand {
   /** False if it updates an existing request. */
   readonly isNewRequest: boolean
+  /** Allows one request above the quota on pins. Replacements can stay pending, so more would be unbounded. @default false */
+  readonly isReplacement?: boolean
   /** False if the user is already charged for the CID. */
   readonly isNewContent: boolean
   /** Undefined if no peer has the complete content yet. */
@@ -12,9 +14,12 @@ export interface Demand {
 }
 
 /** @throws ClusterError `ERR_QUOTA` */
-export function checkQuotas(user: UserInfo, { isNewRequest, isNewContent, bytes }: Demand): void {
+export function checkQuotas(
+  user: UserInfo,
+  { isNewRequest, isReplacement = false, isNewContent, bytes }: Demand
+): void {
   const { usage, maxPins, maxInProgress } = user
-  if (isNewRequest && exceeds(usage.pins + 1, maxPins))
+  if (isNewRequest && exceeds(usage.pins + (isReplacement ? 0 : 1), maxPins))
     throw quotaError(`${usage.pins} of ${maxPins} pins are in use`, 'Remove pins')
   if (!isNewContent) return
   if ((bytes ?? 1) > bytesLeft(user)) throw bytesError(user, bytes ?? 1)

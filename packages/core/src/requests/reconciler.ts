@@ -37,7 +37,7 @@ export interface RequestReconcilerComponents {
   records: Records
   requests: PinRequests
   consensus: Pick<Consensus, 'state' | 'swapPin' | 'versions' | 'progress' | 'caughtUp'>
-  pinning: Pick<Pinning, 'pinRequested'>
+  pinning: Pick<Pinning, 'pinRequested' | 'unpin'>
   confirmations: Pick<Confirmations, 'confirm'>
   events: EventSource<ClusterEvents>
   /** True if this peer is the first to work on a CID. */
@@ -104,6 +104,27 @@ export class RequestReconciler {
     if ((await records.index.owners(pinKey(pin.cid))).length === 0) return false
     await pinning.pinRequested(pin.cid, options)
     return true
+  }
+
+  /**
+   * Removes a pin that an operator has replaced. If users have requested it, it becomes theirs instead.
+   *
+   * @throws if the attempt must be repeated
+   */
+  async retire(cid: CID, options: AbortOptions): Promise<unknown> {
+    const { records, requests, consensus, pinning } = this.#components
+    if (!records.hasUsers) return pinning.unpin(cid, options)
+    if (!(await this.#isUpToDate(options))) throw new Error('this peer has not merged the latest pin requests')
+    const key = pinKey(cid)
+    return requests.exclusively(key, async () => {
+      const [pin, owners] = await Promise.all([consensus.state.get(cid, options), records.index.owners(key)])
+      if (pin === undefined || owners.length === 0) return pinning.unpin(cid, options)
+      // Unless the version of the operator has expired, the release after the last request would restore it.
+      const expireAt = Time.fromDate(new Date(Date.now() - 1000)).truncate()
+      if (!isRequested(pin) && !(await consensus.swapPin(pin, { ...pin, expireAt }, options)))
+        throw new Error('the old pin has changed')
+      return pinning.pinRequested(cid, options)
+    })
   }
 
   async #isUpToDate(options: AbortOptions): Promise<boolean> {

@@ -246,3 +246,36 @@ it.each([{ maxPins: 2 }, { maxInProgress: 2 }])(
     })
   }
 )
+
+describe('a replacement', () => {
+  it('can exceed the quota on pins by one request', async () => {
+    const user = await served.user({ maxPins: 1 })
+    const [first] = (await user.pinsvc('POST /pins', { cid: available() })).lines
+    const second = await user.pinsvc(`POST /pins/${first.requestid}`, { cid: await unavailable() })
+    expect(second.status).toBe(202)
+    const third = await user.pinsvc(`POST /pins/${second.lines[0].requestid}`, { cid: await unavailable() })
+    expect(third.text).toContain('2 of 1 pins')
+  })
+
+  it('ends when an add-only token uploads the old content again', async () => {
+    const user = await served.user()
+    const { token } = await served.cluster.access.createToken({ user: user.name, scope: 'add-only' })
+    const { cid } = (await user.add('uploaded twice')).lines[0]
+    await user.rest(`POST /pins/${await unavailable()}?pin-update=${cid}&unpin=true`)
+    await served.session(`Bearer ${token}`).add('uploaded twice')
+    const requests = await Array.fromAsync(served.cluster.access.requests({ cid: parseCid(cid) }))
+    expect(requests.map(({ replacedBy }) => replacedBy)).toEqual([undefined])
+  })
+
+  it('by an operator leaves the old content to the users who want it', async () => {
+    const [user, cid] = [await served.user(), available()]
+    await served.root.rest(`POST /pins/${cid}?name=site`)
+    await user.rest(`POST /pins/${cid}`)
+    await served.root.rest(`POST /pins/${available()}?pin-update=${cid}&unpin=true`)
+    await until(async () => (await sharedPin(cid))?.name !== 'site')
+    expect(await sharedPin(cid)).toMatchObject({ metadata: { requested: 'true' } })
+    expect(await expires(cid)).toBe(false)
+    await user.rest(`DELETE /pins/${cid}`)
+    await until(() => expires(cid))
+  })
+})

@@ -49,7 +49,12 @@ export function ownerChanges(
       const old = replaced === undefined ? [] : await requestsFor(replaced)
       const allocations = isAdded ? await adder.allocateStored(defaultPinOptions(), { signal }) : undefined
       const bytes = isAdded ? await sizes.measureLocal(cid, { signal }) : undefined
-      const owned = await requests.put(owner, cid, () => labels, { allocations, bytes, signal })
+      const owned = await requests.put(owner, cid, () => labels, {
+        isReplacement: old.length > 0,
+        allocations,
+        bytes,
+        signal
+      })
       for (const request of old) await requests.replace(request, cid)
       return owned.pin
     })
@@ -131,7 +136,11 @@ export function ownerChanges(
         const old = replaces === undefined ? undefined : await requests.get(owner, replaces)
         if (old !== undefined) await admit({ kind: 'unpin', cid: old.cid }, { signal })
         return call({ kind: 'pin', cid, options }, { signal }, async () => {
-          const owned = await requests.put(owner, cid, () => labelsOf(options), { isSeparate: true, signal })
+          const owned = await requests.put(owner, cid, () => labelsOf(options), {
+            isSeparate: true,
+            isReplacement: old !== undefined,
+            signal
+          })
           if (old !== undefined) await requests.replace(old, cid)
           return owned
         })
