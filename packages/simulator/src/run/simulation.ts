@@ -21,6 +21,9 @@ const FORMATION_TIMEOUT = 5 * 60_000
 /** A run has about this many samples, at most one in each interval of milliseconds. */
 const SAMPLES = { count: 120, minInterval: 5000 }
 
+/** Milliseconds of recovery after which the operator skips the changes that only a lost disk had. */
+const GIVE_UP_DELAY = 5 * 60_000
+
 type Problem = Omit<Violation, 'time'>
 
 /** Drives a run from the kernel process: forms a cluster, performs the steps, ends all faults and awaits the recovery. */
@@ -35,9 +38,11 @@ export class Simulation {
   readonly #users: UserWorkload | undefined
   /** Measurements that are taken at the end of a phase. */
   readonly #measured: Measurements = {}
+  #hasLostDisk = false
 
   constructor(world: World) {
     this.#world = world
+    world.events.on('directory:erased', () => (this.#hasLostDisk = true))
     this.#changes = new ChangeLog(world)
     this.#durability = new Durability(world, this.#changes)
     this.#health = new Health(world, this.#durability)
@@ -159,11 +164,25 @@ export class Simulation {
       this.#measured.recoveryTime = recoveredAt && toSeconds(recoveredAt)
       if (problem === undefined) return
       if (problem.message !== reason) timeline.record('simulator', 'log', `waiting: ${(reason = problem.message)}`)
+      // Until then, peers keep uploads and report replicas as uncertain, because the changes could still arrive.
+      const incomplete = this.#hasLostDisk ? await this.#incompleteMembers() : []
+      if (incomplete.length > 0) recoveredAt = undefined
+      if (elapsed >= GIVE_UP_DELAY)
+        for (const each of incomplete) await each.call(async ({ consensus }) => consensus.giveUpUnavailable?.())
       const deadline = recoveredAt === undefined ? scenario.recovery + scenario.repairAfter : recoveredAt + HEALTH_DELAY
       if (elapsed >= deadline) timeline.fail(problem.invariant, problem.message)
       // A check reads all pinsets, so the interval grows.
       await scheduler.sleep(Math.max(1000, Math.min(elapsed / 4, 30_000, deadline - elapsed)))
     }
+  }
+
+  /** The running members that lack changes. */
+  async #incompleteMembers(): Promise<Machine[]> {
+    const found: Machine[] = []
+    for (const machine of this.#world.running) {
+      if (await machine.call(async ({ consensus }) => (consensus.progress?.missing ?? 0) > 0)) found.push(machine)
+    }
+    return found
   }
 
   /** Returns the first reason why the cluster has not recovered. */
