@@ -8,7 +8,7 @@ import type { CID } from 'multiformats/cid'
 import type { Users } from '../access/index.ts'
 import { pinKey } from '../codec/index.ts'
 import type { Pinning } from '../pinning/pinning.ts'
-import { RELEASES, requestKey, REQUESTS, SIZES } from '../records/index.ts'
+import { RELEASES, requestKey, REQUESTS, SIZES, USERS } from '../records/index.ts'
 import type { Records } from '../records/index.ts'
 import { timeDigits } from '../state/creation-time.ts'
 import type { PinState } from '../state/index.ts'
@@ -22,7 +22,7 @@ const MAX_DUPLICATES = 1000
 
 export interface PinRequestsComponents {
   records: Records
-  users: Pick<Users, 'get' | 'find'>
+  users: Pick<Users, 'get'>
   state: Pick<PinState, 'get'>
   pinning: Pick<Pinning, 'pinRequested'>
 }
@@ -214,7 +214,8 @@ export class PinRequests {
     const records = this.#records
     const owners = (await records.index.owners(key)).sort()
     if (owners.length === 0 || (await records.get(SIZES, key)) !== undefined) return
-    const users = await Promise.all(owners.map((owner) => this.#components.users.find(owner)))
+    // Includes removed users, whose requests stay.
+    const users = await records.getMany(USERS, owners)
     const limited = users.filter((user) => user !== undefined).filter(({ maxBytes }) => maxBytes !== 0)
     await this.#lockOwners(limited, async () => {
       const changes: Change[] = []
