@@ -314,7 +314,8 @@ describe('pin ls', () => {
     }
     await using peer = await cannedPeer(named(() => ({ stream: [pin] })))
     const words = ['--host', peer.host, '--enc', 'table', 'pin', 'ls']
-    expect((await run(words, {}, { isTTY: true })).stdout).toMatch(/ 1-2 +node1,node2 +x$/m)
+    expect((await run(words, {}, { isTTY: true })).stdout).toMatch(/ unknown +node1,node2 +x$/m)
+    expect((await run(words)).stdout).toMatch(/ 1-2 +node1,node2 +x$/m)
     const { stdout } = await run(['--host', peer.host, 'pin', 'ls'], {}, { isTTY: true })
     for (const id of [PEER, OTHER]) expect(stdout).toContain(id)
   })
