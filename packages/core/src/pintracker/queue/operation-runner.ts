@@ -102,6 +102,7 @@ export class OperationRunner {
     // The node was unavailable when the runner was stopped.
     if (this.operations.outage !== undefined && this.#probe === undefined) this.#startProbe(0)
     await this.#resumeStored(options)
+    this.#recheckFailures(this.#stopped).catch((err: unknown) => this.#components.log.debug(messageOf(err)))
   }
 
   async stop(): Promise<void> {
@@ -320,6 +321,18 @@ export class OperationRunner {
         options.signal?.throwIfAborted()
         this.#resume(each, pin)
       }
+    }
+  }
+
+  /** A crash can restore the failure of a pin that has succeeded since. Its next retry may be an hour away. */
+  async #recheckFailures({ signal }: AbortController): Promise<void> {
+    const { state, ipfs } = this.#components
+    const failed = [...this.operations.values()].filter(({ kind, attempts }) => kind === 'pin' && attempts > 0)
+    if (failed.length > 0) await ipfs.ready({ signal })
+    for (const { key } of failed) {
+      const pin = await state.get(cidOfKey(key), { signal })
+      if (pin === undefined || !isPinnedAs(await ipfs.pinStatus(pin, { signal }), pin.maxDepth)) continue
+      if (this.operations.get(key)?.kind === 'pin') this.request('pin', pin.cid, pin.timestamp.seconds, true)
     }
   }
 
