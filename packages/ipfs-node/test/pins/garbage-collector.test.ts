@@ -36,9 +36,9 @@ async function setup(init: { directory?: string; limit?: number } = {}): Promise
   return { blocks, pins, leases, collector: new GarbageCollector({ blocks, pins, leases }), directory, close }
 }
 
-/** Makes the blocks of a stopped store older than the grace period. */
-async function age(directory: string): Promise<void> {
-  const time = new Date(Date.now() - 2 * GC_GRACE_PERIOD)
+/** Sets the age of the blocks of a stopped store. By default, they are older than the grace period. */
+async function age(directory: string, milliseconds = 2 * GC_GRACE_PERIOD): Promise<void> {
+  const time = new Date(Date.now() - milliseconds)
   for (const name of await readdir(join(directory, 'blocks'))) await utimes(join(directory, 'blocks', name), time, time)
 }
 
@@ -180,6 +180,8 @@ describe('WatermarkCollector', () => {
     const { directory } = first
     const cid = await put(first.blocks, content(1))
     await first.close()
+    // The kernel sets the times of files, and ignores a fake date.
+    await age(directory, 0)
     const second = await setup({ directory, limit: 100_000 })
     expect(await check(second, 1, [cid])).toEqual([true])
     const now = jest.spyOn(Date, 'now').mockReturnValue(Date.now() + 2 * GC_GRACE_PERIOD)
