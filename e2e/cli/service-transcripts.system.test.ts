@@ -149,7 +149,9 @@ function expectNoMatch({ stderr }: Service, pattern: RegExp): void {
 async function expectFiles({ name, files_after: recorded, argv }: Transcript): Promise<void> {
   if (recorded === undefined) return
   const kept = name === 'raft-leave' ? [{ path: 'raft/', mode: '700' }] : []
-  const files = name.startsWith('raft-') ? [...recorded, ...kept, { path: 'leveldb/', mode: '700' }] : recorded
+  const files = name.startsWith('raft-') ? [...recorded, ...kept, { path: 'leveldb/', mode: '700' }] : [...recorded]
+  // A peer that has opened its datastore also has a database for users, tokens and sizes.
+  if (files.some(({ path }) => /^(pebble|leveldb)\/$/.test(path))) files.push({ path: 'records/', mode: '700' })
   const directory = fillIn(argv[2]!, placeholders)
   const found = (await readdir(directory)).map(async (file) => {
     const entry = await stat(join(directory, file))

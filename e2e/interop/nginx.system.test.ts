@@ -41,6 +41,8 @@ const CALLS: Record<string, (client: ClusterClient) => AsyncIterable<unknown>> =
   pinRequests: (client) => client.access.requests(),
   recordsExport: (client) => client.access.exportRecords(),
   codedItems: (client) => client.codedItems(),
+  measure: (client) => client.measure(CID),
+  measureAll: (client) => client.measure(),
   checkCodedItems: (client) => client.checkShards(undefined),
   checkCodedItem: (client) => client.checkShards(CID),
   repairCodedItems: (client) => client.repairShards(undefined),
