@@ -164,10 +164,13 @@ async function writeFailure(
   const isExtension = route?.isExtension === true
   const [message = messageOf(err)] = messagesOf(err)
   const error = failure(defaults.errorBody, streamStatusOf(err, route), message)
-  // With a length, the response is complete while the client is still uploading. A last chunk could be lost in the reset.
-  if (error.status === 401 || error.status === 403) return writeDocument(defaults, exchange, error)
   // The headers of bytes describe the content, and would let caches keep the error.
-  const head = headOf(defaults, exchange, reply.kind === 'lines' && !isExtension ? reply : error)
+  const source = reply.kind === 'lines' && !isExtension ? reply : error
+  // With a length, the response is complete while the client is still uploading. A last chunk could be lost in the reset.
+  if (error.status === 401 || error.status === 403) {
+    return writeDocument(defaults, exchange, { ...error, headers: source.headers })
+  }
+  const head = headOf(defaults, exchange, source)
   response.writeHead(error.status, [...head, ...trailerHeader(request.raw)]).write(error.body)
   await end(request.raw, response)
   return Buffer.byteLength(error.body)

@@ -192,12 +192,9 @@ it('admits each change, and applies a demotion to earlier tokens', async () => {
   const { user, token } = await person('9', 'dan', { groups: ['admins'] })
   await person('9', 'dan')
   expect(await served.cluster.access.authenticate(token)).toMatchObject({ role: 'user' })
-  expect(served.audited.filter(({ target }) => target === user).map(({ operation }) => operation)).toEqual([
-    'add-user',
-    'create-token',
-    'change-user',
-    'create-token'
-  ])
+  expect(
+    served.audited.filter(({ target }) => target?.split('/')[0] === user).map(({ operation }) => operation)
+  ).toEqual(['add-user', 'create-token', 'change-user', 'create-token'])
 })
 
 it('lets no exchanged token create a longer one, even as an administrator', async () => {
