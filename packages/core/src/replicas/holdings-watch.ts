@@ -54,10 +54,8 @@ export interface HoldingsWatchInit {
 interface Watched {
   readonly poll: PeerPoll
   state: HolderState
-  /** Number of changes of the pinset that `state` accounts for. */
+  /** Number of changes of the pinset that `state` accounts for, as of its last report with a current pinset. */
   changes: number
-  /** Number of changes at its last report with a current pinset. */
-  merged: number
   /** Time since which it has reported that its IPFS node is not up. */
   downSince: number | undefined
 }
@@ -199,7 +197,7 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
       pollers: () => Math.max(1, this.#watched.size - 1),
       onReport: (report) => this.#onReport(peer, watched, report)
     })
-    const watched: Watched = { poll, state: UNKNOWN, changes: Infinity, merged: 0, downSince: undefined }
+    const watched: Watched = { poll, state: UNKNOWN, changes: 0, downSince: undefined }
     this.#watched.set(peer, watched)
     return watched
   }
@@ -213,8 +211,7 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     watched.state = report === undefined ? UNKNOWN : stateOf(report, MAX_KEYS / this.#watched.size)
     // The size of a pinset does not reveal a missed reallocation, or a missed pin together with a missed unpin.
     const isCurrent = report?.holdings.node === 'up' && (!report.holdings.isBehind || peer === this.#components.peerId)
-    if (isCurrent) watched.merged = report.stamp.changes
-    watched.changes = watched.state.node === 'up' ? watched.merged : Infinity
+    if (isCurrent) watched.changes = report.stamp.changes
     if (watched.state.node === 'up') {
       watched.downSince = undefined
       this.#setFull(peer, watched.state.isFull)
@@ -223,7 +220,9 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     } else if (report !== undefined) watched.downSince ??= performance.now()
     this.#snapshot = undefined
     if (this.#recent.length === 0) return
-    const oldest = Math.min(...this.#watched.values().map(({ changes }) => changes))
+    const oldest = Math.min(
+      ...this.#watched.values().map(({ state, changes }) => (state.node === 'up' ? changes : Infinity))
+    )
     // A peer without a report may have a request in flight.
     const needed = Math.min(oldest, report?.stamp.changes ?? this.#changes)
     this.#recent = this.#recent.filter(({ number }) => number > needed)
