@@ -28,7 +28,8 @@ import {
   isPinnedEverywhere,
   isRequested,
   neverExpires,
-  unreadablePin
+  unreadablePin,
+  notPinned
 } from '../state/index.ts'
 import type { ChangePinOptions } from './interface.ts'
 import type { ChildPins } from './sharded/child-pins.ts'
@@ -93,7 +94,7 @@ export class Pinning {
     const pin = await state.get(cid, options)
     if (pin !== undefined) return pin
     if (await state.has(cid, options)) throw unreadablePin(cid)
-    throw new ClusterError('ERR_NOT_PINNED', 'pin is not part of the pinset')
+    throw notPinned()
   }
 
   async pin(cid: CID, pinOptions: PinOptions, options: ChangeOptions = {}): Promise<Pin> {

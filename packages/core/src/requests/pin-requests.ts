@@ -12,10 +12,11 @@ import { RELEASES, requestKey, REQUESTS, SIZES, USERS } from '../records/index.t
 import type { Records } from '../records/index.ts'
 import { timeDigits } from '../state/creation-time.ts'
 import type { PinState } from '../state/index.ts'
+import { notPinned } from '../state/index.ts'
 import type { OwnedPin, RequestLabels, RequestRange } from './interface.ts'
 import { bytesError, bytesLeft, checkQuotas } from './quotas.ts'
 import { publicOrigins } from './request-options.ts'
-import { notPinned, ownedPin } from './request-view.ts'
+import { ownedPin } from './request-view.ts'
 
 /** Requests of one user for one CID, which are read together. */
 const MAX_DUPLICATES = 1000

@@ -1,4 +1,4 @@
-import { ClusterError, emptyPin } from '@ipfs-cluster/api'
+import { emptyPin } from '@ipfs-cluster/api'
 import type { Pin, PinRequest } from '@ipfs-cluster/api'
 import type { OwnedPin } from './interface.ts'
 
@@ -9,11 +9,6 @@ const PIN_LAG = 10_000
 export const TAKEDOWN = 'an operator removed the pin'
 
 const NO_PIN = `the CID is not in the pinset: ${TAKEDOWN}, or the request was interrupted. Pin the CID again, or unpin it`
-
-/** The error for a CID without a request of the user. It must not differ from that for a CID that is not pinned. */
-export function notPinned(): ClusterError {
-  return new ClusterError('ERR_NOT_PINNED', 'pin is not part of the pinset')
-}
 
 /**
  * Joins a request with its shared pin. Fields of the pin are copied by name, so that a new field is hidden by default.

@@ -5,11 +5,12 @@ import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Holders } from '../replicas/index.ts'
 import type { ListOptions } from '../state/interface.ts'
+import { notPinned } from '../state/index.ts'
 import type { CodedItem } from './coded-items.ts'
 import { CodedItems } from './coded-items.ts'
 import type { ClusterErasure, ErasureComponents } from './interface.ts'
 import { checkItems } from './item-check.ts'
-import { collectDamage, notPinned, repairItem } from './item-repair.ts'
+import { collectDamage, unpinnedShards, repairItem } from './item-repair.ts'
 import type { CodedCounts } from './item-risks.ts'
 import { itemStatus } from './item-status.ts'
 import type { ItemWatchComponents } from './item-watch.ts'
@@ -94,7 +95,7 @@ export class Erasure implements ClusterErasure, Startable {
   ): AsyncGenerator<ShardRepairInfo, void, undefined> {
     const damage = await collectDamage(this.#components, options)
     // For all items this would take too long. Their peers pin missing shards again without a request.
-    if (root !== undefined) damage.push(...notPinned(await this.status(root, options)))
+    if (root !== undefined) damage.push(...unpinnedShards(await this.status(root, options)))
     const reports = Map.groupBy(damage, ({ shard }) => cidToText(shard))
     const holders = await this.refresh(options)
     for await (const item of this.#selected(root, options)) {
@@ -149,7 +150,7 @@ export class Erasure implements ClusterErasure, Startable {
 
   async #itemOf(root: CID, options: AbortOptions): Promise<CodedItem> {
     const pin = await this.#components.state.get(root, options)
-    if (pin === undefined) throw new ClusterError('ERR_NOT_PINNED', 'pin is not part of the pinset')
+    if (pin === undefined) throw notPinned()
     const item = await this.#items.read(pin, options)
     if (item !== undefined) return item
     throw new ClusterError('ERR_NOT_CODED', `${cidToText(root)} is pinned, but is not erasure-coded`)

@@ -31,7 +31,7 @@ export async function collectDamage({ holder, livePeers }: Components, options: 
 }
 
 /** Returns shards that the IPFS nodes of their peers have unpinned, like the embedded one does with damaged shards. */
-export function notPinned({ shards }: CodedStatusInfo): DamageReport[] {
+export function unpinnedShards({ shards }: CodedStatusInfo): DamageReport[] {
   return shards.flatMap(({ shard, size, holders }) =>
     holders
       .filter(({ status, damaged }) => damaged === 0 && (status === 'unexpectedly_unpinned' || status === 'pin_error'))

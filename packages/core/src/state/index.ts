@@ -34,7 +34,7 @@ export type { Placement } from './by-placement.ts'
 export { isPinnedEverywhere } from './pinned-everywhere.ts'
 export * from './requested-pins.ts'
 export { storedPinTypeBit } from './stored-pin.ts'
-export { unreadablePin } from './unreadable-pin.ts'
+export { notPinned, unreadablePin } from './errors.ts'
 
 /** The pinset in a datastore. */
 export function datastorePinState(init: DatastorePinStateInit): (components: DatastorePinStateComponents) => PinState {

@@ -2,7 +2,7 @@ import { ClusterError, defaultPinOptions } from '@ipfs-cluster/api'
 import type { Pin, PinOptions } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { pinKey, pinKeyToCid } from '@ipfs-cluster/core/codec'
-import { creationTime, ITEM_TYPES, typeBitsOf } from '@ipfs-cluster/core/state'
+import { creationTime, ITEM_TYPES, typeBitsOf, notPinned } from '@ipfs-cluster/core/state'
 import type { CreationPlace } from '@ipfs-cluster/core/state'
 import type { AbortOptions, KeyedQueue } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -76,7 +76,7 @@ export class PinsetService implements PinningService {
 
   async #replace(cid: CID, request: PinRequest, options: AbortOptions): Promise<PinStatus> {
     const old = await this.#find(cid, options)
-    if (old === undefined) throw new ClusterError('ERR_NOT_PINNED', 'pin is not part of the pinset')
+    if (old === undefined) throw notPinned()
     const { origins = old.origins, metadata = old.metadata } = request
     const labels = { name: request.name || old.name, expireAt: old.expireAt, origins, metadata }
     // An erasure-coded item is pinned again without replication options.

@@ -4,9 +4,10 @@ import type { CID } from 'multiformats/cid'
 import type { AddOptions } from '../../adder/interface.ts'
 import type { Gate } from '../../admission/gate.ts'
 import { pinKey } from '../../codec/index.ts'
-import { labelsOf, labelsOfAdd, notPinned } from '../../requests/index.ts'
+import { labelsOf, labelsOfAdd } from '../../requests/index.ts'
 import type { OwnedRequests, RequestLabels } from '../../requests/index.ts'
 import type { Cluster } from '../interface.ts'
+import { notPinned } from '../../state/index.ts'
 import type { UseCases } from '../use-cases.ts'
 
 type OwnerChanges = Pick<
