@@ -17,9 +17,16 @@ export interface DownMember {
   readonly lastSeen: number
 }
 
+/** Values of the tags of a peer, by name without the prefix `tag:`. */
+export type Tags = Readonly<Record<string, string>>
+
+interface KnownMember extends DownMember {
+  readonly tags?: Tags | undefined
+}
+
 export interface KnownMembersComponents {
   log: Logger
-  metrics: Pick<ClusterMetrics, 'latest'>
+  metrics: Pick<ClusterMetrics, 'latest' | 'names'>
   schedulingStates: Pick<SchedulingStates, 'hasLeft'>
   /** Absent: all peers are trusted. */
   isTrusted?(peer: PeerId): boolean
@@ -51,6 +58,12 @@ const FORGET_AFTER = 30 * 24 * 60 * 60 * 1000
  */
 const WRITE_INTERVAL = 60 * 60 * 1000
 
+/** Milliseconds for which a member sends pings without a tag before the tag counts as removed. */
+const TAG_GRACE_PERIOD = 60_000
+
+/** Maximum length of the remembered tags of a member, in characters of JSON. */
+const MAX_TAGS_LENGTH = 2048
+
 /**
  * Remembers the members of the cluster across restarts, so that a missing one can be reported by name. Members are
  * forgotten after 30 days, or once they have been drained and removed.
@@ -59,7 +72,9 @@ export class KnownMembers implements Startable {
   readonly #components: KnownMembersComponents
   readonly #settleTime: number
   readonly #task: RepeatingTask
-  readonly #known = new Map<PeerId, DownMember>()
+  readonly #known = new Map<PeerId, KnownMember>()
+  /** Unix milliseconds since which each online member has lacked one of its remembered tags. */
+  readonly #lacksTagSince = new Map<PeerId, number>()
   #online: ReadonlySet<PeerId> = new Set()
   #startedAt = Infinity
   #writtenAt = -Infinity
@@ -92,7 +107,42 @@ export class KnownMembers implements Startable {
     const online = new Set(this.#components.metrics.latest('ping').map(({ peer }) => peer))
     const down = [...this.#known.values()].filter((member) => !online.has(member.id) && !this.#isForgotten(member))
     const peerset = this.#components.peerset?.()
-    return down.filter(({ id }) => peerset?.includes(id) ?? true).sort((a, b) => b.lastSeen - a.lastSeen)
+    return down
+      .filter(({ id }) => peerset?.includes(id) ?? true)
+      .map(({ tags: _, ...member }) => member)
+      .sort((a, b) => b.lastSeen - a.lastSeen)
+  }
+
+  /** The last known tags of each member. Unlike its metrics, they outlast a downtime of the member or of this peer. */
+  tags(): ReadonlyMap<PeerId, Tags> {
+    const all = this.#publishedTags()
+    for (const { id, tags } of this.#known.values()) all.set(id, { ...tags, ...all.get(id) })
+    return all
+  }
+
+  /** See {@link tags}. Undefined for a peer that this peer has never seen, or has forgotten. */
+  tagsOf(peer: PeerId): Tags | undefined {
+    return this.tags().get(peer)
+  }
+
+  #publishedTags(): Map<PeerId, Tags> {
+    const { metrics } = this.#components
+    const all = new Map<PeerId, Tags>()
+    for (const name of metrics.names().filter((each) => each.startsWith('tag:')))
+      for (const { peer, value } of metrics.latest(name))
+        all.set(peer, { ...all.get(peer), [name.slice('tag:'.length)]: value })
+    return all
+  }
+
+  /** The ping and the tags of a member arrive and expire separately, so a missing tag is dropped only after a while. */
+  #tagsToRemember(peer: PeerId, lastSeen: number, published: Tags = {}): Tags | undefined {
+    const merged = { ...this.#known.get(peer)?.tags, ...published }
+    const since = this.#lacksTagSince.get(peer) ?? lastSeen
+    const isWaiting = Object.keys(merged).length > Object.keys(published).length && lastSeen - since < TAG_GRACE_PERIOD
+    if (isWaiting) this.#lacksTagSince.set(peer, since)
+    else this.#lacksTagSince.delete(peer)
+    const tags = isWaiting ? merged : published
+    return Object.keys(tags).length > 0 && JSON.stringify(tags).length <= MAX_TAGS_LENGTH ? tags : undefined
   }
 
   /**
@@ -119,11 +169,15 @@ export class KnownMembers implements Startable {
     const online = new Set(pings.map(({ peer }) => peer))
     let hasChanged = online.size !== this.#online.size || pings.some(({ peer }) => !this.#online.has(peer))
     this.#online = online
+    const published = this.#publishedTags()
+    for (const peer of this.#lacksTagSince.keys()) if (!online.has(peer)) this.#lacksTagSince.delete(peer)
     for (const { peer: id, value, receivedAt } of pings) {
-      const before = this.#known.get(id)?.peername ?? ''
-      const peername = parsePing(value).peername || before
-      this.#known.set(id, { id, peername, lastSeen: Number(receivedAt / 1_000_000n) })
-      hasChanged ||= peername !== before
+      const before = this.#known.get(id)
+      const peername = parsePing(value).peername || (before?.peername ?? '')
+      const lastSeen = Number(receivedAt / 1_000_000n)
+      const tags = this.#tagsToRemember(id, lastSeen, published.get(id))
+      this.#known.set(id, { id, peername, lastSeen, tags })
+      hasChanged ||= peername !== (before?.peername ?? '') || JSON.stringify(tags) !== JSON.stringify(before?.tags)
     }
     if (this.#forget() || hasChanged || this.#now() - this.#writtenAt >= WRITE_INTERVAL) await this.#write()
   }
@@ -169,10 +223,12 @@ export class KnownMembers implements Startable {
   }
 }
 
-function readMember(value: unknown): DownMember {
-  const { id, peername, lastSeen } = (value ?? {}) as Record<string, unknown>
+function readMember(value: unknown): KnownMember {
+  const { id, peername, lastSeen, tags } = (value ?? {}) as Record<string, unknown>
   if (typeof id !== 'string' || typeof peername !== 'string' || !Number.isSafeInteger(lastSeen)) {
     throw new TypeError('malformed member')
   }
-  return { id: parsePeerId(id), peername, lastSeen: Number(lastSeen) }
+  const hasTags =
+    typeof tags === 'object' && tags !== null && Object.values(tags).every((tag) => typeof tag === 'string')
+  return { id: parsePeerId(id), peername, lastSeen: Number(lastSeen), ...(hasTags && { tags: tags as Tags }) }
 }

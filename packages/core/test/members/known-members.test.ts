@@ -15,6 +15,7 @@ const DAY = 24 * 60 * 60 * 1000
 class Cluster {
   time = Date.parse('2026-01-02T03:04:05Z')
   readonly names = new Map<PeerId, string>()
+  readonly regions = new Map<PeerId, string>()
   readonly left = new Set<PeerId>()
   readonly warnings: string[] = []
   peerset: (() => PeerId[]) | undefined
@@ -24,7 +25,13 @@ class Cluster {
     const members = new KnownMembers(
       {
         log: { ...nullLogger.forComponent('cluster'), warn },
-        metrics: { latest: () => [...this.names].map(([peer, name]) => this.#ping(peer, name)) },
+        metrics: {
+          names: () => ['ping', 'tag:region'],
+          latest: (name) =>
+            name === 'ping'
+              ? [...this.names].map(([peer, peername]) => this.#ping(peer, peername))
+              : [...this.regions].map(([peer, value]) => ({ ...this.#ping(peer, ''), name, value }))
+        },
         schedulingStates: { hasLeft: (peer) => this.left.has(peer) },
         isTrusted: (peer) => peer === PEER,
         peerset: this.peerset,
@@ -54,6 +61,24 @@ const isStored = (datastore: Datastore, text: string) => async (): Promise<boole
   new TextDecoder().decode(await datastore.get('/ts/members')).includes(text)
 
 describe('KnownMembers', () => {
+  it('remembers a tag across restarts, until the member has been online without it for a minute', async () => {
+    const [cluster, datastore] = [new Cluster(), await store()]
+    cluster.names.set(PEER, 'node1')
+    cluster.regions.set(PEER, 'europe')
+    const first = await cluster.start(datastore)
+    await until('it is stored', isStored(datastore, 'europe'))
+    await first.stop()
+    cluster.regions.clear()
+    cluster.time += DAY
+    cluster.names.set(PEER, 'rebooted')
+    const second = await cluster.start(datastore)
+    await until('its ping is stored', isStored(datastore, 'rebooted'))
+    expect(second.tags()).toEqual(new Map([[PEER, { region: 'europe' }]]))
+    cluster.time += 60_000
+    await until('the tag is dropped', () => second.tags().get(PEER)?.['region'] === undefined)
+    await second.stop()
+  })
+
   it('keeps a trusted member that is down when many untrusted ones appear', async () => {
     const [cluster, datastore] = [new Cluster(), await store()]
     cluster.names.set(PEER, 'node1')
