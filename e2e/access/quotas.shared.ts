@@ -100,6 +100,6 @@ export function quotaSuite(maxBytes: number): void {
       bytesOf(pins.filter((pin) => pin.allocations?.includes(id)))
     )
     const { moves, size } = await root.rebalancePlan()
-    expect(size?.bytes).toBe(bytesOf(pins.filter((pin) => moves.some(({ cid }) => cid.equals(pin.cid)))))
+    expect(size?.bytes).toBe(bytesOf(moves.flatMap(({ cid }) => pins.filter((pin) => cid.equals(pin.cid)))))
   })
 }

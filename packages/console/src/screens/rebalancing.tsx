@@ -117,7 +117,7 @@ function Plan({ plan, names, onApply }: PlanProps): JSX.Element {
         <table>
           <tbody>
             {moves.slice(0, MAX_SHOWN).map(({ cid, from, to }) => (
-              <tr key={cidToText(cid)}>
+              <tr key={cidToText(cid) + from}>
                 <td class="cid">
                   <a href={linkTo('pin', cidToText(cid))}>{cidToText(cid)}</a>
                 </td>

@@ -17,6 +17,8 @@ export type { AllocationExplanation, Candidacy, Obstacle, PeerVerdict } from './
 export { verdictReason, verdictText } from './explain.ts'
 export type { AllocationRequest, Allocator, AllocatorComponents, AllocatorInit } from './interface.ts'
 export type { MetricsAllocator } from './metrics-allocator.ts'
+export type { PinSizes } from './pin-sizes.ts'
+export { estimatedSize, replicaSize } from './pin-sizes.ts'
 export type { PluginAllocatorComponents, PluginAllocatorInit } from './plugin.ts'
 export { pluginAllocator } from './plugin.ts'
 export type { Placement, PlacementInput } from './place.ts'

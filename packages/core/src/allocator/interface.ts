@@ -9,6 +9,13 @@ export interface AllocationRequest {
   existing?: Pin
   /** Peers that the pin must not be allocated to. */
   exclude?: readonly PeerId[]
+  /**
+   * Subtract reserved bytes from the free space of each peer, and skip peers where the pin does not fit. The allocation
+   * itself reserves nothing.
+   *
+   * @default the setting `allocator.balanced.reserve`
+   */
+  reserve?: boolean
 }
 
 /** Allocates pins to peers. */

@@ -4,7 +4,6 @@ import type { CID } from 'multiformats/cid'
 import { gateFor } from '../admission/gate.ts'
 import type { Admission, Gate } from '../admission/gate.ts'
 import type { Caller } from '../admission/index.ts'
-import { pinKey } from '../codec/index.ts'
 import type { PinCidOptions } from '../pinning/interface.ts'
 import { updatedPin } from '../pinning/pinning.ts'
 import { TAKEDOWN } from '../requests/index.ts'
@@ -169,11 +168,7 @@ function repairView({ repair, sizes, consensus: { state } }: UseCases, { call }:
       })
       return { ...progress, size: await sizes.sum(pins, options) }
     },
-    async planRebalance(options) {
-      const plan = await repair.planRebalance(options)
-      const keys = plan.moves.map(({ cid }) => pinKey(cid)).sort()
-      return { ...plan, size: await sizes.sum(state.list({ ...options, keys }), options) }
-    },
+    planRebalance: (options) => repair.planRebalance(options),
     setMaintenance: (peer, options) =>
       call({ kind: 'maintenance', peer }, options, () => repair.setMaintenance(peer, options)),
     cordon: (peer, options) => call({ kind: 'cordon', peer }, options, () => repair.cordon(peer, options)),

@@ -16,6 +16,7 @@ export interface RepairSources extends Pick<
   | 'logger'
   | 'peerId'
   | 'allocator'
+  | 'sizes'
   | 'isTrustedToStore'
   | 'schedulingStates'
   | 'holdings'

@@ -4,7 +4,7 @@ import type { Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { Identities, Tokens, Users } from '../access/index.ts'
 import { PinRequests, RequestReconciler, Reservations } from '../requests/index.ts'
-import { Sizes } from '../sizes/index.ts'
+import { RecordedSizes, Sizes } from '../sizes/index.ts'
 import { storageTrust } from '../allocator/index.ts'
 import { EVERYBODY } from '../consensus/crdt/index.ts'
 import type { PeerState } from '../health/index.ts'
@@ -173,6 +173,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
       finder,
       canRebuild,
       local,
+      sizes: new RecordedSizes(records),
       refusing: () => trust.refusing,
       requestScan: () => maintenance.requestScan()
     }),

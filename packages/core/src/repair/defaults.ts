@@ -27,6 +27,15 @@ export const MAX_RECHECK_PAUSE = 16
 /** Time until a pin whose content does not arrive gives up its slot. A later scan finds it again. */
 export const STALL_TIMEOUT = 5 * 60 * 1000
 
+/** Bytes per millisecond below which a transfer counts as stalled, whatever its peer reports. */
+export const MIN_TRANSFER_RATE = 250
+
+/** Maximum time between two checks of a transfer that counts toward `repair.max_bytes`. */
+export const MAX_TRANSFER_PAUSE = 30_000
+
+/** Transfers at which `repair.max_bytes` counts as reached, however small they are. */
+export const MAX_TRANSFERS = 10_000
+
 /** Failures that are logged with their reasons after a scan. The others are only counted. */
 export const MAX_LOGGED_FAILURES = 5
 
@@ -70,6 +79,9 @@ export const PUBLISH_DELAY = 200
 
 /** Maximum number of moves in a plan. The next plan contains the others. */
 export const MAX_MOVES = 10_000
+
+/** Maximum number of scans of the pinset that select the moves of a plan. */
+export const MAX_PLAN_SCANS = 10
 
 /** Time from a change of a pin to the scan that handles it, since pins usually change in groups. */
 export const SCAN_DELAY = 2000

@@ -1,7 +1,7 @@
 import type { BlockingPinInfo, Id, IpfsRepoStat, PeerId, Pin, PinInfo, SizeTotal } from '@ipfs-cluster/api'
 import type { AbortOptions, ComponentLogger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import type { Allocator, StorageTrust } from '../allocator/index.ts'
+import type { Allocator, PinSizes, StorageTrust } from '../allocator/index.ts'
 import type { Consensus } from '../consensus/interface.ts'
 import type { ClusterHoldings } from '../replicas/index.ts'
 import type { ShardNeighbours } from '../shards/index.ts'
@@ -51,6 +51,12 @@ export interface RepairInit {
      */
     concurrency?: number
     /**
+     * Bytes that this peer moves at once for repairs, drains and rebalancing together. A larger pin moves alone.
+     *
+     * @default 0, no limit
+     */
+    maxBytes?: number
+    /**
      * Milliseconds between two rounds in which this peer verifies its shards; 0 disables them.
      *
      * @default 30 days
@@ -70,6 +76,7 @@ export interface RepairComponents extends TagSource {
   peerId: PeerId
   consensus: Pick<Consensus, 'state' | 'peers' | 'isTrusted' | 'logPin' | 'leader' | 'fault' | 'quorum'>
   allocator: Allocator
+  sizes: PinSizes
   isTrustedToStore: StorageTrust
   schedulingStates: SchedulingStates
   holdings: Pick<ClusterHoldings, 'fullPeers' | 'lastMissing' | 'nodeDownFor' | 'refresh' | 'retainersOf'>

@@ -30,6 +30,7 @@ import type { PeerStates } from './peer-states.ts'
 import type { Replicas, Holder, PeerState, PinPlan, PlanRules } from './plan.ts'
 import { replicasToKeep, planPin, trim } from './plan.ts'
 import { reallocate } from './reallocate.ts'
+import type { Transfers } from './transfers.ts'
 
 /** A pin that was reallocated, but whose new peers do not have the content yet. */
 interface WaitingPin {
@@ -58,6 +59,7 @@ const MAX_COUNTED = 10_000
 export class Reallocator {
   readonly #components: RepairComponents & { states: PeerStates }
   readonly #finder: PeerFinder
+  readonly #transfers: Transfers
   readonly #log: Logger
   readonly #repairs: boolean
   readonly #rebuildsShards: boolean
@@ -83,9 +85,13 @@ export class Reallocator {
   /** Peers that refused to report whether they have the content of a pin. */
   readonly #refusing = new Set<PeerId>()
 
-  constructor(components: RepairComponents & { states: PeerStates; finder: PeerFinder }, init: RepairInit) {
+  constructor(
+    components: RepairComponents & { states: PeerStates; finder: PeerFinder; transfers: Transfers },
+    init: RepairInit
+  ) {
     this.#components = components
     this.#finder = components.finder
+    this.#transfers = components.transfers
     this.#log = components.logger.forComponent('repair')
     this.#repairs = !(init.disableRepinning ?? true)
     this.#rebuildsShards = init.repair?.rebuildShards ?? true
@@ -201,6 +207,7 @@ export class Reallocator {
         // The content of a restored pin may be on no member, so the pin must not take the slot of another.
         const isRestored = this.#isRestored(pin)
         if (!isRestored) await this.#waitForCapacity(options)
+        await this.#admit(pin, options)
         const queue = isRestored && action === 'allocate' ? restoring : limiter
         await queue.add(() => this.#process(pin.cid, options), options)
       }
@@ -229,6 +236,8 @@ export class Reallocator {
     if (leaving.has(from)) return
     if (!this.#waiting.has(key)) await this.#waitForCapacity(options)
     this.#leaving.set(key, leaving.add(from))
+    const pin = await this.#components.consensus.state.get(cid, options)
+    if (pin !== undefined) await this.#admit(pin, options)
     await this.#process(cid, options)
   }
 
@@ -252,6 +261,19 @@ export class Reallocator {
     while (this.#waiting.size >= this.#concurrency) await abortable(this.#hasCapacity.promise, options)
   }
 
+  /** Waits until the new replicas of a pin fit within `repair.max_bytes`. */
+  async #admit(pin: Pin, options: AbortOptions): Promise<void> {
+    if (this.#transfers.bytes === undefined) return
+    const plan = this.#plan(pin)
+    if (plan.action !== 'allocate' || !this.#isResponsible(pin, plan) || !this.#hasSource(pin)) return
+    await this.#transfers.admit(pin, plan.wanted, options)
+  }
+
+  /** Content without a source may never arrive, so it must not delay the pins that can be repaired. */
+  #hasSource(pin: Pin): boolean {
+    return isCodedShard(pin) || (pin.allocations ?? []).some((peer) => this.#components.states.isOnline(peer))
+  }
+
   async #process(cid: CID, options: AbortOptions): Promise<void> {
     const key = keyOfCid(cid)
     this.#active.add(key)
@@ -263,6 +285,7 @@ export class Reallocator {
       if (options.signal?.aborted !== true) this.#fail(cid, messageOf(err))
     } finally {
       this.#active.delete(key)
+      this.#transfers.endAdmission(cid)
       if (!this.#waiting.has(key)) this.#leaving.delete(key)
     }
   }
@@ -348,7 +371,9 @@ export class Reallocator {
   ): Promise<void> {
     const allocations = pin.allocations ?? []
     const replaced = allocations.filter((peer) => !stays(peer))
-    if (await this.#put(pin, [...allocations.filter(stays), ...found, ...replaced], options)) this.#placed++
+    if (!(await this.#put(pin, [...allocations.filter(stays), ...found, ...replaced], options))) return
+    this.#placed++
+    if (this.#hasSource(pin)) await this.#transfers.track(pin, found, options)
   }
 
   /** Removes surplus allocations. The pin waits as long as there are others. */

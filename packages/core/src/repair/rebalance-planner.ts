@@ -1,15 +1,9 @@
-import type { PeerId, Pin, SizeTotal } from '@ipfs-cluster/api'
+import type { PeerId, Pin, SizedPin, SizeTotal } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
+import { replicaSize } from '../allocator/index.ts'
 import { keyOfCid } from '../pintracker/cid-key.ts'
-import { MAX_MOVES } from './defaults.ts'
-
-/** Storage of a peer in bytes. */
-export interface PeerLoad {
-  readonly used: number
-  readonly capacity: number
-  /** Pins move only within a group, so that the distribution of replicas over groups does not change. */
-  readonly group: string
-}
+import { MAX_MOVES, MAX_PLAN_SCANS } from './defaults.ts'
+import type { PeerLoad } from './peer-loads.ts'
 
 /** Move of one replica of a pin. */
 export interface Move {
@@ -21,9 +15,9 @@ export interface Move {
 /** Moves that make the peers of each group equally full. */
 export interface RebalancePlan {
   readonly moves: readonly Move[]
-  /** Size of the pins to move. Not needed to start a plan. */
+  /** Size of the replicas to move. Not needed to start a plan. */
   readonly size?: SizeTotal | undefined
-  /** Used bytes of each peer before, and estimated after the moves. */
+  /** Pinned bytes of each peer before, and estimated after the moves. */
   readonly before: ReadonlyMap<PeerId, number>
   readonly after: ReadonlyMap<PeerId, number>
   /** Capacity of each peer in bytes. */
@@ -32,96 +26,149 @@ export interface RebalancePlan {
   readonly isComplete: boolean
 }
 
+/** The pinset, as a plan reads it. Each call starts a scan, in the same order. */
+export interface PlannedPins {
+  all(): AsyncIterable<SizedPin>
+  shards(): AsyncIterable<Pin>
+}
+
+/** A pin that may be moved. */
+interface Candidate {
+  readonly pin: SizedPin
+  /** Its size, or the average if that is unknown. */
+  readonly bytes: number
+  /** Its position in the scan, which orders pins of equal size. */
+  readonly position: number
+}
+
 /**
- * Plans moves, pin by pin. The result depends only on peers and pins. A pin is moved from a peer that is at least one
- * pin above its share to the emptiest one that is as far below. So the result of a plan needs no further moves.
+ * Plans moves, largest pin first. Each scan of the pinset selects the next `maxMoves` candidates, which bounds the memory.
+ *
+ * @param pinSize - bytes to assume for a pin of unknown size
  */
-export class RebalancePlanner {
+export async function planMoves(
+  peers: ReadonlyMap<PeerId, PeerLoad>,
+  pins: PlannedPins,
+  pinSize: number,
+  maxMoves: number = MAX_MOVES
+): Promise<RebalancePlan> {
+  const planner = new RebalancePlanner(peers, maxMoves)
+  let last: Candidate | undefined
+  for (let scan = 0; scan < MAX_PLAN_SCANS && planner.isComplete; scan++) {
+    let largest: Candidate[] = []
+    let position = 0
+    for await (const pin of pins.all()) {
+      const candidate = { pin, bytes: replicaSize(pin) ?? pinSize, position: position++ }
+      if ((last !== undefined && largestFirst(candidate, last) <= 0) || !planner.canMove(candidate)) continue
+      if (largest.push(candidate) === 2 * maxMoves) largest = largest.sort(largestFirst).slice(0, maxMoves)
+    }
+    largest = largest.sort(largestFirst).slice(0, maxMoves)
+    const groups = new Set(largest.flatMap(({ pin }) => groupOf(pin) ?? []))
+    if (groups.size > 0) {
+      for await (const shard of pins.shards())
+        if (groups.has(groupOf(shard) ?? '')) planner.keepApart(shard, shard.allocations ?? [])
+    }
+    for (const candidate of largest) planner.consider(candidate)
+    if (largest.length < maxMoves) return planner.plan
+    last = largest.at(-1)
+  }
+  return { ...planner.plan, isComplete: false }
+}
+
+function largestFirst(a: Candidate, b: Candidate): number {
+  return b.bytes - a.bytes || a.position - b.position
+}
+
+/**
+ * Moves a replica only if neither peer crosses its share. A pin that cannot move therefore never becomes movable, and the
+ * result of a plan needs no further moves.
+ */
+class RebalancePlanner {
+  /** False once a move has exceeded the limit. */
+  isComplete = true
   readonly #peers: ReadonlyMap<PeerId, PeerLoad>
-  readonly #pinSize: number
   readonly #maxMoves: number
   readonly #used: Map<PeerId, number>
   readonly #targets: ReadonlyMap<PeerId, number>
-  readonly #moves = new Set<Move>()
-  /** Moves of shards, by group and new peer. */
-  readonly #shardMoves = new Map<string, Move>()
-  #isComplete = true
+  readonly #moves: Move[] = []
+  readonly #size = { bytes: 0, unknown: 0 }
+  /** Current and planned peers of the shards of each group. */
+  readonly #groups = new Map<string, Set<PeerId>>()
 
-  /** @param pinSize - average size of a pin in bytes */
-  constructor(peers: ReadonlyMap<PeerId, PeerLoad>, pinSize: number, maxMoves: number = MAX_MOVES) {
+  constructor(peers: ReadonlyMap<PeerId, PeerLoad>, maxMoves: number) {
     this.#peers = peers
-    this.#pinSize = pinSize
     this.#maxMoves = maxMoves
     this.#used = new Map([...peers].map(([peer, { used }]) => [peer, used]))
     this.#targets = targetsOf(peers)
   }
 
-  /** Plans at most one move for the next pin. */
-  consider(pin: Pick<Pin, 'cid' | 'allocations' | 'replicationFactorMin' | 'type' | 'reference'>): void {
-    const listed = pin.allocations ?? []
-    if (pin.replicationFactorMin < 1 || pin.type === 'meta-pin') return
-    const from = this.#fullest(listed.filter((peer) => this.#excess(peer) >= this.#pinSize))
-    if (from === undefined) return
-    const to = this.#emptiest(from, listed)
-    if (to === undefined) return
-    const move = { cid: pin.cid, from, to }
-    const key = shardKey(pin, to)
-    if (key !== undefined && this.#shardMoves.has(key)) return
-    if (this.#moves.size >= this.#maxMoves) {
-      this.#isComplete = false
-      return
-    }
-    this.#moves.add(move)
-    if (key !== undefined) this.#shardMoves.set(key, move)
-    this.#shift(from, to)
-  }
-
-  /**
-   * Cancels the move of another shard of the same erasure-coded group to a peer of this one. Has to be called with each
-   * shard after all pins were considered: the groups are known only then, and need no memory before.
-   */
-  keepApart(shard: Pick<Pin, 'cid' | 'allocations' | 'type' | 'reference'>): void {
-    for (const peer of shard.allocations ?? []) {
-      const key = shardKey(shard, peer)
-      const move = key === undefined ? undefined : this.#shardMoves.get(key)
-      if (key === undefined || move === undefined || move.cid.equals(shard.cid)) continue
-      this.#shardMoves.delete(key)
-      this.#moves.delete(move)
-      this.#shift(move.to, move.from)
-    }
-  }
-
   get plan(): RebalancePlan {
     return {
       moves: [...this.#moves],
+      size: { ...this.#size },
       before: new Map([...this.#peers].map(([peer, { used }]) => [peer, used])),
       after: new Map(this.#used),
       capacity: new Map([...this.#peers].map(([peer, { capacity }]) => [peer, capacity])),
-      isComplete: this.#isComplete
+      isComplete: this.isComplete
     }
   }
 
-  #shift(from: PeerId, to: PeerId): void {
-    this.#used.set(from, (this.#used.get(from) ?? 0) - this.#pinSize)
-    this.#used.set(to, (this.#used.get(to) ?? 0) + this.#pinSize)
+  canMove(candidate: Candidate): boolean {
+    return this.#nextMove(candidate, candidate.pin.allocations ?? []) !== undefined
   }
 
-  #emptiest(from: PeerId, listed: readonly PeerId[]): PeerId | undefined {
-    const group = this.#peers.get(from)?.group
-    const able = [...this.#peers.keys()].filter(
-      (peer) => this.#peers.get(peer)?.group === group && !listed.includes(peer) && this.#excess(peer) <= -this.#pinSize
-    )
-    return able.reduce<PeerId | undefined>(
-      (best, peer) => (best === undefined || this.#excess(peer) < this.#excess(best) ? peer : best),
-      undefined
-    )
+  /** Plans the moves of all replicas of a pin. */
+  consider(candidate: Candidate): void {
+    let allocations = candidate.pin.allocations ?? []
+    for (;;) {
+      const move = this.#nextMove(candidate, allocations)
+      if (move === undefined || !this.#add(move, candidate)) return
+      allocations = allocations.map((peer) => (peer === move.from ? move.to : peer))
+    }
   }
 
-  #fullest(peers: readonly PeerId[]): PeerId | undefined {
-    return peers.reduce<PeerId | undefined>(
-      (best, peer) => (best === undefined || this.#excess(peer) > this.#excess(best) ? peer : best),
-      undefined
-    )
+  /** Keeps the other shards of an erasure-coded group away from these peers. */
+  keepApart(shard: Pin, peers: readonly PeerId[]): void {
+    const group = groupOf(shard)
+    if (group !== undefined) this.#groups.set(group, new Set([...(this.#groups.get(group) ?? []), ...peers]))
+  }
+
+  /** @returns false if the plan is full */
+  #add(move: Move, { pin, bytes }: Candidate): boolean {
+    if (this.#moves.length >= this.#maxMoves) this.isComplete = false
+    if (!this.isComplete) return false
+    this.#moves.push(move)
+    this.keepApart(pin, [move.to])
+    this.#used.set(move.from, (this.#used.get(move.from) ?? 0) - bytes)
+    this.#used.set(move.to, (this.#used.get(move.to) ?? 0) + bytes)
+    if (pin.size === undefined) this.#size.unknown++
+    else this.#size.bytes += bytes
+    return true
+  }
+
+  /** From the fullest peer that can give up the pin to the emptiest one that can take it. */
+  #nextMove(candidate: Candidate, allocations: readonly PeerId[]): Move | undefined {
+    const { pin, bytes } = candidate
+    if (pin.replicationFactorMin < 1 || bytes === 0) return undefined
+    const sources = allocations.filter((peer) => this.#excess(peer) >= bytes)
+    for (const from of sources.sort((a, b) => this.#excess(b) - this.#excess(a))) {
+      const group = this.#peers.get(from)?.group
+      const to = this.#destinations(candidate, allocations).find(
+        (peer) => this.#peers.get(peer)?.group === group && this.#excess(peer) <= -bytes
+      )
+      if (to !== undefined) return { cid: pin.cid, from, to }
+    }
+    return undefined
+  }
+
+  /** Peers that have space for the pin, and neither a replica of it nor a shard of its group. Emptiest first. */
+  #destinations({ pin, bytes }: Candidate, allocations: readonly PeerId[]): PeerId[] {
+    const taken = this.#groups.get(groupOf(pin) ?? '')
+    return [...this.#peers]
+      .filter(([peer, { used, free }]) => (this.#used.get(peer) ?? used) - used + bytes <= free)
+      .map(([peer]) => peer)
+      .filter((peer) => !allocations.includes(peer) && taken?.has(peer) !== true)
+      .sort((a, b) => this.#excess(a) - this.#excess(b))
   }
 
   /** Bytes above the share of a peer; 0 for unknown peers. */
@@ -130,9 +177,9 @@ export class RebalancePlanner {
   }
 }
 
-/** Identifies an erasure-coded group on a peer; undefined for other pins. */
-function shardKey({ type, reference }: Pick<Pin, 'type' | 'reference'>, peer: PeerId): string | undefined {
-  return type === 'shard-pin' && reference !== null ? `${keyOfCid(reference)} ${peer}` : undefined
+/** Identifies the erasure-coded group of a shard; undefined for other pins. */
+function groupOf({ type, reference }: Pin): string | undefined {
+  return type === 'shard-pin' && reference !== null ? keyOfCid(reference) : undefined
 }
 
 /** Used bytes of each peer if all peers of its group were equally full. */

@@ -3,17 +3,24 @@ import type { Pin } from '@ipfs-cluster/api'
 import { isRefusal } from '@ipfs-cluster/gorpc'
 import { abortable, messageOf, RepeatingTask, TaskLimiter } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
+import { estimatedSize } from '../allocator/index.ts'
 import { MAX_LOGGED_FAILURES, MAX_PARALLEL_PINS, RECHECK_INTERVAL, STALL_TIMEOUT } from './defaults.ts'
 import type { RebalanceProgress, RepairComponents } from './interface.ts'
 import { reallocate } from './reallocate.ts'
 import type { Move, RebalancePlan } from './rebalance-planner.ts'
+import { isFetching } from './transfers.ts'
+import type { Transfers } from './transfers.ts'
+
+interface RebalancerComponents extends Pick<RepairComponents, 'consensus' | 'hasContent' | 'sizes' | 'statusOn'> {
+  transfers: Transfers
+}
 
 /** Moves in progress, including those that wait for their content. */
 const MAX_PARALLEL_MOVES = 100
 
 /** Executes the moves of one plan at a time. While a pin is moved, it has one more replica, and never one less. */
 export class Rebalancer {
-  readonly #components: Pick<RepairComponents, 'consensus' | 'hasContent'>
+  readonly #components: RebalancerComponents
   readonly #log: Logger
   readonly #task: RepeatingTask
   #queue: Move[] = []
@@ -25,7 +32,7 @@ export class Rebalancer {
   #failed = 0
   #reasons: string[] = []
 
-  constructor(components: Pick<RepairComponents, 'consensus' | 'hasContent'>, log: Logger) {
+  constructor(components: RebalancerComponents, log: Logger) {
     this.#components = components
     this.#log = log
     this.#task = new RepeatingTask({
@@ -85,13 +92,24 @@ export class Rebalancer {
       await limiter.add(() => this.#try(move, this.#finish, signal), { signal })
     await limiter.idle()
     while (this.#moving.size < MAX_PARALLEL_MOVES) {
-      const move = this.#queue.pop()
+      const move = await this.#next({ signal })
       if (move === undefined) break
       this.#moving.set(move, performance.now())
       await limiter.add(() => this.#try(move, this.#begin, signal), { signal })
     }
     await limiter.idle()
     if (this.#moving.size === 0 && this.#queue.length === 0) this.#end()
+  }
+
+  /** Takes the next move from the queue if it can start. The replicas of a pin move one at a time. */
+  async #next(options: AbortOptions): Promise<Move | undefined> {
+    const queue = this.#queue
+    const moving = [...this.#moving.keys()]
+    const index = queue.findLastIndex(({ cid }) => !moving.some((other) => other.cid.equals(cid)))
+    const move = queue[index]
+    if (move === undefined || !(await this.#components.transfers.tryAdmit(move.cid, options))) return undefined
+    queue.splice(index, 1)
+    return move
   }
 
   async #try(
@@ -103,6 +121,8 @@ export class Rebalancer {
       await step(move, { signal })
     } catch (err) {
       if (!signal.aborted) this.#fail(move, messageOf(err))
+    } finally {
+      this.#components.transfers.endAdmission(move.cid)
     }
   }
 
@@ -114,6 +134,7 @@ export class Rebalancer {
       return
     }
     await reallocate(this.#components.consensus, pin, [...allocations, move.to], options)
+    await this.#components.transfers.track(pin, [move.to], options)
   }
 
   readonly #finish = async (move: Move, options: AbortOptions): Promise<void> => {
@@ -147,8 +168,19 @@ export class Rebalancer {
         obstacle: `${to} does not trust this peer, so it does not report whether it has the content`
       }
     }
-    const isStalled = performance.now() - (this.#moving.get(move) ?? 0) > STALL_TIMEOUT
+    const isStalled = await this.#isStalled(move, options)
     return { hasContent: false, ...(isStalled && { obstacle: `${to} did not fetch the content in time` }) }
+  }
+
+  async #isStalled(move: Move, options: AbortOptions): Promise<boolean> {
+    const components = this.#components
+    const since = this.#moving.get(move) ?? 0
+    const pin = performance.now() - since > STALL_TIMEOUT ? await this.#pin(move, options) : undefined
+    if (pin === undefined) return false
+    const bytes = await estimatedSize(components.sizes, pin, options)
+    if (await isFetching(components, { ...move, bytes, since }, options)) return false
+    // The fetch may have just succeeded.
+    return !(await components.hasContent(move.to, move.cid, options))
   }
 
   #pin({ cid }: Move, options: AbortOptions): Promise<Pin | undefined> {

@@ -28,13 +28,16 @@ import type {
 } from './interface.ts'
 import type { SchedulingState } from './scheduling-state.ts'
 import { PeerFinder } from './peer-finder.ts'
+import type { PeerLoad } from './peer-loads.ts'
+import { pinnedLoads } from './peer-loads.ts'
 import { PeerStates } from './peer-states.ts'
 import type { Replicas } from './plan.ts'
 import { Reallocator } from './reallocator.ts'
-import type { PeerLoad, RebalancePlan } from './rebalance-planner.ts'
-import { RebalancePlanner } from './rebalance-planner.ts'
+import type { RebalancePlan } from './rebalance-planner.ts'
+import { planMoves } from './rebalance-planner.ts'
 import { Rebalancer } from './rebalancer.ts'
 import { ShardSurvey } from './shard-survey.ts'
+import { Transfers } from './transfers.ts'
 
 /** Times in milliseconds. */
 export interface RepairTimes {
@@ -75,6 +78,7 @@ export class Repair implements ClusterRepair {
   /** Milliseconds for which an IPFS node is down before its peer counts as offline. */
   readonly #nodeTimeout: number
   readonly #rebalancer: Rebalancer
+  readonly #transfers: Transfers
   readonly #tasks: readonly RepeatingTask[]
   readonly #removedAfter: number
   #down: readonly PeerId[] = []
@@ -110,11 +114,13 @@ export class Repair implements ClusterRepair {
     const withStates = { ...components, states: this.#states }
     const finder = new PeerFinder(withStates)
     this.#finder = finder
-    this.#reallocator = new Reallocator({ ...withStates, finder }, init)
+    const transfers = new Transfers(components, init.repair?.maxBytes)
+    this.#transfers = transfers
+    this.#reallocator = new Reallocator({ ...withStates, finder, transfers }, init)
     this.#survey = new ShardSurvey(withStates, finder, this.#log)
     this.#rebuildsShards = rebuildShards
     this.#nodeTimeout = pingTtl(ping)
-    this.#rebalancer = new Rebalancer(components, this.#log)
+    this.#rebalancer = new Rebalancer({ ...components, transfers }, this.#log)
     this.#removedAfter = init.removedAfter ?? REMOVED_AFTER
     const task = (interval: number, run: (signal: AbortSignal) => Promise<void>): RepeatingTask =>
       new RepeatingTask({ interval, run, onError: (err) => this.#log.error(messageOf(err)) })
@@ -300,13 +306,19 @@ export class Repair implements ClusterRepair {
     return this.#reallocator.progress()
   }
 
+  /** See {@link Transfers.bytes}. */
+  get movingBytes(): number | undefined {
+    return this.#transfers.bytes
+  }
+
   async planRebalance(options: AbortOptions = {}): Promise<RebalancePlan> {
-    const { state } = this.#components.consensus
-    const loads = await this.#loads(options)
-    const planner = new RebalancePlanner(loads, await this.#pinSize(loads, options))
-    for await (const pin of state.list(options)) planner.consider(pin)
-    for await (const pin of state.list({ ...options, types: PinTypeBits['shard-pin'] })) planner.keepApart(pin)
-    return planner.plan
+    const { consensus, sizes } = this.#components
+    const pins = {
+      all: () => sizes.attachAll(consensus.state.list(options), options),
+      shards: () => consensus.state.list({ ...options, types: PinTypeBits['shard-pin'] })
+    }
+    const { loads, pinSize } = await pinnedLoads(await this.#loads(options), pins.all())
+    return planMoves(loads, pins, pinSize)
   }
 
   startRebalance(plan: RebalancePlan): void {
@@ -426,6 +438,7 @@ export class Repair implements ClusterRepair {
     const isAwaited = (peer: PeerId): boolean => isRestoring || this.#returned.has(peer)
     if (allocatable.some(isAwaited)) this.#components.requestScan()
     await this.#reallocator.recheck(options)
+    await this.#transfers.recheck(options)
   }
 
   /** @returns peers that have come back online */
@@ -457,9 +470,12 @@ export class Repair implements ClusterRepair {
         if (schedulingStates.kindOf(peer) !== 'none') return
         try {
           const { repoSize, storageMax } = await this.#components.repoStat(peer, options)
+          if (repoSize > Number.MAX_SAFE_INTEGER)
+            throw new RangeError(`it reports an invalid size of ${repoSize} bytes`)
           loads.set(peer, {
             used: Number(repoSize),
             capacity: Number(storageMax),
+            free: Number(storageMax - repoSize),
             // Replicas must not move from trusted peers to untrusted ones.
             group: [this.#components.isTrustedToStore(peer), ...domainsOf(peer)].join('\n')
           })
@@ -471,17 +487,5 @@ export class Repair implements ClusterRepair {
     )
     // The plan must not depend on the order of the replies.
     return new Map([...loads].sort(([a], [b]) => (a < b ? -1 : 1)))
-  }
-
-  /** Average size in bytes of the pins on these peers. */
-  async #pinSize(loads: ReadonlyMap<PeerId, PeerLoad>, options: AbortOptions): Promise<number> {
-    let replicas = 0
-    for await (const pin of this.#components.consensus.state.list(options)) {
-      replicas += isPinnedEverywhere(pin)
-        ? loads.size
-        : (pin.allocations ?? []).filter((peer) => loads.has(peer)).length
-    }
-    const used = [...loads.values()].reduce((sum, each) => sum + each.used, 0)
-    return Math.max(1, replicas === 0 ? 1 : used / replicas)
   }
 }

@@ -1,6 +1,6 @@
 import { cidToText, ClusterError, PinTypeBits } from '@ipfs-cluster/api'
 import type { Pin, SizedPin, SizeTotal } from '@ipfs-cluster/api'
-import { inBatches, messageOf } from '@ipfs-cluster/runtime'
+import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { pinKey } from '../codec/index.ts'
@@ -12,17 +12,15 @@ import { isCodedItem, isRequested, notPinned } from '../state/index.ts'
 import { abandonedError, FetchGuard, isAbandoned } from './fetch-guard.ts'
 import type { ClusterSizes, SizesComponents } from './interface.ts'
 import { isMeasurable, measureDag, measureStored } from './measure.ts'
+import { RecordedSizes } from './recorded-sizes.ts'
 import { RequestMeasurer } from './request-measurer.ts'
 import { SizeRecorder } from './size-recorder.ts'
-
-/** Pins whose sizes are read at once. */
-const BATCH_SIZE = 1000
 
 /** Minimum milliseconds between two scans for sharded pins. */
 const RECOUNT_INTERVAL = 60_000
 
 /** The sizes of the pins of a cluster. A follower neither records nor receives any. */
-export class Sizes implements ClusterSizes {
+export class Sizes extends RecordedSizes implements ClusterSizes {
   readonly #components: SizesComponents
   readonly #isFollower: boolean
   readonly #recorder: SizeRecorder
@@ -30,6 +28,7 @@ export class Sizes implements ClusterSizes {
   #sharded = { count: 0, unindexed: 0, at: -Infinity }
 
   constructor(components: SizesComponents, { followerMode = false }: { followerMode?: boolean | undefined } = {}) {
+    super(components.records)
     this.#components = components
     this.#isFollower = followerMode
     this.#recorder = new SizeRecorder(components)
@@ -80,18 +79,9 @@ export class Sizes implements ClusterSizes {
     return measureDag(this.#components.ipfs, cid, { ...options, isLocal: true }).catch(() => undefined)
   }
 
-  async attach(pins: readonly Pin[], options?: AbortOptions): Promise<SizedPin[]> {
-    const keys = pins.map(({ cid }) => pinKey(cid))
-    const recorded = await this.#components.records.getMany(SIZES, keys, options)
-    return pins.map((pin, i) => {
-      if (pin.type === 'shard-pin') return { ...pin, size: pin.shardSize }
-      return isMeasurable(pin) ? { ...pin, size: recorded[i]?.bytes } : pin
-    })
-  }
-
   async sum(pins: AsyncIterable<Pin>, options?: AbortOptions): Promise<SizeTotal> {
     const total = { bytes: 0, unknown: 0 }
-    for await (const { size } of this.#attachAll(pins, options)) {
+    for await (const { size } of this.attachAll(pins, options)) {
       if (size === undefined) total.unknown++
       else total.bytes += size
     }
@@ -135,7 +125,7 @@ export class Sizes implements ClusterSizes {
     const { peerId, consensus } = this.#components
     let failures = 0
     let firstFailure = ''
-    for await (const pin of this.#attachAll(consensus.state.list(options), options)) {
+    for await (const pin of this.attachAll(consensus.state.list(options), options)) {
       if (pin.size !== undefined || !isMeasurable(pin) || operationFor(pin, peerId) === 'remote') continue
       const size = await measureStored(this.#components, pin, options).catch((err: unknown) => {
         if (options.signal?.aborted === true || isNodeUnreachable(err)) throw err
@@ -151,10 +141,6 @@ export class Sizes implements ClusterSizes {
         'ERR_CONTENT_UNAVAILABLE',
         `could not measure ${failures} of the pins, such as ${firstFailure}`
       )
-  }
-
-  async *#attachAll(pins: AsyncIterable<Pin>, options?: AbortOptions): AsyncGenerator<SizedPin> {
-    for await (const batch of inBatches(pins, BATCH_SIZE, () => 1)) yield* await this.attach(batch, options)
   }
 
   /**

@@ -3,6 +3,7 @@ import type { Pin } from '@ipfs-cluster/api'
 import { PeerFinder } from '../../src/repair/peer-finder.ts'
 import { PeerStates } from '../../src/repair/peer-states.ts'
 import { Reallocator } from '../../src/repair/reallocator.ts'
+import { Transfers } from '../../src/repair/transfers.ts'
 import { PEERS, Simulation } from './simulation.ts'
 
 const [A, B, C, D] = PEERS
@@ -39,7 +40,10 @@ beforeEach(() => {
     }
   }
   const components = { ...others, allocator, states, consensus: { ...consensus, logPin } }
-  reallocator = new Reallocator({ ...components, finder: new PeerFinder(components) }, { disableRepinning: false })
+  reallocator = new Reallocator(
+    { ...components, finder: new PeerFinder(components), transfers: new Transfers(components) },
+    { disableRepinning: false }
+  )
   reallocator.assignPins([B])
 })
 

@@ -614,6 +614,18 @@ describe('rebalancing', () => {
     expect((await cluster.of(A).planRebalance()).moves).toEqual([])
   })
 
+  it('moves several replicas of a pin in one plan', async () => {
+    cluster = new Simulation({ disableRepinning: true })
+    const cids = cluster.pin(2, [A, B], TWO_REPLICAS)
+    await cluster.kill(E)
+    await cluster.start([A, B, C, D])
+    cluster.of(A).startRebalance(await cluster.of(A).planRebalance())
+    await until('all moves are done', () => cluster.of(A).rebalanceProgress().state === 'idle')
+    expect(cluster.of(A).rebalanceProgress()).toMatchObject({ done: 2, failed: 0 })
+    expect(await cluster.isSettled(cids, 2)).toBe(true)
+    expect(await pinsOf(C, cids)).toEqual(await pinsOf(D, cids))
+  })
+
   it('is not reverted by the repair, which removes surplus replicas of peers that have returned', async () => {
     cluster = new Simulation()
     cluster.isFast = false

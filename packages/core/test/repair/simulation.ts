@@ -11,6 +11,7 @@ import { SchedulingStates, Repair } from '../../src/repair/index.ts'
 import type { HolderState } from '../../src/replicas/holders.ts'
 import { Holders } from '../../src/replicas/index.ts'
 import { codedShardMetadata } from '../../src/state/index.ts'
+import { testSizes } from '../allocator/pin-sizes.ts'
 import { FakeState, testCid, testPin } from '../pintracker/fakes.ts'
 
 /** Peer IDs in the order in which the allocator selects them. */
@@ -60,6 +61,8 @@ export class Simulation {
   readonly goPeers = new Set<string>()
   /** Peers whose metrics have not arrived, so that the allocator skips them. */
   readonly withoutMetrics = new Set<string>()
+  /** Recorded sizes, by CID. */
+  readonly sizes = new Map<string, number>()
   /** Regions of peers. */
   tags: Record<string, string> = {}
   /** Free bytes of peers. */
@@ -272,6 +275,7 @@ export class Simulation {
           this.#onPin(this.state.put(pin))
         }
       },
+      sizes: testSizes(this.sizes),
       allocator: {
         allocate: async ({ pin, exclude = [] }) => {
           const skipped = [...exclude, ...this.#fullPeers(), ...this.withoutMetrics]
