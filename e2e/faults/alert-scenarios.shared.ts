@@ -169,7 +169,7 @@ async function fullDisk(testbed: AlertTestbed): Promise<Fault> {
   return {
     inject: async () => {
       disk.fill(MIB)
-      expect(await addFile(testbed, peer)).not.toMatchObject({ code: 0 })
+      expect(await addFile(testbed, peer, '--size-hint=0')).not.toMatchObject({ code: 0 })
     },
     clear: () => disk.free()
   }

@@ -77,6 +77,10 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
         'Number of pins under repair, by state: waiting (a new peer is fetching the content) or failed (the pin ' +
         'could not be reallocated).'
     },
+    ipfscluster_repair_moving_bytes: {
+      type: 'gauge',
+      help: 'Bytes of repairs, drains and rebalancing that count toward repair.max_bytes. Always 0 without that limit.'
+    },
     ipfscluster_repair_moves_total: {
       type: 'counter',
       labels: ['kind'],

@@ -72,4 +72,11 @@ export interface AddParams extends PinOptions, ImportOptions {
   /** Name of a multihash function, e.g. `sha2-256`. */
   hash: string
   noCopy: boolean
+  /**
+   * Expected size of the content in bytes. The peer rejects the add at its start if that size does not fit. Quotas and
+   * Go peers ignore it.
+   *
+   * @default unknown
+   */
+  sizeHint?: number | undefined
 }

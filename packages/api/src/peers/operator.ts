@@ -139,9 +139,9 @@ export const RebalancePlanInfo = struct('RebalancePlan', {
   moves: field('moves', list(MoveInfo)),
   /** Total size of the pins to move. Ignored in requests. */
   size: optional('size', absentable(SizeTotal)),
-  /** Current storage usage in bytes, by peer ID. */
+  /** Pinned bytes, by peer ID. If most pins have no recorded size, the disk usage instead. */
   before: field('before', record(float)),
-  /** Expected storage usage in bytes after the moves, by peer ID. */
+  /** Expected value of `before` after the moves. */
   after: field('after', record(float)),
   /** Storage capacity in bytes, by peer ID. Peers with an unknown capacity are omitted. */
   capacity: optional('capacity', absentable(record(float))),

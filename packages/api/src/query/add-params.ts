@@ -11,7 +11,7 @@ import {
 } from '../content/import-options.ts'
 import type { ImportOptions } from '../content/import-options.ts'
 import { pinOptionsFromQuery } from './pin-options.ts'
-import { getBoolean, getInteger, getText } from './query.ts'
+import { getBoolean, getInteger, getText, invalidParameter } from './query.ts'
 import type { QueryParams } from './query.ts'
 
 /**
@@ -30,6 +30,8 @@ export function addParamsFromQuery(query: QueryParams): AddParams {
   const format = readWord(query, 'format', ['unixfs', 'car'], defaults.format)
   const flag = (name: string, absent: boolean): boolean => getBoolean(query, name, absent)
   const cidVersion = getInteger(query, 'cid-version', defaults.cidVersion)
+  const sizeHint = getInteger(query, 'size-hint', 0)
+  if (sizeHint < 0 || !Number.isSafeInteger(sizeHint)) throw invalidParameter('size-hint')
   return {
     ...pinOptions,
     ...importOptions,
@@ -50,7 +52,8 @@ export function addParamsFromQuery(query: QueryParams): AddParams {
     progress: flag('progress', defaults.progress),
     cidVersion,
     hash: getText(query, 'hash') || defaults.hash,
-    noCopy: flag('nocopy', defaults.noCopy)
+    noCopy: flag('nocopy', defaults.noCopy),
+    ...(sizeHint > 0 && { sizeHint })
   }
 }
 

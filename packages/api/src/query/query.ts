@@ -75,7 +75,7 @@ export function getBoolean(query: QueryParams, name: string, absent: boolean): b
   }
 }
 
-function invalidParameter(name: string): ClusterError {
+export function invalidParameter(name: string): ClusterError {
   return new ClusterError('ERR_BAD_REQUEST', `parameter ${name} invalid`)
 }
 

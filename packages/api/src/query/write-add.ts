@@ -27,7 +27,8 @@ export function addParamsToQuery(params: AddParams): string {
     .set('format', params.format)
   // Go peers do not know these parameters.
   for (const [name, value] of importOptionsToParams(params)) query.set(name, value)
-  const { redundancy } = params
+  const { redundancy, sizeHint = 0 } = params
+  if (sizeHint !== 0) query.set('size-hint', String(sizeHint))
   if (typeof redundancy === 'object') {
     query.set('erasure', 'true')
     query.set('data-shards', String(redundancy.data))

@@ -1,4 +1,4 @@
-import { list } from '../schema/kinds.ts'
+import { bool, list } from '../schema/kinds.ts'
 import { option, section } from '../schema/option.ts'
 import type { ConfigOf } from '../schema/option.ts'
 
@@ -17,6 +17,14 @@ export const balancedSection = section({
       doc:
         'Metrics that the allocator uses to choose peers, in order of priority. Tag metrics divide the peers into ' +
         'groups, and replicas are spread across the groups. The last metric ranks the peers within a group.'
+    }),
+    reserve: option(bool, {
+      default: false,
+      written: 'changed',
+      doc:
+        'Subtract recent allocations from the free space of each peer, and skip peers where a pin of known size does ' +
+        'not fit. Pins with a placement policy are always allocated this way. With Kubo, first set ' +
+        '`Datastore.StorageMax` to fit the disk.'
     })
   }
 })

@@ -3,6 +3,7 @@ import {
   addresses,
   addressList,
   bool,
+  byteSize,
   duration,
   int,
   optionalDuration,
@@ -267,6 +268,13 @@ export const clusterSection = section({
         doc:
           'Maximum number of pins that this peer repairs at a time. A repair is finished when the new replica is ' +
           'pinned.'
+      }),
+      max_bytes: option(byteSize, {
+        default: 0,
+        written: 'changed',
+        doc:
+          'Maximum size of the replicas that this peer moves at a time for repairs, drains and rebalancing together. ' +
+          'A larger pin moves alone, and a pin of unknown size counts as the average. Use 0 for no limit.'
       }),
       scrub_interval: option(duration, {
         default: 30 * 24 * 60 * 60_000,

@@ -95,13 +95,14 @@ async function addOnceAccepted(id: number, source: UploadSource, signal: AbortSi
   }
 }
 
-async function add(id: number, { name, entries }: UploadSource, signal: AbortSignal): Promise<CID> {
+async function add(id: number, { name, entries, size }: UploadSource, signal: AbortSignal): Promise<CID> {
   const client = openClient(
     uploadFetch((sent) => change(id, { sent })),
     0
   )
   let root: CID | null = null
-  for await (const { cid } of client.add(entries, { name, streamChannels: false }, { signal })) root = cid ?? root
+  const params = { name, streamChannels: false, sizeHint: size }
+  for await (const { cid } of client.add(entries, params, { signal })) root = cid ?? root
   if (root === null) throw new Error('the peer has added nothing')
   return root
 }

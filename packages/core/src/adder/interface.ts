@@ -73,6 +73,8 @@ export interface Adder {
 export interface SinkOptions extends AbortOptions {
   /** Number of shards of the same add on each peer. Peers with few of them are preferred. */
   load?: ReadonlyMap<PeerId, number>
+  /** Bytes that each peer is expected to receive. */
+  size?: number | undefined
   /** Peers that are not allocated. */
   exclude?: readonly PeerId[]
 }

@@ -92,7 +92,7 @@ export async function relocate(
 }
 
 /** Peers that can store shards, best first: trusted ones, and those that the user names. */
-async function findSites(
+export async function findSites(
   components: AllocationComponents,
   params: AddParams,
   { atLeast = 1, load, ...options }: SinkOptions & { atLeast?: number }

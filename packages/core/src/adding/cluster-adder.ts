@@ -3,15 +3,20 @@ import type { AddedOutput, AddParams, PeerId, Pin, PinOptions, Redundancy } from
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { AddEntry, Adder, AdderComponents, AddOptions } from '../adder/interface.ts'
+import type { SpaceGuard } from '../allocator/index.ts'
 import type { ChangeOptions } from '../consensus/interface.ts'
+import { fewestPeers, planRedundancy } from '@ipfs-cluster/erasure'
 import type { RedundancyPlan } from '@ipfs-cluster/erasure'
 import type { IpfsConnector } from '../ipfs/interface.ts'
+import { livePeers } from '../members/metrics.ts'
 import { peersWithMetrics } from '../repair/index.ts'
 import type { ShardFinder } from '../shards/index.ts'
 import type { AddingComponents } from './adding.ts'
-import { allocateReplicas, openGroup, openSink, planAdd, relocate } from './adding.ts'
+import { allocateReplicas, findSites, openGroup, openSink, planAdd, relocate } from './adding.ts'
 import { convert, openReader } from './converting.ts'
 import type { ClusterContent } from './interface.ts'
+import { ReservingSink } from './reserving-sink.ts'
+import { checkFits, shardBytes } from './size-hint.ts'
 import type { ChildPins } from '../pinning/sharded/child-pins.ts'
 import type { Pinning } from '../pinning/pinning.ts'
 
@@ -26,6 +31,7 @@ export interface ClusterAdderComponents extends Omit<AddingComponents, 'pinning'
   pinning: Pinning
   childPins: ChildPins
   finder: ShardFinder
+  space: SpaceGuard
   content: Pick<ClusterContent, 'open'>
   /** Receives the size in bytes of each pinned root, unless the caller of the add takes it. */
   recordSize: (root: CID, bytes: number) => void
@@ -37,14 +43,21 @@ export class ClusterAdder {
   readonly #adder: Adder
 
   constructor(components: ClusterAdderComponents) {
-    const { pinning, childPins, ipfs, blockWriter } = components
+    const { pinning, childPins, ipfs, blockWriter, space } = components
     this.#components = components
     this.#adder = components.adder({
-      openSink: (params, options) => openSink(components, params, options),
+      openSink: async (params, options) => {
+        const size = params.shard ? undefined : params.sizeHint
+        return new ReservingSink(await openSink(components, params, { ...options, size }), space.free, size)
+      },
       pin: (roots, pinOptions, allocations, options) =>
         options.pinRoots?.(roots, allocations) ?? pinning.pinAdded(roots, pinOptions, allocations, options),
       shards: {
-        openGroup: (params, options) => openGroup(components, params, options),
+        openGroup: async (params, options) => {
+          const size = shardBytes(params, options.code, options.group)
+          const sinks = await openGroup(components, params, { ...options, size })
+          return sinks.map((sink) => new ReservingSink(sink, space.free))
+        },
         relocate: (params, options) => relocate(components, params, options),
         putLocal: (blocks, options) => blockWriter.putBlocks(blocks, options),
         pinLocal: async (pin, block, options) => {
@@ -88,7 +101,7 @@ export class ClusterAdder {
     options: AddOptions = {}
   ): AsyncIterable<AddedOutput> {
     this.#components.pinning.checkWritable()
-    const redundancy = options.redundancy ?? (await this.#plan(params, options))
+    const redundancy = options.redundancy ?? (await this.#planWithHint(params, options))
     // The code may tolerate fewer losses than requested, if there are too few peers.
     if (typeof params.redundancy === 'object') yield { ...NO_OUTPUT, redundancy: redundancy?.text }
     const sizes: [CID, number][] = []
@@ -111,6 +124,30 @@ export class ClusterAdder {
       reader: (pin: Pin, each: AbortOptions) => openReader(pin, { finder, content: content.open(root, each) }, each)
     }
     yield* convert(components, root, redundancy, options)
+  }
+
+  /** Rejects an add whose size hint does not fit. An erasure code is selected without the peers that cannot take a shard. */
+  async #planWithHint(params: AddParams, options: AbortOptions): Promise<RedundancyPlan | undefined> {
+    const { peerId, metrics, space, isTrustedToStore } = this.#components
+    const widest = await this.#plan(params, options)
+    if (params.sizeHint === undefined) return widest
+    if (widest === undefined) {
+      const isUsable = (peer: PeerId): boolean =>
+        isTrustedToStore(peer) || params.userAllocations?.includes(peer) === true
+      checkFits(space, params.local && !params.shard ? [peerId] : livePeers(metrics, peerId).filter(isUsable), params)
+      return undefined
+    }
+    const { code } = widest
+    const atLeast = typeof params.redundancy === 'object' ? fewestPeers(code) : code.parity + 1
+    const sites = await findSites(this.#components, params, { ...options, atLeast, size: shardBytes(params, code) })
+    const plan = planRedundancy(params.redundancy, sites)
+    checkFits(
+      space,
+      sites.map(({ peer }) => peer),
+      params,
+      plan?.code
+    )
+    return plan
   }
 
   #plan(params: AddParams, options: AbortOptions): Promise<RedundancyPlan | undefined> {

@@ -8,3 +8,12 @@ export const CONVERSION_TIMEOUT = 10 * 60_000
 
 /** Time between two checks of the child pins of a conversion. */
 export const CONVERSION_CHECK_INTERVAL = 500
+
+/** Bytes of an upload that are reserved at once. */
+export const RESERVE_STEP = 256 * 1024
+
+/** Bytes of a size hint that each recently uploaded byte reserves. */
+export const HINT_CREDIT = 1000
+
+/** Uploaded bytes count as recent for one to two times this period. */
+export const HINT_WINDOW = 10_000

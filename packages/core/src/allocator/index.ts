@@ -25,6 +25,8 @@ export type { Placement, PlacementInput } from './place.ts'
 export { placePin } from './place.ts'
 export type { MeasuredPeer } from './rank.ts'
 export { rankPeers } from './rank.ts'
+export type { FreeSpace, Reserved } from './free-space.ts'
+export { SpaceGuard } from './space-guard.ts'
 export type { StorageTrust } from './storage-trust.ts'
 export { storageTrust, withChosenPeers } from './storage-trust.ts'
 

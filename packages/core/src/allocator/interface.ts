@@ -16,6 +16,10 @@ export interface AllocationRequest {
    * @default the setting `allocator.balanced.reserve`
    */
   reserve?: boolean
+  /** Bytes that each replica needs. 0 or absent if unknown. Peers that lack them are already in `exclude`. */
+  size?: number | undefined
+  /** Bytes on their way to each peer, which its `freespace` metric does not include yet. */
+  reserved?: ReadonlyMap<PeerId, number>
 }
 
 /** Allocates pins to peers. */
@@ -42,6 +46,12 @@ export interface AllocatorInit {
    * @default ['tag:group', 'freespace']
    */
   allocateBy?: readonly string[]
+  /**
+   * Set {@link AllocationRequest.reserve} for all pins.
+   *
+   * @default false
+   */
+  reserve?: boolean
   /**
    * Allocate pins only to trusted peers.
    *

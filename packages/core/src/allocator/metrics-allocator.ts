@@ -60,7 +60,7 @@ export class MetricsAllocator implements Allocator {
 
   #place(request: AllocationRequest): Placement {
     const { pin, existing } = request
-    const measured = this.#measure()
+    const measured = lessReserved(this.#measure(), request)
     const hasExclusions = this.#trust !== undefined || (request.exclude ?? []).length > 0
     return placePin({
       replicationFactorMin: pin.replicationFactorMin,
@@ -151,6 +151,17 @@ function measuredPeers(metrics: readonly (readonly Metric[])[]): MeasuredPeer[] 
   return [...byPeer]
     .filter(([, found]) => found.length === metrics.length)
     .map(([peer, found]) => ({ peer, metrics: found }))
+}
+
+function lessReserved(peers: readonly MeasuredPeer[], { reserved }: AllocationRequest): readonly MeasuredPeer[] {
+  if (reserved === undefined) return peers
+  return peers.map(({ peer, metrics }) => {
+    // Many false size hints must not make the weights overflow.
+    const bytes = BigInt(Math.ceil(Math.min(reserved.get(peer) ?? 0, Number.MAX_SAFE_INTEGER)))
+    const lower = (metric: Metric): Metric =>
+      metric.name === 'freespace' ? { ...metric, weight: metric.weight - bytes } : metric
+    return { peer, metrics: metrics.map(lower) }
+  })
 }
 
 function sameItems<T>(a: readonly T[], b: readonly T[] = []): boolean {

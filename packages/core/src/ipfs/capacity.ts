@@ -35,6 +35,12 @@ export interface CapacityInit {
    */
   storage?: number
   /**
+   * Set if the IPFS node reports the real free space of its disk, as the embedded node does.
+   *
+   * @default false
+   */
+  reportsDiskSpace?: boolean
+  /**
    * Milliseconds between two test writes to a node whose disk was full.
    *
    * @default 30_000
@@ -49,6 +55,8 @@ export interface CapacityInit {
 export class Capacity implements Startable {
   /** The connector with the limit: it reports no more space than is left, and starts no pin or add without any. */
   readonly ipfs: IpfsConnector
+  /** True if writes fail beyond the reported capacity. Kubo does not enforce its `Datastore.StorageMax`. */
+  readonly isLimited: boolean
   readonly #components: CapacityComponents
   readonly #limit: bigint | undefined
   readonly #probeInterval: number
@@ -60,7 +68,11 @@ export class Capacity implements Startable {
   #probedAt = -Infinity
   #wasFull = false
 
-  constructor(components: CapacityComponents, { storage = 0, probeInterval = 30_000 }: CapacityInit = {}) {
+  constructor(
+    components: CapacityComponents,
+    { storage = 0, reportsDiskSpace = false, probeInterval = 30_000 }: CapacityInit = {}
+  ) {
+    this.isLimited = storage > 0 || reportsDiskSpace
     this.#components = components
     this.#limit = storage > 0 ? BigInt(storage) : undefined
     this.#probeInterval = probeInterval

@@ -41,7 +41,7 @@ export interface LocalMemberComponents {
   blockWriter: Pick<Member, 'putBlocks'>
   tracker: PinTracker
   hasUnconnectedMembers?: (() => boolean) | undefined
-  capacity?: Pick<Capacity, 'fullReason'> | undefined
+  capacity?: Pick<Capacity, 'fullReason' | 'isLimited'> | undefined
   shards: Pick<LocalShards, 'check' | 'repair' | 'damaged'>
   network: Omit<ClusterNetwork, 'member'>
   member: (peer: PeerId) => Pick<Member, 'id'>
@@ -147,7 +147,13 @@ export class LocalMember implements Member, LocalPeer {
         return tracker.holdings({ signal, isNodeNew })
       })
       this.#wasNodeUp = true
-      return { ...holdings, node: 'up', isFull: this.isFull(), isBehind }
+      return {
+        ...holdings,
+        node: 'up',
+        isFull: this.isFull(),
+        isLimited: this.#components.capacity?.isLimited,
+        isBehind
+      }
     } catch (err) {
       this.#wasNodeUp = false
       return noHoldings(isNodeUnreachable(err) ? 'down' : 'unresponsive')

@@ -26,6 +26,8 @@ export interface PeerComponents {
   ipfs: IpfsConnector
   tracker: PinTracker
   allocator: Allocator
+  /** `allocator.balanced.reserve`. @default false */
+  reservesSpace?: boolean | undefined
   /** A factory, since the adder uses the peer to pin the added content. */
   adder(components: AdderComponents): Adder
   metrics: ClusterMetrics
@@ -37,7 +39,7 @@ export interface PeerComponents {
   /** True if the IPFS node cannot connect to that of a trusted peer. Absent: that is not checked. */
   hasUnconnectedMembers?: () => boolean
   /** Absent: the IPFS node never counts as full. */
-  capacity?: Pick<Capacity, 'fullReason'>
+  capacity?: Pick<Capacity, 'fullReason' | 'isLimited'>
   /** Used and free disk space of the datastore. Absent if unknown. */
   diskUsage?: () => Promise<DiskUsage>
   /** Peers whose clocks are wrong, each with a sentence about it. Absent: it is not known. */

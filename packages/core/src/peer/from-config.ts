@@ -50,7 +50,7 @@ export function peerInitFromConfig(config: ServiceConfig, place: PeerPlace): Pee
     ...(config.consensus.raft && { raft: raftInitFromConfig(config.consensus.raft, place) }),
     ipfsHttp: { ...config.ipfsConnector.ipfshttp, connectSwarmsDelay: connectSwarmsDelay(config) },
     stateless: config.pinTracker.stateless,
-    limits: config.limits,
+    limits: { ...config.limits, reportsDiskSpace: config.ipfsNode?.enabled === true },
     balanced: allocatorInitFromConfig(config),
     monitor: config.monitor.pubsubmon,
     informers: {

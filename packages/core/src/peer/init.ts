@@ -34,6 +34,12 @@ export interface PeerInit {
   balanced?: AllocatorInit
   limits?: {
     /**
+     * Set if the IPFS node reports the real free space of its disk, as the embedded node does.
+     *
+     * @default false
+     */
+    reportsDiskSpace?: boolean
+    /**
      * Bytes that the IPFS node may store.
      *
      * @default 0, no limit

@@ -228,6 +228,7 @@ export function createPeer(init: PeerInit): Peer {
       blockWriter,
       tracker,
       allocator,
+      reservesSpace: init.balanced?.reserve,
       metrics,
       schedulingStates,
       known,

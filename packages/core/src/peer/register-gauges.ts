@@ -71,6 +71,7 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
     const { waiting, failed } = repair.progress()
     return { waiting, failed }
   })
+  gauge('repair_moving_bytes', () => repair.movingBytes ?? 0)
   counters('repair_moves_total', () => {
     const { placed, trimmed } = repair.progress()
     return { placed, trimmed }

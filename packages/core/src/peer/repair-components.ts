@@ -17,6 +17,7 @@ export interface RepairSources extends Pick<
   | 'peerId'
   | 'allocator'
   | 'sizes'
+  | 'space'
   | 'isTrustedToStore'
   | 'schedulingStates'
   | 'holdings'

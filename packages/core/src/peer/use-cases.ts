@@ -5,7 +5,7 @@ import type { CID } from 'multiformats/cid'
 import { Identities, Tokens, Users } from '../access/index.ts'
 import { PinRequests, RequestReconciler, Reservations } from '../requests/index.ts'
 import { RecordedSizes, Sizes } from '../sizes/index.ts'
-import { storageTrust } from '../allocator/index.ts'
+import { SpaceGuard, storageTrust } from '../allocator/index.ts'
 import { EVERYBODY } from '../consensus/crdt/index.ts'
 import type { PeerState } from '../health/index.ts'
 import { DEFAULT_PING_INTERVAL, pingTtl } from '../monitor/index.ts'
@@ -103,6 +103,19 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
       countsUntrusted: init.pinOnlyOnUntrustedPeers ?? false
     }
   )
+  const recordedSizes = new RecordedSizes(records)
+  const space = new SpaceGuard(
+    {
+      metrics,
+      nameOf,
+      sizes: recordedSizes,
+      limitedPeers: () => holdings.limitedPeers(),
+      fullPeers: () => holdings.fullPeers(),
+      retainersOf: (key) => holdings.retainersOf(key),
+      isMissing: (peer, key) => holdings.lastMissing(peer).has(key)
+    },
+    components.reservesSpace
+  )
   const confirmations = new Confirmations({
     ...peers,
     ipfs,
@@ -111,7 +124,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     ...(followerMode && { isTrustedToStore: () => true })
   })
   const allocator = keepHolders(
-    skipFullPeers(components.allocator, () => holdings.fullPeers(), nameOf),
+    skipFullPeers(space.wrap(components.allocator), () => holdings.fullPeers(), nameOf),
     (pin) => {
       const { held, presumed } = holdings.latest().replicasOf(pin, pinKey(pin.cid))
       return [...held, ...presumed]
@@ -143,6 +156,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     {
       ...common,
       consensus: components.traces?.ofChanges(consensus) ?? consensus,
+      allocator: space.reserving(allocator),
       childPins,
       untilPinned: (pins, options) => untilPinned((cid, each) => statuses.status(cid, each), pins, options)
     },
@@ -164,6 +178,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     finder,
     content,
     canRebuild,
+    space,
     recordSize: (root, bytes) => sizes.record(root, bytes)
   })
 
@@ -173,7 +188,8 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
       finder,
       canRebuild,
       local,
-      sizes: new RecordedSizes(records),
+      space,
+      sizes: recordedSizes,
       refusing: () => trust.refusing,
       requestScan: () => maintenance.requestScan()
     }),

@@ -65,6 +65,8 @@ export interface PinningInit extends ReplicationDefaults {
 export interface PinRequestOptions extends PutOptions {
   /** Peers that the pin must not be allocated to. */
   exclude?: readonly PeerId[]
+  /** Bytes that each replica of an add is expected to need. */
+  size?: number | undefined
 }
 
 /** Changes the pinset: checks and allocates pins, and passes them to the consensus. */
@@ -390,7 +392,7 @@ export class Pinning {
   async #allocations(
     pin: Pin,
     existing: Pin | undefined,
-    { exclude = [], ...options }: PinRequestOptions
+    { exclude = [], size, ...options }: PinRequestOptions
   ): Promise<PeerId[]> {
     if (pin.type === 'meta-pin') return []
     if (isPinnedEverywhere(pin)) return []
@@ -401,7 +403,7 @@ export class Pinning {
     }
     const excluded = [...exclude, ...this.#unschedulablePeers(existing)]
     return this.#components.allocator.allocate(
-      { pin, ...(existing !== undefined && { existing }), ...(excluded.length > 0 && { exclude: excluded }) },
+      { pin, size, ...(existing !== undefined && { existing }), ...(excluded.length > 0 && { exclude: excluded }) },
       options
     )
   }

@@ -1,7 +1,7 @@
 import type { BlockingPinInfo, Id, IpfsRepoStat, PeerId, Pin, PinInfo, SizeTotal } from '@ipfs-cluster/api'
 import type { AbortOptions, ComponentLogger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import type { Allocator, PinSizes, StorageTrust } from '../allocator/index.ts'
+import type { Allocator, PinSizes, SpaceGuard, StorageTrust } from '../allocator/index.ts'
 import type { Consensus } from '../consensus/interface.ts'
 import type { ClusterHoldings } from '../replicas/index.ts'
 import type { ShardNeighbours } from '../shards/index.ts'
@@ -77,6 +77,7 @@ export interface RepairComponents extends TagSource {
   consensus: Pick<Consensus, 'state' | 'peers' | 'isTrusted' | 'logPin' | 'leader' | 'fault' | 'quorum'>
   allocator: Allocator
   sizes: PinSizes
+  space: Pick<SpaceGuard, 'reserve'>
   isTrustedToStore: StorageTrust
   schedulingStates: SchedulingStates
   holdings: Pick<ClusterHoldings, 'fullPeers' | 'lastMissing' | 'nodeDownFor' | 'refresh' | 'retainersOf'>

@@ -18,7 +18,7 @@ export interface Transfer {
   readonly since: number
 }
 
-type TransfersComponents = Pick<RepairComponents, 'consensus' | 'sizes' | 'statusOn'>
+type TransfersComponents = Pick<RepairComponents, 'consensus' | 'sizes' | 'space' | 'statusOn'>
 
 /** Enforces `repair.max_bytes` for the moves that this peer starts. Without a limit, it tracks nothing. */
 export class Transfers {
@@ -70,8 +70,9 @@ export class Transfers {
     this.#release(bytes)
   }
 
-  /** Counts the new replicas of a pin until they are fetched, even if the pin was too urgent to wait for admission. */
+  /** Reserves disk space for new replicas, and counts them until they are fetched, even if they were not admitted. */
   async track(pin: Pin, peers: readonly PeerId[], options: AbortOptions): Promise<void> {
+    await this.#components.space.reserve(pin, peers, options)
     if (this.#maxBytes === 0) return
     const bytes = await estimatedSize(this.#components.sizes, pin, options)
     const since = performance.now()

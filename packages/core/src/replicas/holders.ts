@@ -9,6 +9,8 @@ export type HolderState =
   | {
       readonly node: 'up'
       readonly isFull: boolean
+      /** See `PeerHoldings`. */
+      readonly isLimited?: boolean | undefined
       /** See `Holdings`. */
       readonly missing: ReadonlySet<string>
       readonly unverified: ReadonlySet<string>

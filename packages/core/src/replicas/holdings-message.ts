@@ -1,11 +1,12 @@
 import { msgpack } from '../codec/index.ts'
 import type { PeerHoldings } from './interface.ts'
 
-const { boolean, int, list, optional, struct, text } = msgpack
+const { absentable, boolean, int, list, optional, struct, text } = msgpack
 
 export const holdingsMsgpack: msgpack.MsgpackCodec<PeerHoldings> = struct<PeerHoldings>({
   node: optional('n', text),
   isFull: optional('f', boolean),
+  isLimited: optional('l', absentable(boolean)),
   isBehind: optional('b', boolean),
   pinsetSize: optional('s', int),
   missing: optional('m', list(text)),

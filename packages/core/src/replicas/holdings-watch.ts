@@ -131,6 +131,13 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     return pending.size === 0 ? this.latest() : this.#holders(this.#candidates(), pending)
   }
 
+  /** Peers whose writes fail beyond their free space, as of the last poll. */
+  limitedPeers(): PeerId[] {
+    return [...this.#watched].flatMap(([peer, { state }]) =>
+      state.node === 'up' && state.isLimited === true ? peer : []
+    )
+  }
+
   fullPeers(): readonly PeerId[] {
     return this.#full
   }
@@ -301,6 +308,7 @@ function stateOf({ holdings, stamp }: Report, maxKeys: number): HolderState {
   return {
     node,
     isFull,
+    isLimited: holdings.isLimited,
     missing: listedMissing,
     unverified: listedUnverified,
     retained: listedRetained,

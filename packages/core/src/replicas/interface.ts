@@ -10,6 +10,8 @@ export interface PeerHoldings extends Holdings {
   node: string
   /** True if the node cannot store further content. */
   isFull: boolean
+  /** True if writes fail beyond the free space that the peer reports. */
+  isLimited?: boolean | undefined
   /** True if the peer may lack changes of the pinset, so that it cannot report their pins as missing. */
   isBehind: boolean
 }

@@ -276,6 +276,7 @@ export class Simulation {
         }
       },
       sizes: testSizes(this.sizes),
+      space: { reserve: async () => {} },
       allocator: {
         allocate: async ({ pin, exclude = [] }) => {
           const skipped = [...exclude, ...this.#fullPeers(), ...this.withoutMetrics]

@@ -14,6 +14,7 @@ import type { AddEntry, ClusterClient } from '@ipfs-cluster/client'
 import { collectEntries } from '../add/entries.ts'
 import { importFlags, readImportFlags } from '../add/import-flags.ts'
 import { AddReport } from '../add/report.ts'
+import { sizeHintOf } from '../add/size-hint.ts'
 import { CtlCommand } from '../command.ts'
 import { requireExtended } from '../connection/extended.ts'
 import {
@@ -59,6 +60,9 @@ const flags = {
   'shard-size': int({
     default: DEFAULT_SHARD_SIZE,
     summary: 'maximum shard size in bytes'
+  }),
+  'size-hint': string({
+    summary: 'disk space to check for, such as 5GB, or 0 to skip. Defaults to the size of the files'
   }),
   encrypt: bool({ summary: 'encrypt the content before uploading it' }),
   to: strings({ summary: 'user or public key that can also decrypt the content (repeatable). Requires --encrypt' }),
@@ -137,6 +141,7 @@ content is encrypted for your key (see "key new") and for each recipient in
         : await collectEntries(paths, params)
       // The wrapping directory is inside the encrypted file.
       if (flags.encrypt) params.wrap = false
+      params.sizeHint = sizeHintOf(paths, flags)
       const report = new AddReport(output, { ...flags, noStream: flags['no-stream'] })
       const line = new LiveLine(this.context.stderr)
       const upload = new TransferLine(line, await totalSize(paths))

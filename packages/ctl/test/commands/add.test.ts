@@ -49,6 +49,18 @@ describe('add', () => {
     expect(await add(flags)).toMatchObject({ status: 0, stdout: expected })
   })
 
+  it('sends the size of large content as a hint, unless --size-hint overrides it', async () => {
+    await writeFile(join(directory, 'large'), Buffer.alloc(2_000_000))
+    await writeFile(join(directory, '.hidden'), '1234')
+    const hintOf = async (...flags: string[]) => /size-hint=(\d+)/.exec((await add(flags)).requests)?.[1]
+    expect(await hintOf()).toBeUndefined()
+    expect(await hintOf('-r', directory)).toBe('2000006')
+    expect(await hintOf('-r', '-H', directory)).toBe('2000010')
+    expect(await hintOf('--size-hint=5GB')).toBe('5000000000')
+    expect(await hintOf('--size-hint=0', '-r', directory)).toBeUndefined()
+    expect(await add([`--size-hint=${2n ** 63n}`])).toMatchObject({ status: 1, requests: '' })
+  })
+
   it('prints the results before a failure, and does not wait', async () => {
     for (const flags of [[], ['-q'], ['-Q'], ['--no-stream']]) {
       const { status, stdout, requests } = await add([...flags, '--wait'], 'no space')

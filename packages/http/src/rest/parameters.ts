@@ -197,6 +197,12 @@ export const addParams: QueryGroup<AddParams> = {
       doc: 'Stream results as files are added, instead of returning one array at the end'
     },
     {
+      name: 'size-hint',
+      type: 'integer',
+      default: 0,
+      doc: 'Expected size of the content in bytes, or 0 if unknown. The add fails at its start if this size does not fit'
+    },
+    {
       name: 'format',
       type: 'string',
       choices: ['unixfs', 'car'],
