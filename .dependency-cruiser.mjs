@@ -5,6 +5,7 @@ const CORE_LAYERS = [
   ['state', 'network'],
   ['ipfs'],
   ['records'],
+  ['policies'],
   ['rpc', 'informer', 'access'],
   ['monitor'],
   ['consensus', 'allocator'],
@@ -18,6 +19,7 @@ const CORE_LAYERS = [
   ['adding'],
   ['requests'],
   ['sizes'],
+  ['transitions'],
   ['peer']
 ]
 

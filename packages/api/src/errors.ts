@@ -28,6 +28,8 @@ export const ERRORS = {
     status: 500,
     next: 'Pin the content again. If you imported the pin, correct it in the imported file.'
   },
+  /** A placement policy has an unknown or invalid setting. */
+  ERR_BAD_POLICY: { status: 400, next: 'Correct the setting that the error message names.' },
   /** The minimum and maximum replication factors are not a valid pair. */
   ERR_BAD_REPLICATION_FACTOR: {
     status: 500,
@@ -265,6 +267,12 @@ export const ERRORS = {
     status: 500,
     next: 'Fix the plugin or remove it from service.json, then restart the peer. See docs/how-to/plugins.md.'
   },
+  /** A placement policy no longer has the version that the request expects. */
+  ERR_POLICY_CHANGED: { status: 412, next: 'Read the policy again, and repeat your change.' },
+  /** An option of a pin contradicts its placement policy. */
+  ERR_POLICY_CONFLICT: { status: 400, next: 'Omit the option, or select another policy.' },
+  /** A placement policy cannot be removed while pins, users or other policies use it, or while it is the default. */
+  ERR_POLICY_IN_USE: { status: 409, next: 'Remove the use that the error message names, and try again.' },
   /** Another peer returned an error while it was handling a call. */
   ERR_RPC_REMOTE: { status: 500, next: 'Check the log of the peer that returned the error.' },
   /** Another peer does not support a call or cannot decode it. */
@@ -310,6 +318,8 @@ export const ERRORS = {
   ERR_UNKNOWN_PEER: { status: 404, next: 'List the peers with `ipfs-cluster-ctl peers ls`.' },
   /** The specified token does not exist, or belongs to another user. */
   ERR_UNKNOWN_TOKEN: { status: 404, next: 'List the tokens with `ipfs-cluster-ctl token ls`.' },
+  /** The placement policy does not exist, was removed, or has not reached this peer yet. */
+  ERR_UNKNOWN_POLICY: { status: 400, next: 'List the policies with `ipfs-cluster-ctl policy ls`.' },
   /** The specified user does not exist, or was removed. */
   ERR_UNKNOWN_USER: { status: 404, next: 'List the users with `ipfs-cluster-ctl user ls`.' },
   /** The client cannot connect to the REST API. */

@@ -91,6 +91,7 @@ export class FakeCluster implements Cluster {
   readonly audit = (): void => {}
   /** A test that needs users and tokens assigns those of a real peer. */
   declare access: Cluster['access']
+  readonly policies = {} as Cluster['policies']
   readonly sizes: Cluster['sizes'] = {
     attach: async (pins) => [...pins],
     async *measure(cid) {

@@ -20,6 +20,10 @@ export const User = struct('User', {
   maxPins: field('max_pins', unsigned),
   /** Quota on the number of CIDs that are still being fetched. */
   maxInProgress: field('max_in_progress', unsigned),
+  /** Placement policy of the user's new pins. Omitted if the default of the cluster applies. */
+  policy: optional('policy', absentable(text)),
+  /** Other placement policies that the user can select. */
+  allowedPolicies: optional('allowed_policies', absentable(list(text))),
   /** Time when the user was created. */
   created: field('created', time)
 })
@@ -34,7 +38,11 @@ export const UserSettings = struct('UserSettings', {
   /** Quota on pin requests, or 0 for no limit. The default is 100,000. */
   maxPins: optional('max_pins', absentable(unsigned)),
   /** Quota on CIDs that are still being fetched, or 0 for no limit. The default is 100. */
-  maxInProgress: optional('max_in_progress', absentable(unsigned))
+  maxInProgress: optional('max_in_progress', absentable(unsigned)),
+  /** Placement policy of the user's new pins. The default is empty, which selects the default of the cluster. */
+  policy: optional('policy', absentable(text)),
+  /** Other placement policies that the user can select. The default is none. */
+  allowedPolicies: optional('allowed_policies', absentable(list(text)))
 })
 
 /** A user to add. */

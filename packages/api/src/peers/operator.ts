@@ -6,6 +6,7 @@ import { ExplainedPinInfoShort, GlobalPinInfo } from '../pins/pin-info.ts'
 import { Pin } from '../pins/pin.ts'
 import { SizeTotal } from '../pins/size.ts'
 import { ErrorBody } from '../responses.ts'
+import { PolicyCompliance } from '../policies/compliance.ts'
 
 const schedulingKind = word('maintenance', 'cordon', 'drain', 'lost')
 
@@ -126,13 +127,15 @@ export interface MoveInfo extends Infer<typeof MoveInfo> {}
 export const MoveInfo = struct('Move', {
   /** CID of the pin. */
   cid: field('cid', cid),
-  /** ID of the source peer. */
-  from: field('from', peerId),
-  /** ID of the destination peer. */
-  to: field('to', peerId)
+  /** ID of the source peer. Omitted if a policy adds a replica. */
+  from: optional('from', peerId),
+  /** ID of the destination peer. Omitted if a policy removes a replica. Without either peer, the replication factors change. */
+  to: optional('to', peerId),
+  /** Name of the policy whose violation the move corrects. Omitted for a move that balances storage. */
+  policy: optional('policy', absentable(text))
 })
 
-/** A plan of pin moves that balances storage usage across peers. */
+/** A plan of pin moves that corrects policy violations, and balances storage usage across peers. */
 export interface RebalancePlanInfo extends Infer<typeof RebalancePlanInfo> {}
 export const RebalancePlanInfo = struct('RebalancePlan', {
   /** The planned moves. */
@@ -145,6 +148,8 @@ export const RebalancePlanInfo = struct('RebalancePlan', {
   after: field('after', record(float)),
   /** Storage capacity in bytes, by peer ID. Peers with an unknown capacity are omitted. */
   capacity: optional('capacity', absentable(record(float))),
+  /** Number of policy violations that the plan cannot correct, because too few eligible peers are available. */
+  blocked: optional('blocked', absentable(integer)),
   /** False if the plan reached its size limit, so that another run is needed to balance the cluster. */
   isComplete: field('is_complete', boolean)
 })
@@ -270,7 +275,9 @@ export const ExplainedPinInfo = struct('ExplainedPinInfo', {
   /** Status on each peer, by peer ID. */
   peerMap: field('peer_map', record(ExplainedPinInfoShort)),
   /** The peers that the allocator would choose now, and why. */
-  allocation: optional('allocation', absentable(AllocationInfo))
+  allocation: optional('allocation', absentable(AllocationInfo)),
+  /** Omitted if the pin has no placement policy. */
+  policy: optional('policy', absentable(PolicyCompliance))
 })
 
 /** Result of one line of a batch: a pin or an error. */

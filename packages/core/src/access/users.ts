@@ -2,8 +2,9 @@ import { ClusterError, quote, Time } from '@ipfs-cluster/api'
 import type { User, UserInfo, UserSettings } from '@ipfs-cluster/api'
 import { KeyedQueue } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
-import { PUBLIC_KEYS, REMOVED_USERS, USER_NAME, USERS } from '../records/index.ts'
+import { POLICIES, PUBLIC_KEYS, REMOVED_USERS, USER_NAME, USERS } from '../records/index.ts'
 import type { Records } from '../records/index.ts'
+import { unknownPolicy } from '../policies/index.ts'
 
 /** Without a limit on requests in progress, the unavailable CIDs of one user would fill the pin queue of every peer. */
 const DEFAULTS = { role: 'user', maxBytes: 0, maxPins: 100_000, maxInProgress: 100 } as const
@@ -100,9 +101,14 @@ export class Users {
       role = user.role,
       maxBytes = user.maxBytes,
       maxPins = user.maxPins,
-      maxInProgress = user.maxInProgress
+      maxInProgress = user.maxInProgress,
+      policy = user.policy,
+      allowedPolicies = user.allowedPolicies
     } = settings
-    const changed = { ...user, role, maxBytes, maxPins, maxInProgress }
+    for (const name of new Set([settings.policy || [], settings.allowedPolicies ?? []].flat()))
+      if ((await this.#records.get(POLICIES, name))?.removed !== false) throw unknownPolicy(name)
+    const policies = { policy: policy || undefined, allowedPolicies: allowedPolicies && [...new Set(allowedPolicies)] }
+    const changed = { ...user, role, maxBytes, maxPins, maxInProgress, ...policies }
     await this.#records.change([USERS.put(user.name, changed)])
     return this.#withUsage(changed)
   }

@@ -2,6 +2,7 @@ import { ClusterError, UNDEFINED_CID } from '@ipfs-cluster/api'
 import type { AddParams, PeerId } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
+import { isShortage, orNone } from '../allocator/index.ts'
 import type { StorageTrust } from '../allocator/index.ts'
 import { ipfsSink } from '../adder/ipfs-sink.ts'
 import type { RedundancyPlan, ShardSite } from '@ipfs-cluster/erasure'
@@ -184,10 +185,6 @@ function sinkTo(components: AddingComponents, peers: readonly PeerId[], allocati
   })
 }
 
-function isShortage(err: unknown): err is ClusterError {
-  return err instanceof ClusterError && err.code === 'ERR_NOT_ENOUGH_PEERS'
-}
-
 /**
  * Peers that the content is allocated to. With `local`, this peer is one of them unless the user prefers others, since
  * it has the blocks already.
@@ -246,12 +243,4 @@ async function allocateSpread(
     if (others.length === peers.length) return others
   }
   return peers
-}
-
-/** @returns an empty list if there are not enough peers */
-function orNone<T>(peers: Promise<T[]>): Promise<T[]> {
-  return peers.catch((err: unknown) => {
-    if (isShortage(err)) return []
-    throw err
-  })
 }

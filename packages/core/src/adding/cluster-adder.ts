@@ -1,12 +1,12 @@
-import { defaultAddParams, pinWithOptions } from '@ipfs-cluster/api'
-import type { AddedOutput, AddParams, PeerId, Pin, PinOptions, Redundancy } from '@ipfs-cluster/api'
+import { ClusterError, defaultAddParams, pinWithOptions, quote, UNDEFINED_CID } from '@ipfs-cluster/api'
+import type { AddedOutput, AddParams, PeerId, Pin, PinOptions, Policy, Redundancy } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { AddEntry, Adder, AdderComponents, AddOptions } from '../adder/interface.ts'
 import type { SpaceGuard } from '../allocator/index.ts'
 import type { ChangeOptions } from '../consensus/interface.ts'
 import { fewestPeers, planRedundancy } from '@ipfs-cluster/erasure'
-import type { RedundancyPlan } from '@ipfs-cluster/erasure'
+import type { ErasureCode, RedundancyPlan } from '@ipfs-cluster/erasure'
 import type { IpfsConnector } from '../ipfs/interface.ts'
 import { livePeers } from '../members/metrics.ts'
 import { peersWithMetrics } from '../repair/index.ts'
@@ -19,6 +19,9 @@ import { ReservingSink } from './reserving-sink.ts'
 import { checkFits, shardBytes } from './size-hint.ts'
 import type { ChildPins } from '../pinning/sharded/child-pins.ts'
 import type { Pinning } from '../pinning/pinning.ts'
+import { exclusionOf, policyConflict } from '../policies/index.ts'
+import type { Policies } from '../policies/index.ts'
+import { policyNameOf, withPolicyName } from '../state/index.ts'
 
 /** First output of an add, which only reports its redundancy. */
 const NO_OUTPUT: AddedOutput = { name: '', cid: null, bytes: 0, size: 0, allocations: [] }
@@ -29,6 +32,7 @@ export interface ClusterAdderComponents extends Omit<AddingComponents, 'pinning'
   /** Stores blocks in the IPFS node of this peer. */
   blockWriter: Pick<IpfsConnector, 'putBlocks'>
   pinning: Pinning
+  policies: Policies
   childPins: ChildPins
   finder: ShardFinder
   space: SpaceGuard
@@ -85,22 +89,25 @@ export class ClusterAdder {
   }
 
   /** Pins content that is in the IPFS node of this peer, with the allocations of an add. */
-  async pinStored(cid: CID, pinOptions: PinOptions, options: ChangeOptions): Promise<Pin> {
+  async pinStored(cid: CID, requested: PinOptions, options: ChangeOptions): Promise<Pin> {
+    const pinOptions = await this.#components.policies.select(requested, undefined, options)
     const allocations = await this.allocateStored(pinOptions, options)
     return this.#components.pinning.put({ ...pinWithOptions(cid, pinOptions), allocations: [...allocations] }, options)
   }
 
   /** The allocations of {@link pinStored}. */
-  allocateStored(pinOptions: PinOptions, options: AbortOptions): Promise<readonly PeerId[]> {
+  async allocateStored(requested: PinOptions, options: AbortOptions): Promise<readonly PeerId[]> {
+    const pinOptions = await this.#components.policies.select(requested, undefined, options)
     return allocateReplicas(this.#components, { ...defaultAddParams(), ...pinOptions }, options)
   }
 
   async *add(
     entries: AsyncIterable<AddEntry>,
-    params: AddParams,
+    requested: AddParams,
     options: AddOptions = {}
   ): AsyncIterable<AddedOutput> {
     this.#components.pinning.checkWritable()
+    const params = await this.#applyPolicy(requested, options)
     const redundancy = options.redundancy ?? (await this.#planWithHint(params, options))
     // The code may tolerate fewer losses than requested, if there are too few peers.
     if (typeof params.redundancy === 'object') yield { ...NO_OUTPUT, redundancy: redundancy?.text }
@@ -112,10 +119,19 @@ export class ClusterAdder {
     for (const [root, bytes] of sizes) this.#components.recordSize(root, bytes)
   }
 
-  async *convert(root: CID, redundancy: Redundancy, options: AbortOptions = {}): AsyncIterable<AddedOutput> {
+  /** @param options - `policy` replaces the policy of the pin */
+  async *convert(
+    root: CID,
+    redundancy: Redundancy,
+    { policy: next, ...options }: AbortOptions & { policy?: Policy } = {}
+  ): AsyncIterable<AddedOutput> {
     const { pinning, ipfs, finder, content, metrics, isTrustedToStore } = this.#components
     pinning.checkWritable()
+    const policy = next ?? (await this.#components.policies.of(await pinning.get(root, options), options))
+    if (policy !== undefined && redundancy !== (policy.redundancy ?? 'none'))
+      throw policyConflict(policy, 'the redundancy')
     const components = {
+      policy,
       pinning,
       ipfs,
       adder: this.#adder,
@@ -148,6 +164,39 @@ export class ClusterAdder {
       plan?.code
     )
     return plan
+  }
+
+  /** The erasure code that an add with a policy would get now. @throws ClusterError `ERR_NOT_ENOUGH_PEERS` */
+  async codeFor({ name, redundancy = 'none' }: Policy, options: AbortOptions): Promise<ErasureCode | undefined> {
+    return (await this.#plan(withPolicyName({ ...defaultAddParams(), redundancy }, name), options))?.code
+  }
+
+  async #applyPolicy(requested: AddParams, { pinRoots, signal }: AddOptions): Promise<AddParams> {
+    const { policies, pinning, peerId } = this.#components
+    const params = await policies.select(requested, undefined, { signal })
+    const policy = policies.find(policyNameOf(params))
+    if (policy === undefined) return params
+    const exclusion = params.local ? exclusionOf(policy, policies.peers().get(peerId)) : undefined
+    // Scripts with `local` keep working when a default policy is set, and users cannot tell which peers are eligible.
+    if (exclusion !== undefined && policyNameOf(requested) !== undefined && pinRoots === undefined) {
+      throw new ClusterError(
+        'ERR_POLICY_CONFLICT',
+        `the policy ${quote(policy.name)} excludes this peer (${exclusion}). Omit --local, or send the request to an eligible peer`
+      )
+    }
+    // Fails before the upload, and names the setting.
+    await pinning.allocate(params, UNDEFINED_CID, { signal })
+    // Only replicas can be pinned for a pin request. They are converted later.
+    const { redundancy = 'none' } = pinRoots === undefined ? policy : {}
+    const local = params.local && exclusion === undefined && redundancy === 'none'
+    // As a preference, this peer cannot displace a peer that the spread requires.
+    return {
+      ...params,
+      redundancy,
+      local,
+      shard: params.shard && redundancy === 'none',
+      userAllocations: local && !params.shard ? [peerId] : null
+    }
   }
 
   #plan(params: AddParams, options: AbortOptions): Promise<RedundancyPlan | undefined> {

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { cidToText, ClusterError, defaultAddParams } from '@ipfs-cluster/api'
-import type { AddedOutput, AddParams, GlobalPinInfo, PeerId, Pin, Redundancy } from '@ipfs-cluster/api'
+import type { AddedOutput, AddParams, GlobalPinInfo, PeerId, Pin, Policy, Redundancy } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { dagBlocks } from '../adder/dag-blocks.ts'
@@ -13,8 +13,12 @@ import type { ContentSource, IpfsConnector } from '../ipfs/interface.ts'
 import type { ShardFinder } from '../shards/index.ts'
 import { CONVERSION_CHECK_INTERVAL, CONVERSION_TIMEOUT } from './defaults.ts'
 import type { Pinning } from '../pinning/pinning.ts'
+import { factorsOf } from '../policies/index.ts'
+import { withPolicyName } from '../state/index.ts'
 
 export interface ConvertingComponents {
+  /** The placement policy of the result. */
+  policy: Policy | undefined
   pinning: Pick<Pinning, 'get' | 'change'>
   ipfs: Pick<IpfsConnector, 'getBlock'>
   adder: Pick<Adder, 'add'>
@@ -39,10 +43,13 @@ export async function* convert(
   redundancy: Redundancy,
   options: AbortOptions
 ): AsyncGenerator<AddedOutput, void, undefined> {
-  const { pinning, adder } = components
+  const { pinning, adder, policy } = components
   const pin = await pinning.get(root, options)
   checkConvertible(pin)
-  const params = { ...addParamsOf(pin), redundancy }
+  const params = {
+    ...addParamsOf(policy ? { ...withPolicyName(pin, policy.name), ...factorsOf(policy) } : pin),
+    redundancy
+  }
   const plan = await components.plan(params, options)
   const readBlock = await components.reader(pin, options)
   const unchanged = await findReasonToKeep(components, pin, plan, readBlock, options)
@@ -88,7 +95,7 @@ export async function untilPinned(
  * tolerance needs.
  */
 async function findReasonToKeep(
-  { pinning, ipfs, untrusted }: ConvertingComponents,
+  { pinning, ipfs, untrusted, policy }: ConvertingComponents,
   pin: Pin,
   plan: RedundancyPlan | undefined,
   readBlock: ReadBlock,
@@ -106,7 +113,7 @@ async function findReasonToKeep(
   if (whyReplicas(code, size) === undefined) return undefined
   const { replicationFactorMin: min, replicationFactorMax: max } = pin
   const replicas = min < 0 ? min : Math.max(min, code.parity + 1)
-  if (replicas !== min) {
+  if (replicas !== min && policy === undefined) {
     const factors = { replicationFactorMin: replicas, replicationFactorMax: Math.max(replicas, max) }
     await pinning.change(pin.cid, factors, { ...options, exclude: untrusted(pin) })
   }

@@ -127,6 +127,9 @@ function permissionFor(change: Change, caller: Caller): Permission {
     case 'release':
     case 'start-rebalance':
     case 'stop-rebalance':
+    case 'set-policy':
+    case 'remove-policy':
+    case 'set-default-policy':
     case 'repo-gc':
     case 'set-log-levels':
       return 'cluster:write'
@@ -145,6 +148,7 @@ function permissionFor(change: Change, caller: Caller): Permission {
 function targetOf(change: Change): string | undefined {
   if ('cid' in change && change.cid !== undefined) return cidToText(change.cid)
   if ('peer' in change) return change.peer
+  if ('policy' in change) return change.policy
   if ('user' in change) return change.user
   return 'token' in change ? change.token : undefined
 }

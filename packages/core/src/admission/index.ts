@@ -58,6 +58,8 @@ export type Change =
   /** `token` is the ID. */
   | { readonly kind: 'revoke-token'; readonly token: string }
   | { readonly kind: 'import-records' }
+  /** `policy` is the name. */
+  | { readonly kind: 'set-policy' | 'remove-policy' | 'set-default-policy'; readonly policy: string }
 
 /** The outcome of a change, or a refused request. */
 export interface AuditEvent {

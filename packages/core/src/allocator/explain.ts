@@ -22,6 +22,8 @@ export type Candidacy =
   | { reason: 'preferred' | 'candidate'; rank: number; of: number }
   /** No other peers are needed. */
   | { reason: 'not-needed' }
+  /** The spread of a policy overrides its rank. */
+  | { reason: 'spread' }
 
 /** Decision about one peer, with its reason. */
 export type PeerVerdict = (Obstacle | Candidacy) & {
@@ -116,6 +118,8 @@ function reasonText(verdict: PeerVerdict, allocated: string): string {
       return `preferred by the user, ranked ${verdict.rank} of ${verdict.of}`
     case 'candidate':
       return `ranked ${verdict.rank} of ${verdict.of}`
+    case 'spread':
+      return `the spread of the policy requires ${verdict.chosen ? 'this' : 'another'} peer`
     case 'not-needed':
       return 'not needed, because the pin has enough peers'
     default:

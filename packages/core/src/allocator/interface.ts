@@ -10,6 +10,11 @@ export interface AllocationRequest {
   /** Peers that the pin must not be allocated to. */
   exclude?: readonly PeerId[]
   /**
+   * Set if the result adds to other peers of the pin, as in a repair. Those count toward the spread of its policy. If no
+   * peer completes the spread, the allocation still succeeds, because a replica matters more.
+   */
+  staying?: readonly PeerId[]
+  /**
    * Subtract reserved bytes from the free space of each peer, and skip peers where the pin does not fit. The allocation
    * itself reserves nothing.
    *

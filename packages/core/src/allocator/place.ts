@@ -69,6 +69,18 @@ export function notEnoughPeers(placement: Placement): ClusterError {
   return new ClusterError('ERR_NOT_ENOUGH_PEERS', `${shortageText(placement)} See logs for more info.`)
 }
 
+export function isShortage(err: unknown): err is ClusterError {
+  return err instanceof ClusterError && err.code === 'ERR_NOT_ENOUGH_PEERS'
+}
+
+/** @returns an empty list if there are not enough peers */
+export function orNone<T>(peers: Promise<T[]>): Promise<T[]> {
+  return peers.catch((err: unknown) => {
+    if (isShortage(err)) return []
+    throw err
+  })
+}
+
 /** Message for a pin without enough peers, for callers that also show the reasons. */
 export function shortageText({ preferred, candidates, needed, wanted }: Placement): string {
   const available = preferred.length + candidates.length

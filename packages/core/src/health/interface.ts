@@ -1,11 +1,14 @@
 import type { Overview, PeerId, Time } from '@ipfs-cluster/api'
 import type { IpfsNetworkProblems } from '../ipfs/index.ts'
 import type { RepairProgress } from '../repair/index.ts'
+import type { PolicyReport } from '../policies/index.ts'
 
 /** State of a cluster that the checks evaluate. */
 export interface ClusterState extends Omit<Overview, 'next'> {
   /** True if lost shards are rebuilt automatically. */
   readonly rebuildsShards: boolean
+  /** Absent: the cluster has no placement policies. */
+  readonly policies?: PolicyReport | undefined
   readonly repair: Pick<RepairProgress, 'failed' | 'reasons'>
   /** Peers whose clocks are wrong, each with a sentence about it. */
   readonly clocks: ReadonlyMap<PeerId, string>

@@ -24,6 +24,7 @@ import type { ClusterMetrics } from './metrics.ts'
 import { livePeers, pingOf } from './metrics.ts'
 import { assessSafety } from '../health/safety.ts'
 import type { SafetyComponents } from '../health/safety.ts'
+import type { PolicySurvey } from '../policies/index.ts'
 
 export interface OverviewComponents {
   peerId: PeerId
@@ -33,6 +34,8 @@ export interface OverviewComponents {
   member: (peer: PeerId) => Pick<Member, 'id' | 'report'>
   /** Absent: the cluster has no users. */
   records?: { readonly hasUsers: boolean } | undefined
+  /** Absent: the cluster has no placement policies. */
+  policySurvey?: Pick<PolicySurvey, 'report'> | undefined
   /** Former members. */
   down: readonly DownMember[]
   erasure: SafetyComponents['erasure']
@@ -68,9 +71,10 @@ export async function readState(
 ): Promise<ClusterState> {
   const { peerId, consensus, metrics, schedulingStates, down } = components
   const members = await consensus.peers(options)
-  const [{ pins, erasure }, allocated, replies] = await Promise.all([
+  const [{ pins, erasure }, allocated, policies, replies] = await Promise.all([
     assessSafety({ ...components, state: consensus.state }, { ...options, isCached: isLocal }),
     consensus.state.pinsPerPeer(options),
+    components.policySurvey?.report(options),
     isLocal ? knownReplies(components, members, options) : queryMembers(components, members, options)
   ])
   const isTrusted = (peer: PeerId): boolean => peer === peerId || consensus.isTrusted(peer)
@@ -93,6 +97,7 @@ export async function readState(
     pins,
     erasure,
     peers,
+    policies,
     repair: components.repair.progress(),
     clocks: components.clocks?.() ?? new Map(),
     isComplete: !isLocal,
@@ -103,6 +108,7 @@ export async function readState(
 /** The part of a state that users see, with recommendations. */
 export function overviewOf(state: ClusterState): Overview {
   const {
+    policies: _policies,
     repair: _repair,
     rebuildsShards: _rebuilds,
     clocks: _clocks,

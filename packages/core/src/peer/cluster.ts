@@ -14,6 +14,7 @@ import type { UseCases } from './use-cases.ts'
 import { accessView } from './views/access-view.ts'
 import { reads } from './views/bound-methods.ts'
 import { ownerView } from './views/owner-view.ts'
+import { policiesView } from './views/policies-view.ts'
 
 /**
  * The use cases of a peer as one caller sees them. APIs have no other access to them, so a new method of {@link Cluster}
@@ -42,6 +43,7 @@ export function clusterFor(useCases: UseCases, admission: Admission, caller: Cal
     members: membersView(useCases, gate),
     repair: repairView(useCases, gate),
     erasure: erasureView(useCases, gate),
+    policies: policiesView(useCases, gate),
     sizes: sizesView(useCases, gate),
     consensus: consensusView(useCases, gate)
   }
@@ -113,7 +115,7 @@ function pinMethods(
 }
 
 function statusMethods(
-  { statuses, pinning, local, recoverLocal, consensus }: UseCases,
+  { statuses, pinning, local, recoverLocal, consensus, policySurvey }: UseCases,
   { call, stream }: Gate
 ): Pick<Cluster, 'status' | 'statusAll' | 'listStatuses' | 'explain' | 'recover' | 'recoverLocal' | 'recoverAll'> {
   return {
@@ -126,7 +128,8 @@ function statusMethods(
         Array.fromAsync(local.peers(options))
       ])
       explainStatuses(info, ids, consensus.quorum)
-      return { info, ...(allocation !== undefined && { allocation }) }
+      const policy = await policySurvey.explain(await consensus.state.get(cid, options), options)
+      return { info, ...(allocation !== undefined && { allocation }), ...(policy !== undefined && { policy }) }
     },
     recover: (cid, options) => call({ kind: 'recover', cid }, options, () => statuses.recover(cid, options)),
     recoverLocal: (cid, options) => call({ kind: 'recover', cid }, options, () => recoverLocal(cid, options)),

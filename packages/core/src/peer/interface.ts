@@ -7,6 +7,8 @@ import type {
   PinChanges,
   PinInfo,
   PinOptions,
+  Policy,
+  PolicyInfo,
   Redundancy,
   ReplacementInfo,
   StatusFilter
@@ -31,6 +33,8 @@ import type { PinCidOptions, ChangePinOptions } from '../pinning/interface.ts'
 import type { ClusterContent } from '../adding/interface.ts'
 import type { PinExplanation } from '../status/interface.ts'
 import type { ClusterSizes } from '../sizes/index.ts'
+import type { ChangePolicyOptions } from '../policies/index.ts'
+import type { RebalancePlan } from '../repair/index.ts'
 
 /**
  * A peer, as HTTP APIs and programs use it. Its methods are the use cases of IPFS Cluster for content, on all peers of
@@ -56,6 +60,8 @@ export interface Cluster {
   readonly erasure: ClusterErasure
   /** Synchronization with the changes of other peers. */
   readonly consensus: Pick<Consensus, 'outage' | 'progress' | 'announcedHeights' | 'giveUpUnavailable'>
+  /** Placement policies. */
+  readonly policies: ClusterPolicies
   /** Sizes of pins. */
   readonly sizes: ClusterSizes
   /** Users and tokens. */
@@ -152,4 +158,32 @@ export interface Cluster {
    * was offline. Undefined if it can serve. Does not depend on other peers being online.
    */
   waitingFor(): string | undefined
+}
+
+/** The placement policies of a cluster. A pin selects one through the entry `policy` of its metadata. */
+export interface ClusterPolicies {
+  /** All policies by name. Includes a removed policy while pins use it. */
+  list(options?: AbortOptions): Promise<PolicyInfo[]>
+  /**
+   * A caller with the role `user` can read only the policies that they can select.
+   *
+   * @throws ClusterError `ERR_UNKNOWN_POLICY`, `ERR_FORBIDDEN`
+   */
+  get(name: string): Promise<Pick<PolicyInfo, 'policy' | 'version'>>
+  /**
+   * Creates or replaces a policy. It applies to new allocations at once. Rebalancing moves existing pins.
+   *
+   * @throws ClusterError `ERR_BAD_POLICY`, `ERR_POLICY_CHANGED`, `ERR_FOLLOWER_MODE`
+   */
+  set(policy: Policy, options?: ChangePolicyOptions): Promise<PolicyInfo>
+  /** Reports the result of {@link set} with a plan for the existing pins, and changes nothing. Scans the pinset. */
+  dryRun(policy: Policy, options?: ChangePolicyOptions): Promise<Omit<PolicyInfo, 'plan'> & { plan: RebalancePlan }>
+  /** @throws ClusterError `ERR_UNKNOWN_POLICY`, `ERR_POLICY_IN_USE`, `ERR_POLICY_CHANGED` */
+  remove(name: string, options?: ChangePolicyOptions): Promise<void>
+  /**
+   * Selects the policy of pins that specify neither a policy nor replication options. An empty name selects none.
+   *
+   * @throws ClusterError `ERR_UNKNOWN_POLICY`
+   */
+  setDefault(name: string, options?: AbortOptions): Promise<void>
 }

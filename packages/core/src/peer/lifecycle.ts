@@ -27,6 +27,7 @@ export class Lifecycle implements Startable {
   }
 
   async start(): Promise<void> {
+    await this.#useCases.policies.start()
     await this.#useCases.replacements.start()
     this.#useCases.sizes.start()
   }
@@ -42,6 +43,7 @@ export class Lifecycle implements Startable {
     readiness.begin(() => {
       maintenance.start()
       erasure.start()
+      this.#useCases.transitions.start()
       const beginChecks = (): void => replacements.beginChecks()
       if (consensus.caughtUp === undefined) beginChecks()
       else consensus.caughtUp(this.#stopping).then(beginChecks, () => {})
@@ -61,6 +63,8 @@ export class Lifecycle implements Startable {
       replacements.stop(),
       holdings.stop(),
       erasure.stop(),
+      this.#useCases.transitions.stop(),
+      this.#useCases.policySurvey.stop(),
       this.#useCases.sizes.stop()
     ])
     if (this.#leavesOnShutdown && readiness.isReady && !this.#hasLeft) await this.#leave()

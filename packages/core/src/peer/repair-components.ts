@@ -18,6 +18,7 @@ export interface RepairSources extends Pick<
   | 'allocator'
   | 'sizes'
   | 'space'
+  | 'policies'
   | 'isTrustedToStore'
   | 'schedulingStates'
   | 'holdings'

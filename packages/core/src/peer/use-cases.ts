@@ -19,7 +19,12 @@ import { Confirmations, releaseCheck } from '../pinning/confirmations.ts'
 import { Content } from '../adding/content.ts'
 import { untilPinned } from '../adding/converting.ts'
 import type { ClusterInit } from './defaults.ts'
-import { DEFAULT_PEER_WATCH_INTERVAL, DEFAULT_RELEASE_AFTER, DEFAULT_REPLICATION_FACTOR } from './defaults.ts'
+import {
+  DEFAULT_PEER_WATCH_INTERVAL,
+  DEFAULT_RELEASE_AFTER,
+  DEFAULT_REPLICATION_FACTOR,
+  DEFAULT_STATE_SYNC_INTERVAL
+} from './defaults.ts'
 import { RELIED_ON_LIMITS, UNTRUSTED_LIMITS } from '../members/defaults.ts'
 import { FormCollector } from '../pinning/sharded/form-collector.ts'
 import type { Cluster } from './interface.ts'
@@ -41,6 +46,9 @@ import { erasureComponents, shardsComponents } from './shards-components.ts'
 import { Statuses } from '../status/statuses.ts'
 import { TrustWatch } from '../members/trust-watch.ts'
 import { limitUntrusted } from '../members/untrusted-member.ts'
+import { Policies, PolicySurvey } from '../policies/index.ts'
+import { Transitions } from '../transitions/index.ts'
+import { applyPolicies } from '../allocator/apply-policies.ts'
 
 /** The use cases of a peer, without admission control. Only `peer` uses them directly. */
 export interface UseCases extends Pick<PeerComponents, 'peerId' | 'events' | 'consensus' | 'metrics' | 'records'> {
@@ -69,6 +77,9 @@ export interface UseCases extends Pick<PeerComponents, 'peerId' | 'events' | 'co
   readonly requests: PinRequests
   readonly reservations: Reservations
   readonly sizes: Sizes
+  readonly policies: Policies
+  readonly policySurvey: PolicySurvey
+  readonly transitions: Transitions
   readonly readiness: Readiness
   readonly maintenance: MaintenanceLoop
 }
@@ -123,14 +134,37 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     // The replica of a follower is never the last trusted one.
     ...(followerMode && { isTrustedToStore: () => true })
   })
+  const policies = new Policies(
+    records,
+    () =>
+      new Map(
+        Array.from(known.tags(), ([peer, tags]) => [
+          peer,
+          { tags, isTrusted: peer === peerId || consensus.isTrusted(peer) }
+        ])
+      )
+  )
   const allocator = keepHolders(
-    skipFullPeers(space.wrap(components.allocator), () => holdings.fullPeers(), nameOf),
+    applyPolicies(
+      skipFullPeers(space.wrap(components.allocator), () => holdings.fullPeers(), nameOf),
+      policies
+    ),
     (pin) => {
       const { held, presumed } = holdings.latest().replicasOf(pin, pinKey(pin.cid))
       return [...held, ...presumed]
     }
   )
-  const common = { ...components, log, member, holdings, confirmations, allocator, isTrustedToStore, onCutOff }
+  const common = {
+    ...components,
+    log,
+    member,
+    holdings,
+    confirmations,
+    policies,
+    allocator,
+    isTrustedToStore,
+    onCutOff
+  }
   const { releaseAfter = DEFAULT_RELEASE_AFTER, rebuildShards = true } = init.repair ?? {}
   const trust = new TrustWatch({ ...common, label: (peer) => labelOf(metrics, peer) }, { interval, followerMode })
 
@@ -158,6 +192,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
       consensus: components.traces?.ofChanges(consensus) ?? consensus,
       allocator: space.reserving(allocator),
       childPins,
+      goPeers: () => peers.livePeers().filter((peer) => consensus.isTrusted(peer) && !shards.canRebuild(peer)),
       untilPinned: (pins, options) => untilPinned((cid, each) => statuses.status(cid, each), pins, options)
     },
     {
@@ -214,7 +249,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
   const isOurs = (cid: CID): boolean => repair.isResponsibleFor(cid)
   const users = new Users(records, init.reservedUserNames)
   const tokens = new Tokens(records, users)
-  const requests = new PinRequests({ records, users, state, pinning })
+  const requests = new PinRequests({ records, users, policies, state, pinning })
   const writers = (): PeerId[] => {
     // Go peers and followers do not subscribe to the scheduling states.
     const subscribers = new Set(schedulingStates.subscribers())
@@ -235,9 +270,16 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     },
     init
   )
+  const policySurvey = new PolicySurvey({
+    policies,
+    state,
+    nameOf,
+    shardsOf: (item, options) => childPins.pinsOf(item, options)
+  })
   const members = new Members(
     {
       ...common,
+      policySurvey,
       erasure,
       repair,
       reallocateFrom: (peer, options) => maintenance.reallocateFrom(peer, options)
@@ -285,6 +327,12 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     requests,
     reservations: new Reservations(records, users),
     sizes,
+    policies,
+    policySurvey,
+    transitions: new Transitions(
+      { ...common, pinning, adder, sizes, isOurs, writers },
+      init.stateSyncInterval ?? DEFAULT_STATE_SYNC_INTERVAL
+    ),
     readiness: new Readiness(common),
     maintenance
   }

@@ -26,11 +26,15 @@ import {
   isCodedItem,
   isExpired,
   isPinnedEverywhere,
+  isReplicated,
   isRequested,
   neverExpires,
+  notPinned,
+  policyNameOf,
   unreadablePin,
-  notPinned
+  withPolicyName
 } from '../state/index.ts'
+import { factorsOf } from '../policies/index.ts'
 import type { ChangePinOptions } from './interface.ts'
 import type { ChildPins } from './sharded/child-pins.ts'
 import type { ReplicationDefaults } from './pin-checks.ts'
@@ -42,9 +46,11 @@ import {
   checkRepin,
   withReplicationFactors
 } from './pin-checks.ts'
+import { PinPolicies } from './pin-policies.ts'
+import type { PinPoliciesComponents, TransitionOptions } from './pin-policies.ts'
 import { RecentShards } from './sharded/recent-shards.ts'
 
-export interface PinningComponents {
+export interface PinningComponents extends PinPoliciesComponents {
   consensus: Pick<Consensus, 'state' | 'logPin' | 'swapPin' | 'logUnpin'>
   ipfs: Pick<IpfsConnector, 'resolve' | 'getBlock'>
   allocator: Allocator
@@ -74,6 +80,7 @@ export class Pinning {
   readonly #components: PinningComponents
   readonly #childPins: ChildPins
   readonly #recentShards: RecentShards
+  readonly #pinPolicies: PinPolicies
   readonly #init: PinningInit
   readonly #changeLog: BurstLog
 
@@ -86,6 +93,7 @@ export class Pinning {
       pinChild: ({ pin, isAnchor }, options) => this.pinChild(pin, { ...options, isAnchor }),
       log: components.log
     })
+    this.#pinPolicies = new PinPolicies(components)
     this.#init = init
     this.#changeLog = new BurstLog({ log: components.log })
   }
@@ -106,18 +114,17 @@ export class Pinning {
     const requested = pinWithOptions(cid, pinOptions)
     const existing = await this.#components.consensus.state.get(cid, options)
     if (existing !== undefined && isCodedItem(existing)) return this.#repinCoded(existing, requested, options)
-    return this.#put(requested, existing, options)
+    return this.#put(await this.#components.policies.select(requested, existing, options), existing, options)
   }
 
   /** Pins an erasure-coded item again: it gets the requested name, metadata and expiry, and keeps its code. */
   async #repinCoded(item: Pin, requested: Pin, options: ChangeOptions): Promise<Pin> {
     checkCodedRepin(requested)
     const { name, metadata, expireAt, origins } = requested
-    const pin = await this.#prepare(
-      { ...item, name, metadata, expireAt, origins, timestamp: Time.now() },
-      item,
-      options
-    )
+    const policy = policyNameOf(requested) ?? this.#components.policies.find(policyNameOf(item))?.name
+    const changed = withPolicyName({ ...item, name, metadata, expireAt, origins, timestamp: Time.now() }, policy)
+    const pin = await this.#prepare(await this.#pinPolicies.change(changed, item, { metadata }, options), item, options)
+    await this.#pinPolicies.updateShards(pin, item, options)
     // No request: a concurrent unpin removes the shards, so the item must not outlive it.
     const isSwapped = await this.#components.consensus.swapPin(item, pin, options)
     return isSwapped ? pin : this.pin(item.cid, requested, options)
@@ -142,17 +149,18 @@ export class Pinning {
   async change(
     cid: CID,
     changes: PinChanges,
-    { create = false, ...options }: ChangePinOptions & Pick<PinRequestOptions, 'exclude'> = {}
+    { create = false, ...options }: ChangePinOptions & TransitionOptions & Pick<PinRequestOptions, 'exclude'> = {}
   ): Promise<Pin> {
     this.checkWritable()
     const { consensus } = this.#components
     for (;;) {
       const existing = create ? await consensus.state.get(cid, options) : await this.get(cid, options)
       if (existing !== undefined) checkChange(existing, changes)
-      const requested = withPinChanges(
+      const changed = withPinChanges(
         create || existing === undefined ? asOperatorPin(existing ?? emptyPin(cid)) : existing,
         changes
       )
+      const requested = await this.#pinPolicies.change(changed, existing, changes, options)
       const isReallocated = existing === undefined || requiresAllocation(existing, changes)
       const prepared = await this.#prepare(
         { ...requested, ...(isReallocated && { allocations: [] }) },
@@ -160,6 +168,7 @@ export class Pinning {
         options
       )
       if (!create && existing !== undefined && isSamePin(existing, prepared)) return existing
+      await this.#pinPolicies.updateShards(prepared, existing, options)
       // A concurrent unpin or expiry removes the shards of an item, so only a data pin can outlive it.
       const isRequest =
         prepared.type === 'pin' && (create || (existing !== undefined && isExtended(existing, prepared)))
@@ -171,7 +180,7 @@ export class Pinning {
    * Pins a CID for the pin requests of users. An existing pin keeps its options and its type. It is written again anyway,
    * so that it survives a concurrent removal.
    *
-   * @param options - `allocations` apply only to a new pin
+   * @param options - `allocations` and `policy` apply only to a new pin
    * @throws ClusterError `ERR_PIN_CONFLICT` for a shard or a cluster DAG
    */
   async pinRequested(
@@ -179,21 +188,26 @@ export class Pinning {
     {
       allocations = [],
       origins = [],
+      policy,
       ...options
-    }: AbortOptions & { allocations?: readonly PeerId[] | undefined; origins?: Multiaddr[] } = {}
+    }: AbortOptions & {
+      allocations?: readonly PeerId[] | undefined
+      origins?: Multiaddr[]
+      policy?: string | undefined
+    } = {}
   ): Promise<Pin> {
     this.checkWritable()
-    const { consensus } = this.#components
+    const { consensus, policies } = this.#components
     for (;;) {
       const existing = (await consensus.state.has(cid, options)) ? await this.get(cid, options) : undefined
       const pin =
         existing === undefined
           ? await this.#prepare(
-              { ...asRequested(emptyPin(cid)), allocations: [...allocations], origins },
+              { ...asRequested(emptyPin(cid), policy ?? policies.defaultName), allocations: [...allocations], origins },
               undefined,
               options
             )
-          : keptForRequest(existing, origins)
+          : keptForRequest(existing, origins, policies.find(policyNameOf(existing))?.name)
       // A concurrent unpin removes the shards of an item, so only a data pin can outlive it.
       if (await consensus.swapPin(existing, pin, { ...options, isRequest: pin.type === 'pin' })) return pin
     }
@@ -293,9 +307,15 @@ export class Pinning {
    * peer gets it, or if the allocator does not support explanations.
    */
   async explain(cid: CID, options: AbortOptions = {}): Promise<AllocationExplanation | undefined> {
-    const { allocator, consensus } = this.#components
+    const { allocator, consensus, policies } = this.#components
     const existing = await consensus.state.get(cid, options)
-    const pin = withReplicationFactors(existing ?? pinWithOptions(cid, defaultPinOptions()), this.#init)
+    const requested = existing ?? withPolicyName(pinWithOptions(cid, defaultPinOptions()), policies.defaultName)
+    const policy = policies.find(policyNameOf(requested))
+    if (policy === undefined && policyNameOf(requested) !== undefined && policies.isEnabled) return undefined
+    const pin = withReplicationFactors(
+      { ...requested, ...(policy && isReplicated(requested) && factorsOf(policy)) },
+      this.#init
+    )
     if (pin.type === 'meta-pin' || isPinnedEverywhere(pin)) return undefined
     const explanation = await allocator.explain?.(
       { pin, ...(existing !== undefined && { existing }), exclude: this.#unschedulablePeers(existing) },
@@ -335,10 +355,15 @@ export class Pinning {
     checkExpiry(pin, Time.now())
     if (existing !== undefined && !isNewContent) checkRepin(pin, existing)
     checkPinType(pin)
-    const allocations = await this.#allocations(pin, existing, options)
-    const where = isPinnedEverywhere(pin) ? 'everywhere' : `on ${allocations.join(', ')}`
+    const allocate = (each: Pin, current: Pin | undefined): Promise<PeerId[]> =>
+      this.#allocations(each, current, options)
+    const placed = (await this.#pinPolicies.place(pin, existing, allocate, options)) ?? {
+      ...pin,
+      allocations: await allocate(pin, existing)
+    }
+    const where = isPinnedEverywhere(placed) ? 'everywhere' : `on ${placed.allocations?.join(', ')}`
     this.#changeLog.debug('added to the pinset', `pinning ${cidToText(pin.cid)} ${where}`)
-    return withChosenPeers({ ...pin, allocations }, this.#components.isTrustedToStore)
+    return withChosenPeers(placed, this.#components.isTrustedToStore)
   }
 
   /**
@@ -354,7 +379,8 @@ export class Pinning {
     const changes = await Promise.all(
       items.map(async (item) => {
         const existing = await consensus.state.get(item.cid, options)
-        const requested = { ...item, timestamp: Time.now() }
+        const requested = this.#pinPolicies.inherit({ ...item, timestamp: Time.now() }, existing)
+        await this.#pinPolicies.updateShards(requested, item, options)
         return { existing, pin: await this.#prepare(requested, existing, { ...options, isNewContent: true }) }
       })
     )
@@ -369,7 +395,10 @@ export class Pinning {
     for (let isConverted = false; !isConverted;) {
       const existing = await this.get(item.cid, options)
       const { name, expireAt, metadata, origins } = existing
-      const requested = { ...item, name, expireAt, metadata, origins, timestamp: Time.now() }
+      const requested = this.#pinPolicies.converted(
+        { ...item, name, expireAt, metadata, origins, timestamp: Time.now() },
+        item
+      )
       const pin = await this.#prepare(requested, existing, { ...options, isNewContent: true })
       options.signal?.throwIfAborted()
       await this.#retireForms([{ existing, pin }])
@@ -417,7 +446,8 @@ export class Pinning {
       .filter(({ peer }) => allocations.includes(peer))
       .map(({ kind }) => kind)
     const isComplete = allocations.length >= pin.replicationFactorMin && allocations.length <= pin.replicationFactorMax
-    return isComplete && kinds.includes('maintenance') && !kinds.includes('drain')
+    if (!isComplete || !kinds.includes('maintenance') || kinds.includes('drain')) return false
+    return this.#pinPolicies.complies({ ...pin, allocations })
   }
 
   /** Peers that a pin must not be allocated to. Marked peers get no new pins, and drained ones keep none. */
@@ -434,7 +464,7 @@ export class Pinning {
     if (existing.type !== 'pin' && !isCodedItem(existing)) {
       throw new ClusterError('ERR_PIN_CONFLICT', 'this pin type cannot be updated')
     }
-    const pin = updatedPin(existing, to, pinOptions)
+    const pin = this.#pinPolicies.inherit(updatedPin(existing, to, pinOptions), replaced)
     const withoutCode: Pin = { ...pin, type: 'pin', reference: null, pinUpdate: null }
     if (replaced !== undefined && isCodedItem(replaced)) {
       return this.#repinCoded(replaced, { ...withoutCode, replicationFactorMin: 0, replicationFactorMax: 0 }, options)
@@ -442,8 +472,11 @@ export class Pinning {
     // Content that is only named by its CID cannot be coded, so it gets the replicas that the item would have.
     if (isCodedItem(existing)) return this.#put(withoutCode, replaced, options)
     if (replaced !== undefined) checkRepin(pin, replaced)
-    await this.#components.consensus.logPin(pin, options)
-    return pin
+    const allocate = (each: Pin, current: Pin | undefined): Promise<PeerId[]> =>
+      this.#allocations(each, current, options)
+    const placed = (await this.#pinPolicies.place(pin, replaced, allocate, options)) ?? pin
+    await this.#components.consensus.logPin(placed, options)
+    return placed
   }
 }
 
@@ -472,13 +505,13 @@ function requiresAllocation(pin: Pin, changes: PinChanges): boolean {
 }
 
 /** An existing pin after a user has requested its CID. Requests are always recursive. */
-function keptForRequest(existing: Pin, origins: Multiaddr[]): Pin {
+function keptForRequest(existing: Pin, origins: Multiaddr[], policy: string | undefined): Pin {
   if (existing.type !== 'pin' && existing.type !== 'meta-pin') {
     throw new ClusterError('ERR_PIN_CONFLICT', 'this CID belongs to sharded content. Pin the root CID instead')
   }
   const pin = existing.type === 'pin' ? withPinChanges(existing, { mode: 'recursive' }) : existing
   if (isRequested(pin)) return { ...pin, expireAt: Time.ZERO, ...(origins.length > 0 && { origins }) }
-  return isExpired(pin, Time.now()) ? asRequested(pin) : pin
+  return isExpired(pin, Time.now()) ? asRequested(pin, policy) : pin
 }
 
 /** True if a pin expires later than before, or no longer at all. */

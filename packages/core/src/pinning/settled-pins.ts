@@ -1,5 +1,5 @@
 import type { Replicas } from '../repair/index.ts'
-import { byPlacement } from '../state/index.ts'
+import { byPlacement, LEAVING_KEY } from '../state/index.ts'
 import type { PinView } from '../state/index.ts'
 
 /**
@@ -10,5 +10,5 @@ import type { PinView } from '../state/index.ts'
  */
 export function settledPins(needsNoRepair: (replicas: Replicas) => boolean): (pin: PinView) => boolean {
   const isSettled = byPlacement((placement) => needsNoRepair({ ...placement, type: 'pin' }))
-  return (pin) => pin.type === 'pin' && !pin.expires && isSettled(pin)
+  return (pin) => pin.type === 'pin' && !pin.expires && !pin.metadata.includes(LEAVING_KEY) && isSettled(pin)
 }

@@ -1,10 +1,13 @@
 import {
+  DefaultPolicy,
   EventRecord,
+  findPolicyError,
   IdentityRecord,
   isDefined,
   PinRequest,
   PublicKeys,
   SizeRecord,
+  StoredPolicy,
   StoredToken,
   User
 } from '@ipfs-cluster/api'
@@ -90,6 +93,16 @@ export const RELEASES = new RecordKind('released', EventRecord)
 /** By pin key. */
 export const SIZES = new RecordKind('size', SizeRecord, ({ bytes }) => isDagSize(bytes))
 
+/** By name. */
+export const POLICIES = new RecordKind(
+  'policy',
+  StoredPolicy,
+  ({ policy }, id) => policy.name === id && findPolicyError(policy) === undefined
+)
+
+/** A single record. */
+export const DEFAULT_POLICIES = new RecordKind('default-policy', DefaultPolicy)
+
 /** All kinds that this version reads. Records of other kinds are replicated and exported unchanged. */
 export const KINDS: readonly Pick<RecordKind<unknown>, 'idOf' | 'decode'>[] = [
   USERS,
@@ -100,7 +113,9 @@ export const KINDS: readonly Pick<RecordKind<unknown>, 'idOf' | 'decode'>[] = [
   REVOKED_TOKENS,
   REQUESTS,
   RELEASES,
-  SIZES
+  SIZES,
+  POLICIES,
+  DEFAULT_POLICIES
 ]
 
 /** ID of the record of a request. */

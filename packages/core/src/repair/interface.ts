@@ -5,6 +5,7 @@ import type { Allocator, PinSizes, SpaceGuard, StorageTrust } from '../allocator
 import type { Consensus } from '../consensus/interface.ts'
 import type { ClusterHoldings } from '../replicas/index.ts'
 import type { ShardNeighbours } from '../shards/index.ts'
+import type { Policies } from '../policies/index.ts'
 import type { TagSource } from './failure-domains.ts'
 import type { SchedulingState } from './scheduling-state.ts'
 import type { SchedulingStates } from './scheduling-states.ts'
@@ -76,6 +77,7 @@ export interface RepairComponents extends TagSource {
   peerId: PeerId
   consensus: Pick<Consensus, 'state' | 'peers' | 'isTrusted' | 'logPin' | 'leader' | 'fault' | 'quorum'>
   allocator: Allocator
+  policies: Pick<Policies, 'isEnabled' | 'find' | 'of' | 'peers'>
   sizes: PinSizes
   space: Pick<SpaceGuard, 'reserve'>
   isTrustedToStore: StorageTrust
@@ -192,7 +194,7 @@ export interface ClusterRepair {
   uncordon(peer: PeerId, options?: AbortOptions): Promise<void>
   progress(): RepairProgress
 
-  /** Plans moves that make the peers equally full. Changes nothing. */
+  /** Plans moves that correct policy violations, and make the peers equally full. Changes nothing. */
   planRebalance(options?: AbortOptions): Promise<RebalancePlan>
   /**
    * Executes a plan in the background. Each pin is added to its new peer first, and removed from the old one once the

@@ -1,9 +1,9 @@
-import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { pinKey } from '../codec/index.ts'
 import { MAX_SHARDS, placeShards } from '@ipfs-cluster/erasure'
 import type { ShardSite } from '@ipfs-cluster/erasure'
+import { orNone } from '../allocator/index.ts'
 import { FAILURE_TTL } from './defaults.ts'
 import { failureDomainsOf, peersWithMetrics } from './failure-domains.ts'
 import type { RepairComponents } from './interface.ts'
@@ -103,7 +103,7 @@ export class PeerFinder {
     options: AbortOptions
   ): Promise<PeerId[]> {
     const isTrusted = (peer: PeerId): boolean => this.#components.isTrustedToStore(peer, pin)
-    const ranked = await this.#allocate(pin, wanted, options)
+    const ranked = await this.#allocate(pin, wanted, options, { staying })
     if (ranked.length === 0 || [...staying, ...ranked].some(isTrusted)) return ranked
     const trusted = await this.#allocateTrusted(pin, 1, options)
     if (trusted.length > 0) return [...trusted, ...ranked].slice(0, wanted)
@@ -115,14 +115,14 @@ export class PeerFinder {
   async #allocateTrusted(pin: Pin, wanted: number, options: AbortOptions): Promise<PeerId[]> {
     const isTrusted = (peer: PeerId): boolean => this.#components.isTrustedToStore(peer, pin)
     const untrusted = peersWithMetrics(this.#components).filter((peer) => !isTrusted(peer))
-    return (await this.#allocate(pin, wanted, options, untrusted)).filter(isTrusted)
+    return (await this.#allocate(pin, wanted, options, { excluded: untrusted })).filter(isTrusted)
   }
 
   async #allocate(
     pin: Pin,
     wanted: number,
     options: AbortOptions,
-    excluded: readonly PeerId[] = []
+    { excluded = [], staying = [] }: { excluded?: readonly PeerId[]; staying?: readonly PeerId[] }
   ): Promise<PeerId[]> {
     const { allocator, schedulingStates, states } = this.#components
     const refusing = this.#components.refusing()
@@ -132,11 +132,6 @@ export class PeerFinder {
     const exclude = [...new Set([...(pin.allocations ?? []), ...marked, ...refusing, ...states.offline(), ...excluded])]
     if (!states.hasOthers(exclude)) return []
     const request = { ...pin, allocations: [], replicationFactorMin: 1, replicationFactorMax: wanted }
-    try {
-      return await allocator.allocate({ pin: request, exclude }, options)
-    } catch (err) {
-      if (err instanceof ClusterError && err.code === 'ERR_NOT_ENOUGH_PEERS') return []
-      throw err
-    }
+    return orNone(allocator.allocate({ pin: request, exclude, staying }, options))
   }
 }

@@ -1,4 +1,4 @@
-import { cidToText, Time } from '@ipfs-cluster/api'
+import { cidToText, quote, Time } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import { isRefusal } from '@ipfs-cluster/gorpc'
 import { abortable, KeyedQueue, messageOf, TaskLimiter } from '@ipfs-cluster/runtime'
@@ -9,7 +9,7 @@ import { trustAdvice } from '../consensus/trust-advice.ts'
 import type { CidKey } from '../pintracker/cid-key.ts'
 import { cidOfKey, keyOfCid } from '../pintracker/cid-key.ts'
 import type { ReallocateOptions } from '../shards/index.ts'
-import { isCodedShard } from '../state/index.ts'
+import { isCodedShard, leavingPeersOf, policyNameOf, stayingPeersOf } from '../state/index.ts'
 import { closestOf, closestPeer } from './closest-peer.ts'
 import {
   DEFAULT_CONCURRENCY,
@@ -310,7 +310,8 @@ export class Reallocator {
       isTrusted: this.#trustFor(pin),
       repairs,
       trims: waiting !== undefined || (repairs && this.#isAbandoned(pin)),
-      ...(waiting !== undefined && waiting.replicas > 0 && { replicas: waiting.replicas })
+      ...(waiting !== undefined && waiting.replicas > 0 && { replicas: waiting.replicas }),
+      ...(leavingPeersOf(pin).length > 0 && { replicas: this.#replicas(pin) })
     }
     return planPin(pin, rules)
   }
@@ -338,11 +339,12 @@ export class Reallocator {
     const now = performance.now()
     const down = (pin.allocations ?? []).map((peer) => states.downFor(peer, now)).filter((time) => time > 0)
     const isRecent = plan.action === 'allocate' && down.length > 0 && down.every((time) => time < OVERDUE_AFTER)
-    // A Go peer repairs only with repinning, and never for an IPFS node that is down.
+    // A Go peer repairs only with repinning, and never for an IPFS node that is down. It also ignores policies.
     const isLeftToGo =
       isRecent &&
       this.#repairs &&
       this.#isOfGoPeer(pin.cid) &&
+      this.#components.policies.find(policyNameOf(pin)) === undefined &&
       !pin.allocations?.some((peer) => holdings.nodeDownFor(peer) > 0)
     return !isLeftToGo && this.#isOurs(groupOf(pin))
   }
@@ -354,7 +356,9 @@ export class Reallocator {
     if (found.length < plan.needed) {
       if (found.length === 0 && this.#mayGoToMinimum(pin)) return this.#trim(pin, pin.replicationFactorMin, options)
       const advice = minimumAdvice(this.#components.schedulingStates, pin)
-      this.#fail(pin.cid, `not enough peers: ${plan.needed} more needed, ${found.length} available${advice}`)
+      const policy = this.#components.policies.find(policyNameOf(pin))
+      const peers = policy === undefined ? 'peers' : `peers for the policy ${quote(policy.name)}`
+      this.#fail(pin.cid, `not enough ${peers}: ${plan.needed} more needed, ${found.length} available${advice}`)
     }
     if (found.length === 0) return
     const replicas = this.#replicas(pin)
@@ -465,6 +469,7 @@ export class Reallocator {
 
   #stateOf(pin: Pin, peer: PeerId): PeerState {
     const { states, holdings } = this.#components
+    if (leavingPeersOf(pin).includes(peer)) return 'leaving'
     const state = states.get(peer, performance.now(), isCodedShard(pin))
     if (state !== 'online') return state
     if (this.#leaving.size > 0 && this.#leaving.get(keyOfCid(pin.cid))?.has(peer) === true) return 'leaving'
@@ -474,6 +479,9 @@ export class Reallocator {
 
   /** Number of replicas to keep while peers are leaving: the number when the pin was first processed. */
   #replicas(pin: Pin): number {
+    // A policy has chosen the successors of these peers already.
+    if (leavingPeersOf(pin).length > 0)
+      return replicasToKeep(pin, stayingPeersOf(pin).filter((peer) => this.#stateOf(pin, peer) !== 'down').length)
     const before = this.#waiting.get(keyOfCid(pin.cid))?.replicas ?? 0
     if (before > 0) return before
     const states = (pin.allocations ?? []).map((peer) => this.#stateOf(pin, peer))

@@ -8,8 +8,12 @@ import type { PeerLoad } from './peer-loads.ts'
 /** Move of one replica of a pin. */
 export interface Move {
   readonly cid: CID
+  /** Empty if a policy adds a replica. */
   readonly from: PeerId
+  /** Empty if a policy removes a replica. If both are empty, the pin gets the replication factors of its policy. */
   readonly to: PeerId
+  /** Name of the policy whose violation the move corrects. */
+  readonly policy?: string | undefined
 }
 
 /** Moves that make the peers of each group equally full. */
@@ -22,6 +26,8 @@ export interface RebalancePlan {
   readonly after: ReadonlyMap<PeerId, number>
   /** Capacity of each peer in bytes. */
   readonly capacity: ReadonlyMap<PeerId, number>
+  /** Number of policy violations without enough available peers. */
+  readonly blocked?: number | undefined
   /** False if there are more moves than a plan may contain. */
   readonly isComplete: boolean
 }
@@ -178,7 +184,7 @@ class RebalancePlanner {
 }
 
 /** Identifies the erasure-coded group of a shard; undefined for other pins. */
-function groupOf({ type, reference }: Pin): string | undefined {
+export function groupOf({ type, reference }: Pin): string | undefined {
   return type === 'shard-pin' && reference !== null ? keyOfCid(reference) : undefined
 }
 

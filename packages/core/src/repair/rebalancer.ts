@@ -1,17 +1,27 @@
 import { cidToText, ClusterError } from '@ipfs-cluster/api'
-import type { Pin } from '@ipfs-cluster/api'
+import type { PeerId, Pin, Policy } from '@ipfs-cluster/api'
 import { isRefusal } from '@ipfs-cluster/gorpc'
 import { abortable, messageOf, RepeatingTask, TaskLimiter } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import { estimatedSize } from '../allocator/index.ts'
+import { factorsOf, shortfallOf } from '../policies/index.ts'
+import { isPinnedEverywhere, isReplicated, leavingPeersOf, movedTo, policyNameOf } from '../state/index.ts'
 import { MAX_LOGGED_FAILURES, MAX_PARALLEL_PINS, RECHECK_INTERVAL, STALL_TIMEOUT } from './defaults.ts'
 import type { RebalanceProgress, RepairComponents } from './interface.ts'
+import type { PeerFinder } from './peer-finder.ts'
+import type { PeerStates } from './peer-states.ts'
+import { whyForbidden } from './policy-moves.ts'
 import { reallocate } from './reallocate.ts'
 import type { Move, RebalancePlan } from './rebalance-planner.ts'
 import { isFetching } from './transfers.ts'
 import type { Transfers } from './transfers.ts'
 
-interface RebalancerComponents extends Pick<RepairComponents, 'consensus' | 'hasContent' | 'sizes' | 'statusOn'> {
+interface RebalancerComponents extends Pick<
+  RepairComponents,
+  'consensus' | 'hasContent' | 'sizes' | 'statusOn' | 'policies' | 'isTrustedToStore'
+> {
+  states: Pick<PeerStates, 'online'>
+  finder: Pick<PeerFinder, 'find'>
   transfers: Transfers
 }
 
@@ -129,10 +139,15 @@ export class Rebalancer {
   readonly #begin = async (move: Move, options: AbortOptions): Promise<void> => {
     const pin = await this.#pin(move, options)
     const allocations = pin?.allocations ?? []
-    if (pin === undefined || !allocations.includes(move.from) || allocations.includes(move.to)) {
-      this.#fail(move, 'the pin has changed since the plan was created')
-      return
-    }
+    const isOutdated = (move.from !== '' && !allocations.includes(move.from)) || allocations.includes(move.to)
+    if (pin === undefined || isOutdated || leavingPeersOf(pin).length > 0)
+      return this.#fail(move, 'the pin has changed since the plan was created')
+    const { policies } = this.#components
+    const policy = await policies.of(pin, options)
+    const refusal = whyForbidden(policy, policies.peers(), pin, move)
+    if (refusal !== undefined) return this.#fail(move, refusal)
+    if (policy !== undefined && isPinnedEverywhere(pin)) return this.#confine(move, pin, policy, options)
+    if (policy !== undefined && move.to === '') return this.#reduce(move, pin, policy, options)
     await reallocate(this.#components.consensus, pin, [...allocations, move.to], options)
     await this.#components.transfers.track(pin, [move.to], options)
   }
@@ -144,14 +159,58 @@ export class Rebalancer {
     const { hasContent, obstacle } = await this.#checkContent(move, options)
     if (!hasContent && this.#state === 'running' && obstacle === undefined) return
     const pin = await this.#pin(move, options)
+    if (pin !== undefined && leavingPeersOf(pin).length > 0)
+      return this.#fail(move, 'the policy of the pin was changed during the move')
     if (pin?.allocations?.includes(move.to) === true) {
       const removed = hasContent ? move.from : move.to
       const kept = pin.allocations.filter((peer) => peer !== removed)
-      if (kept.length >= pin.replicationFactorMin) {
-        await reallocate(this.#components.consensus, pin, kept, options)
+      const changes = hasContent ? factorsFor(pin, this.#components.policies.find(policyNameOf(pin)), kept) : {}
+      if (kept.length >= (changes.replicationFactorMin ?? pin.replicationFactorMin)) {
+        await reallocate(this.#components.consensus, pin, kept, { ...options, changes })
       }
     }
     if (!hasContent) return this.#fail(move, obstacle ?? 'stopped')
+    this.#succeed(move)
+  }
+
+  /** Removes a surplus replica, if the move names one, and updates the replication factors. */
+  async #reduce(move: Move, pin: Pin, policy: Policy, options: AbortOptions): Promise<void> {
+    const components = this.#components
+    const kept = (pin.allocations ?? []).filter((peer) => peer !== move.from)
+    if (move.from !== '') {
+      const answers = await Promise.all(kept.map((peer) => components.hasContent(peer, pin.cid, options)))
+      const confirmed = kept.filter((_, i) => answers[i])
+      if (
+        confirmed.length < factorsOf(policy).replicationFactorMin ||
+        !confirmed.some((peer) => components.isTrustedToStore(peer, pin))
+      )
+        return this.#fail(move, 'too few of the remaining peers confirm their replicas')
+    }
+    const changes = {
+      replicationFactorMin: Math.min(pin.replicationFactorMin, kept.length),
+      ...factorsFor(pin, policy, kept)
+    }
+    await reallocate(components.consensus, pin, kept, { ...options, changes })
+    this.#succeed(move)
+  }
+
+  /** Allocates a pin for every peer to the peers of its policy. Repair removes the other replicas. */
+  async #confine(move: Move, pin: Pin, policy: Policy, options: AbortOptions): Promise<void> {
+    const { consensus, finder, states, policies, isTrustedToStore } = this.#components
+    const confined = { ...pin, ...factorsOf(policy), allocations: [] }
+    const peers = await finder.find(confined, confined.replicationFactorMax, [], options)
+    const shortfall = shortfallOf(policy, policies.peers(), peers, 'available')
+    if (shortfall !== undefined) return this.#fail(move, shortfall)
+    const changes = movedTo(
+      confined,
+      peers,
+      [...states.online()].filter((peer) => isTrustedToStore(peer))
+    )
+    await reallocate(consensus, pin, changes.allocations ?? [], { ...options, changes })
+    this.#succeed(move)
+  }
+
+  #succeed(move: Move): void {
     this.#moving.delete(move)
     this.#done++
   }
@@ -200,4 +259,11 @@ export class Rebalancer {
     // Not awaited, since the task itself calls this.
     void this.#task.stop()
   }
+}
+
+/** A pin gets the factors of its policy only once its allocations match them, so an interrupted correction stays visible. */
+function factorsFor(pin: Pin, policy: Policy | undefined, { length }: readonly PeerId[]): Partial<Pin> {
+  if (policy === undefined || !isReplicated(pin)) return {}
+  const factors = factorsOf(policy)
+  return length >= factors.replicationFactorMin && length <= factors.replicationFactorMax ? factors : {}
 }

@@ -1,5 +1,5 @@
 import { peerIdToBytes, PinTypeBits } from '@ipfs-cluster/api'
-import type { PeerId, Pin } from '@ipfs-cluster/api'
+import type { PeerId, Pin, Policy } from '@ipfs-cluster/api'
 import { messageOf, RepeatingTask, startAll, stopAll } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -32,6 +32,7 @@ import type { PeerLoad } from './peer-loads.ts'
 import { pinnedLoads } from './peer-loads.ts'
 import { PeerStates } from './peer-states.ts'
 import type { Replicas } from './plan.ts'
+import { planPolicyMoves } from './policy-moves.ts'
 import { Reallocator } from './reallocator.ts'
 import type { RebalancePlan } from './rebalance-planner.ts'
 import { planMoves } from './rebalance-planner.ts'
@@ -120,7 +121,7 @@ export class Repair implements ClusterRepair {
     this.#survey = new ShardSurvey(withStates, finder, this.#log)
     this.#rebuildsShards = rebuildShards
     this.#nodeTimeout = pingTtl(ping)
-    this.#rebalancer = new Rebalancer({ ...components, transfers }, this.#log)
+    this.#rebalancer = new Rebalancer({ ...withStates, finder, transfers }, this.#log)
     this.#removedAfter = init.removedAfter ?? REMOVED_AFTER
     const task = (interval: number, run: (signal: AbortSignal) => Promise<void>): RepeatingTask =>
       new RepeatingTask({ interval, run, onError: (err) => this.#log.error(messageOf(err)) })
@@ -311,14 +312,18 @@ export class Repair implements ClusterRepair {
     return this.#transfers.bytes
   }
 
-  async planRebalance(options: AbortOptions = {}): Promise<RebalancePlan> {
-    const { consensus, sizes } = this.#components
+  /** @param options - with `policy`, plans only the corrections that this version of a policy would require */
+  async planRebalance({ policy, ...options }: AbortOptions & { policy?: Policy } = {}): Promise<RebalancePlan> {
+    const { consensus, sizes, policies, isTrustedToStore } = this.#components
     const pins = {
       all: () => sizes.attachAll(consensus.state.list(options), options),
       shards: () => consensus.state.list({ ...options, types: PinTypeBits['shard-pin'] })
     }
     const { loads, pinSize } = await pinnedLoads(await this.#loads(options), pins.all())
-    return planMoves(loads, pins, pinSize)
+    if (policy === undefined && !policies.isEnabled) return planMoves(loads, pins, pinSize)
+    const input = { loads, pins, pinSize, isTrustedToStore, peers: policies.peers() }
+    if (policy === undefined) return planPolicyMoves({ ...input, find: (name) => policies.find(name), balances: true })
+    return planPolicyMoves({ ...input, find: (name) => (name === policy.name ? policy : undefined), balances: false })
   }
 
   startRebalance(plan: RebalancePlan): void {

@@ -8,7 +8,8 @@ import { findMisplaced } from '@ipfs-cluster/erasure'
 import type { ShardSite } from '@ipfs-cluster/erasure'
 import type { CidKey } from '../pintracker/cid-key.ts'
 import { cidOfKey, keyOfCid } from '../pintracker/cid-key.ts'
-import { isCodedShard } from '../state/index.ts'
+import { isCodedShard, policyNameOf } from '../state/index.ts'
+import { exclusionOf } from '../policies/index.ts'
 import { MAX_DAMAGED_GROUPS, MAX_FAILED_SHARDS, MAX_GROUPS, MAX_RELOCATIONS } from './defaults.ts'
 import { failureDomainsOf } from './failure-domains.ts'
 import type { RepairComponents } from './interface.ts'
@@ -32,6 +33,8 @@ interface Group {
   readonly index: Copy[]
   /** Its data and parity shards. */
   readonly shards: Copy[]
+  /** Name of its placement policy. */
+  readonly policy: string | undefined
 }
 
 /**
@@ -108,12 +111,12 @@ export class ShardSurvey {
     yield* this.#crowded(groups, isOurs, options)
   }
 
-  #record({ cid, reference, allocations, replicationFactorMax }: Pin): void {
+  #record({ cid, reference, allocations, replicationFactorMax, metadata }: Pin): void {
     const indexShard = reference ?? cid
     if (reference === null) this.#groupCount++
     if (lastBytes(indexShard) % this.#scans !== this.#scan % this.#scans) return
     const groupKey = keyOfCid(indexShard)
-    const group = this.#groups.get(groupKey) ?? { index: [], shards: [] }
+    const group = this.#groups.get(groupKey) ?? { index: [], shards: [], policy: policyNameOf({ metadata }) }
     const key = keyOfCid(cid)
     // While a shard is moved, its new peer is first.
     const replicas = (allocations ?? []).slice(0, replicationFactorMax).map((peer) => ({ key, peer }))
@@ -126,19 +129,25 @@ export class ShardSurvey {
     isOurs: (indexShard: CID) => boolean,
     options: AbortOptions
   ): AsyncGenerator<MisplacedShard, void, undefined> {
-    const able = await this.#finder.sites(emptyPin(UNDEFINED_CID), options)
+    const { policies } = this.#components
+    const peers = policies.peers()
+    const sites = await this.#finder.sites(emptyPin(UNDEFINED_CID), options)
     const domainsOf = failureDomainsOf(this.#components)
-    const misplacedOf = (replicas: readonly Copy[], limit: number): Copy[] => {
+    const misplacedOf = (replicas: readonly Copy[], able: readonly ShardSite[], limit: number): Copy[] => {
       const places = replicas.map(({ peer }): ShardSite => ({ peer, domains: domainsOf(peer) }))
       return findMisplaced(places, able, limit).flatMap((i) => replicas.slice(i, i + 1))
     }
     let left = MAX_RELOCATIONS
-    for (const [groupKey, { index, shards }] of groups) {
+    for (const [groupKey, { index, shards, policy: name }] of groups) {
       const limit = index.length - 1
       // The group may be in the middle of an add or a removal.
       if (limit < 1 || shards.length < 2) continue
       await setImmediate()
-      const misplaced = [...misplacedOf(shards, limit), ...misplacedOf(index, limit)]
+      const policy = policies.find(name)
+      const able = sites.filter(
+        ({ peer }) => policy === undefined || exclusionOf(policy, peers.get(peer)) === undefined
+      )
+      const misplaced = [...misplacedOf(shards, able, limit), ...misplacedOf(index, able, limit)]
       if (misplaced.length === 0 || !isOurs(cidOfKey(groupKey))) continue
       for (const { key, peer } of misplaced) yield { cid: cidOfKey(key), peer }
       left -= misplaced.length

@@ -12,7 +12,8 @@ import { RELEASES, requestKey, REQUESTS, SIZES, USERS } from '../records/index.t
 import type { Records } from '../records/index.ts'
 import { timeDigits } from '../state/creation-time.ts'
 import type { PinState } from '../state/index.ts'
-import { notPinned } from '../state/index.ts'
+import { notPinned, policyNameOf } from '../state/index.ts'
+import type { Policies } from '../policies/index.ts'
 import type { OwnedPin, RequestLabels, RequestRange } from './interface.ts'
 import { bytesError, bytesLeft, checkQuotas } from './quotas.ts'
 import { publicOrigins } from './request-options.ts'
@@ -24,6 +25,7 @@ const MAX_DUPLICATES = 1000
 export interface PinRequestsComponents {
   records: Records
   users: Pick<Users, 'get'>
+  policies: Pick<Policies, 'selectFor'>
   state: Pick<PinState, 'get'>
   pinning: Pick<Pinning, 'pinRequested'>
 }
@@ -66,7 +68,7 @@ export class PinRequests {
   }
 
   /** The requests for a pin key of all users who keep it pinned. */
-  async *ofOwners(key: string): AsyncGenerator<PinRequest> {
+  async *ofOwners(key: string): AsyncGenerator<PinRequest, undefined> {
     for (const owner of await this.#records.index.owners(key)) yield* await this.find(owner, key)
   }
 
@@ -85,6 +87,21 @@ export class PinRequests {
   /** The newest request of a user for each CID, by pin key, in batches. */
   async *byKey(owner: string, options: AbortOptions & { after?: string | undefined }): AsyncGenerator<PinRequest[]> {
     for await (const ids of this.#records.index.newestRequestIds(owner, options)) yield this.#read(owner, ids)
+  }
+
+  /**
+   * Name of the placement policy for a new pin of a user. Undefined if the default of the cluster applies.
+   *
+   * @throws ClusterError `ERR_FORBIDDEN`, `ERR_UNKNOWN_POLICY`, `ERR_UNKNOWN_USER`
+   */
+  async policyFor(owner: string, labels: RequestLabels): Promise<string | undefined> {
+    return this.#components.policies.selectFor(await this.#components.users.get(owner), policyNameOf(labels))
+  }
+
+  /** Like {@link policyFor}, for a pin key whose requests were accepted earlier. */
+  async requestedPolicy(key: string): Promise<string | undefined> {
+    const { value: request } = await this.ofOwners(key).next()
+    return request && (policyNameOf(request) ?? (await this.#records.get(USERS, request.owner))?.policy)
   }
 
   async join(request: PinRequest): Promise<OwnedPin> {
@@ -125,6 +142,7 @@ export class PinRequests {
         failure: '',
         replacedBy: undefined
       }
+      const policy = await this.policyFor(owner, request)
       await this.#byOwner.run(owner, async () => {
         options.signal?.throwIfAborted()
         const recorded = await this.#records.get(SIZES, key)
@@ -139,7 +157,7 @@ export class PinRequests {
       })
       try {
         const origins = publicOrigins(request.origins)
-        return ownedPin(request, await this.#components.pinning.pinRequested(cid, { ...options, origins }))
+        return ownedPin(request, await this.#components.pinning.pinRequested(cid, { ...options, origins, policy }))
       } catch (err) {
         await this.#write(request, previous)
         throw err

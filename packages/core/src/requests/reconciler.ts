@@ -183,7 +183,7 @@ export class RequestReconciler {
       if (owners.length > 0) {
         // A pin that is absent without a release was removed by an operator, or has not arrived yet.
         if (pin === undefined ? isReleased : isRequested(pin) && !neverExpires(pin))
-          await pinning.pinRequested(cid, options)
+          await pinning.pinRequested(cid, { ...options, policy: await requests.requestedPolicy(key) })
         if (pin === undefined && isReleased) await records.change([RELEASES.delete(key)])
       } else if (isReleased || hasLostRequest) {
         if (!isReleased) await records.change([RELEASES.put(key, { at: Time.now() })])

@@ -6,7 +6,7 @@ import { checkExpiry } from '../pinning/pin-checks.ts'
 import type { RequestLabels } from './interface.ts'
 
 /** Metadata that has a meaning for peers. */
-const RESERVED_METADATA = ['requested', 'policy', 'pending', 'removing', 'own-shards']
+const RESERVED_METADATA = ['requested', 'pending', 'removing', 'own-shards']
 
 /** Bytes of the name, metadata and origins of a request. With the quota on pins, it bounds the records of a user. */
 const MAX_LABELS_SIZE = 16 * 1024

@@ -17,6 +17,8 @@ export interface PinView {
   /** The timestamp in Unix seconds. */
   readonly seconds: number
   readonly expires: boolean
+  /** A JSON object or `null`, with one character per UTF-8 byte. */
+  readonly metadata: string
   /** True if the IPFS node of that peer should pin it. False for a sharded item, whose shards are separate pins. */
   isAllocatedTo(peer: PeerId): boolean
   /** Replication factors and allocations. Read them with `byPlacement`. */

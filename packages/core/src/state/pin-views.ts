@@ -33,6 +33,7 @@ function damagedView({ key, cause }: UnreadablePin): PinView {
   return {
     ...fields,
     key,
+    metadata: 'null',
     isDamaged: true,
     isAllocatedTo: () => true,
     placementJson: fail,

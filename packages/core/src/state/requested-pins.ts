@@ -1,5 +1,6 @@
 import { Time } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
+import { leavingPeersOf, withLeavingPeers, withPolicyName } from './policy-pins.ts'
 
 /** Metadata of a pin that exists only because users have requested it. Followers can read it, so it names no user. */
 const REQUESTED = 'requested'
@@ -9,9 +10,10 @@ export function isRequested({ metadata }: Pin): boolean {
   return metadata?.[REQUESTED] === 'true'
 }
 
-/** The pin as pin requests keep it: with its placement, and without a name, other metadata or an expiry. */
-export function asRequested(pin: Pin): Pin {
-  return { ...pin, name: '', metadata: { [REQUESTED]: 'true' }, expireAt: Time.ZERO }
+/** The pin as pin requests keep it: with its placement and a policy, and without a name, other metadata or an expiry. */
+export function asRequested(pin: Pin, policy?: string): Pin {
+  const requested: Pin = { ...pin, name: '', metadata: { [REQUESTED]: 'true' }, expireAt: Time.ZERO }
+  return withLeavingPeers(withPolicyName(requested, policy), leavingPeersOf(pin))
 }
 
 /** The pin after an operator has taken it over. Also cancels the expiry that follows the removal of its last request. */

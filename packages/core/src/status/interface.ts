@@ -1,4 +1,4 @@
-import type { GlobalPinInfo } from '@ipfs-cluster/api'
+import type { GlobalPinInfo, PolicyCompliance } from '@ipfs-cluster/api'
 import type { AllocationExplanation } from '../allocator/index.ts'
 
 /** Status and allocation of a CID, with the reasons for both. */
@@ -7,4 +7,6 @@ export interface PinExplanation {
   readonly info: GlobalPinInfo
   /** Current result of the allocator. Absent for pins on every peer, and if the allocator does not support it. */
   readonly allocation?: AllocationExplanation
+  /** Absent if the pin has no placement policy. */
+  readonly policy?: PolicyCompliance
 }

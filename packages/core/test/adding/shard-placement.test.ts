@@ -10,6 +10,7 @@ import { Pinning } from '../../src/pinning/pinning.ts'
 import type { PinningComponents } from '../../src/pinning/pinning.ts'
 import type { SchedulingKind, SchedulingState } from '../../src/repair/index.ts'
 import { range } from '../../../erasure/test/shards.ts'
+import { NO_POLICIES } from '../policies/no-policies.ts'
 
 const CODE = { data: 4, parity: 2 }
 
@@ -38,6 +39,8 @@ function cluster(): AddingComponents {
   const metrics = { latest, names } as unknown as AddingComponents['metrics']
   const pinning = new Pinning(
     {
+      policies: NO_POLICIES,
+      goPeers: () => [],
       allocator: metricsAllocator()({ metrics }),
       schedulingStates: {
         list: () => Object.entries(schedulingStates).map(([peer, kind]) => ({ peer, kind }) as SchedulingState)

@@ -9,6 +9,7 @@ import { Pinning } from '../../src/pinning/pinning.ts'
 import { withReplicationFactors } from '../../src/pinning/pin-checks.ts'
 import { MetricStore } from '../../src/monitor/index.ts'
 import { FakeState, NO_OPTIONS, testCid, testPin } from '../pintracker/fakes.ts'
+import { NO_POLICIES } from '../policies/no-policies.ts'
 
 /** A case that was recorded on a Go peer v1.1.6. */
 interface Case {
@@ -99,7 +100,16 @@ async function run(test: Case): Promise<readonly PeerId[]> {
   const childPins = new ChildPins({ ...components, peerId: 'a' })
   const schedulingStates = { list: () => [] }
   const pinning = new Pinning(
-    { ...components, allocator, childPins, schedulingStates, untilPinned: done, isTrustedToStore: () => true },
+    {
+      policies: NO_POLICIES,
+      goPeers: () => [],
+      ...components,
+      allocator,
+      childPins,
+      schedulingStates,
+      untilPinned: done,
+      isTrustedToStore: () => true
+    },
     init
   )
   return (await pinning.put(requested, { exclude: test.blacklist ?? [] })).allocations ?? []

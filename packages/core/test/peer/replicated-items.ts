@@ -16,6 +16,7 @@ import { dump, testReplica, TestTopic } from '../consensus/crdt/helpers.ts'
 import { testCid } from '../pintracker/fakes.ts'
 import { FakeIpfsNode } from './fakes.ts'
 import { HOLDERS } from './coded-peer.ts'
+import { NO_POLICIES } from '../policies/no-policies.ts'
 
 /** Shards of a group, the index shard first. */
 const SHARDS = 3
@@ -57,6 +58,8 @@ export class ItemPeer {
     this.#childPins = new ChildPins({ peerId, consensus, ipfs: this.ipfs, log })
     this.#pinning = new Pinning(
       {
+        policies: NO_POLICIES,
+        goPeers: () => [],
         consensus,
         ipfs: this.ipfs,
         allocator: { allocate: async () => [] },

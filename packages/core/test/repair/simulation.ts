@@ -13,6 +13,7 @@ import { Holders } from '../../src/replicas/index.ts'
 import { codedShardMetadata } from '../../src/state/index.ts'
 import { testSizes } from '../allocator/pin-sizes.ts'
 import { FakeState, testCid, testPin } from '../pintracker/fakes.ts'
+import { NO_POLICIES } from '../policies/no-policies.ts'
 
 /** Peer IDs in the order in which the allocator selects them. */
 export const PEERS = [
@@ -254,6 +255,7 @@ export class Simulation {
 
   componentsOf(peerId: string): ConstructorParameters<typeof Repair>[0] {
     return {
+      policies: NO_POLICIES,
       peerId,
       isTrustedToStore: (peer) => !this.untrusted.has(peer),
       logger: this.#logger,

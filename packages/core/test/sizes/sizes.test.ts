@@ -18,6 +18,7 @@ import { asRequested } from '../../src/state/index.ts'
 import { FakeConsensus, FakeIpfsNode } from '../peer/fakes.ts'
 import { PEER as GO_PEER } from '../pintracker/fakes.ts'
 import { falseRoot, randomBlock } from './dags.ts'
+import { NO_POLICIES } from '../policies/no-policies.ts'
 
 let records: Records
 let requests: PinRequests
@@ -30,7 +31,13 @@ beforeEach(async () => {
   const datastore = memoryDatastore()
   records = new Records({ datastore, logger: nullLogger })
   const pinning = { pinRequested: async (cid: Pin['cid']) => emptyPin(cid) }
-  requests = new PinRequests({ records, users: new Users(records), state: new FakeConsensus().state, pinning })
+  requests = new PinRequests({
+    policies: NO_POLICIES,
+    records,
+    users: new Users(records),
+    state: new FakeConsensus().state,
+    pinning
+  })
   node = new FakeIpfsNode()
   writers = []
   started = [datastore, records]

@@ -43,13 +43,22 @@ export function schedulingInfo({ peer, kind, at, until, toMinimum }: SchedulingS
   return { peer, kind, at: Time.fromDate(new Date(at)), until: end, toMinimum }
 }
 
-export function planInfo({ moves, size, before, after, capacity, isComplete }: RebalancePlan): RebalancePlanInfo {
+export function planInfo({
+  moves,
+  size,
+  before,
+  after,
+  capacity,
+  blocked,
+  isComplete
+}: RebalancePlan): RebalancePlanInfo {
   return {
     moves: [...moves],
     size,
     before: Object.fromEntries(before),
     after: Object.fromEntries(after),
     capacity: Object.fromEntries(capacity),
+    blocked,
     isComplete
   }
 }
@@ -67,7 +76,9 @@ export function readPlan(text: string): RebalancePlan {
   const { moves, before, after, capacity, isComplete } = parseArgument('error decoding the plan', () =>
     RebalancePlanInfo.fromJSON(value)
   )
-  const isValid = moves.every(({ cid, from, to }) => isDefined(cid) && from !== '' && to !== '')
+  const isValid = moves.every(
+    ({ cid, from, to, policy }) => isDefined(cid) && (policy !== undefined || (from !== '' && to !== ''))
+  )
   if (!isValid)
     throw new ClusterError(
       'ERR_BAD_REQUEST',

@@ -3,7 +3,7 @@ import type { AddedOutput, AddParams, PeerId, Pin, PinOptions } from '@ipfs-clus
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { pinOptionsOf } from '../pin-options.ts'
-import { codedShardMetadata } from '../../state/index.ts'
+import { codedShardMetadata, policyNameOf, withPolicyName } from '../../state/index.ts'
 import { withOwnShards } from './child-pin-metadata.ts'
 import type { Block } from '../../ipfs/interface.ts'
 import type { ChildPin, PinAddedOptions, PinChildOptions, ShardComponents } from '../interface.ts'
@@ -49,7 +49,7 @@ export class ItemPins {
   #outputs: AddedOutput[] = []
   #size = 0
 
-  /** @param coded - set for an erasure-coded item, whose child pins do not get the options of the add */
+  /** @param coded - set for an erasure-coded item, whose child pins get only the policy of the add */
   constructor(
     components: Omit<ShardComponents, 'openGroup' | 'relocate'>,
     params: AddParams,
@@ -59,7 +59,10 @@ export class ItemPins {
     this.#params = params
     this.#isCoded = coded !== undefined
     this.#childOptions = coded
-      ? { ...defaultPinOptions(), metadata: codedShardMetadata(coded.toleratedPeers) }
+      ? withPolicyName(
+          { ...defaultPinOptions(), metadata: codedShardMetadata(coded.toleratedPeers) },
+          policyNameOf(params)
+        )
       : pinOptionsOf(params)
   }
 

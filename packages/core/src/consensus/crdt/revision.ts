@@ -4,6 +4,7 @@ import { beats } from '@ipfs-cluster/merkle-crdt'
 import type { Winner } from '@ipfs-cluster/merkle-crdt'
 import { ProtobufReader, ProtobufWriter } from '@ipfs-cluster/p2p/protobuf'
 import { decodePin, encodePin } from '../../codec/index.ts'
+import { leavingPeersOf, withLeavingPeers } from '../../state/index.ts'
 
 /**
  * Position of a value in the history of a pin (docs/decisions/0015-conflict-resolution.md).
@@ -82,7 +83,7 @@ export function covers(a: Revision, b: Revision): boolean {
 export function haveSamePlacement(a: Pin, b: Pin): boolean {
   const placementOf = ({ type, maxDepth, reference, replicationFactorMin, replicationFactorMax, allocations }: Pin) =>
     [type, maxDepth, reference, replicationFactorMin, replicationFactorMax, allocations?.toSorted()].join()
-  return placementOf(a) === placementOf(b)
+  return placementOf(a) === placementOf(b) && leavingPeersOf(a).join() === leavingPeersOf(b).join()
 }
 
 /** True if two pins have the same name, metadata, expiry and origins. */
@@ -121,8 +122,9 @@ function withoutRecord(value: Uint8Array): Uint8Array {
   return isRevision(value) ? value.subarray(0, -FIELD_START.length - RECORD_SIZE) : value
 }
 
+/** Leaving peers are stored in the metadata, but belong to the placement. */
 function withLabels(pin: Pin, { name, metadata, expireAt, origins }: Pin): Pin {
-  return { ...pin, name, metadata, expireAt, origins }
+  return withLeavingPeers({ ...pin, name, metadata, expireAt, origins }, leavingPeersOf(pin))
 }
 
 function comparePlacements(a: Revision, b: Revision): number {

@@ -7,7 +7,7 @@ import { pinKey } from '../../codec/index.ts'
 import { labelsOf, labelsOfAdd } from '../../requests/index.ts'
 import type { OwnedRequests, RequestLabels } from '../../requests/index.ts'
 import type { Cluster } from '../interface.ts'
-import { notPinned } from '../../state/index.ts'
+import { notPinned, policyNameOf, withPolicyName } from '../../state/index.ts'
 import type { UseCases } from '../use-cases.ts'
 
 type OwnerChanges = Pick<
@@ -42,13 +42,18 @@ export function ownerChanges(
     }
   }
 
+  /** The options that decide which peers get the uploaded content of a request. */
+  async function placementFor(labels: RequestLabels): Promise<PinOptions> {
+    return withPolicyName(defaultPinOptions(), await requests.policyFor(owner, labels))
+  }
+
   const pin: Cluster['pin'] = async (cid, pinOptions, { supersedes, isAdded = false, signal } = {}) => {
     const replaced = supersedes?.equals(cid) === false ? supersedes : undefined
     if (replaced !== undefined) await admit({ kind: 'unpin', cid: replaced }, { signal })
     return call({ kind: 'pin', cid, options: pinOptions }, { signal }, async () => {
       const labels = await labelsForPin(cid, pinOptions)
       const old = replaced === undefined ? [] : await requestsFor(replaced)
-      const allocations = isAdded ? await adder.allocateStored(defaultPinOptions(), { signal }) : undefined
+      const allocations = isAdded ? await adder.allocateStored(await placementFor(labels), { signal }) : undefined
       const bytes = isAdded ? await sizes.measureLocal(cid, { signal }) : undefined
       const owned = await requests.put(owner, cid, () => labels, {
         isReplacement: old.length > 0,
@@ -92,7 +97,7 @@ export function ownerChanges(
       onBlock: (bytes) => reservation.grow(bytes),
       onSize: (root, bytes) => void counted.set(pinKey(root), bytes)
     }
-    yield* adder.add(entries, { ...params, ...defaultPinOptions(), shardSize: params.shardSize }, options)
+    yield* adder.add(entries, { ...params, ...(await placementFor(labels)), shardSize: params.shardSize }, options)
   }
 
   return {
@@ -116,6 +121,11 @@ export function ownerChanges(
         async () => {
           if (create) return (await requests.put(owner, cid, (previous) => labelsOf(changed(previous)), { signal })).pin
           const [request] = await requestsFor(cid)
+          if (![undefined, policyNameOf(request)].includes(policyNameOf(changed(request))))
+            throw new ClusterError(
+              'ERR_FORBIDDEN',
+              'the role "user" cannot change the policy of a pin, which other users can share. Ask an operator'
+            )
           await requests.update(request, (current) => ({ ...current, ...labelsOf(changed(current)) }))
           return (await requests.join(await requests.get(owner, request.id))).pin
         }

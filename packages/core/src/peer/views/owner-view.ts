@@ -91,6 +91,7 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
         return Promise.all(sized.map(async (pin) => ((await isReadable(pin.cid)) ? pin : { ...pin, size: undefined })))
       }
     }),
+    policies: only(reads(shared.policies, 'get')),
     members: only({}),
     holdings: only({}),
     repair: only({}),

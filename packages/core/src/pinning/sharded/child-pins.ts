@@ -165,6 +165,13 @@ export class ChildPins {
     await this.#swap(clusterDag, (pin) => withReplacedItems(pin, [...replacedItemsOf(pin), ...items]), {})
   }
 
+  /** Changes each shard of an item atomically. */
+  async changeShards(item: Pin, change: (shard: Pin) => Pin, options: AbortOptions): Promise<void> {
+    await changeAll(await Array.fromAsync(this.of(item, options)), (cid) =>
+      this.#swap(cid, (pin) => (pin.type === 'shard-pin' ? change(pin) : pin), options)
+    )
+  }
+
   /** Reverts {@link markReplaced} for some items. */
   async unmarkReplaced(clusterDag: CID, items: readonly CID[]): Promise<void> {
     const keys = new Set(items.map(cidToText))

@@ -1,0 +1,44 @@
+import { quote } from '@ipfs-cluster/api'
+import type { Check } from './interface.ts'
+import { counted } from './names.ts'
+
+export const policyCheck: Check = {
+  name: 'policies',
+  ok: 'every pin complies with its placement policy',
+  find({ policies: report }) {
+    if (report === undefined) return undefined
+    const { policies, unknown } = report
+    if (unknown !== undefined && unknown.violations > 0) {
+      return {
+        state: 'warning',
+        text: `${counted(unknown.violations, 'pin')} cannot be repaired or moved without the policy`,
+        detail: unknown.examples[0] ?? '',
+        advice: 'create the policy, or select another with "ipfs-cluster-ctl pin set --policy NAME CID"'
+      }
+    }
+    // A policy for peers that have not joined yet is harmless while nothing uses it.
+    const used = policies.filter(({ usage, isDefault }) => isDefault || (usage?.pins ?? 0) > 0)
+    const failing = policies.find(
+      (each) =>
+        each.problems.length > 0 &&
+        (used.includes(each) || used.some(({ policy }) => policy.after?.policy === each.policy.name))
+    )
+    if (failing !== undefined) {
+      return {
+        state: 'warning',
+        text: `the policy ${quote(failing.policy.name)} cannot be satisfied: ${failing.problems.join('; ')}`,
+        advice: 'add eligible peers, or change the policy with "ipfs-cluster-ctl policy set"'
+      }
+    }
+    const usages = policies.flatMap(({ usage }) => usage ?? [])
+    const violations = usages.reduce((sum, usage) => sum + usage.violations, 0)
+    if (violations === 0)
+      return unknown === undefined || usages.some(({ unchecked }) => unchecked > 0) ? 'unknown' : undefined
+    return {
+      state: 'warning',
+      text: `${counted(violations, 'pin')} ${violations === 1 ? 'violates its' : 'violate their'} placement policy`,
+      detail: usages.flatMap(({ examples }) => examples)[0] ?? '',
+      advice: 'move the pins with "ipfs-cluster-ctl rebalance --apply"'
+    }
+  }
+}

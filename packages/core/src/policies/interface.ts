@@ -1,0 +1,17 @@
+import type { PeerId } from '@ipfs-cluster/api'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+
+/** The properties of a peer that policies evaluate. */
+export interface PeerProfile {
+  /** Values by tag name, without the prefix `tag:`. */
+  readonly tags: Readonly<Record<string, string>>
+  readonly isTrusted: boolean
+}
+
+/** The known peers, including those that are down. */
+export type PeerProfiles = ReadonlyMap<PeerId, PeerProfile>
+
+export interface ChangePolicyOptions extends AbortOptions {
+  /** Makes the change only if the policy has this version on this peer. `null`: only if it does not exist. @default no condition */
+  ifVersion?: string | null | undefined
+}
