@@ -167,7 +167,8 @@ export class ClusterAdder {
   }
 
   /** The erasure code that an add with a policy would get now. @throws ClusterError `ERR_NOT_ENOUGH_PEERS` */
-  async codeFor({ name, redundancy = 'none' }: Policy, options: AbortOptions): Promise<ErasureCode | undefined> {
+  async codeFor({ name, redundancy }: Policy, options: AbortOptions): Promise<ErasureCode | undefined> {
+    if (redundancy === undefined) return undefined
     return (await this.#plan(withPolicyName({ ...defaultAddParams(), redundancy }, name), options))?.code
   }
 
