@@ -1,13 +1,33 @@
+import { request } from 'node:http'
+import type { IncomingMessage } from 'node:http'
+import { text as readText } from 'node:stream/consumers'
+
 /** A response of Kubo's RPC API, or of an API that imitates it. */
 export interface RpcResponse {
   status: number
   text: string
 }
 
-/** Sends a command. @param base - URL that ends in `/api/v0` */
+/**
+ * Sends a command in one write. `fetch` sends a form in many writes. A server can reject it and close the connection
+ * between two of them, and the relay into a namespace then loses the response.
+ *
+ * @param base - URL that ends in `/api/v0`
+ */
 export async function rpc(base: string, target: string, body?: FormData, headers = {}): Promise<RpcResponse> {
-  const response = await fetch(`${base}/${target}`, { method: 'POST', headers, ...(body && { body }) })
-  return { status: response.status, text: await response.text() }
+  const url = `${base}/${target}`
+  const form = new Response(body)
+  const bytes = Buffer.from(await form.arrayBuffer())
+  try {
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      request(url, { method: 'POST', headers: { ...Object.fromEntries(form.headers), ...headers } }, resolve)
+        .on('error', reject)
+        .end(bytes)
+    })
+    return { status: response.statusCode ?? 0, text: await readText(response) }
+  } catch (cause) {
+    throw new Error(`POST ${url} failed`, { cause })
+  }
 }
 
 /** An upload of files by their paths. `null` is a directory. */
