@@ -203,7 +203,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
   )
   const replacements = new Replacements({
     ...common,
-    unpin: (cid, options): Promise<unknown> => reconciler.retire(cid, options)
+    retire: (cid, options): Promise<boolean> => reconciler.retire(cid, options)
   })
   const canRebuild = (peer: PeerId): boolean => shards.canRebuild(peer)
   const adder = new ClusterAdder({

@@ -27,7 +27,8 @@ export interface ReplacementsComponents {
   consensus: Pick<Consensus, 'state' | 'progress'>
   events: EventSource<ClusterEvents>
   confirmations: Pick<Confirmations, 'confirm'>
-  unpin(cid: CID, options: AbortOptions): Promise<unknown>
+  /** Removes an old pin. Returns true if it stays instead, because users have requested it. */
+  retire(cid: CID, options: AbortOptions): Promise<boolean>
   /** Absent: replacements do not survive a restart, and their old pins stay. */
   datastore?: Pick<Datastore, 'entries' | 'put' | 'delete'> | undefined
 }
@@ -196,12 +197,13 @@ export class Replacements implements Startable {
     if (unconfirmed !== undefined || this.#pending.get(text) !== replacement) return
     this.#successors.set(text, to)
     try {
-      await this.#components.unpin(cid, options)
+      const isKept = await this.#components.retire(cid, options)
       this.#onDelete(cid)
+      const subject = `${text}, which ${cidToText(to)} has replaced`
+      log.info(isKept ? `kept ${subject}, because users have requested it` : `unpinned ${subject}`)
     } finally {
       this.#successors.delete(text)
     }
-    log.info(`unpinned ${text}, which ${cidToText(to)} has replaced`)
   }
 
   async #forget(text: string): Promise<void> {

@@ -11,7 +11,7 @@ import type { Confirmations } from '../pinning/confirmations.ts'
 import type { Pinning } from '../pinning/pinning.ts'
 import { RELEASES, REQUESTS } from '../records/index.ts'
 import type { Records } from '../records/index.ts'
-import { isExpired, isRequested, neverExpires } from '../state/index.ts'
+import { asRequested, isExpired, isRequested, neverExpires } from '../state/index.ts'
 import type { PinRequests } from './pin-requests.ts'
 
 /** Milliseconds between the removal of the last request and the expiry of its pin, in which late requests can arrive. */
@@ -99,7 +99,10 @@ export class RequestReconciler {
   async retain(pin: Pin, options: AbortOptions): Promise<boolean> {
     const { records, pinning } = this.#components
     if (!records.hasUsers && !isRequested(pin)) return false
-    if (isRequested(pin) && (!(await this.#isUpToDate(options)) || (await this.#restoreOperatorPin(pin, options))))
+    if (
+      isRequested(pin) &&
+      (!(await this.#isUpToDate(options)) || (await this.#restoreOperatorPin(pin, Time.now(), options)))
+    )
       return true
     if ((await records.index.owners(pinKey(pin.cid))).length === 0) return false
     await pinning.pinRequested(pin.cid, options)
@@ -109,22 +112,36 @@ export class RequestReconciler {
   /**
    * Removes a pin that an operator has replaced. If users have requested it, it becomes theirs instead.
    *
+   * @returns true if the pin stays
    * @throws if the attempt must be repeated
    */
-  async retire(cid: CID, options: AbortOptions): Promise<unknown> {
+  async retire(cid: CID, options: AbortOptions): Promise<boolean> {
     const { records, requests, consensus, pinning } = this.#components
-    if (!records.hasUsers) return pinning.unpin(cid, options)
-    if (!(await this.#isUpToDate(options))) throw new Error('this peer has not merged the latest pin requests')
+    if (records.hasUsers && !(await this.#isUpToDate(options)))
+      throw new Error('this peer has not merged the latest pin requests')
     const key = pinKey(cid)
     return requests.exclusively(key, async () => {
-      const [pin, owners] = await Promise.all([consensus.state.get(cid, options), records.index.owners(key)])
-      if (pin === undefined || owners.length === 0) return pinning.unpin(cid, options)
-      // Unless the version of the operator has expired, the release after the last request would restore it.
-      const expireAt = Time.fromDate(new Date(Date.now() - 1000)).truncate()
-      if (!isRequested(pin) && !(await consensus.swapPin(pin, { ...pin, expireAt }, options)))
-        throw new Error('the old pin has changed')
-      return pinning.pinRequested(cid, options)
+      const hasOwners = records.hasUsers && (await records.index.owners(key)).length > 0
+      const pin = hasOwners ? await consensus.state.get(cid, options) : undefined
+      await (pin === undefined ? pinning.unpin(cid, options) : this.#handOver(pin, options))
+      return pin !== undefined
     })
+  }
+
+  async #handOver(pin: Pin, options: AbortOptions): Promise<void> {
+    const { consensus } = this.#components
+    // CRDT keeps the last version of the operator, which a release would restore unless it expires first. The expiry
+    // is in the future, so that no peer removes the pin between the two changes.
+    const isVersioned = consensus.versions !== undefined && !isRequested(pin)
+    const last = isVersioned ? { ...pin, expireAt: this.#graceEnd().truncate() } : pin
+    const isSwapped =
+      (!isVersioned || (await consensus.swapPin(pin, last, options))) &&
+      (await consensus.swapPin(last, asRequested(pin), { ...options, isRequest: pin.type === 'pin' }))
+    if (!isSwapped) throw new Error('the old pin has changed')
+  }
+
+  #graceEnd(): Time {
+    return Time.fromDate(new Date(Date.now() + this.#gracePeriod))
   }
 
   async #isUpToDate(options: AbortOptions): Promise<boolean> {
@@ -194,16 +211,20 @@ export class RequestReconciler {
 
   /** If the pin has changed meanwhile, that change causes another attempt. */
   async #release(pin: Pin, options: AbortOptions): Promise<void> {
-    if (await this.#restoreOperatorPin(pin, options)) return
-    const expireAt = Time.fromDate(new Date(Date.now() + this.#gracePeriod)).truncate()
-    await this.#components.consensus.swapPin(pin, { ...pin, expireAt }, options)
+    const end = this.#graceEnd()
+    if (await this.#restoreOperatorPin(pin, end, options)) return
+    await this.#components.consensus.swapPin(pin, { ...pin, expireAt: end.truncate() }, options)
   }
 
-  /** With CRDT, the pin of a request can win over a concurrent pin of an operator. @returns true if it did */
-  async #restoreOperatorPin(pin: Pin, options: AbortOptions): Promise<boolean> {
+  /**
+   * With CRDT, the pin of a request can win over a concurrent pin of an operator.
+   *
+   * @returns true if it did, and the pin of the operator lasts beyond `end`
+   */
+  async #restoreOperatorPin(pin: Pin, end: Time, options: AbortOptions): Promise<boolean> {
     const { consensus } = this.#components
     const hidden = (await consensus.versions?.(pin.cid))?.find((version) => !isRequested(version))
-    if (hidden === undefined || isExpired(hidden, Time.now())) return false
+    if (hidden === undefined || isExpired(hidden, end)) return false
     const { name, metadata, expireAt, origins } = hidden
     await consensus.swapPin(pin, { ...pin, name, metadata, expireAt, origins }, options)
     return true

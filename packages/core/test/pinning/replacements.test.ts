@@ -46,7 +46,7 @@ async function start(): Promise<void> {
         return confirmed.some((each) => each.equals(cid)) ? undefined : { reason: UNCONFIRMED, isRefused: false }
       }
     },
-    unpin: (cid) => consensus.logUnpin(pinOf(cid))
+    retire: (cid) => consensus.logUnpin(pinOf(cid)).then(() => false)
   })
   await replacements.start()
 }

@@ -269,6 +269,10 @@ describe('a replacement', () => {
 
   it('by an operator leaves the old content to the users who want it', async () => {
     const [user, cid] = [await served.user(), available()]
+    const expired: Pin[] = []
+    const unsubscribe = served.cluster.events.on('pin:put', ({ pin }) => {
+      if (!pin.expireAt.isZero && pin.expireAt.toMilliseconds() <= Date.now()) expired.push(pin)
+    })
     await served.root.rest(`POST /pins/${cid}?name=site`)
     await user.rest(`POST /pins/${cid}`)
     await served.root.rest(`POST /pins/${available()}?pin-update=${cid}&unpin=true`)
@@ -277,5 +281,8 @@ describe('a replacement', () => {
     expect(await expires(cid)).toBe(false)
     await user.rest(`DELETE /pins/${cid}`)
     await until(() => expires(cid))
+    unsubscribe()
+    expect(expired).toEqual([])
+    expect(await sharedPin(cid)).toMatchObject({ name: '', metadata: { requested: 'true' } })
   })
 })
