@@ -58,6 +58,11 @@ export interface Usage extends Infer<typeof Usage> {}
 export const Usage = struct('Usage', {
   /** Total size of the distinct CIDs in bytes, without those in progress. Replicas do not count. */
   bytes: field('bytes', integer),
+  /**
+   * Size of the content whose last request the user has removed within `access.unpin_after`. The amount above the quota
+   * on bytes counts toward that quota. Omitted if there is none.
+   */
+  removedBytes: optional('removed_bytes', absentable(integer)),
   /** Number of pin requests, including failed requests. */
   pins: field('pins', integer),
   /** Number of CIDs whose size is unknown, because no peer has reported the complete content yet. */

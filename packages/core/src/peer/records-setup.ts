@@ -6,6 +6,7 @@ import type { Startable } from '@ipfs-cluster/runtime'
 import { replacedIfDamaged } from '../consensus/crdt/datastore-recovery.ts'
 import type { Network } from '../network/index.ts'
 import { Records, recordsTopic } from '../records/index.ts'
+import { DEFAULT_GRACE_PERIOD } from '../requests/index.ts'
 import type { PeerInit } from './init.ts'
 
 /** Bytes. Smaller than those of the pinset, because most clusters have few records. */
@@ -36,8 +37,9 @@ export function recordsSetup(
     isTrusted,
     topic: network.pubsub.topic(recordsTopic(connections?.clusterName ?? ''))
   }
+  const gracePeriod = cluster.unpinAfter ?? DEFAULT_GRACE_PERIOD
   if (location === undefined || overrides?.datastore !== undefined) {
-    return { records: new Records({ datastore: shared, logger, peers }), store: {} }
+    return { records: new Records({ datastore: shared, logger, peers, gracePeriod }), store: {} }
   }
   const log = logger.forComponent('records')
   const damageLog = limitedLogger(log, 1, () => performance.now())
@@ -46,5 +48,5 @@ export function recordsSetup(
   const datastore = levelDatastore({ location, onDamage, ...BUFFERS })
   // The intact part of a damaged store is not used, because it could have a token without its revocation.
   const store = replacedIfDamaged(datastore, location, log, RECOVERY)
-  return { records: new Records({ datastore, logger, peers }), store }
+  return { records: new Records({ datastore, logger, peers, gracePeriod }), store }
 }

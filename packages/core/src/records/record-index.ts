@@ -9,6 +9,14 @@ import { RELEASES, requestKey, REQUESTS, SIZES, TOKENS } from './kinds.ts'
 const EMPTY = new Uint8Array(0)
 const NO_USAGE: Usage = { bytes: 0, pins: 0, inProgress: 0, failed: 0 }
 
+/** Steps of the grace period in which removals are summed, so that the list of a user stays short. */
+const REMOVAL_STEPS = 60
+
+/** Bytes that a user has removed, by the end of their grace period in Unix milliseconds. */
+type Removals = [end: number, bytes: number][]
+
+type Counter = Exclude<keyof Usage, 'removedBytes'>
+
 /**
  * Why work is queued:
  *
@@ -38,6 +46,8 @@ interface CidChange {
 
 /** Data that each peer derives from the records. It is written in the same batches, so both always agree. */
 export class RecordIndex {
+  /** Milliseconds for which further removals count as `Usage.removedBytes`. With 0, they are not counted. */
+  gracePeriod = 0
   readonly #datastore: Datastore
   readonly #keys: CrdtKeys
   readonly #prefix: string
@@ -50,7 +60,12 @@ export class RecordIndex {
   }
 
   async usage(owner: string): Promise<Usage> {
-    return readJson(await this.#datastore.get(this.#key('usage', owner)), NO_USAGE)
+    const [counters, removals] = await this.#datastore.getMany([
+      this.#key('usage', owner),
+      this.#key('removals', owner)
+    ])
+    const removedBytes = readRemovals(removals).reduce((sum, [, bytes]) => sum + bytes, 0)
+    return { ...readJson(counters, NO_USAGE), ...(removedBytes > 0 && { removedBytes }) }
   }
 
   /** Users who have a request for a pin key that has not failed. */
@@ -162,6 +177,7 @@ export class RecordIndex {
       ...writes,
       ...(await this.#ownerWrites(cids, growth)),
       ...(await this.#usageWrites(growth)),
+      ...(await this.#removalWrites(growth)),
       ...(await this.#totalWrites(cids))
     ]
   }
@@ -201,9 +217,11 @@ export class RecordIndex {
       const owners = readOwners(stored[2 * i])
       const size = stored[2 * i + 1]
       const bytes = bytesOf(change.size === undefined ? size : change.size.after)
-      growth.addContent(owners.keys(), bytesOf(size), -1)
+      const former = [...owners.keys()]
+      growth.addContent(former, bytesOf(size), -1)
       for (const [owner, by] of change.owners) increment(owners, owner, by)
       growth.addContent(owners.keys(), bytes, 1)
+      if (owners.size === 0) for (const owner of former) increment(growth.removed, owner, bytes ?? 0)
       return [
         writeJson(this.#key('owners', key), owners.size === 0 ? undefined : [...owners]),
         toggle(this.#key('unsized', key), bytes === undefined ? owners.size : 0)
@@ -226,9 +244,23 @@ export class RecordIndex {
   async #usageWrites({ byOwner }: UsageGrowth): Promise<Write[]> {
     return Promise.all(
       [...byOwner].map(async ([owner, growth]) => {
-        const usage = { ...(await this.usage(owner)) }
+        const usage = { ...readJson(await this.#datastore.get(this.#key('usage', owner)), NO_USAGE) }
         for (const [name, by] of growth) usage[name] += by
         return writeJson(this.#key('usage', owner), usage.pins === 0 ? undefined : usage)
+      })
+    )
+  }
+
+  async #removalWrites({ removed }: UsageGrowth): Promise<Write[]> {
+    if (this.gracePeriod === 0) return []
+    const step = this.gracePeriod / REMOVAL_STEPS
+    const end = Math.ceil((Date.now() + this.gracePeriod) / step) * step
+    return Promise.all(
+      [...removed].map(async ([owner, bytes]) => {
+        const key = this.#key('removals', owner)
+        const removals = new Map(readRemovals(await this.#datastore.get(key)))
+        increment(removals, end, bytes)
+        return writeJson(key, [...removals])
       })
     )
   }
@@ -249,10 +281,12 @@ export class RecordIndex {
 
 /** Accumulated changes of the usage of each user. */
 class UsageGrowth {
-  readonly byOwner = new Map<string, Map<keyof Usage, number>>()
+  readonly byOwner = new Map<string, Map<Counter, number>>()
+  /** Bytes of the CIDs that have lost their last owner, by that owner. */
+  readonly removed = new Map<string, number>()
 
-  add(owner: string, name: keyof Usage, by: number): void {
-    const growth = this.byOwner.get(owner) ?? new Map<keyof Usage, number>()
+  add(owner: string, name: Counter, by: number): void {
+    const growth = this.byOwner.get(owner) ?? new Map<Counter, number>()
     increment(growth, name, by)
     this.byOwner.set(owner, growth)
   }
@@ -281,6 +315,10 @@ function bytesOf(size: Uint8Array | undefined): number | undefined {
 
 function readOwners(value: Uint8Array | undefined): Owners {
   return new Map(readJson<[string, number][]>(value, []))
+}
+
+function readRemovals(value: Uint8Array | undefined): Removals {
+  return readJson<Removals>(value, []).filter(([end]) => end > Date.now())
 }
 
 function readJson<T>(value: Uint8Array | undefined, absent: T): T {

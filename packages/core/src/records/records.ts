@@ -31,6 +31,8 @@ export interface RecordsComponents {
   peers?: { network: ProtocolNetwork; topic: Broadcaster; isTrusted: (peer: PeerId) => boolean } | undefined
   /** Throws if this peer must not change the records. */
   checkWritable?: () => void
+  /** See {@link RecordIndex.gracePeriod}. @default 0 */
+  gracePeriod?: number
 }
 
 /** A range of record IDs. */
@@ -127,7 +129,10 @@ export class Records implements Startable {
   afterStart(): void {
     this.#set.afterStart()
     // Starts the timeout for a peer that is alone, so that its first request does not have to wait for it.
-    void this.#set.caughtUp()
+    void this.#set.caughtUp().then(() => {
+      // Removals have no time, so those that a peer merges at its start would all appear recent.
+      this.index.gracePeriod = this.#components.gracePeriod ?? 0
+    })
   }
 
   async stop(): Promise<void> {

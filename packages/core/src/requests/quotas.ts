@@ -29,14 +29,24 @@ export function checkQuotas(
 }
 
 /** Infinity without a quota on bytes. Negative above the quota. */
-export function bytesLeft({ maxBytes, usage }: UserInfo): number {
-  return maxBytes === 0 ? Infinity : maxBytes - usage.bytes
+export function bytesLeft(user: UserInfo): number {
+  return user.maxBytes === 0 ? Infinity : user.maxBytes - user.usage.bytes - chargedRemovals(user)
 }
 
 /** @param needed - a lower bound on the bytes that the subject needs */
-export function bytesError({ usage, maxBytes }: UserInfo, needed: number, subject = 'the content needs'): ClusterError {
-  const demand = usage.bytes < maxBytes ? `, and ${subject} at least ${needed}` : ''
-  return quotaError(`${usage.bytes} of ${maxBytes} bytes are in use${demand}`, 'Remove pins')
+export function bytesError(user: UserInfo, needed: number, subject = 'the content needs'): ClusterError {
+  const { usage, maxBytes } = user
+  const removed = chargedRemovals(user)
+  const demand = bytesLeft(user) > 0 ? `, and ${subject} at least ${needed}` : ''
+  return quotaError(
+    `${usage.bytes + removed} of ${maxBytes} bytes are in use${demand}`,
+    removed > 0 ? `Content that you removed recently uses ${removed} bytes. Wait until it is unpinned` : 'Remove pins'
+  )
+}
+
+/** Removed content stays pinned for a grace period. One quota of it is free, so that a user can replace all content. */
+function chargedRemovals({ maxBytes, usage: { removedBytes = 0 } }: UserInfo): number {
+  return Math.max(0, removedBytes - maxBytes)
 }
 
 function exceeds(amount: number, limit: number): boolean {

@@ -15,7 +15,7 @@ import { asRequested, isExpired, isRequested, neverExpires } from '../state/inde
 import type { PinRequests } from './pin-requests.ts'
 
 /** Milliseconds between the removal of the last request and the expiry of its pin, in which late requests can arrive. */
-const DEFAULT_GRACE_PERIOD = 3_600_000
+export const DEFAULT_GRACE_PERIOD = 3_600_000
 
 /** Milliseconds between two passes over the work queue, and over all releases. */
 const INTERVAL = 5000

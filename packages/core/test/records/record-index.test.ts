@@ -1,7 +1,7 @@
 import { PinRequest } from '@ipfs-cluster/api'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import { nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
-import { expect, it } from '@jest/globals'
+import { expect, it, jest } from '@jest/globals'
 import fc from 'fast-check'
 import { pinKey } from '../../src/codec/index.ts'
 import { Records, requestKey, REQUESTS, SIZES } from '../../src/records/index.ts'
@@ -65,4 +65,28 @@ it('agrees with a scan of the records after any commits, and after a rebuild', a
       }
     })
   )
+})
+
+it('counts removed content for its last owner until the grace period ends', async () => {
+  using now = jest.spyOn(Date, 'now').mockReturnValue(0)
+  const [datastore, cid] = [memoryDatastore(), testCid(1)]
+  const records = new Records({ datastore, logger: nullLogger, gracePeriod: 60_000 })
+  await startAll([datastore, records])
+  await records.caughtUp()
+  const removed = (): Promise<unknown[]> =>
+    Promise.all(OWNERS.map(async (owner) => (await records.index.usage(owner)).removedBytes))
+  try {
+    const all = OWNERS.map((owner) => ({ ...PinRequest.zero(), owner, cid, id: '0'.repeat(24) }))
+    await records.change([
+      SIZES.put(pinKey(cid), { bytes: 7 }),
+      ...all.map((each) => REQUESTS.put(requestKey(each), each))
+    ])
+    for (const each of all) await records.change([REQUESTS.delete(requestKey(each))])
+    now.mockReturnValue(59_999)
+    expect(await removed()).toEqual([undefined, 7])
+    now.mockReturnValue(60_000)
+    expect(await removed()).toEqual([undefined, undefined])
+  } finally {
+    await stopAll([datastore, records])
+  }
 })

@@ -89,6 +89,7 @@ export const whoamiPrinter: Printer<WhoAmI> = {
         'Upload limit': uploadLimitOf(token)
       }),
       Size: size,
+      ...(user?.usage.removedBytes !== undefined && { 'Recently removed': sizeOf(user.usage.removedBytes) }),
       Pins: pins,
       Fetching: fetching,
       Failed: failed,

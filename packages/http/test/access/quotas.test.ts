@@ -63,6 +63,17 @@ describe('adds', () => {
     expect((await alice.add(text(2))).status).toBe(403)
   })
 
+  it('stops a loop of uploads and removals at twice the quota', async () => {
+    const alice = await served.user({ maxBytes: 1000 })
+    for (let i = 0; i < 2; i++) {
+      const { cid } = (await alice.add(text(900), 'raw-leaves=true')).lines[0]
+      expect((await alice.rest(`DELETE /pins/${String(cid)}`)).status).toBe(200)
+    }
+    expect((await alice.add(text(202), 'raw-leaves=true')).text).toContain('removed recently uses 800 bytes')
+    expect((await alice.add(text(200), 'raw-leaves=true')).status).toBe(200)
+    expect(await usageOf(alice)).toMatchObject({ bytes: 200, removedBytes: 1800 })
+  })
+
   it('applies the limit of a token to each upload', async () => {
     const job = await served.user({}, { scope: 'add-only', maxBytes: 1000 })
     expect(await job.add(text(1002))).toMatchObject({
