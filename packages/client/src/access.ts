@@ -137,6 +137,11 @@ export class AccessClient {
     return this.#requester.document('DELETE', `/tokens/${encodeURIComponent(id)}`, TokenInfo, options)
   }
 
+  /** Revokes all tokens of a user, who keeps their pins and can get new tokens. Requires the role `admin`. */
+  async revokeUserTokens(name: string, options: AbortOptions = {}): Promise<void> {
+    await this.#requester.document('DELETE', `${userPath(name)}/tokens`, nothing, options)
+  }
+
   /** Lists pin requests with their owners. */
   requests({ user, cid, ...options }: UserOptions & { cid?: CID | undefined } = {}): AsyncIterable<PinRequest> {
     return this.#requester.stream(

@@ -78,6 +78,7 @@ const REQUESTS: Record<Api, Row[]> = {
     ['PUT /users/carol/keys', 'set-public-keys'],
     ['POST /tokens', 'create-token', { user: 'carol' }],
     ['DELETE /tokens/1', 'revoke-token'],
+    ['DELETE /users/carol/tokens', 'revoke-user-tokens'],
     ['POST /records', 'import-records']
   ],
   pinsvcapi: [

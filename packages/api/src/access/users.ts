@@ -113,7 +113,9 @@ const TOKEN_FIELDS = {
   /** Time when the token expires. Omitted if it does not expire. */
   expires: optional('expires', time),
   /** For a session token from `POST /token`, the ID of the token that logged in. Revoking that token ends the session. */
-  parent: optional('parent', text)
+  parent: optional('parent', text),
+  /** If another token of the same user has created this one, the ID of the first token in that chain. */
+  family: optional('family', text)
 }
 
 /** A token without its secret. */

@@ -77,6 +77,12 @@ export interface ClusterAccess {
   logIn(grant: IdentityGrant): Promise<CreatedToken>
   /** @throws ClusterError `ERR_UNKNOWN_TOKEN`, also for the token of another user unless the caller is an administrator */
   revokeToken(id: string): Promise<TokenInfo>
+  /**
+   * Revokes all tokens of a user, who keeps their pins and can get new tokens. Requires the permission `admin:write`.
+   *
+   * @throws ClusterError `ERR_RECORDS_INCOMPLETE` if this peer may have missed a token
+   */
+  revokeUserTokens(user: string): Promise<void>
 
   /** Lists pin requests. The role `user` gets only its own. With `cid` and no `user`, failed requests can be omitted. */
   requests(options?: AbortOptions & { user?: string | undefined; cid?: CID | undefined }): AsyncIterable<PinRequest>

@@ -3,7 +3,7 @@ import { ClusterError, quote, Time, TOKEN_PREFIX } from '@ipfs-cluster/api'
 import type { CreatedToken, Role, StoredToken, TokenInfo, TokenSettings } from '@ipfs-cluster/api'
 import { KeyedQueue, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
-import { REVOKED_TOKENS, TOKENS } from '../records/index.ts'
+import { REVOKED_FAMILIES, REVOKED_TOKENS, TOKENS } from '../records/index.ts'
 import type { Records } from '../records/index.ts'
 import type { Users } from './users.ts'
 
@@ -31,6 +31,8 @@ export interface TokenOrigin {
   readonly notAfter?: number | undefined
   /** See `TokenInfo.parent`. @default none */
   readonly parent?: string
+  /** The token of the caller. @default none */
+  readonly creator?: TokenInfo | undefined
 }
 
 /** The tokens of all users. Does not check permissions. */
@@ -89,7 +91,7 @@ export class Tokens {
   async create(
     user: string,
     settings: TokenSettings,
-    { notAfter = Infinity, parent = '' }: TokenOrigin = {}
+    { notAfter = Infinity, parent = '', creator }: TokenOrigin = {}
   ): Promise<CreatedToken> {
     const { name = '', scope = 'full', maxBytes = 0, expiresIn } = settings
     const problem = settingsProblem(settings, (await this.#users.get(user)).role)
@@ -104,7 +106,8 @@ export class Tokens {
     const id = randomBytes(8).toString('hex')
     const token = `${TOKEN_PREFIX}${id}_${randomBytes(24).toString('hex')}`
     const expires = end === Infinity ? Time.ZERO : Time.fromDate(new Date(end))
-    const info = { id, user, name, scope, maxBytes, created: Time.fromDate(new Date()), expires, parent }
+    const family = creator?.user === user ? familyOf(creator) : ''
+    const info = { id, user, name, scope, maxBytes, created: Time.fromDate(new Date()), expires, parent, family }
     await this.#creations.run(user, () => this.#store({ ...info, hash: hash('sha256', token) }))
     return { ...info, token }
   }
@@ -120,6 +123,21 @@ export class Tokens {
     }
     await this.#records.change([REVOKED_TOKENS.put(id, { at: Time.now() })])
     return this.#describe(stored)
+  }
+
+  /**
+   * Revokes the families of all tokens of a user. That includes tokens that they create concurrently on other peers.
+   *
+   * @throws ClusterError `ERR_UNKNOWN_USER`, `ERR_RECORDS_INCOMPLETE`
+   */
+  async revokeAll(user: string): Promise<void> {
+    await this.checkRecords()
+    await this.#users.get(user)
+    // A creation deletes invalid tokens, which could hide a family from the listing.
+    await this.#creations.run(user, async () => {
+      const families = new Set((await this.list(user)).map(familyOf))
+      await this.#records.change([...families].map((family) => REVOKED_FAMILIES.put(family, { at: Time.now() })))
+    })
   }
 
   /** Also deletes the invalid tokens of the user. Their revocations stay, so that a backup cannot restore them. */
@@ -155,7 +173,12 @@ export class Tokens {
 
   async #describe({ hash: _hash, ...token }: StoredToken): Promise<TokenInfo> {
     const isRevoked = async (id: string): Promise<boolean> => id !== '' && this.#records.has(REVOKED_TOKENS, id)
-    return { ...token, revoked: (await isRevoked(token.id)) || (await isRevoked(token.parent)) }
+    const revocations = await Promise.all([
+      isRevoked(token.id),
+      isRevoked(token.parent),
+      this.#records.has(REVOKED_FAMILIES, familyOf(token))
+    ])
+    return { ...token, revoked: revocations.includes(true) }
   }
 
   /** @throws ClusterError `ERR_RECORDS_INCOMPLETE` if this peer has not merged the changes of the other peers */
@@ -172,6 +195,10 @@ export class Tokens {
       'cannot verify the token: this peer has not merged the latest changes to users and tokens. Retry, or use another peer'
     )
   }
+}
+
+function familyOf({ family, id }: Pick<TokenInfo, 'family' | 'id'>): string {
+  return family || id
 }
 
 function hasExpired({ expires }: TokenInfo): boolean {

@@ -140,6 +140,7 @@ function permissionFor(change: Change, caller: Caller): Permission {
     case 'add-user':
     case 'change-user':
     case 'remove-user':
+    case 'revoke-user-tokens':
     case 'import-records':
       return 'admin:write'
   }

@@ -55,6 +55,7 @@ export type Change =
   | { readonly kind: 'start-rebalance' | 'stop-rebalance' | 'repo-gc' | 'give-up-sync' | 'set-log-levels' }
   | { readonly kind: 'add-user' | 'change-user'; readonly user: string; readonly settings: UserSettings }
   | { readonly kind: 'remove-user' | 'set-public-keys' | 'create-token' | 'create-session'; readonly user: string }
+  | { readonly kind: 'revoke-user-tokens'; readonly user: string }
   /** `token` is the ID. */
   | { readonly kind: 'revoke-token'; readonly token: string }
   | { readonly kind: 'import-records' }

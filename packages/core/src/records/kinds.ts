@@ -79,6 +79,9 @@ export const REMOVED_USERS = new RecordKind('removed', EventRecord)
 /** By token ID. */
 export const REVOKED_TOKENS = new RecordKind('revoked', EventRecord)
 
+/** By the ID of the first token of a family. See `TokenInfo.family`. */
+export const REVOKED_FAMILIES = new RecordKind('revoked-family', EventRecord)
+
 /** By {@link requestKey}. */
 export const REQUESTS = new RecordKind(
   'request',
@@ -111,6 +114,7 @@ export const KINDS: readonly Pick<RecordKind<unknown>, 'idOf' | 'decode'>[] = [
   IDENTITIES,
   REMOVED_USERS,
   REVOKED_TOKENS,
+  REVOKED_FAMILIES,
   REQUESTS,
   RELEASES,
   SIZES,

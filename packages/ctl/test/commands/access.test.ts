@@ -45,6 +45,12 @@ it('creates a token, and revokes it without sending its secret', async () => {
   expect(await ctl('whoami', token)).toMatchObject({ status: 2, stdout: expect.stringContaining('was revoked') })
 })
 
+it('revokes all tokens of a user', async () => {
+  const { name, token } = await served.user()
+  expect(await ctl(`token revoke --all-of ${name}`)).toMatchObject({ status: 0 })
+  expect((await ctl('whoami', token)).stdout).toContain('was revoked')
+})
+
 it.each(['text', 'table'])('runs the pin commands as a user without a refusal, with --enc %s', async (encoding) => {
   const { name, token } = await served.user()
   const file = join(directory, name)

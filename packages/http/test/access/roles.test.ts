@@ -35,7 +35,7 @@ const OPERATE =
   names(`repoGC logLevelsSet convert checkCodedItems checkCodedItem repairCodedItems repairCodedItem ecrecovery
   peerMaintenance peerCordon peerDrain peerUncordon peerRelease rebalance rebalanceStop measure measureAll`)
 const READ_ADMIN = names('config users recordsExport')
-const ADMINISTER = names('peerAdd peerRemove syncGiveUp userAdd userSet userRemove recordsImport')
+const ADMINISTER = names('peerAdd peerRemove syncGiveUp userAdd userSet userRemove userTokensRevoke recordsImport')
 
 /** Names of the routes that do not refuse the session. */
 async function permitted(session: Session, user: string): Promise<string[]> {
@@ -44,7 +44,7 @@ async function permitted(session: Session, user: string): Promise<string[]> {
     const values: Record<string, string> = {
       namespace: 'ipfs',
       peer: PEER,
-      user: name === 'userRemove' ? 'absent' : user
+      user: method === 'DELETE' ? 'absent' : user
     }
     const target = path.replaceAll(/\{(\w+)\.*\}/g, (_, key: string) => values[key] ?? 'bafkqaalb')
     const response = await session.open(api, `${method} ${target}`)

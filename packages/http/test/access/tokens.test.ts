@@ -112,3 +112,19 @@ it('audits the ID of a new token', async () => {
   const { id } = (await served.root.rest('POST /tokens', { user: name })).lines[0]
   expect(served.audited.at(-1)).toMatchObject({ operation: 'create-token', target: `${name}/${id}` })
 })
+
+it('keeps a rotated token until all tokens of the user are revoked, including concurrent ones', async () => {
+  const [admin, { name }] = [await served.user({ role: 'admin' }), await served.user()]
+  const first = await admin.rest('POST /tokens', { user: name })
+  const rotated = await sessionOf(first).rest('POST /tokens')
+  await sessionOf(rotated).rest(`DELETE /tokens/${first.lines[0].id}`)
+  const login = await served.cluster.access.authenticate(rotated.lines[0].token)
+  if ('reason' in login) throw new Error(login.reason)
+  expect(await statusOf(admin, `DELETE /users/${name}/tokens`)).toBe(204)
+  // Like a peer that has not received the revocation yet.
+  const { access } = served.cluster.as({ api: 'library', user: name, ...login })
+  expect(await statusOf(sessionOf(rotated))).toBe(401)
+  for (const create of [() => access.createToken({}), () => access.createSession()])
+    expect(await statusOf(served.session(`Bearer ${(await create()).token}`))).toBe(401)
+  expect(await statusOf(sessionOf(await admin.rest('POST /tokens', { user: name })))).toBe(200)
+})

@@ -58,14 +58,18 @@ export function accessView(useCases: UseCases, gate: Gate): ClusterAccess {
       return call(
         { kind: 'create-token', user },
         {},
-        () => tokens.create(user, settings, { notAfter: expiresAt }),
+        () => tokens.create(user, settings, { notAfter: expiresAt, creator: token }),
         auditTarget
       )
     },
     async createSession(lifetime = Infinity) {
       if (token === undefined) throw new ClusterError('ERR_UNAUTHORIZED', 'unauthorized')
       const { user, scope } = token
-      const origin = { notAfter: Math.min(expiresAt, Date.now() + lifetime), parent: token.parent || token.id }
+      const origin = {
+        notAfter: Math.min(expiresAt, Date.now() + lifetime),
+        parent: token.parent || token.id,
+        creator: token
+      }
       return call(
         { kind: 'create-session', user },
         {},
@@ -81,6 +85,7 @@ export function accessView(useCases: UseCases, gate: Gate): ClusterAccess {
       call({ kind: 'revoke-token', token: id }, {}, () =>
         tokens.revoke(id, role === 'admin' ? undefined : (token?.user ?? ''))
       ),
+    revokeUserTokens: (user) => call({ kind: 'revoke-user-tokens', user }, {}, () => tokens.revokeAll(user)),
     async *requests({ user = role === 'user' ? caller.user : undefined, ...options } = {}) {
       authorize(user !== undefined && user === caller.user ? 'pins:read' : 'cluster:read', 'list-requests')
       yield* listRequests(useCases, { ...options, user })

@@ -1,5 +1,6 @@
 import { TOKEN_PREFIX } from '@ipfs-cluster/api'
-import { arg, ExitError } from '@ipfs-cluster/cli-kit'
+import { arg, ExitError, string } from '@ipfs-cluster/cli-kit'
+import { readUser } from '../../arguments/access.ts'
 import { CtlCommand } from '../../command.ts'
 import { tokenPrinter } from '../../output/access.ts'
 
@@ -9,20 +10,26 @@ export class TokenRevokeCommand extends CtlCommand {
 Revokes tokens on all peers, and ends their running requests. Pass the IDs
 from "token ls", or the tokens themselves.
 
-Tokens that were created with a revoked token stay valid. If a token was
-stolen, also check "token ls" for tokens that you do not recognize.
+Tokens that were created with a revoked token stay valid, so that you can
+rotate tokens. If a token was stolen, use --all-of instead.
 `
-  static override usage = '<ID|token>...'
+  static override usage = '[ID|token]...'
   static override strict = false
-  static override args = { id: arg({ required: true, description: 'ID of a token, or the token' }) }
+  static override flags = { 'all-of': string({ summary: 'revoke all tokens of this user (administrators only)' }) }
+  static override args = { id: arg({ description: 'ID of a token, or the token' }) }
 
   async run(): Promise<number> {
-    const { argv } = this.input(TokenRevokeCommand)
+    const { argv, flags, given } = this.input(TokenRevokeCommand)
+    const user = given.has('all-of') ? readUser(flags['all-of']) : undefined
     // Secrets must stay out of the URL, which proxies log.
     const ids = argv.map((word) => word.replace(TOKEN_PREFIX, '').replace(/_.*/s, ''))
-    if (ids.length === 0 || ids.includes('')) throw new ExitError('error : specify a token ID from "token ls"')
+    if ((ids.length === 0 && user === undefined) || ids.includes(''))
+      throw new ExitError('error : specify a token ID from "token ls"')
     return this.ask(async ({ access }, output) => {
       for (const id of ids) output.print(tokenPrinter, await access.revokeToken(id))
+      if (user === undefined) return
+      await access.revokeUserTokens(user)
+      this.context.stderr.write(`Revoked all tokens of ${user}.\n`)
     })
   }
 }

@@ -190,6 +190,21 @@ export const accessRoutes: readonly Route<Cluster>[] = [
     handle: async ({ access }, values) => document(TokenInfo.toText(await access.revokeToken(values.id)))
   }),
   clusterRoute({
+    name: 'userTokensRevoke',
+    method: 'DELETE',
+    path: '/users/{user}/tokens',
+    access: 'admin:write',
+    isExtension: true,
+    summary: 'Revokes all tokens of a user on all peers. The user keeps their pins, and can get new tokens',
+    params: { user },
+    responses: [{ status: 204, doc: 'The tokens were revoked' }],
+    errors: USER_ERRORS,
+    handle: async ({ access }, values) => {
+      await access.revokeUserTokens(values.user)
+      return empty()
+    }
+  }),
+  clusterRoute({
     name: 'pinRequests',
     method: 'GET',
     path: '/requests',
