@@ -190,6 +190,8 @@ export const ERRORS = {
   ERR_FORBIDDEN: { status: 403, next: 'Use credentials that permit this change, or ask an administrator.' },
   /** The request exceeds a quota of the user. */
   ERR_QUOTA: { status: 403, next: 'Show your quotas with `ipfs-cluster-ctl whoami`.' },
+  /** The client has sent too many requests in a short time. */
+  ERR_RATE_LIMIT: { status: 429, next: 'Wait, and then retry at a lower rate.' },
   /** The peer rejects tokens, because it may have missed a revocation. */
   ERR_RECORDS_INCOMPLETE: { status: 503, next: 'Check the disk space of the peer and its connections to other peers.' },
   /** The peer cannot get a valid response from an OpenID Connect provider. */

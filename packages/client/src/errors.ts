@@ -27,7 +27,8 @@ export class ApiError extends ClusterError {
 
 function codeOf(status: number): ErrorCode {
   if (status < 400) return 'ERR_BAD_RESPONSE'
-  if (status === 401 || status === 403 || status === 429) return 'ERR_UNAUTHORIZED'
+  if (status === 401 || status === 403) return 'ERR_UNAUTHORIZED'
+  if (status === 429) return 'ERR_RATE_LIMIT'
   if (status === 404) return 'ERR_NOT_PINNED'
   return status < 500 ? 'ERR_BAD_REQUEST' : 'ERR_INTERNAL'
 }

@@ -244,7 +244,7 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
       labels: ['api', 'code'],
       help:
         'Total number of operations that were refused for their credentials (401), for a permission or quota (403), ' +
-        'or after too many failed logins (429).'
+        'or for a rate limit on logins or changes (429).'
     },
     ipfscluster_audit_dropped_total: {
       type: 'counter',

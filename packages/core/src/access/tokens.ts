@@ -121,7 +121,9 @@ export class Tokens {
     if (stored === undefined || stored.user !== (user ?? stored.user)) {
       throw new ClusterError('ERR_UNKNOWN_TOKEN', 'there is no token with this ID')
     }
-    await this.#records.change([REVOKED_TOKENS.put(id, { at: Time.now() })])
+    // Revocations have no rate limit, so repeating one must not grow the records.
+    if (!(await this.#records.has(REVOKED_TOKENS, id)))
+      await this.#records.change([REVOKED_TOKENS.put(id, { at: Time.now() })])
     return this.#describe(stored)
   }
 

@@ -309,7 +309,11 @@ export function createPeer(init: PeerInit): Peer {
   }
   const audit = registry === undefined ? init.audit : countRefusals(registry, init.audit)
   return {
-    cluster: clusterFor(useCases, { checks: overrides.admission ?? [], audit }, { api: 'library' }),
+    cluster: clusterFor(
+      useCases,
+      { checks: [useCases.rates.check, ...(overrides.admission ?? [])], audit },
+      { api: 'library' }
+    ),
     // With CRDT, followers know the secret as well, and must not use the API.
     ...(init.raft !== undefined && connections && { apiHost: connections.network }),
     setTrust: (trust) => consensus.setTrust?.(trust),

@@ -2,7 +2,7 @@ import type { PeerId } from '@ipfs-cluster/api'
 import { peerWarnings, plainLine } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { Identities, Tokens, Users } from '../access/index.ts'
+import { Identities, Tokens, UserRates, Users } from '../access/index.ts'
 import { PinRequests, RequestReconciler, Reservations } from '../requests/index.ts'
 import { RecordedSizes, Sizes } from '../sizes/index.ts'
 import { SpaceGuard, storageTrust } from '../allocator/index.ts'
@@ -73,6 +73,7 @@ export interface UseCases extends Pick<PeerComponents, 'peerId' | 'events' | 'co
   readonly repair: Repair
   readonly users: Users
   readonly tokens: Tokens
+  readonly rates: UserRates
   readonly identities: Identities
   readonly requests: PinRequests
   readonly reservations: Reservations
@@ -323,6 +324,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     records,
     users,
     tokens,
+    rates: new UserRates(),
     identities: new Identities(records, tokens),
     requests,
     reservations: new Reservations(records, users),

@@ -27,15 +27,25 @@ export class RateLimiter<K> {
    * @returns false if the sender exceeds its rate
    */
   tryConsume(sender: K, units: number): boolean {
+    return this.reserve(sender, units, 0) !== undefined
+  }
+
+  /**
+   * Consumes units if they become available within `maxDelay` milliseconds.
+   *
+   * @returns the milliseconds that the sender must wait, or undefined if nothing was consumed
+   */
+  reserve(sender: K, units: number, maxDelay: number): number | undefined {
     const { perSecond, burst } = this.#init
     const now = this.#now()
     const bucket = this.#buckets.get(sender) ?? { left: burst, at: now }
     const left = Math.min(burst, bucket.left + ((now - bucket.at) / 1000) * perSecond)
-    const isAllowed = left >= units
+    const delay = left >= units ? 0 : (1000 * (units - left)) / perSecond
+    const isAllowed = delay <= maxDelay
     this.#buckets.delete(sender)
     this.#buckets.set(sender, { left: isAllowed ? left - units : left, at: now })
     if (this.#buckets.size > MAX_SENDERS) this.#dropOldest()
-    return isAllowed
+    return isAllowed ? delay : undefined
   }
 
   /** Drops the bucket of a sender that has disconnected. */

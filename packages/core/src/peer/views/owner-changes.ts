@@ -1,4 +1,4 @@
-import { ClusterError, defaultPinOptions, emptyPin, withPinChanges } from '@ipfs-cluster/api'
+import { ClusterError, defaultPinOptions, emptyPin, splitIpfsPath, withPinChanges } from '@ipfs-cluster/api'
 import type { PinOptions, PinRequest } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import type { AddOptions } from '../../adder/interface.ts'
@@ -10,16 +10,19 @@ import type { Cluster } from '../interface.ts'
 import { notPinned, policyNameOf, withPolicyName } from '../../state/index.ts'
 import type { UseCases } from '../use-cases.ts'
 
+/** Segments of a path that a user can resolve. */
+const MAX_SEGMENTS = 32
+
 type OwnerChanges = Pick<
   Cluster,
-  'pin' | 'pinPath' | 'pinProvisionally' | 'changePin' | 'unpin' | 'unpinPath' | 'add'
+  'pin' | 'pinPath' | 'pinProvisionally' | 'changePin' | 'unpin' | 'unpinPath' | 'add' | 'resolve'
 > & {
   readonly byId: Pick<OwnedRequests, 'add' | 'remove' | 'reserve'>
 }
 
 /** The changes of a caller with the role `user`. They change the requests of that user instead of pins. */
 export function ownerChanges(
-  { requests, reservations, sizes, pinning, adder, tokens }: UseCases,
+  { requests, reservations, sizes, pinning, adder, tokens, rates }: UseCases,
   { caller, admit, call, stream }: Gate,
   owner: string
 ): OwnerChanges {
@@ -45,6 +48,19 @@ export function ownerChanges(
   /** The options that decide which peers get the uploaded content of a request. */
   async function placementFor(labels: RequestLabels): Promise<PinOptions> {
     return withPolicyName(defaultPinOptions(), await requests.policyFor(owner, labels))
+  }
+
+  /** The IPFS node fetches the directories along a path, and they count toward no quota. */
+  const resolve: Cluster['resolve'] = async (path, options) => {
+    const [namespace, , ...names] = splitIpfsPath(path)
+    const segments = names.length + Number(namespace === 'ipns')
+    if (segments > MAX_SEGMENTS)
+      throw new ClusterError(
+        'ERR_BAD_PATH',
+        `the path has more than ${MAX_SEGMENTS} segments. Use the CID of the content`
+      )
+    await rates.consume('paths', owner, segments, options)
+    return pinning.resolve(path, options)
   }
 
   const pin: Cluster['pin'] = async (cid, pinOptions, { supersedes, isAdded = false, signal } = {}) => {
@@ -85,6 +101,7 @@ export function ownerChanges(
     using reservation = await reserve()
     const counted = new Map<string, number>()
     const pinRoots: AddOptions['pinRoots'] = async (roots, allocations) => {
+      await rates.consume('requests', owner, roots.length, { signal })
       // From here on, the requests count toward the quota.
       reservation[Symbol.dispose]()
       if (token !== undefined) await tokens.recheck(token.id)
@@ -101,8 +118,9 @@ export function ownerChanges(
   }
 
   return {
+    resolve,
     pin,
-    pinPath: async (path, pinOptions, options) => pin(await pinning.resolve(path, options), pinOptions, options),
+    pinPath: async (path, pinOptions, options) => pin(await resolve(path, options), pinOptions, options),
     async pinProvisionally(cid, options = {}) {
       await admit({ kind: 'pin', cid, options: defaultPinOptions() }, options)
       // The IPFS node could fetch missing blocks, and no quota would limit that.
@@ -132,7 +150,7 @@ export function ownerChanges(
       )
     },
     unpin,
-    unpinPath: async (path, options) => unpin(await pinning.resolve(path, options), options),
+    unpinPath: async (path, options) => unpin(await resolve(path, options), options),
     add: (entries, params, options) =>
       stream(
         { kind: 'add', params },

@@ -42,7 +42,7 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
     peerId: shared.peerId,
     peername: shared.peername,
     access: shared.access,
-    ...reads(shared, 'as', 'admit', 'audit', 'ready', 'waitingFor', 'resolve', 'convert'),
+    ...reads(shared, 'as', 'admit', 'audit', 'ready', 'waitingFor', 'convert'),
     ...changes,
     ...statuses,
     pinGet,

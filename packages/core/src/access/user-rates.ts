@@ -1,0 +1,43 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { ClusterError } from '@ipfs-cluster/api'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { AdmissionCheck, Change } from '../admission/index.ts'
+import { RateLimiter } from '../network/limits/rate-limiter.ts'
+
+/** `maxDelay` is in milliseconds. For requests, it covers the concurrency of a batch, which slows down instead of failing. */
+const RATES = {
+  account: { name: 'new tokens, sessions and keys', burst: 200, perSecond: 1, maxDelay: 0 },
+  requests: { name: 'changes to pins', burst: 10_000, perSecond: 50, maxDelay: 30_000 },
+  paths: { name: 'path segments to resolve', burst: 200, perSecond: 1, maxDelay: 0 }
+} as const
+
+type Activity = keyof typeof RATES
+
+const ACCOUNT_CHANGES = new Set<Change['kind']>(['create-token', 'create-session', 'set-public-keys'])
+const REQUEST_CHANGES = new Set<Change['kind']>(['pin', 'change-pin', 'unpin'])
+
+/** Limits the work of each user that no quota covers: the history of the records, and the blocks along paths. */
+export class UserRates {
+  readonly #limiters: Partial<Record<Activity, RateLimiter<string>>> = {}
+
+  /** Revocations always pass. An upload calls {@link consume} itself, because it can have many roots. */
+  readonly check: AdmissionCheck = (change, { role, user = '', token }, options) => {
+    if (role === 'user' && REQUEST_CHANGES.has(change.kind)) return this.consume('requests', user, 1, options)
+    const isOwnAccount = 'user' in change && change.user === token?.user
+    return isOwnAccount && ACCOUNT_CHANGES.has(change.kind) ? this.consume('account', user, 1, options) : undefined
+  }
+
+  /** Waits until the rate of a user allows some units. @throws ClusterError `ERR_RATE_LIMIT` if that takes too long */
+  async consume(activity: Activity, user: string, units: number, { signal }: AbortOptions = {}): Promise<void> {
+    const rate = RATES[activity]
+    const limiter = (this.#limiters[activity] ??= new RateLimiter(rate, () => performance.now()))
+    const delay = limiter.reserve(user, units, rate.maxDelay)
+    if (delay === undefined) {
+      throw new ClusterError(
+        'ERR_RATE_LIMIT',
+        `too many ${rate.name}: the limit is ${rate.perSecond} per second for each user. Retry later`
+      )
+    }
+    if (delay > 0) await sleep(delay, undefined, { signal })
+  }
+}
