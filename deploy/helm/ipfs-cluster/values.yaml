@@ -51,8 +51,8 @@ api:
 # -- Serve the Pinning Service API on port 9097.
 pinningService: false
 
-# -- Serve the IPFS proxy on port 9095. It has no password and gives full control of the pinset and the IPFS node, so it
-# requires `networkPolicy.proxyFrom` and a Service of the type ClusterIP.
+# -- Serve the IPFS proxy on port 9095. By default, it has no password and gives full control of the pinset and the IPFS
+# node, so it requires `networkPolicy.proxyFrom` and a Service of the type ClusterIP.
 ipfsProxy: false
 
 # Each list has entries in the format of `from` in a NetworkPolicy, such as `podSelector: { matchLabels: { app: web } }`.

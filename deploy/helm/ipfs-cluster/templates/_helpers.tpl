@@ -45,9 +45,9 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- end -}}
 {{- if .Values.ipfsProxy -}}
 {{- if ne $type "ClusterIP" -}}
-{{- fail (printf "service.type=%s would expose the IPFS proxy, which has no password: use ClusterIP, and ingress.enabled for the REST API" $type) -}}
+{{- fail (printf "service.type=%s would expose the IPFS proxy, which has no password by default: use ClusterIP, and ingress.enabled for the REST API" $type) -}}
 {{- else if not (and .Values.networkPolicy.enabled .Values.networkPolicy.proxyFrom) -}}
-{{- fail "ipfsProxy would give every pod control of the pinset and the IPFS node, because the proxy has no password: keep networkPolicy.enabled and list its clients in networkPolicy.proxyFrom" -}}
+{{- fail "ipfsProxy would give every pod control of the pinset and the IPFS node, because the proxy has no password by default: keep networkPolicy.enabled and list its clients in networkPolicy.proxyFrom" -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
