@@ -43,7 +43,7 @@ needs('chromium').describe('logins with a real OpenID Connect provider', () => {
     await peer.start()
     root = browserClient({ host: new URL(peer.rest), auth: { username: 'root', password: 'secret' } })
     await root.access.addUser('deploy')
-    await root.pinPath('/ipfs/bafkqaalb', { name: 'pin of the operator' })
+    await root.pinPath('/ipfs/bafkqaalb', { name: 'pin of the operator', mode: 'direct' })
     browser = await ConsolePage.open(pathOf('chromium'), `${peer.rest}/`)
     page = browser.page
     page.on('response', (response) => {
@@ -131,6 +131,7 @@ needs('chromium').describe('logins with a real OpenID Connect provider', () => {
     await page.getByRole('link', { name: 'notes.txt' }).click()
     await page.locator('summary', { hasText: 'Content' }).click()
     await shows('my notes')
+    await shows(/^[1-9]\d*\sB$/)
     await click('Edit…')
     await page.getByRole('dialog').getByLabel('Name').fill('diary.txt')
     await click('Save')
@@ -138,6 +139,7 @@ needs('chromium').describe('logins with a real OpenID Connect provider', () => {
     await browser.goTo('Settings')
     await page.goto(`${peer.rest}/console/#/logs`)
     await page.getByRole('link', { name: 'diary.txt' }).waitFor()
+    await page.getByRole('cell', { name: /^[1-9]\d*\sB$/ }).waitFor()
     await shows('1 of 100,000')
     await shows(/^[1-9]\d*\sB of 1\sMB/)
     expect(await page.textContent('main')).not.toContain('operator')
@@ -155,7 +157,7 @@ needs('chromium').describe('logins with a real OpenID Connect provider', () => {
     failed.length = 0
     await page.getByLabel('Password or token').fill(token)
     await click('Log in')
-    await shows(/peers? up/)
+    await shows(/peers? up.*1 pin of unknown size/)
     expect(await sessionToken()).not.toBe(token)
     expect(await screens()).toEqual(['Overview', 'Pins', 'Problems', 'Peers', 'Rebalancing', 'Settings'])
     for (const screen of ['Problems', 'Peers', 'Settings']) {
@@ -166,6 +168,7 @@ needs('chromium').describe('logins with a real OpenID Connect provider', () => {
     await click('Create plan')
     await shows('Storage is balanced')
     await browser.goTo('Pins')
+    await page.getByRole('row', { name: /pin of the operator.*unknown/ }).waitFor()
     await page.getByRole('link', { name: 'pin of the operator' }).click()
     await hasNoActions('pin of the operator')
     expect(failed).toEqual([])

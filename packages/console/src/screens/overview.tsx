@@ -1,6 +1,6 @@
 import type { JSX } from 'preact'
 import type { Overview } from '@ipfs-cluster/api'
-import { formatDuration } from '../texts/format.ts'
+import { formatBytes, formatDuration } from '../texts/format.ts'
 import { verdictOf } from '../logic/verdict.ts'
 import type { Verdict } from '../logic/verdict.ts'
 import { Data } from '../components/data.tsx'
@@ -50,6 +50,7 @@ function Answer({ overview, at }: { overview: Overview; at: number }): JSX.Eleme
   const t = texts.value
   const verdict = verdictOf(overview)
   const up = overview.peers.filter(({ state }) => state === 'up').length
+  const { bytes = 0, unknown = 0 } = overview.size ?? {}
   const byReplicas = Object.entries(overview.pins.byReplicas).sort(([a], [b]) => Number(b) - Number(a))
   return (
     <header class="answer">
@@ -62,6 +63,8 @@ function Answer({ overview, at }: { overview: Overview; at: number }): JSX.Eleme
         {t.overview.peersUp(up, overview.peers.length)}
         {byReplicas.map(([replicas, pins]) => ` · ${t.overview.pinsWithReplicas(pins, Number(replicas))}`)}
         {overview.pins.everywhere > 0 && ` · ${t.overview.pinsEverywhere(overview.pins.everywhere)}`}
+        {bytes > 0 && ` · ${t.size.total(formatBytes(bytes))}`}
+        {unknown > 0 && ` · ${t.size.unknownPins(unknown)}`}
         <span class="muted"> · {t.asOf(ageOf(at))}</span>
       </p>
       {verdict.kind === 'empty' ? (

@@ -1,13 +1,14 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { cidToText, tryParseCid } from '@ipfs-cluster/api'
-import type { ExplainedPinInfo, Pin } from '@ipfs-cluster/api'
+import type { ExplainedPinInfo, Pin, SizedPin } from '@ipfs-cluster/api'
 import { ApiError } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
 import { lacksReplicas } from '../logic/replicas.ts'
 import { formatTime } from '../texts/format.ts'
 import { Replicas } from '../components/replicas.tsx'
 import { Data } from '../components/data.tsx'
+import { PinSize } from '../components/pin-size.tsx'
 import { Untrusted } from '../components/untrusted.tsx'
 import { can, client } from '../state/api.ts'
 import { perform } from '../state/notices.ts'
@@ -22,7 +23,7 @@ import { RemovePin } from './remove-pin.tsx'
 interface PinDetails {
   readonly info: ExplainedPinInfo
   /** undefined if the CID is not in the pinset. */
-  readonly pin: Pin | undefined
+  readonly pin: SizedPin | undefined
 }
 
 /** One pin: where its replicas are, why there, and what can be changed. */
@@ -85,7 +86,7 @@ function PinOf({ cid }: { cid: CID }): JSX.Element {
 async function loadPin(cid: CID, signal: AbortSignal): Promise<PinDetails> {
   const [info, pin] = await Promise.all([
     can('cluster:read') ? client.value.explain(cid, { signal }) : client.value.status(cid, { signal }),
-    client.value.allocation(cid, { signal }).catch((error: unknown) => {
+    client.value.allocation(cid, { signal, size: true }).catch((error: unknown) => {
       if (error instanceof ApiError && error.status === 404) return undefined
       throw error
     })
@@ -93,11 +94,15 @@ async function loadPin(cid: CID, signal: AbortSignal): Promise<PinDetails> {
   return { info, pin }
 }
 
-function Facts({ pin }: { pin: Pin }): JSX.Element {
+function Facts({ pin }: { pin: SizedPin }): JSX.Element {
   const t = texts.value.pin
   const { timestamp, expireAt, metadata, replicationFactorMin: min, replicationFactorMax: max } = pin
   return (
     <dl>
+      <dt>{texts.value.size.title}</dt>
+      <dd>
+        <PinSize pin={pin} />
+      </dd>
       <dt>{t.created}</dt>
       <dd>{formatTime(timestamp.toMilliseconds())}</dd>
       <dt>{t.expires}</dt>

@@ -21,16 +21,28 @@ export function PinsScreen(): JSX.Element {
   const search = query.get('search') ?? ''
   const replicas = REPLICATION_STATES.find((state) => state === query.get('replicas'))
   const cursor = query.get('cursor') ?? ''
-  const selection = {
+  const selection: PageOptions = {
+    order: 'newest',
+    limit: PAGE_SIZE,
     ...selectionOf(search),
     ...(replicas && { replicas: [replicas] }),
     ...(cursor !== '' && { cursor })
   }
   const loaded = useLoaded(
-    (signal) => client.value.statusPage(0, { signal, order: 'newest', limit: PAGE_SIZE, ...selection }),
+    (signal) => client.value.statusPage(0, { signal, ...selection }),
     [client.value, search, replicas, cursor],
     // A selection may read millions of pins.
     { isRenewed: search === '' && replicas === undefined }
+  )
+  // Statuses have no sizes. These load afterward, so that they do not delay a search.
+  const sizes = useLoaded(
+    async (signal) => {
+      const limit = loaded.value?.items.length ?? 0
+      if (limit === 0) return []
+      return (await client.value.allocationPage(['all'], { signal, ...selection, limit, size: true })).items
+    },
+    [loaded.value],
+    { isRenewed: false }
   )
   useEffect(() => scrollTo(0, 0), [cursor])
   return (
@@ -46,7 +58,11 @@ export function PinsScreen(): JSX.Element {
       <Data of={loaded}>
         {({ items, next }) => (
           <>
-            {items.length === 0 ? <p class="muted">{t.pins.none}</p> : <PinTable pins={items} />}
+            {items.length === 0 ? (
+              <p class="muted">{t.pins.none}</p>
+            ) : (
+              <PinTable pins={items} sizes={sizes.value ?? []} />
+            )}
             <nav class="pages" aria-label={t.pins.pages}>
               {next !== undefined && (
                 <a href={linkTo('pins', '', { search, replicas: replicas ?? '', cursor: next })}>{t.pins.next}</a>

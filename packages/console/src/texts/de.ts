@@ -72,6 +72,12 @@ export const de: Texts = {
     kept: 'Melden Sie sich an, um fortzufahren. Mit Passwort oder Token bleiben Uploads und Eingaben erhalten.',
     repeat: 'Ihre Anmeldung war abgelaufen. Melden Sie sich an, und wiederholen Sie es.'
   },
+  size: {
+    title: 'Größe',
+    unknown: 'unbekannt',
+    total: (size) => `${size} gepinnt`,
+    unknownPins: (number) => `${pins(number)} unbekannter Größe`
+  },
   usage: {
     bytes: 'Speicher',
     knownBytes: 'Speicher, ohne Pins in Arbeit',

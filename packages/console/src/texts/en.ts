@@ -78,6 +78,12 @@ export const en = {
     kept: 'Log in to continue. If you use a password or token, your uploads and unsaved changes are kept.',
     repeat: 'Your session has expired. Log in and try again.'
   },
+  size: {
+    title: 'Size',
+    unknown: 'unknown',
+    total: (size: string) => `${size} pinned`,
+    unknownPins: (number: number) => `${pins(number)} of unknown size`
+  },
   usage: {
     bytes: 'Storage',
     knownBytes: 'Storage, without pins in progress',
