@@ -35,6 +35,7 @@ import { requests } from './scenarios/requests.ts'
 import { scrape } from './scenarios/scrape.ts'
 import { state } from './scenarios/state.ts'
 import { status } from './scenarios/status.ts'
+import { tokens } from './scenarios/tokens.ts'
 
 const SCENARIOS: readonly Scenario[] = [
   ctlStart,
@@ -51,6 +52,7 @@ const SCENARIOS: readonly Scenario[] = [
   state,
   scrape,
   requests,
+  tokens,
   recovery,
   queue,
   adds,

@@ -5,6 +5,9 @@ import type { MockIpfs } from '../../e2e/harness/mock-ipfs.ts'
 import { Peer } from '../../e2e/harness/peer.ts'
 import type { Figure, Scenario, ScenarioContext } from './scenario.ts'
 
+/** Bytes that the IPFS node reports for each pin, so that the results include the cost of recording sizes. */
+const PIN_SIZE = 1_000_000
+
 /** Surroundings of the peer of a scenario. */
 export interface PeerSetting {
   /** Directory of the peer. */
@@ -21,7 +24,7 @@ export function onePeer(
     name,
     async run(context) {
       using directory = temporaryDirectory()
-      const ipfs = await startMockIpfs()
+      const ipfs = await startMockIpfs(0, PIN_SIZE)
       const { bins, env } = context
       const peer = await Peer.init({ directory: directory.path, bins, ipfsPort: ipfs.port, ...(env && { env }) })
       try {

@@ -27,7 +27,7 @@ async function measure(peer: Peer, { scale, hasBatches }: ScenarioContext, { ipf
     ...(await lone(peer.restPort, peer.daemon.pid, Math.ceil(count / 10))),
     { name: 'memory of the peer', value: memory(peer.daemon.pid), unit: 'MiB' }
   ]
-  return hasBatches ? [...figures, await batch(peer, count)] : figures
+  return hasBatches ? [...figures, await sized(peer, ipfs), await batch(peer, count)] : figures
 }
 
 async function bulkLoad(port: number, pid: number, ipfs: MockIpfs, count: number): Promise<Figure[]> {
@@ -57,6 +57,12 @@ async function lone(port: number, pid: number, count: number): Promise<Figure[]>
     { name: 'pins/s, 1 client', value: perSecond, unit: '1/s' },
     { name: 'CPU of the peer for a pin, 1 client', value: ((cpuSeconds(pid) - before) * 1000) / count, unit: 'ms' }
   ]
+}
+
+/** Shows that the other figures include the cost of recording sizes. */
+async function sized(peer: Peer, ipfs: MockIpfs): Promise<Figure> {
+  const { size } = (await (await fetch(`${peer.rest}/overview`)).json()) as { size: { unknown: number } }
+  return { name: 'pins with a recorded size', value: 100 * (1 - size.unknown / ipfs.pinned), unit: '%' }
 }
 
 function pin(port: number, label: string, count: number, clients: number): Promise<Load> {

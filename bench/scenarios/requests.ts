@@ -1,4 +1,6 @@
 import { Readable } from 'node:stream'
+import { pinKey } from '@ipfs-cluster/core/codec'
+import { CID } from 'multiformats/cid'
 import { pinnedCids } from '../../e2e/harness/pins.ts'
 import type { ImportedPeer } from '../lib/imported-peer.ts'
 import { importedPeer } from '../lib/imported-peer.ts'
@@ -10,8 +12,10 @@ const SIZES = { small: [200], full: [100_000], large: [100_000] }
 const USERS = 10
 const REPEATS = 21
 
-/** First pages of a user, while each of ten users has a request for every pin. */
-export const requests: Scenario = importedPeer({ name: 'requests', sizes: SIZES, isHeld: true, measure })
+const scenario = importedPeer({ name: 'requests', sizes: SIZES, isHeld: true, measure })
+
+/** First pages of a user, while each of ten users has a request for every pin. The Go release has no users. */
+export const requests: Scenario = { ...scenario, run: async (context) => (context.hasBatches ? scenario.run(context) : []) }
 
 async function measure({ peer }: ImportedPeer): Promise<Figure[]> {
   await peer.start()
@@ -21,22 +25,29 @@ async function measure({ peer }: ImportedPeer): Promise<Figure[]> {
     return response.text()
   }
   const cids = [...(await pinnedCids(peer))]
+  // Otherwise, the peer would measure the pins and work through the new requests while the pages are timed.
+  await send('/records', { method: 'POST', body: cids.map(sizeRecordOf).join('') })
+  await send('/users', { method: 'POST', body: '{"name":"user5"}' })
   for (let user = 0; user < USERS; user++)
     await send('/records', { method: 'POST', body: Readable.from(recordsOf(`user${user}`, cids)) })
   await settled(peer.daemon)
-  await send('/users', { method: 'POST', body: '{"name":"user5"}' })
   const { token } = JSON.parse(await send('/tokens', { method: 'POST', body: '{"user":"user5"}' })) as { token: string }
   const figures: Figure[] = []
   for (const path of ['/allocations?limit=100', '/allocations?limit=100&order=newest', '/pins?limit=100']) {
     const durations: number[] = []
     for (let n = 0; n < REPEATS; n++) {
       const start = performance.now()
-      await send(path, { headers: { authorization: `Bearer ${token}` } })
+      const page = await send(path, { headers: { authorization: `Bearer ${token}` } })
       durations.push(performance.now() - start)
+      if (page.split('"name":"file ').length !== 101) throw new Error(`${path} did not list 100 requests`)
     }
     figures.push({ name: `GET ${path}`, value: median(durations), unit: 'ms' })
   }
   return figures
+}
+
+function sizeRecordOf(cid: string): string {
+  return `${JSON.stringify({ key: `size:${pinKey(CID.parse(cid))}`, value: '{"bytes":1000}' })}\n`
 }
 
 function* recordsOf(owner: string, cids: readonly string[]): Generator<Buffer> {

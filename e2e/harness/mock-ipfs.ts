@@ -45,6 +45,7 @@ type Pins = Map<string, 'recursive' | 'direct'>
 interface Memory {
   readonly id: string
   readonly pins: Pins
+  readonly pinSize: number | undefined
   /** CIDs without a provider. */
   readonly lacking: ReadonlySet<string>
   /** Number of calls of each command. */
@@ -59,14 +60,18 @@ const CHUNK_LENGTH = 64 * 1024
 /** Bytes before the Ed25519 key in a peer ID. */
 const ID_PREFIX = [0x00, 0x24, 0x08, 0x01, 0x12, 0x20]
 
-/** Starts a mock on a port of 127.0.0.1. Default: a free port. */
-export async function startMockIpfs(port = 0): Promise<MockIpfs> {
+/**
+ * Starts a mock on a port of 127.0.0.1. Default: a free port.
+ *
+ * @param pinSize - bytes that `pin/add` reports as its progress. By default, it reports none, like Kubo before 0.40
+ */
+export async function startMockIpfs(port = 0, pinSize?: number): Promise<MockIpfs> {
   const pins: Pins = new Map()
   const id = base58btc.baseEncode(Buffer.from([...ID_PREFIX, ...randomBytes(32)]))
   const lacking = new Set<string>()
   const calls = new Map<string, number>()
   const traceparents = new Map<string, string>()
-  const memory = { id, pins, lacking, calls, traceparents, repoSize: 0 }
+  const memory = { id, pins, lacking, calls, traceparents, repoSize: 0, pinSize }
   let hanging: PromiseWithResolvers<void> | undefined
   const server = createServer((request, response) => {
     request.resume()
@@ -126,7 +131,7 @@ function bare(path: string): string {
 function answer(
   call: Call,
   response: ServerResponse,
-  { id, pins, lacking, calls, traceparents, repoSize }: Memory
+  { id, pins, lacking, calls, traceparents, repoSize, pinSize }: Memory
 ): void {
   const { command, cid, query, traceparent } = call
   traceparents.set(command, traceparent)
@@ -143,7 +148,7 @@ function answer(
     case 'pin/add':
       if (lacking.has(cid)) return
       pins.set(cid, query.get('recursive') === 'false' ? 'direct' : 'recursive')
-      return json({ Pins: [cid] })
+      return json({ Pins: [cid], Bytes: pinSize })
     case 'pin/update':
       pins.set(bare(query.getAll('arg')[1] ?? ''), 'recursive')
       return json({ Pins: query.getAll('arg') })
