@@ -65,6 +65,7 @@ import type { BatchChange } from './batch.ts'
 import type { ClusterEvent, EventsOptions } from './events.ts'
 import { pageQuery } from './listing.ts'
 import type { Page, PageOptions } from './listing.ts'
+import { PolicyClient } from './policies.ts'
 import { Requester } from './requester.ts'
 import type { RequesterInit } from './requester.ts'
 import type { Transport } from './transport/interface.ts'
@@ -134,6 +135,8 @@ export interface PinCallOptions extends AbortOptions {
 export class ClusterClient {
   /** Users, tokens and their backup. */
   readonly access: AccessClient
+  /** Placement policies. */
+  readonly policies: PolicyClient
   readonly #transport: Transport
   readonly #requester: Requester
 
@@ -141,6 +144,7 @@ export class ClusterClient {
     this.#transport = components.transport
     this.#requester = new Requester(components.transport, init)
     this.access = new AccessClient(this.#requester)
+    this.policies = new PolicyClient(this.#requester)
   }
 
   /** Closes idle connections. */

@@ -40,6 +40,7 @@ export type { TransportErrorCode } from './errors.ts'
 export type { ClusterEvent, EventData, EventName, EventsOptions } from './events.ts'
 export type { FailoverInit } from './failover.ts'
 export type { Page, PageOptions, PinSelection } from './listing.ts'
+export type { ChangePolicyOptions, PolicyClient } from './policies.ts'
 export type { BasicAuth, BearerAuth } from './requester.ts'
 export type { Transport, TransportRequest, TransportResponse } from './transport/interface.ts'
 

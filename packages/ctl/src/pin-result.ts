@@ -34,6 +34,7 @@ export async function printPinResult(
   const waited = flags.wait
     ? await waitFor(client, pin.cid, {
         target,
+        pin,
         limit: limitOf(pin, options),
         timeout: flags['wait-timeout'],
         line: new LiveLine(stderr)

@@ -170,6 +170,30 @@ Add "--enc table" for tables, or "--enc json" for scripts.
       commands: [{ name: 'gc', load: async () => (await import('./commands/ipfs/gc.ts')).IpfsGcCommand }]
     },
     {
+      name: 'policy',
+      isAddition: true,
+      summary: 'Manage placement policies',
+      commands: [
+        {
+          name: 'set',
+          isAddition: true,
+          load: async () => (await import('./commands/policy/set.ts')).PolicySetCommand
+        },
+        { name: 'ls', isAddition: true, load: async () => (await import('./commands/policy/ls.ts')).PolicyLsCommand },
+        {
+          name: 'get',
+          isAddition: true,
+          load: async () => (await import('./commands/policy/get.ts')).PolicyGetCommand
+        },
+        { name: 'rm', isAddition: true, load: async () => (await import('./commands/policy/rm.ts')).PolicyRmCommand },
+        {
+          name: 'default',
+          isAddition: true,
+          load: async () => (await import('./commands/policy/default.ts')).PolicyDefaultCommand
+        }
+      ]
+    },
+    {
       name: 'rebalance',
       isAddition: true,
       load: async () => (await import('./commands/rebalance.ts')).RebalanceCommand
@@ -218,7 +242,7 @@ Add "--enc table" for tables, or "--enc json" for scripts.
     {
       name: 'records',
       isAddition: true,
-      summary: 'Back up and restore users, tokens and pin requests',
+      summary: 'Back up and restore users, tokens, pin requests and policies',
       commands: [
         {
           name: 'export',

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { DrainProgressInfo, GlobalPinInfo, PeerId } from '@ipfs-cluster/api'
-import { cidToText, ClusterError, escapeControls } from '@ipfs-cluster/api'
+import type { DrainProgressInfo, GlobalPinInfo, PeerId, Pin } from '@ipfs-cluster/api'
+import { cidToText, ClusterError, escapeControls, PinInfoShort, POLICY_KEY, stayingPeersOf } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { LiveLine } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
@@ -12,6 +12,8 @@ export type WaitTarget = 'pinned' | 'unpinned'
 
 export interface WaitOptions {
   readonly target: WaitTarget
+  /** If this pin has a placement policy, only the peers that keep it count as pinned. */
+  readonly pin?: Pin | undefined
   /** Number of peers that must reach it; 0 or less: all. */
   readonly limit: number
   /** Time limit in milliseconds; 0: none. */
@@ -56,12 +58,13 @@ export async function waitFor(client: ClusterClient, cid: CID, options: WaitOpti
     for (let delay = FIRST_DELAY; ; delay = Math.min(delay * 2, MAX_DELAY)) {
       await sleep(delay, undefined, signal === undefined ? {} : { signal })
       const info = await client.status(cid, signal === undefined ? {} : { signal })
-      options.line?.show(() => progressOf(info, options))
+      const counted = await withoutLeavingPeers(client, info, options, signal)
+      options.line?.show(() => progressOf(counted, options))
       const mayFail = performance.now() - start >= GRACE
-      if (mayFail && hasFailed(info)) {
+      if (mayFail && hasFailed(counted)) {
         throw new Error(`error has occurred while attempting to reach status: ${options.target}`)
       }
-      if (!hasFailed(info) && isReached(info, options)) return info
+      if (!hasFailed(counted) && isReached(counted, options)) return info
     }
   } catch (error) {
     const isTimeout = signal?.aborted === true
@@ -70,6 +73,22 @@ export async function waitFor(client: ClusterClient, cid: CID, options: WaitOpti
   } finally {
     options.line?.clear()
   }
+}
+
+/** Reads the pin each time, because repair can choose other peers during the wait. */
+async function withoutLeavingPeers(
+  client: ClusterClient,
+  info: GlobalPinInfo,
+  { pin, target }: WaitOptions,
+  signal: AbortSignal | undefined
+): Promise<GlobalPinInfo> {
+  if (target !== 'pinned' || pin?.metadata?.[POLICY_KEY] === undefined) return info
+  const staying = stayingPeersOf(await client.allocation(pin.cid, { signal }).catch(() => pin))
+  if (staying.length === 0) return info
+  // A new peer reports `remote` until the change reaches it.
+  const entryOf = (entry = PinInfoShort.zero()): PinInfoShort =>
+    ['remote', 'undefined'].includes(entry.status) ? { ...entry, status: 'pin_queued' } : entry
+  return { ...info, peerMap: Object.fromEntries(staying.map((peer) => [peer, entryOf(info.peerMap[peer])])) }
 }
 
 function progressOf({ peerMap }: GlobalPinInfo, { target, limit }: WaitOptions): string {

@@ -84,6 +84,14 @@ export const PolicyUsage = struct('PolicyUsage', {
   examples: field('examples', list(text))
 })
 
+/** A policy and its version. */
+export interface VersionedPolicy extends Infer<typeof VersionedPolicy> {}
+export const VersionedPolicy = struct('VersionedPolicy', {
+  policy: field('policy', Policy),
+  /** Version of the policy, which is also its entity tag for `If-Match`. */
+  version: field('version', text)
+})
+
 /** A policy and its state in the cluster. */
 export interface PolicyInfo extends Infer<typeof PolicyInfo> {}
 export const PolicyInfo = struct('PolicyInfo', {

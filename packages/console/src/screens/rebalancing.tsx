@@ -74,10 +74,11 @@ interface PlanProps {
 
 function Plan({ plan, names, onApply }: PlanProps): JSX.Element {
   const t = texts.value.rebalancing
-  const { moves, before, after, capacity = {} } = plan
-  if (moves.length === 0) return <p>{t.balanced}</p>
+  const { moves, before, after, capacity = {}, blocked = 0 } = plan
+  if (moves.length === 0) return <p>{blocked > 0 ? t.blocked(blocked) : t.balanced}</p>
   return (
     <>
+      {blocked > 0 && <p>{t.blocked(blocked)}</p>}
       <table>
         <thead>
           <tr>
@@ -116,19 +117,38 @@ function Plan({ plan, names, onApply }: PlanProps): JSX.Element {
         <summary>{t.shown(Math.min(moves.length, MAX_SHOWN))}</summary>
         <table>
           <tbody>
-            {moves.slice(0, MAX_SHOWN).map(({ cid, from, to }) => (
-              <tr key={cidToText(cid) + from}>
+            {moves.slice(0, MAX_SHOWN).map(({ cid, from, to, policy }) => (
+              <tr key={cidToText(cid) + from + to}>
                 <td class="cid">
                   <a href={linkTo('pin', cidToText(cid))}>{cidToText(cid)}</a>
                 </td>
                 <td>
-                  <PeerName id={from} name={names.get(from) ?? ''} /> → <PeerName id={to} name={names.get(to) ?? ''} />
+                  <Move from={from} to={to} names={names} />
+                  {policy !== undefined && ` (${t.policy(policy)})`}
                 </td>
               </tr>
             ))}
           </tbody>
         </table>
       </details>
+    </>
+  )
+}
+
+/** A policy can also add or remove a replica, or change only the replication factors. */
+function Move({ from, to, names }: Readonly<{ from: PeerId; to: PeerId; names: Names }>): JSX.Element {
+  const t = texts.value.rebalancing
+  const peer = (id: PeerId): JSX.Element => <PeerName id={id} name={names.get(id) ?? ''} />
+  if (from === '' && to === '') return <span>{t.setFactors}</span>
+  if (from === '' || to === '')
+    return (
+      <>
+        {from === '' ? t.addReplica : t.removeReplica} {peer(from || to)}
+      </>
+    )
+  return (
+    <>
+      {peer(from)} → {peer(to)}
     </>
   )
 }

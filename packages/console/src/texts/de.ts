@@ -288,6 +288,12 @@ export const de: Texts = {
     plan: 'Plan machen',
     planned: 'Das würde umziehen. Noch ist nichts geändert.',
     balanced: 'Die Peers sind gleich voll: nichts muss umziehen.',
+    blocked: (number) =>
+      `${count(number, 'Richtlinienverstoß lässt', 'Richtlinienverstöße lassen')} sich nicht beheben. Fügen Sie geeignete Peers hinzu, oder ändern Sie die Richtlinie.`,
+    policy: (name) => `Richtlinie ${name}`,
+    addReplica: 'Kopie anlegen auf',
+    removeReplica: 'Kopie entfernen von',
+    setFactors: 'Zahl der Kopien ändern',
     before: 'Jetzt',
     after: 'Danach',
     moveCount: (number) => `${pins(number)} ziehen um. Eine Kopie wird entfernt, wenn die neue da ist.`,

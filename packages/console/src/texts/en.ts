@@ -292,6 +292,12 @@ export const en = {
     plan: 'Create plan',
     planned: 'Review the plan. No pins have moved yet.',
     balanced: 'Storage is balanced. There is nothing to move.',
+    blocked: (number: number) =>
+      `${count(number, 'policy violation', 'policy violations')} cannot be corrected. Add eligible peers, or change the policy.`,
+    policy: (name: string) => `policy ${name}`,
+    addReplica: 'Add a replica on',
+    removeReplica: 'Remove the replica on',
+    setFactors: 'Change the replication factors',
     before: 'Now',
     after: 'After',
     moveCount: (number: number) => `${pins(number)} to move. Each old replica is kept until the new replica is pinned.`,

@@ -11,7 +11,8 @@ import type {
   PolicyInfo,
   Redundancy,
   ReplacementInfo,
-  StatusFilter
+  StatusFilter,
+  VersionedPolicy
 } from '@ipfs-cluster/api'
 import type { AbortOptions, EventSource } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -169,7 +170,7 @@ export interface ClusterPolicies {
    *
    * @throws ClusterError `ERR_UNKNOWN_POLICY`, `ERR_FORBIDDEN`
    */
-  get(name: string): Promise<Pick<PolicyInfo, 'policy' | 'version'>>
+  get(name: string): Promise<VersionedPolicy>
   /**
    * Creates or replaces a policy. It applies to new allocations at once. Rebalancing moves existing pins.
    *

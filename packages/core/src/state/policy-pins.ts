@@ -1,12 +1,7 @@
-import { POLICY_KEY } from '@ipfs-cluster/api'
+import { LEAVING_KEY, POLICY_KEY } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 
-/**
- * Key in the metadata of a pin that is moving to the peers of its policy. The value lists the allocations that repair
- * removes once the others have the content, separated by spaces. Any peer can therefore complete the move, and Go peers,
- * which unpin without a confirmation, keep their replicas until then.
- */
-export const LEAVING_KEY = 'leaving-peers'
+export { LEAVING_KEY, leavingPeersOf, stayingPeersOf } from '@ipfs-cluster/api'
 
 type WithMetadata = Partial<Pick<Pin, 'metadata'>>
 
@@ -18,17 +13,6 @@ export function policyNameOf(pin: WithMetadata | undefined): string | undefined 
 /** Sets the name of the policy, or removes it. */
 export function withPolicyName<T extends WithMetadata>(pin: T, name: string | undefined): T {
   return name === policyNameOf(pin) ? pin : withEntry(pin, POLICY_KEY, name)
-}
-
-/** See {@link LEAVING_KEY}. */
-export function leavingPeersOf({ metadata, allocations }: Pick<Pin, 'metadata' | 'allocations'>): PeerId[] {
-  return metadata?.[LEAVING_KEY]?.split(' ').filter((peer) => allocations?.includes(peer)) ?? []
-}
-
-/** The allocations without {@link leavingPeersOf}. */
-export function stayingPeersOf(pin: Pick<Pin, 'metadata' | 'allocations'>): PeerId[] {
-  const leaving = leavingPeersOf(pin)
-  return (pin.allocations ?? []).filter((peer) => !leaving.includes(peer))
 }
 
 /** Replaces the list of leaving peers. Omits peers that the pin is not allocated to. */

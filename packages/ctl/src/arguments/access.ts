@@ -5,12 +5,14 @@ import type { FlagValues } from '@ipfs-cluster/cli-kit'
 
 export const userArg = arg({ required: true, description: 'name of the user' })
 
-/** Flags for the role and the quotas of a user. */
+/** Flags for the role, the quotas and the policies of a user. */
 export const userFlags = {
   role: string({ choices: ROLES, summary: 'role of the user: user, viewer, operator or admin' }),
   'max-bytes': string({ summary: 'quota on the size of pinned content, such as 10GB (0 for no limit)' }),
   'max-pins': uint({ summary: 'quota on pin requests (0 for no limit)' }),
-  'max-in-progress': uint({ summary: 'quota on CIDs that are still being fetched (0 for no limit)' })
+  'max-in-progress': uint({ summary: 'quota on CIDs that are still being fetched (0 for no limit)' }),
+  policy: string({ summary: 'placement policy of new pins ("" for the default of the cluster)' }),
+  'allow-policies': string({ summary: 'other policies that the user can select, separated by commas ("" for none)' })
 }
 
 /** The settings that are on the command line. */
@@ -19,7 +21,9 @@ export function givenSettings(flags: FlagValues<typeof userFlags>, given: Readon
     ...(given.has('role') && { role: readChoice('role', flags.role, ROLES) }),
     ...(given.has('max-bytes') && { maxBytes: readSize(flags['max-bytes']) }),
     ...(given.has('max-pins') && { maxPins: flags['max-pins'] }),
-    ...(given.has('max-in-progress') && { maxInProgress: flags['max-in-progress'] })
+    ...(given.has('max-in-progress') && { maxInProgress: flags['max-in-progress'] }),
+    ...(given.has('policy') && { policy: flags.policy }),
+    ...(given.has('allow-policies') && { allowedPolicies: flags['allow-policies'].split(',').filter(Boolean) })
   }
 }
 

@@ -29,6 +29,7 @@ import {
 } from '../arguments/flags.ts'
 import { parseRedundancy, readExpiry, readMetadata } from '../arguments/parse.ts'
 import { findPeers } from '../arguments/peer-argument.ts'
+import { policyFlag, withPolicy } from '../arguments/policy.ts'
 import { totalSize, TransferLine } from '../transfer-line.ts'
 import { waitFor } from '../wait.ts'
 
@@ -44,6 +45,7 @@ const flags = {
   name: nameFlag,
   'replication-min': replicationMinFlag,
   'replication-max': replicationMaxFlag,
+  policy: policyFlag,
   redundancy: string({
     default: 'none',
     summary: `use erasure coding instead of replication: ${REDUNDANCIES.join(', ')}`
@@ -131,7 +133,7 @@ content is encrypted for your key (see "key new") and for each recipient in
     return this.ask(async (client, output) => {
       if (paths.length === 0) throw new ExitError('error : need at least one path')
       checkEncryptionFlags(flags, given)
-      const params = this.#params(flags, given, paths.length > 1)
+      const params = await withPolicy(client, this.#params(flags, given, paths.length > 1), flags, given)
       if (params.redundancy !== 'none') await requireExtended(client, 'use erasure coding')
       const extensions = importOptionsToParams(params).map(([name]) => name)
       if (extensions.length > 0) await requireExtended(client, `import with ${extensions.join(', ')}`)
@@ -242,5 +244,5 @@ async function waitUntilPinned(
   // The shards of a sharded item are pinned already.
   if (pin?.type === 'meta-pin') return
   const limit = pin?.replicationFactorMin ?? flags['replication-min']
-  await waitFor(client, cid, { target: 'pinned', limit, timeout: flags['wait-timeout'], line })
+  await waitFor(client, cid, { target: 'pinned', pin, limit, timeout: flags['wait-timeout'], line })
 }

@@ -10,9 +10,10 @@ const flags = {
 }
 
 export class RebalanceCommand extends CtlCommand {
-  static override summary = 'Balance storage across peers'
+  static override summary = 'Balance storage across peers, and correct policy violations'
   static override description = `
-Moves pins from peers with high storage usage to peers with more free space.
+Moves pins that violate their placement policy to eligible peers. Then moves
+pins from peers with high storage usage to peers with more free space.
 A peer removes its replica only after the new peer has fetched the content.
 
 Preview the moves with --plan, then start them with --apply. Without an

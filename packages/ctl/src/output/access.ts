@@ -18,6 +18,8 @@ const USER_COLUMNS: Columns = {
   PINS: 'fixed',
   FETCHING: 'optional',
   FAILED: 'optional',
+  POLICY: 'optional-text',
+  'OTHER POLICIES': 'wide',
   CREATED: 'wide'
 }
 const TOKEN_COLUMNS: Columns = {
@@ -44,8 +46,12 @@ export const userPrinter: Printer<UserInfo> = {
   json: UserInfo.toJSON,
   view(user) {
     const { size, pins, fetching, failed } = usageOf(user)
+    const policies = [user.policy ?? '', user.allowedPolicies?.join() ?? '']
     return [
-      { columns: USER_COLUMNS, rows: [[user.name, user.role, size, pins, fetching, failed, shortTime(user.created)]] }
+      {
+        columns: USER_COLUMNS,
+        rows: [[user.name, user.role, size, pins, fetching, failed, ...policies, shortTime(user.created)]]
+      }
     ]
   }
 }
@@ -93,6 +99,8 @@ export const whoamiPrinter: Printer<WhoAmI> = {
       Pins: pins,
       Fetching: fetching,
       Failed: failed,
+      Policy: user?.policy ?? '',
+      'Other policies': user?.allowedPolicies?.join(', ') ?? '',
       Permissions: permissions.join(', ')
     }
     return [{ details: Object.entries(fields).map(([label, value]) => [[label], value]) }]

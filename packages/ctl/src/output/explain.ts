@@ -18,7 +18,8 @@ export const explainPrinter: Printer<ExplainedPinInfo> = {
     {
       details: [
         [['CID:'], cidToText(info.cid)],
-        [['Name:'], info.name]
+        [['Name:'], info.name],
+        [['Policy:'], ...policyLines(info)]
       ]
     },
     '',
@@ -31,6 +32,11 @@ export const explainPrinter: Printer<ExplainedPinInfo> = {
     },
     ...allocationView(info)
   ]
+}
+
+function policyLines({ policy }: ExplainedPinInfo): string[] {
+  if (policy === undefined) return []
+  return [`${policy.name} (${policy.problems.length === 0 ? 'satisfied' : 'not satisfied'})`, ...policy.problems]
 }
 
 function reasonsOf({ detail, error, attemptCount }: PinInfoShort): string[] {

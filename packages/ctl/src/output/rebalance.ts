@@ -1,12 +1,14 @@
 import { cidToText, RebalancePlanInfo, RebalanceProgressInfo } from '@ipfs-cluster/api'
+import type { MoveInfo } from '@ipfs-cluster/api'
 import type { NameOf } from '../peer-names.ts'
 import { compareNames } from './peer-list.ts'
-import type { Columns, Printer } from './printer.ts'
+import type { Columns, Printer, Table } from './printer.ts'
 import { countOf, sizeOf } from './text/humanize.ts'
 import { sizeSummary } from './text/size-total.ts'
 
 const PEER_COLUMNS: Columns = { PEER: 'text', 'USED NOW': 'fixed', 'USED AFTER': 'fixed' }
 const MOVE_COLUMNS: Columns = { CID: 'id', FROM: 'text', TO: 'text' }
+const POLICY_MOVE_COLUMNS: Columns = { ...MOVE_COLUMNS, REASON: 'text' }
 const PROGRESS_COLUMNS: Columns = { STATE: 'fixed', TOTAL: 'fixed', DONE: 'fixed', MOVING: 'fixed', FAILED: 'fixed' }
 
 /** Prints the summary of a plan, its effect on each peer, and then the moves. */
@@ -14,20 +16,46 @@ export function planPrinter(nameOf: NameOf): Printer<RebalancePlanInfo> {
   return {
     json: RebalancePlanInfo.toJSON,
     view: (plan) => {
-      const { before, after, capacity = {} } = plan
-      const peers = Object.keys(before)
-        .sort((a, b) => compareNames(nameOf(a), nameOf(b)))
-        .map((peer) => [nameOf(peer), usageOf(before[peer], capacity[peer]), usageOf(after[peer], capacity[peer])])
-      const moves = plan.moves.map(({ cid, from, to }) => [cidToText(cid), nameOf(from), nameOf(to)])
+      const hasPolicies = plan.moves.some(({ policy }) => policy !== undefined)
+      const moves = plan.moves.map((move) => [
+        cidToText(move.cid),
+        move.from && nameOf(move.from),
+        move.to && nameOf(move.to),
+        ...(hasPolicies ? [reasonOf(move)] : [])
+      ])
       return [
         ...summaryOf(plan),
+        ...blockedSummary(plan),
         ...sizeSummary('To move', plan.size),
         '',
-        { columns: PEER_COLUMNS, rows: peers },
-        ...(moves.length === 0 ? [] : ['', { columns: MOVE_COLUMNS, rows: moves }])
+        storageTable(plan, nameOf),
+        ...(moves.length === 0 ? [] : ['', { columns: hasPolicies ? POLICY_MOVE_COLUMNS : MOVE_COLUMNS, rows: moves }])
       ]
     }
   }
+}
+
+/** The storage of each peer before and after a plan. */
+export function storageTable(plan: RebalancePlanInfo, nameOf: NameOf): Table {
+  const { before, after, capacity = {} } = plan
+  const peers = Object.keys(before)
+    .sort((a, b) => compareNames(nameOf(a), nameOf(b)))
+    .map((peer) => [nameOf(peer), usageOf(before[peer], capacity[peer]), usageOf(after[peer], capacity[peer])])
+  return { columns: PEER_COLUMNS, rows: peers }
+}
+
+/** A line about the violations that a plan cannot correct, if there are any. */
+export function blockedSummary({ blocked = 0 }: RebalancePlanInfo): string[] {
+  if (blocked === 0) return []
+  return [
+    `${countOf(blocked, 'policy violation')} cannot be corrected, because too few eligible peers are available. Add peers, or change the policy.`
+  ]
+}
+
+function reasonOf({ from, to, policy }: MoveInfo): string {
+  if (policy === undefined) return 'balance'
+  if (from === '') return `policy ${policy}: ${to === '' ? 'change the replication factors' : 'add a replica'}`
+  return `policy ${policy}${to === '' ? ': remove a replica' : ''}`
 }
 
 /** Used space, `1.2 GB (12%)`; without the percentage if the capacity is unknown. */

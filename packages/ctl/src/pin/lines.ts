@@ -25,7 +25,7 @@ export function linesOf(argv: readonly string[], file: string, io: Io): AsyncIte
 }
 
 /** Opens a file, or standard input for `-`. */
-function openInput(path: string, { stdin }: Io): AsyncIterable<Uint8Array | string> {
+export function openInput(path: string, { stdin }: Io): AsyncIterable<Uint8Array | string> {
   return path === '-' ? stdin : readFile(path)
 }
 

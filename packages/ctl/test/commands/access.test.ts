@@ -28,7 +28,7 @@ async function outputOf(...args: Parameters<typeof ctl>): Promise<string> {
 it('adds, changes and removes a user', async () => {
   await outputOf('user add alice --max-bytes 1GB')
   await outputOf('user set alice --max-pins 5')
-  expect(rowsOf(await outputOf('user ls'))).toContain('alice | user | 0 B of 1.0 GB | 0 of 5 | 0 of 100 | 0')
+  expect(rowsOf(await outputOf('user ls'))).toContain('alice | user | 0 B of 1.0 GB | 0 of 5 | 0 of 100 | 0 | -')
   await outputOf('user rm alice')
   expect(await ctl('user ls alice')).toMatchObject({ status: 2, stderr: expect.stringContaining('user ls') })
 })

@@ -139,6 +139,11 @@ const pinOptionParameters: readonly Parameter[] = [
   { name: 'expire-at', type: 'time', doc: 'Time at which the pin expires' },
   { name: 'expire-in', type: 'duration', doc: 'Time until the pin expires, such as `24h`. The minimum is `1s`' },
   { name: 'meta-<key>', type: 'string', doc: 'Metadata value to store under the given key' },
+  {
+    name: 'meta-policy',
+    type: 'string',
+    doc: 'Name of the placement policy. It is ordinary metadata until the first policy is created'
+  },
   { name: 'pin-update', type: 'cid', doc: 'CID of an existing pin whose options and allocations are copied' },
   {
     name: 'origins',

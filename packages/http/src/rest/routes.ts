@@ -18,6 +18,7 @@ import { openApiRoute } from './routes/openapi.ts'
 import { overviewRoutes } from './routes/overview.ts'
 import { peerRoutes } from './routes/peers.ts'
 import { pinRoutes } from './routes/pins.ts'
+import { policyRoutes } from './routes/policies.ts'
 import { repairRoutes } from './routes/repair.ts'
 import { stateRoutes } from './routes/state.ts'
 
@@ -47,6 +48,7 @@ export function restRoutes(feed: EventFeed, { log, settings, oidc }: RestRoutesI
     ...healthRoutes,
     ...stateRoutes,
     ...repairRoutes,
+    ...policyRoutes,
     ...erasureRoutes,
     ...accessRoutes,
     ...oidcRoutes(oidc),

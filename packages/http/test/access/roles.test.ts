@@ -10,6 +10,7 @@ import { ServedPeer } from './served-peer.ts'
 import type { Session } from './served-peer.ts'
 
 const served = new ServedPeer()
+const POLICY = { name: 'single', replicas: { min: 1, max: 1 } }
 
 const ROUTES = [
   ...restRoutes(new EventFeed(new FakeCluster())).map((route) => ({ ...route, api: 'rest' as const })),
@@ -18,7 +19,7 @@ const ROUTES = [
 
 const names = (text: string): string[] => text.split(/\s+/)
 const PUBLIC = names('healthReady oidcAuthorize oidcProviders oidcRedeem tokenExchange')
-const IDENTITY = [...PUBLIC, ...names('version openapi whoami')]
+const IDENTITY = [...PUBLIC, ...names('version openapi whoami policy')]
 const READ_OWN =
   names(`user publicKeys tokens pinRequests statusAll status pinCounts allocations allocation codedStatus events
   getPins getPinByRequestId`)
@@ -29,11 +30,12 @@ const PINS = names(`add pin pinSet pinPath pinBatch unpin unpinPath recover reco
 const READ_ALL =
   names(`id peers knownPeers schedulingStates connectionGraph alerts bandwidthByProtocol metrics metricNames
   overview healthChecks safety replacements codedItems repair peerDrainProgress retained rebalancePlan rebalanceProgress
-  stateExport sync`)
+  stateExport sync policies`)
 const LOGS = names('logs logLevels')
 const OPERATE =
   names(`repoGC logLevelsSet convert checkCodedItems checkCodedItem repairCodedItems repairCodedItem ecrecovery
-  peerMaintenance peerCordon peerDrain peerUncordon peerRelease rebalance rebalanceStop measure measureAll`)
+  peerMaintenance peerCordon peerDrain peerUncordon peerRelease rebalance rebalanceStop measure measureAll policySet
+  policyRemove defaultPolicySet`)
 const READ_ADMIN = names('config users recordsExport')
 const ADMINISTER = names('peerAdd peerRemove syncGiveUp userAdd userSet userRemove userTokensRevoke recordsImport')
 
@@ -44,6 +46,7 @@ async function permitted(session: Session, user: string): Promise<string[]> {
     const values: Record<string, string> = {
       namespace: 'ipfs',
       peer: PEER,
+      name: POLICY.name,
       user: method === 'DELETE' ? 'absent' : user
     }
     const target = path.replaceAll(/\{(\w+)\.*\}/g, (_, key: string) => values[key] ?? 'bafkqaalb')
@@ -66,7 +69,8 @@ it.each<[Role, Scope, string[][]]>([
 ])(
   'permits exactly the routes of the role %s with the scope %s, and audits the others',
   async (role, scope, groups) => {
-    const session = await served.user({ role }, { scope })
+    await served.cluster.policies.set(POLICY)
+    const session = await served.user({ role, allowedPolicies: [POLICY.name] }, { scope })
     const expected = [IDENTITY, ...groups].flat().sort()
     expect(await permitted(session, session.name)).toEqual(expected)
     const refusals = served.audited.filter(({ caller, status }) => caller.token?.id === session.id && status === 403)

@@ -2,11 +2,13 @@ import { join } from 'node:path'
 import type { TokenSettings, UserSettings } from '@ipfs-cluster/api'
 import { createPeer, memoryDatastore } from '@ipfs-cluster/core'
 import type { AuditEvent, Caller, Cluster } from '@ipfs-cluster/core'
+import type { InformersInit } from '@ipfs-cluster/core/peer'
 import { ipfsNode } from '@ipfs-cluster/ipfs-node'
 import { nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
 import type { Startable } from '@ipfs-cluster/runtime'
 import { afterAll, beforeAll } from '@jest/globals'
 import { removeDirectory, temporaryDirectory } from '../../../runtime/test/helpers/temp-directory.ts'
+import { until } from '../../../runtime/test/helpers/until.ts'
 import { ipfsProxy, pinsvcApi, restApi } from '../../src/index.ts'
 import type { HttpApi } from '../../src/index.ts'
 import { PEER } from '../fake-cluster.ts'
@@ -91,7 +93,8 @@ export class ServedPeer {
   #apis!: Record<ApiName, HttpApi>
   #users = 0
 
-  constructor() {
+  /** @param informers - required for pins that are not stored on every peer */
+  constructor(informers: InformersInit = {}) {
     let directory: string
     let services: Startable[]
     beforeAll(async () => {
@@ -109,6 +112,7 @@ export class ServedPeer {
         peerId: PEER,
         cluster: { peername: 'peer0', reservedUserNames: ['root'] },
         ipfsHttp: { nodeMultiaddress: this.node.apiMultiaddr },
+        informers,
         audit: (event, caller) => this.audited.push({ ...event, caller }),
         overrides: { datastore: () => memoryDatastore() }
       })
@@ -124,6 +128,8 @@ export class ServedPeer {
       services = [peer, ...Object.values(this.#apis)]
       await startAll(services)
       await peer.cluster.ready()
+      if (informers.disk)
+        await until('the free space is known', () => peer.cluster.metrics.latest('freespace').length > 0)
       this.cluster = peer.cluster
       this.root = this.session(`Basic ${btoa('root:secret')}`)
     })

@@ -19,6 +19,7 @@ import {
 } from '../../arguments/flags.ts'
 import { readPath } from '../../arguments/parse.ts'
 import { findPeers } from '../../arguments/peer-argument.ts'
+import { policyFlag, withPolicy } from '../../arguments/policy.ts'
 import { areMany, givenOptions } from '../../pin/options.ts'
 import { OverwrittenReport, pinAt } from '../../pin/overwritten.ts'
 
@@ -30,6 +31,7 @@ const flags = {
   'replication-min': replicationMinFlag,
   'replication-max': replicationMaxFlag,
   allocations: allocationsFlag,
+  policy: policyFlag,
   name: nameFlag,
   mode: string({
     default: 'recursive',
@@ -57,7 +59,8 @@ specific peers, list them in --allocations.
 
 If the CID is already pinned, this command replaces all of its options,
 including its name, metadata and expiry. To change only the options that you
-specify, use --keep.
+specify, use --keep. The pin keeps its placement policy unless you pass
+--policy.
 
 To pin many CIDs, pass them as arguments, or use --file with one CID per
 line. Use "pin add -" to read CIDs from standard input.
@@ -131,7 +134,7 @@ async function pinOptions(
   given: ReadonlySet<string>
 ): Promise<Partial<PinOptions>> {
   return {
-    ...givenOptions(flags, given),
+    ...(await withPolicy(client, givenOptions(flags, given), flags, given)),
     ...(given.has('mode') && { mode: parsePinMode(flags.mode) }),
     ...(given.has('allocations') && { userAllocations: await readAllocations(client, flags.allocations) })
   }

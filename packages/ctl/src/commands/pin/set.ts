@@ -1,16 +1,24 @@
-import { cidToText } from '@ipfs-cluster/api'
-import type { PinChanges } from '@ipfs-cluster/api'
-import { arg, bool, ExitError, string, strings } from '@ipfs-cluster/cli-kit'
+import { cidToText, POLICY_KEY } from '@ipfs-cluster/api'
+import type { Pin, PinChanges } from '@ipfs-cluster/api'
+import { arg, bool, ExitError, LiveLine, string, strings } from '@ipfs-cluster/cli-kit'
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { CtlCommand } from '../../command.ts'
 import { requireExtended } from '../../connection/extended.ts'
-import { nameFlag, replicationFlag, replicationMaxFlag, replicationMinFlag } from '../../arguments/flags.ts'
+import {
+  nameFlag,
+  replicationFlag,
+  replicationMaxFlag,
+  replicationMinFlag,
+  waitTimeoutFlag
+} from '../../arguments/flags.ts'
 import { pinPrinter } from '../../output/pin.ts'
 import { readCid } from '../../arguments/parse.ts'
+import { policyFlag, withPolicy } from '../../arguments/policy.ts'
 import { namesFor } from '../../peer-names.ts'
 import type { Line } from '../../pin/lines.ts'
 import { areMany, givenOptions } from '../../pin/options.ts'
+import { waitFor } from '../../wait.ts'
 
 const NEVER = 'never'
 
@@ -18,9 +26,13 @@ const flags = {
   replication: replicationFlag,
   'replication-min': replicationMinFlag,
   'replication-max': replicationMaxFlag,
+  policy: policyFlag,
+  'no-policy': bool({ summary: 'remove the placement policy, and keep the current replicas' }),
   name: nameFlag,
   metadata: strings({ summary: 'metadata to change. Use key=value to set a key, or key- to remove it (repeatable)' }),
   'expire-in': string({ summary: `duration until the pin expires, such as 48h, or ${NEVER}` }),
+  wait: bool({ summary: 'wait until the pin has its minimum number of replicas on the peers that keep it' }),
+  'wait-timeout': waitTimeoutFlag,
   all: bool({ summary: 'change all pins of the cluster' }),
   file: string({
     char: 'f',
@@ -36,6 +48,10 @@ export class PinSetCommand extends CtlCommand {
 Changes only the options that you specify, and prints the updated pins. A pin
 stays on the same peers unless it needs more or fewer replicas.
 
+With --policy, the pin moves to the peers of that policy. The former peers keep
+their replicas until the new peers have the content. To move shards, also run
+"rebalance --apply".
+
 To change the number of replicas of every pin:
 
   ipfs-cluster-ctl pin set --all --rmin 2 --rmax 3
@@ -50,21 +66,25 @@ remaining pins, and exits with status 2.
 
   async run(): Promise<number> {
     const { argv, flags, given } = this.input(PinSetCommand)
-    const changes = readChanges(flags, given)
-    if (Object.keys(changes).length === 0) {
-      throw new ExitError('error : nothing to change. Specify --rmin, --rmax, --name, --metadata or --expire-in')
+    const requested = readChanges(flags, given)
+    if (Object.keys(requested).length === 0 && !given.has('policy')) {
+      throw new ExitError(
+        'error : nothing to change. Specify --rmin, --rmax, --policy, --name, --metadata or --expire-in'
+      )
     }
     const isMany = areMany(argv, flags.file)
     if (flags.all && (isMany || argv.length > 0)) throw new ExitError('error : --all cannot be combined with CIDs')
     const [cid] = argv
     if (!flags.all && !isMany && cid === undefined) throw new ExitError('error : specify one or more CIDs, or --all')
+    if (flags.wait && (flags.all || isMany)) throw new ExitError('error : --wait supports only a single CID')
     return this.ask(async (client, output) => {
       await requireExtended(client, 'change one option of a pin')
+      const changes = await withPolicy(client, requested, flags, given)
       if (!flags.all && !isMany && cid !== undefined) {
-        output.print(
-          pinPrinter(await namesFor(client, output)),
-          await client.pinSet(readCid(cid, 'parsing cid'), changes)
-        )
+        const pin = await client.pinSet(readCid(cid, 'parsing cid'), changes)
+        output.print(pinPrinter(await namesFor(client, output)), pin)
+        output.end()
+        if (flags.wait) await this.#wait(client, pin, flags['wait-timeout'])
         return 0
       }
       const { linesOf } = await import('../../pin/lines.ts')
@@ -77,17 +97,28 @@ remaining pins, and exits with status 2.
       })
     })
   }
+
+  async #wait(client: ClusterClient, pin: Pin, timeout: number): Promise<void> {
+    if (pin.type === 'meta-pin')
+      throw new ExitError(
+        'error : the pin was changed, but --wait does not support shards. Check them with "status --why CID".'
+      )
+    const line = new LiveLine(this.context.stderr)
+    await waitFor(client, pin.cid, { target: 'pinned', pin, limit: pin.replicationFactorMin, timeout, line })
+  }
 }
 
 /** @throws ExitError for a value that cannot be used */
 function readChanges(values: Values, given: ReadonlySet<string>): PinChanges {
+  if (values['no-policy'] && given.has('policy')) throw new ExitError('error : specify either --policy or --no-policy')
   const isForever = values['expire-in'] === NEVER
   const removed = values.metadata.filter((word) => !word.includes('=') && word.endsWith('-'))
+  if (values['no-policy']) removed.push(`${POLICY_KEY}-`)
   const metadata = values.metadata.filter((word) => !removed.includes(word))
   const options = givenOptions({ ...values, metadata, ...(isForever && { 'expire-in': '' }) }, given)
   return {
     ...options,
-    ...(given.has('metadata') && {
+    ...(removed.length > 0 && {
       metadata: { ...options.metadata, ...Object.fromEntries(removed.map((word) => [word.slice(0, -1), null])) }
     })
   }

@@ -13,7 +13,7 @@ Adds a user to the cluster. Users have no password, so run
   - operator: also change any pin, read content and logs, and drain peers
   - admin: also manage users, and add and remove peers
 
-Quotas apply only to the role "user". If you omit them, the user can have
+Quotas and policies apply only to the role "user". By default, the user can have
 100,000 pins of any size, with 100 of them in progress.
 `
   static override flags = userFlags

@@ -4,10 +4,11 @@ import { CtlCommand } from '../../command.ts'
 import { userPrinter } from '../../output/access.ts'
 
 export class UserSetCommand extends CtlCommand {
-  static override summary = 'Change the role or the quotas of a user'
+  static override summary = 'Change the role, quotas or policies of a user'
   static override description = `
 Changes only the settings that you specify. The change also applies to
 existing tokens. Lowering a quota below the current usage removes no pins.
+A new policy applies only to new pins.
 `
   static override flags = userFlags
   static override args = { name: userArg }
@@ -17,7 +18,7 @@ existing tokens. Lowering a quota below the current usage removes no pins.
     const name = readUser(args.name)
     const settings = givenSettings(flags, given)
     if (Object.keys(settings).length === 0)
-      throw new ExitError('error : specify --role or a quota, such as --max-bytes')
+      throw new ExitError('error : specify --role, --policy or a quota, such as --max-bytes')
     return this.ask(async (client, output) => output.print(userPrinter, await client.access.changeUser(name, settings)))
   }
 }

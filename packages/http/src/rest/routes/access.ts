@@ -30,7 +30,7 @@ const id: PathParameter<string> = { type: 'string', doc: 'ID of the token', read
 
 const SETTINGS: BodyDoc = {
   contentType: 'application/json',
-  doc: 'The role and the quotas',
+  doc: 'The role, the quotas and the policies',
   type: UserSettings,
   optional: true
 }
@@ -83,7 +83,7 @@ export const accessRoutes: readonly Route<Cluster>[] = [
     access: 'admin:write',
     isExtension: true,
     summary: 'Adds a user',
-    body: { contentType: 'application/json', doc: 'The name, the role and the quotas', type: NewUser },
+    body: { contentType: 'application/json', doc: 'The name, the role, the quotas and the policies', type: NewUser },
     responses: USER,
     errors: { 400: 'The name is invalid, reserved or in use, or a setting is invalid', 500: FAILED },
     handle: async ({ access }, _values, { raw }) => {
@@ -97,7 +97,7 @@ export const accessRoutes: readonly Route<Cluster>[] = [
     path: '/users/{user}',
     access: 'admin:write',
     isExtension: true,
-    summary: 'Changes the role or the quotas of a user. The change applies to existing tokens',
+    summary: 'Changes the role, the quotas or the policies of a user. The change applies to existing tokens',
     params: { user },
     body: SETTINGS,
     responses: USER,

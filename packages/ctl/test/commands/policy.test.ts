@@ -1,0 +1,108 @@
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, it } from '@jest/globals'
+import { ServedPeer } from '../../../http/test/access/served-peer.ts'
+import { removeDirectory, temporaryDirectory } from '../../../runtime/test/helpers/temp-directory.ts'
+import { rowsOf, run } from '../run.ts'
+
+const served = new ServedPeer({ disk: {}, tags: { tags: { group: 'default' } } })
+let directory: string
+
+beforeAll(async () => {
+  directory = await temporaryDirectory()
+})
+afterAll(() => removeDirectory(directory))
+
+function ctl(line: string): ReturnType<typeof run> {
+  return run(['--host', served.restAddress, '--force-http', '--basic-auth', 'root:secret', ...line.split(' ')])
+}
+
+async function outputOf(line: string): Promise<string> {
+  const { status, stdout, stderr } = await ctl(line)
+  if (status !== 0) throw new Error(`${line}: ${stdout}${stderr}`)
+  return stdout
+}
+
+async function metadataOf(cid: string): Promise<unknown> {
+  return (await served.root.rest(`GET /allocations/${cid}`)).lines[0].metadata
+}
+
+it('does not pin with an unknown policy', async () => {
+  expect(await ctl('pin add --policy absent bafkqaala')).toMatchObject({
+    status: 2,
+    stdout: expect.stringContaining('"absent" does not exist')
+  })
+  expect((await served.root.rest('GET /allocations/bafkqaala')).status).toBe(404)
+})
+
+it('reads a policy from flags and from its own JSON, and prints removed settings', async () => {
+  await outputOf('policy set cold --redundancy strong')
+  await outputOf(
+    'policy set all --rmin 2 --rmax 3 --require a=1,2 --require a=3 --forbid b=4 --spread c=2 --after 90d=cold --allow-untrusted --changes-per-hour 5'
+  )
+  const json = await outputOf('--enc json policy get all')
+  expect(JSON.parse(json)).toEqual({
+    name: 'all',
+    replicas: { min: 2, max: 3 },
+    require: { a: ['1', '2', '3'] },
+    forbid: { b: ['4'] },
+    spread: { tag: 'c', at_least: 2 },
+    after: { age: '2160h0m0s', policy: 'cold' },
+    allow_untrusted: true,
+    changes_per_hour: 5
+  })
+  const file = join(directory, 'all.json')
+  await writeFile(file, json)
+  expect(await outputOf(`policy set all --file ${file}`)).toContain('left unchanged')
+  expect((await ctl(`policy set cold --file ${file}`)).stderr).toContain('defines the policy "all"')
+  expect(rowsOf(await outputOf('policy set all --rmin 1'))).toContain('After | not set (was: 90d=cold)')
+  await outputOf('policy default all')
+  expect(await outputOf('policy ls')).toMatch(/all \(default\) +1 replica /)
+  expect(await outputOf('policy default --unset')).toContain('no default policy')
+  await outputOf('policy rm all')
+})
+
+it('selects and removes the policy of pins', async () => {
+  for (const name of ['first', 'second']) await outputOf(`policy set ${name} --rmin 1`)
+  await outputOf('pin add --policy first --metadata a=b bafkqaalb bafkqaalc')
+  expect(await metadataOf('bafkqaalc')).toEqual({ a: 'b', policy: 'first' })
+  await outputOf('pin set --policy second --wait bafkqaalb')
+  expect(await metadataOf('bafkqaalb')).toEqual({ a: 'b', policy: 'second' })
+  await outputOf('pin set --no-policy bafkqaalb bafkqaalc')
+  expect(await metadataOf('bafkqaalb')).toEqual({ a: 'b' })
+})
+
+it('names the setting that no peer satisfies', async () => {
+  await outputOf('policy set moon --rmin 1')
+  await outputOf('pin add --policy moon --wait bafkqaald')
+  const problem = 'require.region=moon excludes 1 of 1 peers'
+  const change = 'policy set moon --rmin 1 --require region=moon'
+  expect(await outputOf(`${change} --dry-run`)).toContain(problem)
+  expect(await outputOf('status --why bafkqaald')).toContain('moon (satisfied)')
+  for (const line of [change, 'policy ls', 'status --why bafkqaald', 'pin add --policy moon bafkqaale'])
+    expect((await ctl(line)).stdout).toContain(problem)
+  expect(await outputOf('rebalance --plan')).toContain('1 policy violation cannot be corrected')
+})
+
+it('sets and clears the policies of a user', async () => {
+  await outputOf('policy set team --rmin 1')
+  expect(await outputOf('--enc wide user add dave --policy team --allow-policies team')).toMatch(/team +team/)
+  expect(await outputOf('--enc json user set dave --policy= --allow-policies=')).not.toContain('team')
+})
+
+it.each([
+  ['policy set p --require a=b', 'either --rmin or --redundancy'],
+  ['policy set p --rmin 1 --forbid a=1,b=2', 'for --forbid'],
+  ['policy set p --rmin 1 --forbid a=1 b=2', 'b=2'],
+  ['policy set p --rmin 1 --spread site', 'such as site=2'],
+  ['policy set p --rmin 1 --after soon=p', 'after.age'],
+  ['policy set p --rmin 1 --file f', 'cannot be combined'],
+  ['policy rm ..', 'invalid policy name'],
+  ['pin add --policy= bafkqaala', 'specify the name'],
+  ['pin add --policy p --allocations peer0 bafkqaala', 'with --allocations'],
+  ['pin set --policy p --rmin 1 bafkqaala', 'with --replication-min'],
+  ['pin set --policy p --no-policy bafkqaala', 'either --policy or --no-policy'],
+  ['add --policy p --redundancy max file', 'with --redundancy']
+])('rejects %s', async (line, message) => {
+  expect(await ctl(line)).toMatchObject({ status: 1, stderr: expect.stringContaining(message) })
+})
