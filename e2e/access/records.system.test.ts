@@ -111,12 +111,15 @@ it('rejects tokens after a loss of records, keeps the pins, and restores a backu
   truncateSync(recordsLog(peer), size)
   await peer.start()
   const fresh = await addUser(peer, 'fresh')
+  expect([await login(peer, revoked), await login(peer, fresh)]).toEqual([503, 503])
+  await send(peer, ROOT, revoked.revoke)
+  await send(peer, ROOT, 'DELETE /sync/missing')
   expect([await login(peer, revoked), await login(peer, fresh)]).toEqual([401, 200])
 
   await peer.kill()
   writeFileSync(recordsLog(peer), readFileSync(recordsLog(peer)).fill(0xff, 10, 20))
   await peer.start()
-  expect([await login(peer, fresh), await login(peer, { auth: '' })]).toEqual([401, 401])
+  expect([await login(peer, fresh), await login(peer, { auth: '' })]).toEqual([503, 401])
   expect((await send(peer, ROOT, 'GET /state/export')).text).toBe(pinset.text)
 
   await peer.kill()

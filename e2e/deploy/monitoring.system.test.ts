@@ -10,7 +10,7 @@ import { queries, rules } from '../../scripts/test/monitoring.shared.ts'
 
 needs('prometheus').describe('the alert rules and the dashboard', () => {
   it('are valid', () => {
-    expect(execFileSync('promtool', ['check', 'rules', join(root, ALERTS)], { encoding: 'utf8' })).toContain('21 rules')
+    expect(execFileSync('promtool', ['check', 'rules', join(root, ALERTS)], { encoding: 'utf8' })).toContain('22 rules')
     // Grafana replaces its variables before it sends a query.
     const groups = [{ name: 'dashboard', rules: queries.map(([, expr], i) => ({ record: `query:${i}`, expr })) }]
     expect(promtool(['check', 'rules'], { groups })).toContain(`${queries.length} rules`)
@@ -59,6 +59,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
     since: 11
   },
   IpfsClusterNotReady: { series: { ipfscluster_ready: '1x10 0x900' }, since: 11 },
+  IpfsClusterRecordsIncomplete: { series: { ipfscluster_records_incomplete: '0x10 1x900' }, since: 11 },
   IpfsClusterSlowDisk: {
     series: {
       'ipfscluster_datastore_commit_duration_seconds_bucket{le="0.5"}': '0x900',
@@ -85,7 +86,7 @@ needs('prometheus').describe('the alerts', () => {
         ]
       }
     })
-    expect(tests).toHaveLength(21)
+    expect(tests).toHaveLength(22)
     const file = { rule_files: [join(root, ALERTS)], evaluation_interval: '1m', tests }
     expect(promtool(['test', 'rules'], file)).toContain('SUCCESS')
   })

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { readdirSync, writeFileSync } from 'node:fs'
+import { readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from '@jest/globals'
@@ -55,6 +55,7 @@ export const ALERT_SCENARIOS: readonly AlertScenario[] = [
   { fault: 'three lost shards', alerts: ['ErasureItemsLost'], setUp: (testbed) => lostShards(testbed, 3) },
   { fault: 'a growing IPFS repository', alerts: ['StorageFullSoon'], setUp: growingRepository },
   { fault: 'a full disk', alerts: ['StorageFull', 'DatastoreDiskLow'], setUp: fullDisk },
+  { fault: 'deleted records', alerts: ['RecordsIncomplete'], setUp: deletedRecords },
   { fault: 'a slow disk', alerts: ['SlowDisk'], setUp: slowDisk },
   { fault: 'a low file descriptor limit', alerts: ['FewFileDescriptors'], setUp: lowFileLimit },
   { fault: 'CPU starvation', alerts: ['EventLoopBlocked'], setUp: cpuStarvation },
@@ -69,6 +70,19 @@ async function killedPeer(testbed: AlertTestbed): Promise<Fault> {
   await pin(survivor, rawCid('one replica'), replicasOn(peer))
   await until(async () => node.pinned === 2)
   return { inject: () => peer.kill(), clear: () => testbed.cluster.join(peer) }
+}
+
+async function deletedRecords(testbed: AlertTestbed): Promise<Fault> {
+  const { peer } = await testbed.addPeer()
+  await fetch(`${peer.rest}/users`, { method: 'POST', body: JSON.stringify({ name: 'alice' }) })
+  return {
+    inject: async () => {
+      await peer.kill()
+      rmSync(join(peer.directory, 'peer/records'), { recursive: true })
+      await peer.start()
+    },
+    clear: () => fetch(`${peer.rest}/sync/missing`, { method: 'DELETE' })
+  }
 }
 
 async function crashLoop(testbed: AlertTestbed): Promise<Fault> {

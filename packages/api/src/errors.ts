@@ -193,7 +193,10 @@ export const ERRORS = {
   /** The client has sent too many requests in a short time. */
   ERR_RATE_LIMIT: { status: 429, next: 'Wait, and then retry at a lower rate.' },
   /** The peer rejects tokens, because it may have missed a revocation. */
-  ERR_RECORDS_INCOMPLETE: { status: 503, next: 'Check the disk space of the peer and its connections to other peers.' },
+  ERR_RECORDS_INCOMPLETE: {
+    status: 503,
+    next: 'Use another peer. An administrator can find the cause with `ipfs-cluster-ctl health checks`.'
+  },
   /** The peer cannot get a valid response from an OpenID Connect provider. */
   ERR_OIDC_PROVIDER: { status: 503, next: 'Check that the peer can reach the issuer URL in `access.oidc`.' },
   /** An application that embeds a peer did not provide a required component. */

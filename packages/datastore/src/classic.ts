@@ -1,4 +1,5 @@
 import { mkdir, statfs } from 'node:fs/promises'
+import { join } from 'node:path'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { AbortOptions, Histogram } from '@ipfs-cluster/runtime'
 import { ClassicLevel } from 'classic-level'
@@ -11,7 +12,7 @@ import {
   MIN_FREE_BYTES
 } from './defaults.ts'
 import { mayBePartialWrite, toDatastoreError } from './errors.ts'
-import { FileMark } from './high-water-mark.ts'
+import { FileMark, MARK_FILE } from './high-water-mark.ts'
 import type { FileDatastore, HighWaterMark, KeyRange, LevelDatastoreInit, Write } from './interface.ts'
 import { shouldCompact } from './large-tables.ts'
 import { LevelDatastore } from './level-datastore.ts'
@@ -49,7 +50,7 @@ export class ClassicDatastore extends LevelDatastore<ClassicLevel<string, Uint8A
       (error) => init.onDamage?.(error),
       new NativeGarbage(init.maxNativeGarbage)
     )
-    this.highWaterMark = new FileMark(init.location)
+    this.highWaterMark = new FileMark(join(init.location, MARK_FILE))
     this.#maxTableSize =
       init.compactsLargeTables === true ? (init.writeBufferSize ?? DEFAULT_WRITE_BUFFER_SIZE) : undefined
     this.#reopenDelay = init.reopenDelay ?? DEFAULT_REOPEN_DELAY

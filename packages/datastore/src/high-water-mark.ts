@@ -1,24 +1,20 @@
 import { closeSync, constants, openSync, readFileSync, writeSync } from 'node:fs'
-import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import type { HighWaterMark } from './interface.ts'
 
 /** LevelDB and goleveldb ignore files with unknown names. */
 export const MARK_FILE = 'HIGH-WATER-MARK'
 
-/** Fixed file size in bytes, so that a shorter text overwrites a longer one. */
-const SIZE = 256
-
-/**
- * The mark as a file in the directory of the store. It survives a killed process; after a power failure it may be
- * outdated.
- */
+/** The mark as a file. It survives a killed process; after a power failure it may be outdated. */
 export class FileMark implements HighWaterMark {
   readonly #path: string
+  readonly #size: number
   #file: number | undefined
 
-  constructor(location: string) {
-    this.#path = join(location, MARK_FILE)
+  /** @param size - fixed file size in bytes, so that a shorter text overwrites a longer one. The checksum takes 9. */
+  constructor(path: string, size = 256) {
+    this.#path = path
+    this.#size = size
   }
 
   read(): string | undefined {
@@ -35,7 +31,7 @@ export class FileMark implements HighWaterMark {
   write(text: string): void {
     try {
       this.#file ??= openSync(this.#path, constants.O_WRONLY | constants.O_CREAT, 0o600)
-      writeSync(this.#file, lineOf(text).padEnd(SIZE), 0)
+      writeSync(this.#file, lineOf(text).padEnd(this.#size), 0)
     } catch {
       // With an outdated mark less loss is detected, but the store remains usable.
     }

@@ -73,7 +73,7 @@ export interface DatastoreSnapshot extends DatastoreReader, AsyncDisposable {
 export interface HighWaterMark {
   /** @returns undefined if there is none or it is damaged */
   read(): string | undefined
-  /** @param text - up to 200 ASCII characters */
+  /** @param text - ASCII. The mark of a datastore holds up to 200 characters */
   write(text: string): void
 }
 

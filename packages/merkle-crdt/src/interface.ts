@@ -2,7 +2,6 @@ import type { PeerId } from '@ipfs-cluster/api'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import type { AbortOptions, ComponentLogger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import type { BlockId } from './blocks/block-id.ts'
 import type { LogTexts } from './log-texts.ts'
 import type { ReplicaInit } from './set/replica.ts'
 import type { SetIndex } from './set/set-index.ts'
@@ -20,8 +19,6 @@ export interface SetHooks {
   onMerge?: NonNullable<ReplicaInit['onMerge']>
   /** Called when a trusted replica announces its heads. Must not throw. */
   onHeads?(heads: readonly CID[]): void
-  /** Called when the store has lost changes that were synced to disk. `head` is the newest of them. */
-  onLoss?(head: BlockId): Promise<void>
 }
 
 /** Options of a change. */
@@ -62,6 +59,12 @@ export interface MerkleCrdtInit {
    * @default 3_600_000
    */
   repairInterval?: number
+  /**
+   * Use the high-water mark of the datastore to detect lost changes. Only one set in a datastore can do so.
+   *
+   * @default true
+   */
+  detectsLoss?: boolean
   /** Parts of log lines that depend on the program. */
   texts?: Partial<LogTexts>
 }

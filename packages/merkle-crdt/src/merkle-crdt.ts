@@ -70,9 +70,8 @@ export class MerkleCrdt implements LocalDag, Startable {
     const unavailable = (): number => this.#replication?.unavailable ?? 0
     const hasFailed = (): boolean => this.#replication?.hasFailed === true
     this.#meter = new ProgressMeter({ replica, unavailable, hasFailed, texts: this.#texts, log: this.#log })
-    const mark = datastore.highWaterMark
-    const onLoss = hooks?.onLoss?.bind(hooks)
-    this.#lossDetector = new LossDetector({ replica, mark, onLoss, texts: this.#texts, log: this.#log })
+    const mark = init.detectsLoss === false ? undefined : datastore.highWaterMark
+    this.#lossDetector = new LossDetector({ replica, mark, texts: this.#texts, log: this.#log })
     this.#blockRepair = this.#makeBlockRepair()
   }
 

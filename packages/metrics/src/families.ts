@@ -239,6 +239,10 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
       type: 'gauge',
       help: 'Number of replicated records, such as users, tokens and pin requests.'
     },
+    ipfscluster_records_incomplete: {
+      type: 'gauge',
+      help: '1 if the peer rejects all tokens because it has lost records or cannot fetch or store them, otherwise 0.'
+    },
     ipfscluster_access_refusals_total: {
       type: 'counter',
       labels: ['api', 'code'],

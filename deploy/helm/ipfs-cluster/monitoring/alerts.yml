@@ -156,6 +156,14 @@ groups:
           summary: 'The readiness check is failing on {{ $labels.instance }}'
           action: 'Run "ipfs-cluster-ctl health ready" on the peer to see the reason.'
           runbook: docs/how-to/runbook.md#ipfsclusternotready
+      - alert: IpfsClusterRecordsIncomplete
+        expr: ipfscluster_records_incomplete == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} rejects all tokens, because its records are incomplete'
+          action: 'Check the disk of the peer, and start the peers that are down.'
+          runbook: docs/how-to/runbook.md#ipfsclusterrecordsincomplete
       - alert: IpfsClusterSlowDisk
         expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(ipfscluster_datastore_commit_duration_seconds_bucket[5m]))) > 0.5
         for: 10m

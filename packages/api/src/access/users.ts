@@ -28,6 +28,13 @@ export const User = struct('User', {
   created: field('created', time)
 })
 
+/** The latest role that was assigned to an existing user. */
+export interface RoleRecord extends Infer<typeof RoleRecord> {}
+export const RoleRecord = struct('RoleRecord', {
+  /** Role of the user. */
+  role: field('role', role)
+})
+
 /** Settings of a user. An omitted setting keeps its value. For a new user, it has its default. */
 export interface UserSettings extends Infer<typeof UserSettings> {}
 export const UserSettings = struct('UserSettings', {

@@ -7,6 +7,7 @@ import type { Records } from '../records/index.ts'
 import type { ClusterAccess, IdentityGrant } from './interface.ts'
 import { MAX_NAME_LENGTH } from './tokens.ts'
 import type { Tokens } from './tokens.ts'
+import type { Users } from './users.ts'
 
 /** Characters of the two components of the name of a personal account. */
 const LABEL_LENGTH = 48
@@ -17,30 +18,26 @@ type Changes = Pick<ClusterAccess, 'addUser' | 'changeUser' | 'createToken'>
 /** Maps the identities of OpenID Connect providers to users. See docs/decisions/0058-openid-connect.md. */
 export class Identities {
   readonly #records: Records
+  readonly #users: Users
   readonly #tokens: Tokens
   readonly #logins = new KeyedQueue<string>()
 
-  constructor(records: Records, tokens: Tokens) {
+  constructor(records: Records, users: Users, tokens: Tokens) {
     this.#records = records
+    this.#users = users
     this.#tokens = tokens
   }
 
   /** @param changes - admits and audits each change */
   async logIn(grant: IdentityGrant, changes: Changes): Promise<CreatedToken> {
     await this.#tokens.checkRecords()
-    if ((await this.#records.lostAt()) !== undefined) {
-      throw new ClusterError(
-        'ERR_RECORDS_INCOMPLETE',
-        'cannot log in: this peer has lost records, which may include the removal of users. Use another peer'
-      )
-    }
     const { issuer, subject, account, role, scope, expiresIn } = grant
     const id = hash('sha256', JSON.stringify([issuer, subject]))
     return this.#logins.run(id, async () => {
       const isPersonal = 'label' in account
       const name = isPersonal ? await this.#bind(id, grant, account.label) : account.user
       if (await this.#records.has(REMOVED_USERS, name)) throw refusal(name, 'was removed')
-      const user = await this.#records.get(USERS, name)
+      const user = await this.#users.find(name)
       if (user === undefined) {
         if (!isPersonal) throw refusal(name, 'does not exist')
         await changes.addUser(name, { role, maxBytes: account.maxBytes })

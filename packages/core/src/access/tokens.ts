@@ -12,6 +12,9 @@ const TOKEN = new RegExp(`^${TOKEN_PREFIX}([0-9a-f]{16})_[0-9a-f]{48}$`)
 /** Valid tokens of one user. */
 const MAX_TOKENS = 1000
 
+/** Milliseconds for which expired tokens stay, so that a peer whose clock is ahead does not delete valid tokens. */
+const EXPIRED_RETENTION = 86_400_000
+
 export const MAX_NAME_LENGTH = 255
 
 /** Seconds. Times have four digits for the year. */
@@ -67,18 +70,7 @@ export class Tokens {
     if ('reason' in login) throw new ClusterError('ERR_UNAUTHORIZED', `unauthorized: ${login.reason}`)
   }
 
-  /** True if a token is rejected only because this peer has lost records. */
-  async hasSuspended(): Promise<boolean> {
-    const lostAt = await this.#records.lostAt()
-    if (lostAt === undefined) return false
-    for await (const { name } of this.#users.list()) {
-      const valid = (await this.list(name)).filter((token) => !token.revoked && !hasExpired(token))
-      if (valid.some(({ created }) => created.toMilliseconds() < lostAt)) return true
-    }
-    return false
-  }
-
-  /** The tokens of a user, oldest first. Expired and revoked tokens are listed until the user gets another token. */
+  /** The tokens of a user, oldest first. Expired and revoked tokens are listed until a later creation deletes them. */
   async list(user: string): Promise<TokenInfo[]> {
     const stored = await this.#records.getMany(TOKENS, await this.#records.index.tokenIds(user))
     const tokens = await Promise.all(
@@ -152,24 +144,23 @@ export class Tokens {
         `the user ${quote(token.user)} has the maximum of ${MAX_TOKENS} tokens. Revoke unused tokens, or use shorter lifetimes`
       )
     }
-    await this.#records.change([TOKENS.put(token.id, token), ...invalid.map(({ id }) => TOKENS.delete(id))])
+    const cutoff = Date.now() - (existing.length < MAX_TOKENS ? EXPIRED_RETENTION : 0)
+    const obsolete = invalid.filter(({ revoked, expires }) => revoked || expires.toMilliseconds() <= cutoff)
+    await this.#records.change([TOKENS.put(token.id, token), ...obsolete.map(({ id }) => TOKENS.delete(id))])
   }
 
   async #login(stored: StoredToken): Promise<Login> {
-    const [token, user, lostAt] = await Promise.all([
-      this.#describe(stored),
-      this.#users.find(stored.user),
-      this.#records.lostAt()
-    ])
+    const [token, user] = await Promise.all([this.#describe(stored), this.#users.find(stored.user)])
     const refusal = (cause: string): Login => ({
       reason: `${cause}. Log in again, or ask an administrator for a new token`,
       isGuess: false
     })
     if (user === undefined) return refusal('the user of the token was removed')
     if (token.revoked) return refusal('the token was revoked')
-    if (hasExpired(token)) return refusal(`the token expired at ${token.expires.truncate().toString()}`)
-    if (token.created.toMilliseconds() < (lostAt ?? 0))
-      return refusal('this peer has lost records, which may include revocations')
+    if (hasExpired(token))
+      return refusal(
+        `the token expired at ${token.expires.truncate().toString()}, and the clock of this peer shows ${Time.now().truncate().toString()}`
+      )
     return { token, role: user.role }
   }
 
@@ -183,12 +174,18 @@ export class Tokens {
     return { ...token, revoked: revocations.includes(true) }
   }
 
-  /** @throws ClusterError `ERR_RECORDS_INCOMPLETE` if this peer has not merged the changes of the other peers */
+  /** @throws ClusterError `ERR_RECORDS_INCOMPLETE` if this peer has lost records, or has not merged those of others */
   async checkRecords({ signal }: AbortOptions = {}): Promise<void> {
     if (!this.#hasCaughtUp) {
       await withDeadline(CATCH_UP_TIMEOUT, signal, (end) => this.#records.caughtUp({ signal: end })).then(
         () => (this.#hasCaughtUp = true),
         () => {}
+      )
+    }
+    if (await this.#records.hasLoss()) {
+      throw new ClusterError(
+        'ERR_RECORDS_INCOMPLETE',
+        'cannot verify the token: this peer has lost records, which may include revocations. Use another peer, or contact an administrator'
       )
     }
     if (this.#hasCaughtUp && !this.#records.isStalled) return

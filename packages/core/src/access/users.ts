@@ -1,8 +1,9 @@
 import { ClusterError, quote, Time } from '@ipfs-cluster/api'
 import type { User, UserInfo, UserSettings } from '@ipfs-cluster/api'
+import type { Change } from '@ipfs-cluster/merkle-crdt'
 import { KeyedQueue } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
-import { POLICIES, PUBLIC_KEYS, REMOVED_USERS, USER_NAME, USERS } from '../records/index.ts'
+import { ASSIGNED_ROLES, POLICIES, PUBLIC_KEYS, REMOVED_USERS, USER_NAME, USERS } from '../records/index.ts'
 import type { Records } from '../records/index.ts'
 import { unknownPolicy } from '../policies/index.ts'
 
@@ -28,11 +29,12 @@ export class Users {
 
   /** Returns undefined if the user does not exist, or was removed. */
   async find(name: string): Promise<User | undefined> {
-    const [user, isRemoved] = await Promise.all([
+    const [user, assigned, isRemoved] = await Promise.all([
       this.#records.get(USERS, name),
+      this.#records.get(ASSIGNED_ROLES, name),
       this.#records.has(REMOVED_USERS, name)
     ])
-    return isRemoved ? undefined : user
+    return isRemoved || user === undefined ? undefined : { ...user, ...assigned }
   }
 
   /** @throws ClusterError `ERR_UNKNOWN_USER` */
@@ -44,7 +46,10 @@ export class Users {
 
   async *list(options: AbortOptions = {}): AsyncGenerator<UserInfo> {
     for await (const batch of this.#records.list(USERS, options)) {
-      for (const [name, user] of batch) if (!(await this.#records.has(REMOVED_USERS, name))) yield this.#withUsage(user)
+      for (const [name] of batch) {
+        const user = await this.find(name)
+        if (user !== undefined) yield this.#withUsage(user)
+      }
     }
   }
 
@@ -54,13 +59,17 @@ export class Users {
       const problem = await this.#nameProblem(name)
       if (problem !== undefined)
         throw new ClusterError('ERR_BAD_REQUEST', `cannot add the user ${quote(name)}: ${problem}`)
-      return this.#put({ name, ...DEFAULTS, created: Time.now().truncate() }, settings)
+      // A truncated backup can leave a role without its user.
+      return this.#put({ name, ...DEFAULTS, created: Time.now().truncate() }, settings, [ASSIGNED_ROLES.delete(name)])
     })
   }
 
   /** @throws ClusterError `ERR_UNKNOWN_USER` */
   change(name: string, settings: UserSettings): Promise<UserInfo> {
-    return this.#changes.run(name, async () => this.#put(await this.get(name), settings))
+    return this.#changes.run(name, async () => {
+      const { role } = settings
+      return this.#put(await this.get(name), settings, role === undefined ? [] : [ASSIGNED_ROLES.put(name, { role })])
+    })
   }
 
   /** @throws ClusterError `ERR_UNKNOWN_USER` if the user has never existed */
@@ -96,7 +105,7 @@ export class Users {
     return (await this.#records.has(USERS, name)) ? 'the user already exists' : undefined
   }
 
-  async #put(user: User, settings: UserSettings): Promise<UserInfo> {
+  async #put(user: User, settings: UserSettings, related: readonly Change[]): Promise<UserInfo> {
     const {
       role = user.role,
       maxBytes = user.maxBytes,
@@ -109,7 +118,7 @@ export class Users {
       if ((await this.#records.get(POLICIES, name))?.removed !== false) throw unknownPolicy(name)
     const policies = { policy: policy || undefined, allowedPolicies: allowedPolicies && [...new Set(allowedPolicies)] }
     const changed = { ...user, role, maxBytes, maxPins, maxInProgress, ...policies }
-    await this.#records.change([USERS.put(user.name, changed)])
+    await this.#records.change([...related, USERS.put(user.name, changed)])
     return this.#withUsage(changed)
   }
 

@@ -47,7 +47,7 @@ export interface PeerState {
   /** True if changes to the records can be neither fetched nor stored. */
   readonly hasStalledRecords?: boolean | undefined
   /** True if tokens are rejected because the peer has lost records. */
-  readonly hasSuspendedTokens?: boolean | undefined
+  readonly hasLostRecords?: boolean | undefined
 }
 
 /** A problem that a check has found. */

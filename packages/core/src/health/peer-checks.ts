@@ -1,4 +1,5 @@
 import type { PeerOverview, Time } from '@ipfs-cluster/api'
+import { LOSS_ADVICE } from '../records/index.ts'
 import type { Check, PeerState, Problem } from './interface.ts'
 import { namesOf } from './names.ts'
 import { describeOpenApis, openApisAdvice } from './open-apis.ts'
@@ -168,15 +169,15 @@ export const PEER_CHECKS = {
     isFailing: ({ hasStalledRecords = false }) => hasStalledRecords,
     text: (names) => `${names} cannot fetch or store changes to the records, so all tokens are rejected there`,
     advice: (names) =>
-      `check the disk space on ${names}, and start the peers that are down. ` +
+      `check the disk space and the log of ${names}, and start the peers that are down. ` +
       'If they are permanently lost, skip their changes with DELETE /sync/missing'
   },
   tokens: {
     severity: 'critical',
     ok: 'no token is rejected because of lost records',
-    isFailing: ({ hasSuspendedTokens = false }) => hasSuspendedTokens,
-    text: (names) => `${names} lost recent records, which may include revocations, so older tokens are rejected there`,
-    advice: () => 'start the peers that are down. If no peer has the records, revoke the old tokens and create new ones'
+    isFailing: ({ hasLostRecords = false }) => hasLostRecords,
+    text: (names) => `${names} lost records, which may include revocations, so all tokens are rejected there`,
+    advice: () => LOSS_ADVICE
   }
 } as const satisfies Record<string, PeerCheck>
 

@@ -71,7 +71,10 @@ function openApisOf({ api }: ServiceConfig): OpenApi[] {
   return API_NAMES.flatMap((name) => {
     const section = api[name]
     if (section?.basicAuthCredentials !== null) return []
-    const addresses = 'listenMultiaddress' in section ? section.listenMultiaddress : section.httpListenMultiaddress
+    const addresses =
+      'listenMultiaddress' in section
+        ? section.listenMultiaddress
+        : [...section.httpListenMultiaddress, ...section.libp2pListenMultiaddress]
     return [{ name, isExposed: !addresses.every(isLocalAddress) }]
   })
 }

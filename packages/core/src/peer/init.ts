@@ -22,7 +22,10 @@ export interface PeerInit {
   cluster: ClusterInit & { monitorPingInterval?: number }
   /** Required, unless `overrides.datastore` replaces it. */
   datastore?: LevelDatastoreInit
-  /** Directory of the database for users, tokens and other records. Absent: they share the datastore of the pinset. */
+  /**
+   * Directory of the database for users, tokens and other records. Absent: they share the datastore of the pinset, and
+   * the peer does not detect lost revocations.
+   */
   recordsLocation?: string
   /** Absent: changes and refusals are not audited. */
   audit?: AuditLog | undefined

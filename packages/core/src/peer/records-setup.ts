@@ -1,19 +1,22 @@
-import { levelDatastore, memoryDatastore } from '@ipfs-cluster/datastore'
+import { resolve } from 'node:path'
+import { FileMark, findDamage, levelDatastore, memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import type { PeerId } from '@ipfs-cluster/api'
-import { limitedLogger, nullLogger } from '@ipfs-cluster/runtime'
+import { DEFAULT_REPAIR_INTERVAL } from '@ipfs-cluster/merkle-crdt'
+import { messageOf, nullLogger, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { Startable } from '@ipfs-cluster/runtime'
 import { replacedIfDamaged } from '../consensus/crdt/datastore-recovery.ts'
+import { CHECK_SHARE } from '../consensus/crdt/defaults.ts'
 import type { Network } from '../network/index.ts'
-import { Records, recordsTopic } from '../records/index.ts'
+import { MARK_SIZE, Records, recordsTopic } from '../records/index.ts'
+import type { RecordsComponents } from '../records/index.ts'
 import { DEFAULT_GRACE_PERIOD } from '../requests/index.ts'
 import type { PeerInit } from './init.ts'
 
 /** Bytes. Smaller than those of the pinset, because most clusters have few records. */
 const BUFFERS = { cacheSize: 8 * 2 ** 20, writeBufferSize: 2 * 2 ** 20 }
 
-const RECOVERY =
-  'Tokens are rejected until another peer supplies the records, or until you run "ipfs-cluster-ctl records import"'
+const RECOVERY = 'Fetching the records from other peers'
 
 interface RecordsSetupComponents {
   /** The datastore of the pinset. */
@@ -23,11 +26,17 @@ interface RecordsSetupComponents {
   checkWritable: () => void
 }
 
-/** Creates the replica of the records. `store` opens its database, if it has its own. A follower gets an empty replica. */
+interface RecordsSetup {
+  records: Records
+  /** Opens the database of the records, if they have their own. */
+  store: Startable
+}
+
+/** Creates the replica of the records. A follower gets an empty replica. */
 export function recordsSetup(
-  { cluster, connections, overrides, recordsLocation: location, logger = nullLogger }: PeerInit,
+  { cluster, connections, crdt, overrides, recordsLocation: location, logger = nullLogger }: PeerInit,
   { datastore: shared, network, isTrusted, checkWritable }: RecordsSetupComponents
-): { records: Records; store: Startable } {
+): RecordsSetup {
   if (cluster.followerMode === true) {
     const datastore = memoryDatastore()
     return { records: new Records({ datastore, logger, checkWritable }), store: datastore }
@@ -41,12 +50,50 @@ export function recordsSetup(
   if (location === undefined || overrides?.datastore !== undefined) {
     return { records: new Records({ datastore: shared, logger, peers, gracePeriod }), store: {} }
   }
-  const log = logger.forComponent('records')
-  const damageLog = limitedLogger(log, 1, () => performance.now())
-  const onDamage = ({ message }: Error): void =>
-    damageLog.error(`${message}. Restart the peer to fetch the records again`)
-  const datastore = levelDatastore({ location, onDamage, ...BUFFERS })
-  // The intact part of a damaged store is not used, because it could have a token without its revocation.
-  const store = replacedIfDamaged(datastore, location, log, RECOVERY)
-  return { records: new Records({ datastore, logger, peers, gracePeriod }), store }
+  const interval = crdt?.repairInterval ?? DEFAULT_REPAIR_INTERVAL
+  return inOwnDatabase(location, interval, { logger, peers, gracePeriod })
+}
+
+/** @param interval - milliseconds between two checks of the files; 0: never */
+function inOwnDatabase(
+  location: string,
+  interval: number,
+  components: Omit<RecordsComponents, 'datastore'>
+): RecordsSetup {
+  const log = components.logger.forComponent('records')
+  let isInUse = false
+  const onDamage = (reason: string): void => {
+    if (!isInUse) return
+    isInUse = false
+    records.onDamage()
+    log.error(`${reason}. Restart the peer to fetch the records again`)
+  }
+  const datastore = levelDatastore({ location, onDamage: ({ message }) => onDamage(message), ...BUFFERS })
+  const mark = new FileMark(`${resolve(location)}.heads`, MARK_SIZE)
+  const records = new Records({ ...components, datastore, mark })
+  // LevelDB reads damaged bytes as data.
+  const check = new RepeatingTask({
+    interval,
+    delay: interval,
+    run: async (signal) => {
+      const damage = await findDamage(location, { signal, share: CHECK_SHARE })
+      if (damage !== undefined) onDamage(`the datastore ${location} is damaged: ${damage}`)
+    },
+    onError: (err) => log.error(`could not check the files of the records: ${messageOf(err)}`)
+  })
+  const store: Startable = {
+    // The intact part of a damaged store is not used, because it could have a token without its revocation.
+    ...replacedIfDamaged(datastore, location, log, RECOVERY),
+    afterStart: () => {
+      isInUse = true
+      if (interval > 0) check.start()
+    },
+    stop: async () => {
+      await check.stop()
+      isInUse = false
+      mark.close()
+      await datastore.close()
+    }
+  }
+  return { records, store }
 }

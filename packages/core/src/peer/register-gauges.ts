@@ -78,6 +78,7 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
   })
 
   gauge('records', () => useCases.records.size)
+  gauge('records_incomplete', async () => Number(useCases.records.isStalled || (await useCases.records.hasLoss())))
   gauges('users', async () => {
     const counts = Object.fromEntries(ROLES.map((role) => [role, 0]))
     for await (const { role } of useCases.users.list()) counts[role] = (counts[role] ?? 0) + 1

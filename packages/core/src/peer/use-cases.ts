@@ -181,7 +181,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     openApis: openApis.filter(({ isExposed }) => isExposed || records.hasUsers).map(({ name }) => name),
     hasOpenRecords: records.hasUsers && consensus.quorum === undefined && consensus.isTrusted(EVERYBODY),
     hasStalledRecords: records.isStalled,
-    hasSuspendedTokens: await tokens.hasSuspended().catch(() => true)
+    hasLostRecords: await records.hasLoss().catch(() => true)
   })
   const local = new LocalMember({ ...common, shards: localShards, trust, peername, accessState })
   const content = new Content(shards, finder)
@@ -325,7 +325,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     users,
     tokens,
     rates: new UserRates(),
-    identities: new Identities(records, tokens),
+    identities: new Identities(records, users, tokens),
     requests,
     reservations: new Reservations(records, users),
     sizes,

@@ -6,6 +6,7 @@ import {
   isDefined,
   PinRequest,
   PublicKeys,
+  RoleRecord,
   SizeRecord,
   StoredPolicy,
   StoredToken,
@@ -62,7 +63,10 @@ export const REQUEST_ID = /^[0-9a-f]{24}$/
 /** By name. */
 export const USERS = new RecordKind('user', User, ({ name }, id) => name === id && USER_NAME.test(name))
 
-/** By user name. Separate from the user, so that publishing a key cannot undo a concurrent change of the role. */
+/** By user name. Overrides the role in the user, so that changing a quota cannot undo a concurrent demotion. */
+export const ASSIGNED_ROLES = new RecordKind('role', RoleRecord)
+
+/** By user name. Separate from the user, so that publishing a key cannot undo a concurrent change of a quota. */
 export const PUBLIC_KEYS = new RecordKind('keys', PublicKeys)
 
 /** By token ID. Immutable. */
@@ -109,6 +113,7 @@ export const DEFAULT_POLICIES = new RecordKind('default-policy', DefaultPolicy)
 /** All kinds that this version reads. Records of other kinds are replicated and exported unchanged. */
 export const KINDS: readonly Pick<RecordKind<unknown>, 'idOf' | 'decode'>[] = [
   USERS,
+  ASSIGNED_ROLES,
   PUBLIC_KEYS,
   TOKENS,
   IDENTITIES,

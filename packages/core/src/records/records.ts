@@ -1,22 +1,20 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
-import type { Datastore, KeyRange } from '@ipfs-cluster/datastore'
+import type { Datastore, HighWaterMark, KeyRange } from '@ipfs-cluster/datastore'
 import { CrdtKeys, deltaExchange, merkleCrdt } from '@ipfs-cluster/merkle-crdt'
 import type { Broadcaster, Change, DeltaExchange, Element, MerkleCrdt, ValueChange } from '@ipfs-cluster/merkle-crdt'
 import type { ProtocolNetwork } from '@ipfs-cluster/p2p'
 import { EventBus, messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, ComponentLogger, Logger, Startable } from '@ipfs-cluster/runtime'
-import { USERS } from './kinds.ts'
+import { SIZES, USERS } from './kinds.ts'
 import type { RecordKind } from './kinds.ts'
+import { LossWatch } from './loss-watch.ts'
 import { RecordIndex } from './record-index.ts'
 
 /** Protocol over which trusted peers exchange the records. */
 export const RECORDS_PROTOCOL = '/ipfscluster-ts/records/1.0.0'
 
 const KEYS = new CrdtKeys('/records')
-
-/** Present after the store has lost its newest changes. See {@link Records.lostAt}. */
-const LOSS_KEY = `${KEYS.own}/loss`
 
 /** Pubsub topic for the heads of the records. Its messages contain only hashes. */
 export function recordsTopic(clusterName: string): string {
@@ -26,6 +24,8 @@ export function recordsTopic(clusterName: string): string {
 export interface RecordsComponents {
   /** Must be open while the records are in use. */
   datastore: Datastore
+  /** Must be outside the directory of the datastore. Absent: lost records are not detected. */
+  mark?: HighWaterMark
   logger: ComponentLogger
   /** Absent: the records are not replicated. */
   peers?: { network: ProtocolNetwork; topic: Broadcaster; isTrusted: (peer: PeerId) => boolean } | undefined
@@ -46,9 +46,10 @@ export class Records implements Startable {
   readonly #components: RecordsComponents
   readonly #set: MerkleCrdt
   readonly #deltas: DeltaExchange | undefined
+  readonly #loss: LossWatch
   #committing: readonly ValueChange[] = []
   #hasUsers = false
-  #loss: { at: number; head: string } | undefined
+  #isDamaged = false
 
   constructor(components: RecordsComponents) {
     const { datastore, peers } = components
@@ -67,6 +68,7 @@ export class Records implements Startable {
     this.#set = merkleCrdt({
       namespace: KEYS.namespace,
       isTrusted: (peer) => peers?.isTrusted(peer) === true,
+      detectsLoss: false,
       texts: {
         entries: 'records',
         restore: 'restore a backup with "ipfs-cluster-ctl records import"',
@@ -88,12 +90,14 @@ export class Records implements Startable {
       hooks: {
         onCommit: () => {
           this.#hasUsers ||= this.#committing.some(({ key }) => key.startsWith(USERS.prefix))
+          // Peers measure lost sizes again, so that loss must not lock users out.
+          if (this.#hasUsers && this.#committing.some(({ key }) => !key.startsWith(SIZES.prefix))) this.#loss.record()
           for (const change of this.#committing) this.events.emit('change', change)
           this.#committing = []
-        },
-        onLoss: (head) => datastore.put(LOSS_KEY, Buffer.from(JSON.stringify({ at: Date.now(), head })), { sync: true })
+        }
       }
     })
+    this.#loss = new LossWatch(this.#set, components.mark, log)
   }
 
   /** Number of records. */
@@ -111,18 +115,18 @@ export class Records implements Startable {
     return this.#set.isComplete && !this.isStalled
   }
 
-  /** True if missing changes can be neither fetched nor stored. */
+  /** True if missing changes can be neither fetched nor stored, or if the store is damaged. */
   get isStalled(): boolean {
-    return this.#set.progress.state === 'incomplete'
+    return this.#isDamaged || this.#set.progress.state === 'incomplete'
   }
 
   async start(): Promise<void> {
     await this.#set.start()
     const { datastore } = this.#components
     const users = await Array.fromAsync(datastore.keys({ prefix: KEYS.current + USERS.prefix, limit: 1 }))
-    this.#hasUsers = users.flat().length > 0
-    const loss = await datastore.get(LOSS_KEY)
-    this.#loss = loss && (JSON.parse(Buffer.from(loss).toString()) as { at: number; head: string })
+    this.#hasUsers = (await this.#loss.detect()) || users.flat().length > 0
+    this.#isDamaged = false
+    if (this.#hasUsers) this.#loss.record()
     await this.#deltas?.start?.()
   }
 
@@ -145,20 +149,20 @@ export class Records implements Startable {
     return this.#set.caughtUp(options)
   }
 
-  /**
-   * Time in Unix milliseconds when the store was found without its newest changes. Undefined if it has lost nothing, or
-   * if another peer has supplied the changes since.
-   */
-  async lostAt(): Promise<number | undefined> {
-    if (this.#loss !== undefined && (await this.#set.filterMerged([this.#loss.head])).size > 0 && this.isComplete) {
-      this.#loss = undefined
-    }
-    return this.#loss?.at
+  /** True if the store lacks changes that it had before the start, until another peer supplies them. */
+  hasLoss(): Promise<boolean> {
+    return this.#loss.hasLoss()
   }
 
-  /** Stops waiting for changes that no peer has. */
-  giveUpUnavailable(): Promise<void> {
-    return this.#set.giveUpUnavailable()
+  /** Makes the replica {@link isStalled} until the next start, because a damaged store can hide a revocation. */
+  onDamage(): void {
+    this.#isDamaged = true
+  }
+
+  /** Stops waiting for changes that no peer has, including those that this peer has lost. */
+  async giveUpUnavailable(): Promise<void> {
+    await this.#set.giveUpUnavailable()
+    this.#loss.accept()
   }
 
   /** Returns undefined for an absent or malformed record. */

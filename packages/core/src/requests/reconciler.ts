@@ -147,7 +147,7 @@ export class RequestReconciler {
   async #isUpToDate(options: AbortOptions): Promise<boolean> {
     const { records, consensus } = this.#components
     await Promise.all([records.caughtUp(options), consensus.caughtUp?.(options)])
-    return records.isComplete && (consensus.progress?.missing ?? 0) === 0
+    return !(await records.hasLoss()) && records.isComplete && (consensus.progress?.missing ?? 0) === 0
   }
 
   async #work(options: AbortOptions): Promise<void> {

@@ -14,3 +14,10 @@ it.each([
   const place = { identity: await createIdentity(), location: '/none/leveldb', directory: '/none' }
   expect(peerInitFromConfig(config, place).ipfsHttp?.connectSwarmsDelay).toBe(delay)
 })
+
+it('counts an API with a public libp2p address as exposed', async () => {
+  const config = defaultServiceConfig({ consensus: 'crdt', datastore: 'leveldb' })
+  config.api.restapi!.libp2pListenMultiaddress = ['/ip4/0.0.0.0/tcp/9696']
+  const place = { identity: await createIdentity(), location: '/none/leveldb', directory: '/none' }
+  expect(peerInitFromConfig(config, place).cluster.openApis).toContainEqual({ name: 'restapi', isExposed: true })
+})

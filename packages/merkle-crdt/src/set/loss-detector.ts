@@ -16,8 +16,6 @@ export interface LossDetectorInit {
   replica: Pick<Replica, 'size' | 'heads' | 'mustRepair' | 'filterMerged' | 'setDirty'>
   /** Absent for a store that cannot be damaged. */
   mark?: HighWaterMark | undefined
-  /** See `SetHooks.onLoss`. */
-  onLoss?: ((head: BlockId) => Promise<void>) | undefined
   texts: LogTexts
   log: Logger
 }
@@ -63,10 +61,7 @@ export class LossDetector {
   async detect({ id, size }: RecordedState): Promise<void> {
     const { replica, texts, log } = this.#init
     const isCutOff = id !== undefined && (await replica.filterMerged([id])).size === 0
-    if (isCutOff) {
-      await this.#init.onLoss?.(id)
-      await replica.setDirty(true)
-    }
+    if (isCutOff) await replica.setDirty(true)
     if (!replica.mustRepair) return
     this.#sizeBefore = size
     const left = replica.size

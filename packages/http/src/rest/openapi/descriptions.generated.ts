@@ -49,6 +49,8 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   "User.policy": "Placement policy of the user's new pins. Omitted if the default of the cluster applies.",
   "User.allowed_policies": "Other placement policies that the user can select.",
   "User.created": "Time when the user was created.",
+  "RoleRecord": "The latest role that was assigned to an existing user.",
+  "RoleRecord.role": "Role of the user.",
   "UserSettings": "Settings of a user. An omitted setting keeps its value. For a new user, it has its default.",
   "UserSettings.role": "Role of the user. The default is `user`.",
   "UserSettings.max_bytes": "Quota on bytes, or 0 for no limit. The default is 0.",

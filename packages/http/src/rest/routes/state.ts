@@ -62,8 +62,8 @@ export const stateRoutes: readonly Route<Cluster>[] = [
     access: 'admin:write',
     isExtension: true,
     summary:
-      'Stops trying to fetch pinset changes that no connected peer can provide. If such a change arrives later, ' +
-      'the peer still merges it',
+      'Stops trying to fetch changes to the pinset and the records that no connected peer can provide. ' +
+      'This can undo the revocation of a token. If such a change arrives later, the peer still merges it',
     responses: [{ status: 200, doc: 'The synchronization progress', type: SyncProgressInfo }],
     errors: { 500: FAILED },
     handle: async (cluster) => {
