@@ -18,6 +18,8 @@ const MAX_RETRY_DELAY = 10
  * Writes block, which gives backpressure.
  */
 export class FdSink implements TextSink {
+  /** Only this sink has pending text. That keeps the order of two streams on one terminal. */
+  static #current: FdSink | undefined
   readonly #fd: number
   #pending = ''
   #scheduled = false
@@ -37,6 +39,9 @@ export class FdSink implements TextSink {
 
   /** Writes at once if there is much text, otherwise as soon as the program is idle. */
   write(text: string): void {
+    if (text === '') return
+    if (FdSink.#current !== this) FdSink.#current?.flush()
+    FdSink.#current = this
     this.#pending += text
     if (this.#pending.length >= CHUNK_SIZE) {
       this.flush()
@@ -57,7 +62,7 @@ export class FdSink implements TextSink {
   }
 
   writeBytes(bytes: Uint8Array): void {
-    this.flush()
+    FdSink.#current?.flush()
     this.#writeAll(bytes)
   }
 
