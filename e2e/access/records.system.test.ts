@@ -120,6 +120,7 @@ it('rejects tokens after a loss of records, keeps the pins, and restores a backu
   writeFileSync(recordsLog(peer), readFileSync(recordsLog(peer)).fill(0xff, 10, 20))
   await peer.start()
   expect([await login(peer, fresh), await login(peer, { auth: '' })]).toEqual([503, 401])
+  expect(await send(peer, ROOT, 'GET /records')).toMatchObject({ status: 503 })
   expect((await send(peer, ROOT, 'GET /state/export')).text).toBe(pinset.text)
 
   await peer.kill()

@@ -13,8 +13,16 @@ const BATCH_SIZE = 1000
 /**
  * Streams a snapshot of the records, sorted by key. `removed` and `revoked` therefore precede `token` and `user`, so a
  * truncated backup cannot restore access that was withdrawn.
+ *
+ * @throws ClusterError `ERR_RECORDS_INCOMPLETE`, so that a backup job does not overwrite a complete backup
  */
 export async function* exportRecords(records: Records, options: AbortOptions): AsyncGenerator<ExportedRecord> {
+  if ((records.hasUsers && records.isStalled) || (await records.hasLoss())) {
+    throw new ClusterError(
+      'ERR_RECORDS_INCOMPLETE',
+      'cannot export the records: they are incomplete on this peer. Use another peer, or run "ipfs-cluster-ctl health checks"'
+    )
+  }
   for await (const entries of records.entries(options)) {
     for (const { key, value } of entries) {
       // Restored before its requests, or beside a newer pinset, a release could remove content that is wanted.

@@ -89,6 +89,7 @@ it.each<[string, (logSize: number) => void]>([
 
   await expect(logIn('mallory')).rejects.toMatchObject(INCOMPLETE)
   await expect(peer.cluster.access.authenticate(token)).rejects.toMatchObject(INCOMPLETE)
+  await expect(Array.fromAsync(peer.cluster.access.exportRecords())).rejects.toMatchObject(INCOMPLETE)
   expect(await stateOf('tokens')).toBe('critical')
   expect(errors.join()).toContain('has lost records')
 

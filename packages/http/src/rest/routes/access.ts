@@ -234,7 +234,7 @@ export const accessRoutes: readonly Route<Cluster>[] = [
       { status: 200, doc: 'A stream of records', type: ExportedRecord, form: 'lines' },
       { status: 204, doc: 'There are no records' }
     ],
-    errors: { 500: FAILED },
+    errors: { 500: FAILED, 503: 'The records of this peer are incomplete' },
     handle: ({ access }, _values, { signal }) => ({
       ...lines(mapStream(access.exportRecords({ signal }), ExportedRecord.toLine)),
       resetOnError: true
