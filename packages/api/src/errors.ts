@@ -318,7 +318,10 @@ export const ERRORS = {
     next: 'Set `ssl_cert_file` and `ssl_key_file` to a matching pair of PEM files that the peer can read.'
   },
   /** The API credentials are missing or invalid. */
-  ERR_UNAUTHORIZED: { status: 401, next: 'Pass the API credentials with `--basic-auth user:password` or `--token`, or run `ipfs-cluster-ctl login`.' },
+  ERR_UNAUTHORIZED: {
+    status: 401,
+    next: 'Pass the API credentials with `--basic-auth user:password` or `--token`, or run `ipfs-cluster-ctl login`.'
+  },
   /** The specified peer is not a member of the cluster. */
   ERR_UNKNOWN_PEER: { status: 404, next: 'List the peers with `ipfs-cluster-ctl peers ls`.' },
   /** The specified token does not exist, or belongs to another user. */
