@@ -18,10 +18,9 @@ import { FakeCluster } from '../../packages/http/test/fake-cluster.ts'
 import { needs } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
+import { runNginx } from '../harness/nginx.ts'
 import { OUR_BINS } from '../harness/peer.ts'
-import { freePorts } from '../harness/ports.ts'
-import { Program, runProgram } from '../harness/process.ts'
-import { until } from '../harness/until.ts'
+import { runProgram } from '../harness/process.ts'
 
 const INLINE = 'bafkqabtimvwgy3yk'
 const CID = parseCid(INLINE)
@@ -53,17 +52,11 @@ const CALLS: Record<string, (client: ClusterClient) => AsyncIterable<unknown>> =
 const archive = (client: ClusterClient): AsyncIterable<unknown> => client.contentArchive(INLINE)
 
 /** Starts nginx with a plain `proxy_pass`, which uses HTTP/1.0 and drops trailers. @returns its port */
-async function startNginx(upstreamPort: number, resources: AsyncDisposableStack): Promise<number> {
-  const { path } = resources.use(temporaryDirectory())
-  const [port = 0] = await freePorts(1)
-  const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) => `${name}_temp_path ${name};`)
-  const server = `server { listen 127.0.0.1:${port}; location / { proxy_pass http://127.0.0.1:${upstreamPort}; } }`
-  const config = `daemon off; master_process off; pid pid; events {} http { access_log off; client_max_body_size 0; ${paths.join(' ')} ${server} }`
-  writeFileSync(join(path, 'nginx.conf'), config)
-  const nginx = new Program('nginx', ['-p', path, '-c', 'nginx.conf', '-e', 'stderr'])
-  resources.defer(async () => void (await nginx.stop('SIGKILL')))
-  await until(async () => fetch(`http://127.0.0.1:${port}/health`).then(Boolean, () => false))
-  return port
+function startNginx(upstreamPort: number, resources: AsyncDisposableStack): Promise<number> {
+  return runNginx(
+    (listen) => `server { listen ${listen}; location / { proxy_pass http://127.0.0.1:${upstreamPort}; } }`,
+    resources
+  )
 }
 
 needs('nginx').describe('streamed responses behind nginx', () => {

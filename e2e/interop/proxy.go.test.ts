@@ -5,6 +5,7 @@ import { TestCluster } from '../harness/cluster.ts'
 import { Namespace } from '../harness/namespace.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { until } from '../harness/until.ts'
+import { checkComposedCluster } from '../cluster/composed.shared.ts'
 import { hasPin, hasStatus, proxyPort } from '../cluster/proxy.shared.ts'
 
 needs('go-release').describe('nested TypeScript and Go clusters', () => {
@@ -20,6 +21,9 @@ needs('go-release').describe('nested TypeScript and Go clusters', () => {
     await cluster[Symbol.asyncDispose]()
     await namespace[Symbol.asyncDispose]()
   })
+
+  it('a Go parent reports PINNING until its child cluster has the replicas', () =>
+    checkComposedCluster(goBins, namespace))
 
   it.each([
     ['a Go peer over ours', OUR_BINS, goBins],

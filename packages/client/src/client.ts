@@ -22,6 +22,7 @@ import {
   LogLine,
   Metric,
   Overview,
+  PeerApi,
   SchedulingStateInfo,
   Pin,
   pinChangesToJSON,
@@ -147,7 +148,7 @@ export class ClusterClient {
     this.policies = new PolicyClient(this.#requester)
   }
 
-  /** Closes idle connections. */
+  /** Closes idle connections, and stops the discovery of peers. */
   async close(): Promise<void> {
     await this.#transport.close()
   }
@@ -187,6 +188,11 @@ export class ClusterClient {
   /** Lists the members of the cluster. If a member does not respond, only its `id` and `error` are set. */
   peers(options: AbortOptions = {}): AsyncIterable<Id> {
     return this.#requester.stream('GET', '/peers', Id, options)
+  }
+
+  /** Lists the REST APIs that trusted peers advertise. Not available on Go peers. */
+  async peerApis(options: AbortOptions = {}): Promise<PeerApi[]> {
+    return this.#requester.document('GET', '/peers/apis', answers.listOf(PeerApi), options)
   }
 
   /** Adds a member to a Raft cluster. In a CRDT cluster, only returns the identity of the peer. */
@@ -380,9 +386,14 @@ export class ClusterClient {
     return this.#requester.document('POST', `/ipfs/gc?local=${options.local === true}`, GlobalRepoGc, options)
   }
 
-  /** Returns a summary of the peers, the replication of pins, and recommended actions. */
-  async overview(options: AbortOptions = {}): Promise<Overview> {
-    return this.#requester.document('GET', '/overview', Overview, options)
+  /**
+   * Returns a summary of the peers, the replication of pins, and recommended actions.
+   *
+   * @param options - `by` is the name of a tag by which to group the peers
+   */
+  async overview(options: AbortOptions & { by?: string | undefined } = {}): Promise<Overview> {
+    const query = options.by === undefined ? '' : `?by=${encodeURIComponent(options.by)}`
+    return this.#requester.document('GET', `/overview${query}`, Overview, options)
   }
 
   /**

@@ -30,17 +30,21 @@ export function roundRobin(transports: readonly [Transport, ...Transport[]], ini
   let turn = 0
   return {
     ...failover(transports, init),
-    request: (request) => {
-      const first = turn++ % transports.length
-      return tryEach([...transports.slice(first), ...transports.slice(0, first)], request, init)
-    }
+    request: (request) => tryEach(rotate(transports, turn++), request, init)
   }
 }
 
-async function tryEach(
+/** Returns the transports in their order, starting at the index `turn` and wrapping around. */
+export function rotate(transports: readonly Transport[], turn: number): Transport[] {
+  const first = turn % Math.max(1, transports.length)
+  return [...transports.slice(first), ...transports.slice(0, first)]
+}
+
+/** Sends one request by the rules of {@link failover}. */
+export async function tryEach(
   transports: readonly Transport[],
   request: TransportRequest,
-  init: FailoverInit
+  init: FailoverInit = {}
 ): Promise<TransportResponse> {
   const body = request.body === undefined ? undefined : new TrackedBody(request.body)
   const tracked = body === undefined ? request : { ...request, body }

@@ -207,7 +207,12 @@ export class FakeCluster implements Cluster {
     diskUsage: async () => undefined,
     bandwidthByProtocol: () => ({ '': { totalIn: 1n, totalOut: 2n, rateIn: 0.5, rateOut: 0 } })
   }
+  readonly confirmed: Cluster['confirmed'] = {
+    check: async () => undefined,
+    list: (options) => this.state.list(options)
+  }
   readonly members: Cluster['members'] = {
+    apis: async () => [{ id: PEER, url: 'https://peer0.example.org', tags: { group: 'default' } }],
     down: () => this.down,
     add: async (peer) => {
       this.#called(`peerAdd ${peer}`)

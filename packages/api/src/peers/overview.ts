@@ -97,8 +97,23 @@ export const PeerOverview = struct('PeerOverview', {
    * value is `0001-01-01T00:00:00Z`.
    */
   problems: optional('problems', record(time)),
+  /** URL that the peer advertises for its REST API. Omitted if the peer is untrusted or not ready. */
+  apiUrl: optional('api_url', absentable(text)),
   /** APIs that fail the `api` health check: `restapi`, `pinsvcapi` or `ipfsproxy`. Omitted if the peer reports none. */
   openApis: optional('open_apis', absentable(list(text)))
+})
+
+/** Peers that have the same value for a tag. A peer that is down keeps its last known tags. */
+export interface PeerGroup extends Infer<typeof PeerGroup> {}
+export const PeerGroup = struct('PeerGroup', {
+  /** Value of the tag. Empty for peers that lack the tag, or whose tags are unknown. */
+  value: field('value', text),
+  /** IDs of the peers, sorted by peer name. */
+  peers: field('peers', list(peerId)),
+  /** Number of these peers that are up. */
+  up: field('up', integer),
+  /** Number of replicas allocated to these peers, excluding pins that are allocated to every peer. */
+  allocated: field('allocated', integer)
 })
 
 /** A recommended action. */
@@ -132,6 +147,8 @@ export const Overview = struct('Overview', {
   erasure: optional('erasure', absentable(CodedOverview)),
   /** All peers, sorted by name. */
   peers: field('peers', list(PeerOverview)),
+  /** The peers grouped by the tag in the `by` parameter. Omitted without that parameter. */
+  groups: optional('groups', absentable(list(PeerGroup))),
   /** Recommended actions, most urgent first. Empty if the cluster is healthy. */
   next: field('next', list(NextStep))
 })

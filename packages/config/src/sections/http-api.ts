@@ -1,21 +1,39 @@
+import { isApiUrl } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { identityFromJson } from '../identity.ts'
 import { addresses, bool, duration, int, list, map, mapOfLists, path, text } from '../schema/kinds.ts'
 import { option, section } from '../schema/option.ts'
-import type { ConfigOf } from '../schema/option.ts'
+import type { ConfigOf, Option } from '../schema/option.ts'
 import { allowedHosts } from './allowed-hosts.ts'
 import { notBelow0 } from './checks.ts'
 
 /** Settings of an HTTP API, common to `restapi` and `pinsvcapi`. */
-export type HttpApiConfig = ConfigOf<typeof restapiSection>
+export type HttpApiConfig = ConfigOf<typeof pinsvcapiSection>
 
 const MIN_HEADER_BYTES = 4096
 
-export const restapiSection = httpApi(
+const restapi = httpApi(
   'restapi',
   '/ip4/127.0.0.1/tcp/9094',
   'Configures the REST API, which `ipfs-cluster-ctl` and the web console use.'
 )
+export const restapiSection = section<typeof restapi.options & { advertise_url: Option<string> }>({
+  ...restapi,
+  options: {
+    ...restapi.options,
+    advertise_url: option(text, {
+      default: '',
+      written: 'filled',
+      check: (value) =>
+        value === '' || isApiUrl(value)
+          ? undefined
+          : 'restapi.advertise_url is invalid: use an HTTP or HTTPS URL without a path, such as https://node1.example.org:9094',
+      doc:
+        'URL at which clients reach this API, such as `https://node1.example.org:9094`. If empty, clients do not ' +
+        'discover this peer. Followers and the Go release ignore this option.'
+    })
+  }
+})
 export const pinsvcapiSection = httpApi(
   'pinsvcapi',
   '/ip4/127.0.0.1/tcp/9097',

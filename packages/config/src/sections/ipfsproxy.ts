@@ -93,6 +93,13 @@ export const ipfsproxySection = section({
         'Map of usernames to passwords for HTTP basic authentication. If null, the proxy requires no ' +
         'authentication. The Go release ignores this option.'
     }),
-    allowed_hosts: allowedHosts
+    allowed_hosts: allowedHosts,
+    wait_for_pins: option(bool, {
+      default: false,
+      written: 'filled',
+      doc:
+        'If true, `pin add` and `pin update` wait until the pin has its minimum number of replicas, and `pin ls` lists ' +
+        'only such pins. Set this option if a peer of another cluster uses the proxy. The Go release ignores it.'
+    })
   }
 })

@@ -46,6 +46,9 @@ export const MAX_UNTRUSTED_RECOVERED = 10_000
 /** Timeout for the data that a member contributes to an overview. Short, since a user is waiting. */
 export const OVERVIEW_TIMEOUT = 2000
 
+/** Time for which the URLs of the REST APIs are cached. It bounds the calls that clients cause between peers. */
+export const ADVERTISED_APIS_TTL = 2000
+
 /**
  * Maximum number of unknown peers in an overview. The pinset may name any number of them; those with the most pins are
  * included.

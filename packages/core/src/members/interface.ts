@@ -6,6 +6,7 @@ import type {
   Id,
   IpfsRepoStat,
   Overview,
+  PeerApi,
   PeerId,
   RetainedPinInfo,
   Safety,
@@ -35,16 +36,23 @@ export interface LocalPeer extends Pick<Member, 'id' | 'peers' | 'status' | 'lis
   bandwidthByProtocol(): Record<string, Bandwidth>
 }
 
+export interface OverviewOptions extends AbortOptions {
+  /** Name of a tag by which to group the peers. @default no groups */
+  by?: string | undefined
+}
+
 /** The peers of a cluster. */
 export interface ClusterMembers {
   /** Members that are offline, latest first. Omitted after 30 days, a drain, or removal from a Raft cluster. */
   down(): readonly DownMember[]
+  /** REST APIs of the trusted members that are up, ready, and neither under maintenance nor draining. Sorted by ID. */
+  apis(options?: AbortOptions): Promise<PeerApi[]>
   /** @returns the ID of the new member */
   add(peer: PeerId, options?: AbortOptions): Promise<Id>
   /** Removes a member. With repinning enabled, its pins are reallocated before. */
   remove(peer: PeerId, options?: AbortOptions): Promise<void>
   /** State of the peers and of the replicas of pins, with recommendations. Does not read the pinset. */
-  overview(options?: AbortOptions): Promise<Overview>
+  overview(options?: OverviewOptions): Promise<Overview>
   /** Results of all checks, the most urgent first. */
   healthChecks(options?: AbortOptions): Promise<HealthCheck[]>
   /**

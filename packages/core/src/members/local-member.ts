@@ -48,6 +48,8 @@ export interface LocalMemberComponents {
   diskUsage?: () => Promise<DiskUsage>
   /** Facts for the health checks of the APIs and the records. */
   accessState?: () => Promise<PeerState>
+  /** See {@link PeerReport.apiUrl}. */
+  apiUrl?: () => string | undefined
   trust: Pick<TrustWatch, 'distrusted' | 'refusing' | 'complete'>
 }
 
@@ -211,6 +213,7 @@ export class LocalMember implements Member, LocalPeer {
       repoStat,
       height: progress?.highestHeight,
       problems,
+      apiUrl: this.#components.apiUrl?.(),
       stalled: stalled?.slice(),
       ...(openApis.length > 0 && { openApis })
     }

@@ -65,7 +65,10 @@ export function claimedId(id: Id): Id {
 }
 
 /** @param maxPins - upper bound of its counts, which are added to those of other members */
-export function claimedReport({ stalled: _others, ipfsAgent, ...own }: PeerReport, maxPins: number): PeerReport {
+export function claimedReport(
+  { stalled: _others, apiUrl: _url, ipfsAgent, ...own }: PeerReport,
+  maxPins: number
+): PeerReport {
   for (const key of ['inProgress', 'failed', 'retained'] as const) own[key] &&= Math.max(0, Math.min(own[key], maxPins))
   return { ...own, ipfsAgent: ipfsAgent && clip(ipfsAgent) }
 }

@@ -6,6 +6,7 @@ import type {
   Id,
   IpfsRepoStat,
   Overview,
+  PeerApi,
   PeerId,
   RepoGc,
   RetainedPinInfo,
@@ -20,14 +21,15 @@ import { checkFault } from '../consensus/check-fault.ts'
 import type { Consensus } from '../consensus/interface.ts'
 import { HealthWatch } from '../health/index.ts'
 import type { ClusterState } from '../health/index.ts'
+import { AdvertisedApis } from './advertised-apis.ts'
 import { collectConnectGraph } from './connect-graph.ts'
 import { MEMBER_TIMEOUT } from './defaults.ts'
-import type { ClusterMembers } from './interface.ts'
+import type { ClusterMembers, OverviewOptions } from './interface.ts'
 import type { DownMember, KnownMembers } from './known-members.ts'
 import type { Member } from './member.ts'
 import { pingOf } from './metrics.ts'
 import type { OverviewComponents, OverviewInit, StateOptions } from './overview.ts'
-import { overviewOf, readState } from './overview.ts'
+import { groupsOf, overviewOf, readState } from './overview.ts'
 import { assessSafety } from '../health/safety.ts'
 import type { SafetyOptions } from '../health/safety.ts'
 
@@ -38,7 +40,7 @@ export interface MembersComponents extends Omit<OverviewComponents, 'down' | 'is
     'state' | 'peers' | 'addPeer' | 'removePeer' | 'isTrusted' | 'quorum' | 'progress' | 'fault'
   >
   /** Absent: former members are not remembered. */
-  known?: Pick<KnownMembers, 'down'> | undefined
+  known?: Pick<KnownMembers, 'down' | 'tags'> | undefined
   member: (peer: PeerId) => Member
   /** Reallocates the pins of a peer that is about to be removed. */
   reallocateFrom(peer: PeerId, options: AbortOptions): Promise<void>
@@ -53,10 +55,12 @@ export class Members implements ClusterMembers, Startable {
   readonly #components: MembersComponents
   readonly #init: OverviewInit
   readonly #health: HealthWatch
+  readonly #apis: AdvertisedApis
 
   constructor(components: MembersComponents, { pingTtl, ...init }: MembersInit) {
     this.#components = components
     this.#init = init
+    this.#apis = new AdvertisedApis(components)
     this.#health = new HealthWatch(
       { log: components.log, localState: (options) => this.#readState({ ...options, isLocal: true }) },
       { interval: pingTtl, settleTime: pingTtl }
@@ -75,6 +79,10 @@ export class Members implements ClusterMembers, Startable {
     return this.#components.known?.down() ?? []
   }
 
+  apis(options?: AbortOptions): Promise<PeerApi[]> {
+    return this.#apis.list(options)
+  }
+
   async add(peer: PeerId, options?: AbortOptions): Promise<Id> {
     const { log, peerId, consensus, member } = this.#components
     await consensus.addPeer(peer, options)
@@ -91,8 +99,10 @@ export class Members implements ClusterMembers, Startable {
     log.info(`Peer removed ${peer}`)
   }
 
-  async overview(options?: AbortOptions): Promise<Overview> {
-    return overviewOf(await this.#readState(options))
+  async overview({ by, ...options }: OverviewOptions = {}): Promise<Overview> {
+    const overview = overviewOf(await this.#readState(options))
+    if (by === undefined) return overview
+    return { ...overview, groups: groupsOf(overview.peers, by, this.#components.known?.tags() ?? new Map()) }
   }
 
   async healthChecks(options?: AbortOptions): Promise<HealthCheck[]> {

@@ -1,5 +1,5 @@
 import { compareText, isPeerId, Time } from '@ipfs-cluster/api'
-import type { Overview, PeerId } from '@ipfs-cluster/api'
+import type { Overview, PeerGroup, PeerId, PeerOverview } from '@ipfs-cluster/api'
 import { withTimeout } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { Consensus } from '../consensus/interface.ts'
@@ -117,6 +117,26 @@ export function overviewOf(state: ClusterState): Overview {
     ...overview
   } = state
   return { ...overview, next: nextSteps(state) }
+}
+
+/**
+ * Groups peers by the value of a tag. The peers without that tag come last.
+ *
+ * @param tags - the last known tags, so that a peer that is down stays in its group
+ */
+export function groupsOf(
+  peers: readonly PeerOverview[],
+  tag: string,
+  tags: ReadonlyMap<PeerId, Readonly<Record<string, string>>>
+): PeerGroup[] {
+  const valueOf = ({ id }: PeerOverview): string =>
+    Object.entries(tags.get(id) ?? {}).find(([name]) => name === tag)?.[1] ?? ''
+  return Array.from(Map.groupBy(peers, valueOf), ([value, members]) => ({
+    value,
+    peers: members.map(({ id }) => id),
+    up: members.filter(({ state }) => state === 'up').length,
+    allocated: members.reduce((sum, { allocated }) => sum + allocated, 0)
+  })).sort((a, b) => Number(a.value === '') - Number(b.value === '') || compareText(a.value, b.value))
 }
 
 async function queryMembers(

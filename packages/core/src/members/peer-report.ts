@@ -14,6 +14,8 @@ export interface PeerReport extends Partial<OperationTotals> {
   stalled?: PeerId[] | undefined
   /** Start of each problem of the peer, by the name of its check. */
   problems?: Record<string, Time> | undefined
+  /** Advertised URL of the REST API. Absent while the peer is not ready. */
+  apiUrl?: string | undefined
   /** See `PeerOverview.openApis`. */
   openApis?: string[] | undefined
 }
@@ -29,5 +31,6 @@ export const peerReportMsgpack: msgpack.MsgpackCodec<PeerReport> = struct<PeerRe
   height: optional('h', absentable(int)),
   stalled: optional('s', absentable(list(text))),
   problems: optional('p', absentable(record(time))),
+  apiUrl: optional('au', absentable(text)),
   openApis: optional('oa', absentable(list(text)))
 })

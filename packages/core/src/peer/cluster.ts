@@ -30,6 +30,7 @@ export function clusterFor(useCases: UseCases, admission: Admission, caller: Cal
     state: consensus.state,
     metrics,
     holdings,
+    confirmed: useCases.confirmed,
     content,
     as: (other) => clusterFor(useCases, admission, other),
     admit: (change, options) => gate.call(change, options, () => {}),
@@ -148,7 +149,7 @@ function localView({ local }: UseCases, { call, stream }: Gate): Cluster['local'
 
 function membersView({ members, sizes }: UseCases, { call }: Gate): Cluster['members'] {
   return {
-    ...reads(members, 'down', 'healthChecks', 'retained', 'connectGraph', 'repoStat'),
+    ...reads(members, 'down', 'apis', 'healthChecks', 'retained', 'connectGraph', 'repoStat'),
     overview: async (options) => ({ ...(await members.overview(options)), size: await sizes.total(options) }),
     safety: async (options) => ({ ...(await members.safety(options)), size: await sizes.total(options) }),
     add: (peer, options) => call({ kind: 'add-peer', peer }, options, () => members.add(peer, options)),

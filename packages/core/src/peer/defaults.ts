@@ -61,6 +61,12 @@ export interface ClusterInit extends RepairInit {
    */
   openApis?: readonly OpenApi[]
   /**
+   * URL of the REST API of this peer, for clients that discover peers. A follower does not advertise it.
+   *
+   * @default none
+   */
+  advertiseUrl?: string | undefined
+  /**
    * Leave the cluster and delete the pinset of this peer when it stops.
    *
    * @default false

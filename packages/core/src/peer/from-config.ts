@@ -41,6 +41,7 @@ export function peerInitFromConfig(config: ServiceConfig, place: PeerPlace): Pee
     cluster: {
       ...config.cluster,
       openApis: openApisOf(config),
+      advertiseUrl: config.api.restapi?.advertiseUrl || undefined,
       reservedUserNames: administratorsOf(config),
       unpinAfter: config.access?.unpinAfter
     },

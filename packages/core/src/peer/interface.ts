@@ -31,6 +31,7 @@ import type { ClusterEvents } from '../events/index.ts'
 import type { ClusterMetrics } from '../members/metrics.ts'
 import type { LocalPeer, ClusterMembers } from '../members/interface.ts'
 import type { PinCidOptions, ChangePinOptions } from '../pinning/interface.ts'
+import type { ConfirmedPins } from '../pinning/confirmed-pins.ts'
 import type { ClusterContent } from '../adding/interface.ts'
 import type { PinExplanation } from '../status/interface.ts'
 import type { ClusterSizes } from '../sizes/index.ts'
@@ -53,6 +54,8 @@ export interface Cluster {
   readonly metrics: ClusterMetrics
   /** What the IPFS nodes of the peers hold. */
   readonly holdings: Pick<ClusterHoldings, 'refresh'>
+  /** Pins that have their minimum number of replicas. */
+  readonly confirmed: ConfirmedPins
   /** Content as stored by the peers of the cluster. */
   readonly content: ClusterContent
   /** Maintenance, draining and rebalancing of peers, and the repair of pins with too few replicas. */

@@ -16,6 +16,7 @@ import { Erasure, LocalShards, ShardFinder } from '../shards/index.ts'
 import { ClusterAdder } from '../adding/cluster-adder.ts'
 import type { PeerComponents } from './components.ts'
 import { Confirmations, releaseCheck } from '../pinning/confirmations.ts'
+import { confirmedPins } from '../pinning/confirmed-pins.ts'
 import { Content } from '../adding/content.ts'
 import { untilPinned } from '../adding/converting.ts'
 import type { ClusterInit } from './defaults.ts'
@@ -64,6 +65,7 @@ export interface UseCases extends Pick<PeerComponents, 'peerId' | 'events' | 'co
   readonly statuses: Statuses
   readonly recoverLocal: Cluster['recoverLocal']
   readonly pinning: Pinning
+  readonly confirmed: Cluster['confirmed']
   readonly replacements: Replacements
   /** For the pin tracker of this peer. */
   readonly checkRelease: ReleaseCheck
@@ -183,7 +185,10 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     hasStalledRecords: records.isStalled,
     hasLostRecords: await records.hasLoss().catch(() => true)
   })
-  const local = new LocalMember({ ...common, shards: localShards, trust, peername, accessState })
+  const readiness = new Readiness(common)
+  const apiUrl = (): string | undefined =>
+    followerMode || readiness.waitingFor !== undefined ? undefined : init.advertiseUrl
+  const local = new LocalMember({ ...common, shards: localShards, trust, peername, accessState, apiUrl })
   const content = new Content(shards, finder)
 
   const childPins = new ChildPins(common)
@@ -316,6 +321,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     recoverLocal,
     pinning,
     replacements,
+    confirmed: confirmedPins({ state, confirmations, statuses }),
     checkRelease: releaseCheck(confirmations, followerMode ? releaseAfter : undefined),
     adder,
     content,
@@ -335,7 +341,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
       { ...common, pinning, adder, sizes, isOurs, writers },
       init.stateSyncInterval ?? DEFAULT_STATE_SYNC_INTERVAL
     ),
-    readiness: new Readiness(common),
+    readiness,
     maintenance
   }
 }

@@ -24,6 +24,11 @@ export interface Unconfirmed {
   readonly isRefused: boolean
 }
 
+export interface ConfirmOptions extends AbortOptions {
+  /** Called with the number of blocks that a peer has fetched so far. Go peers do not report it. */
+  onProgress?: ((peer: PeerId, blocks: number) => void) | undefined
+}
+
 export interface ConfirmationsComponents extends MetaPinSources {
   /** Peers that are online, this one first. */
   livePeers(): readonly PeerId[]
@@ -55,12 +60,22 @@ export class Confirmations {
    *
    * @returns undefined if that is confirmed
    */
-  async confirm(pin: Pin, options: AbortOptions = {}): Promise<Unconfirmed | undefined> {
+  async confirm(pin: Pin, options: ConfirmOptions = {}): Promise<Unconfirmed | undefined> {
     if (pin.type === 'meta-pin') return this.#confirmShards(pin, options)
     return isPinnedEverywhere(pin) ? this.#confirmAny(pin.cid, options) : this.#confirmAllocated(pin, options)
   }
 
-  async #confirmAllocated(pin: Pin, options: AbortOptions): Promise<Unconfirmed | undefined> {
+  /** Applies the rule of {@link confirm} to the peers that have reported `pinned` for a pin that is not sharded. */
+  isConfirmedBy(pin: Pin, holders: readonly PeerId[]): boolean {
+    if (isPinnedEverywhere(pin)) return holders.some((peer) => this.#components.isTrusted(peer))
+    const allocated = [...new Set(pin.allocations)].filter((peer) => holders.includes(peer))
+    return (
+      allocated.length >= pin.replicationFactorMin &&
+      allocated.some((peer) => this.#components.isTrustedToStore(peer, pin))
+    )
+  }
+
+  async #confirmAllocated(pin: Pin, options: ConfirmOptions): Promise<Unconfirmed | undefined> {
     const needed = Math.max(1, pin.replicationFactorMin)
     const peers = [...new Set(pin.allocations)]
     const live = new Set(this.#components.livePeers())
@@ -68,19 +83,15 @@ export class Confirmations {
     const asked = peers.length - down.length < needed ? [] : peers.filter((peer) => live.has(peer))
     const answers = await Promise.all(asked.map((peer) => this.#ask(peer, pin.cid, options)))
     const obstacles = answers.filter((answer) => answer !== undefined)
-    const confirmed = asked.length - obstacles.length
-    if (confirmed >= needed) {
-      const isTrusted = asked.some(
-        (peer, i) => answers[i] === undefined && this.#components.isTrustedToStore(peer, pin)
-      )
-      return isTrusted ? undefined : summarize('only untrusted peers report a replica', [...down, ...obstacles])
-    }
+    const holders = asked.filter((_, i) => answers[i] === undefined)
+    if (this.isConfirmedBy(pin, holders)) return undefined
+    if (holders.length >= needed) return summarize('only untrusted peers report a replica', [...down, ...obstacles])
     const count =
-      asked.length === 0 ? `${needed} needed, ${peers.length - down.length} up` : `${confirmed} of ${needed}`
+      asked.length === 0 ? `${needed} needed, ${peers.length - down.length} up` : `${holders.length} of ${needed}`
     return summarize(count, [...down, ...obstacles])
   }
 
-  async #confirmAny(cid: CID, options: AbortOptions): Promise<Unconfirmed | undefined> {
+  async #confirmAny(cid: CID, options: ConfirmOptions): Promise<Unconfirmed | undefined> {
     const obstacles: Unconfirmed[] = []
     for (const peer of this.#components.livePeers().filter((each) => this.#components.isTrusted(each))) {
       const obstacle = await this.#ask(peer, cid, options)
@@ -90,7 +101,7 @@ export class Confirmations {
     return summarize('no trusted peer has a replica', obstacles)
   }
 
-  async #confirmShards({ cid, reference }: Pin, options: AbortOptions): Promise<Unconfirmed | undefined> {
+  async #confirmShards({ cid, reference }: Pin, options: ConfirmOptions): Promise<Unconfirmed | undefined> {
     const { state } = this.#components
     const clusterDag = reference === null ? undefined : await state.get(reference, options)
     if (clusterDag === undefined) return summarize('its list of shards is not pinned')
@@ -114,11 +125,13 @@ export class Confirmations {
   }
 
   /** @returns undefined if the peer confirms its replica */
-  async #ask(peer: PeerId, cid: CID, options: AbortOptions): Promise<Unconfirmed | undefined> {
+  async #ask(peer: PeerId, cid: CID, options: ConfirmOptions): Promise<Unconfirmed | undefined> {
     try {
       const member = this.#components.member(peer)
       const info = await withDeadline(MEMBER_TIMEOUT, options.signal, (signal) => member.status(cid, { signal }))
       if (info.status === 'pinned' && info.cid.equals(cid)) return undefined
+      // An untrusted peer could report progress forever.
+      if (this.#components.isTrustedToStore(peer)) options.onProgress?.(peer, info.detail?.blocks ?? 0)
       return this.#obstacle(peer, plainReason(info.error) || info.status)
     } catch (err) {
       options.signal?.throwIfAborted()

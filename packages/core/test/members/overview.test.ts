@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { ClusterError, Id, Time } from '@ipfs-cluster/api'
 import type { Overview, PeerId } from '@ipfs-cluster/api'
-import { overviewOf, readState } from '../../src/members/overview.ts'
+import { groupsOf, overviewOf, readState } from '../../src/members/overview.ts'
 import type { OverviewComponents } from '../../src/members/overview.ts'
 import type { PeerReport } from '../../src/members/peer-report.ts'
 import { PEER_A, PEER_B } from '../consensus/crdt/helpers.ts'
@@ -62,6 +62,18 @@ async function createOverview(components: OverviewComponents, options = init): P
 }
 
 describe('an overview', () => {
+  it('groups the peers by a tag, including those that are down', async () => {
+    const { peers } = await createOverview(
+      componentsOf({ [PEER_A]: { id: { peername: 'a' } } }, { [PEER_A]: 3, [PEER_B]: 1 })
+    )
+    const tags = new Map([PEER_A, PEER_B].map((peer) => [peer, { region: 'eu' }]))
+    expect(groupsOf(peers, 'region', tags)).toEqual([
+      { value: 'eu', peers: [PEER_A, PEER_B], up: 1, allocated: 4 },
+      { value: '', peers: [PEER], up: 1, allocated: 0 }
+    ])
+    expect(groupsOf(peers, 'constructor', tags)).toMatchObject([{ value: '', up: 2 }])
+  })
+
   it('contains the replies of all members, and the former members', async () => {
     const report = { ipfsAgent: 'kubo/0.44.0', repoStat: { repoSize: 1n, storageMax: 3n }, inProgress: 2, failed: 0 }
     const components = componentsOf(

@@ -54,6 +54,12 @@ async function reasonOf(pin: Pin): Promise<string | undefined> {
 }
 
 describe('an allocated pin', () => {
+  it('needs enough allocated holders in a listing, one of them trusted', () => {
+    expect(confirmations.isConfirmedBy(allocated(2, ['a', 'b']), ['a', 'b'])).toBe(true)
+    expect(confirmations.isConfirmedBy(allocated(2, ['a', 'b']), ['a', 'c'])).toBe(false)
+    expect(confirmations.isConfirmedBy(allocated(1, ['a', 'follower']), ['follower'])).toBe(false)
+  })
+
   it('is confirmed by its minimum of replicas', async () => {
     const pin = allocated(2, ['a', 'b', 'c'])
     answers.c = { status: 'pinning' }

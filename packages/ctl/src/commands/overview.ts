@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Overview } from '@ipfs-cluster/api'
-import { bool, ExitError, isAnsiTerminal, writeControl } from '@ipfs-cluster/cli-kit'
+import { bool, ExitError, isAnsiTerminal, string, writeControl } from '@ipfs-cluster/cli-kit'
 import { ApiError } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { CtlCommand } from '../command.ts'
@@ -25,14 +25,17 @@ groups:
   - unavailable: No replica is available.
   - unknown: Some peers have not reported their replicas.
 `
-  static override flags = { watch: bool({ summary: 'refresh every two seconds' }) }
+  static override flags = {
+    by: string({ helpValue: 'TAG', summary: 'group the peers by the value of a tag, such as region' }),
+    watch: bool({ summary: 'refresh every two seconds' })
+  }
 
   async run(): Promise<number> {
     const { flags } = this.input(OverviewCommand)
     const { stdout } = this.context
     return this.ask(async (client, output) => {
       for (;;) {
-        const overview = await fetchOverview(client)
+        const overview = await fetchOverview(client, flags.by || undefined)
         if (flags.watch && isAnsiTerminal(stdout)) writeControl(stdout, CLEAR)
         output.print(overviewPrinter(Date.now()), overview)
         if (!flags.watch) return
@@ -42,9 +45,9 @@ groups:
   }
 }
 
-async function fetchOverview(client: ClusterClient): Promise<Overview> {
+async function fetchOverview(client: ClusterClient, by: string | undefined): Promise<Overview> {
   try {
-    return await client.overview()
+    return await client.overview({ by })
   } catch (error) {
     if (!(error instanceof ApiError) || error.status !== 404) throw error
     throw new ExitError(

@@ -17,6 +17,8 @@ const COLUMNS: Columns = {
   NOTES: 'note'
 }
 
+const GROUP_COLUMNS: Columns = { GROUP: 'text', UP: 'fixed', PINS: 'fixed' }
+
 /** Characters of an ID that replace a missing name. */
 const SHORT_ID = 16
 
@@ -41,10 +43,28 @@ function overviewView(overview: Overview, now: number): Block[] {
     ...sizeSummary('Pinned', overview.size),
     ...(repinning ? [] : ['Repair is off (cluster.disable_repinning): lost replicas are not replaced']),
     '',
-    { columns: COLUMNS, rows: peers.map((peer) => rowOf(peer, overview, now)) },
+    ...peerTables(overview, now),
     ...(next.length === 0 ? [] : ['', 'Needs attention:']),
     { details: next.map(({ text }) => [['-'], text]) }
   ]
+}
+
+function peerTables(overview: Overview, now: number): Block[] {
+  const { peers, groups } = overview
+  if (groups === undefined) return [{ columns: COLUMNS, rows: peers.map((peer) => rowOf(peer, overview, now)) }]
+  const totals: Cell[][] = []
+  const rows: Cell[][] = []
+  for (const { value, up, peers: ids } of groups) {
+    const members = peers.filter(({ id }) => ids.includes(id))
+    const pins = members.reduce((sum, peer) => sum + pinsOf(peer, overview), 0)
+    totals.push([value, { text: `${up} of ${ids.length}`, tone: up < ids.length ? 'bad' : 'good' }, pins])
+    rows.push(...members.map((peer) => [value, ...rowOf(peer, overview, now)]))
+  }
+  return [{ columns: GROUP_COLUMNS, rows: totals }, '', { columns: { GROUP: 'text', ...COLUMNS }, rows }]
+}
+
+function pinsOf({ allocated, state }: PeerOverview, { pins }: Overview): number {
+  return allocated + (state === 'down' ? 0 : pins.allocatedEverywhere)
 }
 
 function workOf(peers: readonly PeerOverview[]): string {
@@ -53,17 +73,17 @@ function workOf(peers: readonly PeerOverview[]): string {
   return `${inProgress > 0 ? `, ${countOf(inProgress)} in progress` : ''}${failed > 0 ? `, ${countOf(failed, 'failed pin')}` : ''}`
 }
 
-function rowOf(peer: PeerOverview, { pins, peers }: Overview, now: number): Cell[] {
+function rowOf(peer: PeerOverview, overview: Overview, now: number): Cell[] {
   const isDown = peer.state === 'down'
   return [
     peer.peername || peer.id.slice(0, SHORT_ID),
     { text: peer.state + (isDown ? ageOf(peer.lastSeen, now) : ''), tone: toneOf(peer) },
     ipfsOf(peer),
-    peer.allocated + (isDown ? 0 : pins.allocatedEverywhere),
+    pinsOf(peer, overview),
     freeOf(peer),
     peer.version,
     peer.id,
-    notesOf(peer, peers).join('; ')
+    notesOf(peer, overview.peers).join('; ')
   ]
 }
 

@@ -73,6 +73,16 @@ Needs attention:
     expect(lines.filter(({ length }) => length > 40)).toEqual(['   "ipfs-cluster-ctl status --filter error"'])
   })
 
+  it('shows the groups, and lists the peers by group', async () => {
+    const groups = [
+      { value: 'eu', peers: [ID.node2, ID.node3], up: 1, allocated: 66 },
+      { value: '', peers: [ID.node1], up: 1, allocated: 60 }
+    ]
+    const text = await show({ ...overview, groups })
+    expect(text).toContain('GROUP  UP      PINS\neu     1 of 2  69\n-      1 of 1  63\n')
+    expect(text.match(/^\S+ +node\d/gm)).toEqual(['eu     node2', 'eu     node3', '-      node1'])
+  })
+
   it('mentions repair only if it is off', async () => {
     expect(await show({ ...overview, repinning: true })).not.toContain('Repair')
   })

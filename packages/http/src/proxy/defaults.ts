@@ -38,3 +38,6 @@ export const MAX_UNKNOWN_OPTIONS = 64
 
 /** Bytes of a block that a user uploads, and of the list of CIDs that the node returns for an upload. */
 export const MAX_BUFFERED: number = 8 * 1024 * 1024
+
+/** Milliseconds between two checks of a pin that a request waits for. */
+export const CONFIRM_BACKOFF = { initial: 50, max: 1000 } as const

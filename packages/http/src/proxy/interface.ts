@@ -39,6 +39,13 @@ export interface IpfsProxyInit extends Pick<
   extractHeadersPath?: string
   /** Milliseconds for which headers of the node are cached; 0: forever. @default 300000 */
   extractHeadersTtl?: number
+  /**
+   * If true, `pin/add` and `pin/update` wait until the pin has its minimum number of replicas, and `pin/ls` lists only
+   * such pins.
+   *
+   * @default false
+   */
+  waitForPins?: boolean
 }
 
 export interface IpfsProxyComponents extends Pick<HttpServerComponents, 'logger' | 'metrics' | 'tracer'> {

@@ -96,6 +96,7 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
     this.#context = {
       node: this.#node,
       logger: this.#logger,
+      waitForPins: init.waitForPins ?? false,
       onUnknownOption: this.#warnOfOption.bind(this)
     }
   }

@@ -21,7 +21,9 @@ export type ProxiedCluster = Pick<
   | 'audit'
   | 'requests'
   | 'pin'
+  | 'changePin'
   | 'unpin'
+  | 'confirmed'
   | 'pinGet'
   | 'pinProvisionally'
   | 'state'
@@ -36,6 +38,8 @@ export interface ProxyContext {
   readonly cluster: ProxiedCluster
   readonly node: ProxiedNode
   readonly logger: Logger
+  /** See `IpfsProxyInit.waitForPins`. */
+  readonly waitForPins: boolean
   /** Aborts the request after a number of milliseconds, unless it has ended. */
   readonly setDeadline: (milliseconds: number) => void
   readonly onUnknownOption: (command: CommandPath, name: string) => void

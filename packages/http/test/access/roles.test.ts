@@ -19,7 +19,7 @@ const ROUTES = [
 
 const names = (text: string): string[] => text.split(/\s+/)
 const PUBLIC = names('healthReady oidcAuthorize oidcProviders oidcRedeem tokenExchange')
-const IDENTITY = [...PUBLIC, ...names('version openapi whoami policy')]
+const IDENTITY = [...PUBLIC, ...names('version openapi whoami policy peerApis')]
 const READ_OWN =
   names(`user publicKeys tokens pinRequests statusAll status pinCounts allocations allocation codedStatus events
   getPins getPinByRequestId`)

@@ -94,7 +94,7 @@ export class ServedPeer {
   #users = 0
 
   /** @param informers - required for pins that are not stored on every peer */
-  constructor(informers: InformersInit = {}) {
+  constructor(informers: InformersInit = {}, { waitForPins = false } = {}) {
     let directory: string
     let services: Startable[]
     beforeAll(async () => {
@@ -121,9 +121,12 @@ export class ServedPeer {
       this.#apis = {
         rest: restApi(init)(components),
         pinsvc: pinsvcApi(init)(components),
-        proxy: ipfsProxy({ ...init, listenMultiaddress: [ANY_PORT], nodeMultiaddress: this.node.apiMultiaddr })(
-          components
-        )
+        proxy: ipfsProxy({
+          ...init,
+          waitForPins,
+          listenMultiaddress: [ANY_PORT],
+          nodeMultiaddress: this.node.apiMultiaddr
+        })(components)
       }
       services = [peer, ...Object.values(this.#apis)]
       await startAll(services)

@@ -92,10 +92,36 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
       }
     }),
     policies: only(reads(shared.policies, 'get')),
-    members: only({}),
+    confirmed: confirmedRequests(state, shared),
+    members: only(reads(shared.members, 'apis')),
     holdings: only({}),
     repair: only({}),
     consensus: {}
+  }
+}
+
+/** A failed request is never confirmed, even if the cluster stores the content for another user. */
+function confirmedRequests(state: OwnedState, shared: Cluster): Cluster['confirmed'] {
+  return {
+    async check({ cid }, options) {
+      const owned = await state.find(pinKey(cid))
+      if (owned === undefined) throw notPinned()
+      if (owned.verdict?.status === 'pin_error') throw new ClusterError('ERR_NOT_PINNED', owned.verdict.error)
+      const pin = await shared.state.get(cid, options)
+      return pin === undefined ? 'the pin is not in the pinset' : shared.confirmed.check(pin, options)
+    },
+    async *list(options) {
+      for await (const batch of state.listOwned(options)) {
+        const pins = new Map(
+          batch.filter(({ verdict }) => verdict === undefined).map(({ pin }) => [pinKey(pin.cid), pin])
+        )
+        if (pins.size === 0) continue
+        for await (const { cid } of shared.confirmed.list({ ...options, keys: [...pins.keys()] })) {
+          const pin = pins.get(pinKey(cid))
+          if (pin !== undefined) yield pin
+        }
+      }
+    }
   }
 }
 

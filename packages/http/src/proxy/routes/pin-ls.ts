@@ -33,20 +33,22 @@ function readListing({ query, encodeCid }: CommandRequest): Listing {
   return { type, isStream: query.bool('stream') === true, hasNames, name, encodeCid }
 }
 
-/** Lists the pinset of the cluster, including pins that no peer has pinned yet. */
+/** Lists the pinset of the cluster. Without `waitForPins`, that includes pins that no peer has pinned yet. */
 export const pinLsRoutes: readonly Route<ProxyContext>[] = commandRoutes({
   name: 'pinLs',
   command: 'pin/ls',
   access: 'pins:read',
   summary: 'Lists the pins of the cluster, including those that no peer has pinned yet',
-  handle: async ({ cluster }, request) => {
+  handle: async (context, request) => {
+    const { cluster, waitForPins } = context
     const { args, params, signal } = request
     const listing = readListing(request)
     // The Go release takes an empty `arg` for none.
-    if (args.join('') === '' && params['arg'] === undefined) return list(cluster.state.list({ signal }), listing)
+    if (args.join('') === '' && params['arg'] === undefined)
+      return list((waitForPins ? cluster.confirmed : cluster.state).list({ signal }), listing)
     // As in Kubo, `name` does not filter arguments.
     const options = { ...listing, name: '' }
-    const pins = findEach(cluster, args, options, signal)
+    const pins = findEach(context, args, options, signal)
     if (options.isStream && args.length > 1) return list(pins, options)
     const encode = options.isStream ? pinObject : pinMember
     const text = [...new Set(await Array.fromAsync(pins, (pin) => encode(pin, options)))].join(',')
@@ -55,13 +57,13 @@ export const pinLsRoutes: readonly Route<ProxyContext>[] = commandRoutes({
 })
 
 async function* findEach(
-  cluster: ProxyContext['cluster'],
+  context: ProxyContext,
   args: readonly string[],
   options: Listing,
   signal: AbortSignal
 ): AsyncGenerator<Pin, void, undefined> {
   for (const arg of args) {
-    const pin = await find(cluster, await readArgument(cluster, arg, signal), signal)
+    const pin = await find(context, await readArgument(context.cluster, arg, signal), signal)
     if (pin === undefined || !isListed(pin, options)) {
       throw new ClusterError('ERR_NOT_PINNED', `Error: path '${arg}' is not pinned`)
     }
@@ -76,9 +78,10 @@ async function readArgument(cluster: ProxyContext['cluster'], arg: string, signa
   return cluster.resolve(readPath(arg, 'Error parsing IPFS Path'), { signal })
 }
 
-async function find(cluster: ProxyContext['cluster'], cid: CID, signal: AbortSignal): Promise<Pin | undefined> {
+async function find({ cluster, waitForPins }: ProxyContext, cid: CID, signal: AbortSignal): Promise<Pin | undefined> {
   try {
-    return await cluster.pinGet(cid, { signal })
+    const pin = await cluster.pinGet(cid, { signal })
+    return waitForPins && (await cluster.confirmed.check(pin, { signal })) !== undefined ? undefined : pin
   } catch (err) {
     if (err instanceof ClusterError && err.code === 'ERR_NOT_PINNED') return undefined
     throw err

@@ -9,6 +9,8 @@ import { proxyErrorBody } from '../failure.ts'
 import { commandRoutes, readPath } from '../route.ts'
 import type { CommandRequest, ProxyContext } from '../route.ts'
 import { bodyArguments } from '../uploads.ts'
+import { untilConfirmed } from '../wait-for-pins.ts'
+import type { AwaitedPin } from '../wait-for-pins.ts'
 
 /** Commands that change the pinset. */
 export const pinRoutes: readonly Route<ProxyContext>[] = [
@@ -35,52 +37,80 @@ export const pinRoutes: readonly Route<ProxyContext>[] = [
   })
 ]
 
-async function add({ cluster }: ProxyContext, request: CommandRequest): Promise<Reply> {
+async function add({ cluster, waitForPins }: ProxyContext, request: CommandRequest): Promise<Reply> {
   const { query, signal } = request
   const options: PinOptions = {
     ...defaultPinOptions(),
     name: getStoredText(query, 'name'),
     mode: query.get('type') === 'direct' || query.bool('recursive') === false ? 'direct' : 'recursive'
   }
-  return changeEach(cluster, request, (cid) => cluster.pin(cid, options, { signal }))
+  const { name, mode, expireAt } = options
+  const cids = await changeEach(cluster, request, async (cid) => {
+    // A parent peer pins again whenever `pin/ls` omits a pin. That must not reset the replication factors.
+    const isRepeated = waitForPins && (await cluster.state.get(cid, { signal }))?.mode === mode
+    if (isRepeated) await cluster.changePin(cid, { expireAt, ...(name !== '' && { name }) }, { create: true, signal })
+    else await cluster.pin(cid, options, { signal })
+  })
+  const result = pinsText(cids, request)
+  if (!waitForPins) return document(result)
+  const pins = cids.map((cid) => ({ cid, mode }))
+  return whenConfirmed(cluster, pins, result, { signal, hasProgress: query.bool('progress') === true })
+}
+
+/** Responds with `result` when the pins have their replicas. */
+function whenConfirmed(
+  cluster: ProxyContext['cluster'],
+  pins: readonly AwaitedPin[],
+  result: string,
+  { signal, hasProgress = false }: { signal: AbortSignal; hasProgress?: boolean }
+): Reply {
+  async function* lines(): AsyncGenerator<string, void, undefined> {
+    for await (const progress of untilConfirmed(cluster, pins, signal))
+      if (hasProgress) yield `${JSON.stringify(progress)}\n`
+    yield `${result}\n`
+  }
+  // A Go peer reports `pinned` for any response that ends normally, so an error in a trailer is not enough.
+  return { kind: 'lines', status: 200, eager: true, resetOnError: true, lines: lines() }
 }
 
 async function remove({ cluster }: ProxyContext, request: CommandRequest): Promise<Reply> {
   const { query, signal } = request
-  return changeEach(cluster, request, async (cid) => {
+  const cids = await changeEach(cluster, request, async (cid) => {
     if (query.bool('recursive') === false && (await cluster.pinGet(cid, { signal })).mode !== 'direct') {
       throw new ClusterError('ERR_BAD_REQUEST', `${cidToText(cid)} is pinned recursively`)
     }
     await cluster.unpin(cid, { signal })
   })
+  return document(pinsText(cids, request))
 }
 
 /** Applies a change to each argument. As in Kubo, the first failure ends the command, and earlier changes remain. */
 async function changeEach(
   cluster: ProxyContext['cluster'],
-  { raw, args, signal, encodeCid }: CommandRequest,
+  { raw, args, signal }: CommandRequest,
   change: (cid: CID) => Promise<unknown>
-): Promise<Reply> {
+): Promise<CID[]> {
   const given = [...args, ...(await bodyArguments(raw))]
   // The Go release reports a missing argument as an empty one.
   const paths = (given.length === 0 ? [''] : given).map((arg) => readPath(arg, 'Error parsing IPFS Path'))
-  const done: string[] = []
+  const done: CID[] = []
   for (const path of paths) {
     signal.throwIfAborted()
     try {
       const cid = await cluster.resolve(path, { signal })
       await change(cid)
-      done.push(encodeCid(cid))
+      done.push(cid)
     } catch (cause) {
       if (paths.length === 1 || !(cause instanceof ClusterError)) throw cause
       const place = `stopped at argument ${done.length + 1} of ${paths.length} (${path})`
       throw new ClusterError(cause.code, `${place}: ${cause.message}`, { cause })
     }
   }
-  return pinsReply(done)
+  return done
 }
 
-async function update({ cluster }: ProxyContext, { args, query, signal, encodeCid }: CommandRequest): Promise<Reply> {
+async function update({ cluster, waitForPins }: ProxyContext, request: CommandRequest): Promise<Reply> {
+  const { args, query, signal } = request
   const [fromPath, toPath] = args
   const keepOld = query.bool('unpin') === false
   if (args.length > 2) return failure(proxyErrorBody, 400, `expected 2 argument(s), got ${args.length}`)
@@ -92,23 +122,22 @@ async function update({ cluster }: ProxyContext, { args, query, signal, encodeCi
   ] as const
   const from = await cluster.resolve(paths[0], { signal })
   const to = await cluster.resolve(paths[1], { signal })
-  if (from.equals(to)) {
-    // Nothing changes, but the pin has to exist.
-    await cluster.pinGet(from, { signal })
-  } else {
-    await cluster.pin(
-      to,
-      { ...defaultPinOptions(), pinUpdate: from },
-      { signal, supersedes: keepOld ? undefined : from }
-    )
-  }
-  return pinsReply([encodeCid(from), encodeCid(to)])
+  // If the CIDs are equal, nothing changes, but the pin has to exist.
+  const pin = from.equals(to)
+    ? await cluster.pinGet(from, { signal })
+    : await cluster.pin(
+        to,
+        { ...defaultPinOptions(), pinUpdate: from },
+        { signal, supersedes: keepOld ? undefined : from }
+      )
+  const result = pinsText([from, to], request)
+  return waitForPins ? whenConfirmed(cluster, [pin], result, { signal }) : document(result)
 }
 
 function missing(argument: string): Reply {
   return failure(proxyErrorBody, 400, `argument "${argument}" is required`)
 }
 
-function pinsReply(cids: readonly string[]): Reply {
-  return document(JSON.stringify({ Pins: cids }))
+function pinsText(cids: readonly CID[], { encodeCid }: CommandRequest): string {
+  return JSON.stringify({ Pins: cids.map((cid) => encodeCid(cid)) })
 }

@@ -18,6 +18,11 @@ const withoutPeers: QueryGroup<readonly PeerId[]> = {
   }
 }
 
+const byTag: QueryGroup<string | undefined> = {
+  parameters: [{ name: 'by', type: 'string', doc: 'Name of a tag by which to group the peers, such as `region`' }],
+  read: (query) => getText(query, 'by') || undefined
+}
+
 /** Routes that answer whether all is well. */
 export const overviewRoutes: readonly Route<Cluster>[] = [
   clusterRoute({
@@ -27,10 +32,11 @@ export const overviewRoutes: readonly Route<Cluster>[] = [
     access: 'cluster:read',
     isExtension: true,
     summary: 'Summarizes peer health and pin replication, and recommends actions',
+    query: { by: byTag },
     responses: [{ status: 200, doc: 'The cluster as this peer sees it', type: Overview }],
     errors: { 500: FAILED },
-    handle: async (cluster, _values, { signal }) =>
-      document(Overview.toText(await cluster.members.overview({ signal })))
+    handle: async (cluster, { by }, { signal }) =>
+      document(Overview.toText(await cluster.members.overview({ by, signal })))
   }),
   clusterRoute({
     name: 'healthChecks',

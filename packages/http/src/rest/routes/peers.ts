@@ -1,4 +1,4 @@
-import { ClusterError, Id, parsePeerId, Version } from '@ipfs-cluster/api'
+import { ClusterError, Id, parsePeerId, PeerApi, stringify, Version } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import type { IncomingMessage } from 'node:http'
@@ -48,6 +48,26 @@ export const peerRoutes: readonly Route<Cluster>[] = [
     ],
     errors: { 500: FAILED },
     handle: (cluster, _values, { signal }) => lines(mapStream(cluster.local.peers({ signal }), Id.toLine))
+  }),
+  clusterRoute({
+    name: 'peerApis',
+    method: 'GET',
+    path: '/peers/apis',
+    // Clients with an add-only token discover peers too.
+    access: 'identity',
+    isExtension: true,
+    summary: 'Lists the REST APIs that trusted peers advertise',
+    responses: [
+      {
+        status: 200,
+        doc: 'The APIs of the peers that are up, ready, and neither under maintenance nor draining',
+        type: PeerApi,
+        form: 'list'
+      }
+    ],
+    errors: { 500: FAILED },
+    handle: async (cluster, _values, { signal }) =>
+      document(stringify((await cluster.members.apis({ signal })).map(PeerApi.toJSON)))
   }),
   clusterRoute({
     name: 'peerAdd',
