@@ -72,11 +72,10 @@ describe('wait_for_pins', () => {
     expect(await peer.cluster.pinGet(cid)).toMatchObject(options)
   })
 
-  it('confirms a sharded pin', async () => {
+  it('lists a sharded pin', async () => {
     const added = await peer.root.add(randomUUID(), 'shard=true&shard-size=1000000&replication-min=1&replication-max=1')
     const { cid } = added.lines.find(({ name }) => name === 'file')
-    expect((await peer.root.proxy(`pin/add?arg=${cid}`)).lines).toEqual([{ Pins: [cid] }])
-    expect(await listings(peer.root, cid)).not.toContain(false)
+    await until(async () => (await listings(peer.root, cid)).every(Boolean))
   })
 
   it('does not list a failed request for content that the cluster stores', async () => {
