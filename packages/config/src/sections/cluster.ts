@@ -1,4 +1,5 @@
 import { hostname } from 'node:os'
+import { isPeerId } from '@ipfs-cluster/api'
 import {
   addresses,
   addressList,
@@ -89,6 +90,14 @@ export const clusterSection = section({
       default: true,
       absent: 'zero',
       doc: 'If true, this peer relays connections between peers that cannot reach each other directly.'
+    }),
+    relay_peer: option(text, {
+      default: '',
+      written: 'changed',
+      check: (value) => (value === '' || isPeerId(value) ? undefined : 'cluster.relay_peer must be a peer ID'),
+      doc:
+        'ID of a peer that relays requests to the peers that this peer cannot reach directly. Set the same ID on ' +
+        'all peers. The relay must have `enable_relay_hop` set. The Go release ignores this option.'
     }),
     connection_manager: group({
       high_water: option(int, {

@@ -23,6 +23,8 @@ export interface IpfsSwarmInit {
   delay: number
   /** Between two checks for new members. */
   interval: number
+  /** True if a relay is configured, so that peers of other groups may be unreachable by design. @default false */
+  hasRelay?: boolean
 }
 
 export interface IpfsSwarmComponents {
@@ -59,11 +61,13 @@ export class IpfsSwarm implements Startable {
   readonly #components: IpfsSwarmComponents
   readonly #now: () => number
   readonly #task: RepeatingTask | undefined
+  readonly #hasRelay: boolean
   #hasBegun = false
   /** By peer, for the members that are online. */
   #links = new Map<PeerId, Link>()
 
-  constructor(components: IpfsSwarmComponents, { delay, interval }: IpfsSwarmInit) {
+  constructor(components: IpfsSwarmComponents, { delay, interval, hasRelay = false }: IpfsSwarmInit) {
+    this.#hasRelay = hasRelay
     this.#components = components
     this.#now = components.now ?? ((): number => performance.now())
     if (delay === 0) return
@@ -120,9 +124,16 @@ export class IpfsSwarm implements Startable {
   }
 
   #failing(): Link[] {
-    return [...this.#links.values()].filter(
-      (link) => link.failures >= SWARM_FAILURES && this.#components.isTrusted(link.peer)
-    )
+    return [...this.#links.values()].filter((link) => link.failures >= SWARM_FAILURES && this.#mustReach(link.peer))
+  }
+
+  /** False for followers, and for peers of another group that are behind the relay. */
+  #mustReach(peer: PeerId): boolean {
+    const { peerId, metrics, isTrusted, connectedAddresses } = this.#components
+    if (!isTrusted(peer)) return false
+    if (!this.#hasRelay || connectedAddresses(peer).length > 0) return true
+    const groups = new Map(metrics.latest('tag:group').map((metric) => [metric.peer, metric.value]))
+    return groups.get(peer) === groups.get(peerId)
   }
 
   /** A member with a new IPFS node counts as a new member. */
@@ -161,7 +172,7 @@ export class IpfsSwarm implements Startable {
     } catch (err) {
       signal?.throwIfAborted()
       const message = `the local IPFS node could not connect to the IPFS node of ${link.peer}: ${plainReason(messageOf(err))}`
-      const isNew = addresses !== undefined && ++link.failures === SWARM_FAILURES && isTrusted(link.peer)
+      const isNew = addresses !== undefined && ++link.failures === SWARM_FAILURES && this.#mustReach(link.peer)
       if (isNew)
         log.warn(`${message}. Tried: ${addresses?.map((each) => each.replace(/\/p2p\/[^/]+$/, '')).join(', ')}`)
       else log.debug(message)

@@ -20,6 +20,12 @@ export const DEFAULT_AGENT_VERSION = `github.com/ipfs-cluster/ipfs-cluster@${VER
 /** Milliseconds for a DHT lookup of a peer's addresses. */
 export const LOOKUP_TIMEOUT = 10_000
 
+/** Milliseconds for a direct connection before the configured relay is used. Most calls to a peer end after 15 seconds. */
+export const RELAY_FALLBACK_DELAY = 5000
+
+/** Milliseconds between two checks of the reservation on the configured relay. */
+export const RESERVATION_INTERVAL = 2000
+
 /**
  * Streams per peer in each direction. Go peers accept at least 256. Thousands opened at once by a hostile peer would
  * block the event loop for a second.

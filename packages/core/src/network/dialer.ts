@@ -6,7 +6,7 @@ import type { Connection, Libp2p } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { AddressBook } from './addresses/address-book.ts'
-import { LOOKUP_TIMEOUT } from './defaults.ts'
+import { LOOKUP_TIMEOUT, RELAY_FALLBACK_DELAY } from './defaults.ts'
 import { dialFailure } from './dial-failure.ts'
 import { splitPeer } from './addresses/peerstore-file.ts'
 import type { KnownPeer } from './addresses/peerstore-file.ts'
@@ -19,6 +19,7 @@ export interface DialerInit {
   listening(): readonly Multiaddr[]
   book: AddressBook
   secretCheck: SecretCheck | undefined
+  relayPeer?: PeerId | undefined
 }
 
 /** Connects to other peers, with errors that explain why a connection failed. */
@@ -30,13 +31,26 @@ export class Dialer {
   }
 
   /**
-   * An existing connection to a peer, or a new one to an address that is known or found through the DHT.
+   * An existing connection to a peer, or a new one to an address that is known or found through the DHT. If that fails,
+   * a connection through the configured relay.
    *
    * @throws ClusterError `ERR_PEER_UNREACHABLE`, `ERR_WRONG_SECRET`
    */
   async connection(peer: PeerId, options: AbortOptions = {}): Promise<Connection> {
     const open = this.openConnection(peer)
     if (open !== undefined) return open
+    const { relayPeer } = this.#init
+    const relay = relayPeer === undefined ? undefined : this.openConnection(relayPeer)
+    if (relay === undefined) return this.#connect(peer, options)
+    try {
+      return await this.#connect(peer, { signal: withTimeout(RELAY_FALLBACK_DELAY, options.signal) })
+    } catch {
+      options.signal?.throwIfAborted()
+      return this.dial({ peer, addresses: [`${relay.remoteAddr.toString()}/p2p-circuit`] }, options)
+    }
+  }
+
+  async #connect(peer: PeerId, options: AbortOptions): Promise<Connection> {
     const addresses = this.#init.book.addressesOf(peer)
     if (addresses.length === 0) return this.dial({ peer, addresses: await this.#findAddresses(peer, options) }, options)
     try {

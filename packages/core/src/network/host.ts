@@ -4,7 +4,7 @@ import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import { lazyTls } from '@ipfs-cluster/p2p/encryption'
-import { BoundedDatastore, ownAddresses, staleConnections } from '@ipfs-cluster/p2p/libp2p'
+import { BoundedDatastore, ownAddresses, RelayReservation, staleConnections } from '@ipfs-cluster/p2p/libp2p'
 import { limitMultiaddrValues } from '@ipfs-cluster/p2p/multiaddr'
 import { circuitRelayServer, circuitRelayTransport } from '@libp2p/circuit-relay-v2'
 import { identify, identifyPush } from '@libp2p/identify'
@@ -149,7 +149,8 @@ function connectionLimit(init: NonNullable<NetworkInit['resourceManager']>): num
 function services(init: NetworkInit, components: HostComponents): ServiceFactoryMap<HostServices> {
   const { isSubscribed, isTrusted, onPubsubReopened, protector = noSecret, log } = components
   const { connectionGater, portMapping = true, announceMultiaddress = [] } = init
-  const nat = { protector, connectionGater, log, portMapping, hasAnnounceAddresses: announceMultiaddress.length > 0 }
+  const isManual = announceMultiaddress.length > 0 || init.relayPeer !== undefined
+  const nat = { protector, connectionGater, log, portMapping, isManual }
   const reservations = { maxReservations: MAX_RESERVATIONS, ...(init.secret !== undefined && MEMBER_RELAY_LIMITS) }
   return {
     // libp2p gives this to all others in place of its own, as a service replaces the component of the same name.
@@ -161,6 +162,7 @@ function services(init: NetworkInit, components: HostComponents): ServiceFactory
     ownAddresses: ownAddresses(),
     staleConnections: staleConnections(),
     natTraversal: (libp2p: NatComponents) => new NatTraversal(libp2p, nat),
+    relayReservation: ({ transportManager }: NatComponents) => new RelayReservation(transportManager),
     ping: ping(),
     dht: kadDHT({
       protocol: DHT_PROTOCOL,

@@ -157,6 +157,13 @@ export interface NetworkInit {
    */
   enableRelayHop?: boolean
   /**
+   * Peer on which this one keeps a relay reservation, and through which it dials peers that it cannot reach directly.
+   * Setting it turns off the search for a relay, and UPnP.
+   *
+   * @default none
+   */
+  relayPeer?: PeerId | undefined
+  /**
    * Asks the router for a port mapping by UPnP, once another peer has found this one unreachable behind NAT. A peer that
    * listens only on loopback, or has only peers with private addresses, never does.
    *

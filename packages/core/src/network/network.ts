@@ -17,6 +17,7 @@ import {
   DEFAULT_LISTEN,
   DEFAULT_WATERMARKS,
   MAX_STREAMS,
+  RESERVATION_INTERVAL,
   TRIM_INTERVAL
 } from './defaults.ts'
 import { Dialer } from './dialer.ts'
@@ -98,7 +99,13 @@ export class Libp2pNetwork implements HostNetwork {
     await this.#peerstore?.load()
     const secretCheck = await this.#secretCheck()
     const { libp2p, listener } = await this.#listen(secretCheck)
-    const dialer = new Dialer({ libp2p, listening: () => listeningAddresses(libp2p), book: this.#book, secretCheck })
+    const dialer = new Dialer({
+      libp2p,
+      listening: () => listeningAddresses(libp2p),
+      book: this.#book,
+      secretCheck,
+      relayPeer: this.#init.relayPeer
+    })
     this.#running = { libp2p, listener, dialer, tasks: this.#tasks(libp2p, dialer) }
     this.pubsub.attach(libp2p.services.pubsub)
     this.#log.info(`IPFS Cluster v${VERSION} listening on:`)
@@ -281,6 +288,7 @@ export class Libp2pNetwork implements HostNetwork {
       duplicates,
       ...this.#localDiscovery(libp2p, dialer, duplicates),
       ...this.#addressDiscovery(libp2p, dialer),
+      ...this.#relayReservation(libp2p, dialer),
       ...(this.#peerstore ? [this.#peerstore] : []),
       new RepeatingTask({
         interval: TRIM_INTERVAL,
@@ -331,6 +339,22 @@ export class Libp2pNetwork implements HostNetwork {
       (await dialer.dialAddress(address, options)).remotePeer.toString()
     const onReached = (peer: PeerId): void => this.#events.emit('peer:reached', { peer })
     return [new AddressDiscovery({ addresses, log: this.#log, isReached, dial, onReached })]
+  }
+
+  /** Keeps a reservation on the configured relay, which forwards connections only to peers that have one. */
+  #relayReservation({ services: { relayReservation } }: Libp2p<HostServices>, dialer: Dialer): Startable[] {
+    const { relayPeer } = this.#init
+    if (relayPeer === undefined || relayPeer === this.peerId) return []
+    const run = async (signal: AbortSignal): Promise<void> => {
+      if (relayReservation.isActive) return
+      await relayReservation.reserve(await dialer.connection(relayPeer, { signal }))
+      this.#log.info(`reachable through the relay ${relayPeer}`)
+    }
+    const onError = (err: unknown): void =>
+      this.#log.warn(
+        `cannot use the relay ${relayPeer}: ${messageOf(err)}. Check that it is up and has cluster.enable_relay_hop set`
+      )
+    return [new RepeatingTask({ interval: RESERVATION_INTERVAL, delay: RESERVATION_INTERVAL, run, onError })]
   }
 
   #require(): Running {

@@ -1,4 +1,4 @@
-import type { OwnAddresses, StaleConnections } from '@ipfs-cluster/p2p/libp2p'
+import type { OwnAddresses, RelayReservation, StaleConnections } from '@ipfs-cluster/p2p/libp2p'
 import type { CircuitRelayService } from '@libp2p/circuit-relay-v2'
 import type { Identify, IdentifyPush } from '@libp2p/identify'
 import type { PeerStore } from '@libp2p/interface'
@@ -18,6 +18,8 @@ export interface HostServices {
   ownAddresses: OwnAddresses
   staleConnections: StaleConnections
   natTraversal: NatTraversal
+  /** Reservation on the configured relay. */
+  relayReservation: RelayReservation
   ping: Ping
   dht: KadDHT
   pubsub: ValidatingGossipSub

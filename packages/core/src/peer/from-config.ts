@@ -103,6 +103,7 @@ function connectionsFromConfig({ cluster, consensus, ipfsNode }: ServiceConfig, 
     clusterName: consensus.crdt?.clusterName ?? DEFAULT_CLUSTER_NAME,
     peerstorePath: resolve(place.directory, cluster.peerstoreFile || PEERSTORE),
     bootstrap: place.bootstrap ?? [],
+    relayPeer: cluster.relayPeer === '' ? undefined : cluster.relayPeer,
     // UPnP talks to the router, and the other profiles promise not to contact hosts outside the cluster.
     portMapping: ipfsNode?.enabled !== true || ipfsNode.profile === 'online'
   }

@@ -259,7 +259,8 @@ export function createPeer(init: PeerInit): Peer {
     },
     {
       delay: init.ipfsHttp?.connectSwarmsDelay ?? IPFS_HTTP_DEFAULTS.connectSwarmsDelay,
-      interval: peerWatchInterval
+      interval: peerWatchInterval,
+      hasRelay: init.connections?.relayPeer !== undefined
     }
   )
 

@@ -22,6 +22,7 @@ class TestSwarm {
   readonly unpublished = new Set<PeerId>()
   readonly admitted: PeerId[] = []
   readonly trusted: PeerId[] = []
+  readonly groups = new Map<PeerId, string>()
   isDown = false
   isFirewalled = false
   now = 0
@@ -30,7 +31,10 @@ class TestSwarm {
       log: { error: () => {}, warn: () => {}, info: () => {}, debug: () => {} },
       peerId: SELF,
       metrics: {
-        latest: () => [...this.nodes].map(([peer, ipfsId]) => ping(peer, this.unpublished.has(peer) ? '' : ipfsId))
+        latest: (name) =>
+          name === 'tag:group'
+            ? [...this.groups].map(([peer, value]) => ({ ...ping(peer, ''), name, value }))
+            : [...this.nodes].map(([peer, ipfsId]) => ping(peer, this.unpublished.has(peer) ? '' : ipfsId))
       },
       ipfs: {
         addMembers: async (nodes, { isTrusted = false } = {}) => {
@@ -54,7 +58,7 @@ class TestSwarm {
       connectedAddresses: () => [],
       now: () => this.now
     },
-    { delay: 1, interval: 60 * MINUTE }
+    { delay: 1, interval: 60 * MINUTE, hasRelay: true }
   )
 
   async after(milliseconds: number): Promise<string[]> {
@@ -139,6 +143,18 @@ describe('IpfsSwarm', () => {
     test.relayed.clear()
     await test.after(0)
     expect(test.swarm.hasUnconnectedMembers).toBe(false)
+  })
+
+  it('reports a member behind the configured relay only if it is in the same group', async () => {
+    const test = new TestSwarm()
+    test.isFirewalled = true
+    test.nodes.set('b', nodeId('b'))
+    test.groups.set(SELF, 'lan1').set('b', 'lan2')
+    await test.after(0)
+    await test.after(MINUTE)
+    expect(test.swarm.hasUnconnectedMembers).toBe(false)
+    test.groups.set('b', 'lan1')
+    expect(test.swarm.hasUnconnectedMembers).toBe(true)
   })
 
   it('connects to each member once, including later ones', async () => {

@@ -12,8 +12,8 @@ export interface NatTraversalInit extends DialBackInit {
   log: Logger
   /** Maps the listen port by UPnP if this peer is behind NAT and cannot be dialled. */
   portMapping: boolean
-  /** True if the user has configured the addresses of this peer. */
-  hasAnnounceAddresses: boolean
+  /** True if the user has configured the addresses or the relay of this peer. */
+  isManual: boolean
 }
 
 /** A direct connection with a public IP address at one end at least, and the results of identify on it. */

@@ -59,8 +59,8 @@ export class Traversal implements Startable {
 
   async start(): Promise<void> {
     await start(this.#holePunching)
-    // libp2p announces nothing besides the configured addresses.
-    if (!this.#init.hasAnnounceAddresses) this.#task.start()
+    // libp2p announces nothing besides the configured addresses, and a configured relay must not be released.
+    if (!this.#init.isManual) this.#task.start()
   }
 
   async stop(): Promise<void> {
