@@ -58,10 +58,19 @@ describe('limits', () => {
     [{ ipfs_node: { bootstrap: ['/ip4/10.0.0.1/tcp/4001'] } }, 'ipfs_node.bootstrap'],
     [{ ipfs_node: { routers: ['router.example'] } }, 'ipfs_node.routers'],
     [{ ipfs_node: { announce_strategy: 'all' } }, 'ipfs_node.announce_strategy'],
-    [{ ipfs_node: { gc_watermark: 101 } }, 'ipfs_node.gc_watermark']
+    [{ ipfs_node: { gc_watermark: 101 } }, 'ipfs_node.gc_watermark'],
+    [{ ipfs_node: { upload_rate: '5kB' } }, 'ipfs_node.upload_rate'],
+    [{ ipfs_node: { download_rate: '5kB' } }, 'ipfs_node.download_rate']
   ])('refuse %j', (sections, key) => {
     const { message, hint } = failure(initWith(sections))
     expect(`${message} ${hint}`).toContain(key)
+  })
+})
+
+describe('cluster.relay_peer', () => {
+  it('must be a peer ID', () => {
+    const cluster = { listen_multiaddress: '/ip4/0.0.0.0/tcp/9096', relay_peer: 'bridge' }
+    expect(failure(initWith({ cluster })).message).toContain('cluster.relay_peer must be a peer ID')
   })
 })
 

@@ -233,7 +233,9 @@ export function ipfsNodeProcess(
     '--routers': config.routers.join(','),
     '--strategy': config.announceStrategy,
     '--storage': String(limits.storage),
-    '--gc-watermark': String(config.gcWatermark)
+    '--gc-watermark': String(config.gcWatermark),
+    '--upload-rate': String(config.uploadRate),
+    '--download-rate': String(config.downloadRate)
   }
   const args = [...ipfsNodeProgram(), ...Object.entries(flags).flat()]
   return new IpfsNodeProcess(components, { args, env, explainFailure: (lastLine) => addressInUse(lastLine, repo) })

@@ -11,7 +11,14 @@ import { IpfsNodeProcess, ipfsNodeProcess } from '../src/ipfs-node.ts'
 import type { IpfsNodeProcessComponents } from '../src/ipfs-node.ts'
 import { RecordingLog } from './helpers/recording-log.ts'
 
-const NO_NETWORK = { announceMultiaddress: [], bootstrap: [], routers: [], announceStrategy: 'none' }
+const NO_NETWORK = {
+  uploadRate: 0,
+  downloadRate: 0,
+  announceMultiaddress: [],
+  bootstrap: [],
+  routers: [],
+  announceStrategy: 'none'
+}
 
 /** Prints its addresses, and stops when its standard input ends; with an argument, exits with that status. */
 const NODE = `

@@ -18,6 +18,8 @@ export interface NodeComponents {
   pinLookup: PinLookup
   leases: Leases
   collector: GarbageCollector
+  /** Numbers of blocks since the start: read from the store, read but not stored, and removed to free space. */
+  cacheStat(): { hits: number; misses: number; evictions: number }
   networkProblems(): NetworkProblems
   /** Absent with the profile `offline`, and if `swarm.key` is malformed. */
   swarm?: Swarm

@@ -88,6 +88,18 @@ export interface IpfsNodeInit {
    * @default 0, no limit
    */
   storageLimit?: number | undefined
+  /**
+   * Bytes of blocks per second that the node sends to all other nodes together.
+   *
+   * @default 0, no limit
+   */
+  uploadRate?: number | undefined
+  /**
+   * Bytes of blocks per second that the node requests from all other nodes together.
+   *
+   * @default 0, no limit
+   */
+  downloadRate?: number | undefined
   /** Automatic garbage collection. */
   gc?: {
     /**

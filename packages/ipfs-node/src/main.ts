@@ -19,6 +19,8 @@ const HELP = `Runs an IPFS node with a Kubo-compatible RPC API.
   --strategy STRATEGY    content to announce: pinned (all blocks; default), roots or none
   --storage BYTES        maximum disk space for blocks (default 0: all free space except a reserve)
   --gc-watermark PERCENT storage usage that triggers garbage collection (default 90)
+  --upload-rate BYTES    maximum bytes per second to send to other nodes (default 0: no limit)
+  --download-rate BYTES  maximum bytes per second to fetch from other nodes (default 0: no limit)
 
 When the node is ready, it prints its addresses as one line of JSON. The node shuts down on SIGTERM or SIGINT, or when
 standard input closes.
@@ -68,6 +70,8 @@ function readArguments(args: string[]): IpfsNodeInit | undefined {
       strategy: { type: 'string' },
       storage: { type: 'string' },
       'gc-watermark': { type: 'string' },
+      'upload-rate': { type: 'string' },
+      'download-rate': { type: 'string' },
       help: { type: 'boolean', short: 'h' }
     }
   })
@@ -89,6 +93,8 @@ function readArguments(args: string[]): IpfsNodeInit | undefined {
     announceStrategy: readChoice('--strategy', values.strategy, ANNOUNCE_STRATEGIES),
     storageLimit: readNumber('--storage', values.storage),
     gc: { watermark: readNumber('--gc-watermark', values['gc-watermark']) },
+    uploadRate: readNumber('--upload-rate', values['upload-rate']),
+    downloadRate: readNumber('--download-rate', values['download-rate']),
     rebuildBlock: rebuildViaParent()
   }
 }

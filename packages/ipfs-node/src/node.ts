@@ -109,7 +109,7 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
   await store.open()
   cleanups.push(() => store.close())
   const { swarm, problems } = await startSwarm({ ...init, log }, { repo, identity, store }, cleanups)
-  const blocks = new Blocks({ store, blockBroker: swarm?.exchange })
+  const blocks = new Blocks({ store, blockBroker: swarm?.exchange }, init.gc?.watermark)
   const leases = new Leases()
   const reprovider = await startReprovider({ ...init, log }, { repo, blocks, swarm }, cleanups)
   const pins = new Pins({ database: repo.database, blocks, leases, reprovider })
@@ -136,6 +136,7 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
     pinLookup: new PinLookup({ pins, blocks }),
     leases,
     collector,
+    cacheStat: () => ({ ...blocks.reads, evictions: watermark.evictions }),
     networkProblems: () => ({ ...problems, ...swarm?.publicNetwork?.problems(), announcing: reprovider?.problem }),
     swarm,
     names: swarm?.publicNetwork !== undefined ? createNames(init, swarm) : undefined
@@ -176,7 +177,9 @@ async function startSwarm(
       listen: init.swarm ?? config.Addresses.Swarm,
       announce: init.announce ?? [],
       bootstrap: init.bootstrap ?? config.Bootstrap ?? [],
-      routers: init.routers ?? DEFAULT_ROUTERS
+      routers: init.routers ?? DEFAULT_ROUTERS,
+      uploadRate: init.uploadRate ?? 0,
+      downloadRate: init.downloadRate ?? 0
     },
     { identity, store, database, coded: new CodedBlocks(database), rebuildBlock: init.rebuildBlock, log }
   )

@@ -219,6 +219,18 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
     },
     ipfscluster_ipfs_repo_size_bytes: { type: 'gauge', help: 'Size of the IPFS repository in bytes.' },
     ipfscluster_ipfs_storage_max_bytes: { type: 'gauge', help: 'Storage limit of the IPFS node in bytes.' },
+    ipfscluster_ipfs_cache_hits_total: {
+      type: 'counter',
+      help: 'Number of block reads that the embedded IPFS node served from its cached or pinned blocks.'
+    },
+    ipfscluster_ipfs_cache_misses_total: {
+      type: 'counter',
+      help: 'Number of block reads for which the embedded IPFS node did not have the block. Pinning does not count.'
+    },
+    ipfscluster_ipfs_cache_evictions_total: {
+      type: 'counter',
+      help: 'Number of unpinned blocks that automatic garbage collection removed from the embedded IPFS node.'
+    },
     ipfscluster_pins_ipfs_pins: {
       type: 'gauge',
       help: 'Number of pins on the IPFS node, including pins that the cluster does not manage.'

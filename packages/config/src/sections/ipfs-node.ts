@@ -1,4 +1,4 @@
-import { address, addresses, addressList, bool, choice, int, list, path } from '../schema/kinds.ts'
+import { address, addresses, addressList, bool, byteSize, choice, int, list, path } from '../schema/kinds.ts'
 import { option, section } from '../schema/option.ts'
 import type { ConfigOf } from '../schema/option.ts'
 
@@ -6,6 +6,13 @@ export type IpfsNodeConfig = ConfigOf<typeof ipfsNodeSection>
 
 /** Values of `ipfs_node.profile`. */
 export const IPFS_NODE_PROFILES = ['online', 'private', 'loopback', 'offline'] as const
+
+/** Bytes per second. At a lower rate, ten concurrent pins with blocks of 1 MiB would approach the default `pin_timeout`. */
+const MIN_RATE = 100_000
+
+function checkRate(name: string): (value: number) => string | undefined {
+  return (value) => (value > 0 && value < MIN_RATE ? `ipfs_node.${name} is too low` : undefined)
+}
 
 export const ipfsNodeSection = section({
   key: 'ipfs_node',
@@ -88,7 +95,25 @@ export const ipfsNodeSection = section({
       range: 'from 1 to 100',
       doc:
         'Storage usage, as a percentage of capacity, above which the node garbage-collects unpinned blocks. Blocks ' +
-        'written in the last hour are kept.'
+        'that uploads and pins wrote in the last hour are kept.'
+    }),
+    upload_rate: option(byteSize, {
+      default: 0,
+      written: 'changed',
+      check: checkRate('upload_rate'),
+      range: '0, or at least 100kB',
+      doc:
+        'Maximum amount of content per second that the node sends to other IPFS nodes, such as `5MB`. If the ' +
+        'value is 0, there is no limit. Traffic between cluster peers and HTTP traffic of clients do not count.'
+    }),
+    download_rate: option(byteSize, {
+      default: 0,
+      written: 'changed',
+      check: checkRate('download_rate'),
+      range: '0, or at least 100kB',
+      doc:
+        'Maximum amount of content per second that the node fetches from other IPFS nodes, such as `5MB`. If the ' +
+        'value is 0, there is no limit. Traffic between cluster peers and HTTP traffic of clients do not count.'
     })
   }
 })

@@ -242,6 +242,14 @@ export class IpfsHttp implements IpfsConnector {
     }
     const stat = { repoSize: value('RepoSize'), storageMax: value('StorageMax') }
     this.#metrics?.updateRepoStat(stat)
+    // Only the embedded node has these fields.
+    if (text.includes('"CacheHits"')) {
+      this.#metrics?.updateCacheStat({
+        hits: value('CacheHits'),
+        misses: value('CacheMisses'),
+        evictions: value('CacheEvictions')
+      })
+    }
     return stat
   }
 

@@ -6,6 +6,9 @@ import { sizeOf } from '@ipfs-cluster/dag'
 import type { Block } from './interface.ts'
 import { isNodeUnreachable } from './kubo-error.ts'
 
+/** Counters of the embedded node, in blocks since its start. */
+type CacheStat = Record<'hits' | 'misses' | 'evictions', bigint>
+
 /** Counts the calls to an IPFS node. Names and meanings are those of the Go release. */
 export class IpfsMetrics {
   /** Pins of the node: counted by each list, and followed in between. */
@@ -20,6 +23,7 @@ export class IpfsMetrics {
   readonly #blockBytes: Counter
   readonly #repoSize: Metric
   readonly #storageMax: Metric
+  #cache: CacheStat = { hits: 0n, misses: 0n, evictions: 0n }
 
   constructor(metrics: Metrics) {
     this.pins = metrics.registerMetric('ipfscluster_pins_ipfs_pins')
@@ -33,6 +37,9 @@ export class IpfsMetrics {
     this.#blockBytes = metrics.registerCounter('ipfscluster_blocks_added_size')
     this.#repoSize = metrics.registerMetric('ipfscluster_ipfs_repo_size_bytes')
     this.#storageMax = metrics.registerMetric('ipfscluster_ipfs_storage_max_bytes')
+    for (const name of ['hits', 'misses', 'evictions'] as const) {
+      metrics.registerCounter(`ipfscluster_ipfs_cache_${name}_total`, { calculate: () => Number(this.#cache[name]) })
+    }
   }
 
   /** Counts a pin request. As in the Go release, updates of pins do not count. */
@@ -60,6 +67,10 @@ export class IpfsMetrics {
       this.#blockBytes.increment(sizeOf(block))
       yield block
     }
+  }
+
+  updateCacheStat(stat: CacheStat): void {
+    this.#cache = stat
   }
 
   updateRepoStat({ repoSize, storageMax }: IpfsRepoStat): void {

@@ -1,9 +1,10 @@
 import type { BlockBroker } from '@helia/interface'
 import { assertDigestLimit, IDENTITY } from '@ipfs-cluster/dag'
-import type { BlockLease, DagBlocks, ReadOptions } from '@ipfs-cluster/dag/read'
+import type { BlockLease, DagBlocks, ReadOptions, WalkOptions } from '@ipfs-cluster/dag/read'
 import type { CID } from 'multiformats/cid'
 import { LRUCache } from 'lru-cache'
-import { BlockNotFoundError, KuboError, messageOf } from '../errors.ts'
+import { DEFAULT_GC_WATERMARK } from '../defaults.ts'
+import { BlockNotFoundError, codeOf, KuboError, messageOf } from '../errors.ts'
 import type { BlockStore } from '../store/block-store.ts'
 import { assertDigestSize } from './hashes.ts'
 
@@ -20,26 +21,34 @@ const MAX_CACHED_SIZE = 2 << 20
 /** Blocks by CID: from the local blockstore, from CIDs that contain the block itself, and from other nodes. */
 export class Blocks implements DagBlocks {
   readonly store: BlockStore
+  /** Blocks that clients have read since the start: those that were stored, and the others. */
+  readonly reads = { hits: 0, misses: 0 }
+  /** Percentage of the capacity up to which reads store their blocks. */
+  readonly #cacheCeiling: number
   readonly #blockBroker: BlocksComponents['blockBroker']
   readonly #cache = new LRUCache<string, Uint8Array>({ max: MAX_CACHED })
 
-  constructor(components: BlocksComponents) {
+  /** @param watermark - percentage of the capacity above which garbage is collected */
+  constructor(components: BlocksComponents, watermark: number = DEFAULT_GC_WATERMARK) {
+    // Above the watermark, so that a collection starts. Below the capacity, so that readers leave space for pins.
+    this.#cacheCeiling = (watermark + 100) / 2
     this.store = components.store
     this.#blockBroker = components.blockBroker
   }
 
   /**
-   * Reads a block, whose bytes are verified.
+   * Reads a block, whose bytes are verified. A fetched block is cached if there is space. With a lease, it is always stored.
    *
    * @throws BlockNotFoundError if it is not stored, and the node or the call is offline
    */
-  async get(cid: CID, options: ReadOptions = {}): Promise<Uint8Array> {
+  async get(cid: CID, options: ReadOptions & Pick<WalkOptions, 'lease'> = {}): Promise<Uint8Array> {
     options.signal?.throwIfAborted()
     checkDigest(cid)
     if (cid.multihash.code === IDENTITY) return cid.multihash.digest
-    // The node reads offline for its own purposes, such as garbage collection.
-    if (options.offline !== true) this.store.recent.onRead(cid.multihash.bytes)
-    return (await this.store.get(cid.multihash.bytes)) ?? this.#fetch(cid, options)
+    const stored = await this.store.get(cid.multihash.bytes)
+    if (options.lease !== undefined) return stored ?? this.#fetchAndPut(cid, options)
+    this.#countRead(cid, stored !== undefined, options)
+    return stored ?? this.#fetchAndCache(cid, options)
   }
 
   /**
@@ -50,7 +59,11 @@ export class Blocks implements DagBlocks {
     const key = cid.toString()
     const cached = this.#cache.get(key)
     // The block may have been removed meanwhile.
-    const bytes = cached !== undefined && (await this.has(cid)) ? cached : await this.get(cid, options)
+    if (cached !== undefined && (await this.has(cid))) {
+      this.#countRead(cid, true, options)
+      return cached
+    }
+    const bytes = await this.get(cid, options)
     if (bytes.length <= MAX_CACHED_SIZE) this.#cache.set(key, bytes)
     return bytes
   }
@@ -59,7 +72,7 @@ export class Blocks implements DagBlocks {
     options.signal?.throwIfAborted()
     checkDigest(cid)
     if (cid.multihash.code === IDENTITY) return cid.multihash.digest.length
-    return (await this.store.size(cid.multihash.bytes)) ?? (await this.#fetch(cid, options)).length
+    return (await this.store.size(cid.multihash.bytes)) ?? (await this.#fetchAndPut(cid, options)).length
   }
 
   /** True if the block is stored, or contained in its CID. */
@@ -83,12 +96,38 @@ export class Blocks implements DagBlocks {
     await this.#blockBroker?.announce(cid)
   }
 
+  #countRead(cid: CID, isHit: boolean, { offline }: ReadOptions): void {
+    // The node reads offline for its own purposes, such as garbage collection.
+    if (offline === true) return
+    this.reads[isHit ? 'hits' : 'misses']++
+    // Only a repeated read protects a cached block, so one large download does not evict popular content.
+    if (isHit) this.store.recent.onRead(cid.multihash.bytes)
+  }
+
+  async #fetchAndPut(cid: CID, options: ReadOptions): Promise<Uint8Array> {
+    const bytes = await this.#fetch(cid, options)
+    await this.put(cid, bytes)
+    return bytes
+  }
+
+  async #fetchAndCache(cid: CID, options: ReadOptions): Promise<Uint8Array> {
+    const bytes = await this.#fetch(cid, options)
+    const { segments } = this.store
+    const capacity = await segments.capacity()
+    if (segments.totals().size * 100 > capacity * this.#cacheCeiling) return bytes
+    try {
+      await this.store.cache(cid.multihash.bytes, bytes)
+      await this.#blockBroker?.announce(cid)
+    } catch (err) {
+      if (codeOf(err) !== 'ENOSPC') throw err
+    }
+    return bytes
+  }
+
   async #fetch(cid: CID, { signal, offline, fetching }: ReadOptions): Promise<Uint8Array> {
     if (this.#blockBroker === undefined || offline === true) throw new BlockNotFoundError(cid)
     fetching?.add(cid)
-    const bytes = await this.#blockBroker.retrieve(cid, { signal }).finally(() => fetching?.delete(cid))
-    await this.put(cid, bytes)
-    return bytes
+    return this.#blockBroker.retrieve(cid, { signal }).finally(() => fetching?.delete(cid))
   }
 }
 

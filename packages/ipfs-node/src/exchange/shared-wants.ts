@@ -1,5 +1,6 @@
 import type { CID } from 'multiformats/cid'
 import { keyOf } from '../store/block-store.ts'
+import type { TokenBucket } from './token-bucket.ts'
 
 /** Requests a block from other nodes until it arrives or the signal aborts. */
 export type Fetch = (cid: CID, signal: AbortSignal) => Promise<Uint8Array>
@@ -13,6 +14,8 @@ export type FetchFirst = (cid: CID, signal: AbortSignal, onSlow: () => void) => 
 
 /** Milliseconds after which a request is repeated, in case a message was lost. */
 const RETRY_INTERVAL = 15_000
+/** Bytes that a request takes from the download limit until the size of its block is known: the default chunk size. */
+const MIN_EXPECTED_SIZE = 256 << 10
 /** Shared, as a new error with its stack for each block would cost more than the rest of a request. */
 const NO_WAITERS = new Error('the block is no longer needed')
 
@@ -28,8 +31,12 @@ export class SharedWants {
   readonly #fetchFirst: FetchFirst | undefined
   /** By the key of the multihash. */
   readonly #wants = new Map<string, Want>()
+  readonly #download: TokenBucket | undefined
+  #expectedSize = MIN_EXPECTED_SIZE
 
-  constructor(fetch: Fetch, fetchFirst?: FetchFirst) {
+  /** @param download - limits the rate at which blocks are requested */
+  constructor(fetch: Fetch, fetchFirst?: FetchFirst, download?: TokenBucket) {
+    this.#download = download
     this.#fetch = fetch
     this.#fetchFirst = fetchFirst
   }
@@ -38,7 +45,7 @@ export class SharedWants {
   async want(cid: CID, signal?: AbortSignal): Promise<Uint8Array> {
     signal?.throwIfAborted()
     const key = keyOf(cid.multihash.bytes)
-    const want = this.#wants.get(key) ?? this.#start(cid, key)
+    const want = this.#wants.get(key) ?? this.#start(cid, key, signal)
     want.waiters++
     const aborted = Promise.withResolvers<never>()
     const onAbort = (): void => aborted.reject(signal?.reason)
@@ -66,14 +73,31 @@ export class SharedWants {
     this.#wants.get(key)?.result.resolve(bytes)
   }
 
-  #start(cid: CID, key: string): Want {
+  /** @param flow - the same for all blocks of a pin or a read */
+  #start(cid: CID, key: string, flow: object | undefined): Want {
     const result = Promise.withResolvers<Uint8Array>()
     const want: Want = { result, waiters: 0, stop: new AbortController() }
     this.#wants.set(key, want)
     // All callers may have given up when it fails.
     result.promise.catch(() => {})
-    this.#request(cid, want).then(result.resolve, result.reject)
+    const request = (): Promise<void> => this.#request(cid, want).then(result.resolve, result.reject)
+    if (this.#download === undefined) void request()
+    else this.#throttle(this.#download, want, flow).then(request, result.reject)
     return want
+  }
+
+  /** Delays the request instead of its response, so that no source appears to be slow. */
+  async #throttle(download: TokenBucket, { result, stop }: Want, flow: object | undefined): Promise<void> {
+    const taken = this.#expectedSize
+    await download.take(taken, { signal: stop.signal, flow })
+    const settle = (size: number): void => {
+      this.#expectedSize = Math.max(MIN_EXPECTED_SIZE, size)
+      download.settle(taken, size)
+    }
+    result.promise.then(
+      ({ length }) => settle(length),
+      () => settle(0)
+    )
   }
 
   async #request(cid: CID, { result, stop: { signal: stop } }: Want): Promise<Uint8Array> {

@@ -28,6 +28,7 @@ import type { RebuildBlock } from './recovery.ts'
 import { Recovery } from './recovery.ts'
 import { Reputation } from './reputation.ts'
 import type { FetchFirst } from './shared-wants.ts'
+import { TokenBucket } from './token-bucket.ts'
 
 export interface SwarmInit extends HostAddresses {
   profile: Exclude<Profile, 'offline'>
@@ -37,6 +38,9 @@ export interface SwarmInit extends HostAddresses {
   bootstrap: readonly string[]
   /** URLs of delegated routers. */
   routers: readonly string[]
+  /** Bytes of blocks per second; 0 for no limit. */
+  uploadRate: number
+  downloadRate: number
 }
 
 export interface SwarmComponents {
@@ -86,7 +90,9 @@ export class Swarm {
     libp2p.addEventListener('connection:open', ({ detail }) =>
       enforceQuotas(detail, libp2p.getConnections(), { members, log: logLimit })
     )
-    const direct = new DirectExchange({ libp2p, store, reputation, log: logLimit })
+    const upload = init.uploadRate > 0 ? new TokenBucket(init.uploadRate) : undefined
+    const download = init.downloadRate > 0 ? new TokenBucket(init.downloadRate) : undefined
+    const direct = new DirectExchange({ libp2p, store, reputation, log: logLimit, upload })
     const fetchFirst: FetchFirst = (cid, signal, onSlow) => direct.fetch(cid, signal, onSlow)
     const recovery = new Recovery({ coded, fetch: fetchFirst, rebuild: rebuildBlock, log: logLimit })
     const providers = publicNetwork?.search
@@ -99,7 +105,11 @@ export class Swarm {
       recovery,
       fetchFirst,
       providers,
-      isMember
+      isMember,
+      upload,
+      download,
+      // A node repeats its slow requests by Bitswap. Sending those blocks twice would waste the limited rate.
+      isDeferred: (id) => upload !== undefined && direct.isServing(id)
     })
     const bootstrapper = new Bootstrapper({
       missing: () => publicNetwork?.bootstrapPeers(init.bootstrap) ?? init.bootstrap,

@@ -89,7 +89,7 @@ export class GatewayResponse {
 
   async #sendCar(reads: GatewayReads): Promise<void> {
     const { node, cid } = this.#request
-    await node.blocks.ensure(cid, reads.first)
+    await node.blocks.get(cid, reads.first)
     // A weak ETag, as the order of the blocks may change with a new version.
     if (this.#isNotModified(`W/"${cid.toString()}.car"`)) return
     this.#head(200, {

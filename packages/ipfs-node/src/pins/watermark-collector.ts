@@ -10,7 +10,7 @@ const CHECK_INTERVAL = 5000
 const PAUSE_FACTOR = 20
 
 export interface WatermarkCollectorComponents {
-  store: Pick<BlockStore, 'segments' | 'recent'>
+  store: Pick<BlockStore, 'segments' | 'recent' | 'flush'>
   collector: Pick<GarbageCollector, 'collect'>
   log: (message: string) => void
 }
@@ -31,6 +31,7 @@ export class WatermarkCollector implements Startable {
   readonly #watermark: number
   readonly #task: RepeatingTask
   #resumesAt = 0
+  #evictions = 0
 
   constructor(
     components: WatermarkCollectorComponents,
@@ -46,6 +47,11 @@ export class WatermarkCollector implements Startable {
     })
   }
 
+  /** Number of blocks that it has removed since the start. */
+  get evictions(): number {
+    return this.#evictions
+  }
+
   start(): void {
     this.#task.start()
   }
@@ -59,6 +65,8 @@ export class WatermarkCollector implements Startable {
     const { recent } = store
     const startedAt = performance.now()
     if (startedAt < this.#resumesAt || !(await this.#isAbove('size'))) return
+    // A collection sees only indexed blocks, and reads do not flush the blocks that they cache. A full disk must not stop it.
+    await store.flush().catch(() => {})
     let hasSparedRead = false
     const isUsed: CollectOptions['spares'] = (multihash, location) => {
       if (recent.isWritten(multihash, location)) return true
@@ -97,6 +105,7 @@ export class WatermarkCollector implements Startable {
   async #collect(options: CollectOptions): Promise<number> {
     let removed = 0
     for await (const result of this.#components.collector.collect(options)) if ('multihash' in result) removed++
+    this.#evictions += removed
     return removed
   }
 }

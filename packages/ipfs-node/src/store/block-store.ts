@@ -110,9 +110,21 @@ export class BlockStore {
     await this.#removal(key)
     // Read an existing block, as it may be damaged.
     const isIndexed = !this.#pending.has(key) && this.#lookup(multihash) !== undefined
-    if (isIndexed) this.recent.onRewrite(multihash)
+    this.recent.onPut(multihash, isIndexed)
     if (isIndexed && (await this.get(multihash)) !== undefined) return
-    const pending = this.#pending.get(key) ?? this.#enqueue(key, multihash, data)
+    await this.#written(this.#pending.get(key) ?? this.#enqueue(key, multihash, data))
+  }
+
+  /** Like {@link put}, but the block does not count as recently written, so garbage collection may remove it at once. */
+  async cache(multihash: Uint8Array, data: Uint8Array): Promise<void> {
+    const key = keyOf(multihash)
+    await this.#removal(key)
+    if (this.#pending.has(key) || this.#lookup(multihash) !== undefined) return
+    this.recent.onCache(multihash)
+    await this.#written(this.#enqueue(key, multihash, data))
+  }
+
+  async #written(pending: Pending): Promise<void> {
     await pending.written.promise
     if (this.#unflushedBytes > FLUSH_LAG * FLUSH_BYTES || this.#pending.size > FLUSH_LAG * FLUSH_BLOCKS) {
       await this.flush()

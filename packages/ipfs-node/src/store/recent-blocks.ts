@@ -6,7 +6,7 @@ import type { Segment } from './segment.ts'
 /** Number of spans into which the period is divided. Blocks count as recent for up to one span longer. */
 const SPANS = 60
 
-/** Read blocks that are remembered, at about 20 bytes each. Half of them are forgotten at once. */
+/** Read blocks, and cached blocks, that are remembered, at about 20 bytes each. Half of them are forgotten at once. */
 const MAX_READ = 1_000_000
 
 type Position = Pick<Location, 'segment' | 'offset'>
@@ -25,15 +25,18 @@ export class RecentBlocks {
   readonly #period: number
   /** The oldest first. */
   #spans: Span[] = []
-  /** Blocks that were put although they were stored already. */
+  /** Blocks that were put although they were stored or cached before. */
   readonly #rewritten: Generations
   readonly #read: Generations
+  /** Blocks that were appended only because a client read them. No add depends on them. */
+  readonly #cached: Generations
 
   /** @param period - milliseconds for which a block counts as recent */
   constructor(period: number) {
     this.#period = period
     this.#rewritten = new Generations(period, Infinity)
     this.#read = new Generations(period, MAX_READ / 2)
+    this.#cached = new Generations(period, MAX_READ / 2)
   }
 
   /** Recovers the times of writes before a restart from the files. */
@@ -57,8 +60,12 @@ export class RecentBlocks {
     this.#spans.push({ ...position, firstWrite: now, lastWrite: now })
   }
 
-  onRewrite(multihash: Uint8Array): void {
-    this.#rewritten.add(multihash)
+  onPut(multihash: Uint8Array, isStored: boolean): void {
+    if (isStored || this.#cached.has(multihash)) this.#rewritten.add(multihash)
+  }
+
+  onCache(multihash: Uint8Array): void {
+    this.#cached.add(multihash)
   }
 
   onRead(multihash: Uint8Array): void {
@@ -67,10 +74,8 @@ export class RecentBlocks {
 
   isWritten(multihash: Uint8Array, location: Position): boolean {
     const oldest = Date.now() - this.#period
-    return (
-      this.#spans.some((span) => span.lastWrite >= oldest && !isBefore(location, span)) ||
-      this.#rewritten.has(multihash)
-    )
+    const isAppended = this.#spans.some((span) => span.lastWrite >= oldest && !isBefore(location, span))
+    return (isAppended && !this.#cached.has(multihash)) || this.#rewritten.has(multihash)
   }
 
   isRead(multihash: Uint8Array): boolean {

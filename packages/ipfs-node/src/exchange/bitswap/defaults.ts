@@ -31,6 +31,8 @@ export const MAX_DIGEST_SIZE = 64
 /** Size of a block in bytes up to which it is sent in response to a want-have, as in Kubo. */
 export const INLINE_SIZE = 1024
 
+/** Milliseconds between two checks whether the wants of a peer are still deferred. */
+export const DEFER_INTERVAL = 1000
 /** Milliseconds for a peer to receive a message, also on slow connections. */
 export const SEND_TIMEOUT = 60_000
 /** Milliseconds without messages after which a stream is closed. Other implementations reset it after five seconds. */

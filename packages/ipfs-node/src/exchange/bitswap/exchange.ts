@@ -13,6 +13,7 @@ import { SharedWants } from '../shared-wants.ts'
 import type { FetchFirst } from '../shared-wants.ts'
 import { StreamMemory } from '../stream-memory.ts'
 import { readMessages } from '../stream.ts'
+import type { TokenBucket } from '../token-bucket.ts'
 import {
   BITSWAP_PROTOCOL,
   MAX_MESSAGE_SIZE,
@@ -48,6 +49,12 @@ export interface BitswapComponents {
   isMember?: (id: string) => boolean
   /** Faster way to fetch a block, which is tried first. */
   fetchFirst?: FetchFirst
+  /** Limits the rate at which blocks are served. Absent: no limit. */
+  upload?: TokenBucket | undefined
+  /** Limits the rate at which blocks are requested, in any way. Absent: no limit. */
+  download?: TokenBucket | undefined
+  /** True for a peer whose wants should wait. */
+  isDeferred?: (id: string) => boolean
 }
 
 export interface BitswapStat {
@@ -77,7 +84,11 @@ export class BitswapExchange implements BlockBroker {
     this.#unread = new StreamMemory(MAX_UNREAD, { members: reputation, log })
     this.#unsent = new StreamMemory(MAX_UNSENT, { members: reputation, log })
     this.#wantManager = new WantManager(reputation, (cid) => this.#searchProviders(cid))
-    this.#sharedWants = new SharedWants((cid, signal) => this.#request(cid, signal), components.fetchFirst)
+    this.#sharedWants = new SharedWants(
+      (cid, signal) => this.#request(cid, signal),
+      components.fetchFirst,
+      components.download
+    )
   }
 
   async start(): Promise<void> {
@@ -150,8 +161,12 @@ export class BitswapExchange implements BlockBroker {
   #peerOf(id: PeerId): Peer {
     const known = this.#peers.get(id.toString())
     if (known !== undefined) return known
-    const newSender = (): MessageSender =>
-      new MessageSender((signal) => this.#open(id, signal), this.#unsent.of(id.toString()))
+    const newSender: NewSender = (isLimited) =>
+      new MessageSender(
+        (signal) => this.#open(id, signal),
+        this.#unsent.of(id.toString()),
+        isLimited ? this.#components.upload : undefined
+      )
     const peer = new Peer(id.toString(), this.#responderComponents(id.toString()), newSender)
     this.#peers.set(id.toString(), peer)
     this.#wantManager.onConnect(peer)
@@ -160,9 +175,10 @@ export class BitswapExchange implements BlockBroker {
   }
 
   #responderComponents(id: string): ResponderComponents {
-    const { store, recovery, reputation, log } = this.#components
+    const { store, recovery, reputation, log, isDeferred } = this.#components
     return {
       store,
+      isDeferred: () => isDeferred?.(id) === true,
       recovery: recovery && {
         find: (cid) => recovery.find(cid),
         isLost: (place) => recovery.isLost(place),
@@ -233,17 +249,20 @@ export class BitswapExchange implements BlockBroker {
   }
 }
 
+/** @param isLimited - applies the upload limit */
+type NewSender = (isLimited: boolean) => MessageSender
+
 /** Connected peer that supports Bitswap. */
 class Peer implements WantPeer {
   readonly id: string
   readonly responder: Responder
   readonly #wantSender: WantSender
   readonly #senders: readonly MessageSender[]
-  readonly #newSender: () => MessageSender
+  readonly #newSender: NewSender
 
-  constructor(id: string, components: ResponderComponents, newSender: () => MessageSender) {
+  constructor(id: string, components: ResponderComponents, newSender: NewSender) {
     // Two streams, so that our wants are not queued behind blocks.
-    const [forResponses, forWants] = [newSender(), newSender()]
+    const [forResponses, forWants] = [newSender(true), newSender(false)]
     this.id = id
     this.#newSender = newSender
     this.#senders = [forResponses, forWants]
@@ -259,7 +278,7 @@ class Peer implements WantPeer {
     const message = new ResponseBuilder()
     message.addPresence({ cid: EMPTY_BLOCK, have: true })
     // The other senders may be busy. This one closes its stream when it is idle.
-    this.#newSender()
+    this.#newSender(false)
       .send(message.finish())
       .catch(() => {})
   }

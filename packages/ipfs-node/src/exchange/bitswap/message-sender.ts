@@ -3,26 +3,32 @@ import type { Stream } from '@libp2p/interface'
 import type { Uint8ArrayList } from 'uint8arraylist'
 import type { MemoryAccount } from '../stream-memory.ts'
 import { sendAll } from '../stream.ts'
+import type { TokenBucket } from '../token-bucket.ts'
 import { IDLE_CLOSE, SEND_TIMEOUT } from './defaults.ts'
 
 /** Sends messages to one peer, one at a time, on a stream that is opened when needed. */
 export class MessageSender {
   readonly #open: (signal: AbortSignal) => Promise<Stream>
   readonly #memory: MemoryAccount
+  readonly #upload: TokenBucket | undefined
+  #throttled: AbortController | undefined
   #stream: Stream | undefined
   #timer: NodeJS.Timeout | undefined
 
   /**
    * @param open - opens a stream to the peer
    * @param memory - accounts for unsent messages
+   * @param upload - limits the rate of the messages
    */
-  constructor(open: (signal: AbortSignal) => Promise<Stream>, memory: MemoryAccount) {
+  constructor(open: (signal: AbortSignal) => Promise<Stream>, memory: MemoryAccount, upload?: TokenBucket) {
+    this.#upload = upload
     this.#open = open
     this.#memory = memory
   }
 
   /** Resolves once the message has left this process; the next call must wait for that. @throws Error if the stream fails */
   async send(message: Uint8ArrayList): Promise<void> {
+    if (this.#upload !== undefined) await this.#throttle(this.#upload, message.byteLength)
     clearTimeout(this.#timer)
     const stream = this.#stream?.status === 'open' ? this.#stream : await this.#connect(message.byteLength)
     this.#timer = setTimeout(() => stream.abort(new Error('the peer reads too slowly')), SEND_TIMEOUT)
@@ -32,12 +38,28 @@ export class MessageSender {
     } finally {
       this.#memory.release(stream)
       clearTimeout(this.#timer)
-      this.#timer = setTimeout(() => this.close(), IDLE_CLOSE)
+      this.#timer = setTimeout(() => this.#closeStream(), IDLE_CLOSE)
       this.#timer.unref()
     }
   }
 
   close(): void {
+    this.#throttled?.abort()
+    this.#closeStream()
+  }
+
+  /** Waits until a whole message may be sent, because a receiver may reset a stream whose message arrives slowly. */
+  async #throttle(upload: TokenBucket, bytes: number): Promise<void> {
+    const throttled = (this.#throttled = new AbortController())
+    this.#memory.hold(throttled, bytes)
+    try {
+      await Array.fromAsync(upload.slices(bytes, { signal: throttled.signal }))
+    } finally {
+      this.#memory.release(throttled)
+    }
+  }
+
+  #closeStream(): void {
     clearTimeout(this.#timer)
     const stream = this.#stream
     this.#stream = undefined

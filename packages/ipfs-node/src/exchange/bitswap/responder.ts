@@ -1,10 +1,11 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import { yieldIfDue } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
 import { decode as decodeDigest } from 'multiformats/hashes/digest'
 import { MAX_BLOCK_SIZE } from '../../defaults.ts'
 import { keyOf } from '../../store/block-store.ts'
 import type { ServedStore } from '../recovery.ts'
-import { INLINE_SIZE, MAX_WANTS, TARGET_MESSAGE_SIZE } from './defaults.ts'
+import { DEFER_INTERVAL, INLINE_SIZE, MAX_WANTS, TARGET_MESSAGE_SIZE } from './defaults.ts'
 import { ResponseBuilder } from './message.ts'
 import type { WantEntry } from './message.ts'
 import type { MessageSender } from './message-sender.ts'
@@ -17,6 +18,8 @@ export interface ResponderComponents {
   recovery?: PeerRecovery | undefined
   /** Called for each want that is dropped because the peer has too many. */
   onOverflow?: () => void
+  /** True while the wants of the peer should stay in the queue, where it can cancel them. */
+  isDeferred?: () => boolean
 }
 
 /** Want of a peer. The key in its map has the multihash: as a CID it would take four times the memory. */
@@ -34,6 +37,7 @@ interface QueuedWant {
 export class Responder {
   readonly #store: ServedStore
   readonly #onOverflow: ResponderComponents['onOverflow']
+  readonly #isDeferred: ResponderComponents['isDeferred']
   readonly #offers: RecoveryOffers | undefined
   readonly #sender: Pick<MessageSender, 'send'>
   readonly #queue = new Map<string, QueuedWant>()
@@ -41,9 +45,10 @@ export class Responder {
   readonly #unmet = new Map<string, QueuedWant>()
   #isResponding = false
 
-  constructor({ store, recovery, onOverflow }: ResponderComponents, sender: Pick<MessageSender, 'send'>) {
+  constructor({ store, recovery, onOverflow, isDeferred }: ResponderComponents, sender: Pick<MessageSender, 'send'>) {
     this.#store = store
     this.#onOverflow = onOverflow
+    this.#isDeferred = isDeferred
     this.#offers = recovery && new RecoveryOffers(recovery, (key) => this.onBlockStored(key))
     this.#sender = sender
   }
@@ -94,6 +99,7 @@ export class Responder {
     this.#isResponding = true
     try {
       while (this.#queue.size > 0) {
+        while (this.#isDeferred?.() === true) await sleep(DEFER_INTERVAL, undefined, { ref: false })
         const response = await this.#compose()
         if (response.length > 0) await this.#sender.send(response.finish())
       }

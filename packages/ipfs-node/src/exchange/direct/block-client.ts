@@ -13,6 +13,7 @@ import {
 import { decodeResponse, encodeWants, Status } from './messages.ts'
 import type { MemoryAccount } from '../stream-memory.ts'
 import { readMessages, sendAndWait } from '../stream.ts'
+import { MIN_SLICE_SIZE } from '../token-bucket.ts'
 
 /** The peer sent a malformed message, a response without a request, or the wrong block. */
 export class ProtocolError extends Error {
@@ -36,7 +37,7 @@ interface Want {
 
 export interface BlockClientInit {
   /**
-   * Milliseconds to wait for the next response.
+   * Milliseconds to wait for the next response, or for the next 16 KiB of it.
    *
    * @default 30_000
    */
@@ -61,6 +62,8 @@ export class BlockClient {
   /** Sent wants, in the order of the expected responses. */
   #sent: Want[] = []
   #timer: NodeJS.Timeout | undefined
+  /** Bytes received since data last extended the deadline. */
+  #received = 0
 
   /** @param open - opens a stream to the peer */
   constructor(open: () => Promise<Stream>, init: BlockClientInit = {}) {
@@ -152,10 +155,19 @@ export class BlockClient {
     const onInvalid = (err: Error): void => this.#fail(new ProtocolError(err.message, { cause: err }), stream)
     const onMessage = (message: Uint8Array): void => this.#onResponse(message)
     readMessages(stream, { maxSize: MAX_RESPONSE_SIZE, onMessage, onInvalid, memory: this.#init.memory })
+    stream.addEventListener('message', ({ data }) => this.#onData(data.byteLength))
     for (const event of ['remoteCloseWrite', 'close'] as const) {
       stream.addEventListener(event, () => this.#fail(new PeerUnavailableError('the peer closed the stream'), stream))
     }
     return stream
+  }
+
+  /** A peer with an upload limit can take longer than the timeout for one block. */
+  #onData(bytes: number): void {
+    this.#received += bytes
+    if (this.#received < MIN_SLICE_SIZE) return
+    this.#received = 0
+    if (this.#sent.length > 0) this.#timer?.refresh()
   }
 
   #onResponse(message: Uint8Array): void {

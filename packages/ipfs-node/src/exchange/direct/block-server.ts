@@ -20,6 +20,7 @@ import {
 } from './defaults.ts'
 import { decodeWants, encodeBlockHeader, encodeStatus, Status } from './messages.ts'
 import { readMessages, sendAndWait } from '../stream.ts'
+import type { TokenBucket } from '../token-bucket.ts'
 
 export type ServedStore = Pick<BlockStore, 'get' | 'size' | 'locate'>
 
@@ -27,6 +28,8 @@ export interface BlockServerComponents {
   store: ServedStore
   members: Pick<Members, 'rankOf'>
   log: LimitLog
+  /** Limits the rate at which blocks are served. Absent: no limit. */
+  upload?: TokenBucket | undefined
 }
 
 export interface BlockServerInit {
@@ -57,7 +60,7 @@ export class BlockServer {
    */
   async serve(stream: Stream, id: string): Promise<void> {
     const isAdmitted = this.#freeSlot(id)
-    const slot = { id, stream, session: new Session(stream, this.#components.store, !isAdmitted) }
+    const slot = { id, stream, session: new Session(stream, this.#components, !isAdmitted) }
     if (isAdmitted) this.#slots.add(slot)
     try {
       await slot.session.run()
@@ -67,6 +70,10 @@ export class BlockServer {
     } finally {
       this.#slots.delete(slot)
     }
+  }
+
+  isServing(id: string): boolean {
+    return this.#slots.values().some((slot) => slot.id === id && !slot.session.isIdle)
   }
 
   /** @returns false if the client gets no slot */
@@ -117,6 +124,7 @@ interface PendingRead {
 class Session {
   readonly #stream: Stream
   readonly #store: ServedStore
+  readonly #upload: TokenBucket | undefined
   readonly #isBusy: boolean
   readonly #wants: CID[] = []
   readonly #reads: PendingRead[] = []
@@ -126,9 +134,11 @@ class Session {
   #isWaiting = false
   #wake = (): void => {}
 
-  constructor(stream: Stream, store: ServedStore, isBusy: boolean) {
+  constructor(stream: Stream, { store, upload }: BlockServerComponents, isBusy: boolean) {
     this.#stream = stream
     this.#store = store
+    // Streams without a slot get no blocks, and must end at once.
+    this.#upload = isBusy ? undefined : upload
     this.#isBusy = isBusy
     readMessages(stream, { maxSize: MAX_REQUEST_SIZE, onMessage: (message) => this.#onWants(message) })
     for (const event of ['remoteCloseWrite', 'close'] as const) {
@@ -169,11 +179,9 @@ class Session {
         this.#append(await next.block)
         await yieldIfDue()
         this.#readAheadBytes -= next.size
-        if (this.#unsent.byteLength < TARGET_WRITE_SIZE) continue
-        await this.#send()
-        timer.refresh()
+        if (this.#unsent.byteLength >= TARGET_WRITE_SIZE) await this.#send(timer)
       }
-      if (this.#unsent.byteLength > 0) await this.#send()
+      if (this.#unsent.byteLength > 0) await this.#send(timer)
     } finally {
       clearTimeout(timer)
     }
@@ -209,10 +217,14 @@ class Session {
     return size === undefined || size > MAX_BLOCK_SIZE ? undefined : this.#store.get(multihash)
   }
 
-  async #send(): Promise<void> {
+  /** @param stallTimer - restarted whenever bytes were sent */
+  async #send(stallTimer: NodeJS.Timeout): Promise<void> {
     const bytes = this.#unsent
     this.#unsent = new Uint8ArrayList()
-    await sendAndWait(this.#stream, bytes, MAX_UNSENT)
+    for await (const [start, end] of this.#upload?.slices(bytes.byteLength) ?? [[0, bytes.byteLength]]) {
+      await sendAndWait(this.#stream, bytes.sublist(start, end), MAX_UNSENT)
+      stallTimer.refresh()
+    }
   }
 
   /** Waits for further wants. @returns false after the end of the stream, or {@link SERVER_IDLE_CLOSE} */

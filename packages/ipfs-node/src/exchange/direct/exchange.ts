@@ -5,6 +5,7 @@ import type { LimitLog } from '../../network/limit-log.ts'
 import { HEDGE_DELAY } from '../hedging.ts'
 import type { Reputation } from '../reputation.ts'
 import { StreamMemory } from '../stream-memory.ts'
+import type { TokenBucket } from '../token-bucket.ts'
 import { BlockRequest } from './block-request.ts'
 import { BlockServer } from './block-server.ts'
 import type { ServedStore } from './block-server.ts'
@@ -23,6 +24,8 @@ export interface DirectComponents {
   store: ServedStore
   reputation: Reputation
   log: LimitLog
+  /** Limits the rate at which blocks are served. Absent: no limit. */
+  upload?: TokenBucket | undefined
 }
 
 export interface DirectInit {
@@ -47,11 +50,11 @@ export class DirectExchange {
   #trial: { source: Source; endsAt: number } | undefined
   #topology: string | undefined
 
-  constructor({ libp2p, store, reputation, log }: DirectComponents, init: DirectInit = {}) {
+  constructor({ libp2p, store, reputation, log, upload }: DirectComponents, init: DirectInit = {}) {
     this.#libp2p = libp2p
     this.#reputation = reputation
     this.#hedgeDelay = init.hedgeDelay ?? HEDGE_DELAY
-    this.#server = new BlockServer({ store, members: reputation, log })
+    this.#server = new BlockServer({ store, members: reputation, log, upload })
     this.#unread = new StreamMemory(MAX_UNREAD, { members: reputation, log })
   }
 
@@ -86,6 +89,11 @@ export class DirectExchange {
     return new BlockRequest({ cid, sources, reputation: this.#reputation, hedgeDelay: this.#hedgeDelay, onSlow }).run(
       signal
     )
+  }
+
+  /** True while blocks are being sent to the node with this peer ID. */
+  isServing(id: string): boolean {
+    return this.#server.isServing(id)
   }
 
   #sortedSources(): Source[] {

@@ -30,8 +30,8 @@
  * - The block of a response must match the CID of its want, and other fields must not exceed 64 bytes. After a violation,
  *   the client ignores the server for ten minutes.
  * - A busy server closes the stream after its responses.
- * - The next response must arrive within 30 seconds. Without wants, the client closes the stream after 5 seconds, and the
- *   server after a minute.
+ * - The next response, or 16 KiB of it, must arrive within 30 seconds. Without wants, the client closes the stream after
+ *   5 seconds, and the server after a minute.
  *
  * Protocols of this project are named `/ipfscluster-ts/SUBJECT/VERSION`. They are optional: peers learn from identify
  * which ones the other side supports.

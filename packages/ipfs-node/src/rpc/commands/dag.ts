@@ -115,7 +115,7 @@ export const dagExport: Command<ReadContext> = {
     const localOnly = options.bool('local-only') === true
     const from = localOnly ? { ...read, offline: true, onMissing: () => {} } : read
     const root = await resolveBlock(blocks, path, from)
-    await blocks.ensure(root, from)
+    await blocks.get(root, from)
     await reply.stream(writeCar(blocks, root, from), { contentType: 'application/vnd.ipld.car' })
   }
 }

@@ -3,19 +3,27 @@ import { REPO_VERSION } from '../../defaults.ts'
 import { KuboError } from '../../errors.ts'
 import type { Command } from '../context.ts'
 
-/** `repo/stat` */
+/** `repo/stat`. Kubo does not have the fields `Cache…`, which the cluster peer exports as metrics. */
 export const repoStat: Command = {
   options: { 'size-only': 'bool', s: '=size-only', human: 'bool', H: '=human' },
-  async run({ node: { blocks, repo }, options, reply }) {
+  async run({ node, options, reply }) {
+    const { blocks, repo } = node
     // The flush fails on a full disk, and the cluster peer takes a node without statistics for one that is down.
     await blocks.store.flush().catch(() => {})
     const { size, count } = blocks.store.segments.totals()
-    const sizes = { RepoSize: size, StorageMax: await blocks.store.segments.capacity() }
+    const { hits, misses, evictions } = node.cacheStat()
+    const stat = {
+      RepoSize: size,
+      StorageMax: await blocks.store.segments.capacity(),
+      CacheHits: hits,
+      CacheMisses: misses,
+      CacheEvictions: evictions
+    }
     if (options.bool('size-only') === true) {
-      await reply.once({ ...sizes, NumObjects: 0, RepoPath: '', Version: '' })
+      await reply.once({ ...stat, NumObjects: 0, RepoPath: '', Version: '' })
       return
     }
-    await reply.once({ ...sizes, NumObjects: count, RepoPath: repo.path, Version: `fs-repo@${REPO_VERSION}` })
+    await reply.once({ ...stat, NumObjects: count, RepoPath: repo.path, Version: `fs-repo@${REPO_VERSION}` })
   }
 }
 
