@@ -140,6 +140,12 @@ export interface SwapOptions extends ChangeOptions {
    * @default false
    */
   isRequest?: boolean
+  /**
+   * Set for an automatic change of the policy, so that it does not override a concurrent change by a user.
+   *
+   * @default false
+   */
+  isTransition?: boolean
 }
 
 export interface UnpinOptions extends ChangeOptions {

@@ -31,13 +31,19 @@ export interface TransitionOptions extends AbortOptions {
 }
 
 /** Allocates a pin. `current` has the allocations to keep if possible. */
-type Allocate = (pin: Pin, current: Pin | undefined) => Promise<PeerId[]>
+type Allocate = (
+  pin: Pin,
+  current: Pin | undefined,
+  options: AbortOptions & { exclude?: readonly PeerId[] }
+) => Promise<PeerId[]>
 
 /** Applies placement policies to the pins that a peer writes. */
 export class PinPolicies {
   readonly #components: PinPoliciesComponents
+  readonly #allocate: Allocate
 
-  constructor(components: PinPoliciesComponents) {
+  constructor(components: PinPoliciesComponents, allocate: Allocate) {
+    this.#allocate = allocate
     this.#components = components
   }
 
@@ -52,7 +58,6 @@ export class PinPolicies {
   async place(
     requested: Pin,
     existing: Pin | undefined,
-    allocate: Allocate,
     { exclude = [], ...options }: AbortOptions & { exclude?: readonly PeerId[] }
   ): Promise<Pin | undefined> {
     const { policies, goPeers } = this.#components
@@ -69,7 +74,9 @@ export class PinPolicies {
       wanted.length > 0
         ? { ...(existing ?? pin), allocations: wanted }
         : existing && { ...existing, allocations: stayingPeersOf(existing) }
-    const peers = complies ? wanted : await allocate({ ...pin, allocations: [] }, current)
+    const peers = complies
+      ? wanted
+      : await this.#allocate({ ...pin, allocations: [] }, current, { ...options, exclude })
     const holders =
       existing?.type === pin.type && isPinnedEverywhere(existing) ? goPeers() : (existing?.allocations ?? [])
     // The peers of an add have its blocks. Those that `pin update` copies from another pin do not.
@@ -129,11 +136,12 @@ export class PinPolicies {
     const [policy, peers] = [transitionFrom === undefined ? undefined : policies.find(name), policies.peers()]
     const mustLeave = (peer: PeerId): boolean =>
       policy !== undefined && exclusionOf(policy, peers.get(peer)) !== undefined
-    await childPins.changeShards(
-      item,
-      (shard) => withLeavingPeers(withPolicyName(shard, name), (shard.allocations ?? []).filter(mustLeave)),
-      options
-    )
+    const change = async (shard: Pin): Promise<Pin> => {
+      const renamed = withPolicyName(shard, name)
+      const placed = policy && (await this.place(renamed, shard, options))
+      return placed ?? withLeavingPeers(renamed, (shard.allocations ?? []).filter(mustLeave))
+    }
+    await childPins.changeShards(item, change, options)
   }
 
   /** True unless the allocations of a pin violate its policy. */

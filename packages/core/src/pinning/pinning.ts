@@ -93,7 +93,7 @@ export class Pinning {
       pinChild: ({ pin, isAnchor }, options) => this.pinChild(pin, { ...options, isAnchor }),
       log: components.log
     })
-    this.#pinPolicies = new PinPolicies(components)
+    this.#pinPolicies = new PinPolicies(components, (pin, current, options) => this.#allocations(pin, current, options))
     this.#init = init
     this.#changeLog = new BurstLog({ log: components.log })
   }
@@ -172,7 +172,8 @@ export class Pinning {
       // A concurrent unpin or expiry removes the shards of an item, so only a data pin can outlive it.
       const isRequest =
         prepared.type === 'pin' && (create || (existing !== undefined && isExtended(existing, prepared)))
-      if (await consensus.swapPin(existing, prepared, { ...options, isRequest })) return prepared
+      const isTransition = options.transitionFrom !== undefined
+      if (await consensus.swapPin(existing, prepared, { ...options, isRequest, isTransition })) return prepared
     }
   }
 
@@ -355,11 +356,9 @@ export class Pinning {
     checkExpiry(pin, Time.now())
     if (existing !== undefined && !isNewContent) checkRepin(pin, existing)
     checkPinType(pin)
-    const allocate = (each: Pin, current: Pin | undefined): Promise<PeerId[]> =>
-      this.#allocations(each, current, options)
-    const placed = (await this.#pinPolicies.place(pin, existing, allocate, options)) ?? {
+    const placed = (await this.#pinPolicies.place(pin, existing, options)) ?? {
       ...pin,
-      allocations: await allocate(pin, existing)
+      allocations: await this.#allocations(pin, existing, options)
     }
     const where = isPinnedEverywhere(placed) ? 'everywhere' : `on ${placed.allocations?.join(', ')}`
     this.#changeLog.debug('added to the pinset', `pinning ${cidToText(pin.cid)} ${where}`)
@@ -402,7 +401,8 @@ export class Pinning {
       const pin = await this.#prepare(requested, existing, { ...options, isNewContent: true })
       options.signal?.throwIfAborted()
       await this.#retireForms([{ existing, pin }])
-      isConverted = await this.#components.consensus.swapPin(existing, pin)
+      const isTransition = policyNameOf(pin) !== policyNameOf(existing)
+      isConverted = await this.#components.consensus.swapPin(existing, pin, { isTransition })
     }
   }
 
@@ -472,9 +472,7 @@ export class Pinning {
     // Content that is only named by its CID cannot be coded, so it gets the replicas that the item would have.
     if (isCodedItem(existing)) return this.#put(withoutCode, replaced, options)
     if (replaced !== undefined) checkRepin(pin, replaced)
-    const allocate = (each: Pin, current: Pin | undefined): Promise<PeerId[]> =>
-      this.#allocations(each, current, options)
-    const placed = (await this.#pinPolicies.place(pin, replaced, allocate, options)) ?? pin
+    const placed = (await this.#pinPolicies.place(pin, replaced, options)) ?? pin
     await this.#components.consensus.logPin(placed, options)
     return placed
   }

@@ -201,12 +201,12 @@ export class CrdtConsensus implements Consensus, ImportTarget {
   async swapPin(
     before: Pin | undefined,
     pin: Pin,
-    { isRequest = false, ...options }: SwapOptions = {}
+    { isRequest = false, isTransition = false, ...options }: SwapOptions = {}
   ): Promise<boolean> {
     this.#firstSync?.requireDone()
     let isSwapped = true
     const onChanged = (): void => void (isSwapped = false)
-    const swap = { before: before && encodePin(before), value: encodePin(pin), isRequest, onChanged }
+    const swap = { before: before && encodePin(before), value: encodePin(pin), isRequest, isTransition, onChanged }
     await this.#change({ type: 'swap', key: pinKey(pin.cid), ...swap }, options)
     return isSwapped
   }

@@ -17,6 +17,8 @@ export interface Swap {
   readonly before: Uint8Array | undefined
   /** See `SwapOptions.isRequest`. */
   readonly isRequest?: boolean
+  /** See `SwapOptions.isTransition`. */
+  readonly isTransition?: boolean
   onChanged(): void
 }
 
@@ -72,7 +74,8 @@ function swap(change: Swap): Change {
         return undefined
       }
       if (change.before === undefined || current === undefined) return { type: 'put', key, value }
-      const revision = { ...revisionAfter(current, value), isRequest: change.isRequest === true }
+      const next = change.isTransition === true ? revisionAfterTransition : revisionAfter
+      const revision = { ...next(current, value), isRequest: change.isRequest === true }
       return { type: 'put', key, value: revise(current, isCommitted, value, revision) }
     }
   }
@@ -101,6 +104,13 @@ function revisionAfter(current: Uint8Array, value: Uint8Array): Revision {
     ...(!haveSamePlacement(before, after) && { forms: revision.forms + 1, moves: 0 }),
     ...(!haveSameLabels(before, after) && { edits: revision.edits + 1 })
   }
+}
+
+/** A transition counts as a conversion or a move, and never as an edit. */
+function revisionAfterTransition(current: Uint8Array, value: Uint8Array): Revision {
+  const revision = revisionOf(current)
+  const isConverted = String(decodePin(current).reference) !== String(decodePin(value).reference)
+  return { ...revision, ...(isConverted ? { forms: revision.forms + 1, moves: 0 } : { moves: revision.moves + 1 }) }
 }
 
 /** A value that is replaced within its commit gets no element of its own, so the new one takes over its request. */

@@ -105,7 +105,8 @@ export function mergeValues(values: readonly Winner[]): Uint8Array | undefined {
   if (request === undefined) return undefined
   const family = ranked.filter(({ original }) => original === request.original)
   const placed = family.reduce((best, each) => (comparePlacements(each, best) > 0 ? each : best))
-  const edited = family.reduce((best, each) => (each.edits > best.edits ? each : best))
+  // In a tie, the policy in the metadata stays with the placement that was chosen for it.
+  const edited = family.reduce((best, each) => (each.edits > best.edits ? each : best), placed)
   return withRevision(combine(placed.value, edited.value), { ...placed, edits: edited.edits, isRequest: false })
 }
 

@@ -166,10 +166,17 @@ export class ChildPins {
   }
 
   /** Changes each shard of an item atomically. */
-  async changeShards(item: Pin, change: (shard: Pin) => Pin, options: AbortOptions): Promise<void> {
+  async changeShards(item: Pin, change: (shard: Pin) => Pin | Promise<Pin>, options: AbortOptions): Promise<void> {
     await changeAll(await Array.fromAsync(this.of(item, options)), (cid) =>
       this.#swap(cid, (pin) => (pin.type === 'shard-pin' ? change(pin) : pin), options)
     )
+  }
+
+  /** Selects the shards of an item that no other item needs. @returns their CIDs as text */
+  async unshared(item: Pin, shards: readonly CID[], options: AbortOptions): Promise<Set<string>> {
+    const childPins = new Map(shards.map((cid) => [cidToText(cid), cid]))
+    await this.#shared.exclude(childPins, { ...options, except: item.cid, hasLooseShards: true })
+    return new Set(childPins.keys())
   }
 
   /** Reverts {@link markReplaced} for some items. */
@@ -325,12 +332,12 @@ export class ChildPins {
   }
 
   /** Changes a pin atomically. */
-  async #swap(cid: CID, change: (pin: Pin) => Pin, options: AbortOptions): Promise<void> {
+  async #swap(cid: CID, change: (pin: Pin) => Pin | Promise<Pin>, options: AbortOptions): Promise<void> {
     const { consensus } = this.#components
     for (;;) {
       const pin = await consensus.state.get(cid, options)
       if (pin === undefined) return
-      const changed = change(pin)
+      const changed = await change(pin)
       if (changed === pin || (await consensus.swapPin(pin, changed, options))) return
     }
   }
