@@ -8,8 +8,16 @@ import { pinKey } from '../codec/index.ts'
 import { trustAdvice } from '../consensus/trust-advice.ts'
 import type { CidKey } from '../pintracker/cid-key.ts'
 import { cidOfKey, keyOfCid } from '../pintracker/cid-key.ts'
+import { eligiblePeers, factorsOf } from '../policies/index.ts'
 import type { ReallocateOptions } from '../shards/index.ts'
-import { isCodedShard, leavingPeersOf, policyNameOf, stayingPeersOf } from '../state/index.ts'
+import {
+  isCodedShard,
+  isReplicated,
+  leavingPeersOf,
+  policyNameOf,
+  stayingPeersOf,
+  withLeavingPeers
+} from '../state/index.ts'
 import { closestOf, closestPeer } from './closest-peer.ts'
 import {
   DEFAULT_CONCURRENCY,
@@ -353,6 +361,7 @@ export class Reallocator {
     const allocations = pin.allocations ?? []
     const staying = allocations.filter((peer) => this.#stays(pin, peer))
     const found = await this.#finder.find(pin, plan.wanted, staying, options)
+    if (found.length === 0 && (await this.#reviseMove(pin, staying, options))) return
     if (found.length < plan.needed) {
       if (found.length === 0 && this.#mayGoToMinimum(pin)) return this.#trim(pin, pin.replicationFactorMin, options)
       const advice = minimumAdvice(this.#components.schedulingStates, pin)
@@ -364,6 +373,29 @@ export class Reallocator {
     const replicas = this.#replicas(pin)
     await this.#place(pin, found, (peer) => staying.includes(peer), options)
     this.#wait(pin.cid, replicas)
+  }
+
+  /**
+   * Revises a move that has run out of peers, for the current policy of the pin: an eligible leaving peer stays after
+   * all, or the pin gets the lower minimum of the policy.
+   *
+   * @returns false if neither is possible
+   */
+  async #reviseMove(pin: Pin, staying: readonly PeerId[], options: AbortOptions): Promise<boolean> {
+    const { consensus, policies, states } = this.#components
+    const leaving = leavingPeersOf(pin)
+    if (leaving.length === 0) return false
+    const policy = await policies.of(pin, options)
+    const eligible = policy === undefined ? leaving : eligiblePeers(policy, policies.peers(), leaving)
+    const kept = eligible.find((peer) => states.get(peer, performance.now()) === 'online')
+    const factors = policy !== undefined && isReplicated(pin) ? factorsOf(policy) : pin
+    const min = factors.replicationFactorMin
+    if (kept === undefined && (min >= pin.replicationFactorMin || min > staying.length)) return false
+    const others = leaving.filter((peer) => peer !== kept)
+    const changes = kept === undefined ? factors : withLeavingPeers(pin, others)
+    await reallocate(consensus, pin, pin.allocations ?? [], { ...options, changes })
+    this.#wait(pin.cid, 0)
+    return true
   }
 
   /** Lists new peers before those that are replaced, so that both can be told apart. */
