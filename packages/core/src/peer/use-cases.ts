@@ -338,7 +338,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     policies,
     policySurvey,
     transitions: new Transitions(
-      { ...common, pinning, adder, sizes, isOurs, writers },
+      { ...common, pinning, childPins, adder, sizes, isOurs, writers },
       init.stateSyncInterval ?? DEFAULT_STATE_SYNC_INTERVAL
     ),
     readiness,

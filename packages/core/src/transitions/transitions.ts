@@ -3,7 +3,7 @@ import type { PeerId, Pin, Policy } from '@ipfs-cluster/api'
 import { whyReplicas } from '@ipfs-cluster/erasure'
 import type { ErasureCode } from '@ipfs-cluster/erasure'
 import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
-import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { ClusterAdder } from '../adding/cluster-adder.ts'
 import { pinKeyToCid } from '../codec/index.ts'
@@ -16,6 +16,8 @@ import { SIZES } from '../records/index.ts'
 import type { Records } from '../records/index.ts'
 import type { Sizes } from '../sizes/index.ts'
 import { isCodedItem, policyNameOf } from '../state/index.ts'
+import { ShardPolicies } from './shard-policies.ts'
+import type { ShardPoliciesComponents } from './shard-policies.ts'
 
 const DEFAULT_CHANGES_PER_HOUR = 1000
 const HOUR = 3_600_000
@@ -26,8 +28,7 @@ const MAX_CHANGES_PER_SCAN = 10_000
 /** Milliseconds without progress after which a conversion fails, so that it does not block all others. */
 const STALL_TIMEOUT = HOUR
 
-export interface TransitionsComponents {
-  log: Logger
+export interface TransitionsComponents extends ShardPoliciesComponents {
   consensus: Pick<Consensus, 'state' | 'progress' | 'caughtUp'>
   records: Records
   policies: Policies
@@ -35,8 +36,6 @@ export interface TransitionsComponents {
   adder: Pick<ClusterAdder, 'convert' | 'codeFor'>
   sizes: Pick<Sizes, 'measure'>
   confirmations: Pick<Confirmations, 'confirm'>
-  /** True if this peer is responsible for a CID. */
-  isOurs: (cid: CID) => boolean
   /** The peers that share the work and the budget, including this one. */
   writers: () => readonly PeerId[]
 }
@@ -54,6 +53,7 @@ export class Transitions {
   /** Attempts since the start of this peer. */
   readonly counts = { done: 0, failed: 0 }
   readonly #components: TransitionsComponents
+  readonly #shardPolicies: ShardPolicies
   readonly #interval: number
   readonly #task: RepeatingTask
   readonly #budgets = new Map<string, Budget>()
@@ -61,6 +61,7 @@ export class Transitions {
   /** @param interval - milliseconds between two scans of the pinset */
   constructor(components: TransitionsComponents, interval: number) {
     this.#components = components
+    this.#shardPolicies = new ShardPolicies(components)
     this.#interval = interval
     this.#task = new RepeatingTask({
       interval,
@@ -85,6 +86,7 @@ export class Transitions {
     await Promise.all([records.caughtUp(options), consensus.caughtUp?.(options)])
     if (records.isStalled || (consensus.progress?.missing ?? 0) > 0) return
     this.#refill()
+    await this.#shardPolicies.reconcile(options)
     const failures: string[] = []
     const before = this.counts.done
     for (const cid of await this.#select(options)) {
