@@ -14,6 +14,14 @@ interface PlantedFault extends Mutation {
 /** Mistakes that have no effect until peers fail or changes are concurrent. */
 export const PLANTED_FAULTS: PlantedFault[] = [
   {
+    name: 'the rebalancer trusts the destinations in the plan of a client',
+    file: 'core/src/repair/policy-moves.ts',
+    from: "to !== '' && exclusionOf(",
+    to: 'false && exclusionOf(',
+    invariant: 'placement',
+    workload: 'policies'
+  },
+  {
     name: 'the removal of a request releases the concurrent pin of an operator',
     file: 'core/src/requests/reconciler.ts',
     from: 'hidden === undefined ||',

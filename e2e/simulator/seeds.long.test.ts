@@ -26,10 +26,10 @@ it.each(NETWORKS)(
   BATCH_TIMEOUT
 )
 
-it(
-  `new seeds pass with the pin requests of users (first seed ${SEEDS[0]})`,
-  async () => {
-    await expectToPass(await loadPlan(`${SCENARIOS}/pin-requests.yaml`, { seed: SEEDS[0], seeds: SEEDS.length }), {
+it.each(['pin-requests', 'policies'])(
+  `new seeds of the %s scenario pass (first seed ${SEEDS[0]})`,
+  async (name) => {
+    await expectToPass(await loadPlan(`${SCENARIOS}/${name}.yaml`, { seed: SEEDS[0], seeds: SEEDS.length }), {
       jobs: JOBS
     })
   },

@@ -27,3 +27,13 @@ it(
   },
   BATCH_TIMEOUT
 )
+
+it(
+  'follows placement policies, with both consensuses',
+  async () => {
+    const plan = await loadPlan(`${SCENARIOS}/policies.yaml`, { seed: 8, seeds: 3 })
+    expect(new Set(plan.runs.map(({ scenario }) => scenario.consensus)).size).toBe(2)
+    await expectToPass(plan)
+  },
+  BATCH_TIMEOUT
+)

@@ -4,6 +4,8 @@ export const INVARIANTS = {
   durability: 'No peer releases the last replica, and content survives as many lost disks as its redundancy allows.',
   convergence: 'Connected peers end up with the same members and the same pinset.',
   replication: 'Pins regain their replicas while enough peers remain, and IPFS nodes keep no other pins.',
+  placement:
+    'New allocations and transitions follow the policies, and one rebalancing corrects all violations that it can.',
   health: 'Health reports match the IPFS nodes within 90 seconds.',
   raft: 'A term has one leader, a member has one vote per term, and committed entries never change.',
   lifecycle: 'Peers start and stop, and never throw an uncaught exception.',
@@ -35,6 +37,8 @@ export const MEASUREMENTS = {
   repairMedian: ['Median time to restore redundancy', 's'],
   repairMax: ['Longest time to restore redundancy', 's'],
   unavailability: ['Unavailability of content', '%'],
+  failedReads: ['Failed reads', '%'],
+  transitions: ['Transitions to another policy', ''],
   lostPins: ['Pins with lost content', ''],
   traffic: ['Cluster traffic per peer', 'B/s'],
   contentTraffic: ['Downloads of all IPFS nodes', 'MB'],

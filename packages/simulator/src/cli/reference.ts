@@ -15,6 +15,10 @@ const STEPS: Record<Step['do'], string> = {
   rename: 'Changes the name of a pin.',
   move: 'Requests that a pin is allocated to the peer `target`.',
   convert: 'Converts content to erasure coding (`standard`) or to replicas (`none`).',
+  'select-policy': 'Gives a pin a placement policy.',
+  update: 'Like `pin`, but copies the options of the pin `from`.',
+  'set-policy': 'Replaces a placement policy with the document `to`.',
+  'random-plan': 'Starts rebalancing with random moves, as a hostile client can.',
   partition: 'Separates the peer, and those in the list `with`, from all others.',
   'one-way-cut': 'Drops the packets from the peer to the peer `target`.',
   delay: 'Delays the packets of the peer by a duration.',
@@ -34,7 +38,7 @@ const STEPS: Record<Step['do'], string> = {
   'ipfs-gc': 'Collects garbage on the IPFS node.',
   destroy: 'Removes the machine and its data permanently. With Raft, also removes the member.',
   join: 'Adds a machine, which gets the next peer number.',
-  rebalance: 'Starts to balance storage across peers.'
+  rebalance: 'Starts to correct policy violations and to balance storage across peers.'
 }
 
 /** Returns the reference page of the simulator in Markdown. */
@@ -74,6 +78,8 @@ ${keyTable(OPTIONS, flagOf)}
 
 Each step has a kind (\`do\`), a time since the end of the warmup (\`at\`) and a \`peer\`, which defaults to 0. Peers and pins
 are numbered from 0. If the peer of a request is down, the client uses the next running peer.
+
+For pins and uploads, \`target\` names a preferred peer, as \`--allocations\` does.
 
 The key \`for\` sets the length of a fault. Without it, the fault lasts until the end of the scenario's \`duration\`.
 

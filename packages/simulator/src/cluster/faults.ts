@@ -82,9 +82,24 @@ export class Faults {
         return void this.#command(machine, 'rebalance', async ({ repair }) =>
           repair.startRebalance(await repair.planRebalance())
         )
+      case 'random-plan':
+        return void this.#command(machine, fault.do, (cluster) => this.#startRandomPlan(cluster, fault))
+      case 'set-policy':
+        this.#world.events.emit('policy', fault.to)
+        return void this.#command(machine, fault.do, ({ policies }) => policies.set(fault.to))
       case 'join':
         return undefined
     }
+  }
+
+  /** Tries to move or remove each replica, and to add one. */
+  async #startRandomPlan({ state, repair }: Cluster, { at }: Fault): Promise<void> {
+    const random = this.#world.scheduler.random(`plan at ${at}`)
+    const destination = (): string => (random.chance(0.3) ? '' : random.pick(this.#world.members).id)
+    const moves = (await Array.fromAsync(state.list())).flatMap(({ cid, allocations }) =>
+      [...(allocations ?? []), ''].map((from) => ({ cid, from, to: destination() }))
+    )
+    repair.startRebalance({ moves, before: new Map(), after: new Map(), capacity: new Map(), isComplete: true })
   }
 
   #drain(machine: Machine): () => void {

@@ -1,5 +1,5 @@
 import { cidToText } from '@ipfs-cluster/api'
-import type { PeerId, Pin } from '@ipfs-cluster/api'
+import type { PeerId, Pin, Policy } from '@ipfs-cluster/api'
 import type { Identity, ServiceConfig } from '@ipfs-cluster/config'
 import { createPeer, peerInitFromConfig } from '@ipfs-cluster/core/peer'
 import type { Peer, PeerOverrides } from '@ipfs-cluster/core/peer'
@@ -13,6 +13,7 @@ import { Fabric } from '../network/fabric.ts'
 import type { Host } from '../network/fabric.ts'
 import { addressOf, ModelNetwork, PORT } from '../network/model-network.ts'
 import { Scheduler } from '../platform/scheduler.ts'
+import { tagsOf } from '../scenario/scenario.ts'
 import type { Scenario } from '../scenario/scenario.ts'
 import { VirtualDatastore } from '../storage/datastore.ts'
 import { Machine } from './machine.ts'
@@ -37,6 +38,10 @@ export interface WorldEvents {
   'directory:rollback': { machine: Machine; since: number }
   /** A peer has changed its pinset. `pin` is absent for a removal. */
   pinset: { machine: Machine; cid: string; pin?: Pin }
+  /** A peer has responded with a pin to a request that must apply its policy. */
+  placed: Pin
+  /** An operator is about to set this version of a policy. */
+  policy: Policy
   log: { machine: Machine; text: string }
 }
 
@@ -125,7 +130,7 @@ export class World {
   }
 
   #createPeer(machine: Machine, identity: Identity): Peer {
-    const { consensus, network, peers, groups } = this.scenario
+    const { consensus, network, peers } = this.scenario
     const { name, id, host } = machine
     const index = this.machines.indexOf(machine)
     const others = this.members.filter((other) => other !== machine)
@@ -135,7 +140,7 @@ export class World {
     const config = structuredClone(this.config)
     const listenMultiaddress = [`/ip4/${host.ip}/tcp/${PORT}`]
     Object.assign(config.cluster, { peername: name, listenMultiaddress, peerAddresses: addresses, mdnsInterval: 0 })
-    if (groups > 1) Object.assign(config.informer.tags?.tags ?? {}, { group: `group${index % groups}` })
+    Object.assign(config.informer.tags?.tags ?? {}, tagsOf(this.scenario, index))
     const isFounder = index < peers
     if (isFounder)
       Object.assign(config.consensus.raft ?? {}, { initPeerset: this.machines.slice(0, peers).map((each) => each.id) })
@@ -193,8 +198,10 @@ export function describePin({
   replicationFactorMin: min,
   replicationFactorMax: max,
   allocations,
-  reference
+  reference,
+  metadata
 }: Pin): string {
   const link = reference === null ? '' : ` -> ${cidToText(reference)}`
-  return `(${type} "${name}", ${min}..${max} replicas on [${allocations?.join(' ') ?? ''}]${link})`
+  const entries = ['policy', 'leaving-peers'].map((key) => (metadata?.[key] ? `, ${key}=${metadata[key]}` : ''))
+  return `(${type} "${name}", ${min}..${max} replicas on [${allocations?.join(' ') ?? ''}]${link}${entries.join('')})`
 }

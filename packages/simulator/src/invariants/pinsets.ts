@@ -5,6 +5,8 @@ import { dagBlocks } from '@ipfs-cluster/core/adder'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { blockKey } from '@ipfs-cluster/dag'
 import { messageOf } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import type { Machine } from '../cluster/machine.ts'
 import { describePin } from '../cluster/world.ts'
 import type { World } from '../cluster/world.ts'
 import type { Durability } from './durability.ts'
@@ -56,7 +58,8 @@ export async function checkConvergence(
 export function checkReplication(
   world: World,
   { index, repositories, everPinned }: Durability,
-  pinset: Pinset
+  pinset: Pinset,
+  isEligible: (pin: Pin, machine: Machine) => boolean
 ): string | undefined {
   const { members, externalBlocks, config } = world
   for (const machine of members) {
@@ -80,8 +83,9 @@ export function checkReplication(
     const surplus = holders.find((machine) => !allocated.includes(machine))
     if (lacking !== undefined) return `${cid} ${describePin(pin)} is missing on the IPFS node of ${lacking.name}`
     if (allocated.length >= min && surplus) return `${cid} ${describePin(pin)} is still retained by ${surplus.name}`
-    if (allocated.length < min && usable.length >= min && !config.cluster.disableRepinning) {
-      return `${cid} ${describePin(pin)} was not reallocated, although ${usable.length} peers remain`
+    const { length } = usable.filter((each) => allocated.includes(each) || isEligible(pin, each))
+    if (allocated.length < min && length >= min && !config.cluster.disableRepinning) {
+      return `${cid} ${describePin(pin)} was not reallocated, although ${length} peers remain`
     }
   }
   return undefined
@@ -93,12 +97,17 @@ export async function checkReadable({ members }: World, durability: Durability):
     const { pin, root, blocks } = content
     const machine = members[pin % members.length]
     if (machine === undefined || blocks.length === 1 || !durability.isGuaranteed(content)) continue
-    const read = async (cluster: Cluster): Promise<undefined> => {
-      const source = cluster.content.open(root)
-      await Array.fromAsync(dagBlocks(root, (cid) => source.getBlock(cid)))
-    }
-    const error = await machine.call(read).catch(messageOf)
+    const error = await tryRead(machine, root)
     if (error !== undefined) return `${machine.name} cannot read pin${pin}: ${error}`
   }
   return undefined
+}
+
+/** Reads all blocks of a DAG through a peer. @returns the message of the error, if any */
+export function tryRead(machine: Machine, root: CID): Promise<string | undefined> {
+  const read = async (cluster: Cluster): Promise<undefined> => {
+    const source = cluster.content.open(root)
+    await Array.fromAsync(dagBlocks(root, (cid) => source.getBlock(cid)))
+  }
+  return machine.call(read).catch(messageOf)
 }

@@ -9,7 +9,7 @@ import type { CID } from 'multiformats/cid'
 import type { World } from '../cluster/world.ts'
 import type { Change, ChangeLog } from '../invariants/change-log.ts'
 import type { Content, Durability } from '../invariants/durability.ts'
-import type { Request } from '../scenario/steps.ts'
+import type { Request, Step } from '../scenario/steps.ts'
 
 /** Milliseconds after which a client cancels a request. */
 const REQUEST_TIMEOUT = 120_000
@@ -23,6 +23,8 @@ const REJECTIONS = new Set(['ERR_NOT_PINNED', 'ERR_NOT_ENOUGH_PEERS'])
 
 const KINDS: Record<Request['do'], Change['kind']> = {
   pin: 'pin',
+  update: 'pin',
+  'select-policy': 'update',
   add: 'pin',
   'add-sharded': 'pin',
   'add-coded': 'pin',
@@ -44,8 +46,12 @@ export class Client {
   readonly #durability: Durability
   /** Pins whose content comes from an upload instead of an external provider. */
   readonly #uploads = new Set<number>()
+  /** Lost disks that the weakest policy tolerates. With few eligible peers, an erasure code tolerates one. */
+  readonly #policyTolerance: number
 
-  constructor(world: World, changes: ChangeLog, durability: Durability) {
+  constructor(world: World, changes: ChangeLog, durability: Durability, steps: readonly Step[]) {
+    const policies = [...world.scenario.policies, ...steps.flatMap((step) => (step.do === 'set-policy' ? step.to : []))]
+    this.#policyTolerance = Math.min(...policies.map(({ replicas }) => (replicas ? replicas.min - 1 : 1)))
     this.#world = world
     this.#changes = changes
     this.#durability = durability
@@ -56,9 +62,9 @@ export class Client {
     const { pin } = request
     const isUpload = request.do.startsWith('add')
     if (isUpload) this.#uploads.add(pin)
-    const tolerance = this.#toleranceOf(request)
+    const tolerance = Math.min(this.#toleranceOf(request), this.#policyTolerance)
     let content = this.#durability.contents.get(pin)
-    if (request.do === 'pin' && !this.#uploads.has(pin)) content ??= await this.#provide(pin, tolerance)
+    if (KINDS[request.do] === 'pin' && !this.#uploads.has(pin)) content ??= await this.#provide(pin, tolerance)
     if (content === undefined && !isUpload) return
     if (content !== undefined) content.tolerance = Math.min(content.tolerance, tolerance)
     this.requests++
@@ -105,12 +111,21 @@ export class Client {
           { name, userAllocations: [this.#world.machines[request.target]?.id ?? ''] },
           options
         )
+      case 'select-policy':
+        return this.#world.events.emit(
+          'placed',
+          await cluster.changePin(root, { name, metadata: { policy: request.policy } }, options)
+        )
       case 'convert':
         return Array.fromAsync(cluster.convert(root, request.to, options))
       default: {
-        // Without factors, the peer applies its defaults, which are those of the scenario.
-        const factors = ('rmin' in request || 'rmax' in request) && this.#factorsOf(request)
-        const pin = await cluster.pin(root, { ...defaultPinOptions(), name, ...factors }, options)
+        const pinUpdate = ('from' in request && this.#durability.contents.get(request.from)?.root) || null
+        const pin = await cluster.pin(
+          root,
+          { ...defaultPinOptions(), name, pinUpdate, ...this.#placementOf(request) },
+          options
+        )
+        this.#world.events.emit('placed', pin)
         // Pinning an erasure-coded item again only relabels it, because a concurrent unpin deletes its shards.
         if (pin.type === 'meta-pin') change.kind = 'update'
         return pin
@@ -125,7 +140,8 @@ export class Client {
       name,
       chunker: `size-${BLOCK_SIZE}`,
       rawLeaves: true,
-      ...(isCoded ? { redundancy: request.code } : this.#factorsOf(request)),
+      ...(isCoded ? { redundancy: request.code } : this.#placementOf(request)),
+      ...('local' in request && { local: request.local }),
       ...(request.do === 'add-sharded' && { shard: true, shardSize: 3.5 * BLOCK_SIZE })
     }
     // Other content must be large enough for a later conversion to the standard code.
@@ -149,6 +165,16 @@ export class Client {
 
   #labelOf(pin: number): string {
     return `seed ${this.#world.scenario.seed}, pin ${pin}`
+  }
+
+  /** Without these options, the peer applies its defaults, which are those of the scenario. */
+  #placementOf(request: Request): Partial<PinOptions> {
+    const target = 'target' in request ? this.#world.machines[request.target ?? -1] : undefined
+    return {
+      ...(('rmin' in request || 'rmax' in request) && this.#factorsOf(request)),
+      ...('policy' in request && request.policy !== undefined && { metadata: { policy: request.policy } }),
+      ...(target && { userAllocations: [target.id] })
+    }
   }
 
   #factorsOf(request: Request): Pick<PinOptions, 'replicationFactorMin' | 'replicationFactorMax'> {

@@ -5,7 +5,15 @@ import type { World } from '../cluster/world.ts'
 import { ChangeLog } from '../invariants/change-log.ts'
 import { Durability } from '../invariants/durability.ts'
 import { Health, HEALTH_DELAY } from '../invariants/health.ts'
-import { checkConvergence, checkMembership, checkReadable, checkReplication, pinsetOf } from '../invariants/pinsets.ts'
+import {
+  checkConvergence,
+  checkMembership,
+  checkReadable,
+  checkReplication,
+  pinsetOf,
+  tryRead
+} from '../invariants/pinsets.ts'
+import { Placement } from '../invariants/placement.ts'
 import { RaftSafety } from '../invariants/raft-safety.ts'
 import type { Measurements, Sample, Violation } from '../result.ts'
 import { stepsOf } from '../scenario/generate.ts'
@@ -34,6 +42,8 @@ export class Simulation {
   readonly #durability: Durability
   readonly #health: Health
   readonly #raft: RaftSafety
+  readonly #placement: Placement | undefined
+  readonly #steps: readonly Step[]
   readonly #client: Client
   readonly #users: UserWorkload | undefined
   /** Measurements that are taken at the end of a phase. */
@@ -47,7 +57,9 @@ export class Simulation {
     this.#durability = new Durability(world, this.#changes)
     this.#health = new Health(world, this.#durability)
     this.#raft = new RaftSafety(world)
-    this.#client = new Client(world, this.#changes, this.#durability)
+    this.#steps = stepsOf(world.scenario)
+    this.#client = new Client(world, this.#changes, this.#durability, this.#steps)
+    if (world.scenario.policies.length > 0) this.#placement = new Placement(world, this.#durability)
     if (world.scenario.userChanges > 0) this.#users = new UserWorkload(world)
   }
 
@@ -55,13 +67,15 @@ export class Simulation {
     const { scenario, scheduler, timeline, fabric } = this.#world
     await this.#formCluster()
     await scheduler.sleep(scenario.warmup)
+    await this.#placement?.start()
     await this.#users?.start()
     timeline.origin = scheduler.now
     fabric.bytes = 0
     void this.#observe()
+    const reading = scenario.readInterval === undefined ? undefined : this.#read(scenario.readInterval)
 
     const faults = new Faults(this.#world)
-    for (const step of stepsOf(scenario)) {
+    for (const step of this.#steps) {
       await scheduler.sleep(Math.max(0, step.at - timeline.now))
       timeline.record(`peer${step.peer}`, 'step', describeStep(step))
       if (isRequest(step)) void this.#client.send(step)
@@ -74,6 +88,7 @@ export class Simulation {
     timeline.record('simulator', 'step', 'all faults end')
     faults.endAll()
     await this.#awaitRecovery()
+    await reading
     for (const machine of this.#world.running) await this.#raft.check(machine)
   }
 
@@ -99,6 +114,7 @@ export class Simulation {
       catchUpMax: quantile(catchUpTimes.map(toSeconds), 1),
       repairMedian: quantile(repairTimes.map(toSeconds), 0.5),
       repairMax: quantile(repairTimes.map(toSeconds), 1),
+      transitions: this.#placement?.transitions.count,
       lostPins: wanted.filter(({ isStored }) => !isStored).length,
       contentTraffic: sum(machines.map(({ node }) => node.downloaded)) / 1e6,
       stored: stored / 1e6,
@@ -138,6 +154,23 @@ export class Simulation {
       })
       const machine = this.#world.runningFrom(this.samples.length % machines.length)
       if (machine !== undefined) void this.#audit(machine)
+    }
+  }
+
+  /** Reads the uploads through one peer after another. */
+  async #read(interval: number): Promise<void> {
+    const { scenario, scheduler, timeline, machines } = this.#world
+    for (let reads = 0, successes = 0; timeline.now < scenario.duration; await scheduler.sleep(interval)) {
+      for (const { pin, root, blocks } of this.#durability.wanted) {
+        const machine = this.#world.runningFrom(reads % machines.length)
+        if (machine === undefined || blocks.length === 1) continue
+        const error = await tryRead(machine, root)
+        if (error === undefined) successes++
+        else timeline.record(machine.name, 'response', `read pin${pin} failed: ${error}`)
+        this.#measured.failedReads = 100 * (1 - successes / ++reads)
+        // Cached blocks would hide an outage from the next read.
+        machine.node.repository.collectGarbage(blocks)
+      }
     }
   }
 
@@ -202,7 +235,16 @@ export class Simulation {
       ) ??
       of('acknowledged', this.#changes.check(pinset).next().value) ??
       of('acknowledged', await this.#users?.check(pinset)) ??
-      of('replication', checkReplication(world, this.#durability, pinset)) ??
+      of(
+        'replication',
+        checkReplication(
+          world,
+          this.#durability,
+          pinset,
+          (pin, machine) => this.#placement?.isEligible(pin, machine) ?? true
+        )
+      ) ??
+      of('placement', await this.#placement?.check(pinset)) ??
       of('health', await this.#health.checkPessimism(pinset)) ??
       of('durability', await checkReadable(world, this.#durability))
     )

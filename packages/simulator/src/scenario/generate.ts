@@ -1,5 +1,6 @@
 /** Expands the counts and rates of a scenario into steps. The result does not depend on the behavior of the peers. */
 import { Random } from '../platform/random.ts'
+import { policySteps } from './policy-steps.ts'
 import type { Scenario } from './scenario.ts'
 import { isRequest } from './steps.ts'
 import type { Fault, Request, Step } from './steps.ts'
@@ -38,9 +39,14 @@ export function stepsOf(scenario: Scenario): Step[] {
   const random = (label: string): Random => new Random(`${scenario.seed} ${label}`)
   const pins = pinSteps(scenario, random('pins'))
   const requests = [...pins, ...changeSteps(scenario, pins, random('changes'))]
-  const faults = [...churnSteps(scenario, random('churn')), ...faultSteps(scenario, requests, random('faults'))]
+  const times = sortedTimes(scenario.policyChanges, scenario.duration, random('policy times'))
+  const policies = policySteps(scenario, times, [...scenario.steps, ...requests], random('policies'))
+  const faults = [
+    ...churnSteps(scenario, random('churn')),
+    ...faultSteps(scenario, [...requests, ...policies], random('faults'))
+  ]
   const bursts = burstSteps(scenario, requests, faults, random('bursts'))
-  return [...scenario.steps, ...requests, ...bursts, ...faults].sort((a, b) => a.at - b.at)
+  return [...scenario.steps, ...requests, ...policies, ...bursts, ...faults].sort((a, b) => a.at - b.at)
 }
 
 function sortedTimes(count: number, window: number, random: Random): number[] {
@@ -143,7 +149,7 @@ function churnSteps({ peers, churn, duration, downtime, permanent }: Scenario, r
   })
 }
 
-function faultSteps(scenario: Scenario, requests: readonly Request[], random: Random): Fault[] {
+function faultSteps(scenario: Scenario, requests: readonly Step[], random: Random): Fault[] {
   const { peers, duration } = scenario
   const kinds = weighted(scenario.faultKinds)
   const milliseconds = (min: number, max: number): number => Math.round(random.logUniform(min, max))

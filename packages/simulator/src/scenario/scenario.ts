@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { FAULT_KINDS, REQUEST_KINDS, STEP } from './steps.ts'
-import { duration, erasureCode, replicationFactor, size } from './values.ts'
+import { duration, erasureCode, policy, replicationFactor, size } from './values.ts'
 
 const count = z.int().min(0).max(10_000_000)
 const jsonObject = z.record(z.string(), z.unknown())
@@ -17,6 +17,12 @@ export const SCENARIO = z.strictObject({
   bandwidth: size('10kB').prefault('100MB').describe('Bytes per second of each connection and of each IPFS node.'),
   storage: z.array(size()).min(1).prefault(['1TB']).describe('Capacities of the IPFS nodes, assigned in turn.'),
   groups: z.int().min(1).default(1).describe('Number of values of the "group" tag, assigned in turn.'),
+  tags: z
+    .record(z.string(), z.array(z.string()).min(1))
+    .default({})
+    .describe('A list of values for each other tag, assigned in turn.'),
+  policies: z.array(policy).default([]).describe('Placement policies, which are created in this order.'),
+  defaultPolicy: z.string().optional().describe('Name of the default policy of the cluster.'),
 
   pins: count.default(100).describe('Number of pins that clients create.'),
   pinWindow: duration().optional().describe('Time within which the pins are created. Default: half of the duration.'),
@@ -29,6 +35,8 @@ export const SCENARIO = z.strictObject({
   userChanges: count
     .default(0)
     .describe('Number of random changes to the pin requests of three users. Their check assumes that no disk is lost.'),
+  policyChanges: count.default(0).describe('Number of random steps that use or edit the policies.'),
+  readInterval: duration('1ms').optional().describe('Pause between reads of all uploads. Default: no reads.'),
 
   churn: z
     .number()
@@ -61,3 +69,11 @@ export const SCENARIO = z.strictObject({
 })
 
 export type Scenario = z.output<typeof SCENARIO>
+
+/** The tags of the peer with this number. */
+export function tagsOf({ groups, tags }: Scenario, peer: number): Record<string, string | undefined> {
+  return {
+    ...(groups > 1 && { group: `group${peer % groups}` }),
+    ...Object.fromEntries(Object.entries(tags).map(([tag, values]) => [tag, values[peer % values.length]]))
+  }
+}

@@ -1,6 +1,6 @@
 /** The steps of a scenario. Peers and pins are numbered from 0. */
 import { z } from 'zod'
-import { duration, erasureCode, replicationFactor } from './values.ts'
+import { duration, erasureCode, policy, replicationFactor } from './values.ts'
 
 const index = z.int().min(0)
 
@@ -8,13 +8,16 @@ const index = z.int().min(0)
 const step = { at: duration(), peer: index.default(0) }
 const change = { ...step, pin: index }
 const factors = { rmin: replicationFactor.optional(), rmax: replicationFactor.optional() }
+const placement = { ...factors, policy: z.string().optional(), target: index.optional() }
 
 /** Without `for`, a fault lasts until the end of the scenario's duration. */
 const fault = { ...step, for: duration().optional() }
 
 /** A client request. If the peer is down, the client uses the next peer that is up. */
 const REQUEST = z.discriminatedUnion('do', [
-  z.strictObject({ do: z.literal(['pin', 'add', 'add-sharded', 'set-replicas']), ...change, ...factors }),
+  z.strictObject({ do: z.literal('pin'), ...change, ...placement }),
+  z.strictObject({ do: z.literal(['add', 'add-sharded']), ...change, ...placement, local: z.boolean().optional() }),
+  z.strictObject({ do: z.literal('set-replicas'), ...change, ...factors }),
   z.strictObject({ do: z.literal('add-coded'), ...change, code: erasureCode }),
   z.strictObject({ do: z.literal(['unpin', 'rename']), ...change }),
   z.strictObject({ do: z.literal('move'), ...change, target: index }),
@@ -32,10 +35,25 @@ const FAULT = z.discriminatedUnion('do', [
   z.strictObject({ do: z.literal(['ipfs-empty', 'ipfs-gc', 'destroy', 'join', 'rebalance']), ...step })
 ])
 
-export const STEP = z.discriminatedUnion('do', [...REQUEST.options, ...FAULT.options])
+/** Random steps of the following kinds come only from `policyChanges`. */
+const POLICY_REQUEST = z.discriminatedUnion('do', [
+  z.strictObject({ do: z.literal('select-policy'), ...change, policy: z.string() }),
+  z.strictObject({ do: z.literal('update'), ...change, from: index })
+])
+const POLICY_FAULT = z.discriminatedUnion('do', [
+  z.strictObject({ do: z.literal('set-policy'), ...step, to: policy }),
+  z.strictObject({ do: z.literal('random-plan'), ...step })
+])
 
-export type Request = z.output<typeof REQUEST>
-export type Fault = z.output<typeof FAULT>
+export const STEP = z.discriminatedUnion('do', [
+  ...REQUEST.options,
+  ...POLICY_REQUEST.options,
+  ...FAULT.options,
+  ...POLICY_FAULT.options
+])
+
+export type Request = z.output<typeof REQUEST | typeof POLICY_REQUEST>
+export type Fault = z.output<typeof FAULT | typeof POLICY_FAULT>
 export type Step = Request | Fault
 
 export const REQUEST_KINDS = REQUEST.options.flatMap(({ shape }) => [...shape.do.values])

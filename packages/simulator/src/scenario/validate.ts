@@ -54,6 +54,7 @@ function* settingProblems(scenario: Scenario, memory: number): Generator<string>
   yield* factorProblems('', rmin, rmax, peers)
   if (erasure !== undefined) yield* codeProblems('erasure', erasure, peers)
   if (groups > peers) yield `groups: ${groups} exceeds the number of peers (${peers})`
+  yield* policyProblems(scenario)
   const capacity = Math.max(...storage.slice(0, peers))
   if (scenario.pins > 0 && erasure === undefined && pinSize > capacity)
     yield `pinSize: ${pinSize} bytes exceed the largest storage (${capacity} bytes)`
@@ -76,7 +77,7 @@ function* stepProblems({ steps, duration, ...scenario }: Scenario): Generator<st
     yield* timeProblems(`${prefix}at`, step.at, duration)
     const named = {
       peer: step.peer,
-      target: 'target' in step ? step.target : 0,
+      target: 'target' in step ? (step.target ?? 0) : 0,
       with: 'with' in step ? Math.max(...step.with) : 0
     }
     for (const [key, peer] of Object.entries(named)) {
@@ -90,10 +91,26 @@ function* stepProblems({ steps, duration, ...scenario }: Scenario): Generator<st
       const { rmin = scenario.rmin, rmax = rmin } = step
       yield* factorProblems(prefix, rmin, rmax, peers)
     }
-    if (step.do === 'pin' || step.do.startsWith('add')) created.add(step.pin)
+    if (step.do === 'pin' || step.do === 'update' || step.do.startsWith('add')) created.add(step.pin)
     if (step.pin >= scenario.pins && !created.has(step.pin))
       yield `${prefix}pin: pin ${step.pin} does not exist; create it in an earlier step`
   }
+}
+
+function* policyProblems({ policies, defaultPolicy, policyChanges, steps }: Scenario): Generator<string> {
+  const names = new Set<string | undefined>([undefined])
+  const check = (key: string, name: string | undefined): string[] =>
+    names.has(name) ? [] : [`${key}: the policy "${name}" does not exist; define it first in policies`]
+  for (const [index, { name, after }] of policies.entries()) {
+    yield* check(`policies.${index}.after.policy`, after?.policy)
+    names.add(name)
+  }
+  yield* check('defaultPolicy', defaultPolicy)
+  for (const [index, step] of steps.entries()) {
+    if ('policy' in step) yield* check(`steps.${index}.policy`, step.policy)
+    if (step.do === 'set-policy') yield* check(`steps.${index}.to.name`, step.to.name)
+  }
+  if (policyChanges > 0 && policies.length === 0) yield 'policyChanges: define at least one policy in policies'
 }
 
 function* factorProblems(prefix: string, rmin: number, rmax: number, peers: number): Generator<string> {

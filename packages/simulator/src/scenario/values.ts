@@ -1,4 +1,5 @@
-import { parseByteSize, parseDuration } from '@ipfs-cluster/api'
+import { parseByteSize, parseDuration, parsePolicy } from '@ipfs-cluster/api'
+import { messageOf } from '@ipfs-cluster/runtime'
 import { z } from 'zod'
 
 /** A duration such as `90s`, which is parsed to milliseconds. */
@@ -39,3 +40,13 @@ export const erasureCode = z
     const [data = 0, parity = 0] = text.split('+').map(Number)
     return { data, parity }
   })
+
+/** A placement policy, with the keys of its JSON form. */
+export const policy = z.record(z.string(), z.unknown()).transform((json, context) => {
+  try {
+    return parsePolicy(json)
+  } catch (error) {
+    context.addIssue(messageOf(error))
+    return z.NEVER
+  }
+})

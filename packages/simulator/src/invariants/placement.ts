@@ -1,0 +1,252 @@
+import { cidToText, Policy } from '@ipfs-cluster/api'
+import type { Pin } from '@ipfs-cluster/api'
+import { isCodedItem, isCodedShard } from '@ipfs-cluster/core/state'
+import { blockKey } from '@ipfs-cluster/dag'
+import type { Machine } from '../cluster/machine.ts'
+import { describePin } from '../cluster/world.ts'
+import type { World, WorldEvents } from '../cluster/world.ts'
+import { tagsOf } from '../scenario/scenario.ts'
+import type { Durability } from './durability.ts'
+import type { Pinset } from './pinsets.ts'
+import { allows, fitsCode, satisfies, stayingPeers, successorOf } from './policy-model.ts'
+import type { Tags } from './policy-model.ts'
+import { TransitionBudget } from './transition-budget.ts'
+
+/** Milliseconds between two readings of the policies of each peer. */
+const POLL_INTERVAL = 1000
+
+/** Milliseconds for which a version of a policy explains an allocation after the last peer has replaced it. */
+const COMMIT_WINDOW = 15_000
+
+/** Milliseconds without a change of the pinset before a plan, so that the sizes of new pins are known. */
+const SETTLE_TIME = 10_000
+
+/** The versions of a pin on all peers. */
+interface PinHistory {
+  readonly latest: Map<Machine, Pin>
+  /** The timestamp and allocations of each version. */
+  readonly placements: Set<string>
+  /** The lowest minimum of replicas. 0 once the pin was removed or converted. */
+  minimum: number
+}
+
+/** Checks allocations and the content of the IPFS nodes against the placement policies. */
+export class Placement {
+  readonly transitions: TransitionBudget
+  readonly #world: World
+  readonly #durability: Durability
+  /** The policies that each peer had when it was last up. */
+  readonly #views = new Map<Machine, Policy[]>()
+  /** All versions by their text, with the last time at which a peer had them. */
+  readonly #versions = new Map<string, { policy: Policy; seenAt: number }>()
+  readonly #pins = new Map<string, PinHistory>()
+  #changedAt = 0
+  #hasRebalanced = false
+
+  constructor(world: World, durability: Durability) {
+    this.#world = world
+    this.#durability = durability
+    this.transitions = new TransitionBudget(world)
+    world.events.on('policy', (policy) => this.#recordVersion(policy))
+    world.events.on('pinset', (change) => this.#onPinsetChange(change))
+    world.events.on('added', (machine) =>
+      machine.node.events.on('unpinned', ({ cid }) => this.#onUnpinned(machine, cid))
+    )
+    world.events.on('placed', (pin) => {
+      if (pin.type === 'pin')
+        this.#require(pin, 'was accepted', (policy) => satisfies(policy, stayingPeers(pin).map(this.#tagsOf)))
+    })
+  }
+
+  /** Creates the policies, and waits until all peers have them. */
+  async start(): Promise<void> {
+    const { scenario, members, events, scheduler } = this.#world
+    for (const policy of scenario.policies) events.emit('policy', policy)
+    await members[0]?.call(async ({ policies }) => {
+      for (const policy of scenario.policies) await policies.set(policy)
+      await policies.setDefault(scenario.defaultPolicy ?? '')
+    })
+    setInterval(() => void this.#poll(), POLL_INTERVAL)
+    while (this.#views.size < members.length) await scheduler.sleep(POLL_INTERVAL)
+  }
+
+  isEligible(pin: Pin, { id }: Machine): boolean {
+    const policy = this.#policies.get(pin.metadata?.policy ?? '')
+    return policy === undefined || allows(policy, this.#tagsOf(id))
+  }
+
+  /** Returns the first problem of a converged pinset. When the automatic work has ended, it rebalances once. */
+  async check(pinset: Pinset): Promise<string | undefined> {
+    const { members, timeline, scheduler } = this.#world
+    const [first] = members
+    if (first === undefined) return undefined
+    if (
+      new Set(
+        members.map((each) =>
+          this.#views
+            .get(each)
+            ?.map((policy) => Policy.toText(policy))
+            .join()
+        )
+      ).size > 1
+    )
+      return 'the peers have different policies'
+    for (const machine of members) {
+      const { state } = await machine.call(({ repair }) => repair.rebalanceProgress())
+      if (state !== 'idle') return `${machine.name} is still rebalancing`
+    }
+    const pending =
+      this.#find(pinset, (pin, policy) => this.#pendingWork(pin, policy)) ?? (await this.#checkShards(pinset))
+    if (pending !== undefined) return pending
+    if (!this.#hasRebalanced && scheduler.now < this.#changedAt + SETTLE_TIME) return 'the pinset is still changing'
+    const plan = await first.call(({ repair }) => repair.planRebalance())
+    const move = plan.moves.find(({ cid }) => this.#holdersOf(cidToText(cid)).length > 0)
+    if (move !== undefined && !this.#hasRebalanced) {
+      this.#hasRebalanced = true
+      timeline.record(first.name, 'step', `rebalance with ${plan.moves.length} moves`)
+      await first.call(({ repair }) => repair.startRebalance(plan))
+      return `${first.name} is still rebalancing`
+    }
+    const { reasons } = await first.call(({ repair }) => repair.rebalanceProgress())
+    const problem =
+      this.#find(pinset, (pin, policy) => this.#violation(pin, policy, pinset)) ??
+      (move && `the second plan moves ${cidToText(move.cid)} from [${move.from}] to [${move.to}]`)
+    return problem && [problem, ...(this.#hasRebalanced ? reasons : [])].join('; ')
+  }
+
+  /** The policies of the first member. */
+  get #policies(): Map<string, Policy> {
+    const [first] = this.#world.members
+    return new Map(first && this.#views.get(first)?.map((policy) => [policy.name, policy]))
+  }
+
+  readonly #tagsOf = (peer: string): Tags =>
+    tagsOf(
+      this.#world.scenario,
+      this.#world.machines.findIndex(({ id }) => id === peer)
+    )
+
+  async #poll(): Promise<void> {
+    const { running, scenario } = this.#world
+    for (const machine of running) {
+      await machine
+        .call(({ policies }) =>
+          Promise.all(scenario.policies.map(async ({ name }) => (await policies.get(name)).policy))
+        )
+        .then(
+          (view) => this.#views.set(machine, view),
+          () => {}
+        )
+    }
+    for (const machine of this.#world.members) this.#views.get(machine)?.forEach((each) => this.#recordVersion(each))
+  }
+
+  #recordVersion(policy: Policy): void {
+    this.#versions.set(Policy.toText(policy), { policy, seenAt: this.#world.scheduler.now })
+  }
+
+  /** Fails the run unless a recent version of the policy of a pin passes a test. */
+  #require(pin: Pin, event: string, test: (policy: Policy) => boolean): void {
+    const { scheduler, timeline } = this.#world
+    const name = pin.metadata?.policy
+    const recent = this.#versions.values().filter(({ seenAt }) => seenAt >= scheduler.now - COMMIT_WINDOW)
+    if (name === undefined || recent.some(({ policy }) => policy.name === name && test(policy))) return
+    timeline.fail('placement', `${cidToText(pin.cid)} ${describePin(pin)} ${event} against its policy`)
+  }
+
+  #onPinsetChange({ machine, cid, pin }: WorldEvents['pinset']): void {
+    const history: PinHistory = this.#pins.get(cid) ?? { latest: new Map(), placements: new Set(), minimum: Infinity }
+    this.#pins.set(cid, history)
+    this.#changedAt = this.#world.scheduler.now
+    // The late removal of unused shards changes the balance.
+    if (pin === undefined) this.#hasRebalanced = false
+    if (pin?.type !== 'pin' && pin?.type !== 'shard-pin') {
+      history.minimum = 0
+      return void history.latest.delete(machine)
+    }
+    if (pin.replicationFactorMin > 0) history.minimum = Math.min(history.minimum, pin.replicationFactorMin)
+    const placement = [pin.timestamp.seconds, pin.allocations].join()
+    for (const peer of history.placements.has(placement) ? [] : stayingPeers(pin)) {
+      if (history.latest.values().some(({ allocations }) => allocations?.includes(peer))) continue
+      this.#require(pin, `was allocated to ${peer}`, (policy) => allows(policy, this.#tagsOf(peer)))
+    }
+    history.placements.add(placement)
+    history.latest.set(machine, pin)
+  }
+
+  #onUnpinned(machine: Machine, cid: string): void {
+    const history = this.#pins.get(cid)
+    const { length } = this.#holdersOf(cid)
+    if (history?.latest.get(machine)?.metadata?.policy === undefined || length !== history.minimum - 1) return
+    this.#world.timeline.fail(
+      'placement',
+      `${machine.name} unpinned ${cid}, which leaves ${length} of ${history.minimum} replicas`
+    )
+  }
+
+  #holdersOf(cid: string): string[] {
+    return this.#world.members.flatMap(({ id, node }) => (node.repository.pins.has(cid) ? id : []))
+  }
+
+  #eligiblePeers(policy: Policy): string[] {
+    return this.#world.members.flatMap(({ id }) => (allows(policy, this.#tagsOf(id)) ? id : []))
+  }
+
+  #isSatisfiable(policy: Policy | undefined): policy is Policy {
+    return policy !== undefined && satisfies(policy, this.#eligiblePeers(policy).map(this.#tagsOf))
+  }
+
+  /** Checks the pins whose content exists, and whose policy the members can satisfy. */
+  #find(pinset: Pinset, check: (pin: Pin, policy: Policy) => string | undefined): string | undefined {
+    const policies = this.#policies
+    for (const [cid, pin] of pinset) {
+      const policy = policies.get(pin.metadata?.policy ?? '')
+      const exists = pin.type === 'meta-pin' ? this.#isStoredUpload(pin) : this.#holdersOf(cid).length > 0
+      const problem = exists && pin.type !== 'clusterdag-pin' && this.#isSatisfiable(policy) && check(pin, policy)
+      if (problem) return `${cid} ${describePin(pin)} ${problem}`
+    }
+    return undefined
+  }
+
+  #isStoredUpload({ cid }: Pin): boolean {
+    return this.#durability.contents
+      .values()
+      .some(({ root, blocks, isStored }) => isStored && blocks.length > 1 && root.equals(cid))
+  }
+
+  /** Describes a change that the peers must make without an operator. */
+  #pendingWork(pin: Pin, policy: Policy): string | undefined {
+    if (pin.metadata?.['leaving-peers'] !== undefined) return 'still has leaving peers'
+    if (pin.type === 'shard-pin') return undefined
+    const successor = successorOf(policy, this.#policies)
+    if (successor !== undefined && (policy.after?.age ?? 0) < this.#world.scenario.recovery)
+      return this.#isSatisfiable(successor) ? 'has not transitioned' : undefined
+    const needsCode = policy.redundancy !== undefined
+    if (needsCode && !fitsCode(policy, this.#eligiblePeers(policy).map(this.#tagsOf))) return undefined
+    return this.#isStoredUpload(pin) && isCodedItem(pin) !== needsCode ? 'was not converted' : undefined
+  }
+
+  async #checkShards(pinset: Pinset): Promise<string | undefined> {
+    for (const [cid, item] of pinset) {
+      if (item.type !== 'meta-pin' || item.reference === null || !this.#isStoredUpload(item)) continue
+      const blocks = new Set(await this.#durability.index.blocksOf(item.reference))
+      const shards = pinset.values().filter((pin) => pin.type === 'shard-pin' && blocks.has(blockKey(pin.cid)))
+      const shard = shards.find(({ metadata }) => metadata?.policy !== item.metadata?.policy)
+      if (shard) return `${cid} ${describePin(item)} has the shard ${cidToText(shard.cid)} ${describePin(shard)}`
+    }
+    return undefined
+  }
+
+  #violation(pin: Pin, policy: Policy, pinset: Pinset): string | undefined {
+    if (pin.type === 'meta-pin') return undefined
+    const holders = this.#holdersOf(cidToText(pin.cid))
+    const problem = `violates its policy on [${holders.join(' ')}] after rebalancing`
+    if (!isCodedShard(pin)) return satisfies(policy, holders.map(this.#tagsOf)) ? undefined : problem
+    // A shard stays if every eligible peer has a shard of its group, because a move would reduce the redundancy.
+    const group = [pin, ...pinset.values().filter(({ reference }) => reference?.equals(pin.reference))]
+    const eligible = this.#eligiblePeers(policy)
+    const free = eligible.filter((peer) => !group.some(({ allocations }) => allocations?.includes(peer)))
+    const { length } = holders.filter((peer) => !eligible.includes(peer))
+    return length > 0 && length <= free.length ? problem : undefined
+  }
+}
