@@ -53,12 +53,7 @@ it(
 
     const plan = await client.rebalancePlan()
     await client.rebalance(plan)
-    let mostMoves = 0
-    await until(async () => {
-      const { state, moving } = await client.rebalanceProgress()
-      mostMoves = Math.max(mostMoves, moving)
-      return state === 'idle'
-    }, TIMEOUT)
+    await until(async () => (await client.rebalanceProgress()).state === 'idle', TIMEOUT)
     expect(await client.rebalanceProgress()).toMatchObject({ done: 1000, failed: 0 })
     expect((await client.rebalancePlan()).moves).toEqual([])
 
@@ -67,9 +62,7 @@ it(
         await peer.ctl('ipfs', 'gc', '--local')
         return Math.abs((await diskUsage(peer)) / plan.after[peer.id]! - 1) < 0.05
       })
-      console.log(
-        `planned ${plan.after[peer.id]} bytes, stored ${await diskUsage(peer)}; at most ${mostMoves} moves at once`
-      )
+      console.log(`planned ${plan.after[peer.id]} bytes, stored ${await diskUsage(peer)}`)
     }
   },
   TIMEOUT

@@ -16,22 +16,27 @@ export async function* unframe(body: AsyncIterable<Uint8Array>): AsyncGenerator<
   let prefixLeft = FRAME_PREFIX_SIZE
   let contentLeft = 0
   let record = ''
-  for await (const chunk of body) {
-    let at = 0
-    while (at < chunk.length && prefixLeft + contentLeft > 0) {
-      if (prefixLeft > 0) {
-        contentLeft = contentLeft * 256 + (chunk[at++] ?? 0)
-        prefixLeft--
-        continue
+  try {
+    for await (const chunk of body) {
+      let at = 0
+      while (at < chunk.length && prefixLeft + contentLeft > 0) {
+        if (prefixLeft > 0) {
+          contentLeft = contentLeft * 256 + (chunk[at++] ?? 0)
+          prefixLeft--
+          continue
+        }
+        const content = chunk.subarray(at, at + contentLeft)
+        at += content.length
+        contentLeft -= content.length
+        if (contentLeft === 0) prefixLeft = FRAME_PREFIX_SIZE
+        yield content
       }
-      const content = chunk.subarray(at, at + contentLeft)
-      at += content.length
-      contentLeft -= content.length
-      if (contentLeft === 0) prefixLeft = FRAME_PREFIX_SIZE
-      yield content
+      record += decoder.decode(chunk.subarray(at), { stream: true })
+      if (record.length > MAX_RECORD) break
     }
-    record += decoder.decode(chunk.subarray(at), { stream: true })
-    if (record.length > MAX_RECORD) break
+  } catch (error) {
+    // A peer resets the connection after it has rejected an upload, so the bytes after the record can be lost.
+    if (record === '' || !(error instanceof TransportError)) throw error
   }
   return parseRecord(record)
 }

@@ -1,5 +1,7 @@
+import { FRAME_PREFIX_SIZE } from '@ipfs-cluster/api'
 import { expect, it } from '@jest/globals'
 import fc from 'fast-check'
+import { TransportError } from '../src/errors.ts'
 import { unframe } from '../src/unframe.ts'
 
 const frames = fc.array(fc.uint8Array({ minLength: 1, maxLength: 600, size: 'max' }), { maxLength: 4 })
@@ -31,4 +33,13 @@ it('rejects a stream that is cut off at any byte', async () => {
   for (let length = 0; length < whole.length; length++) {
     await expect(Array.fromAsync(unframe(inChunks(whole.subarray(0, length), 5)))).rejects.toThrow('unexpected EOF')
   }
+})
+
+it('accepts a reset of the connection only after the complete closing record', async () => {
+  async function* resetAfter(record: string): AsyncGenerator<Uint8Array> {
+    yield Buffer.concat([Buffer.alloc(FRAME_PREFIX_SIZE), Buffer.from(record)])
+    throw new TransportError('ERR_BAD_RESPONSE', 'unexpected EOF')
+  }
+  expect(await unframe(resetAfter('{"errors":["full"]}')).next()).toEqual({ done: true, value: ['full'] })
+  await expect(unframe(resetAfter('{"errors":[')).next()).rejects.toThrow('unexpected EOF')
 })

@@ -167,7 +167,8 @@ async function writeFailure(
   // The headers of bytes describe the content, and would let caches keep the error.
   const source = reply.kind === 'lines' && !isExtension ? reply : error
   // With a length, the response is complete while the client is still uploading. A last chunk could be lost in the reset.
-  if (error.status === 401 || error.status === 403) {
+  const isFramedUpload = mustLinger(request.raw, response) && endingOf(request.raw, reply) === 'record'
+  if (isFramedUpload || error.status === 401 || error.status === 403) {
     return writeDocument(defaults, exchange, { ...error, headers: source.headers })
   }
   const head = headOf(defaults, exchange, source)
