@@ -48,6 +48,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
     },
     since: 11
   },
+  IpfsClusterPolicyViolated: { series: { 'ipfscluster_policy_violations{policy="eu"}': '0x10 7x900' }, since: 11 },
   IpfsClusterPinsRetained: { series: { ipfscluster_pins_retained: '0x10 7x900' }, since: 11 },
   IpfsClusterStorageFull: { series: { ipfscluster_ipfs_full: '0x10 1x900' }, since: 11 },
   IpfsClusterDatastoreDiskLow: { series: { ipfscluster_datastore_free_bytes: '1000000000x10 1000000x900' }, since: 11 },
@@ -86,7 +87,7 @@ needs('prometheus').describe('the alerts', () => {
         ]
       }
     })
-    expect(tests).toHaveLength(22)
+    expect(tests).toHaveLength(23)
     const file = { rule_files: [join(root, ALERTS)], evaluation_interval: '1m', tests }
     expect(promtool(['test', 'rules'], file)).toContain('SUCCESS')
   })

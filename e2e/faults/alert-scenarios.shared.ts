@@ -51,6 +51,7 @@ export const ALERT_SCENARIOS: readonly AlertScenario[] = [
   },
   { fault: 'an unresponsive IPFS node', alerts: ['PinsUncertain'], setUp: unresponsiveNode },
   { fault: 'a move that cannot finish', alerts: ['PinsRetained'], setUp: stuckMove },
+  { fault: 'a policy that excludes a holder', alerts: ['PolicyViolated'], setUp: violatedPolicy },
   { fault: 'one lost shard', alerts: ['ErasureItemsAtRisk'], setUp: (testbed) => lostShards(testbed, 1) },
   { fault: 'three lost shards', alerts: ['ErasureItemsLost'], setUp: (testbed) => lostShards(testbed, 3) },
   { fault: 'a growing IPFS repository', alerts: ['StorageFullSoon'], setUp: growingRepository },
@@ -83,6 +84,16 @@ async function deletedRecords(testbed: AlertTestbed): Promise<Fault> {
     },
     clear: () => fetch(`${peer.rest}/sync/missing`, { method: 'DELETE' })
   }
+}
+
+async function violatedPolicy(testbed: AlertTestbed): Promise<Fault> {
+  const { peer } = await testbed.addPeer()
+  const requireGroup = async (group: string): Promise<void> => {
+    await peer.ctl('policy', 'set', 'local', '--rmin=1', `--require=group=${group}`)
+  }
+  await requireGroup('default')
+  await peer.ctl('pin', 'add', '--policy=local', rawCid('placed'))
+  return { inject: () => requireGroup('other'), clear: () => requireGroup('default') }
 }
 
 async function crashLoop(testbed: AlertTestbed): Promise<Fault> {

@@ -89,6 +89,33 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
         '(surplus replicas removed).'
     }
   },
+  'Placement policies': {
+    ipfscluster_policy_pins: {
+      type: 'gauge',
+      labels: ['policy'],
+      help: 'Number of pins by policy, excluding shards. The policy "_unknown" counts pins whose policy does not exist.'
+    },
+    ipfscluster_policy_violations: {
+      type: 'gauge',
+      labels: ['policy'],
+      help: 'Number of pins and shards that violate their policy. NaN until the pinset has been scanned.'
+    },
+    ipfscluster_policy_pins_unchecked: {
+      type: 'gauge',
+      labels: ['policy'],
+      help: 'Number of pins and shards that cannot be checked, because the tags of one of their peers are unknown.'
+    },
+    ipfscluster_policy_pins_due: {
+      type: 'gauge',
+      labels: ['policy'],
+      help: 'Number of pins that are old enough for the next policy.'
+    },
+    ipfscluster_policy_transitions_total: {
+      type: 'counter',
+      labels: ['result'],
+      help: 'Total number of transitions and conversions that this peer attempted, by result: done or failed.'
+    }
+  },
   Pinning: {
     ipfscluster_pins_by_status: { type: 'gauge', labels: ['status'], help: 'Number of pins on this peer, by status.' },
     ipfscluster_pins_compared_timestamp_seconds: {

@@ -100,6 +100,14 @@ groups:
           summary: '{{ $value }} erasure-coded pins have reduced or unknown redundancy'
           action: 'Rebuild the missing shards, and add a peer if the cluster has too few.'
           runbook: docs/how-to/runbook.md#ipfsclustererasureitemsatrisk
+      - alert: IpfsClusterPolicyViolated
+        expr: max by (job, policy) (ipfscluster_policy_violations) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} pins or shards violate the placement policy {{ $labels.policy }}'
+          action: 'Rebalance the cluster, and add eligible peers if there are too few.'
+          runbook: docs/how-to/runbook.md#ipfsclusterpolicyviolated
       - alert: IpfsClusterPinsRetained
         expr: ipfscluster_pins_retained > 0
         for: 6h

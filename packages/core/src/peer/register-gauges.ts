@@ -17,7 +17,7 @@ const DISK_METRICS = ['freespace', 'reposize']
 
 /**
  * Registers all metrics that are known without counting, and are therefore calculated only when they are read. None of
- * them scans the pinset, or asks another peer or the IPFS node.
+ * them asks another peer or the IPFS node. Only those of policies scan the pinset, and they share a cached scan.
  */
 export function registerGauges(metrics: Metrics, components: GaugesComponents): void {
   const { useCases, tracker, isIpfsUp } = components
@@ -77,6 +77,7 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
     return { placed, trimmed }
   })
 
+  registerPolicyMetrics(metrics, useCases)
   gauge('records', () => useCases.records.size)
   gauge('records_incomplete', async () => Number(useCases.records.isStalled || (await useCases.records.hasLoss())))
   gauges('users', async () => {
@@ -126,6 +127,25 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
   gauge('ipfs_full', () => Number(useCases.local.isFull()))
   gauge('datastore_size_bytes', async () => (await useCases.local.diskUsage())?.datastore ?? NaN)
   gauge('datastore_free_bytes', async () => (await useCases.local.diskUsage())?.free ?? NaN)
+}
+
+function registerPolicyMetrics(metrics: Metrics, { policySurvey, transitions }: UseCases): void {
+  metrics.registerCounterGroup('ipfscluster_policy_transitions_total', { calculate: () => ({ ...transitions.counts }) })
+  for (const [name, key] of [
+    ['pins', 'pins'],
+    ['violations', 'violations'],
+    ['pins_unchecked', 'unchecked'],
+    ['pins_due', 'due']
+  ] as const) {
+    metrics.registerMetricGroup(`ipfscluster_policy_${name}`, {
+      async calculate() {
+        const { policies, unknown } = await policySurvey.report()
+        const counts = Object.fromEntries(policies.map(({ policy, usage }) => [policy.name, usage?.[key] ?? NaN]))
+        // No policy can have this name.
+        return unknown?.violations ? { ...counts, _unknown: unknown[key] } : counts
+      }
+    })
+  }
 }
 
 /** Number of members by scheduling state. Members without one are counted as up or down. */
