@@ -1,0 +1,84 @@
+import { join } from 'node:path'
+import { expect, it } from '@jest/globals'
+import type { TestCluster } from '../harness/cluster.ts'
+import type { Peer } from '../harness/peer.ts'
+import { addRandomFile } from '../harness/replicas.ts'
+import { until } from '../harness/until.ts'
+
+/** Environment variables of a peer in a region. Long-lived metrics keep it eligible on a busy machine. */
+export function inRegion(region: string): Record<string, string> {
+  return {
+    CLUSTER_TAGS_TAGS: `group:default,region:${region}`,
+    CLUSTER_TAGS_METRICTTL: '20s',
+    CLUSTER_DISK_METRICTTL: '20s',
+    CLUSTER_MONITORPINGINTERVAL: '10s',
+    CLUSTER_PEERWATCHINTERVAL: '1s',
+    CLUSTER_STATESYNCINTERVAL: '1s',
+    CLUSTER_IPFSHTTP_CONNECTSWARMSDELAY: '1s'
+  }
+}
+
+/** Runs a command that must succeed, and returns its output. */
+export async function ctl(peer: Peer, line: string): Promise<string> {
+  const { code, stdout, stderr } = await peer.ctl(...line.split(' '))
+  if (code !== 0) throw new Error(`${line}: ${stdout}${stderr}`)
+  return stdout.trim()
+}
+
+export async function read(peer: Peer, path: string): Promise<string> {
+  return (await fetch(`${peer.rest}${path}`)).text()
+}
+
+export async function isPinnedAt(rpc: string, cid: string): Promise<boolean> {
+  const response = await fetch(`${rpc}/pin/ls?type=recursive`, { method: 'POST' })
+  return (await response.text()).includes(cid)
+}
+
+/** Waits until each peer has the regions of all. */
+export async function untilTagged({ peers }: TestCluster): Promise<void> {
+  for (const peer of peers)
+    await until(async () => (await read(peer, '/monitor/metrics/tag:region')).match(/"peer"/g)?.length === peers.length)
+}
+
+/**
+ * Tests a cluster whose peers 0 and 1 are the only ones in the regions `us` and `eu`. Peer 1 can run the Go release.
+ *
+ * @param rpcOf - returns the URL of the RPC API of a peer's IPFS node
+ */
+export function placementScenario(clusterOf: () => TestCluster, rpcOf = (peer: Peer): string => peer.ipfsRpc): void {
+  const at = (index: number): Peer => clusterOf().at(index)
+
+  async function holdersOf(cid: string): Promise<number[]> {
+    const areHolders = await Promise.all(clusterOf().peers.map((peer) => isPinnedAt(rpcOf(peer), cid)))
+    return areHolders.flatMap((isHolder, index) => (isHolder ? index : []))
+  }
+
+  /** Creates a policy on peer 0, and uses it on peer 2. */
+  async function addInEurope(policy: string): Promise<string> {
+    await ctl(at(0), `policy set ${policy} --rmin 1 --rmax 3 --require region=eu`)
+    await until(async () => (await read(at(2), `/policies/${policy}`)).includes('"version"'))
+    const cid = await addRandomFile(at(2), join(at(2).directory, policy), ['--policy', policy, '--wait'])
+    expect(await holdersOf(cid)).toEqual([1])
+    return cid
+  }
+
+  it('places a pin by a policy from another peer, and moves it when it gets another policy', async () => {
+    const cid = await addInEurope('eu')
+    await ctl(at(2), 'policy set us --rmin 1 --require region=us')
+    await ctl(at(2), `pin set --policy us --wait ${cid}`)
+    expect(await holdersOf(cid)).toContain(0)
+    await until(async () => (await holdersOf(cid)).join() === '0')
+  })
+
+  it('reports a changed policy, and moves its pins by rebalancing', async () => {
+    const cid = await addInEurope('edited')
+    const change = 'policy set edited --rmin 1 --require region=us'
+    expect(await ctl(at(2), `${change} --dry-run`)).toContain('would make 1 move.')
+    await ctl(at(2), change)
+    expect(await ctl(at(2), `status --why ${cid}`)).toContain('require.region=us: peer1 is not eligible')
+    expect(await ctl(at(2), 'rebalance --plan')).toMatch(/peer1 +peer0 +policy edited/)
+    expect(await holdersOf(cid)).toEqual([1])
+    await ctl(at(2), 'rebalance --apply')
+    await until(async () => (await holdersOf(cid)).join() === '0')
+  })
+}

@@ -1,0 +1,73 @@
+import { randomBytes } from 'node:crypto'
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, it } from '@jest/globals'
+import { ctl, inRegion, isPinnedAt, read, untilTagged } from '../cluster/policies.shared.ts'
+import { TestCluster } from '../harness/cluster.ts'
+import { OUR_BINS } from '../harness/peer.ts'
+import { shardPins } from '../harness/replicas.ts'
+import { until } from '../harness/until.ts'
+
+const UNLIMITED = '--changes-per-hour 1000000'
+const cluster = new TestCluster()
+
+beforeAll(async () => {
+  for (const region of ['us', 'eu', 'eu', 'eu', 'eu'])
+    await cluster.make(OUR_BINS, { ipfsPort: undefined, env: inRegion(region) })
+  await cluster.joinAll(cluster.peers)
+  await untilTagged(cluster)
+  await ctl(cluster.at(0), `policy set cold --redundancy standard --require region=eu ${UNLIMITED}`)
+})
+afterAll(() => cluster[Symbol.asyncDispose]())
+
+async function add(command: string): Promise<{ cid: string; verify: () => Promise<void> }> {
+  const peer = cluster.at(0)
+  const [path, content] = [join(peer.directory, 'file'), randomBytes(1_200_000)]
+  await writeFile(path, content)
+  const cid = await ctl(peer, `${command} --quieter ${path}`)
+  async function verify(): Promise<void> {
+    // Otherwise, cached blocks would hide a loss.
+    for (const { rest } of cluster.peers) await (await fetch(`${rest}/ipfs/gc?local=true`, { method: 'POST' })).text()
+    const response = await fetch(`${peer.rest}/content/${cid}`)
+    expect([response.status, content.equals(await response.bytes())]).toEqual([200, true])
+  }
+  return { cid, verify }
+}
+
+/** Reads the content in a loop until only its shards are left, and checks their placement. */
+async function expectConversion({ cid, verify }: Awaited<ReturnType<typeof add>>): Promise<void> {
+  const excluded = cluster.at(0)
+  for (let isConverted = false; !isConverted;) {
+    const isCoded = (await read(excluded, '/allocations?filter=meta-pin')).includes(cid)
+    const replicas = await Promise.all(cluster.peers.map(({ ipfsRpc }) => isPinnedAt(ipfsRpc, cid)))
+    isConverted = isCoded && !replicas.includes(true)
+    await verify()
+  }
+  expect(await ctl(excluded, `status --why ${cid}`)).toContain('cold (satisfied)')
+  for (const shard of await shardPins(excluded)) {
+    expect(shard).toMatchObject({ metadata: { policy: 'cold' } })
+    expect(await isPinnedAt(excluded.ipfsRpc, shard.cid)).toBe(false)
+  }
+}
+
+it('keeps old content readable while it changes from replicas to an erasure code', async () => {
+  const hot = `policy set hot --rmin 1 --require region=us ${UNLIMITED}`
+  await ctl(cluster.at(0), `${hot} --after 90d=cold`)
+  const added = await add('add --policy hot --wait')
+  await Promise.all([expectConversion(added), ctl(cluster.at(0), `${hot} --after 1s=cold`)])
+})
+
+it('erasure-codes an upload with a redundancy policy', async () => {
+  await expectConversion(await add('add --policy cold'))
+})
+
+it('converts the upload of a user with a redundancy policy', async () => {
+  const peer = cluster.at(0)
+  await ctl(peer, 'user add alice --policy cold')
+  const login = `--token ${await ctl(peer, 'token create --user alice')}`
+  const added = await add(`${login} add`)
+  await expectConversion(added)
+  await until(async () => (await ctl(peer, `${login} status ${added.cid}`)).match(/PINNED|SHARDED/) !== null)
+  await ctl(peer, `${login} get --output ${join(peer.directory, 'copy')} ${added.cid}`)
+  expect(await ctl(peer, `${login} whoami`)).toMatch(/Size +1.2 MB/)
+})
