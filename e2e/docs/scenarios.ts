@@ -27,7 +27,7 @@ export const SCENARIOS: Readonly<Record<string, readonly string[]>> = {
     ...howTo('tls', 'reverse-proxy')
   ],
   followers: [DEPLOYMENT_GUIDE, ...howTo('collaborative-cluster', 'follow-a-cluster')],
-  topology: [DEPLOYMENT_GUIDE, ...howTo('cluster-of-clusters', 'plugins', 'nat')],
+  topology: [DEPLOYMENT_GUIDE, ...howTo('placement-policies', 'multi-region', 'cluster-of-clusters', 'plugins', 'nat')],
   Raft: howTo('raft', 'troubleshoot-raft', 'restore-raft', 'replace-a-raft-member', 'quorum-loss')
 }
 
