@@ -1,4 +1,5 @@
 description: One of three sites is destroyed with its three peers.
+seeds: 2
 peers: 9
 tags: { site: [a, b, c] }
 duration: 5m
