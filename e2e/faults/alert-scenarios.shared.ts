@@ -92,7 +92,7 @@ async function violatedPolicy(testbed: AlertTestbed): Promise<Fault> {
     await peer.ctl('policy', 'set', 'local', '--rmin=1', `--require=group=${group}`)
   }
   await requireGroup('default')
-  await peer.ctl('pin', 'add', '--policy=local', rawCid('placed'))
+  await peer.ctl('pin', 'add', '--policy=local', rawCid('placed').toString())
   return { inject: () => requireGroup('other'), clear: () => requireGroup('default') }
 }
 
