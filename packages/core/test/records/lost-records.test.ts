@@ -27,7 +27,7 @@ async function start(init: Partial<PeerInit> = {}): Promise<void> {
   errors = []
   const error = (message: string): void => void errors.push(message)
   peer = createPeer({
-    peerId: '12D3KooWKewdAMAU3WjYHm8qkAJc5eW6KHbHWNigWraXXtE1UCng' as PeerInit['peerId'],
+    peerId: '12D3KooWKewdAMAU3WjYHm8qkAJc5eW6KHbHWNigWraXXtE1UCng',
     cluster: { peername: 'peer0' },
     ipfsHttp: { nodeMultiaddress: '/unix/absent' },
     datastore: { location: join(directory, 'leveldb') },
