@@ -51,7 +51,6 @@ class PolicyAllocation {
   }
 
   async allocate(request: AllocationRequest): Promise<PeerId[]> {
-    const { pin, exclude = [] } = request
     const ranked = await this.#allocateEligible(request).catch((cause: unknown) => {
       throw isShortage(cause) ? this.#refusal(cause.message.replace(/\.$/, ''), cause) : cause
     })
@@ -62,20 +61,13 @@ class PolicyAllocation {
     // The allocator has no notion of spread, so it is asked for the best peer with another value, one at a time.
     while (deficit() > 0) {
       const redundant = this.#peers.keys().filter((peer) => deficit(peer) === deficit())
-      const one = {
-        ...pin,
-        replicationFactorMin: 1,
-        replicationFactorMax: 1,
-        userAllocations: request.existing?.allocations ?? pin.userAllocations
-      }
-      const { existing: _, ...others } = request
-      const [peer] = await orNone(this.#allocateEligible({ ...others, pin: one, exclude: [...exclude, ...redundant] }))
+      const peer = await this.#allocateOne(request, redundant)
       if (peer === undefined || ranked.includes(peer)) break
       ranked.push(peer)
     }
     const shortfall = deficit() > 0 ? shortfallOf(this.#policy, this.#peers, ranked, 'available') : undefined
     if (shortfall !== undefined && request.staying === undefined) throw this.#refusal(shortfall)
-    return chooseSpread(this.#policy, this.#peers, { ranked, staying, count: pin.replicationFactorMax })
+    return chooseSpread(this.#policy, this.#peers, { ranked, staying, count: request.pin.replicationFactorMax })
   }
 
   async explain(
@@ -100,6 +92,25 @@ class PolicyAllocation {
       return chosen === verdict.chosen ? verdict : { peer, values, chosen, reason: 'spread' }
     })
     return { ...explanation, ...result, peers }
+  }
+
+  /** Prefers a current peer of the pin, which needs no more disk space. */
+  async #allocateOne(
+    { pin, existing, ...request }: AllocationRequest,
+    others: Iterable<PeerId>
+  ): Promise<PeerId | undefined> {
+    const exclude = [...(request.exclude ?? []), ...others]
+    const allocations = (existing?.allocations ?? []).filter((peer) => !exclude.includes(peer))
+    const one = { ...pin, replicationFactorMin: 1, replicationFactorMax: 1 }
+    const [peer] = await orNone(
+      this.#allocateEligible({
+        ...request,
+        pin: one,
+        exclude,
+        ...(existing && { existing: { ...existing, allocations } })
+      })
+    )
+    return peer
   }
 
   /** Checks the result, because the allocator can wait for metrics, and then choose a peer that was unknown before. */

@@ -79,6 +79,12 @@ describe('with policies', () => {
     expect(await health()).toBeUndefined()
   })
 
+  it('keeps a full peer that has a replica and completes the spread', async () => {
+    await pin({ replicationFactorMin: 5, replicationFactorMax: 5 })
+    peer.useCases.holdings.fullPeers = () => [BERLIN]
+    expect((await pin(IN_EU)).allocations?.slice(0, 2)).toEqual([PARIS1, BERLIN])
+  })
+
   it('applies the default only to pins without replication options', async () => {
     await cluster.policies.setDefault('eu')
     expect(await pin()).toMatchObject(IN_EU)
