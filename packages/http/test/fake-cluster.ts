@@ -89,9 +89,9 @@ export class FakeCluster implements Cluster {
   readonly peername = 'peer0'
   readonly as = (): Cluster => this
   readonly audit = (): void => {}
-  /** A test that needs users and tokens assigns those of a real peer. */
+  /** A test that needs users, tokens or policies assigns those of a real peer. */
   declare access: Cluster['access']
-  readonly policies = {} as Cluster['policies']
+  declare policies: Cluster['policies']
   readonly sizes: Cluster['sizes'] = {
     attach: async (pins) => [...pins],
     async *measure(cid) {

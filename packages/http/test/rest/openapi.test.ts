@@ -18,7 +18,8 @@ let operations: readonly Operation[]
 
 beforeAll(async () => {
   served = await serve()
-  served.cluster.access = (await peer.start()).cluster.access
+  const { access, policies } = (await peer.start()).cluster
+  Object.assign(served.cluster, { access, policies })
   api = await DescribedApi.read((request) => served.send(request))
   document = api.document
   operations = api.operations
