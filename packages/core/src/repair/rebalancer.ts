@@ -28,6 +28,9 @@ interface RebalancerComponents extends Pick<
 /** Moves in progress, including those that wait for their content. */
 const MAX_PARALLEL_MOVES = 100
 
+/** Milliseconds for which the removal of a replica is retried. The other peers may still be processing the previous move. */
+const CONFIRMATION_TIMEOUT = 10_000
+
 /** Executes the moves of one plan at a time. While a pin is moved, it has one more replica, and never one less. */
 export class Rebalancer {
   readonly #components: RebalancerComponents
@@ -153,6 +156,7 @@ export class Rebalancer {
   }
 
   readonly #finish = async (move: Move, options: AbortOptions): Promise<void> => {
+    if (move.to === '') return this.#state === 'running' ? this.#begin(move, options) : this.#fail(move, 'stopped')
     if ((await this.#pin(move, options))?.allocations?.includes(move.to) !== true) {
       return this.#fail(move, 'the pin was changed during the move')
     }
@@ -183,8 +187,10 @@ export class Rebalancer {
       if (
         confirmed.length < factorsOf(policy).replicationFactorMin ||
         !confirmed.some((peer) => components.isTrustedToStore(peer, pin))
-      )
+      ) {
+        if (performance.now() - (this.#moving.get(move) ?? 0) < CONFIRMATION_TIMEOUT) return
         return this.#fail(move, 'too few of the remaining peers confirm their replicas')
+      }
     }
     const changes = {
       replicationFactorMin: Math.min(pin.replicationFactorMin, kept.length),
