@@ -85,7 +85,7 @@ export class Transitions {
     if (!policies.isEnabled) return
     await Promise.all([records.caughtUp(options), consensus.caughtUp?.(options)])
     if (records.isStalled || (consensus.progress?.missing ?? 0) > 0) return
-    this.#refill()
+    this.#accrueBudgets()
     await this.#shardPolicies.reconcile(options)
     const failures: string[] = []
     const before = this.counts.done
@@ -107,7 +107,7 @@ export class Transitions {
   }
 
   /** Only the fraction of an unused allowance carries over, which prevents bursts. */
-  #refill(): void {
+  #accrueBudgets(): void {
     const { policies, writers } = this.#components
     const share = this.#interval / HOUR / writers().length
     for (const {

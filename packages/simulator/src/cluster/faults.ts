@@ -99,7 +99,7 @@ export class Faults {
     const moves = (await Array.fromAsync(state.list())).flatMap(({ cid, allocations }) =>
       [...(allocations ?? []), ''].map((from) => ({ cid, from, to: destination() }))
     )
-    repair.startRebalance({ moves, before: new Map(), after: new Map(), capacity: new Map(), isComplete: true })
+    await repair.startRebalance({ moves, before: new Map(), after: new Map(), capacity: new Map(), isComplete: true })
   }
 
   #drain(machine: Machine): () => void {
