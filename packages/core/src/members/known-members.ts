@@ -120,11 +120,6 @@ export class KnownMembers implements Startable {
     return all
   }
 
-  /** See {@link tags}. Undefined for a peer that this peer has never seen, or has forgotten. */
-  tagsOf(peer: PeerId): Tags | undefined {
-    return this.tags().get(peer)
-  }
-
   #publishedTags(): Map<PeerId, Tags> {
     const { metrics } = this.#components
     const all = new Map<PeerId, Tags>()
