@@ -117,7 +117,9 @@ export class Records implements Startable {
 
   /** True if missing changes can be neither fetched nor stored, or if the store is damaged. */
   get isStalled(): boolean {
-    return this.#isDamaged || this.#set.progress.state === 'incomplete'
+    const { state, missing, unavailable } = this.#set.progress
+    // During the periodic check of the store, the state does not show a stall.
+    return this.#isDamaged || state === 'incomplete' || (state === 'repairing' && missing > 0 && unavailable >= missing)
   }
 
   async start(): Promise<void> {
