@@ -10,7 +10,7 @@ const CORE_LAYERS = [
   ['monitor'],
   ['consensus', 'allocator'],
   ['pintracker', 'adder'],
-  ['replicas'],
+  ['replicas', 'volunteer'],
   ['shards'],
   ['repair'],
   ['health', 'events'],

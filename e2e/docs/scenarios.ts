@@ -26,7 +26,7 @@ export const SCENARIOS: Readonly<Record<string, readonly string[]>> = {
     ...howTo('private-network', 'revoke-a-peer', 'rotate-the-secret', 'pinning-service', 'replace-an-identity'),
     ...howTo('tls', 'reverse-proxy')
   ],
-  followers: [DEPLOYMENT_GUIDE, ...howTo('collaborative-cluster', 'follow-a-cluster')],
+  followers: [DEPLOYMENT_GUIDE, ...howTo('collaborative-cluster', 'follow-a-cluster', 'pinning-ring')],
   topology: [DEPLOYMENT_GUIDE, ...howTo('placement-policies', 'multi-region', 'cluster-of-clusters', 'plugins', 'nat')],
   Raft: howTo('raft', 'troubleshoot-raft', 'restore-raft', 'replace-a-raft-member', 'quorum-loss')
 }

@@ -5,11 +5,12 @@ import { rawCid } from '../harness/cids.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import { Follower } from '../harness/follower.ts'
-import { mockIpfs } from '../harness/ipfs.ts'
+import { mockIpfs, startKubo } from '../harness/ipfs.ts'
 import type { IpfsNode } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
 import type { Peer } from '../harness/peer.ts'
 import { OUR_BINS } from '../harness/peer.ts'
+import { ipfsPins, pin as pinOn } from '../harness/pins.ts'
 import { Publisher, templateOf } from '../harness/publisher.ts'
 import { until } from '../harness/until.ts'
 
@@ -88,5 +89,41 @@ needs('go-release').describe('TypeScript and Go followers', () => {
     async function everyoneHas(...cids: (string | undefined)[]): Promise<void> {
       for (const follower of followers) await until(async () => (await follower.pinned()).join() === cids.join())
     }
+  })
+})
+
+needs('go-release', 'kubo').describe('a volunteer that follows a Go peer', () => {
+  it("stores a share in Kubo, and keeps the pins of Kubo's owner", async () => {
+    using directory = temporaryDirectory()
+    await using namespace = await Namespace.open()
+    await using cluster = new TestCluster({ namespace })
+    await using publisher = await Publisher.start(join(directory.path, 'published'), namespace)
+    await using cleanup = new AsyncDisposableStack()
+    const trusted = await cluster.add(pathOf('go-release'))
+    const kubo = await startKubo(pathOf('kubo'), join(directory.path, 'kubo'), namespace)
+    cleanup.defer(() => kubo.stop())
+    const cids: string[] = []
+    for (let i = 0; i < 30; i++) {
+      const body = new FormData()
+      body.append('file', new Blob([Buffer.alloc(95_000, i)]))
+      const response = await fetch(`${kubo.rpc}/add?pin=${i < 3}`, { method: 'POST', body })
+      cids.push(((await response.json()) as { Hash: string }).Hash)
+    }
+    for (const cid of cids) await pinOn(trusted, cid)
+
+    const volunteer = new Follower({ directory: join(directory.path, 'volunteer'), ipfsPort: kubo.port, namespace })
+    cleanup.defer(() => volunteer.dispose())
+    const url = publisher.publish('service.json', { ...templateOf(trusted), datastore: { leveldb: {} } })
+    await volunteer.run('--init', url, '--storage', '1MB')
+    await until(async () => (await ipfsPins(kubo.rpc)).length === 3 + 10)
+    await until(async () => {
+      const { stdout } = await trusted.ctl('status')
+      return stdout.match(/: (?:PINNED|REMOTE)/g)?.length === 60 && stdout.includes(': REMOTE')
+    })
+    await until(async () => (await trusted.ctl('health', 'metrics', 'volunteer')).stdout.includes(volunteer.id))
+
+    expect(await volunteer.stop()).toBe(0)
+    expect((await volunteer.command('leave', '--yes', '--unpin')).code).toBe(0)
+    expect((await ipfsPins(kubo.rpc)).sort()).toEqual(cids.slice(0, 3).sort())
   })
 })

@@ -35,7 +35,9 @@ const GRACE = 1000
  */
 export function isReached(info: GlobalPinInfo, { target, limit }: WaitOptions): boolean {
   const statuses = Object.values(info.peerMap).map(({ status }) => status)
-  const needed = Math.min(limit, statuses.length)
+  // A pin for every peer has no allocations, and is remote only on volunteers that skip it.
+  const isEverywhere = target === 'pinned' && (info.allocations ?? []).length === 0
+  const needed = Math.min(limit, statuses.filter((status) => !isEverywhere || status !== 'remote').length)
   if (needed > 0) return statuses.filter((status) => status === target).length >= needed
   return statuses.every((status) => status === target || (status === 'remote' && target === 'pinned'))
 }

@@ -38,6 +38,7 @@ describe('isReached', () => {
     [['pinned', 'pinning', 'remote'], 'pinned', 1, true],
     [['pinned', 'pinning', 'remote'], 'pinned', 2, false],
     [['pinned', 'pinned', 'pinned'], 'pinned', 9, true],
+    [['pinned', 'remote', 'remote'], 'pinned', 2, true],
     [['unpinned', 'remote', 'unpinned'], 'unpinned', 0, false],
     [['unpinned', 'unpinned', 'unpinned'], 'unpinned', 0, true]
   ] as const)('%j to be %s on %d: %s', (statuses, target, limit, expected) => {

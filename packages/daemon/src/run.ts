@@ -8,6 +8,7 @@ import { consensusOf, displayServiceConfig, settingsOf } from '@ipfs-cluster/con
 import type { PeerConfig } from '@ipfs-cluster/config'
 import { createPeer, loadPlugins, peerInitFromConfig } from '@ipfs-cluster/core/peer'
 import type { Peer } from '@ipfs-cluster/core/peer'
+import type { VolunteerInit } from '@ipfs-cluster/core/volunteer'
 import { ipfsProxy, pinsvcApi, restApi } from '@ipfs-cluster/http'
 import type { HttpApi } from '@ipfs-cluster/http'
 import { messageOf, startAll, stopAll } from '@ipfs-cluster/runtime'
@@ -39,6 +40,8 @@ export interface DaemonInit extends Pick<PeerConfig, 'config' | 'identity' | 'di
   readonly io: Io
   /** Addresses of peers to join. */
   readonly bootstrap?: readonly Multiaddr[]
+  /** Storage budget of a follower. @default none */
+  readonly volunteer?: VolunteerInit | undefined
   /** Called when the peer is ready. */
   onReady?(): void
 }
@@ -107,6 +110,7 @@ async function createServices(init: DaemonInit): Promise<Services> {
       metrics: metrics?.registry,
       tracer: logger.tracer,
       audit: audit?.write,
+      volunteer: init.volunteer,
       overrides: plugins
     })
   )

@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises'
-import { stringify } from '@ipfs-cluster/api'
+import { formatByteSize, stringify } from '@ipfs-cluster/api'
 import type { JsonObject, JsonValue, Multiaddr } from '@ipfs-cluster/api'
 import {
   ConfigError,
@@ -12,6 +12,7 @@ import {
 } from '@ipfs-cluster/config'
 import type { IpfsNodeConfig, PeerDirectory, ServiceConfig } from '@ipfs-cluster/config'
 import { messageOf } from '@ipfs-cluster/runtime'
+import { ALLOWED_BUDGET, parseBudget } from './budget.ts'
 import { exists } from './files.ts'
 
 /** Content of a follower's service.json. */
@@ -22,6 +23,8 @@ export interface FollowerSettings {
   readonly ipfsNode?: IpfsNodeConfig | undefined
   /** Listen addresses that replace the published ones, whose ports were in use. */
   readonly listenMultiaddress?: readonly Multiaddr[] | undefined
+  /** Storage budget in bytes. Absent: the follower stores every pin. */
+  readonly budget?: number | undefined
 }
 
 /** The default configuration. */
@@ -31,11 +34,17 @@ export function baseConfig(): ServiceConfig {
 
 /** @throws ConfigError */
 export async function readSettings({ service }: PeerDirectory): Promise<FollowerSettings> {
-  const { source, ipfs_node: ipfsNode, listen_multiaddress: listen } = await readDocument(service)
+  const {
+    source,
+    ipfs_node: ipfsNode,
+    listen_multiaddress: listen,
+    storage_budget: budget
+  } = await readDocument(service)
   return {
     source: typeof source === 'string' ? source : '',
     ...(ipfsNode !== undefined && { ipfsNode: parseWith({ ipfs_node: ipfsNode }, service).ipfsNode }),
-    ...(listen !== undefined && { listenMultiaddress: readListen(listen, service) })
+    ...(listen !== undefined && { listenMultiaddress: readListen(listen, service) }),
+    ...(budget !== undefined && { budget: readBudget(budget, service) })
   }
 }
 
@@ -44,12 +53,13 @@ export async function readSettings({ service }: PeerDirectory): Promise<Follower
  * can read the file, since the URL may contain a password.
  */
 export async function writeSettings({ service }: PeerDirectory, settings: Partial<FollowerSettings>): Promise<void> {
-  const { source, ipfsNode, listenMultiaddress: listen } = settings
+  const { source, ipfsNode, listenMultiaddress: listen, budget } = settings
   const document = {
     ...((await exists(service)) && (await readDocument(service))),
     ...(source !== undefined && { source }),
     ...(ipfsNode && { ipfs_node: ipfsNodeToJson(ipfsNode) }),
-    ...(listen && { listen_multiaddress: [...listen] })
+    ...(listen && { listen_multiaddress: [...listen] }),
+    ...(budget !== undefined && { storage_budget: formatByteSize(budget) })
   }
   await writeFileAtomic(service, stringify(document, 2), 0o600)
 }
@@ -78,6 +88,13 @@ function notSettings(message: string, cause?: unknown): ConfigError {
 
 function isObject(value: JsonValue): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
+}
+
+function readBudget(value: JsonValue, file: string): number {
+  const budget = typeof value === 'string' ? parseBudget(value) : undefined
+  if (budget !== undefined) return budget
+  const fault = { path: ['storage_budget'], found: stringify(value), allowed: ALLOWED_BUDGET }
+  throw new ConfigError(`${file}: invalid storage_budget`, fault)
 }
 
 function readListen(addresses: JsonValue, file: string): readonly Multiaddr[] {

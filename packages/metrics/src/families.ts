@@ -45,6 +45,15 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
       help: 'Number of pins that have no replica on a trusted peer, but may have one on an untrusted peer.'
     },
     ipfscluster_replicas_untrusted: { type: 'gauge', help: 'Number of replicas that untrusted peers report.' },
+    ipfscluster_volunteers: { type: 'gauge', help: 'Number of online followers that have a storage budget.' },
+    ipfscluster_volunteer_replicas: {
+      type: 'gauge',
+      help: 'Expected number of volunteers that store a pin for every peer, based on their unverified reports.'
+    },
+    ipfscluster_volunteer_coverage_ratio: {
+      type: 'gauge',
+      help: 'Expected fraction of the pins for every peer that some volunteer stores, based on unverified reports.'
+    },
     ipfscluster_erasure_items: {
       type: 'gauge',
       labels: ['state'],

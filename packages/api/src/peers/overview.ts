@@ -1,4 +1,4 @@
-import { absentable, bigInteger, boolean, integer, list, record, text, word } from '../json/codec.ts'
+import { absentable, bigInteger, boolean, float, integer, list, record, text, word } from '../json/codec.ts'
 import { peerId, time } from '../json/kinds.ts'
 import { field, optional, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
@@ -50,6 +50,20 @@ export const PinsOverview = struct('PinsOverview', {
   untrusted: field('untrusted', UntrustedReplicas)
 })
 
+/**
+ * Expected contribution of volunteers, which are followers with a storage budget. It covers the pins that are allocated
+ * to every peer. The figures come from unverified reports, and never count toward a replication factor.
+ */
+export interface VolunteersOverview extends Infer<typeof VolunteersOverview> {}
+export const VolunteersOverview = struct('VolunteersOverview', {
+  /** Number of volunteers that are online. */
+  count: field('count', integer),
+  /** Expected number of volunteers that store a pin. */
+  replicas: field('replicas', float),
+  /** Expected fraction of the pins that at least one volunteer stores, from 0 to 1. */
+  coverage: field('coverage', float)
+})
+
 /** Summary of one peer. Most optional fields are omitted if the peer is down or runs the Go release. */
 export interface PeerOverview extends Infer<typeof PeerOverview> {}
 export const PeerOverview = struct('PeerOverview', {
@@ -73,6 +87,8 @@ export const PeerOverview = struct('PeerOverview', {
   ipfsError: optional('ipfs_error', text),
   /** Number of ordinary pins allocated to the peer, excluding pins that are allocated to every peer. */
   allocated: field('allocated', integer),
+  /** Fraction of the pins for every peer that a volunteer reports to store, from 0 to 1. Omitted for other peers. */
+  share: optional('share', absentable(float)),
   /** Number of pins and unpins in progress or queued. */
   inProgress: optional('in_progress', absentable(integer)),
   /** Number of pins and unpins that failed and will be retried. */
@@ -145,6 +161,8 @@ export const Overview = struct('Overview', {
    * erasure-coded pin.
    */
   erasure: optional('erasure', absentable(CodedOverview)),
+  /** Expected coverage by volunteers. Omitted if no volunteer is online. */
+  volunteers: optional('volunteers', absentable(VolunteersOverview)),
   /** All peers, sorted by name. */
   peers: field('peers', list(PeerOverview)),
   /** The peers grouped by the tag in the `by` parameter. Omitted without that parameter. */

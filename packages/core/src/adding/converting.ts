@@ -80,7 +80,9 @@ export async function untilPinned(
     for (;;) {
       const peers = Object.values((await status(cid, options)).peerMap)
       const pinned = peers.filter((peer) => peer.status === 'pinned').length
-      if (pinned >= (replicas > 0 ? replicas : Math.min(2, peers.length))) break
+      // A volunteer reports a pin outside its share as remote.
+      const holders = peers.filter((peer) => peer.status !== 'remote').length
+      if (pinned >= (replicas > 0 ? replicas : Math.min(2, holders))) break
       if (performance.now() - since > CONVERSION_TIMEOUT) {
         const reasons = peers.flatMap(({ peername, error }) => (error === '' ? [] : [`${peername}: ${error}`]))
         throw new ClusterError('ERR_SHARDS_LOST', `${cidToText(cid)} was not pinned in time: ${reasons.join('; ')}`)

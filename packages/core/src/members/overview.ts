@@ -6,6 +6,7 @@ import type { Consensus } from '../consensus/interface.ts'
 import { nextSteps } from '../health/index.ts'
 import type { ClusterState } from '../health/index.ts'
 import type { ClusterRepair, SchedulingStates } from '../repair/index.ts'
+import { coverageOf, reportedShares } from '../volunteer/index.ts'
 import { MAX_DOWN_PEERS, OVERVIEW_TIMEOUT } from './defaults.ts'
 import type { DownMember } from './known-members.ts'
 import type { Member } from './member.ts'
@@ -79,12 +80,14 @@ export async function readState(
   ])
   const isTrusted = (peer: PeerId): boolean => peer === peerId || consensus.isTrusted(peer)
   const online = withDistrust(withStalled(withTrustedHeights(replies, isTrusted)), { peerId, isFollower })
+  const shares = reportedShares(metrics)
   const peers = [...online, ...downPeers(down, members, allocated)]
     .map((peer) => (components.records?.hasUsers === true && isTrusted(peer.id) ? flagGoApis(peer) : peer))
     .map((peer) => ({
       ...peer,
       peername: peer.peername || pingOf(metrics, peer.id).peername,
       allocated: allocated.get(peer.id) ?? 0,
+      share: shares.get(peer.id),
       schedulingState: schedulingStates.get(peer.id)?.kind ?? ''
     }))
     .sort((a, b) => compareText(a.peername, b.peername) || compareText(a.id, b.id))
@@ -96,6 +99,7 @@ export async function readState(
     quorum: consensus.quorum,
     pins,
     erasure,
+    volunteers: shares.size === 0 ? undefined : coverageOf(shares),
     peers,
     policies,
     repair: components.repair.progress(),

@@ -11,6 +11,7 @@ import type { IpfsConnector, IpfsHttpComponents, IpfsHttpInit } from '../ipfs/in
 import type { PinTracker, PinTrackerComponents, PinTrackerInit } from '../pintracker/index.ts'
 import type { Network, NetworkComponents } from '../network/index.ts'
 import type { MonitorInit } from '../monitor/index.ts'
+import type { VolunteerInit } from '../volunteer/index.ts'
 import type { ClusterInit } from './defaults.ts'
 import type { ConnectionsInit } from '../members/rpc/connections.ts'
 import type { InformersInit } from '../informer/informers.ts'
@@ -49,6 +50,8 @@ export interface PeerInit {
      */
     storage?: number
   }
+  /** Storage budget of a follower. Ignored without `cluster.followerMode`. Absent: the peer stores all of its pins. */
+  volunteer?: VolunteerInit | undefined
   /** Metrics that the peer publishes; absent sections are disabled. */
   informers?: InformersInit
   /** Absent: the peer has no connections. */

@@ -16,6 +16,7 @@ import { pinTracker } from '../pintracker/index.ts'
 import type { Network } from '../network/index.ts'
 import { DEFAULT_PING_INTERVAL, monitor, pingTtl } from '../monitor/index.ts'
 import { SchedulingStates } from '../repair/index.ts'
+import { Share, shareInformer } from '../volunteer/index.ts'
 import { clusterFor } from './cluster.ts'
 import { Lifecycle } from './lifecycle.ts'
 import { createUseCases } from './use-cases.ts'
@@ -154,9 +155,24 @@ export function createPeer(init: PeerInit): Peer {
     ...init.stateless,
     recoversAtStart: true
   }
+  const volunteer = followerMode ? init.volunteer : undefined
+  const share: Share | undefined =
+    volunteer &&
+    new Share(
+      {
+        log: logger.forComponent('pintracker'),
+        peerId,
+        state,
+        datastore,
+        ipfs,
+        isBehind: () => (consensus.progress?.missing ?? 0) > 0,
+        tracker: () => tracker
+      },
+      volunteer
+    )
   const pinCalls: PinTrackerComponents['ipfs'] = {
-    pin: (pin, options = {}) => useCases.sizes.fetch(pin, options),
-    unpin: (cid, options) => ipfs.unpin(cid, options),
+    pin: (pin, options = {}) => share?.pin(pin, options) ?? useCases.sizes.fetch(pin, options),
+    unpin: (cid, options) => (share ?? ipfs).unpin(cid, options),
     pinStatus: (pin, options) => ipfs.pinStatus(pin, options),
     findPins: (type, cids, options) => ipfs.findPins(type, cids, options),
     pins: (types, options) => ipfs.pins(types, options),
@@ -168,6 +184,7 @@ export function createPeer(init: PeerInit): Peer {
     peername,
     state,
     ipfs: traces?.ofCalls(pinCalls) ?? pinCalls,
+    share,
     events,
     datastore,
     ipfsIdentity: () => ipfsIdentity.last,
@@ -184,6 +201,7 @@ export function createPeer(init: PeerInit): Peer {
     ping: (options) => readPing(peername, ipfsIdentity, pingTimeout, options),
     informers: [
       ...informersOf(init.informers, { ipfs, tracker }),
+      ...(share ? [shareInformer(share, pingTtl(init.cluster.monitorPingInterval))] : []),
       ...(overrides.informers ?? []).map((make) => make({ ipfs, tracker, log: logger.forComponent('informer') }))
     ]
   })
@@ -272,6 +290,8 @@ export function createPeer(init: PeerInit): Peer {
     store,
     cleaner,
     ...helpers,
+    // Loads its threshold before the consensus passes pins to the tracker.
+    ...(share ? [share] : []),
     consensus,
     recordsStore,
     records,

@@ -3,6 +3,7 @@ import type { PeerId, Safety } from '@ipfs-cluster/api'
 import type { Metrics } from '@ipfs-cluster/runtime'
 import type { CalculateMetric } from '@libp2p/interface'
 import type { PinTracker } from '../pintracker/index.ts'
+import { coverageOf, reportedShares } from '../volunteer/index.ts'
 import type { UseCases } from './use-cases.ts'
 import { parsePing, peernameOf } from '../members/metrics.ts'
 
@@ -57,6 +58,9 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
   gauge('pins_uncertain', async () => (await safety()).pins.uncertain)
   gauge('pins_untrusted_only', async () => (await safety()).pins.untrusted.only)
   gauge('replicas_untrusted', async () => (await safety()).pins.untrusted.replicas)
+  gauge('volunteers', () => reportedShares(useCases.metrics).size)
+  gauge('volunteer_replicas', () => coverageOf(reportedShares(useCases.metrics)).replicas)
+  gauge('volunteer_coverage_ratio', () => coverageOf(reportedShares(useCases.metrics)).coverage)
   gauge('pins_bytes', async () => (await useCases.records.index.sizes()).bytes)
   gauge('pins_sized', async () => (await useCases.records.index.sizes()).count)
   gauge('pins_retained', () => tracker.operationTotals().retained)

@@ -13,6 +13,7 @@ import type { ReleaseCheck } from '../pintracker/index.ts'
 import { Repair } from '../repair/index.ts'
 import { HoldingsWatch } from '../replicas/index.ts'
 import { Erasure, LocalShards, ShardFinder } from '../shards/index.ts'
+import { reportedShares } from '../volunteer/index.ts'
 import { ClusterAdder } from '../adding/cluster-adder.ts'
 import type { PeerComponents } from './components.ts'
 import { Confirmations, releaseCheck } from '../pinning/confirmations.ts'
@@ -104,6 +105,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
   const peers = {
     state,
     livePeers: () => livePeers(metrics, peerId),
+    volunteers: () => [...reportedShares(metrics).keys()],
     isTrusted: (peer: PeerId) => consensus.isTrusted(peer),
     isTrustedToStore,
     member

@@ -32,6 +32,8 @@ export interface ConfirmOptions extends AbortOptions {
 export interface ConfirmationsComponents extends MetaPinSources {
   /** Peers that are online, this one first. */
   livePeers(): readonly PeerId[]
+  /** Peers whose replicas of pins for every peer never count, even if they are trusted. Absent: none. */
+  volunteers?(): readonly PeerId[]
   isTrusted(peer: PeerId): boolean
   isTrustedToStore: StorageTrust
   member(peer: PeerId): Pick<Member, 'status'>
@@ -93,7 +95,9 @@ export class Confirmations {
 
   async #confirmAny(cid: CID, options: ConfirmOptions): Promise<Unconfirmed | undefined> {
     const obstacles: Unconfirmed[] = []
-    for (const peer of this.#components.livePeers().filter((each) => this.#components.isTrusted(each))) {
+    const volunteers = new Set(this.#components.volunteers?.())
+    for (const peer of this.#components.livePeers()) {
+      if (!this.#components.isTrusted(peer) || volunteers.has(peer)) continue
       const obstacle = await this.#ask(peer, cid, options)
       if (obstacle === undefined) return undefined
       obstacles.push(obstacle)

@@ -19,7 +19,14 @@ import { StatelessTracker } from './tracker.ts'
 export type { CidKey } from './cid-key.ts'
 export { cidOfKey, keyOfCid } from './cid-key.ts'
 export type { PinTrackerInit } from './defaults.ts'
-export type { ListPinsOptions, OperationTotals, PinTracker, RecoverAllOptions, StatusCounts } from './interface.ts'
+export type {
+  ListPinsOptions,
+  OperationTotals,
+  PinShare,
+  PinTracker,
+  RecoverAllOptions,
+  StatusCounts
+} from './interface.ts'
 export type { DetailedStatus, StatusEntry, MemberEntry, PeerStatus, SettledStatus } from './listing/status-entry.ts'
 export { detailedEntry, infoOf, settledStatuses } from './listing/status-entry.ts'
 export type { Holdings } from './holdings.ts'

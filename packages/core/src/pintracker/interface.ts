@@ -51,6 +51,20 @@ export interface ListPinsOptions extends AbortOptions {
   withoutIpfs?: boolean
 }
 
+/** Selects the pins for every peer that a volunteer stores. The others are `remote`. */
+export interface PinShare {
+  /** True while pins that have entered the share are being requested. */
+  readonly isGrowing: boolean
+  /** Why a CID is not in the share; undefined if it is. */
+  exclusion(cid: string): string | undefined
+  /**
+   * Releases content that the cluster has never relied on, without a confirmation by other peers.
+   *
+   * @returns false if the content needs a safe release
+   */
+  release(cid: CID, options: AbortOptions): Promise<boolean>
+}
+
 /** Reconciles the IPFS node of this peer with the pinset, and reports the status of each pin. */
 export interface PinTracker extends Startable {
   /**

@@ -1,7 +1,9 @@
+import { cidToText } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import { readPinPlacement } from '../codec/index.ts'
 import { isPinnedEverywhere } from '../state/index.ts'
 import type { PinChange } from '../state/index.ts'
+import type { PinShare } from './interface.ts'
 import type { OperationKind } from './queue/operation.ts'
 
 /** True if the pin is allocated to other peers only. */
@@ -9,14 +11,19 @@ export function isRemotePin(pin: Pin, peer: PeerId): boolean {
   return !isPinnedEverywhere(pin) && !(pin.allocations ?? []).includes(peer)
 }
 
+/** Why a volunteer does not store a pin for every peer; undefined for all other pins and peers. */
+export function exclusionOf(pin: Pin, share: PinShare | undefined): string | undefined {
+  return isPinnedEverywhere(pin) ? share?.exclusion(cidToText(pin.cid)) : undefined
+}
+
 /**
  * The operation that the pinset requires of that peer; undefined for a sharded item, whose shards are pins of their
  * own.
  */
-export function operationFor(pin: Pin | undefined, peer: PeerId): OperationKind | undefined {
+export function operationFor(pin: Pin | undefined, peer: PeerId, share?: PinShare): OperationKind | undefined {
   if (pin === undefined) return 'unpin'
   if (pin.type === 'meta-pin') return undefined
-  return isRemotePin(pin, peer) ? 'remote' : 'pin'
+  return isRemotePin(pin, peer) || exclusionOf(pin, share) !== undefined ? 'remote' : 'pin'
 }
 
 /**

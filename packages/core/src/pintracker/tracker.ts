@@ -18,7 +18,14 @@ import { operationDetail, settledDetail } from './explain.ts'
 import type { Holdings } from './holdings.ts'
 import { listHoldings } from './holdings.ts'
 import { IpfsPinset } from './ipfs-pinset.ts'
-import type { ListPinsOptions, OperationTotals, PinTracker, RecoverAllOptions, StatusCounts } from './interface.ts'
+import type {
+  ListPinsOptions,
+  OperationTotals,
+  PinShare,
+  PinTracker,
+  RecoverAllOptions,
+  StatusCounts
+} from './interface.ts'
 import type { Operation, OperationKind } from './queue/operation.ts'
 import { FULL_QUEUE } from './queue/operation.ts'
 import type { PinCallOptions, PinTrackerEvents, ReleaseCheck } from './queue/operation-runner.ts'
@@ -27,7 +34,7 @@ import { sortKeys } from './listing/key-order.ts'
 import type { MemberEntry } from './listing/status-entry.ts'
 import { detailedEntry, infoOf, mergeSorted, missingAsQueued } from './listing/status-entry.ts'
 import { PinsetListing } from './listing/pinset-listing.ts'
-import { isGivenTo, isKeptOn, isRemotePin, operationFor } from './placement.ts'
+import { exclusionOf, isGivenTo, isKeptOn, isRemotePin, operationFor } from './placement.ts'
 import { Requeue } from './queue/requeue.ts'
 import { SettledCounts } from './listing/settled-counts.ts'
 import { RetryStore } from './queue/retry-store.ts'
@@ -53,6 +60,8 @@ export interface PinTrackerComponents {
   state: PinState
   ipfs: Pick<IpfsConnector, 'pin' | 'unpin' | 'pinStatus' | 'findPins' | 'pins' | 'ready'>
   checkRelease: ReleaseCheck
+  /** Absent: this peer stores all pins that are allocated to every peer. */
+  share?: PinShare | undefined
   /** Last known identity of the IPFS node; its ID is empty at first. */
   ipfsIdentity(): { id: PeerId; addresses: string[] }
   /**
@@ -91,7 +100,7 @@ export class StatelessTracker implements PinTracker {
   #hasReceivedPins = false
 
   constructor(components: PinTrackerComponents, init: PinTrackerInit = {}) {
-    const { logger, peerId, state, ipfs, events, datastore, rebuildLost, checkRelease } = components
+    const { logger, peerId, state, ipfs, events, datastore, rebuildLost, checkRelease, share } = components
     this.#components = components
     this.#peerBytes = peerIdToBytes(peerId)
     this.#isStarting = init.recoversAtStart ?? false
@@ -106,10 +115,11 @@ export class StatelessTracker implements PinTracker {
     const onStep = (): void => this.#requeue.onQueueChange()
     const retryStore = datastore && new RetryStore(datastore, peerId, log)
     this.#retryStore = retryStore
-    const hooks = { onPinned, onForgotten, onStep, rebuildLost, checkRelease }
+    const hooks = { onPinned, onForgotten, onStep, rebuildLost, checkRelease, share }
     this.#runner = new OperationRunner({ log, peerId, state, ipfs, events, retryStore, ...hooks }, limitsOf(init))
     this.#pinset = new PinsetListing({
       peerId,
+      share,
       state,
       ipfsPinset: this.#ipfsPinset,
       operations: this.#runner.operations,
@@ -157,14 +167,22 @@ export class StatelessTracker implements PinTracker {
   }
 
   track(pin: Pin, mayBeHeld = false): void {
+    const { peerId, share } = this.#components
     const isKept = this.#kept.size > 0 && this.#kept.delete(keyOfCid(pin.cid))
     const isRemoved = this.#retryStore?.acknowledge(pin.cid) === true
     // An item that is sharded now may have been pinned here as a whole.
-    const kind = operationFor(pin, this.#components.peerId) ?? (isRemoved || mayBeHeld ? 'remote' : undefined)
+    const kind = operationFor(pin, peerId, share) ?? (isRemoved || mayBeHeld ? 'remote' : undefined)
     if (kind !== 'pin' || this.#hasReceivedPins) this.#settledCounts.onChange()
     this.#hasReceivedPins = false
     if (kind !== 'pin') this.#ipfsPinset.onChange(keyOfCid(pin.cid))
-    if (kind !== undefined) this.#runner.request(kind, pin.cid, pin.timestamp.seconds, mayBeHeld || isRemoved || isKept)
+    const isKnown = mayBeHeld || isRemoved || isKept
+    // A volunteer has nothing to release for a new pin outside its share, and there may be millions of them.
+    const isIgnored =
+      kind === 'remote' &&
+      !isKnown &&
+      !isRemotePin(pin, peerId) &&
+      this.#runner.operations.get(keyOfCid(pin.cid)) === undefined
+    if (kind !== undefined && !isIgnored) this.#runner.request(kind, pin.cid, pin.timestamp.seconds, isKnown)
   }
 
   untrack(cid: CID): void {
@@ -243,7 +261,7 @@ export class StatelessTracker implements PinTracker {
 
   /** True if missing pins are about to be requested. */
   get #isCatchingUp(): boolean {
-    return this.#isStarting || this.#requeue.isPending
+    return this.#isStarting || this.#requeue.isPending || this.#components.share?.isGrowing === true
   }
 
   async #statusOfPin(cid: CID, options: AbortOptions): Promise<PinInfo> {
@@ -533,6 +551,9 @@ export class StatelessTracker implements PinTracker {
   /** Status of an item that does not depend on the IPFS node of this peer. */
   #infoWithoutIpfs(pin: Pin): PinInfo | undefined {
     if (pin.type === 'meta-pin') return this.#info(pin, 'sharded')
+    const reason = exclusionOf(pin, this.#components.share)
+    if (reason !== undefined)
+      return { ...this.#info(pin, 'remote'), detail: { ...settledDetail('remote', ''), reason } }
     return isRemotePin(pin, this.#components.peerId) ? this.#info(pin, 'remote') : undefined
   }
 

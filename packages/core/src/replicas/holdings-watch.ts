@@ -28,6 +28,8 @@ export interface HoldingsWatchComponents {
   events: EventSource<{ 'pin:put': { pin: Pin } }>
   /** Peers that are online, this one included. */
   livePeers(): readonly PeerId[]
+  /** Peers whose replicas of pins for every peer never count, even if they are trusted. Absent: none. */
+  volunteers?(): readonly PeerId[]
   isTrusted(peer: PeerId): boolean
   isTrustedToStore: StorageTrust
   member(peer: PeerId): HoldingsSource
@@ -118,7 +120,8 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
 
   latest(): Holders {
     const peers = this.#candidates()
-    const key = peers.map((peer) => `${peer} ${this.#components.isTrusted(peer)}`).join()
+    const volunteers = new Set(this.#components.volunteers?.())
+    const key = peers.map((peer) => `${peer} ${this.#components.isTrusted(peer)} ${volunteers.has(peer)}`).join()
     if (this.#snapshot?.peers !== key) this.#snapshot = { holders: this.#holders(peers), peers: key }
     return this.#snapshot.holders
   }
@@ -284,10 +287,13 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     const live = new Set(this.#components.livePeers())
     const untrusted = new Set(candidates.filter((peer) => peer !== peerId && !this.#components.isTrusted(peer)))
     const { countsUntrusted: areCounted = false } = this.#init
+    const volunteers = new Set(this.#components.volunteers?.())
     return new Holders({
       untrusted: { peers: untrusted, areCounted, isTrustedToStore: this.#components.isTrustedToStore },
       peers: new Map(candidates.map((peer) => [peer, stateOn(peer)])),
-      everywhere: candidates.filter((peer) => peer === peerId || (live.has(peer) && this.#components.isTrusted(peer)))
+      everywhere: candidates
+        .filter((peer) => !volunteers.has(peer))
+        .filter((peer) => peer === peerId || (live.has(peer) && this.#components.isTrusted(peer)))
     })
   }
 }

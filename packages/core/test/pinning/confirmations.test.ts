@@ -31,6 +31,7 @@ beforeEach(() => {
     state,
     ipfs,
     livePeers: () => live,
+    volunteers: () => ['volunteer'],
     isTrusted: (peer) => peer !== 'follower',
     isTrustedToStore: storageTrust((peer) => peer !== 'follower'),
     nameOf: (peer) => peer.toUpperCase(),
@@ -52,6 +53,14 @@ function allocated(min: number, allocations: PeerId[], cid = testCid(1)): Pin {
 async function reasonOf(pin: Pin): Promise<string | undefined> {
   return (await confirmations.confirm(pin))?.reason
 }
+
+describe('a trusted volunteer', () => {
+  it('confirms only the pins that are allocated to it by name', async () => {
+    live = ['volunteer']
+    expect(await reasonOf(testPin(testCid(1)))).toBe('no trusted peer has a replica')
+    expect(await reasonOf(allocated(1, ['volunteer']))).toBeUndefined()
+  })
+})
 
 describe('an allocated pin', () => {
   it('needs enough allocated holders in a listing, one of them trusted', () => {

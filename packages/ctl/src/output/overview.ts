@@ -41,6 +41,7 @@ function overviewView(overview: Overview, now: number): Block[] {
     ...pinsSummary(pins),
     ...erasureSummary(erasure),
     ...sizeSummary('Pinned', overview.size),
+    ...volunteersSummary(overview),
     ...(repinning ? [] : ['Repair is off (cluster.disable_repinning): lost replicas are not replaced']),
     '',
     ...peerTables(overview, now),
@@ -63,8 +64,21 @@ function peerTables(overview: Overview, now: number): Block[] {
   return [{ columns: GROUP_COLUMNS, rows: totals }, '', { columns: { GROUP: 'text', ...COLUMNS }, rows }]
 }
 
-function pinsOf({ allocated, state }: PeerOverview, { pins }: Overview): number {
-  return allocated + (state === 'down' ? 0 : pins.allocatedEverywhere)
+function pinsOf({ allocated, state, share = 1 }: PeerOverview, { pins }: Overview): number {
+  return allocated + (state === 'down' ? 0 : Math.round(pins.allocatedEverywhere * share))
+}
+
+function volunteersSummary({ volunteers }: Overview): string[] {
+  if (volunteers === undefined) return []
+  const { count, coverage, replicas } = volunteers
+  return [
+    `${countOf(count, 'volunteer')}: ${percent(coverage)} expected coverage, ${replicas.toFixed(2)} replicas per pin (unverified)`
+  ]
+}
+
+/** Rounds down, so that incomplete coverage is not printed as 100%. The addend absorbs floating-point error. */
+function percent(fraction: number): string {
+  return `${Math.floor(fraction * 1000 + 1e-9) / 10}%`
 }
 
 function workOf(peers: readonly PeerOverview[]): string {
@@ -114,13 +128,14 @@ function ageOf(time: Time, now: number): string {
 
 /** Scheduling state and problems of a peer. */
 function notesOf(
-  { id, schedulingState, distrusts, error, ipfsError, retained = 0 }: PeerOverview,
+  { id, schedulingState, distrusts, error, ipfsError, share, retained = 0 }: PeerOverview,
   peers: readonly PeerOverview[]
 ): string[] {
   const nameOf = (other: string): string =>
     (peers.find((peer) => peer.id === other)?.peername ?? '') || other.slice(0, SHORT_ID)
   return [
     SCHEDULING_LABELS[schedulingState] ?? schedulingState,
+    share === undefined ? '' : `volunteer, stores about ${percent(share)}`,
     retained === 0 ? '' : `retains ${countOf(retained)}`,
     distrusts.length === 0 ? '' : `does not trust ${distrusts.map(nameOf).join(', ')}`,
     error.replaceAll(id, nameOf(id)),

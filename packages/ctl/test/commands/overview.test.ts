@@ -68,6 +68,13 @@ Needs attention:
 `)
   })
 
+  it('shows the expected coverage and the share of each volunteer', async () => {
+    const volunteers = { count: 20, replicas: 7.5, coverage: 0.9999 }
+    const text = await show({ ...overview, volunteers, peers: [{ ...peers[0], share: 0.29 }] })
+    expect(text).toContain('20 volunteers: 99.9% expected coverage, 7.50 replicas per pin (unverified)\n')
+    expect(text).toMatch(/kubo +61 .*volunteer, stores about 29%/s)
+  })
+
   it('fits 40 columns, except for a suggested command', async () => {
     const lines = (await show(overview, 40)).split('\n')
     expect(lines.filter(({ length }) => length > 40)).toEqual(['   "ipfs-cluster-ctl status --filter error"'])

@@ -11,7 +11,7 @@ import { findStore, storedPinset } from '../pinset/stored.ts'
 import { baseConfig, readSettings } from '../settings.ts'
 import { followerConfig } from '../template/follower-config.ts'
 import { readCopy } from '../template/load.ts'
-import { unpinAll } from '../pinset/unpin.ts'
+import { unpinAll, unpinShare } from '../pinset/unpin.ts'
 
 export class Leave extends FollowCommand {
   static override summary = 'stops following the cluster'
@@ -30,7 +30,8 @@ you pass --unpin.
 
 The --unpin flag unpins all of the cluster's CIDs, including any that you also
 pinned yourself. If you follow a second cluster that needs some of these CIDs,
-the follower for that cluster pins them again automatically.
+the follower for that cluster pins them again automatically. A follower with a
+storage budget removes only the pins that it has created under that budget.
 `
 
   async run(): Promise<number> {
@@ -58,7 +59,7 @@ the follower for that cluster pins them again automatically.
   async #unpin(signal: AbortSignal): Promise<void> {
     const { directory } = this
     const { env } = this.context
-    const { ipfsNode } = await this.reading(() => readSettings(directory))
+    const { ipfsNode, budget } = await this.reading(() => readSettings(directory))
     // The embedded node is deleted with the directory.
     if (ipfsNode?.enabled === true) return
     const { location, goDatastore } = await findStore(directory)
@@ -71,8 +72,11 @@ the follower for that cluster pins them again automatically.
     const peerId = (await this.reading(() => loadIdentity(directory.identity)))?.id ?? ''
     const ipfs = ipfsHttp(ipfshttp)({})
     try {
-      const pins = pinsOf(peerId, storedPinset(location, peerId))
-      const unpinned = await doing('unpinning; nothing was deleted', () => unpinAll(pins, ipfs, { signal }))
+      const unpinned = await doing('unpinning; nothing was deleted', () =>
+        budget === undefined
+          ? unpinAll(pinsOf(peerId, storedPinset(location, peerId)), ipfs, { signal })
+          : unpinShare(location, peerId, ipfs, { signal })
+      )
       this.print(`Removed ${unpinned} pins from the IPFS node.`)
     } finally {
       await ipfs.stop?.()

@@ -1,9 +1,10 @@
-import { redactUrl } from '@ipfs-cluster/api'
+import { formatByteSize, redactUrl } from '@ipfs-cluster/api'
 import { resolve } from 'node:path'
 import { bool, ExitError, string } from '@ipfs-cluster/cli-kit'
 import { applyEnvironment, ConfigError, loadIdentity, overrideIdentity } from '@ipfs-cluster/config'
 import type { Identity } from '@ipfs-cluster/config'
 import { ipfsHttp } from '@ipfs-cluster/core/ipfs'
+import type { VolunteerInit } from '@ipfs-cluster/core/volunteer'
 import {
   describeProfile,
   during,
@@ -17,6 +18,7 @@ import type { LineLog } from '@ipfs-cluster/daemon'
 import { withTimeout } from '@ipfs-cluster/runtime'
 import { clearSocket } from '../api-socket.ts'
 import { followerClient } from '../api.ts'
+import { ALLOWED_BUDGET, parseBudget, volunteerInit } from '../budget.ts'
 import { FollowCommand } from '../command.ts'
 import { correctSource } from '../correct-source.ts'
 import { exists } from '../files.ts'
@@ -43,6 +45,10 @@ const TIMED_OUT = `timed out waiting for IPFS to be available
 /** Without the access log of the REST API. */
 const LOG_LEVELS = 'info,restapilog:error'
 
+interface RunSettings extends FollowerSettings {
+  readonly volunteer: VolunteerInit | undefined
+}
+
 export class Run extends FollowCommand {
   static override summary = 'runs the follower peer'
   static override usage = ''
@@ -50,6 +56,8 @@ export class Run extends FollowCommand {
     init: string({ summary: 'initialize cluster peer with the given URL before running' }),
     gateway,
     'embedded-ipfs': bool({ summary: 'use the embedded IPFS node even if Kubo is installed' }),
+    storage: string({ summary: 'store only a share of the content, up to a size such as 200GB' }),
+    gc: bool({ summary: "with a storage budget, run Kubo's garbage collection to free disk space" }),
     'stop-with-stdin': bool({
       hidden: true,
       summary: 'shut down when standard input closes, so that the peer exits with its parent process'
@@ -71,15 +79,29 @@ continues to use that node in later runs.
 
 If a configured port is in use, the follower selects a free port and saves it
 for later runs.
+
+With --storage, the follower stores a stable share of the pins that are
+allocated to every peer, and saves the budget for later runs. Pins that are
+allocated to this follower come first, even if they exceed the budget.
+
+The follower unpins content to stay within the budget. It keeps the pins that
+Kubo already had. Kubo frees the disk space only if you pass --gc or collect
+garbage yourself. Garbage collection deletes all unpinned content, including
+your own.
 `
 
   async run(): Promise<number> {
     const { flags } = this.input(Run)
+    const newBudget = parseBudget(flags.storage)
+    if (flags.storage !== '' && newBudget === undefined)
+      throw new ExitError(`error parsing --storage: ${JSON.stringify(flags.storage)} is not ${ALLOWED_BUDGET}`)
     using stop = new StopSignals(this.context.stderr)
     if (flags['stop-with-stdin']) stop.stopAtEndOf(this.context.stdin)
     const isNew = flags.init !== '' && (await this.#initialize(flags.init, flags.gateway))
     await this.requireInitialized()
     const settings = await this.reading(() => readSettings(this.directory))
+    const budget = newBudget ?? settings.budget
+    if (flags.gc && budget === undefined) throw new ExitError('error: --gc requires a storage budget. Add --storage')
     const choosing = { mustBeEmbedded: flags['embedded-ipfs'] }
     const choice = await this.reading(() =>
       chooseNode(settings, this.context.env, { ...choosing, signal: stop.signal })
@@ -88,8 +110,11 @@ for later runs.
     this.print(`Starting the IPFS Cluster follower peer for "${this.cluster}".\nCTRL-C to stop it.`)
     if (choice.kind === 'kubo') await this.#waitFor(choice.address, stop)
     await using _lock = await this.lock('creating datastore')
+    if (budget !== settings.budget) await writeSettings(this.directory, { budget })
+    if (budget !== undefined) this.print(`Storage budget: ${formatByteSize(budget)}.`)
+    const volunteer = budget === undefined ? undefined : volunteerInit(budget, choice, flags.gc)
     try {
-      return await this.#runWith(settings, choice, stop)
+      return await this.#runWith({ ...settings, volunteer }, choice, stop)
     } catch (err) {
       if (stop.signal.aborted) return 0
       throw err
@@ -118,7 +143,7 @@ for later runs.
     throw new ExitError(stop.signal.aborted ? '' : TIMED_OUT)
   }
 
-  async #runWith(settings: FollowerSettings, choice: NodeChoice, stop: StopSignals): Promise<number> {
+  async #runWith(settings: RunSettings, choice: NodeChoice, stop: StopSignals): Promise<number> {
     const logger = openLog(readLogLevels({ debug: false, loglevel: LOG_LEVELS }).levels, this.context)
     if (choice.kind === 'kubo') return this.#runPeer(settings, choice, logger, stop)
     const { directory } = this
@@ -141,7 +166,7 @@ for later runs.
   }
 
   async #runPeer(
-    { source, listenMultiaddress }: FollowerSettings,
+    { source, listenMultiaddress, volunteer }: RunSettings,
     choice: NodeChoice,
     logger: LineLog,
     stop: StopSignals
@@ -175,6 +200,7 @@ for later runs.
         logger,
         stop,
         io: this.context,
+        volunteer,
         onReady
       })
     } finally {

@@ -1,5 +1,7 @@
 import type { Pin } from '@ipfs-cluster/api'
 import type { IpfsConnector } from '@ipfs-cluster/core/ipfs'
+import { Ledger, undoPin } from '@ipfs-cluster/core/volunteer'
+import { levelDatastore } from '@ipfs-cluster/datastore'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 
 /** Concurrent unpins. */
@@ -30,5 +32,31 @@ export async function unpinAll(
     return count
   } finally {
     await Promise.allSettled(active)
+  }
+}
+
+/**
+ * Removes only the pins that a follower with a storage budget has created.
+ *
+ * @param location - directory of its LevelDB datastore
+ * @returns the number of pins
+ */
+export async function unpinShare(
+  location: string,
+  peerId: string,
+  ipfs: Pick<IpfsConnector, 'pin' | 'unpin'>,
+  options: AbortOptions
+): Promise<number> {
+  const datastore = levelDatastore({ location })
+  await datastore.open(options)
+  try {
+    let count = 0
+    for await (const entry of new Ledger(datastore, peerId).entries(options)) {
+      await undoPin(ipfs, entry, options)
+      count++
+    }
+    return count
+  } finally {
+    await datastore.close()
   }
 }

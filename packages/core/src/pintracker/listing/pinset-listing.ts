@@ -1,10 +1,11 @@
 import { decodeBase32, matchesFilter } from '@ipfs-cluster/api'
 import type { PeerId, Pin, PinInfo, StatusFilter, TrackerStatus } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
-import { listViews } from '../../state/index.ts'
+import { byPlacement, isPinnedEverywhere, listViews } from '../../state/index.ts'
 import type { PinState, PinView } from '../../state/index.ts'
 import { keyOfBytes } from '../cid-key.ts'
 import { LOOKUP_SIZE, MAX_BUFFERED_PINSET, MIN_LOOKUP_PINSET } from '../defaults.ts'
+import type { PinShare } from '../interface.ts'
 import type { IpfsPinset, IpfsPinsetSnapshot, PinDemand, SnapshotOptions } from '../ipfs-pinset.ts'
 import type { MemberEntry } from './status-entry.ts'
 import { detailedEntry, settledStatuses } from './status-entry.ts'
@@ -17,6 +18,7 @@ import { IPFS_STATUSES, pinInfo } from '../status.ts'
 /** Components that a listing uses. */
 export interface PinsetListingComponents {
   peerId: PeerId
+  share?: PinShare | undefined
   state: Pick<PinState, 'count' | 'listLines'>
   ipfsPinset: Pick<IpfsPinset, 'openSnapshot'>
   operations: Pick<Operations, 'size' | 'get'>
@@ -39,6 +41,7 @@ interface Comparison {
 /** Lists the pinset with the status of each pin on this peer, by comparing it with that of the IPFS node. */
 export class PinsetListing {
   readonly #components: PinsetListingComponents
+  readonly #isEverywhere = byPlacement(isPinnedEverywhere)
 
   constructor(components: PinsetListingComponents) {
     this.#components = components
@@ -117,7 +120,7 @@ export class PinsetListing {
     if (pin.isDamaged) return 'cluster_error'
     const operation = this.#operationOf(pin)
     if (operation !== undefined) return this.#components.infoOf(operation, pin.decode())
-    if (!pin.isAllocatedTo(this.#components.peerId)) return pin.type === 'meta-pin' ? 'sharded' : 'remote'
+    if (!this.#isWanted(pin)) return pin.type === 'meta-pin' ? 'sharded' : 'remote'
     if (held.has(pin)) return 'pinned'
     if (held.error === undefined) return 'unexpectedly_unpinned'
     return { ...pinInfo(pin.decode(), this.#components.source(), 'cluster_error'), error: held.error }
@@ -135,6 +138,12 @@ export class PinsetListing {
     return entries
   }
 
+  #isWanted(pin: PinView): boolean {
+    const { peerId, share } = this.#components
+    if (!pin.isAllocatedTo(peerId)) return false
+    return share === undefined || !this.#isEverywhere(pin) || share.exclusion(pin.cid) === undefined
+  }
+
   #operationOf(pin: PinView): Operation | undefined {
     const { operations } = this.#components
     return operations.size === 0 ? undefined : operations.get(keyOfBytes(decodeBase32(pin.key)))
@@ -142,8 +151,7 @@ export class PinsetListing {
 
   /** Pins whose status depends on the IPFS node. */
   #demandsOf(pins: readonly PinView[]): PinDemand[] {
-    const { peerId } = this.#components
-    return pins.filter((pin) => !pin.isDamaged && pin.isAllocatedTo(peerId) && this.#operationOf(pin) === undefined)
+    return pins.filter((pin) => !pin.isDamaged && this.#isWanted(pin) && this.#operationOf(pin) === undefined)
   }
 }
 

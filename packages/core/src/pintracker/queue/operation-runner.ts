@@ -10,6 +10,7 @@ import type { IpfsConnector } from '../../ipfs/interface.ts'
 import type { PinState } from '../../state/interface.ts'
 import type { CidKey } from '../cid-key.ts'
 import { cidOfKey, keyOfCid } from '../cid-key.ts'
+import type { PinShare } from '../interface.ts'
 import type {
   Operation,
   OperationEffect,
@@ -62,6 +63,7 @@ export interface OperationRunnerComponents {
   state: Pick<PinState, 'get' | 'has'>
   ipfs: Pick<IpfsConnector, 'pin' | 'unpin' | 'pinStatus' | 'ready'>
   checkRelease: ReleaseCheck
+  share?: PinShare | undefined
   events?: Pick<EventBus<PinTrackerEvents>, 'emit' | 'hasListeners'> | undefined
   /** Absent: operations do not survive the process. */
   retryStore?: RetryStore | undefined
@@ -261,7 +263,8 @@ export class OperationRunner {
   }
 
   async #release(operation: Operation, cid: CID, signal: AbortSignal): Promise<string | undefined> {
-    const { state, ipfs, checkRelease } = this.#components
+    const { state, ipfs, checkRelease, share } = this.#components
+    if (share !== undefined && (await share.release(cid, { signal: this.#stopped.signal }))) return undefined
     const pin = await state.get(cid, { signal })
     if (pin === undefined) return (await state.has(cid, { signal })) ? 'its pin cannot be decoded' : undefined
     const isHeld = async (maxDepth: number): Promise<boolean> =>
@@ -339,7 +342,7 @@ export class OperationRunner {
   /** Resumes a stored operation if the current pinset still requires it. */
   #resume({ key, kind, failed }: StoredOperation, pin: Pin | undefined): void {
     if (this.operations.get(key) !== undefined) return
-    const wanted = operationFor(pin, this.#components.peerId) ?? 'remote'
+    const wanted = operationFor(pin, this.#components.peerId, this.#components.share) ?? 'remote'
     if ((wanted === 'pin') !== (kind === 'pin')) {
       this.#components.retryStore?.delete(key)
     } else if (failed === undefined || wanted === 'remote') {

@@ -1,0 +1,29 @@
+import { FingerprintSet } from '@ipfs-cluster/dag'
+import { linksOf, traverse } from '@ipfs-cluster/dag/read'
+import { timeSliced } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import type { IpfsConnector, IpfsPinOptions } from './interface.ts'
+import { readContent } from './ipfs-content.ts'
+
+/** Blocks that are read at the same time. */
+const CONCURRENCY = 8
+
+/** @param options - without `isLocal`, the IPFS node fetches missing blocks */
+export async function measureDag(
+  ipfs: Pick<IpfsConnector, 'dagSize' | 'getBlock'>,
+  root: CID,
+  { isLocal, signal, onBytes }: Pick<IpfsPinOptions, 'signal' | 'onBytes'> & { isLocal: boolean }
+): Promise<number> {
+  if (isLocal && ipfs.dagSize !== undefined) return ipfs.dagSize(root, { signal })
+  const seen = new FingerprintSet()
+  let bytes = 0
+  await traverse(root, CONCURRENCY, async (cid) => {
+    signal?.throwIfAborted()
+    if (!seen.add(cid.bytes)) return undefined
+    const data = await readContent(cid, { signal }, (limited) => ipfs.getBlock(cid, { signal: limited, isLocal }))
+    bytes += data.length
+    onBytes?.(bytes)
+    return timeSliced(() => Buffer.concat(Array.from(linksOf(cid, data), (link) => link.cid.bytes)))
+  })
+  return bytes
+}

@@ -1,0 +1,10 @@
+/**
+ * @packageDocumentation
+ *
+ * A volunteer is a follower with a storage budget. It stores a share of the pins that are allocated to every peer
+ * (docs/decisions/0061-volunteers.md).
+ */
+export { coverageOf, reportedShares, shareInformer } from './coverage.ts'
+export type { ShareComponents, VolunteerInit } from './interface.ts'
+export { Ledger, undoPin } from './ledger.ts'
+export { Share } from './share.ts'
