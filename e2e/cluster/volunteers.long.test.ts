@@ -13,6 +13,9 @@ const MB = 1_000_000
 const PINS = 500
 const PIN_SIZE = 2 * MB
 
+/** Milliseconds to add the archive on a busy machine. */
+const SETUP_TIMEOUT = 900_000
+
 describe('a volunteer with 100 MB in a cluster of 1 GB', () => {
   const directory = temporaryDirectory()
   const cids: string[] = []
@@ -40,10 +43,10 @@ describe('a volunteer with 100 MB in a cluster of 1 GB', () => {
       env: { ...env, CLUSTER_IPFSNODE_PROFILE: 'loopback', CLUSTER_IPFSNODE_SWARMMULTIADDRESS: '/ip4/127.0.0.1/tcp/0' }
     })
     await volunteer.command('init', publisher.publish('service.json', templateOf(trusted)))
-  })
+  }, SETUP_TIMEOUT)
   afterAll(async () => {
-    await volunteer.dispose()
-    await publisher[Symbol.asyncDispose]()
+    await volunteer?.dispose()
+    await publisher?.[Symbol.asyncDispose]()
     await trusted.kill()
     directory[Symbol.dispose]()
   })
@@ -67,11 +70,6 @@ describe('a volunteer with 100 MB in a cluster of 1 GB', () => {
     // The default configuration trusts every peer, including the volunteer.
     const safety = await trusted.ctl('--enc', 'json', 'safety', '--without', trusted.id)
     expect(JSON.parse(safety.stdout)).toMatchObject({ unavailable: PINS })
-    console.log(
-      (await trusted.ctl('overview')).stdout,
-      (await volunteer.ctl('health', 'checks')).stdout,
-      volunteer.program.stderr.slice(-2500)
-    ) // TMP
   })
 
   it('holds the same pins after a restart', async () => {
