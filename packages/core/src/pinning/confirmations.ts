@@ -69,7 +69,10 @@ export class Confirmations {
 
   /** Applies the rule of {@link confirm} to the peers that have reported `pinned` for a pin that is not sharded. */
   isConfirmedBy(pin: Pin, holders: readonly PeerId[]): boolean {
-    if (isPinnedEverywhere(pin)) return holders.some((peer) => this.#components.isTrusted(peer))
+    if (isPinnedEverywhere(pin)) {
+      const volunteers = this.#components.volunteers?.() ?? []
+      return holders.some((peer) => this.#components.isTrusted(peer) && !volunteers.includes(peer))
+    }
     const allocated = [...new Set(pin.allocations)].filter((peer) => holders.includes(peer))
     return (
       allocated.length >= pin.replicationFactorMin &&
