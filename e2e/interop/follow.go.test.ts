@@ -110,12 +110,13 @@ needs('go-release', 'kubo').describe('a volunteer that follows a Go peer', () =>
       cids.push(((await response.json()) as { Hash: string }).Hash)
     }
     for (const cid of cids) await pinOn(trusted, cid)
+    const own = await ipfsPins(kubo.rpc)
 
     const volunteer = new Follower({ directory: join(directory.path, 'volunteer'), ipfsPort: kubo.port, namespace })
     cleanup.defer(() => volunteer.dispose())
     const url = publisher.publish('service.json', { ...templateOf(trusted), datastore: { leveldb: {} } })
     await volunteer.run('--init', url, '--storage', '1MB')
-    await until(async () => (await ipfsPins(kubo.rpc)).length === 3 + 10)
+    await until(async () => (await ipfsPins(kubo.rpc)).length === own.length + 10)
     await until(async () => {
       const { stdout } = await trusted.ctl('status')
       return stdout.match(/: (?:PINNED|REMOTE)/g)?.length === 60 && stdout.includes(': REMOTE')
@@ -124,6 +125,6 @@ needs('go-release', 'kubo').describe('a volunteer that follows a Go peer', () =>
 
     expect(await volunteer.stop()).toBe(0)
     expect((await volunteer.command('leave', '--yes', '--unpin')).code).toBe(0)
-    expect((await ipfsPins(kubo.rpc)).sort()).toEqual(cids.slice(0, 3).sort())
+    expect((await ipfsPins(kubo.rpc)).sort()).toEqual(own.sort())
   })
 })
