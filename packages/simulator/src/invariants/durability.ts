@@ -12,7 +12,7 @@ import type { ChangeLog } from './change-log.ts'
  * Milliseconds within which a release can overtake the news of a lost disk: the confirmation was true when it was sent.
  * This covers the longest random delays of the network and the IPFS node.
  */
-const CONFIRMATION_WINDOW = 45_000
+export const CONFIRMATION_WINDOW = 45_000
 
 /** The content of a pin that a client has created. Times are in virtual milliseconds. */
 export interface Content {

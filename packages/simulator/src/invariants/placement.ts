@@ -6,6 +6,7 @@ import type { Machine } from '../cluster/machine.ts'
 import { describePin } from '../cluster/world.ts'
 import type { World, WorldEvents } from '../cluster/world.ts'
 import { tagsOf } from '../scenario/scenario.ts'
+import { CONFIRMATION_WINDOW } from './durability.ts'
 import type { Durability } from './durability.ts'
 import type { Pinset } from './pinsets.ts'
 import { allows, fitsCode, satisfies, stayingPeers, successorOf } from './policy-model.ts'
@@ -40,6 +41,8 @@ export class Placement {
   /** All versions by their text, with the last time at which a peer had them. */
   readonly #versions = new Map<string, { policy: Policy; seenAt: number }>()
   readonly #pins = new Map<string, PinHistory>()
+  /** The last time at which each CID lost a replica with a disk. */
+  readonly #lostAt = new Map<string, number>()
   #changedAt = 0
   #hasRebalanced = false
 
@@ -52,6 +55,9 @@ export class Placement {
     world.events.on('added', (machine) =>
       machine.node.events.on('unpinned', ({ cid }) => this.#onUnpinned(machine, cid))
     )
+    world.events.on('node:erasing', ({ node }) => {
+      for (const cid of node.repository.pins.keys()) this.#lostAt.set(cid, world.scheduler.now)
+    })
     world.events.on('placed', (pin) => {
       if (pin.type === 'pin')
         this.#require(pin, 'was accepted', (policy) => satisfies(policy, stayingPeers(pin).map(this.#tagsOf)))
@@ -175,6 +181,7 @@ export class Placement {
   }
 
   #onUnpinned(machine: Machine, cid: string): void {
+    if (this.#world.scheduler.now - (this.#lostAt.get(cid) ?? -Infinity) < CONFIRMATION_WINDOW) return
     const history = this.#pins.get(cid)
     const { length } = this.#holdersOf(cid)
     if (history?.latest.get(machine)?.metadata?.policy === undefined || length !== history.minimum - 1) return
