@@ -27,6 +27,7 @@ export interface RepairSources extends Pick<
 > {
   consensus: PeerComponents['consensus']
   metrics: PeerComponents['metrics']
+  known: PeerComponents['known']
   finder: Pick<ShardFinder, 'neighbours'>
   local: Pick<Member, 'peers'>
   member: (peer: PeerId) => Member
@@ -46,6 +47,7 @@ export function repairComponents(sources: RepairSources): RepairComponents {
       const live = new Set(metrics.latest('ping').map(({ peer }) => peer))
       return (await consensus.peers(options)).filter((peer) => peer === peerId || live.has(peer))
     },
+    isKnownMember: (peer) => sources.known.tags().has(peer),
     ids: (options) => local.peers(options),
     repoStat: (peer, options) => member(peer).repoStat(options),
     hasContent: (peer, cid, options) => hasContent(member(peer), cid, options),

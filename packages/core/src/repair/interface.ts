@@ -87,6 +87,8 @@ export interface RepairComponents extends TagSource {
   label: (peer: PeerId) => string
   /** Members that are online. Absent: all members. */
   livePeers?(options?: AbortOptions): Promise<readonly PeerId[]>
+  /** True for a member that this peer remembers, even if it is down. Absent: none is remembered. */
+  isKnownMember?(peer: PeerId): boolean
   /** The IDs of all members. */
   ids(options?: AbortOptions): AsyncIterable<Id>
   /** Members that refuse calls of this peer, and so may not receive its changes either. */

@@ -230,7 +230,9 @@ export class Repair implements ClusterRepair {
     const { schedulingStates, consensus } = this.#components
     // A member can have a state that has not reached this peer yet. Other IDs would only fill the table.
     const isMember = async (): Promise<boolean> =>
-      (await consensus.peers(options)).includes(peer) || (await consensus.state.pinsPerPeer(options)).has(peer)
+      this.#components.isKnownMember?.(peer) === true ||
+      (await consensus.peers(options)).includes(peer) ||
+      (await consensus.state.pinsPerPeer(options)).has(peer)
     if (schedulingStates.get(peer) !== undefined || (await isMember()))
       await schedulingStates.set({ peer, kind: 'none', until: 0, toMinimum: false }, options)
   }
