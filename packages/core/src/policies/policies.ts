@@ -7,7 +7,7 @@ import { DEFAULT_POLICIES, POLICIES } from '../records/index.ts'
 import type { Records } from '../records/index.ts'
 import { policyNameOf, withPolicyName } from '../state/index.ts'
 import type { ChangePolicyOptions, PeerProfiles } from './interface.ts'
-import { eligiblePeers, factorsOf, unknownTags, whyUnsatisfiable } from './rules.ts'
+import { eligiblePeers, factorsOf, unknownTags, whyUncoded, whyUnsatisfiable } from './rules.ts'
 
 /** Includes removed policies, whose records stay. */
 const MAX_POLICIES = 1000
@@ -142,7 +142,7 @@ export class Policies {
       isDefault: policy.name === this.defaultName,
       peers: eligiblePeers(policy, peers).length,
       problems: [whyUnsatisfiable(policy, peers) ?? [], this.#findTransitionError(policy) ?? []].flat(),
-      warnings: unknownTags(policy, peers)
+      warnings: [unknownTags(policy, peers), whyUncoded(policy, peers) ?? []].flat()
     }
   }
 

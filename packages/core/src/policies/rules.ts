@@ -1,5 +1,6 @@
 import { quote, REDUNDANCY_CODES } from '@ipfs-cluster/api'
 import type { PeerId, Pin, Policy } from '@ipfs-cluster/api'
+import { planRedundancy, whyReplicas } from '@ipfs-cluster/erasure'
 import { plainLine } from '@ipfs-cluster/runtime'
 import { isReplicated, stayingPeersOf } from '../state/index.ts'
 import type { PeerProfile, PeerProfiles } from './interface.ts'
@@ -145,6 +146,19 @@ export function unknownTags(policy: Policy, peers: PeerProfiles): string[] {
         .map((value) => plainLine(`${setting}.${tag}: no peer has the tag ${tag}=${value}`))
     )
   )
+}
+
+/** Reports a `redundancy` for which the eligible peers allow only replicas. Every tag is a failure domain. */
+export function whyUncoded(policy: Policy, peers: PeerProfiles): string | undefined {
+  if (policy.redundancy === undefined || whyUnsatisfiable(policy, peers) !== undefined) return undefined
+  const tags = [...new Set(peers.values().flatMap((peer) => Object.keys(peer.tags)))]
+  const sites = eligiblePeers(policy, peers).map((peer) => ({
+    peer,
+    domains: tags.map((tag) => `${tag}=${tagOf(peers.get(peer), tag) ?? ''}`)
+  }))
+  const plan = planRedundancy(policy.redundancy, sites)
+  const reason = plan && whyReplicas(plan.code, Infinity)
+  return reason && `${replicationSetting(policy)}: content is ${reason}`
 }
 
 function replicationSetting({ replicas, redundancy }: Policy): string {

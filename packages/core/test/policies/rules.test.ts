@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import { emptyPin, parsePolicy, UNDEFINED_CID } from '@ipfs-cluster/api'
 import type { Pin, Policy } from '@ipfs-cluster/api'
 import fc from 'fast-check'
-import { chooseSpread, exclusionOf, unknownTags, violationOf } from '../../src/policies/index.ts'
+import { chooseSpread, exclusionOf, unknownTags, violationOf, whyUncoded } from '../../src/policies/index.ts'
 import type { PeerProfiles } from '../../src/policies/index.ts'
 import { planPolicyMoves, whyForbidden } from '../../src/repair/policy-moves.ts'
 import type { RebalancePlan } from '../../src/repair/index.ts'
@@ -50,6 +50,16 @@ it('names the tags that no peer has', () => {
     'require.region: no peer has the tag region=ch',
     'forbid.disk: no peer has the tag disk=sd'
   ])
+})
+
+it('warns if one failure domain has so many peers that a redundancy results in replicas', () => {
+  const warning = (disks: string[]): string | undefined =>
+    whyUncoded(
+      { name: 'p', redundancy: 'standard' },
+      new Map(disks.map((disk, i) => [String(i), { tags: { disk }, isTrusted: true }]))
+    )
+  expect(warning(['ssd', 'ssd', 'ssd', 'ssd', 'ssd', 'hdd'])).toContain('stored as 3 replicas')
+  expect(warning(['ssd', 'ssd', 'ssd', 'ssd', 'ssd', 'ssd'])).toBeUndefined()
 })
 
 const clusters = fc
