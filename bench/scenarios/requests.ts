@@ -15,7 +15,10 @@ const REPEATS = 21
 const scenario = importedPeer({ name: 'requests', sizes: SIZES, isHeld: true, measure })
 
 /** First pages of a user, while each of ten users has a request for every pin. The Go release has no users. */
-export const requests: Scenario = { ...scenario, run: async (context) => (context.hasBatches ? scenario.run(context) : []) }
+export const requests: Scenario = {
+  ...scenario,
+  run: async (context) => (context.hasBatches ? scenario.run(context) : [])
+}
 
 async function measure({ peer }: ImportedPeer): Promise<Figure[]> {
   await peer.start()

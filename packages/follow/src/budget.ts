@@ -1,6 +1,5 @@
 import { parseByteSize } from '@ipfs-cluster/api'
 import type { VolunteerInit } from '@ipfs-cluster/core/volunteer'
-import type { NodeChoice } from './ipfs/node.ts'
 
 /** Bytes. A lower value is a missing unit, or a 0 that was meant as "no limit". Either would delete the share. */
 const MIN_BUDGET = 1_000_000
@@ -21,7 +20,11 @@ export function parseBudget(text: string): number | undefined {
 }
 
 /** @param collectsGarbage - applies to Kubo, whose unpinned blocks may belong to its owner */
-export function volunteerInit(budget: number, { kind }: NodeChoice, collectsGarbage: boolean): VolunteerInit {
+export function volunteerInit(
+  budget: number,
+  { kind }: { kind: 'kubo' | 'embedded' },
+  collectsGarbage: boolean
+): VolunteerInit {
   if (kind === 'kubo') return { budget, collectsGarbage }
   return { budget: budget * EMBEDDED_EFFICIENCY, ownsNode: true, collectsGarbage: true }
 }
