@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
-import { coverageOf } from '../../src/volunteer/index.ts'
-import { Volunteer } from './volunteer.ts'
+import { coverageOf } from '../../packages/core/src/volunteer/index.ts'
+import { Volunteer } from '../../packages/core/test/volunteer/volunteer.ts'
 
 it('20 volunteers with a tenth of the archive each reach the expected coverage', async () => {
   const shares = new Map<string, number>()
