@@ -9,9 +9,10 @@ import type { Consensus } from '../consensus/interface.ts'
 import type { ClusterEvents } from '../events/index.ts'
 import type { Confirmations } from '../pinning/confirmations.ts'
 import type { Pinning } from '../pinning/pinning.ts'
+import type { Policies } from '../policies/index.ts'
 import { RELEASES, REQUESTS } from '../records/index.ts'
 import type { Records } from '../records/index.ts'
-import { asRequested, isExpired, isRequested, neverExpires } from '../state/index.ts'
+import { asRequested, isExpired, isRequested, neverExpires, policyNameOf } from '../state/index.ts'
 import type { PinRequests } from './pin-requests.ts'
 
 /** Milliseconds between the removal of the last request and the expiry of its pin, in which late requests can arrive. */
@@ -38,6 +39,7 @@ export interface RequestReconcilerComponents {
   requests: PinRequests
   consensus: Pick<Consensus, 'state' | 'swapPin' | 'versions' | 'progress' | 'caughtUp'>
   pinning: Pick<Pinning, 'pinRequested' | 'unpin'>
+  policies: Pick<Policies, 'find'>
   confirmations: Pick<Confirmations, 'confirm'>
   events: EventSource<ClusterEvents>
   /** True if this peer is the first to work on a CID. */
@@ -129,14 +131,15 @@ export class RequestReconciler {
   }
 
   async #handOver(pin: Pin, options: AbortOptions): Promise<void> {
-    const { consensus } = this.#components
+    const { consensus, policies } = this.#components
+    const requested = asRequested(pin, policies.find(policyNameOf(pin))?.name)
     // CRDT keeps the last version of the operator, which a release would restore unless it expires first. The expiry
     // is in the future, so that no peer removes the pin between the two changes.
     const isVersioned = consensus.versions !== undefined && !isRequested(pin)
     const last = isVersioned ? { ...pin, expireAt: this.#graceEnd().truncate() } : pin
     const isSwapped =
       (!isVersioned || (await consensus.swapPin(pin, last, options))) &&
-      (await consensus.swapPin(last, asRequested(pin), { ...options, isRequest: pin.type === 'pin' }))
+      (await consensus.swapPin(last, requested, { ...options, isRequest: pin.type === 'pin' }))
     if (!isSwapped) throw new Error('the old pin has changed')
   }
 
