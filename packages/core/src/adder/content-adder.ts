@@ -85,8 +85,8 @@ class AddRun {
     const { session, target, counter } = this.#open
     // A CAR does not mark its roots.
     if (session.roots[0] !== undefined) counter.endDag(session.roots[0])
-    const { isConversion = false, pinRoots } = this.#options
-    await target.complete(session.roots, { signal: this.#signal, isConversion, pinRoots })
+    const { isConversion = false, isPolicyNamed = false, pinRoots } = this.#options
+    await target.complete(session.roots, { signal: this.#signal, isConversion, isPolicyNamed, pinRoots })
     const outputs = [...(last === undefined ? [] : [last]), ...this.#takeAllocated(target)]
     const details = [this.#redundancy, target.details].filter((text) => text !== undefined)
     const final = outputs.at(-1)

@@ -86,6 +86,8 @@ export interface PinAddedOptions extends AbortOptions {
    * @default false
    */
   isConversion?: boolean
+  /** Set if the request names its policy, which then replaces that of an existing pin. @default false */
+  isPolicyNamed?: boolean
   /** Pins the roots of replicated content in place of the peer. @default they are pinned with the options of the add */
   pinRoots?: ((roots: readonly CID[], allocations: readonly PeerId[]) => Promise<void>) | undefined
 }

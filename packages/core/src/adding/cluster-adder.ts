@@ -115,7 +115,8 @@ export class ClusterAdder {
     // The IPFS nodes report the size of a replicated CAR when they pin it, which saves decoding its blocks here.
     const isCounted = !params.noPin && (params.format !== 'car' || params.shard || redundancy !== undefined)
     const onSize: AddOptions['onSize'] = isCounted ? (root, bytes) => void sizes.push([root, bytes]) : undefined
-    yield* this.#adder.add(entries, params, { onSize, ...options, redundancy })
+    const isPolicyNamed = policyNameOf(requested) !== undefined
+    yield* this.#adder.add(entries, params, { onSize, ...options, redundancy, isPolicyNamed })
     for (const [root, bytes] of sizes) this.#components.recordSize(root, bytes)
   }
 

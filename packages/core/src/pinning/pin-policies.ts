@@ -165,7 +165,7 @@ export class PinPolicies {
     return withLeavingPeers(withPolicyName(pin, name), [])
   }
 
-  /** If an add or an update results in a CID that has a policy, only a policy other than the default replaces it. */
+  /** For an add or an update that names no policy: the default does not replace the policy that the CID has. */
   inherit(added: Pin, existing: Pin | undefined): Pin {
     const { policies } = this.#components
     const kept = policies.find(policyNameOf(existing))

@@ -369,7 +369,10 @@ export class Pinning {
    * Pins added items, whatever pins the CIDs have. If one of them is invalid, none is pinned. The consensus gets them
    * together, and commits them in one change.
    */
-  async #putItems(items: readonly Pin[], { isConversion = false, ...options }: PinAddedOptions): Promise<void> {
+  async #putItems(
+    items: readonly Pin[],
+    { isConversion = false, isPolicyNamed = false, ...options }: PinAddedOptions
+  ): Promise<void> {
     const { consensus } = this.#components
     if (isConversion) {
       for (const item of items) await this.#convert(item, options)
@@ -378,7 +381,8 @@ export class Pinning {
     const changes = await Promise.all(
       items.map(async (item) => {
         const existing = await consensus.state.get(item.cid, options)
-        const requested = this.#pinPolicies.inherit({ ...item, timestamp: Time.now() }, existing)
+        const added = { ...item, timestamp: Time.now() }
+        const requested = isPolicyNamed ? added : this.#pinPolicies.inherit(added, existing)
         await this.#pinPolicies.updateShards(requested, item, options)
         return { existing, pin: await this.#prepare(requested, existing, { ...options, isNewContent: true }) }
       })

@@ -1,4 +1,5 @@
 import { expect, it } from '@jest/globals'
+import { until } from '../../../runtime/test/helpers/until.ts'
 import { ServedPeer } from './served-peer.ts'
 
 const served = new ServedPeer({ disk: {}, tags: { tags: { group: 'default' } } })
@@ -84,4 +85,23 @@ it('restricts a user to their policies, and keeps the first policy of a shared C
 
   expect((await (await served.user({ policy: 'secret' })).add('mine')).status).toBe(200)
   expect(await policyOf(cid)).toBe('own')
+})
+
+it('replaces the policy of added content with the default only if the request names it', async () => {
+  for (const name of ['first', 'fallback']) await put(name)
+  await served.root.rest('PUT /default-policy', { name: 'fallback' })
+  const policies = []
+  for (const query of ['meta-policy=first', '', 'meta-policy=fallback'])
+    policies.push(await policyOf((await served.root.add('again', query)).lines[0].cid))
+  await served.root.rest('PUT /default-policy', { name: '' })
+  expect(policies).toEqual(['first', 'first', 'fallback'])
+})
+
+it('keeps the policy of a replaced pin that a user has requested', async () => {
+  await put('kept')
+  const { cid } = (await served.root.add('replaced', 'meta-policy=kept')).lines[0]
+  await (await served.user()).rest(`POST /pins/${cid}`)
+  await served.root.rest(`POST /pins/bafkqaald?pin-update=${cid}&unpin=true`)
+  await until(async () => (await served.root.rest(`GET /allocations/${cid}`)).lines[0].metadata.requested === 'true')
+  expect(await policyOf(cid)).toBe('kept')
 })
