@@ -16,6 +16,7 @@ import type { Member } from '../members/member.ts'
 import { livePeers } from '../members/metrics.ts'
 import type { ClusterMetrics } from '../members/metrics.ts'
 import type { Pinning } from '../pinning/pinning.ts'
+import { reportedShares } from '../volunteer/index.ts'
 
 /** Components for allocating the content of an add. */
 export interface AddingComponents {
@@ -194,12 +195,18 @@ async function allocate(
   params: AddParams,
   options: SinkOptions
 ): Promise<readonly PeerId[]> {
-  const { peerId, metrics } = components
+  const { peerId } = components
   const hasPreference = (params.userAllocations ?? []).length > 0
   const allocated = await allocateReplicas(components, params, options)
-  const peers = allocated.length > 0 ? allocated : livePeers(metrics, peerId)
+  const peers = allocated.length > 0 ? allocated : peersWithoutBudget(components)
   if (params.shard) return peers
   return params.local && !hasPreference && !peers.includes(peerId) ? [...peers.slice(0, -1), peerId] : peers
+}
+
+/** The recipients of content for every peer. Volunteers fetch their share later, because an upload bypasses their budget. */
+function peersWithoutBudget({ peerId, metrics }: AddingComponents): PeerId[] {
+  const volunteers = reportedShares(metrics)
+  return livePeers(metrics, peerId).filter((peer) => peer === peerId || !volunteers.has(peer))
 }
 
 /** Small content is stored in replicas instead of an erasure code. They are spread over failure domains like shards. */

@@ -29,17 +29,26 @@ export interface DiskInformerInit {
 
 export interface DiskInformerComponents {
   ipfs: { repoStat(options?: AbortOptions): Promise<IpfsRepoStat> }
+  /** Set on a volunteer. Its budget caps the free space, so that a large disk does not attract allocations. */
+  share?: { readonly allocatable: number } | undefined
 }
 
 /** Measures the disk space of the IPFS node. A full node reports nothing, so that it gets no pins. */
 export function diskInformer(init: DiskInformerInit = {}): (components: DiskInformerComponents) => Informer {
   const { metricTtl = DEFAULT_METRIC_TTL, metricType = 'freespace' } = init
   const read = metricType === 'freespace' ? freeSpace : repoSize
-  return ({ ipfs }) => ({
+  return ({ ipfs, share }) => ({
     name: 'disk',
     ttl: metricTtl,
-    read: async (options) => [read(await ipfs.repoStat(options))]
+    read: async (options) => [read(withinBudget(await ipfs.repoStat(options), share?.allocatable))]
   })
+}
+
+/** Leaves at least one byte, because a volunteer accepts allocations beyond its budget and so is not full. */
+function withinBudget(stat: IpfsRepoStat, allocatable: number | undefined): IpfsRepoStat {
+  if (allocatable === undefined) return stat
+  const storageMax = stat.repoSize + BigInt(Math.max(1, allocatable))
+  return storageMax < stat.storageMax ? { ...stat, storageMax } : stat
 }
 
 function freeSpace({ repoSize, storageMax }: IpfsRepoStat): Reading {

@@ -200,7 +200,7 @@ export function createPeer(init: PeerInit): Peer {
     isTrusted: (peer) => consensus.isTrusted(peer),
     ping: (options) => readPing(peername, ipfsIdentity, pingTimeout, options),
     informers: [
-      ...informersOf(init.informers, { ipfs, tracker }),
+      ...informersOf(init.informers, { ipfs, tracker, share }),
       ...(share ? [shareInformer(share, pingTtl(init.cluster.monitorPingInterval))] : []),
       ...(overrides.informers ?? []).map((make) => make({ ipfs, tracker, log: logger.forComponent('informer') }))
     ]

@@ -93,6 +93,11 @@ export class Share implements PinShare, Startable {
     return header.threshold * (lacking === 0 ? 1 : pinned / (pinned + lacking))
   }
 
+  /** Bytes of the budget that are left for pins allocated by name, which displace the share. */
+  get allocatable(): number {
+    return Math.max(0, Math.floor(this.#init.budget - this.#ledger.bytes.allocated))
+  }
+
   exclusion(cid: string): string | undefined {
     if (this.#ledger.skipped.has(cid)) return 'the content is too large for the storage budget of this volunteer'
     return this.#isBelowThreshold(cid) ? undefined : 'the pin is outside the share that this volunteer stores'

@@ -16,6 +16,7 @@ let broken: Set<PeerId>
 /** Peers of the Go release. */
 let old: Set<PeerId>
 let untrusted: Set<PeerId>
+let volunteers: PeerId[]
 
 /** A cluster whose allocator takes the first peers that are not excluded. */
 function cluster(
@@ -26,7 +27,7 @@ function cluster(
     peerId,
     log: logs.logger.forComponent('cluster'),
     metrics: {
-      latest: () => peers.map((peer) => ({ peer })),
+      latest: (name: string) => (name === 'volunteer' ? volunteers : peers).map((peer) => ({ peer })),
       names: () => ['ping']
     } as unknown as AddingComponents['metrics'],
     pinning: {
@@ -62,6 +63,7 @@ beforeEach(() => {
   broken = new Set()
   old = new Set()
   untrusted = new Set()
+  volunteers = []
 })
 
 describe('openSink', () => {
@@ -75,6 +77,14 @@ describe('openSink', () => {
       ['b', 1],
       ['c', 1]
     ])
+  })
+
+  it('does not send content for every peer to volunteers', async () => {
+    volunteers = ['b', 'd']
+    const sink = await openSink(cluster('a', { replicas: 0 }), params(), {})
+    await sink.put({ cid: testCid(1), data: new Uint8Array(1) })
+    await sink.close()
+    expect([...received.keys()].sort()).toEqual(['a', 'c', 'e'])
   })
 
   it('stores blocks only on this peer with `local`, which then is one of the allocated peers', async () => {

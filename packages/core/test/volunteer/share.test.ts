@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import type { Pin } from '@ipfs-cluster/api'
 import { until } from '../../../runtime/test/helpers/until.ts'
+import { diskInformer } from '../../src/informer/disk.ts'
 import { OTHER_PEER, PEER, testCid, testPin } from '../pintracker/fakes.ts'
 import { MB, Volunteer } from './volunteer.ts'
 
@@ -94,6 +95,17 @@ describe('a volunteer', () => {
     for (const { cid } of volunteer.pins.slice(0, 20)) volunteer.ipfs.sizes.set(cid.toString(), Infinity)
     await volunteer.start(20)
     await volunteer.settle(18, 20)
+  })
+
+  it('reports no more free space than its budget has left for allocated pins', async () => {
+    await using volunteer = await filled()
+    const ipfs = { repoStat: async () => ({ repoSize: 5n, storageMax: 10n ** 12n }) }
+    const informer = diskInformer()({ ipfs, share: volunteer.share })
+    expect(await informer.read({})).toMatchObject([{ value: String(20 * MB) }])
+    volunteer.put(allocatedTo(PEER, { cid: testCid(1000) }), 25)
+    await volunteer.settle(25)
+    await until(() => volunteer.share.allocatable === 0)
+    expect(await informer.read({})).toMatchObject([{ value: '1' }])
   })
 
   it('stores allocated pins first, even beyond the budget, and releases them safely', async () => {
