@@ -14,6 +14,9 @@ import { RecordIndex } from './record-index.ts'
 /** Protocol over which trusted peers exchange the records. */
 export const RECORDS_PROTOCOL = '/ipfscluster-ts/records/1.0.0'
 
+/** Records that a listing decodes at once. A page of 100 needs far fewer than the datastore returns. */
+export const RECORD_BATCH_SIZE = 128
+
 const KEYS = new CrdtKeys('/records')
 
 /** Pubsub topic for the heads of the records. Its messages contain only hashes. */
@@ -193,11 +196,12 @@ export class Records implements Startable {
     const bounds = { ...(gte !== undefined && { gte: base + gte }), ...(lt !== undefined && { lt: base + lt }) }
     const keys = { prefix: base + prefix, suffix: '/v', reverse, ...bounds }
     for await (const entries of this.#components.datastore.entries(keys, { signal })) {
-      yield entries.flatMap((entry): [string, T][] => {
-        const key = KEYS.keyOfValue(entry.key)
-        const value = kind.decode(key, entry.value)
-        return value === undefined ? [] : [[key.slice(kind.prefix.length), value]]
-      })
+      for (let i = 0; i < entries.length; i += RECORD_BATCH_SIZE)
+        yield entries.slice(i, i + RECORD_BATCH_SIZE).flatMap((entry): [string, T][] => {
+          const key = KEYS.keyOfValue(entry.key)
+          const value = kind.decode(key, entry.value)
+          return value === undefined ? [] : [[key.slice(kind.prefix.length), value]]
+        })
     }
   }
 

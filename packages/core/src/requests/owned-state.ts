@@ -1,14 +1,12 @@
 import type { Pin, PinRequest } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import { encodePin, pinKey } from '../codec/index.ts'
+import { RECORD_BATCH_SIZE } from '../records/index.ts'
 import { linesOfPins, typeBitsOf } from '../state/index.ts'
 import type { CreationListOptions, CreationPlace, ListOptions, PinLines, StoredPin } from '../state/index.ts'
 import { isOfType } from '../state/stored-pin.ts'
 import type { OwnedPin, RequestRange } from './interface.ts'
 import type { PinRequests } from './pin-requests.ts'
-
-/** Requests that are joined with the pinset at once. A page often needs fewer than the datastore returns. */
-const BATCH_SIZE = 100
 
 /**
  * The requests of one user in the form of a pinset, with the listings of `PinState`. If the user has several requests
@@ -85,31 +83,29 @@ export class OwnedState {
       created.toMilliseconds() !== behind?.created ||
       (direction > 0 ? id > last.id : id < last.id)
     for await (const batch of this.listRequests({ ...range, ...start })) {
-      const newest = await Promise.all(batch.map(({ pin }) => this.#newest(pinKey(pin.cid))))
-      yield batch
-        .filter(
-          ({ request, pin }, i) => request.id === newest[i]?.id && follows(request) && isOfType(typeBitsOf(pin), types)
+      const newest = new Set(
+        await this.#requests.newestIds(
+          this.#owner,
+          batch.map(({ pin }) => pinKey(pin.cid))
         )
+      )
+      yield batch
+        .filter(({ request, pin }) => newest.has(request.id) && follows(request) && isOfType(typeBitsOf(pin), types))
         .map((owned) => ({ ...stored(owned), created: owned.request.created.toMilliseconds() }))
     }
   }
 
   async #newest(key: string): Promise<PinRequest | undefined> {
-    return (await this.#requests.find(this.#owner, key)).at(-1)
+    return (await this.#requests.newest(this.#owner, [key]))[0]
   }
 
   async *#named(keys: string[]): AsyncGenerator<PinRequest[]> {
-    while (keys.length > 0) {
-      const requests = await Promise.all(keys.splice(0, BATCH_SIZE).map((key) => this.#newest(key)))
-      yield requests.filter((request) => request !== undefined)
-    }
+    while (keys.length > 0) yield this.#requests.newest(this.#owner, keys.splice(0, RECORD_BATCH_SIZE))
   }
 
   async *#join(batches: AsyncIterable<PinRequest[]>): AsyncGenerator<OwnedPin[]> {
-    for await (const batch of batches) {
-      while (batch.length > 0)
-        yield Promise.all(batch.splice(0, BATCH_SIZE).map((request) => this.#requests.join(request)))
-    }
+    for await (const batch of batches)
+      if (batch.length > 0) yield Promise.all(batch.map((request) => this.#requests.join(request)))
   }
 }
 

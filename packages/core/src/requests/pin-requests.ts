@@ -8,7 +8,7 @@ import type { CID } from 'multiformats/cid'
 import type { Users } from '../access/index.ts'
 import { pinKey } from '../codec/index.ts'
 import type { Pinning } from '../pinning/pinning.ts'
-import { RELEASES, requestKey, REQUESTS, SIZES, USERS } from '../records/index.ts'
+import { RECORD_BATCH_SIZE, RELEASES, requestKey, REQUESTS, SIZES, USERS } from '../records/index.ts'
 import type { Records } from '../records/index.ts'
 import { timeDigits } from '../state/creation-time.ts'
 import type { PinState } from '../state/index.ts'
@@ -86,7 +86,19 @@ export class PinRequests {
 
   /** The newest request of a user for each CID, by pin key, in batches. */
   async *byKey(owner: string, options: AbortOptions & { after?: string | undefined }): AsyncGenerator<PinRequest[]> {
-    for await (const ids of this.#records.index.newestRequestIds(owner, options)) yield this.#read(owner, ids)
+    for await (const ids of this.#records.index.newestRequestIds(owner, options))
+      while (ids.length > 0) yield this.#read(owner, ids.splice(0, RECORD_BATCH_SIZE))
+  }
+
+  /** The IDs of the newest requests of a user for some pin keys. Skips keys without a request. */
+  async newestIds(owner: string, keys: readonly string[]): Promise<string[]> {
+    const ids = await Promise.all(keys.map((key) => this.#records.index.requestIds(owner, key)))
+    return ids.flatMap((all) => all.slice(-1))
+  }
+
+  /** The requests of {@link newestIds}. */
+  async newest(owner: string, keys: readonly string[]): Promise<PinRequest[]> {
+    return this.#read(owner, await this.newestIds(owner, keys))
   }
 
   /**
