@@ -1,4 +1,3 @@
-import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import { callPlugin, nullLogger, pluginError } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger, PluginInit } from '@ipfs-cluster/runtime'
@@ -6,6 +5,7 @@ import { checkAllocations } from './check-allocations.ts'
 import type { AllocationRequest, Allocator, AllocatorComponents, AllocatorInit } from './interface.ts'
 import { MetricsAllocator } from './metrics-allocator.ts'
 import { trustPolicy } from './trust-policy.ts'
+import { isShortage } from './place.ts'
 
 /** Maximum number of pending calls of a plugin. Further calls fail until one of them ends. */
 const MAX_PENDING = 1000
@@ -69,7 +69,8 @@ class PluginAllocator implements Allocator {
       })
     } catch (err) {
       options.signal?.throwIfAborted()
-      throw isNotEnoughPeers(err) ? err : pluginError(plugin, err)
+      // A lack of peers is no failure of the plugin.
+      throw isShortage(err) ? err : pluginError(plugin, err)
     }
   }
 
@@ -99,9 +100,4 @@ function makeAllocator(
 
 function isAllocator(value: unknown): value is Pick<Allocator, 'allocate'> {
   return typeof value === 'object' && value !== null && 'allocate' in value && typeof value.allocate === 'function'
-}
-
-/** A lack of peers is no failure of the plugin. */
-function isNotEnoughPeers(err: unknown): boolean {
-  return err instanceof ClusterError && err.code === 'ERR_NOT_ENOUGH_PEERS'
 }

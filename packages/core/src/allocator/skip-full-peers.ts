@@ -1,6 +1,7 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import type { AllocationRequest, Allocator } from '../allocator/index.ts'
+import { isShortage } from './place.ts'
 
 /**
  * Keeps an allocator from choosing peers that are full. Their metrics may still be valid, or not depend on disk space.
@@ -24,7 +25,7 @@ export function skipFullPeers(
         return await allocator.allocate(withoutFull(request), options)
       } catch (cause) {
         const full = fullPeers().map(nameOf)
-        if (!(cause instanceof ClusterError) || cause.code !== 'ERR_NOT_ENOUGH_PEERS' || full.length === 0) throw cause
+        if (!isShortage(cause) || full.length === 0) throw cause
         throw new ClusterError(cause.code, `${cause.message} Peers without disk space: ${full.join(', ')}.`, { cause })
       }
     },

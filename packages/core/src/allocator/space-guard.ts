@@ -9,6 +9,7 @@ import type { FreeSpaceComponents, Reserved } from './free-space.ts'
 import type { AllocationRequest, Allocator } from './interface.ts'
 import { knownSize } from './pin-sizes.ts'
 import type { PinSizes } from './pin-sizes.ts'
+import { isShortage } from './place.ts'
 
 /** Peers that an error names. */
 const MAX_NAMED_PEERS = 5
@@ -49,8 +50,7 @@ export class SpaceGuard {
         try {
           return await allocator.allocate(request, options)
         } catch (cause) {
-          if (!(cause instanceof ClusterError) || cause.code !== 'ERR_NOT_ENOUGH_PEERS' || lacking.size === 0)
-            throw cause
+          if (!isShortage(cause) || lacking.size === 0) throw cause
           const reason = `Some peers lack the disk space for ${request.size ?? 0} bytes. ${this.advice(lacking)}`
           throw new ClusterError(cause.code, `${cause.message} ${reason}`, { cause })
         }

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
 import type { AllocationRequest, Allocator } from '../allocator/index.ts'
+import { isShortage } from './place.ts'
 
 /** Milliseconds after the start in which the metrics of other peers may not have arrived yet. */
 const STARTUP_TIME = 10_000
@@ -37,8 +37,7 @@ export class StartupAllocator implements Allocator, Startable {
       try {
         return await this.#allocator.allocate(request, options)
       } catch (err) {
-        const lacksPeers = err instanceof ClusterError && err.code === 'ERR_NOT_ENOUGH_PEERS'
-        if (!lacksPeers || performance.now() >= this.#endsAt) throw err
+        if (!isShortage(err) || performance.now() >= this.#endsAt) throw err
         this.#hasOthers ??= this.#findOthers()
         if (!(await this.#hasOthers)) throw err
       }
