@@ -6,22 +6,13 @@ import { httpServer } from '../http/server.ts'
 import { refuse } from '../http/write.ts'
 import type { Names } from '../names/names.ts'
 import type { NodeComponents } from '../components.ts'
+import { GatewayError } from './errors.ts'
+import type { GatewayInit } from './interface.ts'
 import { GatewayResponse } from './response.ts'
 import { WELCOME } from './welcome.ts'
 
-/** Error with an HTTP status. */
-export class GatewayError extends Error {
-  override readonly name = 'GatewayError'
-  readonly status: number
-
-  constructor(status: number, message: string, options?: ErrorOptions) {
-    super(message, options)
-    this.status = status
-  }
-}
-
 /** Read-only [path gateway](https://specs.ipfs.tech/http-gateways/path-gateway/). */
-export function gatewayServer(node: NodeComponents): Server {
+export function gatewayServer(node: NodeComponents, _init: GatewayInit = {}): Server {
   return httpServer(async (request, response) => {
     const { url = '/', method, headers } = request
     if (url.startsWith('/ipfs/')) await handle(node, request, response)
