@@ -16,6 +16,7 @@ const PACKAGES = [
   'datastore',
   'gorpc',
   'raft',
+  'denylist',
   'erasure',
   'p2p',
   'http',

@@ -93,8 +93,13 @@ export class FingerprintSet {
   }
 }
 
-/** Three independent hashes: FNV-like steps with the finalizer of murmur3. */
-function fingerprint(entry: Uint8Array | string, value: number): Fingerprint {
+/**
+ * Three independent 32-bit hashes with the seed of this process: FNV-like steps with the finalizer of murmur3.
+ *
+ * @param entry - bytes, or text whose characters are bytes
+ * @param value - replaces the lowest two bits of the first hash
+ */
+export function fingerprint(entry: Uint8Array | string, value = 0): Fingerprint {
   const bytes = typeof entry === 'string' ? Buffer.from(entry, 'latin1') : entry
   let [a, b, c] = SEED
   for (let i = 0; i < bytes.length; i++) {

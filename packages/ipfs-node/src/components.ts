@@ -1,3 +1,4 @@
+import type { Denylist } from '@ipfs-cluster/denylist'
 import type { Blocks } from './dag/blocks.ts'
 import type { Swarm } from './exchange/swarm.ts'
 import type { Names } from './names/names.ts'
@@ -14,6 +15,8 @@ export interface NodeComponents {
   repo: Repo
   identity: Identity
   blocks: Blocks
+  /** `blocks` returns stored blocks even if they are denied, so check each path and block before you serve it. */
+  denylist: Denylist
   pins: Pins
   pinLookup: PinLookup
   leases: Leases

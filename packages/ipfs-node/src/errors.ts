@@ -15,6 +15,7 @@ export class StartError extends Error {
 }
 
 export { KuboError, NoLinkError } from '@ipfs-cluster/dag/read'
+export { DeniedError } from '@ipfs-cluster/denylist'
 export { messageOf } from '@ipfs-cluster/runtime'
 
 /** The `code` of a system or library error, undefined for others. */

@@ -1,5 +1,6 @@
 import type { Server } from 'node:http'
 import { join } from 'node:path'
+import { DenylistFiles, standardDirectories } from '@ipfs-cluster/denylist'
 import type { Reprovider } from './announce/reprovider.ts'
 import type { NodeComponents } from './components.ts'
 import { Blocks } from './dag/blocks.ts'
@@ -99,6 +100,14 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
   const repo = await Repo.open(init.repo, { profile: init.profile ?? 'loopback', log })
   cleanups.push(() => repo.close())
   const identity = loadIdentity(repo.config.Identity)
+  const denylist = new DenylistFiles({
+    directories: [...standardDirectories(), join(repo.path, 'denylists')],
+    independentFile: join(repo.path, 'cluster.deny'),
+    onProblem: log
+  })
+  cleanups.push(() => denylist.stop())
+  // Before the node listens on any port.
+  await denylist.start()
   const segments = new Segments({
     directory: repo.blocksPath,
     segmentSize: init.segmentSize ?? SEGMENT_SIZE,
@@ -132,6 +141,7 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
     repo,
     identity,
     blocks,
+    denylist,
     pins,
     pinLookup: new PinLookup({ pins, blocks }),
     leases,
