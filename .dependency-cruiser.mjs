@@ -19,7 +19,7 @@ const CORE_LAYERS = [
   ['adding'],
   ['requests'],
   ['sizes'],
-  ['transitions'],
+  ['transitions', 'aliases'],
   ['peer']
 ]
 

@@ -28,6 +28,8 @@ export const ERRORS = {
     status: 500,
     next: 'Pin the content again. If you imported the pin, correct it in the imported file.'
   },
+  /** An alias does not have the expected content or version, or it needs the pin that you tried to change. */
+  ERR_ALIAS_CONFLICT: { status: 409, next: 'List the versions with `ipfs-cluster-ctl alias log`.' },
   /** A placement policy has an unknown or invalid setting. */
   ERR_BAD_POLICY: { status: 400, next: 'Correct the setting that the error message names.' },
   /** The minimum and maximum replication factors are not a valid pair. */
@@ -326,6 +328,8 @@ export const ERRORS = {
   ERR_UNKNOWN_PEER: { status: 404, next: 'List the peers with `ipfs-cluster-ctl peers ls`.' },
   /** The specified token does not exist, or belongs to another user. */
   ERR_UNKNOWN_TOKEN: { status: 404, next: 'List the tokens with `ipfs-cluster-ctl token ls`.' },
+  /** The alias does not exist, has no current version, or has not reached this peer yet. */
+  ERR_UNKNOWN_ALIAS: { status: 404, next: 'List the aliases with `ipfs-cluster-ctl alias ls`.' },
   /** The placement policy does not exist, was removed, or has not reached this peer yet. */
   ERR_UNKNOWN_POLICY: { status: 400, next: 'List the policies with `ipfs-cluster-ctl policy ls`.' },
   /** The specified user does not exist, or was removed. */

@@ -66,6 +66,7 @@ import type { BatchChange } from './batch.ts'
 import type { ClusterEvent, EventsOptions } from './events.ts'
 import { pageQuery } from './listing.ts'
 import type { Page, PageOptions } from './listing.ts'
+import { AliasClient } from './aliases.ts'
 import { PolicyClient } from './policies.ts'
 import { Requester } from './requester.ts'
 import type { RequesterInit } from './requester.ts'
@@ -136,6 +137,8 @@ export interface PinCallOptions extends AbortOptions {
 export class ClusterClient {
   /** Users, tokens and their backup. */
   readonly access: AccessClient
+  /** Aliases and their versions. */
+  readonly aliases: AliasClient
   /** Placement policies. */
   readonly policies: PolicyClient
   readonly #transport: Transport
@@ -145,6 +148,7 @@ export class ClusterClient {
     this.#transport = components.transport
     this.#requester = new Requester(components.transport, init)
     this.access = new AccessClient(this.#requester)
+    this.aliases = new AliasClient(this.#requester)
     this.policies = new PolicyClient(this.#requester)
   }
 

@@ -1,5 +1,6 @@
 import {
   Alert,
+  AliasEvent,
   CodedItemEvent,
   parseJSON,
   PeerEvent,
@@ -23,6 +24,8 @@ export interface EventData {
   'pin:status': PinStatusEvent
   'peer:joined': PeerEvent
   'peer:left': PeerEvent
+  /** The current version of an alias has changed. */
+  'alias:changed': AliasEvent
   alert: { alert: Alert }
   /** An erasure-coded pin has lost its last redundant shard. */
   'erasure:critical': CodedItemEvent
@@ -59,6 +62,7 @@ const READERS: { readonly [T in EventName]: (data: JsonValue) => EventData[T] } 
   'pin:status': PinStatusEvent.fromJSON,
   'peer:joined': PeerEvent.fromJSON,
   'peer:left': PeerEvent.fromJSON,
+  'alias:changed': AliasEvent.fromJSON,
   alert: (data) => ({ alert: Alert.fromJSON(data) }),
   'erasure:critical': CodedItemEvent.fromJSON,
   'erasure:healthy': CodedItemEvent.fromJSON,

@@ -170,6 +170,22 @@ Add "--enc table" for tables, or "--enc json" for scripts.
       commands: [{ name: 'gc', load: async () => (await import('./commands/ipfs/gc.ts')).IpfsGcCommand }]
     },
     {
+      name: 'alias',
+      isAddition: true,
+      summary: 'Manage named deployments and their history',
+      commands: [
+        { name: 'set', isAddition: true, load: async () => (await import('./commands/alias/set.ts')).AliasSetCommand },
+        { name: 'ls', isAddition: true, load: async () => (await import('./commands/alias/ls.ts')).AliasLsCommand },
+        { name: 'log', isAddition: true, load: async () => (await import('./commands/alias/log.ts')).AliasLogCommand },
+        {
+          name: 'rollback',
+          isAddition: true,
+          load: async () => (await import('./commands/alias/rollback.ts')).AliasRollbackCommand
+        },
+        { name: 'rm', isAddition: true, load: async () => (await import('./commands/alias/rm.ts')).AliasRmCommand }
+      ]
+    },
+    {
       name: 'policy',
       isAddition: true,
       summary: 'Manage placement policies',

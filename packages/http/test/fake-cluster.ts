@@ -92,6 +92,7 @@ export class FakeCluster implements Cluster {
   /** A test that needs users, tokens or policies assigns those of a real peer. */
   declare access: Cluster['access']
   declare policies: Cluster['policies']
+  declare aliases: Cluster['aliases']
   readonly sizes: Cluster['sizes'] = {
     attach: async (pins) => [...pins],
     async *measure(cid) {

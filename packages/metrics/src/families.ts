@@ -98,6 +98,13 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
         '(surplus replicas removed).'
     }
   },
+  Aliases: {
+    ipfscluster_aliases: {
+      type: 'gauge',
+      labels: ['state'],
+      help: 'Number of aliases that are "current", "updating", or "outdated" because an update has failed or is stuck.'
+    }
+  },
   'Placement policies': {
     ipfscluster_policy_pins: {
       type: 'gauge',

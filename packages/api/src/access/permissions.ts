@@ -3,7 +3,7 @@ export const ROLES = ['user', 'viewer', 'operator', 'admin'] as const
 export type Role = (typeof ROLES)[number]
 
 /** Scopes of tokens. A scope narrows the role of the token's user. */
-export const SCOPES = ['full', 'read-only', 'add-only'] as const
+export const SCOPES = ['full', 'read-only', 'add-only', 'deploy'] as const
 export type Scope = (typeof SCOPES)[number]
 
 /** The roles that have each permission. Every route of the HTTP APIs requires one permission, or is public. */
@@ -15,6 +15,8 @@ export const PERMISSIONS = {
   'pins:write': ['user', 'operator', 'admin'],
   'content:read': ['user', 'operator', 'admin'],
   'content:add': ['user', 'operator', 'admin'],
+  'aliases:read': ROLES,
+  'aliases:write': ['user', 'operator', 'admin'],
   'cluster:read': ['viewer', 'operator', 'admin'],
   'cluster:write': ['operator', 'admin'],
   'logs:read': ['operator', 'admin'],
@@ -22,6 +24,12 @@ export const PERMISSIONS = {
   'admin:write': ['admin']
 } as const satisfies Record<string, readonly Role[]>
 export type Permission = keyof typeof PERMISSIONS
+
+/** The permissions of the scopes for automated uploads. These scopes require the role `user`. */
+export const UPLOAD_SCOPES: { readonly [S in Scope]?: readonly Permission[] } = {
+  'add-only': ['content:add'],
+  deploy: ['content:add', 'aliases:read', 'aliases:write']
+}
 
 /** Start of every token of a user, which secret scanners can search for. */
 export const TOKEN_PREFIX = 'ict_'
@@ -34,8 +42,8 @@ export function missingPermission(role: Role, scope: Scope, permission: Permissi
   }
   if (scope === 'full' || permission === 'identity') return undefined
   // With any other role, an upload would overwrite the options of an existing pin, including its expiry.
-  const isInScope =
-    scope === 'add-only' ? permission === 'content:add' && role === 'user' : permission.endsWith(':read')
+  const granted = UPLOAD_SCOPES[scope]
+  const isInScope = granted ? granted.includes(permission) && role === 'user' : permission.endsWith(':read')
   return isInScope
     ? undefined
     : `this ${scope} token lacks the permission ${permission}. Use a token with the scope "full"`

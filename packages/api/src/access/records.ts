@@ -1,3 +1,4 @@
+import { AliasTag } from '../content/alias.ts'
 import { absentable, integer, list, record, text, unsigned } from '../json/codec.ts'
 import { cid, multiaddr, time } from '../json/kinds.ts'
 import { field, optional, struct } from '../json/struct.ts'
@@ -8,7 +9,7 @@ export interface PinRequest extends Infer<typeof PinRequest> {}
 export const PinRequest = struct('PinRequest', {
   /** Identifier, which is the `requestid` of the Pinning Service API. */
   id: field('id', text),
-  /** Name of the user. */
+  /** Name of the user, or `_cluster` for a version of an alias that belongs to no user. */
   owner: field('owner', text),
   /** CID of the content. */
   cid: field('cid', cid),
@@ -24,6 +25,8 @@ export const PinRequest = struct('PinRequest', {
   expireAt: optional('expire_at', time),
   /** CID that replaces this one. The request is removed when that CID has its minimum number of replicas. */
   replacedBy: optional('replaced_by', absentable(cid)),
+  /** Set if the request is a version of an alias. */
+  alias: optional('alias', absentable(AliasTag)),
   /** Reason why the request has failed permanently. A failed request does not keep the content pinned. */
   failure: optional('failure', text)
 })

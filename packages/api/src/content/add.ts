@@ -79,4 +79,10 @@ export interface AddParams extends PinOptions, ImportOptions {
    * @default unknown
    */
   sizeHint?: number | undefined
+  /**
+   * Makes the root a new version of an alias. See `NewAliasVersion.keep`. Go peers ignore it.
+   *
+   * @default none
+   */
+  alias?: { name: string; keep?: number | undefined } | undefined
 }

@@ -53,8 +53,15 @@ export function addParamsFromQuery(query: QueryParams): AddParams {
     cidVersion,
     hash: getText(query, 'hash') || defaults.hash,
     noCopy: flag('nocopy', defaults.noCopy),
-    ...(sizeHint > 0 && { sizeHint })
+    ...(sizeHint > 0 && { sizeHint }),
+    ...readAlias(query)
   }
+}
+
+function readAlias(query: QueryParams): Pick<AddParams, 'alias'> {
+  const name = getText(query, 'alias')
+  if (name === '') return {}
+  return { alias: { name, keep: getText(query, 'keep') === '' ? undefined : getInteger(query, 'keep', 0) } }
 }
 
 function readImportOptions(query: QueryParams, defaults: ImportOptions): ImportOptions {

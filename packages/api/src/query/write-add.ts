@@ -27,7 +27,9 @@ export function addParamsToQuery(params: AddParams): string {
     .set('format', params.format)
   // Go peers do not know these parameters.
   for (const [name, value] of importOptionsToParams(params)) query.set(name, value)
-  const { redundancy, sizeHint = 0 } = params
+  const { redundancy, sizeHint = 0, alias } = params
+  if (alias !== undefined) query.set('alias', alias.name)
+  if (alias?.keep !== undefined) query.set('keep', String(alias.keep))
   if (sizeHint !== 0) query.set('size-hint', String(sizeHint))
   if (typeof redundancy === 'object') {
     query.set('erasure', 'true')

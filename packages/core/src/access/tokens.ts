@@ -1,5 +1,5 @@
 import { hash, randomBytes, timingSafeEqual } from 'node:crypto'
-import { ClusterError, quote, Time, TOKEN_PREFIX } from '@ipfs-cluster/api'
+import { ClusterError, quote, Time, TOKEN_PREFIX, UPLOAD_SCOPES } from '@ipfs-cluster/api'
 import type { CreatedToken, Role, StoredToken, TokenInfo, TokenSettings } from '@ipfs-cluster/api'
 import { KeyedQueue, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -205,11 +205,11 @@ function hasExpired({ expires }: TokenInfo): boolean {
 }
 
 function settingsProblem(
-  { name = '', scope, maxBytes = 0, expiresIn = 1 }: TokenSettings,
+  { name = '', scope = 'full', maxBytes = 0, expiresIn = 1 }: TokenSettings,
   role: Role
 ): string | undefined {
   if (name.length > MAX_NAME_LENGTH) return `use a name of at most ${MAX_NAME_LENGTH} characters`
   if (!(expiresIn >= 1 && expiresIn <= MAX_LIFETIME)) return 'use a lifetime between 1 second and 100 years'
-  if (scope === 'add-only' && role !== 'user') return 'the scope "add-only" requires a user with the role "user"'
+  if (scope in UPLOAD_SCOPES && role !== 'user') return `the scope "${scope}" requires a user with the role "user"`
   return maxBytes > 0 && scope !== 'add-only' ? 'a size limit requires the scope "add-only"' : undefined
 }

@@ -103,7 +103,12 @@ function permissionFor(change: Change, caller: Caller): Permission {
   switch (change.kind) {
     case 'add':
       return 'content:add'
+    case 'set-alias':
+    case 'roll-back-alias':
+      return 'aliases:write'
     case 'pin':
+      return change.alias === undefined ? 'pins:write' : 'aliases:write'
+    case 'remove-alias':
     case 'change-pin':
     case 'unpin':
     case 'recover':
@@ -149,6 +154,7 @@ function permissionFor(change: Change, caller: Caller): Permission {
 function targetOf(change: Change): string | undefined {
   if ('cid' in change && change.cid !== undefined) return cidToText(change.cid)
   if ('peer' in change) return change.peer
+  if ('alias' in change) return change.alias
   if ('policy' in change) return change.policy
   if ('user' in change) return change.user
   return 'token' in change ? change.token : undefined

@@ -38,8 +38,8 @@ export interface Caller {
 
 /** A change that a caller requests. Paths are already resolved. An undefined `cid` stands for all pins. */
 export type Change =
-  /** Creates or replaces a pin. `options` include those that it inherits from another pin. */
-  | { readonly kind: 'pin'; readonly cid: CID; readonly options: PinOptions }
+  /** Creates or replaces a pin. `options` include those that it inherits from another pin. `alias` is set for a version of an alias. */
+  | { readonly kind: 'pin'; readonly cid: CID; readonly options: PinOptions; readonly alias?: string }
   /** Changes options of an existing pin. */
   | { readonly kind: 'change-pin'; readonly cid: CID; readonly changes: PinChanges }
   | { readonly kind: 'unpin'; readonly cid: CID }
@@ -59,6 +59,8 @@ export type Change =
   /** `token` is the ID. */
   | { readonly kind: 'revoke-token'; readonly token: string }
   | { readonly kind: 'import-records' }
+  /** `alias` is the full name. The content of a new version is admitted separately, as a `pin` or an `add`. */
+  | { readonly kind: 'set-alias' | 'roll-back-alias' | 'remove-alias'; readonly alias: string }
   /** `policy` is the name. */
   | { readonly kind: 'set-policy' | 'remove-policy' | 'set-default-policy'; readonly policy: string }
 

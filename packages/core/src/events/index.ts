@@ -1,4 +1,4 @@
-import type { Alert, PeerId, Pin } from '@ipfs-cluster/api'
+import type { Alert, AliasEvent, PeerId, Pin } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import type { PinTrackerEvents } from '../pintracker/index.ts'
 import type { ErasureEvents } from '../shards/index.ts'
@@ -15,6 +15,8 @@ export interface ClusterEvents extends PinTrackerEvents, ErasureEvents {
   'pin:put': { pin: Pin }
   /** A pin was removed, by any peer. */
   'pin:delete': { cid: CID }
+  /** The current version of an alias was changed, by any peer. */
+  'alias:changed': AliasEvent
   /** A metric expired without a successor. */
   alert: Alert
 }

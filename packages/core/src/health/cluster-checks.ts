@@ -3,6 +3,7 @@ import { plainLine } from '@ipfs-cluster/runtime'
 import { trustAdvice } from '../consensus/trust-advice.ts'
 import type { Check, ClusterState, Problem } from './interface.ts'
 import { counted, nameOf, namesOf } from './names.ts'
+import { aliasCheck } from './alias-check.ts'
 import { policyCheck } from './policy-check.ts'
 
 /** Maximum number of sentences in the text of a check. */
@@ -213,7 +214,16 @@ const versions: Check = {
 }
 
 /** Checks of the cluster as a whole that a peer can make without asking others. */
-export const clusterChecks: readonly Check[] = [quorumCheck, replicas, untrusted, shards, members, repair, policyCheck]
+export const clusterChecks: readonly Check[] = [
+  quorumCheck,
+  replicas,
+  untrusted,
+  shards,
+  members,
+  repair,
+  policyCheck,
+  aliasCheck
+]
 
 /** Checks that compare the peers with each other. */
 export const comparisons: readonly Check[] = [trust, height, clock, versions]

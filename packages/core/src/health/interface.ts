@@ -1,4 +1,4 @@
-import type { Overview, PeerId, Time } from '@ipfs-cluster/api'
+import type { Alias, Overview, PeerId, Time } from '@ipfs-cluster/api'
 import type { IpfsNetworkProblems } from '../ipfs/index.ts'
 import type { RepairProgress } from '../repair/index.ts'
 import type { PolicyReport } from '../policies/index.ts'
@@ -7,6 +7,8 @@ import type { PolicyReport } from '../policies/index.ts'
 export interface ClusterState extends Omit<Overview, 'next'> {
   /** True if lost shards are rebuilt automatically. */
   readonly rebuildsShards: boolean
+  /** Absent: the cluster has no aliases. */
+  readonly aliases?: readonly Alias[] | undefined
   /** Absent: the cluster has no placement policies. */
   readonly policies?: PolicyReport | undefined
   readonly repair: Pick<RepairProgress, 'failed' | 'reasons'>

@@ -1,5 +1,5 @@
 import { compareText, isPeerId, Time } from '@ipfs-cluster/api'
-import type { Overview, PeerGroup, PeerId, PeerOverview } from '@ipfs-cluster/api'
+import type { Alias, Overview, PeerGroup, PeerId, PeerOverview } from '@ipfs-cluster/api'
 import { withTimeout } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { Consensus } from '../consensus/interface.ts'
@@ -35,6 +35,8 @@ export interface OverviewComponents {
   member: (peer: PeerId) => Pick<Member, 'id' | 'report'>
   /** Absent: the cluster has no users. */
   records?: { readonly hasUsers: boolean } | undefined
+  /** Absent: the cluster has no aliases. */
+  aliases?: { describe(): Promise<Alias[]> } | undefined
   /** Absent: the cluster has no placement policies. */
   policySurvey?: Pick<PolicySurvey, 'report'> | undefined
   /** Former members. */
@@ -102,6 +104,7 @@ export async function readState(
     volunteers: shares.size === 0 ? undefined : coverageOf(shares),
     peers,
     policies,
+    aliases: await components.aliases?.describe(),
     repair: components.repair.progress(),
     clocks: components.clocks?.() ?? new Map(),
     isComplete: !isLocal,
@@ -113,6 +116,7 @@ export async function readState(
 export function overviewOf(state: ClusterState): Overview {
   const {
     policies: _policies,
+    aliases: _aliases,
     repair: _repair,
     rebuildsShards: _rebuilds,
     clocks: _clocks,

@@ -12,6 +12,7 @@ import { explainStatuses } from '../status/explain.ts'
 import type { Cluster } from './interface.ts'
 import type { UseCases } from './use-cases.ts'
 import { accessView } from './views/access-view.ts'
+import { aliasesView, withAliases } from './views/aliases-view.ts'
 import { reads } from './views/bound-methods.ts'
 import { ownerView } from './views/owner-view.ts'
 import { policiesView } from './views/policies-view.ts'
@@ -45,6 +46,7 @@ export function clusterFor(useCases: UseCases, admission: Admission, caller: Cal
     repair: repairView(useCases, gate),
     erasure: erasureView(useCases, gate),
     policies: policiesView(useCases, gate),
+    aliases: aliasesView(useCases, gate, (path, options) => useCases.pinning.resolve(path, options)),
     sizes: sizesView(useCases, gate),
     consensus: consensusView(useCases, gate)
   }
@@ -53,10 +55,10 @@ export function clusterFor(useCases: UseCases, admission: Admission, caller: Cal
 
 type PinMethod = 'pin' | 'pinPath' | 'pinProvisionally' | 'changePin' | 'unpin' | 'unpinPath' | 'add' | 'convert'
 
-function pinMethods(
-  { consensus, pinning, replacements, adder, requests }: UseCases,
-  { call, stream }: Gate
-): Pick<Cluster, PinMethod | 'pinGet' | 'resolve' | 'replacements'> {
+function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | 'pinGet' | 'resolve' | 'replacements'> {
+  const { consensus, pinning, replacements, adder, requests } = useCases
+  const { call, stream } = gate
+  const upload = withAliases(useCases, gate, (...args) => adder.add(...args))
   async function pin(cid: CID, pinOptions: PinOptions, request: PinCidOptions = {}): Promise<Pin> {
     const { supersedes, isAdded = false, ...options } = request
     const { pinUpdate } = pinOptions
@@ -104,7 +106,7 @@ function pinMethods(
       stream(
         { kind: 'add', params },
         options,
-        () => adder.add(entries, params, options),
+        () => upload(entries, params, options),
         ({ cid }) => cid?.toString()
       ),
     convert: (cid, redundancy, options) =>

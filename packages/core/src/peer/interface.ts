@@ -35,6 +35,7 @@ import type { ConfirmedPins } from '../pinning/confirmed-pins.ts'
 import type { ClusterContent } from '../adding/interface.ts'
 import type { PinExplanation } from '../status/interface.ts'
 import type { ClusterSizes } from '../sizes/index.ts'
+import type { ClusterAliases } from '../aliases/index.ts'
 import type { ChangePolicyOptions } from '../policies/index.ts'
 import type { RebalancePlan } from '../repair/index.ts'
 
@@ -64,6 +65,8 @@ export interface Cluster {
   readonly erasure: ClusterErasure
   /** Synchronization with the changes of other peers. */
   readonly consensus: Pick<Consensus, 'outage' | 'progress' | 'announcedHeights' | 'giveUpUnavailable'>
+  /** Aliases and their versions. */
+  readonly aliases: ClusterAliases
   /** Placement policies. */
   readonly policies: ClusterPolicies
   /** Sizes of pins. */

@@ -28,6 +28,7 @@ export class Lifecycle implements Startable {
 
   async start(): Promise<void> {
     await this.#useCases.policies.start()
+    await this.#useCases.aliasTable.start()
     await this.#useCases.replacements.start()
     this.#useCases.sizes.start()
   }
@@ -44,6 +45,7 @@ export class Lifecycle implements Startable {
       maintenance.start()
       erasure.start()
       this.#useCases.transitions.start()
+      this.#useCases.aliasController.start()
       const beginChecks = (): void => replacements.beginChecks()
       if (consensus.caughtUp === undefined) beginChecks()
       else consensus.caughtUp(this.#stopping).then(beginChecks, () => {})
@@ -54,6 +56,7 @@ export class Lifecycle implements Startable {
     const { log, holdings, trust, removal, members, readiness, maintenance, erasure, replacements } = this.#useCases
     log.info('shutting down Cluster')
     this.#stopping.abort()
+    this.#useCases.aliasTable.stop()
     await readiness.end()
     await Promise.all([
       trust.stop(),
@@ -64,6 +67,7 @@ export class Lifecycle implements Startable {
       holdings.stop(),
       erasure.stop(),
       this.#useCases.transitions.stop(),
+      this.#useCases.aliasController.stop(),
       this.#useCases.policySurvey.stop(),
       this.#useCases.sizes.stop()
     ])

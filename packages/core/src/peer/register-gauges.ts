@@ -4,6 +4,7 @@ import type { Metrics } from '@ipfs-cluster/runtime'
 import type { CalculateMetric } from '@libp2p/interface'
 import type { PinTracker } from '../pintracker/index.ts'
 import { coverageOf, reportedShares } from '../volunteer/index.ts'
+import { aliasProblem } from '../health/alias-check.ts'
 import type { UseCases } from './use-cases.ts'
 import { parsePing, peernameOf } from '../members/metrics.ts'
 
@@ -82,6 +83,7 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
   })
 
   registerPolicyMetrics(metrics, useCases)
+  registerAliasMetrics(metrics, useCases)
   gauge('records', () => useCases.records.size)
   gauge('records_incomplete', async () => Number(useCases.records.isStalled || (await useCases.records.hasLoss())))
   gauges('users', async () => {
@@ -163,4 +165,17 @@ function membersByState({ metrics, members, repair }: UseCases): Record<string, 
   for (const { peer } of metrics.latest('ping')) count(peer, 'up')
   for (const { id } of members.down()) count(id, 'down')
   return counts
+}
+
+function registerAliasMetrics(metrics: Metrics, { aliasTable }: UseCases): void {
+  metrics.registerMetricGroup('ipfscluster_aliases', {
+    calculate: async () => {
+      const counts = { current: 0, updating: 0, outdated: 0 }
+      for (const alias of await aliasTable.describe()) {
+        if (aliasProblem(alias) !== undefined) counts.outdated++
+        else counts[alias.versions[0]?.state === 'current' ? 'current' : 'updating']++
+      }
+      return counts
+    }
+  })
 }

@@ -3,6 +3,7 @@ import { peerWarnings, plainLine } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { Identities, Tokens, UserRates, Users } from '../access/index.ts'
+import { AliasController, Aliases, AliasTable } from '../aliases/index.ts'
 import { PinRequests, RequestReconciler, Reservations } from '../requests/index.ts'
 import { RecordedSizes, Sizes } from '../sizes/index.ts'
 import { SpaceGuard, storageTrust } from '../allocator/index.ts'
@@ -79,6 +80,9 @@ export interface UseCases extends Pick<PeerComponents, 'peerId' | 'events' | 'co
   readonly rates: UserRates
   readonly identities: Identities
   readonly requests: PinRequests
+  readonly aliases: Aliases
+  readonly aliasTable: AliasTable
+  readonly aliasController: AliasController
   readonly reservations: Reservations
   readonly sizes: Sizes
   readonly policies: Policies
@@ -265,6 +269,8 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     return peers.livePeers().filter(isWriter).sort()
   }
   const sizes: Sizes = new Sizes({ ...common, requests, statuses, writers }, init)
+  const aliasTable = new AliasTable(records, events)
+  const aliases = new Aliases({ ...common, table: aliasTable, requests, state, pinning })
   const reconciler = new RequestReconciler({ ...common, requests, pinning, isOurs }, init.unpinAfter)
   const maintenance = new MaintenanceLoop(
     {
@@ -288,6 +294,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     {
       ...common,
       policySurvey,
+      aliases: aliasTable,
       erasure,
       repair,
       reallocateFrom: (peer, options) => maintenance.reallocateFrom(peer, options)
@@ -335,6 +342,9 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     rates: new UserRates(),
     identities: new Identities(records, users, tokens),
     requests,
+    aliases,
+    aliasTable,
+    aliasController: new AliasController({ ...common, table: aliasTable, aliases, pinning, writers }),
     reservations: new Reservations(records, users),
     sizes,
     policies,

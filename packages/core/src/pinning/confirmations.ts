@@ -22,6 +22,8 @@ export interface Unconfirmed {
   readonly reason: string
   /** True if a peer did not answer because it does not trust this one. */
   readonly isRefused: boolean
+  /** True if a peer has tried to pin the content, and failed. @default false */
+  readonly hasError?: boolean
 }
 
 export interface ConfirmOptions extends AbortOptions {
@@ -139,7 +141,7 @@ export class Confirmations {
       if (info.status === 'pinned' && info.cid.equals(cid)) return undefined
       // An untrusted peer could report progress forever.
       if (this.#components.isTrustedToStore(peer)) options.onProgress?.(peer, info.detail?.blocks ?? 0)
-      return this.#obstacle(peer, plainReason(info.error) || info.status)
+      return { ...this.#obstacle(peer, plainReason(info.error) || info.status), hasError: info.status === 'pin_error' }
     } catch (err) {
       options.signal?.throwIfAborted()
       if (isRefusal(err)) return { ...this.#obstacle(peer, 'does not trust this peer'), isRefused: true }
@@ -154,7 +156,11 @@ export class Confirmations {
 
 function summarize(summary: string, obstacles: readonly Unconfirmed[] = []): Unconfirmed {
   const details = obstacles.length === 0 ? '' : ` (${obstacles.map(({ reason }) => reason).join('; ')})`
-  return { reason: summary + details, isRefused: obstacles.some(({ isRefused }) => isRefused) }
+  return {
+    reason: summary + details,
+    isRefused: obstacles.some(({ isRefused }) => isRefused),
+    ...(obstacles.some(({ hasError }) => hasError) && { hasError: true })
+  }
 }
 
 /**

@@ -75,6 +75,13 @@ export interface PinRequestOptions extends PutOptions {
   size?: number | undefined
 }
 
+/** The placement of a new pin for a pin request. Without a policy and factors, the defaults of the cluster apply. */
+export interface RequestedPlacement {
+  policy?: string | undefined
+  /** 0 stands for the default. */
+  factors?: ReplicationDefaults | undefined
+}
+
 /** Changes the pinset: checks and allocates pins, and passes them to the consensus. */
 export class Pinning {
   readonly #components: PinningComponents
@@ -181,7 +188,7 @@ export class Pinning {
    * Pins a CID for the pin requests of users. An existing pin keeps its options and its type. It is written again anyway,
    * so that it survives a concurrent removal.
    *
-   * @param options - `allocations` and `policy` apply only to a new pin
+   * @param options - `allocations` and the placement apply only to a new pin
    * @throws ClusterError `ERR_PIN_CONFLICT` for a shard or a cluster DAG
    */
   async pinRequested(
@@ -190,24 +197,27 @@ export class Pinning {
       allocations = [],
       origins = [],
       policy,
+      factors,
       ...options
-    }: AbortOptions & {
-      allocations?: readonly PeerId[] | undefined
-      origins?: Multiaddr[]
-      policy?: string | undefined
-    } = {}
+    }: AbortOptions &
+      RequestedPlacement & {
+        allocations?: readonly PeerId[] | undefined
+        origins?: Multiaddr[]
+      } = {}
   ): Promise<Pin> {
     this.checkWritable()
     const { consensus, policies } = this.#components
+    const { replicationFactorMin = 0, replicationFactorMax = 0 } = factors ?? {}
+    const defaultPolicy = replicationFactorMin === 0 && replicationFactorMax === 0 ? policies.defaultName : undefined
+    const requested = asRequested(
+      { ...emptyPin(cid), replicationFactorMin, replicationFactorMax },
+      policy ?? defaultPolicy
+    )
     for (;;) {
       const existing = (await consensus.state.has(cid, options)) ? await this.get(cid, options) : undefined
       const pin =
         existing === undefined
-          ? await this.#prepare(
-              { ...asRequested(emptyPin(cid), policy ?? policies.defaultName), allocations: [...allocations], origins },
-              undefined,
-              options
-            )
+          ? await this.#prepare({ ...requested, allocations: [...allocations], origins }, undefined, options)
           : keptForRequest(existing, origins, policies.find(policyNameOf(existing))?.name)
       // A concurrent unpin removes the shards of an item, so only a data pin can outlive it.
       if (await consensus.swapPin(existing, pin, { ...options, isRequest: pin.type === 'pin' })) return pin

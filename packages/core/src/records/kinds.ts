@@ -1,7 +1,9 @@
 import {
+  ALIAS_NAME,
   DefaultPolicy,
   EventRecord,
   findPolicyError,
+  FollowFailure,
   IdentityRecord,
   isDefined,
   PinRequest,
@@ -12,7 +14,7 @@ import {
   StoredToken,
   User
 } from '@ipfs-cluster/api'
-import type { JsonDocument } from '@ipfs-cluster/api'
+import type { AliasTag, JsonDocument } from '@ipfs-cluster/api'
 import type { Put, Removal } from '@ipfs-cluster/merkle-crdt'
 import { isDagSize } from '../ipfs/dag-size.ts'
 
@@ -57,6 +59,9 @@ export class RecordKind<T> {
 /** Names cannot contain the separators of keys, nor the colon that ends a name in Basic authentication. */
 export const USER_NAME = /^[a-z0-9][a-z0-9._@+-]{0,63}$/
 
+/** Owner of the aliases that belong to no user. It has no quotas, and is not a valid user name. */
+export const CLUSTER_OWNER = '_cluster'
+
 /** The creation time and a random number, so that the requests of a user are stored in chronological order. */
 export const REQUEST_ID = /^[0-9a-f]{24}$/
 
@@ -91,8 +96,15 @@ export const REQUESTS = new RecordKind(
   'request',
   PinRequest,
   (request, id) =>
-    requestKey(request) === id && USER_NAME.test(request.owner) && REQUEST_ID.test(request.id) && isDefined(request.cid)
+    requestKey(request) === id &&
+    (USER_NAME.test(request.owner) || request.owner === CLUSTER_OWNER) &&
+    REQUEST_ID.test(request.id) &&
+    isDefined(request.cid) &&
+    (request.alias === undefined || isAliasTag(request.alias))
 )
+
+/** By the full name of an alias. */
+export const FOLLOW_FAILURES = new RecordKind('follow-failure', FollowFailure)
 
 /** By pin key. Evidence that the last request of a CID was removed. Without it, no peer removes the pin. */
 export const RELEASES = new RecordKind('released', EventRecord)
@@ -121,6 +133,7 @@ export const KINDS: readonly Pick<RecordKind<unknown>, 'idOf' | 'decode'>[] = [
   REVOKED_TOKENS,
   REVOKED_FAMILIES,
   REQUESTS,
+  FOLLOW_FAILURES,
   RELEASES,
   SIZES,
   POLICIES,
@@ -130,4 +143,8 @@ export const KINDS: readonly Pick<RecordKind<unknown>, 'idOf' | 'decode'>[] = [
 /** ID of the record of a request. */
 export function requestKey({ owner, id }: Pick<PinRequest, 'owner' | 'id'>): string {
   return `${owner}:${id}`
+}
+
+function isAliasTag({ name, keep, follow }: AliasTag): boolean {
+  return ALIAS_NAME.test(name) && keep > 0 && follow?.interval !== 0
 }

@@ -106,6 +106,18 @@ export class RecordIndex {
     return (await this.#below(this.#key('predecessors', owner, ''))).map((rest) => rest.slice(rest.indexOf('/') + 1))
   }
 
+  /** Record IDs of the requests that are versions of aliases. */
+  aliasVersions(): Promise<string[]> {
+    return this.#below(this.#key('versions', ''))
+  }
+
+  /** True if there is a request, a release, or queued work that a removed request has left. */
+  async hasRequests(): Promise<boolean> {
+    for (const prefix of [this.#key('requests', ''), this.#key('due', ''), this.#keys.current + RELEASES.prefix])
+      for await (const keys of this.#datastore.keys({ prefix, limit: 1 })) if (keys.length > 0) return true
+    return false
+  }
+
   tokenIds(user: string): Promise<string[]> {
     return this.#below(this.#key('tokens', user, ''))
   }
@@ -200,6 +212,7 @@ export class RecordIndex {
     const times = [...(expireAt.isZero ? [] : [expireAt.toMilliseconds()]), ...(replacedBy === undefined ? [] : [0])]
     return [
       toggle(this.#key('requests', owner, pinKey(cid), id), by),
+      ...(request.alias === undefined ? [] : [toggle(this.#key('versions', requestKey(request)), by)]),
       ...(replacedBy === undefined ? [] : [toggle(this.#key('predecessors', owner, pinKey(replacedBy), id), by)]),
       ...times.map((time) => toggle(this.#key('due', timeDigits(time), 'ending', requestKey(request)), by)),
       ...(failure === '' ? [this.#enqueue(by > 0 ? 'added' : 'removed', pinKey(cid))] : [])

@@ -6,7 +6,7 @@ import type { Broadcaster, Change, DeltaExchange, Element, MerkleCrdt, ValueChan
 import type { ProtocolNetwork } from '@ipfs-cluster/p2p'
 import { EventBus, messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, ComponentLogger, Logger, Startable } from '@ipfs-cluster/runtime'
-import { SIZES, USERS } from './kinds.ts'
+import { REQUESTS, SIZES, USERS } from './kinds.ts'
 import type { RecordKind } from './kinds.ts'
 import { LossWatch } from './loss-watch.ts'
 import { RecordIndex } from './record-index.ts'
@@ -52,13 +52,14 @@ export class Records implements Startable {
   readonly #loss: LossWatch
   #committing: readonly ValueChange[] = []
   #hasUsers = false
+  #hasRequests = false
   #isDamaged = false
 
   constructor(components: RecordsComponents) {
     const { datastore, peers } = components
     const log = components.logger.forComponent('records')
-    // Without users, the records hold only sizes, whose replication needs no attention from an operator.
-    const at = (level: keyof Logger) => (message: string) => log[this.#hasUsers ? level : 'debug'](message)
+    // Without users and aliases, the records hold only sizes, whose replication needs no attention from an operator.
+    const at = (level: keyof Logger) => (message: string) => log[this.isInUse ? level : 'debug'](message)
     const logger = {
       forComponent: () => ({ error: at('error'), warn: at('warn'), info: at('info'), debug: at('debug') })
     }
@@ -93,8 +94,9 @@ export class Records implements Startable {
       hooks: {
         onCommit: () => {
           this.#hasUsers ||= this.#committing.some(({ key }) => key.startsWith(USERS.prefix))
+          this.#hasRequests ||= this.#committing.some(({ key }) => key.startsWith(REQUESTS.prefix))
           // Peers measure lost sizes again, so that loss must not lock users out.
-          if (this.#hasUsers && this.#committing.some(({ key }) => !key.startsWith(SIZES.prefix))) this.#loss.record()
+          if (this.isInUse && this.#committing.some(({ key }) => !key.startsWith(SIZES.prefix))) this.#loss.record()
           for (const change of this.#committing) this.events.emit('change', change)
           this.#committing = []
         }
@@ -108,7 +110,12 @@ export class Records implements Startable {
     return this.#set.size
   }
 
-  /** True once a user was added. Until then, a peer can skip all work for pin requests. */
+  /** True once a user or an alias was added. Until then, a peer can skip all work for pin requests. */
+  get isInUse(): boolean {
+    return this.#hasUsers || this.#hasRequests
+  }
+
+  /** True once a user was added. */
   get hasUsers(): boolean {
     return this.#hasUsers
   }
@@ -131,7 +138,8 @@ export class Records implements Startable {
     const users = await Array.fromAsync(datastore.keys({ prefix: KEYS.current + USERS.prefix, limit: 1 }))
     this.#hasUsers = (await this.#loss.detect()) || users.flat().length > 0
     this.#isDamaged = false
-    if (this.#hasUsers) this.#loss.record()
+    this.#hasRequests ||= await this.index.hasRequests()
+    if (this.isInUse) this.#loss.record()
     await this.#deltas?.start?.()
   }
 

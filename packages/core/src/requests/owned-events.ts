@@ -38,6 +38,8 @@ export function ownedEvents(
   const subscriptions: Subscriptions = {
     'pin:put': (listener) => onRequest((_cid, owned) => owned !== undefined && listener({ pin: owned.pin })),
     'pin:delete': (listener) => onRequest((cid, owned) => owned === undefined && listener({ cid })),
+    'alias:changed': (listener) =>
+      events.on('alias:changed', (event) => event.name.startsWith(`${owner}:`) && listener(event)),
     'pin:status': ifOwned('pin:status'),
     'erasure:critical': ifOwned('erasure:critical'),
     'erasure:healthy': ifOwned('erasure:healthy')

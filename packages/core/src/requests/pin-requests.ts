@@ -1,14 +1,14 @@
 import { randomBytes } from 'node:crypto'
 import { ClusterError, Time } from '@ipfs-cluster/api'
-import type { PeerId, PinRequest, User } from '@ipfs-cluster/api'
+import type { AliasTag, PeerId, PinOptions, PinRequest, User } from '@ipfs-cluster/api'
 import type { Change } from '@ipfs-cluster/merkle-crdt'
 import { KeyedQueue } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Users } from '../access/index.ts'
 import { pinKey } from '../codec/index.ts'
-import type { Pinning } from '../pinning/pinning.ts'
-import { RECORD_BATCH_SIZE, RELEASES, requestKey, REQUESTS, SIZES, USERS } from '../records/index.ts'
+import type { Pinning, RequestedPlacement } from '../pinning/pinning.ts'
+import { CLUSTER_OWNER, RECORD_BATCH_SIZE, RELEASES, requestKey, REQUESTS, SIZES, USERS } from '../records/index.ts'
 import type { Records } from '../records/index.ts'
 import { timeDigits } from '../state/creation-time.ts'
 import type { PinState } from '../state/index.ts'
@@ -39,6 +39,8 @@ export interface PutRequestOptions extends AbortOptions {
   allocations?: readonly PeerId[] | undefined
   /** Size of the content, which is recorded with the request. @default the recorded size, if there is one */
   bytes?: number | undefined
+  /** Makes the request a version of an alias. Requires `isSeparate`. @default none */
+  alias?: AliasTag
 }
 
 /** Stores the pin requests of all users, and pins their content. The `RequestReconciler` unpins it. */
@@ -106,14 +108,16 @@ export class PinRequests {
    *
    * @throws ClusterError `ERR_FORBIDDEN`, `ERR_UNKNOWN_POLICY`, `ERR_UNKNOWN_USER`
    */
-  async policyFor(owner: string, labels: RequestLabels): Promise<string | undefined> {
+  async policyFor(owner: string, labels: Pick<PinOptions, 'metadata'>): Promise<string | undefined> {
+    if (owner === CLUSTER_OWNER) return policyNameOf(labels)
     return this.#components.policies.selectFor(await this.#components.users.get(owner), policyNameOf(labels))
   }
 
-  /** Like {@link policyFor}, for a pin key whose requests were accepted earlier. */
-  async requestedPolicy(key: string): Promise<string | undefined> {
+  /** The placement for a pin key whose requests were accepted earlier. */
+  async requestedPlacement(key: string): Promise<RequestedPlacement> {
     const { value: request } = await this.ofOwners(key).next()
-    return request && (policyNameOf(request) ?? (await this.#records.get(USERS, request.owner))?.policy)
+    const policy = request && (policyNameOf(request) ?? (await this.#records.get(USERS, request.owner))?.policy)
+    return { policy, factors: request?.alias }
   }
 
   async join(request: PinRequest): Promise<OwnedPin> {
@@ -130,7 +134,7 @@ export class PinRequests {
     owner: string,
     cid: CID,
     labelsFor: (previous: PinRequest | undefined) => RequestLabels,
-    { isSeparate = false, isReplacement = false, bytes, ...options }: PutRequestOptions = {}
+    { isSeparate = false, isReplacement = false, bytes, alias, ...options }: PutRequestOptions = {}
   ): Promise<OwnedPin> {
     const key = pinKey(cid)
     return this.exclusively(key, async () => {
@@ -143,7 +147,7 @@ export class PinRequests {
           `this CID has the maximum of ${MAX_DUPLICATES} requests. Remove duplicate requests`
         )
       }
-      const previous = isSeparate ? undefined : existing.at(-1)
+      const previous = isSeparate ? undefined : existing.findLast((each) => each.alias === undefined)
       const { id, created } = previous ?? this.#newIdentity()
       const request: PinRequest = {
         ...labelsFor(previous),
@@ -152,24 +156,29 @@ export class PinRequests {
         cid,
         created,
         failure: '',
-        replacedBy: undefined
+        replacedBy: undefined,
+        alias
       }
       const policy = await this.policyFor(owner, request)
       await this.#byOwner.run(owner, async () => {
         options.signal?.throwIfAborted()
         const recorded = await this.#records.get(SIZES, key)
-        checkQuotas(await this.#components.users.get(owner), {
-          isNewRequest: previous === undefined,
-          isReplacement,
-          isNewContent: existing.every(({ failure }) => failure !== ''),
-          bytes: recorded?.bytes ?? bytes
-        })
+        if (owner !== CLUSTER_OWNER)
+          checkQuotas(await this.#components.users.get(owner), {
+            isNewRequest: previous === undefined,
+            isReplacement,
+            isNewContent: existing.every(({ failure }) => failure !== ''),
+            bytes: recorded?.bytes ?? bytes
+          })
         const size = recorded === undefined && bytes !== undefined ? [SIZES.put(key, { bytes })] : []
         await this.#records.change([...size, REQUESTS.put(requestKey(request), request), RELEASES.delete(key)])
       })
       try {
         const origins = publicOrigins(request.origins)
-        return ownedPin(request, await this.#components.pinning.pinRequested(cid, { ...options, origins, policy }))
+        return ownedPin(
+          request,
+          await this.#components.pinning.pinRequested(cid, { ...options, origins, policy, factors: alias })
+        )
       } catch (err) {
         await this.#write(request, previous)
         throw err
@@ -221,7 +230,7 @@ export class PinRequests {
 
   /** Fails all requests for a CID permanently, so that they no longer keep it pinned. */
   async failAll(cid: CID, failure: string): Promise<void> {
-    if (!this.#records.hasUsers) return
+    if (!this.#records.isInUse) return
     for await (const request of this.ofOwners(pinKey(cid)))
       await this.update(request, (current) => ({ ...current, failure }))
   }

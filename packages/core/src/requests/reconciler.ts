@@ -66,7 +66,7 @@ export class RequestReconciler {
       new RepeatingTask({
         interval,
         run: async (signal) => {
-          if (components.records.hasUsers && (await this.#isUpToDate({ signal }))) await run({ signal })
+          if (components.records.isInUse && (await this.#isUpToDate({ signal }))) await run({ signal })
         },
         onError: (err) => components.log.warn(`could not apply pin requests to the pinset, retrying: ${messageOf(err)}`)
       })
@@ -79,7 +79,7 @@ export class RequestReconciler {
   start(): void {
     const { events, records } = this.#components
     const onChange = (cid: CID, isExpiring: boolean): void => {
-      if (records.hasUsers && this.#changedPins.size < MAX_CHANGED_PINS) this.#changedPins.set(pinKey(cid), isExpiring)
+      if (records.isInUse && this.#changedPins.size < MAX_CHANGED_PINS) this.#changedPins.set(pinKey(cid), isExpiring)
     }
     this.#subscriptions = [
       events.on('pin:put', ({ pin }) => void (isRequested(pin) && onChange(pin.cid, !neverExpires(pin)))),
@@ -100,7 +100,7 @@ export class RequestReconciler {
    */
   async retain(pin: Pin, options: AbortOptions): Promise<boolean> {
     const { records, pinning } = this.#components
-    if (!records.hasUsers && !isRequested(pin)) return false
+    if (!records.isInUse && !isRequested(pin)) return false
     if (
       isRequested(pin) &&
       (!(await this.#isUpToDate(options)) || (await this.#restoreOperatorPin(pin, Time.now(), options)))
@@ -119,11 +119,11 @@ export class RequestReconciler {
    */
   async retire(cid: CID, options: AbortOptions): Promise<boolean> {
     const { records, requests, consensus, pinning } = this.#components
-    if (records.hasUsers && !(await this.#isUpToDate(options)))
+    if (records.isInUse && !(await this.#isUpToDate(options)))
       throw new Error('this peer has not merged the latest pin requests')
     const key = pinKey(cid)
     return requests.exclusively(key, async () => {
-      const hasOwners = records.hasUsers && (await records.index.owners(key)).length > 0
+      const hasOwners = records.isInUse && (await records.index.owners(key)).length > 0
       const pin = hasOwners ? await consensus.state.get(cid, options) : undefined
       await (pin === undefined ? pinning.unpin(cid, options) : this.#handOver(pin, options))
       return pin !== undefined
@@ -203,7 +203,7 @@ export class RequestReconciler {
       if (owners.length > 0) {
         // A pin that is absent without a release was removed by an operator, or has not arrived yet.
         if (pin === undefined ? isReleased : isRequested(pin) && !neverExpires(pin))
-          await pinning.pinRequested(cid, { ...options, policy: await requests.requestedPolicy(key) })
+          await pinning.pinRequested(cid, { ...options, ...(await requests.requestedPlacement(key)) })
         if (pin === undefined && isReleased) await records.change([RELEASES.delete(key)])
       } else if (isReleased || hasLostRequest) {
         if (!isReleased) await records.change([RELEASES.put(key, { at: Time.now() })])

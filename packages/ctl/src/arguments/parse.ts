@@ -62,8 +62,9 @@ export function readPath(text: string): string {
   )
 }
 
-/** Converts an IPFS path to the form that `GET /content` takes. */
+/** Converts an IPFS path or `@ALIAS/PATH` to the form that `GET /content` takes. */
 export function readContentPath(text: string): string {
+  if (text.startsWith('@')) return text.replace(/\/$/, '')
   const [, namespace, ...steps] = readPath(text).replace(/\/$/, '').split('/')
   return (namespace === 'ipns' ? [namespace, ...steps] : steps).join('/')
 }

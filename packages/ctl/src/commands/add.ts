@@ -15,6 +15,8 @@ import { collectEntries } from '../add/entries.ts'
 import { importFlags, readImportFlags } from '../add/import-flags.ts'
 import { AddReport } from '../add/report.ts'
 import { sizeHintOf } from '../add/size-hint.ts'
+import { keepFlag, readAliasName } from '../alias/arguments.ts'
+import { waitForAlias } from '../alias/wait.ts'
 import { CtlCommand } from '../command.ts'
 import { requireExtended } from '../connection/extended.ts'
 import {
@@ -43,6 +45,8 @@ const flags = {
   'no-stream': bool({ summary: 'buffer the output until the end. With --enc=json, print a single array' }),
   local: bool({ summary: 'upload only to the contacted peer, and let the other peers fetch the content' }),
   name: nameFlag,
+  alias: string({ summary: 'make the content a new version of this alias' }),
+  keep: keepFlag,
   'replication-min': replicationMinFlag,
   'replication-max': replicationMaxFlag,
   policy: policyFlag,
@@ -118,6 +122,9 @@ cluster has fewer peers than shards, some peers store several shards, which
 lowers the fault tolerance. The command prints how many peer failures the
 content can survive.
 
+With --alias, the content stays pinned only as long as the alias keeps that
+version, and --wait waits until the alias has switched. See "alias set".
+
 With --encrypt, the command uploads a single file in the age format. A
 directory is first packed into a TAR archive, which hides its file names. The
 content is encrypted for your key (see "key new") and for each recipient in
@@ -135,6 +142,7 @@ content is encrypted for your key (see "key new") and for each recipient in
       checkEncryptionFlags(flags, given)
       const params = await withPolicy(client, this.#params(flags, given, paths.length > 1), flags, given)
       if (params.redundancy !== 'none') await requireExtended(client, 'use erasure coding')
+      if (params.alias !== undefined) await requireExtended(client, 'deploy to an alias')
       const extensions = importOptionsToParams(params).map(([name]) => name)
       if (extensions.length > 0) await requireExtended(client, `import with ${extensions.join(', ')}`)
       params.userAllocations = await this.#allocations(client, flags.allocations)
@@ -162,7 +170,10 @@ content is encrypted for your key (see "key new") and for each recipient in
         report.finish()
         output.end()
       }
-      if (flags.wait) await waitUntilPinned(client, report.last, flags, line)
+      if (!flags.wait) return
+      if (params.alias)
+        await waitForAlias(client, params.alias.name, report.last?.cid, { timeout: flags['wait-timeout'], line })
+      else await waitUntilPinned(client, report.last, flags, line)
     })
   }
 
@@ -184,6 +195,7 @@ content is encrypted for your key (see "key new") and for each recipient in
       layout: values.layout as AddParams['layout'],
       hidden: values.hidden,
       wrap: values['wrap-with-directory'] || hasSeveralPaths,
+      ...readAlias(values, given),
       ...readImportFlags(values, given)
     }
     if (params.wrap && values.format === 'car') {
@@ -216,6 +228,12 @@ function checkEncryptionFlags({ encrypt, nocopy, format }: Flags, given: Readonl
   if (encrypt && (nocopy || format === 'car')) {
     throw new ExitError('error : --encrypt cannot be combined with --nocopy or "--format car"')
   }
+}
+
+function readAlias({ alias, keep }: Flags, given: ReadonlySet<string>): Pick<AddParams, 'alias'> {
+  if (given.has('alias')) return { alias: { name: readAliasName(alias), keep: given.has('keep') ? keep : undefined } }
+  if (given.has('keep')) throw new ExitError('error : --keep needs --alias')
+  return {}
 }
 
 function readRedundancy({

@@ -201,6 +201,8 @@ export const addParams: QueryGroup<AddParams> = {
       default: true,
       doc: 'Stream results as files are added, instead of returning one array at the end'
     },
+    { name: 'alias', type: 'string', doc: 'Make the root a new version of this alias' },
+    { name: 'keep', type: 'integer', doc: 'Number of versions that the alias keeps, from 1 to 100' },
     {
       name: 'size-hint',
       type: 'integer',

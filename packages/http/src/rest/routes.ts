@@ -5,6 +5,7 @@ import type { Route } from '../routing/route.ts'
 import type { EventFeed } from './events/index.ts'
 import { accessRoutes } from './routes/access.ts'
 import { addRoutes } from './routes/add.ts'
+import { aliasRoutes } from './routes/aliases.ts'
 import { allocationRoutes } from './routes/allocations.ts'
 import { configRoute } from './routes/config.ts'
 import type { ReadSettings } from './routes/config.ts'
@@ -49,6 +50,7 @@ export function restRoutes(feed: EventFeed, { log, settings, oidc }: RestRoutesI
     ...stateRoutes,
     ...repairRoutes,
     ...policyRoutes,
+    ...aliasRoutes,
     ...erasureRoutes,
     ...accessRoutes,
     ...oidcRoutes(oidc),

@@ -22,11 +22,11 @@ const PUBLIC = names('healthReady oidcAuthorize oidcProviders oidcRedeem tokenEx
 const IDENTITY = [...PUBLIC, ...names('version openapi whoami policy peerApis')]
 const READ_OWN =
   names(`user publicKeys tokens pinRequests statusAll status pinCounts allocations allocation codedStatus events
-  getPins getPinByRequestId`)
+  getPins getPinByRequestId aliases alias`)
 const ACCOUNT = names('publicKeysSet tokenCreate tokenRevoke')
 const CONTENT = names('content ecget')
 const PINS = names(`add pin pinSet pinPath pinBatch unpin unpinPath recover recoverAll addPin replacePinByRequestId
-  deletePinByRequestId`)
+  deletePinByRequestId aliasSet aliasRollback aliasRemove`)
 const READ_ALL =
   names(`id peers knownPeers schedulingStates connectionGraph alerts bandwidthByProtocol metrics metricNames
   overview healthChecks safety replacements codedItems repair peerDrainProgress retained rebalancePlan rebalanceProgress
@@ -59,6 +59,7 @@ async function permitted(session: Session, user: string): Promise<string[]> {
 
 it.each<[Role, Scope, string[][]]>([
   ['user', 'add-only', [['add']]],
+  ['user', 'deploy', [names('add aliases alias aliasSet aliasRollback')]],
   ['user', 'read-only', [READ_OWN, CONTENT]],
   ['user', 'full', [READ_OWN, ACCOUNT, CONTENT, PINS]],
   ['viewer', 'full', [READ_OWN, ACCOUNT, READ_ALL]],
@@ -91,6 +92,7 @@ const PROXY_WRITE = 'add pin/add pin/rm pin/update block/put dag/put dag/import'
 
 it.each<[Role, Scope, string]>([
   ['user', 'add-only', 'add'],
+  ['user', 'deploy', 'add'],
   ['user', 'read-only', PROXY_READ],
   ['user', 'full', `${PROXY_READ} ${PROXY_WRITE}`],
   ['viewer', 'full', 'pin/ls repo/stat'],

@@ -1,7 +1,14 @@
-import { ClusterError, defaultPinOptions, emptyPin, splitIpfsPath, withPinChanges } from '@ipfs-cluster/api'
+import {
+  ClusterError,
+  defaultPinOptions,
+  emptyPin,
+  quote,
+  splitIpfsPath,
+  UPLOAD_SCOPES,
+  withPinChanges
+} from '@ipfs-cluster/api'
 import type { PinOptions, PinRequest } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
-import type { AddOptions } from '../../adder/interface.ts'
 import type { Gate } from '../../admission/gate.ts'
 import { pinKey } from '../../codec/index.ts'
 import { labelsOf, labelsOfAdd } from '../../requests/index.ts'
@@ -9,6 +16,8 @@ import type { OwnedRequests, RequestLabels } from '../../requests/index.ts'
 import type { Cluster } from '../interface.ts'
 import { notPinned, policyNameOf, withPolicyName } from '../../state/index.ts'
 import type { UseCases } from '../use-cases.ts'
+import { withAliases } from './aliases-view.ts'
+import { uploadRequested } from './requested-upload.ts'
 
 /** Segments of a path that a user can resolve. */
 const MAX_SEGMENTS = 32
@@ -21,16 +30,16 @@ type OwnerChanges = Pick<
 }
 
 /** The changes of a caller with the role `user`. They change the requests of that user instead of pins. */
-export function ownerChanges(
-  { requests, reservations, sizes, pinning, adder, tokens, rates }: UseCases,
-  { caller, admit, call, stream }: Gate,
-  owner: string
-): OwnerChanges {
-  /** The requests of the user for a CID, newest first. @throws ClusterError `ERR_NOT_PINNED` */
+export function ownerChanges(useCases: UseCases, gate: Gate, owner: string): OwnerChanges {
+  const { requests, reservations, sizes, pinning, adder, rates } = useCases
+  const { caller, admit, call, stream } = gate
+
+  /** The changeable requests of the user for a CID, newest first. @throws ClusterError `ERR_NOT_PINNED`, `ERR_ALIAS_CONFLICT` */
   async function requestsFor(cid: CID): Promise<[PinRequest, ...PinRequest[]]> {
-    const [newest, ...others] = (await requests.find(owner, pinKey(cid))).reverse()
+    const all = await requests.find(owner, pinKey(cid))
+    const [newest = all[0], ...others] = all.filter(({ alias }) => alias === undefined).reverse()
     if (newest === undefined) throw notPinned()
-    return [newest, ...others]
+    return [changeable(newest), ...others]
   }
 
   async function labelsForPin(cid: CID, options: PinOptions): Promise<RequestLabels> {
@@ -95,26 +104,16 @@ export function ownerChanges(
   const upload: Cluster['add'] = async function* (entries, params, { signal } = {}) {
     const labels = labelsOfAdd(params)
     const { token } = caller
-    // An add-only token must not rename an existing request, or make it expire.
+    // A token for uploads must not rename an existing request, or make it expire.
     const labelsFor = (previous: PinRequest | undefined): RequestLabels =>
-      token?.scope === 'add-only' ? (previous ?? labels) : labels
-    using reservation = await reserve()
-    const counted = new Map<string, number>()
-    const pinRoots: AddOptions['pinRoots'] = async (roots, allocations) => {
-      await rates.consume('requests', owner, roots.length, { signal })
-      // From here on, the requests count toward the quota.
-      reservation[Symbol.dispose]()
-      if (token !== undefined) await tokens.recheck(token.id)
-      for (const root of roots)
-        await requests.put(owner, root, labelsFor, { allocations, bytes: counted.get(pinKey(root)), signal })
-    }
-    const options: AddOptions = {
+      token !== undefined && token.scope in UPLOAD_SCOPES ? (previous ?? labels) : labels
+    const placed = { ...params, ...(await placementFor(labels)), shardSize: params.shardSize }
+    yield* uploadRequested(useCases, entries, placed, {
       signal,
-      pinRoots,
-      onBlock: (bytes) => reservation.grow(bytes),
-      onSize: (root, bytes) => void counted.set(pinKey(root), bytes)
-    }
-    yield* adder.add(entries, { ...params, ...(await placementFor(labels)), shardSize: params.shardSize }, options)
+      user: owner,
+      token,
+      request: (root, options) => requests.put(owner, root, labelsFor, options)
+    })
   }
 
   return {
@@ -155,14 +154,14 @@ export function ownerChanges(
       stream(
         { kind: 'add', params },
         options,
-        () => upload(entries, params, options),
+        () => withAliases(useCases, gate, upload)(entries, params, options),
         ({ cid }) => cid?.toString()
       ),
     byId: {
       reserve,
       async add(cid, labels, { replaces, signal } = {}) {
         const options = { ...defaultPinOptions(), ...labels }
-        const old = replaces === undefined ? undefined : await requests.get(owner, replaces)
+        const old = replaces === undefined ? undefined : changeable(await requests.get(owner, replaces))
         if (old !== undefined) await admit({ kind: 'unpin', cid: old.cid }, { signal })
         return call({ kind: 'pin', cid, options }, { signal }, async () => {
           const owned = await requests.put(owner, cid, () => labelsOf(options), {
@@ -175,7 +174,7 @@ export function ownerChanges(
         })
       },
       async remove(id, options) {
-        const request = await requests.get(owner, id)
+        const request = changeable(await requests.get(owner, id))
         await call({ kind: 'unpin', cid: request.cid }, options, async () => {
           await requests.remove([request])
           await requests.endReplacements(owner, request.cid, 'remove')
@@ -183,4 +182,13 @@ export function ownerChanges(
       }
     }
   }
+}
+
+/** Only its alias can remove a version, so that cleaning up pins cannot take a site offline. */
+function changeable(request: PinRequest): PinRequest {
+  if (request.alias === undefined) return request
+  throw new ClusterError(
+    'ERR_ALIAS_CONFLICT',
+    `the pin is a version of the alias ${quote(request.alias.name)}. To release it, deploy with a lower --keep, or remove the alias`
+  )
 }

@@ -9,6 +9,7 @@ import { detailedEntry } from '../../pintracker/listing/status-entry.ts'
 import { ownedEvents, OwnedState, OwnedStatuses } from '../../requests/index.ts'
 import { statusEntryOf } from '../../status/global-pin-info.ts'
 import { notPinned } from '../../state/index.ts'
+import { aliasesView } from './aliases-view.ts'
 import { reads } from './bound-methods.ts'
 import type { Cluster } from '../interface.ts'
 import { ownerChanges } from './owner-changes.ts'
@@ -91,6 +92,7 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
         return Promise.all(sized.map(async (pin) => ((await isReadable(pin.cid)) ? pin : { ...pin, size: undefined })))
       }
     }),
+    aliases: aliasesView(useCases, gate, changes.resolve),
     policies: only(reads(shared.policies, 'get')),
     confirmed: confirmedRequests(state, shared),
     members: only(reads(shared.members, 'apis')),

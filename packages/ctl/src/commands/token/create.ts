@@ -15,13 +15,18 @@ A token has the role of its user. A scope restricts it further:
   - full: everything that the role permits (default)
   - read-only: no changes
   - add-only: only uploads. Requires the role "user"
+  - deploy: uploads, and new versions of aliases. Requires the role "user"
 
 A token cannot outlive the credentials that create it.
 `
   static override flags = {
     user: string({ char: 'u', summary: 'create the token for this user instead of yourself (administrators only)' }),
     name: string({ char: 'n', summary: 'description of the token, such as "laptop"' }),
-    scope: string({ default: 'full', choices: SCOPES, summary: 'scope of the token: full, read-only or add-only' }),
+    scope: string({
+      default: 'full',
+      choices: SCOPES,
+      summary: 'scope of the token: full, read-only, add-only or deploy'
+    }),
     'expire-in': duration({ summary: 'lifetime, such as 720h. If omitted, the token expires with your credentials' }),
     'max-bytes': string({ summary: 'maximum size of each upload with an add-only token, such as 100MB' })
   }

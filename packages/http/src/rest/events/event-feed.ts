@@ -184,6 +184,7 @@ export class EventFeed {
       events.on('pin:put', (event) => this.#push('pin:put', event)),
       events.on('pin:delete', (event) => this.#push('pin:delete', event)),
       events.on('pin:status', (event) => this.#push('pin:status', event)),
+      events.on('alias:changed', (event) => this.#push('alias:changed', event)),
       events.on('alert', (event) => this.#push('alert', event)),
       events.on('erasure:critical', (event) => this.#push('erasure:critical', event)),
       events.on('erasure:healthy', (event) => this.#push('erasure:healthy', event))

@@ -1,11 +1,11 @@
-import { Alert, CodedItemEvent, PeerEvent, Pin, PinDeleteEvent, PinStatusEvent } from '@ipfs-cluster/api'
+import { Alert, AliasEvent, CodedItemEvent, PeerEvent, Pin, PinDeleteEvent, PinStatusEvent } from '@ipfs-cluster/api'
 import type { ClusterEvents } from '@ipfs-cluster/core/peer'
 import type { ErasureEvents } from '@ipfs-cluster/core/shards'
 
 /** Events by type. */
 export interface FeedEvents extends Pick<
   ClusterEvents,
-  'pin:put' | 'pin:delete' | 'pin:status' | 'alert' | keyof ErasureEvents
+  'pin:put' | 'pin:delete' | 'pin:status' | 'alias:changed' | 'alert' | keyof ErasureEvents
 > {
   /** The first metric of a peer arrived. */
   'peer:joined': PeerEvent
@@ -22,6 +22,7 @@ const ENCODERS: { readonly [T in EventType]: (event: FeedEvents[T]) => string } 
   'pin:status': PinStatusEvent.toText,
   'peer:joined': PeerEvent.toText,
   'peer:left': PeerEvent.toText,
+  'alias:changed': AliasEvent.toText,
   alert: Alert.toText,
   'erasure:critical': CodedItemEvent.toText,
   'erasure:healthy': CodedItemEvent.toText

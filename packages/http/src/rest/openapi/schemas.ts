@@ -1,6 +1,7 @@
 /** Schemas of request bodies, and of responses that are not a single type of `api`. */
 import {
   Alert,
+  AliasEvent,
   CodedItemEvent,
   objectSchema,
   PeerEvent,
@@ -85,6 +86,7 @@ export const event = named('Event', (define) => ({
     { ...PinDeleteEvent.schema(define), description: 'pin:delete' },
     { ...PinStatusEvent.schema(define), description: 'pin:status' },
     { ...PeerEvent.schema(define), description: 'peer:joined, peer:left' },
+    { ...AliasEvent.schema(define), description: 'alias:changed' },
     { ...Alert.schema(define), description: 'alert' },
     { ...CodedItemEvent.schema(define), description: 'erasure:critical, erasure:healthy' },
     { ...ResetEvent.schema(define), description: 'reset' }

@@ -11,8 +11,9 @@ import { cidParameter } from '../parameters.ts'
 import { clusterRoute, FAILED } from '../route.ts'
 import * as schemas from '../openapi/schemas.ts'
 
-/** Path below an IPNS or DNSLink name. */
+/** Path below an alias, or an IPNS or DNSLink name. */
 interface NamedPath {
+  readonly namespace: 'alias' | 'ipns'
   readonly name: string
   readonly segments: string[]
 }
@@ -20,11 +21,12 @@ interface NamedPath {
 const contentPath: PathParameter<ContentPath | NamedPath> = {
   type: 'string',
   doc:
-    'A CID with an optional path, such as `bafy.../photos/cat.jpg`. The forms `ipfs/<cid>/...` and ' +
+    'A CID with an optional path, such as `bafy.../photos/cat.jpg`. The forms `@<alias>/...`, `ipfs/<cid>/...` and ' +
     '`ipns/<name>/...` are also accepted',
   read: (text) => {
     const [namespace, root = '', ...segments] = splitIpfsPath(text)
-    if (namespace === 'ipns') return { name: root, segments }
+    if (namespace === 'ipns') return { namespace, name: root, segments }
+    if (root.startsWith('@')) return { namespace: 'alias', name: root.slice(1), segments }
     return { namespace: 'ipfs', root: cidParameter.read(root), segments }
   }
 }
@@ -113,14 +115,14 @@ export const contentRoute: Route<Cluster> = clusterRoute({
   ],
   errors: {
     400: 'A parameter is invalid, or the content is not a file or directory',
-    404: `${NOT_FOUND}, the path does not exist, or the IPNS name cannot be resolved`,
+    404: `${NOT_FOUND}, the path does not exist, or the name cannot be resolved`,
     416: 'The range is beyond the end of the file',
     500: FAILED,
     504: TIMED_OUT
   },
   handle: async (cluster, { path, form }, request) => {
     const { signal } = request
-    const root = 'name' in path ? await resolveName(cluster, path.name, signal) : path.root
+    const root = 'name' in path ? await resolveName(cluster, path, signal) : path.root
     const resolved: ContentPath = { namespace: 'ipfs', root, segments: path.segments }
     const reply = await clusterContent(cluster, resolved, form, request)
     if (!('name' in path)) return reply
@@ -159,7 +161,15 @@ export const ecgetRoute: Route<Cluster> = clusterRoute({
   }
 })
 
-async function resolveName(cluster: Cluster, name: string, signal: AbortSignal): Promise<CID> {
+async function resolveName(cluster: Cluster, { namespace, name }: NamedPath, signal: AbortSignal): Promise<CID> {
+  if (namespace === 'alias') {
+    const cid = await cluster.aliases.resolve(name)
+    if (cid !== undefined) return cid
+    throw new ClusterError(
+      'ERR_UNKNOWN_ALIAS',
+      `the alias ${quote(name)} does not exist, or has no replicated version yet`
+    )
+  }
   try {
     return await cluster.resolve(`/ipns/${name}`, { signal })
   } catch (cause) {

@@ -1,0 +1,93 @@
+import { compareText, DEFAULT_KEEP } from '@ipfs-cluster/api'
+import type { Alias, AliasTag, AliasVersion, PinRequest } from '@ipfs-cluster/api'
+
+/** Versions that can wait for their replicas, or have failed, ahead of the current one. */
+export const MAX_UNFINISHED = 10
+
+/** A pin request that is a version of an alias. */
+export interface Version extends PinRequest {
+  alias: AliasTag
+}
+
+export function isVersion(request: PinRequest | undefined): request is Version {
+  return request?.alias !== undefined
+}
+
+/** See `AliasVersion.version`. */
+export function versionId({ alias, id }: Version): string {
+  return `${alias.number}-${id.slice(-6)}`
+}
+
+/** The versions of one alias. Immutable. Peers that have the same versions derive the same results. */
+export class History {
+  /** Newest first. The request ID starts with a time, but it only orders versions with the same number. */
+  readonly versions: readonly Version[]
+  /** The newest version that has reached its minimum number of replicas. */
+  readonly current: Version | undefined
+
+  constructor(versions: readonly Version[] = []) {
+    this.versions = versions.toSorted((a, b) => b.alias.number - a.alias.number || compareText(b.id, a.id))
+    this.current = this.versions.find(isReady)
+  }
+
+  get newest(): Version | undefined {
+    return this.versions[0]
+  }
+
+  /** The version that will be current if all pending versions succeed. */
+  get intended(): Version | undefined {
+    return this.versions.find(({ failure }) => failure === '')
+  }
+
+  /** The version whose settings a new one inherits. Those of an unfinished deployment may be the reason why it fails. */
+  get baseline(): Version | undefined {
+    return this.current ?? this.newest
+  }
+
+  get keep(): number {
+    return this.baseline?.alias.keep ?? DEFAULT_KEEP
+  }
+
+  get pending(): Version[] {
+    return this.versions.filter((version) => version.failure === '' && !isReady(version))
+  }
+
+  /** The versions to prune. Unfinished deployments and repetitions of a CID do not displace a rollback target. */
+  get obsolete(): Version[] {
+    const { versions, current } = this
+    const unfinished = versions.slice(0, current && versions.indexOf(current))
+    const changes = versions.filter(isReady).filter(({ cid }, i, all) => !cid.equals(all[i - 1]?.cid))
+    const kept = new Set([...unfinished.slice(0, MAX_UNFINISHED), ...changes.slice(0, this.keep)])
+    return versions.filter((version) => !kept.has(version))
+  }
+
+  /** Adds, replaces or removes the version with a request ID. */
+  with(id: string, version: Version | undefined): History {
+    return new History(this.versions.filter((each) => each.id !== id).concat(version ?? []))
+  }
+
+  /** @param to - see `AliasRollback.to` */
+  rollbackTarget(to: string | undefined): Version | undefined {
+    const ready = this.versions.filter(isReady)
+    if (to === undefined) return ready.find(({ cid }) => !cid.equals(this.current?.cid))
+    return ready.find((version) => to === versionId(version) || to === String(version.alias.number))
+  }
+
+  describe(): Omit<Alias, 'name' | 'followError'> {
+    const { current, keep, newest } = this
+    const versions = this.versions.map((version): AliasVersion => {
+      const { cid, created, name, metadata, failure: reason } = version
+      return { version: versionId(version), cid, state: this.#stateOf(version), created, name, metadata, reason }
+    })
+    return { version: current && versionId(current), cid: current?.cid, keep, follow: newest?.alias.follow, versions }
+  }
+
+  #stateOf(version: Version): AliasVersion['state'] {
+    if (isReady(version)) return version === this.current ? 'current' : 'previous'
+    return version.failure === '' ? 'pending' : 'failed'
+  }
+}
+
+function isReady({ failure, alias }: Version): boolean {
+  return failure === '' && !alias.readyAt.isZero
+}

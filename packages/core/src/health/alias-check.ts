@@ -1,0 +1,32 @@
+import { quote } from '@ipfs-cluster/api'
+import type { Alias } from '@ipfs-cluster/api'
+import type { Check } from './interface.ts'
+import { counted } from './names.ts'
+
+/** Minutes after which a pending version counts as stuck. */
+const STUCK_AFTER = 10
+
+export const aliasCheck: Check = {
+  name: 'aliases',
+  ok: 'no alias has a failed or stuck update',
+  find({ aliases = [] }) {
+    const [first, ...others] = aliases.filter((alias) => aliasProblem(alias) !== undefined)
+    if (first === undefined) return undefined
+    const more = others.length > 0 ? ` (and ${counted(others.length, 'other')})` : ''
+    return {
+      state: 'warning',
+      text: `the alias ${quote(first.name)}${more} is out of date`,
+      detail: aliasProblem(first) ?? '',
+      advice: `run "ipfs-cluster-ctl alias log ${first.name}", then fix the cause or deploy again`
+    }
+  }
+}
+
+/** Explains why an alias does not point to the content that its owner intends. */
+export function aliasProblem({ follow, followError, versions: [newest] }: Alias): string | undefined {
+  if (followError !== '') return `cannot follow ${follow?.path}: ${followError}`
+  if (newest?.state === 'failed') return `version ${newest.version} has failed: ${newest.reason}`
+  if (newest?.state !== 'pending' || Date.now() - newest.created.toMilliseconds() < STUCK_AFTER * 60_000)
+    return undefined
+  return `version ${newest.version} has lacked replicas for more than ${STUCK_AFTER} minutes`
+}

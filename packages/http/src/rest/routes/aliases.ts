@@ -1,0 +1,86 @@
+import { Alias, AliasRollback, NewAliasVersion } from '@ipfs-cluster/api'
+import type { Cluster } from '@ipfs-cluster/core/peer'
+import { document, empty } from '../../reply/reply.ts'
+import { readStrict } from '../../routing/body.ts'
+import type { PathParameter, Route } from '../../routing/route.ts'
+import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
+
+const params: { name: PathParameter<string> } = {
+  name: { type: 'string', doc: 'Name of the alias. Use `USER:NAME` for the alias of a user', read: (text) => text }
+}
+
+const responses = [{ status: 200, doc: 'The alias and its versions', type: Alias }]
+const errors = { 400: BAD_ARGUMENT, 404: 'The alias does not exist', 500: FAILED }
+
+/** Routes for aliases. */
+export const aliasRoutes: readonly Route<Cluster>[] = [
+  clusterRoute({
+    name: 'aliases',
+    method: 'GET',
+    path: '/aliases',
+    access: 'aliases:read',
+    isExtension: true,
+    summary: 'Lists the aliases with their versions. The role `user` sees only its own',
+    responses: [{ status: 200, doc: 'The aliases, sorted by name', type: Alias, form: 'list' }],
+    errors: { 500: FAILED },
+    handle: async ({ aliases }) => document(`[${(await aliases.list()).map((each) => Alias.toText(each)).join()}]`)
+  }),
+  clusterRoute({
+    name: 'alias',
+    method: 'GET',
+    path: '/aliases/{name}',
+    access: 'aliases:read',
+    isExtension: true,
+    summary: 'Returns an alias with its versions, and the reason why the newest version is pending',
+    params,
+    responses,
+    errors,
+    handle: async ({ aliases }, { name }, { signal }) => document(Alias.toText(await aliases.get(name, { signal })))
+  }),
+  clusterRoute({
+    name: 'aliasSet',
+    method: 'PUT',
+    path: '/aliases/{name}',
+    access: 'aliases:write',
+    isExtension: true,
+    summary:
+      'Pins content as a new version of an alias. The alias switches when the content has its minimum number of replicas',
+    params,
+    body: {
+      contentType: 'application/json',
+      doc: 'The content and the settings of the version',
+      type: NewAliasVersion
+    },
+    responses,
+    errors: { ...errors, 404: 'The user does not exist', 409: 'The alias does not match `if_cid`' },
+    handle: async ({ aliases }, { name }, { raw, signal }) =>
+      document(Alias.toText(await aliases.set(name, await readStrict(raw, NewAliasVersion), { signal })))
+  }),
+  clusterRoute({
+    name: 'aliasRollback',
+    method: 'POST',
+    path: '/aliases/{name}/rollback',
+    access: 'aliases:write',
+    isExtension: true,
+    summary: 'Adds a version with the content of an earlier one',
+    params,
+    body: { contentType: 'application/json', doc: 'The version to return to', type: AliasRollback },
+    responses,
+    errors: { ...errors, 409: 'The alias has no such version, or has changed during the request' },
+    handle: async ({ aliases }, { name }, { raw, signal }) =>
+      document(Alias.toText(await aliases.rollback(name, { ...(await readStrict(raw, AliasRollback)), signal })))
+  }),
+  clusterRoute({
+    name: 'aliasRemove',
+    method: 'DELETE',
+    path: '/aliases/{name}',
+    access: 'pins:write',
+    isExtension: true,
+    summary:
+      'Removes an alias with all versions. Content that is not used elsewhere is unpinned after the grace period',
+    params,
+    responses: [{ status: 204, doc: 'The alias was removed' }],
+    errors,
+    handle: ({ aliases }, { name }, { signal }) => aliases.remove(name, { signal }).then(() => empty())
+  })
+]
