@@ -1,11 +1,10 @@
 import { randomBytes } from 'node:crypto'
 import type { PeerId } from '@ipfs-cluster/api'
-import { limitedLogger, messageOf, plainLine, RepeatingTask, withTimeout } from '@ipfs-cluster/runtime'
+import { limitedLogger, messageOf, plainLine, RateLimiter, RepeatingTask, withTimeout } from '@ipfs-cluster/runtime'
 import type { Logger, Startable } from '@ipfs-cluster/runtime'
 import { frame, libp2pByteStream, readFrames } from '@ipfs-cluster/p2p'
 import type { Connection, IdentifyResult, Libp2p, Stream } from '@libp2p/interface'
 import { DUPLICATE_CHECK_INTERVAL, DUPLICATE_REPORTS, DUPLICATE_TIMEOUT, MAX_WARNINGS_PER_MINUTE } from './defaults.ts'
-import { RateLimiter } from './limits/rate-limiter.ts'
 import type { HostServices } from './services.ts'
 
 /**

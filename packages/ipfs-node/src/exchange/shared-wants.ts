@@ -1,6 +1,6 @@
 import type { CID } from 'multiformats/cid'
 import { keyOf } from '../store/block-store.ts'
-import type { TokenBucket } from './token-bucket.ts'
+import type { BandwidthLimiter } from './bandwidth-limiter.ts'
 
 /** Requests a block from other nodes until it arrives or the signal aborts. */
 export type Fetch = (cid: CID, signal: AbortSignal) => Promise<Uint8Array>
@@ -31,11 +31,11 @@ export class SharedWants {
   readonly #fetchFirst: FetchFirst | undefined
   /** By the key of the multihash. */
   readonly #wants = new Map<string, Want>()
-  readonly #download: TokenBucket | undefined
+  readonly #download: BandwidthLimiter | undefined
   #expectedSize = MIN_EXPECTED_SIZE
 
   /** @param download - limits the rate at which blocks are requested */
-  constructor(fetch: Fetch, fetchFirst?: FetchFirst, download?: TokenBucket) {
+  constructor(fetch: Fetch, fetchFirst?: FetchFirst, download?: BandwidthLimiter) {
     this.#download = download
     this.#fetch = fetch
     this.#fetchFirst = fetchFirst
@@ -87,7 +87,7 @@ export class SharedWants {
   }
 
   /** Delays the request instead of its response, so that no source appears to be slow. */
-  async #throttle(download: TokenBucket, { result, stop }: Want, flow: object | undefined): Promise<void> {
+  async #throttle(download: BandwidthLimiter, { result, stop }: Want, flow: object | undefined): Promise<void> {
     const taken = this.#expectedSize
     await download.take(taken, { signal: stop.signal, flow })
     const settle = (size: number): void => {

@@ -28,7 +28,7 @@ import type { RebuildBlock } from './recovery.ts'
 import { Recovery } from './recovery.ts'
 import { Reputation } from './reputation.ts'
 import type { FetchFirst } from './shared-wants.ts'
-import { TokenBucket } from './token-bucket.ts'
+import { BandwidthLimiter } from './bandwidth-limiter.ts'
 
 export interface SwarmInit extends HostAddresses {
   profile: Exclude<Profile, 'offline'>
@@ -90,8 +90,8 @@ export class Swarm {
     libp2p.addEventListener('connection:open', ({ detail }) =>
       enforceQuotas(detail, libp2p.getConnections(), { members, log: logLimit })
     )
-    const upload = init.uploadRate > 0 ? new TokenBucket(init.uploadRate) : undefined
-    const download = init.downloadRate > 0 ? new TokenBucket(init.downloadRate) : undefined
+    const upload = init.uploadRate > 0 ? new BandwidthLimiter(init.uploadRate) : undefined
+    const download = init.downloadRate > 0 ? new BandwidthLimiter(init.downloadRate) : undefined
     const direct = new DirectExchange({ libp2p, store, reputation, log: logLimit, upload })
     const fetchFirst: FetchFirst = (cid, signal, onSlow) => direct.fetch(cid, signal, onSlow)
     const recovery = new Recovery({ coded, fetch: fetchFirst, rebuild: rebuildBlock, log: logLimit })

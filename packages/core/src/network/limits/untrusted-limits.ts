@@ -1,5 +1,5 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import { heapGrowth, peerWarnings, Quota } from '@ipfs-cluster/runtime'
+import { heapGrowth, peerWarnings, Quota, RateLimiter } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import type { Connection, Libp2p } from '@libp2p/interface'
 import {
@@ -12,7 +12,6 @@ import {
 import { InputScheduler } from './input-scheduler.ts'
 import { muxerOf } from '@ipfs-cluster/p2p/muxer'
 import type { MuxedStream } from '@ipfs-cluster/p2p/muxer'
-import { RateLimiter } from './rate-limiter.ts'
 
 /** Options of {@link limitUntrusted}. */
 export interface UntrustedLimitsInit {

@@ -1,6 +1,6 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
-import { toError } from '@ipfs-cluster/runtime'
+import { RateLimiter, toError } from '@ipfs-cluster/runtime'
 import { ProtobufReader, ProtobufWriter } from '@ipfs-cluster/p2p/protobuf'
 import { frame, libp2pByteStream, readFrames } from '@ipfs-cluster/p2p'
 import type { ByteStream } from '@ipfs-cluster/p2p'
@@ -8,7 +8,6 @@ import type { Connection, PeerId as Libp2pPeerId, Stream } from '@libp2p/interfa
 import { isPrivate } from '@libp2p/utils'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { Multiaddr } from '@multiformats/multiaddr'
-import { RateLimiter } from '../limits/rate-limiter.ts'
 import { publicIp } from './addresses.ts'
 import {
   AUTONAT_PROTOCOL,

@@ -13,7 +13,7 @@ import { SharedWants } from '../shared-wants.ts'
 import type { FetchFirst } from '../shared-wants.ts'
 import { StreamMemory } from '../stream-memory.ts'
 import { readMessages } from '../stream.ts'
-import type { TokenBucket } from '../token-bucket.ts'
+import type { BandwidthLimiter } from '../bandwidth-limiter.ts'
 import {
   BITSWAP_PROTOCOL,
   MAX_MESSAGE_SIZE,
@@ -50,9 +50,9 @@ export interface BitswapComponents {
   /** Faster way to fetch a block, which is tried first. */
   fetchFirst?: FetchFirst
   /** Limits the rate at which blocks are served. Absent: no limit. */
-  upload?: TokenBucket | undefined
+  upload?: BandwidthLimiter | undefined
   /** Limits the rate at which blocks are requested, in any way. Absent: no limit. */
-  download?: TokenBucket | undefined
+  download?: BandwidthLimiter | undefined
   /** True for a peer whose wants should wait. */
   isDeferred?: (id: string) => boolean
 }

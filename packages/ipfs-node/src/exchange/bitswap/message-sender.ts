@@ -3,14 +3,14 @@ import type { Stream } from '@libp2p/interface'
 import type { Uint8ArrayList } from 'uint8arraylist'
 import type { MemoryAccount } from '../stream-memory.ts'
 import { sendAll } from '../stream.ts'
-import type { TokenBucket } from '../token-bucket.ts'
+import type { BandwidthLimiter } from '../bandwidth-limiter.ts'
 import { IDLE_CLOSE, SEND_TIMEOUT } from './defaults.ts'
 
 /** Sends messages to one peer, one at a time, on a stream that is opened when needed. */
 export class MessageSender {
   readonly #open: (signal: AbortSignal) => Promise<Stream>
   readonly #memory: MemoryAccount
-  readonly #upload: TokenBucket | undefined
+  readonly #upload: BandwidthLimiter | undefined
   #throttled: AbortController | undefined
   #stream: Stream | undefined
   #timer: NodeJS.Timeout | undefined
@@ -20,7 +20,7 @@ export class MessageSender {
    * @param memory - accounts for unsent messages
    * @param upload - limits the rate of the messages
    */
-  constructor(open: (signal: AbortSignal) => Promise<Stream>, memory: MemoryAccount, upload?: TokenBucket) {
+  constructor(open: (signal: AbortSignal) => Promise<Stream>, memory: MemoryAccount, upload?: BandwidthLimiter) {
     this.#upload = upload
     this.#open = open
     this.#memory = memory
@@ -49,7 +49,7 @@ export class MessageSender {
   }
 
   /** Waits until a whole message may be sent, because a receiver may reset a stream whose message arrives slowly. */
-  async #throttle(upload: TokenBucket, bytes: number): Promise<void> {
+  async #throttle(upload: BandwidthLimiter, bytes: number): Promise<void> {
     const throttled = (this.#throttled = new AbortController())
     this.#memory.hold(throttled, bytes)
     try {

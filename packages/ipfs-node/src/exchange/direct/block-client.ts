@@ -13,7 +13,7 @@ import {
 import { decodeResponse, encodeWants, Status } from './messages.ts'
 import type { MemoryAccount } from '../stream-memory.ts'
 import { readMessages, sendAndWait } from '../stream.ts'
-import { MIN_SLICE_SIZE } from '../token-bucket.ts'
+import { MIN_SLICE_SIZE } from '../bandwidth-limiter.ts'
 
 /** The peer sent a malformed message, a response without a request, or the wrong block. */
 export class ProtocolError extends Error {

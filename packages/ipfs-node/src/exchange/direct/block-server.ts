@@ -20,7 +20,7 @@ import {
 } from './defaults.ts'
 import { decodeWants, encodeBlockHeader, encodeStatus, Status } from './messages.ts'
 import { readMessages, sendAndWait } from '../stream.ts'
-import type { TokenBucket } from '../token-bucket.ts'
+import type { BandwidthLimiter } from '../bandwidth-limiter.ts'
 
 export type ServedStore = Pick<BlockStore, 'get' | 'size' | 'locate'>
 
@@ -29,7 +29,7 @@ export interface BlockServerComponents {
   members: Pick<Members, 'rankOf'>
   log: LimitLog
   /** Limits the rate at which blocks are served. Absent: no limit. */
-  upload?: TokenBucket | undefined
+  upload?: BandwidthLimiter | undefined
 }
 
 export interface BlockServerInit {
@@ -124,7 +124,7 @@ interface PendingRead {
 class Session {
   readonly #stream: Stream
   readonly #store: ServedStore
-  readonly #upload: TokenBucket | undefined
+  readonly #upload: BandwidthLimiter | undefined
   readonly #isBusy: boolean
   readonly #wants: CID[] = []
   readonly #reads: PendingRead[] = []

@@ -5,7 +5,7 @@ import type { LimitLog } from '../../network/limit-log.ts'
 import { HEDGE_DELAY } from '../hedging.ts'
 import type { Reputation } from '../reputation.ts'
 import { StreamMemory } from '../stream-memory.ts'
-import type { TokenBucket } from '../token-bucket.ts'
+import type { BandwidthLimiter } from '../bandwidth-limiter.ts'
 import { BlockRequest } from './block-request.ts'
 import { BlockServer } from './block-server.ts'
 import type { ServedStore } from './block-server.ts'
@@ -25,7 +25,7 @@ export interface DirectComponents {
   reputation: Reputation
   log: LimitLog
   /** Limits the rate at which blocks are served. Absent: no limit. */
-  upload?: TokenBucket | undefined
+  upload?: BandwidthLimiter | undefined
 }
 
 export interface DirectInit {

@@ -1,4 +1,4 @@
-import { toError } from '@ipfs-cluster/runtime'
+import { toError, TokenBucket } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@libp2p/interface'
 
 /** Smallest number of bytes that a limited sender may send in one turn. */
@@ -16,22 +16,18 @@ interface Waiter {
   readonly grant: () => void
 }
 
-/**
- * Limits a rate of bytes, and allows a burst of one second. The balance can be negative, so a block may be larger than
- * the bucket.
- */
-export class TokenBucket {
+/** Shares a rate of bytes fairly among transfers. Allows a burst of one second, and blocks that are larger than that. */
+export class BandwidthLimiter {
   readonly #rate: number
   /** The flow whose turn is next comes first. */
   readonly #flows = new Map<object, Set<Waiter>>()
-  #tokens: number
-  #updatedAt = performance.now()
+  readonly #bucket: TokenBucket
   #timer: NodeJS.Timeout | undefined
 
   /** @param rate - bytes per second, above 0 */
   constructor(rate: number) {
     this.#rate = rate
-    this.#tokens = rate
+    this.#bucket = new TokenBucket({ perSecond: rate, burst: rate }, () => performance.now())
   }
 
   /** Waits until the bytes may be transferred. @throws the reason of the signal, in which case nothing is taken */
@@ -62,24 +58,17 @@ export class TokenBucket {
 
   /** Corrects the balance after a transfer whose size was estimated. */
   settle(taken: number, transferred: number): void {
-    this.#accrue()
-    this.#tokens += taken - transferred
+    this.#bucket.consume(transferred - taken)
     this.#grant()
-  }
-
-  #accrue(): void {
-    const now = performance.now()
-    this.#tokens = Math.min(this.#rate, this.#tokens + ((now - this.#updatedAt) * this.#rate) / 1000)
-    this.#updatedAt = now
   }
 
   #grant(): void {
     clearTimeout(this.#timer)
-    this.#accrue()
     // A flow that is added again is visited again, after the others.
     for (const [flow, waiters] of this.#flows) {
-      if (this.#tokens < 0) {
-        this.#timer = setTimeout(() => this.#grant(), Math.ceil((-this.#tokens * 1000) / this.#rate)).unref()
+      const delay = this.#bucket.delayFor(0)
+      if (delay > 0) {
+        this.#timer = setTimeout(() => this.#grant(), Math.ceil(delay)).unref()
         return
       }
       this.#flows.delete(flow)
@@ -87,7 +76,7 @@ export class TokenBucket {
       if (waiter === undefined) continue
       waiters.delete(waiter)
       if (waiters.size > 0) this.#flows.set(flow, waiters)
-      this.#tokens -= waiter.bytes
+      this.#bucket.consume(waiter.bytes)
       waiter.grant()
     }
   }

@@ -1,10 +1,5 @@
-/** Sustained rate and burst size. */
-export interface RateLimit {
-  /** Units per second. */
-  perSecond: number
-  /** Units that may be consumed at once. */
-  burst: number
-}
+import { TokenBucket } from './token-bucket.ts'
+import type { RateLimit } from './token-bucket.ts'
 
 /** Maximum number of senders; the one that was inactive for longest is dropped first. */
 const MAX_SENDERS = 4096
@@ -13,7 +8,7 @@ const MAX_SENDERS = 4096
 export class RateLimiter<K> {
   readonly #init: RateLimit
   readonly #now: () => number
-  readonly #buckets = new Map<K, { left: number; at: number }>()
+  readonly #buckets = new Map<K, TokenBucket>()
 
   /** @param now - monotonic clock in milliseconds */
   constructor(init: RateLimit, now: () => number) {
@@ -36,14 +31,12 @@ export class RateLimiter<K> {
    * @returns the milliseconds that the sender must wait, or undefined if nothing was consumed
    */
   reserve(sender: K, units: number, maxDelay: number): number | undefined {
-    const { perSecond, burst } = this.#init
-    const now = this.#now()
-    const bucket = this.#buckets.get(sender) ?? { left: burst, at: now }
-    const left = Math.min(burst, bucket.left + ((now - bucket.at) / 1000) * perSecond)
-    const delay = left >= units ? 0 : (1000 * (units - left)) / perSecond
+    const bucket = this.#buckets.get(sender) ?? new TokenBucket(this.#init, this.#now)
+    const delay = bucket.delayFor(units)
     const isAllowed = delay <= maxDelay
+    if (isAllowed) bucket.consume(units)
     this.#buckets.delete(sender)
-    this.#buckets.set(sender, { left: isAllowed ? left - units : left, at: now })
+    this.#buckets.set(sender, bucket)
     if (this.#buckets.size > MAX_SENDERS) this.#dropOldest()
     return isAllowed ? delay : undefined
   }

@@ -5,7 +5,7 @@ import { MessageSender } from '../../src/exchange/bitswap/message-sender.ts'
 import { BlockClient } from '../../src/exchange/direct/block-client.ts'
 import { BlockServer } from '../../src/exchange/direct/block-server.ts'
 import { SharedWants } from '../../src/exchange/shared-wants.ts'
-import { TokenBucket } from '../../src/exchange/token-bucket.ts'
+import { BandwidthLimiter } from '../../src/exchange/bandwidth-limiter.ts'
 import { keyOf } from '../../src/store/block-store.ts'
 import { rawBlock, ServingHost } from './direct/support.ts'
 
@@ -23,40 +23,40 @@ async function secondsFor(work: Promise<unknown>, step = 1000): Promise<number> 
   return (endedAt - startedAt) / 1000
 }
 
-describe('TokenBucket', () => {
+describe('BandwidthLimiter', () => {
   it('allows a burst of one second after any idle time', async () => {
-    const bucket = new TokenBucket(1000)
+    const limiter = new BandwidthLimiter(1000)
     jest.advanceTimersByTime(60_000)
-    await bucket.take(5000)
-    expect(await secondsFor(bucket.take(1))).toBe(4)
+    await limiter.take(5000)
+    expect(await secondsFor(limiter.take(1))).toBe(4)
   })
 
   it('lets flows take turns', async () => {
-    const bucket = new TokenBucket(1000)
-    await bucket.take(2000)
+    const limiter = new BandwidthLimiter(1000)
+    await limiter.take(2000)
     const [a, b] = [{ name: 'a' }, { name: 'b' }]
     let order = ''
     await secondsFor(
-      Promise.all([a, a, a, b, b].map((flow) => bucket.take(1000, { flow }).then(() => (order += flow.name))))
+      Promise.all([a, a, a, b, b].map((flow) => limiter.take(1000, { flow }).then(() => (order += flow.name))))
     )
     expect(order).toBe('ababa')
   })
 
   it('takes nothing for an aborted call', async () => {
-    const bucket = new TokenBucket(1000)
-    await bucket.take(2000)
+    const limiter = new BandwidthLimiter(1000)
+    await limiter.take(2000)
     const abort = new AbortController()
-    const taking = bucket.take(9000, { signal: abort.signal })
+    const taking = limiter.take(9000, { signal: abort.signal })
     abort.abort(new Error('canceled'))
     await expect(taking).rejects.toThrow('canceled')
-    expect(await secondsFor(bucket.take(1))).toBe(1)
+    expect(await secondsFor(limiter.take(1))).toBe(1)
   })
 })
 
 describe('a download limit', () => {
   it.each([100_000, 1_000_000])('holds for blocks of %d bytes, and counts shared wants once', async (size) => {
     const block = new Uint8Array(size)
-    const wants = new SharedWants(async () => block, undefined, new TokenBucket(1_000_000))
+    const wants = new SharedWants(async () => block, undefined, new BandwidthLimiter(1_000_000))
     const cids = Array.from({ length: 30_000_000 / size }, (_, i) => rawBlock(`${i}`).cid)
     const seconds = await secondsFor(Promise.all([...cids, ...cids].map((cid) => wants.want(cid))))
     expect(Math.abs(seconds - 30)).toBeLessThan(3)
@@ -72,7 +72,7 @@ describe('an upload limit', () => {
       store,
       members: neighbors.members,
       log: neighbors.log,
-      upload: new TokenBucket(1000)
+      upload: new BandwidthLimiter(1000)
     })
     const opening = streamPair()
     await secondsFor(opening, 1)
@@ -87,7 +87,11 @@ describe('an upload limit', () => {
     const opening = streamPair()
     await secondsFor(opening, 1)
     const [outbound] = await opening
-    const sender = new MessageSender(async () => outbound, { hold: () => {}, release: () => {} }, new TokenBucket(1000))
+    const sender = new MessageSender(
+      async () => outbound,
+      { hold: () => {}, release: () => {} },
+      new BandwidthLimiter(1000)
+    )
     expect(await secondsFor(sender.send(new Uint8ArrayList(new Uint8Array(100_000))))).toBeGreaterThan(90)
   })
 })

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import { RateLimiter } from '../../../src/network/limits/rate-limiter.ts'
+import { RateLimiter } from '../../src/concurrency/rate-limiter.ts'
 
 describe('RateLimiter', () => {
   it('allows a burst, then the sustained rate', () => {
