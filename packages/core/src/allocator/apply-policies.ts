@@ -14,24 +14,23 @@ import type { PeerProfiles, Policies } from '../policies/index.ts'
 import type { AllocationExplanation, PeerVerdict } from './explain.ts'
 import type { AllocationRequest, Allocator } from './interface.ts'
 import { isShortage, orNone } from './place.ts'
+import { wrapAllocator } from './wrap.ts'
+import type { Explain } from './wrap.ts'
 
 /** Makes an allocator, including a plugin, choose among the peers that the policy of a pin allows. */
 export function applyPolicies(allocator: Allocator, policies: Pick<Policies, 'of' | 'peers'>): Allocator {
-  const explain = allocator.explain?.bind(allocator)
-  return {
+  return wrapAllocator(allocator, {
     async allocate(request, options = {}) {
       const policy = await policies.of(request.pin, options)
       if (policy === undefined) return allocator.allocate(request, options)
       return new PolicyAllocation(allocator, policy, policies.peers, options).allocate(request)
     },
-    ...(explain && {
-      async explain(request, options = {}) {
-        const policy = await policies.of(request.pin, options)
-        if (policy === undefined) return explain(request, options)
-        return new PolicyAllocation(allocator, policy, policies.peers, options).explain(request, explain)
-      }
-    })
-  }
+    async explain(explain, request, options = {}) {
+      const policy = await policies.of(request.pin, options)
+      if (policy === undefined) return explain(request, options)
+      return new PolicyAllocation(allocator, policy, policies.peers, options).explain(request, explain)
+    }
+  })
 }
 
 /** The allocation of one pin under a policy. */
@@ -70,10 +69,7 @@ class PolicyAllocation {
     return chooseSpread(this.#policy, this.#peers, { ranked, staying, count: request.pin.replicationFactorMax })
   }
 
-  async explain(
-    request: AllocationRequest,
-    explain: NonNullable<Allocator['explain']>
-  ): Promise<AllocationExplanation> {
+  async explain(request: AllocationRequest, explain: Explain): Promise<AllocationExplanation> {
     const explanation = await explain(this.#restricted(request), this.#options)
     const result = await this.allocate(request).then(
       (allocations) => ({ allocations }),

@@ -1,5 +1,6 @@
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import type { AllocationRequest, Allocator } from './interface.ts'
+import { wrapAllocator } from './wrap.ts'
 
 /**
  * Makes an allocator keep the peers that store the content when the maximum replication factor of a pin is lowered.
@@ -17,9 +18,8 @@ export function keepHolders(allocator: Allocator, holdersOf: (pin: Pin) => reado
     const allocations = stored.toSorted((a, b) => Number(holders.has(b)) - Number(holders.has(a)))
     return { ...request, existing: { ...existing, allocations } }
   }
-  const explain = allocator.explain?.bind(allocator)
-  return {
+  return wrapAllocator(allocator, {
     allocate: (request, options) => allocator.allocate(holdersFirst(request), options),
-    ...(explain && { explain: (request, options) => explain(holdersFirst(request), options) })
-  }
+    explain: (explain, request, options) => explain(holdersFirst(request), options)
+  })
 }

@@ -2,6 +2,7 @@ import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import type { AllocationRequest, Allocator } from '../allocator/index.ts'
 import { isShortage } from './place.ts'
+import { withExclusionReason, wrapAllocator } from './wrap.ts'
 
 /**
  * Keeps an allocator from choosing peers that are full. Their metrics may still be valid, or not depend on disk space.
@@ -18,8 +19,7 @@ export function skipFullPeers(
     const full = fullPeers().filter((peer) => request.existing?.allocations?.includes(peer) !== true)
     return full.length === 0 ? request : { ...request, exclude: [...(request.exclude ?? []), ...full] }
   }
-  const explain = allocator.explain?.bind(allocator)
-  return {
+  return wrapAllocator(allocator, {
     async allocate(request, options) {
       try {
         return await allocator.allocate(withoutFull(request), options)
@@ -29,16 +29,7 @@ export function skipFullPeers(
         throw new ClusterError(cause.code, `${cause.message} Peers without disk space: ${full.join(', ')}.`, { cause })
       }
     },
-    ...(explain && {
-      async explain(request, options) {
-        const explanation = await explain(withoutFull(request), options)
-        const peers = explanation.peers.map((verdict) =>
-          verdict.reason === 'excluded' && fullPeers().includes(verdict.peer)
-            ? { ...verdict, because: 'its IPFS node is full' }
-            : verdict
-        )
-        return { ...explanation, peers }
-      }
-    })
-  }
+    explain: async (explain, request, options) =>
+      withExclusionReason(await explain(withoutFull(request), options), new Set(fullPeers()), 'its IPFS node is full')
+  })
 }

@@ -10,6 +10,7 @@ import type { AllocationRequest, Allocator } from './interface.ts'
 import { knownSize } from './pin-sizes.ts'
 import type { PinSizes } from './pin-sizes.ts'
 import { isShortage } from './place.ts'
+import { withExclusionReason, wrapAllocator } from './wrap.ts'
 
 /** Peers that an error names. */
 const MAX_NAMED_PEERS = 5
@@ -43,8 +44,7 @@ export class SpaceGuard {
 
   /** Makes an allocator respect sizes and reservations. The result reserves nothing, so callers can probe with it. */
   wrap(allocator: Allocator): Allocator {
-    const explain = allocator.explain?.bind(allocator)
-    return {
+    return wrapAllocator(allocator, {
       allocate: async (original, options) => {
         const { request, lacking } = await this.#restrict(original, options)
         try {
@@ -55,19 +55,11 @@ export class SpaceGuard {
           throw new ClusterError(cause.code, `${cause.message} ${reason}`, { cause })
         }
       },
-      ...(explain && {
-        explain: async (original, options) => {
-          const { request, lacking } = await this.#restrict(original, options)
-          const explanation = await explain(request, options)
-          const peers = explanation.peers.map((verdict) =>
-            verdict.reason === 'excluded' && lacking.has(verdict.peer)
-              ? { ...verdict, because: `too full for ${request.size ?? 0} bytes` }
-              : verdict
-          )
-          return { ...explanation, peers }
-        }
-      })
-    }
+      explain: async (explain, original, options) => {
+        const { request, lacking } = await this.#restrict(original, options)
+        return withExclusionReason(await explain(request, options), lacking, `too full for ${request.size ?? 0} bytes`)
+      }
+    })
   }
 
   /**
@@ -76,11 +68,9 @@ export class SpaceGuard {
    * @param allocator - must include the result of {@link wrap}
    */
   reserving(allocator: Allocator): Allocator {
-    const explain = allocator.explain?.bind(allocator)
-    return {
-      allocate: (request, options = {}) => this.#allocate(allocator, request, options),
-      ...(explain && { explain })
-    }
+    return wrapAllocator(allocator, {
+      allocate: (request, options = {}) => this.#allocate(allocator, request, options)
+    })
   }
 
   async #allocate(allocator: Allocator, request: AllocationRequest, options: AbortOptions): Promise<PeerId[]> {
