@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import { emptyPin, parseCid } from '@ipfs-cluster/api'
+import { ClusterError, emptyPin, isDefined, parseCid } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import { OWN_PREFIX } from '@ipfs-cluster/datastore'
 import type { Write } from '@ipfs-cluster/datastore'
@@ -73,12 +73,13 @@ export class Ledger {
     return this.#skipped
   }
 
+  /** @throws ClusterError `ERR_BAD_ENCODING` if a stored value is malformed */
   async load(options?: AbortOptions): Promise<void> {
     const header = await this.#datastore.get(HEADER_KEY, options)
     if (header === undefined) await this.update({})
-    else this.#header = decode<Header>(header)
+    else this.#header = decode(header, isHeader)
     for await (const entries of this.#datastore.entries({ prefix: SKIPPED_PREFIX }, options)) {
-      for (const { key, value } of entries) this.#skipped.set(key.slice(SKIPPED_PREFIX.length), decode<number>(value))
+      for (const { key, value } of entries) this.#skipped.set(key.slice(SKIPPED_PREFIX.length), decode(value, isAmount))
     }
     this.#bytes = { shared: 0, allocated: 0 }
     this.#pinned = 0
@@ -108,7 +109,7 @@ export class Ledger {
   async get(cid: string): Promise<LedgerEntry | undefined> {
     const [shared, allocated] = await this.#datastore.getMany([this.#key('shared', cid), this.#key('allocated', cid)])
     const value = shared ?? allocated
-    return value && decode<LedgerEntry>(value)
+    return value && decode(value, isEntry)
   }
 
   /** Creates, changes or deletes an entry. */
@@ -125,7 +126,7 @@ export class Ledger {
   /** A snapshot of all entries. Works without {@link load}. */
   async *entries(options?: AbortOptions): AsyncGenerator<LedgerEntry, void, undefined> {
     for await (const entries of this.#datastore.entries({ prefix: PINS_PREFIX }, options)) {
-      for (const { value } of entries) yield decode<LedgerEntry>(value)
+      for (const { value } of entries) yield decode(value, isEntry)
     }
   }
 
@@ -135,7 +136,7 @@ export class Ledger {
     let lt: string | undefined
     do {
       const page = (await Array.fromAsync(this.#datastore.entries({ ...range, ...(lt && { lt }) }, options))).flat()
-      for (const { value } of page) yield decode<LedgerEntry>(value)
+      for (const { value } of page) yield decode(value, isEntry)
       lt = page.at(-1)?.key
     } while (lt !== undefined)
   }
@@ -170,6 +171,41 @@ function put(key: string, value: unknown): Write {
   return { type: 'put', key, value: Buffer.from(JSON.stringify(value)) }
 }
 
-function decode<T>(value: Uint8Array): T {
-  return JSON.parse(Buffer.from(value).toString()) as T
+/** Fails instead of using a default, because a guessed entry could release the last replica. */
+function decode<T>(bytes: Uint8Array, isValid: (value: unknown) => value is T): T {
+  let cause: unknown
+  try {
+    const value: unknown = JSON.parse(Buffer.from(bytes).toString())
+    if (isValid(value)) return value
+  } catch (err) {
+    cause = err
+  }
+  throw new ClusterError(
+    'ERR_BAD_ENCODING',
+    'cannot read which pins count toward the storage budget: the datastore has a malformed entry. ' +
+      'Check the disk, then restore the datastore from a backup or set up the follower again',
+    { cause }
+  )
+}
+
+function isAmount(value: unknown): value is number {
+  return typeof value === 'number' && Number.isFinite(value) && value >= 0
+}
+
+function isHeader(value: unknown): value is Header {
+  const { salt, threshold, isImported } = (value ?? {}) as Record<string, unknown>
+  return typeof salt === 'string' && isAmount(threshold) && threshold <= 1 && typeof isImported === 'boolean'
+}
+
+/** @throws ClusterError `ERR_BAD_CID` */
+function isEntry(value: unknown): value is LedgerEntry {
+  const { cid, kind, bytes = 0, needsSafeRelease, replacesDirect = false } = (value ?? {}) as Record<string, unknown>
+  return (
+    typeof cid === 'string' &&
+    isDefined(parseCid(cid)) &&
+    (kind === 'shared' || kind === 'allocated') &&
+    isAmount(bytes) &&
+    typeof needsSafeRelease === 'boolean' &&
+    typeof replacesDirect === 'boolean'
+  )
 }
