@@ -74,7 +74,7 @@ export interface PolicyUsage extends Infer<typeof PolicyUsage> {}
 export const PolicyUsage = struct('PolicyUsage', {
   /** Number of pins, without shards. */
   pins: field('pins', integer),
-  /** Number of pins and shards whose allocations or replication factors violate the policy. */
+  /** Number of pins and shards whose allocations or replication factors violate the policy, or whose move is overdue. */
   violations: field('violations', integer),
   /** Number of pins and shards that cannot be checked, because the tags of one of their peers are unknown. */
   unchecked: field('unchecked', integer),

@@ -38,7 +38,8 @@ export const policyCheck: Check = {
       state: 'warning',
       text: `${counted(violations, 'pin')} ${violations === 1 ? 'violates its' : 'violate their'} placement policy`,
       detail: usages.flatMap(({ examples }) => examples)[0] ?? '',
-      advice: 'move the pins with "ipfs-cluster-ctl rebalance --apply"'
+      advice:
+        'move the pins with "ipfs-cluster-ctl rebalance --apply". If a move is stuck, run "ipfs-cluster-ctl status --why CID"'
     }
   }
 }

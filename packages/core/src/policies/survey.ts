@@ -23,6 +23,9 @@ const REUSE_FACTOR = 100
 /** Number of pins up to which a scan is fast enough for every request. */
 const SMALL_PINSET = 2000
 
+/** Milliseconds after the timestamp of a pin from which an unfinished move counts as a violation. */
+const MOVE_TIMEOUT = 60 * 60_000
+
 /** A pin that names a policy. */
 export interface PolicyPin extends PlacedPin {
   readonly policy: string
@@ -53,6 +56,17 @@ export function isDue({ after }: Policy, seconds: number): boolean {
   return after !== undefined && Date.now() - seconds * 1000 >= after.age
 }
 
+function overdueMoveOf(pin: PolicyPin, nameOf: (peer: PeerId) => string = String): string | undefined {
+  const [peer] = leavingPeersOf(pin)
+  return peer !== undefined && Date.now() - pin.view.seconds * 1000 >= MOVE_TIMEOUT
+    ? stillMoving(nameOf(peer))
+    : undefined
+}
+
+function stillMoving(peername: string): string {
+  return `the content is still moving away from ${peername}`
+}
+
 interface SurveySources {
   state: Pick<PinState, 'listLines'>
   find: (name: string) => Policy | undefined
@@ -75,13 +89,13 @@ async function surveyPins(
     }
     if (policy !== undefined && isUnchecked(policy, peers, pin)) usage.unchecked++
     else if (
-      (policy === undefined || violationOf(policy, peers, pin) !== undefined) &&
+      (policy === undefined || (violationOf(policy, peers, pin) ?? overdueMoveOf(pin)) !== undefined) &&
       usage.violations++ < MAX_EXAMPLES
     ) {
       const reason =
         policy === undefined
           ? `the policy ${quote(pin.policy.slice(0, 100))} does not exist`
-          : violationOf(policy, peers, pin, nameOf)
+          : (violationOf(policy, peers, pin, nameOf) ?? overdueMoveOf(pin, nameOf))
       usage.examples.push(`${pin.view.cid}: ${reason}`)
     }
   }
@@ -160,7 +174,7 @@ export class PolicySurvey {
     const check = (each: Pin): void => {
       const violation = violationOf(policy, peers, each, nameOf)
       if (violation !== undefined) problems.add(violation)
-      for (const peer of leavingPeersOf(each)) problems.add(`the content is still moving away from ${nameOf(peer)}`)
+      for (const peer of leavingPeersOf(each)) problems.add(stillMoving(nameOf(peer)))
     }
     check(pin)
     try {

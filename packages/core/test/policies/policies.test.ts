@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
+import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { defaultPinOptions } from '@ipfs-cluster/api'
 import type { Metric, Pin, PinOptions, Policy } from '@ipfs-cluster/api'
 import { CID } from 'multiformats/cid'
@@ -118,6 +118,18 @@ describe('with policies', () => {
       metadata: { 'leaving-peers': `${PARIS1} ${BERLIN}` }
     })
     expect(await cluster.changePin(cidOf(1), IN_EU)).toMatchObject({ allocations: [PARIS1, BERLIN, US1, US2] })
+  })
+
+  it('counts a move as a violation if it has not finished after an hour', async () => {
+    await pin(IN_EU)
+    await cluster.changePin(cidOf(1), { metadata: { policy: 'us' } })
+    expect(await health()).toBeUndefined()
+    const later = Date.now() + 61 * 60_000
+    using _ = jest.spyOn(Date, 'now').mockReturnValue(later)
+    expect(await health()).toMatchObject({
+      text: '1 pin violates its placement policy',
+      detail: expect.stringContaining('still moving away from')
+    })
   })
 
   it('applies an edit to new allocations, and only reports existing pins', async () => {
