@@ -40,6 +40,10 @@ export class FakeErasure implements ClusterErasure {
 
   async counts(): Promise<undefined> {}
 
+  shardsPerPeer(): Map<string, number> {
+    return new Map()
+  }
+
   async status(root: CID): Promise<CodedStatusInfo> {
     this.#called(`erasure.status ${cidToText(root)}`)
     const item = this.known.find(({ cid }) => cid.equals(root))

@@ -23,7 +23,7 @@ export const KnownPeerInfo = struct('KnownPeer', {
   lastSeen: field('last_seen', time),
   /** Scheduling state of the peer. Empty if the peer is in normal service. */
   schedulingState: optional('scheduling_state', schedulingKind),
-  /** Number of pins allocated to the peer, excluding pins that are allocated to every peer. */
+  /** Number of pins and shards allocated to the peer, excluding pins that are allocated to every peer. */
   pins: field('pins', integer)
 })
 

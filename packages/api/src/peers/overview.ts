@@ -85,7 +85,7 @@ export const PeerOverview = struct('PeerOverview', {
   ipfsAgent: field('ipfs_agent', text),
   /** Reason why the IPFS node did not respond, if the request failed. */
   ipfsError: optional('ipfs_error', text),
-  /** Number of ordinary pins allocated to the peer, excluding pins that are allocated to every peer. */
+  /** Number of pins and shards allocated to the peer, excluding pins that are allocated to every peer. */
   allocated: field('allocated', integer),
   /** Fraction of the pins for every peer that a volunteer reports to store, from 0 to 1. Omitted for other peers. */
   share: optional('share', absentable(float)),
@@ -128,7 +128,7 @@ export const PeerGroup = struct('PeerGroup', {
   peers: field('peers', list(peerId)),
   /** Number of these peers that are up. */
   up: field('up', integer),
-  /** Number of replicas allocated to these peers, excluding pins that are allocated to every peer. */
+  /** Number of replicas and shards allocated to these peers, excluding pins that are allocated to every peer. */
   allocated: field('allocated', integer)
 })
 

@@ -6,6 +6,7 @@ import type { Consensus } from '../consensus/interface.ts'
 import { nextSteps } from '../health/index.ts'
 import type { ClusterState } from '../health/index.ts'
 import type { ClusterRepair, SchedulingStates } from '../repair/index.ts'
+import type { ClusterErasure } from '../shards/index.ts'
 import { coverageOf, reportedShares } from '../volunteer/index.ts'
 import { MAX_DOWN_PEERS, OVERVIEW_TIMEOUT } from './defaults.ts'
 import type { DownMember } from './known-members.ts'
@@ -41,7 +42,7 @@ export interface OverviewComponents {
   policySurvey?: Pick<PolicySurvey, 'report'> | undefined
   /** Former members. */
   down: readonly DownMember[]
-  erasure: SafetyComponents['erasure']
+  erasure: SafetyComponents['erasure'] & Pick<ClusterErasure, 'shardsPerPeer'>
   holdings: SafetyComponents['holdings']
   repair: Pick<ClusterRepair, 'progress'>
   /** Peers whose clocks are wrong, each with a sentence about it. Absent: not known. */
@@ -74,12 +75,15 @@ export async function readState(
 ): Promise<ClusterState> {
   const { peerId, consensus, metrics, schedulingStates, down } = components
   const members = await consensus.peers(options)
-  const [{ pins, erasure }, allocated, policies, replies] = await Promise.all([
+  const [{ pins, erasure }, replicas, policies, replies] = await Promise.all([
     assessSafety({ ...components, state: consensus.state }, { ...options, isCached: isLocal }),
     consensus.state.pinsPerPeer(options),
     components.policySurvey?.report(options),
     isLocal ? knownReplies(components, members, options) : queryMembers(components, members, options)
   ])
+  const allocated = new Map(replicas)
+  for (const [peer, shards] of components.erasure.shardsPerPeer())
+    allocated.set(peer, (replicas.get(peer) ?? 0) + shards)
   const isTrusted = (peer: PeerId): boolean => peer === peerId || consensus.isTrusted(peer)
   const online = withDistrust(withStalled(withTrustedHeights(replies, isTrusted)), { peerId, isFollower })
   const shares = reportedShares(metrics)

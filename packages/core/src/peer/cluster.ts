@@ -187,7 +187,7 @@ function repairView({ repair, sizes, consensus: { state } }: UseCases, { call }:
 
 function erasureView({ erasure }: UseCases, { stream }: Gate): Cluster['erasure'] {
   return {
-    ...reads(erasure, 'items', 'status', 'refresh', 'counts'),
+    ...reads(erasure, 'items', 'status', 'refresh', 'counts', 'shardsPerPeer'),
     check: (cid, options) => stream({ kind: 'check-shards', cid }, options, () => erasure.check(cid, options)),
     repair: (cid, options) => stream({ kind: 'repair-shards', cid }, options, () => erasure.repair(cid, options))
   }

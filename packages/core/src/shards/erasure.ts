@@ -112,6 +112,10 @@ export class Erasure implements ClusterErasure, Startable {
     return this.#watch.counts(holders, without)
   }
 
+  shardsPerPeer(): ReadonlyMap<PeerId, number> {
+    return this.#watch.shardsPerPeer
+  }
+
   /** The condition of each item, by its key in the pinset. Polls the peers only if there are any items. */
   async conditions(options: AbortOptions = {}): Promise<ReadonlyMap<string, AssessedItem>> {
     return this.#watch.hasItems ? this.#watch.conditions(await this.refresh(options)) : new Map()

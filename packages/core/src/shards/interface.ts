@@ -80,6 +80,9 @@ export interface ClusterErasure {
    * @param without - peers to count as lost
    */
   counts(holders: Holders, without?: readonly PeerId[]): Promise<CodedCounts | undefined>
+
+  /** Number of shards that are allocated to each peer, from memory. Omits the items that have not been read yet. */
+  shardsPerPeer(): ReadonlyMap<PeerId, number>
 }
 
 /**

@@ -17,6 +17,8 @@ export interface CodedCounts {
   readonly possiblyUnavailable: number
 }
 
+type Group = ItemLayout['groups'][number]
+
 /** Number of items that are assessed before the event loop gets a turn. */
 const ITEMS_PER_TURN = 500
 
@@ -30,6 +32,13 @@ export class ItemRisks {
   readonly #groups = new Map<string, readonly string[]>()
   /** Pins with equal allocations share one object. */
   readonly #placements = new Map<string, Placement>()
+  /** The shards of each group that {@link shardsPerPeer} includes, by index shard. */
+  readonly #counted = new Map<string, Group>()
+  readonly #shardsPerPeer = new Map<PeerId, number>()
+
+  get shardsPerPeer(): ReadonlyMap<PeerId, number> {
+    return this.#shardsPerPeer
+  }
 
   get size(): number {
     return this.#items.size
@@ -53,13 +62,18 @@ export class ItemRisks {
     const shared = groups.map((shards) => shards.map((each) => ({ key: each.key, pin: this.#shared(each.pin) })))
     this.#items.set(key, { code, promisedPeers, groups: shared })
     for (const index of indexShardsOf(shared)) this.#groups.set(index, [...this.itemsWith(index), key])
+    for (const group of shared) this.#recount(group.at(-1)?.key ?? '', group)
   }
 
   delete(key: string): void {
     for (const index of indexShardsOf(this.#items.get(key)?.groups ?? [])) {
       const others = this.itemsWith(index).filter((item) => item !== key)
-      if (others.length === 0) this.#groups.delete(index)
-      else this.#groups.set(index, others)
+      if (others.length > 0) {
+        this.#groups.set(index, others)
+      } else {
+        this.#groups.delete(index)
+        this.#recount(index, undefined)
+      }
     }
     this.#items.delete(key)
   }
@@ -100,6 +114,21 @@ export class ItemRisks {
     const { none, ...atRisk } = counts
     const total = Object.values(atRisk).reduce((sum, count) => sum + count, none)
     return { items: { total, ...atRisk }, alreadyUnavailable, possiblyUnavailable }
+  }
+
+  #recount(index: string, group: Group | undefined): void {
+    this.#addShards(this.#counted.get(index), -1)
+    this.#addShards(group, 1)
+    if (group === undefined) this.#counted.delete(index)
+    else this.#counted.set(index, group)
+  }
+
+  #addShards(group: Group | undefined, sign: 1 | -1): void {
+    for (const peer of group?.flatMap(({ pin }) => pin?.allocations ?? []) ?? []) {
+      const count = (this.#shardsPerPeer.get(peer) ?? 0) + sign
+      if (count === 0) this.#shardsPerPeer.delete(peer)
+      else this.#shardsPerPeer.set(peer, count)
+    }
   }
 
   #shared(pin: Placement | undefined): Placement | undefined {

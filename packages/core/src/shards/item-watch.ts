@@ -134,6 +134,11 @@ export class ItemWatch implements Startable {
     }
   }
 
+  /** See `ClusterErasure.shardsPerPeer`. */
+  get shardsPerPeer(): ReadonlyMap<PeerId, number> {
+    return this.#risks.shardsPerPeer
+  }
+
   /** See `Erasure.conditions`. */
   async conditions(holders: Holders): Promise<Map<string, AssessedItem>> {
     const conditions = new Map(this.#unread().map((key) => [key, UNKNOWN_ITEM]))

@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { ClusterError, Id, Time } from '@ipfs-cluster/api'
 import type { Overview, PeerId } from '@ipfs-cluster/api'
+import { drainedPeers } from '../../src/health/cluster-checks.ts'
 import { groupsOf, overviewOf, readState } from '../../src/members/overview.ts'
 import type { OverviewComponents } from '../../src/members/overview.ts'
 import type { PeerReport } from '../../src/members/peer-report.ts'
@@ -48,7 +49,7 @@ function componentsOf(replies: Record<PeerId, Replies>, allocated: Record<PeerId
       { id: PEER_B, peername: 'b', lastSeen: 1_700_000_000_000 },
       { id: PEER_A, peername: 'a', lastSeen: 1 }
     ],
-    erasure: { refresh: async () => holders, counts: async () => undefined },
+    erasure: { refresh: async () => holders, counts: async () => undefined, shardsPerPeer: () => new Map() },
     holdings: { latest: () => holders },
     repair: { progress: () => ({ down: [], placed: 0, trimmed: 0, waiting: 0, failed: 0, reasons: [] }) },
     isSettled: () => true
@@ -62,6 +63,14 @@ async function createOverview(components: OverviewComponents, options = init): P
 }
 
 describe('an overview', () => {
+  it('counts shards as allocated, so a draining peer with shards is not reported as drained', async () => {
+    const components = componentsOf({ [PEER_A]: { id: { peername: 'a' } } }, { [PEER]: 3 })
+    components.erasure.shardsPerPeer = () => new Map([PEER, PEER_A].map((peer) => [peer, 2]))
+    const { peers } = await createOverview(components)
+    expect(peers.map(({ peername, allocated }) => `${peername} ${allocated}`)).toEqual(['a 2', 'b 0', 'self 5'])
+    expect(drainedPeers({ peers })).toEqual([])
+  })
+
   it('groups the peers by a tag, including those that are down', async () => {
     const { peers } = await createOverview(
       componentsOf({ [PEER_A]: { id: { peername: 'a' } } }, { [PEER_A]: 3, [PEER_B]: 1 })

@@ -8,9 +8,10 @@ import { parseArgument } from '../routing/parse-argument.ts'
 /** Peers that are up, followed by those that are down. Uses only data of this peer. */
 export async function knownPeers(cluster: Cluster, options?: AbortOptions): Promise<KnownPeerInfo[]> {
   const pins = await cluster.state.pinsPerPeer(options)
+  const shards = cluster.erasure.shardsPerPeer()
   const schedulingStates = new Map(cluster.repair.schedulingStates().map(({ peer, kind }) => [peer, kind]))
   const common = (id: PeerId): Pick<KnownPeerInfo, 'id' | 'schedulingState' | 'pins'> => {
-    return { id, schedulingState: schedulingStates.get(id) ?? '', pins: pins.get(id) ?? 0 }
+    return { id, schedulingState: schedulingStates.get(id) ?? '', pins: (pins.get(id) ?? 0) + (shards.get(id) ?? 0) }
   }
   const present = cluster.metrics.latest('ping').map(({ peer, value, receivedAt }): KnownPeerInfo => {
     const lastSeen = Time.fromUnixNanoseconds(receivedAt)
