@@ -92,6 +92,7 @@ export class Auth {
     const result = await this.#throttled(request)
     if ('status' in result) return refuse(result, anonymous)
     request.tokenUser = result.token?.user
+    request.role = result.role
     const message = refusalOf(result, access)
     return message === undefined ? result : refuse({ status: 403, message, headers: [] }, result)
   }

@@ -15,7 +15,7 @@ import { blockReader } from '../routing/block-reader.ts'
 import { redactTarget } from '../server/access-log.ts'
 import type { Exchange, RoutedExchange } from '../routing/exchange.ts'
 import type { HttpRequest } from '../routing/request.ts'
-import { failure, levelOf, statusOf, streamStatusOf } from '../reply/failure.ts'
+import { failure, levelOf, messageFor, statusOf, streamStatusOf } from '../reply/failure.ts'
 import { missingHost } from '../server/host-header.ts'
 import type { RequestHandler } from '../server/http-server.ts'
 import type { Reply } from '../reply/reply.ts'
@@ -245,7 +245,7 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
     } catch (err) {
       const [status, error] = [statusOf(err), messageOf(err)]
       cluster.audit({ operation: name, target: pathOf(request), status, error })
-      return this.#write(exchange, failure(proxyErrorBody, status, error))
+      return this.#write(exchange, failure(proxyErrorBody, status, messageFor(request, err)))
     }
     const { signal } = request
     return this.#readContent(exchange, (path) => blockReader(cluster.content.open(parsePath(path).root, { signal })))
@@ -266,7 +266,7 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
       return await route.handle(context, request)
     } catch (err) {
       if (!request.signal.aborted) this.#logger[levelOf(err)](`sending error response: ${messageOf(err)}`)
-      return failure(proxyErrorBody, streamStatusOf(err), messageOf(err))
+      return failure(proxyErrorBody, streamStatusOf(err), messageFor(request, err))
     }
   }
 

@@ -1,8 +1,9 @@
 import { ClusterError, quote } from '@ipfs-cluster/api'
 import type { ErrorCode } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/runtime'
+import { isDiskFullMessage, messageOf } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import type { DocumentReply, HeaderList } from './reply.ts'
+import type { HttpRequest } from '../routing/request.ts'
 import type { RouteDoc } from '../routing/route.ts'
 
 /** Body of an error response; each API has its own form. */
@@ -31,6 +32,9 @@ const CLIENT_ERRORS: Readonly<Partial<Record<ErrorCode, 400 | 403 | 409>>> = {
   ERR_UNPIN_DISABLED: 409
 }
 
+/** Refusals by features that the Go release lacks, so that no client expects the status 500 for them. */
+const OWN_REFUSALS: ReadonlySet<ErrorCode> = new Set(['ERR_POLICY_CONFLICT', 'ERR_UNKNOWN_POLICY', 'ERR_RATE_LIMIT'])
+
 /** Level at which a failed request is logged. Errors of clients must not fill the log of a peer. */
 export function levelOf(error: unknown): keyof Pick<Logger, 'debug' | 'error'> {
   // Peers may be down, which an operator has to see.
@@ -47,7 +51,8 @@ export function statusOf(error: unknown, route?: Pick<RouteDoc, 'isExtension'>):
 /** Status for an error of an add or a stream. The Go release responds with 500 to all of them, but has no admission step. */
 export function streamStatusOf(error: unknown, route?: Pick<RouteDoc, 'isExtension'>): number {
   const status = statusOf(error, route)
-  return route?.isExtension === true || status === 401 || status === 403 ? status : 500
+  const isRefusal = status === 401 || status === 403 || (error instanceof ClusterError && OWN_REFUSALS.has(error.code))
+  return route?.isExtension === true || isRefusal ? status : 500
 }
 
 /** Error response. */
@@ -60,7 +65,20 @@ export class ItemsLeftOutError extends AggregateError {
   override name = 'ItemsLeftOutError'
 }
 
-/** Messages of an error: one for each error of an {@link AggregateError}. */
-export function messagesOf(error: unknown): string[] {
-  return error instanceof AggregateError ? error.errors.map(messageOf) : [messageOf(error)]
+/** The errors of an {@link AggregateError}, or else the error itself. */
+export function errorsOf(error: unknown): unknown[] {
+  return error instanceof AggregateError ? error.errors : [error]
+}
+
+/** Message of an error for a response. Storage errors contain paths on the server, which the role `user` must not see. */
+export function messageFor({ role }: Pick<HttpRequest, 'role'>, error: unknown): string {
+  const message = messageOf(error)
+  if (role !== 'user' || statusOf(error, { isExtension: true }) < 500) return message
+  const advice = 'Retry later, or contact an administrator'
+  // Detected by their text, because wrapped errors and those of other peers lose their code.
+  if (isDiskFullMessage(message)) return `no space left on the disk of a peer. ${advice}`
+  const isStorage =
+    message.includes('the datastore ') ||
+    (error instanceof ClusterError && /^ERR_(DATASTORE|FILE_ACCESS)/.test(error.code))
+  return isStorage ? `the peer cannot access its datastore. ${advice}` : message
 }

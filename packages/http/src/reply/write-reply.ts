@@ -4,7 +4,7 @@ import { FRAMED_STREAM_TYPE } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { LINGER_TIMEOUT } from '../server/defaults.ts'
 import type { Exchange } from '../routing/exchange.ts'
-import { failure, ItemsLeftOutError, levelOf, messagesOf, streamStatusOf } from './failure.ts'
+import { errorsOf, failure, ItemsLeftOutError, levelOf, messageFor, streamStatusOf } from './failure.ts'
 import type { ErrorBody } from './failure.ts'
 import { holdBehindProxy } from './hold-lines.ts'
 import { StreamWriter } from './stream-writer.ts'
@@ -109,8 +109,9 @@ async function writeStream(defaults: ReplyDefaults, exchange: Exchange, reply: S
     if (!isList) writer.open()
   } catch (err) {
     if (isDisconnected(response)) return writer.bytes
-    errors = messagesOf(err)
-    for (const message of errors) defaults.onStreamError(message, response.headersSent ? 'error' : levelOf(err))
+    errors = errorsOf(err).map((each) => messageFor(request, each))
+    for (const each of errorsOf(err))
+      defaults.onStreamError(messageOf(each), response.headersSent ? 'error' : levelOf(err))
     if (!response.headersSent) return writeFailure(defaults, exchange, reply, err)
     if (mustReset(reply, ending, err)) reset(request.raw, response)
   }
@@ -162,13 +163,13 @@ async function writeFailure(
 ): Promise<number> {
   const { request, response, route } = exchange
   const isExtension = route?.isExtension === true
-  const [message = messageOf(err)] = messagesOf(err)
+  const message = messageFor(request, errorsOf(err)[0] ?? err)
   const error = failure(defaults.errorBody, streamStatusOf(err, route), message)
   // The headers of bytes describe the content, and would let caches keep the error.
   const source = reply.kind === 'lines' && !isExtension ? reply : error
   // With a length, the response is complete while the client is still uploading. A last chunk could be lost in the reset.
   const isFramedUpload = mustLinger(request.raw, response) && endingOf(request.raw, reply) === 'record'
-  if (isFramedUpload || error.status === 401 || error.status === 403) {
+  if (isFramedUpload || error.status === 401 || error.status === 403 || (!isExtension && error.status < 500)) {
     return writeDocument(defaults, exchange, { ...error, headers: source.headers })
   }
   const head = headOf(defaults, exchange, source)

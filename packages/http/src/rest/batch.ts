@@ -1,11 +1,11 @@
 import { BatchResult, ClusterError, isDefined, parseJSON, Pin, pinChangesFromJSON } from '@ipfs-cluster/api'
 import type { JsonObject, JsonValue, PinChanges } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
-import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { pMapIterable } from 'p-map'
-import { statusOf } from '../reply/failure.ts'
+import { messageFor, statusOf } from '../reply/failure.ts'
+import type { HttpRequest } from '../routing/request.ts'
 import { parseArgument } from '../routing/parse-argument.ts'
 import { cidParameter } from './parameters.ts'
 import { textLines } from './text-lines.ts'
@@ -26,21 +26,22 @@ type BatchCluster = Pick<Cluster, 'pin' | 'changePin' | 'unpin' | 'state'>
 export function changeBatch(
   cluster: BatchCluster,
   body: AsyncIterable<Uint8Array>,
-  signal: AbortSignal
+  request: HttpRequest
 ): AsyncIterable<string> {
-  return pMapIterable(textLines(body, MAX_LINE), (line) => changeLine(cluster, line, signal), {
+  return pMapIterable(textLines(body, MAX_LINE), (line) => changeLine(cluster, line, request), {
     concurrency: CONCURRENCY
   })
 }
 
-async function changeLine(cluster: BatchCluster, line: TextLine, signal: AbortSignal): Promise<string> {
+async function changeLine(cluster: BatchCluster, line: TextLine, request: HttpRequest): Promise<string> {
+  const { signal } = request
   try {
     return BatchResult.toLine({ line: line.number, ...(await change(cluster, line, { signal })) })
   } catch (err) {
     signal.throwIfAborted()
     return BatchResult.toLine({
       line: line.number,
-      error: { code: statusOf(err, { isExtension: true }), message: messageOf(err) }
+      error: { code: statusOf(err, { isExtension: true }), message: messageFor(request, err) }
     })
   }
 }

@@ -1,4 +1,5 @@
 import type { IncomingMessage } from 'node:http'
+import type { Role } from '@ipfs-cluster/api'
 import type { QueryParams } from '@ipfs-cluster/api'
 
 /** A request as route handlers see it. */
@@ -15,6 +16,8 @@ export interface HttpRequest {
   readonly closing: AbortSignal
   /** Set when the token of a user has been verified, for the access log. */
   tokenUser?: string | undefined
+  /** Set when the credentials have been verified. */
+  role?: Role | undefined
   /** Aborts {@link signal}. */
   abort(reason: Error): void
 }

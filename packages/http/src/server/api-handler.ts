@@ -11,7 +11,7 @@ import type { CallerContexts } from '../auth/caller-contexts.ts'
 import { healthRoute, tokenRoute } from '../routing/common-routes.ts'
 import { Cors } from '../auth/cors.ts'
 import type { RoutedExchange } from '../routing/exchange.ts'
-import { failure, levelOf, statusOf } from '../reply/failure.ts'
+import { failure, levelOf, messageFor, statusOf } from '../reply/failure.ts'
 import type { ErrorBody } from '../reply/failure.ts'
 import { missingHost } from './host-header.ts'
 import type { RequestHandler } from './http-server.ts'
@@ -135,7 +135,7 @@ export class ApiHandler<C> implements RequestHandler<C> {
     } catch (err) {
       const status = statusOf(err, route)
       if (!request.signal.aborted) this.#logger[levelOf(err)](`sending error response: ${status}: ${messageOf(err)}`)
-      return this.#api.errorReply?.(err) ?? failure(this.#api.errorBody, status, messageOf(err))
+      return this.#api.errorReply?.(err) ?? failure(this.#api.errorBody, status, messageFor(request, err))
     }
   }
 

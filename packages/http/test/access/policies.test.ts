@@ -105,3 +105,12 @@ it('keeps the policy of a replaced pin that a user has requested', async () => {
   await until(async () => (await served.root.rest(`GET /allocations/${cid}`)).lines[0].metadata.requested === 'true')
   expect(await policyOf(cid)).toBe('kept')
 })
+
+it.each(['meta-policy=absent', 'meta-policy=strict&replication=2'])(
+  'refuses an add with %s as a bad request',
+  async (query) => {
+    await put('strict')
+    for (const streams of [true, false])
+      expect((await served.root.add('refused', `${query}&stream-channels=${streams}`)).status).toBe(400)
+  }
+)

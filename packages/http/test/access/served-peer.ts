@@ -90,6 +90,7 @@ export class ServedPeer {
   /** The administrator from the configuration. */
   root!: Session
   readonly audited: (AuditEvent & { caller: Caller })[] = []
+  readonly datastore = memoryDatastore()
   #apis!: Record<ApiName, HttpApi>
   #users = 0
 
@@ -114,7 +115,7 @@ export class ServedPeer {
         ipfsHttp: { nodeMultiaddress: this.node.apiMultiaddr },
         informers,
         audit: (event, caller) => this.audited.push({ ...event, caller }),
-        overrides: { datastore: () => memoryDatastore() }
+        overrides: { datastore: () => this.datastore }
       })
       const init = { httpListenMultiaddress: [ANY_PORT], basicAuthCredentials: { root: 'secret' } }
       const components = { cluster: peer.cluster, logger: nullLogger }

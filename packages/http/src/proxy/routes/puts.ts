@@ -1,6 +1,7 @@
 import { ClusterError, defaultPinOptions, encodeQuery, parseCid } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { code as RAW } from 'multiformats/codecs/raw'
+import { messageFor } from '../../reply/failure.ts'
 import type { Reply } from '../../reply/reply.ts'
 import type { HttpRequest } from '../../routing/request.ts'
 import type { Route } from '../../routing/route.ts'
@@ -32,7 +33,7 @@ export const putRoutes: readonly Route<ProxyContext>[] = (['block', 'dag'] as co
         context.cluster.requests === undefined
           ? context.node.post(raw, target, { signal })
           : storeFiles(context, request, target, (block) => limitSize(block, 'the block', 'use "add" for large files'))
-      return storedReply(context, response, (body) => pinEach(context, body, signal))
+      return storedReply(context, response, (body) => pinEach(context, body, request))
     }
   })
 )
@@ -66,8 +67,9 @@ export async function storedReply(
 async function* pinEach(
   { cluster, logger }: ProxyContext,
   body: NodeResponse['body'],
-  signal: AbortSignal
+  request: CommandRequest
 ): AsyncGenerator<string, void, undefined> {
+  const { signal } = request
   const errors = new ItemErrors()
   let isFirst = true
   for await (const object of parseObjects<Stored>(body)) {
@@ -81,7 +83,7 @@ async function* pinEach(
     } catch (err) {
       signal.throwIfAborted()
       if (isFirst) throw err
-      errors.add(messageOf(err))
+      errors.add(messageFor(request, err))
     }
     isFirst = false
     yield `${JSON.stringify(object)}\n`

@@ -2,9 +2,9 @@ import { ClusterError } from '@ipfs-cluster/api'
 import type { AddedOutput, AddParams } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { parseMultipart } from '@ipfs-cluster/multipart'
-import { heapGrowth, messageOf } from '@ipfs-cluster/runtime'
+import { heapGrowth } from '@ipfs-cluster/runtime'
 import type { Reply, HeaderList } from '../../reply/reply.ts'
-import { restErrorBody, streamStatusOf } from '../../reply/failure.ts'
+import { messageFor, restErrorBody, streamStatusOf } from '../../reply/failure.ts'
 import type { HttpRequest } from '../../routing/request.ts'
 import { mapStream } from '../streams.ts'
 import { bodyBatches } from './body-batches.ts'
@@ -36,7 +36,7 @@ export async function addReply(
   const entries = await peek(toEntries(parts))
   if (entries === undefined) throw new ClusterError('ERR_BAD_REQUEST', 'multipart: the request body has no parts')
   const outputs = mapStream(cluster.add(entries, params, { signal: request.signal }), encode)
-  if (!params.streamChannels) return listReply(outputs)
+  if (!params.streamChannels) return listReply(outputs, request)
   return {
     kind: 'lines',
     status: 200,
@@ -48,7 +48,7 @@ export async function addReply(
 }
 
 /** A single list. Its status depends on the last object, so it is sent at the end. */
-async function listReply(outputs: AsyncIterable<string>): Promise<Reply> {
+async function listReply(outputs: AsyncIterable<string>, request: HttpRequest): Promise<Reply> {
   try {
     return { kind: 'document', status: 200, ownContentType: true, headers: HEADERS, body: await collect(outputs) }
   } catch (err) {
@@ -58,7 +58,7 @@ async function listReply(outputs: AsyncIterable<string>): Promise<Reply> {
       status,
       ownContentType: true,
       headers: HEADERS,
-      body: restErrorBody(status, messageOf(err))
+      body: restErrorBody(status, messageFor(request, err))
     }
   }
 }

@@ -234,7 +234,7 @@ export const pinRoutes: readonly Route<Cluster>[] = [
       { status: 204, doc: 'The request body was empty' }
     ],
     errors: {},
-    handle: (cluster, _values, { raw, signal }) => lines(changeBatch(cluster, bodyOf(raw), signal))
+    handle: (cluster, _values, request) => lines(changeBatch(cluster, bodyOf(request.raw), request))
   }),
   clusterRoute({
     name: 'unpin',
