@@ -113,7 +113,14 @@ it('rejects tokens after a loss of records, keeps the pins, and restores a backu
   const fresh = await addUser(peer, 'fresh')
   expect([await login(peer, revoked), await login(peer, fresh)]).toEqual([503, 503])
   await send(peer, ROOT, revoked.revoke)
-  await send(peer, ROOT, 'DELETE /sync/missing')
+  expect(await send(peer, '', 'GET /health/ready')).toMatchObject({
+    status: 503,
+    text: expect.stringContaining('lost records')
+  })
+  expect(
+    await peer.ctl('--basic-auth', 'root:secret', '--force-http', 'state', 'accept-loss', '--force')
+  ).toMatchObject({ code: 0 })
+  await until(async () => (await send(peer, '', 'HEAD /health/ready')).status === 204)
   expect([await login(peer, revoked), await login(peer, fresh)]).toEqual([401, 200])
 
   await peer.kill()

@@ -246,12 +246,17 @@ Add "--enc table" for tables, or "--enc json" for scripts.
     {
       name: 'state',
       isAddition: true,
-      summary: 'Back up the pinset of a running peer',
+      summary: 'Back up the pinset of a running peer, or skip lost changes',
       commands: [
         {
           name: 'export',
           isAddition: true,
           load: async () => (await import('./commands/state/export.ts')).StateExportCommand
+        },
+        {
+          name: 'accept-loss',
+          isAddition: true,
+          load: async () => (await import('./commands/state/accept-loss.ts')).StateAcceptLossCommand
         }
       ]
     },

@@ -131,7 +131,7 @@ export const PEER_CHECKS = {
     isFailing: ({ lacksChanges = false }) => lacksChanges,
     text: (names) => `${names} cannot fetch some pinset changes from other peers`,
     advice: () =>
-      'start the peers that are down. If they are permanently lost, skip their changes with DELETE /sync/missing'
+      'start the peers that are down. If they are permanently lost, skip their changes with "ipfs-cluster-ctl state accept-loss"'
   },
   pins: {
     severity: 'warning',
@@ -170,7 +170,7 @@ export const PEER_CHECKS = {
     text: (names) => `${names} cannot fetch or store changes to the records, so all tokens are rejected there`,
     advice: (names) =>
       `check the disk space and the log of ${names}, and start the peers that are down. ` +
-      'If they are permanently lost, skip their changes with DELETE /sync/missing'
+      'If they are permanently lost, skip their changes with "ipfs-cluster-ctl state accept-loss"'
   },
   tokens: {
     severity: 'critical',

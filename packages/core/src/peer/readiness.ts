@@ -5,12 +5,14 @@ import type { AbortOptions, EventBus, Logger } from '@ipfs-cluster/runtime'
 import type { Consensus } from '../consensus/interface.ts'
 import type { IpfsConnector } from '../ipfs/interface.ts'
 import type { ClusterEvents } from '../events/index.ts'
+import type { Records } from '../records/index.ts'
 
 export interface ReadinessComponents {
   log: Logger
   peerId: PeerId
   consensus: Pick<Consensus, 'ready' | 'caughtUp' | 'peers' | 'outage' | 'fault'>
   ipfs: Pick<IpfsConnector, 'ready' | 'id'>
+  records: Pick<Records, 'pollFault'>
   events: Pick<EventBus<ClusterEvents>, 'emit'>
 }
 
@@ -40,6 +42,9 @@ export class Readiness {
   get waitingFor(): string | undefined {
     const { fault } = this.#components.consensus
     if (fault !== undefined) return `the consensus: ${fault}`
+    const recordsFault = this.#components.records.pollFault()
+    if (recordsFault !== undefined)
+      return `the recovery of ${recordsFault} records. Run "ipfs-cluster-ctl health checks"`
     const hasNoQuorum = !this.#isReady && (this.#components.consensus.outage?.missing.length ?? 0) > 0
     return hasNoQuorum ? undefined : this.#waitingFor
   }

@@ -10,7 +10,7 @@ const MAX_HEADS = 64
 /** The fix for lost records, for the log and the health check. */
 export const LOSS_ADVICE: string =
   'start the peers that are down. If no peer has the records, import a backup, repeat later revocations, ' +
-  'and accept the loss with DELETE /sync/missing'
+  'and accept the loss with "ipfs-cluster-ctl state accept-loss"'
 
 type WatchedSet = Pick<MerkleCrdt, 'heads' | 'isComplete' | 'filterMerged'>
 
@@ -48,6 +48,11 @@ export class LossWatch {
     if (this.#lost.length > 0 && (await this.#unmerged(this.#lost)).length === 0 && this.#set.isComplete) {
       this.#end('info', 'fetched the lost records from other peers')
     }
+    return this.#lost.length > 0
+  }
+
+  /** The result of the last check. */
+  get hadLoss(): boolean {
     return this.#lost.length > 0
   }
 

@@ -76,7 +76,8 @@ export class Records implements Startable {
       texts: {
         entries: 'records',
         restore: 'restore a backup with "ipfs-cluster-ctl records import"',
-        unavailable: 'Tokens are rejected meanwhile. To skip the missing changes, use DELETE /sync/missing'
+        unavailable:
+          'Tokens are rejected meanwhile. To skip the missing changes, use "ipfs-cluster-ctl state accept-loss"'
       }
     })({
       datastore,
@@ -165,6 +166,18 @@ export class Records implements Startable {
   /** True if the store lacks changes that it had before the start, until another peer supplies them. */
   hasLoss(): Promise<boolean> {
     return this.#loss.hasLoss()
+  }
+
+  /**
+   * Returns the fault of this peer's store for which it rejects tokens. Checks a loss again in the background, so a later
+   * call notices the recovery. A stall is not included, because it can affect all peers at once.
+   */
+  pollFault(): 'lost' | 'damaged' | undefined {
+    if (this.#isDamaged && this.#hasUsers) return 'damaged'
+    if (!this.#loss.hadLoss) return undefined
+    // If the check fails, the loss remains.
+    this.hasLoss().catch(() => {})
+    return 'lost'
   }
 
   /** Makes the replica {@link isStalled} until the next start, because a damaged store can hide a revocation. */

@@ -31,6 +31,7 @@ beforeEach(() => {
       }
     },
     ipfs: { ready: () => made.ipfs.promise, id: async () => ({ id: IPFS_ID, addresses: [], error: '' }) },
+    records: { pollFault: () => undefined },
     events: new EventBus()
   })
   readiness.begin(() => {})

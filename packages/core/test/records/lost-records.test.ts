@@ -92,9 +92,11 @@ it.each<[string, (logSize: number) => void]>([
   await expect(Array.fromAsync(peer.cluster.access.exportRecords())).rejects.toMatchObject(INCOMPLETE)
   expect(await stateOf('tokens')).toBe('critical')
   expect(errors.join()).toContain('has lost records')
+  expect(peer.cluster.waitingFor()).toContain('records')
 
   await peer.cluster.consensus.giveUpUnavailable?.()
   expect(await stateOf('tokens')).toBe('ok')
+  expect(peer.cluster.waitingFor()).not.toContain('records')
   await restart()
   expect(await peer.cluster.access.authenticate((await logIn('alice')).token)).toMatchObject({ role: 'user' })
 })
@@ -114,6 +116,7 @@ it('rejects tokens when the database is damaged while the peer runs', async () =
   await restart(undefined, { crdt: { repairInterval: 100 } })
   damage()
   await until(async () => (await stateOf('records')) === 'critical')
+  expect(peer.cluster.waitingFor()).toContain('records')
   await expect(peer.cluster.access.authenticate(token)).rejects.toMatchObject(INCOMPLETE)
 })
 

@@ -43,6 +43,13 @@ describe('GET /pins/counts', () => {
 })
 
 describe('GET /health/ready', () => {
+  it('supports HEAD without credentials', async () => {
+    await using closed = await serve({ basicAuthCredentials: { alice: 'secret' } })
+    expect((await closed.send({ method: 'HEAD', path: '/health/ready' })).status).toBe(204)
+    closed.cluster.notReadyReason = 'the IPFS node'
+    expect(await closed.send({ method: 'HEAD', path: '/health/ready' })).toMatchObject({ status: 503, body: '' })
+  })
+
   it('returns the reason if the peer is not ready, also without credentials', async () => {
     await using closed = await serve({ basicAuthCredentials: { alice: 'secret' } })
     expect((await closed.send({ path: '/health/ready' })).status).toBe(204)

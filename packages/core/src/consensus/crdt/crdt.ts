@@ -33,7 +33,7 @@ import { liveValues, Reconciler } from './reconciler.ts'
 const LOG_TEXTS: LogTexts = {
   entries: 'pins',
   restore: 'restore a backup with "ipfs-cluster-service state import"',
-  unavailable: 'Use GET /sync to count the missing changes, or DELETE /sync/missing to skip them'
+  unavailable: 'Use GET /sync to count the missing changes, or "ipfs-cluster-ctl state accept-loss" to skip them'
 }
 
 /** CRDT consensus: the pinset is a replicated set, in which the key of a pin is its CID. */

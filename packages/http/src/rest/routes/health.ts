@@ -14,6 +14,7 @@ export const healthRoutes: readonly Route<Cluster>[] = [
     method: 'GET',
     path: '/health/ready',
     access: 'public',
+    supportsHead: true,
     isExtension: true,
     summary: 'Readiness probe. Requires no credentials',
     responses: [{ status: 204, doc: 'The peer has started and caught up with the pinset' }],
