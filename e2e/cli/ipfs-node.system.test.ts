@@ -4,7 +4,8 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { describe, expect, it } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
-import type { BlockReply, BlockRequest } from '../../packages/ipfs-node/src/index.ts'
+import { Channel } from '../../packages/ipfs-node/src/channel.ts'
+import type { NodeCalls, PeerCalls } from '../../packages/ipfs-node/src/channel.ts'
 import { spawnMain, startChild } from '../../packages/ipfs-node/test/child.ts'
 import { CodedGroup } from '../../packages/ipfs-node/test/exchange/coded-group.ts'
 import { after, startNode, temporaryDirectory } from '../../packages/ipfs-node/test/helpers.ts'
@@ -36,11 +37,13 @@ describe('the program', () => {
     const child = await startChild(await temporaryDirectory(), ['--profile', 'loopback'])
     const group = new CodedGroup()
     const [[lost, gone]] = group.shards as [CodedGroup['shards'][0]]
-    child.process.on('message', ({ id, cid, indexShard }: BlockRequest) => {
-      expect(indexShard).toBe(group.indexShard.toString())
-      const reply: BlockReply = cid === lost.cid.toString() ? { id, block: lost.bytes } : { id }
-      child.process.send(reply)
-    })
+    const channel = new Channel<Pick<PeerCalls, 'rebuildBlock'>, NodeCalls>(child.process)
+    channel.handlers = {
+      rebuildBlock({ cid, indexShard }) {
+        expect(indexShard).toBe(group.indexShard.toString())
+        return cid === lost.cid.toString() ? lost.bytes : undefined
+      }
+    }
     await group.pinIndex(child.api)
     const get = async (cid: CID): Promise<Response> =>
       fetch(`${child.api}/block/get?arg=${cid.toString()}&timeout=2s`, { method: 'POST' })

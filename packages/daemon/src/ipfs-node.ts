@@ -10,8 +10,9 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { IpfsNodeConfig, LimitsConfig, PeerDirectory } from '@ipfs-cluster/config'
-import type { BlockReply, BlockRequest } from '@ipfs-cluster/ipfs-node'
-import { abortable, backoff, isDiskFullMessage, messageOf } from '@ipfs-cluster/runtime'
+import { Channel } from '@ipfs-cluster/ipfs-node/channel'
+import type { Handlers, NodeCalls, PeerCalls } from '@ipfs-cluster/ipfs-node/channel'
+import { abortable, backoff, isDiskFullMessage } from '@ipfs-cluster/runtime'
 import type { AbortOptions, ComponentLogger, Logger, Startable } from '@ipfs-cluster/runtime'
 import { describeHolder, portHolder } from './port-holder.ts'
 
@@ -44,11 +45,6 @@ export interface IpfsNodeProcessInit {
 
 export interface IpfsNodeProcessComponents {
   logger: ComponentLogger
-  /**
-   * Rebuilds a lost block of an erasure-coded item. Resolves with undefined if that is not possible. If absent, such blocks
-   * are not found.
-   */
-  rebuildBlock?: (block: Omit<BlockRequest, 'id'>, options: AbortOptions) => Promise<Uint8Array | undefined>
 }
 
 const DEFAULT_RESTART_DELAY = { initial: 500, max: 30_000 }
@@ -68,17 +64,17 @@ const MAX_LINE_LENGTH = 4096
 export class IpfsNodeProcess implements Startable {
   readonly #init: IpfsNodeProcessInit
   readonly #log: Logger
-  readonly #rebuildBlock: IpfsNodeProcessComponents['rebuildBlock']
   readonly #stopping = new AbortController()
   readonly #ready = Promise.withResolvers<void>()
   #hasBeenReady = false
   #lastLine = ''
   #child: ChildProcess | undefined
+  #channel: Channel<PeerCalls, NodeCalls> | undefined
+  #handlers: Handlers<PeerCalls> | undefined
   #supervision: Promise<void> = Promise.resolve()
 
-  constructor({ logger, rebuildBlock }: IpfsNodeProcessComponents, init: IpfsNodeProcessInit) {
+  constructor({ logger }: IpfsNodeProcessComponents, init: IpfsNodeProcessInit) {
     this.#init = init
-    this.#rebuildBlock = rebuildBlock
     this.#log = logger.forComponent('ipfs-node')
     // `start` may have been aborted when it rejects.
     this.#ready.promise.catch(() => {})
@@ -112,6 +108,18 @@ export class IpfsNodeProcess implements Startable {
     clearTimeout(timer)
   }
 
+  /** Answers the calls of the node, also after it restarts. Without handlers, they fail. */
+  serve(handlers: Handlers<PeerCalls> | undefined): void {
+    this.#handlers = handlers
+    if (this.#channel !== undefined) this.#channel.handlers = handlers
+  }
+
+  /** Calls the node. @throws Error if it is not running */
+  readonly call: Channel<PeerCalls, NodeCalls>['call'] = async (name, input, options) => {
+    if (this.#channel === undefined) throw new Error('the embedded IPFS node is not running')
+    return this.#channel.call(name, input, options)
+  }
+
   async #supervise(): Promise<void> {
     const { signal } = this.#stopping
     const startDeadline = performance.now() + (this.#init.startTimeout ?? DEFAULT_START_TIMEOUT)
@@ -141,7 +149,7 @@ export class IpfsNodeProcess implements Startable {
   async #run(): Promise<string> {
     // In a process group of its own, as Ctrl-C in a terminal must only stop the peer, which stops the node last.
     const child = spawn(process.execPath, this.#init.args, {
-      stdio: ['pipe', 'pipe', 'pipe', this.#rebuildBlock === undefined ? 'ignore' : 'ipc'],
+      stdio: ['pipe', 'pipe', 'pipe', 'ipc'],
       // Sends blocks as bytes instead of JSON.
       serialization: 'advanced',
       detached: true,
@@ -149,7 +157,8 @@ export class IpfsNodeProcess implements Startable {
     })
     this.#child = child
     child.stdin?.on('error', () => {})
-    child.on('message', (request) => void this.#onBlockRequest(child, request as BlockRequest))
+    this.#channel = new Channel(child)
+    this.#channel.handlers = this.#handlers
     this.#forEachLine(child.stdout, (line) => this.#onOutput(line))
     this.#forEachLine(child.stderr, (line) => this.#logLine(line.replace(/^\S+Z ipfs-node /, '')))
     try {
@@ -159,18 +168,8 @@ export class IpfsNodeProcess implements Startable {
       return err instanceof Error ? err.message : String(err)
     } finally {
       this.#child = undefined
+      this.#channel = undefined
     }
-  }
-
-  async #onBlockRequest(child: ChildProcess, request: BlockRequest): Promise<void> {
-    const reply: BlockReply = { id: request.id }
-    try {
-      const block = await this.#rebuildBlock?.(request, this.#stopping)
-      if (block !== undefined) reply.block = block
-    } catch (err) {
-      this.#log.debug(`could not rebuild block ${request.cid}: ${messageOf(err)}`)
-    }
-    if (child.connected) child.send(reply, () => {})
   }
 
   #forEachLine(stream: Readable | null, onLine: (line: string) => void): void {
@@ -237,8 +236,17 @@ export function ipfsNodeProcess(
     '--upload-rate': String(config.uploadRate),
     '--download-rate': String(config.downloadRate)
   }
-  const args = [...ipfsNodeProgram(), ...Object.entries(flags).flat()]
+  const args = [...ipfsNodeProgram(), ...Object.entries(flags).flat(), ...gatewayFlags(config.gateway)]
   return new IpfsNodeProcess(components, { args, env, explainFailure: (lastLine) => addressInUse(lastLine, repo) })
+}
+
+function gatewayFlags({ serve, hosts, subdomainHosts, trustlessOnly }: IpfsNodeConfig['gateway']): string[] {
+  return [
+    `--serve=${serve}`,
+    `--subdomains=${subdomainHosts.join(',')}`,
+    ...Object.entries(hosts).map(([host, target]) => `--host=${host}=${target}`),
+    ...(trustlessOnly ? ['--trustless-only'] : [])
+  ]
 }
 
 /** Names the process that uses an address of the node, unless it is a previous node with the same repo, which is stopping. */

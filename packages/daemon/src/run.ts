@@ -20,10 +20,12 @@ import { lockRaftDirectory } from './datastore/raft-lock.ts'
 import { consoleDirectory } from './console-directory.ts'
 import { during, failure } from './failure.ts'
 import { ipfsNodeProcess } from './ipfs-node.ts'
+import type { IpfsNodeProcess } from './ipfs-node.ts'
 import { IdleCollector } from './idle-collector.ts'
 import { AuditWriter } from './log/audit-writer.ts'
 import type { LineLog } from './log/line-log.ts'
 import { loadMetrics } from './metrics.ts'
+import { NodeLink, registerGatewayMetrics } from './node-link.ts'
 import { warnOfOpenNodeRpc } from './open-node-rpc.ts'
 import type { StopSignals } from './stop-signals.ts'
 import { TrustReloader } from './trust-reloader.ts'
@@ -42,6 +44,8 @@ export interface DaemonInit extends Pick<PeerConfig, 'config' | 'identity' | 'di
   readonly bootstrap?: readonly Multiaddr[]
   /** Storage budget of a follower. @default none */
   readonly volunteer?: VolunteerInit | undefined
+  /** An embedded node that the caller starts and stops. @default the node in the configuration, if it is enabled */
+  readonly node?: IpfsNodeProcess | undefined
   /** Called when the peer is ready. */
   onReady?(): void
 }
@@ -121,17 +125,14 @@ async function createServices(init: DaemonInit): Promise<Services> {
   const services: Startable[] = [...(metrics?.services ?? []), new IdleCollector(), ...tracing]
   if (audit !== undefined) services.push(audit)
   services.push(new TrustReloader({ ...init, env: io.env, log, setTrust: (trust) => peer.setTrust(trust) }))
-  if (config.ipfsNode?.enabled === true) {
-    const { cluster } = peer
-    services.push(
-      ipfsNodeProcess(
-        config.ipfsNode,
-        { directory, env: io.env, limits: config.limits },
-        { logger, rebuildBlock: (block, options) => cluster.content.rebuildBlock(block, options) }
-      )
-    )
+  let { node } = init
+  if (node === undefined && config.ipfsNode?.enabled === true) {
+    node = ipfsNodeProcess(config.ipfsNode, { directory, env: io.env, limits: config.limits }, { logger })
+    services.push(node)
   }
   services.push(peerService(peer, datastore, init))
+  if (node !== undefined) services.push(new NodeLink({ node, cluster: peer.cluster, log }))
+  if (metrics !== undefined) registerGatewayMetrics(metrics.registry, node)
   const { restapi, pinsvcapi, ipfsproxy } = config.api
   const components = { cluster: peer.cluster, logger, metrics: metrics?.registry, tracer: logger.tracer }
   if (restapi !== undefined) {

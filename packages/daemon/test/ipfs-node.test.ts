@@ -8,10 +8,10 @@ import process from 'node:process'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { peerDirectory } from '@ipfs-cluster/config'
 import { IpfsNodeProcess, ipfsNodeProcess } from '../src/ipfs-node.ts'
-import type { IpfsNodeProcessComponents } from '../src/ipfs-node.ts'
 import { RecordingLog } from './helpers/recording-log.ts'
 
 const NO_NETWORK = {
+  gateway: { serve: 'auto' as const, hosts: {}, subdomainHosts: [], trustlessOnly: false },
   uploadRate: 0,
   downloadRate: 0,
   announceMultiaddress: [],
@@ -29,8 +29,8 @@ const NODE = `
 `
 /** Requests three blocks, and logs the replies. */
 const READING = `
-  process.on('message', ({ id, block }) => process.stderr.write('block ' + id + ': ' + block + '\\n'))
-  for (const [id, cid] of ['there', 'gone', 'broken'].entries()) process.send({ id, cid, indexShard: 'index' })
+  process.on('message', ({ id, output, error }) => process.stderr.write('block ' + id + ': ' + (error ?? output) + '\\n'))
+  for (const [id, cid] of ['there', 'gone', 'broken'].entries()) process.send({ id, name: 'rebuildBlock', input: { cid, indexShard: 'index' } })
   process.stdout.write(JSON.stringify({ id: 'node', api: '/ip4/127.0.0.1/tcp/1' }) + '\\n')
   process.stdin.resume().on('end', () => process.exit(0))
 `
@@ -57,14 +57,13 @@ afterEach(() => rm(directory, { recursive: true }))
 async function nodeProcess(
   source: string,
   args: string[] = [],
-  explainFailure?: () => string | undefined,
-  rebuildBlock?: IpfsNodeProcessComponents['rebuildBlock']
+  explainFailure?: () => string | undefined
 ): Promise<IpfsNodeProcess> {
   const program = join(directory, 'node.cjs')
   await writeFile(program, source)
   const restartDelay = { initial: 1, max: 20 }
   return new IpfsNodeProcess(
-    { logger: log, ...(rebuildBlock && { rebuildBlock }) },
+    { logger: log },
     { args: [program, ...args], env: process.env, restartDelay, stopTimeout: 100, startTimeout: 200, explainFailure }
   )
 }
@@ -81,15 +80,19 @@ describe('the process of the embedded IPFS node', () => {
   })
 
   it('has blocks rebuilt by the peer', async () => {
-    const node = await nodeProcess(READING, [], undefined, async ({ cid, indexShard }) => {
-      if (cid === 'broken') throw new Error('too many shards are lost')
-      return cid === 'there' ? Uint8Array.of(1, 2, indexShard.length) : undefined
+    const node = await nodeProcess(READING)
+    node.serve({
+      pinScopes: () => [],
+      resolveAlias: () => undefined,
+      rebuildBlock: async ({ cid, indexShard }) => {
+        if (cid === 'broken') throw new Error('too many shards are lost')
+        return cid === 'there' ? Uint8Array.of(1, 2, indexShard.length) : undefined
+      }
     })
     await node.start()
-    for (const line of ['block 0: 1,2,5', 'block 1: undefined', 'block 2: undefined']) {
+    for (const line of ['block 0: 1,2,5', 'block 1: undefined', 'block 2: too many shards are lost']) {
       await log.logged(new RegExp(`^${line}$`))
     }
-    await log.logged(/^could not rebuild block broken: too many shards are lost$/)
     await node.stop()
   })
 

@@ -1,6 +1,7 @@
 import type { Denylist } from '@ipfs-cluster/denylist'
 import type { Blocks } from './dag/blocks.ts'
 import type { Swarm } from './exchange/swarm.ts'
+import type { Hosting } from './hosting/hosting.ts'
 import type { Names } from './names/names.ts'
 import type { NetworkProblems } from './network/status.ts'
 import type { GarbageCollector } from './pins/garbage-collector.ts'
@@ -20,6 +21,7 @@ export interface NodeComponents {
   pins: Pins
   pinLookup: PinLookup
   leases: Leases
+  hosting: Hosting
   collector: GarbageCollector
   /** Numbers of blocks since the start: read from the store, read but not stored, and removed to free space. */
   cacheStat(): { hits: number; misses: number; evictions: number }

@@ -23,7 +23,6 @@ import { Node } from './node.ts'
 
 export type * from './interface.ts'
 export { StartError } from './errors.ts'
-export type { BlockReply, BlockRequest } from './parent.ts'
 export type { AnnounceStrategy, NodeConfig, Profile } from './repo/config.ts'
 
 /**

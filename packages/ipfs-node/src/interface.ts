@@ -1,7 +1,9 @@
 import type { RebuildBlock } from './exchange/recovery.ts'
+import type { GatewayStats, HostingInit } from './hosting/interface.ts'
 import type { AnnounceStrategy, Profile } from './repo/config.ts'
 
 export type { RebuildBlock } from './exchange/recovery.ts'
+export type { Catalog, GatewayStats, HostingInit, PinScope } from './hosting/interface.ts'
 
 /** Options of a node. They take precedence over the configuration in its repo. */
 export interface IpfsNodeInit {
@@ -25,6 +27,8 @@ export interface IpfsNodeInit {
    * @default `Addresses.Gateway` in the configuration; `/ip4/127.0.0.1/tcp/8080` for a new repo
    */
   gateway?: string
+  /** Content and hosts of the gateway. */
+  hosting?: HostingInit | undefined
   /**
    * Multiaddrs to listen on for other nodes.
    *
@@ -130,6 +134,8 @@ export interface IpfsNode {
   readonly apiMultiaddr: string
   /** Multiaddr of the gateway, empty if disabled. */
   readonly gatewayMultiaddr: string
+  /** Traffic of the gateway since the start. */
+  readonly gatewayStats: GatewayStats
   /** Multiaddrs for other nodes, with the peer ID of this node. Empty with the profile `offline`. */
   readonly swarmMultiaddrs: string[]
   /** Aborts all requests, and resolves once all data is on disk and another node can use the repo. */

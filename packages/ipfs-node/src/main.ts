@@ -1,8 +1,10 @@
 import { parseArgs } from 'node:util'
+import type { Port } from './channel.ts'
 import { messageOf, StartError } from './errors.ts'
+import { SERVE_MODES } from './hosting/interface.ts'
 import { ipfsNode } from './index.ts'
 import type { IpfsNode, IpfsNodeInit } from './index.ts'
-import { rebuildViaParent } from './parent.ts'
+import { Parent } from './parent.ts'
 import { ANNOUNCE_STRATEGIES, PROFILES } from './repo/config.ts'
 
 const HELP = `Runs an IPFS node with a Kubo-compatible RPC API.
@@ -12,6 +14,10 @@ const HELP = `Runs an IPFS node with a Kubo-compatible RPC API.
                          new repo), private (the nodes of the cluster) or online (the public IPFS network)
   --api MULTIADDR        address of the RPC API (default /ip4/127.0.0.1/tcp/5001); port 0 selects a free port
   --gateway MULTIADDR    address of the gateway (default /ip4/127.0.0.1/tcp/8080), or "none"
+  --serve MODE           content of the gateway: pinned, any, or auto (default: any only for local clients)
+  --host HOST=PATH       serve a website, such as www.example.org=/ipfs/CID; can be repeated
+  --subdomains HOST[,…]  hosts that act as subdomain gateways
+  --trustless-only       serve only responses that clients can verify, except on the hosts of --host
   --swarm MADDR[,MADDR]  libp2p listen addresses (default /ip4/127.0.0.1/tcp/4001)
   --announce MADDR[,…]   addresses to advertise to other nodes (default: same as --swarm)
   --bootstrap MADDR[,…]  nodes to connect to first (default: Bootstrap in the configuration)
@@ -30,11 +36,15 @@ const EXIT_FAILED = 1
 const EXIT_USAGE = 2
 
 async function main(args: string[]): Promise<void> {
-  const init = readArguments(args)
+  const parent = process.send === undefined ? undefined : new Parent(process as Port)
+  // Lets the process exit if the node cannot start.
+  process.channel?.unref()
+  const init = readArguments(args, parent)
   if (init === undefined) return
   const stopping = Promise.withResolvers<string>()
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => stopping.resolve(signal))
   const node = await ipfsNode(init)
+  parent?.serve(node)
   process.stdin.on('end', () => stopping.resolve('end of input')).on('error', () => stopping.resolve('end of input'))
   process.stdin.resume()
   process.stdout.on('error', () => stopping.resolve('end of output'))
@@ -55,7 +65,7 @@ function readyLine(node: IpfsNode): Record<string, unknown> {
   }
 }
 
-function readArguments(args: string[]): IpfsNodeInit | undefined {
+function readArguments(args: string[], parent: Parent | undefined): IpfsNodeInit | undefined {
   const { values } = parseArgs({
     args,
     options: {
@@ -63,6 +73,10 @@ function readArguments(args: string[]): IpfsNodeInit | undefined {
       profile: { type: 'string' },
       api: { type: 'string' },
       gateway: { type: 'string' },
+      serve: { type: 'string' },
+      host: { type: 'string', multiple: true, default: [] },
+      subdomains: { type: 'string' },
+      'trustless-only': { type: 'boolean' },
       swarm: { type: 'string' },
       announce: { type: 'string' },
       bootstrap: { type: 'string' },
@@ -86,6 +100,13 @@ function readArguments(args: string[]): IpfsNodeInit | undefined {
     log,
     api: values.api,
     gateway: values.gateway === 'none' ? '' : values.gateway,
+    hosting: {
+      serve: readChoice('--serve', values.serve, SERVE_MODES),
+      hosts: Object.fromEntries(values.host.map(readHost)),
+      subdomainHosts: readList(values.subdomains?.toLowerCase()),
+      trustlessOnly: values['trustless-only'],
+      catalog: parent
+    },
     swarm: readList(values.swarm),
     announce: readList(values.announce),
     bootstrap: readList(values.bootstrap),
@@ -95,8 +116,14 @@ function readArguments(args: string[]): IpfsNodeInit | undefined {
     gc: { watermark: readNumber('--gc-watermark', values['gc-watermark']) },
     uploadRate: readNumber('--upload-rate', values['upload-rate']),
     downloadRate: readNumber('--download-rate', values['download-rate']),
-    rebuildBlock: rebuildViaParent()
+    rebuildBlock: parent?.rebuildBlock
   }
+}
+
+function readHost(text: string): [host: string, target: string] {
+  const [, host, target] = /^([^=]+)=((?:alias:|\/ip[fn]s\/).+)$/.exec(text) ?? []
+  if (host !== undefined && target !== undefined) return [host.toLowerCase(), target]
+  throw new StartError(`--host ${text}: use the form HOST=/ipfs/CID or HOST=/ipns/NAME`)
 }
 
 function readNumber(flag: string, text: string | undefined): number | undefined {

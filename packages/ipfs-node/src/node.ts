@@ -8,8 +8,10 @@ import { DEFAULT_GC_WATERMARK, DEFAULT_ROUTERS, SEGMENT_SIZE } from './defaults.
 import { messageOf } from './errors.ts'
 import type { Swarm } from './exchange/swarm.ts'
 import { gatewayServer } from './gateway/server.ts'
+import { Hosting } from './hosting/hosting.ts'
+import { countTraffic } from './hosting/traffic.ts'
 import { closeServer, listen, withPort } from './http/server.ts'
-import type { IpfsNode, IpfsNodeInit } from './interface.ts'
+import type { GatewayStats, IpfsNode, IpfsNodeInit } from './interface.ts'
 import { txtResolver } from './names/dnslink.ts'
 import { readIpnsRecord } from './names/ipns.ts'
 import { Names } from './names/names.ts'
@@ -33,6 +35,7 @@ import { Segments } from './store/segments.ts'
 type Cleanups = (() => Promise<void>)[]
 
 export class Node implements IpfsNode {
+  readonly gatewayStats: GatewayStats = { requests: {}, sentBytes: 0 }
   readonly #init: IpfsNodeInit
   readonly #components: NodeComponents
   readonly #cleanups: Cleanups
@@ -84,7 +87,9 @@ export class Node implements IpfsNode {
     this.#apiMultiaddr = await this.#serve(rpcServer(this.#components), this.#init.api ?? API, '--api')
     const gateway = this.#init.gateway ?? Gateway
     if (gateway !== '') {
-      this.#gatewayMultiaddr = await this.#serve(gatewayServer(this.#components), gateway, '--gateway')
+      const server = gatewayServer(this.#components, this.#components.hosting.gatewayInit)
+      countTraffic(server, this.gatewayStats)
+      this.#gatewayMultiaddr = await this.#serve(server, gateway, '--gateway')
     }
     await repo.announce({ api: this.#apiMultiaddr, ...(gateway === '' ? {} : { gateway: this.#gatewayMultiaddr }) })
   }
@@ -145,6 +150,7 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
     pins,
     pinLookup: new PinLookup({ pins, blocks }),
     leases,
+    hosting: new Hosting({ blocks, pins, swarm, log }, init.gateway ?? repo.config.Addresses.Gateway, init.hosting),
     collector,
     cacheStat: () => ({ ...blocks.reads, evictions: watermark.evictions }),
     networkProblems: () => ({ ...problems, ...swarm?.publicNetwork?.problems(), announcing: reprovider?.problem }),

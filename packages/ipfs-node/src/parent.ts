@@ -1,42 +1,64 @@
-import process from 'node:process'
-import type { RebuildBlock } from './exchange/recovery.ts'
+import { withDeadline } from '@ipfs-cluster/runtime'
+import { LRUCache } from 'lru-cache'
+import { CID } from 'multiformats/cid'
+import { Channel } from './channel.ts'
+import type { NodeCalls, PeerCalls, Port } from './channel.ts'
+import type { Catalog, IpfsNode, PinScope, RebuildBlock } from './interface.ts'
 
-/** Request to the parent process to rebuild a block, sent over the IPC channel of Node.js. */
-export interface BlockRequest {
-  id: number
-  cid: string
-  /** CID of the index shard of the erasure-coded group that contains the block. */
-  indexShard: string
-}
+/** Milliseconds to wait for a lookup. */
+const LOOKUP_TIMEOUT = 5000
+/** The peer reports changes at once. The lifetime, in milliseconds, limits how long a stalled peer goes unnoticed. */
+const CACHE = { max: 4096, ttl: 1000 }
 
-/** Response of the parent process. */
-export interface BlockReply {
-  id: number
-  /** Absent if the block cannot be rebuilt. */
-  block?: Uint8Array
-}
+/** The cluster peer that runs this node as a child process. */
+export class Parent implements Catalog {
+  readonly #channel: Channel<NodeCalls, PeerCalls>
+  // Promises, so that concurrent requests share a lookup, and a late reply cannot undo an invalidation.
+  readonly #scopes = new LRUCache<string, Promise<PinScope[]>>(CACHE)
+  readonly #aliases = new LRUCache<string, Promise<CID | undefined>>(CACHE)
 
-/** @returns undefined if the process was not started with an IPC channel */
-export function rebuildViaParent(): RebuildBlock | undefined {
-  if (process.send === undefined) return undefined
-  const pending = new Map<number, (block: Uint8Array | undefined) => void>()
-  let lastId = 0
-  // Lets the process exit if the node cannot start.
-  process.channel?.unref()
-  process.on('message', ({ id, block }: BlockReply) => pending.get(id)?.(block))
-  return async (cid, { indexShard, signal }) => {
-    const id = ++lastId
-    const { promise, resolve } = Promise.withResolvers<Uint8Array | undefined>()
-    const onFailure = (): void => resolve(undefined)
-    pending.set(id, resolve)
-    signal.addEventListener('abort', onFailure)
-    const request: BlockRequest = { id, cid: cid.toString(), indexShard: indexShard.toString() }
-    process.send?.(request, undefined, undefined, (err) => err && onFailure())
-    try {
-      return await promise
-    } finally {
-      pending.delete(id)
-      signal.removeEventListener('abort', onFailure)
-    }
+  constructor(port: Port) {
+    this.#channel = new Channel(port)
   }
+
+  /** Starts to answer the calls of the peer. */
+  serve(node: Pick<IpfsNode, 'gatewayStats'>): void {
+    this.#channel.handlers = { invalidate: () => this.#invalidate(), gatewayStats: () => node.gatewayStats }
+    this.#invalidate()
+  }
+
+  readonly rebuildBlock: RebuildBlock = async (cid, { indexShard, signal }) => {
+    const block = { cid: cid.toString(), indexShard: indexShard.toString() }
+    return this.#channel.call('rebuildBlock', block, { signal }).catch(() => undefined)
+  }
+
+  pinScopes(cids: readonly CID[]): Promise<PinScope[]> {
+    const key = Buffer.concat(cids.map(({ bytes }) => bytes)).toString('latin1')
+    return lookUp(this.#scopes, key, (signal) => this.#channel.call('pinScopes', cids.map(String), { signal }))
+  }
+
+  resolveAlias(name: string): Promise<CID | undefined> {
+    return lookUp(this.#aliases, name, async (signal) => {
+      const cid = await this.#channel.call('resolveAlias', name, { signal })
+      return cid === undefined ? undefined : CID.parse(cid)
+    })
+  }
+
+  #invalidate(): void {
+    this.#scopes.clear()
+    this.#aliases.clear()
+  }
+}
+
+function lookUp<T>(
+  cache: LRUCache<string, Promise<T>>,
+  key: string,
+  call: (signal: AbortSignal) => Promise<T>
+): Promise<T> {
+  const cached = cache.get(key)
+  if (cached !== undefined) return cached
+  const result = withDeadline(LOOKUP_TIMEOUT, undefined, call)
+  cache.set(key, result)
+  result.catch(() => cache.delete(key))
+  return result
 }

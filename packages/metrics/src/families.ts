@@ -274,6 +274,17 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
       type: 'counter',
       help: 'Number of unpinned blocks that automatic garbage collection removed from the embedded IPFS node.'
     },
+    ipfscluster_gateway_requests_total: {
+      type: 'counter',
+      labels: ['code'],
+      help:
+        'Number of requests to the gateway of the embedded IPFS node, by status. The code is 499 if the client ' +
+        'disconnected before the response.'
+    },
+    ipfscluster_gateway_sent_bytes_total: {
+      type: 'counter',
+      help: 'Bytes that the gateway of the embedded IPFS node has sent. A response counts when it ends.'
+    },
     ipfscluster_pins_ipfs_pins: {
       type: 'gauge',
       help: 'Number of pins on the IPFS node, including pins that the cluster does not manage.'

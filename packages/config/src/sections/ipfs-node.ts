@@ -1,6 +1,7 @@
 import { address, addresses, addressList, bool, byteSize, choice, int, list, path } from '../schema/kinds.ts'
 import { option, section } from '../schema/option.ts'
 import type { ConfigOf } from '../schema/option.ts'
+import { gatewayGroup } from './gateway.ts'
 
 export type IpfsNodeConfig = ConfigOf<typeof ipfsNodeSection>
 
@@ -37,6 +38,7 @@ export const ipfsNodeSection = section({
       default: '/ip4/127.0.0.1/tcp/8080',
       doc: 'Address on which the node serves its read-only HTTP gateway.'
     }),
+    gateway: gatewayGroup,
     swarm_multiaddress: option(addresses, {
       default: ['/ip4/0.0.0.0/tcp/4001', '/ip6/::/tcp/4001'],
       doc:
@@ -115,5 +117,14 @@ export const ipfsNodeSection = section({
         'Maximum amount of content per second that the node fetches from other IPFS nodes, such as `5MB`. If the ' +
         'value is 0, there is no limit. Traffic between cluster peers and HTTP traffic of clients do not count.'
     })
-  }
+  },
+  checks: [
+    {
+      key: 'gateway.subdomain_hosts',
+      failure({ gateway: { hosts, subdomainHosts } }) {
+        const both = subdomainHosts.find((host) => Object.hasOwn(hosts, host))
+        return both && `${both} is in both ipfs_node.gateway.hosts and subdomain_hosts. Remove it from one of them`
+      }
+    }
+  ]
 })

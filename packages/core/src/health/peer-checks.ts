@@ -124,6 +124,23 @@ export const PEER_CHECKS = {
     text: (names) => `the IPFS node on ${names} cannot announce its pins before their provider records expire`,
     advice: (names) => `check the internet connection on ${names}, or set ipfs_node.announce_strategy to "roots"`
   },
+  gateway: {
+    needsNode: true,
+    severity: 'warning',
+    ok: 'no embedded gateway fetches arbitrary content for the public',
+    isFailing: ({ ipfsNetwork }) => ipfsNetwork?.openGateway !== undefined,
+    text: (names) => `the gateway on ${names} fetches, stores and serves any CID for anyone who can connect`,
+    advice: (names) => `set ipfs_node.gateway.serve to "pinned" on ${names}, then restart the peer`
+  },
+  sites: {
+    needsNode: true,
+    severity: 'warning',
+    ok: 'no gateway host is missing its alias or pin',
+    isFailing: ({ ipfsNetwork }) => ipfsNetwork?.missingSite !== undefined,
+    text: (names) => `a host in ipfs_node.gateway.hosts on ${names} refers to a missing alias or pin`,
+    advice: (names) =>
+      `find the host in the log of ${names}, then deploy its site with "ipfs-cluster-ctl add -r --alias NAME" or pin its CID`
+  },
   sync: {
     severity: 'warning',
     after: 15 * MINUTE,

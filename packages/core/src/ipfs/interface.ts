@@ -50,6 +50,10 @@ export interface IpfsNetworkProblems {
   announcing?: string
   /** It cannot use its `swarm.key`. */
   swarmKey?: string
+  /** The public can make its gateway fetch any CID. */
+  openGateway?: string
+  /** A host of its gateway has no content. */
+  missingSite?: string
 }
 
 /** Blocks of pinned content, from any peer of the cluster. */

@@ -261,9 +261,18 @@ describe('healthChecks', () => {
     expect(found.map(({ name, state: result }) => `${name} ${result}`)).toEqual([
       'ipfs critical',
       'pins warning',
-      ...['capacity', 'storage', 'swarm_key', 'swarm', 'network', 'reachable', 'address', 'announce'].map(
-        (name) => `${name} unknown`
-      )
+      ...[
+        'capacity',
+        'storage',
+        'swarm_key',
+        'swarm',
+        'network',
+        'reachable',
+        'address',
+        'announce',
+        'gateway',
+        'sites'
+      ].map((name) => `${name} unknown`)
     ])
     expect(found[0]).toMatchObject({ since, peers: ['12D3KooWnode1', '12D3KooWnode2', '12D3KooWnode3'] })
   })

@@ -80,6 +80,9 @@ export class Swarm {
   /** Absent unless the profile is `online`. */
   readonly publicNetwork: PublicNetwork | undefined
   readonly #libp2p: Libp2p
+  readonly #direct: DirectExchange
+  readonly #recovery: Recovery
+  readonly #download: TokenBucket | undefined
   readonly #services: readonly Startable[]
 
   private constructor(host: Host & Neighbors, init: SwarmInit, { store, coded, rebuildBlock, log }: SwarmComponents) {
@@ -95,6 +98,9 @@ export class Swarm {
     const direct = new DirectExchange({ libp2p, store, reputation, log: logLimit, upload })
     const fetchFirst: FetchFirst = (cid, signal, onSlow) => direct.fetch(cid, signal, onSlow)
     const recovery = new Recovery({ coded, fetch: fetchFirst, rebuild: rebuildBlock, log: logLimit })
+    this.#direct = direct
+    this.#recovery = recovery
+    this.#download = download
     const providers = publicNetwork?.search
     const isMember = (id: string): boolean => init.swarmKey !== undefined || members.has(id)
     this.exchange = new BitswapExchange({
@@ -144,6 +150,21 @@ export class Swarm {
   addMember(id: string, isTrusted: boolean): void {
     this.#members.add(id, isTrusted)
     this.exchange.introduce(id)
+  }
+
+  /**
+   * Fetches a block that may be foreign, without Bitswap or routing. Only embedded nodes of trusted peers are asked,
+   * because a follower can store anything.
+   *
+   * @returns verified bytes, or undefined if none of them has the block
+   */
+  async fetchFromCluster(cid: CID, signal: AbortSignal): Promise<Uint8Array | undefined> {
+    // A block of a pinned erasure-coded group is not foreign, and may have to be rebuilt.
+    if ((await this.#recovery.find(cid)) !== undefined) return this.exchange.retrieve(cid, { signal })
+    const bytes = await this.#direct.fetchFromTrusted(cid, signal)
+    // Afterwards, so that requests for foreign blocks take no bandwidth from pins.
+    if (bytes !== undefined) await this.#download?.take(bytes.length, { signal, flow: this })
+    return bytes
   }
 
   /** Explains why a wanted block has not arrived. */

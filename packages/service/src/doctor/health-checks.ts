@@ -9,7 +9,7 @@ import { hostFromHere } from './ports.ts'
 const TIMEOUT = 5000
 
 /** Checks that the doctor makes itself, since they matter for a peer that is not running, too. */
-const OWN_CHECKS: readonly string[] = ['quorum', 'trust', 'ipfs', 'disk']
+const OWN_CHECKS: readonly string[] = ['quorum', 'trust', 'ipfs', 'disk', 'gateway']
 
 /** Reports the problems that a running peer knows of. */
 export async function checkHealth({ loaded: { config }, isRunning }: CheckContext): Promise<Finding[]> {

@@ -1,5 +1,5 @@
 import { access, constants } from 'node:fs/promises'
-import { ClusterError, formatGoDuration } from '@ipfs-cluster/api'
+import { ClusterError, formatGoDuration, isLocalAddress } from '@ipfs-cluster/api'
 import { loadPeerConfig, lockDirectory, NO_SECRET } from '@ipfs-cluster/config'
 import type { Environment, PeerConfig, PeerDirectory } from '@ipfs-cluster/config'
 import { adviceFor } from '@ipfs-cluster/daemon'
@@ -17,6 +17,7 @@ import { checkPorts } from './ports.ts'
 const CHECKS: readonly Check[] = [
   async ({ loaded }) => checkSecret(loaded),
   async ({ loaded }) => checkRepair(loaded),
+  async ({ loaded }) => checkGateway(loaded),
   checkModes,
   checkDatastore,
   checkDisk,
@@ -65,6 +66,13 @@ function checkRepair({ config: { cluster } }: PeerConfig): Finding[] {
     ? 'repair is off: the replicas of a peer that is down are not replaced. To turn it on, set cluster.disable_repinning to false and cluster.repair.after to "10m"'
     : `automatic repair starts ${after === 0 ? 'as soon as' : `${formatGoDuration(after)} after`} a peer goes down`
   return [ok('repair', text)]
+}
+
+function checkGateway({ config: { ipfsNode } }: PeerConfig): Finding[] {
+  if (ipfsNode?.enabled !== true || ipfsNode.gateway.serve !== 'any') return []
+  if (isLocalAddress(ipfsNode.gatewayMultiaddress) && Object.keys(ipfsNode.gateway.hosts).length === 0) return []
+  const text = 'the gateway fetches, stores and serves any CID for anyone who can connect'
+  return [warn('gateway', text, 'Set ipfs_node.gateway.serve to "pinned".')]
 }
 
 /** Checks that the directory is writable, and finds out if a peer is running in it. */

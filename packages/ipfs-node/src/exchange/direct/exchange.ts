@@ -2,6 +2,7 @@ import type { Libp2p, PeerId, Stream } from '@libp2p/interface'
 import type { CID } from 'multiformats/cid'
 import { isKnownHash } from '../../dag/hashes.ts'
 import type { LimitLog } from '../../network/limit-log.ts'
+import { Rank } from '../../network/members.ts'
 import { HEDGE_DELAY } from '../hedging.ts'
 import type { Reputation } from '../reputation.ts'
 import { StreamMemory } from '../stream-memory.ts'
@@ -84,8 +85,22 @@ export class DirectExchange {
    * @returns verified bytes, or undefined if no node has the block now
    */
   async fetch(cid: CID, signal: AbortSignal, onSlow: () => void = () => {}): Promise<Uint8Array | undefined> {
+    return this.#request(cid, this.#sortedSources(), signal, onSlow)
+  }
+
+  /** Like {@link fetch}, but asks only the nodes of trusted cluster peers. */
+  async fetchFromTrusted(cid: CID, signal: AbortSignal): Promise<Uint8Array | undefined> {
+    const sources = this.#sortedSources().filter(({ id }) => this.#reputation.rankOf(id) === Rank.TRUSTED)
+    return this.#request(cid, sources, signal, () => {})
+  }
+
+  async #request(
+    cid: CID,
+    sources: Source[],
+    signal: AbortSignal,
+    onSlow: () => void
+  ): Promise<Uint8Array | undefined> {
     if (!isKnownHash(cid) || cid.multihash.digest.length > MAX_DIGEST_SIZE) return undefined
-    const sources = this.#sortedSources()
     return new BlockRequest({ cid, sources, reputation: this.#reputation, hedgeDelay: this.#hedgeDelay, onSlow }).run(
       signal
     )

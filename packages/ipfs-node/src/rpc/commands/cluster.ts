@@ -15,10 +15,10 @@ export const clusterMembers: Command = {
   }
 }
 
-/** `cluster/network`, which Kubo does not have: responds with `{ Problems: NetworkProblems }`. */
+/** `cluster/network`, which Kubo does not have: responds with `{ Problems: NetworkProblems & HostingProblems }`. */
 export const clusterNetwork: Command = {
   async run({ node, reply }) {
-    await reply.once({ Problems: node.networkProblems() })
+    await reply.once({ Problems: { ...node.networkProblems(), ...(await node.hosting.problems()) } })
   }
 }
 

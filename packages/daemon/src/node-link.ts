@@ -1,0 +1,93 @@
+import { parseCid } from '@ipfs-cluster/api'
+import type { Pin } from '@ipfs-cluster/api'
+import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { GatewayStats, PinScope } from '@ipfs-cluster/ipfs-node'
+import { messageOf, withTimeout } from '@ipfs-cluster/runtime'
+import type { Logger, Metrics, Startable } from '@ipfs-cluster/runtime'
+import type { IpfsNodeProcess } from './ipfs-node.ts'
+
+export interface NodeLinkComponents {
+  node: Pick<IpfsNodeProcess, 'serve' | 'call'>
+  cluster: Pick<Cluster, 'state' | 'content' | 'aliases' | 'events' | 'waitingFor'>
+  log: Logger
+}
+
+/** Milliseconds for which a scrape waits for the node. */
+const STATS_TIMEOUT = 2000
+
+/** Answers the calls of the embedded node, and keeps its cache of the answers current. */
+export class NodeLink implements Startable {
+  readonly #components: NodeLinkComponents
+  readonly #stopping = new AbortController()
+  #subscriptions: (() => void)[] = []
+  /** False while the node has cached nothing, so that bulk changes of the pinset cause no messages. */
+  #isCached = false
+
+  constructor(components: NodeLinkComponents) {
+    this.#components = components
+  }
+
+  start(): void {
+    const { node, cluster, log } = this.#components
+    const changes = ['pin:put', 'pin:delete', 'alias:changed'] as const
+    this.#subscriptions = changes.map((event) => cluster.events.on(event, () => this.#invalidate()))
+    node.serve({
+      rebuildBlock: (block) =>
+        cluster.content.rebuildBlock(block, this.#stopping).catch((err: unknown) => {
+          log.debug(`could not rebuild block ${block.cid}: ${messageOf(err)}`)
+          return undefined
+        }),
+      pinScopes: (cids) => this.#pinScopes(cids),
+      resolveAlias: (name) => this.#resolveAlias(name)
+    })
+  }
+
+  stop(): void {
+    this.#stopping.abort()
+    this.#components.node.serve(undefined)
+    for (const unsubscribe of this.#subscriptions.splice(0)) unsubscribe()
+  }
+
+  async #pinScopes(cids: readonly string[]): Promise<PinScope[]> {
+    this.#isCached = true
+    const pins = await Promise.all(cids.map((cid) => this.#components.cluster.state.get(parseCid(cid))))
+    if (pins.every((pin) => pin === undefined)) this.#requireCaughtUp()
+    return pins.map(scopeOf)
+  }
+
+  async #resolveAlias(name: string): Promise<string | undefined> {
+    this.#isCached = true
+    const cid = await this.#components.cluster.aliases.resolve(name)
+    if (cid === undefined) this.#requireCaughtUp()
+    return cid?.toString()
+  }
+
+  /** A peer that is still syncing cannot rule out that something exists. */
+  #requireCaughtUp(): void {
+    const reason = this.#components.cluster.waitingFor()
+    if (reason !== undefined) throw new Error(`the peer is waiting for ${reason}`)
+  }
+
+  #invalidate(): void {
+    if (!this.#isCached) return
+    this.#isCached = false
+    // A node that restarts begins with an empty cache.
+    this.#components.node.call('invalidate', undefined).catch(() => {})
+  }
+}
+
+/** Reads the counters of the node at each scrape. Without an embedded node, they stay at zero. */
+export function registerGatewayMetrics(metrics: Metrics, node: Pick<IpfsNodeProcess, 'call'> | undefined): void {
+  const stats = async (): Promise<GatewayStats> =>
+    node?.call('gatewayStats', undefined, { signal: withTimeout(STATS_TIMEOUT) }) ?? { requests: {}, sentBytes: 0 }
+  metrics.registerCounterGroup('ipfscluster_gateway_requests_total', {
+    calculate: async () => (await stats()).requests
+  })
+  metrics.registerCounter('ipfscluster_gateway_sent_bytes_total', { calculate: async () => (await stats()).sentBytes })
+}
+
+/** A meta pin stands for sharded or erasure-coded content. Its shards are internal, so they open no paths. */
+function scopeOf(pin: Pin | undefined): PinScope {
+  if (pin === undefined) return 'none'
+  return pin.type === 'meta-pin' || (pin.type === 'pin' && pin.maxDepth !== 0) ? 'dag' : 'block'
+}

@@ -1,0 +1,130 @@
+import { isLocalAddress } from '@ipfs-cluster/api'
+import { IDENTITY } from '@ipfs-cluster/dag'
+import { parsePath } from '@ipfs-cluster/dag/read'
+import type { BlockReader } from '@ipfs-cluster/dag/read'
+import { LRUCache } from 'lru-cache'
+import type { CID } from 'multiformats/cid'
+import type { Admission, AdmissionRequest, GatewayInit } from '../gateway/interface.ts'
+import type { Pins } from '../pins/pins.ts'
+import { localCatalog, scopeOf } from './catalog.ts'
+import { failLookup, notServed } from './errors.ts'
+import type { Catalog, HostingInit, HostingProblems } from './interface.ts'
+import { SingleBlocks } from './single-blocks.ts'
+import type { SingleBlocksComponents } from './single-blocks.ts'
+
+export interface HostingComponents extends Omit<SingleBlocksComponents, 'catalog'> {
+  pins: Pick<Pins, 'find'>
+  log: (message: string) => void
+}
+
+const ALIAS = 'alias:'
+
+/** Decides which content the gateway serves, and on which hosts. See docs/decisions/0065-gateway-hosting.md. */
+export class Hosting {
+  readonly #components: HostingComponents
+  readonly #init: HostingInit
+  readonly #catalog: Catalog
+  readonly #hosts: ReadonlyMap<string, string>
+  readonly #isPublic: boolean
+  readonly #singleBlocks: SingleBlocks
+  /**
+   * CIDs that aliases resolved to a moment ago. Aliases and pins replicate separately, so a lookup in the pinset could
+   * fail a request during a deployment.
+   */
+  readonly #aliased = new LRUCache<string, true>({ max: 4096, ttl: 1000 })
+  #loggedProblem: string | undefined
+
+  /** @param address - multiaddr of the gateway; empty if it is disabled */
+  constructor(components: HostingComponents, address: string, init: HostingInit = {}) {
+    this.#components = components
+    this.#init = init
+    this.#catalog = init.catalog ?? localCatalog(components.pins)
+    this.#hosts = new Map(Object.entries(init.hosts ?? {}))
+    this.#isPublic = address !== '' && (this.#hosts.size > 0 || !isLoopbackOnly(address))
+    this.#singleBlocks = new SingleBlocks({ ...components, catalog: this.#catalog })
+  }
+
+  /** Options and hooks for the HTTP server. */
+  get gatewayInit(): GatewayInit {
+    return { ...this.#init, site: (host) => this.#site(host), admit: (request) => this.#admit(request) }
+  }
+
+  /** Also logs the hosts without content when they change, because health checks name only the peer. */
+  async problems(): Promise<HostingProblems> {
+    const found = await Promise.all(
+      Array.from(this.#hosts, async ([host, target]) => {
+        const problem = await this.#targetProblem(target).catch(() => 'cannot be looked up')
+        return problem === undefined ? [] : [`the gateway cannot serve ${host}: ${target} ${problem}`]
+      })
+    )
+    const missingSite = found.flat().join('; ') || undefined
+    if (missingSite !== undefined && missingSite !== this.#loggedProblem) this.#components.log(missingSite)
+    this.#loggedProblem = missingSite
+    const isOpen = this.#isPublic && this.#init.serve === 'any'
+    return { missingSite, openGateway: isOpen ? 'the gateway fetches any CID for anyone who can connect' : undefined }
+  }
+
+  async #targetProblem(target: string): Promise<string | undefined> {
+    if (target.startsWith(ALIAS)) {
+      const cid = await this.#catalog.resolveAlias(target.slice(ALIAS.length))
+      return cid === undefined ? 'does not exist or has no current version' : undefined
+    }
+    if (this.#init.serve === 'any' || !target.startsWith('/ipfs/')) return undefined
+    return (await scopeOf(this.#catalog, parsePath(target).root)) === 'none' ? 'is not pinned' : undefined
+  }
+
+  async #site(host: string): Promise<string | undefined> {
+    const target = this.#hosts.get(host)
+    if (target?.startsWith(ALIAS) !== true) return target
+    const cid = await this.#catalog.resolveAlias(target.slice(ALIAS.length)).catch(failLookup)
+    if (cid === undefined) throw notServed(`no site has been deployed for ${host}`)
+    this.#aliased.set(cid.toString(), true)
+    return `/ipfs/${cid.toString()}`
+  }
+
+  async #admit(request: AdmissionRequest): Promise<Admission> {
+    if (!this.#isRestricted(request)) return {}
+    const { root, via, format, segments } = request
+    if (root.namespace === 'ipns') {
+      // Otherwise, clients could cause any number of DNS queries and DHT lookups.
+      if (via !== 'site') throw notServed('names are not resolved')
+      return {}
+    }
+    const { cid } = root
+    if (via === 'site') return this.#aliased.has(cid.toString()) ? {} : this.#admitPinned(cid)
+    // The probe of the trustless gateway specification. Other inline CIDs could contain any page or link.
+    if (cid.multihash.code === IDENTITY && cid.multihash.size === 0) return {}
+    if (format !== 'raw' || segments.length > 0) return this.#admitPinned(cid)
+    return { blocks: onlyBlock(cid, await this.#singleBlocks.readerFor(cid)) }
+  }
+
+  async #admitPinned(cid: CID): Promise<Admission> {
+    const scope = await scopeOf(this.#catalog, cid)
+    if (scope === 'none') throw notServed(`${cid.toString()} is not pinned`)
+    return scope === 'dag' ? {} : { blocks: onlyBlock(cid, this.#components.blocks) }
+  }
+
+  #isRestricted({ headers }: AdmissionRequest): boolean {
+    const { serve = 'auto' } = this.#init
+    if (serve !== 'auto') return serve === 'pinned'
+    return this.#isPublic || headers.forwarded !== undefined || headers['x-forwarded-for'] !== undefined
+  }
+}
+
+function onlyBlock(allowed: CID, blocks: BlockReader): BlockReader {
+  return {
+    async get(cid, options) {
+      if (!cid.toV1().equals(allowed.toV1())) throw notServed(`the blocks below ${allowed.toString()} are not pinned`)
+      return blocks.get(cid, options)
+    }
+  }
+}
+
+function isLoopbackOnly(address: string): boolean {
+  try {
+    return isLocalAddress(address)
+  } catch {
+    // Listening reports the invalid address.
+    return false
+  }
+}
