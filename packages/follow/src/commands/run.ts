@@ -1,19 +1,11 @@
 import { formatByteSize, redactUrl } from '@ipfs-cluster/api'
 import { resolve } from 'node:path'
 import { bool, ExitError, string } from '@ipfs-cluster/cli-kit'
-import { applyEnvironment, ConfigError, loadIdentity, overrideIdentity } from '@ipfs-cluster/config'
+import { ConfigError, loadIdentity, overrideIdentity } from '@ipfs-cluster/config'
 import type { Identity } from '@ipfs-cluster/config'
 import { ipfsHttp } from '@ipfs-cluster/core/ipfs'
 import type { VolunteerInit } from '@ipfs-cluster/core/volunteer'
-import {
-  describeProfile,
-  during,
-  ipfsNodeProcess,
-  loadDaemon,
-  openLog,
-  readLogLevels,
-  StopSignals
-} from '@ipfs-cluster/daemon'
+import { loadDaemon, openLog, readLogLevels, StopSignals } from '@ipfs-cluster/daemon'
 import type { LineLog } from '@ipfs-cluster/daemon'
 import { withTimeout } from '@ipfs-cluster/runtime'
 import { clearSocket } from '../api-socket.ts'
@@ -25,15 +17,16 @@ import { exists } from '../files.ts'
 import { PROGRAM } from '../globals.ts'
 import { initialize, nextStep } from '../initialize.ts'
 import { waitForIpfs } from '../ipfs/wait.ts'
-import { chooseNode, gatewayOf } from '../ipfs/node.ts'
+import { EmbeddedNode } from '../ipfs/embedded-node.ts'
+import { chooseNode } from '../ipfs/node.ts'
 import type { NodeChoice } from '../ipfs/node.ts'
 import { listenOnFreePorts } from '../listen.ts'
 import { ProgressLog } from '../pinset/progress.ts'
-import { baseConfig, readSettings, writeSettings } from '../settings.ts'
+import { readSettings, writeSettings } from '../settings.ts'
 import type { FollowerSettings } from '../settings.ts'
 import { followerConfig, variableWarnings, warningsOf } from '../template/follower-config.ts'
 import { saveCopy, loadTemplate } from '../template/load.ts'
-import { throughGateway, withScheme } from '../template/source.ts'
+import { withScheme } from '../template/source.ts'
 import { gateway } from './init.ts'
 
 /** Milliseconds to wait for Kubo. */
@@ -114,7 +107,7 @@ your own.
     if (budget !== undefined) this.print(`Storage budget: ${formatByteSize(budget)}.`)
     const volunteer = budget === undefined ? undefined : volunteerInit(budget, choice, flags.gc)
     try {
-      return await this.#runWith({ ...settings, volunteer }, choice, stop)
+      return await this.#runPeer({ ...settings, volunteer }, choice, stop)
     } catch (err) {
       if (stop.signal.aborted) return 0
       throw err
@@ -143,46 +136,27 @@ your own.
     throw new ExitError(stop.signal.aborted ? '' : TIMED_OUT)
   }
 
-  async #runWith(settings: RunSettings, choice: NodeChoice, stop: StopSignals): Promise<number> {
-    const logger = openLog(readLogLevels({ debug: false, loglevel: LOG_LEVELS }).levels, this.context)
-    if (choice.kind === 'kubo') return this.#runPeer(settings, choice, logger, stop)
-    const { directory } = this
-    const { env } = this.context
-    if (choice.isNew) this.print(`Using an embedded IPFS node in ${resolve(directory.path, choice.node.repo)}.`)
-    const { limits } = await during('applying environment variables', () => applyEnvironment(baseConfig(), env))
-    const node = ipfsNodeProcess(choice.node, { directory, env, limits }, { logger })
-    try {
-      await during('starting the embedded IPFS node', () => node.start(stop))
-      // Content will be pinned there, so use the same node in later runs.
-      if (choice.isNew) await writeSettings(directory, { ipfsNode: choice.node })
-      const { swarmMultiaddress, profile } = choice.node
-      const log = logger.forComponent('ipfs-node')
-      log.info(describeProfile(profile))
-      log.info(`gateway: ${gatewayOf(choice.node)}, swarm: ${swarmMultiaddress.join(', ')}`)
-      return await this.#runPeer(settings, choice, logger, stop)
-    } finally {
-      await node.stop()
-    }
-  }
-
   async #runPeer(
     { source, listenMultiaddress, volunteer }: RunSettings,
     choice: NodeChoice,
-    logger: LineLog,
     stop: StopSignals
   ): Promise<number> {
     const { directory } = this
     const { env } = this.context
     const ipfsNode = choice.kind === 'embedded' ? choice.node : undefined
-    const loaded = await this.reading(async () => {
-      const url = source === '' ? '' : urlOf(source, choice)
+    const logger = openLog(readLogLevels({ debug: false, loglevel: LOG_LEVELS }).levels, this.context)
+    await using embedded = this.#embeddedNode(choice, logger, stop)
+    const given = source === '' ? '' : withScheme(source)
+    const url = (await embedded?.prepareSource(given)) ?? given
+    const { published, ...loaded } = await this.reading(async () => {
       if (url !== '') logger.forComponent('config').info(`loading configuration from ${url}`)
       const template = await loadTemplate(directory, url, stop)
       await saveCopy(directory, template)
       this.printStale(template)
       const config = followerConfig(template.config, { directory, env, ipfsNode, listenMultiaddress })
-      return { config, identity: await this.#identity() }
+      return { config, identity: await this.#identity(), published: template.config }
     })
+    const node = await embedded?.start(published)
     const log = logger.forComponent('cluster')
     for (const warning of warningsOf(loaded.config)) log.warn(warning)
     for (const warning of variableWarnings({ ...loaded.config, ipfsNode }, env)) log.warn(warning)
@@ -201,12 +175,20 @@ your own.
         stop,
         io: this.context,
         volunteer,
+        node,
         onReady
       })
     } finally {
       await progress.stop()
       await ipfs.stop?.()
     }
+  }
+
+  #embeddedNode(choice: NodeChoice, logger: LineLog, { signal }: StopSignals): EmbeddedNode | undefined {
+    if (choice.kind === 'kubo') return undefined
+    const { directory } = this
+    if (choice.isNew) this.print(`Using an embedded IPFS node in ${resolve(directory.path, choice.node.repo)}.`)
+    return new EmbeddedNode({ directory, env: this.context.env, logger, signal }, choice)
   }
 
   async #identity(): Promise<Identity> {
@@ -218,10 +200,4 @@ your own.
       'init" again'
     throw new ConfigError(`error loading identity: ${path} is missing`, { path: [], allowed })
   }
-}
-
-/** URL of the configuration. Content on IPFS is fetched through the embedded node, if there is one. */
-function urlOf(source: string, choice: NodeChoice): string {
-  const url = withScheme(source)
-  return choice.kind === 'embedded' ? throughGateway(url, gatewayOf(choice.node)) : url
 }

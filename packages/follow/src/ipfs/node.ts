@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import type { Multiaddr } from '@ipfs-cluster/api'
 import { homeDirectory, applyEnvironment } from '@ipfs-cluster/config'
-import type { Environment, IpfsNodeConfig } from '@ipfs-cluster/config'
+import type { Environment, IpfsNodeConfig, ServiceConfig } from '@ipfs-cluster/config'
 import { FreePorts } from '@ipfs-cluster/daemon'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { exists } from '../files.ts'
@@ -76,6 +76,20 @@ async function onFreePorts(): Promise<IpfsNodeConfig> {
     gatewayMultiaddress: await ports.replace(usual.gatewayMultiaddress),
     swarmMultiaddress: await ports.replaceAll(usual.swarmMultiaddress)
   }
+}
+
+/**
+ * Keeps a node off the public network if the nodes of the publisher stay off it. A template can never expose a node
+ * further, and `CLUSTER_IPFSNODE_PROFILE` takes precedence. With `loopback` or `offline`, a follower could not replicate.
+ */
+export function withProfileOf(
+  template: ServiceConfig | undefined,
+  node: IpfsNodeConfig,
+  env: Environment
+): IpfsNodeConfig {
+  const isPublic = (template?.ipfsNode?.profile ?? 'online') === 'online'
+  const isChosen = node.profile !== 'online' || env['CLUSTER_IPFSNODE_PROFILE'] === 'online'
+  return isPublic || isChosen ? node : { ...node, profile: 'private' }
 }
 
 /** The URL of the gateway of an embedded node. */

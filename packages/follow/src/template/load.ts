@@ -62,7 +62,7 @@ export async function readCopy(directory: FollowerDirectory, reason: unknown): P
 function readPublished(text: string, file: string, directory: FollowerDirectory): ServiceConfig {
   const config = readTemplate(text, file)
   resetForeignPaths(config, directory)
-  // Without the API and IPFS node sections, which a follower does not use.
+  // Without the API and IPFS node sections, whose paths a follower does not use.
   withFile(file, () => requireOwnPaths({ ...config, api: {}, ipfsNode: undefined }, directory))
   return config
 }

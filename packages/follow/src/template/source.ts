@@ -43,8 +43,12 @@ export function withScheme(source: string): string {
 
 /** Replaces the default gateway of this machine in a URL with another one. Other URLs stay as they are. */
 export function throughGateway(url: string, gateway: string): string {
-  const base = `http://${DEFAULT_GATEWAY}`
-  return /^\/ip[fn]s\//.test(url.slice(base.length)) && url.startsWith(base) ? gateway + url.slice(base.length) : url
+  return isOnDefaultGateway(url) ? gateway + url.slice(`http://${DEFAULT_GATEWAY}`.length) : url
+}
+
+/** True for the URL of an IPFS path on the default gateway of this machine. */
+export function isOnDefaultGateway(url: string): boolean {
+  return ['ipfs', 'ipns'].some((namespace) => url.startsWith(`http://${DEFAULT_GATEWAY}/${namespace}/`))
 }
 
 function ipfsPath(given: string): string | undefined {

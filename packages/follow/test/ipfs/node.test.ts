@@ -1,7 +1,7 @@
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, it } from '@jest/globals'
-import { chooseNode, gatewayOf } from '../../src/ipfs/node.ts'
+import { chooseNode, gatewayOf, withProfileOf } from '../../src/ipfs/node.ts'
 import { baseConfig } from '../../src/settings.ts'
 import { temporaryFollower } from '../temporary.ts'
 
@@ -10,6 +10,19 @@ const source = 'http://a/b'
 const usual = { kind: 'kubo', address: '/ip4/127.0.0.1/tcp/5001' }
 
 describe('the IPFS node of a follower', () => {
+  it.each([
+    ['private', 'online', {}, 'private'],
+    ['loopback', 'online', {}, 'private'],
+    ['online', 'private', {}, 'private'],
+    ['private', 'offline', {}, 'offline'],
+    [undefined, 'online', {}, 'online'],
+    ['private', 'online', { CLUSTER_IPFSNODE_PROFILE: 'online' }, 'online']
+  ] as const)('combines the published profile %s, its own profile %s and %j to %s', (published, own, env, expected) => {
+    const node = baseConfig().ipfsNode!
+    const template = { ...baseConfig(), ipfsNode: published && { ...node, profile: published } }
+    expect(withProfileOf(template, { ...node, profile: own }, env).profile).toBe(expected)
+  })
+
   it('is the embedded node on free ports if there is no sign of a Kubo', async () => {
     await using place = await temporaryFollower()
     const choices = await Promise.all([1, 2].map(() => chooseNode({ source }, { HOME: place.root }, nobody)))

@@ -1,0 +1,81 @@
+import { isDeepStrictEqual } from 'node:util'
+import { isLocalAddress } from '@ipfs-cluster/api'
+import { applyEnvironment } from '@ipfs-cluster/config'
+import type { Environment, IpfsNodeConfig, ServiceConfig } from '@ipfs-cluster/config'
+import { describeProfile, during, FreePorts, ipfsNodeProcess } from '@ipfs-cluster/daemon'
+import type { IpfsNodeProcess } from '@ipfs-cluster/daemon'
+import type { AbortOptions, ComponentLogger } from '@ipfs-cluster/runtime'
+import type { FollowerDirectory } from '../directory.ts'
+import { baseConfig, writeSettings } from '../settings.ts'
+import { readCopy } from '../template/load.ts'
+import { isOnDefaultGateway, throughGateway } from '../template/source.ts'
+import { gatewayOf, withProfileOf } from './node.ts'
+import type { NodeChoice } from './node.ts'
+
+interface EmbeddedNodeComponents extends AbortOptions {
+  directory: FollowerDirectory
+  env: Environment
+  logger: ComponentLogger
+}
+
+type EmbeddedChoice = Extract<NodeChoice, { kind: 'embedded' }>
+
+/** The embedded node of a follower. Its profile depends on the template, which the node itself may have to fetch. */
+export class EmbeddedNode implements AsyncDisposable {
+  readonly #components: EmbeddedNodeComponents
+  readonly #choice: EmbeddedChoice
+  #running: { config: IpfsNodeConfig; child: IpfsNodeProcess } | undefined
+
+  constructor(components: EmbeddedNodeComponents, choice: EmbeddedChoice) {
+    this.#components = components
+    this.#choice = choice
+  }
+
+  /** Starts the node if the template is on IPFS. @returns the URL to fetch the template from */
+  async prepareSource(url: string): Promise<string> {
+    if (!isOnDefaultGateway(url)) return url
+    const { directory, env } = this.#components
+    const previous = await readCopy(directory, undefined)
+    const config = await withLocalGateway(withProfileOf(previous?.config, this.#choice.node, env))
+    await this.#run(config)
+    return throughGateway(url, gatewayOf(config))
+  }
+
+  /** Starts the node, or restarts it if it fetched the template with other settings. */
+  async start(template: ServiceConfig): Promise<IpfsNodeProcess> {
+    return this.#run(withProfileOf(template, this.#choice.node, this.#components.env))
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#running?.child.stop()
+  }
+
+  async #run(config: IpfsNodeConfig): Promise<IpfsNodeProcess> {
+    if (this.#running !== undefined && isDeepStrictEqual(this.#running.config, config)) return this.#running.child
+    await this.#running?.child.stop()
+    const { directory, env, logger, signal } = this.#components
+    const { limits } = await during('applying environment variables', () => applyEnvironment(baseConfig(), env))
+    const child = ipfsNodeProcess(config, { directory, env, limits }, { logger })
+    this.#running = { config, child }
+    await during('starting the embedded IPFS node', () => child.start({ signal }))
+    // Content will be pinned there, so use the same node in later runs.
+    if (this.#choice.isNew) await writeSettings(directory, { ipfsNode: this.#choice.node })
+    const log = logger.forComponent('ipfs-node')
+    log.info(describeProfile(config.profile))
+    log.info(`gateway: ${gatewayOf(config)}, swarm: ${config.swarmMultiaddress.join(', ')}`)
+    return child
+  }
+}
+
+/** A public gateway would refuse the template. Its substitute uses another port, which no reverse proxy forwards to. */
+async function withLocalGateway(config: IpfsNodeConfig): Promise<IpfsNodeConfig> {
+  const { serve, hosts, trustlessOnly } = config.gateway
+  const isRestricted = serve === 'pinned' || trustlessOnly || Object.keys(hosts).length > 0
+  if (!isRestricted && isLocalAddress(config.gatewayMultiaddress)) return config
+  await using ports = new FreePorts()
+  return {
+    ...config,
+    gatewayMultiaddress: await ports.replace('/ip4/127.0.0.1/tcp/8080'),
+    gateway: { serve: 'auto', hosts: {}, subdomainHosts: [], trustlessOnly: false }
+  }
+}
