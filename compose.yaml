@@ -54,6 +54,8 @@ services:
 
   ipfs0:
     <<: *kubo
+    # Uncomment to publish Kubo's gateway. It fetches any CID, so keep it on loopback or set Gateway.NoFetch.
+    # ports: ['127.0.0.1:8080:8080']
     volumes: ['ipfs0:/data/ipfs']
   ipfs1:
     <<: *kubo

@@ -25,7 +25,10 @@ services:
       CLUSTER_PEERNAME: cluster0
       # Listen on all container interfaces. The port is published only on the host's loopback address.
       CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS: /ip4/0.0.0.0/tcp/9094
-    ports: ['127.0.0.1:9094:9094']
+      # On this address, the gateway serves only pinned content. See docs/how-to/gateway.md.
+      CLUSTER_IPFSNODE_GATEWAYMULTIADDRESS: /ip4/0.0.0.0/tcp/8080
+      CLUSTER_IPFSNODE_GATEWAY_HOSTS: ${GATEWAY_HOSTS:-}
+    ports: ['127.0.0.1:9094:9094', '${GATEWAY_ADDRESS:-127.0.0.1:8080}:8080']
     volumes: ['cluster0:/data/ipfs-cluster']
   cluster1:
     <<: *peer

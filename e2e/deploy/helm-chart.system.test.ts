@@ -20,11 +20,16 @@ const RELEASE = ['films', CHART, '--namespace', 'media', '--kube-version', '1.37
 
 const API_SECRET = 'films-ipfs-cluster-api'
 const PROXY = ['ipfsProxy=true', 'networkPolicy.proxyFrom[0].podSelector.matchLabels.app=web']
+const GATEWAY = [
+  ...['ipfs.embedded=true', 'gateway.enabled=true', 'gateway.hosts.www\\.test=alias:www'],
+  ...['gateway.subdomainHosts[0]=cids.test', 'gateway.ingress.enabled=true', 'gateway.ingress.tlsSecret=tls']
+]
 
 /** Values of installations that the chart is for. */
 const INSTALLATIONS: Readonly<Record<string, readonly string[]>> = {
   default: [],
   embedded: ['ipfs.embedded=true'],
+  gateway: GATEWAY,
   metrics: ['metrics.enabled=true'],
   raft: ['consensus=raft', 'raft.firstPod=1'],
   'a single peer': ['replicas=1', 'topologySpreadConstraints=null'],
@@ -112,6 +117,8 @@ needs('helm').describe('the Helm chart', () => {
     'replica=3',
     'consensus=paxos',
     'ingress.enabled=true',
+    'gateway.enabled=true',
+    'gateway.ingress.enabled=true',
     'env[0].value=2',
     'repair.after=soon',
     'limits.storagePercent=101',
@@ -145,6 +152,22 @@ needs('helm').describe('the Helm chart', () => {
 
   it('derives the storage limit of the embedded node from the volume of the peer', () => {
     expect(variables(['ipfs.embedded=true'])).toContain(`CLUSTER_LIMITS_STORAGE=${9 * 2 ** 30}B`)
+  })
+
+  it('exposes the gateway for pinned content, apart from the APIs', () => {
+    expect(variables(GATEWAY)).toEqual(
+      expect.arrayContaining([
+        'CLUSTER_IPFSNODE_GATEWAYMULTIADDRESS=/ip4/0.0.0.0/tcp/8080',
+        'CLUSTER_IPFSNODE_GATEWAY_SERVE=pinned',
+        'CLUSTER_IPFSNODE_GATEWAY_HOSTS=www.test:alias:www'
+      ])
+    )
+    const all = manifests(GATEWAY)
+    expect(all.filter(({ metadata }) => metadata.name.endsWith('-gateway'))).toMatchObject([
+      { kind: 'Service', spec: { ports: [{ port: 8080 }] } },
+      { kind: 'Ingress', spec: { rules: [{ host: '*.ipfs.cids.test' }, { host: 'cids.test' }, { host: 'www.test' }] } }
+    ])
+    expect(all.find(({ kind }) => kind === 'NetworkPolicy')?.spec.ingress).toContainEqual({ ports: [{ port: 8080 }] })
   })
 
   it('generates a unique cluster secret for each installation', () => {

@@ -55,6 +55,30 @@ pinningService: false
 # node, so it requires `networkPolicy.proxyFrom` and a Service of the type ClusterIP.
 ipfsProxy: false
 
+gateway:
+  # -- Serve the HTTP gateway on port 8080 of a separate Service, without authentication. Requires `ipfs.embedded`.
+  enabled: false
+  # -- `pinned` serves only the content of the cluster. `any` lets every client fetch any CID through your pods.
+  serve: pinned
+  # -- Websites by host name, such as `{ www.example.org: 'alias:www' }`.
+  hosts: {}
+  # -- Host names that serve each CID on its own origin, as `CID.ipfs.HOST`.
+  subdomainHosts: []
+  # -- Serve only blocks and CAR files, except for the websites in `hosts`.
+  trustlessOnly: false
+  service:
+    type: ClusterIP
+    annotations: {}
+  ingress:
+    # -- Create an Ingress for `gateway.hosts`, `gateway.subdomainHosts` and `gateway.ingress.host`.
+    enabled: false
+    className: ''
+    annotations: {}
+    # -- Host name for `/ipfs/CID` paths.
+    host: ''
+    # -- Name of the TLS Secret for all hosts.
+    tlsSecret: ''
+
 # Each list has entries in the format of `from` in a NetworkPolicy, such as `podSelector: { matchLabels: { app: web } }`.
 networkPolicy:
   # -- Restrict incoming connections. This has no effect unless your network plugin enforces NetworkPolicies.
@@ -64,6 +88,8 @@ networkPolicy:
   apiFrom: []
   # -- Allowed clients of the IPFS proxy.
   proxyFrom: []
+  # -- Allowed clients of the gateway. If empty, the policy allows all clients.
+  gatewayFrom: []
   # -- Allowed clients of the metrics endpoint. If empty, the policy allows pods in all namespaces.
   metricsFrom: []
   # -- Cluster peers outside this release, such as followers.

@@ -43,6 +43,11 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- fail (printf "service.type=%s would expose the REST API without a password: set api.auth=true" $type) -}}
 {{- end -}}
 {{- end -}}
+{{- if and .Values.gateway.enabled (not .Values.ipfs.embedded) -}}
+{{- fail "gateway.enabled requires ipfs.embedded=true, because the chart cannot restrict Kubo's gateway to the pinset" -}}
+{{- else if and .Values.gateway.ingress.enabled (not .Values.gateway.enabled) -}}
+{{- fail "gateway.ingress.enabled requires gateway.enabled=true" -}}
+{{- end -}}
 {{- if .Values.ipfsProxy -}}
 {{- if ne $type "ClusterIP" -}}
 {{- fail (printf "service.type=%s would expose the IPFS proxy, which has no password by default: use ClusterIP, and ingress.enabled for the REST API" $type) -}}
@@ -84,6 +89,19 @@ resources:
 {{- /* Set even when the API is disabled, because the first start saves the variables in service.json. */ -}}
 {{- $_ := set $env "CLUSTER_IPFSPROXY_LISTENMULTIADDRESS" (printf "/ip4/%s/tcp/9095" (ternary "0.0.0.0" "127.0.0.1" .Values.ipfsProxy)) -}}
 {{- $_ := set $env "CLUSTER_PINSVCAPI_HTTPLISTENMULTIADDRESS" (printf "/ip4/%s/tcp/9097" (ternary "0.0.0.0" "127.0.0.1" .Values.pinningService)) -}}
+{{- if .Values.ipfs.embedded -}}
+{{- with .Values.gateway -}}
+{{- $hosts := list -}}
+{{- range $host, $target := .hosts -}}
+{{- $hosts = append $hosts (printf "%s:%s" $host $target) -}}
+{{- end -}}
+{{- $_ := set $env "CLUSTER_IPFSNODE_GATEWAYMULTIADDRESS" (printf "/ip4/%s/tcp/8080" (ternary "0.0.0.0" "127.0.0.1" .enabled)) -}}
+{{- $_ := set $env "CLUSTER_IPFSNODE_GATEWAY_SERVE" (ternary .serve "auto" .enabled) -}}
+{{- $_ := set $env "CLUSTER_IPFSNODE_GATEWAY_HOSTS" (join "," $hosts) -}}
+{{- $_ := set $env "CLUSTER_IPFSNODE_GATEWAY_SUBDOMAINHOSTS" (join "," .subdomainHosts) -}}
+{{- $_ := set $env "CLUSTER_IPFSNODE_GATEWAY_TRUSTLESSONLY" .trustlessOnly -}}
+{{- end -}}
+{{- end -}}
 {{- $credentials := list -}}
 {{- if .Values.api.auth -}}
 {{- $credentials = list "CLUSTER_RESTAPI_BASICAUTHCREDENTIALS" "CLUSTER_PINSVCAPI_BASICAUTHCREDENTIALS" -}}

@@ -41,6 +41,14 @@ spec:
       from:
         {{- toYaml .proxyFrom | nindent 8 }}
     {{- end }}
+    {{- if $.Values.gateway.enabled }}
+    - ports:
+        - port: 8080
+      {{- with .gatewayFrom }}
+      from:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+    {{- end }}
     {{- if $.Values.metrics.enabled }}
     - ports:
         - port: 8888

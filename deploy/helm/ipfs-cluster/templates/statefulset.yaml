@@ -90,6 +90,10 @@ spec:
             - name: proxy
               containerPort: 9095
             {{- end }}
+            {{- if .Values.gateway.enabled }}
+            - name: gateway
+              containerPort: 8080
+            {{- end }}
             {{- if .Values.pinningService }}
             - name: pinning
               containerPort: 9097
