@@ -57,7 +57,7 @@ download. "ecget" is an alias for this command.
   static override usage = '<CID>[/path]'
   static override flags = flags
   static override args = {
-    path: arg({ required: true, description: 'CID or /ipns/NAME, with an optional path below it' })
+    path: arg({ required: true, description: 'CID, @ALIAS or /ipns/NAME, with an optional path below it' })
   }
 
   async run(): Promise<number> {

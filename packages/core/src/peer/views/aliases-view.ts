@@ -1,7 +1,8 @@
 import { ClusterError, defaultPinOptions, parseIpfsPath } from '@ipfs-cluster/api'
-import type { AddParams, Alias } from '@ipfs-cluster/api'
+import type { AddedOutput, AddParams, Alias } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import type { AddEntry } from '../../adder/interface.ts'
 import type { Gate } from '../../admission/gate.ts'
 import { fullName, parseAliasName } from '../../aliases/index.ts'
 import type { AliasName, ClusterAliases, Deployment } from '../../aliases/index.ts'
@@ -60,13 +61,14 @@ export function aliasesView(
 /** Extends an upload with the parameter `alias`, which makes the root a version instead of a pin of its own. */
 export function withAliases(useCases: UseCases, gate: Gate, upload: Cluster['add']): Cluster['add'] {
   const { aliases, requests } = useCases
-  return async function* (entries, params, abort = {}) {
-    if (params.alias === undefined) return yield* upload(entries, params, abort)
-    const alias = aliasOf(gate, params.alias.name)
+  return (entries, params, abort = {}) => params.alias === undefined ? upload(entries, params, abort) : deploy(params.alias, entries, params, abort)
+
+ async function* deploy({ name, keep }: NonNullable<AddParams['alias']>, entries: AsyncIterable<AddEntry>, params: AddParams, abort: AbortOptions): AsyncGenerator<AddedOutput> {
+    const alias = aliasOf(gate, name)
     const change = { kind: 'set-alias', alias: fullName(alias) } as const
     await gate.admit(change, abort)
     checkAdd(params)
-    const deployment = { options: params, keep: params.alias.keep }
+    const deployment = { options: params, keep }
     const options = await aliases.prepare(alias, deployment, abort)
     const user = alias.owner === CLUSTER_OWNER ? undefined : alias.owner
     const policy = user === undefined ? policyNameOf(options) : await requests.policyFor(user, options)

@@ -1,0 +1,113 @@
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, it } from '@jest/globals'
+import { ServedPeer } from '../../../http/test/access/served-peer.ts'
+import { removeDirectory, temporaryDirectory } from '../../../runtime/test/helpers/temp-directory.ts'
+import { run } from '../run.ts'
+
+/** The files `a`, `b` and `c`, which need no blocks. */
+const [A, B, C] = ['bafkqaalb', 'bafkqaalc', 'bafkqaald']
+const UNAVAILABLE = 'bafkreifzjut3te2nhyekklss27nh3k72ysco7y32koao5eei66wof36n5e'
+
+const served = new ServedPeer({ disk: {}, tags: { tags: { group: 'default' } } })
+let directory: string
+
+beforeAll(async () => {
+  directory = await temporaryDirectory()
+})
+afterAll(() => removeDirectory(directory))
+
+async function ctl(line: string): Promise<{ status: number; text: string }> {
+  const connection = ['--host', served.restAddress, '--force-http', '--basic-auth', 'root:secret']
+  const { status, stdout, stderr } = await run([...connection, ...line.split(' ')])
+  return { status, text: stdout + stderr }
+}
+
+async function outputOf(line: string): Promise<string> {
+  const { status, text } = await ctl(line)
+  if (status !== 0) throw new Error(`${line}: ${text}`)
+  return text.trim()
+}
+
+async function file(content: string): Promise<string> {
+  await writeFile(join(directory, content), content)
+  return join(directory, content)
+}
+
+const read = (name: string): Promise<string> => outputOf(`get -o - @${name}`)
+const failure = (status: number, text: string): unknown => ({ status, text: expect.stringContaining(text) })
+
+it('deploys, inherits settings, prunes, rolls back and removes', async () => {
+  await outputOf(`add --alias www --keep 2 --rmin 1 --rmax 3 --wait ${await file('one')}`)
+  await outputOf(`add --alias www --name second --wait ${await file('two')}`)
+  const cid = await outputOf(`add -Q --alias www --wait ${await file('three')}`)
+  expect(await read('www')).toBe('three')
+  expect((await served.root.rest(`GET /allocations/${cid}`)).lines).toMatchObject([{ replication_factor_max: 3 }])
+  expect((await served.root.open('rest', 'HEAD /content/@www')).headers.get('cache-control')).toBe('no-cache')
+  await outputOf('alias rollback --wait www')
+  expect(await read('www')).toBe('two')
+  expect(await outputOf('alias log www')).toMatch(/\n4-\w+ +current .* second.*\n3-\w+ +previous/)
+  expect(await ctl('alias rollback --to 1 www')).toEqual(failure(2, 'no replicated version "1"'))
+  await outputOf('alias rm www')
+  expect(await ctl('get -o - @www')).toEqual(failure(2, 'does not exist'))
+})
+
+it('keeps the current version while a new one is unavailable, and cancels that by a rollback', async () => {
+  await outputOf(`alias set --wait stuck ${A}`)
+  expect(await ctl(`alias set --keep 1 --wait --wait-timeout 300ms stuck ${UNAVAILABLE}`)).toEqual(failure(62, 'The alias is unchanged'))
+  expect(await read('stuck')).toBe('a')
+  expect(await outputOf('alias log stuck')).toContain('too few replicas')
+  await outputOf('alias rollback --wait --to 1 stuck')
+  await outputOf(`alias set --if ${A} stuck ${B}`)
+})
+
+it('accepts only one of two concurrent deployments with the same condition', async () => {
+  await outputOf(`alias set --wait race ${A}`)
+  const results = await Promise.all([B, C].map((cid) => ctl(`alias set --if ${A} race ${cid}`)))
+  expect(results.filter(({ status }) => status !== 0)).toEqual([failure(2, `the request expects ${A}`)])
+})
+
+it('confines a deploy token to the aliases and the quota of its user', async () => {
+  const ci = await served.user({ maxBytes: 30 }, { scope: 'deploy' })
+  const other = await served.user()
+  await outputOf(`alias set --wait site ${A}`)
+  await outputOf(`--token ${ci.token} add --alias site --wait ${await file('own')}`)
+  expect((await ctl(`--token ${ci.token} add --alias site ${await file('x'.repeat(40))}`)).text).toContain('quota exceeded')
+  expect([await read('site'), await read(`${ci.name}:site`)]).toEqual(['a', 'own'])
+  for (const command of ['alias log ', 'alias rm ', 'alias rollback ', 'get -o - @'])
+    expect(await ctl(`--token ${other.token} ${command}${ci.name}:site`)).toEqual(failure(2, 'only its own aliases'))
+  expect((await other.rest('GET /aliases')).lines).toEqual([[]])
+  const uploader = await served.user({}, { scope: 'add-only' })
+  expect((await uploader.add('text', 'alias=site')).status).toBe(403)
+})
+
+it('does not let pin commands remove or change the version of a user', async () => {
+  const user = await served.user()
+  await outputOf(`--token ${user.token} alias set --wait blog ${C}`)
+  const [{ requestid }] = (await user.pinsvc('GET /pins')).lines[0].results
+  expect((await user.pinsvc(`DELETE /pins/${requestid}`)).status).toBe(409)
+  expect((await user.pinsvc(`POST /pins/${requestid}`, { cid: A })).status).toBe(409)
+  expect((await user.rest(`PATCH /pins/${C}`, { name: 'other' })).status).toBe(409)
+  expect((await user.rest(`POST /pins/${C}`)).status).toBe(200)
+  expect((await user.rest(`DELETE /pins/${C}`)).status).toBe(200)
+  expect((await user.rest(`DELETE /pins/${C}`)).status).toBe(409)
+  expect(await read(`${user.name}:blog`)).toBe('c')
+})
+
+it.each([
+  [`alias set a/b ${A}`, 1, 'invalid alias name'],
+  [`alias set .. ${A}`, 1, 'invalid alias name'],
+  [`alias set _cluster:bad ${A}`, 2, 'invalid alias name'],
+  [`alias set nobody:bad ${A}`, 2, 'nobody'],
+  [`alias set --keep 0 bad ${A}`, 2, 'cannot keep 0 versions'],
+  [`alias set --follow 10m bad ${A}`, 2, 'cannot follow a CID'],
+  ['alias set --follow 0s bad /ipns/a.example', 2, 'Use an interval'],
+  ['alias set --rmin 2 --rmax 2 bad bafkqaale', 2, 'not enough peers'],
+  ['add --keep 2 FILE', 1, '--keep needs --alias'],
+  ['add --alias bad --keep 0 FILE', 2, 'cannot keep 0 versions'],
+  ['add --alias bad --no-pin FILE', 2, 'Omit no-pin'],
+  ['add --alias bad --redundancy standard FILE', 2, 'Select a policy']
+])('refuses %s', async (line, status, text) => {
+  expect(await ctl(line.replace('FILE', await file('file')))).toEqual(failure(status, text))
+  expect(await outputOf('alias ls')).not.toContain('bad ')
+})
