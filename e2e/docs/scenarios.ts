@@ -15,7 +15,10 @@ export const SCENARIOS: Readonly<Record<string, readonly string[]>> = {
     ...howTo('pin-content', 'check-replicas', 'troubleshoot-pins', 'release-retained-pins', 'cron', 'storage-limits'),
     ...howTo('add-a-peer', 'erasure-coding', 'repair-shards', 'enable-repair', 'gateway', 'tracing')
   ],
-  'command line': [DEPLOYMENT_GUIDE, ...howTo('cli-output', 'encrypt-content', 'team', 'home-directories')],
+  'command line': [
+    DEPLOYMENT_GUIDE,
+    ...howTo('cli-output', 'encrypt-content', 'team', 'deploy-site', 'home-directories')
+  ],
   peers: [
     DEPLOYMENT_GUIDE,
     ...howTo('upgrade', 'maintenance', 'add-a-peer', 'rebalance', 'remove-a-peer', 'replace-a-peer', 'troubleshoot')

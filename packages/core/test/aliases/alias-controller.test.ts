@@ -22,7 +22,14 @@ const MINUTE = 60_000
 const follow = { path: '/ipns/docs.example', interval: 600 }
 
 const services: Startable[] = []
-const advance = (milliseconds: number): Promise<void> => jest.advanceTimersByTimeAsync(milliseconds)
+
+/** In steps, because a commit of the records takes several turns of the real event loop. */
+async function advance(milliseconds: number): Promise<void> {
+  for (let i = 0; i < 50; i++) {
+    await jest.advanceTimersByTimeAsync(milliseconds / 50)
+    await new Promise(setImmediate)
+  }
+}
 
 beforeEach(() => void jest.useFakeTimers({ doNotFake: ['nextTick', 'queueMicrotask', 'setImmediate'] }))
 afterEach(async () => {

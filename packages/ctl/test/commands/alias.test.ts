@@ -54,7 +54,9 @@ it('deploys, inherits settings, prunes, rolls back and removes', async () => {
 
 it('keeps the current version while a new one is unavailable, and cancels that by a rollback', async () => {
   await outputOf(`alias set --wait stuck ${A}`)
-  expect(await ctl(`alias set --keep 1 --wait --wait-timeout 300ms stuck ${UNAVAILABLE}`)).toEqual(failure(62, 'The alias is unchanged'))
+  expect(await ctl(`alias set --keep 1 --wait --wait-timeout 300ms stuck ${UNAVAILABLE}`)).toEqual(
+    failure(62, 'The alias is unchanged')
+  )
   expect(await read('stuck')).toBe('a')
   expect(await outputOf('alias log stuck')).toContain('too few replicas')
   await outputOf('alias rollback --wait --to 1 stuck')
@@ -72,7 +74,9 @@ it('confines a deploy token to the aliases and the quota of its user', async () 
   const other = await served.user()
   await outputOf(`alias set --wait site ${A}`)
   await outputOf(`--token ${ci.token} add --alias site --wait ${await file('own')}`)
-  expect((await ctl(`--token ${ci.token} add --alias site ${await file('x'.repeat(40))}`)).text).toContain('quota exceeded')
+  expect((await ctl(`--token ${ci.token} add --alias site ${await file('x'.repeat(40))}`)).text).toContain(
+    'quota exceeded'
+  )
   expect([await read('site'), await read(`${ci.name}:site`)]).toEqual(['a', 'own'])
   for (const command of ['alias log ', 'alias rm ', 'alias rollback ', 'get -o - @'])
     expect(await ctl(`--token ${other.token} ${command}${ci.name}:site`)).toEqual(failure(2, 'only its own aliases'))

@@ -61,9 +61,15 @@ export function aliasesView(
 /** Extends an upload with the parameter `alias`, which makes the root a version instead of a pin of its own. */
 export function withAliases(useCases: UseCases, gate: Gate, upload: Cluster['add']): Cluster['add'] {
   const { aliases, requests } = useCases
-  return (entries, params, abort = {}) => params.alias === undefined ? upload(entries, params, abort) : deploy(params.alias, entries, params, abort)
+  return (entries, params, abort = {}) =>
+    params.alias === undefined ? upload(entries, params, abort) : deploy(params.alias, entries, params, abort)
 
- async function* deploy({ name, keep }: NonNullable<AddParams['alias']>, entries: AsyncIterable<AddEntry>, params: AddParams, abort: AbortOptions): AsyncGenerator<AddedOutput> {
+  async function* deploy(
+    { name, keep }: NonNullable<AddParams['alias']>,
+    entries: AsyncIterable<AddEntry>,
+    params: AddParams,
+    abort: AbortOptions
+  ): AsyncGenerator<AddedOutput> {
     const alias = aliasOf(gate, name)
     const change = { kind: 'set-alias', alias: fullName(alias) } as const
     await gate.admit(change, abort)

@@ -1,0 +1,165 @@
+import { getServers } from 'node:dns'
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { expect, it } from '@jest/globals'
+import { needs } from '../../scripts/jest/needs.ts'
+import { TestCluster } from '../harness/cluster.ts'
+import { Namespace } from '../harness/namespace.ts'
+import { OUR_BINS } from '../harness/peer.ts'
+import type { Peer } from '../harness/peer.ts'
+import { ipfsPins } from '../harness/pins.ts'
+import { Program } from '../harness/process.ts'
+import { call } from '../harness/public-network.ts'
+import { until } from '../harness/until.ts'
+
+const env = { CLUSTER_ACCESS_UNPINAFTER: '5s' }
+
+/** Several blocks, so that a response could mix versions. */
+const pageOf = (version: string): string => `${version}\n`.repeat(150_000)
+
+async function ctl(peer: Peer, ...args: string[]): Promise<string> {
+  const outcome = await peer.ctl(...args)
+  if (outcome.code !== 0) throw new Error(`${args.join(' ')}: ${outcome.stdout}${outcome.stderr}`)
+  return outcome.stdout.trim()
+}
+
+function deploy(peer: Peer, version: string, ...flags: string[]): Promise<string> {
+  const site = join(peer.directory, 'dist')
+  mkdirSync(site, { recursive: true })
+  writeFileSync(join(site, 'index.html'), pageOf(version))
+  return ctl(peer, 'add', '-Q', '-r', site, '--alias', 'www', '--wait', ...flags)
+}
+
+/** Returns the version that a peer serves, or a description of the failure. */
+async function read(peer: Peer): Promise<string> {
+  const response = await fetch(`${peer.rest}/content/@www/index.html`)
+  const text = await response.text()
+  const version = text.slice(0, text.indexOf('\n'))
+  return response.ok && text === pageOf(version) ? version : `failure ${response.status}: ${text.slice(0, 200)}`
+}
+
+async function untilNodesHold(peers: readonly Peer[], cids: readonly string[]): Promise<void> {
+  const held = async (): Promise<string[]> =>
+    [...new Set((await Promise.all(peers.map(({ ipfsRpc }) => ipfsPins(ipfsRpc)))).flat())].sort()
+  await until(async () => (await held()).join() === cids.toSorted().join(), 180_000).catch(() => {})
+  expect(await held()).toEqual(cids.toSorted())
+}
+
+it.each(['crdt', 'raft'])(
+  'serves a site throughout 50 deployments with kills, with %s',
+  async (consensus) => {
+    await using cluster = new TestCluster({ env })
+    for (let i = 0; i < 3; i++) await cluster.add(OUR_BINS, { ipfsPort: undefined, init: ['--consensus', consensus] })
+    await cluster.settled()
+    const reader = cluster.at(2)
+    const cids = [await deploy(reader, 'v0', '--keep', '5', '--rmin', '2', '--rmax', '2')]
+    await ctl(reader, 'alias', 'set', 'archive', cids[0]!, '--wait')
+
+    const seen: string[] = []
+    const end = new AbortController()
+    const reading = (async () => {
+      for (; !end.signal.aborted; await delay(100)) seen.push(await read(reader).catch(String))
+    })()
+    try {
+      for (let i = 1; i <= 50; i++) {
+        const peer = cluster.at(i % 2)
+        // Without waiting, the kill can precede the switch, the pruning and the replication of the records.
+        const isKilled = i % 9 === 0
+        cids.push(await deploy(peer, `v${i}`, `--wait=${!isKilled}`))
+        if (!isKilled) continue
+        await peer.killWithNode()
+        await peer.start()
+        await cluster.settled()
+        await until(async () => seen.at(-1) === `v${i}`)
+      }
+      await untilNodesHold(cluster.peers, [cids[0]!, ...cids.slice(-5)])
+    } finally {
+      end.abort()
+      await reading
+    }
+    expect(seen.filter((version) => !/^v\d+$/.test(version))).toEqual([])
+    const numbers = seen.map((version) => Number(version.slice(1)))
+    expect(numbers).toEqual(numbers.toSorted((a, b) => a - b))
+
+    for (const peer of cluster.peers) {
+      await call(peer.ipfsRpc, 'repo/gc')
+      expect(JSON.parse(await ctl(peer, '--enc=json', 'alias', 'log', 'www')).versions).toHaveLength(5)
+    }
+    expect((await ctl(reader, 'get', '-o', '-', '@archive/index.html')) === pageOf('v0').trim()).toBe(true)
+    const start = performance.now()
+    await ctl(cluster.at(0), 'alias', 'rollback', 'www')
+    await until(async () => (await read(reader)) === 'v49')
+    console.log(
+      `${consensus}: ${seen.length} reads; rollback visible on another peer after ${Math.round(performance.now() - start)} ms`
+    )
+  },
+  900_000
+)
+
+needs('namespaces').describe('across networks', () => {
+  it('agrees on one version after both sides of a partition have deployed, and restores its content', async () => {
+    await using left = await Namespace.open()
+    await using right = await Namespace.open()
+    left.connect(right, '10.0.0.1', '10.0.0.2')
+    await using cluster = new TestCluster({ env: { ...env, CLUSTER_IPFSNODE_PROFILE: 'private' } })
+    const start = (namespace: Namespace, host: string): Promise<Peer> =>
+      cluster.add(OUR_BINS, {
+        namespace,
+        host,
+        ipfsPort: undefined,
+        env: { CLUSTER_IPFSNODE_SWARMMULTIADDRESS: `/ip4/${host}/tcp/0` }
+      })
+    const [first, second] = [await start(left, '10.0.0.1'), await start(right, '10.0.0.2')]
+    await cluster.settled()
+    const original = await deploy(first, 'v1', '--keep', '2')
+    await until(async () => (await read(second)) === 'v1')
+
+    right.setCable('down')
+    right.breakConnections('10.0.0.1')
+    left.breakConnections('10.0.0.2')
+    const lost = await deploy(first, 'left', '--local', '--keep', '1')
+    await untilNodesHold([first], [lost])
+    await call(first.ipfsRpc, 'repo/gc')
+    const previous = await deploy(second, 'right', '--local')
+    await ctl(second, 'alias', 'rollback', 'www', '--wait')
+    right.setCable('up')
+
+    for (const peer of cluster.peers) await untilNodesHold([peer], [original, previous])
+    expect(await Promise.all(cluster.peers.map(read))).toEqual(['v1', 'v1'])
+  }, 600_000)
+
+  it('follows a DNSLink, and keeps its version while DNS fails or loops', async () => {
+    await using namespace = await Namespace.open()
+    await using cluster = new TestCluster({ namespace, env: { CLUSTER_IPFSNODE_PROFILE: 'online' } })
+    const peer = await cluster.make(OUR_BINS, { ipfsPort: undefined })
+    const record = join(peer.directory, 'dnslink')
+    writeFileSync(record, '/ipfs/bafkqaalb')
+    // The namespace shares the resolver configuration of the machine.
+    const [resolver = '127.0.0.1'] = getServers()
+    namespace.run('ip', 'address', 'replace', resolver, 'dev', 'lo')
+    const server = join(import.meta.dirname, '../harness/programs/dnslink-server.ts')
+    const [command, ...args] = [...namespace.prefix, process.execPath, server, resolver, record]
+    await using stack = new AsyncDisposableStack()
+    await stack.adopt(new Program(command, args), async (dns) => void (await dns.stop())).waitFor(/listening/)
+    await cluster.join(peer)
+
+    const content = async (): Promise<string> => (await fetch(`${peer.rest}/content/@docs`)).text()
+    const isReported = async (): Promise<boolean> =>
+      (await (await fetch(`${peer.rest}/health/checks`)).text()).includes('cannot follow')
+    await ctl(peer, 'alias', 'set', 'docs', '/ipns/docs.example', '--follow', '2s', '--wait')
+    expect(await content()).toBe('a')
+    const start = performance.now()
+    writeFileSync(record, '/ipfs/bafkqaalc')
+    await until(async () => (await content()) === 'b')
+    console.log(`followed after ${Math.round(performance.now() - start)} ms, with an interval of 2 s`)
+    for (const fault of ['', '/ipns/docs.example']) {
+      writeFileSync(record, fault)
+      await until(isReported)
+      expect(await content()).toBe('b')
+      writeFileSync(record, '/ipfs/bafkqaalc')
+      await until(async () => !(await isReported()))
+    }
+    expect(JSON.parse(await ctl(peer, '--enc=json', 'alias', 'log', 'docs')).versions).toHaveLength(2)
+  })
+})
