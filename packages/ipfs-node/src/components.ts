@@ -28,6 +28,6 @@ export interface NodeComponents {
   networkProblems(): NetworkProblems
   /** Absent with the profile `offline`, and if `swarm.key` is malformed. */
   swarm?: Swarm
-  /** Absent unless the profile is `online`. */
+  /** Absent unless the profile is `online`, or there are static names. */
   names?: Names
 }

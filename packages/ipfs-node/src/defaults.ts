@@ -31,5 +31,5 @@ export const DISK_RESERVE = { share: 0.05, min: 64 << 20, max: 1 << 30 } as cons
 
 /** Maximum size of a block that other nodes accept, in bytes. */
 export const MAX_BLOCK_SIZE = 2 << 20
-/** Milliseconds for the gateway to find the requested content. */
+/** Milliseconds for the gateway to find the requested content, and then to send each further part of it. */
 export const GATEWAY_TIMEOUT_MS = 60_000

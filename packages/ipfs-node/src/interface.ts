@@ -1,9 +1,11 @@
 import type { RebuildBlock } from './exchange/recovery.ts'
 import type { GatewayStats, HostingInit } from './hosting/interface.ts'
+import type { StaticNames } from './names/static-names.ts'
 import type { AnnounceStrategy, Profile } from './repo/config.ts'
 
 export type { RebuildBlock } from './exchange/recovery.ts'
 export type { Catalog, GatewayStats, HostingInit, PinScope } from './hosting/interface.ts'
+export type { StaticNames } from './names/static-names.ts'
 
 /** Options of a node. They take precedence over the configuration in its repo. */
 export interface IpfsNodeInit {
@@ -67,6 +69,13 @@ export interface IpfsNodeInit {
    * @default the servers of the system
    */
   dns?: readonly string[]
+  /**
+   * Names that resolve without the network, with any profile: a domain to a path such as `/ipfs/CID`, and an IPNS name
+   * to a path or to its signed record, which is verified.
+   *
+   * @default none
+   */
+  staticNames?: StaticNames | undefined
   /**
    * Maximum size of a segment of the blockstore, in bytes.
    *

@@ -5,6 +5,7 @@ import { SERVE_MODES } from './hosting/interface.ts'
 import { ipfsNode } from './index.ts'
 import type { IpfsNode, IpfsNodeInit } from './index.ts'
 import { Parent } from './parent.ts'
+import { parseNameMap } from './names/static-names.ts'
 import { ANNOUNCE_STRATEGIES, PROFILES } from './repo/config.ts'
 
 const HELP = `Runs an IPFS node with a Kubo-compatible RPC API.
@@ -111,6 +112,7 @@ function readArguments(args: string[], parent: Parent | undefined): IpfsNodeInit
     announce: readList(values.announce),
     bootstrap: readList(values.bootstrap),
     routers: readList(values.routers),
+    staticNames: parseNameMap(process.env.IPFS_NS_MAP),
     announceStrategy: readChoice('--strategy', values.strategy, ANNOUNCE_STRATEGIES),
     storageLimit: readNumber('--storage', values.storage),
     gc: { watermark: readNumber('--gc-watermark', values['gc-watermark']) },

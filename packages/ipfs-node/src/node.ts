@@ -13,7 +13,6 @@ import { countTraffic } from './hosting/traffic.ts'
 import { closeServer, listen, withPort } from './http/server.ts'
 import type { GatewayStats, IpfsNode, IpfsNodeInit } from './interface.ts'
 import { txtResolver } from './names/dnslink.ts'
-import { readIpnsRecord } from './names/ipns.ts'
 import { Names } from './names/names.ts'
 import type { NetworkProblems } from './network/status.ts'
 import { readSwarmKey } from './network/swarm-key.ts'
@@ -155,15 +154,16 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
     cacheStat: () => ({ ...blocks.reads, evictions: watermark.evictions }),
     networkProblems: () => ({ ...problems, ...swarm?.publicNetwork?.problems(), announcing: reprovider?.problem }),
     swarm,
-    names: swarm?.publicNetwork !== undefined ? createNames(init, swarm) : undefined
+    names: createNames(init, swarm)
   }
 }
 
-function createNames({ dns }: IpfsNodeInit, swarm: Swarm): Names {
-  return new Names({
-    resolveTxt: txtResolver(dns),
-    readRecord: (name, options) => readIpnsRecord(name, (key) => swarm.record(key, options), options)
-  })
+function createNames({ dns, staticNames }: IpfsNodeInit, swarm: Swarm | undefined): Names | undefined {
+  if (swarm?.publicNetwork === undefined) return staticNames && new Names({}, staticNames)
+  return new Names(
+    { resolveTxt: txtResolver(dns), getRecord: (key, options) => swarm.record(key, options) },
+    staticNames
+  )
 }
 
 type LoggingInit = IpfsNodeInit & Required<Pick<IpfsNodeInit, 'log'>>

@@ -5,8 +5,8 @@ import { KuboError } from './errors.ts'
 import type { UnixfsNode } from './node.ts'
 import { parseNode } from './node.ts'
 
-/** Blocks that are read ahead. */
-const READ_AHEAD = 8
+/** Default of {@link ReadOptions.readAhead}. */
+export const READ_AHEAD = 8
 /** Maximum number of blocks in memory that were read ahead at different depths of a file, which can be of any depth. */
 const MAX_AHEAD = 4 * READ_AHEAD
 /** Maximum number of queued links. A file of two levels with blocks of the maximum size has 80,000. */
@@ -63,7 +63,7 @@ export async function* readFile(
     if (data.length > 0) yield data
     for (const piece of (await piecesIn(file, start, from, to)).reverse()) pieces.push(piece)
     if (pieces.length > MAX_PIECES) throw new KuboError(`the file has blocks with more than ${MAX_PIECES} links`)
-    for (const piece of pieces.slice(-READ_AHEAD).reverse()) {
+    for (const piece of pieces.slice(-(options.readAhead ?? READ_AHEAD)).reverse()) {
       ahead.add(piece)
       piece.bytes ??= blocks.get(piece.cid, options)
       // Errors are handled when the piece is due.

@@ -10,6 +10,12 @@ export interface ReadOptions extends AbortOptions {
   offline?: boolean
   /** Contains the CIDs that this read currently waits for. */
   fetching?: Set<CID>
+  /**
+   * Blocks of a file or a selection that are read at once, at least 1. They stay in memory until they are consumed.
+   *
+   * @default 8
+   */
+  readAhead?: number | undefined
 }
 
 /** Source of the blocks of files, directories and paths. */

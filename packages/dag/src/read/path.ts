@@ -26,6 +26,11 @@ export interface Resolved {
   remainder: string[]
 }
 
+export interface ResolveOptions extends ReadOptions {
+  /** Called for each link of the path, before its target is read. */
+  onLink?(link: Resolved): void
+}
+
 /** Parses a CID of any version and base. @throws KuboError */
 export function parseCid(text: string): CID {
   try {
@@ -59,7 +64,7 @@ export function parsePath(text: string): ContentPath {
 export async function resolve(
   blocks: BlockReader,
   path: ContentPath | string,
-  options: ReadOptions = {}
+  options: ResolveOptions = {}
 ): Promise<Resolved> {
   const { root, segments } = typeof path === 'string' ? parsePath(path) : path
   let cid = root
@@ -67,6 +72,7 @@ export async function resolve(
   while (rest.length > 0) {
     const step = await follow(blocks, cid, rest, options)
     if (step.cid.equals(cid)) return { cid, remainder: rest }
+    options.onLink?.(step)
     cid = step.cid
     rest = step.remainder
   }

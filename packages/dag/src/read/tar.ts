@@ -1,11 +1,12 @@
 import { nextTick } from 'node:process'
 import { createTarPacker } from 'modern-tar'
 import type { TarHeader } from 'modern-tar'
-import type { BlockReader, ReadOptions } from './interface.ts'
+import type { BlockReader } from './interface.ts'
 import { KuboError } from './errors.ts'
 import type { UnixfsNode } from './node.ts'
 import { readFile } from './file.ts'
 import { walkTree } from './tree.ts'
+import type { TreeOptions } from './tree.ts'
 
 /** Maximum length of a path, which operating systems limit, too. Directories can be nested to any depth. */
 const MAX_PATH = 4096
@@ -21,7 +22,7 @@ export async function* writeTar(
   blocks: BlockReader,
   root: UnixfsNode,
   name: string,
-  options: ReadOptions = {}
+  options: TreeOptions = {}
 ): AsyncGenerator<Uint8Array> {
   // Reads the first bytes of a file before its header is sent, so that a missing block results in an error status.
   const content = root.type === 'file' ? await startReading(readFile(blocks, root, options)) : undefined

@@ -12,6 +12,17 @@ const MAX_AHEAD = 32
 /** Declared size of the entries of a directory that are read ahead, in bytes. Large files read ahead by themselves. */
 const AHEAD_BYTES = 2 << 20
 
+export interface TreeOptions extends ReadOptions {
+  /**
+   * Accepts names such as `../a` if they stay below the root, as gateways must.
+   *
+   * @default false
+   */
+  allowRelativeNames?: boolean
+  /** Called with the path of each entry before it is yielded. */
+  onEntry?(path: string): void
+}
+
 interface OpenDirectory {
   path: string
   entries: AsyncIterator<DirectoryEntry>
@@ -28,7 +39,7 @@ export async function* walkTree(
   blocks: BlockReader,
   root: UnixfsNode,
   name: string,
-  options: ReadOptions
+  options: TreeOptions
 ): AsyncGenerator<{ path: string; node: UnixfsNode }> {
   // Not recursive, as directories can be nested deeper than the call stack.
   const stack: OpenDirectory[] = []
@@ -50,15 +61,27 @@ export async function* walkTree(
       stack.pop()
       continue
     }
-    if (entry.name === '' || entry.name === '..' || entry.name.includes('/')) {
-      throw new KuboError(`invalid file name in a directory: ${JSON.stringify(entry.name)}`)
-    }
-    const path = `${directory.path}/${entry.name}`
+    const path = entryPath(name, directory.path, entry.name, options)
+    options.onEntry?.(path)
     const bytes = await entry.bytes
     const node = await timeSliced(() => parseNode(entry.cid, bytes))
     yield { path, node }
     enter(path, node)
   }
+}
+
+function entryPath(root: string, directory: string, name: string, { allowRelativeNames }: TreeOptions): string {
+  let parent = directory
+  let rest = name
+  // Only upwards: a name that descends could lead through a symbolic link.
+  while (allowRelativeNames === true && rest.startsWith('../') && parent !== root) {
+    parent = parent.slice(0, parent.lastIndexOf('/'))
+    rest = rest.slice('../'.length)
+  }
+  if (rest === '' || rest === '..' || rest.includes('/')) {
+    throw new KuboError(`invalid file name in a directory: ${JSON.stringify(name)}`)
+  }
+  return `${parent}/${rest}`
 }
 
 function canReadAhead({ ahead }: OpenDirectory, stack: readonly OpenDirectory[]): boolean {

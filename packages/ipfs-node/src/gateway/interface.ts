@@ -26,6 +26,18 @@ export interface GatewayOptions {
    * @default false
    */
   trustlessOnly?: boolean | undefined
+  /**
+   * Milliseconds without progress after which a request ends, because a block is missing or the client does not read.
+   *
+   * @default 60_000
+   */
+  stallTimeout?: number | undefined
+  /**
+   * Maximum number of concurrent requests. Further ones fail with status 429.
+   *
+   * @default 1024
+   */
+  maxRequests?: number | undefined
 }
 
 /** Format that a client requests with `?format=` or `Accept`. */

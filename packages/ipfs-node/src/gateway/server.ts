@@ -1,97 +1,97 @@
+import { setMaxListeners } from 'node:events'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
-import { parsePath, resolve } from '@ipfs-cluster/dag/read'
+import type { Duplex } from 'node:stream'
 import { GATEWAY_TIMEOUT_MS } from '../defaults.ts'
-import { BlockNotFoundError, KuboError, messageOf, NoLinkError } from '../errors.ts'
+import { BlockNotFoundError, DeniedError, KuboError, messageOf, NoLinkError } from '../errors.ts'
 import { httpServer } from '../http/server.ts'
-import { refuse } from '../http/write.ts'
-import type { Names } from '../names/names.ts'
-import type { NodeComponents } from '../components.ts'
+import { NameError } from '../names/errors.ts'
+import type { GatewayComponents } from './context.ts'
 import { GatewayError } from './errors.ts'
+import { handleRequest } from './handler.ts'
 import type { GatewayInit } from './interface.ts'
-import { GatewayResponse } from './response.ts'
-import { WELCOME } from './welcome.ts'
+import { sendReply } from './reply.ts'
+import type { Reply } from './reply.ts'
+import { isOnlyIfCached, parseRequest } from './request.ts'
 
-/** Read-only [path gateway](https://specs.ipfs.tech/http-gateways/path-gateway/). */
-export function gatewayServer(node: NodeComponents, _init: GatewayInit = {}): Server {
-  return httpServer(async (request, response) => {
-    const { url = '/', method, headers } = request
-    if (url.startsWith('/ipfs/')) await handle(node, request, response)
-    else if (url.startsWith('/ipns/')) {
-      if (node.names !== undefined) await handle(node, request, response, node.names)
-      else refuse(response, 404, 'could not resolve name: only nodes with the profile "online" resolve names')
-    } else if (url === '/' && method === 'GET' && headers.accept?.includes('text/html') === true) {
-      response.writeHead(200, { 'Content-Type': 'text/html; charset=utf-8' }).end(WELCOME)
-    } else refuse(response, 404, '404 page not found')
-  })
-}
+const MAX_HEADER_SIZE = 32 * 1024
+const MAX_REQUESTS = 1024
+/** Concurrent requests that read blocks ahead. Further ones do not, so that slow clients take little memory. */
+const MAX_READING_AHEAD = 32
+const NAME_STATUSES = { missing: 404, failed: 502, busy: 503, timeout: 504 }
+/** Shared by all requests, as creating an error takes long. */
+const CLOSED = new Error('the client has disconnected')
 
-async function handle(
-  node: NodeComponents,
-  request: IncomingMessage,
-  response: ServerResponse,
-  names?: Names
-): Promise<void> {
-  const disconnected = new AbortController()
-  response.once('close', () => disconnected.abort(new Error('the client has disconnected')))
-  const deadline = AbortSignal.timeout(GATEWAY_TIMEOUT_MS)
-  try {
-    if (request.method !== 'GET' && request.method !== 'HEAD') {
-      response.setHeader('Allow', 'GET, HEAD')
-      throw new GatewayError(405, `method ${String(request.method)} not allowed: the gateway is read-only`)
+/** Read-only [HTTP gateway](https://specs.ipfs.tech/http-gateways/). See docs/reference/gateway.md. */
+export function gatewayServer(node: GatewayComponents, init: GatewayInit = {}): Server {
+  const { maxRequests = MAX_REQUESTS, stallTimeout = GATEWAY_TIMEOUT_MS, subdomainHosts = [] } = init
+  let active = 0
+  const server = httpServer(async (request, response) => {
+    const { signal, onProgress } = watch(response, stallTimeout)
+    try {
+      if (active >= maxRequests) {
+        throw new GatewayError(429, 'the gateway is busy: try again later', { headers: { 'Retry-After': '5' } })
+      }
+      active++
+      signal.addEventListener('abort', () => active--)
+      const readAhead = active > MAX_READING_AHEAD ? 1 : undefined
+      const reply = await handleRequest({ node, init, request: parseRequest(request), signal, readAhead })
+      await sendReply(response, reply, { signal, onProgress })
+    } catch (err) {
+      // Once the status is sent, only an aborted connection shows that the body is incomplete.
+      if (response.headersSent) response.destroy()
+      else await sendReply(response, errorReply(request, signal.aborted ? signal.reason : err))
     }
-    const url = new URL(request.url ?? '/', 'http://localhost')
-    const path = decodePath(url.pathname)
-    // The deadline applies to finding the content, not to reading it.
-    const read = { signal: AbortSignal.any([disconnected.signal, deadline]) }
-    const parsed = parsePath(names === undefined ? path : await names.resolve(path, read))
-    const { cid, remainder } = await resolve(node.blocks, parsed, read)
-    if (remainder.length > 0) throw new GatewayError(404, `${path} is a value inside a block, not a file`)
-    const gatewayResponse = new GatewayResponse({
-      node,
-      request,
-      response,
-      url,
-      path,
-      cid,
-      root: parsed.root,
-      isMutable: names !== undefined
-    })
-    await gatewayResponse.send({ first: read, rest: { signal: disconnected.signal } })
-  } catch (err) {
-    fail(response, deadline.aborted && !disconnected.signal.aborted ? timeoutError(err) : err)
-  }
+  }, MAX_HEADER_SIZE)
+  if (subdomainHosts.length > 0) acceptTunnels(server)
+  return server
 }
 
-function decodePath(pathname: string): string {
-  try {
-    return decodeURIComponent(pathname)
-  } catch (err) {
-    throw new GatewayError(400, 'invalid path: bad percent-encoding', { cause: err })
-  }
-}
-
-function timeoutError(cause: unknown): GatewayError {
-  return new GatewayError(504, `no node provided the content within ${GATEWAY_TIMEOUT_MS / 1000} s`, { cause })
-}
-
-function fail(response: ServerResponse, err: unknown): void {
-  if (response.headersSent) {
-    // The status is already sent, so only an aborted connection shows that the body is incomplete.
-    response.destroy()
-    return
-  }
-  const status = statusOf(err)
-  response.writeHead(status, {
-    'Content-Type': 'text/plain; charset=utf-8',
-    'X-Content-Type-Options': 'nosniff',
-    'Access-Control-Allow-Origin': '*'
+/** Aborts a signal when the response ends, or after `timeout` milliseconds without progress. */
+function watch(response: ServerResponse, timeout: number): { signal: AbortSignal; onProgress: () => void } {
+  const controller = new AbortController()
+  // Each block that is read ahead adds one.
+  setMaxListeners(0, controller.signal)
+  const timer = setTimeout(() => {
+    if (response.headersSent) response.destroy()
+    controller.abort(new GatewayError(504, `no node provided the content within ${timeout / 1000} s`))
+  }, timeout).unref()
+  response.once('close', () => {
+    clearTimeout(timer)
+    controller.abort(CLOSED)
   })
-  response.end(`${messageOf(err)}\n`)
+  return { signal: controller.signal, onProgress: () => void timer.refresh() }
 }
 
-function statusOf(err: unknown): number {
+/** Accepts `CONNECT` from clients that use the gateway as their proxy. Every tunnel leads to this server. */
+function acceptTunnels(server: Server): void {
+  const tunnels = new WeakSet<Duplex>()
+  server.on('connect', ({ headers }: IncomingMessage, socket: Duplex, head: Buffer) => {
+    // A reverse proxy cannot add its headers to the requests inside a tunnel, so they would count as local.
+    if (tunnels.has(socket) || headers.forwarded !== undefined || headers['x-forwarded-for'] !== undefined) {
+      socket.destroy()
+      return
+    }
+    tunnels.add(socket)
+    socket.write('HTTP/1.1 200 OK\r\n\r\n')
+    socket.unshift(head)
+    server.emit('connection', socket)
+  })
+}
+
+function errorReply(request: IncomingMessage, err: unknown): Reply {
+  const headers = {
+    'Content-Type': 'text/plain; charset=utf-8',
+    'Cache-Control': 'no-store',
+    ...(err instanceof GatewayError && err.headers)
+  }
+  return { status: statusOf(request, err), headers, body: `${messageOf(err)}\n` }
+}
+
+function statusOf({ headers }: IncomingMessage, err: unknown): number {
   if (err instanceof GatewayError) return err.status
-  if (err instanceof RangeError) return 416
-  if (err instanceof BlockNotFoundError || err instanceof NoLinkError) return 404
+  if (err instanceof DeniedError) return 410
+  if (err instanceof NameError) return NAME_STATUSES[err.reason]
+  if (err instanceof BlockNotFoundError) return isOnlyIfCached(headers) ? 412 : 404
+  if (err instanceof NoLinkError) return 404
   return err instanceof KuboError ? 400 : 500
 }

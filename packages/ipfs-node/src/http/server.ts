@@ -13,10 +13,10 @@ const KEEP_ALIVE_MS = 72_000
 /** Responds to a request. It reads the body as a stream. */
 export type RequestHandler = (request: IncomingMessage, response: ServerResponse) => Promise<void>
 
-export function httpServer(handle: RequestHandler): Server {
+/** @param maxHeaderSize - bytes of the URL and the headers; the query of an RPC request may contain hundreds of CIDs */
+export function httpServer(handle: RequestHandler, maxHeaderSize: number = 1 << 20): Server {
   const options = {
-    // The query of a request may contain hundreds of CIDs.
-    maxHeaderSize: 1 << 20,
+    maxHeaderSize,
     headersTimeout: 60_000,
     // Uploads and pins have no time limit.
     requestTimeout: 0,

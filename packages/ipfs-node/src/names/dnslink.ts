@@ -1,6 +1,7 @@
 import { Resolver } from 'node:dns/promises'
 import type { AbortOptions } from '@libp2p/interface'
-import { codeOf, KuboError, messageOf } from '../errors.ts'
+import { codeOf, messageOf } from '../errors.ts'
+import { NameError } from './errors.ts'
 
 /** Reads the TXT records of a domain; none if it does not exist. */
 export type ResolveTxt = (domain: string, options: AbortOptions) => Promise<string[]>
@@ -10,7 +11,7 @@ const DNSLINK = /^dnslink=(\/(?:ipfs|ipns)\/[^/]+(?:\/.*)?)$/
 /**
  * Resolves a domain by its [DNSLink](https://dnslink.dev/), a TXT record of `_dnslink.DOMAIN` or of the domain itself.
  *
- * @throws KuboError with Kubo's message if there is none
+ * @throws NameError with Kubo's message if there is none
  */
 export async function resolveDnslink(
   domain: string,
@@ -23,7 +24,8 @@ export async function resolveDnslink(
     const path = records.map((record) => DNSLINK.exec(record)?.[1]).find((found) => found !== undefined)
     if (path !== undefined) return path
   }
-  throw new KuboError(
+  throw new NameError(
+    'missing',
     `could not resolve name: ${JSON.stringify(domain)} is missing a DNSLink record (https://docs.ipfs.tech/concepts/dnslink/)`
   )
 }
@@ -44,7 +46,7 @@ export function txtResolver(servers?: readonly string[]): ResolveTxt {
     } catch (err) {
       signal?.throwIfAborted()
       if (NO_RECORDS.includes(codeOf(err) ?? '')) return []
-      throw new KuboError(`could not resolve name: ${messageOf(err)}`, { cause: err })
+      throw new NameError('failed', `could not resolve name: ${messageOf(err)}`, { cause: err })
     } finally {
       signal?.removeEventListener('abort', cancel)
     }

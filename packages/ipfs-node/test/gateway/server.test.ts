@@ -87,7 +87,7 @@ describe('the gateway', () => {
     let root = ''
     for await (const { path, cid } of client.addAll(files)) if (path === 'site') root = cid.toString()
     const redirect = await fetch(`${gateway}/ipfs/${root}`, { redirect: 'manual' })
-    expect([redirect.status, redirect.headers.get('location')]).toEqual([302, `/ipfs/${root}/`])
+    expect([redirect.status, redirect.headers.get('location')]).toEqual([301, `/ipfs/${root}/`])
     const index = await fetch(`${gateway}/ipfs/${root}/`)
     expect([index.headers.get('content-type'), await index.text()]).toEqual([
       'text/html; charset=utf-8',

@@ -10,19 +10,19 @@ import { base36 } from 'multiformats/bases/base36'
 import { txtResolver } from '../../src/names/dnslink.ts'
 import { readIpnsRecord } from '../../src/names/ipns.ts'
 import { Names } from '../../src/names/names.ts'
+import { parseNameMap } from '../../src/names/static-names.ts'
 import { after, startNode, temporaryDirectory } from '../helpers.ts'
 
 const CID = 'bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy'
 const HOUR = 3_600_000
+const KEY = peerIdFromPrivateKey(await generateKeyPair('Ed25519')).toString()
+const noRecord = (): Promise<never> => Promise.reject(new Error('no record'))
 
 function namesOf(
   records: Readonly<Record<string, readonly string[]>>,
   named: Readonly<Record<string, string>> = {}
 ): Names {
-  return new Names({
-    resolveTxt: async (domain) => [...(records[domain] ?? [])],
-    readRecord: async (name) => named[name] ?? Promise.reject(new Error(`no record of ${name}`))
-  })
+  return new Names({ resolveTxt: async (domain) => [...(records[domain] ?? [])], getRecord: noRecord }, named)
 }
 
 describe('names', () => {
@@ -31,9 +31,9 @@ describe('names', () => {
       {
         '_dnslink.a.example': ['something else', `dnslink=/ipfs/${CID}/in`],
         'b.example': ['dnslink=/ipns/a.example/deeper/'],
-        'c.example': ['dnslink=/ipns/k51key']
+        'c.example': [`dnslink=/ipns/${KEY}`]
       },
-      { k51key: '/ipns/b.example' }
+      { [KEY]: '/ipns/b.example' }
     )
     expect(await names.resolve('/ipns/a.example')).toBe(`/ipfs/${CID}/in`)
     expect(await names.resolve('/ipns/a.example/x/y')).toBe(`/ipfs/${CID}/in/x/y`)
@@ -55,6 +55,38 @@ describe('names', () => {
   })
 })
 
+describe('the name cache', () => {
+  it('shares lookups and failures, and does not apply to resolve', async () => {
+    const resolveTxt = jest.fn(async (domain: string) => (domain === '_dnslink.a.b' ? [`dnslink=/ipfs/${CID}`] : []))
+    const names = new Names({ resolveTxt, getRecord: noRecord })
+    await Promise.all([names.lookup('/ipns/a.b'), names.lookup('/ipns/A.b.')])
+    expect(await names.lookup('/ipns/a.b/x')).toEqual({ path: `/ipfs/${CID}/x`, ttl: 60_000 })
+    expect(resolveTxt).toHaveBeenCalledTimes(1)
+    await names.resolve('/ipns/a.b')
+    expect(resolveTxt).toHaveBeenCalledTimes(2)
+    for (let i = 0; i < 3; i++) await expect(names.get('c.d')).rejects.toMatchObject({ reason: 'missing' })
+    expect(resolveTxt).toHaveBeenCalledTimes(4)
+  })
+
+  it('limits the number of running lookups', async () => {
+    const { promise, resolve } = Promise.withResolvers<string[]>()
+    const names = new Names({ resolveTxt: () => promise, getRecord: noRecord })
+    const running = Array.from({ length: 128 }, (_, i) => names.get(`${i}.example`))
+    await expect(names.get('a.example')).rejects.toMatchObject({ reason: 'busy' })
+    resolve([`dnslink=/ipfs/${CID}`])
+    await Promise.all(running)
+    expect(await names.get('a.example')).toMatchObject({ path: `/ipfs/${CID}` })
+  })
+})
+
+it('IPFS_NS_MAP defines names that resolve without the network', async () => {
+  const names = new Names({}, parseNameMap(`a.b:/ipns/c.d/x,c.d:/ipfs/${CID}\n`))
+  expect(await names.resolve('/ipns/a.b')).toBe(`/ipfs/${CID}/x`)
+  await expect(names.resolve('/ipns/e.f')).rejects.toThrow('only nodes with the profile "online"')
+  expect(parseNameMap('')).toBeUndefined()
+  expect(() => parseNameMap('a.b')).toThrow('IPFS_NS_MAP')
+})
+
 describe('an IPNS name', () => {
   it('is resolved by its signed record, in any encoding', async () => {
     const key = await generateKeyPair('Ed25519')
@@ -66,7 +98,7 @@ describe('an IPNS name', () => {
       return record
     }
     for (const name of [peer.toString(), peer.toCID().toString(base36), peer.toCID().toString()]) {
-      expect(await readIpnsRecord(name, get)).toBe(`/ipfs/${CID}`)
+      expect(await readIpnsRecord(name, get)).toMatchObject({ path: `/ipfs/${CID}`, record })
     }
     expect(keys.size).toBe(1)
   })
@@ -114,7 +146,7 @@ describe('a node with the profile online', () => {
     expect(answer.headers.get('cache-control')).toBe('public, max-age=60')
     const missing = await fetch(`${gateway}/ipns/other.example`)
     expect([missing.status, await missing.text()]).toEqual([
-      400,
+      404,
       expect.stringContaining('is missing a DNSLink record')
     ])
     const path = { Path: `/ipfs/${cid.toString()}` }
@@ -162,7 +194,7 @@ it('the resolution of a name fails after a minute without a response', async () 
   try {
     const silent = (_name: string, options: { signal?: AbortSignal | undefined }): Promise<never> =>
       abortable(new Promise<never>(() => {}), options)
-    const resolving = new Names({ resolveTxt: silent, readRecord: silent }).resolve('/ipns/example.org')
+    const resolving = new Names({ resolveTxt: silent, getRecord: noRecord }).resolve('/ipns/example.org')
     jest.advanceTimersByTime(60_000)
     await expect(resolving).rejects.toThrow('no response within 60 s')
   } finally {

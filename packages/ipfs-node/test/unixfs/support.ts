@@ -22,6 +22,7 @@ export class DagBuilder {
   constructor() {
     const store: Partial<BlockStore> = {
       recent: new RecentBlocks(1000),
+      has: async (multihash) => this.#bytes.has(keyOf(multihash)),
       get: async (multihash) => this.#bytes.get(keyOf(multihash))
     }
     this.blocks = new Blocks({ store: store as BlockStore })
@@ -38,6 +39,10 @@ export class DagBuilder {
 
   raw(text: string): CID {
     return this.#put(RAW, Buffer.from(text))
+  }
+
+  block(codec: number, bytes: Uint8Array): CID {
+    return this.#put(codec, bytes)
   }
 
   /** Adds a file node. @param parts - children, each with its size according to this node */

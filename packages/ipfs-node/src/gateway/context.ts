@@ -1,0 +1,28 @@
+import type { NodeComponents } from '../components.ts'
+import type { AdmissionRequest, ContentRoot, GatewayInit } from './interface.ts'
+import type { GatewayRequest } from './request.ts'
+
+export type GatewayComponents = Pick<NodeComponents, 'blocks' | 'names' | 'denylist'>
+
+/** Content that a URL refers to. */
+export interface Route {
+  via: AdmissionRequest['via']
+  root: ContentRoot
+  /** Start of the content path, which the client cannot leave: namespace, root, and the directory of a site. */
+  prefix: readonly string[]
+  /** Rest of the content path. */
+  segments: readonly string[]
+  /** Host and port of the subdomain gateway or the site. */
+  authority: string
+}
+
+/** A request, and what its handlers need. */
+export interface RequestContext {
+  node: GatewayComponents
+  init: GatewayInit
+  request: GatewayRequest
+  /** Aborted when the response ends or stalls. */
+  signal: AbortSignal
+  /** Blocks to read at once; undefined for the default. */
+  readAhead: number | undefined
+}

@@ -1,0 +1,110 @@
+import { isIP } from 'node:net'
+import { splitIpfsPath } from '@ipfs-cluster/api'
+import { withDeadline } from '@ipfs-cluster/runtime'
+import { NameError } from '../names/errors.ts'
+import { isBase58Name, isDomain } from '../names/ipns.ts'
+import type { RequestContext, Route } from './context.ts'
+import { GatewayError } from './errors.ts'
+import { assertKnownFormat } from './formats.ts'
+import type { ContentRoot } from './interface.ts'
+import { HTML_HEADERS, WELCOME } from './pages.ts'
+import { redirect } from './reply.ts'
+import type { Reply } from './reply.ts'
+import { firstValue } from './request.ts'
+import type { GatewayRequest, Host } from './request.ts'
+import { labelOf, parseRoot, parseSubdomain } from './subdomains.ts'
+import type { Subdomain } from './subdomains.ts'
+
+/** Milliseconds to wait for the DNSLink of a `Host`. Without DNS, the path gateway must remain usable. */
+const HOST_LOOKUP_TIMEOUT = 5000
+
+/** Finds the content for the host and path of a request. @returns a reply for redirects and the welcome page */
+export async function findRoute(context: RequestContext): Promise<Route | Reply> {
+  const { request } = context
+  // `X-Forwarded-Host` can be forged, so it only selects among configured hosts, and never overrides one.
+  return (
+    (await routeConfigured(context, request.host)) ??
+    (request.forwardedHost && (await routeConfigured(context, request.forwardedHost))) ??
+    (await routeDnslink(context)) ??
+    routePath(request)
+  )
+}
+
+async function routeConfigured(
+  { init, request, signal }: RequestContext,
+  host: Host
+): Promise<Route | Reply | undefined> {
+  const site = await init.site?.(host.name, { signal })
+  if (site !== undefined) {
+    const prefix = splitIpfsPath(site)
+    const root = parseRoot(prefix[0] === 'ipns' ? 'ipns' : 'ipfs', prefix[1] ?? '')
+    return { via: 'site', root, prefix, segments: request.segments, authority: host.name + host.port }
+  }
+  const { subdomainHosts = [] } = init
+  if (subdomainHosts.includes(host.name)) return routePath(request, host.name + host.port)
+  const subdomain = parseSubdomain(host.name, subdomainHosts)
+  return subdomain && routeSubdomain(request, subdomain, subdomain.gateway + host.port)
+}
+
+function routeSubdomain(request: GatewayRequest, { namespace, label }: Subdomain, authority: string): Route | Reply {
+  const root = parseRoot(namespace, label)
+  // One origin for each root, whatever its encoding.
+  if (!isDomain(label) && labelOf(root) !== label) return toSubdomain(request, root, authority, request.pathname)
+  const prefix = [namespace, root.namespace === 'ipns' ? root.name : label]
+  return { via: 'subdomain', root, prefix, segments: request.segments, authority }
+}
+
+async function routeDnslink({ init, node: { names }, request, signal }: RequestContext): Promise<Route | undefined> {
+  const { headers, format, segments } = request
+  const { name, port } = request.host
+  if (names === undefined || init.dnslink === false || init.trustlessOnly === true) return undefined
+  if (!isDomain(name) || isIP(name) !== 0) return undefined
+  const root = { namespace: 'ipns', name } as const
+  try {
+    await init.admit?.({ headers, root, segments, format, via: 'dnslink' }, { signal })
+    await withDeadline(HOST_LOOKUP_TIMEOUT, signal, (limited) => names.get(name, { signal: limited }))
+  } catch (err) {
+    signal.throwIfAborted()
+    // Otherwise, a burst of requests could open the origin of a site to any content.
+    if (err instanceof NameError && err.reason === 'busy') throw err
+    return undefined
+  }
+  return { via: 'dnslink', root, prefix: ['ipns', name], segments, authority: name + port }
+}
+
+/** @param subdomainGateway - host and port, if the request is for such a gateway */
+function routePath(request: GatewayRequest, subdomainGateway?: string): Route | Reply {
+  const [namespace, text = '', ...segments] = request.segments
+  if (namespace === undefined && request.wantsHtml) return { status: 200, headers: HTML_HEADERS, body: WELCOME }
+  if (namespace !== 'ipfs' && namespace !== 'ipns') throw new GatewayError(404, '404 page not found')
+  const uri = request.query.get('uri')
+  if (text === '' && uri !== null) return fromUri(uri)
+  const root = parseRoot(namespace, text)
+  const rest = request.pathname.replace(/%2f/gi, '/').replace(/^\/+[^/]+\/+[^/]+/, '')
+  if (subdomainGateway !== undefined) return toSubdomain(request, root, subdomainGateway, rest || '/')
+  if (root.namespace === 'ipns' && isBase58Name(text) && request.format !== 'ipns-record') {
+    return redirect(302, `/ipns/${root.name}${rest}${request.search}`)
+  }
+  if (request.headers['service-worker'] === 'script' && segments.length === 0) {
+    throw new GatewayError(400, 'a service worker at this path would control all content: put it in a directory')
+  }
+  // A site with its own origin may use the parameter for other purposes.
+  assertKnownFormat(request.query.get('format'))
+  return { via: 'path', root, prefix: [namespace, text], segments, authority: '' }
+}
+
+function toSubdomain({ headers, search }: GatewayRequest, root: ContentRoot, authority: string, path: string): Reply {
+  const scheme = firstValue(headers['x-forwarded-proto']) === 'https' ? 'https' : 'http'
+  return redirect(301, `${scheme}://${labelOf(root)}.${root.namespace}.${authority}${path}${search}`)
+}
+
+/** Redirects `/ipfs/?uri=ipfs://CID`, which browsers request for a registered protocol handler. */
+function fromUri(text: string): Reply {
+  const uri = URL.parse(text)
+  const namespace = uri?.protocol.slice(0, -1)
+  if (uri === null || (namespace !== 'ipfs' && namespace !== 'ipns')) {
+    throw new GatewayError(400, 'invalid uri parameter: it must start with ipfs:// or ipns://')
+  }
+  parseRoot(namespace, uri.host)
+  return redirect(301, `/${namespace}/${uri.host}${uri.pathname}${uri.search}${uri.hash}`)
+}
