@@ -39,6 +39,7 @@ const CALLS: Record<string, (client: ClusterClient) => AsyncIterable<unknown>> =
   tokens: (client) => client.access.tokens(),
   pinRequests: (client) => client.access.requests(),
   recordsExport: (client) => client.access.exportRecords(),
+  denylist: (client) => client.denylist.list(),
   codedItems: (client) => client.codedItems(),
   measure: (client) => client.measure(CID),
   measureAll: (client) => client.measure(),

@@ -171,6 +171,13 @@ export const ERRORS = {
     status: 500,
     next: 'Check that the IPFS node is running and has free disk space, then add the content again.'
   },
+  /** The content is on the denylist of the cluster, or in a `.deny` file of the peer. */
+  ERR_DENIED: {
+    status: 410,
+    next: 'As an operator, find the entry with `ipfs-cluster-ctl denylist ls`, or check the `.deny` files of the peer.'
+  },
+  /** The CID is not on the denylist of the cluster. */
+  ERR_NOT_DENIED: { status: 404, next: 'List the entries with `ipfs-cluster-ctl denylist ls`.' },
   /** Another process has locked the peer directory. */
   ERR_DIRECTORY_LOCKED: {
     status: 503,

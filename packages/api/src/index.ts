@@ -25,6 +25,7 @@ export { cidBytesToText, cidToText, isCidV0Text } from './identifiers/cid-text.t
 export * from './identifiers/cid.ts'
 export * from './content/alias.ts'
 export * from './content/content.ts'
+export * from './content/denial.ts'
 export * from './byte-size.ts'
 export * from './duration.ts'
 export * from './encoding/base32.ts'

@@ -63,6 +63,7 @@ import type { UploadProgress } from './add/upload.ts'
 import * as answers from './decoders.ts'
 import type { Decoder } from './decoders.ts'
 import type { BatchChange } from './batch.ts'
+import { DenylistClient } from './denylist.ts'
 import type { ClusterEvent, EventsOptions } from './events.ts'
 import { pageQuery } from './listing.ts'
 import type { Page, PageOptions } from './listing.ts'
@@ -141,6 +142,8 @@ export class ClusterClient {
   readonly aliases: AliasClient
   /** Placement policies. */
   readonly policies: PolicyClient
+  /** Content that the cluster refuses to pin and to serve. */
+  readonly denylist: DenylistClient
   readonly #transport: Transport
   readonly #requester: Requester
 
@@ -149,6 +152,7 @@ export class ClusterClient {
     this.#requester = new Requester(components.transport, init)
     this.access = new AccessClient(this.#requester)
     this.aliases = new AliasClient(this.#requester)
+    this.denylist = new DenylistClient(this.#requester)
     this.policies = new PolicyClient(this.#requester)
   }
 

@@ -209,6 +209,29 @@ Add "--enc table" for tables, or "--enc json" for scripts.
         }
       ]
     },
+    { name: 'deny', isAddition: true, load: async () => (await import('./commands/deny.ts')).DenyCommand },
+    {
+      name: 'denylist',
+      isAddition: true,
+      summary: 'List, remove and export denied CIDs',
+      commands: [
+        {
+          name: 'ls',
+          isAddition: true,
+          load: async () => (await import('./commands/denylist/ls.ts')).DenylistLsCommand
+        },
+        {
+          name: 'rm',
+          isAddition: true,
+          load: async () => (await import('./commands/denylist/rm.ts')).DenylistRmCommand
+        },
+        {
+          name: 'export',
+          isAddition: true,
+          load: async () => (await import('./commands/denylist/export.ts')).DenylistExportCommand
+        }
+      ]
+    },
     {
       name: 'rebalance',
       isAddition: true,

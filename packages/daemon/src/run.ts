@@ -107,6 +107,7 @@ async function createServices(init: DaemonInit): Promise<Services> {
         identity,
         location: datastore.location,
         directory: directory.path,
+        env: io.env,
         bootstrap: init.bootstrap ?? [],
         awaitPinset: datastore.missing?.message
       }),

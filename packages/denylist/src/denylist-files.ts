@@ -7,15 +7,8 @@ import type { Startable } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { DenyFile } from './deny-file.ts'
 import type { Denylist, DenylistFilesInit } from './interface.ts'
-import { normalizePath, rootOfCid, rootOfName } from './subject.ts'
+import { normalizePath, rootOfCid, rootOfMultihash, rootOfName } from './subject.ts'
 import type { Root } from './subject.ts'
-
-/** The directories that the specification names, which Kubo reads in addition to `denylists` in its repository. */
-export function standardDirectories(env: NodeJS.ProcessEnv = process.env): string[] {
-  const { XDG_CONFIG_HOME: config = '', HOME: home = '' } = env
-  const user = config === '' && home !== '' ? join(home, '.config') : config
-  return ['/etc', user].filter((base) => base !== '').map((base) => join(base, 'ipfs', 'denylists'))
-}
 
 /** The rules of `.deny` files. Follows files that are added, appended to, replaced or removed. */
 export class DenylistFiles implements Denylist, Startable {
@@ -68,6 +61,10 @@ export class DenylistFiles implements Denylist, Startable {
 
   denies(cid: CID, path = ''): boolean {
     return this.size > 0 && this.#denies(rootOfCid(cid), normalizePath(path))
+  }
+
+  deniesMultihash(multihash: Uint8Array): boolean {
+    return this.size > 0 && this.#denies(rootOfMultihash(multihash), '')
   }
 
   deniesName(name: string, path = ''): boolean {

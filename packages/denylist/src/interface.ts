@@ -7,6 +7,8 @@ export interface Denylist {
    * to the block, so also check each block that you read.
    */
   denies(cid: CID, path?: string): boolean
+  /** Like {@link denies} for a block whose codec is unknown, or is chosen by the requester. */
+  deniesMultihash(multihash: Uint8Array): boolean
   /** True if an IPNS key in any encoding or a DNSLink domain is denied, or that path below it. */
   deniesName(name: string, path?: string): boolean
 }

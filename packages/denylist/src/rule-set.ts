@@ -75,7 +75,7 @@ export class RuleSet {
     for (const length of this.#prefixLengths) {
       if (length <= bytes.length) yield `*${root.key}/${bytes.slice(0, length)}`
     }
-    if (this.#hasLegacyHashes) yield hash('sha256', `${root.legacy()}/${path}`)
+    if (this.#hasLegacyHashes) for (const text of root.legacy()) yield hash('sha256', `${text}/${path}`)
     for (const { code, size } of this.#hashFunctions) {
       const digest = digestByCode(code, Buffer.from(path === '' ? root.modern() : `${root.modern()}/${path}`), size)
       if (digest !== undefined) yield base58btc.baseEncode(createDigest(code, digest.subarray(0, size)).bytes)

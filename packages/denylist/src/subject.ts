@@ -5,6 +5,11 @@ import { bases } from 'multiformats/basics'
 import { CID } from 'multiformats/cid'
 import { decode as decodeDigest } from 'multiformats/hashes/digest'
 
+/** The codecs `raw`, `dag-pb`, `dag-cbor` and `dag-json`. */
+export const COMMON_CODECS: readonly number[] = [0x55, 0x70, 0x71, 0x0129]
+
+/** Decoding takes quadratic time in some bases. */
+const MAX_ROOT_LENGTH = 2048
 const LIBP2P_KEY = 0x72
 const BASES = new Map(Object.values(bases).map((base) => [base.prefix as string, base]))
 
@@ -14,15 +19,23 @@ export interface Root {
   key: string
   /** Input of the modern double hash. */
   modern(): string
-  /** Input of the legacy double hash. */
-  legacy(): string
+  /** Possible inputs of the legacy double hash, which depends on the codec. */
+  legacy(): string[]
 }
 
 export function rootOfCid(cid: CID, namespace = 'ipfs'): Root {
   return {
     key: keyOfMultihash(cid.multihash.bytes, namespace),
     modern: () => base58btc.baseEncode(cid.multihash.bytes),
-    legacy: () => base32.encode(cid.toV1().bytes)
+    legacy: () => [base32.encode(cid.toV1().bytes)]
+  }
+}
+
+export function rootOfMultihash(multihash: Uint8Array): Root {
+  return {
+    key: keyOfMultihash(multihash),
+    modern: () => base58btc.baseEncode(multihash),
+    legacy: () => COMMON_CODECS.map((codec) => base32.encode(CID.createV1(codec, decodeDigest(multihash)).bytes))
   }
 }
 
@@ -33,7 +46,7 @@ export function rootOfName(name: string): Root {
   // A subdomain gateway writes a domain as one label.
   const dotted = name.includes('.') ? name : name.replace(/--?/g, (dashes) => (dashes === '-' ? '.' : '-'))
   const domain = dotted.toLowerCase().replace(/\.$/, '')
-  return { key: `dns/${toByteString(domain)}`, modern: () => `/ipns/${domain}`, legacy: () => domain }
+  return { key: `dns/${toByteString(domain)}`, modern: () => `/ipns/${domain}`, legacy: () => [domain] }
 }
 
 export function keyOfMultihash(multihash: Uint8Array, namespace = 'ipfs'): string {
@@ -55,9 +68,6 @@ export function parseBase58Multihash(text: string): ReturnType<typeof decodeDige
     return undefined
   }
 }
-
-/** Decoding takes quadratic time in some bases. */
-const MAX_ROOT_LENGTH = 2048
 
 function multihashOfCidV1(text: string): Uint8Array | undefined {
   try {

@@ -74,6 +74,8 @@ const REQUESTS: Record<Api, Row[]> = {
     ['PUT /policies/eu', 'set-policy', { name: 'eu', redundancy: 'standard' }],
     ['DELETE /policies/eu', 'remove-policy'],
     ['PUT /default-policy', 'set-default-policy', { name: 'eu' }],
+    ['PUT /denylist/bafkqaalb', 'deny'],
+    ['DELETE /denylist/bafkqaalb', 'remove-denial'],
     ['POST /ipfs/gc', 'repo-gc'],
     ['POST /ipfs/gc?local=true', 'repo-gc'],
     ['DELETE /sync/missing', 'give-up-sync'],

@@ -268,6 +268,7 @@ export class FakeCluster implements Cluster {
     openIncomplete: async (root) => this.incomplete.get(cidToText(root)),
     rebuildBlock: async () => undefined
   }
+  readonly denylist = { checkPath: async (_path: string) => {} } as Cluster['denylist']
   allocation: PinExplanation['allocation']
 
   notReadyReason: string | undefined

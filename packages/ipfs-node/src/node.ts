@@ -1,6 +1,6 @@
 import type { Server } from 'node:http'
 import { join } from 'node:path'
-import { DenylistFiles, standardDirectories } from '@ipfs-cluster/denylist'
+import { clusterDenylistPath, denylistDirectories, DenylistFiles } from '@ipfs-cluster/denylist'
 import type { Reprovider } from './announce/reprovider.ts'
 import type { NodeComponents } from './components.ts'
 import { Blocks } from './dag/blocks.ts'
@@ -105,8 +105,8 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
   cleanups.push(() => repo.close())
   const identity = loadIdentity(repo.config.Identity)
   const denylist = new DenylistFiles({
-    directories: [...standardDirectories(), join(repo.path, 'denylists')],
-    independentFile: join(repo.path, 'cluster.deny'),
+    directories: denylistDirectories(process.env, repo.path),
+    independentFile: clusterDenylistPath(repo.path),
     onProblem: log
   })
   cleanups.push(() => denylist.stop())
@@ -121,10 +121,10 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
   const store = new BlockStore(repo.database, segments, init.gc?.gracePeriod)
   await store.open()
   cleanups.push(() => store.close())
-  const { swarm, problems } = await startSwarm({ ...init, log }, { repo, identity, store }, cleanups)
-  const blocks = new Blocks({ store, blockBroker: swarm?.exchange }, init.gc?.watermark)
+  const { swarm, problems } = await startSwarm({ ...init, log }, { repo, identity, store, denylist }, cleanups)
+  const blocks = new Blocks({ store, denylist, blockBroker: swarm?.exchange }, init.gc?.watermark)
   const leases = new Leases()
-  const reprovider = await startReprovider({ ...init, log }, { repo, blocks, swarm }, cleanups)
+  const reprovider = await startReprovider({ ...init, log }, { repo, blocks, swarm, denylist }, cleanups)
   const pins = new Pins({ database: repo.database, blocks, leases, reprovider })
   const repair = new BlockRepair({ blocks, pins, log })
   const scrubber = new Scrubber({ store, database: repo.database, log })
@@ -170,7 +170,7 @@ type LoggingInit = IpfsNodeInit & Required<Pick<IpfsNodeInit, 'log'>>
 
 async function startSwarm(
   init: LoggingInit,
-  { repo, identity, store }: Pick<NodeComponents, 'repo' | 'identity'> & { store: BlockStore },
+  { repo, identity, store, denylist }: Pick<NodeComponents, 'repo' | 'identity' | 'denylist'> & { store: BlockStore },
   cleanups: Cleanups
 ): Promise<{ swarm?: Swarm; problems?: NetworkProblems }> {
   const { config, database } = repo
@@ -197,7 +197,7 @@ async function startSwarm(
       uploadRate: init.uploadRate ?? 0,
       downloadRate: init.downloadRate ?? 0
     },
-    { identity, store, database, coded: new CodedBlocks(database), rebuildBlock: init.rebuildBlock, log }
+    { identity, store, database, denylist, coded: new CodedBlocks(database), rebuildBlock: init.rebuildBlock, log }
   )
   cleanups.push(() => swarm.stop())
   return { swarm }
@@ -205,14 +205,17 @@ async function startSwarm(
 
 async function startReprovider(
   { announceStrategy = 'pinned', log }: LoggingInit,
-  { repo: { database }, blocks, swarm }: Pick<NodeComponents, 'repo' | 'blocks' | 'swarm'>,
+  { repo: { database }, blocks, swarm, denylist }: Pick<NodeComponents, 'repo' | 'blocks' | 'swarm' | 'denylist'>,
   cleanups: Cleanups
 ): Promise<Reprovider | undefined> {
   const network = swarm?.publicNetwork
   if (network === undefined || announceStrategy === 'none') return undefined
   const { Reprovider } = await import('./announce/reprovider.ts')
   const canAnnounce = (): boolean => network.canAnnounce
-  const reprovider = new Reprovider({ database, blocks, records: network.records, canAnnounce, log }, announceStrategy)
+  const reprovider = new Reprovider(
+    { database, blocks, denylist, records: network.records, canAnnounce, log },
+    announceStrategy
+  )
   await reprovider.start()
   cleanups.push(() => reprovider.stop())
   return reprovider

@@ -105,6 +105,16 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
       help: 'Number of aliases that are "current", "updating", or "outdated" because an update has failed or is stuck.'
     }
   },
+  Denylists: {
+    ipfscluster_denylist_file_rules: {
+      type: 'gauge',
+      help: 'Number of rules that the peer has loaded from .deny files.'
+    },
+    ipfscluster_denylist_refusals_total: {
+      type: 'counter',
+      help: 'Total number of times that the APIs of the peer refused to pin, store or read denied content.'
+    }
+  },
   'Placement policies': {
     ipfscluster_policy_pins: {
       type: 'gauge',

@@ -15,10 +15,10 @@ const STORED = 2
 /** Passes the blocks of an add to its target, and reports their sizes. */
 export class CountingTarget {
   readonly #target: AddTarget
-  readonly #listeners: Pick<AddOptions, 'onBlock' | 'onSize'>
+  readonly #listeners: Pick<AddOptions, 'checkBlock' | 'onBlock' | 'onSize'>
   #dag: DagCounter | undefined
 
-  constructor(target: AddTarget, listeners: Pick<AddOptions, 'onBlock' | 'onSize'>) {
+  constructor(target: AddTarget, listeners: Pick<AddOptions, 'checkBlock' | 'onBlock' | 'onSize'>) {
     this.#target = target
     this.#listeners = listeners
   }
@@ -28,6 +28,10 @@ export class CountingTarget {
   }
 
   put(block: Block): Promise<void> | undefined {
+    return this.#listeners.checkBlock?.(block.cid)?.then(() => this.#put(block)) ?? this.#put(block)
+  }
+
+  #put(block: Block): Promise<void> | undefined {
     this.#listeners.onBlock?.(sizeOf(block))
     if (this.#listeners.onSize === undefined) return this.#target.put(block)
     const dag = (this.#dag ??= new DagCounter())

@@ -115,6 +115,8 @@ export interface GroupOptions extends SinkOptions {
 export interface AddOptions extends PinAddedOptions {
   /** Erasure code for the content. Small content is stored in replicas that tolerate the same losses. */
   redundancy?: RedundancyPlan | undefined
+  /** Rejects if a block must not be stored, which fails the add. */
+  checkBlock?: ((cid: CID) => Promise<void> | undefined) | undefined
   /** Receives the bytes of each block before it is stored, including repeated blocks. An error fails the add. */
   onBlock?: ((bytes: number) => void) | undefined
   /** Receives the size of a DAG in bytes before it is pinned. Not called if it has missing or unrelated blocks. */

@@ -7,6 +7,7 @@ import type { SpaceGuard } from '../allocator/index.ts'
 import type { ChangeOptions } from '../consensus/interface.ts'
 import { fewestPeers, planRedundancy } from '@ipfs-cluster/erasure'
 import type { ErasureCode, RedundancyPlan } from '@ipfs-cluster/erasure'
+import type { Denials } from '../denials/index.ts'
 import type { IpfsConnector } from '../ipfs/interface.ts'
 import { livePeers } from '../members/metrics.ts'
 import { peersWithMetrics } from '../repair/index.ts'
@@ -33,6 +34,7 @@ export interface ClusterAdderComponents extends Omit<AddingComponents, 'pinning'
   blockWriter: Pick<IpfsConnector, 'putBlocks'>
   pinning: Pinning
   policies: Policies
+  denials: Pick<Denials, 'check'>
   childPins: ChildPins
   finder: ShardFinder
   space: SpaceGuard
@@ -84,12 +86,14 @@ export class ClusterAdder {
   async pinProvisionally(cid: CID, options?: AbortOptions): Promise<void> {
     const { pinning, ipfs, blockWriter } = this.#components
     pinning.checkWritable()
+    await this.#components.denials.check(cid)
     const data = await ipfs.getBlock(cid, { ...options, isLocal: true })
     await blockWriter.putBlocks([{ cid, data, pin: true }], options)
   }
 
   /** Pins content that is in the IPFS node of this peer, with the allocations of an add. */
   async pinStored(cid: CID, requested: PinOptions, options: ChangeOptions): Promise<Pin> {
+    await this.#components.denials.check(cid)
     const pinOptions = await this.#components.policies.select(requested, undefined, options)
     const allocations = await this.allocateStored(pinOptions, options)
     return this.#components.pinning.put({ ...pinWithOptions(cid, pinOptions), allocations: [...allocations] }, options)
@@ -116,7 +120,8 @@ export class ClusterAdder {
     const isCounted = !params.noPin && (params.format !== 'car' || params.shard || redundancy !== undefined)
     const onSize: AddOptions['onSize'] = isCounted ? (root, bytes) => void sizes.push([root, bytes]) : undefined
     const isPolicyNamed = policyNameOf(requested) !== undefined
-    yield* this.#adder.add(entries, params, { onSize, ...options, redundancy, isPolicyNamed })
+    const checkBlock: AddOptions['checkBlock'] = (cid) => this.#components.denials.check(cid)
+    yield* this.#adder.add(entries, params, { onSize, ...options, checkBlock, redundancy, isPolicyNamed })
     for (const [root, bytes] of sizes) this.#components.recordSize(root, bytes)
   }
 

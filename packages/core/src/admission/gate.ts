@@ -135,6 +135,8 @@ function permissionFor(change: Change, caller: Caller): Permission {
     case 'set-policy':
     case 'remove-policy':
     case 'set-default-policy':
+    case 'deny':
+    case 'remove-denial':
     case 'repo-gc':
     case 'set-log-levels':
       return 'cluster:write'

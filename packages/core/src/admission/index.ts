@@ -43,6 +43,7 @@ export type Change =
   /** Changes options of an existing pin. */
   | { readonly kind: 'change-pin'; readonly cid: CID; readonly changes: PinChanges }
   | { readonly kind: 'unpin'; readonly cid: CID }
+  | { readonly kind: 'deny' | 'remove-denial'; readonly cid: CID }
   /** Admitted before the upload, so the CID is not known yet. */
   | { readonly kind: 'add'; readonly params: AddParams }
   | { readonly kind: 'convert'; readonly cid: CID; readonly redundancy: Redundancy }

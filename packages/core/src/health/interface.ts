@@ -46,6 +46,8 @@ export interface PeerState {
   readonly openApis?: readonly string[] | undefined
   /** True if the cluster has users, and every holder of the cluster secret can change their records. */
   readonly hasOpenRecords?: boolean | undefined
+  /** True if a denylist file cannot be read or written, or has malformed lines. */
+  readonly hasDenylistProblem?: boolean | undefined
   /** True if changes to the records can be neither fetched nor stored. */
   readonly hasStalledRecords?: boolean | undefined
   /** True if tokens are rejected because the peer has lost records. */

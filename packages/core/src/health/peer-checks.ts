@@ -173,6 +173,13 @@ export const PEER_CHECKS = {
     text: (_names, peers) => describeOpenApis(peers),
     advice: (_names, peers) => openApisAdvice(peers)
   },
+  denylist: {
+    severity: 'warning',
+    ok: 'no denylist file has errors',
+    isFailing: ({ hasDenylistProblem = false }) => hasDenylistProblem,
+    text: (names) => `a denylist file on ${names} is malformed or inaccessible, so some rules are not in force`,
+    advice: (names) => `fix the .deny file that the log of ${names} names`
+  },
   wildcard: {
     severity: 'warning',
     ok: 'no users are exposed by trusted_peers "*"',

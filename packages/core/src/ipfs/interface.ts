@@ -70,6 +70,8 @@ export interface ContentSource {
    * @param signal - abort it after the last block
    */
   readAhead?(root: CID, signal: AbortSignal): void
+  /** @throws ClusterError `ERR_DENIED` if a path below a CID must not be read */
+  checkPath?(cid: CID, path: string): void
 }
 
 /**

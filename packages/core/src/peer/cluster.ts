@@ -14,6 +14,7 @@ import type { UseCases } from './use-cases.ts'
 import { accessView } from './views/access-view.ts'
 import { aliasesView, withAliases } from './views/aliases-view.ts'
 import { reads } from './views/bound-methods.ts'
+import { contentView, denylistView } from './views/denylist-view.ts'
 import { ownerView } from './views/owner-view.ts'
 import { policiesView } from './views/policies-view.ts'
 
@@ -22,7 +23,7 @@ import { policiesView } from './views/policies-view.ts'
  * does not compile until it is listed here: either as a read, or with the change that it needs admitted.
  */
 export function clusterFor(useCases: UseCases, admission: Admission, caller: Caller): Cluster {
-  const { peerId, peername, events, consensus, metrics, holdings, content, readiness } = useCases
+  const { peerId, peername, events, consensus, metrics, holdings, readiness } = useCases
   const gate = gateFor(admission, caller)
   const cluster: Cluster = {
     peerId,
@@ -32,7 +33,8 @@ export function clusterFor(useCases: UseCases, admission: Admission, caller: Cal
     metrics,
     holdings,
     confirmed: useCases.confirmed,
-    content,
+    content: contentView(useCases),
+    denylist: denylistView(useCases, gate, (cid, options) => cluster.unpin(cid, options)),
     as: (other) => clusterFor(useCases, admission, other),
     admit: (change, options) => gate.call(change, options, () => {}),
     audit: gate.audit,
@@ -101,7 +103,7 @@ function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | '
       return call({ kind: 'pin', cid, options: changed }, options, () => replacements.cancel(cid).then(change))
     },
     unpin,
-    unpinPath: async (path, options) => unpin(await pinning.resolve(path, options), options),
+    unpinPath: async (path, options) => unpin(await pinning.resolve(path, { ...options, allowDenied: true }), options),
     add: (entries, params, options) =>
       stream(
         { kind: 'add', params },

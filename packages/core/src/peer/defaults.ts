@@ -1,5 +1,6 @@
 import type { OpenApi } from '../health/index.ts'
 import type { PinOptions } from '@ipfs-cluster/api'
+import type { DenialsInit } from '../denials/index.ts'
 import type { RepairInit } from '../repair/index.ts'
 
 /** Settings of a peer, as in the section `cluster` of service.json. Times are in milliseconds. */
@@ -28,6 +29,12 @@ export interface ClusterInit extends RepairInit {
    * @default false
    */
   pinOnlyOnUntrustedPeers?: boolean | undefined
+  /**
+   * Locations of `.deny` files.
+   *
+   * @default none
+   */
+  denylists?: DenialsInit | undefined
   /** Name of the cluster, shown in overviews. */
   clusterName?: string
   /**

@@ -1,9 +1,11 @@
 import { isLocalAddress } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
 import type { Identity, ServiceConfig } from '@ipfs-cluster/config'
+import { clusterDenylistPath, denylistDirectories } from '@ipfs-cluster/denylist'
 import { resolve } from 'node:path'
 import type { AllocatorInit } from '../allocator/index.ts'
 import { raftInitFromConfig } from '../consensus/raft/index.ts'
+import type { DenialsInit } from '../denials/index.ts'
 import { API_NAMES } from '../health/index.ts'
 import type { OpenApi } from '../health/index.ts'
 import type { ConnectionsInit } from '../members/rpc/connections.ts'
@@ -17,6 +19,8 @@ export interface PeerPlace {
   location: string
   /** Peer directory, to which paths in the configuration are relative. */
   directory: string
+  /** Environment variables, which locate the `.deny` files of the machine. Absent: the peer reads none. */
+  env?: Readonly<Record<string, string | undefined>>
   /** Addresses of peers to join. */
   bootstrap?: readonly Multiaddr[]
   /** Reason why the pinset has to be fetched from another peer; see `CrdtInit`. */
@@ -40,6 +44,7 @@ export function peerInitFromConfig(config: ServiceConfig, place: PeerPlace): Pee
     peerId: place.identity.id,
     cluster: {
       ...config.cluster,
+      denylists: denylistsOf(config, place),
       openApis: openApisOf(config),
       advertiseUrl: config.api.restapi?.advertiseUrl || undefined,
       reservedUserNames: administratorsOf(config),
@@ -61,6 +66,14 @@ export function peerInitFromConfig(config: ServiceConfig, place: PeerPlace): Pee
       disk: disk && { ...disk, metricType: disk.metricType === 'reposize' ? 'reposize' : 'freespace' }
     },
     connections: connectionsFromConfig(config, place)
+  }
+}
+
+function denylistsOf({ ipfsNode }: ServiceConfig, { directory, env }: PeerPlace): DenialsInit {
+  const repo = ipfsNode?.enabled === true ? resolve(directory, ipfsNode.repo) : undefined
+  return {
+    directories: env === undefined ? [] : denylistDirectories(env, repo),
+    mirror: repo && clusterDenylistPath(repo)
   }
 }
 

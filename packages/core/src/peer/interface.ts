@@ -30,9 +30,10 @@ import type { PinState } from '../state/interface.ts'
 import type { ClusterEvents } from '../events/index.ts'
 import type { ClusterMetrics } from '../members/metrics.ts'
 import type { LocalPeer, ClusterMembers } from '../members/interface.ts'
-import type { PinCidOptions, ChangePinOptions } from '../pinning/interface.ts'
+import type { PinCidOptions, ChangePinOptions, ResolveOptions } from '../pinning/interface.ts'
 import type { ConfirmedPins } from '../pinning/confirmed-pins.ts'
 import type { ClusterContent } from '../adding/interface.ts'
+import type { ClusterDenylist } from '../denials/index.ts'
 import type { PinExplanation } from '../status/interface.ts'
 import type { ClusterSizes } from '../sizes/index.ts'
 import type { ClusterAliases } from '../aliases/index.ts'
@@ -59,6 +60,8 @@ export interface Cluster {
   readonly confirmed: ConfirmedPins
   /** Content as stored by the peers of the cluster. */
   readonly content: ClusterContent
+  /** Content that the cluster refuses to pin and to serve. */
+  readonly denylist: ClusterDenylist
   /** Maintenance, draining and rebalancing of peers, and the repair of pins with too few replicas. */
   readonly repair: ClusterRepair
   /** Status, check and repair of erasure-coded items. */
@@ -120,7 +123,7 @@ export interface Cluster {
   /** @throws ClusterError `ERR_NOT_PINNED`, `ERR_PIN_UNREADABLE` */
   pinGet(cid: CID, options?: AbortOptions): Promise<Pin>
   /** The CID that an IPFS path currently resolves to. */
-  resolve(path: string, options?: AbortOptions): Promise<CID>
+  resolve(path: string, options?: ResolveOptions): Promise<CID>
 
   /**
    * Status of a CID on all peers; `unpinned` if it is not in the pinset. An erasure-coded item is `pinned` while it can be

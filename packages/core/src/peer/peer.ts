@@ -295,6 +295,7 @@ export function createPeer(init: PeerInit): Peer {
     consensus,
     recordsStore,
     records,
+    useCases.denials,
     connector,
     capacity,
     blockWriter,

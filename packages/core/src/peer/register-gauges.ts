@@ -65,6 +65,8 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
   gauge('pins_bytes', async () => (await useCases.records.index.sizes()).bytes)
   gauge('pins_sized', async () => (await useCases.records.index.sizes()).count)
   gauge('pins_retained', () => tracker.operationTotals().retained)
+  gauge('denylist_file_rules', () => useCases.denials.fileRules)
+  metrics.registerCounter('ipfscluster_denylist_refusals_total', { calculate: () => useCases.denials.refusals })
   gauge('pins_replacing', () => useCases.replacements.list().length)
   gauges('erasure_items', async () => {
     const { total = 0, ...atRisk } = (await safety()).erasure ?? {}

@@ -52,6 +52,7 @@ import { limitUntrusted } from '../members/untrusted-member.ts'
 import { Policies, PolicySurvey } from '../policies/index.ts'
 import { Transitions } from '../transitions/index.ts'
 import { applyPolicies } from '../allocator/apply-policies.ts'
+import { Denials } from '../denials/index.ts'
 
 /** The use cases of a peer, without admission control. Only `peer` uses them directly. */
 export interface UseCases extends Pick<PeerComponents, 'peerId' | 'events' | 'consensus' | 'metrics' | 'records'> {
@@ -73,6 +74,7 @@ export interface UseCases extends Pick<PeerComponents, 'peerId' | 'events' | 'co
   readonly checkRelease: ReleaseCheck
   readonly adder: ClusterAdder
   readonly content: Content
+  readonly denials: Denials
   readonly erasure: Erasure
   readonly repair: Repair
   readonly users: Users
@@ -163,8 +165,10 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
       return [...held, ...presumed]
     }
   )
+  const denials = new Denials({ records, log }, init.denylists)
   const common = {
     ...components,
+    denials,
     log,
     member,
     holdings,
@@ -188,6 +192,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     // Once there are users, even an API on loopback lets them bypass their roles.
     openApis: openApis.filter(({ isExposed }) => isExposed || records.hasUsers).map(({ name }) => name),
     hasOpenRecords: records.hasUsers && consensus.quorum === undefined && consensus.isTrusted(EVERYBODY),
+    hasDenylistProblem: denials.hasProblem,
     hasStalledRecords: records.isStalled,
     hasLostRecords: await records.hasLoss().catch(() => true)
   })
@@ -261,7 +266,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
   const isOurs = (cid: CID): boolean => repair.isResponsibleFor(cid)
   const users = new Users(records, init.reservedUserNames)
   const tokens = new Tokens(records, users)
-  const requests = new PinRequests({ records, users, policies, state, pinning })
+  const requests = new PinRequests({ records, denials, users, policies, state, pinning })
   const writers = (): PeerId[] => {
     // Go peers and followers do not subscribe to the scheduling states.
     const subscribers = new Set(schedulingStates.subscribers())
@@ -334,6 +339,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     checkRelease: releaseCheck(confirmations, followerMode ? releaseAfter : undefined),
     adder,
     content,
+    denials,
     erasure,
     repair,
     records,

@@ -1,3 +1,4 @@
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { ChangeOptions } from '../consensus/interface.ts'
 
@@ -25,4 +26,13 @@ export interface ChangePinOptions extends ChangeOptions {
    * @default false
    */
   create?: boolean
+}
+
+export interface ResolveOptions extends AbortOptions {
+  /**
+   * Also resolves a path that is on a denylist, to find or remove its pin.
+   *
+   * @default false
+   */
+  allowDenied?: boolean
 }

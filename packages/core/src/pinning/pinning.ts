@@ -17,6 +17,7 @@ import { withChosenPeers } from '../allocator/index.ts'
 import type { AllocationExplanation, Allocator, PeerVerdict, StorageTrust } from '../allocator/index.ts'
 import { encodePin } from '../codec/index.ts'
 import type { ChangeOptions, Consensus, PutOptions, UnpinOptions } from '../consensus/interface.ts'
+import type { Denials } from '../denials/index.ts'
 import type { IpfsConnector } from '../ipfs/interface.ts'
 import type { SchedulingStates } from '../repair/index.ts'
 import {
@@ -35,7 +36,7 @@ import {
   withPolicyName
 } from '../state/index.ts'
 import { factorsOf } from '../policies/index.ts'
-import type { ChangePinOptions } from './interface.ts'
+import type { ChangePinOptions, ResolveOptions } from './interface.ts'
 import type { ChildPins } from './sharded/child-pins.ts'
 import type { ReplicationDefaults } from './pin-checks.ts'
 import {
@@ -58,6 +59,8 @@ export interface PinningComponents extends PinPoliciesComponents {
   childPins: ChildPins
   /** Resolves when these pins are pinned on their peers. */
   untilPinned(pins: AsyncIterable<Pin>, options: AbortOptions): Promise<void>
+  /** Absent: nothing is denied. */
+  denials?: Pick<Denials, 'check' | 'checkPath'>
   /** Absent: no peer is marked. */
   schedulingStates?: Pick<SchedulingStates, 'list'>
   log: Logger
@@ -116,6 +119,7 @@ export class Pinning {
 
   async pin(cid: CID, pinOptions: PinOptions, options: ChangeOptions = {}): Promise<Pin> {
     this.checkWritable()
+    await this.#components.denials?.check(cid)
     const { pinUpdate } = pinOptions
     if (pinUpdate !== null && !pinUpdate.equals(cid)) return this.#update(pinUpdate, cid, pinOptions, options)
     const requested = pinWithOptions(cid, pinOptions)
@@ -159,7 +163,8 @@ export class Pinning {
     { create = false, ...options }: ChangePinOptions & TransitionOptions & Pick<PinRequestOptions, 'exclude'> = {}
   ): Promise<Pin> {
     this.checkWritable()
-    const { consensus } = this.#components
+    const { consensus, denials } = this.#components
+    if (create) await denials?.check(cid)
     for (;;) {
       const existing = create ? await consensus.state.get(cid, options) : await this.get(cid, options)
       if (existing !== undefined) checkChange(existing, changes)
@@ -188,8 +193,9 @@ export class Pinning {
    * Pins a CID for the pin requests of users. An existing pin keeps its options and its type. It is written again anyway,
    * so that it survives a concurrent removal.
    *
-   * @param options - `allocations` and the placement apply only to a new pin
-   * @throws ClusterError `ERR_PIN_CONFLICT` for a shard or a cluster DAG
+   * @param options - `allocations` and the placement apply only to a new pin. `isAccepted` skips the denylists for a
+   *   request that was accepted earlier, because denying alone must not end a pin
+   * @throws ClusterError `ERR_PIN_CONFLICT` for a shard or a cluster DAG, `ERR_DENIED`
    */
   async pinRequested(
     cid: CID,
@@ -198,15 +204,18 @@ export class Pinning {
       origins = [],
       policy,
       factors,
+      isAccepted = false,
       ...options
     }: AbortOptions &
       RequestedPlacement & {
         allocations?: readonly PeerId[] | undefined
         origins?: Multiaddr[]
+        isAccepted?: boolean
       } = {}
   ): Promise<Pin> {
     this.checkWritable()
-    const { consensus, policies } = this.#components
+    const { consensus, policies, denials } = this.#components
+    if (!isAccepted) await denials?.check(cid)
     const { replicationFactorMin = 0, replicationFactorMax = 0 } = factors ?? {}
     const defaultPolicy = replicationFactorMin === 0 && replicationFactorMax === 0 ? policies.defaultName : undefined
     const requested = asRequested(
@@ -293,8 +302,9 @@ export class Pinning {
     await this.#recentShards.restore(options)
   }
 
-  /** @throws ClusterError `ERR_BAD_PATH`, or the error of the IPFS node */
-  async resolve(path: string, options?: AbortOptions): Promise<CID> {
+  /** @throws ClusterError `ERR_BAD_PATH`, `ERR_DENIED`, or the error of the IPFS node */
+  async resolve(path: string, { allowDenied = false, ...options }: ResolveOptions = {}): Promise<CID> {
+    if (!allowDenied) await this.#components.denials?.checkPath(path)
     try {
       return await this.#components.ipfs.resolve(path, options)
     } catch (cause) {
@@ -390,6 +400,7 @@ export class Pinning {
     }
     const changes = await Promise.all(
       items.map(async (item) => {
+        await this.#components.denials?.check(item.cid)
         const existing = await consensus.state.get(item.cid, options)
         const added = { ...item, timestamp: Time.now() }
         const requested = isPolicyNamed ? added : this.#pinPolicies.inherit(added, existing)

@@ -1,6 +1,7 @@
 import {
   ALIAS_NAME,
   DefaultPolicy,
+  Denial,
   EventRecord,
   findPolicyError,
   FollowFailure,
@@ -122,6 +123,9 @@ export const POLICIES = new RecordKind(
 /** A single record. */
 export const DEFAULT_POLICIES = new RecordKind('default-policy', DefaultPolicy)
 
+/** By {@link denialId}. A denial wins over its concurrent removal. */
+export const DENIALS = new RecordKind('deny', Denial, ({ cid }, id) => isDefined(cid) && denialId(cid) === id)
+
 /** All kinds that this version reads. Records of other kinds are replicated and exported unchanged. */
 export const KINDS: readonly Pick<RecordKind<unknown>, 'idOf' | 'decode'>[] = [
   USERS,
@@ -136,9 +140,15 @@ export const KINDS: readonly Pick<RecordKind<unknown>, 'idOf' | 'decode'>[] = [
   FOLLOW_FAILURES,
   RELEASES,
   SIZES,
+  DENIALS,
   POLICIES,
   DEFAULT_POLICIES
 ]
+
+/** ID of the record that denies a CID: its multihash in hexadecimal. */
+export function denialId({ multihash }: Denial['cid']): string {
+  return Buffer.from(multihash.bytes).toString('hex')
+}
 
 /** ID of the record of a request. */
 export function requestKey({ owner, id }: Pick<PinRequest, 'owner' | 'id'>): string {

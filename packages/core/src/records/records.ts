@@ -6,7 +6,7 @@ import type { Broadcaster, Change, DeltaExchange, Element, MerkleCrdt, ValueChan
 import type { ProtocolNetwork } from '@ipfs-cluster/p2p'
 import { EventBus, messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, ComponentLogger, Logger, Startable } from '@ipfs-cluster/runtime'
-import { REQUESTS, SIZES, USERS } from './kinds.ts'
+import { DENIALS, REQUESTS, SIZES, USERS } from './kinds.ts'
 import type { RecordKind } from './kinds.ts'
 import { LossWatch } from './loss-watch.ts'
 import { RecordIndex } from './record-index.ts'
@@ -53,12 +53,13 @@ export class Records implements Startable {
   #committing: readonly ValueChange[] = []
   #hasUsers = false
   #hasRequests = false
+  #hasDenials = false
   #isDamaged = false
 
   constructor(components: RecordsComponents) {
     const { datastore, peers } = components
     const log = components.logger.forComponent('records')
-    // Without users and aliases, the records hold only sizes, whose replication needs no attention from an operator.
+    // Until they are in use, the records hold only sizes, whose replication needs no attention from an operator.
     const at = (level: keyof Logger) => (message: string) => log[this.isInUse ? level : 'debug'](message)
     const logger = {
       forComponent: () => ({ error: at('error'), warn: at('warn'), info: at('info'), debug: at('debug') })
@@ -96,6 +97,7 @@ export class Records implements Startable {
         onCommit: () => {
           this.#hasUsers ||= this.#committing.some(({ key }) => key.startsWith(USERS.prefix))
           this.#hasRequests ||= this.#committing.some(({ key }) => key.startsWith(REQUESTS.prefix))
+          this.#hasDenials ||= this.#committing.some(({ key }) => key.startsWith(DENIALS.prefix))
           // Peers measure lost sizes again, so that loss must not lock users out.
           if (this.isInUse && this.#committing.some(({ key }) => !key.startsWith(SIZES.prefix))) this.#loss.record()
           for (const change of this.#committing) this.events.emit('change', change)
@@ -111,14 +113,19 @@ export class Records implements Startable {
     return this.#set.size
   }
 
-  /** True once a user or an alias was added. Until then, a peer can skip all work for pin requests. */
+  /** True once a user, an alias or a denial was added. Until then, a peer can skip all work for pin requests. */
   get isInUse(): boolean {
-    return this.#hasUsers || this.#hasRequests
+    return this.#hasUsers || this.#hasRequests || this.#hasDenials
   }
 
   /** True once a user was added. */
   get hasUsers(): boolean {
     return this.#hasUsers
+  }
+
+  /** False if no CID is denied, so that a peer can skip the lookups. */
+  get hasDenials(): boolean {
+    return this.#hasDenials
   }
 
   /** False while changes of other peers are known to be missing. */
@@ -140,6 +147,8 @@ export class Records implements Startable {
     this.#hasUsers = (await this.#loss.detect()) || users.flat().length > 0
     this.#isDamaged = false
     this.#hasRequests ||= await this.index.hasRequests()
+    const denials = await Array.fromAsync(datastore.keys({ prefix: KEYS.current + DENIALS.prefix, limit: 1 }))
+    this.#hasDenials ||= denials.flat().length > 0
     if (this.isInUse) this.#loss.record()
     await this.#deltas?.start?.()
   }
@@ -173,7 +182,7 @@ export class Records implements Startable {
    * call notices the recovery. A stall is not included, because it can affect all peers at once.
    */
   pollFault(): 'lost' | 'damaged' | undefined {
-    if (this.#isDamaged && this.#hasUsers) return 'damaged'
+    if (this.#isDamaged && this.isInUse) return 'damaged'
     if (!this.#loss.hadLoss) return undefined
     // If the check fails, the loss remains.
     this.hasLoss().catch(() => {})
@@ -224,6 +233,12 @@ export class Records implements Startable {
           return value === undefined ? [] : [[key.slice(kind.prefix.length), value]]
         })
     }
+  }
+
+  /** The IDs of a kind in sorted batches, including those of malformed records. */
+  async *ids<T>(kind: RecordKind<T>): AsyncGenerator<string[]> {
+    for await (const keys of this.#components.datastore.keys({ prefix: KEYS.current + kind.prefix, suffix: '/v' }))
+      yield keys.map((key) => KEYS.keyOfValue(key).slice(kind.prefix.length))
   }
 
   /** A snapshot of the records of all kinds, sorted by key, in batches. */

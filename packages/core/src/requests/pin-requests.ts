@@ -7,6 +7,7 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Users } from '../access/index.ts'
 import { pinKey } from '../codec/index.ts'
+import type { Denials } from '../denials/index.ts'
 import type { Pinning, RequestedPlacement } from '../pinning/pinning.ts'
 import { CLUSTER_OWNER, RECORD_BATCH_SIZE, RELEASES, requestKey, REQUESTS, SIZES, USERS } from '../records/index.ts'
 import type { Records } from '../records/index.ts'
@@ -28,6 +29,8 @@ export interface PinRequestsComponents {
   policies: Pick<Policies, 'selectFor'>
   state: Pick<PinState, 'get'>
   pinning: Pick<Pinning, 'pinRequested'>
+  /** Absent: nothing is denied. */
+  denials?: Pick<Denials, 'check'>
 }
 
 export interface PutRequestOptions extends AbortOptions {
@@ -138,6 +141,8 @@ export class PinRequests {
   ): Promise<OwnedPin> {
     const key = pinKey(cid)
     return this.exclusively(key, async () => {
+      // Before the request is written, because other peers act on it.
+      await this.#components.denials?.check(cid)
       // Earlier requests for the CID were accepted without its size.
       if (bytes !== undefined) await this.#judge(key, bytes, true)
       const existing = await this.find(owner, key)

@@ -107,7 +107,7 @@ export class RequestReconciler {
     )
       return true
     if ((await records.index.owners(pinKey(pin.cid))).length === 0) return false
-    await pinning.pinRequested(pin.cid, options)
+    await pinning.pinRequested(pin.cid, { ...options, isAccepted: true })
     return true
   }
 
@@ -203,7 +203,7 @@ export class RequestReconciler {
       if (owners.length > 0) {
         // A pin that is absent without a release was removed by an operator, or has not arrived yet.
         if (pin === undefined ? isReleased : isRequested(pin) && !neverExpires(pin))
-          await pinning.pinRequested(cid, { ...options, ...(await requests.requestedPlacement(key)) })
+          await pinning.pinRequested(cid, { ...options, ...(await requests.requestedPlacement(key)), isAccepted: true })
         if (pin === undefined && isReleased) await records.change([RELEASES.delete(key)])
       } else if (isReleased || hasLostRequest) {
         if (!isReleased) await records.change([RELEASES.put(key, { at: Time.now() })])

@@ -24,6 +24,8 @@ export interface BlockReader {
   get(cid: CID, options?: ReadOptions): Promise<Uint8Array>
   /** Like {@link get}, for blocks that paths are resolved through, which are likely to be read again. */
   getCached?(cid: CID, options?: ReadOptions): Promise<Uint8Array>
+  /** Called before a path below a CID is resolved or archived. Throws if it must not be read. */
+  checkPath?(cid: CID, path: string): void
 }
 
 /** Source of the blocks of whole DAGs. */

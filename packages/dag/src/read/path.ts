@@ -70,6 +70,7 @@ export async function resolve(
   let cid = root
   let rest = segments
   while (rest.length > 0) {
+    blocks.checkPath?.(cid, rest.join('/'))
     const step = await follow(blocks, cid, rest, options)
     if (step.cid.equals(cid)) return { cid, remainder: rest }
     options.onLink?.(step)

@@ -63,6 +63,7 @@ export async function* walkTree(
     }
     const path = entryPath(name, directory.path, entry.name, options)
     options.onEntry?.(path)
+    blocks.checkPath?.(root.cid, path.slice(name.length + 1))
     const bytes = await entry.bytes
     const node = await timeSliced(() => parseNode(entry.cid, bytes))
     yield { path, node }

@@ -17,6 +17,7 @@ const PIN: BodyDoc = {
 }
 const BAD_ARGUMENT = 'The request is malformed; `details` has the reason'
 const NOT_PINNED = 'There is no such pin'
+const DENIED = 'The content is on a denylist'
 const FAILED = 'The request failed; `details` has the reason'
 
 /** Has a `Content-Length` of 0: without it some clients wait for a body. */
@@ -43,7 +44,7 @@ export const pinsvcRoutes: readonly Route<PinningService>[] = [
     summary: 'Pins a CID',
     body: PIN,
     responses: [{ status: 202, doc: 'The pin' }],
-    errors: { 400: BAD_ARGUMENT, 500: FAILED },
+    errors: { 400: BAD_ARGUMENT, 410: DENIED, 500: FAILED },
     handle: async (service, _values, { raw, signal }) =>
       accepted(await service.add(readPinRequest(await readText(raw)), { signal }))
   }),
@@ -68,7 +69,7 @@ export const pinsvcRoutes: readonly Route<PinningService>[] = [
     params: { requestid: requestIdParameter },
     body: PIN,
     responses: [{ status: 202, doc: 'The new pin' }],
-    errors: { 400: BAD_ARGUMENT, 404: NOT_PINNED, 500: FAILED },
+    errors: { 400: BAD_ARGUMENT, 404: NOT_PINNED, 410: DENIED, 500: FAILED },
     handle: async (service, { requestid }, { raw, signal }) =>
       accepted(await service.replace(requestid, readPinRequest(await readText(raw)), { signal }))
   }),

@@ -33,7 +33,12 @@ const CLIENT_ERRORS: Readonly<Partial<Record<ErrorCode, 400 | 403 | 409>>> = {
 }
 
 /** Refusals by features that the Go release lacks, so that no client expects the status 500 for them. */
-const OWN_REFUSALS: ReadonlySet<ErrorCode> = new Set(['ERR_POLICY_CONFLICT', 'ERR_UNKNOWN_POLICY', 'ERR_RATE_LIMIT'])
+const OWN_REFUSALS: ReadonlySet<ErrorCode> = new Set([
+  'ERR_DENIED',
+  'ERR_POLICY_CONFLICT',
+  'ERR_UNKNOWN_POLICY',
+  'ERR_RATE_LIMIT'
+])
 
 /** Level at which a failed request is logged. Errors of clients must not fill the log of a peer. */
 export function levelOf(error: unknown): keyof Pick<Logger, 'debug' | 'error'> {

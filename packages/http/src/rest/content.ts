@@ -55,7 +55,7 @@ export async function contentReply(
   const name = path.segments.at(-1) ?? cidToText(path.root)
   try {
     const node = await findNode(opening, path, request)
-    const found = { node, name, opening, blocks: blockReader(source) }
+    const found = { node, name, opening, blocks: readerBelow(source, path) }
     if (form.format === 'tar') return await tarReply(source, found, request)
     if (node.type === 'directory') return listReply(found, node, request)
     if (form.format === 'list')
@@ -63,6 +63,17 @@ export async function contentReply(
     return await fileReply(found, form, request)
   } catch (err) {
     throw explain(err)
+  }
+}
+
+/** An archive has paths from its own root, but a denylist can have them from the root of the request. */
+function readerBelow(source: ContentSource, { root, segments }: ContentPath): BlockReader {
+  return {
+    ...blockReader(source),
+    checkPath(cid, path) {
+      source.checkPath?.(cid, path)
+      source.checkPath?.(root, [...segments, path].join('/'))
+    }
   }
 }
 

@@ -10,6 +10,7 @@ import { allocationRoutes } from './routes/allocations.ts'
 import { configRoute } from './routes/config.ts'
 import type { ReadSettings } from './routes/config.ts'
 import { contentRoute, ecgetRoute } from './routes/content.ts'
+import { denylistRoutes } from './routes/denylist.ts'
 import { erasureRoutes } from './routes/erasure.ts'
 import { eventRoute } from './routes/events.ts'
 import { healthRoutes } from './routes/health.ts'
@@ -49,6 +50,7 @@ export function restRoutes(feed: EventFeed, { log, settings, oidc }: RestRoutesI
     ...healthRoutes,
     ...stateRoutes,
     ...repairRoutes,
+    ...denylistRoutes,
     ...policyRoutes,
     ...aliasRoutes,
     ...erasureRoutes,

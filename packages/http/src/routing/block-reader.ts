@@ -7,5 +7,8 @@ import type { BlockReader } from '@ipfs-cluster/dag/read'
  * @param timeout - milliseconds for each block
  */
 export function blockReader(source: ContentSource, timeout?: number): BlockReader {
-  return { get: (cid, { signal } = {}) => source.getBlock(cid, { signal, timeout }) }
+  return {
+    get: (cid, { signal } = {}) => source.getBlock(cid, { signal, timeout }),
+    checkPath: (cid, path) => source.checkPath?.(cid, path)
+  }
 }

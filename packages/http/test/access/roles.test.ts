@@ -29,12 +29,12 @@ const PINS = names(`add pin pinSet pinPath pinBatch unpin unpinPath recover reco
   deletePinByRequestId aliasSet aliasRollback aliasRemove`)
 const READ_ALL =
   names(`id peers knownPeers schedulingStates connectionGraph alerts bandwidthByProtocol metrics metricNames
-  overview healthChecks safety replacements codedItems repair peerDrainProgress retained rebalancePlan rebalanceProgress
+  denylist denylistExport overview healthChecks safety replacements codedItems repair peerDrainProgress retained rebalancePlan rebalanceProgress
   stateExport sync policies`)
 const LOGS = names('logs logLevels')
 const OPERATE =
   names(`repoGC logLevelsSet convert checkCodedItems checkCodedItem repairCodedItems repairCodedItem ecrecovery
-  peerMaintenance peerCordon peerDrain peerUncordon peerRelease rebalance rebalanceStop measure measureAll policySet
+  deny denylistRemove peerMaintenance peerCordon peerDrain peerUncordon peerRelease rebalance rebalanceStop measure measureAll policySet
   policyRemove defaultPolicySet`)
 const READ_ADMIN = names('config users recordsExport')
 const ADMINISTER = names('peerAdd peerRemove syncGiveUp userAdd userSet userRemove userTokensRevoke recordsImport')

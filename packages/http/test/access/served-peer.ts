@@ -1,3 +1,4 @@
+import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { TokenSettings, UserSettings } from '@ipfs-cluster/api'
 import { createPeer, memoryDatastore } from '@ipfs-cluster/core'
@@ -89,6 +90,8 @@ export class ServedPeer {
   node!: Awaited<ReturnType<typeof ipfsNode>>
   /** The administrator from the configuration. */
   root!: Session
+  /** Directory for the `.deny` files of the peer. */
+  denylists!: string
   readonly audited: (AuditEvent & { caller: Caller })[] = []
   readonly datastore = memoryDatastore()
   #apis!: Record<ApiName, HttpApi>
@@ -109,9 +112,10 @@ export class ServedPeer {
         swarm: [ANY_PORT],
         announce: PUBLIC_ADDRESSES
       })
+      await mkdir((this.denylists = join(directory, 'denylists')))
       const peer = createPeer({
         peerId: PEER,
-        cluster: { peername: 'peer0', reservedUserNames: ['root'] },
+        cluster: { peername: 'peer0', reservedUserNames: ['root'], denylists: { directories: [this.denylists] } },
         ipfsHttp: { nodeMultiaddress: this.node.apiMultiaddr },
         informers,
         audit: (event, caller) => this.audited.push({ ...event, caller }),

@@ -1,5 +1,6 @@
 import { randomInt } from 'node:crypto'
 import { canLink, walkDepthFirst } from '@ipfs-cluster/dag/read'
+import type { Denylist } from '@ipfs-cluster/denylist'
 import { collectGarbage, RepeatingTask, startAll, stopAll } from '@ipfs-cluster/runtime'
 import type { Startable } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
@@ -29,6 +30,7 @@ import { readRecords, recordRows } from './queue.ts'
 export interface ReproviderComponents {
   database: Database
   blocks: Blocks
+  denylist: Pick<Denylist, 'deniesMultihash'>
   records: Pick<ProviderRecords, 'lookUp'>
   /** False while records cannot be stored, or would not lead to this node. */
   canAnnounce(): boolean
@@ -313,7 +315,9 @@ export class Reprovider implements Startable {
   }
 
   async #sendBatch(batch: readonly QueuedRecord[], servers: Neighborhood, signal: AbortSignal): Promise<void> {
-    const pinned = batch.filter((record) => this.#isPinned(record)).map(({ multihash }) => multihash)
+    const pinned = batch
+      .filter((record) => this.#isPinned(record) && !this.#isDenied(record))
+      .map(({ multihash }) => multihash)
     // The rows of a block that several pins share are adjacent.
     const wanted = pinned.filter((multihash, n) => Buffer.compare(multihash, pinned[n - 1] ?? Buffer.of()) !== 0)
     if (wanted.length > 0) await servers.send(wanted, signal)
@@ -323,6 +327,11 @@ export class Reprovider implements Startable {
       batch.map(({ key }) => ({ type: 'del', key })),
       renewed > 0 ? {} : undefined
     )
+  }
+
+  /** Checked when a record is sent, so that a new rule also stops the queued records. */
+  #isDenied({ multihash, root }: QueuedRecord): boolean {
+    return [multihash, root.multihash.bytes].some((each) => this.#components.denylist.deniesMultihash(each))
   }
 
   #isPinned({ root }: QueuedRecord): boolean {

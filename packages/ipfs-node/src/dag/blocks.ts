@@ -1,15 +1,18 @@
 import type { BlockBroker } from '@helia/interface'
 import { assertDigestLimit, IDENTITY } from '@ipfs-cluster/dag'
 import type { BlockLease, DagBlocks, ReadOptions, WalkOptions } from '@ipfs-cluster/dag/read'
+import type { Denylist } from '@ipfs-cluster/denylist'
 import type { CID } from 'multiformats/cid'
 import { LRUCache } from 'lru-cache'
 import { DEFAULT_GC_WATERMARK } from '../defaults.ts'
-import { BlockNotFoundError, codeOf, KuboError, messageOf } from '../errors.ts'
+import { BlockNotFoundError, codeOf, DeniedError, KuboError, messageOf } from '../errors.ts'
 import type { BlockStore } from '../store/block-store.ts'
 import { assertDigestSize } from './hashes.ts'
 
 export interface BlocksComponents {
   store: BlockStore
+  /** Blocks that are not fetched. Stored ones stay readable, because garbage collection must follow their links. */
+  denylist?: Denylist
   /** Fetches missing blocks. Absent in an offline node. */
   blockBroker?: Required<Pick<BlockBroker, 'retrieve' | 'announce'>>
 }
@@ -26,6 +29,7 @@ export class Blocks implements DagBlocks {
   /** Percentage of the capacity up to which reads store their blocks. */
   readonly #cacheCeiling: number
   readonly #blockBroker: BlocksComponents['blockBroker']
+  readonly #denylist: Denylist | undefined
   readonly #cache = new LRUCache<string, Uint8Array>({ max: MAX_CACHED })
 
   /** @param watermark - percentage of the capacity above which garbage is collected */
@@ -33,6 +37,7 @@ export class Blocks implements DagBlocks {
     // Above the watermark, so that a collection starts. Below the capacity, so that readers leave space for pins.
     this.#cacheCeiling = (watermark + 100) / 2
     this.store = components.store
+    this.#denylist = components.denylist
     this.#blockBroker = components.blockBroker
   }
 
@@ -126,8 +131,16 @@ export class Blocks implements DagBlocks {
 
   async #fetch(cid: CID, { signal, offline, fetching }: ReadOptions): Promise<Uint8Array> {
     if (this.#blockBroker === undefined || offline === true) throw new BlockNotFoundError(cid)
+    this.#checkAllowed(cid)
     fetching?.add(cid)
-    return this.#blockBroker.retrieve(cid, { signal }).finally(() => fetching?.delete(cid))
+    const bytes = await this.#blockBroker.retrieve(cid, { signal }).finally(() => fetching?.delete(cid))
+    // A fetch can wait for hours.
+    this.#checkAllowed(cid)
+    return bytes
+  }
+
+  #checkAllowed(cid: CID): void {
+    if (this.#denylist?.deniesMultihash(cid.multihash.bytes) === true) throw new DeniedError(cid)
   }
 }
 

@@ -1,3 +1,4 @@
+import type { Denylist } from '@ipfs-cluster/denylist'
 import { RepeatingTask, startAll, stopAll } from '@ipfs-cluster/runtime'
 import type { Startable } from '@ipfs-cluster/runtime'
 import { Trimmer } from '@ipfs-cluster/p2p/libp2p'
@@ -24,7 +25,7 @@ import type { BlockStore } from '../store/block-store.ts'
 import type { Database } from '../store/database.ts'
 import { BitswapExchange } from './bitswap/index.ts'
 import { DirectExchange } from './direct/index.ts'
-import type { RebuildBlock } from './recovery.ts'
+import type { RebuildBlock, ServedStore } from './recovery.ts'
 import { Recovery } from './recovery.ts'
 import { Reputation } from './reputation.ts'
 import type { FetchFirst } from './shared-wants.ts'
@@ -48,6 +49,7 @@ export interface SwarmComponents {
   store: BlockStore
   database: Database
   coded: CodedBlocks
+  denylist: Denylist
   /** Absent: lost blocks of erasure-coded items stay lost. */
   rebuildBlock?: RebuildBlock | undefined
   log: (message: string) => void
@@ -82,10 +84,11 @@ export class Swarm {
   readonly #libp2p: Libp2p
   readonly #direct: DirectExchange
   readonly #recovery: Recovery
-  readonly #download: TokenBucket | undefined
+  readonly #download: BandwidthLimiter | undefined
   readonly #services: readonly Startable[]
 
-  private constructor(host: Host & Neighbors, init: SwarmInit, { store, coded, rebuildBlock, log }: SwarmComponents) {
+  private constructor(host: Host & Neighbors, init: SwarmInit, components: SwarmComponents) {
+    const { store, coded, denylist, rebuildBlock, log } = components
     const { libp2p, members, reputation, logLimit, publicNetwork } = host
     this.#libp2p = libp2p
     this.#members = members
@@ -95,9 +98,15 @@ export class Swarm {
     )
     const upload = init.uploadRate > 0 ? new BandwidthLimiter(init.uploadRate) : undefined
     const download = init.downloadRate > 0 ? new BandwidthLimiter(init.downloadRate) : undefined
-    const direct = new DirectExchange({ libp2p, store, reputation, log: logLimit, upload })
+    const served = { ...withoutDenied(store, denylist), locate: store.locate.bind(store) }
+    const direct = new DirectExchange({ libp2p, store: served, reputation, log: logLimit, upload })
     const fetchFirst: FetchFirst = (cid, signal, onSlow) => direct.fetch(cid, signal, onSlow)
-    const recovery = new Recovery({ coded, fetch: fetchFirst, rebuild: rebuildBlock, log: logLimit })
+    const recovery = new Recovery({
+      coded: { find: async (multihash) => (denylist.deniesMultihash(multihash) ? undefined : coded.find(multihash)) },
+      fetch: fetchFirst,
+      rebuild: rebuildBlock,
+      log: logLimit
+    })
     this.#direct = direct
     this.#recovery = recovery
     this.#download = download
@@ -105,7 +114,7 @@ export class Swarm {
     const isMember = (id: string): boolean => init.swarmKey !== undefined || members.has(id)
     this.exchange = new BitswapExchange({
       libp2p,
-      store: recovery.over(store),
+      store: withoutDenied(recovery.over(store), denylist),
       reputation,
       log: logLimit,
       recovery,
@@ -315,4 +324,12 @@ function bootstrapPeers({ profile, bootstrap }: SwarmInit, log: SwarmComponents[
       return []
     }
   })
+}
+
+/** To other nodes, a denied block appears to be missing. */
+function withoutDenied(store: ServedStore, denylist: Denylist): ServedStore {
+  return {
+    size: async (multihash) => (denylist.deniesMultihash(multihash) ? undefined : store.size(multihash)),
+    get: async (multihash) => (denylist.deniesMultihash(multihash) ? undefined : store.get(multihash))
+  }
 }

@@ -64,6 +64,7 @@ function dagBlocks(blocks: BlockReader): DagBlocks {
   return {
     get: (cid, options) => blocks.get(cid, options),
     ensure: async (cid, options) => (await blocks.get(cid, options)).length,
+    checkPath: (cid, path) => blocks.checkPath?.(cid, path),
     head: async () => undefined
   }
 }

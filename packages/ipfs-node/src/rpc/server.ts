@@ -1,5 +1,6 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { NodeComponents } from '../components.ts'
+import { allowedBlocks } from '../dag/allowed-blocks.ts'
 import { KUBO_VERSION } from '../defaults.ts'
 import { drainBody } from '../http/drain-body.ts'
 import { httpServer, portOf } from '../http/server.ts'
@@ -38,7 +39,11 @@ async function handle(
     return
   }
   if (request.method === 'POST' && !isCrossOrigin(request, origins)) {
-    const extend = (context: RequestContext): RpcContext => ({ ...context, node, blocksOf: () => node.blocks })
+    const extend = (context: RequestContext): RpcContext => ({
+      ...context,
+      node,
+      blocksOf: () => allowedBlocks(node.blocks, node.denylist)
+    })
     await runCommand(COMMANDS, extend, { request, response })
     return
   }

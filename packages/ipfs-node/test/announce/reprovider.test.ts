@@ -27,6 +27,7 @@ let pins: Pins
 let isOnline: boolean
 /** Multihashes in hex, in the order in which they were sent. */
 let sent: string[]
+let denied: Set<string>
 let lookups: number
 /** Batches that the DHT accepts before it fails. */
 let accepted: number
@@ -40,6 +41,7 @@ beforeEach(async () => {
   blocks = new Blocks({ store: opened.store })
   ;[isOnline, sent, lookups, accepted, lines] = [true, [], 0, Infinity, []]
   onSend = () => {}
+  denied = new Set()
   jest.useFakeTimers({ doNotFake: ['nextTick', 'queueMicrotask', 'setImmediate'] })
 })
 
@@ -53,7 +55,8 @@ async function start(strategy: 'roots' | 'pinned'): Promise<void> {
   }
   const records = { lookUp: async () => (lookups++, { bits: 0, send }) }
   const log = (line: string): number => lines.push(line)
-  const started = new Reprovider({ database, blocks, records, canAnnounce: () => isOnline, log }, strategy)
+  const denylist = { deniesMultihash: (multihash: Uint8Array) => denied.has(hex(multihash)) }
+  const started = new Reprovider({ database, blocks, denylist, records, canAnnounce: () => isOnline, log }, strategy)
   reprovider = started
   pins = new Pins({ database, blocks, leases: new Leases(), reprovider })
   after(() => started.stop())
@@ -108,6 +111,17 @@ async function interruptRenewal(strategy: 'roots' | 'pinned', batches = 0): Prom
 }
 
 describe('the reprovider', () => {
+  it('announces neither denied blocks nor the blocks of a denied pin', async () => {
+    const [first, second] = [await putDag('denied root'), await putDag('denied leaf')]
+    denied = hashesOf(first[0], second[1])
+    isOnline = false
+    await start('pinned')
+    for (const [root] of [first, second]) await pins.add(root, 'recursive')
+    isOnline = true
+    await runUntil(() => renewals() === 1)
+    expect(new Set(sent)).toEqual(hashesOf(second[0]))
+  })
+
   it.each([
     ['pinned', 'recursive', 2],
     ['pinned', 'direct', 1],

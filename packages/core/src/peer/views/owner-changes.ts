@@ -149,7 +149,7 @@ export function ownerChanges(useCases: UseCases, gate: Gate, owner: string): Own
       )
     },
     unpin,
-    unpinPath: async (path, options) => unpin(await resolve(path, options), options),
+    unpinPath: async (path, options) => unpin(await resolve(path, { ...options, allowDenied: true }), options),
     add: (entries, params, options) =>
       stream(
         { kind: 'add', params },

@@ -76,6 +76,7 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
         const opened = source.catch(() => undefined)
         return {
           getBlock: async (cid, each) => (await source).getBlock(cid, each),
+          checkPath: (cid, path) => useCases.denials.checkBelow(cid, path),
           readAhead: (cid, signal) => void opened.then((content) => content?.readAhead?.(cid, signal))
         }
       }
@@ -96,6 +97,7 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
     policies: only(reads(shared.policies, 'get')),
     confirmed: confirmedRequests(state, shared),
     members: only(reads(shared.members, 'apis')),
+    denylist: only(reads(shared.denylist, 'checkPath')),
     holdings: only({}),
     repair: only({}),
     consensus: {}

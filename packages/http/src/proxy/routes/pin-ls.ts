@@ -75,7 +75,7 @@ async function readArgument(cluster: ProxyContext['cluster'], arg: string, signa
   const cid = tryParseCid(arg)
   if (cid !== undefined) return cid
   if (/^[^/:]+$/.test(arg)) throw new ClusterError('ERR_BAD_CID', 'invalid cid: selected encoding not supported')
-  return cluster.resolve(readPath(arg, 'Error parsing IPFS Path'), { signal })
+  return cluster.resolve(readPath(arg, 'Error parsing IPFS Path'), { signal, allowDenied: true })
 }
 
 async function find({ cluster, waitForPins }: ProxyContext, cid: CID, signal: AbortSignal): Promise<Pin | undefined> {

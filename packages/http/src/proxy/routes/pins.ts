@@ -1,5 +1,6 @@
 import { cidToText, ClusterError, defaultPinOptions, getStoredText } from '@ipfs-cluster/api'
 import type { PinOptions } from '@ipfs-cluster/api'
+import type { ResolveOptions } from '@ipfs-cluster/core/peer'
 import type { CID } from 'multiformats/cid'
 import { failure } from '../../reply/failure.ts'
 import { document } from '../../reply/reply.ts'
@@ -45,7 +46,7 @@ async function add({ cluster, waitForPins }: ProxyContext, request: CommandReque
     mode: query.get('type') === 'direct' || query.bool('recursive') === false ? 'direct' : 'recursive'
   }
   const { name, mode, expireAt } = options
-  const cids = await changeEach(cluster, request, async (cid) => {
+  const cids = await changeEach(cluster, request, {}, async (cid) => {
     // A parent peer pins again whenever `pin/ls` omits a pin. That must not reset the replication factors.
     const isRepeated = waitForPins && (await cluster.state.get(cid, { signal }))?.mode === mode
     if (isRepeated) await cluster.changePin(cid, { expireAt, ...(name !== '' && { name }) }, { create: true, signal })
@@ -75,7 +76,7 @@ function whenConfirmed(
 
 async function remove({ cluster }: ProxyContext, request: CommandRequest): Promise<Reply> {
   const { query, signal } = request
-  const cids = await changeEach(cluster, request, async (cid) => {
+  const cids = await changeEach(cluster, request, { allowDenied: true }, async (cid) => {
     if (query.bool('recursive') === false && (await cluster.pinGet(cid, { signal })).mode !== 'direct') {
       throw new ClusterError('ERR_BAD_REQUEST', `${cidToText(cid)} is pinned recursively`)
     }
@@ -88,6 +89,7 @@ async function remove({ cluster }: ProxyContext, request: CommandRequest): Promi
 async function changeEach(
   cluster: ProxyContext['cluster'],
   { raw, args, signal }: CommandRequest,
+  options: ResolveOptions,
   change: (cid: CID) => Promise<unknown>
 ): Promise<CID[]> {
   const given = [...args, ...(await bodyArguments(raw))]
@@ -97,7 +99,7 @@ async function changeEach(
   for (const path of paths) {
     signal.throwIfAborted()
     try {
-      const cid = await cluster.resolve(path, { signal })
+      const cid = await cluster.resolve(path, { ...options, signal })
       await change(cid)
       done.push(cid)
     } catch (cause) {
@@ -120,7 +122,7 @@ async function update({ cluster, waitForPins }: ProxyContext, request: CommandRe
     readPath(fromPath, 'error parsing "from-path" argument'),
     readPath(toPath, 'error parsing "to-path" argument')
   ] as const
-  const from = await cluster.resolve(paths[0], { signal })
+  const from = await cluster.resolve(paths[0], { signal, allowDenied: true })
   const to = await cluster.resolve(paths[1], { signal })
   // If the CIDs are equal, nothing changes, but the pin has to exist.
   const pin = from.equals(to)

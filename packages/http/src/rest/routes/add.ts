@@ -6,7 +6,7 @@ import type { QueryGroup, Route } from '../../routing/route.ts'
 import { addReply } from '../add/add-reply.ts'
 import { awaitFirst } from '../add/peek.ts'
 import { addParams, cidParameter } from '../parameters.ts'
-import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
+import { BAD_ARGUMENT, clusterRoute, DENIED, FAILED } from '../route.ts'
 import { mapStream } from '../streams.ts'
 
 const redundancyLevel: QueryGroup<Redundancy> = {
@@ -56,6 +56,7 @@ export const addRoutes: readonly Route<Cluster>[] = [
     ],
     errors: {
       400: BAD_ARGUMENT,
+      410: DENIED,
       500: `${FAILED}. Errors that occur after the stream has started are reported in an HTTP trailer instead`
     },
     handle: (cluster, { params }, request) => addReply(cluster, params, request, AddedOutput.toLine)

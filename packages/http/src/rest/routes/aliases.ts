@@ -3,7 +3,7 @@ import type { Cluster } from '@ipfs-cluster/core/peer'
 import { document, empty } from '../../reply/reply.ts'
 import { readStrict } from '../../routing/body.ts'
 import type { PathParameter, Route } from '../../routing/route.ts'
-import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
+import { BAD_ARGUMENT, clusterRoute, DENIED, FAILED } from '../route.ts'
 
 const params: { name: PathParameter<string> } = {
   name: { type: 'string', doc: 'Name of the alias. Use `USER:NAME` for the alias of a user', read: (text) => text }
@@ -52,7 +52,7 @@ export const aliasRoutes: readonly Route<Cluster>[] = [
       type: NewAliasVersion
     },
     responses,
-    errors: { ...errors, 404: 'The user does not exist', 409: 'The alias does not match `if_cid`' },
+    errors: { ...errors, 404: 'The user does not exist', 409: 'The alias does not match `if_cid`', 410: DENIED },
     handle: async ({ aliases }, { name }, { raw, signal }) =>
       document(Alias.toText(await aliases.set(name, await readStrict(raw, NewAliasVersion), { signal })))
   }),
@@ -66,7 +66,7 @@ export const aliasRoutes: readonly Route<Cluster>[] = [
     params,
     body: { contentType: 'application/json', doc: 'The version to return to', type: AliasRollback },
     responses,
-    errors: { ...errors, 409: 'The alias has no such version, or has changed during the request' },
+    errors: { ...errors, 409: 'The alias has no such version, or has changed during the request', 410: DENIED },
     handle: async ({ aliases }, { name }, { raw, signal }) =>
       document(Alias.toText(await aliases.rollback(name, { ...(await readStrict(raw, AliasRollback)), signal })))
   }),

@@ -8,7 +8,7 @@ import { contentReply } from '../content.ts'
 import type { ContentForm } from '../content.ts'
 import type { HttpRequest } from '../../routing/request.ts'
 import { cidParameter } from '../parameters.ts'
-import { clusterRoute, FAILED } from '../route.ts'
+import { clusterRoute, DENIED, FAILED } from '../route.ts'
 import * as schemas from '../openapi/schemas.ts'
 
 /** Path below an alias, or an IPNS or DNSLink name. */
@@ -116,12 +116,14 @@ export const contentRoute: Route<Cluster> = clusterRoute({
   errors: {
     400: 'A parameter is invalid, or the content is not a file or directory',
     404: `${NOT_FOUND}, the path does not exist, or the name cannot be resolved`,
+    410: DENIED,
     416: 'The range is beyond the end of the file',
     500: FAILED,
     504: TIMED_OUT
   },
   handle: async (cluster, { path, form }, request) => {
     const { signal } = request
+    if (path.namespace === 'ipns') await cluster.denylist.checkPath(['/ipns', path.name, ...path.segments].join('/'))
     const root = 'name' in path ? await resolveName(cluster, path, signal) : path.root
     const resolved: ContentPath = { namespace: 'ipfs', root, segments: path.segments }
     const reply = await clusterContent(cluster, resolved, form, request)
@@ -151,6 +153,7 @@ export const ecgetRoute: Route<Cluster> = clusterRoute({
   errors: {
     400: 'The CID is invalid, or the content is not a file or directory',
     404: NOT_FOUND,
+    410: DENIED,
     500: FAILED,
     504: TIMED_OUT
   },

@@ -34,7 +34,7 @@ import {
   statusSelection
 } from '../parameters.ts'
 import type { PinRequest } from '../parameters.ts'
-import { BAD_ARGUMENT, clusterRoute, FAILED, NOT_PINNED } from '../route.ts'
+import { BAD_ARGUMENT, clusterRoute, DENIED, FAILED, NOT_PINNED } from '../route.ts'
 import { mapUnordered, mapStream } from '../streams.ts'
 import * as schemas from '../openapi/schemas.ts'
 
@@ -168,7 +168,7 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     params: { cid: cidParameter },
     query: { request: pinRequest, fsync: fsyncFlag },
     responses: [{ status: 200, doc: 'The pin', type: Pin }],
-    errors: { 400: BAD_ARGUMENT, 404: 'The CID in `pin-update` is not in the pinset', 500: FAILED },
+    errors: { 400: BAD_ARGUMENT, 404: 'The CID in `pin-update` is not in the pinset', 410: DENIED, 500: FAILED },
     handle: async (cluster, { cid, request, fsync }, { signal }) =>
       pinLine(await addPin(cluster, cid, request, { signal, sync: fsync }))
   }),
@@ -203,7 +203,7 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     params: { namespace: namespaceParameter, path: pathParameter },
     query: { request: pinRequest, fsync: fsyncFlag },
     responses: [{ status: 200, doc: 'The pin', type: Pin }],
-    errors: { 400: BAD_ARGUMENT, 404: 'The CID in `pin-update` is not in the pinset', 500: FAILED },
+    errors: { 400: BAD_ARGUMENT, 404: 'The CID in `pin-update` is not in the pinset', 410: DENIED, 500: FAILED },
     handle: async (cluster, { namespace, path, request, fsync }, { signal }) => {
       const text = readPath(namespace, path)
       const options = { signal, sync: fsync }

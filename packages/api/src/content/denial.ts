@@ -1,0 +1,26 @@
+import { list, text } from '../json/codec.ts'
+import { cid, time } from '../json/kinds.ts'
+import { field, struct } from '../json/struct.ts'
+import type { Infer } from '../json/struct.ts'
+
+/** An entry of the cluster's denylist. It applies to all CIDs with the same multihash. */
+export interface Denial extends Infer<typeof Denial> {}
+export const Denial = struct('Denial', {
+  /** The CID as it was first denied. */
+  cid: field('cid', cid),
+  /** Note for operators. Users and exported lists do not get it. */
+  reason: field('reason', text),
+  /** Time at which the CID was denied. */
+  created: field('created', time)
+})
+
+/** The result of denying a CID. */
+export interface DenyResult extends Infer<typeof DenyResult> {}
+export const DenyResult = struct('DenyResult', {
+  /** The stored entry. */
+  denial: field('denial', Denial),
+  /** Pins of the content that were removed. */
+  unpinned: field('unpinned', list(cid)),
+  /** Pins of the content that remain. Pins that only contain the content are not listed. */
+  pinned: field('pinned', list(cid))
+})

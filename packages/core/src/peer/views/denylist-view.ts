@@ -1,0 +1,49 @@
+import type { CID } from 'multiformats/cid'
+import type { ClusterContent } from '../../adding/interface.ts'
+import type { Gate } from '../../admission/gate.ts'
+import { spellingsOf } from '../../denials/index.ts'
+import type { ClusterDenylist } from '../../denials/index.ts'
+import { TAKEDOWN } from '../../requests/index.ts'
+import type { Cluster } from '../interface.ts'
+import type { UseCases } from '../use-cases.ts'
+import { reads } from './bound-methods.ts'
+
+/**
+ * The denylist as one caller sees it.
+ *
+ * @param unpin - admits and audits each removal for that caller
+ */
+export function denylistView(
+  { denials, consensus, requests }: UseCases,
+  { call }: Gate,
+  unpin: Cluster['unpin']
+): ClusterDenylist {
+  return {
+    ...reads(denials, 'list', 'export', 'checkPath'),
+    async add(cid, { reason, unpin: unpins = false, signal } = {}) {
+      // First, so that no user can pin the content again between the two steps.
+      const denial = await call({ kind: 'deny', cid }, { signal }, () => denials.add(cid, reason))
+      const pins: CID[] = []
+      for (const each of spellingsOf(cid)) {
+        const isPinned = await consensus.state.has(each)
+        if (isPinned) pins.push(each)
+        // A request can arrive before its pin.
+        if (unpins) await (isPinned ? unpin(each) : requests.failAll(each, TAKEDOWN))
+      }
+      return { denial, unpinned: unpins ? pins : [], pinned: unpins ? [] : pins }
+    },
+    remove: (cid, options) => call({ kind: 'remove-denial', cid }, options, () => denials.remove(cid))
+  }
+}
+
+/** The content without its denied blocks. Repair and conversion read all blocks, so they do not use this view. */
+export function contentView({ content, denials }: UseCases): ClusterContent {
+  return {
+    ...reads(content, 'rebuildBlock'),
+    open: (root, options) => denials.guard(content.open(root, options)),
+    async openIncomplete(root, options) {
+      const source = await content.openIncomplete(root, options)
+      return source && denials.guard(source)
+    }
+  }
+}

@@ -1,0 +1,22 @@
+import type { DagBlocks } from '@ipfs-cluster/dag/read'
+import type { Denylist } from '@ipfs-cluster/denylist'
+import type { CID } from 'multiformats/cid'
+import { DeniedError } from '../errors.ts'
+import type { Blocks } from './blocks.ts'
+
+/** The blocks for a client. Reading a denied block or path fails with a {@link DeniedError}. */
+export function allowedBlocks(blocks: Blocks, denylist: Denylist): DagBlocks {
+  const allowed = (cid: CID): CID => {
+    if (denylist.denies(cid)) throw new DeniedError(cid)
+    return cid
+  }
+  return {
+    get: async (cid, options) => blocks.get(allowed(cid), options),
+    getCached: async (cid, options) => blocks.getCached(allowed(cid), options),
+    ensure: async (cid, options) => blocks.ensure(allowed(cid), options),
+    head: async (cid, bytes) => blocks.head(allowed(cid), bytes),
+    checkPath(cid, path) {
+      if (denylist.denies(cid, path)) throw new DeniedError(`/ipfs/${cid.toString()}/${path}`)
+    }
+  }
+}
