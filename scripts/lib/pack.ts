@@ -53,7 +53,9 @@ export async function packPackages(directories: readonly string[], destination: 
   const programs = new Map(PROGRAMS.map((program) => [programFiles(program).directory, program]))
   const libraries = directories.filter((name) => !programs.has(name)).map((name) => `packages/${name}`)
   const suites = libraries.map((each) => `${each}/tsconfig.suites.json`).filter((path) => existsSync(join(root, path)))
-  if (libraries.length > 0 && (await runNode([toolPath('typescript/bin/tsc'), '-b', ...libraries, ...suites])) !== 0) {
+  // The compiler of `npm run typecheck`. Another one would discard its output, and compile everything again.
+  const compiler = toolPath('typescript-native/bin/tsc')
+  if (libraries.length > 0 && (await runNode([compiler, '-b', ...libraries, ...suites])) !== 0) {
     throw new Error('the packages do not compile')
   }
   for (const directory of libraries) removeOrphans(join(root, directory))
