@@ -47,7 +47,8 @@ function project(displayName, directories) {
 /** @type {import('jest').Config} */
 export default {
   projects: [project('unit', ['packages', 'scripts']), ...E2E_PROJECTS.map((name) => project(name, [`e2e/${name}`]))],
-  reporters: ['default', '<rootDir>/scripts/jest/strict-reporter.mjs'],
+  reporters: ['default', '<rootDir>/scripts/jest/slowest-reporter.mjs', '<rootDir>/scripts/jest/strict-reporter.mjs'],
+  testSequencer: '<rootDir>/scripts/jest/sequencer.mjs',
   // Type stripping keeps lines and columns, so the coverage of V8 needs neither instrumentation nor source maps.
   coverageProvider: 'v8',
   collectCoverageFrom: ['packages/*/src/**/*.{ts,tsx}'],
