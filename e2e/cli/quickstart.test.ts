@@ -3,7 +3,7 @@ import { root, SOURCE_CONDITION } from '../../scripts/lib/project.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import { runProgram } from '../harness/process.ts'
 
-// quickstart.system.test.ts covers the options, restarts and signals.
+// quickstart.system.test.ts covers the options, and quickstart.long.test.ts the restarts and signals.
 it('npm start replicates a directory to three peers, and reads it back from another one', async () => {
   using directory = temporaryDirectory()
   const script = ['--disable-warning=ExperimentalWarning', `--conditions=${SOURCE_CONDITION}`, 'scripts/start.ts']

@@ -5,8 +5,6 @@ describe('two peers, one with a damaged datastore', () => {
   // damage.long.test.ts runs more seeds.
   testRecovery([
     [9, 'killed'],
-    [10, 'killed'],
-    [11, 'killed'],
     [12, 'stopped'],
     [14, 'stopped']
   ])

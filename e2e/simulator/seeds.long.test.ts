@@ -5,6 +5,7 @@ import type { Plan } from '@ipfs-cluster/simulator'
 import { expect, it } from '@jest/globals'
 import { seeds } from '../harness/seeds.ts'
 import { BATCH_TIMEOUT, expectToPass, FUZZ, NETWORKS, SCENARIOS } from './batches.shared.ts'
+import { testFixedSeeds } from './seeds.shared.ts'
 
 const SEEDS = seeds({ first: randomInt(2 ** 31), count: 100 })
 
@@ -15,6 +16,8 @@ async function hashesBySeed(plan: Plan): Promise<Record<number, string>> {
   const outcomes = await expectToPass(plan, { jobs: JOBS })
   return Object.fromEntries(outcomes.map(({ run, hash }) => [run.scenario.seed, hash]))
 }
+
+testFixedSeeds({ model: 40, libp2p: 10, requests: 12 })
 
 it.each(NETWORKS)(
   `new seeds pass on the %s network, and have the same hashes in reverse order (first seed ${SEEDS[0]})`,

@@ -1,0 +1,3 @@
+import { testKills } from './kill-peer.shared.ts'
+
+testKills(20)
