@@ -50,10 +50,12 @@ interface ContentInit {
   cacheControl: CacheControl
 }
 
+type CachingReader = Required<Pick<BlockReader, 'get' | 'getCached'>>
+
 /** The content of an admitted request, whose names are resolved. It applies the denylist to each path and block. */
 export class Content {
   readonly route: Route
-  readonly blocks: Required<BlockReader>
+  readonly blocks: CachingReader
   readonly read: ReadOptions
   readonly cacheControl: CacheControl
   readonly #denylist: Denylist
@@ -184,7 +186,7 @@ function assertAllowed(denylist: Denylist, root: ContentRoot, segments: readonly
 }
 
 /** Calls a function before each read. If it throws, the read fails. */
-function observed(blocks: BlockReader, onRead: (cid: CID) => void): Required<BlockReader> {
+function observed(blocks: BlockReader, onRead: (cid: CID) => void): CachingReader {
   return {
     async get(cid, options) {
       onRead(cid)
