@@ -20,6 +20,7 @@ const CORE_LAYERS = [
   ['requests'],
   ['sizes'],
   ['transitions', 'aliases'],
+  ['webhooks'],
   ['peer']
 ]
 

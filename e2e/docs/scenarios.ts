@@ -17,7 +17,7 @@ export const SCENARIOS: Readonly<Record<string, readonly string[]>> = {
   ],
   'command line': [
     DEPLOYMENT_GUIDE,
-    ...howTo('cli-output', 'encrypt-content', 'team', 'deploy-site', 'home-directories')
+    ...howTo('cli-output', 'webhooks', 'encrypt-content', 'team', 'deploy-site', 'home-directories')
   ],
   peers: [
     DEPLOYMENT_GUIDE,

@@ -287,6 +287,10 @@ export const ERRORS = {
   ERR_POLICY_CONFLICT: { status: 400, next: 'Omit the option, or select another policy.' },
   /** A placement policy cannot be removed while pins, users or other policies use it, or while it is the default. */
   ERR_POLICY_IN_USE: { status: 409, next: 'Remove the use that the error message names, and try again.' },
+  /** The settings of a webhook are invalid, its name is in use, or the cluster has too many webhooks. */
+  ERR_BAD_WEBHOOK: { status: 400, next: 'Fix the setting that the error message names.' },
+  /** A webhook does not exist, or has not reached this peer. */
+  ERR_UNKNOWN_WEBHOOK: { status: 404, next: 'List the webhooks with `ipfs-cluster-ctl webhook ls`.' },
   /** Another peer returned an error while it was handling a call. */
   ERR_RPC_REMOTE: { status: 500, next: 'Check the log of the peer that returned the error.' },
   /** Another peer does not support a call or cannot decode it. */

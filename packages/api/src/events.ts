@@ -1,8 +1,9 @@
-import { integer, text } from './json/codec.ts'
-import { cid, peerId, trackerStatus } from './json/kinds.ts'
-import { field, struct } from './json/struct.ts'
+import { absentable, integer, list, record, text } from './json/codec.ts'
+import { cid, peerId, time, trackerStatus } from './json/kinds.ts'
+import { field, optional, struct } from './json/struct.ts'
 import type { Infer } from './json/struct.ts'
 import { CodedItemInfo } from './pins/erasure.ts'
+import { HealthCheck } from './peers/health-check.ts'
 
 /** A pin was removed from the pinset. */
 export interface PinDeleteEvent extends Infer<typeof PinDeleteEvent> {}
@@ -22,6 +23,33 @@ export const PinStatusEvent = struct('PinStatusEvent', {
   error: field('error', text),
   /** Number of attempts that were started. */
   attemptCount: field('attempt_count', integer)
+})
+
+/** A new pin has reached its minimum number of replicas, or has failed to. */
+export interface PinResultEvent extends Infer<typeof PinResultEvent> {}
+export const PinResultEvent = struct('PinResultEvent', {
+  /** CID of the pin. */
+  cid: field('cid', cid),
+  /** Name of the pin. */
+  name: optional('name', text),
+  /** Metadata of the pin. */
+  metadata: optional('metadata', record(text)),
+  /** Time when the CID was pinned. */
+  created: field('created', time),
+  /** Users who have requested the CID. Only webhooks receive them. */
+  owners: optional('owners', absentable(list(text))),
+  /** Reason why the pin has failed. */
+  error: optional('error', text)
+})
+
+/** A health check has changed its state. */
+export interface CheckEvent extends Infer<typeof CheckEvent> {}
+export const CheckEvent = struct('CheckEvent', {
+  ...HealthCheck.fields,
+  /** State that the peer last reported, or `ok` if it has reported none. */
+  previous: field('previous', text),
+  /** Peer that ran the check. */
+  peer: field('peer', peerId)
 })
 
 /** A peer joined or left. A peer joins when its first metric arrives, and leaves when its metrics expire. */

@@ -40,9 +40,9 @@ export function redactUrlIn(text: string, url: string): string {
   )
 }
 
-/** Hides JWTs, private age keys and the secrets of tokens, even if they are truncated. Keeps the public ID of a token. */
+/** Hides JWTs, private age keys and the secrets of tokens and webhooks, even truncated. Keeps the public ID of a token. */
 export function redactTokens(text: string): string {
   return text
     .replace(/([0-9a-f]{16}(?:_|%5f))[0-9a-f]{8,}/gi, `$1${REDACTED}`)
-    .replace(/\b[0-9a-f]{48}\b|eyJ[\w-]{1,512}\.eyJ[\w.-]*|AGE-SECRET-KEY-[\w-]*/g, REDACTED)
+    .replace(/\b[0-9a-f]{48}\b|eyJ[\w-]{1,512}\.eyJ[\w.-]*|AGE-SECRET-KEY-[\w-]*|whsec_[\w+/=%]+/g, REDACTED)
 }

@@ -72,6 +72,7 @@ import { PolicyClient } from './policies.ts'
 import { Requester } from './requester.ts'
 import type { RequesterInit } from './requester.ts'
 import type { Transport } from './transport/interface.ts'
+import { WebhookClient } from './webhooks.ts'
 
 /** Components of a client. */
 export interface ClusterClientComponents {
@@ -144,6 +145,8 @@ export class ClusterClient {
   readonly policies: PolicyClient
   /** Content that the cluster refuses to pin and to serve. */
   readonly denylist: DenylistClient
+  /** Webhooks and their deliveries. */
+  readonly webhooks: WebhookClient
   readonly #transport: Transport
   readonly #requester: Requester
 
@@ -154,6 +157,7 @@ export class ClusterClient {
     this.aliases = new AliasClient(this.#requester)
     this.denylist = new DenylistClient(this.#requester)
     this.policies = new PolicyClient(this.#requester)
+    this.webhooks = new WebhookClient(this.#requester)
   }
 
   /** Closes idle connections, and stops the discovery of peers. */

@@ -1,11 +1,13 @@
 import {
   Alert,
   AliasEvent,
+  CheckEvent,
   CodedItemEvent,
   parseJSON,
   PeerEvent,
   Pin,
   PinDeleteEvent,
+  PinResultEvent,
   PinStatusEvent,
   ResetEvent
 } from '@ipfs-cluster/api'
@@ -22,6 +24,12 @@ export interface EventData {
   'pin:delete': PinDeleteEvent
   /** The status of a pin on the contacted peer has changed. */
   'pin:status': PinStatusEvent
+  /** The IPFS nodes store the minimum number of replicas of a new pin. Listening makes the peer poll new pins. */
+  'pin:complete': PinResultEvent
+  /** Errors keep a new pin below its minimum number of replicas. It can still complete. */
+  'pin:failed': PinResultEvent
+  /** A health check of the cluster or of the contacted peer has changed its state. */
+  'check:changed': CheckEvent
   'peer:joined': PeerEvent
   'peer:left': PeerEvent
   /** The current version of an alias has changed. */
@@ -60,6 +68,9 @@ const READERS: { readonly [T in EventName]: (data: JsonValue) => EventData[T] } 
   'pin:put': (data) => ({ pin: Pin.fromJSON(data) }),
   'pin:delete': PinDeleteEvent.fromJSON,
   'pin:status': PinStatusEvent.fromJSON,
+  'pin:complete': PinResultEvent.fromJSON,
+  'pin:failed': PinResultEvent.fromJSON,
+  'check:changed': CheckEvent.fromJSON,
   'peer:joined': PeerEvent.fromJSON,
   'peer:left': PeerEvent.fromJSON,
   'alias:changed': AliasEvent.fromJSON,

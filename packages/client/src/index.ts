@@ -49,3 +49,4 @@ export type { Transport, TransportRequest, TransportResponse } from './transport
 export function clusterClient(init: ClusterClientInit = {}): (components: ClusterClientComponents) => ClusterClient {
   return (components) => new ClusterClient(components, init)
 }
+export type { WebhookClient } from './webhooks.ts'

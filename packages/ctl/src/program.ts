@@ -284,6 +284,25 @@ Add "--enc table" for tables, or "--enc json" for scripts.
       ]
     },
     {
+      name: 'webhook',
+      isAddition: true,
+      summary: 'Manage webhooks',
+      commands: [
+        {
+          name: 'add',
+          isAddition: true,
+          load: async () => (await import('./commands/webhook/add.ts')).WebhookAddCommand
+        },
+        { name: 'ls', isAddition: true, load: async () => (await import('./commands/webhook/ls.ts')).WebhookLsCommand },
+        { name: 'rm', isAddition: true, load: async () => (await import('./commands/webhook/rm.ts')).WebhookRmCommand },
+        {
+          name: 'test',
+          isAddition: true,
+          load: async () => (await import('./commands/webhook/test.ts')).WebhookTestCommand
+        }
+      ]
+    },
+    {
       name: 'records',
       isAddition: true,
       summary: 'Back up and restore users, tokens, pin requests and policies',

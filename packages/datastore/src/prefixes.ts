@@ -12,12 +12,14 @@
  * | `/ts/members` | ours | known members, so that missing ones are noticed |
  * | `/ts/index` | ours, reserved | `/ts/index/<field>/<value>/<KEY>`: pins by name, metadata, expiry |
  * | `/ts/status` | ours | `/ts/status/<KEY>`: pending unpins, and failed operations with attempts and retry time |
+ * | `/ts/watched` | ours | pins whose completion is awaited, and the last published states of aliases and health checks |
+ * | `/ts/webhooks` | ours | `/ts/webhooks/<ID>`: the outbox of a webhook |
  *
  * A Go peer may replace this one on the same directory, and vice versa: it reads the first two and ignores everything
- * under `/ts`. Therefore our entries must be derivable from Go's keys, with six exceptions: missing blocks are found
+ * under `/ts`. Therefore our entries must be derivable from Go's keys, with seven exceptions: missing blocks are found
  * again by a repair, other peers repeat marks, missing members are no longer noticed, recently added content is
- * checked, and pending unpins and journaled changes are executed when this program next runs. Our entries must also
- * detect that Go's keys have changed without them.
+ * checked, and pending unpins, webhook deliveries and journaled changes are executed when this program next runs. Our
+ * entries must also detect that Go's keys have changed without them.
  */
 export const DHT_PREFIX = '/dht'
 

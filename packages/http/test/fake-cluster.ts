@@ -91,6 +91,7 @@ export class FakeCluster implements Cluster {
   readonly audit = (): void => {}
   /** A test that needs users, tokens or policies assigns those of a real peer. */
   declare access: Cluster['access']
+  declare webhooks: Cluster['webhooks']
   declare policies: Cluster['policies']
   declare aliases: Cluster['aliases']
   readonly sizes: Cluster['sizes'] = {

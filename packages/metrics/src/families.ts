@@ -142,6 +142,18 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
       help: 'Total number of transitions and conversions that this peer attempted, by result: done or failed.'
     }
   },
+  Webhooks: {
+    ipfscluster_webhook_pending: {
+      type: 'gauge',
+      labels: ['webhook'],
+      help: 'Number of events in the outbox of this peer, by webhook ID.'
+    },
+    ipfscluster_webhook_deliveries_total: {
+      type: 'counter',
+      labels: ['webhook', 'result'],
+      help: 'Total number of deliveries of this peer, by result: delivered, failed (one attempt) or dropped.'
+    }
+  },
   Pinning: {
     ipfscluster_pins_by_status: { type: 'gauge', labels: ['status'], help: 'Number of pins on this peer, by status.' },
     ipfscluster_pins_compared_timestamp_seconds: {

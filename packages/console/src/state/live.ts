@@ -22,6 +22,19 @@ export function refresh(): void {
   counter.value++
 }
 
+/** Omits `pin:complete` and `pin:failed`, which would make the peer poll every new pin. */
+const EVENTS = [
+  'pin:put',
+  'pin:delete',
+  'pin:status',
+  'peer:joined',
+  'peer:left',
+  'alert',
+  'check:changed',
+  'erasure:critical',
+  'erasure:healthy'
+] as const
+
 /** Follows the changes of the cluster. A hidden tab costs nothing: its stream is closed, and continued later. */
 export function followChanges(): void {
   let lastEventId = ''
@@ -36,7 +49,7 @@ export function followChanges(): void {
   const follow = async (signal: AbortSignal): Promise<void> => {
     while (!signal.aborted) {
       try {
-        for await (const { id } of client.value.events({ signal, lastEventId })) {
+        for await (const { id } of client.value.events({ types: EVENTS, signal, lastEventId })) {
           lastEventId = id
           refreshSoon()
         }

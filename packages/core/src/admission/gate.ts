@@ -144,6 +144,9 @@ function permissionFor(change: Change, caller: Caller): Permission {
     case 'give-up-sync':
     case 'add-peer':
     case 'remove-peer':
+    case 'add-webhook':
+    case 'remove-webhook':
+    case 'test-webhook':
     case 'add-user':
     case 'change-user':
     case 'remove-user':
@@ -159,6 +162,7 @@ function targetOf(change: Change): string | undefined {
   if ('alias' in change) return change.alias
   if ('policy' in change) return change.policy
   if ('user' in change) return change.user
+  if ('webhook' in change) return change.webhook
   return 'token' in change ? change.token : undefined
 }
 

@@ -59,6 +59,9 @@ export type Change =
   | { readonly kind: 'revoke-user-tokens'; readonly user: string }
   /** `token` is the ID. */
   | { readonly kind: 'revoke-token'; readonly token: string }
+  | { readonly kind: 'add-webhook' }
+  /** `webhook` is the ID or the name. */
+  | { readonly kind: 'remove-webhook' | 'test-webhook'; readonly webhook: string }
   | { readonly kind: 'import-records' }
   /** `alias` is the full name. The content of a new version is admitted separately, as a `pin` or an `add`. */
   | { readonly kind: 'set-alias' | 'roll-back-alias' | 'remove-alias'; readonly alias: string }

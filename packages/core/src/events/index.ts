@@ -1,4 +1,4 @@
-import type { Alert, AliasEvent, PeerId, Pin } from '@ipfs-cluster/api'
+import type { Alert, AliasEvent, CheckEvent, PeerId, Pin, PinResultEvent } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import type { PinTrackerEvents } from '../pintracker/index.ts'
 import type { ErasureEvents } from '../shards/index.ts'
@@ -15,6 +15,14 @@ export interface ClusterEvents extends PinTrackerEvents, ErasureEvents {
   'pin:put': { pin: Pin }
   /** A pin was removed, by any peer. */
   'pin:delete': { cid: CID }
+  /** The IPFS nodes store the minimum number of replicas of a new pin. Listening makes the peer poll new pins. */
+  'pin:complete': PinResultEvent
+  /** Errors keep a new pin below its minimum number of replicas. It can still complete. */
+  'pin:failed': PinResultEvent
+  /** Like those two, for the pin request of a user, and with its name and metadata. */
+  'request:result': { owner: string; type: 'pin:complete' | 'pin:failed'; event: PinResultEvent }
+  /** A health check of the cluster or of this peer has changed its state. */
+  'check:changed': CheckEvent
   /** The current version of an alias was changed, by any peer. */
   'alias:changed': AliasEvent
   /** A metric expired without a successor. */

@@ -11,6 +11,10 @@ export interface HealthWatchComponents {
   log: Logger
   /** The state as far as this peer knows it without asking others. */
   localState(options: AbortOptions): Promise<ClusterState>
+  /** Called when a check changes its state. The state before the first round counts as `ok`. */
+  onCheckChanged?: ((check: HealthCheck, previous: string) => void) | undefined
+  /** Called after each round, with the checks whose state is known. */
+  onChecks?: ((checks: readonly HealthCheck[]) => void) | undefined
 }
 
 /** Times in milliseconds. */
@@ -31,6 +35,11 @@ const SHARED: ReadonlySet<string> = new Set(clusterChecks.map(({ name }) => name
 
 /** Checks that a peer watches: the others have log lines of their own, or need replies. */
 const WATCHED: ReadonlySet<string> = new Set([...SHARED, ...peerChecks.map(({ name }) => name)])
+
+/** True for a check that all peers evaluate alike. */
+export function isSharedCheck(name: string): boolean {
+  return SHARED.has(name)
+}
 
 /** Repeats the checks of the cluster and of this peer, logs when one changes its state, and remembers since when. */
 export class HealthWatch implements Startable {
@@ -75,13 +84,20 @@ export class HealthWatch implements Startable {
   }
 
   #record(checks: readonly HealthCheck[]): void {
-    for (const check of checks) {
-      if (check.state === 'unknown' || !WATCHED.has(check.name)) continue
-      const last = this.#last.get(check.name)
-      if (last?.state === check.state) continue
-      this.#last.set(check.name, { state: check.state, since: Time.now().truncate() })
-      this.#log(check, last)
-    }
+    const known = checks.filter(({ name, state }) => state !== 'unknown' && WATCHED.has(name))
+    const observed = known.map((check) => this.#observe(check))
+    this.#components.onChecks?.(observed)
+  }
+
+  #observe(check: HealthCheck): HealthCheck {
+    const last = this.#last.get(check.name)
+    if (last?.state === check.state) return { ...check, since: last.since }
+    const changed = { ...check, since: Time.now().truncate() }
+    this.#last.set(check.name, changed)
+    this.#log(check, last)
+    const previous = last?.state ?? 'ok'
+    if (previous !== check.state) this.#components.onCheckChanged?.(changed, previous)
+    return changed
   }
 
   #log({ name, state, text, advice }: HealthCheck, last: Observation | undefined): void {

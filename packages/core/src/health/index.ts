@@ -10,7 +10,7 @@
  */
 export { healthChecks, nextSteps } from './checks.ts'
 export type { HealthWatchComponents, HealthWatchInit } from './health-watch.ts'
-export { HealthWatch } from './health-watch.ts'
+export { HealthWatch, isSharedCheck } from './health-watch.ts'
 export type { ClusterState, PeerState } from './interface.ts'
 export { API_NAMES, isGoPeer } from './open-apis.ts'
 export type { OpenApi } from './open-apis.ts'

@@ -166,6 +166,13 @@ export const PEER_CHECKS = {
       'list the queued pins with "ipfs-cluster-ctl status --filter queued", ' +
       'then run "ipfs-cluster-ctl status --why CID"'
   },
+  webhooks: {
+    severity: 'warning',
+    ok: 'no webhook is failing',
+    isFailing: ({ hasFailingWebhooks = false }) => hasFailingWebhooks,
+    text: (names) => `webhook deliveries are failing on ${names}, or were dropped within the last day`,
+    advice: () => 'list the errors with "ipfs-cluster-ctl webhook ls", then fix the receiver or remove the webhook'
+  },
   api: {
     severity: 'warning',
     ok: 'the APIs are protected',

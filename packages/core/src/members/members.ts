@@ -20,7 +20,7 @@ import { pinKeyToCid } from '../codec/index.ts'
 import { checkFault } from '../consensus/check-fault.ts'
 import type { Consensus } from '../consensus/interface.ts'
 import { HealthWatch } from '../health/index.ts'
-import type { ClusterState } from '../health/index.ts'
+import type { ClusterState, HealthWatchComponents } from '../health/index.ts'
 import { AdvertisedApis } from './advertised-apis.ts'
 import { collectConnectGraph } from './connect-graph.ts'
 import { MEMBER_TIMEOUT } from './defaults.ts'
@@ -33,7 +33,8 @@ import { groupsOf, overviewOf, readState } from './overview.ts'
 import { assessSafety } from '../health/safety.ts'
 import type { SafetyOptions } from '../health/safety.ts'
 
-export interface MembersComponents extends Omit<OverviewComponents, 'down' | 'isSettled'> {
+export interface MembersComponents
+  extends Omit<OverviewComponents, 'down' | 'isSettled'>, Omit<HealthWatchComponents, 'localState'> {
   log: Logger
   consensus: Pick<
     Consensus,
@@ -62,7 +63,7 @@ export class Members implements ClusterMembers, Startable {
     this.#init = init
     this.#apis = new AdvertisedApis(components)
     this.#health = new HealthWatch(
-      { log: components.log, localState: (options) => this.#readState({ ...options, isLocal: true }) },
+      { ...components, localState: (options) => this.#readState({ ...options, isLocal: true }) },
       { interval: pingTtl, settleTime: pingTtl }
     )
   }

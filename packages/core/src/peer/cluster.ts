@@ -17,6 +17,7 @@ import { reads } from './views/bound-methods.ts'
 import { contentView, denylistView } from './views/denylist-view.ts'
 import { ownerView } from './views/owner-view.ts'
 import { policiesView } from './views/policies-view.ts'
+import { webhooksView } from './views/webhooks-view.ts'
 
 /**
  * The use cases of a peer as one caller sees them. APIs have no other access to them, so a new method of {@link Cluster}
@@ -50,6 +51,7 @@ export function clusterFor(useCases: UseCases, admission: Admission, caller: Cal
     policies: policiesView(useCases, gate),
     aliases: aliasesView(useCases, gate, (path, options) => useCases.pinning.resolve(path, options)),
     sizes: sizesView(useCases, gate),
+    webhooks: webhooksView(useCases, gate),
     consensus: consensusView(useCases, gate)
   }
   return caller.role === 'user' ? ownerView(useCases, gate, cluster, caller.user ?? '') : cluster

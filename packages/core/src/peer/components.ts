@@ -1,5 +1,6 @@
 import type { PeerId } from '@ipfs-cluster/api'
 import type { Datastore } from '@ipfs-cluster/datastore'
+import type { RpcClient } from '@ipfs-cluster/gorpc'
 import type { ComponentLogger, EventBus } from '@ipfs-cluster/runtime'
 import type { Adder, AdderComponents } from '../adder/interface.ts'
 import type { Allocator } from '../allocator/index.ts'
@@ -44,8 +45,10 @@ export interface PeerComponents {
   diskUsage?: () => Promise<DiskUsage>
   /** Peers whose clocks are wrong, each with a sentence about it. Absent: it is not known. */
   clocks?: () => ReadonlyMap<PeerId, string>
-  /** Stores the progress of shard verification. Absent: verification begins again after a restart. */
-  datastore?: Pick<Datastore, 'entries' | 'get' | 'put' | 'delete'>
+  /** Stores the progress of shard verification, and the outboxes of webhooks. */
+  datastore: Datastore
+  /** Calls the methods that Go peers lack. Absent: the peer has no connections. */
+  extensionRpc?: RpcClient | undefined
   /** Absent: changes of pins are not traced. */
   traces?: Pick<PinTraces, 'ofChanges'>
 }

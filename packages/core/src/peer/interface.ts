@@ -39,6 +39,7 @@ import type { ClusterSizes } from '../sizes/index.ts'
 import type { ClusterAliases } from '../aliases/index.ts'
 import type { ChangePolicyOptions } from '../policies/index.ts'
 import type { RebalancePlan } from '../repair/index.ts'
+import type { ClusterWebhooks } from '../webhooks/index.ts'
 
 /**
  * A peer, as HTTP APIs and programs use it. Its methods are the use cases of IPFS Cluster for content, on all peers of
@@ -74,6 +75,8 @@ export interface Cluster {
   readonly policies: ClusterPolicies
   /** Sizes of pins. */
   readonly sizes: ClusterSizes
+  /** Webhooks and their deliveries. */
+  readonly webhooks: ClusterWebhooks
   /** Users and tokens. */
   readonly access: ClusterAccess
   /** The pin requests of the caller. Present only for the role `user`. */

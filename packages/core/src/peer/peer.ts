@@ -107,7 +107,8 @@ export function createPeer(init: PeerInit): Peer {
         events.emit('pin:delete', { cid })
       },
       onHalt: (reason) => events.emit('halted', { reason }),
-      outbox: (changes) => tracker.outbox(changes)
+      // A follower cannot request confirmations.
+      outbox: (changes) => tracker.outbox(changes).concat(followerMode ? [] : publisher.pins.outbox(changes))
     },
     members: (metric) => metrics.latest(metric).map(({ peer }) => peer),
     ...(connections && { connections })
@@ -256,6 +257,7 @@ export function createPeer(init: PeerInit): Peer {
       diskUsage: files && (() => diskUsageOf(datastore, files.location, init.raft?.dataFolder)),
       adder: overrides.adder ?? adder(),
       network: connections?.members ?? NO_NETWORK,
+      extensionRpc: connections?.extensions.rpc,
       ...(traces && { traces })
     },
     {
@@ -282,6 +284,7 @@ export function createPeer(init: PeerInit): Peer {
     }
   )
 
+  const { publisher } = useCases.webhooks
   const lifecycle = new Lifecycle(useCases, init.cluster)
   // Deletes the pinset of a peer that has left: after all components that write have stopped, before the store closes.
   const cleaner: Startable = { stop: () => (lifecycle.hasLeft ? consensus.clean() : undefined) }
@@ -292,6 +295,7 @@ export function createPeer(init: PeerInit): Peer {
     ...helpers,
     // Loads its threshold before the consensus passes pins to the tracker.
     ...(share ? [share] : []),
+    publisher.pins,
     consensus,
     recordsStore,
     records,
@@ -306,6 +310,7 @@ export function createPeer(init: PeerInit): Peer {
     known,
     allocator,
     lifecycle,
+    publisher,
     ipfsSwarm,
     ...(connections && init.connections
       ? servers(init.connections, {

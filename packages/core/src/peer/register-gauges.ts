@@ -85,6 +85,7 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
   })
 
   registerPolicyMetrics(metrics, useCases)
+  registerWebhookMetrics(metrics, useCases)
   registerAliasMetrics(metrics, useCases)
   gauge('records', () => useCases.records.size)
   gauge('records_incomplete', async () => Number(useCases.records.isStalled || (await useCases.records.hasLoss())))
@@ -154,6 +155,19 @@ function registerPolicyMetrics(metrics: Metrics, { policySurvey, transitions }: 
       }
     })
   }
+}
+
+function registerWebhookMetrics(metrics: Metrics, { webhooks }: UseCases): void {
+  const results = ['delivered', 'failed', 'dropped'] as const
+  metrics.registerMetricGroup('ipfscluster_webhook_pending', {
+    calculate: () => Object.fromEntries(webhooks.local.map(([id, { pending }]) => [id, pending]))
+  })
+  metrics.registerCounterGroup('ipfscluster_webhook_deliveries_total', {
+    calculate: () =>
+      Object.fromEntries(
+        webhooks.local.flatMap(([id, counts]) => results.map((result) => [`${id} ${result}`, counts[result]]))
+      )
+  })
 }
 
 /** Number of members by scheduling state. Members without one are counted as up or down. */

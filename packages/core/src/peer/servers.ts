@@ -10,6 +10,7 @@ import type { IpfsSwarm } from '../members/ipfs-swarm.ts'
 import type { Connections, ConnectionsInit } from '../members/rpc/connections.ts'
 import { joinThroughAll } from '../members/rpc/join.ts'
 import { extensionServices, rpcServices } from './rpc-services.ts'
+import { webhookService } from '../webhooks/index.ts'
 
 interface ServerComponents {
   useCases: UseCases
@@ -42,7 +43,7 @@ export function servers(init: ConnectionsInit, components: ServerComponents): St
     tracer,
     network: rpcNetwork,
     isTrusted,
-    services: measuredServices([...extensionServices(local), ...services], registry)
+    services: measuredServices([...extensionServices(local), webhookService(useCases.webhooks), ...services], registry)
   })
   const joining = new AbortController()
   const onReached = (peer: PeerId): void => {

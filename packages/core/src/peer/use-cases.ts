@@ -53,6 +53,7 @@ import { Policies, PolicySurvey } from '../policies/index.ts'
 import { Transitions } from '../transitions/index.ts'
 import { applyPolicies } from '../allocator/apply-policies.ts'
 import { Denials } from '../denials/index.ts'
+import { remoteWebhookPeer, Webhooks } from '../webhooks/index.ts'
 
 /** The use cases of a peer, without admission control. Only `peer` uses them directly. */
 export interface UseCases extends Pick<PeerComponents, 'peerId' | 'events' | 'consensus' | 'metrics' | 'records'> {
@@ -90,6 +91,7 @@ export interface UseCases extends Pick<PeerComponents, 'peerId' | 'events' | 'co
   readonly policies: Policies
   readonly policySurvey: PolicySurvey
   readonly transitions: Transitions
+  readonly webhooks: Webhooks
   readonly readiness: Readiness
   readonly maintenance: MaintenanceLoop
 }
@@ -194,6 +196,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     hasOpenRecords: records.hasUsers && consensus.quorum === undefined && consensus.isTrusted(EVERYBODY),
     hasDenylistProblem: denials.hasProblem,
     hasStalledRecords: records.isStalled,
+    hasFailingWebhooks: webhooks.hasProblems,
     hasLostRecords: await records.hasLoss().catch(() => true)
   })
   const readiness = new Readiness(common)
@@ -295,6 +298,16 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     nameOf,
     shardsOf: (item, options) => childPins.pinsOf(item, options)
   })
+  const webhooks: Webhooks = new Webhooks({
+    ...common,
+    state,
+    aliases: aliasTable,
+    senders: {
+      connected: () => schedulingStates.subscribers().filter((peer) => peer !== peerId && consensus.isTrusted(peer)),
+      live: writers,
+      remote: (peer) => remoteWebhookPeer(components.extensionRpc, peer)
+    }
+  })
   const members = new Members(
     {
       ...common,
@@ -302,6 +315,8 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
       aliases: aliasTable,
       erasure,
       repair,
+      onCheckChanged: (check, previous) => events.emit('check:changed', { ...check, previous, peer: peerId }),
+      onChecks: (checks) => webhooks.publisher.onChecks(checks),
       reallocateFrom: (peer, options) => maintenance.reallocateFrom(peer, options)
     },
     {
@@ -359,6 +374,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
       { ...common, pinning, childPins, adder, sizes, isOurs, writers },
       init.stateSyncInterval ?? DEFAULT_STATE_SYNC_INTERVAL
     ),
+    webhooks,
     readiness,
     maintenance
   }

@@ -24,6 +24,8 @@ export interface Unconfirmed {
   readonly isRefused: boolean
   /** True if a peer has tried to pin the content, and failed. @default false */
   readonly hasError?: boolean
+  /** True if so many peers have failed that the others cannot provide the minimum. @default false */
+  readonly isFailed?: boolean
 }
 
 export interface ConfirmOptions extends AbortOptions {
@@ -95,7 +97,9 @@ export class Confirmations {
     if (holders.length >= needed) return summarize('only untrusted peers report a replica', [...down, ...obstacles])
     const count =
       asked.length === 0 ? `${needed} needed, ${peers.length - down.length} up` : `${holders.length} of ${needed}`
-    return summarize(count, [...down, ...obstacles])
+    const errors = obstacles.filter(({ hasError }) => hasError).length
+    const isFailed = errors > 0 && asked.length - errors < needed
+    return { ...summarize(count, [...down, ...obstacles]), ...(isFailed && { isFailed }) }
   }
 
   async #confirmAny(cid: CID, options: ConfirmOptions): Promise<Unconfirmed | undefined> {
@@ -107,7 +111,8 @@ export class Confirmations {
       if (obstacle === undefined) return undefined
       obstacles.push(obstacle)
     }
-    return summarize('no trusted peer has a replica', obstacles)
+    const isFailed = obstacles.length > 0 && obstacles.every(({ hasError }) => hasError)
+    return { ...summarize('no trusted peer has a replica', obstacles), ...(isFailed && { isFailed }) }
   }
 
   async #confirmShards({ cid, reference }: Pin, options: ConfirmOptions): Promise<Unconfirmed | undefined> {

@@ -256,7 +256,7 @@ function isSame(a: Pin, b: Pin): boolean {
  * True if a user may have pinned the CID again. An edit keeps the timestamp, and a repair only adds or only removes
  * allocations. Any other change counts, so that the pin stays when in doubt.
  */
-function isRepin(before: Pin, after: Pin): boolean {
+export function isRepin(before: Pin, after: Pin): boolean {
   if (before.timestamp.seconds === after.timestamp.seconds) return false
   const [a, b] = [new Set(before.allocations), new Set(after.allocations)]
   const isMoved = a.size !== b.size && (a.isSubsetOf(b) || b.isSubsetOf(a))

@@ -5,6 +5,7 @@
  * records form a CRDT with either consensus, and never reach followers or Go peers
  * (docs/decisions/0055-users-and-records.md).
  */
+export { findWebhookError } from './check-webhook.ts'
 export * from './kinds.ts'
 export { LOSS_ADVICE, MARK_SIZE } from './loss-watch.ts'
 export { RECORD_BATCH_SIZE, Records, RECORDS_PROTOCOL, recordsTopic } from './records.ts'

@@ -13,11 +13,13 @@ import {
   SizeRecord,
   StoredPolicy,
   StoredToken,
-  User
+  User,
+  Webhook
 } from '@ipfs-cluster/api'
 import type { AliasTag, JsonDocument } from '@ipfs-cluster/api'
 import type { Put, Removal } from '@ipfs-cluster/merkle-crdt'
 import { isDagSize } from '../ipfs/dag-size.ts'
+import { findWebhookError } from './check-webhook.ts'
 
 /** A type of record. Its keys have the form `KIND:ID`, and its values are JSON. */
 export class RecordKind<T> {
@@ -75,6 +77,13 @@ export const ASSIGNED_ROLES = new RecordKind('role', RoleRecord)
 /** By user name. Separate from the user, so that publishing a key cannot undo a concurrent change of a quota. */
 export const PUBLIC_KEYS = new RecordKind('keys', PublicKeys)
 
+/** By webhook ID. Immutable. */
+export const WEBHOOKS = new RecordKind(
+  'webhook',
+  Webhook,
+  (webhook, id) => webhook.id === id && findWebhookError(webhook) === undefined
+)
+
 /** By token ID. Immutable. */
 export const TOKENS = new RecordKind('token', StoredToken, (token, id) => token.id === id)
 
@@ -131,6 +140,7 @@ export const KINDS: readonly Pick<RecordKind<unknown>, 'idOf' | 'decode'>[] = [
   USERS,
   ASSIGNED_ROLES,
   PUBLIC_KEYS,
+  WEBHOOKS,
   TOKENS,
   IDENTITIES,
   REMOVED_USERS,

@@ -35,12 +35,16 @@ export function ownedEvents(
     <Name extends 'pin:status' | 'erasure:critical' | 'erasure:healthy'>(name: Name) =>
     (listener: (event: ClusterEvents[Name]) => void) =>
       events.on(name, (event) => lookUp(event.cid, (owned) => owned?.request.failure === '' && listener(event)))
+  const onResult = (type: 'pin:complete' | 'pin:failed') => (listener: (event: ClusterEvents[typeof type]) => void) =>
+    events.on('request:result', (result) => result.owner === owner && result.type === type && listener(result.event))
   const subscriptions: Subscriptions = {
     'pin:put': (listener) => onRequest((_cid, owned) => owned !== undefined && listener({ pin: owned.pin })),
     'pin:delete': (listener) => onRequest((cid, owned) => owned === undefined && listener({ cid })),
     'alias:changed': (listener) =>
       events.on('alias:changed', (event) => event.name.startsWith(`${owner}:`) && listener(event)),
     'pin:status': ifOwned('pin:status'),
+    'pin:complete': onResult('pin:complete'),
+    'pin:failed': onResult('pin:failed'),
     'erasure:critical': ifOwned('erasure:critical'),
     'erasure:healthy': ifOwned('erasure:healthy')
   }

@@ -244,6 +244,7 @@ export class TestPeer {
     const datastore = memoryDatastore()
     const records = new Records({ datastore, logger })
     const components = {
+      datastore,
       records,
       logger,
       peerId: PEER,

@@ -74,7 +74,13 @@ describe('an allocated pin', () => {
     answers.c = { status: 'pinning' }
     expect(await confirmations.confirm(pin)).toBeUndefined()
     answers.b = { status: 'pin_error', error: 'disk full' }
-    expect(await confirmations.confirm(pin)).toEqual({ reason: '1 of 2 (B: disk full; C: pinning)', isRefused: false })
+    expect(await confirmations.confirm(pin)).toEqual({
+      reason: '1 of 2 (B: disk full; C: pinning)',
+      isRefused: false,
+      hasError: true
+    })
+    answers.c = answers.b
+    expect(await confirmations.confirm(pin)).toMatchObject({ isFailed: true })
   })
 
   it.each(['remote', 'pin_queued', 'pinning', 'unpinned', 'unexpectedly_unpinned', 'sharded'] as const)(

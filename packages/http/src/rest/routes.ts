@@ -23,6 +23,7 @@ import { pinRoutes } from './routes/pins.ts'
 import { policyRoutes } from './routes/policies.ts'
 import { repairRoutes } from './routes/repair.ts'
 import { stateRoutes } from './routes/state.ts'
+import { webhookRoutes } from './routes/webhooks.ts'
 
 /** Components of a peer that some routes show. */
 export interface RestRoutesInit {
@@ -54,6 +55,7 @@ export function restRoutes(feed: EventFeed, { log, settings, oidc }: RestRoutesI
     ...policyRoutes,
     ...aliasRoutes,
     ...erasureRoutes,
+    ...webhookRoutes,
     ...accessRoutes,
     ...oidcRoutes(oidc),
     configRoute(settings),

@@ -36,8 +36,10 @@ const OPERATE =
   names(`repoGC logLevelsSet convert checkCodedItems checkCodedItem repairCodedItems repairCodedItem ecrecovery
   deny denylistRemove peerMaintenance peerCordon peerDrain peerUncordon peerRelease rebalance rebalanceStop measure measureAll policySet
   policyRemove defaultPolicySet`)
-const READ_ADMIN = names('config users recordsExport')
-const ADMINISTER = names('peerAdd peerRemove syncGiveUp userAdd userSet userRemove userTokensRevoke recordsImport')
+const READ_ADMIN = names('config users webhooks recordsExport')
+const ADMINISTER = names(
+  'peerAdd peerRemove syncGiveUp userAdd userSet userRemove userTokensRevoke webhookAdd webhookRemove webhookTest recordsImport'
+)
 
 /** Names of the routes that do not refuse the session. */
 async function permitted(session: Session, user: string): Promise<string[]> {

@@ -54,6 +54,8 @@ describe('a TLS certificate', () => {
 
   it.each<[string, TlsFiles]>([
     ['half written', { ...RENEWED, cert: RENEWED.cert.subarray(0, 200) }],
+    ['renewed before its key', { ...FIRST, cert: RENEWED.cert }],
+    ['renewed after its key', { ...FIRST, key: RENEWED.key }],
     ['empty', { cert: Buffer.alloc(0), key: Buffer.alloc(0) }],
     ['paired with a key of another algorithm', { ...RENEWED, key: RSA_KEY }],
     ['paired with another key', { ...FIRST, key: RSA_KEY }]

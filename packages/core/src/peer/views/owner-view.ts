@@ -100,6 +100,7 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
     denylist: only(reads(shared.denylist, 'checkPath')),
     holdings: only({}),
     repair: only({}),
+    webhooks: only({}),
     consensus: {}
   }
 }

@@ -26,6 +26,9 @@ export interface EventFeedInit {
   keepAlive?: number
 }
 
+/** The peer polls new pins while these events have listeners, so they are recorded only once a subscriber wants them. */
+const POLLED = ['pin:complete', 'pin:failed'] as const
+
 /** Source of the events. Without `metrics`, there are no events about peers. */
 type FeedSource = Pick<Cluster, 'events'> & Partial<Pick<Cluster, 'metrics'>>
 
@@ -56,6 +59,8 @@ export class EventFeed {
   readonly #userFeeds = new Map<string, EventFeed>()
   readonly #init: Required<EventFeedInit>
   readonly #subscribers = new Set<Subscriber>()
+  /** The functions that unsubscribe from {@link POLLED} events. */
+  readonly #polled = new Map<EventType, () => void>()
   #buffer: EventBuffer
   /** First part of event IDs, to detect those of an earlier recording or of another peer. */
   #recording = ''
@@ -83,6 +88,13 @@ export class EventFeed {
       throw new ClusterError('ERR_BUSY', `the limit of ${this.#init.maxSubscribers} event subscribers is reached`)
     }
     this.#record()
+    for (const type of POLLED) {
+      if (this.#polled.has(type) || (options.types.size > 0 && !options.types.has(type))) continue
+      this.#polled.set(
+        type,
+        this.#cluster.events.on(type, (event) => this.#push(type, event))
+      )
+    }
     return this.#stream(options)
   }
 
@@ -104,6 +116,8 @@ export class EventFeed {
     clearTimeout(this.#idleTimer)
     this.#stop?.()
     this.#stop = undefined
+    for (const remove of this.#polled.values()) remove()
+    this.#polled.clear()
   }
 
   async *#stream(options: SubscribeOptions): AsyncGenerator<string, void, undefined> {
@@ -186,6 +200,7 @@ export class EventFeed {
       events.on('pin:status', (event) => this.#push('pin:status', event)),
       events.on('alias:changed', (event) => this.#push('alias:changed', event)),
       events.on('alert', (event) => this.#push('alert', event)),
+      events.on('check:changed', (event) => this.#push('check:changed', event)),
       events.on('erasure:critical', (event) => this.#push('erasure:critical', event)),
       events.on('erasure:healthy', (event) => this.#push('erasure:healthy', event))
     ]

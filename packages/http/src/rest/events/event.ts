@@ -1,11 +1,29 @@
-import { Alert, AliasEvent, CodedItemEvent, PeerEvent, Pin, PinDeleteEvent, PinStatusEvent } from '@ipfs-cluster/api'
+import {
+  Alert,
+  AliasEvent,
+  CheckEvent,
+  CodedItemEvent,
+  PeerEvent,
+  Pin,
+  PinDeleteEvent,
+  PinResultEvent,
+  PinStatusEvent
+} from '@ipfs-cluster/api'
 import type { ClusterEvents } from '@ipfs-cluster/core/peer'
 import type { ErasureEvents } from '@ipfs-cluster/core/shards'
 
 /** Events by type. */
 export interface FeedEvents extends Pick<
   ClusterEvents,
-  'pin:put' | 'pin:delete' | 'pin:status' | 'alias:changed' | 'alert' | keyof ErasureEvents
+  | 'pin:put'
+  | 'pin:delete'
+  | 'pin:status'
+  | 'pin:complete'
+  | 'pin:failed'
+  | 'check:changed'
+  | 'alias:changed'
+  | 'alert'
+  | keyof ErasureEvents
 > {
   /** The first metric of a peer arrived. */
   'peer:joined': PeerEvent
@@ -20,6 +38,9 @@ const ENCODERS: { readonly [T in EventType]: (event: FeedEvents[T]) => string } 
   'pin:put': ({ pin }) => Pin.toText(pin),
   'pin:delete': PinDeleteEvent.toText,
   'pin:status': PinStatusEvent.toText,
+  'pin:complete': PinResultEvent.toText,
+  'pin:failed': PinResultEvent.toText,
+  'check:changed': CheckEvent.toText,
   'peer:joined': PeerEvent.toText,
   'peer:left': PeerEvent.toText,
   'alias:changed': AliasEvent.toText,

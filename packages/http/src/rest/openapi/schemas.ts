@@ -2,6 +2,7 @@
 import {
   Alert,
   AliasEvent,
+  CheckEvent,
   CodedItemEvent,
   objectSchema,
   PeerEvent,
@@ -9,6 +10,7 @@ import {
   pinChangesSchema,
   PinDeleteEvent,
   PinOptions,
+  PinResultEvent,
   PinStatusEvent,
   RebalancePlanInfo,
   ResetEvent
@@ -85,6 +87,8 @@ export const event = named('Event', (define) => ({
     { ...Pin.schema(define), description: 'pin:put' },
     { ...PinDeleteEvent.schema(define), description: 'pin:delete' },
     { ...PinStatusEvent.schema(define), description: 'pin:status' },
+    { ...PinResultEvent.schema(define), description: 'pin:complete, pin:failed' },
+    { ...CheckEvent.schema(define), description: 'check:changed' },
     { ...PeerEvent.schema(define), description: 'peer:joined, peer:left' },
     { ...AliasEvent.schema(define), description: 'alias:changed' },
     { ...Alert.schema(define), description: 'alert' },

@@ -1,0 +1,22 @@
+import type { Gate } from '../../admission/gate.ts'
+import type { ClusterWebhooks } from '../../webhooks/index.ts'
+import type { UseCases } from '../use-cases.ts'
+
+/** The webhooks as one caller sees them. */
+export function webhooksView({ webhooks }: UseCases, { authorize, call }: Gate): ClusterWebhooks {
+  return {
+    async list(options) {
+      authorize('admin:read', 'webhooks')
+      return webhooks.list(options)
+    },
+    add: (settings, options) =>
+      call(
+        { kind: 'add-webhook' },
+        options,
+        () => webhooks.add(settings),
+        ({ id }) => id
+      ),
+    remove: (webhook, options) => call({ kind: 'remove-webhook', webhook }, options, () => webhooks.remove(webhook)),
+    test: (webhook, options) => call({ kind: 'test-webhook', webhook }, options, () => webhooks.test(webhook, options))
+  }
+}
