@@ -12,7 +12,7 @@ const CORE_LAYERS = [
   ['pintracker', 'adder'],
   ['replicas', 'volunteer'],
   ['shards'],
-  ['repair'],
+  ['repair', 'verify'],
   ['health', 'events'],
   ['members'],
   ['status', 'pinning'],

@@ -13,7 +13,7 @@ export const SCENARIOS: Readonly<Record<string, readonly string[]>> = {
   content: [
     DEPLOYMENT_GUIDE,
     ...howTo('pin-content', 'check-replicas', 'troubleshoot-pins', 'release-retained-pins', 'cron', 'storage-limits'),
-    ...howTo('add-a-peer', 'erasure-coding', 'repair-shards', 'enable-repair', 'gateway', 'tracing')
+    ...howTo('add-a-peer', 'erasure-coding', 'repair-shards', 'verify-content', 'enable-repair', 'gateway', 'tracing')
   ],
   'command line': [
     DEPLOYMENT_GUIDE,

@@ -45,6 +45,8 @@ const CALLS: Record<string, (client: ClusterClient) => AsyncIterable<unknown>> =
   measureAll: (client) => client.measure(),
   checkCodedItems: (client) => client.checkShards(undefined),
   checkCodedItem: (client) => client.checkShards(CID),
+  verifyPins: (client) => client.verify(undefined),
+  verifyPin: (client) => client.verify(CID),
   repairCodedItems: (client) => client.repairShards(undefined),
   repairCodedItem: (client) => client.repairShards(CID),
   content: (client) => client.contentList(INLINE),

@@ -37,6 +37,7 @@ import {
   Safety,
   SizedPin,
   SettingInfo,
+  ReplicaCheckInfo,
   ShardCheckInfo,
   ShardRepairInfo,
   statusFilterNames,
@@ -643,6 +644,19 @@ export class ClusterClient {
   /** Returns the location of each shard of an erasure-coded pin, and the failures that the pin tolerates. */
   async codedStatus(cid: CID, options: AbortOptions = {}): Promise<CodedStatusInfo> {
     return this.#requester.document('GET', `/erasure/${cidToText(cid)}`, CodedStatusInfo, options)
+  }
+
+  /**
+   * Verifies the blocks of a pin on the peers that store it, and repairs corrupt and missing ones. Yields one result for
+   * each replica, whose state is never `running`.
+   *
+   * @param cid - the root CID, or undefined for all pins
+   */
+  async *verify(cid: CID | undefined, options: AbortOptions = {}): AsyncIterable<ReplicaCheckInfo> {
+    const path = cid === undefined ? '/verify' : `/verify/${cidToText(cid)}`
+    for await (const check of this.#requester.stream('POST', path, ReplicaCheckInfo, options)) {
+      if (check.state !== 'running') yield check
+    }
   }
 
   /**

@@ -131,6 +131,7 @@ Add "--enc table" for tables, or "--enc json" for scripts.
       hiddenAliases: ['sync'],
       load: async () => (await import('./commands/recover.ts')).RecoverCommand
     },
+    { name: 'verify', isAddition: true, load: async () => (await import('./commands/verify.ts')).VerifyCommand },
     { name: 'version', load: async () => (await import('./commands/version.ts')).VersionCommand },
     {
       name: 'health',

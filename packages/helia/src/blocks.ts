@@ -36,6 +36,18 @@ export class Blocks {
     await this.#index.count(cid, data.length)
   }
 
+  /**
+   * Deletes the stored block if it differs, since Helia skips the write of a block that it has.
+   *
+   * @throws Error if the bytes do not match the CID
+   */
+  async replace(cid: CID, data: Uint8Array, lease: Lease, options: AbortOptions): Promise<void> {
+    await this.#verify(cid, data)
+    const stored = await this.getLocal(cid)
+    if (stored !== undefined && !equals(stored, data)) await this.#index.blocks.delete(cid, options)
+    await this.put(cid, data, lease, options)
+  }
+
   /** @returns the stored bytes without verifying them, or undefined if the block is missing */
   async getLocal(cid: CID): Promise<Uint8Array | undefined> {
     assertDigestLimit(cid)

@@ -200,6 +200,13 @@ export class HeliaConnector implements IpfsConnector {
     })
   }
 
+  async replaceBlocks(blocks: readonly Block[], options: AbortOptions = {}): Promise<void> {
+    await this.#run('block/put', options, async ({ signal }) => {
+      using lease = this.#index.lease()
+      for (const { cid, data } of blocks) await this.#blocks.replace(cid, data, lease, { signal })
+    })
+  }
+
   repoStat(options: AbortOptions = {}): Promise<IpfsRepoStat> {
     const storageMax = BigInt(this.#settings.storageMax)
     return this.#run('repo/stat', options, () => ({ repoSize: BigInt(this.#index.size), storageMax }))

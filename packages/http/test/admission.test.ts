@@ -52,6 +52,8 @@ const REQUESTS: Record<Api, Row[]> = {
     ['POST /pins/recover', 'recover'],
     ['POST /pins/recover?local=true', 'recover'],
     [`POST /erasure/${OLD}/convert?redundancy=none`, 'convert'],
+    ['POST /verify', 'verify'],
+    [`POST /verify/${OLD}`, 'verify'],
     ['POST /erasure/check', 'check-shards'],
     [`POST /erasure/${OLD}/check`, 'check-shards'],
     ['POST /erasure/repair', 'repair-shards'],

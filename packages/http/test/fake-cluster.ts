@@ -172,6 +172,7 @@ export class FakeCluster implements Cluster {
   readonly events = new EventBus<ClusterEvents>()
   readonly repair = new FakeRepair((call) => this.#called(call))
   readonly erasure = new FakeErasure((call) => this.#called(call))
+  readonly verify: Cluster['verify'] = async function* () {}
   readonly holdings: Cluster['holdings'] = {
     refresh: async () => new Holders({ peers: this.holders, everywhere: [...this.holders.keys()] })
   }

@@ -67,6 +67,15 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
       type: 'gauge',
       help: 'Number of pins whose size is known, excluding shards. Always 0 on followers.'
     },
+    ipfscluster_pins_damaged: {
+      type: 'gauge',
+      help: 'Number of pins and shards on this peer with corrupt or missing blocks that are not repaired yet.'
+    },
+    ipfscluster_verified_blocks_total: {
+      type: 'counter',
+      labels: ['result'],
+      help: 'Number of blocks that this peer has verified or scrubbed. The result is intact, repaired or unrepaired.'
+    },
     ipfscluster_pins_retained: {
       type: 'gauge',
       help:

@@ -93,7 +93,7 @@ export const CodedStatusInfo = struct('CodedStatus', {
   shards: field('shards', list(CodedShardInfo))
 })
 
-/** A damaged or missing block of a shard. */
+/** A damaged or missing block of a replica or shard. */
 export interface DamagedBlockInfo extends Infer<typeof DamagedBlockInfo> {}
 export const DamagedBlockInfo = struct('DamagedBlock', {
   /** CID of the block. */

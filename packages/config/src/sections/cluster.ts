@@ -290,8 +290,9 @@ export const clusterSection = section({
         written: 'changed',
         ...notBelow0('cluster.repair.scrub_interval is invalid'),
         doc:
-          'How often the peer verifies its erasure-coded shards and rebuilds corrupted blocks. Use 0 to disable ' +
-          'scrubbing. The embedded IPFS node verifies its own blocks and does not need this option.'
+          'How often the peer verifies the blocks of its pins and shards, and repairs damaged blocks. Replicated pins ' +
+          'are first verified one interval after the first start. Use 0 to disable scrubbing. The embedded IPFS node ' +
+          'verifies its own blocks and does not need this option.'
       })
     }),
     follower_mode: option(bool, {

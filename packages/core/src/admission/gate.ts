@@ -123,6 +123,7 @@ function permissionFor(change: Change, caller: Caller): Permission {
       return change.user === caller.token?.user ? 'account:write' : 'admin:write'
     case 'convert':
     case 'measure':
+    case 'verify':
     case 'check-shards':
     case 'repair-shards':
     case 'maintenance':

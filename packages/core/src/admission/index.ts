@@ -47,7 +47,10 @@ export type Change =
   /** Admitted before the upload, so the CID is not known yet. */
   | { readonly kind: 'add'; readonly params: AddParams }
   | { readonly kind: 'convert'; readonly cid: CID; readonly redundancy: Redundancy }
-  | { readonly kind: 'recover' | 'measure' | 'check-shards' | 'repair-shards'; readonly cid: CID | undefined }
+  | {
+      readonly kind: 'recover' | 'measure' | 'verify' | 'check-shards' | 'repair-shards'
+      readonly cid: CID | undefined
+    }
   | {
       readonly kind: 'add-peer' | 'remove-peer' | 'maintenance' | 'cordon' | 'drain' | 'uncordon'
       readonly peer: PeerId

@@ -36,6 +36,8 @@ export interface PeerState {
   readonly diskFree?: number | undefined
   /** Number of failed pins and unpins. */
   readonly failed?: number | undefined
+  /** Number of pins and shards with corrupt or missing blocks that are not repaired yet. */
+  readonly damaged?: number | undefined
   /** Time since which the oldest queued pin has been waiting. */
   readonly queuedSince?: Time | undefined
   /** True if the peer knows of changes that it has not merged. */

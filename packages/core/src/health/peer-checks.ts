@@ -157,6 +157,13 @@ export const PEER_CHECKS = {
     text: (names) => `pins or unpins are failing on ${names}`,
     advice: () => 'list the failures with "ipfs-cluster-ctl status --filter error"'
   },
+  blocks: {
+    severity: 'warning',
+    ok: 'no damaged blocks are waiting for repair',
+    isFailing: ({ damaged = 0 }) => damaged > 0,
+    text: (names) => `pins on ${names} have corrupt or missing blocks that are not repaired`,
+    advice: (names) => `find the pins in the log of ${names}, then run "ipfs-cluster-ctl verify CID"`
+  },
   queue: {
     severity: 'warning',
     ok: 'no pin is stuck in the queue',

@@ -114,6 +114,11 @@ export interface IpfsConnector extends Startable {
   dagSize?(root: CID, options?: AbortOptions): Promise<number>
   /** Deletes blocks. Ignores missing ones, and fails for those of a pin. */
   removeBlocks(cids: readonly CID[], options?: AbortOptions): Promise<void>
+  /**
+   * Stores verified blocks in place of corrupt or missing ones, even if they are pinned. Changes no pin. Absent:
+   * {@link putBlocks} is expected to overwrite blocks.
+   */
+  replaceBlocks?(blocks: readonly Block[], options?: AbortOptions): Promise<void>
   repoStat(options?: AbortOptions): Promise<IpfsRepoStat>
   repoGc(options?: AbortOptions): AsyncIterable<IpfsRepoGc>
   /** Resolves a path such as `/ipfs/bafy.../a/b` or `/ipns/name` to a CID. */

@@ -4,6 +4,7 @@ import type { IpfsId, IpfsRepoGc, IpfsRepoStat, Multiaddr, PeerId, Pin } from '@
 import { abortable, backoff, messageOf, nullLogger } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import pLimit from 'p-limit'
 import { BlockWriter } from './block-writer.ts'
 import { dagSize } from './dag-size.ts'
 import {
@@ -62,6 +63,8 @@ export class IpfsHttp implements IpfsConnector {
   readonly #pinner: Pinner
   readonly #metrics: IpfsMetrics | undefined
   readonly #stopped = new AbortController()
+  /** A replacement reads its blocks back, which would undo the cache eviction of a concurrent one. */
+  readonly #replacing = pLimit(1)
   #identity: { requestedAt: number; response: Promise<NodeIdentity> } | undefined
   #ready: Promise<void> | undefined
   #changes = 0
@@ -229,6 +232,11 @@ export class IpfsHttp implements IpfsConnector {
     for (let i = 0; i < cids.length; i += REMOVE_BATCH_SIZE) {
       await removeBlocks(this.#rpc, cids.slice(i, i + REMOVE_BATCH_SIZE), options)
     }
+  }
+
+  async replaceBlocks(blocks: readonly Block[], options: AbortOptions = {}): Promise<void> {
+    const { replaceBlocks } = await import('./replace-blocks.ts')
+    await abortable(this.#replacing(replaceBlocks, this, this.#rpc, blocks, options), options)
   }
 
   async repoStat(options: AbortOptions = {}): Promise<IpfsRepoStat> {

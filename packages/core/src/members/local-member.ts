@@ -25,6 +25,7 @@ import type { ListPinsOptions, MemberEntry, PinTracker, StatusCounts } from '../
 import { noHoldings } from '../replicas/index.ts'
 import type { PeerHoldings } from '../replicas/index.ts'
 import type { DamagedShard, LocalShards, ShardReading } from '../shards/index.ts'
+import type { DamagedPins, LocalReplicas, ReplicaReading } from '../verify/index.ts'
 import { MEMBER_TIMEOUT, NODE_TIMEOUT, RPC_PROTOCOL } from './defaults.ts'
 import type { DiskUsage } from './disk-usage.ts'
 import type { LocalPeer } from './interface.ts'
@@ -43,6 +44,8 @@ export interface LocalMemberComponents {
   hasUnconnectedMembers?: (() => boolean) | undefined
   capacity?: Pick<Capacity, 'fullReason' | 'isLimited'> | undefined
   shards: Pick<LocalShards, 'check' | 'repair' | 'damaged'>
+  replicas: Pick<LocalReplicas, 'verify' | 'damaged'>
+  damaged: Pick<DamagedPins, 'correctStatus' | 'correctHoldings'>
   network: Omit<ClusterNetwork, 'member'>
   member: (peer: PeerId) => Pick<Member, 'id'>
   diskUsage?: () => Promise<DiskUsage>
@@ -106,8 +109,9 @@ export class LocalMember implements Member, LocalPeer {
     }
   }
 
-  status(cid: CID, options?: AbortOptions): Promise<PinInfo> {
-    return this.#components.tracker.status(cid, options)
+  async status(cid: CID, options?: AbortOptions): Promise<PinInfo> {
+    const { tracker, damaged } = this.#components
+    return damaged.correctStatus(await tracker.status(cid, options))
   }
 
   statusAll(filter: StatusFilter, options?: AbortOptions): AsyncIterable<PinInfo> {
@@ -146,7 +150,7 @@ export class LocalMember implements Member, LocalPeer {
     try {
       const holdings = await withDeadline(NODE_TIMEOUT, undefined, async (signal) => {
         await ipfs.repoStat({ signal })
-        return tracker.holdings({ signal, isNodeNew })
+        return this.#components.damaged.correctHoldings(await tracker.holdings({ signal, isNodeNew }))
       })
       this.#wasNodeUp = true
       return {
@@ -201,6 +205,7 @@ export class LocalMember implements Member, LocalPeer {
       hasUnconnectedMembers: this.#components.hasUnconnectedMembers?.(),
       diskFree: disk?.free,
       failed: totals.failed,
+      damaged: (await this.#components.replicas.damaged()).length,
       queuedSince: tracker.queuedSince(),
       isStalled: stalled?.includes(this.#components.peerId),
       lacksChanges: progress !== undefined && progress.missing > 0,
@@ -241,6 +246,10 @@ export class LocalMember implements Member, LocalPeer {
 
   putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options?: PutBlocksOptions): Promise<void> {
     return this.#components.blockWriter.putBlocks(blocks, options)
+  }
+
+  verify(cid: CID, options?: AbortOptions): Promise<ReplicaReading> {
+    return this.#components.replicas.verify(cid, options)
   }
 
   checkShard(shard: CID, options?: AbortOptions): Promise<ShardReading> {

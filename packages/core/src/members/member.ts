@@ -6,6 +6,7 @@ import type { Block } from '../ipfs/interface.ts'
 import type { ListPinsOptions, MemberEntry } from '../pintracker/index.ts'
 import type { HoldingsSource } from '../replicas/index.ts'
 import type { ShardHolder } from '../shards/index.ts'
+import type { ReplicaHolder } from '../verify/index.ts'
 import type { PeerReport } from './peer-report.ts'
 
 export interface MemberListOptions extends ListPinsOptions {
@@ -23,7 +24,7 @@ export interface MemberListOptions extends ListPinsOptions {
  * Methods throw ClusterError `ERR_NOT_TRUSTED` if the member does not trust this peer. Results that combine all members
  * omit such members.
  */
-export interface Member extends ShardHolder, Pick<HoldingsSource, 'holdings'> {
+export interface Member extends ShardHolder, ReplicaHolder, Pick<HoldingsSource, 'holdings'> {
   id(options?: AbortOptions): Promise<Id>
   /**
    * The ID of each member that this one knows, in the order of the replies. `error` is set for members that could not
@@ -111,6 +112,7 @@ const UNREACHABLE: Member = {
   swarmPeers: async () => refuse(),
   getBlock: async () => refuse(),
   putBlocks: async () => refuse(),
+  verify: async () => refuse(),
   checkShard: async () => refuse(),
   repairShard: async () => refuse(),
   damagedShards: async () => refuse()

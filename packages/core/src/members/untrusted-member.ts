@@ -8,6 +8,7 @@ import type { Block } from '../ipfs/interface.ts'
 import type { MemberEntry } from '../pintracker/index.ts'
 import type { PeerHoldings } from '../replicas/index.ts'
 import type { DamagedShard, ShardReading } from '../shards/index.ts'
+import type { ReplicaReading } from '../verify/index.ts'
 import { MAX_BACKOFFS, MEMBER_TIMEOUT, UNTRUSTED_BACKOFF } from './defaults.ts'
 import type { UntrustedLimits } from './defaults.ts'
 import type { ClusterNetwork, Member, MemberListOptions } from './member.ts'
@@ -125,6 +126,10 @@ export class UntrustedMember implements Member {
 
   getBlock(cid: CID, options?: AbortOptions): Promise<Uint8Array> {
     return this.#task((each) => this.#member.getBlock(cid, each), options)
+  }
+
+  verify(cid: CID, options?: AbortOptions): Promise<ReplicaReading> {
+    return this.#task((each) => this.#member.verify(cid, each), options)
   }
 
   checkShard(shard: CID, options?: AbortOptions): Promise<ShardReading> {

@@ -44,6 +44,7 @@ export function clusterFor(useCases: UseCases, admission: Admission, caller: Cal
     waitingFor: () => readiness.waitingFor,
     ...pinMethods(useCases, gate),
     ...statusMethods(useCases, gate),
+    verify: (cid, options) => gate.stream({ kind: 'verify', cid }, options, () => useCases.verify(cid, options)),
     local: localView(useCases, gate),
     members: membersView(useCases, gate),
     repair: repairView(useCases, gate),

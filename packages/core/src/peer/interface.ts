@@ -11,6 +11,7 @@ import type {
   PolicyInfo,
   Redundancy,
   ReplacementInfo,
+  ReplicaCheckInfo,
   StatusFilter,
   VersionedPolicy
 } from '@ipfs-cluster/api'
@@ -149,6 +150,14 @@ export interface Cluster {
   recoverLocal(cid: CID, options?: AbortOptions): Promise<PinInfo>
   /** Retries all failed operations on all peers, and yields those that were queued. */
   recoverAll(options?: AbortOptions): AsyncIterable<GlobalPinInfo>
+  /**
+   * Makes the peers of a pin verify its blocks, and repair corrupt and missing ones. Yields a result for each replica,
+   * and the state `running` every 10 seconds while it waits for one.
+   *
+   * @param cid - undefined for all pins
+   * @throws ClusterError `ERR_NOT_PINNED`
+   */
+  verify(cid: CID | undefined, options?: AbortOptions): AsyncIterable<ReplicaCheckInfo>
 
   /**
    * Adds content. Yields one output for each node of the DAG, the root last. Unless `params.noPin` is set, the root is

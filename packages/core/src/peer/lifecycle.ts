@@ -27,6 +27,7 @@ export class Lifecycle implements Startable {
   }
 
   async start(): Promise<void> {
+    await this.#useCases.damaged.start()
     await this.#useCases.policies.start()
     await this.#useCases.aliasTable.start()
     await this.#useCases.replacements.start()
@@ -44,6 +45,7 @@ export class Lifecycle implements Startable {
     readiness.begin(() => {
       maintenance.start()
       erasure.start()
+      this.#useCases.scrub.start()
       this.#useCases.transitions.start()
       this.#useCases.aliasController.start()
       const beginChecks = (): void => replacements.beginChecks()
@@ -66,6 +68,7 @@ export class Lifecycle implements Startable {
       replacements.stop(),
       holdings.stop(),
       erasure.stop(),
+      this.#useCases.scrub.stop(),
       this.#useCases.transitions.stop(),
       this.#useCases.aliasController.stop(),
       this.#useCases.policySurvey.stop(),

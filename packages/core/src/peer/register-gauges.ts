@@ -67,6 +67,8 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
   gauge('pins_retained', () => tracker.operationTotals().retained)
   gauge('denylist_file_rules', () => useCases.denials.fileRules)
   metrics.registerCounter('ipfscluster_denylist_refusals_total', { calculate: () => useCases.denials.refusals })
+  gauge('pins_damaged', async () => (await useCases.replicas.damaged()).length)
+  counters('verified_blocks_total', () => ({ ...useCases.replicas.counts }))
   gauge('pins_replacing', () => useCases.replacements.list().length)
   gauges('erasure_items', async () => {
     const { total = 0, ...atRisk } = (await safety()).erasure ?? {}

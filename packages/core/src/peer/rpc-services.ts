@@ -52,6 +52,7 @@ export function extensionServices(
     serve(EXTENSIONS.PinTracker, {
       Holdings: (_, { signal }) => local.holdings({ signal }),
       Release: ([cid], { signal }) => local.release(cid, { signal }),
+      Verify: (cid, { signal }) => local.verify(cid, { signal }),
       async *Select(queries, { signal }) {
         const { filter = ALL_STATUSES, keys = [], withPins = false } = (await first(queries)) ?? {}
         const selected = keys.length === 0 ? {} : { keys }

@@ -10,6 +10,9 @@ import type { SchedulingStates } from '../repair/index.ts'
 import { failureDomainsOf } from '../repair/index.ts'
 import type { ClusterHoldings } from '../replicas/index.ts'
 import type { ErasureComponents, ShardsComponents } from '../shards/index.ts'
+import type { VerifyComponents } from '../verify/index.ts'
+import { reportedShares } from '../volunteer/index.ts'
+import { shardsOfClusterDag } from '../pinning/sharded/meta-pins.ts'
 import type { PeerComponents } from './components.ts'
 import { MEMBER_TIMEOUT } from '../members/defaults.ts'
 import type { Member } from '../members/member.ts'
@@ -62,6 +65,25 @@ export function erasureComponents(
       const domains = failureDomainsOf(metrics)(peer).filter((domain) => !domain.endsWith('='))
       return domains.join(', ').replaceAll('tag:', '')
     }
+  }
+}
+
+/** Connects the verification of pins with the members of the cluster. */
+export function verifyComponents({ peerId, consensus, ipfs, metrics, known, member }: ShardSources): VerifyComponents {
+  const { state } = consensus
+  return {
+    peerId,
+    state,
+    livePeers: () => livePeers(metrics, peerId),
+    everyPeer: () => {
+      // A volunteer stores only a share of these pins.
+      const volunteers = reportedShares(metrics)
+      return [...livePeers(metrics, peerId), ...known.down().map(({ id }) => id)].filter((id) => !volunteers.has(id))
+    },
+    isTrusted: (peer) => consensus.isTrusted(peer),
+    holder: member,
+    peername: (peer) => peernameOf(metrics, peer, known.down()),
+    shardsOf: (clusterDag, options) => shardsOfClusterDag({ state, ipfs }, clusterDag, options)
   }
 }
 

@@ -14,6 +14,7 @@ import type { ReleaseCheck } from '../pintracker/index.ts'
 import { Repair } from '../repair/index.ts'
 import { HoldingsWatch } from '../replicas/index.ts'
 import { Erasure, LocalShards, ShardFinder } from '../shards/index.ts'
+import { DamagedPins, LocalReplicas, Scrub, verifyPins } from '../verify/index.ts'
 import { reportedShares } from '../volunteer/index.ts'
 import { ClusterAdder } from '../adding/cluster-adder.ts'
 import type { PeerComponents } from './components.ts'
@@ -45,7 +46,7 @@ import { Replacements } from '../pinning/replacements.ts'
 import { keepHolders } from '../allocator/keep-holders.ts'
 import { pinKey } from '../codec/index.ts'
 import { skipFullPeers } from '../allocator/skip-full-peers.ts'
-import { erasureComponents, shardsComponents } from './shards-components.ts'
+import { erasureComponents, shardsComponents, verifyComponents } from './shards-components.ts'
 import { Statuses } from '../status/statuses.ts'
 import { TrustWatch } from '../members/trust-watch.ts'
 import { limitUntrusted } from '../members/untrusted-member.ts'
@@ -77,6 +78,10 @@ export interface UseCases extends Pick<PeerComponents, 'peerId' | 'events' | 'co
   readonly content: Content
   readonly denials: Denials
   readonly erasure: Erasure
+  readonly damaged: DamagedPins
+  readonly replicas: LocalReplicas
+  readonly scrub: Scrub
+  readonly verify: Cluster['verify']
   readonly repair: Repair
   readonly users: Users
   readonly tokens: Tokens
@@ -189,6 +194,8 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     { ...shards, ipfs, recover: (cid, options) => components.tracker.recover(cid, options) },
     finder
   )
+  const damaged = new DamagedPins({ ...common, state })
+  const replicas = new LocalReplicas({ ...peers, ...shards, ipfs, finder, shards: localShards, damaged })
   const { peername, openApis = [] } = init
   const accessState = async (): Promise<PeerState> => ({
     // Once there are users, even an API on loopback lets them bypass their roles.
@@ -202,7 +209,16 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
   const readiness = new Readiness(common)
   const apiUrl = (): string | undefined =>
     followerMode || readiness.waitingFor !== undefined ? undefined : init.advertiseUrl
-  const local = new LocalMember({ ...common, shards: localShards, trust, peername, accessState, apiUrl })
+  const local = new LocalMember({
+    ...common,
+    shards: localShards,
+    replicas,
+    damaged,
+    trust,
+    peername,
+    accessState,
+    apiUrl
+  })
   const content = new Content(shards, finder)
 
   const childPins = new ChildPins(common)
@@ -250,21 +266,16 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     }),
     init
   )
-  const erasure = new Erasure(
-    {
-      ...common,
-      ...shards,
-      ...erasureComponents(common),
-      state,
-      ipfs,
-      shards: localShards,
-      reallocateLost: async (cid, options) => {
-        pinning.checkWritable()
-        return repair.reallocateLost(cid, options)
-      }
-    },
-    { scrubInterval: init.repair?.scrubInterval }
-  )
+  const erasure = new Erasure({
+    ...common,
+    ...shards,
+    ...erasureComponents(common),
+    state,
+    reallocateLost: async (cid, options) => {
+      pinning.checkWritable()
+      return repair.reallocateLost(cid, options)
+    }
+  })
   const statuses = new Statuses({ ...common, state, erasure }, { followerMode, limits })
   const isOurs = (cid: CID): boolean => repair.isResponsibleFor(cid)
   const users = new Users(records, init.reservedUserNames)
@@ -356,6 +367,10 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     content,
     denials,
     erasure,
+    damaged,
+    replicas,
+    scrub: new Scrub({ ...common, state, replicas }, { interval: init.repair?.scrubInterval }),
+    verify: (cid, options) => verifyPins(verifyComponents(common), cid, options),
     repair,
     records,
     users,

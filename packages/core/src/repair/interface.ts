@@ -58,7 +58,7 @@ export interface RepairInit {
      */
     maxBytes?: number
     /**
-     * Milliseconds between two rounds in which this peer verifies its shards; 0 disables them.
+     * Milliseconds between two rounds in which this peer verifies its pins and shards; 0 disables them.
      *
      * @default 30 days
      */

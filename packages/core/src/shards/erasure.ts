@@ -1,6 +1,6 @@
 import { cidToText, ClusterError, PinTypeBits } from '@ipfs-cluster/api'
 import type { CodedItemInfo, CodedStatusInfo, PeerId, Pin, ShardCheckInfo, ShardRepairInfo } from '@ipfs-cluster/api'
-import { messageOf, stopAll } from '@ipfs-cluster/runtime'
+import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Holders } from '../replicas/index.ts'
@@ -17,12 +17,8 @@ import type { ItemWatchComponents } from './item-watch.ts'
 import { ItemWatch, UNKNOWN_ITEM } from './item-watch.ts'
 import type { AssessedItem } from './shard-health.ts'
 import { assessItem } from './shard-health.ts'
-import type { ShardScrubComponents } from './shard-scrub.ts'
-import { ShardScrub } from './shard-scrub.ts'
 
-type AllComponents = ErasureComponents &
-  Pick<ItemWatchComponents, 'events' | 'state'> &
-  Pick<ShardScrubComponents, 'ipfs' | 'shards' | 'datastore'>
+type AllComponents = ErasureComponents & Pick<ItemWatchComponents, 'events' | 'state'>
 
 export interface ErasureInit {
   /**
@@ -31,13 +27,6 @@ export interface ErasureInit {
    * @default 5000
    */
   watchInterval?: number | undefined
-  /**
-   * Milliseconds from the start of a scrub, in which this peer verifies its shards, to the start of the next; 0
-   * disables it.
-   *
-   * @default 30 days
-   */
-  scrubInterval?: number | undefined
 }
 
 /** Status, checks and repairs of erasure-coded items on request, and their automatic checks by this peer. */
@@ -45,9 +34,8 @@ export class Erasure implements ClusterErasure, Startable {
   readonly #components: AllComponents
   readonly #items: CodedItems
   readonly #watch: ItemWatch
-  readonly #scrub: ShardScrub
 
-  constructor(components: AllComponents, { watchInterval, scrubInterval }: ErasureInit = {}) {
+  constructor(components: AllComponents, { watchInterval }: ErasureInit = {}) {
     this.#components = components
     this.#items = new CodedItems(components)
     this.#watch = new ItemWatch(
@@ -60,19 +48,14 @@ export class Erasure implements ClusterErasure, Startable {
       },
       { interval: watchInterval }
     )
-    this.#scrub = new ShardScrub(
-      { ...components, log: components.logger.forComponent('shards') },
-      { interval: scrubInterval }
-    )
   }
 
   start(): void {
     this.#watch.start()
-    this.#scrub.start()
   }
 
   async stop(): Promise<void> {
-    await stopAll([this.#watch, this.#scrub])
+    await this.#watch.stop()
   }
 
   async *items(options: ListOptions = {}): AsyncIterable<CodedItemInfo> {

@@ -1,22 +1,17 @@
-import { setTimeout as sleep } from 'node:timers/promises'
 import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import type { DamagedBlockInfo } from '@ipfs-cluster/api'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { ShardList } from '@ipfs-cluster/erasure'
 import { readShard } from '@ipfs-cluster/erasure'
-import { blockKey, verifyBlock } from '@ipfs-cluster/dag'
+import { blockKey } from '@ipfs-cluster/dag'
 import { isPinnedAs } from '../ipfs/index.ts'
-import type { Block, IpfsConnector } from '../ipfs/interface.ts'
-import { isNodeUnreachable, KuboError } from '../ipfs/kubo-error.ts'
+import type { IpfsConnector } from '../ipfs/interface.ts'
 import { rebuildDamaged } from './damaged-blocks.ts'
 import type { DamagedShard, ShardReading, ShardsComponents } from './interface.ts'
-import type { FoundGroup, ShardFinder } from './shard-finder.ts'
-
-const DEFAULT_BATCH_BYTES = 16 * 1024 * 1024
-
-/** Milliseconds for an IPFS node to pin shards whose blocks it has. */
-const PIN_TIMEOUT = 60_000
+import type { ShardFinder } from './shard-finder.ts'
+import { checkBlock, REPAIR_BATCH_BYTES, restoreBlocks } from './stored-blocks.ts'
+import type { ReadOptions } from './stored-blocks.ts'
 
 /** `maxDepth` of the pins of shards. */
 const SHARD_DEPTH = 1
@@ -24,17 +19,8 @@ const SHARD_DEPTH = 1
 /** Maximum number of damaged shards in memory. Further ones are found again by the next check. */
 const MAX_DAMAGED = 10_000
 
-export interface ReadOptions extends AbortOptions {
-  /**
-   * Share of the time that is spent on reading, from 0 to 1. Lower values leave more of the disk to others.
-   *
-   * @default 1
-   */
-  share?: number
-}
-
 export interface LocalShardsComponents extends ShardsComponents {
-  ipfs: ShardsComponents['ipfs'] & Pick<IpfsConnector, 'unpin' | 'removeBlocks'>
+  ipfs: ShardsComponents['ipfs'] & Pick<IpfsConnector, 'replaceBlocks'>
   /** Retries a pin of this peer that has failed or is missing on the IPFS node. */
   recover(cid: CID, options: AbortOptions): Promise<unknown>
 }
@@ -59,7 +45,7 @@ export class LocalShards {
   constructor(
     components: LocalShardsComponents,
     finder: ShardFinder,
-    { batchBytes = DEFAULT_BATCH_BYTES }: LocalShardsInit = {}
+    { batchBytes = REPAIR_BATCH_BYTES }: LocalShardsInit = {}
   ) {
     this.#batchBytes = batchBytes
     this.#components = components
@@ -95,7 +81,7 @@ export class LocalShards {
    */
   async repair(shard: CID, options: AbortOptions = {}): Promise<number> {
     if (!(await this.#isPinned(shard, options))) {
-      this.#damaged.delete(cidToText(shard))
+      this.forget(shard)
       await this.#components.recover(shard, options)
       return 0
     }
@@ -103,69 +89,40 @@ export class LocalShards {
     if (damaged.length === 0) return 0
     const pin = await this.#components.state.get(shard, options)
     if (pin === undefined) return 0
-    const indexShard = pin.reference ?? shard
-    const group = await this.#finder.group(indexShard, options)
-    const keysOf = (state: string): string[] =>
-      damaged.filter((block) => block.state === state).map(({ cid }) => blockKey(cid))
-    const rebuild = (keys: ReadonlySet<string>): AsyncIterable<readonly Block[]> => {
-      const request = { shard, group, damaged: keys, batchBytes: this.#batchBytes }
-      return rebuildDamaged({ finder: this.#finder, log: this.#log }, request, options)
+    const group = await this.#finder.group(pin.reference ?? shard, options)
+    const keys = new Set(damaged.map(({ cid }) => blockKey(cid)))
+    const request = { shard, group, damaged: keys, batchBytes: this.#batchBytes }
+    for await (const blocks of rebuildDamaged({ finder: this.#finder, log: this.#log }, request, options)) {
+      await restoreBlocks(this.#components, blocks, options)
     }
-    // Missing blocks are stored first: to replace a block the shard is pinned again, and the IPFS node waits for all
-    // its blocks.
-    const toReplace = new Set(keysOf('corrupt'))
-    for await (const blocks of rebuild(new Set(keysOf('missing')))) {
-      await this.#components.ipfs.putBlocks(blocks, options)
-      for (const { cid } of blocks) {
-        if (typeof (await this.#readBlock(cid, options)) === 'string') toReplace.add(blockKey(cid))
-      }
-    }
-    for await (const blocks of rebuild(toReplace)) {
-      await this.#replace(blocks, [...group.shards, indexShard], group, options)
-    }
-    this.#damaged.delete(cidToText(shard))
+    this.forget(shard)
     this.#log.info(`rebuilt ${damaged.length} damaged blocks of shard ${cidToText(shard)}`)
     return damaged.length
   }
 
-  async #readAll(shard: CID, list: ShardList, { share = 1, ...options }: ReadOptions): Promise<ShardReading> {
+  /** Removes a shard from {@link damaged}. */
+  forget(shard: CID): void {
+    this.#damaged.delete(cidToText(shard))
+  }
+
+  async #readAll(shard: CID, list: ShardList, options: ReadOptions): Promise<ShardReading> {
     const damaged: DamagedBlockInfo[] = []
     let size = 0
     let damagedSize = 0
     for (const [position, cid] of [...list.cids, shard].entries()) {
-      const since = performance.now()
-      const block = await this.#readBlock(cid, options)
+      const block = await checkBlock(this.#components, cid, options)
       if (typeof block === 'string') {
         damaged.push({ cid, state: block })
         if (position < list.cids.length) damagedSize += list.sizeOf(position)
       } else size += block.length
-      if (share < 1) await sleep((performance.now() - since) * (1 / share - 1), undefined, { ref: false, ...options })
     }
     this.#recordDamage({ shard, blocks: damaged.length, size: damagedSize })
     return { blocks: list.cids.length + 1, size, damaged }
   }
 
-  /** @returns the verified bytes, or the kind of damage */
-  async #readBlock(cid: CID, options: AbortOptions): Promise<Uint8Array | 'corrupt' | 'missing'> {
-    let data: Uint8Array
-    try {
-      data = await this.#components.readBlock(this.#components.peerId, cid, options)
-    } catch (err) {
-      // Other errors do not tell if the IPFS node has the block.
-      if (err instanceof KuboError && !isNodeUnreachable(err)) return 'missing'
-      throw err
-    }
-    try {
-      verifyBlock({ cid, data })
-      return data
-    } catch {
-      return 'corrupt'
-    }
-  }
-
   /** Reads the list of blocks of a shard, which the index shard has as well. */
   async #readNode(cid: CID, options: AbortOptions): Promise<Uint8Array> {
-    const data = await this.#readBlock(cid, options)
+    const data = await checkBlock(this.#components, cid, options)
     if (typeof data !== 'string') return data
     const pin = await this.#components.state.get(cid, options)
     return (await this.#finder.group(pin?.reference ?? cid, options)).getNode(cid, options)
@@ -180,33 +137,5 @@ export class LocalShards {
     if (found.blocks === 0) this.#damaged.delete(key)
     else if (this.#damaged.size < MAX_DAMAGED || this.#damaged.has(key)) this.#damaged.set(key, found)
     if (found.blocks > 0) this.#log.warn(`found ${found.blocks} damaged blocks in shard ${key}`)
-  }
-
-  /**
-   * Replaces damaged blocks. Kubo ignores a block that it has already, even a damaged one, and does not delete pinned
-   * blocks. So all shards of the group are unpinned for a moment, since the index shard shares blocks with the others.
-   */
-  async #replace(
-    blocks: readonly Block[],
-    shards: readonly CID[],
-    { getNode }: FoundGroup,
-    options: AbortOptions
-  ): Promise<void> {
-    const { ipfs } = this.#components
-    const nodes: Block[] = []
-    for (const cid of shards) {
-      if (await this.#isPinned(cid, options)) nodes.push({ cid, data: await getNode(cid, options), pin: true })
-    }
-    try {
-      for (const { cid } of nodes) await ipfs.unpin(cid, options)
-      await ipfs.removeBlocks(
-        blocks.map(({ cid }) => cid),
-        options
-      )
-    } finally {
-      // Runs after an abort as well, so that garbage collection does not remove the shards. If another shard of the
-      // group lacks blocks, the IPFS node waits for them until the timeout, and the pin tracker pins that shard later.
-      await ipfs.putBlocks([...blocks, ...nodes], { signal: AbortSignal.timeout(PIN_TIMEOUT) })
-    }
   }
 }

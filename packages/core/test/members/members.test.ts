@@ -35,6 +35,10 @@ class FakeMember implements Member {
     throw new Error('not found')
   }
 
+  async verify(): Promise<never> {
+    throw new Error('not found')
+  }
+
   async checkShard(): Promise<never> {
     throw new Error('not found')
   }

@@ -49,6 +49,7 @@ const REQUESTS: Record<keyof Member, [call: (member: Member) => Promise<unknown>
   report: [(member) => member.report()],
   swarmPeers: [(member) => member.swarmPeers()],
   getBlock: [(member) => member.getBlock(CID)],
+  verify: [(member) => member.verify(CID)],
   checkShard: [(member) => member.checkShard(CID)],
   repairShard: [(member) => member.repairShard(CID)],
   damagedShards: [(member) => member.damagedShards()],

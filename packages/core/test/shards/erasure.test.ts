@@ -36,9 +36,7 @@ beforeEach(() => {
   erasure = new Erasure(
     {
       ...cluster.components(),
-      ipfs: { ...cluster.components().ipfs, agentVersion: async () => 'kubo/0.44.0' },
       state: cluster.state,
-      shards: localOf(SPARE),
       events,
       holdings: {
         latest: () => {

@@ -72,7 +72,7 @@ describe('a repair of a shard', () => {
     expect(cluster.pinned).toContain(`b ${shard.toString()}`)
   })
 
-  it('works in batches, and pins the shard again once all blocks are stored', async () => {
+  it('works in batches', async () => {
     damage('b', 1, { corrupt: [2, 7], missing: [4, 8] })
     const components = cluster.components('b')
     const small = new LocalShards(components, new ShardFinder(components), { batchBytes: 1 })

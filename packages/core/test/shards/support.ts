@@ -164,8 +164,9 @@ export class CodedCluster {
         },
         pinStatus: async ({ cid }) => (this.pinned.has(`${self} ${cid.toString()}`) ? 'recursive' : 'unpinned'),
         putBlocks: async (blocks) => this.#put(self, blocks),
-        unpin: async (cid) => void this.pinned.delete(`${self} ${cid.toString()}`),
-        removeBlocks: async (cids) => this.#remove(self, cids)
+        replaceBlocks: async (blocks) => {
+          for (const { cid, data } of blocks) this.blocksOf(self).set(blockKey(cid), Buffer.from(data))
+        }
       }
     }
   }
@@ -191,17 +192,6 @@ export class CodedCluster {
     const shard = this.item.groups[0]![this.shards.findIndex((each) => each.equals(cid))] ?? new Map<string, never>()
     if ([...shard.keys()].some((key) => !this.blocksOf(peer).has(key))) throw new Error('blocks are missing')
     this.pinned.add(`${peer} ${cid.toString()}`)
-  }
-
-  /** Fails for pinned blocks, like Kubo. */
-  #remove(peer: PeerId, cids: readonly CID[]): void {
-    for (const cid of cids) {
-      const holder = this.shards.find(
-        (shard, i) => this.pinned.has(`${peer} ${shard.toString()}`) && this.item.groups[0]![i]!.has(blockKey(cid))
-      )
-      if (holder !== undefined) throw new KuboError('block/rm', 200, `pinned via ${holder.toString()}`)
-      this.blocksOf(peer).delete(blockKey(cid))
-    }
   }
 }
 

@@ -24,6 +24,7 @@ import { policyRoutes } from './routes/policies.ts'
 import { repairRoutes } from './routes/repair.ts'
 import { stateRoutes } from './routes/state.ts'
 import { webhookRoutes } from './routes/webhooks.ts'
+import { verifyRoutes } from './routes/verify.ts'
 
 /** Components of a peer that some routes show. */
 export interface RestRoutesInit {
@@ -56,6 +57,7 @@ export function restRoutes(feed: EventFeed, { log, settings, oidc }: RestRoutesI
     ...aliasRoutes,
     ...erasureRoutes,
     ...webhookRoutes,
+    ...verifyRoutes,
     ...accessRoutes,
     ...oidcRoutes(oidc),
     configRoute(settings),

@@ -35,7 +35,7 @@ const LOGS = names('logs logLevels')
 const OPERATE =
   names(`repoGC logLevelsSet convert checkCodedItems checkCodedItem repairCodedItems repairCodedItem ecrecovery
   deny denylistRemove peerMaintenance peerCordon peerDrain peerUncordon peerRelease rebalance rebalanceStop measure measureAll policySet
-  policyRemove defaultPolicySet`)
+  policyRemove defaultPolicySet verifyPins verifyPin`)
 const READ_ADMIN = names('config users webhooks recordsExport')
 const ADMINISTER = names(
   'peerAdd peerRemove syncGiveUp userAdd userSet userRemove userTokensRevoke webhookAdd webhookRemove webhookTest recordsImport'

@@ -4,7 +4,7 @@ import { changeResultMsgpack, forwardedChangeMsgpack } from '../../consensus/raf
 import { holdingsMsgpack } from '../../replicas/index.ts'
 import { listingMessage, listingQuery } from './listing-messages.ts'
 import { peerReportMsgpack } from '../peer-report.ts'
-import { damagedShardMsgpack, shardReadingMsgpack } from './shard-messages.ts'
+import { damagedShardMsgpack, replicaReadingMsgpack, shardReadingMsgpack } from './shard-messages.ts'
 
 /** IPFS nodes exchange blocks of up to 2 MiB. */
 const MAX_BLOCK_REPLY = 4 * 1024 * 1024
@@ -23,7 +23,8 @@ export const EXTENSIONS = {
     Holdings: unary(msgpack.empty, holdingsMsgpack, 'trusted', { maxReplyBytes: MAX_HOLDINGS_REPLY }),
     /** The argument is one CID, or empty for all retained content. */
     Release: unary(msgpack.list(msgpack.cid), msgpack.int, 'trusted'),
-    Select: streaming(listingQuery, listingMessage, 'trusted')
+    Select: streaming(listingQuery, listingMessage, 'trusted'),
+    Verify: unary(msgpack.cid, replicaReadingMsgpack, 'trusted')
   }),
   Shards: defineService('Shards', {
     Check: unary(msgpack.cid, shardReadingMsgpack, 'trusted'),

@@ -9,6 +9,7 @@ import type { MemberEntry } from '../../pintracker/index.ts'
 import type { Block } from '../../ipfs/interface.ts'
 import type { PeerHoldings } from '../../replicas/index.ts'
 import type { DamagedShard, ShardReading } from '../../shards/index.ts'
+import type { ReplicaReading } from '../../verify/index.ts'
 import { SERVICES } from '../../rpc/services.ts'
 import { MEMBER_TIMEOUT } from '../defaults.ts'
 import { EXTENSIONS } from './extensions.ts'
@@ -111,6 +112,14 @@ export class RemoteMember implements Member {
 
   async getBlock(cid: CID, options: AbortOptions = {}): Promise<Uint8Array> {
     return this.#callExtension(EXTENSIONS.IPFSConnector.LocalBlock, cid, options)
+  }
+
+  async verify(cid: CID, options?: AbortOptions): Promise<ReplicaReading> {
+    // The call can take hours, so a short stall must not end it.
+    const patient = { pingTimeout: 2 * MEMBER_TIMEOUT, suspects: new Set<PeerId>() }
+    using detection = new DeadPeerDetection({ ...this.#detection(options), ...patient })
+    detection.resume()
+    return await this.#callExtension(EXTENSIONS.PinTracker.Verify, cid, { signal: detection.signal })
   }
 
   async checkShard(shard: CID, options: AbortOptions = {}): Promise<ShardReading> {

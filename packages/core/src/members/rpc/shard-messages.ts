@@ -1,6 +1,7 @@
 import type { DamagedBlockInfo } from '@ipfs-cluster/api'
 import { msgpack } from '../../codec/index.ts'
 import type { DamagedShard, ShardReading } from '../../shards/index.ts'
+import type { ReplicaReading } from '../../verify/index.ts'
 
 const { cid, field, int, list, struct, text } = msgpack
 
@@ -13,6 +14,15 @@ export const shardReadingMsgpack: msgpack.MsgpackCodec<ShardReading> = struct<Sh
   blocks: field('b', int),
   size: field('s', int),
   damaged: field('d', list(damagedBlock))
+})
+
+export const replicaReadingMsgpack: msgpack.MsgpackCodec<ReplicaReading> = struct<ReplicaReading>({
+  blocks: field('b', int),
+  size: field('s', int),
+  found: field('f', int),
+  repaired: field('r', int),
+  damaged: field('d', list(damagedBlock)),
+  error: field('e', text)
 })
 
 export const damagedShardMsgpack: msgpack.MsgpackCodec<DamagedShard> = struct<DamagedShard>({

@@ -48,6 +48,7 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
     ...statuses,
     pinGet,
     explain: refuse('explain'),
+    verify: refuse('verify'),
     replacements: refuse('replacements'),
     events: ownedEvents(useCases, owner, state),
     requests: {

@@ -1,0 +1,16 @@
+import type { ReplicaCheckInfo } from '@ipfs-cluster/api'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+
+/** Result of verifying and repairing a replica. The replica is now intact if `error` is empty. */
+export type ReplicaReading = Pick<ReplicaCheckInfo, 'blocks' | 'size' | 'found' | 'repaired' | 'damaged' | 'error'>
+
+/** A peer that stores pins. */
+export interface ReplicaHolder {
+  /**
+   * Verifies all blocks of a pin or shard on the peer, and repairs damaged ones. Takes as long as reading them does.
+   *
+   * @throws ClusterError `ERR_NOT_PINNED` if the peer has no replica, `ERR_RPC_SERVER` if it is a Go peer
+   */
+  verify(cid: CID, options?: AbortOptions): Promise<ReplicaReading>
+}

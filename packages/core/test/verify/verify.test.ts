@@ -1,0 +1,150 @@
+import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
+import type { PinInfo } from '@ipfs-cluster/api'
+import { blockKey, cborBlock, rawBlock } from '@ipfs-cluster/dag'
+import { memoryDatastore } from '@ipfs-cluster/datastore'
+import fc from 'fast-check'
+import { CID } from 'multiformats/cid'
+import * as Digest from 'multiformats/hashes/digest'
+import { identity } from 'multiformats/hashes/identity'
+import { pinKey } from '../../src/codec/index.ts'
+import { noHoldings } from '../../src/replicas/index.ts'
+import { verifyPins } from '../../src/verify/index.ts'
+import type { VerifyComponents } from '../../src/verify/index.ts'
+import { testPin } from '../pintracker/fakes.ts'
+import { CodedCluster, ROOT } from '../shards/support.ts'
+import { BLOCKS, holderOf, LEAF, replicate, TOP } from './support.ts'
+
+let cluster: CodedCluster
+
+beforeEach(() => {
+  cluster = new CodedCluster({ blocks: 8 })
+})
+afterEach(() => void jest.useRealTimers())
+
+const DAMAGES = ['flipped', 'truncated', 'missing'] as const
+
+function damage(peer: string, cid: CID, kind: (typeof DAMAGES)[number]): void {
+  const [blocks, key] = [cluster.blocksOf(peer), blockKey(cid)]
+  const data = blocks.get(key)!
+  if (kind === 'missing') blocks.delete(key)
+  else blocks.set(key, kind === 'flipped' ? data.with(0, data[0]! ^ 1) : data.subarray(0, -1))
+}
+
+/** Pins a block with these links on peer a. */
+function pinLinks(links: CID[]): CID {
+  const { cid, data } = cborBlock(links)
+  cluster.hold(cid, ['a'], null, [[blockKey(cid), data]])
+  cluster.state.put(testPin(cid, { allocations: ['a'] }))
+  return cid
+}
+
+describe('a replica', () => {
+  it('is repaired in one pass if each block is intact on some peer', async () => {
+    const peers = ['a', 'b', 'c']
+    const fault = fc.record({ on: fc.subarray(peers, { maxLength: 2 }), kind: fc.constantFrom(...DAMAGES) })
+    await fc.assert(
+      fc.asyncProperty(fc.tuple(...BLOCKS.map(() => fault)), async (faults) => {
+        replicate(cluster, peers)
+        for (const [i, { on, kind }] of faults.entries()) for (const peer of on) damage(peer, BLOCKS[i]!.cid, kind)
+        const found = faults.filter(({ on }) => on.includes('a')).length
+        const { replicas } = holderOf(cluster, 'a')
+        expect(await replicas.verify(TOP.cid)).toMatchObject({ blocks: 4, found, repaired: found, error: '' })
+        for (const { cid, data } of BLOCKS) expect([...cluster.blocksOf('a').get(blockKey(cid))!]).toEqual([...data])
+        expect(await replicas.damaged()).toEqual([])
+      })
+    )
+  })
+
+  it('of a direct pin is only its root', async () => {
+    replicate(cluster, ['a'], { maxDepth: 0 })
+    damage('a', LEAF.cid, 'missing')
+    expect(await holderOf(cluster, 'a').replicas.verify(TOP.cid)).toMatchObject({ blocks: 1, found: 0 })
+  })
+
+  it('includes the blocks below an inline block', async () => {
+    replicate(cluster, ['a'])
+    const root = pinLinks([CID.createV1(TOP.cid.code, identity.digest(TOP.data))])
+    expect(await holderOf(cluster, 'a').replicas.verify(root)).toMatchObject({ blocks: 4, found: 0 })
+  })
+
+  it('is not damaged because its hash function is unknown', async () => {
+    const cid = CID.createV1(LEAF.cid.code, Digest.create(0x300001, LEAF.cid.multihash.digest))
+    cluster.blocksOf('a').set(blockKey(cid), LEAF.data)
+    const { replicas } = holderOf(cluster, 'a')
+    await expect(replicas.verify(pinLinks([cid]))).rejects.toThrow('unknown hash function')
+    expect(await replicas.damaged()).toEqual([])
+  })
+
+  it('has all damaged blocks repaired, and 1,000 listed', async () => {
+    const leaves = Array.from({ length: 1010 }, (_, i) => rawBlock(Buffer.from(String(i))))
+    for (const { cid, data } of leaves) cluster.blocksOf('b').set(blockKey(cid), data)
+    const reading = await holderOf(cluster, 'a').replicas.verify(pinLinks(leaves.map(({ cid }) => cid)))
+    expect([reading.found, reading.repaired, reading.damaged.length]).toEqual([1010, 1010, 1000])
+  })
+
+  it('without an intact copy is kept but does not count, across restarts, until it moves', async () => {
+    const datastore = memoryDatastore()
+    await datastore.open()
+    replicate(cluster, ['a', 'b'])
+    for (const peer of ['a', 'b']) damage(peer, LEAF.cid, 'flipped')
+    const reading = await holderOf(cluster, 'a', datastore).replicas.verify(TOP.cid)
+    expect(reading).toMatchObject({ blocks: 4, found: 1, repaired: 0, error: expect.stringContaining('no peer sent') })
+    expect(cluster.blocksOf('a').has(blockKey(LEAF.cid))).toBe(true)
+    const { damaged } = holderOf(cluster, 'a', datastore)
+    await damaged.start()
+    expect(damaged.correctStatus({ cid: TOP.cid, status: 'pinned' } as PinInfo).status).toBe('pin_error')
+    expect((await damaged.correctHoldings(noHoldings('down'))).missing).toEqual([pinKey(TOP.cid)])
+    replicate(cluster, ['c'])
+    expect(await damaged.list()).toEqual([])
+  })
+})
+
+describe('verifyPins', () => {
+  const components = (): VerifyComponents => ({
+    peerId: 'a',
+    state: cluster.state,
+    livePeers: () => [...cluster.live],
+    everyPeer: () => ['a'],
+    isTrusted: (peer) => peer !== 'g',
+    holder: (peer) => holderOf(cluster, peer).replicas,
+    peername: (peer) => peer,
+    async *shardsOf() {
+      yield* cluster.shards
+    }
+  })
+
+  it('does not check replicas that are down, untrusted or not pinned', async () => {
+    replicate(cluster, ['a', 'b', 'c', 'd', 'g'])
+    damage('b', TOP.cid, 'truncated')
+    cluster.live.delete('c')
+    cluster.pinned.delete(`d ${TOP.cid.toString()}`)
+    const states = await Array.fromAsync(verifyPins(components(), undefined), ({ state }) => state)
+    expect(states).toEqual(['intact', 'repaired', 'unchecked', 'unchecked', 'unchecked'])
+  })
+
+  it('rebuilds erasure-coded shards, and reports child pins that are missing', async () => {
+    cluster.pinItem()
+    damage('d', cluster.shards[3]!, 'flipped')
+    const checks = await Array.fromAsync(verifyPins(components(), ROOT))
+    expect(checks.filter(({ state }) => state !== 'intact')).toMatchObject([
+      { shard: cluster.manifest.cid, state: 'unchecked' },
+      { cid: ROOT, shard: cluster.shards[3], peer: 'd', state: 'repaired' }
+    ])
+  })
+
+  it('reports a long check as running, and cancels it when the caller leaves', async () => {
+    jest.useFakeTimers()
+    replicate(cluster, ['b'])
+    let signal: AbortSignal | undefined
+    const holder: VerifyComponents['holder'] = () => ({
+      verify: (_, options) => new Promise(() => (signal = options?.signal))
+    })
+    const checks = verifyPins({ ...components(), holder }, TOP.cid)
+    const first = checks.next()
+    await jest.advanceTimersByTimeAsync(10_000)
+    expect((await first).value).toMatchObject({ peer: 'b', state: 'running' })
+    expect(signal?.aborted).toBe(false)
+    await checks.return()
+    expect(signal?.aborted).toBe(true)
+  })
+})

@@ -1,0 +1,54 @@
+import { cidToText, ReplicaCheckInfo } from '@ipfs-cluster/api'
+import type { Columns, Printer } from '../output/printer.ts'
+import { countOf, sizeOf } from '../output/text/humanize.ts'
+
+const COLUMNS: Columns = { CID: 'id', PEER: 'text', PROBLEM: 'note' }
+
+/** Prints a row for each problem of a replica. */
+export const replicaCheckPrinter: Printer<ReplicaCheckInfo> = {
+  json: ReplicaCheckInfo.toJSON,
+  view: (check) => {
+    const { cid, shard, peer, peername } = check
+    const where = shard === undefined ? '' : `shard ${cidToText(shard)}: `
+    const rows = problemsOf(check).map((problem) => [cidToText(cid), peername || peer || '-', where + problem])
+    return [{ columns: COLUMNS, rows }]
+  }
+}
+
+function problemsOf({ state, damaged, found, repaired, error }: ReplicaCheckInfo): string[] {
+  if (state === 'unchecked') return [`not checked: ${error}`]
+  const blocks = damaged.map((block) => `${block.state} block ${cidToText(block.cid)}`)
+  if (found > damaged.length) blocks.push(countOf(found - damaged.length, 'more damaged block'))
+  if (state !== 'damaged') return blocks.map((block) => `${block} (repaired)`)
+  return [...blocks, `${repaired === 0 ? 'not repaired' : `repaired ${repaired} of ${found}`}: ${error}`]
+}
+
+/** Sums up the results of `verify`. */
+export class VerifyTotals {
+  #read = 0
+  #unchecked = 0
+  #size = 0
+  #found = 0
+  #repaired = 0
+
+  /** True if every replica was checked, and none was damaged. */
+  get isIntact(): boolean {
+    return this.#found + this.#unchecked === 0
+  }
+
+  add({ state, size, found, repaired }: ReplicaCheckInfo): void {
+    if (state === 'unchecked') this.#unchecked++
+    else this.#read++
+    this.#size += size
+    this.#found += found
+    this.#repaired += repaired
+  }
+
+  /** `2 replicas read, 6.0 MB: 1 damaged block, 1 repaired`. */
+  toString(): string {
+    const found =
+      this.#found === 0 ? 'no damage' : `${countOf(this.#found, 'damaged block')}, ${this.#repaired} repaired`
+    const rest = this.#unchecked === 0 ? '' : `, ${countOf(this.#unchecked, 'replica')} could not be checked`
+    return `${countOf(this.#read, 'replica')} read, ${sizeOf(this.#size)}: ${found}${rest}`
+  }
+}

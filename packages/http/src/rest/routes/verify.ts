@@ -1,0 +1,42 @@
+import { ReplicaCheckInfo } from '@ipfs-cluster/api'
+import type { Cluster } from '@ipfs-cluster/core/peer'
+import { lines } from '../../reply/reply.ts'
+import type { ResponseDoc, Route } from '../../routing/route.ts'
+import { cidParameter } from '../parameters.ts'
+import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
+import { mapStream } from '../streams.ts'
+
+const CHECKS: ResponseDoc = {
+  status: 200,
+  doc: 'A stream with one result for each replica. Closing the connection cancels the checks',
+  type: ReplicaCheckInfo,
+  form: 'lines'
+}
+
+/** Routes that verify and repair the stored blocks of pins. */
+export const verifyRoutes: readonly Route<Cluster>[] = [
+  clusterRoute({
+    name: 'verifyPins',
+    method: 'POST',
+    path: '/verify',
+    access: 'cluster:write',
+    isExtension: true,
+    summary: 'Verifies the blocks of all pins on the peers that store them, and repairs corrupt and missing blocks',
+    responses: [CHECKS, { status: 204, doc: 'The pinset is empty' }],
+    errors: { 500: FAILED },
+    handle: (cluster, _values, { signal }) =>
+      lines(mapStream(cluster.verify(undefined, { signal }), ReplicaCheckInfo.toLine))
+  }),
+  clusterRoute({
+    name: 'verifyPin',
+    method: 'POST',
+    path: '/verify/{cid}',
+    access: 'cluster:write',
+    isExtension: true,
+    summary: 'Verifies the blocks of one pin on the peers that store it, and repairs corrupt and missing blocks',
+    params: { cid: cidParameter },
+    responses: [CHECKS],
+    errors: { 400: BAD_ARGUMENT, 404: 'The CID is not pinned', 500: FAILED },
+    handle: (cluster, { cid }, { signal }) => lines(mapStream(cluster.verify(cid, { signal }), ReplicaCheckInfo.toLine))
+  })
+]
