@@ -14,7 +14,7 @@ needs('root', 'kubo').describe('damaged blocks', () => {
   beforeAll(async () => {
     bed = await openVerifyBed()
   })
-  afterAll(() => bed[Symbol.asyncDispose]())
+  afterAll(async () => bed[Symbol.asyncDispose]())
 
   async function expectRepair(cid: string, restored: (() => boolean)[]): Promise<void> {
     const { code, stdout } = await bed.cluster.at(0).ctl('verify', cid)
@@ -24,7 +24,7 @@ needs('root', 'kubo').describe('damaged blocks', () => {
   }
 
   it.each(['flipped', 'truncated', 'missing'] as const)('are replaced if %s, at any depth and shared', async (kind) => {
-    const cid = await bed.add(['--wrap-with-directory'])
+    const cid = await bed.add('wrap-with-directory=true')
     const [file = ''] = await bed.links(cid)
     const [leaf = ''] = await bed.links(file)
     await bed.call(`pin/add?arg=${file}&name=of-the-operator`)
@@ -37,10 +37,10 @@ needs('root', 'kubo').describe('damaged blocks', () => {
   })
 
   it.each([
-    ['sharded', ['--shard', '--shard-size', '2500', '--rmin', '2', '--rmax', '2']],
-    ['erasure-coded', ['--erasure', '--data-shards', '1', '--parity-shards', '1']]
-  ])('are replaced in the shards and the shard list of a %s pin', async (_, flags) => {
-    const cid = await bed.add(flags)
+    ['sharded', 'shard=true&shard-size=2500000&replication=2'],
+    ['erasure-coded', 'erasure=true&data-shards=1&parity-shards=1']
+  ])('are replaced in the shards and the shard list of a %s pin', async (_, query) => {
+    const cid = await bed.add(query, randomBytes(4_000_000))
     const text = await (await fetch(`${bed.cluster.at(0).rest}/verify/${cid}`, { method: 'POST' })).text()
     const checks = text
       .trim()
@@ -53,7 +53,7 @@ needs('root', 'kubo').describe('damaged blocks', () => {
 
   it('are replaced in an embedded node', async () => {
     const content = randomBytes(900)
-    const cid = await bed.add([], content)
+    const cid = await bed.add('', content)
     const directory = join(bed.cluster.at(1).directory, 'peer/ipfs/blocks')
     const find = (): string | undefined =>
       readdirSync(directory)
@@ -67,7 +67,7 @@ needs('root', 'kubo').describe('damaged blocks', () => {
 
   it('stay visible without an intact copy, across a restart, and are repaired by the scrub', async () => {
     const [peer, other] = [bed.cluster.at(0), bed.cluster.at(1)]
-    const [known, unknown] = [await bed.add(['--rmin', '2', '--rmax', '2']), await bed.add()]
+    const [known, unknown] = [await bed.add('replication=2'), await bed.add()]
     const restored = [bed.damage(known, 'flipped'), bed.damage(unknown, 'truncated')]
     await other.stop()
     const { code, stdout } = await peer.ctl('verify', 'bafkqaaa', known)

@@ -17,8 +17,8 @@ import { until } from '../harness/until.ts'
 export interface VerifyBed extends AsyncDisposable {
   readonly cluster: TestCluster
   readonly kubo: Kubo
-  /** Adds a file in blocks of 1,000 bytes, and waits until it is pinned. @returns its CID */
-  add(flags?: readonly string[], content?: Uint8Array): Promise<string>
+  /** Adds a file of up to four leaves, and waits until it is pinned. @returns its CID */
+  add(query?: string, content?: Uint8Array): Promise<string>
   /** Calls the Kubo. */
   call(path: string): Promise<string>
   links(cid: string): Promise<string[]>
@@ -40,11 +40,13 @@ export async function openVerifyBed(): Promise<VerifyBed> {
     cluster,
     kubo,
     call,
-    async add(flags = [], content = randomBytes(4000)) {
-      writeFileSync(join(path, 'file'), content)
-      const added = await first.ctl('add', '-Q', '--chunker', 'size-1000', ...flags, join(path, 'file'))
-      expect(added).toMatchObject({ code: 0 })
-      const cid = added.stdout.trim()
+    async add(query = '', content = randomBytes(4000)) {
+      const body = new FormData()
+      body.append('file', new Blob([new Uint8Array(content)]), 'file')
+      const url = `${first.rest}/add?${query}&chunker=size-${Math.max(1000, content.length / 4)}&stream-channels=false`
+      const added = (await (await fetch(url, { method: 'POST', body })).json()) as { cid: string }[]
+      expect(added).toEqual(expect.arrayContaining([expect.anything()]))
+      const { cid } = added.at(-1)!
       const verify = async (): Promise<string> =>
         (await fetch(`${first.rest}/verify/${cid}`, { method: 'POST' })).text()
       await until(async () => !/not pinned|not allocated|pinset/.test(await verify()))

@@ -1,7 +1,7 @@
 /** Overwrites damaged blocks through the RPC API of Kubo, without unpinning anything (docs/decisions/0068-verify.md). */
 import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import { rawBlock } from '@ipfs-cluster/dag'
-import { messageOf, yieldIfDue } from '@ipfs-cluster/runtime'
+import { messageOf, withDeadline, yieldIfDue } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import * as dagPb from '@ipld/dag-pb'
 import { CID } from 'multiformats/cid'
@@ -15,6 +15,15 @@ import type { KuboRpc } from './kubo-rpc.ts'
 /** Their product exceeds the default of `Datastore.BlockKeyCacheSize`, 65,536. */
 const FILLER_DIRECTORIES = 34
 const LINKS_PER_DIRECTORY = 2048
+
+/** Any read of the block between the eviction and the write caches its key again. */
+const EVICTIONS = 3
+
+/**
+ * Milliseconds for a deletion. Kubo suspends adds and pins while it walks all pins for it, and waits forever if a corrupt
+ * link names a block that does not exist.
+ */
+const REMOVE_TIMEOUT = 20_000
 
 /** `Data` of a UnixFS directory. */
 const DIRECTORY = Uint8Array.of(0x08, 0x01)
@@ -33,16 +42,13 @@ export async function replaceBlocks(
 ): Promise<void> {
   let left = await store(node, blocks, options)
   let reason = 'it ignores the intact copy'
-  const remedies = [
-    () => evictKeyCache(node, rpc, options),
-    // Pins protect CIDs, while blocks are stored by multihash. This is last since Kubo walks all its pins for it.
-    () =>
-      node.removeBlocks(
-        left.map(({ cid }) => CID.createV1(PRIVATE_CODEC, cid.multihash)),
-        options
-      )
-  ]
-  for (const remedy of remedies) {
+  const evict = (): Promise<void> => evictKeyCache(node, rpc, options)
+  const remove = (): Promise<void> => {
+    // Pins protect CIDs, while blocks are stored by multihash.
+    const aliases = left.map(({ cid }) => CID.createV1(PRIVATE_CODEC, cid.multihash))
+    return withDeadline(REMOVE_TIMEOUT, options.signal, (signal) => node.removeBlocks(aliases, { signal }))
+  }
+  for (const remedy of [...Array.from({ length: EVICTIONS }, () => evict), remove]) {
     if (left.length === 0) break
     await remedy().catch((err: unknown) => (reason = messageOf(err)))
     left = await store(node, left, options)

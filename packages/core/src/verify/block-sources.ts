@@ -17,7 +17,7 @@ const FETCH_TIMEOUT = 10_000
 export interface BlockSourcesComponents extends Pick<ShardsComponents, 'peerId' | 'livePeers' | 'retainersOf'> {
   ipfs: Pick<IpfsConnector, 'getBlock'>
   finder: Pick<ShardFinder, 'read'>
-  isTrusted(peer: PeerId): boolean
+  isTrusted: (peer: PeerId) => boolean
 }
 
 /** Finds intact copies of the blocks of a pin. A source that times out is not asked again. */

@@ -19,15 +19,15 @@ const RUNNING_INTERVAL = 10_000
 export interface VerifyComponents {
   peerId: PeerId
   state: Pick<PinState, 'get' | 'list'>
-  livePeers(): readonly PeerId[]
+  livePeers: () => readonly PeerId[]
   /** Peers that are expected to store a pin for every peer, including those that are down. */
-  everyPeer(): readonly PeerId[]
-  isTrusted(peer: PeerId): boolean
-  holder(peer: PeerId): ReplicaHolder
+  everyPeer: () => readonly PeerId[]
+  isTrusted: (peer: PeerId) => boolean
+  holder: (peer: PeerId) => ReplicaHolder
   /** Name of a peer; empty if unknown. */
-  peername(peer: PeerId): string
+  peername: (peer: PeerId) => string
   /** Reads the shards of a cluster DAG from the IPFS node of this peer. */
-  shardsOf(clusterDag: CID, options: AbortOptions): AsyncIterable<CID>
+  shardsOf: (clusterDag: CID, options: AbortOptions) => AsyncIterable<CID>
 }
 
 type Place = Pick<ReplicaCheckInfo, 'cid' | 'shard'>

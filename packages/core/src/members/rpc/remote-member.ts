@@ -116,8 +116,8 @@ export class RemoteMember implements Member {
 
   async verify(cid: CID, options?: AbortOptions): Promise<ReplicaReading> {
     // The call can take hours, so a short stall must not end it.
-    const patient = { pingTimeout: 2 * MEMBER_TIMEOUT, suspects: new Set<PeerId>() }
-    using detection = new DeadPeerDetection({ ...this.#detection(options), ...patient })
+    const tolerance = { pingTimeout: 2 * MEMBER_TIMEOUT, suspects: new Set<PeerId>() }
+    using detection = new DeadPeerDetection({ ...this.#detection(options), ...tolerance })
     detection.resume()
     return await this.#callExtension(EXTENSIONS.PinTracker.Verify, cid, { signal: detection.signal })
   }
