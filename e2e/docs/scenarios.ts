@@ -17,7 +17,15 @@ export const SCENARIOS: Readonly<Record<string, readonly string[]>> = {
   ],
   'command line': [
     DEPLOYMENT_GUIDE,
-    ...howTo('cli-output', 'webhooks', 'encrypt-content', 'team', 'deploy-site', 'home-directories')
+    ...howTo(
+      'cli-output',
+      'take-down-content',
+      'webhooks',
+      'encrypt-content',
+      'team',
+      'deploy-site',
+      'home-directories'
+    )
   ],
   peers: [
     DEPLOYMENT_GUIDE,

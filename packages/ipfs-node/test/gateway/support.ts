@@ -38,7 +38,10 @@ export async function startGateway(
 ): Promise<TestGateway> {
   const denied = new Set<string>()
   const denies = (root: CID | string, path = ''): boolean => denied.has(`${root.toString()}/${path}`)
-  const server = gatewayServer({ blocks, names, denylist: { denies, deniesName: denies } }, init)
+  const server = gatewayServer(
+    { blocks, names, denylist: { denies, deniesName: denies, deniesMultihash: () => false } },
+    init
+  )
   const port = await listen(server, '/ip4/127.0.0.1/tcp/0', '--gateway')
   after(async () => {
     server.closeAllConnections()
