@@ -120,15 +120,24 @@ needs('namespaces', 'kubo', 'chromium').describe('a public gateway', () => {
     expect(await ipfsPins(edge.ipfsRpc)).not.toContain(cid)
   })
 
-  it.each(['--shard --rmin=1 --rmax=1', '--erasure --data-shards=1 --parity-shards=1'])(
-    'serves content added with %s',
-    async (flags) => {
-      const file = randomBytes(3_000_000)
-      const cid = await add(holder, { file }, '--shard-size=2000000', ...flags.split(' '))
-      await untilKnown(cid)
-      expect(file.equals(await (await fetch(`${edge.gateway}/ipfs/${cid}/file`)).bytes())).toBe(true)
-    }
-  )
+  it('serves sharded content', async () => {
+    const file = randomBytes(3_000_000)
+    const body = new FormData()
+    body.append('file', new Blob([file]), 'file')
+    const query = 'stream-channels=false&shard=true&shard-size=2000000&replication-min=1&replication-max=1'
+    const response = await fetch(`${holder.rest}/add?${query}`, { method: 'POST', body })
+    const outputs = (await response.json()) as { name: string; cid: string }[]
+    const cid = outputs.find(({ name }) => name === 'file')?.cid ?? ''
+    await untilKnown(cid)
+    expect(file.equals(await (await fetch(`${edge.gateway}/ipfs/${cid}`)).bytes())).toBe(true)
+  })
+
+  it('serves erasure-coded content', async () => {
+    const file = randomBytes(3_000_000)
+    const cid = await add(holder, { file }, '--erasure', '--data-shards=1', '--parity-shards=1', '--shard-size=2000000')
+    await untilKnown(cid)
+    expect(file.equals(await (await fetch(`${edge.gateway}/ipfs/${cid}/file`)).bytes())).toBe(true)
+  })
 
   it('hosts a single-page application through deployments and a rollback', async () => {
     const check = async (): Promise<string | undefined> => {
