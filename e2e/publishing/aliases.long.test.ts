@@ -1,5 +1,5 @@
 import { getServers } from 'node:dns'
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { expect, it } from '@jest/globals'
@@ -7,13 +7,20 @@ import { needs } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { Namespace } from '../harness/namespace.ts'
 import { OUR_BINS } from '../harness/peer.ts'
-import type { Peer } from '../harness/peer.ts'
+import type { Peer, PeerOptions } from '../harness/peer.ts'
 import { ipfsPins } from '../harness/pins.ts'
 import { Program } from '../harness/process.ts'
 import { call } from '../harness/public-network.ts'
 import { until } from '../harness/until.ts'
 
-const env = { CLUSTER_ACCESS_UNPINAFTER: '5s' }
+/** Adds a peer with an embedded IPFS node and a short grace period. */
+async function addPeer(cluster: TestCluster, options: Partial<PeerOptions>): Promise<Peer> {
+  const peer = await cluster.make(OUR_BINS, { ...options, ipfsPort: undefined })
+  const path = join(peer.directory, 'peer/service.json')
+  writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(path, 'utf8')), access: { unpin_after: '5s' } }))
+  await cluster.join(peer)
+  return peer
+}
 
 /** Several blocks, so that a response could mix versions. */
 const pageOf = (version: string): string => `${version}\n`.repeat(150_000)
@@ -49,8 +56,8 @@ async function untilNodesHold(peers: readonly Peer[], cids: readonly string[]): 
 it.each(['crdt', 'raft'])(
   'serves a site throughout 50 deployments with kills, with %s',
   async (consensus) => {
-    await using cluster = new TestCluster({ env })
-    for (let i = 0; i < 3; i++) await cluster.add(OUR_BINS, { ipfsPort: undefined, init: ['--consensus', consensus] })
+    await using cluster = new TestCluster()
+    for (let i = 0; i < 3; i++) await addPeer(cluster, { init: ['--consensus', consensus] })
     await cluster.settled()
     const reader = cluster.at(2)
     const cids = [await deploy(reader, 'v0', '--keep', '5', '--rmin', '2', '--rmax', '2')]
@@ -102,12 +109,11 @@ needs('namespaces').describe('across networks', () => {
     await using left = await Namespace.open()
     await using right = await Namespace.open()
     left.connect(right, '10.0.0.1', '10.0.0.2')
-    await using cluster = new TestCluster({ env: { ...env, CLUSTER_IPFSNODE_PROFILE: 'private' } })
+    await using cluster = new TestCluster({ env: { CLUSTER_IPFSNODE_PROFILE: 'private' } })
     const start = (namespace: Namespace, host: string): Promise<Peer> =>
-      cluster.add(OUR_BINS, {
+      addPeer(cluster, {
         namespace,
         host,
-        ipfsPort: undefined,
         env: { CLUSTER_IPFSNODE_SWARMMULTIADDRESS: `/ip4/${host}/tcp/0` }
       })
     const [first, second] = [await start(left, '10.0.0.1'), await start(right, '10.0.0.2')]

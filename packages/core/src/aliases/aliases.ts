@@ -35,7 +35,7 @@ export interface AliasesComponents {
   peerId: PeerId
   records: Records
   table: AliasTable
-  requests: Pick<PinRequests, 'put' | 'update' | 'remove'>
+  requests: Pick<PinRequests, 'find' | 'put' | 'update' | 'remove'>
   state: Pick<PinState, 'get'>
   pinning: Pick<Pinning, 'checkWritable'>
   policies: Pick<Policies, 'select'>
@@ -165,6 +165,23 @@ export class Aliases {
       await requests.remove(versions)
       await records.change([FOLLOW_FAILURES.delete(fullName(alias))])
     })
+  }
+
+  /**
+   * Keeps operators from taking their own sites offline by mistake. They can still remove the content of users.
+   *
+   * @throws ClusterError `ERR_ALIAS_CONFLICT` if the CID is the current version of an alias of the cluster
+   */
+  async checkUnpin(cid: CID): Promise<void> {
+    const { records, requests, table } = this.#components
+    if (!records.isInUse) return
+    for (const { id, alias } of await requests.find(CLUSTER_OWNER, pinKey(cid))) {
+      if (alias === undefined || table.history(alias.name).current?.id !== id) continue
+      throw new ClusterError(
+        'ERR_ALIAS_CONFLICT',
+        `cannot unpin the current version of the alias ${quote(alias.name)}. Deploy another version, roll back or remove the alias first`
+      )
+    }
   }
 
   /** Marks the replicated versions of an alias as ready, and prunes it. Several peers can do so at the same time. */

@@ -90,6 +90,7 @@ function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | '
   }
   const unpin: Cluster['unpin'] = (cid, options) =>
     call({ kind: 'unpin', cid }, options, async () => {
+      if (options?.isTakedown !== true) await useCases.aliases.checkUnpin(cid)
       const removed = await pinning.unpin(cid, options)
       await requests.failAll(cid, TAKEDOWN)
       return removed

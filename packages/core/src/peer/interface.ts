@@ -117,10 +117,11 @@ export interface Cluster {
    */
   changePin(cid: CID, changes: PinChanges, options?: ChangePinOptions): Promise<Pin>
   /**
+   * @param options - `isTakedown` lets an operator remove the current version of an alias of the cluster
    * @returns the removed pin
-   * @throws ClusterError `ERR_NOT_PINNED`
+   * @throws ClusterError `ERR_NOT_PINNED`, `ERR_ALIAS_CONFLICT`
    */
-  unpin(cid: CID, options?: ChangeOptions): Promise<Pin>
+  unpin(cid: CID, options?: ChangeOptions & { isTakedown?: boolean }): Promise<Pin>
   unpinPath(path: string, options?: ChangeOptions): Promise<Pin>
   /** Pins that this peer will remove once their successors have their replicas, see {@link PinCidOptions.supersedes}. */
   replacements(): ReplacementInfo[]

@@ -63,6 +63,15 @@ it('keeps the current version while a new one is unavailable, and cancels that b
   await outputOf(`alias set --if ${A} stuck ${B}`)
 })
 
+it('unpins the current version only for a takedown, and then serves the previous one', async () => {
+  await outputOf(`alias set --wait news ${A}`)
+  const cid = await outputOf(`add -Q --alias news --wait ${await file('libel')}`)
+  expect(await ctl(`pin rm ${cid}`)).toEqual(failure(2, 'current version of the alias "news"'))
+  await outputOf(`deny --unpin ${cid}`)
+  expect(await read('news')).toBe('a')
+  expect(await ctl(`alias set news ${cid}`)).toEqual(failure(2, '410'))
+})
+
 it('accepts only one of two concurrent deployments with the same condition', async () => {
   await outputOf(`alias set --wait race ${A}`)
   const results = await Promise.all([B, C].map((cid) => ctl(`alias set --if ${A} race ${cid}`)))

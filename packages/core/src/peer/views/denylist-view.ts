@@ -28,7 +28,7 @@ export function denylistView(
         const isPinned = await consensus.state.has(each)
         if (isPinned) pins.push(each)
         // A request can arrive before its pin.
-        if (unpins) await (isPinned ? unpin(each) : requests.failAll(each, TAKEDOWN))
+        if (unpins) await (isPinned ? unpin(each, { isTakedown: true }) : requests.failAll(each, TAKEDOWN))
       }
       return { denial, unpinned: unpins ? pins : [], pinned: unpins ? [] : pins }
     },

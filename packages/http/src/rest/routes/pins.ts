@@ -245,7 +245,7 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     params: { cid: cidParameter },
     query: { checked: checkedPinOptions, fsync: fsyncFlag },
     responses: [{ status: 200, doc: 'The removed pin', type: Pin }],
-    errors: { 400: BAD_ARGUMENT, 404: NOT_PINNED, 500: FAILED },
+    errors: { 400: BAD_ARGUMENT, 404: NOT_PINNED, 409: 'An alias needs the pin', 500: FAILED },
     handle: async (cluster, { cid, fsync }, { signal }) => pinLine(await cluster.unpin(cid, { signal, sync: fsync }))
   }),
   clusterRoute({
@@ -257,7 +257,7 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     params: { namespace: namespaceParameter, path: pathParameter },
     query: { checked: checkedPinOptions, fsync: fsyncFlag },
     responses: [{ status: 200, doc: 'The removed pin', type: Pin }],
-    errors: { 400: BAD_ARGUMENT, 404: NOT_PINNED, 500: FAILED },
+    errors: { 400: BAD_ARGUMENT, 404: NOT_PINNED, 409: 'An alias needs the pin', 500: FAILED },
     handle: async (cluster, { namespace, path, fsync }, { signal }) =>
       pinLine(await cluster.unpinPath(readPath(namespace, path), { signal, sync: fsync }))
   })
