@@ -61,7 +61,7 @@ const PACKAGES = {
   'ipfs-node': ['api', 'dag', 'denylist', 'leveldb-verify', 'multipart', 'p2p', 'runtime'],
   helia: ['api', 'core', 'dag', 'runtime'],
   http: ['api', 'config', 'core', 'dag', 'ipfs-node', 'multipart', 'p2p', 'runtime'],
-  ctl: ['api', 'cli-kit', 'client'],
+  ctl: ['api', 'cli-kit', 'client', 'dag', 'runtime'],
   daemon: ['api', 'cli-kit', 'config', 'core', 'datastore', 'go-datastores', 'http', 'ipfs-node', 'metrics', 'runtime'],
   service: ['api', 'cli-kit', 'config', 'core', 'daemon', 'datastore', 'gorpc', 'p2p', 'runtime'],
   follow: ['api', 'cli-kit', 'client', 'config', 'core', 'daemon', 'datastore', 'runtime'],

@@ -1,4 +1,5 @@
 /** Runs the commands of the guides on simulated machines, and compares their output with the pages. */
+import { randomBytes } from 'node:crypto'
 import { dirname } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
@@ -25,6 +26,17 @@ const PROXY_HOST = `
     -keyout /etc/nginx/cluster.key -out /etc/nginx/cluster.crt
   export SSL_CERT_FILE=/etc/nginx/cluster.crt`
 
+/** Starts a Kubo with one pin, and with a secret that allows only the commands of an import. */
+const MIRRORED_NODE = `
+  ipfs init -p test
+  echo demo | ipfs add --pin-name demo
+  ipfs config Addresses.API /ip4/10.0.0.5/tcp/5001
+  ipfs config --json Addresses.Swarm '["/ip4/10.0.0.5/tcp/4001"]'
+  ipfs config --json API.Authorizations \\
+    '{"mirror": {"AuthSecret": "bearer:secret", "AllowedPaths": ["/api/v0/id", "/api/v0/pin/ls"]}}'
+  ipfs daemon > kubo.log 2>&1 &
+  until grep -q 'Daemon is ready' kubo.log; do sleep 0.1; done`
+
 /** Timeout for one guide, in milliseconds. */
 const TIMEOUT = 240_000
 
@@ -36,13 +48,37 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
   'get-started/install': { 'Install the archives': () => machines.destroy('node1') },
   'how-to/add-a-peer': { 'Start the new peer': () => install('node4') },
   'how-to/cluster-of-clusters': {
-    'Create the parent peers': () => deploy('node4', (code) => withOtherSecret(code).replaceAll('=2 ', '=1 '))
+    'Create the parent peers': () => deploy('node4', asSinglePeer)
   },
   'how-to/collaborative-cluster': { 'Publish the configuration': () => machines.run('node1', 'nginx') },
   'how-to/cron': { 'Write the script': () => machines.run('node1', 'mkdir /srv/reports; date > /srv/reports/today') },
   'how-to/disaster-recovery': { 'Import the pinset': replaceAllMachines },
   'how-to/erasure-coding': { 'Add the content': () => machines.run('node1', 'head -c 2M /dev/urandom > backup.tar') },
   'how-to/follow-a-cluster': { 'Start the follower': () => install('node4') },
+  'how-to/leave-a-pinning-service': {
+    'Preview the import': async () => {
+      await machines.run('node4', 'echo logo > logo; ipfs-cluster-ctl add --name logo --wait logo')
+      await machines.write('node1', 'service.token', 'secret')
+    }
+  },
+  'how-to/mirror-a-node': {
+    'Write the script': async () => {
+      await machines.run('node5', `ln -sf ${pathOf('kubo')} /usr/local/bin/ipfs${MIRRORED_NODE}`)
+      await machines.write('node1', 'kubo.token', 'secret')
+    }
+  },
+  'how-to/offsite-backup': {
+    'Create the backup': async () => {
+      await deploy('node4', asSinglePeer)
+      await Promise.all(['node1', 'node4'].map(exposeApis))
+      await machines.write('node4', 'primary.token', 'secret')
+    },
+    'Restore the content': async () => {
+      await Promise.all(NODES.map((name) => machines.destroy(name)))
+      await deploy('node1', asSinglePeer)
+      await machines.write('node1', 'backup.token', 'secret')
+    }
+  },
   'how-to/pinning-service': {
     'Create a user': () => machines.run('node3', `ln -sf ${pathOf('kubo')} /usr/local/bin/ipfs; ipfs init -p test`)
   },
@@ -144,6 +180,19 @@ async function deploy(machine: string, edit?: (code: string) => string): Promise
 
 function withOtherSecret(code: string): string {
   return code.replace(/(?<=CLUSTER_SECRET=)\S+/, '0123'.repeat(16))
+}
+
+function asSinglePeer(code: string): string {
+  return code.replace(/(?<=CLUSTER_SECRET=)\S+/, randomBytes(32).toString('hex')).replaceAll('=2 ', '=1 ')
+}
+
+/** Makes the REST API, the Pinning Service API and the gateway reachable, each on its port plus 10,000. */
+async function exposeApis(machine: string): Promise<void> {
+  const servers = [9094, 9097, 8080].map(
+    (port) => `server { listen 1${port}; location / { proxy_pass http://127.0.0.1:${port}; } }`
+  )
+  await machines.write(machine, 'apis.conf', `events {} http { proxy_http_version 1.1; ${servers.join(' ')} }`)
+  await machines.run(machine, 'nginx -c /root/apis.conf')
 }
 
 /** Copies a text file from node1 to the other two machines. */

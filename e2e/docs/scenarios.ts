@@ -31,7 +31,11 @@ export const SCENARIOS: Readonly<Record<string, readonly string[]>> = {
     DEPLOYMENT_GUIDE,
     ...howTo('upgrade', 'maintenance', 'add-a-peer', 'rebalance', 'remove-a-peer', 'replace-a-peer', 'troubleshoot')
   ],
-  backups: [DEPLOYMENT_GUIDE, ...howTo('backup', 'restore', 'disaster-recovery')],
+  backups: [
+    DEPLOYMENT_GUIDE,
+    ...howTo('backup', 'restore', 'disaster-recovery'),
+    ...howTo('offsite-backup', 'leave-a-pinning-service', 'mirror-a-node')
+  ],
   security: [
     DEPLOYMENT_GUIDE,
     ...howTo('private-network', 'revoke-a-peer', 'rotate-the-secret', 'pinning-service', 'replace-an-identity'),

@@ -40,6 +40,12 @@ export class GuideMachines implements AsyncDisposable {
       replacements: new Map([
         // The machines have no DNS, and node1 is their web server.
         ['https://example.org/', 'http://10.0.0.1/'],
+        // The sources of imports are served without TLS.
+        ['https://primary.example.org', 'http://10.0.0.1:19094'],
+        ['https://backup.example.org', 'http://10.0.0.4:19094'],
+        ['https://pins.example.com', 'http://10.0.0.4:19097'],
+        ['https://gateway.example.com', 'http://10.0.0.4:18080'],
+        ['https://kubo.example.org', 'http://10.0.0.5:5001'],
         // The mock of systemd does not support the unit of nginx.
         ['systemctl reload nginx', 'nginx'],
         // The machines share the clock of the host. The guide sets a wrong one by a variable of the service.

@@ -101,8 +101,11 @@ export function uint(options: ValueFlagOptions<number> = {}): GoFlag<number> {
 }
 
 /** A duration such as `1h30m` or `2d`, in milliseconds. */
-export function duration(options: FlagOptions & { helpValue?: string } = {}): GoFlag<number> {
-  return valueFlag(options, { initial: 0, shown: '0s', read: reading(parseDuration) })
+export function duration({
+  default: shown = '0s',
+  ...options
+}: FlagOptions & { default?: string; helpValue?: string } = {}): GoFlag<number> {
+  return valueFlag(options, { initial: parseDuration(shown), shown, read: reading(parseDuration) })
 }
 
 /** A positional argument. Never read from standard input. */

@@ -4,7 +4,8 @@ import type { CID } from 'multiformats/cid'
 
 /** Adds a pin. Absent options get their defaults. */
 export interface BatchPin extends Partial<PinOptions> {
-  readonly op?: 'add'
+  /** `add` overwrites an existing pin, and `create` returns it unchanged. @default 'add' */
+  readonly op?: 'add' | 'create'
   readonly keep?: false
   readonly cid: CID
 }
@@ -66,6 +67,6 @@ function documentOf(change: BatchChange): JsonObject {
     const { op: _op, cid: _cid, keep, ...changes } = change
     return { keep, ...pinChangesToJSON(changes) }
   }
-  const { op: _op, cid: _cid, keep: _keep, ...options } = change
-  return PinOptions.toJSON({ ...defaultPinOptions(), ...options })
+  const { op, cid: _cid, keep: _keep, ...options } = change
+  return { ...(op === 'create' && { op }), ...PinOptions.toJSON({ ...defaultPinOptions(), ...options }) }
 }

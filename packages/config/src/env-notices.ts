@@ -7,7 +7,15 @@ import type { Component, ServiceConfig } from './layout.ts'
 import { valueOf } from './service-config.ts'
 
 /** Variables of the identity, and of `ipfs-cluster-ctl`, which often shares the environment of a peer. */
-const OTHER_VARIABLES = ['CLUSTER_ID', 'CLUSTER_PRIVATEKEY', 'CLUSTER_CREDENTIALS', 'CLUSTER_TOKEN', 'CLUSTER_KEY_FILE']
+const OTHER_VARIABLES = [
+  'CLUSTER_ID',
+  'CLUSTER_PRIVATEKEY',
+  'CLUSTER_CREDENTIALS',
+  'CLUSTER_TOKEN',
+  'CLUSTER_KEY_FILE',
+  'CLUSTER_IMPORT_AUTH',
+  'CLUSTER_IMPORT_GATEWAY_AUTH'
+]
 
 /** Variables of the programs and the container image, whose prefix is easily shortened to `CLUSTER_`. */
 const PROGRAM_VARIABLES = ['PATH', 'LOG_LEVEL', 'CONSENSUS', 'DATASTORE'].map((name) => `IPFS_CLUSTER_${name}`)

@@ -119,6 +119,11 @@ Add "--enc table" for tables, or "--enc json" for scripts.
         },
         { name: 'ls', load: async () => (await import('./commands/pin/ls.ts')).PinLsCommand },
         {
+          name: 'import',
+          isAddition: true,
+          load: async () => (await import('./commands/pin/import.ts')).PinImportCommand
+        },
+        {
           name: 'measure',
           isAddition: true,
           load: async () => (await import('./commands/pin/measure.ts')).PinMeasureCommand

@@ -1,10 +1,5 @@
+import { CHOSEN_PEERS_KEY } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
-
-/**
- * Key in the metadata of a pin that a user has allocated to untrusted peers only. The value lists them, separated by
- * spaces. The pinset does not store `user_allocations`, and the peer that has to release a replica may be another one.
- */
-const CHOSEN_PEERS = 'untrusted-allocations'
 
 /**
  * Returns true if the claim of a peer to hold content counts as a replica
@@ -20,7 +15,7 @@ export function storageTrust(
   { pinOnlyOnUntrustedPeers = false }: { pinOnlyOnUntrustedPeers?: boolean | undefined } = {}
 ): StorageTrust {
   return (peer, pin) =>
-    pinOnlyOnUntrustedPeers || isTrusted(peer) || pin?.metadata?.[CHOSEN_PEERS]?.split(' ').includes(peer) === true
+    pinOnlyOnUntrustedPeers || isTrusted(peer) || pin?.metadata?.[CHOSEN_PEERS_KEY]?.split(' ').includes(peer) === true
 }
 
 /** Records in an allocated pin that the user has chosen all of its peers, if none of them is trusted. */
@@ -28,5 +23,5 @@ export function withChosenPeers(pin: Pin, isTrustedToStore: StorageTrust): Pin {
   const { allocations, userAllocations } = pin
   const isChosen = (peer: PeerId): boolean => userAllocations?.includes(peer) === true && !isTrustedToStore(peer)
   if (allocations === null || allocations.length === 0 || !allocations.every(isChosen)) return pin
-  return { ...pin, metadata: { ...pin.metadata, [CHOSEN_PEERS]: allocations.join(' ') } }
+  return { ...pin, metadata: { ...pin.metadata, [CHOSEN_PEERS_KEY]: allocations.join(' ') } }
 }

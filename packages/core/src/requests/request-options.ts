@@ -1,12 +1,9 @@
-import { ClusterError, quote, Time } from '@ipfs-cluster/api'
+import { ClusterError, quote, RESERVED_METADATA, Time } from '@ipfs-cluster/api'
 import type { AddParams, Multiaddr, PinOptions } from '@ipfs-cluster/api'
 import { multiaddr } from '@multiformats/multiaddr'
 import { publicIp } from '../network/nat/addresses.ts'
 import { checkExpiry } from '../pinning/pin-checks.ts'
 import type { RequestLabels } from './interface.ts'
-
-/** Metadata that has a meaning for peers. */
-const RESERVED_METADATA = ['requested', 'pending', 'removing', 'own-shards']
 
 /** Bytes of the name, metadata and origins of a request. With the quota on pins, it bounds the records of a user. */
 const MAX_LABELS_SIZE = 16 * 1024

@@ -179,7 +179,10 @@ async function resolve(endpoint: Endpoint): Promise<readonly Endpoint[]> {
 }
 
 /** Certificates in `SSL_CERT_FILE`, which Go programs trust too. */
-async function trustedAuthorities(hosts: readonly Host[], { env }: Io): Promise<{ extraCa?: string }> {
+export async function trustedAuthorities(
+  hosts: readonly Host[],
+  { env }: Pick<Io, 'env'>
+): Promise<{ extraCa?: string }> {
   const file = env.SSL_CERT_FILE
   if (file === undefined || file === '' || !hosts.some((host) => !isPeerHost(host) && host.scheme === 'https'))
     return {}

@@ -63,12 +63,16 @@ async function change(
       const replaced = await cluster.state.get(pin.cid, options)
       return { pin: await cluster.pin(pin.cid, pin, options), replaced }
     }
+    case 'create': {
+      const pin = readPin(document)
+      return { pin: (await cluster.state.get(pin.cid, options)) ?? (await cluster.pin(pin.cid, pin, options)) }
+    }
     case 'set':
       return { pin: await cluster.changePin(readCid(cid), readChanges(changes), options) }
     case 'rm':
       return { pin: await cluster.unpin(readCid(cid), options) }
     default:
-      throw new ClusterError('ERR_BAD_REQUEST', 'op must be "add", "set" or "rm"')
+      throw new ClusterError('ERR_BAD_REQUEST', 'op must be "add", "create", "set" or "rm"')
   }
 }
 

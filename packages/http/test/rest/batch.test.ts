@@ -66,7 +66,7 @@ describe('a batch', () => {
       { pin: { cid: OTHER, name: 'two' } },
       { line: 3, error: { code: 404, message: 'pin is not part of the pinset' } },
       { error: { code: 400, message: expect.stringContaining('"allocations" cannot be changed') } },
-      { error: { code: 400, message: 'op must be "add", "set" or "rm"' } },
+      { error: { code: 400, message: 'op must be "add", "create", "set" or "rm"' } },
       { error: { code: 400, message: 'the line has no cid' } }
     ])
     expect([...cluster.stored.keys()]).toEqual([HELLO])

@@ -54,9 +54,11 @@ export const batchChange = named('BatchChange', (define): JsonObject => {
     oneOf: [
       {
         type: 'object',
-        properties: { op: { const: 'add' }, cid, keep: { const: false }, ...options.properties },
+        properties: { op: { enum: ['add', 'create'] }, cid, keep: { const: false }, ...options.properties },
         required: ['cid'],
-        description: 'The `add` operation pins a CID. Omitted options are set to their defaults'
+        description:
+          'The `add` operation pins a CID. Omitted options are set to their defaults. The `create` operation ' +
+          'does the same, but returns an existing pin unchanged'
       },
       {
         ...changes,

@@ -1,0 +1,92 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { FingerprintSet } from '@ipfs-cluster/dag'
+import { EXIT } from '../exit-status.ts'
+import { countOf } from '../output/text/humanize.ts'
+import type { ImportRun } from './interface.ts'
+import { ReplicaCheck } from './replicas.ts'
+
+/** Milliseconds between two checks. */
+const MIN_DELAY = 100
+const MAX_DELAY = 5000
+
+/** Milliseconds for which an accepted pin can be absent from the pinset, because peers can commit pins in batches. */
+const COMMIT_TIME = 120_000
+
+/** Milliseconds before a failure ends the wait. At first, peers can still report the failure of an earlier attempt. */
+const GRACE = 1000
+
+/** Counts the listed pins by their replicas, optionally until none is pending, and reports the missing ones. */
+export async function confirm(run: ImportRun): Promise<void> {
+  const { report, wait } = run
+  const { counts } = report
+  const start = performance.now()
+  const deadline = start + (wait?.timeout || Infinity)
+  const census = new Census(run, start)
+  report.progress('Checking replicas', 0)
+  if (wait === undefined) return census.take(true)
+  for (let delay = MIN_DELAY; ; delay = Math.min(2 * delay, MAX_DELAY)) {
+    const before = performance.now()
+    await census.take(false)
+    const now = performance.now()
+    report.progress('Replicating', counts.complete, counts.listed)
+    if (counts.complete + run.failed.size === counts.listed) return
+    if ((counts.pending === 0 && before - start > GRACE) || now >= deadline) break
+    // A check lists the entire pinset, so it must leave the peers time to pin.
+    await sleep(Math.min(Math.max(delay, 3 * (now - before)), deadline - now))
+  }
+  await census.take(true)
+  if (counts.pending > 0)
+    report.fail(`the wait ended with ${countOf(counts.pending)} pending. The peers keep fetching`, {
+      status: EXIT.timedOut
+    })
+}
+
+class Census {
+  readonly #run: ImportRun
+  readonly #start: number
+  /** Peers retry forever, so a pin that has failed counts as missing until it is complete. */
+  readonly #hasFailed = new FingerprintSet()
+  #check: ReplicaCheck | undefined
+
+  constructor(run: ImportRun, start: number) {
+    this.#run = run
+    this.#start = start
+  }
+
+  /** Updates the counts of the report. The final census also reports each missing pin. */
+  async take(isFinal: boolean): Promise<void> {
+    const { destination, inventory, listed, failed, report, wait, isDryRun } = this.#run
+    const elapsed = performance.now() - this.#start
+    const counts = { complete: 0, pending: 0, missing: failed.size }
+    this.#check ??= await this.#readPins()
+    for await (const [cid, verdict] of this.#check.run(destination)) {
+      if (verdict.state === 'missing' && elapsed > GRACE) this.#hasFailed.add(cid.bytes)
+      // Without a wait, the retry of this run would hide a permanent failure from every run.
+      const hasFailed = wait === undefined ? inventory.shortfall(cid) === 'missing' : this.#hasFailed.has(cid.bytes)
+      const state = verdict.state === 'pending' && hasFailed ? 'missing' : verdict.state
+      counts[state]++
+      if (isFinal && state === 'missing')
+        report.fail(
+          verdict.state === 'missing' ? verdict.reason : 'pinning failed and is being retried. Run "status --why CID"',
+          { cid }
+        )
+    }
+    const absent = listed.size - counts.complete - counts.pending - counts.missing
+    if (absent > 0) {
+      this.#check = undefined
+      const isLost = elapsed > COMMIT_TIME
+      counts[isLost || isDryRun ? 'missing' : 'pending'] += absent
+      if (isFinal && isLost) report.fail(`the pinset lacks ${countOf(absent)}. Run the command again`)
+    }
+    Object.assign(report.counts, counts)
+  }
+
+  async #readPins(): Promise<ReplicaCheck> {
+    const { destination, listed, failed } = this.#run
+    const check = new ReplicaCheck()
+    for await (const pin of destination.pins()) {
+      if (pin.type === 'shard-pin' || (listed.has(pin.cid.bytes) && !failed.has(pin.cid.bytes))) check.add(pin)
+    }
+    return check
+  }
+}

@@ -1,0 +1,110 @@
+import { withPinChanges } from '@ipfs-cluster/api'
+import type { AddParams, BatchResult, GlobalPinInfo, PeerId, Pin, PinChanges, PinOptions } from '@ipfs-cluster/api'
+import { ApiError, TransportError } from '@ipfs-cluster/client'
+import type { AbortOptions, ClusterClient } from '@ipfs-cluster/client'
+import type { CID } from 'multiformats/cid'
+import { isExtended } from '../connection/extended.ts'
+import { StallTimer } from './stall.ts'
+
+/** The cluster that receives the pins. Every request fails if it stalls. */
+export class Destination {
+  /** False for a Go peer, which has neither batches nor partial changes. */
+  readonly isExtended: boolean
+  /** False for the role `user`, which can neither choose peers nor upload without pinning. */
+  readonly isOperator: boolean
+  readonly #client: ClusterClient
+  readonly #timeout: number
+
+  private constructor(client: ClusterClient, timeout: number, extended: boolean, isOperator: boolean) {
+    this.#client = client
+    this.#timeout = timeout
+    this.isExtended = extended
+    this.isOperator = isOperator
+  }
+
+  /** @param timeout - milliseconds without progress after which a request fails */
+  static async open(client: ClusterClient, timeout: number): Promise<Destination> {
+    const abilities = Promise.all([isExtended(client), client.access.can('cluster:read')])
+    const destination = new Destination(client, timeout, ...(await new StallTimer('the peer', timeout).wait(abilities)))
+    // A peer that is still catching up would report existing pins as absent, and the import would overwrite them.
+    if (destination.isExtended) await destination.#call((options) => client.healthReady(options))
+    return destination
+  }
+
+  pins(): AsyncIterable<Pin> {
+    return this.#stream((options) => this.#client.allocations(['all'], options))
+  }
+
+  statuses(): AsyncIterable<GlobalPinInfo> {
+    return this.#stream((options) => this.#client.statusAll(0, options))
+  }
+
+  async get(cid: CID): Promise<Pin | undefined> {
+    try {
+      return await this.#call((options) => this.#client.allocation(cid, options))
+    } catch (error) {
+      if (error instanceof ApiError && error.status === 404) return undefined
+      throw error
+    }
+  }
+
+  /** Creates the pins that do not exist. Returns each pin with its result. Requires {@link isExtended}. */
+  async createAll(pins: readonly Pin[]): Promise<[Pin, BatchResult][]> {
+    const changes = pins.map((pin) => ({ ...pin, op: 'create' as const }))
+    const results = await Array.fromAsync(this.#stream((options) => this.#client.pinBatch(changes, options)))
+    return pins.map((pin, index) => {
+      const result = results[index]
+      if (result !== undefined) return [pin, result]
+      throw new TransportError('ERR_BAD_RESPONSE', 'the peer ended the batch early', { answered: true })
+    })
+  }
+
+  /** Creates or overwrites a pin. */
+  async put(pin: Pin): Promise<Pin> {
+    return this.#call((options) => this.#client.pin(pin.cid, pin, options))
+  }
+
+  async change(pin: Pin, changes: PinChanges): Promise<Pin> {
+    if (!this.isExtended) return this.put(withPinChanges(pin, changes))
+    return this.#call((options) => this.#client.pinSet(pin.cid, changes, options))
+  }
+
+  /** Retries a failed pin. */
+  async recover(pin: Pin): Promise<void> {
+    await this.#call((options) => this.#client.recover(pin.cid, options))
+  }
+
+  /** Uploads a CAR, and returns the peers that have received it. Nothing is pinned if the CAR throws. */
+  async upload(content: AsyncIterable<Uint8Array>, params: Partial<AddParams>): Promise<PeerId[]> {
+    // Longer than the timeout of the gateway, so that a stall is attributed to the right side.
+    const timer = new StallTimer('the peer', 2 * this.#timeout)
+    const outputs = this.#client.add(
+      [{ type: 'file', name: 'import.car', content }],
+      { ...params, mode: 'recursive', format: 'car' },
+      { signal: timer.signal, onProgress: () => timer.refresh() }
+    )
+    return (await Array.fromAsync(timer.each(outputs))).at(-1)?.allocations ?? []
+  }
+
+  /** Uploads the content of an existing pin to its peers, and keeps its options. */
+  async supply(content: AsyncIterable<Uint8Array>, pin: Pin): Promise<void> {
+    const { replicationFactorMin, replicationFactorMax, allocations: userAllocations } = pin
+    const placement = { replicationFactorMin, replicationFactorMax, userAllocations, noPin: true }
+    await this.upload(content, this.isOperator ? placement : labelsOf(pin))
+  }
+
+  #call<T>(request: (options: AbortOptions) => Promise<T>): Promise<T> {
+    const timer = new StallTimer('the peer', this.#timeout)
+    return timer.wait(request({ signal: timer.signal }))
+  }
+
+  #stream<T>(request: (options: AbortOptions) => AsyncIterable<T>): AsyncIterable<T> {
+    const timer = new StallTimer('the peer', this.#timeout)
+    return timer.each(request({ signal: timer.signal }))
+  }
+}
+
+/** The options that the role `user` can set. */
+function labelsOf({ name, metadata, origins, expireAt }: Pin): Partial<PinOptions> {
+  return { name, metadata, origins, expireAt }
+}

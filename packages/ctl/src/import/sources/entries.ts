@@ -1,0 +1,39 @@
+import { FRAMED_STREAM_TYPE, isDefined, tryParseCid } from '@ipfs-cluster/api'
+import type { Pin } from '@ipfs-cluster/api'
+import { ApiError } from '@ipfs-cluster/client'
+import type { TransportResponse } from '@ipfs-cluster/client'
+import type { SourcePin } from './interface.ts'
+
+/** Longest entry of a listing, in characters. */
+export const MAX_ENTRY = 1024 * 1024
+
+/** Longer texts are not parsed, because decoding base58 takes quadratic time. */
+const MAX_CID = 512
+
+/** Builds a pin from unverified values. */
+export function entryOf(text: unknown, name: unknown, fields: Partial<SourcePin> = {}): SourcePin | Error {
+  if (typeof text !== 'string') return new Error('an entry has no CID')
+  const cid = text.length > MAX_CID ? undefined : tryParseCid(text)
+  if (cid === undefined) return new Error(`invalid CID ${JSON.stringify(text)}`)
+  return { cid, name: typeof name === 'string' ? name : '', mode: 'recursive', metadata: {}, origins: [], ...fields }
+}
+
+/** Converts an entry of a pinset. Sharded content becomes one recursive pin of its root, so its child pins yield nothing. */
+export function* entriesOfPin({ cid, type, name, mode, metadata, origins }: Pin): Generator<SourcePin | Error> {
+  if (type === 'shard-pin' || type === 'clusterdag-pin') return
+  if (isDefined(cid)) yield { cid, name, mode: type === 'meta-pin' ? 'recursive' : mode, metadata, origins }
+  else yield new Error('an entry has no CID')
+}
+
+/** Yields an error if a truncation of this response would look like its end. */
+export function* checkFraming(response: TransportResponse): Generator<Error> {
+  if (response.status === 204 || response.header('content-type')?.startsWith(FRAMED_STREAM_TYPE) === true) return
+  if ((response.header('transfer-encoding') ?? response.header('content-length')) !== undefined) return
+  yield new Error('the response may be truncated, because it has no length. Configure any proxy to use HTTP/1.1')
+}
+
+/** Ignores the error of an optional route that the server lacks, or that the credentials do not cover. */
+export function ignoreUnavailable(error: unknown): undefined {
+  if (error instanceof ApiError && [401, 403, 404, 405].includes(error.status)) return undefined
+  throw error
+}

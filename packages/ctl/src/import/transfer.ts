@@ -1,0 +1,122 @@
+import { plainReason, withPinChanges } from '@ipfs-cluster/api'
+import type { Pin } from '@ipfs-cluster/api'
+import { ExitError } from '@ipfs-cluster/cli-kit'
+import { TransportError } from '@ipfs-cluster/client'
+import { inBatches } from '@ipfs-cluster/runtime'
+import pMap from 'p-map'
+import { messageOf } from '../arguments/parse.ts'
+import type { Gateway } from './gateway.ts'
+import type { ImportRun } from './interface.ts'
+import { changesIfListed, covers, isImported, isListedBy, isUploaded, UPLOADED } from './ownership.ts'
+
+/** Pins in memory, and in one batch request. */
+export const BATCH_SIZE = 1000
+
+/** Creates, updates and retries pins. The failure of one pin is reported, and does not stop the others. */
+export async function transfer(run: ImportRun, pins: AsyncIterable<Pin>, total: number): Promise<void> {
+  const { destination, report, concurrency } = run
+  const canBatch = destination.isExtended && run.gateway === undefined && !run.isDryRun
+  let done = 0
+  const advance = (count: number): void => report.progress('Importing', (done += count), total)
+  advance(0)
+  for await (const batch of inBatches(pins, BATCH_SIZE, () => 1)) {
+    const remaining = canBatch ? await createInBatch(run, batch) : batch
+    advance(batch.length - remaining.length)
+    await pMap(remaining, (pin) => transferOne(run, pin).then(() => advance(1)), { concurrency })
+  }
+}
+
+/** @returns the pins that exist already, including those that were created after the inventory */
+async function createInBatch(run: ImportRun, batch: readonly Pin[]): Promise<Pin[]> {
+  const { absent = [], existing = [] } = Object.groupBy(batch, ({ cid }) =>
+    run.inventory.has(cid) ? 'existing' : 'absent'
+  )
+  if (absent.length === 0) return existing
+  for (const [wanted, { pin, error }] of await run.destination.createAll(absent)) {
+    if (error !== undefined) fail(run, wanted, error.message)
+    else if (pin !== undefined && isListedBy(pin, run.source.label)) run.report.record('added', pin)
+    else existing.push(wanted)
+  }
+  return existing
+}
+
+async function transferOne(run: ImportRun, wanted: Pin): Promise<void> {
+  // The inventory can be hours old. If this request fails, the peer is unavailable and the import ends.
+  const existing = run.isDryRun && !run.inventory.has(wanted.cid) ? undefined : await run.destination.get(wanted.cid)
+  try {
+    if (existing !== undefined) return await update(run, wanted, existing)
+    if (!run.isDryRun)
+      await (run.gateway === undefined ? run.destination.put(wanted) : upload(run, run.gateway, wanted))
+    run.report.record('added', wanted)
+  } catch (error) {
+    if (error instanceof ExitError) throw error
+    fail(run, wanted, reasonOf(error))
+  }
+}
+
+async function upload(run: ImportRun, gateway: Gateway, wanted: Pin): Promise<void> {
+  const { destination } = run
+  const pin = withPinChanges(wanted, { metadata: UPLOADED })
+  // An upload always pins recursively, so a direct pin needs a second request.
+  const noPin = pin.mode === 'direct'
+  if (noPin && !destination.isOperator) throw new Error('the role "user" cannot create direct pins. Ask an operator')
+  async function* unlessPinned(car: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    yield* counted(run, car)
+    // The end of the upload would overwrite a pin that was created during the download.
+    if ((await destination.get(pin.cid)) !== undefined)
+      throw new Error('another client pinned this CID during the download. Run the command again')
+  }
+  const peers = await gateway.fetch(pin, (car) => destination.upload(unlessPinned(car), { ...pin, noPin }))
+  if (noPin) await destination.put({ ...pin, userAllocations: peers })
+}
+
+async function update(run: ImportRun, wanted: Pin, existing: Pin): Promise<void> {
+  const { destination, gateway, report, isDryRun } = run
+  if (!isImported(existing) && !covers(existing, wanted.mode)) {
+    throw new Error(
+      existing.type === 'pin'
+        ? 'the cluster has a direct pin that no import created. Make it recursive with "pin add --keep --mode recursive CID"'
+        : 'this CID is a shard or a cluster DAG in this cluster. Import the root of the content instead'
+    )
+  }
+  const changes = changesIfListed(existing, run.source.label, wanted.mode)
+  const shortfall = changes?.mode === undefined ? run.inventory.shortfall(wanted.cid) : 'pending'
+  let pin = existing
+  if (changes !== undefined) {
+    if (!isDryRun) pin = await destination.change(pin, changes)
+    report.record('updated', pin)
+  }
+  // The peers of a pending upload have the blocks already.
+  const needsContent = shortfall === 'missing' || (shortfall === 'pending' && gateway !== undefined && !isUploaded(pin))
+  if (!needsContent || pin.type !== 'pin') return
+  if (!isDryRun) await retry(run, wanted, pin)
+  report.record('retried', pin)
+}
+
+async function retry(run: ImportRun, { origins }: Pin, pin: Pin): Promise<void> {
+  const { destination, gateway } = run
+  await gateway?.fetch(pin, (car) => destination.supply(counted(run, car), pin))
+  const current = await destination.get(pin.cid)
+  // The addresses of the source may have changed.
+  if (current !== undefined && isImported(current))
+    await destination.change(current, { ...(origins?.length && { origins }), ...(gateway && { metadata: UPLOADED }) })
+  await destination.recover(pin)
+}
+
+async function* counted({ report }: ImportRun, car: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  for await (const bytes of car) {
+    report.counts.bytes += bytes.length
+    yield bytes
+  }
+}
+
+function fail({ failed, report }: ImportRun, { cid }: Pin, message: string): void {
+  failed.add(cid.bytes)
+  report.fail(message, { cid })
+}
+
+/** The client wraps an error of the uploaded stream, which would attribute it to the peer. */
+function reasonOf(error: unknown): string {
+  const isWrapper = error instanceof TransportError && error.code === 'ERR_UNREADABLE' && error.cause !== undefined
+  return isWrapper ? reasonOf(error.cause) : plainReason(messageOf(error))
+}
