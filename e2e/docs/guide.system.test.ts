@@ -29,13 +29,13 @@ const PROXY_HOST = `
 /** Starts a Kubo with one pin, and with a secret that allows only the commands of an import. */
 const MIRRORED_NODE = `
   ipfs init -p test
-  echo demo | ipfs add --pin-name demo
+  echo demo | ipfs add -Q --pin-name demo
   ipfs config Addresses.API /ip4/10.0.0.5/tcp/5001
   ipfs config --json Addresses.Swarm '["/ip4/10.0.0.5/tcp/4001"]'
   ipfs config --json API.Authorizations \\
     '{"mirror": {"AuthSecret": "bearer:secret", "AllowedPaths": ["/api/v0/id", "/api/v0/pin/ls"]}}'
   ipfs daemon > kubo.log 2>&1 &
-  until grep -q 'Daemon is ready' kubo.log; do sleep 0.1; done`
+  until grep -q 'Daemon is ready' kubo.log || ! kill -0 $!; do sleep 0.1; done`
 
 /** Timeout for one guide, in milliseconds. */
 const TIMEOUT = 240_000
@@ -183,7 +183,10 @@ function withOtherSecret(code: string): string {
 }
 
 function asSinglePeer(code: string): string {
-  return code.replace(/(?<=CLUSTER_SECRET=)\S+/, randomBytes(32).toString('hex')).replaceAll('=2 ', '=1 ')
+  return code
+    .replace(/(?<=CLUSTER_SECRET=)\S+/, randomBytes(32).toString('hex'))
+    .replace(/CLUSTER_PEERADDRESSES=\S+/, '')
+    .replaceAll('=2 ', '=1 ')
 }
 
 /** Makes the REST API, the Pinning Service API and the gateway reachable, each on its port plus 10,000. */

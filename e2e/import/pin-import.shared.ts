@@ -27,7 +27,7 @@ export async function killImport(peer: Peer, flags: string[], condition: () => P
   } finally {
     await program.stop('SIGKILL')
   }
-  expect([await program.exited, program.stderr]).toEqual(['SIGKILL', ''])
+  expect([await program.exited, program.stdout + program.stderr]).toEqual(['SIGKILL', ''])
 }
 
 /** The names of all pins by CID. */

@@ -23,7 +23,10 @@ it('resumes a killed import, and serves every byte after the loss of the first c
   async function add(name: string, query = ''): Promise<void> {
     const file = randomBytes(400_000).toString('hex')
     const response = await fetch(`${first.rest}/add?name=${name}&${query}`, { method: 'POST', body: files({ file }) })
-    const { cid } = objectsOf<{ cid: string }>({ status: response.status, text: await response.text() }).at(-1)!
+    const { cid } = objectsOf<{ cid: string; name: string }>({
+      status: response.status,
+      text: await response.text()
+    }).find((output) => output.name === 'file')!
     contents.set(cid, file)
     names[cid] = name
   }

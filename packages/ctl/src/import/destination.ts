@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import { withPinChanges } from '@ipfs-cluster/api'
 import type { AddParams, BatchResult, GlobalPinInfo, PeerId, Pin, PinChanges, PinOptions } from '@ipfs-cluster/api'
 import { ApiError, TransportError } from '@ipfs-cluster/client'
@@ -5,6 +6,9 @@ import type { AbortOptions, ClusterClient } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
 import { isExtended } from '../connection/extended.ts'
 import { StallTimer } from './stall.ts'
+
+/** Milliseconds between two readiness probes. */
+const READY_INTERVAL = 250
 
 /** The cluster that receives the pins. Every request fails if it stalls. */
 export class Destination {
@@ -26,8 +30,7 @@ export class Destination {
   static async open(client: ClusterClient, timeout: number): Promise<Destination> {
     const abilities = Promise.all([isExtended(client), client.access.can('cluster:read')])
     const destination = new Destination(client, timeout, ...(await new StallTimer('the peer', timeout).wait(abilities)))
-    // A peer that is still catching up would report existing pins as absent, and the import would overwrite them.
-    if (destination.isExtended) await destination.#call((options) => client.healthReady(options))
+    if (destination.isExtended) await destination.#untilReady()
     return destination
   }
 
@@ -91,6 +94,17 @@ export class Destination {
     const { replicationFactorMin, replicationFactorMax, allocations: userAllocations } = pin
     const placement = { replicationFactorMin, replicationFactorMax, userAllocations, noPin: true }
     await this.upload(content, this.isOperator ? placement : labelsOf(pin))
+  }
+
+  /** A peer that is still catching up would report existing pins as absent, and the import would overwrite them. */
+  async #untilReady(): Promise<void> {
+    for (const deadline = performance.now() + this.#timeout; ; await sleep(READY_INTERVAL)) {
+      try {
+        return await this.#call((options) => this.#client.healthReady(options))
+      } catch (error) {
+        if (!(error instanceof ApiError) || error.status !== 503 || performance.now() > deadline) throw error
+      }
+    }
   }
 
   #call<T>(request: (options: AbortOptions) => Promise<T>): Promise<T> {

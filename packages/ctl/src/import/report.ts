@@ -48,7 +48,7 @@ export class Report {
   readonly #init: ReportInit
   readonly #line: LiveLine | undefined
   readonly #errors: { cid: string | null; message: string }[] = []
-  #step: { name: string; done: number; total?: number | undefined } = { name: 'Connecting', done: 0 }
+  #step: { name: string; done: number; total?: number | undefined } = { name: 'Waiting for the peer', done: 0 }
 
   constructor(output: Output, stderr: TextSink, init: ReportInit) {
     this.#output = output

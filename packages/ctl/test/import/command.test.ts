@@ -166,6 +166,15 @@ describe('--prune', () => {
     )
   })
 
+  it('imports from a cluster that is not ready, but prunes nothing', async () => {
+    await imported('--label behind', [newCid()])
+    await using source = await cannedPeer((request) =>
+      request.endsWith('/ready') ? reply(503, 'not ready', { 'retry-after': '0' }) : { stream: [{ cid: newCid() }] }
+    )
+    const outcome = await imported(`--from cluster=${urlOf(source)} --label behind --prune --force`)
+    expect(outcome).toMatchObject({ ...failure(1, 'not ready'), added: 1, pruned: 0 })
+  })
+
   const cid = newCid()
   const line = `{"Cid":"${cid}"}\n`
   const result = { requestid: '1', created: new Date().toISOString(), pin: { cid } }

@@ -1,5 +1,5 @@
 import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
-import { clusterClient } from '@ipfs-cluster/client'
+import { ApiError, clusterClient } from '@ipfs-cluster/client'
 import type { ClusterClient, Transport } from '@ipfs-cluster/client'
 import type { Remote } from '../remote.ts'
 import { checkFraming, entriesOfPin, ignoreUnavailable, MAX_ENTRY } from './entries.ts'
@@ -26,8 +26,13 @@ export async function* listCluster(remote: Remote): Listing {
     maxAnswer: MAX_ENTRY,
     onOutage: () => doubts.push(new Error('the cluster has no leader, so its pinset may be out of date'))
   })({ transport })
-  // A peer that is still catching up lists a partial pinset without an error.
-  await client.healthReady().catch(ignoreUnavailable)
+  try {
+    await client.healthReady().catch(ignoreUnavailable)
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.status !== 503) throw error
+    // A peer that is still catching up lists a partial pinset without an error.
+    yield error
+  }
   const nodes = await nodesOf(client, remote.url).catch(ignoreUnavailable)
   const everywhere = originsOf([...(nodes?.values() ?? [])])
   for await (const pin of client.allocations(['pin', 'meta-pin'])) {
