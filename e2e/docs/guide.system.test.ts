@@ -29,6 +29,7 @@ const PROXY_HOST = `
 /** Starts a Kubo with one pin, and with a secret that allows only the commands of an import. */
 const MIRRORED_NODE = `
   ipfs init -p test
+  ipfs pin ls -q -t recursive | xargs -r ipfs pin rm
   echo demo | ipfs add -Q --pin-name demo
   ipfs config Addresses.API /ip4/10.0.0.5/tcp/5001
   ipfs config --json Addresses.Swarm '["/ip4/10.0.0.5/tcp/4001"]'
