@@ -22,6 +22,7 @@ import { webConsole } from './scenarios/console.ts'
 import { codedAdds } from './scenarios/coded-adds.ts'
 import { ctlStart } from './scenarios/ctl-start.ts'
 import { erasure } from './scenarios/erasure.ts'
+import { gateway } from './scenarios/gateway.ts'
 import { gets } from './scenarios/gets.ts'
 import { idle } from './scenarios/idle.ts'
 import { joining } from './scenarios/join.ts'
@@ -57,6 +58,7 @@ const SCENARIOS: readonly Scenario[] = [
   queue,
   adds,
   gets,
+  gateway,
   blocks,
   codedAdds,
   repairs,

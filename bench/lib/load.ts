@@ -13,7 +13,7 @@ const HEAD_END = '\r\n\r\n'
 const LINE_FEED = 10
 const CARRIAGE_RETURN = 13
 
-type Method = 'POST' | 'DELETE'
+type Method = 'GET' | 'POST' | 'DELETE'
 
 /**
  * Sends a request without a body to each path, from that many clients, each of which sends its next request after its last
