@@ -8,7 +8,7 @@ import { OUR_BINS, Peer } from '../../e2e/harness/peer.ts'
 import { runProgram } from '../../e2e/harness/process.ts'
 import { sendAll } from '../lib/load.ts'
 import { noise } from '../lib/noise.ts'
-import { childrenOf, cpuOf } from '../lib/process-cost.ts'
+import { childrenOf, cpuOf, memory } from '../lib/process-cost.ts'
 import type { Figure, Scenario } from '../lib/scenario.ts'
 import { median } from '../lib/statistics.ts'
 
@@ -37,7 +37,7 @@ export const gateway: Scenario = {
   async run({ bins, scale, env }) {
     if (KUBO_BIN === undefined || bins !== OUR_BINS) return []
     using directory = temporaryDirectory()
-    const [files, requests, mebibytes] = scale === 'small' ? [100, 1000, 32] : [1000, 10_000, 512]
+    const [files, requests, mebibytes] = scale === 'small' ? [100, 500, 32] : [1000, 10_000, 512]
     const site = join(directory.path, 'site')
     const names = writeSite(site, files, mebibytes)
     const peer = await Peer.init({
@@ -70,7 +70,7 @@ export const gateway: Scenario = {
         unit: 'req',
         run: (port) => sendAll(port, 'GET', paths, CLIENTS)
       })
-      return [...large, ...small]
+      return [...large, ...small, { name: 'memory of the node afterwards', value: memory(ours.processes.at(-1)?.pid), unit: 'MiB' }]
     } finally {
       await peer.stop()
       await kubo.stop()

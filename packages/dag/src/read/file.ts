@@ -78,6 +78,8 @@ export async function* readFile(
     if (piece === undefined) return
     ahead.delete(piece)
     const bytes = await (piece.bytes ?? blocks.get(piece.cid, options))
+    // The piece is in the old generation by now, and would keep its block until the next full garbage collection.
+    piece.bytes = undefined
     file = await timeSliced(() => parsePiece(piece, bytes))
     start = piece.start
   }

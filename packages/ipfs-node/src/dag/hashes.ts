@@ -1,8 +1,14 @@
-import { digestByCode, HASH_CODES, HASH_NAMES, IDENTITY, MIN_DIGEST_BYTES, RAW } from '@ipfs-cluster/dag'
+import { subtle } from 'node:crypto'
+import { digestByCode, HASH_CODES, HASH_NAMES, IDENTITY, MIN_DIGEST_BYTES, RAW, SHA2_256 } from '@ipfs-cluster/dag'
+import { timeSliced } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
 import { create as createDigest, decode as decodeDigest } from 'multiformats/hashes/digest'
 import type { Digest } from 'multiformats/hashes/digest'
 import { KuboError } from '../errors.ts'
+
+/** Bytes from which a block is worth hashing in another thread. */
+const MIN_OFFLOAD_SIZE = 128 * 1024
+const SHA256_SIZE = 32
 
 /** Codes of the hash functions on Kubo's allowlist. */
 const ALLOWED = new Set(
@@ -59,6 +65,14 @@ export function isBlock(multihash: Uint8Array, bytes: Uint8Array): boolean {
   } catch {
     return false
   }
+}
+
+/** Like {@link isBlock}, but hashes large SHA-256 blocks in the thread pool, so that a download can use several cores. */
+export async function isBlockAsync(multihash: Uint8Array, bytes: Uint8Array): Promise<boolean> {
+  const isSha256 = multihash[0] === SHA2_256 && multihash[1] === SHA256_SIZE
+  // The author of a block chooses its hash function, and some take 200 ms.
+  if (!isSha256 || bytes.length < MIN_OFFLOAD_SIZE) return timeSliced(() => isBlock(multihash, bytes))
+  return Buffer.from(await subtle.digest('SHA-256', bytes as Uint8Array<ArrayBuffer>)).equals(multihash.subarray(2))
 }
 
 /** @throws KuboError with Kubo's message if the bytes do not match the CID */

@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import type { OutgoingHttpHeaders, ServerResponse } from 'node:http'
+import { heapGrowth } from '@ipfs-cluster/runtime'
 
 /** Maximum bytes per write, so that a slow client makes progress within a large block. */
 const MAX_WRITE = 256 * 1024
@@ -48,7 +49,8 @@ export async function sendReply(
   const content = typeof body === 'string' ? Buffer.from(body) : body
   if (content instanceof Uint8Array) head['Content-Length'] = content.length
   if (content !== undefined && response.req.method !== 'HEAD') {
-    for await (const chunk of content instanceof Uint8Array ? [content] : content) {
+    // Otherwise, the buffers of a download cause a full garbage collection every 20 MiB.
+    for await (const chunk of content instanceof Uint8Array ? [content] : heapGrowth.receiving(content)) {
       signal?.throwIfAborted()
       if (!response.headersSent) response.writeHead(status, head)
       for (let at = 0; at < chunk.length; at += MAX_WRITE) {

@@ -1,5 +1,4 @@
-import { timeSliced } from '@ipfs-cluster/runtime'
-import { isBlock } from '../dag/hashes.ts'
+import { isBlockAsync } from '../dag/hashes.ts'
 import { GC_GRACE_PERIOD } from '../defaults.ts'
 import { codeOf } from '../errors.ts'
 import { encodeSectionHeader } from './car-section.ts'
@@ -276,8 +275,7 @@ export class BlockStore {
       // Copy the bytes, as their owner may reuse the memory once the block is written.
       if (found === undefined || found instanceof Uint8Array) return found?.slice()
       const bytes = await this.#readAt(found)
-      // The author of a block chooses its hash function, and some take 200 ms.
-      if (bytes !== undefined && (await timeSliced(() => isBlock(multihash, bytes)))) return bytes
+      if (bytes !== undefined && (await isBlockAsync(multihash, bytes))) return bytes
       // Look it up again: compaction may have moved the block before it was read.
       if (isSameLocation(found, failed)) return found
       failed = found
