@@ -153,7 +153,7 @@ export class IpfsNodeProcess implements Startable {
       // Sends blocks as bytes instead of JSON.
       serialization: 'advanced',
       detached: true,
-      env: this.#init.env
+      env: withBlockMalloc(this.#init.env)
     })
     this.#child = child
     child.stdin?.on('error', () => {})
@@ -269,4 +269,13 @@ function ipfsNodeProgram(): string[] {
   if (bundle !== undefined) return [...process.execArgv, bundle]
   const library = import.meta.resolve('@ipfs-cluster/ipfs-node')
   return [...process.execArgv, fileURLToPath(new URL(`main${library.slice(library.lastIndexOf('.'))}`, library))]
+}
+
+/**
+ * Lets glibc reuse the memory of blocks, unless the user has chosen a threshold. With the settings of the peer, it maps
+ * each block separately, which takes a quarter of the CPU time of a download.
+ */
+function withBlockMalloc(env: IpfsNodeProcessInit['env']): IpfsNodeProcessInit['env'] {
+  if (env.MALLOC_MMAP_THRESHOLD_ !== undefined) return env
+  return { ...env, MALLOC_MMAP_THRESHOLD_: String(4 << 20), MALLOC_TRIM_THRESHOLD_: String(16 << 20) }
 }
