@@ -56,7 +56,10 @@ export const gateway: Scenario = {
       }
       const root = `/ipfs/${added.stdout.trim()}`
       const paths = Array.from({ length: requests }, (_, i) => `${root}/${names[i % files]}`)
-      const ours = { port: peer.gatewayPort, processes: [peer.daemon.pid, ...childrenOf(peer.daemon.pid)].map((pid) => ({ pid })) }
+      const ours = {
+        port: peer.gatewayPort,
+        processes: [peer.daemon.pid, ...childrenOf(peer.daemon.pid)].map((pid) => ({ pid }))
+      }
       const kubos = { port: kubo.gatewayPort, processes: [kubo] }
       const large = await compare(ours, kubos, {
         name: `a file of ${mebibytes} MiB`,
@@ -70,7 +73,11 @@ export const gateway: Scenario = {
         unit: 'req',
         run: (port) => sendAll(port, 'GET', paths, CLIENTS)
       })
-      return [...large, ...small, { name: 'memory of the node afterwards', value: memory(ours.processes.at(-1)?.pid), unit: 'MiB' }]
+      return [
+        ...large,
+        ...small,
+        { name: 'memory of the node afterwards', value: memory(ours.processes.at(-1)?.pid), unit: 'MiB' }
+      ]
     } finally {
       await peer.stop()
       await kubo.stop()
@@ -100,7 +107,11 @@ async function compare(ours: Gateway, kubos: Gateway, { name, amount, unit, run 
   return [
     { name, value: median(runs.map(({ own }) => own.rate)), unit: `${unit}/s` },
     { name: `${name}, Kubo`, value: median(runs.map(({ kubo }) => kubo.rate)), unit: `${unit}/s` },
-    { name: `${name}, speed relative to Kubo`, value: median(runs.map(({ own, kubo }) => own.rate / kubo.rate)), unit: 'x' },
+    {
+      name: `${name}, speed relative to Kubo`,
+      value: median(runs.map(({ own, kubo }) => own.rate / kubo.rate)),
+      unit: 'x'
+    },
     { name: `${name}, CPU time`, value: median(runs.map(({ own }) => own.cpu)), unit: `ms/${unit}` },
     { name: `${name}, CPU time of Kubo`, value: median(runs.map(({ kubo }) => kubo.cpu)), unit: `ms/${unit}` }
   ]
