@@ -42,6 +42,7 @@ needs('root', 'kubo').describe('damaged blocks', () => {
   ])('are replaced in the shards and the shard list of a %s pin', async (_, query) => {
     const cid = await bed.add(query, randomBytes(4_000_000))
     const text = await (await fetch(`${bed.cluster.at(0).rest}/verify/${cid}`, { method: 'POST' })).text()
+    expect(text).toMatch(/"shard":.*"peername":"peer0"/)
     const checks = text
       .trim()
       .split('\n')

@@ -44,9 +44,10 @@ export async function openVerifyBed(): Promise<VerifyBed> {
       const body = new FormData()
       body.append('file', new Blob([new Uint8Array(content)]), 'file')
       const url = `${first.rest}/add?${query}&chunker=size-${Math.max(1000, content.length / 4)}&stream-channels=false`
-      const added = (await (await fetch(url, { method: 'POST', body })).json()) as { cid: string }[]
+      const added = (await (await fetch(url, { method: 'POST', body })).json()) as Record<'cid' | 'name', string>[]
       expect(added).toEqual(expect.arrayContaining([expect.anything()]))
-      const { cid } = added.at(-1)!
+      // Shards are listed after the root.
+      const { cid } = added.findLast(({ name }) => name === 'file' || name === '')!
       const verify = async (): Promise<string> =>
         (await fetch(`${first.rest}/verify/${cid}`, { method: 'POST' })).text()
       await until(async () => !/not pinned|not allocated|pinset/.test(await verify()))

@@ -50,6 +50,8 @@ needs('kubo').describe('a shard stored in Kubo', () => {
       expect(await shards.check(shard)).toMatchObject({ damaged: [] })
       expect(await shards.check(index)).toMatchObject({ damaged: [] })
       for (const cid of [shard, index]) expect(await ipfs.pinStatus({ cid, maxDepth: -1 })).toBe('recursive')
+      // The repair leaves unpinned blocks behind.
+      await Array.fromAsync(ipfs.repoGc())
       expect([...(await blockFiles(repo)).keys()].toSorted()).toEqual([...files.keys()].toSorted())
     } finally {
       await ipfs.stop?.()
