@@ -64,6 +64,10 @@ needs('go-release', 'kubo').describe('pin import', () => {
     `moves ${PINS} named pins from a Kubo, a Go cluster and a pinning service`,
     async () => {
       const names: Record<string, string> = {}
+      const contents: string[] = []
+      // A new repository pins the empty directory.
+      for (const { Cid } of objectsOf<{ Cid: string }>(await rpc(kubo.rpc, 'pin/ls?type=recursive&stream=true')))
+        await rpc(kubo.rpc, `pin/rm?arg=${Cid}`)
       for (let first = 0; first < PINS; first += 100) {
         const texts = Array.from({ length: 100 }, (_, i) => `file ${first + i}`)
         const added = await rpc(
@@ -72,9 +76,10 @@ needs('go-release', 'kubo').describe('pin import', () => {
           files(Object.fromEntries(texts.map((text) => [text, text])))
         )
         for (const { Hash, Name } of objectsOf<{ Hash: string; Name: string }>(added)) {
-          names[Hash] = Name
-          await (await fetch(`${kubo.rpc}/pin/add?arg=${Hash}&name=${Name}`, { method: 'POST' })).text()
+          names[Hash] = `batch${first}`
+          contents.push(Name)
         }
+        await rpc(kubo.rpc, `pin/add?name=batch${first}&arg=${Object.keys(names).slice(first).join('&arg=')}`)
       }
       const all = { listed: PINS, complete: PINS }
       expect(await importInto(go, '--from', `kubo=${local(kubo.port)}`)).toMatchObject({ ...all, added: PINS })
@@ -87,7 +92,7 @@ needs('go-release', 'kubo').describe('pin import', () => {
       expect(resumed).toMatchObject({ ...all, updated: 0, retried: 0 })
       expect(resumed['added']).toBeGreaterThan(0)
       expect(resumed['added']).toBeLessThanOrEqual(PINS - before)
-      expect(objectsOf(await rpc(kubo.rpc, 'bitswap/stat'))).toMatchObject([{ BlocksSent: PINS }])
+      const traffic = objectsOf(await rpc(kubo.rpc, 'bitswap/stat'))
 
       // A pinning service publishes only public addresses, so the nodes must be connected.
       const second = await start()
@@ -99,7 +104,8 @@ needs('go-release', 'kubo').describe('pin import', () => {
 
       await first.killWithNode()
       expect(await namesIn(second)).toEqual(names)
-      expect(await storedText(second, Object.keys(names))).toBe(Object.values(names).join(''))
+      expect(await storedText(second, Object.keys(names))).toBe(contents.join(''))
+      expect(traffic).toMatchObject([{ BlocksSent: PINS }])
     },
     TIMEOUT
   )

@@ -42,6 +42,10 @@ export class Destination {
     return this.#stream((options) => this.#client.statusAll(0, options))
   }
 
+  async status(cid: CID): Promise<GlobalPinInfo> {
+    return this.#call((options) => this.#client.status(cid, options))
+  }
+
   async get(cid: CID): Promise<Pin | undefined> {
     try {
       return await this.#call((options) => this.#client.allocation(cid, options))

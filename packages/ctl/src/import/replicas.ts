@@ -31,19 +31,21 @@ export function verdictOf({ peerMap, allocations }: GlobalPinInfo, minimum: numb
 /** Checks the replicas of a set of pins. Statuses lack the replication factors, so this set stores them. */
 export class ReplicaCheck {
   readonly #byMinimum = new Map<number, FingerprintSet>()
+  readonly #direct = new FingerprintSet()
   readonly #shards = new FingerprintSet()
 
   /** Adds a pin. Sharded content also needs its shards to be added. */
-  add({ cid, type, replicationFactorMin }: Pin): void {
+  add({ cid, type, mode, replicationFactorMin }: Pin): void {
     const minimum = type === 'meta-pin' ? 1 : replicationFactorMin
     const pins = this.#byMinimum.get(minimum) ?? new FingerprintSet()
     this.#byMinimum.set(minimum, pins)
     pins.add(cid.bytes)
+    if (type === 'pin' && mode === 'direct') this.#direct.add(cid.bytes)
     if (type === 'shard-pin') this.#shards.add(cid.bytes)
   }
 
   /** Yields a verdict for each pin that is in the pinset, except for shards. */
-  async *run(destination: Pick<Destination, 'statuses'>): AsyncGenerator<[CID, Verdict], void, void> {
+  async *run(destination: Pick<Destination, 'status' | 'statuses'>): AsyncGenerator<[CID, Verdict], void, void> {
     if (this.#byMinimum.size === 0) return
     const sharded: CID[] = []
     // Statuses do not link shards to their root, so the worst shard stands for all sharded content.
@@ -52,7 +54,10 @@ export class ReplicaCheck {
       const { cid } = info
       const [minimum] = this.#byMinimum.entries().find(([, pins]) => pins.has(cid.bytes)) ?? []
       if (minimum === undefined) continue
-      const verdict = verdictOf(info, minimum)
+      let verdict = verdictOf(info, minimum)
+      // Go peers confirm a direct pin only in the status of that single CID.
+      if (verdict.state === 'missing' && this.#direct.has(cid.bytes))
+        verdict = verdictOf(await destination.status(cid), minimum)
       if (Object.values(info.peerMap).some(({ status }) => status === 'sharded')) sharded.push(cid)
       else if (!this.#shards.has(cid.bytes)) yield [cid, verdict]
       else if (verdict.state === 'missing') worstShard = { ...verdict, reason: `a shard has ${verdict.reason}` }
