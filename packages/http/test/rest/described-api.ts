@@ -88,6 +88,8 @@ export class DescribedApi {
     const described = content[given]
     // Stored content has no schema.
     if (given === 'application/x-tar' || (described === undefined && content['*/*'] !== undefined)) return
+    // Neither has a .deny file.
+    if (given === 'text/plain' && described !== undefined) return
     if (described === undefined) throw new Error(`undocumented content type ${given}: ${details}`)
     const isStream = isLines(response) && response.status === 200
     const documents = isStream ? response.body.split('\n').filter((line) => line !== '') : [response.body]
