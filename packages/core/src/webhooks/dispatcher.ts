@@ -106,7 +106,7 @@ export class Dispatcher {
       else own.push(entry)
     }
     if (outcomes.length === BATCH_SIZE && outcomes.every(({ result }) => result === 'deferred')) this.#pause(PAUSE)
-    if (outcomes.length > 0) await this.outbox.record(outcomes)
+    await Promise.all(outcomes.map((outcome) => this.outbox.record(outcome)))
     await this.#send(own, signal)
     this.#isStuck = false
   }
@@ -138,16 +138,16 @@ export class Dispatcher {
       if (!this.#isPaused()) {
         const { delivered, error, retryAfter = 0 } = await post(this.webhook, entry.item, { signal })
         consecutiveFailures = delivered ? 0 : consecutiveFailures + 1
-        if (delivered) return this.outbox.record([{ ...entry, result: 'delivered' }])
+        if (delivered) return this.outbox.record({ ...entry, result: 'delivered' })
         this.#pause(Math.max(Math.min(retryAfter, RETRY.max), consecutiveFailures < CONCURRENCY ? 0 : PAUSE))
         this.#warn('failed', `delivery failed: ${error}`)
         const due = Date.now() + backoff(entry.item.failures + 1, RETRY, Math.random())
-        if (!isExpired(entry.item)) return this.outbox.record([{ ...entry, result: 'failed', due, error }])
+        if (!isExpired(entry.item)) return this.outbox.record({ ...entry, result: 'failed', due, error })
       }
       // Expires only after a failure, so that a peer that was down for a day still delivers.
       if (!isExpired(entry.item)) return
       this.#warn('dropped', 'dropping events that could not be delivered for a day')
-      await this.outbox.record([{ ...entry, result: 'expired' }])
+      await this.outbox.record({ ...entry, result: 'expired' })
     }
     await pMap(batch, send, { concurrency: CONCURRENCY, stopOnError: false })
   }

@@ -1,9 +1,10 @@
 import { parseJSON, Time, WebhookDeliveries } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import type { Datastore, Write } from '@ipfs-cluster/datastore'
+import { GroupCommit } from '@ipfs-cluster/runtime'
 import pLimit from 'p-limit'
 import { timeDigits } from '../state/creation-time.ts'
-import { DAY, MAX_OUTBOX_BYTES } from './defaults.ts'
+import { BATCH_SIZE, DAY, MAX_OUTBOX_BYTES } from './defaults.ts'
 import { DueQueue } from './due-queue.ts'
 import type { Due } from './due-queue.ts'
 import type { MessageState } from './interface.ts'
@@ -35,6 +36,12 @@ export class Outbox {
   readonly #maxBytes: number
   readonly #queue: DueQueue<PendingMessage>
   readonly #inOrder = pLimit(1)
+  readonly #outcomes = new GroupCommit<Outcome>({
+    commit: (outcomes) => this.#record(outcomes),
+    sizeOf: () => 1,
+    maxSize: BATCH_SIZE,
+    maxWaiting: BATCH_SIZE
+  })
   #deliveries: WebhookDeliveries
   #prunedBefore = ''
 
@@ -100,7 +107,11 @@ export class Outbox {
   }
 
   /** Not synced to disk, because losing an outcome only repeats an attempt. */
-  async record(outcomes: readonly Outcome[]): Promise<void> {
+  record(outcome: Outcome): Promise<void> {
+    return this.#outcomes.add(outcome)
+  }
+
+  async #record(outcomes: readonly Outcome[]): Promise<void> {
     await this.#commit({ sync: false }, (next) =>
       outcomes.flatMap((each) => [each.removal, ...this.#apply(each, next)])
     )
