@@ -23,6 +23,9 @@ const MAX_PINS = 20_000_000
 const MAX_REPEATS = 100_000
 const MAX_INVALID = 1000
 
+/** Invalid entries that are reported individually. In a file of the wrong format, every line is invalid. */
+const MAX_PRINTED = 10
+
 /** If a source lists a CID in both modes, the greater value wins. */
 const MODES = { direct: 1, recursive: 2 } as const
 
@@ -58,7 +61,7 @@ async function* distinctPins({ source, listed, inventory, report }: ImportRun): 
     for await (const entry of source.listing) {
       if (entry instanceof Error) {
         if (++invalid > MAX_INVALID) throw new Error(`it has more than ${MAX_INVALID} invalid entries`)
-        fail(entry)
+        if (invalid <= MAX_PRINTED) fail(entry)
       } else if (listed.get(entry.cid.bytes) >= MODES[entry.mode]) {
         if (++repeats > MAX_REPEATS + listed.size) throw new Error('it keeps repeating the same pins')
       } else {
@@ -72,6 +75,7 @@ async function* distinctPins({ source, listed, inventory, report }: ImportRun): 
         yield entry
       }
     }
+    if (invalid > MAX_PRINTED) throw new Error(`it has ${invalid} invalid entries in total. Check its format`)
   } catch (error) {
     if (error instanceof ExitError) throw error
     fail(error)

@@ -75,6 +75,12 @@ describe('import', () => {
     expect(await pinOf(direct)).toMatchObject({ mode: 'recursive' })
   })
 
+  it('prints a few short errors for a file of the wrong format', async () => {
+    const { status, stderr } = await ctl('pin import --from -', Array<string>(50).fill('x'.repeat(1000)))
+    expect({ status, stderr }).toMatchObject(failure(1, '50 invalid entries'))
+    expect(stderr.length).toBeLessThan(2000)
+  })
+
   it('keeps a pin that is created during the listing', async () => {
     const cid = newCid()
     await using source = await cannedPeer((request) => {

@@ -10,11 +10,15 @@ export const MAX_ENTRY = 1024 * 1024
 /** Longer texts are not parsed, because decoding base58 takes quadratic time. */
 const MAX_CID = 512
 
+/** Characters of an invalid CID that an error quotes. */
+const MAX_QUOTED = 80
+
 /** Builds a pin from unverified values. */
 export function entryOf(text: unknown, name: unknown, fields: Partial<SourcePin> = {}): SourcePin | Error {
   if (typeof text !== 'string') return new Error('an entry has no CID')
   const cid = text.length > MAX_CID ? undefined : tryParseCid(text)
-  if (cid === undefined) return new Error(`invalid CID ${JSON.stringify(text)}`)
+  if (cid === undefined)
+    return new Error(`invalid CID ${JSON.stringify(text.slice(0, MAX_QUOTED))}${text.length > MAX_QUOTED ? '...' : ''}`)
   return { cid, name: typeof name === 'string' ? name : '', mode: 'recursive', metadata: {}, origins: [], ...fields }
 }
 
