@@ -45,7 +45,7 @@ export interface LocalMemberComponents {
   capacity?: Pick<Capacity, 'fullReason' | 'isLimited'> | undefined
   shards: Pick<LocalShards, 'check' | 'repair' | 'damaged'>
   replicas: Pick<LocalReplicas, 'verify' | 'damaged'>
-  damaged: Pick<DamagedPins, 'correctStatus' | 'correctHoldings'>
+  damaged: Pick<DamagedPins, 'correctStatus' | 'correctListing' | 'correctHoldings'>
   network: Omit<ClusterNetwork, 'member'>
   member: (peer: PeerId) => Pick<Member, 'id'>
   diskUsage?: () => Promise<DiskUsage>
@@ -119,15 +119,17 @@ export class LocalMember implements Member, LocalPeer {
   }
 
   list(filter: StatusFilter, options?: ListPinsOptions): AsyncIterable<readonly MemberEntry[]> {
-    return this.#components.tracker.list(filter, options)
+    const { tracker, damaged } = this.#components
+    return damaged.correctListing(tracker, filter, options)
   }
 
   pinCounts(options?: AbortOptions): Promise<StatusCounts> {
     return this.#components.tracker.counts(options)
   }
 
-  recover(cid: CID, options?: AbortOptions): Promise<PinInfo> {
-    return this.#components.tracker.recover(cid, options)
+  async recover(cid: CID, options?: AbortOptions): Promise<PinInfo> {
+    const { tracker, damaged } = this.#components
+    return damaged.correctStatus(await tracker.recover(cid, options))
   }
 
   recoverAll(options?: AbortOptions): AsyncIterable<PinInfo> {

@@ -28,7 +28,8 @@ export type {
   StatusCounts
 } from './interface.ts'
 export type { DetailedStatus, StatusEntry, MemberEntry, PeerStatus, SettledStatus } from './listing/status-entry.ts'
-export { detailedEntry, infoOf, settledStatuses } from './listing/status-entry.ts'
+export { detailedEntry, infoOf, mergeSorted, settledStatuses } from './listing/status-entry.ts'
+export { settledDetail } from './explain.ts'
 export type { Holdings } from './holdings.ts'
 export { MAX_LISTED_HOLDINGS } from './defaults.ts'
 export type { PinTrackerEvents, ReleaseCheck, StatusChange } from './queue/operation-runner.ts'

@@ -1,6 +1,6 @@
 import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
-import { abortable, messageOf } from '@ipfs-cluster/runtime'
+import { abortable, isTimeout, messageOf, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import pLimit from 'p-limit'
@@ -18,6 +18,9 @@ import { ReplicaWalk } from './replica-walk.ts'
 
 /** Replicas that this peer verifies at the same time, for all callers together. */
 const REPLICAS_AT_ONCE = 4
+
+/** Milliseconds for the IPFS node to report whether it has a pin, as for the read of a block. */
+const STATUS_TIMEOUT = 15_000
 
 export interface LocalReplicasComponents
   extends Omit<LocalShardsComponents, 'recover'>, Pick<BlockSourcesComponents, 'finder' | 'isTrusted'> {
@@ -53,10 +56,10 @@ export class LocalReplicas implements ReplicaHolder {
   }
 
   async #verify(cid: CID, options: ReadOptions): Promise<ReplicaReading> {
-    const { ipfs, damaged } = this.#components
+    const { damaged } = this.#components
     const { signal } = options
     const pin = await this.#allocatedPin(cid, { signal })
-    if (!isPinnedAs(await withPause(() => ipfs.pinStatus(pin, { signal }), options), pin.maxDepth)) {
+    if (!(await this.#isPinned(pin, options))) {
       // Known damage stays on record, since pinning again does not replace corrupt blocks.
       throw new ClusterError('ERR_NOT_PINNED', 'the IPFS node has not pinned it. Run "status --why" with this CID')
     }
@@ -69,6 +72,19 @@ export class LocalReplicas implements ReplicaHolder {
     if (found > 0) this.#log.warn(error === '' ? outcome : `${outcome}: ${error}`)
     await (error === '' ? damaged.delete(cid) : damaged.add(cid))
     return reading
+  }
+
+  /** The scrub has no deadline, because it would skip pins while the IPFS node is busy. */
+  async #isPinned(pin: Pin, options: ReadOptions): Promise<boolean> {
+    const read = async (signal: AbortSignal | undefined): Promise<boolean> =>
+      isPinnedAs(await this.#components.ipfs.pinStatus(pin, { signal }), pin.maxDepth)
+    if ((options.share ?? 1) < 1) return withPause(() => read(options.signal), options)
+    try {
+      return await withDeadline(STATUS_TIMEOUT, options.signal, (signal) => abortable(read(signal), { signal }))
+    } catch (cause) {
+      if (!isTimeout(cause)) throw cause
+      throw new ClusterError('ERR_IPFS', 'the IPFS node does not respond. Check it, then verify again', { cause })
+    }
   }
 
   #verifyDag(pin: Pin, options: ReadOptions): Promise<ReplicaReading> {

@@ -16,6 +16,8 @@ const CHECKS_AT_ONCE = 8
 /** Milliseconds without a result after which a running check is reported. */
 const RUNNING_INTERVAL = 10_000
 
+const DOWN = 'the peer is down'
+
 export interface VerifyComponents {
   peerId: PeerId
   state: Pick<PinState, 'get' | 'list'>
@@ -130,7 +132,7 @@ class VerifyRun {
     const { cid, shard = cid, peer } = replica
     this.#options.signal.throwIfAborted()
     if (replica.state !== 'running') return replica
-    if (!livePeers().includes(peer)) return unchecked(replica, 'the peer is down')
+    if (!livePeers().includes(peer)) return unchecked(replica, DOWN)
     // Its result would only be a claim.
     if (peer !== peerId && !isTrusted(peer)) return unchecked(replica, 'the peer is not trusted')
     this.#running.add(replica)
@@ -140,7 +142,7 @@ class VerifyRun {
       return { ...replica, ...reading, state }
     } catch (err) {
       this.#options.signal.throwIfAborted()
-      return unchecked(replica, messageOf(err))
+      return unchecked(replica, livePeers().includes(peer) ? messageOf(err) : DOWN)
     } finally {
       this.#running.delete(replica)
     }

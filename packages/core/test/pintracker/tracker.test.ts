@@ -1,6 +1,6 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { ClusterError, Time, TrackerStatusBits } from '@ipfs-cluster/api'
-import type { Pin, PinInfo, TrackerStatus } from '@ipfs-cluster/api'
+import type { Pin, PinInfo, StatusFilter, TrackerStatus } from '@ipfs-cluster/api'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { abortable, EventBus, FifoSet, nullLogger } from '@ipfs-cluster/runtime'
@@ -17,6 +17,7 @@ import type { PinTrackerComponents, PinTrackerEvents, PinTrackerInit } from '../
 import { infoOf } from '../../src/pintracker/listing/status-entry.ts'
 import { FULL_QUEUE } from '../../src/pintracker/queue/operation.ts'
 import { StatelessTracker } from '../../src/pintracker/tracker.ts'
+import { DamagedPins } from '../../src/verify/index.ts'
 import { until } from '../../../runtime/test/helpers/until.ts'
 import { collect, FakeIpfs, FakeState, IPFS_ID, OTHER_PEER, PEER, testCid, testPin } from './fakes.ts'
 
@@ -1149,5 +1150,22 @@ describe('holdings', () => {
       expect(await tracker.holdings({ isNodeNew: true })).toEqual({ ...NONE, pinsetSize: 1 })
       expect(ipfs.calls).toEqual([])
     })
+  })
+})
+
+describe('a listing with a damaged replica', () => {
+  it.each<[StatusFilter, number[] | undefined, string[]]>([
+    [0, undefined, ['1 pinned', '2 pin_error']],
+    [TrackerStatusBits.pinned, undefined, ['1 pinned']],
+    [TrackerStatusBits.pin_error, undefined, ['2 pin_error']],
+    [TrackerStatusBits.pin_error, [1], []]
+  ])('shows it as failed, with the filter %d and the pins %j', async (filter, numbers, expected) => {
+    for (const n of [1, 2]) pin(n)
+    await until('both are pinned', async () => Object.keys(await list('pinned')).length === 2)
+    const damaged = new DamagedPins({ logger: nullLogger, peerId: PEER, state })
+    await damaged.add(testCid(2))
+    const keys = numbers?.map((n) => pinKey(testCid(n)))
+    const infos = (await collect(damaged.correctListing(tracker, filter, { keys }))).flat().map(infoOf)
+    expect(infos.map((info) => `${numberOf(info)} ${info.status}`).sort()).toEqual(expected)
   })
 })

@@ -82,6 +82,34 @@ describe('a replica', () => {
     expect([reading.found, reading.repaired, reading.damaged.length]).toEqual([1010, 1010, 1000])
   })
 
+  it('is repaired while the disk of the peer is full, and recorded once it has space', async () => {
+    const datastore = memoryDatastore()
+    await datastore.open()
+    const put = jest.spyOn(datastore, 'put').mockRejectedValue(new Error('no space left on device'))
+    const { replicas } = holderOf(cluster, 'a', datastore)
+    replicate(cluster, ['a', 'b'])
+    damage('a', LEAF.cid, 'flipped')
+    expect(await replicas.verify(TOP.cid)).toMatchObject({ found: 1, repaired: 1 })
+    for (const peer of ['a', 'b']) damage(peer, LEAF.cid, 'missing')
+    expect(await replicas.verify(TOP.cid)).toMatchObject({ found: 1, repaired: 0 })
+    put.mockRestore()
+    await replicas.verify(TOP.cid)
+    const { damaged } = holderOf(cluster, 'a', datastore)
+    await damaged.start()
+    expect((await damaged.list()).map(String)).toEqual([String(TOP.cid)])
+  })
+
+  it('is not checked if the IPFS node hangs', async () => {
+    jest.useFakeTimers()
+    replicate(cluster, ['a'])
+    const components = cluster.components('a')
+    components.ipfs.pinStatus = () => new Promise(() => {})
+    jest.spyOn(cluster, 'components').mockReturnValue(components)
+    const outcome = holderOf(cluster, 'a').replicas.verify(TOP.cid).catch(String)
+    await jest.advanceTimersByTimeAsync(15_000)
+    expect(await outcome).toContain('the IPFS node does not respond')
+  })
+
   it('without an intact copy is kept but does not count, across restarts, until it moves', async () => {
     const datastore = memoryDatastore()
     await datastore.open()
@@ -120,6 +148,16 @@ describe('verifyPins', () => {
     cluster.pinned.delete(`d ${TOP.cid.toString()}`)
     const states = await Array.fromAsync(verifyPins(components(), undefined), ({ state }) => state)
     expect(states).toEqual(['intact', 'repaired', 'unchecked', 'unchecked', 'unchecked'])
+  })
+
+  it('reports a peer that goes down during its check', async () => {
+    replicate(cluster, ['b'])
+    const verify = async (): Promise<never> => {
+      cluster.live.delete('b')
+      throw new Error('Unexpected EOF')
+    }
+    const checks = await Array.fromAsync(verifyPins({ ...components(), holder: () => ({ verify }) }, TOP.cid))
+    expect(checks).toMatchObject([{ state: 'unchecked', error: 'the peer is down' }])
   })
 
   it('rebuilds erasure-coded shards, and reports child pins that are missing', async () => {

@@ -38,14 +38,19 @@ if a replica could not be checked.
       await requireExtended(client, 'verify pins')
       const line = new LiveLine(stderr)
       const totals = new VerifyTotals()
-      for (const cid of cids) {
-        for await (const check of checksOf(client, cid)) {
-          line.clear()
-          output.print(replicaCheckPrinter, check)
-          output.flush()
-          totals.add(check)
-          line.show(() => totals.toString())
+      // The first result of a large pin can take hours.
+      line.show(() => 'Reading replicas. To cancel, press Ctrl+C.')
+      try {
+        for (const cid of cids) {
+          for await (const check of checksOf(client, cid)) {
+            line.clear()
+            output.print(replicaCheckPrinter, check)
+            output.flush()
+            totals.add(check)
+            line.show(() => totals.toString())
+          }
         }
+      } finally {
         line.clear()
       }
       stderr.write(`${totals.toString()}\n`)
