@@ -22,7 +22,7 @@ export function refuse(
 }
 
 /** Writes a stream to a response. @throws Error if the client has disconnected */
-export async function writeAll(response: ServerResponse, source: AsyncIterable<Uint8Array>): Promise<void> {
+async function writeAll(response: ServerResponse, source: AsyncIterable<Uint8Array>): Promise<void> {
   for await (const chunk of source) await write(response, chunk)
 }
 
