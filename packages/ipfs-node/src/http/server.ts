@@ -3,6 +3,7 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { bindOptions, httpAddress } from '@ipfs-cluster/p2p/multiaddr'
 import type { TcpAddress } from '@ipfs-cluster/p2p/multiaddr'
+import { PipelineQueue } from '@ipfs-cluster/runtime'
 import { codeOf, messageOf, StartError } from '../errors.ts'
 
 /** Milliseconds that a stopping server waits for running requests. */
@@ -22,8 +23,12 @@ export function httpServer(handle: RequestHandler, maxHeaderSize: number = 1 << 
     requestTimeout: 0,
     keepAliveTimeout: KEEP_ALIVE_MS
   }
+  const pipeline = new PipelineQueue()
   return createServer(options, (request, response) => {
-    handle(request, response).catch(() => response.destroy())
+    pipeline
+      .waitForTurn(request, response)
+      .then(() => handle(request, response))
+      .catch(() => response.destroy())
   })
 }
 

@@ -1,3 +1,5 @@
+import { connect } from 'node:net'
+import { text } from 'node:stream/consumers'
 import type { BlockReader } from '@ipfs-cluster/dag/read'
 import { abortable } from '@ipfs-cluster/runtime'
 import { describe, expect, it } from '@jest/globals'
@@ -57,6 +59,14 @@ describe('the gateway', () => {
     expect(await get(ipfs(leaf))).toMatchObject({ status: 429, headers: { 'retry-after': '5' } })
     endless.destroy()
     await until(async () => (await get(ipfs(leaf))).status === 200)
+  })
+
+  it('handles pipelined requests in turn, so that one connection cannot take all slots', async () => {
+    const { port } = await startGateway(dag, { maxRequests: 2 })
+    const request = `HEAD ${ipfs(leaf)} HTTP/1.1\r\nHost: localhost\r\n`
+    const socket = connect(port, '127.0.0.1')
+    socket.write(`${`${request}\r\n`.repeat(4)}${request}Connection: close\r\n\r\n`)
+    expect((await text(socket)).match(/(?<=HTTP\/1.1 )\d+/g)).toEqual(['200', '200', '200', '200', '200'])
   })
 
   it('disconnects a client that does not read', async () => {
