@@ -1,3 +1,4 @@
+import { IDENTITY } from '@ipfs-cluster/dag'
 import { linksOf } from '@ipfs-cluster/dag/read'
 import type { BlockReader, ReadOptions } from '@ipfs-cluster/dag/read'
 import { timeSliced, withDeadline } from '@ipfs-cluster/runtime'
@@ -68,6 +69,8 @@ export class SingleBlocks {
   /** Does not store the block: it may be garbage, which nodes would otherwise keep alive for each other. */
   async #getHeld(cid: CID, options: ReadOptions = {}): Promise<Uint8Array> {
     const { blocks } = this.#components
+    // Every node has an inline block, so a link could offer any download under the domain of the gateway.
+    if (cid.multihash.code === IDENTITY) throw notServed(`${cid.toString()} is not pinned`)
     if (options.offline === true || (await blocks.has(cid))) return blocks.get(cid, { ...options, offline: true })
     const bytes = await this.#search(cid, options)
     if (bytes === undefined) throw notServed(`no node of the cluster has the block ${cid.toString()}`)

@@ -51,7 +51,8 @@ describe('the content of the gateway', () => {
   it('includes the probe CID, but no inline pages or names', async () => {
     const node = await startNode({ hosting: { serve: 'pinned' } })
     expect(await status(node, 'bafkqaaa?format=car')).toBe(200)
-    expect(await status(node, CID.createV1(0x55, identity.digest(Buffer.from('<html>'))).toString())).toBe(404)
+    const inline = CID.createV1(0x55, identity.digest(Buffer.from('<html>'))).toString()
+    for (const query of ['', '?format=raw&filename=setup.bat']) expect(await status(node, inline + query)).toBe(404)
     const response = await fetch(`${node.gateway}/ipns/example.test`)
     expect(await response.text()).toContain('names are not resolved')
     expect(response.headers.get('cache-control')).toBe('no-store')
