@@ -4,6 +4,7 @@ import { KeyedQueue, messageOf, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { pinKey } from '../codec/index.ts'
+import type { Denials } from '../denials/index.ts'
 import type { Confirmations, Unconfirmed } from '../pinning/confirmations.ts'
 import type { Pinning } from '../pinning/pinning.ts'
 import type { Policies } from '../policies/index.ts'
@@ -37,7 +38,8 @@ export interface AliasesComponents {
   table: AliasTable
   requests: Pick<PinRequests, 'find' | 'put' | 'update' | 'remove'>
   state: Pick<PinState, 'get'>
-  pinning: Pick<Pinning, 'checkWritable'>
+  pinning: Pick<Pinning, 'checkWritable' | 'checkFactors'>
+  denials: Pick<Denials, 'denies'>
   policies: Pick<Policies, 'select'>
   confirmations: Pick<Confirmations, 'confirm'>
 }
@@ -88,10 +90,11 @@ export class Aliases {
    * Checks a deployment. Call it before an upload, so that an invalid one fails early.
    *
    * @returns the options, with the placement of the previous version unless they have their own
-   * @throws ClusterError `ERR_BAD_REQUEST`, `ERR_ALIAS_CONFLICT`, `ERR_QUOTA`, `ERR_FORBIDDEN`, `ERR_RECORDS_INCOMPLETE`
+   * @throws ClusterError `ERR_BAD_REQUEST`, `ERR_ALIAS_CONFLICT`, `ERR_QUOTA`, `ERR_FORBIDDEN`, `ERR_RECORDS_INCOMPLETE`,
+   *   `ERR_BAD_REPLICATION_FACTOR`
    */
   async prepare(alias: AliasName, deployment: Deployment, abort: AbortOptions): Promise<PinOptions> {
-    const { table, policies } = this.#components
+    const { table, policies, pinning } = this.#components
     const limits = alias.owner === CLUSTER_OWNER ? LIMITS.cluster : LIMITS.user
     checkSettings(deployment, limits.interval)
     const history = await this.#latest(alias, abort)
@@ -99,7 +102,9 @@ export class Aliases {
     if (history.newest === undefined && table.names(alias.owner).length >= limits.aliases)
       throw new ClusterError('ERR_QUOTA', `the maximum of ${limits.aliases} aliases is in use. Remove an alias`)
     const options = inheritPlacement(deployment.options, history.baseline)
-    await (alias.owner === CLUSTER_OWNER ? policies.select(options, undefined, abort) : labelsOf(options))
+    // Pinning ignores the factors if the content is pinned already, but later versions inherit them.
+    if (alias.owner === CLUSTER_OWNER) pinning.checkFactors(await policies.select(options, undefined, abort))
+    else labelsOf(options)
     return options
   }
 
@@ -201,7 +206,8 @@ export class Aliases {
 
   /** @returns undefined if a version can become current */
   async #findObstacle({ cid, owner }: Version, options: AbortOptions): Promise<Obstacle | undefined> {
-    const { state, confirmations, records } = this.#components
+    const { state, confirmations, records, denials } = this.#components
+    if (await denials.denies(cid)) return { reason: 'the CID is on a denylist', hasError: true }
     const pin = await state.get(cid, options)
     if (pin === undefined || (pin.type === 'pin' && pin.maxDepth === 0))
       return { reason: 'the pinset has no recursive pin for the CID' }

@@ -56,6 +56,11 @@ export class Denials implements Startable {
     return this.#records.hasDenials || this.#files.size > 0 ? this.#check(cid) : undefined
   }
 
+  /** True if a block is denied. Does not count as a refusal. */
+  async denies(cid: CID): Promise<boolean> {
+    return this.#files.denies(cid) || (this.#records.hasDenials && this.#records.has(DENIALS, denialId(cid)))
+  }
+
   /** See `ClusterDenylist.checkPath`. A malformed path passes. */
   async checkPath(path: string): Promise<void> {
     const [namespace, root = '', ...segments] = splitIpfsPath(path)
@@ -130,9 +135,7 @@ export class Denials implements Startable {
   }
 
   async #check(cid: CID): Promise<void> {
-    const records = this.#records
-    if (this.#files.denies(cid) || (records.hasDenials && (await records.has(DENIALS, denialId(cid)))))
-      this.#refuse(cidToText(cid))
+    if (await this.denies(cid)) this.#refuse(cidToText(cid))
   }
 
   #refuse(subject: string): never {

@@ -354,6 +354,11 @@ export class Pinning {
     return verdict.reason === 'excluded' && cause !== undefined ? { ...verdict, because: cause } : verdict
   }
 
+  /** @throws ClusterError `ERR_BAD_REPLICATION_FACTOR` if no pin can have the factors, given the defaults of this peer */
+  checkFactors(options: PinOptions): void {
+    withReplicationFactors(options, this.#init)
+  }
+
   /** @throws ClusterError `ERR_FOLLOWER_MODE` */
   checkWritable(): void {
     if (!this.#init.followerMode) return

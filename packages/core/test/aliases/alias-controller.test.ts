@@ -9,6 +9,7 @@ import { Users } from '../../src/access/index.ts'
 import { AliasController, Aliases, AliasTable, parseAliasName } from '../../src/aliases/index.ts'
 import type { Deployment } from '../../src/aliases/index.ts'
 import { pinKey } from '../../src/codec/index.ts'
+import { Denials } from '../../src/denials/index.ts'
 import type { ClusterEvents } from '../../src/events/index.ts'
 import { aliasProblem } from '../../src/health/alias-check.ts'
 import { Policies } from '../../src/policies/index.ts'
@@ -44,19 +45,20 @@ async function setUp(creator = SELF) {
   const events = new EventBus<ClusterEvents>(() => {})
   const world = { replicated: [A, B], writers: [OTHER, SELF], resolve: jest.fn(async (): Promise<CID> => A) }
   const pinOf = async (cid: CID) => emptyPin(cid)
+  const log = nullLogger.forComponent('')
   const base = {
     records,
+    denials: new Denials({ records, log }),
     users: new Users(records),
     policies: new Policies(records, () => new Map()),
     table: new AliasTable(records, events),
     state: { get: pinOf },
-    pinning: { pinRequested: pinOf, resolve: world.resolve, checkWritable: () => {} }
+    pinning: { pinRequested: pinOf, resolve: world.resolve, checkWritable: () => {}, checkFactors: () => {} }
   }
   const requests = new PinRequests(base)
   const confirm = async ({ cid }: { cid: CID }) =>
     world.replicated.some((each) => each.equals(cid)) ? undefined : { reason: '1 of 2', isRefused: false }
   const aliases = new Aliases({ ...base, peerId: creator, requests, confirmations: { confirm } })
-  const log = nullLogger.forComponent('')
   services.push(datastore, records, base.table)
   services.push(new AliasController({ ...base, peerId: SELF, log, aliases, writers: () => world.writers }))
   await startAll(services)
@@ -93,6 +95,20 @@ it('keeps the current version if a replicated one turns out to exceed the quota'
   }
   expect(changes).toEqual([A])
   expect(await problem()).toMatch(/quota exceeded/)
+})
+
+it('does not switch to a version while it is denied', async () => {
+  const { world, denials, deploy, changes } = await setUp()
+  world.replicated = [A]
+  await deploy(A)
+  await deploy(B, { keep: 1 })
+  await denials.add(B, undefined)
+  world.replicated = [A, B]
+  await advance(MINUTE)
+  expect(changes).toEqual([A])
+  await denials.remove(B)
+  await advance(MINUTE)
+  expect(changes).toEqual([A, B])
 })
 
 it('follows a change within two intervals, but not a single stale response', async () => {

@@ -72,6 +72,12 @@ it('unpins the current version only for a takedown, and then serves the previous
   expect(await ctl(`alias set news ${cid}`)).toEqual(failure(2, '410'))
 })
 
+it('rejects invalid replication factors for pinned content too, because later versions inherit them', async () => {
+  await outputOf(`alias set --wait factors ${A}`)
+  expect(await ctl(`alias set --rmin 3 --rmax 2 factors ${A}`)).toEqual(failure(2, 'larger than max'))
+  await outputOf(`add --alias factors --wait ${await file('next')}`)
+})
+
 it('accepts only one of two concurrent deployments with the same condition', async () => {
   await outputOf(`alias set --wait race ${A}`)
   const results = await Promise.all([B, C].map((cid) => ctl(`alias set --if ${A} race ${cid}`)))
