@@ -17,7 +17,7 @@ const BATCH_SIZE = 1000
  * @throws ClusterError `ERR_RECORDS_INCOMPLETE`, so that a backup job does not overwrite a complete backup
  */
 export async function* exportRecords(records: Records, options: AbortOptions): AsyncGenerator<ExportedRecord> {
-  if ((records.isInUse && records.isStalled) || (await records.hasLoss())) {
+  if ((records.isInUse && !(await records.waitUntilComplete(options))) || (await records.hasLoss())) {
     throw new ClusterError(
       'ERR_RECORDS_INCOMPLETE',
       'cannot export the records: they are incomplete on this peer. Use another peer, or run "ipfs-cluster-ctl health checks"'

@@ -223,7 +223,7 @@ export class Aliases {
     const { pinning, records, table } = this.#components
     pinning.checkWritable()
     await records.caughtUp(options)
-    if (!records.isStalled && !(await records.hasLoss())) return table.history(fullName(alias))
+    if ((await records.waitUntilComplete(options)) && !(await records.hasLoss())) return table.history(fullName(alias))
     throw new ClusterError(
       'ERR_RECORDS_INCOMPLETE',
       'cannot change the alias: the records of this peer are incomplete. Use another peer, or run "ipfs-cluster-ctl health checks"'

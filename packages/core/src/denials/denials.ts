@@ -123,7 +123,7 @@ export class Denials implements Startable {
   async *export({ hashed = false, signal }: AbortOptions & { hashed?: boolean } = {}): AsyncGenerator<string> {
     const records = this.#records
     await records.caughtUp({ signal })
-    if (records.isStalled || (await records.hasLoss())) {
+    if (!(await records.waitUntilComplete({ signal })) || (await records.hasLoss())) {
       throw new ClusterError(
         'ERR_RECORDS_INCOMPLETE',
         'cannot export the denylist: the records are incomplete on this peer. Use another peer, or run "ipfs-cluster-ctl health checks"'

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import type { Datastore, HighWaterMark, KeyRange } from '@ipfs-cluster/datastore'
@@ -16,6 +17,9 @@ export const RECORDS_PROTOCOL = '/ipfscluster-ts/records/1.0.0'
 
 /** Records that a listing decodes at once. A page of 100 needs far fewer than the datastore returns. */
 export const RECORD_BATCH_SIZE = 128
+
+/** Milliseconds for which a request waits for missing changes, and between two checks. */
+const COMPLETION = { timeout: 10_000, interval: 50 }
 
 const KEYS = new CrdtKeys('/records')
 
@@ -170,6 +174,18 @@ export class Records implements Startable {
   /** Resolves when the changes that were made while this peer was down are merged, as far as they are available. */
   caughtUp(options?: AbortOptions): Promise<void> {
     return this.#set.caughtUp(options)
+  }
+
+  /**
+   * Waits for the changes that are being fetched, for example after a partition.
+   *
+   * @returns false if the replica is stalled, or still incomplete after 10 seconds
+   */
+  async waitUntilComplete({ signal }: AbortOptions = {}): Promise<boolean> {
+    const end = performance.now() + COMPLETION.timeout
+    while (!this.isComplete && !this.isStalled && performance.now() < end)
+      await sleep(COMPLETION.interval, undefined, { signal })
+    return this.isComplete
   }
 
   /** True if the store lacks changes that it had before the start, until another peer supplies them. */

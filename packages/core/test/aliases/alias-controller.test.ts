@@ -150,6 +150,19 @@ it('takes over a name from a peer that is down, until a deployment ends the foll
   expect(changes).toEqual([A, B, A])
 })
 
+it('numbers a version only after the missing records have arrived', async () => {
+  jest.useRealTimers()
+  const { deploy, records, requests, table } = await setUp()
+  await deploy(A)
+  const first = table.history('www').current!
+  const isComplete = jest.spyOn(records, 'isComplete', 'get').mockReturnValue(false)
+  const deployment = deploy(B)
+  await requests.put(first.owner, A, () => first, { isSeparate: true, alias: { ...first.alias, number: 5 } })
+  isComplete.mockRestore()
+  await deployment
+  expect(await table.resolve('www')).toEqual(B)
+})
+
 it('serves a removed version while its successor can be among the missing records', async () => {
   const { deploy, records, requests, table } = await setUp()
   await deploy(A)
