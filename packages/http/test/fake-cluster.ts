@@ -5,6 +5,7 @@ import {
   matchesFilter,
   PinTypeBits,
   pinWithOptions,
+  ReplicaCheckInfo,
   Time,
   withPinChanges
 } from '@ipfs-cluster/api'
@@ -172,7 +173,9 @@ export class FakeCluster implements Cluster {
   readonly events = new EventBus<ClusterEvents>()
   readonly repair = new FakeRepair((call) => this.#called(call))
   readonly erasure = new FakeErasure((call) => this.#called(call))
-  readonly verify: Cluster['verify'] = async function* () {}
+  readonly verify: Cluster['verify'] = async function* (cid) {
+    if (cid !== undefined) yield { ...ReplicaCheckInfo.zero(), cid, peer: PEER }
+  }
   readonly holdings: Cluster['holdings'] = {
     refresh: async () => new Holders({ peers: this.holders, everywhere: [...this.holders.keys()] })
   }

@@ -21,11 +21,6 @@ export function refuse(
   response.end(`${text}\n`)
 }
 
-/** Writes a stream to a response. @throws Error if the client has disconnected */
-async function writeAll(response: ServerResponse, source: AsyncIterable<Uint8Array>): Promise<void> {
-  for await (const chunk of source) await write(response, chunk)
-}
-
 /** Resolves once a response can be written to, or the client has disconnected. */
 export async function drained(response: ServerResponse): Promise<void> {
   await new Promise<void>((resolve) => {
