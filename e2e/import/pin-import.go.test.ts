@@ -92,7 +92,10 @@ needs('go-release', 'kubo').describe('pin import', () => {
       expect(resumed).toMatchObject({ ...all, updated: 0, retried: 0 })
       expect(resumed['added']).toBeGreaterThan(0)
       expect(resumed['added']).toBeLessThanOrEqual(PINS - before)
-      const traffic = objectsOf(await rpc(kubo.rpc, 'bitswap/stat'))
+      expect(objectsOf(await rpc(first.ipfsRpc, 'bitswap/stat'))).toMatchObject([{ BlocksReceived: PINS }])
+      // Within one fetch, Bitswap repeats a want whose response is late, and Kubo can respond to both.
+      const [traffic] = objectsOf<{ BlocksSent: number }>(await rpc(kubo.rpc, 'bitswap/stat'))
+      expect(traffic?.BlocksSent).toBeLessThan(1.005 * PINS)
 
       // A pinning service publishes only public addresses, so the nodes must be connected.
       const second = await start()
@@ -105,7 +108,6 @@ needs('go-release', 'kubo').describe('pin import', () => {
       await first.killWithNode()
       expect(await namesIn(second)).toEqual(names)
       expect(await storedText(second, Object.keys(names))).toBe(contents.join(''))
-      expect(traffic).toMatchObject([{ BlocksSent: PINS }])
     },
     TIMEOUT
   )
