@@ -1,8 +1,9 @@
 import { randomBytes } from 'node:crypto'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, it } from '@jest/globals'
+import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { needs } from '../../scripts/jest/needs.ts'
+import { OUR_BINS } from '../harness/peer.ts'
 import { failingChecks } from '../harness/public-network.ts'
 import { until } from '../harness/until.ts'
 import { openVerifyBed } from './verify.shared.ts'
@@ -11,10 +12,10 @@ import type { VerifyBed } from './verify.shared.ts'
 needs('root', 'kubo').describe('damaged blocks', () => {
   let bed: VerifyBed
 
-  beforeAll(async () => {
+  beforeEach(async () => {
     bed = await openVerifyBed()
   })
-  afterAll(async () => bed[Symbol.asyncDispose]())
+  afterEach(async () => bed[Symbol.asyncDispose]())
 
   async function expectRepair(cid: string, restored: (() => boolean)[]): Promise<void> {
     const { code, stdout } = await bed.cluster.at(0).ctl('verify', cid)
@@ -37,9 +38,10 @@ needs('root', 'kubo').describe('damaged blocks', () => {
   })
 
   it.each([
-    ['sharded', 'shard=true&shard-size=2500000&replication=2'],
-    ['erasure-coded', 'erasure=true&data-shards=1&parity-shards=1']
+    ['sharded', 'shard=true&shard-size=2500000&replication=3'],
+    ['erasure-coded', 'erasure=true&data-shards=2&parity-shards=1']
   ])('are replaced in the shards and the shard list of a %s pin', async (_, query) => {
+    await bed.cluster.joinAll([await bed.cluster.make(OUR_BINS, { ipfsPort: undefined })])
     const cid = await bed.add(query, randomBytes(4_000_000))
     const text = await (await fetch(`${bed.cluster.at(0).rest}/verify/${cid}`, { method: 'POST' })).text()
     expect(text).toMatch(/"shard":.*"peername":"peer0"/)
@@ -85,9 +87,6 @@ needs('root', 'kubo').describe('damaged blocks', () => {
     peer.env['CLUSTER_REPAIR_SCRUBINTERVAL'] = '1s'
     await bed.cluster.join(peer)
     await until(async () => restored.every((isRestored) => isRestored()) && !('blocks' in (await failingChecks(peer))))
-    await peer.stop()
-    delete peer.env['CLUSTER_REPAIR_SCRUBINTERVAL']
-    await bed.cluster.joinAll([peer])
   })
 
   it('are replaced in a Kubo that never overwrites blocks, except for those that it cannot decode', async () => {
