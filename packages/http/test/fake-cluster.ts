@@ -174,7 +174,7 @@ export class FakeCluster implements Cluster {
   readonly repair = new FakeRepair((call) => this.#called(call))
   readonly erasure = new FakeErasure((call) => this.#called(call))
   readonly verify: Cluster['verify'] = async function* (cid) {
-    if (cid !== undefined) yield { ...ReplicaCheckInfo.zero(), cid, peer: PEER }
+    if (cid !== undefined) yield { ...ReplicaCheckInfo.zero(), cid, peer: PEER, state: 'intact' }
   }
   readonly holdings: Cluster['holdings'] = {
     refresh: async () => new Holders({ peers: this.holders, everywhere: [...this.holders.keys()] })
