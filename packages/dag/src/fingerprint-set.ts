@@ -1,8 +1,10 @@
 import { randomInt } from 'node:crypto'
 
 const WORDS = 3
-/** Bits of the first word that hold the value of an entry. */
-const VALUE_MASK = 3
+/** Default number of bits of the first word that hold the value of an entry. */
+const VALUE_BITS = 2
+/** Share of used slots with the expected number of entries, and the share at which the set grows. */
+const EXPECTED_LOAD = 0.55
 const MAX_LOAD = 0.6
 /** Slots copied per step of {@link FingerprintSet.addAll}. */
 const STEP = 1 << 16
@@ -13,20 +15,24 @@ const SEED: Fingerprint = [randomInt(2 ** 32), randomInt(2 ** 32), randomInt(2 *
 type Fingerprint = readonly [number, number, number]
 
 /**
- * Set of CIDs or multihashes, as bytes or text, that takes about 20 bytes for each instead of some hundred, so that
+ * Set of CIDs or multihashes, as bytes or text, that takes 22 to 40 bytes for each instead of some hundred, so that
  * millions of blocks or pins fit in memory. It stores 94-bit hashes with a random seed: with ten million entries, the
  * probability of a single false positive is below 1e-14.
  */
 export class FingerprintSet {
   #slots: Uint32Array
-  #mask: number
+  readonly #valueMask: number
+  #capacity: number
   #size = 0
 
-  /** @param expected - number of entries to allocate memory for; the set grows beyond it */
-  constructor(expected = 64) {
-    const capacity = 2 ** Math.ceil(Math.log2(Math.max(64, expected / MAX_LOAD)))
-    this.#slots = new Uint32Array(capacity * WORDS)
-    this.#mask = capacity - 1
+  /**
+   * @param expected - number of entries to allocate memory for, 22 bytes each; the set grows beyond it
+   * @param valueBits - width of the values. Each bit beyond 2 doubles the probability of a false positive.
+   */
+  constructor(expected = 64, valueBits: number = VALUE_BITS) {
+    this.#capacity = Math.ceil(Math.max(64, expected / EXPECTED_LOAD))
+    this.#slots = new Uint32Array(this.#capacity * WORDS)
+    this.#valueMask = 2 ** valueBits - 1
   }
 
   get size(): number {
@@ -36,14 +42,15 @@ export class FingerprintSet {
   /**
    * Adds an entry.
    *
-   * @param value - 1 to 3; the greater one is kept if an entry is added twice
+   * @param value - positive, at most 3 by default; the greater one is kept if an entry is added twice
    * @returns whether it was new
    */
   add(entry: Uint8Array | string, value = 1): boolean {
-    return this.#insert(fingerprint(entry, value))
+    const words = fingerprint(entry)
+    return this.#insert([((words[0] & ~this.#valueMask) | value) >>> 0, words[1], words[2]])
   }
 
-  /** Adds all entries of another set, in steps, so that callers can yield to the event loop. */
+  /** Adds all entries of a set with the same value width, in steps, so that callers can yield to the event loop. */
   *addAll(other: FingerprintSet): Generator<void> {
     const slots = other.#slots
     for (let slot = 0; slot < slots.length; slot += WORDS) {
@@ -59,15 +66,15 @@ export class FingerprintSet {
 
   /** Value of an entry; 0 if it is not in the set. */
   get(entry: Uint8Array | string): number {
-    return (this.#slots[this.#find(fingerprint(entry, 0))] ?? 0) & VALUE_MASK
+    return (this.#slots[this.#find(fingerprint(entry))] ?? 0) & this.#valueMask
   }
 
   #find(words: Fingerprint): number {
-    for (let index = words[1] & this.#mask; ; index = (index + 1) & this.#mask) {
+    for (let index = (words[1] >>> 1) % this.#capacity; ; index = (index + 1) % this.#capacity) {
       const slot = index * WORDS
       const first = this.#slots[slot] ?? 0
       if (first === 0) return slot
-      if ((first | VALUE_MASK) !== (words[0] | VALUE_MASK)) continue
+      if ((first | this.#valueMask) !== (words[0] | this.#valueMask)) continue
       if (this.#slots[slot + 1] === words[1] && this.#slots[slot + 2] === words[2]) return slot
     }
   }
@@ -78,14 +85,14 @@ export class FingerprintSet {
     if (words[0] > before) this.#slots.set(words, slot)
     if (before !== 0) return false
     this.#size++
-    if (this.#size > (this.#mask + 1) * MAX_LOAD) this.#grow()
+    if (this.#size > this.#capacity * MAX_LOAD) this.#grow()
     return true
   }
 
   #grow(): void {
     const old = this.#slots
-    this.#mask = this.#mask * 2 + 1
-    this.#slots = new Uint32Array((this.#mask + 1) * WORDS)
+    this.#capacity *= 2
+    this.#slots = new Uint32Array(this.#capacity * WORDS)
     for (let slot = 0; slot < old.length; slot += WORDS) {
       const words = wordsAt(old, slot)
       if (words[0] !== 0) this.#slots.set(words, this.#find(words))
@@ -97,9 +104,8 @@ export class FingerprintSet {
  * Three independent 32-bit hashes with the seed of this process: FNV-like steps with the finalizer of murmur3.
  *
  * @param entry - bytes, or text whose characters are bytes
- * @param value - replaces the lowest two bits of the first hash
  */
-export function fingerprint(entry: Uint8Array | string, value = 0): Fingerprint {
+export function fingerprint(entry: Uint8Array | string): Fingerprint {
   const bytes = typeof entry === 'string' ? Buffer.from(entry, 'latin1') : entry
   let [a, b, c] = SEED
   for (let i = 0; i < bytes.length; i++) {
@@ -108,7 +114,7 @@ export function fingerprint(entry: Uint8Array | string, value = 0): Fingerprint 
     b = Math.imul(b ^ byte, 0x85ebca6b) ^ (b >>> 15)
     c = Math.imul(c ^ byte, 0xcc9e2d51) ^ (c >>> 13)
   }
-  return [((mix(a) & ~VALUE_MASK) | value) >>> 0, mix(b) >>> 0, mix(c) >>> 0]
+  return [mix(a) >>> 0, mix(b) >>> 0, mix(c) >>> 0]
 }
 
 function wordsAt(slots: Uint32Array, slot: number): Fingerprint {

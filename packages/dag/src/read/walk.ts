@@ -17,7 +17,7 @@ export interface WalkOptions extends ReadOptions {
    * CIDs that were visited before, to share among several walks. These are no multihashes, as a block may have links
    * under one codec and none under another.
    */
-  seen?: FingerprintSet
+  seen?: { has(cid: Uint8Array): boolean; add(cid: Uint8Array): boolean }
   /**
    * Reads and verifies leaves, too. Otherwise they need only be stored.
    *

@@ -1,4 +1,3 @@
-import { FingerprintSet } from '@ipfs-cluster/dag'
 import { walk } from '@ipfs-cluster/dag/read'
 import type { AbortOptions } from '@libp2p/interface'
 import type { CID } from 'multiformats/cid'
@@ -8,6 +7,7 @@ import type { Entry } from '../store/block-store.ts'
 import { compact } from '../store/compact.ts'
 import { Mutex } from '../store/mutex.ts'
 import type { Location } from '../store/rows.ts'
+import { BlockMarks } from './block-marks.ts'
 import type { Leases } from './leases.ts'
 import type { Pins } from './pins.ts'
 
@@ -85,17 +85,14 @@ class Collection {
   readonly #components: GarbageCollectorComponents
   readonly #signal: AbortSignal | undefined
   readonly #spares: CollectOptions['spares']
-  /** Multihashes of the blocks to keep. */
-  readonly #marked: FingerprintSet
-  /** CIDs visited by the walks that mark blocks. */
-  readonly #walked = new FingerprintSet()
+  readonly #marks: BlockMarks
   readonly #errors: string[] = []
 
   constructor(components: GarbageCollectorComponents, { signal, spares }: CollectOptions) {
     this.#components = components
     this.#signal = signal
     this.#spares = spares
-    this.#marked = new FingerprintSet(components.blocks.store.segments.totals().count)
+    this.#marks = new BlockMarks(components.blocks.store.segments.totals().count)
   }
 
   async *run(): AsyncGenerator<GcResult> {
@@ -106,7 +103,7 @@ class Collection {
     }
     let batch: Entry[] = []
     for await (const entry of this.#components.blocks.store.entries()) {
-      if (this.#marked.has(entry.multihash)) continue
+      if (this.#marks.isKept(entry.multihash)) continue
       batch.push(entry)
       if (batch.length < BATCH) continue
       yield* await this.#remove(batch)
@@ -117,7 +114,7 @@ class Collection {
 
   async #markPins(): Promise<void> {
     const { pins } = this.#components
-    for await (const { cid } of pins.list('direct')) this.#marked.add(cid.multihash.bytes)
+    for await (const { cid } of pins.list('direct')) this.#marks.keep(cid.multihash.bytes)
     for await (const { cid } of pins.list('recursive')) {
       await this.#markDag(cid, (missing, err) => {
         this.#errors.push(`could not fetch links for ${missing.toString()}: ${messageOf(err)}`)
@@ -133,7 +130,7 @@ class Collection {
     // The blocks of a new DAG are unknown until it is marked, so nothing is removed before.
     const keep = (multihash: Uint8Array, location: Location): boolean =>
       leases.hasNewRoots ||
-      this.#marked.has(multihash) ||
+      this.#marks.isKept(multihash) ||
       leases.protects(multihash) ||
       this.#spares?.(multihash, location) === true
     let removed: Entry[]
@@ -149,8 +146,8 @@ class Collection {
     await walk(this.#components.blocks, root, {
       offline: true,
       signal: this.#signal,
-      seen: this.#walked,
-      onBlock: (cid) => this.#marked.add(cid.multihash.bytes),
+      seen: this.#marks,
+      onBlock: (cid) => this.#marks.keep(cid.multihash.bytes),
       onMissing
     })
     this.#signal?.throwIfAborted()
