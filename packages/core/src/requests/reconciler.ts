@@ -62,9 +62,10 @@ export class RequestReconciler {
   constructor(components: RequestReconcilerComponents, gracePeriod: number = DEFAULT_GRACE_PERIOD) {
     this.#components = components
     this.#gracePeriod = gracePeriod
-    const task = (interval: number, run: (options: AbortOptions) => Promise<void>): RepeatingTask =>
+    const task = (interval: number, run: (options: AbortOptions) => Promise<void>, isScan = false): RepeatingTask =>
       new RepeatingTask({
         interval,
+        isScan,
         run: async (signal) => {
           if (components.records.isInUse && (await this.#isUpToDate({ signal }))) await run({ signal })
         },
@@ -72,7 +73,7 @@ export class RequestReconciler {
       })
     this.#tasks = [
       task(INTERVAL, (options) => this.#work(options)),
-      task(SWEEP_INTERVAL, (options) => this.#sweep(options))
+      task(SWEEP_INTERVAL, (options) => this.#sweep(options), true)
     ]
   }
 

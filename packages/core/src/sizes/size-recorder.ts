@@ -16,7 +16,7 @@ const WRITE_INTERVAL = 1000
 const TURN = 3000
 
 /** Milliseconds until the first search for sizes without a pin, and between searches. A crash leaves such sizes. */
-const SWEEP = { delay: 10 * 60_000, interval: 6 * 3_600_000 }
+const SWEEP = { delay: 10 * 60_000, interval: 6 * 3_600_000, isScan: true }
 
 /** Updates that wait in memory. Further updates are dropped. */
 const MAX_PENDING = 100_000

@@ -65,6 +65,7 @@ export class Replication {
     })
     this.#check = new RepeatingTask({
       interval: repairInterval,
+      isScan: true,
       delay: Math.min(repairInterval, FIRST_CHECK_DELAY),
       run: (signal) => this.#checkBlocks(signal),
       onError: (err) => log.error(`could not check the datastore for damaged blocks: ${messageOf(err)}`)

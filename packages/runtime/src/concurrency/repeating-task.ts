@@ -1,6 +1,17 @@
 import { messageOf } from '../errors.ts'
 import type { Startable } from '../startable.ts'
 
+const PAUSE_PER_SCAN_TIME = 4
+const MAX_PAUSE_INTERVALS = 12
+
+/**
+ * Milliseconds to pause after a scan: four times its duration, within 1 to 12 intervals. The upper bound keeps a scan that
+ * was blocked from postponing the next one indefinitely.
+ */
+export function pauseAfterScan(interval: number, duration: number): number {
+  return Math.max(interval, Math.min(PAUSE_PER_SCAN_TIME * duration, MAX_PAUSE_INTERVALS * interval))
+}
+
 /** Options of a {@link RepeatingTask}. */
 export interface RepeatingTaskInit {
   /** Milliseconds from the end of one run to the start of the next. */
@@ -11,6 +22,12 @@ export interface RepeatingTaskInit {
    * @default 0
    */
   delay?: number
+  /**
+   * Set if the duration of a run grows with the data. A successful run is then followed by {@link pauseAfterScan}.
+   *
+   * @default false
+   */
+  isScan?: boolean
   /** The signal aborts when the task is stopped. */
   run(signal: AbortSignal): Promise<void>
   /**
@@ -63,14 +80,17 @@ export class RepeatingTask implements Startable {
   }
 
   async #run(signal: AbortSignal): Promise<void> {
+    const start = performance.now()
+    let duration = 0
     try {
       await this.#init.run(signal)
+      if (this.#init.isScan === true) duration = performance.now() - start
       this.#lastError = undefined
     } catch (err) {
       const message = messageOf(err)
       if (!signal.aborted && message !== this.#lastError) this.#init.onError(err)
       this.#lastError = message
     }
-    if (!signal.aborted) this.#schedule(this.#init.interval, signal)
+    if (!signal.aborted) this.#schedule(pauseAfterScan(this.#init.interval, duration), signal)
   }
 }

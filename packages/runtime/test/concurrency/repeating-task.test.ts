@@ -1,4 +1,4 @@
-import { describe, expect, it } from '@jest/globals'
+import { describe, expect, it, jest } from '@jest/globals'
 import { RepeatingTask } from '../../src/concurrency/repeating-task.ts'
 
 /** Resolves after that many runs. */
@@ -80,4 +80,22 @@ describe('RepeatingTask', () => {
     expect(ended).toBe(true)
     expect(errors).toEqual([])
   })
+})
+
+it.each([
+  [10, 100],
+  [50, 200],
+  [5000, 1200]
+])('follows a scan of %d ms with a pause of %d ms', async (duration, pause) => {
+  jest.useFakeTimers()
+  try {
+    const run = jest.fn(() => new Promise<void>((resolve) => setTimeout(resolve, duration)))
+    new RepeatingTask({ interval: 100, isScan: true, run, onError: () => {} }).start()
+    await jest.advanceTimersByTimeAsync(duration + pause - 1)
+    expect(run).toHaveBeenCalledTimes(1)
+    await jest.advanceTimersByTimeAsync(2)
+    expect(run).toHaveBeenCalledTimes(2)
+  } finally {
+    jest.useRealTimers()
+  }
 })
