@@ -12,6 +12,13 @@ export interface PinTrackerInit {
    */
   maxPinQueueSize?: number
   /**
+   * Number of queued pins from which pins older than `priorityPinMaxAge` wait in the pinset instead of in memory. They are
+   * reported as queued.
+   *
+   * @default 200_000
+   */
+  maxBacklog?: number
+  /**
    * Pins that the IPFS node fetches concurrently. More finish sooner on a fast network. Stalled pins do not count;
    * including them there are at most four times as many. With 1, pins run strictly one by one, and an unavailable one
    * blocks the rest until it times out.
@@ -55,6 +62,8 @@ export interface PinTrackerInit {
 }
 
 export const DEFAULT_MAX_PIN_QUEUE_SIZE = 1_000_000
+/** Half of it fills a default bucket of the `pinqueue` informer, so a peer with a backlog still ranks lower. */
+export const DEFAULT_MAX_BACKLOG = 200_000
 export const DEFAULT_CONCURRENT_PINS = 10
 export const DEFAULT_PRIORITY_PIN_MAX_AGE = 24 * 3600 * 1000
 export const DEFAULT_PRIORITY_PIN_MAX_RETRIES = 5

@@ -1,18 +1,12 @@
 import { cidBytesToText, ClusterError } from '@ipfs-cluster/api'
-import { FingerprintSet } from '@ipfs-cluster/dag'
 import { isTimeout, messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
-import type { IpfsPinStatus } from '../ipfs/interface.ts'
 import { isPinnedAs } from '../ipfs/pin-status.ts'
 import type { CidKey } from './cid-key.ts'
 import { bytesOfKey } from './cid-key.ts'
+import { ObservedPins } from './observed-pins.ts'
 import { ResponsivePins } from './responsive-pins.ts'
 import type { PinLister } from './responsive-pins.ts'
-
-/** Pin statuses, indexed by the value that a FingerprintSet stores. */
-const HELD_AS: readonly IpfsPinStatus[] = ['unpinned', 'direct', 'recursive']
-/** Value of a pin that was made or removed since the snapshot was opened. */
-const CHANGED = 3
 
 /** Shared by all snapshots: an error of its own, with its stack, takes a twentieth of a short listing. */
 const DISPOSED = new Error('the snapshot has been disposed')
@@ -39,7 +33,8 @@ export interface SnapshotOptions {
 export class IpfsPinset {
   readonly #ipfs: PinLister
   readonly #responsive: ResponsivePins
-  readonly #open = new Set<FingerprintSet>()
+  readonly #open = new Set<ObservedPins>()
+  #shared: ObservedPins | undefined
 
   constructor(ipfs: PinLister) {
     this.#ipfs = ipfs
@@ -50,18 +45,23 @@ export class IpfsPinset {
   onChange(key: CidKey): void {
     if (this.#open.size === 0) return
     const cid = cidBytesToText(bytesOfKey(key))
-    for (const held of this.#open) held.add(cid, CHANGED)
+    for (const held of this.#open) held.record(cid, 'changed')
   }
 
   /**
    * Creates an empty snapshot. Dispose of it after the comparison.
    *
-   * @param options - `size` is the expected number of pins
+   * @param options - set `size` to the expected number of pins if the snapshot will load all of them. Such snapshots share
+   * one table.
    */
   openSnapshot({ isAutomatic = false, size }: SnapshotOptions & { size?: number } = {}): IpfsPinsetSnapshot {
-    const held = new FingerprintSet(size)
+    if (this.#shared?.isExhausted === true) this.#shared = undefined
+    const held = size === undefined ? new ObservedPins() : (this.#shared ??= new ObservedPins(size))
     this.#open.add(held)
-    return new IpfsPinsetSnapshot(isAutomatic ? this.#ipfs : this.#responsive, held, () => this.#open.delete(held))
+    return new IpfsPinsetSnapshot(isAutomatic ? this.#ipfs : this.#responsive, held, () => {
+      this.#open.delete(held)
+      if (this.#shared === held) this.#shared = undefined
+    })
   }
 
   /** @throws ClusterError if the IPFS node cannot list its pins */
@@ -78,15 +78,17 @@ export class IpfsPinset {
 /** A snapshot of the IPFS node's pinset. */
 export class IpfsPinsetSnapshot implements Disposable {
   readonly #ipfs: Pick<PinLister, 'pins' | 'findPins'>
-  readonly #held: FingerprintSet
-  readonly #end: () => void
+  readonly #held: ObservedPins
+  readonly #generation: number
+  readonly #dropTable: () => void
   readonly #closed = new AbortController()
   #failure: unknown
 
-  constructor(ipfs: Pick<PinLister, 'pins' | 'findPins'>, held: FingerprintSet, end: () => void) {
+  constructor(ipfs: Pick<PinLister, 'pins' | 'findPins'>, held: ObservedPins, dropTable: () => void) {
     this.#ipfs = ipfs
     this.#held = held
-    this.#end = end
+    this.#generation = held.join()
+    this.#dropTable = dropTable
   }
 
   /**
@@ -100,7 +102,9 @@ export class IpfsPinsetSnapshot implements Disposable {
     const signal = AbortSignal.any([this.#closed.signal, ...(options.signal ? [options.signal] : [])])
     try {
       for await (const pins of this.#ipfs.pins(types, { signal })) {
-        for (const { cid, status } of pins) this.#held.add(cid, Math.max(0, HELD_AS.indexOf(status)))
+        for (const { cid, status } of pins) {
+          if (status === 'recursive' || status === 'direct') this.#held.record(cid, status, this.#generation)
+        }
       }
       this.#failure = undefined
     } catch (err) {
@@ -122,7 +126,7 @@ export class IpfsPinsetSnapshot implements Disposable {
     try {
       for (const [type, demanded] of [['recursive', recursive] as const, ['direct', direct] as const]) {
         const cids = demanded.map(({ cid }) => cid)
-        for (const cid of await this.#ipfs.findPins(type, cids, options)) this.#held.add(cid, HELD_AS.indexOf(type))
+        for (const cid of await this.#ipfs.findPins(type, cids, options)) this.#held.record(cid, type, this.#generation)
       }
     } catch (err) {
       options.signal?.throwIfAborted()
@@ -132,13 +136,14 @@ export class IpfsPinsetSnapshot implements Disposable {
 
   /** True if the CID is pinned with the given depth. */
   has({ cid, maxDepth }: PinDemand): boolean {
-    const status = this.#held.get(cid)
-    return status === CHANGED || isPinnedAs(HELD_AS[status] ?? 'unpinned', maxDepth)
+    const status = this.#held.get(cid, this.#generation)
+    return status === 'changed' || isPinnedAs(status, maxDepth)
   }
 
   [Symbol.dispose](): void {
+    if (this.#closed.signal.aborted) return
     this.#closed.abort(DISPOSED)
-    this.#end()
+    if (this.#held.leave()) this.#dropTable()
   }
 }
 

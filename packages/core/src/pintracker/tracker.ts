@@ -35,6 +35,7 @@ import type { MemberEntry } from './listing/status-entry.ts'
 import { detailedEntry, infoOf, mergeSorted, missingAsQueued } from './listing/status-entry.ts'
 import { PinsetListing } from './listing/pinset-listing.ts'
 import { exclusionOf, isGivenTo, isKeptOn, isRemotePin, operationFor } from './placement.ts'
+import { Backlog } from './queue/backlog.ts'
 import { Requeue } from './queue/requeue.ts'
 import { SettledCounts } from './listing/settled-counts.ts'
 import { RetryStore } from './queue/retry-store.ts'
@@ -84,6 +85,7 @@ type RecoverableStatus = Pick<PinInfo, 'cid' | 'status' | 'error'>
 export class StatelessTracker implements PinTracker {
   readonly #components: PinTrackerComponents
   readonly #runner: OperationRunner
+  readonly #backlog: Backlog
   readonly #requeue: Requeue
   readonly #retryStore: RetryStore | undefined
   readonly #log: Logger
@@ -127,9 +129,11 @@ export class StatelessTracker implements PinTracker {
       source: () => this.#source(),
       infoOf: (operation, pin) => this.#infoOf(operation, pin.cid, pin)
     })
+    this.#backlog = new Backlog(this.#runner.operations, init)
     this.#requeue = new Requeue({
       log,
-      operations: this.#runner.operations,
+      operations: this.#backlog,
+      expectedPins: (options) => this.#pinset.expectedPins(options),
       state,
       ipfsPinset: this.#ipfsPinset,
       statusOf: (pin, held) => this.#pinset.statusOf(pin, held),
@@ -174,8 +178,18 @@ export class StatelessTracker implements PinTracker {
     const kind = operationFor(pin, peerId, share) ?? (isRemoved || mayBeHeld ? 'remote' : undefined)
     if (kind !== 'pin' || this.#hasReceivedPins) this.#settledCounts.onChange()
     this.#hasReceivedPins = false
-    if (kind !== 'pin') this.#ipfsPinset.onChange(keyOfCid(pin.cid))
     const isKnown = mayBeHeld || isRemoved || isKept
+    // Only the retry store reveals whether a pin was allocated to this peer before.
+    const isForeign = !isKnown && this.#retryStore !== undefined && isRemotePin(pin, peerId)
+    if (isForeign && this.#exceedsBacklog('remote', pin)) return
+    // The snapshot of a requeue stays open while a peer joins, and would collect the pins of all other peers.
+    if (kind !== 'pin' && !(isForeign && this.#requeue.isPending)) this.#ipfsPinset.onChange(keyOfCid(pin.cid))
+    // A volunteer accounts for each pin when its operation runs.
+    if (kind === 'pin' && !isKnown && share === undefined && this.#exceedsBacklog(kind, pin)) {
+      this.#settledCounts.onDeferred()
+      this.#requeue.schedule()
+      return
+    }
     // A volunteer has nothing to release for a new pin outside its share, and there may be millions of them.
     const isIgnored =
       kind === 'remote' &&
@@ -183,6 +197,11 @@ export class StatelessTracker implements PinTracker {
       !isRemotePin(pin, peerId) &&
       this.#runner.operations.get(keyOfCid(pin.cid)) === undefined
     if (kind !== undefined && !isIgnored) this.#runner.request(kind, pin.cid, pin.timestamp.seconds, isKnown)
+  }
+
+  /** An existing operation is always replaced, because it could be an unpin. */
+  #exceedsBacklog(kind: OperationKind, { cid, timestamp }: Pin): boolean {
+    return this.#backlog.isFullFor(kind, timestamp.seconds) && this.#runner.operations.get(keyOfCid(cid)) === undefined
   }
 
   untrack(cid: CID): void {
@@ -400,7 +419,10 @@ export class StatelessTracker implements PinTracker {
     const options = { ...(signal && { signal }), isAutomatic }
     try {
       for await (const entries of this.#pinset.list(TrackerStatusBits.unexpectedly_unpinned, options)) {
-        for (const { key } of entries) yield pinKeyToCid(key)
+        for (const { key, pin } of entries) {
+          if (isAutomatic === true && this.#backlog.isFullFor('pin', pin?.seconds ?? 0)) this.#requeue.schedule()
+          else yield pinKeyToCid(key)
+        }
       }
       this.#isStarting = false
     } catch (err) {

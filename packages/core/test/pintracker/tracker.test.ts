@@ -1169,3 +1169,47 @@ describe('a listing with a damaged replica', () => {
     expect(infos.map((info) => `${numberOf(info)} ${info.status}`).sort()).toEqual(expected)
   })
 })
+
+describe('a backlog of old pins', () => {
+  const OLD = { timestamp: new Time(1) }
+
+  beforeEach(async () => {
+    await tracker.stop()
+    const datastore = memoryDatastore()
+    await datastore.open()
+    tracker = newTracker({ maxBacklog: 4, concurrentPins: 1 }, datastore)
+    await tracker.start()
+    await tracker.counts()
+    ipfs.immediate = false
+  })
+
+  it.each(['joins', 'restarts'])('waits in the pinset, as queued, when a peer %s', async (event) => {
+    const pins = Array.from({ length: 30 }, (_, n) => state.put(testPin(testCid(n), n < 29 ? OLD : {})))
+    if (event === 'joins') for (const pin of pins) tracker.track(pin)
+    else await collect(tracker.recoverAll({ isAutomatic: true }))
+    await until(() => pins.some(({ cid }) => ipfs.isWaiting('pin', cid)))
+    expect(tracker.queueSize()).toBeLessThanOrEqual(5)
+    expect(await tracker.status(testCid(29))).toMatchObject({ priorityPin: true })
+    expect(Object.keys(await list('pin_queued', 'pinning'))).toHaveLength(30)
+    expect((await tracker.holdings()).unlisted).toBe(30)
+    ipfs.immediate = true
+    for (const { cid } of pins) if (ipfs.isWaiting('pin', cid)) ipfs.finish('pin', cid)
+    await until(() => ipfs.held.size === 30)
+  })
+
+  it('is not counted as pinned', async () => {
+    for (let n = 0; n < 30; n++) tracker.track(state.put(testPin(testCid(n), OLD)))
+    expect((await tracker.lastCounts()).statuses).not.toHaveProperty('pinned')
+  })
+
+  it('does not keep the peer from releasing a pin that has moved', async () => {
+    ipfs.immediate = true
+    for (let n = 1; n < 30; n++) tracker.track(state.put(testPin(testCid(n), { ...OLD, ...ELSEWHERE })))
+    const moved = state.put(testPin(testCid(0), { ...OLD, ...ELSEWHERE }))
+    ipfs.held.set(moved.cid.toString(), 'recursive')
+    tracker.outbox([{ key: pinKey(moved.cid), before: encodePin(testPin(moved.cid)), after: encodePin(moved) }])
+    tracker.track(moved)
+    await until(() => ipfs.held.size === 0)
+    expect(checkRelease).toHaveBeenCalledTimes(1)
+  })
+})

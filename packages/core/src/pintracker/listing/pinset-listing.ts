@@ -19,7 +19,7 @@ import { IPFS_STATUSES, pinInfo } from '../status.ts'
 export interface PinsetListingComponents {
   peerId: PeerId
   share?: PinShare | undefined
-  state: Pick<PinState, 'count' | 'listLines'>
+  state: Pick<PinState, 'count' | 'listLines' | 'pinsPerPeer' | 'allocationCounts'>
   ipfsPinset: Pick<IpfsPinset, 'openSnapshot'>
   operations: Pick<Operations, 'size' | 'get'>
   settledCounts: Pick<SettledCounts, 'newTally'>
@@ -55,7 +55,7 @@ export class PinsetListing {
     const { state, ipfsPinset, settledCounts } = this.#components
     const count = await state.count()
     const asksIpfs = filter === 0 || (filter & IPFS_STATUSES) !== 0
-    using held = ipfsPinset.openSnapshot({ isAutomatic, size: asksIpfs ? count : 0 })
+    using held = ipfsPinset.openSnapshot({ isAutomatic, ...(asksIpfs && { size: await this.expectedPins(options) }) })
     const tally = settledCounts.newTally()
     try {
       // An IPFS node takes seconds to list a large pinset. It looks up the first pins before, so that these need not wait.
@@ -92,6 +92,17 @@ export class PinsetListing {
     } finally {
       tally.end()
     }
+  }
+
+  /** Estimates the number of pins on the IPFS node. A low estimate only makes the table of a snapshot grow. */
+  async expectedPins(options: AbortOptions): Promise<number> {
+    const { state, peerId, share } = this.#components
+    const count = await state.count()
+    if (count <= MIN_LOOKUP_PINSET) return count
+    const allocated = (await state.pinsPerPeer(options)).get(peerId) ?? 0
+    if (share !== undefined) return allocated
+    const { sets } = await state.allocationCounts(options)
+    return sets.values().reduce((sum, set) => sum + (set.peers === undefined ? set.count : 0), allocated)
   }
 
   /** Like {@link list}, for some pins only. */

@@ -1,5 +1,6 @@
 import type { TrackerStatus } from '@ipfs-cluster/api'
 import { Time } from '@ipfs-cluster/api'
+import { pauseAfterScan } from '@ipfs-cluster/runtime'
 import type { StatusCounts } from '../interface.ts'
 import type { OperationCounts } from '../queue/operations.ts'
 import { STATUSES } from '../queue/operation.ts'
@@ -7,8 +8,8 @@ import { STATUSES } from '../queue/operation.ts'
 /** Statuses that a settled item can have besides `pinned`. */
 const UNPINNED_STATUSES = ['remote', 'sharded', 'unexpectedly_unpinned', 'cluster_error'] as const
 
-/** Nanoseconds for which counts are current, whatever changes. */
-const FRESHNESS = 10_000_000_000n
+/** Minimum milliseconds for which counts are current, whatever changes. */
+const FRESHNESS = 10_000
 
 /** Counts of one listing. */
 export interface Tally {
@@ -27,6 +28,7 @@ export class SettledCounts {
   #unpinned = new Map<TrackerStatus, number>()
   readonly #tallies = new Set<Map<TrackerStatus, number>>()
   #comparedAt = Time.ZERO
+  #freshness = FRESHNESS
   /** Number of changes that may not be pinned here, and the part of them that the counts include. */
   #changes = 0
   #knownChanges = 0
@@ -39,8 +41,8 @@ export class SettledCounts {
   /** True if the pinset should be compared again: it has changed, and the last comparison is not recent. */
   isOutdated(now: Time): boolean {
     if (this.#comparedAt.isZero) return true
-    const age = now.toUnixNanoseconds() - this.#comparedAt.toUnixNanoseconds()
-    return this.#changes !== this.#knownChanges && age >= FRESHNESS
+    const age = now.toMilliseconds() - this.#comparedAt.toMilliseconds()
+    return this.#changes !== this.#knownChanges && age >= this.#freshness
   }
 
   newTally(): Tally {
@@ -53,6 +55,7 @@ export class SettledCounts {
       done: () => {
         this.#unpinned = counted
         this.#comparedAt = startedAt
+        this.#freshness = pauseAfterScan(FRESHNESS, Time.now().toMilliseconds() - startedAt.toMilliseconds())
         this.#knownChanges = changes
       },
       end: () => void this.#tallies.delete(counted)
@@ -61,9 +64,19 @@ export class SettledCounts {
 
   /** An unexpectedly unpinned item is being pinned. */
   onRepin(): void {
+    this.#addMissing(-1)
+  }
+
+  /** A new item has no operation yet, and must not count as pinned. */
+  onDeferred(): void {
+    this.onChange()
+    this.#addMissing(1)
+  }
+
+  #addMissing(count: number): void {
     for (const counted of new Set([this.#unpinned, ...this.#tallies])) {
       const lost = counted.get('unexpectedly_unpinned') ?? 0
-      counted.set('unexpectedly_unpinned', Math.max(0, lost - 1))
+      counted.set('unexpectedly_unpinned', Math.max(0, lost + count))
     }
   }
 

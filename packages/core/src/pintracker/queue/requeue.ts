@@ -16,6 +16,8 @@ export interface RequeueComponents {
   state: Pick<PinState, 'get' | 'listLines'>
   operations: Pick<Operations, 'hasPlace' | 'isHalfFree'>
   ipfsPinset: Pick<IpfsPinset, 'openSnapshot'>
+  /** Estimates the number of pins on the IPFS node. */
+  expectedPins(options: AbortOptions): Promise<number>
   /** Status of an item of the pinset: a word if it has no operation. */
   statusOf(pin: PinView, held: IpfsPinsetSnapshot): TrackerStatus | PinInfo
   /** Requests a pin if it is still missing. */
@@ -23,9 +25,9 @@ export interface RequeueComponents {
 }
 
 /**
- * Queues missing pins whenever the queue is half empty: those that found the queue full and were dropped from memory,
- * and those that the IPFS node has lost. One scan of the pinset and one snapshot of the IPFS node's pinset serve all of them, however small the queue is: the scan pauses
- * while the queue is full.
+ * Queues missing pins whenever the queue is half empty: those that were deferred or dropped from memory, and those that
+ * the IPFS node has lost. One scan of the pinset and one snapshot of the IPFS node's pinset serve all of them, however
+ * small the queue is: the scan pauses while the queue is full.
  */
 export class Requeue implements Startable {
   readonly #components: RequeueComponents
@@ -91,7 +93,8 @@ export class Requeue implements Startable {
     const { log } = this.#components
     log.info('queuing the pins that are missing from the IPFS node')
     try {
-      using held = this.#components.ipfsPinset.openSnapshot({ isAutomatic: true })
+      const size = await this.#components.expectedPins({ signal })
+      using held = this.#components.ipfsPinset.openSnapshot({ isAutomatic: true, size })
       await held.load({ signal })
       let after: string | undefined
       do {

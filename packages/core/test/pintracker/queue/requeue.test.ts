@@ -36,6 +36,7 @@ class Scene {
         state: this.state,
         operations,
         ipfsPinset: new IpfsPinset(this.ipfs),
+        expectedPins: async () => pins,
         statusOf: () => 'unexpectedly_unpinned',
         request
       },
